@@ -36,7 +36,8 @@ func TestReferenceOfBackends(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := between(t, string(old), "features", features(allLimits(t)))
+	all := allLimits(t)
+	text := replaceGenerated(t, string(old), "features", features(all)+unsupportedTypes(all))
 	if *update {
 		if err := os.WriteFile(featureTable, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -104,7 +105,7 @@ func allLimits(t *testing.T) []backendLimits {
 	return all
 }
 
-// features returns the feature table, followed by the reasons for unsupported record types.
+// features returns the feature table, with a column for each backend.
 func features(all []backendLimits) string {
 	var b strings.Builder
 	line := func(what string, cell func(l backendLimits) string) {
@@ -122,14 +123,8 @@ func features(all []backendLimits) string {
 		return "[" + l.kind + "](backends/" + l.kind + ".md)"
 	})
 	line("---", func(backendLimits) string { return "---" })
-	// Types that the same backends support share a line.
-	for types := typesOf(all); len(types) > 0; {
-		supporters := backendsSupporting(all, types[0])
-		alike := func(typ string) bool { return slices.Equal(backendsSupporting(all, typ), supporters) }
-		group := slices.DeleteFunc(slices.Clone(types), func(typ string) bool { return !alike(typ) })
-		line(strings.Join(group, ", "),
-			func(l backendLimits) string { return mark(slices.Contains(supporters, l.kind)) })
-		types = slices.DeleteFunc(types, alike)
+	for _, types := range typesWithSameBackends(all) {
+		line(strings.Join(types, ", "), func(l backendLimits) string { return mark(slices.Contains(l.Types, types[0])) })
 	}
 	line("at the zone's own name", func(l backendLimits) string { return apex(l.Limits) })
 	line("wildcards", func(l backendLimits) string { return mark(l.Wildcard) })
@@ -149,24 +144,50 @@ func features(all []backendLimits) string {
 	const defaultMaxText = 65000
 	line("bytes in one text", func(l backendLimits) string { return atMost(cmp.Or(l.MaxText, defaultMaxText)) })
 	line("changes in one step", func(l backendLimits) string { return atomicity(l.Limits) })
+	return b.String()
+}
 
-	b.WriteString("\nWhy a type cannot be stored:\n\n| types | why |\n| --- | --- |\n")
-	types := map[string][]string{} // by reason
-	for _, l := range all {
-		missing := map[string][]string{}
-		for _, typ := range slices.Sorted(maps.Keys(l.Missing)) {
-			missing[l.Missing[typ]] = append(missing[l.Missing[typ]], typ)
+// typesWithSameBackends groups the record types that the same backends support.
+func typesWithSameBackends(all []backendLimits) [][]string {
+	var groups [][]string
+	for _, typ := range typesOf(all) {
+		hasSameBackends := func(group []string) bool {
+			return slices.Equal(backendsSupporting(all, group[0]), backendsSupporting(all, typ))
 		}
-		for why, unsupported := range missing {
-			types[why] = append(types[why], "**"+l.kind+"** "+strings.Join(unsupported, ", "))
+		if i := slices.IndexFunc(groups, hasSameBackends); i >= 0 {
+			groups[i] = append(groups[i], typ)
+		} else {
+			groups = append(groups, []string{typ})
 		}
 	}
-	for _, why := range slices.SortedFunc(maps.Keys(types), func(a, b string) int {
-		return cmp.Or(cmp.Compare(types[a][0], types[b][0]), cmp.Compare(a, b))
-	}) {
-		fmt.Fprintf(&b, "| %s | %s |\n", strings.Join(types[why], "; "), strings.ReplaceAll(why, "<", `\<`))
+	return groups
+}
+
+// unsupportedTypes returns a table with a line for each reason why backends cannot store record types.
+func unsupportedTypes(all []backendLimits) string {
+	affected := map[string][]string{} // by reason, entries such as "**azuredns** CAA, TLSA"
+	for _, l := range all {
+		for reason, types := range missingTypesByReason(l.Limits) {
+			affected[reason] = append(affected[reason], "**"+l.kind+"** "+strings.Join(types, ", "))
+		}
+	}
+	byFirstEntry := func(a, b string) int { return cmp.Or(cmp.Compare(affected[a][0], affected[b][0]), cmp.Compare(a, b)) }
+
+	var b strings.Builder
+	b.WriteString("\nWhy a type cannot be stored:\n\n| types | why |\n| --- | --- |\n")
+	for _, reason := range slices.SortedFunc(maps.Keys(affected), byFirstEntry) {
+		fmt.Fprintf(&b, "| %s | %s |\n", strings.Join(affected[reason], "; "), strings.ReplaceAll(reason, "<", `\<`))
 	}
 	return b.String() + "\n"
+}
+
+func missingTypesByReason(l backend.Limits) map[string][]string {
+	types := map[string][]string{}
+	for _, typ := range slices.Sorted(maps.Keys(l.Missing)) {
+		reason := l.Missing[typ]
+		types[reason] = append(types[reason], typ)
+	}
+	return types
 }
 
 // backendsSupporting returns the backends that support a record type.

@@ -21,6 +21,7 @@ type runningDemo struct {
 	ended  chan error
 }
 
+// startDemo runs a demo, which writes its samples to a new folder. With --file=-, it reads the manifests in the constant shop.
 func startDemo(t *testing.T, args ...string) *runningDemo {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -53,9 +54,12 @@ func (d *runningDemo) waitForText(t *testing.T, text string) {
 	})
 }
 
-// waitForAnswer queries the DNS server of a view until it returns the expected values. "" means an empty answer.
+const noAnswer = ""
+
+// waitForAnswer queries the DNS server of a view until it returns the expected values.
 func (d *runningDemo) waitForAnswer(t *testing.T, view, host, want string) {
 	t.Helper()
+	// The screen has a line like "dig @127.0.0.1 -p 5300 … # public" for each view.
 	port := regexp.MustCompile(`-p (\d+) .*# ` + view).FindStringSubmatch(d.screen.String())
 	if port == nil {
 		t.Fatalf("the screen does not show how to query view %s:\n%s", view, d.screen)
@@ -91,42 +95,53 @@ func TestDemoFollowsChangedFiles(t *testing.T) {
 	d.waitForAnswer(t, "public", "shop.example.org", "203.0.113.10")
 	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.10")
 
+	// A route moves from the internal Gateway to the external one.
 	d.waitForText(t, "httproute network/external\n")
 	d.waitForText(t, "httproute network/internal\n")
-	d.waitForAnswer(t, "public", "wiki.example.org", "")
+	d.waitForAnswer(t, "public", "wiki.example.org", noAnswer)
 	d.edit(t, "wiki.yaml", "name: internal", "name: external")
 	d.waitForAnswer(t, "public", "wiki.example.org", "203.0.113.10")
 	d.waitForAnswer(t, "internal", "wiki.example.org", "10.20.0.20")
 
+	// An address changes.
 	d.edit(t, "shop.yaml", "10.20.0.10", "10.20.0.99")
 	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.99")
 	d.waitForText(t, "shop.example.org A: internal 10.20.0.10 → 10.20.0.99, keep by rule 2\n")
 
+	// The public view selects the other ingress class.
 	d.edit(t, "rules.yaml", "[public]", "[internal]")
-	d.waitForAnswer(t, "public", "shop.example.org", "")
+	d.waitForAnswer(t, "public", "shop.example.org", noAnswer)
 	d.waitForAnswer(t, "public", "admin.example.org", "203.0.113.10")
 	d.waitForText(t, "shop.example.org A: public 203.0.113.10 → no answer, drop by rule 4\n")
 
+	// A view is renamed, and renamed back.
 	d.edit(t, "rules.yaml", "name: internal", "name: inside")
 	d.waitForText(t, "# inside")
 	d.waitForAnswer(t, "inside", "shop.example.org", "10.20.0.99")
 	d.edit(t, "rules.yaml", "name: inside", "name: internal")
+
+	// Mistakes in a manifest and in the rules are reported with their lines, and the answer stays.
 	d.edit(t, "shop.yaml", "metadata:", "metadata")
 	d.waitForText(t, "! "+filepath.Join(d.folder, "shop.yaml")+":4: ")
 	d.edit(t, "rules.yaml", "action: keep", "action: keeep")
 	d.waitForText(t, `rules.yaml:32:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
 	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.99")
 
+	// A deleted manifest loses its name, while the invalid shop.yaml still keeps its own.
 	if err := os.Remove(filepath.Join(d.folder, "mqtt.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	d.waitForAnswer(t, "internal", "mqtt.example.org", "")
+	d.waitForAnswer(t, "internal", "mqtt.example.org", noAnswer)
 	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.99")
+
+	// A misspelled field and a name outside the zones are reported.
 	d.edit(t, "admin.yaml", "ingressClassName", "ingresClassName")
 	d.waitForText(t, `admin.yaml:2: Ingress default/admin: unknown field "spec.ingresClassName": it is ignored`)
 	d.edit(t, "admin.yaml", "admin.example.org", "admin.example.net")
 	d.waitForText(t,
 		"1 name is in none of the zones, such as admin.example.net: must be under zones in "+filepath.Join(d.folder, "rules.yaml"))
+
+	// All manifests are repaired.
 	d.edit(t, "admin.yaml", "ingresClassName", "ingressClassName")
 	d.edit(t, "admin.yaml", "admin.example.net", "admin.example.org")
 	d.edit(t, "shop.yaml", "metadata", "metadata:")
@@ -144,21 +159,25 @@ func TestDemoKeepsEditedFiles(t *testing.T) {
 	fromStdin := startDemo(t, "--file=-", "--", "--annotation-prefix=external-dns.kubernetes.io/") // the prefix is global to the process
 	fromStdin.waitForText(t, "www.example.org")
 	fromStdin.waitForAnswer(t, "internal", "admin.example.org", "10.1.2.3")
+
+	// A second demo in the same folder shows the edit, and no longer claims that the answers are correct.
 	d := startDemo(t)
 	d.edit(t, "shop.yaml", "10.20.0.10", "10.20.0.99")
-	again := &logBuffer{}
+	secondScreen := &logBuffer{}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() {
-		ended <- run(ctx, []string{"demo", "--folder=" + d.folder, "--answer=127.0.0.1:0", "--pages=127.0.0.1:0"}, nil, again, again)
+		args := []string{"demo", "--folder=" + d.folder, "--answer=127.0.0.1:0", "--pages=127.0.0.1:0"}
+		ended <- run(ctx, args, nil, secondScreen, secondScreen)
 	}()
-	eventually(t, "the edited address is shown", func() bool { return strings.Contains(again.String(), "10.20.0.99") })
+	eventually(t, "the edited address is shown", func() bool { return strings.Contains(secondScreen.String(), "10.20.0.99") })
 	cancel()
-	if err := <-ended; err != nil || strings.Contains(again.String(), "All answers are correct") {
-		t.Errorf("the program exited with %v after\n%s", err, again)
+	if err := <-ended; err != nil || strings.Contains(secondScreen.String(), "All answers are correct") {
+		t.Errorf("the program exited with %v after\n%s", err, secondScreen)
 	}
 
+	// A run with --once shows the edit, too.
 	var once logBuffer
 	err := run(t.Context(), []string{"demo", "--once", "--folder=" + d.folder, "--answer=127.0.0.1:0"}, nil, &once, &once)
 	if err != nil || !strings.Contains(once.String(), "10.20.0.99") {

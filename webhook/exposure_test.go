@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"testing"
 
@@ -118,8 +117,7 @@ func TestRulesByGateway(t *testing.T) {
 	const outside, inside, hub = "198.51.100.1", "10.0.0.1", "203.0.113.10"
 	type names = map[string]string
 	external := names{"shop": outside, "b2b": outside, "set": outside, "both": outside}
-	rewritten := maps.Clone(external)
-	rewritten["shop"], rewritten["b2b"], rewritten["set"] = hub, hub, hub
+	rewritten := names{"shop": hub, "b2b": hub, "set": hub, "both": outside} // the annotation of "both" keeps its address
 	for rule, want := range map[string]names{
 		"match: {gateways: [network/external]}, action: keep":                    external,
 		"match: {gateways: [Network/External]}, action: rewrite, target: hub":    rewritten,
@@ -150,26 +148,36 @@ func TestAVirtualServiceIsNotPublishedWhileItsDroppedGatewayIsMissing(t *testing
 	}
 }
 
+// The field of an IngressRoute takes precedence over its annotation. For an HTTPProxy, Contour's annotation comes first, then that of
+// Kubernetes, and then the field.
 func TestClassesOfRoutersAndHTTPProxies(t *testing.T) {
-	const target = "external-dns.alpha.kubernetes.io/target: 198.51.100.1"
+	const manifest = `apiVersion: %s
+kind: %s
+metadata:
+  name: %s
+  annotations: {external-dns.alpha.kubernetes.io/target: 198.51.100.1, %s}
+spec:
+  ingressClassName: '%s'
+  %s
+status: {currentStatus: valid}`
 	const unrelated = "a: b" // an annotation that sets no class
+	const noClass = ""
 	var manifests []string
 	for name, o := range map[string]struct{ kind, annotations, class string }{
-		"annotated": {"IngressRoute", "kubernetes.io/ingress.class: public", ""},
+		"annotated": {"IngressRoute", "kubernetes.io/ingress.class: public", noClass},
 		"field":     {"IngressRoute", "kubernetes.io/ingress.class: private", "public"},
-		"none":      {"IngressRoute", unrelated, ""},
+		"none":      {"IngressRoute", unrelated, noClass},
 		"proxy":     {"HTTPProxy", unrelated, "public"},
 		"contour":   {"HTTPProxy", "projectcontour.io/ingress.class: public, kubernetes.io/ingress.class: private", "private"},
 		"hidden":    {"HTTPProxy", "kubernetes.io/ingress.class: private", "public"},
 	} {
 		api := "traefik.io/v1alpha1"
-		spec := "routes: [{match: 'Host(`" + name + ".example.org`)'}]"
+		hostField := "routes: [{match: 'Host(`" + name + ".example.org`)'}]"
 		if o.kind == "HTTPProxy" {
 			api = "projectcontour.io/v1"
-			spec = "virtualhost: {fqdn: " + name + ".example.org}"
+			hostField = "virtualhost: {fqdn: " + name + ".example.org}"
 		}
-		manifests = append(manifests, fmt.Sprintf("{apiVersion: %s, kind: %s, metadata: {name: %s, annotations: {%s, %s}},"+
-			" spec: {ingressClassName: '%s', %s}, status: {currentStatus: valid}}", api, o.kind, name, target, o.annotations, o.class, spec))
+		manifests = append(manifests, fmt.Sprintf(manifest, api, o.kind, name, o.annotations, o.class, hostField))
 	}
 
 	got := publishedBy(t, strings.Join(manifests, "\n---\n"), "rules: [{match: {ingressClasses: [public]}, action: keep}, {action: drop}]")
@@ -261,13 +269,13 @@ func TestPlanWarnsOfNamesThatMayBePublic(t *testing.T) {
 	wildcard := strings.ReplaceAll(shop, "www.example.org", "'*.example.org'")
 	withPublicAddresses := planOf(t, shop, "addresses: public")
 	withWildcard := planOf(t, wildcard, "rules: [{match: {ingressClasses: [nginx]}, action: keep}, {action: drop}]")
-	for want, got := range map[string]string{
-		"1 name may be PUBLIC in view public with another address than the assumed 10.0.0.1; " +
-			"plan with a public --address: www.example.org": withPublicAddresses,
-		"view public publishes *.example.org, which also answers for 1 dropped name, such as admin.example.org": withWildcard,
-	} {
+	wantWarning := func(got, want string) {
+		t.Helper()
 		if !strings.Contains(got, "WARNING: "+want+"\n") {
 			t.Errorf("the plan lacks %q:\n%s", want, got)
 		}
 	}
+	wantWarning(withPublicAddresses,
+		"1 name may be PUBLIC in view public with another address than the assumed 10.0.0.1; plan with a public --address: www.example.org")
+	wantWarning(withWildcard, "view public publishes *.example.org, which also answers for 1 dropped name, such as admin.example.org")
 }

@@ -120,8 +120,11 @@ func serving(flags *serveFlags) commandline.Command {
 func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags := &serveFlags{}
 	in, err := commandline.Parse(serving(flags), args, stdout, stderr)
-	if err != nil || in == nil {
+	if err != nil {
 		return err
+	}
+	if in == nil { // Parse has printed the help or the version
+		return nil
 	}
 	content, err := in.Read()
 	if err != nil {

@@ -38,7 +38,7 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 		name     string
 		service  func(t *testing.T) map[string]string // starts a fake service, and returns the operator's environment
 		others   []string                             // records that no object requests
-		existing []string
+		existing []string                             // records of the other operator, whose hosts the objects request
 	}{
 		{"hub and spoke on Azure", onAzure, others, hub},
 		{"hub and spoke on Google", onGoogle, others, hub},
@@ -50,17 +50,7 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 				t.Setenv(name, value)
 			}
 			t.Setenv("CUSTOM_IP", "203.0.113.20")
-			var hosts, owned, moved []string
-			for _, r := range c.existing {
-				fields := strings.Fields(r)
-				host, typ := fields[0], fields[2]
-				// require writes an ownership record as "NAME of OWNER".
-				text := strings.Replace(host, "*", "any", 1) + " of default"
-				hosts = append(hosts, host)
-				owned = append(owned, "_owner-"+strings.ToLower(typ)+"."+text)
-				moved = append(moved, host+" 300 A 203.0.113.20", "_owner-a."+text)
-			}
-
+			hosts := hostsOf(c.existing)
 			cluster := clusterRequesting(t, hosts...)
 			webhook := startPublisher(t, cluster)
 			webhook.put(t, slices.Concat(c.others, c.existing))
@@ -71,16 +61,44 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 			if output, err := runTakeover(t, cluster, chartFlags()...); err != nil {
 				t.Fatalf("%v\n%s", err, output)
 			}
-			webhook.require(t, "takeover writes only ownership records", c.others, c.existing, owned)
+			webhook.require(t, "takeover writes only ownership records", c.others, c.existing, ownershipOf(c.existing))
 
 			webhook.synchronize(t)
-			webhook.require(t, "names have the current address", c.others, moved)
+			moved := addressRecords(hosts, "203.0.113.20")
+			webhook.require(t, "names have the current address", c.others, moved, ownershipOf(moved))
 
 			t.Setenv("DELETE_AFTER", "0s")
-			startPublisher(t, clusterRequesting(t)).synchronize(t)
+			clusterWithoutHosts := clusterRequesting(t)
+			startPublisher(t, clusterWithoutHosts).synchronize(t)
 			webhook.require(t, "names are deleted with their objects", c.others)
 		})
 	}
+}
+
+// hostsOf returns the names of records, which have the form "NAME TTL TYPE VALUE".
+func hostsOf(records []string) (hosts []string) {
+	for _, r := range records {
+		hosts = append(hosts, strings.Fields(r)[0])
+	}
+	return hosts
+}
+
+func addressRecords(hosts []string, address string) (records []string) {
+	for _, host := range hosts {
+		records = append(records, host+" 300 A "+address)
+	}
+	return records
+}
+
+// ownershipOf returns the ownership records that external-dns writes with chartFlags, each as "NAME of OWNER".
+func ownershipOf(records []string) (ownershipRecords []string) {
+	for _, r := range records {
+		fields := strings.Fields(r)
+		host, typ := fields[0], fields[2]
+		name := "_owner-" + strings.ToLower(typ) + "." + strings.Replace(host, "*", "any", 1)
+		ownershipRecords = append(ownershipRecords, name+" of default")
+	}
+	return ownershipRecords
 }
 
 // With external-dns's default empty prefix, the ownership record of the apex would be outside the zone.
@@ -210,8 +228,8 @@ func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
 		t.Fatal(problems)
 	}
 	return apiServer(t, func(mux *http.ServeMux) {
-		const immediately = -1 // watches must not be buffered
-		transport := objects.Config().Transport
+		const immediately = -1                  // watches must not be buffered
+		transport := objects.Config().Transport // responds like an API server with these objects
 		proxy := &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: transport, FlushInterval: immediately}
 		for _, path := range []string{"/api", "/api/", "/apis", "/apis/"} {
 			mux.Handle(path, proxy)

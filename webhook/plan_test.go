@@ -47,6 +47,12 @@ func runPlan(t *testing.T, manifests string, args ...string) (stdout string, err
 	return out.String(), err
 }
 
+// isExitStatus reports whether err is no failure, but the result of a plan, such as plan.Changes.
+func isExitStatus(err error) bool {
+	var status commandline.ExitStatus
+	return errors.As(err, &status)
+}
+
 func tempFile(t *testing.T, name, content string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
@@ -90,8 +96,7 @@ func TestPlanTakesFlagsOfExternalDNS(t *testing.T) {
 		},
 	} {
 		out, err := runPlan(t, shop, append([]string{"--zone=example.org", "-o=json", "--"}, c.flags...)...)
-		var status commandline.ExitStatus
-		if err != nil && !errors.As(err, &status) {
+		if err != nil && !isExitStatus(err) {
 			t.Errorf("%q: %v", c.flags, err)
 			continue
 		}
@@ -191,7 +196,9 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 	_, admin, _ := strings.Cut(shop, "---")
 	other := strings.NewReplacer("name: admin", "name: other", "admin.example.org", "other.example.org").Replace(admin)
 	for path, text := range map[string]string{
-		old + "/shop.yaml": shop, changed + "/shop.yaml": strings.Replace(shop, "rules:", "\trules:", 1), changed + "/other.yaml": other,
+		old + "/shop.yaml":      shop,
+		changed + "/shop.yaml":  strings.Replace(shop, "rules:", "\trules:", 1), // the tab makes the YAML invalid
+		changed + "/other.yaml": other,
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -205,13 +212,13 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 	}{
 		{from: old, to: changed, fails: true, want: "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
 		{from: old + "/", to: changed + "/.", fails: true, want: "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
+		// Repairing the file is no error.
 		{from: changed, to: old, fails: false, want: "**DNS:** 1 to create, 1 to delete; 1 unchanged."},
 	} {
 		var out bytes.Buffer
 		err := run(t.Context(), []string{"plan", "--config=" + config, "--file=" + c.to, "--diff=" + c.from, "-o=markdown"},
 			nil, &out, io.Discard)
-		var status commandline.ExitStatus
-		if failed := !errors.As(err, &status); failed != c.fails {
+		if failed := !isExitStatus(err); failed != c.fails {
 			t.Errorf("got %v, want a failure: %t", err, c.fails)
 		}
 		if beginsWithError := strings.HasPrefix(out.String(), "**Error:** "); beginsWithError != c.fails {
@@ -225,9 +232,13 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 }
 
 func TestStrictPlan(t *testing.T) {
-	held := strings.Replace(shop, "metadata: {name: shop, ",
-		"metadata: {name: shop, annotations: {external-dns.kubernetes.io/webhook-view: none}, ", 1)
-	held, _, _ = strings.Cut(held, "---")
+	firstIngress, _, _ := strings.Cut(shop, "---")
+	annotated := func(annotation string) string {
+		return strings.Replace(firstIngress, "{name: shop, ", "{name: shop, annotations: {"+annotation+"}, ", 1)
+	}
+	held := annotated("external-dns.kubernetes.io/webhook-view: none") // there is no such view
+	misspelled := annotated("external-dns.kubernetes.io/webhook-tll: 1m")
+	strict := []string{"--strict"}
 	for _, c := range []struct {
 		manifests string
 		flags     []string
@@ -235,12 +246,9 @@ func TestStrictPlan(t *testing.T) {
 		summary   string
 	}{
 		{manifests: held, summary: "No record would change; 1 held.\n"},
-		{held, []string{"--strict"}, plan.Unpublished, "No record would change; 1 held.\n"},
-		{shop, []string{"--strict"}, plan.Changes, "2 to create.\n"},
-		{
-			strings.ReplaceAll(held, "webhook-view: none", "webhook-tll: 1m"), []string{"--strict"}, plan.Unpublished,
-			"1 to create; 1 with a setting that is ignored.\n",
-		},
+		{manifests: held, flags: strict, status: plan.Unpublished, summary: "No record would change; 1 held.\n"},
+		{manifests: shop, flags: strict, status: plan.Changes, summary: "2 to create.\n"},
+		{manifests: misspelled, flags: strict, status: plan.Unpublished, summary: "1 to create; 1 with a setting that is ignored.\n"},
 	} {
 		got, err := runPlan(t, c.manifests, append([]string{"--config=" + tempFile(t, "views.yaml", hubConfig)}, c.flags...)...)
 		if !errors.Is(err, c.status) || !strings.HasSuffix(got, c.summary) {
@@ -276,8 +284,7 @@ func TestPlanReportsInvalidInput(t *testing.T) {
 		{manifests: shop, args: []string{"--zone=example.org", "--file=/nowhere"}, want: "/nowhere", planned: "www.example.org"},
 	} {
 		out, err := runPlan(t, c.manifests, c.args...)
-		var status commandline.ExitStatus
-		if err == nil || errors.As(err, &status) || !strings.Contains(err.Error(), c.want) {
+		if err == nil || isExitStatus(err) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %v, want an error with %q", c.args, err, c.want)
 		}
 		if !strings.Contains(out, c.planned) {
@@ -323,11 +330,18 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 		},
 		{container: "args: [--source=ingress, --pdns-api-key=$(KEY)], envFrom: [{secretRef: {name: pdns}}]", want: ""},
 	} {
-		deployment := "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns}\n" +
-			"spec: {template: {spec: {containers: [{name: x, " + c.container + "}]}}}\n"
+		deployment := fmt.Sprintf(`---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: external-dns}
+spec:
+  template:
+    spec:
+      containers:
+        - {name: x, %s}
+`, c.container)
 		_, err := runPlan(t, shop+deployment, append([]string{"--zone=example.org", "--like=deployment/external-dns"}, c.flags...)...)
-		var status commandline.ExitStatus
-		if errors.As(err, &status) {
+		if isExitStatus(err) {
 			err = nil
 		}
 		if c.want == "" {
@@ -341,6 +355,7 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 }
 
 // documentedFlag returns the flag that begins with start on a page of the docs, without its shell quotes.
+// For example, the start --flag='a finds --flag='a b', and the result is --flag=a b.
 func documentedFlag(t *testing.T, page, start string) string {
 	t.Helper()
 	text, err := os.ReadFile("../docs/" + page)
@@ -357,14 +372,18 @@ func documentedFlag(t *testing.T, page, start string) string {
 
 // Objects annotated for bindy's scout are published as they are, with the flags of docs/moving.md.
 func TestAnnotationsOfBindysScout(t *testing.T) {
-	//nolint:lll // YAML in flow style
 	const services = `
 apiVersion: v1
 kind: Service
 metadata:
   name: db
   namespace: shop
-  annotations: {bindy.firestoned.io/scout-enabled: "true", bindy.firestoned.io/zone: example.net, bindy.firestoned.io/record-name: sql, bindy.firestoned.io/ttl: "60", bindy.firestoned.io/ip: "192.0.2.1,192.0.2.2"}
+  annotations:
+    bindy.firestoned.io/scout-enabled: "true"
+    bindy.firestoned.io/zone: example.net
+    bindy.firestoned.io/record-name: sql
+    bindy.firestoned.io/ttl: "60"
+    bindy.firestoned.io/ip: "192.0.2.1,192.0.2.2"
 spec: {type: LoadBalancer, ports: [{port: 5432}]}
 status: {loadBalancer: {ingress: [{ip: 10.1.2.3}]}}
 ---

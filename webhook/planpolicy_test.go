@@ -11,9 +11,13 @@ func TestPlanShowsAChangeBesideARecordThatThePolicyKeeps(t *testing.T) {
 	objectWith := func(records string) string {
 		return "{apiVersion: externaldns.k8s.io/v1alpha1, kind: DNSEndpoint, metadata: {name: a}, spec: {endpoints: [" + records + "]}}"
 	}
-	checkPullRequests(t, map[string]pullRequest{"upsert-only": {
-		old:     objectWith(address + ", " + mail),
-		changed: objectWith(withOtherTTL),
-		flags:   "-- --policy=upsert-only --managed-record-types=A --managed-record-types=MX", status: exitChanges, want: "1 to change",
-	}})
+	checkPullRequests(t, map[string]pullRequest{
+		"upsert-only": {
+			old:     objectWith(address + ", " + mail),
+			changed: objectWith(withOtherTTL),
+			flags:   "-- --policy=upsert-only --managed-record-types=A --managed-record-types=MX",
+			status:  exitChanges,
+			want:    []string{"1 to change"},
+		},
+	})
 }

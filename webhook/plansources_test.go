@@ -2,30 +2,73 @@ package main
 
 import "testing"
 
-// In the expected output, | separates texts, and a text after ! must be absent.
-
 func TestPlanNamesTheSourcesThatItCannotPlan(t *testing.T) {
-	const routeGroup = "---\n{apiVersion: zalando.org/v1, kind: RouteGroup, metadata: {name: a}, spec: {hosts: [a.example.org]}}\n"
-	const router = "---\n{apiVersion: traefik.containo.us/v1alpha1, kind: IngressRoute, spec: {routes: [{match: 'Host(`a.example.org`)'}]}," +
-		" metadata: {name: a, annotations: {external-dns.kubernetes.io/target: 10.1.1.1}}}\n"
-	const ingressAnd = "-- --source=ingress --source="
-	www := ingressOf("a/www", "", "nginx")
+	const routeGroup = `---
+apiVersion: zalando.org/v1
+kind: RouteGroup
+metadata: {name: a}
+spec:
+  hosts: [a.example.org]
+`
+	const hostRule = "Host(`a.example.org`)"
+	// This router has the legacy API group of Traefik.
+	const router = `---
+apiVersion: traefik.containo.us/v1alpha1
+kind: IngressRoute
+metadata:
+  name: a
+  annotations: {external-dns.kubernetes.io/target: 10.1.1.1}
+spec:
+  routes:
+    - match: ` + hostRule + "\n"
+	www := ingressOf("a/www", noAnnotations, "nginx")
 	checkPullRequests(t, map[string]pullRequest{
-		"RouteGroup":     {changed: www + routeGroup, status: exitChanges, want: "address of Skipper|2 to create"},
-		"no RouteGroup":  {changed: www, flags: ingressAnd + "skipper-routegroup", status: exitChanges, want: "+ www.|!WARNING"},
-		"connector":      {changed: www, flags: ingressAnd + "connector", status: exitChanges, want: "+ www.|--source=connector is not planned"},
-		"only connector": {changed: www, flags: "-- --source=connector", want: "--source=connector is not planned"},
+		"RouteGroup": {
+			changed: www + routeGroup,
+			status:  exitChanges,
+			want:    []string{"address of Skipper", "2 to create"},
+		},
+		"no RouteGroup": {
+			changed:  www,
+			flags:    "-- --source=ingress --source=skipper-routegroup",
+			status:   exitChanges,
+			want:     []string{"+ www."},
+			unwanted: []string{"WARNING"},
+		},
+		"connector": {
+			changed: www,
+			flags:   "-- --source=ingress --source=connector",
+			status:  exitChanges,
+			want:    []string{"+ www.", "--source=connector is not planned"},
+		},
+		"only connector": {
+			changed: www,
+			flags:   "-- --source=connector",
+			status:  exitUnchanged,
+			want:    []string{"--source=connector is not planned"},
+		},
 		"missing resource": {
-			changed: www, flags: ingressAnd + "unstructured --unstructured-resource=a.v1.test", status: exitChanges,
-			want: "+ www.|a.v1.test is not planned",
+			changed: www,
+			flags:   "-- --source=ingress --source=unstructured --unstructured-resource=a.v1.test",
+			status:  exitChanges,
+			want:    []string{"+ www.", "a.v1.test is not planned"},
 		},
 		"existing resource": {
-			changed: www, flags: ingressAnd + "unstructured --unstructured-resource=services.v1", status: exitChanges, want: "!WARNING",
+			changed:  www,
+			flags:    "-- --source=ingress --source=unstructured --unstructured-resource=services.v1",
+			status:   exitChanges,
+			unwanted: []string{"WARNING"},
 		},
-		"unread group": {changed: www + router, status: exitChanges, want: "1 to create|traefik.containo.us"},
+		"unread group": {
+			changed: www + router,
+			status:  exitChanges,
+			want:    []string{"1 to create", "traefik.containo.us"},
+		},
 		"unwatched group": {
-			changed: www + router, flags: ingressAnd + "traefik-proxy --traefik-enable-legacy", status: exitChanges,
-			want: "1 to create|traefik.containo.us",
+			changed: www + router,
+			flags:   "-- --source=ingress --source=traefik-proxy --traefik-enable-legacy",
+			status:  exitChanges,
+			want:    []string{"1 to create", "traefik.containo.us"},
 		},
 	})
 }

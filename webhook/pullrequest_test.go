@@ -19,7 +19,15 @@ const (
 	exitUnpublished commandline.ExitStatus = 3
 )
 
-// wantPlan runs plan, and checks its exit status and what it prints, including the error. Texts after ! must be absent.
+// noStdin is the standard input of a plan that gets no manifests there.
+const noStdin = ""
+
+const absentMark = "!"
+
+// absent marks a text for wantPlan that the output must not contain.
+func absent(text string) string { return absentMark + text }
+
+// wantPlan runs plan, and checks its exit status and that its output, including the error, contains the texts.
 func wantPlan(t *testing.T, stdin string, args []string, status commandline.ExitStatus, texts ...string) {
 	t.Helper()
 	var out bytes.Buffer
@@ -33,7 +41,7 @@ func wantPlan(t *testing.T, stdin string, args []string, status commandline.Exit
 		t.Errorf("%q: exit status %d, want %d:\n%s", args, got, status, &out)
 	}
 	for _, text := range texts {
-		if unwanted, mustBeAbsent := strings.CutPrefix(text, "!"); mustBeAbsent {
+		if unwanted, mustBeAbsent := strings.CutPrefix(text, absentMark); mustBeAbsent {
 			if strings.Contains(out.String(), unwanted) {
 				t.Errorf("%q: want no %s:\n%s", args, unwanted, &out)
 			}
@@ -44,7 +52,7 @@ func wantPlan(t *testing.T, stdin string, args []string, status commandline.Exit
 }
 
 func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
-	changed := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(hubConfig) }
+	changed := func(from, to string) string { return strings.ReplaceAll(hubConfig, from, to) }
 	onlyPublic := strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/webhook-view: public}, ", 1)
 	const inside = "views:\n  - {name: inside, zones: [example.org], backend: {memory: {}}}\n"
 	for name, c := range map[string]struct {
@@ -62,7 +70,7 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 		},
 		"new hub address": {
 			oldConfig: hubConfig,
-			config:    changed(".10", ".20"),
+			config:    changed("203.0.113.10", "203.0.113.20"),
 			old:       shop,
 			manifests: shop,
 			status:    exitChanges,
@@ -86,7 +94,7 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 		},
 		"one more zone": {
 			oldConfig: hubConfig,
-			config:    changed(".org]", ".org, example.net]"),
+			config:    changed("[example.org]", "[example.org, example.net]"),
 			old:       shop,
 			manifests: shop,
 			status:    exitChanges,
@@ -106,11 +114,11 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 			old:       shop,
 			manifests: shop,
 			status:    exitError,
-			want:      []string{"**Error:** ", "!Nothing to do"},
+			want:      []string{"**Error:** ", absent("Nothing to do")},
 		},
 		"configuration and manifests": {
 			oldConfig: hubConfig,
-			config:    changed(".10", ".20"),
+			config:    changed("203.0.113.10", "203.0.113.20"),
 			old:       shop,
 			manifests: strings.ReplaceAll(shop, "www.", "web."),
 			status:    exitChanges,
@@ -122,7 +130,7 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 			old:       onlyPublic,
 			manifests: onlyPublic,
 			status:    exitChanges,
-			want:      []string{"1 held", "!to delete"},
+			want:      []string{"1 held", absent("to delete")},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -137,19 +145,28 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 func TestPlanOfEmptyAndInvalidInput(t *testing.T) {
 	config := "--config=" + tempFile(t, "views.yaml", hubConfig)
 	old := filepath.Dir(tempFile(t, "shop.yaml", shop))
-	invalid := tempFile(t, "renamed.yaml", strings.Replace(shop, "www.example.org", "WWW.example.org", 1))
+	invalid := tempFile(t, "renamed.yaml", strings.Replace(shop, "www.example.org", "WWW.example.org", 1)) // hosts must be in lower case
+
+	// Empty input is valid, but gets a note.
 	const note = "failed helm template"
-	wantPlan(t, "", []string{config, "-f", t.TempDir()}, exitUnchanged, note)
-	wantPlan(t, "", []string{config, "-f", tempFile(t, "a.yaml", "# kind: Ingress\n")}, exitUnchanged, note)
-	wantPlan(t, "", []string{config, "-f", "-", "--diff", old}, exitChanges, note, "2 to delete.")
-	wantPlan(t, "", []string{config, "-f", filepath.Dir(tempFile(t, "values.yaml", "a: b\n"))}, exitError,
-		"only other files", "!Nothing to do")
-	wantPlan(t, "", []string{config, "-f", "/nowhere", "--diff", old}, exitError, "incomplete", "!Nothing to do", "!to delete")
-	wantPlan(t, "", []string{config, "-f", filepath.Dir(invalid), "--diff", old}, exitError, "incomplete", "1 held", "!to delete")
-	wantPlan(t, "", []string{config, "-f", invalid, "-o=json"}, exitError, `"errors": [`, `"notes": [`)
-	wantPlan(t, "kind: Ingress\n", []string{config, "-f", "-"}, exitError, "no apiVersion", "!no Kubernetes object")
-	wantPlan(t, "", []string{config, "-f", t.TempDir(), "--diff", filepath.Dir(tempFile(t, "a.yaml", "kind: Ingress\n"))}, exitUnchanged,
-		"!Nothing to do")
+	wantPlan(t, noStdin, []string{config, "-f", t.TempDir()}, exitUnchanged, note)
+	onlyComment := tempFile(t, "a.yaml", "# kind: Ingress\n")
+	wantPlan(t, noStdin, []string{config, "-f", onlyComment}, exitUnchanged, note)
+	wantPlan(t, noStdin, []string{config, "-f", "-", "--diff", old}, exitChanges, note, "2 to delete.")
+
+	// Input that cannot be used is an error, and deletes nothing.
+	folderWithoutManifests := filepath.Dir(tempFile(t, "values.yaml", "a: b\n"))
+	wantPlan(t, noStdin, []string{config, "-f", folderWithoutManifests}, exitError, "only other files", absent("Nothing to do"))
+	wantPlan(t, noStdin, []string{config, "-f", "/nowhere", "--diff", old}, exitError,
+		"incomplete", absent("Nothing to do"), absent("to delete"))
+	wantPlan(t, noStdin, []string{config, "-f", filepath.Dir(invalid), "--diff", old}, exitError, "incomplete", "1 held", absent("to delete"))
+	wantPlan(t, noStdin, []string{config, "-f", invalid, "-o=json"}, exitError, `"errors": [`, `"notes": [`)
+	const withoutAPIVersion = "kind: Ingress\n"
+	wantPlan(t, withoutAPIVersion, []string{config, "-f", "-"}, exitError, "no apiVersion", absent("no Kubernetes object"))
+
+	// A mistake in the old manifests is no error.
+	invalidOld := filepath.Dir(tempFile(t, "a.yaml", withoutAPIVersion))
+	wantPlan(t, noStdin, []string{config, "-f", t.TempDir(), "--diff", invalidOld}, exitUnchanged, absent("Nothing to do"))
 }
 
 func TestReasonsInAPlan(t *testing.T) {
@@ -158,16 +175,31 @@ func TestReasonsInAPlan(t *testing.T) {
 		return strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/"+annotation+"}, ", 1)
 	}
 	wantPlan(t, annotated("ttl: abc"), args, exitUnpublished, `ttl "abc": must be`, "1 with a setting that is ignored")
-	wantPlan(t, annotated("ttl: 5m"), args, exitChanges, "!ignored")
-	wantPlan(t, annotated("webhook-view: none"), args, exitUnpublished, "held: ingress/shop/shop: ", "!for ingress/shop/shop")
-	const alias = "apiVersion: externaldns.k8s.io/v1alpha1\nkind: DNSEndpoint\nmetadata: {name: e}\n" +
-		"spec: {endpoints: [{dnsName: e.example.org, recordType: A, targets: [lb.example.net]}]}\n"
-	wantPlan(t, alias, args, exitUnpublished, "use a CNAME record", "1 rejected", "!Skipping endpoint", "!Check its status")
+	wantPlan(t, annotated("ttl: 5m"), args, exitChanges, absent("ignored"))
+	wantPlan(t, annotated("webhook-view: none"), args, exitUnpublished, "held: ingress/shop/shop: ", absent("for ingress/shop/shop"))
 
+	const hostInARecord = `apiVersion: externaldns.k8s.io/v1alpha1
+kind: DNSEndpoint
+metadata: {name: e}
+spec:
+  endpoints:
+    - {dnsName: e.example.org, recordType: A, targets: [lb.example.net]}
+`
+	wantPlan(t, hostInARecord, args, exitUnpublished,
+		"use a CNAME record", "1 rejected", absent("Skipping endpoint"), absent("Check its status"))
+
+	// The change removes more names than may be deleted at once.
+	const numberedIngress = `---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: m%[1]d}
+spec:
+  rules: [{host: m%[1]d.example.org}]
+`
 	var many strings.Builder
 	for i := range 60 {
-		fmt.Fprintf(&many, "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: m%d}, "+
-			"spec: {rules: [{host: m%[1]d.example.org}]}}\n", i)
+		fmt.Fprintf(&many, numberedIngress, i)
 	}
-	wantPlan(t, shop, append(args, "--diff="+tempFile(t, "old.yaml", shop+many.String())), exitUnpublished, "60 would fail", "!level=ERROR")
+	old := tempFile(t, "old.yaml", shop+many.String())
+	wantPlan(t, shop, append(args, "--diff="+old), exitUnpublished, "60 would fail", absent("level=ERROR"))
 }

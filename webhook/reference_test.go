@@ -31,6 +31,9 @@ var update = flag.Bool("update", false, "write the generated parts of docs/confi
 
 const reference = "../docs/configuration.md"
 
+// flagsBySetting finds a flag by the pointer to the setting that it writes.
+type flagsBySetting map[any]*kong.Flag
+
 // TestReference keeps the generated parts of docs/configuration.md in step with the code.
 func TestReference(t *testing.T) {
 	old, err := os.ReadFile(reference)
@@ -43,16 +46,16 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	flags := map[any]*kong.Flag{} // by the address of the setting each one writes
+	flags := flagsBySetting{}
 	for _, f := range parser.Model.Flags {
 		flags[f.Target.Addr().Interface()] = f
 	}
 	for name, part := range map[string]string{
-		"settings": settingsReference(t, &in.Options, flags),
+		"settings": policyReference(flags) + optionsReference(t, &in.Options, flags),
 		"backends": backendReference(t, &in.Backends, flags),
 		"flags":    flagReference(append([]*kong.Flag{parser.Model.HelpFlag}, parser.Model.Flags...), "Configuration", "Without a file"),
 	} {
-		text = between(t, text, name, part)
+		text = replaceGenerated(t, text, name, part)
 	}
 	if *update {
 		if err := os.WriteFile(reference, []byte(text), 0o600); err != nil {
@@ -65,8 +68,8 @@ func TestReference(t *testing.T) {
 	}
 }
 
-// between replaces the text between the markers of a generated section.
-func between(t *testing.T, text, name, part string) string {
+// replaceGenerated replaces the text between the markers of a generated section.
+func replaceGenerated(t *testing.T, text, name, part string) string {
 	t.Helper()
 	begin := "<!-- generated: " + name + " -->\n"
 	end := "<!-- end of " + name + " -->\n"
@@ -78,16 +81,35 @@ func between(t *testing.T, text, name, part string) string {
 	return before + begin + part + end + after
 }
 
-// settingsReference returns a table for each top-level policy key, and a table for each group of the other settings.
-func settingsReference(t *testing.T, options *config.Options, flags map[any]*kong.Flag) string {
-	t.Helper()
+// row has the cells that describe one setting.
+type row [5]string
+
+const (
+	keyColumn = iota
+	flagColumn
+	variableColumn
+	defaultColumn
+	meaningColumn
+)
+
+var columns = row{"key", "flag", "variable", "default", "meaning"}
+
+// policyReference returns a table for each top-level key of the policy, such as views.
+func policyReference(flags flagsBySetting) string {
 	var b strings.Builder
 	for _, f := range config.Fields(reflect.TypeFor[config.File]()) {
-		if isEmbedded := len(f.Index) != 1; !isEmbedded {
-			b.WriteString(section("`"+f.Name+"`", rowsOf(f, f.Name, reflect.New(f.Type).Elem(), flags)))
+		if isEmbedded := len(f.Index) != 1; isEmbedded {
+			continue // optionsReference describes it
 		}
+		zero := reflect.New(f.Type).Elem()
+		b.WriteString(section(code(f.Name), rowsOf(f, f.Name, zero, flags)))
 	}
+	return b.String()
+}
 
+// optionsReference returns a table for each group of options, in the order of their fields.
+func optionsReference(t *testing.T, options *config.Options, flags flagsBySetting) string {
+	t.Helper()
 	v := reflect.ValueOf(options).Elem()
 	var groups []string
 	rows := map[string][]row{}
@@ -101,6 +123,7 @@ func settingsReference(t *testing.T, options *config.Options, flags map[any]*kon
 		}
 	}
 
+	var b strings.Builder
 	for _, group := range groups {
 		b.WriteString(section(group, rows[group]))
 	}
@@ -108,53 +131,80 @@ func settingsReference(t *testing.T, options *config.Options, flags map[any]*kon
 }
 
 // backendReference returns one table of the settings that at least three backends have in common, and one for each backend.
-func backendReference(t *testing.T, backends *backendkind.Flags, flags map[any]*kong.Flag) string {
+func backendReference(t *testing.T, backends *backendkind.Flags, flags flagsBySetting) string {
 	t.Helper()
 	kinds := slices.Sorted(maps.Keys(backendkind.All()))
-	rows, uses := map[string][]row{}, map[row]int{}
+	rowsByKind := map[string][]row{}
+	var allRows []row
 	for _, kind := range kinds {
-		settings, err := backends.Settings(kind)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, r := range rowsBelow("", reflect.ValueOf(settings).Elem(), flags) {
-			name := kind + config.FlagSuffix("."+strings.Trim(r[keyColumn], "`"))
-			r = withoutDerived(t, withoutVariable(t, r), flagColumn, "--"+name)
-			rows[kind] = append(rows[kind], r)
-			uses[r]++
-		}
+		rowsByKind[kind] = backendRows(t, backends, kind, flags)
+		allRows = append(allRows, rowsByKind[kind]...)
 	}
+	common := commonRows(allRows)
 
 	var b strings.Builder
-	const minCommonUses = 3
-	var common []row
+	b.WriteString(section("Common settings", common))
 	for _, kind := range kinds {
-		if len(rows[kind]) == 0 {
-			b.WriteString("\n### " + kind + "\n\nNo settings: `" + kind + ": {}`. Records are kept in the process, and are not served.\n")
-			continue
-		}
-		var own []row
-		var commonKeys []string
-		for _, r := range rows[kind] {
-			if uses[r] < minCommonUses {
-				own = append(own, r)
-				continue
-			}
-			commonKeys = append(commonKeys, r[keyColumn])
-			if !slices.Contains(common, r) {
-				common = append(common, r)
-			}
-		}
-
-		b.WriteString(section(kind, own))
-		if len(commonKeys) > 0 {
-			b.WriteString("\n[Common settings](#common-settings):\n" + strings.Join(commonKeys, ", ") + ".\n")
-		}
+		b.WriteString(backendSection(kind, rowsByKind[kind], common))
 	}
-	return section("Common settings", common) + b.String() + "\n"
+	return b.String() + "\n"
 }
 
-// withoutVariable removes the variable that the page tells readers to derive from the flag.
+// backendRows describes the settings of a backend, without the flags and variables that readers can derive from the keys.
+func backendRows(t *testing.T, backends *backendkind.Flags, kind string, flags flagsBySetting) []row {
+	t.Helper()
+	settings, err := backends.Settings(kind)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rows []row
+	for _, r := range rowsBelow("", reflect.ValueOf(settings).Elem(), flags) {
+		key := strings.Trim(r[keyColumn], "`")
+		derivedFlag := "--" + kind + config.FlagSuffix("."+key) // such as --rfc2136-tsig-name for tsig.name
+		r = withoutVariable(t, r)
+		rows = append(rows, withoutDerived(t, r, flagColumn, derivedFlag))
+	}
+	return rows
+}
+
+// commonRows returns the rows that occur at least three times, once each.
+func commonRows(rows []row) []row {
+	const minUses = 3
+	uses := map[row]int{}
+	for _, r := range rows {
+		uses[r]++
+	}
+	var common []row
+	for _, r := range rows {
+		if uses[r] >= minUses && !slices.Contains(common, r) {
+			common = append(common, r)
+		}
+	}
+	return common
+}
+
+// backendSection returns the table of a backend. Of its common settings, it only lists the keys.
+func backendSection(kind string, rows, common []row) string {
+	if len(rows) == 0 {
+		return "\n### " + kind + "\n\nNo settings: `" + kind + ": {}`. Records are kept in the process, and are not served.\n"
+	}
+	var specific []row
+	var commonKeys []string
+	for _, r := range rows {
+		if slices.Contains(common, r) {
+			commonKeys = append(commonKeys, r[keyColumn])
+		} else {
+			specific = append(specific, r)
+		}
+	}
+	text := section(kind, specific)
+	if len(commonKeys) > 0 {
+		text += "\n[Common settings](#common-settings):\n" + strings.Join(commonKeys, ", ") + ".\n"
+	}
+	return text
+}
+
+// withoutVariable removes the variable that the page tells readers to derive from the flag, such as LOG_LEVEL from --log-level.
 func withoutVariable(t *testing.T, r row) row {
 	t.Helper()
 	name, _, _ := strings.Cut(r[flagColumn], ", ")
@@ -162,7 +212,8 @@ func withoutVariable(t *testing.T, r row) row {
 	return withoutDerived(t, r, variableColumn, strings.ToUpper(variable))
 }
 
-// withoutDerived empties a column whose first name follows from a rule on the page, and appends its other names to the meaning.
+// withoutDerived empties the cell with the flags or the variables of a setting. The first name in that cell must be the one that readers
+// derive. Any further names are aliases, and move to the meaning.
 func withoutDerived(t *testing.T, r row, column int, derived string) row {
 	t.Helper()
 	first, others, _ := strings.Cut(r[column], ", ")
@@ -191,19 +242,6 @@ func flagReference(flags []*kong.Flag, groups ...string) string {
 	return b.String() + "\n"
 }
 
-// row has the cells that describe one setting.
-type row [5]string
-
-const (
-	keyColumn = iota
-	flagColumn
-	variableColumn
-	defaultColumn
-	meaningColumn
-)
-
-var columns = row{"key", "flag", "variable", "default", "meaning"}
-
 // section formats a heading and a table, without empty columns.
 func section(title string, rows []row) string {
 	var b strings.Builder
@@ -221,7 +259,7 @@ func section(title string, rows []row) string {
 }
 
 // rowsBelow describes the settings of the struct at path.
-func rowsBelow(path string, v reflect.Value, flags map[any]*kong.Flag) []row {
+func rowsBelow(path string, v reflect.Value, flags flagsBySetting) []row {
 	var out []row
 	for _, f := range config.Fields(v.Type()) {
 		out = append(out, rowsOf(f, strings.TrimPrefix(path+"."+f.Name, "."), v.FieldByIndex(f.Index), flags)...)
@@ -230,55 +268,72 @@ func rowsBelow(path string, v reflect.Value, flags map[any]*kong.Flag) []row {
 }
 
 // rowsOf describes a setting and its nested settings.
-func rowsOf(f config.Field, key string, v reflect.Value, flags map[any]*kong.Flag) []row {
-	var out []row
-	kind, inner, suffix := describe(f.Type)
-	if f.Help != "" { // a mapping without help only groups its nested settings
-		r := row{keyColumn: code(key), defaultColumn: cmp.Or(code(f.Default), kind), meaningColumn: sentence(f.Help)}
-		if flag := flags[v.Addr().Interface()]; flag != nil {
-			r[flagColumn], r[variableColumn] = flagRow(flag)[flagColumn], flagRow(flag)[variableColumn]
-		}
-		out = append(out, r)
+func rowsOf(f config.Field, key string, v reflect.Value, flags flagsBySetting) []row {
+	nested := nestedRows(key, v, flags)
+	if f.Help == "" { // a mapping without help only groups its nested settings
+		return nested
 	}
-	switch {
-	case inner == nil: // there are no nested settings
-	case v.Kind() == reflect.Struct:
-		out = append(out, rowsBelow(key, v, flags)...)
-	default:
-		out = append(out, rowsBelow(key+suffix, reflect.New(inner).Elem(), flags)...)
+	r := row{keyColumn: code(key), defaultColumn: cmp.Or(code(f.Default), typeName(f.Type)), meaningColumn: sentence(f.Help)}
+	if flag := flags[v.Addr().Interface()]; flag != nil {
+		ofFlag := flagRow(flag)
+		r[flagColumn] = ofFlag[flagColumn]
+		r[variableColumn] = ofFlag[variableColumn]
 	}
-	return out
+	return append([]row{r}, nested...)
 }
 
-// describe returns the notation for values of a type, and their nested settings.
-func describe(t reflect.Type) (kind string, inner reflect.Type, suffix string) {
+// nestedRows describes the settings inside the value of a key.
+func nestedRows(key string, v reflect.Value, flags flagsBySetting) []row {
+	inner, suffix := nestedStruct(v.Type())
+	if inner == nil {
+		return nil
+	}
+	if v.Kind() == reflect.Struct {
+		return rowsBelow(key, v, flags)
+	}
+	// A list, map or pointer may be empty, so a new struct stands for its elements.
+	return rowsBelow(key+suffix, reflect.New(inner).Elem(), flags)
+}
+
+// nestedStruct returns the struct with the nested settings of a type, or nil if it has none. In their keys, suffix stands for an element,
+// as in "views[].name" and "targets.<name>.static".
+func nestedStruct(t reflect.Type) (inner reflect.Type, suffix string) {
 	switch {
-	case t == reflect.TypeFor[config.Section]():
-		return "mapping with one key", nil, ""
-	case t == reflect.TypeFor[time.Duration]():
-		return "duration", nil, ""
+	case t == reflect.TypeFor[config.Section](): // a backend, whose settings depend on its kind
+		return nil, ""
+	case t.Kind() == reflect.Pointer:
+		return nestedStruct(t.Elem())
+	case t.Kind() == reflect.Struct:
+		return t, ""
+	case t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Struct:
+		return t.Elem(), "[]"
+	case t.Kind() == reflect.Map && t.Elem().Kind() == reflect.Struct:
+		return t.Elem(), ".<name>"
+	}
+	return nil, ""
+}
+
+// typeName returns what the page shows instead of the default, if a setting of this type has none.
+func typeName(t reflect.Type) string {
+	switch t {
+	case reflect.TypeFor[config.Section]():
+		return "mapping with one key"
+	case reflect.TypeFor[time.Duration]():
+		return "duration"
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		return describe(t.Elem())
-	case reflect.Struct:
-		return "mapping", t, ""
+		return typeName(t.Elem())
+	case reflect.Struct, reflect.Map:
+		return "mapping"
 	case reflect.Slice:
-		if t.Elem().Kind() == reflect.Struct {
-			return "list", t.Elem(), "[]"
-		}
-		return "list", nil, ""
-	case reflect.Map:
-		if t.Elem().Kind() == reflect.Struct {
-			return "mapping", t.Elem(), ".<name>"
-		}
-		return "mapping", nil, ""
+		return "list"
 	case reflect.Bool:
-		return "boolean", nil, ""
+		return "boolean"
 	case reflect.String:
-		return "", nil, "" // the most common type
+		return "" // the most common type
 	}
-	return "number", nil, ""
+	return "number"
 }
 
 func flagRow(f *kong.Flag) row {
@@ -314,10 +369,13 @@ func sentence(s string) string {
 	if s == "" {
 		return ""
 	}
-	if first, _, _ := strings.Cut(s, " "); !strings.ContainsAny(first, ",:-0123456789") {
+	firstWord, _, _ := strings.Cut(s, " ")
+	if isValue := strings.ContainsAny(firstWord, ",:-0123456789"); !isValue {
 		s = strings.ToUpper(s[:1]) + s[1:]
 	}
-	return strings.ReplaceAll(strings.TrimSuffix(strings.TrimSuffix(s, "."), ", …"), "|", "\\|") + "."
+	s = strings.TrimSuffix(s, ".")
+	s = strings.TrimSuffix(s, ", …")
+	return strings.ReplaceAll(s, "|", "\\|") + "."
 }
 
 // A setting without a help text would be undocumented.
@@ -330,7 +388,7 @@ func TestEverySettingIsExplained(t *testing.T) {
 	visit = func(path string, in reflect.Type) {
 		for _, f := range config.Fields(in) {
 			key := path + "." + f.Name
-			_, inner, suffix := describe(f.Type)
+			inner, suffix := nestedStruct(f.Type)
 			if f.Help == "" && inner == nil {
 				t.Errorf("%s has no help", key)
 			}
@@ -354,7 +412,7 @@ func TestFlagsInErrorMessagesExist(t *testing.T) {
 	visit = func(kind, path string, in reflect.Type) {
 		for _, f := range config.Fields(in) {
 			key := path + "." + f.Name
-			if _, inner, _ := describe(f.Type); inner != nil {
+			if inner, _ := nestedStruct(f.Type); inner != nil {
 				visit(kind, key, inner)
 				continue
 			}
@@ -422,9 +480,7 @@ func checkExample(src string) error {
 		}
 	}
 
-	indent := func(by string) string {
-		return by + strings.ReplaceAll(strings.TrimRight(src, "\n"), "\n", "\n"+by) + "\n"
-	}
+	indented := "  " + strings.ReplaceAll(strings.TrimRight(src, "\n"), "\n", "\n  ") + "\n" // as settings of the view
 	const view = "views:\n- name: example\n  zones: [example.org]\n"
 	const targets = "targets: {hub: {static: [203.0.113.10]}}\n"
 	switch {
@@ -432,9 +488,9 @@ func checkExample(src string) error {
 		return nil // an object for Kubernetes, or values of external-dns's chart
 	case keys["views"] != nil: // a complete configuration
 	case keys["backend"] != nil:
-		src = view + indent("  ")
+		src = view + indented
 	case keys["rules"] != nil && keys["targets"] == nil:
-		src = view + "  backend: {memory: {}}\n" + indent("  ") + targets
+		src = view + "  backend: {memory: {}}\n" + indented + targets
 	default:
 		src = view + "  backend: {memory: {}}\n" + src
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
@@ -34,19 +35,20 @@ type textSetting struct {
 
 // textSettings returns all text settings, including those of the backends.
 func textSettings(t reflect.Type, path ...string) []textSetting {
+	below := func(key string) []string { return append(slices.Clone(path), key) }
 	switch {
 	case t == reflect.TypeFor[config.Section]():
 		var out []textSetting
 		for kind, newSettings := range backendkind.All() {
-			out = append(out, textSettings(reflect.TypeOf(newSettings()).Elem(), append(slices.Clone(path), kind)...)...)
+			out = append(out, textSettings(reflect.TypeOf(newSettings()).Elem(), below(kind)...)...)
 		}
 		return out
 	case t.Kind() == reflect.Pointer:
 		return textSettings(t.Elem(), path...)
 	case t.Kind() == reflect.Slice:
-		return textSettings(t.Elem(), append(slices.Clone(path), "[]")...)
+		return textSettings(t.Elem(), below("[]")...)
 	case t.Kind() == reflect.Map:
-		return textSettings(t.Elem(), append(slices.Clone(path), "any")...)
+		return textSettings(t.Elem(), below("any")...)
 	case t.Kind() == reflect.String:
 		return []textSetting{{path, secret.Named(path[len(path)-1])}}
 	case t.Kind() != reflect.Struct:
@@ -54,13 +56,13 @@ func textSettings(t reflect.Type, path ...string) []textSetting {
 	}
 	var out []textSetting
 	for _, f := range config.Fields(t) {
-		out = append(out, textSettings(f.Type, append(slices.Clone(path), f.Name)...)...)
+		out = append(out, textSettings(f.Type, below(f.Name)...)...)
 	}
 	return out
 }
 
-// file returns a configuration with value at path, between two unknown settings.
-func file(t *testing.T, path []string, value any) string {
+// configWith returns a configuration with value at path. Unknown settings before and after it cause errors right beside the value.
+func configWith(t *testing.T, path []string, value any) string {
 	t.Helper()
 	// The value is wrapped from the innermost key outwards.
 	for i, key := range slices.Backward(path) {
@@ -93,28 +95,38 @@ func wantNoSecret(t *testing.T, what string, args ...string) {
 	}
 }
 
+// configsWithSecret returns configurations with the secret at path, and with typical mistakes around it, by the name of the variant.
+func configsWithSecret(t *testing.T, path []string) map[string]string {
+	t.Helper()
+	parent, key := path[:len(path)-1], path[len(path)-1]
+	valid := configWith(t, path, secretValue)
+	configs := map[string]string{
+		"valid":         valid,
+		"list":          configWith(t, path, []string{secretValue}),
+		"mapping":       configWith(t, path, map[string]string{"name": secretValue}),
+		"section":       configWith(t, parent, secretValue),
+		"block":         configWith(t, path, "one\n"+secretValue+"\n"),
+		"no YAML":       valid + "\t}",
+		"two colons":    strings.Replace(valid, secretValue, secretValue+": x", 1),
+		"commented out": strings.Replace(valid, key+":", "#"+key+":", 1),
+	}
+	for _, misspelled := range []string{key[1:], key[:len(key)-1], strings.ToUpper(key), "pw"} {
+		configs[misspelled] = configWith(t, append(slices.Clone(parent), misspelled), secretValue)
+	}
+	return configs
+}
+
+// Every setting is tried with a URL that contains a password, and the secret settings also with a plain secret.
 func TestNoSecretOfAFileIsShown(t *testing.T) {
 	secrets := 0
 	for _, s := range textSettings(reflect.TypeFor[config.File]()) {
 		what := strings.Join(s.path, ".")
-		parent := s.path[:len(s.path)-1]
-		name := s.path[len(s.path)-1]
-		texts := map[string]string{"URL": file(t, s.path, secretURL)}
+		configs := map[string]string{"URL": configWith(t, s.path, secretURL)}
 		if s.secret {
 			secrets++
-			texts["valid"] = file(t, s.path, secretValue)
-			texts["list"] = file(t, s.path, []string{secretValue})
-			texts["mapping"] = file(t, s.path, map[string]string{"name": secretValue})
-			texts["section"] = file(t, parent, secretValue)
-			texts["block"] = file(t, s.path, "one\n"+secretValue+"\n")
-			texts["no YAML"] = texts["valid"] + "\t}"
-			texts["two colons"] = strings.Replace(texts["valid"], secretValue, secretValue+": x", 1)
-			texts["commented out"] = strings.Replace(texts["valid"], name+":", "#"+name+":", 1)
-			for _, misspelt := range []string{name[1:], name[:len(name)-1], strings.ToUpper(name), "pw"} {
-				texts[misspelt] = file(t, append(slices.Clone(parent), misspelt), secretValue)
-			}
+			maps.Copy(configs, configsWithSecret(t, s.path))
 		}
-		for variant, text := range texts {
+		for variant, text := range configs {
 			wantNoSecret(t, what+", "+variant+",", "--check", "--config="+configFile(t, text))
 		}
 	}
@@ -136,10 +148,14 @@ func TestNoSecretOfAFlagOrVariableIsShown(t *testing.T) {
 			secrets++
 			value = secretValue
 			spellings = [][]string{
-				{name + "=" + value}, {name, value}, {name, "-" + value}, {name, "two", value}, {name[:len(name)-1] + "=" + value},
+				{name + "=" + value},
+				{name, value},
+				{name, "-" + value},                // the secret looks like a flag
+				{name, "two", value},               // the secret has a space, and no quotes
+				{name[:len(name)-1] + "=" + value}, // the flag is misspelled
 			}
 		}
-		kind, _, _ := strings.Cut(flag.Name, "-")
+		kind, _, _ := strings.Cut(flag.Name, "-") // the flags of a backend begin with its kind
 		args := []string{"--print-config", "--zone=example.org", "--backend=" + kind}
 		for _, given := range spellings {
 			wantNoSecret(t, fmt.Sprint(given), append(slices.Clone(args), given...)...)
@@ -156,6 +172,7 @@ func TestNoSecretOfAFlagOrVariableIsShown(t *testing.T) {
 	}
 }
 
+// variables returns the environment variables of a flag. The tag env:"-" means that it has none.
 func variables(flag *kong.Flag) []string {
 	return slices.DeleteFunc(slices.Clone(flag.Envs), func(name string) bool { return name == "" || name == "-" })
 }
