@@ -21,16 +21,17 @@ func faults() map[string]func(*faulty) {
 		"none":                    func(*faulty) {},
 		"ignores Guard":           stepwise(ignoresGuards),
 		"continues a failed unit": stepwise(continuesAfterFailure),
-		"ignores MinTTL":          func(f *faulty) { f.limits.MinTTL = time.Minute },
-		"ignores MaxTTL":          func(f *faulty) { f.limits.MaxTTL = time.Hour },
-		"ignores DefaultTTL":      func(f *faulty) { f.limits.DefaultTTL += time.Minute },
+		// These three announce a limit of which the memory backend knows nothing.
+		"ignores MinTTL":     func(f *faulty) { f.limits.MinTTL = time.Minute },
+		"ignores MaxTTL":     func(f *faulty) { f.limits.MaxTTL = time.Hour },
+		"ignores DefaultTTL": func(f *faulty) { f.limits.DefaultTTL += time.Minute },
 		"overwrites the records of other writers": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				listed, err := f.Backend.List(ctx, zone)
 				for i, c := range changes {
 					for _, set := range listed {
 						if set.Key == c.Key() && !set.Same(c.New) {
-							changes[i].Old = &set
+							changes[i].Old = &set // expects whatever exists, so that there is never a conflict
 						}
 					}
 				}

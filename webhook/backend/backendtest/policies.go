@@ -26,22 +26,7 @@ type Policy struct {
 // runPolicies tests Limits.SetIDs and Limits.Attrs. If the backend lists attributes without AnyAttr, the harness must provide samples.
 func runPolicies(t *testing.T, h Harness) {
 	t.Helper()
-	limits := h.Fresh(t).Backend.Limits()
-	anyAttr := slices.Contains(limits.Attrs, backend.AnyAttr)
-	policies := h.Policies
-	if len(policies) == 0 && len(limits.Attrs) > 0 && !anyAttr {
-		t.Errorf("attributes %v can be stored, but the harness has no Policies to try them with", limits.Attrs)
-	}
-
-	withSetIDs := slices.ContainsFunc(policies, func(p Policy) bool { return p.SetIDs })
-	switch {
-	case limits.SetIDs && !withSetIDs && len(limits.Attrs) == 0:
-		policies = append(policies, Policy{Name: "set identifiers without attributes", SetIDs: true})
-	case limits.SetIDs && !withSetIDs && !anyAttr:
-		t.Error("set identifiers can be stored, but the harness has no Policies to try them with")
-	}
-
-	for _, p := range policies {
+	for _, p := range policiesToTest(t, h) {
 		t.Run(strings.ReplaceAll(p.Name, " ", "-"), func(t *testing.T) {
 			for _, s := range policyScenarios(p) {
 				t.Run(strings.ReplaceAll(s.name, " ", "-"), func(t *testing.T) { s.check(t, h, open(t, h)) })
@@ -50,51 +35,90 @@ func runPolicies(t *testing.T, h Harness) {
 	}
 }
 
+// policiesToTest returns the samples of the harness. It fails the test if the backend supports a feature for which a sample is missing.
+func policiesToTest(t *testing.T, h Harness) []Policy {
+	t.Helper()
+	limits := h.Fresh(t).Backend.Limits()
+	storesAttrs := len(limits.Attrs) > 0
+	needsSamples := storesAttrs && !slices.Contains(limits.Attrs, backend.AnyAttr)
+	if needsSamples && len(h.Policies) == 0 {
+		t.Errorf("attributes %v can be stored, but the harness has no Policies to try them with", limits.Attrs)
+	}
+
+	lacksSetIDSample := limits.SetIDs && !slices.ContainsFunc(h.Policies, func(p Policy) bool { return p.SetIDs })
+	if lacksSetIDSample && needsSamples {
+		t.Error("set identifiers can be stored, but the harness has no Policies to try them with")
+	}
+	if lacksSetIDSample && !storesAttrs { // such a sample is the same for every service
+		return append(h.Policies, Policy{Name: "set identifiers without attributes", SetIDs: true})
+	}
+	return h.Policies
+}
+
 // policyScenarios are the tests of one sample.
-func policyScenarios(p Policy) []scenario {
+func policyScenarios(p Policy) (all []scenario) {
+	if hasAttrs := p.One != nil; hasAttrs {
+		all = append(all, attributeScenarios(p)...)
+	}
+	if p.SetIDs {
+		all = append(all, setIDScenarios(p)...)
+	}
+	return all
+}
+
+// inSteps returns a scenario that sets the zone to each list of records in turn.
+func (p Policy) inSteps(name string, steps ...[]record) scenario {
+	return scenario{name, func(t *testing.T, _ Harness, z *zone) { z.syncSteps(t, p, steps...) }}
+}
+
+// attributeScenarios test one RRset whose attributes change.
+func attributeScenarios(p Policy) []scenario {
 	one := p.record("www", "192.0.2.1", "blue", p.One)
 	two := p.record("www", "192.0.2.1", "blue", p.Two)
 	plain := a("www", "192.0.2.7")
-	var all []scenario
-	add := func(name string, steps ...[]record) {
-		all = append(all, scenario{name, func(t *testing.T, _ Harness, z *zone) { z.syncSteps(t, p, steps...) }})
+	return []scenario{
+		p.inSteps("only the attributes change", []record{one}, []record{two}, []record{one}),
+		p.inSteps("attributes are added and removed", []record{plain}, []record{one}, []record{plain}, []record{two}),
+		{"attributes are listed", func(t *testing.T, _ Harness, z *zone) { z.requireAttrsListed(t, p, one) }},
+		{"outdated attributes cause a conflict", func(t *testing.T, _ Harness, z *zone) { z.requireAttrsConflict(t, p, one, two) }},
 	}
+}
 
-	if p.One != nil {
-		add("only the attributes change", []record{one}, []record{two}, []record{one})
-		add("attributes are added and removed", []record{plain}, []record{one}, []record{plain}, []record{two})
+// setIDScenarios test two RRsets with the same name and type.
+func setIDScenarios(p Policy) []scenario {
+	blue := p.record("www", "192.0.2.1", "blue", p.One)
+	green := p.record("www", "192.0.2.2", "Green set", p.Two)
+	both := []record{blue, green}
+	plain := a("www", "192.0.2.7")
+	unrelated := []record{txt("www", "beside"), a("elsewhere", "192.0.2.9"), mx("www", "10 mail")}
+	all := []scenario{
+		p.inSteps("sets are created and deleted independently", both, []record{green}, both, []record{blue}, []record{plain}, both),
+		p.inSteps("sets change together", both, []record{blue.seconds(90), green.seconds(90)}, both),
+		p.inSteps("sets coexist with other records", slices.Concat(both, unrelated), unrelated, append(slices.Clone(unrelated), green)),
+	}
+	if !p.Alias { // an alias has no address that could change
+		changedBlue := blue
+		changedBlue.values = []string{"198.51.100.1"}
 		all = append(all,
-			scenario{"attributes are listed", func(t *testing.T, _ Harness, z *zone) { z.requireAttrsListed(t, p, one) }},
-			scenario{"outdated attributes cause a conflict", func(t *testing.T, _ Harness, z *zone) { z.requireAttrsConflict(t, p, one, two) }})
-	}
-	if !p.SetIDs {
-		return all
-	}
-
-	other := p.record("www", "192.0.2.2", "Green set", p.Two)
-	both := []record{one, other}
-	add("sets are created and deleted independently", both, []record{other}, both, []record{one}, []record{plain}, both)
-	add("sets change together", both, []record{one.seconds(90), other.seconds(90)}, both)
-	beside := []record{txt("www", "beside"), a("elsewhere", "192.0.2.9"), mx("www", "10 mail")}
-	add("sets coexist with other records", slices.Concat(both, beside), beside, append(slices.Clone(beside), other))
-
-	owned := func(r record) []record {
-		text := owner("www", "A").set(r.setID)
-		text.attrs = r.attrs
-		return []record{r, text}
-	}
-	if !p.Alias {
-		changed := one
-		changed.values = []string{"198.51.100.1"}
-		add("sets change values", both, []record{changed, other}, both)
-		add("sets with ownership records", slices.Concat(owned(one), owned(other)), owned(other), slices.Concat(owned(changed), owned(other)))
+			p.inSteps("sets change values", both, []record{changedBlue, green}, both),
+			p.inSteps("sets with ownership records", withOwners(blue, green), withOwners(green), withOwners(changedBlue, green)))
 	}
 	return append(all, scenario{"a second backend lists and deletes sets", func(t *testing.T, _ Harness, z *zone) {
 		z.syncSteps(t, p, both)
 		z.Backend = z.reopen(t)
 		z.requireListed(t, "in the second backend")
-		z.syncSteps(t, p, []record{other})
+		z.syncSteps(t, p, []record{green})
 	}})
+}
+
+// withOwners returns each record followed by an ownership record with the same set identifier and attributes.
+func withOwners(records ...record) (all []record) {
+	for _, r := range records {
+		ownership := owner(r.label, r.typ).set(r.setID)
+		ownership.attrs = r.attrs
+		all = append(all, r, ownership)
+	}
+	return all
 }
 
 // record returns a sample RRset. An alias ignores the address, and a policy without SetIDs ignores setID.
@@ -113,7 +137,8 @@ func (p Policy) record(label, address, setID string, attrs map[string]string) re
 // aliasTarget is the relative name that alias records point to.
 const aliasTarget = "target"
 
-// syncSteps sets the zone to each list of records in turn, after the backend has adjusted it.
+// syncSteps sets the zone to each list of records in turn, after the backend has adjusted it. For aliases, it adds the record that they
+// point to, and makes their target absolute.
 func (z *zone) syncSteps(t *testing.T, p Policy, steps ...[]record) {
 	t.Helper()
 	for _, records := range steps {
@@ -190,17 +215,19 @@ func (z *zone) requireAttrsListed(t *testing.T, p Policy, r record) {
 func (z *zone) requireAttrsConflict(t *testing.T, p Policy, one, two record) {
 	t.Helper()
 	z.syncSteps(t, p, []record{one})
-	var stale []backend.Change
+	var staleDeletions []backend.Change
 	for key, set := range z.want {
 		if key.Name == absolute(one.label, z.Zone) {
-			stale = append(stale, backend.Change{Old: &set})
+			staleDeletions = append(staleDeletions, backend.Change{Old: &set})
 		}
 	}
+
+	// Another writer changes the attributes. The first backend then tries to delete the RRsets as it knows them.
 	first := z.Backend
 	z.Backend = z.reopen(t)
 	z.syncSteps(t, p, []record{two})
 	z.Backend = first
-	for _, c := range stale {
+	for _, c := range staleDeletions {
 		requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, []backend.Change{c}), backend.Conflict, c.Key())
 	}
 	z.requireListed(t, "after a change with outdated attributes")

@@ -18,7 +18,7 @@ import (
 
 // policyFaults are mistakes with attributes and set identifiers that the suite has to notice.
 func policyFaults() map[string]func(*faulty) {
-	changed := func(change func(*backend.RRset)) func(*faulty) {
+	listsChanged := func(change func(*backend.RRset)) func(*faulty) {
 		return func(f *faulty) {
 			f.list = func(ctx context.Context, zone string) ([]backend.RRset, error) {
 				sets, err := f.Backend.List(ctx, zone)
@@ -32,22 +32,25 @@ func policyFaults() map[string]func(*faulty) {
 	}
 	return map[string]func(*faulty){
 		"none":               func(*faulty) {},
-		"forgets attributes": changed(func(r *backend.RRset) { r.Attrs = nil }),
-		"changes attributes": changed(func(r *backend.RRset) {
+		"forgets attributes": listsChanged(func(r *backend.RRset) { r.Attrs = nil }),
+		"changes attributes": listsChanged(func(r *backend.RRset) {
 			if r.Attrs["weight"] != "" {
 				r.Attrs = map[string]string{"weight": "0" + r.Attrs["weight"]}
 			}
 		}),
-		"lower-cases set identifiers": changed(func(r *backend.RRset) { r.SetID = strings.ToLower(r.SetID) }),
+		"lower-cases set identifiers": listsChanged(func(r *backend.RRset) { r.SetID = strings.ToLower(r.SetID) }),
 		"lists one set of each name": func(f *faulty) {
 			f.list = func(ctx context.Context, zone string) ([]backend.RRset, error) {
 				sets, err := f.Backend.List(ctx, zone)
 				seen := map[string]bool{}
-				return slices.DeleteFunc(slices.Clone(sets), func(r backend.RRset) bool {
-					twice := seen[r.Name+r.Type]
-					seen[r.Name+r.Type] = true
-					return twice
-				}), err
+				var firstSets []backend.RRset
+				for _, r := range sets {
+					if !seen[r.Name+r.Type] {
+						seen[r.Name+r.Type] = true
+						firstSets = append(firstSets, r)
+					}
+				}
+				return firstSets, err
 			}
 		},
 		"deletes all sets of a name": func(f *faulty) {
@@ -71,7 +74,7 @@ func policyFaults() map[string]func(*faulty) {
 				for i, c := range changes {
 					for _, set := range listed {
 						if c.Old != nil && set.Key == c.Key() && slices.Equal(set.Values, c.Old.Values) {
-							changes[i].Old = &set
+							changes[i].Old = &set // hides the conflict if only the attributes differ
 						}
 					}
 				}
@@ -132,10 +135,11 @@ func TestAnyAttributeNeedsNoSample(t *testing.T) {
 	backendtest.Run(t, attributeHarness([]string{backend.AnyAttr}))
 }
 
-// TestWithoutSamples is expected to fail when TestSuiteNoticesFaultsInPolicies runs it in a subprocess.
+// TestWithoutSamples is expected to fail when TestSuiteNoticesFaultsInPolicies runs it in a subprocess. In a normal run, it only checks
+// that the fault "none", which the subprocess uses, exists.
 func TestWithoutSamples(t *testing.T) {
 	t.Parallel()
-	if os.Getenv(policyFaultVariable) == "" {
+	if isSubprocess := os.Getenv(policyFaultVariable) != ""; !isSubprocess {
 		if _, ok := policyFaults()["none"]; !ok {
 			t.Fatal("the entry for no fault is missing")
 		}

@@ -61,28 +61,10 @@ func absolute(name, zone string) string {
 
 // rrset returns the record as the webhook would pass it to the backend: in canonical form and with a clamped TTL.
 func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit string, err error) {
-	name := absolute(r.label, zone)
-	for missing := r.nameLength - len(name); missing > 0; missing = r.nameLength - len(name) {
-		// A label and its dot need at least two bytes, so a remainder of one byte could not be filled.
-		const longestLabel = 63
-		withoutDot := missing - len(".")
-		n := min(withoutDot, longestLabel)
-		if remainder := withoutDot - n; remainder == 1 {
-			n--
-		}
-		name = strings.Repeat("x", n) + "." + name
-	}
-
+	name := padName(absolute(r.label, zone), r.nameLength)
 	values := make([]string, len(r.values))
 	for i, v := range r.values {
-		values[i] = v
-		switch r.typ {
-		case "CNAME", "NS", "PTR", "MX", "SRV", "NAPTR":
-			fields := strings.Split(v, " ")
-			last := len(fields) - 1 // the host name
-			fields[last] = absolute(fields[last], zone)
-			values[i] = strings.Join(fields, " ")
-		}
+		values[i] = withAbsoluteHost(r.typ, v, zone)
 	}
 
 	set, err = backend.Canonical(backend.RRset{
@@ -96,6 +78,33 @@ func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit st
 		unit = absolute(r.unit, zone)
 	}
 	return set, unit, nil
+}
+
+// padName puts labels before a name until it has at least length bytes.
+func padName(name string, length int) string {
+	const longestLabel = 63
+	for len(name) < length {
+		room := length - len(name) - len(".")
+		labelLength := min(room, longestLabel)
+		if room-labelLength == 1 {
+			labelLength-- // leaves two bytes instead of one, because the next label also needs a dot
+		}
+		name = strings.Repeat("x", labelLength) + "." + name
+	}
+	return name
+}
+
+// withAbsoluteHost resolves the host name at the end of a value, as in "10 mail", if the record type has one.
+func withAbsoluteHost(typ, value, zone string) string {
+	switch typ {
+	case "CNAME", "NS", "PTR", "MX", "SRV", "NAPTR":
+		fields := strings.Split(value, " ")
+		last := len(fields) - 1
+		fields[last] = absolute(fields[last], zone)
+		return strings.Join(fields, " ")
+	default:
+		return value
+	}
 }
 
 // addresses returns n distinct IPv4 addresses out of 10.0.0.0/8.

@@ -29,7 +29,7 @@ func checkRepeatAfterLostResponse(t *testing.T, _ Harness, z *zone) {
 	z.syncTo(t, a("changed", "192.0.2.1"), a("deleted", "192.0.2.2"), a("extended", "192.0.2.3"))
 	want := z.rrsets(t, a("changed", "192.0.2.9"), a("created", "192.0.2.8"), a("extended", "192.0.2.3", "192.0.2.4"))
 	changes := z.plan(z.list(t), want)
-	z.syncRRsets(t, want)
+	z.syncRRsets(t, want) // makes the changes for the first time
 	restarted := z.reopen(t)
 	if err := restarted.Apply(t.Context(), z.Zone, changes); err != nil {
 		t.Fatalf("repeat the changes with a restarted backend: %v", err)
@@ -50,13 +50,13 @@ func checkRepeatAfterPartialApply(t *testing.T, _ Harness, z *zone) {
 }
 
 func checkConflictIsIsolated(t *testing.T, _ Harness, z *zone) {
-	z.put(t, z.rrset(t, a("host037", "198.51.100.1")))
+	z.putAsOtherWriter(t, z.rrset(t, a("host037", "198.51.100.1")))
 	want, badKey := z.hundredHosts(t)
 	requireErrors(t, z.applyAll(t, want), backend.Conflict, badKey)
-	want[badKey] = z.want[badKey]
+	want[badKey] = z.want[badKey] // the other writer's record stays
 	z.want = want
 	z.requireListed(t, "after one conflict among a hundred")
-	z.verify(t, nil)
+	z.requireServed(t)
 }
 
 func checkInvalidRecordIsIsolated(t *testing.T, _ Harness, z *zone) {
@@ -71,8 +71,8 @@ func checkInvalidRecordIsIsolated(t *testing.T, _ Harness, z *zone) {
 }
 
 func checkEveryConflictIsReported(t *testing.T, _ Harness, z *zone) {
-	z.put(t, z.rrset(t, a("one", "198.51.100.1")))
-	z.put(t, z.rrset(t, a("three", "198.51.100.3")))
+	z.putAsOtherWriter(t, z.rrset(t, a("one", "198.51.100.1")))
+	z.putAsOtherWriter(t, z.rrset(t, a("three", "198.51.100.3")))
 	one, three := z.rrset(t, a("one", "192.0.2.1")), z.rrset(t, a("three", "192.0.2.3"))
 	two := z.rrset(t, a("two", "192.0.2.2"))
 	requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &one}, {New: &two}, {New: &three}}),
@@ -82,12 +82,12 @@ func checkEveryConflictIsReported(t *testing.T, _ Harness, z *zone) {
 }
 
 func checkFailedUnitIsIsolated(t *testing.T, _ Harness, z *zone) {
-	z.put(t, z.rrset(t, a("bad", "198.51.100.1")))
+	z.putAsOtherWriter(t, z.rrset(t, a("bad", "198.51.100.1")))
 	bad := z.rrsets(t, a("bad", "192.0.2.1"), txt("a-bad", "owner").in("bad"))
 	good := z.rrsets(t, a("good", "192.0.2.2"), txt("a-good", "owner").in("good"))
 	badKey := z.rrset(t, a("bad", "192.0.2.1")).Key
 	err := z.Backend.Apply(t.Context(), z.Zone, append(z.createsInUnits(bad), z.createsInUnits(good)...))
-	if z.limits.Atomic == backend.AtomicRRset {
+	if z.limits.Atomic == backend.AtomicRRset { // a part of the failed unit may have been written, so only the conflicting record is checked
 		requireReported(t, err, backend.Conflict, badKey)
 		z.requireUnchanged(t, badKey, z.want[badKey])
 		return
@@ -199,15 +199,13 @@ func (z *zone) requireUnchanged(t *testing.T, key backend.Key, want backend.RRse
 func requireMissingReported(t *testing.T, err error, want, existing map[backend.Key]backend.RRset) {
 	t.Helper()
 	named := map[backend.Key]bool{}
-	if err != nil {
-		for _, e := range backend.Errors(err) {
-			if e.Key == (backend.Key{}) {
-				return // the error covers the whole zone
-			}
-			named[e.Key] = true
-			for _, key := range e.Rest {
-				named[key] = true
-			}
+	for _, e := range backend.Errors(err) {
+		if e.Key == (backend.Key{}) {
+			return // the error covers the whole zone
+		}
+		named[e.Key] = true
+		for _, key := range e.Rest {
+			named[key] = true
 		}
 	}
 	for key := range want {

@@ -49,7 +49,7 @@ func unitScenarios() []scenario {
 		}},
 		{"an ownership record is not deleted if its record fails", func(t *testing.T, _ Harness, z *zone) {
 			address, ownership := z.createOwnedName(t)
-			z.put(t, z.rrset(t, a("www", "198.51.100.1")))
+			z.putAsOtherWriter(t, z.rrset(t, a("www", "198.51.100.1")))
 			err := z.applyUnit(t, address.Name, backend.Change{Old: &ownership}, backend.Change{Old: &address})
 			requireReported(t, err, backend.Conflict, address.Key)
 			z.requireListed(t, "after the first deletion of a unit failed")

@@ -11,51 +11,51 @@ func writerScenarios() []scenario {
 	return []scenario{
 		{"conflict on create", func(t *testing.T, _ Harness, z *zone) {
 			foreign, ours := z.rrset(t, a("www", "198.51.100.1")), z.rrset(t, a("www", "192.0.2.1"))
-			z.put(t, foreign)
+			z.putAsOtherWriter(t, foreign)
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"conflict on update", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
 			old, wanted := z.rrset(t, a("www", "192.0.2.1")), z.rrset(t, a("www", "192.0.2.2"))
-			z.put(t, z.rrset(t, a("www", "198.51.100.1")))
+			z.putAsOtherWriter(t, z.rrset(t, a("www", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
 		{"conflict on update after another writer added a value", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
 			old, wanted := z.rrset(t, a("www", "192.0.2.1")), z.rrset(t, a("www", "192.0.2.2"))
-			z.put(t, z.rrset(t, a("www", "192.0.2.1", "198.51.100.1")))
+			z.putAsOtherWriter(t, z.rrset(t, a("www", "192.0.2.1", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
 		{"conflict on update after another writer deleted the RRset", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
 			old, wanted := z.rrset(t, a("www", "192.0.2.1")), z.rrset(t, a("www", "192.0.2.2"))
-			z.remove(t, old.Key)
+			z.removeAsOtherWriter(t, old.Key)
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
 		{"conflict on delete", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
 			old := z.rrset(t, a("www", "192.0.2.1"))
-			z.put(t, z.rrset(t, a("www", "198.51.100.1")))
+			z.putAsOtherWriter(t, z.rrset(t, a("www", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old})
 		}},
 		{"conflict on create of a TXT record", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.rrset(t, txt("a-www", "owner=other")))
+			z.putAsOtherWriter(t, z.rrset(t, txt("a-www", "owner=other")))
 			ours := z.rrset(t, txt("a-www", "owner=hub"))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"conflict of a CNAME with an existing address", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.rrset(t, a("www", "198.51.100.1")))
+			z.putAsOtherWriter(t, z.rrset(t, a("www", "198.51.100.1")))
 			ours := z.rrset(t, cname("www", "lb.example.net."))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"conflict of an address with an existing CNAME", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.rrset(t, cname("www", "lb.example.net.")))
+			z.putAsOtherWriter(t, z.rrset(t, cname("www", "lb.example.net.")))
 			ours := z.rrset(t, a("www", "192.0.2.1"))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"create succeeds if an identical RRset exists", func(t *testing.T, _ Harness, z *zone) {
 			same := z.rrset(t, a("www", "192.0.2.1"))
-			z.put(t, same)
+			z.putAsOtherWriter(t, same)
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &same}}); err != nil {
 				t.Fatalf("create an existing RRset: %v", err)
 			}
@@ -64,7 +64,7 @@ func writerScenarios() []scenario {
 		{"delete succeeds if another writer deleted the RRset", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"), a("stays", "192.0.2.2"))
 			old := z.rrset(t, a("www", "192.0.2.1"))
-			z.remove(t, old.Key)
+			z.removeAsOtherWriter(t, old.Key)
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old}}); err != nil {
 				t.Fatalf("delete an RRset that no longer exists: %v", err)
 			}
@@ -73,7 +73,7 @@ func writerScenarios() []scenario {
 		{"a TTL change by another writer is not a conflict", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1").seconds(300))
 			old := z.rrset(t, a("www", "192.0.2.1").seconds(300))
-			z.put(t, z.rrset(t, a("www", "192.0.2.1").seconds(600)))
+			z.putAsOtherWriter(t, z.rrset(t, a("www", "192.0.2.1").seconds(600)))
 			wanted := z.rrset(t, a("www", "192.0.2.2").seconds(300))
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old, New: &wanted}}); err != nil {
 				t.Fatalf("update while the record has another TTL: %v", err)
@@ -84,8 +84,8 @@ func writerScenarios() []scenario {
 		{"a TTL that another writer reverted can be changed again", func(t *testing.T, _ Harness, z *zone) {
 			old := z.rrset(t, a("www", "192.0.2.1").seconds(600))
 			wanted := z.rrset(t, a("www", "192.0.2.1").seconds(300))
-			for range 2 { // in the second round, put reverts the change of the first
-				z.put(t, old)
+			for range 2 { // in the second round, the other writer reverts the change of the first
+				z.putAsOtherWriter(t, old)
 				if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old, New: &wanted}}); err != nil {
 					t.Fatalf("change the TTL: %v", err)
 				}
@@ -95,7 +95,7 @@ func writerScenarios() []scenario {
 		}},
 		{"another writer's records are listed and left alone", func(t *testing.T, _ Harness, z *zone) {
 			foreign := z.rrset(t, a("theirs", "198.51.100.1", "198.51.100.2"))
-			z.put(t, foreign)
+			z.putAsOtherWriter(t, foreign)
 			z.syncTo(t, a("theirs", "198.51.100.1", "198.51.100.2"), a("ours", "192.0.2.1"), txt("theirs", "ours beside theirs"))
 			z.syncTo(t, a("theirs", "198.51.100.1", "198.51.100.2"))
 		}},
@@ -127,11 +127,11 @@ func (z *zone) requireConflict(t *testing.T, c backend.Change) {
 	t.Helper()
 	requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, []backend.Change{c}), backend.Conflict, c.Key())
 	z.requireListed(t, "after a conflict")
-	z.verify(t, nil)
+	z.requireServed(t)
 }
 
-// put changes the zone as another writer.
-func (z *zone) put(t *testing.T, r backend.RRset) {
+// putAsOtherWriter creates or replaces an RRset, and requires that the backend lists it.
+func (z *zone) putAsOtherWriter(t *testing.T, r backend.RRset) {
 	t.Helper()
 	z.putWithoutListing(t, r)
 	z.requireListed(t, "after another writer's change")
@@ -147,8 +147,8 @@ func (z *zone) putWithoutListing(t *testing.T, r backend.RRset) {
 	z.want[r.Key] = r
 }
 
-// remove deletes an RRset as another writer.
-func (z *zone) remove(t *testing.T, key backend.Key) {
+// removeAsOtherWriter deletes an RRset, and requires that the backend no longer lists it.
+func (z *zone) removeAsOtherWriter(t *testing.T, key backend.Key) {
 	t.Helper()
 	if z.Remove != nil {
 		z.Remove(t, z.Zone, key)

@@ -34,7 +34,8 @@ func stepwise(mistake unitMistake) func(*faulty) {
 func (f *faulty) applyInSteps(ctx context.Context, zone string, unit []backend.Change, mistake unitMistake) error {
 	hasGuard := slices.ContainsFunc(unit, func(c backend.Change) bool { return c.Guard })
 	if hasGuard && mistake != ignoresGuards {
-		return f.Backend.Apply(ctx, zone, unit) // decides all changes before the first write
+		// A guard must be checked before the first write of its unit. The memory backend does that if it gets the whole unit.
+		return f.Backend.Apply(ctx, zone, unit)
 	}
 	var errs []error
 	for _, c := range backend.Sequence(unit) {

@@ -26,7 +26,7 @@ func open(t *testing.T, h Harness) *zone {
 	return z
 }
 
-// rrsets converts records to RRsets. It omits those that Limits excludes, and requires that the backend rejects them.
+// rrsets converts records to RRsets, and notes their units. It omits those that Limits excludes, and requires that they are rejected.
 func (z *zone) rrsets(t *testing.T, records ...record) map[backend.Key]backend.RRset {
 	t.Helper()
 	out := make(map[backend.Key]backend.RRset, len(records))
@@ -102,7 +102,7 @@ func (z *zone) syncRRsets(t *testing.T, want map[backend.Key]backend.RRset) {
 	if again := z.plan(listed, want); len(again) != 0 {
 		t.Fatalf("a second plan has %d changes, the first is %s", len(again), again[0].Key())
 	}
-	z.verify(t, previous)
+	z.requireServedInsteadOf(t, previous)
 }
 
 // syncTo converts the records to RRsets and calls syncRRsets.
@@ -111,8 +111,15 @@ func (z *zone) syncTo(t *testing.T, records ...record) {
 	z.syncRRsets(t, z.rrsets(t, records...))
 }
 
-// verify checks over DNS that the expected RRsets are served and the deleted ones are not.
-func (z *zone) verify(t *testing.T, previous map[backend.Key]backend.RRset) {
+// requireServed checks over DNS that the expected RRsets are served.
+func (z *zone) requireServed(t *testing.T) {
+	t.Helper()
+	z.requireServedInsteadOf(t, nil)
+}
+
+// requireServedInsteadOf is like requireServed, and also checks that the deleted RRsets of previous are gone. It skips those for which a
+// wildcard may answer.
+func (z *zone) requireServedInsteadOf(t *testing.T, previous map[backend.Key]backend.RRset) {
 	t.Helper()
 	if z.Verify == nil {
 		return
@@ -120,7 +127,7 @@ func (z *zone) verify(t *testing.T, previous map[backend.Key]backend.RRset) {
 	expected := slices.Collect(maps.Values(z.want))
 	for key := range previous {
 		if _, still := z.want[key]; !still && !z.wildcardAbove(key.Name) {
-			expected = append(expected, backend.RRset{Key: key})
+			expected = append(expected, backend.RRset{Key: key}) // without values, no answer is expected
 		}
 	}
 	slices.SortFunc(expected, func(a, b backend.RRset) int { return compare(a.Key, b.Key) })
