@@ -28,12 +28,14 @@ func (b *Backend) Adjust(ctx context.Context, zone string, sets []backend.RRset)
 		q.byName[s.Name] = append(q.byName[s.Name], endpointOf(&s))
 	}
 
+	// If a request is rejected, the delivery splits it until it has found the names that cause this.
 	d := &delivery{send: func(names []string) error { return q.send(ctx, names) }}
 	d.run(names, search{})
 	if err := q.checkComplete(d); err != nil {
 		return nil, err
 	}
-	return q.result(d)
+	adjusted := q.readResults()
+	return adjusted.sets, q.missingErrors(adjusted, d.rejected)
 }
 
 var errNotReturned = errors.New("the other webhook does not support it: its response does not contain the record")
@@ -70,67 +72,89 @@ func (q *adjustRequest) checkComplete(d *delivery) error {
 	zoneError := func(err error) error {
 		return &backend.Error{Kind: kindOf(err), Op: opAdjust, Zone: q.zone, Err: err}
 	}
-	untried := slices.ContainsFunc(d.queue, func(g group) bool { return len(g.units) > 0 })
-	if d.end != nil && !errors.Is(d.end, errRejectsAll) {
-		return zoneError(d.end)
+	if d.stopReason != nil && !errors.Is(d.stopReason, errRejectsAll) {
+		return zoneError(d.stopReason)
 	}
+	if d.delivered {
+		return nil // the other webhook accepts some records, so an error response to a single name is about that name
+	}
+
+	// Nothing was accepted. The records are only to blame if each name was tried alone, and no response was a server error.
+	hasUntriedNames := slices.ContainsFunc(d.queue, func(g group) bool { return len(g.units) > 0 })
 	for _, err := range d.rejected {
-		// If the other webhook accepts some records, an error response to a single record is about that record. If it accepts none, the
-		// status decides: a server error is not about the record.
-		inconclusive := untried || kindOf(err) != backend.Rejected
-		if !d.delivered && inconclusive {
+		if hasUntriedNames || kindOf(err) != backend.Rejected {
 			return zoneError(err)
 		}
 	}
 	return nil
 }
 
-// result converts the results to RRsets and returns an error for each missing one.
-func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
-	var out []backend.RRset
-	causes := map[nameKey]error{}
-	returned := map[backend.Key]bool{}
-	converted := map[nameKey]bool{} // the name has a result of a type that was not requested
+// adjustedRecords is what the other webhook has returned for the requested names.
+type adjustedRecords struct {
+	sets       []backend.RRset
+	returned   map[backend.Key]bool // the keys of sets
+	converted  map[nameKey]bool     // names with a type that was not requested, such as an A record in place of a CNAME
+	unreadable map[nameKey]error
+}
+
+// readResults converts the results to RRsets. It ignores duplicates, and names that the other webhook has added.
+func (q *adjustRequest) readResults() adjustedRecords {
+	adjusted := adjustedRecords{returned: map[backend.Key]bool{}, converted: map[nameKey]bool{}, unreadable: map[nameKey]error{}}
 	var existing existingRecords
 	if last, listed := q.backend.records.Last(allZones); listed {
 		existing = last.in(q.zone)
 	}
 
 	for i := range q.results {
-		r, err := q.results[i].rrset()
-		requested := q.requested[nameKeyOf(r.Key)]
-		switch {
-		case requested == nil || returned[r.Key]:
-			continue
-		case err != nil:
-			causes[nameKeyOf(r.Key)] = err
+		r, err := q.results[i].rrset() // r has its key even after an error
+		name := nameKeyOf(r.Key)
+		if q.requested[name] == nil || adjusted.returned[r.Key] {
 			continue
 		}
-		origin := slices.IndexFunc(requested, func(s backend.RRset) bool { return s.Type == r.Type })
-		if origin < 0 {
-			converted[nameKeyOf(r.Key)] = true
-			origin = 0 // the first requested record stands in for the converted one
+		if err != nil {
+			adjusted.unreadable[name] = err
+			continue
 		}
-		if requested[origin].TTL == 0 {
-			r.TTL = 0
-		}
-		returned[r.Key] = true
-		r = q.backend.config.withoutUnread(r, existing.sets)
-		out = append(out, q.backend.stored.formOf(existing.find(r.Key), r))
-	}
 
+		origin := q.originOf(r.Key)
+		if origin.Type != r.Type {
+			adjusted.converted[name] = true
+		}
+		if origin.TTL == 0 {
+			r.TTL = 0 // no TTL was requested, so any TTL of the provider is accepted
+		}
+		adjusted.returned[r.Key] = true
+		r = q.backend.config.withoutIgnoredProperties(r, existing.sets)
+		adjusted.sets = append(adjusted.sets, q.backend.stored.formOf(existing.find(r.Key), r))
+	}
+	return adjusted
+}
+
+// originOf returns the requested record from which a result was made: the one of the same type, or else the first one of its name.
+func (q *adjustRequest) originOf(result backend.Key) backend.RRset {
+	requested := q.requested[nameKeyOf(result)]
+	for _, s := range requested {
+		if s.Type == result.Type {
+			return s
+		}
+	}
+	return requested[0]
+}
+
+// missingErrors returns an error for each requested record that was neither returned nor converted, sorted by key.
+func (q *adjustRequest) missingErrors(adjusted adjustedRecords, rejectedNames map[string]error) error {
 	var errs []error
 	for name, requested := range q.requested {
 		for _, s := range requested {
-			if returned[s.Key] || converted[name] {
+			if adjusted.returned[s.Key] || adjusted.converted[name] {
 				continue
 			}
-			err := cmp.Or(d.rejected[s.Name], causes[name], errNotReturned)
+			err := cmp.Or(rejectedNames[s.Name], adjusted.unreadable[name], errNotReturned)
 			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: opAdjust, Zone: q.zone, Key: s.Key, Err: err})
 		}
 	}
 	slices.SortFunc(errs, func(x, y error) int {
 		return compareKeys(x.(*backend.Error).Key, y.(*backend.Error).Key) //nolint:errorlint // created above
 	})
-	return out, errors.Join(errs...)
+	return errors.Join(errs...)
 }

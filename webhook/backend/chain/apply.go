@@ -31,18 +31,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	a := b.newApplyCall(zone, filter, changes, &b.zoneState(zone).attempts, stop)
-	done := make(chan error, 1)
-	started := b.background.start(ctx, func(background context.Context) {
-		var r *repair
-		err := backend.Caught(func() {
-			r = a.runAndRepair(ctx, background)
-		})
-		b.peer.applying.Release(1)
-		done <- err
-		if err == nil && r != nil {
-			r.repeat(background)
-		}
-	})
+	done, started := a.startInBackground(ctx)
 	if !started {
 		b.peer.applying.Release(1)
 		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone, Err: errClosed}
@@ -75,10 +64,10 @@ type applyCall struct {
 
 // progress is what the caller reports if it returns now.
 type progress struct {
-	errs      []error
-	untried   []backend.Change
-	end       error // why the untried changes were not sent, unless the caller's context has ended
-	noResults bool  // the other webhook has neither accepted nor rejected a change
+	errs       []error
+	untried    []backend.Change
+	stopReason error // why the untried changes were not sent, unless the caller's context has ended
+	noResults  bool  // the other webhook has neither accepted nor rejected a change
 }
 
 func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, earlier *attempts, stop context.CancelCauseFunc) *applyCall {
@@ -92,19 +81,35 @@ func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, ear
 	return a
 }
 
+// startInBackground makes the changes in a new goroutine, unless the backend is closed. The goroutine then releases peer.applying, and
+// sends nil or its panic to done. After that, it continues an unfinished repair, for which the caller does not wait.
+func (a *applyCall) startInBackground(ctx context.Context) (done <-chan error, started bool) {
+	finished := make(chan error, 1)
+	started = a.backend.background.start(ctx, func(background context.Context) {
+		var r *repair
+		panicErr := backend.Caught(func() { r = a.runAndRepair(ctx, background) })
+		a.backend.peer.applying.Release(1)
+		finished <- panicErr
+		if panicErr == nil && r != nil {
+			r.repeat(background)
+		}
+	})
+	return finished, started
+}
+
 // runAndRepair lists the records, sends the changes, and tries once to repair what they have left incomplete. It returns that repair, or
 // nil if the listing fails.
 func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
 	a.cancelRepairs()
 	began := time.Now()
-	listing, err := a.backend.content(ctx, began)
+	listing, err := a.backend.recentListing(ctx, began)
 	if err != nil {
-		a.progress.Store(&progress{untried: a.all, end: err, noResults: true})
+		a.progress.Store(&progress{untried: a.all, stopReason: err, noResults: true})
 		return nil
 	}
 	a.run(ctx, background, listing.in(a.zone))
 
-	r := a.repair()
+	r := a.registerRepair()
 	r.try(background, began)
 	return r
 }
@@ -112,21 +117,23 @@ func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
 // run sends the changes until ctx ends. A running request continues until background ends.
 func (a *applyCall) run(ctx, background context.Context, existing existingRecords) {
 	a.decideUnits(existing)
-	last := a.attempts.search
-	postponed := a.postpone(time.Now())
+	lastSearch := a.attempts.search
+	postponed := a.failPostponed(time.Now())
 	a.delivery = delivery{
 		send:      func(units []string) error { return a.send(ctx, background, units) },
 		remaining: a.remaining,
 		fit:       a.fit,
 	}
-	next := a.delivery.run(a.remaining(a.order), last)
-	for _, name := range last.suspects {
+	nextSearch := a.delivery.run(a.remaining(a.order), lastSearch)
+
+	// The delivery has not seen the postponed units. Those that were suspected of being invalid stay so for the next call.
+	for _, name := range lastSearch.suspects {
 		if postponed[name] {
-			next.suspects = append(next.suspects, name)
+			nextSearch.suspects = append(nextSearch.suspects, name)
 		}
 	}
-	a.attempts.search = next
-	a.publish(nil)
+	a.attempts.search = nextSearch
+	a.storeProgress()
 }
 
 // decideUnits compares the units with the existing records. Units that need no write, or that must not be applied, are no longer
@@ -168,10 +175,13 @@ func (a *applyCall) fit(units []string) int {
 	return len(units)
 }
 
-// publish stores the progress for the caller. Units that the other webhook has accepted count as made.
-func (a *applyCall) publish(accepted map[string]bool) {
+// storeProgress stores for the caller that the pending units are not made.
+func (a *applyCall) storeProgress() { a.storeProgressAssuming(nil) }
+
+// storeProgressAssuming is like storeProgress, but counts the accepted units as made, although no listing has shown them yet.
+func (a *applyCall) storeProgressAssuming(accepted map[string]bool) {
 	d := &a.delivery
-	p := &progress{errs: slices.Clone(a.errs), end: d.end, noResults: !d.delivered && len(d.rejected) == 0}
+	p := &progress{errs: slices.Clone(a.errs), stopReason: d.stopReason, noResults: !d.delivered && len(d.rejected) == 0}
 	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
 		switch {
@@ -187,18 +197,23 @@ func (a *applyCall) publish(accepted map[string]bool) {
 // result returns the errors of all changes that are not made.
 func (a *applyCall) result(ctx context.Context) error {
 	p := a.progress.Load()
-	var untried []error
+	return errors.Join(slices.Concat(p.errs, a.untriedErrors(ctx, p))...)
+}
+
+// untriedErrors returns why the untried changes were not sent.
+func (a *applyCall) untriedErrors(ctx context.Context, p *progress) []error {
 	switch {
-	case len(p.untried) == 0: // p.errs is complete
+	case len(p.untried) == 0:
+		return nil
 	case ctx.Err() != nil:
-		untried = []error{backend.Unfinished(ctx, opApply, a.zone, p.untried, len(a.all)-len(p.untried))}
-	case p.end == nil: // after a panic, which Apply reports
-	case p.noResults:
-		untried = []error{&backend.Error{Kind: kindOf(p.end), Op: opApply, Zone: a.zone, Err: p.end}}
-	default:
-		untried = a.errorsOf(p.untried, p.end)
+		finished := len(a.all) - len(p.untried)
+		return []error{backend.Unfinished(ctx, opApply, a.zone, p.untried, finished)}
+	case p.stopReason == nil: // the goroutine has panicked, which Apply reports
+		return nil
+	case p.noResults: // all changes are affected, so one error covers the zone
+		return []error{&backend.Error{Kind: kindOf(p.stopReason), Op: opApply, Zone: a.zone, Err: p.stopReason}}
 	}
-	return errors.Join(slices.Concat(p.errs, untried)...)
+	return a.errorsOf(p.untried, p.stopReason)
 }
 
 func (a *applyCall) errorsOf(changes []backend.Change, cause error) []error {

@@ -78,7 +78,7 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			b := open(t, chain.Config{URL: serve(t, p)})
 			err := b.Apply(t.Context(), zone, hosts(500))
 			names, kind := failed(err)
-			want := slices.Clone(bad)
+			want := slices.Clone(bad) // each fails together with its ownership record
 			for _, n := range bad {
 				want = append(want, "a-"+n)
 			}
@@ -95,7 +95,7 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 				t.Errorf("the requests were %v", got)
 			}
 
-			// The next call sends the invalid ones individually.
+			// The next call needs no search: it sends ten new hosts in one request, and each invalid host alone.
 			if names, _ := failed(b.Apply(t.Context(), zone, hosts(510))); !slices.Equal(names, want) {
 				t.Errorf("in the second call, the failed names are %q", names)
 			}
@@ -143,6 +143,7 @@ func TestManyRejectedRecordsDoNotBlockValidRecords(t *testing.T) {
 		return 0
 	}
 	b := open(t, chain.Config{URL: serve(t, p)})
+	// Each call continues the search of the last one. Requests returns only the requests since its last call.
 	for i := range 40 {
 		err := b.Apply(t.Context(), zone, hosts(300))
 		if err == nil {
@@ -262,9 +263,11 @@ func TestZeroTTLAcceptsThePeersTTL(t *testing.T) {
 
 func TestNamesOutsideTheFilterAreRejected(t *testing.T) {
 	t.Parallel()
+	const noHost = ""
+	// A host fails together with its ownership record, even if the filter excludes only one of the two.
 	for filter, excludedHost := range map[string]string{
 		`{"include":["zone.example"],"exclude":["h0001.zone.example"]}`:                       "h0001",
-		`{"include":[".zone.example"],"exclude":[".h0001.zone.example"]}`:                     "",
+		`{"include":[".zone.example"],"exclude":[".h0001.zone.example"]}`:                     noHost,
 		`{"regexInclude":"(a-)?h000[02]"}`:                                                    "h0001",
 		`{"regexInclude":"zone\\.example$","regexExclude":"^(a-)?h0001\\."}`:                  "h0001",
 		`{"regexExclude":"^(a-)?h0002\\."}`:                                                   "h0002",
@@ -278,7 +281,7 @@ func TestNamesOutsideTheFilterAreRejected(t *testing.T) {
 		want := []string{"a-" + excludedHost + ".zone.example", excludedHost + ".zone.example"}
 		isAsExpected := err == nil
 		wantRecords := 3 * recordsPerHost
-		if excludedHost != "" {
+		if excludedHost != noHost {
 			isAsExpected = kind == backend.Rejected && slices.Equal(names, want)
 			wantRecords -= recordsPerHost
 		}
@@ -313,6 +316,8 @@ func TestARecordCreatedByAnotherClientIsNotSentAgain(t *testing.T) {
 	if err := b.Apply(t.Context(), zone, hosts(3)); err == nil {
 		t.Fatal("no error")
 	}
+
+	// Now only h0004 is invalid, and the other client creates h0000 whenever one of our writes arrives.
 	p.Do(func() {
 		p.Refuse = refusing(400, "h0004.zone.example").Refuse
 		p.Replace = func(_ http.ResponseWriter, r *http.Request) bool {
@@ -321,7 +326,7 @@ func TestARecordCreatedByAnotherClientIsNotSentAgain(t *testing.T) {
 					p.Put(wire(*c.New))
 				}
 			}
-			return false
+			return false // the peer then handles the request as usual
 		}
 	})
 	names, kind := failed(b.Apply(t.Context(), zone, hosts(6)))

@@ -25,57 +25,82 @@ type attempts struct {
 
 // failure is the last error of a unit. The unit is not retried before until, unless other records are requested for it.
 type failure struct {
-	missing string // the desired records that did not exist; see unit.missing
+	missing string // the desired records that did not exist; see unit.describeMissing
 	err     error
 	times   int // the number of consecutive failures
 	until   time.Time
 }
 
-// noteFailures postpones the units that are still pending after a request, in two cases: the request was accepted but the listing does not
-// show their changes, or only one unit is left and the rejection took more than half of the timeout.
+// noteFailures updates the failures after a request with the sent units. The units that are still pending are postponed in two cases: the
+// request was accepted but the listing does not show their changes, or a single unit was rejected slowly.
 func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
-	left := a.remaining(sent)
-	notListed := errors.Is(err, errNotListed)
-	slowlyRejected := concernsRecord(err) && len(left) == 1 && took > a.backend.config.Timeout/2
 	for _, name := range sent {
-		if a.pending[name] == nil {
+		if isFinished := a.pending[name] == nil; isFinished {
 			delete(a.attempts.failures, name)
 		}
 	}
-	if !notListed && !slowlyRejected {
-		return
-	}
 
-	for _, name := range left {
-		u := a.pending[name]
-		f := a.attempts.failures[name]
-		// If many units fail, the cause is probably a rate limit. So a unit's delay then only grows if each attempt deletes records of it.
-		failedAgain := f.missing == u.missing() && notListed
-		rateLimited := failedAgain && len(left) > minChanges && !u.hasLostRecords(a.existing)
-		if !failedAgain || rateLimited {
-			f.times = 0
+	failed := a.remaining(sent)
+	slowlyRejected := concernsRecord(err) && len(failed) == 1 && took > a.backend.config.Timeout/2
+	switch {
+	case errors.Is(err, errNotListed):
+		for _, name := range failed {
+			u := a.pending[name]
+			times := a.earlierFailures(u, len(failed)) + 1
+			a.attempts.postponeUnit(u, err, times, a.delayOfUnlisted(u, took, times))
 		}
-		doublings := min(f.times, maxDoublings)
-		delay := min((delayFactor*took)<<doublings, maxDelay)
-		hasListedType := func(w write) bool { return a.backend.listsType(w.Key().Type) }
-		if notListed && !slices.ContainsFunc(u.writes, hasListedType) {
-			delay = unlistedDelay
-		}
-		if a.attempts.failures == nil {
-			a.attempts.failures = map[string]failure{}
-		}
-		a.attempts.failures[name] = failure{missing: u.missing(), err: err, times: f.times + 1, until: time.Now().Add(delay)}
+	case slowlyRejected:
+		const times = 1 // the delay after a rejection does not grow
+		a.attempts.postponeUnit(a.pending[failed[0]], err, times, failureBackoff(took, times))
 	}
 }
 
-// postpone reports the pending units that must not be sent again yet, and returns their names. They are no longer pending.
-func (a *applyCall) postpone(now time.Time) map[string]bool {
-	names := map[string]bool{}
+// earlierFailures returns how many earlier failures lengthen the delay of u, which is one of the failedUnits of a request.
+func (a *applyCall) earlierFailures(u *unit, failedUnits int) int {
+	last := a.attempts.failures[u.name]
+	if last.missing != u.describeMissing() {
+		return 0 // they were about other records
+	}
+	// If many units fail, the cause is probably a rate limit. The delay then only grows for a unit that loses records in each attempt.
+	isRateLimited := failedUnits > minChanges
+	if isRateLimited && !u.hasLostRecords(a.existing) {
+		return 0
+	}
+	return last.times
+}
+
+// delayOfUnlisted returns the delay of a unit that was accepted, but is missing in the listing.
+func (a *applyCall) delayOfUnlisted(u *unit, took time.Duration, times int) time.Duration {
+	hasListedType := func(w write) bool { return a.backend.listsType(w.Key().Type) }
+	if !slices.ContainsFunc(u.writes, hasListedType) {
+		return unlistedDelay
+	}
+	return failureBackoff(took, times)
+}
+
+// failureBackoff returns the delay after a number of consecutive failures. It doubles with each failure after the first.
+func failureBackoff(took time.Duration, times int) time.Duration {
+	doublings := min(times-1, maxDoublings)
+	return min((delayFactor*took)<<doublings, maxDelay)
+}
+
+func (a *attempts) postponeUnit(u *unit, err error, times int, delay time.Duration) {
+	if a.failures == nil {
+		a.failures = map[string]failure{}
+	}
+	a.failures[u.name] = failure{missing: u.describeMissing(), err: err, times: times, until: time.Now().Add(delay)}
+}
+
+// failPostponed adds errors for the pending units that must not be sent again yet, and returns their names. They are no longer pending.
+// It also forgets the failures whose delay ended long ago.
+func (a *applyCall) failPostponed(now time.Time) map[string]bool {
 	maps.DeleteFunc(a.attempts.failures, func(_ string, f failure) bool { return now.Sub(f.until) > maxDelay })
+
+	names := map[string]bool{}
 	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
 		f := a.attempts.failures[name]
-		if now.Before(f.until) && f.missing == u.missing() {
+		if now.Before(f.until) && f.missing == u.describeMissing() {
 			err := fmt.Errorf("%w; the next attempt is at %s", f.err, f.until.UTC().Format(time.DateTime+" MST"))
 			a.errs = append(a.errs, a.errorsOf(u.open(), err)...)
 			names[name] = true

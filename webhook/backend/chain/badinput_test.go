@@ -20,21 +20,21 @@ import (
 // maxErrorLength is the length in bytes up to which an error message counts as short.
 const maxErrorLength = 700
 
-// calls contains the methods of a backend, each with the request that the test changes.
+// calls maps each request of the protocol to a call of the backend that sends it.
 func calls() map[string]func(context.Context, *chain.Backend) error {
 	www := rrset("www.zone.example", "A", time.Minute, "192.0.2.1")
 	return map[string]func(context.Context, *chain.Backend) error{
 		"GET /": func(ctx context.Context, b *chain.Backend) error {
 			zones, err := b.Zones(ctx)
-			return noResult(len(zones), err)
+			return mentionResults(len(zones), err)
 		},
 		"GET /records": func(ctx context.Context, b *chain.Backend) error {
 			sets, err := b.List(ctx, zone)
-			return noResult(len(sets), err)
+			return mentionResults(len(sets), err)
 		},
 		"POST /adjustendpoints": func(ctx context.Context, b *chain.Backend) error {
 			sets, err := b.Adjust(ctx, zone, []backend.RRset{www})
-			return noResult(len(sets), err)
+			return mentionResults(len(sets), err)
 		},
 		"POST /records": func(ctx context.Context, b *chain.Backend) error {
 			return b.Apply(ctx, zone, []backend.Change{{New: &www}})
@@ -42,18 +42,23 @@ func calls() map[string]func(context.Context, *chain.Backend) error {
 	}
 }
 
-// noResult returns err, and adds to its text if the failed call has also returned n results.
-func noResult(n int, err error) error {
+// mentionResults returns err, and adds to its text if the failed call has also returned n results.
+func mentionResults(n int, err error) error {
 	if err != nil && n != 0 {
 		return fmt.Errorf("a result of %d together with %w", n, err)
 	}
 	return err
 }
 
-// misbehaving returns a peer with another response to one call.
-func misbehaving(call string, do http.HandlerFunc) *chaintest.Peer {
+func peerForZone() *chaintest.Peer {
 	p := chaintest.New()
 	p.Filter = `{"include":["zone.example"]}`
+	return p
+}
+
+// misbehaving returns a peer that lets do respond to one call, such as "GET /records".
+func misbehaving(call string, do http.HandlerFunc) *chaintest.Peer {
+	p := peerForZone()
 	p.Replace = func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method+" "+r.URL.Path != call {
 			return false
@@ -161,7 +166,7 @@ func TestAServerWithAnotherMediaTypeIsRejected(t *testing.T) {
 		b := open(t, chain.Config{URL: serve(t, p)})
 		for call, do := range calls() {
 			if call == "POST /adjustendpoints" {
-				continue // only follows a listing
+				continue // Adjust does not negotiate, so it does not see the media type
 			}
 			err := do(t.Context(), b)
 			if backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(), "Welcome") || !strings.Contains(err.Error(), "version=1") {
@@ -200,7 +205,8 @@ func TestResponsesAreReadUpToALimit(t *testing.T) {
 		endless(w, r)
 	}
 	for call, do := range calls() {
-		if call == "GET /" { // reaching the listing's limit takes long, and the code is the same
+		// An endless successful response is only tried for the negotiation. Listings use the same code, with a limit that takes long to reach.
+		if call == "GET /" {
 			b := open(t, chain.Config{URL: serve(t, misbehaving(call, endless))})
 			if err := do(t.Context(), b); backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), "longer than") {
 				t.Errorf("%s answered without end: %v", call, err)
@@ -222,12 +228,12 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 
 func TestConnectionErrorsAreClassified(t *testing.T) {
 	t.Parallel()
-	hanging := misbehaving("", nil)
+	hanging := peerForZone()
 	hanging.Replace = func(w http.ResponseWriter, r *http.Request) bool {
 		hang(w, r)
 		return true
 	}
-	resetting := misbehaving("", nil)
+	resetting := peerForZone()
 	resetting.Replace = func(http.ResponseWriter, *http.Request) bool { panic(http.ErrAbortHandler) }
 	plain := serve(t, chaintest.New())
 	secure := httptest.NewUnstartedServer(chaintest.New())
@@ -253,7 +259,7 @@ func TestConnectionErrorsAreClassified(t *testing.T) {
 			case "untrusted certificate":
 				want = backend.Denied
 			}
-			var all sync.WaitGroup // each one negotiates several times, with delays
+			var all sync.WaitGroup // the calls run concurrently, because failed negotiations are retried with delays
 			for call, do := range calls() {
 				b := open(t, c)
 				all.Go(func() {

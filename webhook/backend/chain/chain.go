@@ -32,7 +32,7 @@ type Backend struct {
 	client  *client
 	log     *slog.Logger
 	filters *listing.Cache[*filter]
-	records *listing.Cache[content] // runs one listing for all callers; see content
+	records *listing.Cache[content] // runs one listing for all callers; see recentListing
 
 	peer        *peer
 	background  *background
@@ -131,7 +131,7 @@ func (b *Backend) Close() error {
 // if the filter does not contain zones.
 func (b *Backend) Zones(ctx context.Context) ([]string, error) {
 	const op = "chain: negotiate"
-	b.filters.Changed(allZones)
+	b.filters.Changed(allZones) // discards the cached filter
 	f, err := b.filter(ctx)
 	if err != nil {
 		return nil, &backend.Error{Kind: kindOf(err), Op: op, Err: err}
@@ -153,22 +153,19 @@ func (b *Backend) filter(ctx context.Context) (*filter, error) {
 
 // filterFor returns the domain filter if it includes the zone. If a cached filter does not, it is requested again.
 func (b *Backend) filterFor(ctx context.Context, op, zone string) (*filter, error) {
-	_, cached := b.filters.Last(allZones)
-	for {
-		f, err := b.filter(ctx)
-		if err != nil {
-			return nil, &backend.Error{Kind: kindOf(err), Op: op, Zone: zone, Err: err}
-		}
-		err = f.checkZone(zone)
-		switch {
-		case err == nil:
-			return f, nil
-		case !cached:
-			return nil, &backend.Error{Kind: backend.Rejected, Op: op, Zone: zone, Err: err}
-		}
-		cached = false
-		b.filters.Changed(allZones)
+	_, wasCached := b.filters.Last(allZones)
+	f, err := b.filter(ctx)
+	if err == nil && wasCached && f.checkZone(zone) != nil {
+		b.filters.Changed(allZones) // discards the cached filter, because the zone may have been added since
+		f, err = b.filter(ctx)
 	}
+	if err != nil {
+		return nil, &backend.Error{Kind: kindOf(err), Op: op, Zone: zone, Err: err}
+	}
+	if err := f.checkZone(zone); err != nil {
+		return nil, &backend.Error{Kind: backend.Rejected, Op: op, Zone: zone, Err: err}
+	}
+	return f, nil
 }
 
 func (b *Backend) zoneState(name string) *zone {

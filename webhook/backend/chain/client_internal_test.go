@@ -47,7 +47,7 @@ func delayOnlyCall(slowCall string, delay time.Duration) func(string) time.Durat
 	}
 }
 
-// handled returns the response to a client's request, which differs slightly from a server's request.
+// handled passes a client's request to h, and returns the response. Like a server, it ensures that the request has a body and a path.
 func handled(h http.Handler, r *http.Request) *http.Response {
 	r = r.Clone(r.Context())
 	if r.Body == nil {
@@ -95,19 +95,20 @@ func openOn(t *testing.T, c Config, over http.RoundTripper) (*Backend, *seen) {
 // A sidecar may start a moment later.
 func TestNegotiationIsRepeated(t *testing.T) {
 	t.Parallel()
+	const refused = 0 // no status, because the connection is refused
 	for name, c := range map[string]struct {
-		answers  []int // 0: connection refused; the last one is repeated
+		answers  []int // the status for each request; the last one is repeated
 		want     []string
 		kind     backend.Kind
 		succeeds bool
 	}{
 		"up": {answers: []int{200}, want: []string{"negotiate ok"}, succeeds: true},
 		"up soon": {
-			answers:  []int{0, 503, 200},
+			answers:  []int{refused, 503, 200},
 			want:     []string{"negotiate no_answer", "negotiate failed", "negotiate ok"},
 			succeeds: true,
 		},
-		"down":           {answers: []int{0}, want: slices.Repeat([]string{"negotiate no_answer"}, 4), kind: backend.Temporary},
+		"down":           {answers: []int{refused}, want: slices.Repeat([]string{"negotiate no_answer"}, 4), kind: backend.Temporary},
 		"failing":        {answers: []int{500}, want: slices.Repeat([]string{"negotiate failed"}, 4), kind: backend.Temporary},
 		"denying":        {answers: []int{401}, want: []string{"negotiate denied"}, kind: backend.Denied},
 		"somewhere else": {answers: []int{404}, want: []string{"negotiate not_found"}, kind: backend.Rejected},
@@ -121,7 +122,7 @@ func TestNegotiationIsRepeated(t *testing.T) {
 					status := c.answers[min(n, len(c.answers)-1)]
 					n++
 					switch status {
-					case 0:
+					case refused:
 						return nil, errors.New("connection refused")
 					case 200:
 						return handled(p, r), nil
@@ -266,7 +267,8 @@ func TestApplyCallsAreSerialized(t *testing.T) {
 func TestARefusedSwapIsTriedAgainAfterAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		p.Jealous, p.CreatesFirst = true, true
+		p.CreatesFirst = true
+		p.Jealous = true // rejects a CNAME while the address exists, so the backend has to delete the address first
 		p.Refuse = func(e chaintest.Endpoint) int {
 			if e.RecordType == "CNAME" {
 				return http.StatusInternalServerError
@@ -290,15 +292,21 @@ func TestARefusedSwapIsTriedAgainAfterAWhile(t *testing.T) {
 			}
 		}
 
+		// The CNAME is rejected even after the deletion, and the address is restored.
 		swapAndExpect("A")
+
+		// The problem is gone, but the next attempt is postponed.
 		p.Do(func() { p.Refuse = nil })
 		swapAndExpect("A")
-		again, _ := openOn(t, Config{}, toPeer(p, immediately)) // after a restart
-		if err := again.Resume(b.State()); err != nil {
+
+		// It is still postponed after a restart.
+		restarted, _ := openOn(t, Config{}, toPeer(p, immediately))
+		if err := restarted.Resume(b.State()); err != nil {
 			t.Fatal(err)
 		}
-		b = again
+		b = restarted
 		swapAndExpect("A")
+
 		time.Sleep(firstDelay)
 		swapAndExpect("CNAME")
 	})
@@ -324,7 +332,7 @@ func TestRepairContinuesInTheBackground(t *testing.T) {
 			return 0
 		}
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2) // ends during the request
 		defer cancel()
 		if b.Apply(ctx, "zone.example", []backend.Change{{Old: address("www", "192.0.2.1"), New: address("www", "192.0.2.2")}}) == nil {
 			t.Error("no error")
@@ -344,14 +352,14 @@ func endpointForPeer(r *backend.RRset) chaintest.Endpoint {
 func TestRepairEndsIfTheRecordHasChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		p.ChangesPerMinute = 1
+		p.ChangesPerMinute = 1 // the address is created, and its ownership record exceeds the rate limit
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		www := address("www", "192.0.2.1")
 		owner := &backend.RRset{Key: backend.Key{Name: "a-www.zone.example", Type: "TXT"}, Values: []string{"owner"}}
 		if b.Apply(t.Context(), "zone.example", []backend.Change{{New: www, Unit: www.Name}, {New: owner, Unit: www.Name}}) == nil {
 			t.Error("no error")
 		}
-		p.Put(endpointForPeer(address("www", "198.51.100.1")))
+		p.Put(endpointForPeer(address("www", "198.51.100.1"))) // another program takes the name
 		time.Sleep(repairTime)
 		if held := p.Held(); len(held) != 1 || held[0].Targets[0] != "198.51.100.1" {
 			t.Errorf("the peer has %v, want only the other program's record", held)

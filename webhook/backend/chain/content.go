@@ -27,7 +27,7 @@ func (b *Backend) read(body []byte) (*records, error) {
 	r := &records{unreadable: map[backend.Key]string{}, byZone: map[string][]backend.RRset{}}
 	r.texts.byKey = map[backend.Key][]string{}
 	err := decodeEach(body, func(e *endpoint) {
-		set, err := e.rrset()
+		set, err := e.rrset() // set has its key even after an error
 		switch {
 		case !slices.Contains(b.limits.Types, set.Type):
 			// a type that is not supported, or an empty element
@@ -44,21 +44,26 @@ func (b *Backend) read(body []byte) (*records, error) {
 		return nil, err
 	}
 
-	slices.SortStableFunc(r.sets, func(x, y backend.RRset) int { return compareKeys(x.Key, y.Key) })
-	joined := r.sets[:0]
-	for _, set := range r.sets {
+	isPartlyUnreadable := func(set backend.RRset) bool { return r.unreadable[set.Key] != "" }
+	r.sets = slices.DeleteFunc(sortAndJoin(r.sets), isPartlyUnreadable)
+	return r, nil
+}
+
+// sortAndJoin sorts RRsets by key in place, and merges those with the same key.
+func sortAndJoin(sets []backend.RRset) []backend.RRset {
+	slices.SortStableFunc(sets, func(x, y backend.RRset) int { return compareKeys(x.Key, y.Key) })
+	joined := sets[:0]
+	for _, set := range sets {
 		if n := len(joined); n > 0 && joined[n-1].Key == set.Key {
 			joined[n-1] = join(joined[n-1], set)
 			continue
 		}
 		joined = append(joined, set)
 	}
-	// RRsets that are only partly readable are omitted.
-	r.sets = slices.DeleteFunc(joined, func(set backend.RRset) bool { return r.unreadable[set.Key] != "" })
-	return r, nil
+	return joined
 }
 
-// join merges two RRsets with the same key. The order does not matter.
+// join merges two RRsets with the same key, in any order. The result has the lower TTL, where 0 counts as not set.
 func join(a, b backend.RRset) backend.RRset {
 	values := slices.Concat(a.Values, b.Values)
 	slices.Sort(values)
@@ -85,8 +90,8 @@ func compareKeys(a, b backend.Key) int {
 	return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Type, b.Type), strings.Compare(a.SetID, b.SetID))
 }
 
-// warn logs the records that cannot be read, once for each reason.
-func (b *Backend) warn(ctx context.Context, unreadable map[backend.Key]string, last *records) {
+// warnOfUnreadable logs the records that cannot be read, once for each reason.
+func (b *Backend) warnOfUnreadable(ctx context.Context, unreadable map[backend.Key]string, last *records) {
 	for _, key := range slices.SortedFunc(maps.Keys(unreadable), compareKeys) {
 		if last == nil || last.unreadable[key] != unreadable[key] {
 			b.log.WarnContext(ctx, "a record of the other webhook cannot be read, so it is skipped and kept unchanged",
@@ -95,8 +100,8 @@ func (b *Backend) warn(ctx context.Context, unreadable map[backend.Key]string, l
 	}
 }
 
-// reuse keeps the last listing's slice for each unchanged zone, so that callers recognize that the zone has not changed.
-func (r *records) reuse(last *records) {
+// reuseZones keeps the last listing's slice for each unchanged zone, so that callers recognize that the zone has not changed.
+func (r *records) reuseZones(last *records) {
 	if last == nil {
 		return
 	}

@@ -51,29 +51,45 @@ func identical(x, y *backend.RRset) bool {
 // decideUnit determines the necessary writes of a unit, whose changes are made together or not at all. If one change is not allowed, it
 // returns an error for every change, and the unit has no writes.
 func (a *applyCall) decideUnit(u *unit) []*backend.Error {
-	u.writes = nil
-	var refused []*backend.Error
-	for i := range u.changes {
-		c := &u.changes[i]
-		current := a.existing.find(c.Key())
-		needed, kind, err := a.decideChange(c, current)
-		if errors.Is(err, backend.ErrConflict) && u.isHalfMade(c, current) {
-			needed, err = true, nil // the difference comes from our own earlier request
-		}
-		if err != nil {
-			refused = append(refused, &backend.Error{Kind: kind, Key: c.Key(), Err: err})
-		} else if needed {
-			u.writes = append(u.writes, write{*c, current})
-		}
-	}
+	refused := a.collectWrites(u)
 	if len(refused) == 0 {
 		refused = a.aliasConflicts(u)
 	}
 	if len(refused) == 0 {
 		return nil
 	}
-
 	u.writes = nil
+	return refuseOtherChanges(u, refused)
+}
+
+// collectWrites clamps the TTLs of a unit's changes, and sets u.writes to the necessary ones. It returns the errors of forbidden changes.
+func (a *applyCall) collectWrites(u *unit) (refused []*backend.Error) {
+	u.writes = nil
+	for i := range u.changes {
+		c := &u.changes[i]
+		a.clampTTL(c)
+		current := a.existing.find(c.Key())
+		needed, refusal := a.decideChange(u, c, current)
+		if refusal != nil {
+			refused = append(refused, refusal)
+		} else if needed {
+			u.writes = append(u.writes, write{*c, current})
+		}
+	}
+	return refused
+}
+
+// clampTTL replaces c.New, which belongs to the caller of Apply, by a copy with a TTL within the limits.
+func (a *applyCall) clampTTL(c *backend.Change) {
+	if c.New != nil {
+		clamped := *c.New
+		clamped.TTL = a.backend.limits.Clamp(clamped.TTL)
+		c.New = &clamped
+	}
+}
+
+// refuseOtherChanges appends an error for each change of a unit that has none yet. These errors name the first refused change.
+func refuseOtherChanges(u *unit, refused []*backend.Error) []*backend.Error {
 	first := refused[0]
 	for _, c := range u.changes {
 		if !slices.ContainsFunc(refused, func(e *backend.Error) bool { return e.Key == c.Key() }) {
@@ -95,30 +111,37 @@ func (a *applyCall) aliasConflicts(u *unit) (refused []*backend.Error) {
 	return refused
 }
 
-// decideChange reports whether a change needs a write, and clamps its TTL. kind classifies err, and has no meaning if err is nil.
-func (a *applyCall) decideChange(c *backend.Change, current *backend.RRset) (needed bool, kind backend.Kind, err error) {
+// decideChange reports whether a change of the unit u needs a write, or why it is not allowed.
+func (a *applyCall) decideChange(u *unit, c *backend.Change, current *backend.RRset) (needed bool, refusal *backend.Error) {
+	refuse := func(kind backend.Kind, err error) *backend.Error {
+		return &backend.Error{Kind: kind, Key: c.Key(), Err: err}
+	}
 	if c.New != nil {
-		wanted := *c.New
-		wanted.TTL = a.backend.limits.Clamp(wanted.TTL)
-		c.New = &wanted
-		if err := a.backend.limits.Check(a.zone, wanted); err != nil {
-			return false, backend.Rejected, err
+		if err := a.backend.limits.Check(a.zone, *c.New); err != nil {
+			return false, refuse(backend.Rejected, err)
 		}
 	}
 	if cause := a.existing.unreadable[c.Key()]; cause != "" {
-		return false, backend.Conflict, fmt.Errorf("the existing records cannot be read: %s; they are not changed", cause)
+		return false, refuse(backend.Conflict, fmt.Errorf("the existing records cannot be read: %s; they are not changed", cause))
 	}
 	if c.New != nil && a.backend.stored.accepts(current, c.New) {
-		return false, backend.Conflict, nil
+		return false, nil // an earlier write has shown that the service stores c.New as current
 	}
-	needed, err = backend.Decide(current, *c)
-	if needed && !a.filter.matches(c.Key().Name) {
-		return false, backend.Rejected, errors.New("the other webhook's domain filter excludes the name")
+
+	needed, err := backend.Decide(current, *c)
+	switch {
+	case needed && !a.filter.matches(c.Key().Name):
+		return false, refuse(backend.Rejected, errors.New("the other webhook's domain filter excludes the name"))
+	case errors.Is(err, backend.ErrConflict) && u.isHalfMade(c, current):
+		return true, nil // the difference comes from our own earlier request
+	case err != nil:
+		return false, refuse(backend.Conflict, err)
 	}
-	return needed, backend.Conflict, err
+	return needed, nil
 }
 
-// hasValidAlias reports whether a name with existing RRsets has no CNAME after the unit's writes, or nothing that excludes one.
+// hasValidAlias reports whether a name obeys the rule for CNAMEs after the unit's writes: if it has one, it has no other records. A CNAME
+// that the service flattens to addresses only excludes addresses.
 func hasValidAlias(u *unit, existing []backend.RRset, name string, flattened bool) bool {
 	existsAfter := map[backend.Key]bool{}
 	for _, r := range existing {

@@ -7,7 +7,8 @@ import (
 )
 
 // delivery sends units (named groups of changes or records that belong together) to a service that accepts or rejects a request as a whole.
-// It identifies the invalid units with a limited number of requests.
+// It identifies the invalid units with a limited number of requests: of a rejected request, it first sends three samples alone, to see
+// whether the service accepts anything. Then it halves the rest until single units are rejected.
 type delivery struct {
 	send func(units []string) error
 	// remaining returns the units that must still be sent, because services may apply a part of a rejected request. If nil, all remain.
@@ -21,9 +22,9 @@ type delivery struct {
 	singlesInARow  int  // how many of these requests had a single unit
 	delivered      bool // the service has accepted a change
 
-	rejected map[string]error // by unit: the error that concerns only this unit
-	suspects []string         // the units that were rejected alone
-	end      error            // why the delivery stopped early; nil if all units were sent
+	rejected   map[string]error // by unit: the error that concerns only this unit
+	suspects   []string         // the units that were rejected alone
+	stopReason error            // why the delivery stopped early; nil if all units were sent
 }
 
 // group contains units that are sent together, as far as they fit into a request.
@@ -60,57 +61,72 @@ var (
 // run sends all units: first the new units, then the groups of the last search, and then each suspect of that search alone.
 func (d *delivery) run(units []string, last search) (next search) {
 	d.rejected = map[string]error{}
-	unassigned := make(map[string]bool, len(units))
-	for _, u := range units {
-		unassigned[u] = true
-	}
-	assign := func(names []string) (assigned []string) {
-		for _, u := range names {
-			if unassigned[u] {
-				assigned = append(assigned, u)
-				unassigned[u] = false
-			}
-		}
-		return assigned
-	}
-
-	suspects := assign(last.suspects)
-	for _, g := range last.groups {
-		d.queue = append(d.queue, suspectedGroup(assign(g)))
-	}
-	d.queue = slices.Insert(d.queue, 0, group{units: assign(units)})
-
+	oldSuspects := d.fillQueue(units, last)
 	d.sendQueue()
-	next.suspects = d.sendSuspects(suspects)
-	next.suspects = append(next.suspects, d.suspects...)
-	for _, g := range d.queue {
-		if g.suspected && !errors.Is(d.end, errRejectsAll) { // the rejections of an outage say nothing about the units
-			next.groups = append(next.groups, g.units)
-		}
-	}
-	return next
+	untriedSuspects := d.sendSuspects(oldSuspects)
+	return search{groups: d.unsearchedGroups(), suspects: append(untriedSuspects, d.suspects...)}
 }
 
-// sendSuspects sends units individually, and returns those that it has not tried.
-func (d *delivery) sendSuspects(suspects []string) (rest []string) {
+// fillQueue queues one group with the units that are not part of the last search, and behind it the groups of that search. The suspects of
+// that search are returned instead of queued. Whatever is no longer in units is dropped.
+func (d *delivery) fillQueue(units []string, last search) (suspects []string) {
+	available := make(map[string]bool, len(units))
+	for _, u := range units {
+		available[u] = true
+	}
+	takeAvailable := func(names []string) (taken []string) {
+		for _, u := range names {
+			if available[u] {
+				taken = append(taken, u)
+				available[u] = false
+			}
+		}
+		return taken
+	}
+
+	suspects = takeAvailable(last.suspects)
+	for _, g := range last.groups {
+		d.queue = append(d.queue, suspectedGroup(takeAvailable(g)))
+	}
+	newUnits := takeAvailable(units)
+	d.queue = slices.Insert(d.queue, 0, group{units: newUnits})
+	return suspects
+}
+
+// unsearchedGroups returns the parts of rejected requests that are still in the queue.
+func (d *delivery) unsearchedGroups() (groups [][]string) {
+	if errors.Is(d.stopReason, errRejectsAll) {
+		return nil // the rejections of an outage say nothing about the units
+	}
+	for _, g := range d.queue {
+		if g.suspected {
+			groups = append(groups, g.units)
+		}
+	}
+	return groups
+}
+
+// sendSuspects sends units individually, and returns those that it has not tried. Once sampleSize of them are accepted, their earlier
+// rejections were probably caused by an outage, and the others are sent together.
+func (d *delivery) sendSuspects(suspects []string) (untried []string) {
 	accepted, rejected := 0, 0
-	for d.end == nil && len(suspects) > 0 {
+	for d.stopReason == nil && len(suspects) > 0 {
 		if rejected == suspectsAtATime {
-			d.end = errLater
+			d.stopReason = errLater
 			break
 		}
 		if d.delivered {
-			d.rejectedInARow = 0 // rejections of suspects are expected
+			d.rejectedInARow = 0 // rejections of suspects are expected, and no sign that the service rejects everything
 		}
-		n := 1
-		first := suspects[0]
+		batch := suspects[:1]
 		if accepted == sampleSize {
-			n = len(suspects) // the earlier rejections were probably caused by an outage
+			batch = suspects
 		}
-		d.queue = []group{suspectedGroup(suspects[:n])}
-		suspects = suspects[n:]
+		suspects = suspects[len(batch):]
+
+		d.queue = []group{suspectedGroup(batch)}
 		d.sendQueue()
-		if d.rejected[first] == nil {
+		if d.rejected[batch[0]] == nil {
 			accepted++
 		} else {
 			rejected++
@@ -121,7 +137,7 @@ func (d *delivery) sendSuspects(suspects []string) (rest []string) {
 
 // sendQueue sends groups until none is left, or further requests would fail, too.
 func (d *delivery) sendQueue() {
-	for d.end == nil && len(d.queue) > 0 {
+	for d.stopReason == nil && len(d.queue) > 0 {
 		g := d.queue[0]
 		g.units = d.stillOpen(g.units)
 		if len(g.units) == 0 {
@@ -129,14 +145,14 @@ func (d *delivery) sendQueue() {
 			continue
 		}
 		if d.rejections >= maxRejections {
-			d.end = errSearchEnded
+			d.stopReason = errSearchEnded
 			return
 		}
 		n := len(g.units)
 		if d.fit != nil {
 			n = d.fit(g.units)
 		}
-		d.queue[0].units = g.units[n:]
+		d.queue[0].units = g.units[n:] // what does not fit stays in the queue
 		g.units = g.units[:n]
 		d.sendGroup(g)
 	}
@@ -146,27 +162,34 @@ func (d *delivery) sendQueue() {
 func (d *delivery) sendGroup(g group) {
 	err := d.send(g.units)
 	left := d.stillOpen(g.units)
-	d.rejectedInARow++
-	if err == nil || len(left) < len(g.units) {
+	if madeProgress := err == nil || len(left) < len(g.units); madeProgress {
 		d.delivered = true
 		d.rejectedInARow = 0
 		d.singlesInARow = 0
+	} else {
+		d.rejectedInARow++
 	}
+
 	switch {
 	case err == nil:
 		return
-	case errors.Is(err, errNotListed): // the listing shows which units have failed
+	case errors.Is(err, errNotListed): // the listing shows which units have failed, so no search is needed
 		for _, u := range left {
 			d.rejected[u] = err
 		}
-		return
-	case !concernsRecord(err):
-		d.queue = slices.Insert(d.queue, 0, group{left, g.suspected})
-		d.end = err
-		return
+	case concernsRecord(err):
+		d.rejections++
+		d.narrowDown(left, g.suspected, err)
+	default: // the error is not about a unit, as after a timeout
+		d.queue = slices.Insert(d.queue, 0, group{units: left, suspected: g.suspected})
+		d.stopReason = err
 	}
+}
 
-	d.rejections++
+// narrowDown continues the search with the units that a rejected request has left. rejectedBefore means that they were also part of an
+// earlier rejected request.
+func (d *delivery) narrowDown(left []string, rejectedBefore bool, err error) {
+	mayBeOutage := !rejectedBefore || d.rejectedInARow > sampleSize
 	switch {
 	case len(left) == 0: // no unit is left to search
 	case len(left) == 1:
@@ -174,11 +197,11 @@ func (d *delivery) sendGroup(g group) {
 		d.suspects = append(d.suspects, left[0])
 		d.singlesInARow++
 		if d.rejectsAll() {
-			d.end = errRejectsAll
+			d.stopReason = errRejectsAll
 		}
-	case !g.suspected || d.rejectedInARow > sampleSize:
+	case mayBeOutage: // the samples show whether the service accepts anything
 		d.queue = slices.Insert(d.queue, 0, sample(left)...)
-	default: // at the end of the queue, so that large groups come first, and most units are applied early
+	default: // the halves go to the end of the queue, so that large groups come first, and most units are applied early
 		middle := len(left) / 2
 		d.queue = append(d.queue, suspectedGroup(left[:middle]), suspectedGroup(left[middle:]))
 	}
@@ -192,8 +215,10 @@ func (d *delivery) rejectsAll() bool {
 	if !d.delivered {
 		return true
 	}
-	// A service that has accepted changes may have reached its rate limit. Then only Apply stops, because its next call continues the search.
-	return d.remaining != nil && d.rejectedInARow > sampleSize
+	// A service that has accepted changes may have reached its rate limit. Apply then stops, because its next call continues the search.
+	// Adjust, which does not set remaining, has to finish the search in one call.
+	canContinueLater := d.remaining != nil
+	return canContinueLater && d.rejectedInARow > sampleSize
 }
 
 func (d *delivery) stillOpen(units []string) []string {

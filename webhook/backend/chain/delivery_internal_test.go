@@ -22,32 +22,32 @@ type fakeService struct {
 	refusedAs      error
 }
 
-func (p *fakeService) send(units []string) error {
-	p.requests++
-	p.largestRequest = max(p.largestRequest, len(units))
-	if p.failsAfter > 0 && p.requests > p.failsAfter {
+func (service *fakeService) send(units []string) error {
+	service.requests++
+	service.largestRequest = max(service.largestRequest, len(units))
+	if service.failsAfter > 0 && service.requests > service.failsAfter {
 		return errors.New("connection refused")
 	}
 	for i, u := range units {
-		if p.bad[u] {
-			if p.appliesPart {
-				p.apply(units[:i])
+		if service.bad[u] {
+			if service.appliesPart {
+				service.apply(units[:i])
 			}
-			return p.refusedAs
+			return service.refusedAs
 		}
 	}
-	p.apply(units)
+	service.apply(units)
 	return nil
 }
 
-func (p *fakeService) apply(units []string) {
+func (service *fakeService) apply(units []string) {
 	for _, u := range units {
-		p.made[u] = true
+		service.made[u] = true
 	}
 }
 
-func (p *fakeService) left(units []string) []string {
-	return slices.DeleteFunc(slices.Clone(units), func(u string) bool { return p.made[u] })
+func (service *fakeService) left(units []string) []string {
+	return slices.DeleteFunc(slices.Clone(units), func(u string) bool { return service.made[u] })
 }
 
 // With any invalid units and failures, each unit is applied, rejected or not tried. Only invalid ones are rejected, and the number of
@@ -59,7 +59,7 @@ func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 		for i := range rapid.IntRange(1, 400).Draw(t, "units") {
 			units = append(units, fmt.Sprint("u", i))
 		}
-		p := &fakeService{
+		service := &fakeService{
 			bad:         map[string]bool{},
 			made:        map[string]bool{},
 			appliesPart: rapid.Bool().Draw(t, "stops"),
@@ -67,12 +67,13 @@ func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 			refusedAs:   &statusError{status: rapid.SampledFrom([]int{http.StatusBadRequest, http.StatusInternalServerError}).Draw(t, "status")},
 		}
 		for _, u := range rapid.SliceOfDistinct(rapid.SampledFrom(units), rapid.ID).Draw(t, "bad") {
-			p.bad[u] = true
+			service.bad[u] = true
 		}
+		// An earlier search has left suspects, which may include a unit that is no longer requested.
 		suspected := rapid.SliceOfDistinct(rapid.SampledFrom(append(units, "gone")), rapid.ID).Draw(t, "suspected")
-		d := &delivery{send: p.send}
+		d := &delivery{send: service.send}
 		if rapid.Bool().Draw(t, "reads again") {
-			d.remaining = p.left
+			d.remaining = service.left
 		}
 		size := rapid.IntRange(1, 500).Draw(t, "size")
 		d.fit = func(units []string) int { return min(size, len(units)) }
@@ -80,18 +81,18 @@ func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 		d.run(units, search{suspects: suspected})
 		for _, u := range units {
 			refused := d.rejected[u] != nil
-			isWronglyRefused := refused && !p.bad[u]
-			isLost := !refused && d.end == nil && !p.made[u]
-			isWronglyMade := p.made[u] && p.bad[u]
+			isWronglyRefused := refused && !service.bad[u]
+			isLost := !refused && d.stopReason == nil && !service.made[u]
+			isWronglyMade := service.made[u] && service.bad[u]
 			if isWronglyRefused || isLost || isWronglyMade {
-				t.Fatalf("%s: bad %v, made %v, refused %v, end %v", u, p.bad[u], p.made[u], refused, d.end)
+				t.Fatalf("%s: bad %v, made %v, refused %v, end %v", u, service.bad[u], service.made[u], refused, d.stopReason)
 			}
 		}
-		if d.rejections > maxRejections || p.largestRequest > size {
-			t.Fatalf("%d rejected requests, the largest with %d of %d units", d.rejections, p.largestRequest, size)
+		if d.rejections > maxRejections || service.largestRequest > size {
+			t.Fatalf("%d rejected requests, the largest with %d of %d units", d.rejections, service.largestRequest, size)
 		}
-		if p.failsAfter == 0 && len(p.bad) == 0 && d.end != nil {
-			t.Fatalf("nothing is bad, but not all were sent: %v", d.end)
+		if service.failsAfter == 0 && len(service.bad) == 0 && d.stopReason != nil {
+			t.Fatalf("nothing is bad, but not all were sent: %v", d.stopReason)
 		}
 	})
 }
@@ -104,37 +105,38 @@ func TestRepeatedDeliveriesConverge(t *testing.T) {
 		for i := range rapid.IntRange(1, 300).Draw(t, "units") {
 			units = append(units, fmt.Sprint("u", i))
 		}
-		p := &fakeService{
+		service := &fakeService{
 			bad:         map[string]bool{},
 			made:        map[string]bool{},
 			appliesPart: rapid.Bool().Draw(t, "stops"),
 			refusedAs:   &statusError{status: http.StatusInternalServerError},
 		}
 		for _, u := range rapid.SliceOfNDistinct(rapid.SampledFrom(units), 0, 60, rapid.ID).Draw(t, "bad") {
-			p.bad[u] = true
+			service.bad[u] = true
 		}
 		calls := 40
 		if rapid.Bool().Draw(t, "slow") {
 			const callsPerBadUnit = 20
-			p.failsAfter = 1
-			calls += callsPerBadUnit * len(p.bad)
+			service.failsAfter = 1 // one request in each call
+			calls += callsPerBadUnit * len(service.bad)
 		}
 
 		var last search
 		for range calls {
-			p.requests = 0
-			d := &delivery{send: p.send, remaining: p.left}
-			last = d.run(p.left(units), last)
+			service.requests = 0
+			d := &delivery{send: service.send, remaining: service.left}
+			last = d.run(service.left(units), last)
 		}
 
+		// Each invalid unit must be isolated: as a suspect, or in a group that still waits for its request.
 		known := len(last.suspects)
 		for _, g := range last.groups {
 			if len(g) > 0 {
 				known++
 			}
 		}
-		if left := p.left(units); len(left) != len(p.bad) || known != len(p.bad) {
-			t.Fatalf("%d of %d units are left, %d are bad, %d known: %v", len(left), len(units), len(p.bad), known, last)
+		if left := service.left(units); len(left) != len(service.bad) || known != len(service.bad) {
+			t.Fatalf("%d of %d units are left, %d are bad, %d known: %v", len(left), len(units), len(service.bad), known, last)
 		}
 	})
 }

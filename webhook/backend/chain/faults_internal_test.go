@@ -33,16 +33,16 @@ func failFor(d time.Duration, typ string) func(chaintest.Endpoint) int {
 	}
 }
 
-// update adds a record to the peer, and returns its change to other values.
-func update(p *chaintest.Peer, old *backend.RRset, values ...string) []backend.Change {
+// prepareUpdate adds a record to the peer, and returns its change to other values.
+func prepareUpdate(p *chaintest.Peer, old *backend.RRset, values ...string) []backend.Change {
 	p.Put(endpointForPeer(old))
 	wanted := *old
 	wanted.Values = values
 	return []backend.Change{{Old: old, New: &wanted}}
 }
 
-// replaceByAlias adds an address with its ownership record to the peer, and returns the changes that replace it by a CNAME.
-func replaceByAlias(p *chaintest.Peer) []backend.Change {
+// prepareAliasSwap adds an address with its ownership record to the peer, and returns the changes that replace it by a CNAME.
+func prepareAliasSwap(p *chaintest.Peer) []backend.Change {
 	www := address("www", "192.0.2.1")
 	owner := record("a-www", "TXT", "owner")
 	p.Put(endpointForPeer(www))
@@ -67,14 +67,14 @@ func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
 			p := chaintest.New()
 			p.HidesErrors = true
 			p.RefuseWrite = failFor(c.failing, everyType)
-			changes := update(p, address("www", "192.0.2.1"), "192.0.2.1")
+			changes := prepareUpdate(p, address("www", "192.0.2.1"), "192.0.2.1") // the value stays the same
 			changes[0].New.TTL = time.Hour
 			b, _ := openOn(t, Config{}, toPeer(p, immediately))
 			for range 10 {
 				if err := b.Apply(t.Context(), testZone, changes); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(2 * time.Hour)
+				time.Sleep(2 * time.Hour) // longer than the delay before any repetition
 			}
 			hasNewTTL := func() bool { return p.Held()[0].RecordTTL == 3600 }
 			if got := len(p.Applied()); got != c.wantWrites || hasNewTTL() != c.wantsNewTTL {
@@ -84,12 +84,13 @@ func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
 	}
 }
 
+// An updated record is missing from the listings for 20 seconds. The backend must wait for it, instead of restoring it as lost.
 func TestALateListingDoesNotRestoreTheOldValue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
 		p.ListsAfter = 20 * time.Second
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
-		err := b.Apply(t.Context(), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2"))
+		err := b.Apply(t.Context(), testZone, prepareUpdate(p, address("www", "192.0.2.1"), "192.0.2.2"))
 		if held := p.Held(); err != nil || held[0].Targets[0] != "192.0.2.2" || p.Faults().Duplicates > 0 {
 			t.Errorf("got %v, and the peer has %v", err, held)
 		}
@@ -103,15 +104,24 @@ func TestTheLagOfListingsIsRemembered(t *testing.T) {
 		p.ListsAfter = 2 * time.Second
 		p.RefuseWrite = failFor(time.Hour, "AAAA")
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
-		for i, changes := range [][]backend.Change{
-			{{New: address("first", "192.0.2.1")}},
-			replaceByAlias(p),
-			{{New: address("a", "192.0.2.1")}, {New: address("b", "192.0.2.1")}, {New: record("c", "AAAA", "2001:db8::1")}},
+		for i, step := range []struct {
+			changes     []backend.Change
+			wantFailure bool
+		}{
+			{changes: []backend.Change{{New: address("first", "192.0.2.1")}}}, // the backend learns the lag
+			{changes: prepareAliasSwap(p)},
+			{
+				changes: []backend.Change{
+					{New: address("a", "192.0.2.1")},
+					{New: address("b", "192.0.2.1")},
+					{New: record("c", "AAAA", "2001:db8::1")}, // is rejected after a and b were created
+				},
+				wantFailure: true,
+			},
 		} {
-			err := b.Apply(t.Context(), testZone, changes)
+			err := b.Apply(t.Context(), testZone, step.changes)
 			failed := err != nil
-			wantFailure := i == 2 // only the last call has an AAAA record
-			if failed != wantFailure || p.Faults().Duplicates > 0 {
+			if failed != step.wantFailure || p.Faults().Duplicates > 0 {
 				t.Errorf("call %d: %v, or a record was created twice", i, err)
 			}
 		}
@@ -126,7 +136,7 @@ func TestTheOnlyRecordOfATypeIsRestored(t *testing.T) {
 		p.DeletesFirst = true
 		p.RefuseWrite = failFor(time.Minute, everyType)
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
-		err := b.Apply(t.Context(), testZone, update(p, record("www", "AAAA", "2001:db8::1"), "2001:db8::2"))
+		err := b.Apply(t.Context(), testZone, prepareUpdate(p, record("www", "AAAA", "2001:db8::1"), "2001:db8::2"))
 		time.Sleep(repairTime)
 		if held := p.Held(); err == nil || len(held) != 1 {
 			t.Errorf("got %v, and the peer has %v", err, held)
@@ -134,13 +144,14 @@ func TestTheOnlyRecordOfATypeIsRestored(t *testing.T) {
 	})
 }
 
+// A failed update loses the address, and starts a repair. Deleting the name must cancel that repair.
 func TestADeletedNameIsNotRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
 		p.DeletesFirst = true
 		p.RefuseWrite = failFor(time.Minute, "A")
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
-		changes := update(p, address("www", "192.0.2.1"), "192.0.2.2")
+		changes := prepareUpdate(p, address("www", "192.0.2.1"), "192.0.2.2")
 		if b.Apply(t.Context(), testZone, changes) == nil {
 			t.Error("no error")
 		}
@@ -152,17 +163,18 @@ func TestADeletedNameIsNotRestored(t *testing.T) {
 	})
 }
 
+// A failed update starts a repair that never succeeds. It must end finishTime after the leadership.
 func TestAFormerLeaderStopsRepairing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
 		p.DeletesFirst = true
 		p.RefuseWrite = failFor(time.Hour, everyType)
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
-		leading, stop := context.WithCancel(t.Context())
-		if b.Apply(leaderterm.With(t.Context(), leading), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2")) == nil {
+		leading, loseLeadership := context.WithCancel(t.Context())
+		if b.Apply(leaderterm.With(t.Context(), leading), testZone, prepareUpdate(p, address("www", "192.0.2.1"), "192.0.2.2")) == nil {
 			t.Error("no error")
 		}
-		stop()
+		loseLeadership()
 		time.Sleep(finishTime + time.Second)
 		p.Applied() // discards the requests so far
 		time.Sleep(repairTime)
@@ -176,9 +188,9 @@ func TestAFormerLeaderStopsRepairing(t *testing.T) {
 func TestCloseFinishesTheRunningChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, peers := chaintest.New(), new(Peers)
-		p.RequestTime = 12 * time.Second
-		p.RefuseWrite = failFor(time.Hour, "CNAME")
-		changes := replaceByAlias(p)
+		p.RequestTime = 12 * time.Second            // longer than the timeout, so Apply returns while the request is running
+		p.RefuseWrite = failFor(time.Hour, "CNAME") // so the deleted address must be restored before Close returns
+		changes := prepareAliasSwap(p)
 		for range 2 { // the old backend, then the new one
 			b, err := peers.New(Config{URL: "http://peer.invalid"}, nil, slog.New(slog.DiscardHandler))
 			if err != nil {

@@ -48,7 +48,7 @@ func (b *Backend) Refresh(ctx context.Context, zone string, _ []backend.Key) err
 	return err
 }
 
-// listSince returns the records of a zone. See content for since.
+// listSince returns the records of a zone. See recentListing for since.
 func (b *Backend) listSince(ctx context.Context, zone string, since time.Time) ([]backend.RRset, error) {
 	const op = "chain: list"
 	if ctx.Err() != nil {
@@ -57,45 +57,54 @@ func (b *Backend) listSince(ctx context.Context, zone string, since time.Time) (
 	if _, err := b.filterFor(ctx, op, zone); err != nil {
 		return nil, err
 	}
-	c, err := b.content(ctx, since)
+	c, err := b.recentListing(ctx, since)
 	if err != nil {
 		return nil, &backend.Error{Kind: kindOf(err), Op: op, Zone: zone, Err: err}
 	}
 	return c.zone(zone), nil
 }
 
-// content returns all records of the other webhook, from a listing after the last write. The listing is no older than since, unless a new
-// listing would take longer than ctx permits. Without this exception, a slow provider could never be read or written.
-func (b *Backend) content(ctx context.Context, since time.Time) (content, error) {
+// recentListing returns all records of the other webhook, from a listing after the last write. The listing is no older than since, unless a
+// new listing would take longer than ctx permits. Without this exception, a slow provider could never be read or written.
+func (b *Backend) recentListing(ctx context.Context, since time.Time) (content, error) {
 	now := time.Now()
 	last := b.lastListing.Load()
-	if last != nil && last.err == nil && last.writes == b.peer.writes.Load() {
-		if last.began.After(since) {
-			return last.content, nil
-		}
-		deadline, limited := ctx.Deadline()
-		timeNeeded := 2 * last.took // with a margin for a slower listing
-		cannotWait := limited && deadline.Sub(now) < timeNeeded
-		age := now.Sub(last.ended())
-		if cannotWait && age <= maxListingAge {
-			if age > maxListingAge/2 {
-				b.startListing(ctx)
-			}
-			return last.content, nil
-		}
+	isReusable := last != nil && last.err == nil && b.isAfterLastWrite(last.content)
+	if !isReusable {
+		return b.awaitListing(ctx, now, last)
+	}
+	if last.began.After(since) {
+		return last.content, nil
 	}
 
+	deadline, hasDeadline := ctx.Deadline()
+	timeNeeded := 2 * last.took // with a margin for a slower listing
+	canWait := !hasDeadline || deadline.Sub(now) >= timeNeeded
+	age := now.Sub(last.ended())
+	if canWait || age > maxListingAge {
+		return b.awaitListing(ctx, now, last)
+	}
+	if age > maxListingAge/2 {
+		b.startListing(ctx) // to replace the last listing before it is too old
+	}
+	return last.content, nil
+}
+
+func (b *Backend) isAfterLastWrite(c content) bool { return c.writes == b.peer.writes.Load() }
+
+// awaitListing waits for a listing that follows the last write, and ends no earlier than requestedAt. last may be nil.
+func (b *Backend) awaitListing(ctx context.Context, requestedAt time.Time, last *listResult) (content, error) {
 	lastFailed := last != nil && last.err != nil
 	for {
+		// Get may return a listing that an earlier caller has started. If that is outdated, the next Get starts a new one.
 		c, err := b.records.Get(ctx, allZones, b.list)
 		switch {
-		case err != nil && ctx.Err() != nil && lastFailed: // all callers may time out before they see last.err
+		case err != nil && ctx.Err() != nil && lastFailed:
+			// If listings only fail after their callers have timed out, the cause would otherwise never be reported.
 			return content{}, fmt.Errorf("%w; the previous listing failed: %w", err, last.err)
 		case err != nil:
 			return c, err
-		}
-		isCurrent := !c.ended().Before(now) && c.writes == b.peer.writes.Load()
-		if isCurrent {
+		case !c.ended().Before(requestedAt) && b.isAfterLastWrite(c):
 			return c, nil
 		}
 	}
@@ -142,8 +151,8 @@ func (b *Backend) requestRecords(ctx context.Context, last *records) (*records, 
 			b.listedTypes.Store(typ, true)
 		}
 	}
-	b.warn(ctx, next.unreadable, last)
-	next.reuse(last)
+	b.warnOfUnreadable(ctx, next.unreadable, last)
+	next.reuseZones(last)
 	return next, nil
 }
 

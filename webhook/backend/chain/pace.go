@@ -32,6 +32,7 @@ func (p pace) after(changes int, took time.Duration, made bool) pace {
 	if made && changes <= minChanges {
 		p.smallRequestTime = took
 	}
+	// affordable is the number of changes that would take as long as the goal, at the speed of this request.
 	growth := float64(p.goal()) / float64(max(took, time.Nanosecond))
 	affordable := int(min(growth, maxGrowth) * float64(changes))
 	switch {

@@ -2,6 +2,7 @@ package chain
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -12,9 +13,9 @@ import (
 // of the annotation instead.
 const cloudflareProxied = "cloudflare/proxied"
 
-// withoutUnread removes the properties that one of external-dns's own providers is known not to read. It would not list them, so the record
-// would always seem to differ. listed are the records of the zone.
-func (c Config) withoutUnread(r backend.RRset, listed []backend.RRset) backend.RRset {
+// withoutIgnoredProperties removes the properties that one of external-dns's own providers is known to ignore. It would not list them, so
+// the record would always seem to differ. listed are the records of the zone.
+func (c Config) withoutIgnoredProperties(r backend.RRset, listed []backend.RRset) backend.RRset {
 	r.Attrs = maps.Clone(r.Attrs)
 	maps.DeleteFunc(r.Attrs, func(name, _ string) bool { return c.isOfOtherProvider(name) || isSpelledDifferently(name, listed) })
 	if len(r.Attrs) == 0 {
@@ -25,8 +26,8 @@ func (c Config) withoutUnread(r backend.RRset, listed []backend.RRset) backend.R
 
 // isOfOtherProvider reports whether a property is meant for another provider than the one in the settings.
 func (c Config) isOfOtherProvider(property string) bool {
-	family, _, _ := strings.Cut(c.Provider, "-")
-	provider := intree.ProviderOf(property)
+	family, _, _ := strings.Cut(c.Provider, "-") // "aws" for aws-sd
+	provider := intree.ProviderOf(property)      // "aws" for aws/weight
 	return family != "" && provider != "" && provider != family
 }
 
@@ -36,18 +37,19 @@ func isSpelledDifferently(property string, listed []backend.RRset) bool {
 	if len(listed) == 0 || !isOfCloudflare {
 		return false
 	}
-	// Every record lists the property "proxied", so its name shows the provider's prefix.
-	hasOtherPrefix := false
-	for name := range listed[0].Attrs {
-		isProxied := name == cloudflareProxied || strings.HasSuffix(name, "/cloudflare-proxied")
-		if !isProxied {
-			continue
+	prefixes := cloudflarePrefixes(listed[0]) // any record will do
+	hasListedPrefix := slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(property, prefix) })
+	return len(prefixes) > 0 && !hasListedPrefix
+}
+
+// cloudflarePrefixes returns how the names of the provider's properties begin: with "cloudflare/", or in older releases for example with
+// "external-dns.alpha.kubernetes.io/cloudflare-". The property "proxied" shows this, because it is listed for every record.
+func cloudflarePrefixes(listed backend.RRset) []string {
+	prefixes := make([]string, 0, 1)
+	for name := range listed.Attrs {
+		if name == cloudflareProxied || strings.HasSuffix(name, "/cloudflare-proxied") {
+			prefixes = append(prefixes, strings.TrimSuffix(name, "proxied"))
 		}
-		prefix := strings.TrimSuffix(name, "proxied")
-		if strings.HasPrefix(property, prefix) {
-			return false
-		}
-		hasOtherPrefix = true
 	}
-	return hasOtherPrefix
+	return prefixes
 }

@@ -11,8 +11,9 @@ import (
 func TestPropertiesThatAProviderDoesNotReadAreRemoved(t *testing.T) {
 	const older = "external-dns.alpha.kubernetes.io/cloudflare-proxied"
 	for _, c := range []struct {
-		provider, listed string
-		want             []string
+		provider string
+		listed   string   // the property of an existing record, which shows how the provider spells it
+		want     []string // the requested properties that are kept
 	}{
 		{provider: "cloudflare", listed: cloudflareProxied, want: []string{cloudflareProxied}},
 		{provider: "cloudflare", listed: older, want: []string{older}},
@@ -20,7 +21,8 @@ func TestPropertiesThatAProviderDoesNotReadAreRemoved(t *testing.T) {
 		{provider: "", want: []string{"aws/weight", cloudflareProxied, older}},
 	} {
 		requested := backend.RRset{Attrs: map[string]string{"aws/weight": "1", cloudflareProxied: "true", older: "true"}}
-		got := Config{Provider: c.provider}.withoutUnread(requested, []backend.RRset{{Attrs: map[string]string{c.listed: "false"}}})
+		existing := []backend.RRset{{Attrs: map[string]string{c.listed: "false"}}}
+		got := Config{Provider: c.provider}.withoutIgnoredProperties(requested, existing)
 		if !slices.Equal(slices.Sorted(maps.Keys(got.Attrs)), c.want) {
 			t.Errorf("provider %q, which lists %q: got %v, want %v", c.provider, c.listed, got.Attrs, c.want)
 		}
@@ -35,7 +37,8 @@ func TestAFlattenedCNAMEOnlyExcludesAddresses(t *testing.T) {
 	}
 	for typ, want := range map[string]bool{"MX": true, "TXT": true, "A": false} {
 		existing := []backend.RRset{cname, {Key: backend.Key{Name: cname.Name, Type: typ}}}
-		if got := hasValidAlias(&unit{}, existing, cname.Name, limits.Flattens()); got != want {
+		noWrites := &unit{}
+		if got := hasValidAlias(noWrites, existing, cname.Name, limits.Flattens()); got != want {
 			t.Errorf("a CNAME beside %s is valid: %t, want %t", typ, got, want)
 		}
 	}

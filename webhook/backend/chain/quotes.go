@@ -35,8 +35,16 @@ const (
 	inQuotes
 )
 
-// spelling returns how existing values are sent. learned is what earlier requests have shown.
-func (t *listedTexts) spelling(learned spelling) spelling {
+func (s spelling) opposite() spelling {
+	if s == asListed {
+		return inQuotes
+	}
+	return asListed
+}
+
+// spellingToSend returns how existing values are sent. Proof in the listing comes first, then what was learned from earlier requests, and
+// last what the listing suggests.
+func (t *listedTexts) spellingToSend(learned spelling) spelling {
 	switch {
 	case t.anyQuoted:
 		return asListed
@@ -46,43 +54,54 @@ func (t *listedTexts) spelling(learned spelling) spelling {
 	return cmp.Or(learned, asListed)
 }
 
-// keep restores the listed spelling of the values that an update does not change. It does nothing if the provider may remove quotes,
-// because such a provider could split the values at their spaces.
-func (t *listedTexts) keep(key backend.Key, e endpoint) endpoint {
+// keepListedSpelling restores in e the listed spelling of the values that an update does not change.
+func (t *listedTexts) keepListedSpelling(key backend.Key, e endpoint) endpoint {
+	if !t.anyQuoted {
+		return e // the provider may remove quotes, and would then split a value without them at its spaces
+	}
 	for _, listed := range t.byKey[key] {
-		quoted := backend.QuoteText(backend.Text(listed))
-		if i := slices.Index(e.Targets, quoted); i >= 0 && t.anyQuoted {
+		ourSpelling := backend.QuoteText(backend.Text(listed))
+		if i := slices.Index(e.Targets, ourSpelling); i >= 0 {
 			e.Targets[i] = listed
 		}
 	}
 	return e
 }
 
-// learnSpelling notes whether the provider has removed the quotes of a record that a request has created.
+// learnSpelling reads the spelling from the listing after a request. New TXT values are always sent in quotes. If the request has created
+// one, and still no value is listed with quotes, the provider removes them.
 func (r *sentRequest) learnSpelling(texts *listedTexts) {
 	b := r.call.backend
 	createdText := func(w write) bool { return w.current == nil && texts.byKey[w.Key()] != nil }
-	if !texts.anyQuoted && slices.ContainsFunc(r.writes, createdText) {
-		b.spelling = cmp.Or(b.spelling, inQuotes)
+	removesQuotes := !texts.anyQuoted && slices.ContainsFunc(r.writes, createdText)
+	if removesQuotes && b.spelling == unknownSpelling {
+		b.spelling = inQuotes
 	}
 }
 
-// tryOtherSpelling retries units (changes that are made together) with the other quoting of their old TXT values, if an accepted request
-// has left these values in the zone and the quoting may be the cause.
+// onlyChangesExistingText reports whether each remaining write of the unit updates or deletes a TXT record.
+func (u *unit) onlyChangesExistingText() bool {
+	for _, w := range u.writes {
+		if w.Key().Type != "TXT" || w.current == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// tryOtherSpelling handles a request that was accepted, but whose units (changes that are made together) are not all in the listing. The
+// provider may not have found the old TXT values in the used spelling, so they are sent again in the other one, which is kept if it works.
+// The error is errNotListed if units are still missing.
 func (a *applyCall) tryOtherSpelling(ctx context.Context, names []string, used spelling) error {
-	hasNoOldText := func(w write) bool { return w.Key().Type != "TXT" || w.current == nil }
-	failedForOtherReason := func(name string) bool { return slices.ContainsFunc(a.pending[name].writes, hasNoOldText) }
-	left := slices.DeleteFunc(a.remaining(names), failedForOtherReason)
-	if a.existing.texts.anyQuoted || len(left) == 0 {
+	textUnits := slices.DeleteFunc(a.remaining(names), func(name string) bool { return !a.pending[name].onlyChangesExistingText() })
+	isSpellingProven := a.existing.texts.anyQuoted
+	if isSpellingProven || len(textUnits) == 0 {
 		return errNotListed
 	}
 
 	before := a.backend.spelling
-	a.backend.spelling = asListed
-	if used == asListed {
-		a.backend.spelling = inQuotes
-	}
-	if err := a.write(ctx, ctx, left, everyWrite); err != nil {
+	a.backend.spelling = used.opposite()
+	if err := a.finishUnits(ctx, textUnits); err != nil {
 		a.backend.spelling = before
 		return err
 	}

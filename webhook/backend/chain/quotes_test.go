@@ -28,7 +28,6 @@ func (p *textProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w.Header().Set("Content-Type", chaintest.MediaType)
-	var c chaintest.Changes
 	switch {
 	case r.URL.Path == "/":
 		fmt.Fprint(w, "{}")
@@ -38,19 +37,27 @@ func (p *textProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			all = append(all, chaintest.Endpoint{DNSName: "t." + zone, RecordType: "TXT", Targets: []string{value}})
 		}
 		_ = json.NewEncoder(w).Encode(all)
-	case json.NewDecoder(r.Body).Decode(&c) == nil:
-		old := p.stored(append(c.Delete, c.UpdateOld...))
-		p.held = slices.DeleteFunc(p.held, func(v string) bool { return slices.Contains(old, v) })
-		p.held = append(p.held, p.stored(c.UpdateNew)...)
-		if i := slices.Index(p.held, `"refused"`); i >= 0 { // the only value that this service rejects
-			p.held = slices.Delete(p.held, i, i+1)
-			w.WriteHeader(http.StatusInternalServerError)
-			return
+	default:
+		var c chaintest.Changes
+		if json.NewDecoder(r.Body).Decode(&c) == nil {
+			w.WriteHeader(p.apply(c))
 		}
-		w.WriteHeader(http.StatusNoContent)
 	}
 }
 
+// apply removes the old values that it finds, and adds the new values. It fails for the value "refused", but makes the other changes.
+func (p *textProvider) apply(c chaintest.Changes) (status int) {
+	old := p.stored(append(c.Delete, c.UpdateOld...))
+	p.held = slices.DeleteFunc(p.held, func(v string) bool { return slices.Contains(old, v) })
+	p.held = append(p.held, p.stored(c.UpdateNew)...)
+	if i := slices.Index(p.held, `"refused"`); i >= 0 {
+		p.held = slices.Delete(p.held, i, i+1)
+		return http.StatusInternalServerError
+	}
+	return http.StatusNoContent
+}
+
+// stored returns the targets of the endpoints in the form in which the provider stores them.
 func (p *textProvider) stored(endpoints []chaintest.Endpoint) (values []string) {
 	for _, e := range endpoints {
 		for _, target := range e.Targets {
@@ -70,13 +77,18 @@ func (p *textProvider) stored(endpoints []chaintest.Endpoint) (values []string) 
 func TestExistingTXTValuesAreSentAsTheProviderFindsThem(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		parses             bool
-		held, values, want []string
+		parses      bool
+		held        []string // what the provider stores before the change
+		values      []string // the requested values; without any, the record is deleted
+		want        []string // what the provider stores afterwards
+		wantFailure bool
 	}{
-		"update":           {held: []string{"a b"}, values: []string{"c d"}, want: []string{`"c d"`}},
-		"delete":           {held: []string{"a b", `"a b"`, `"c" "d"`}},
-		"keep":             {held: []string{"a b", `"x"`}, values: []string{"a b", "y"}, want: []string{"a b", `"y"`}},
-		"refused":          {held: []string{`"a"`, `"spf"`}, values: []string{"a", "refused"}, want: []string{`"a"`, `"spf"`}},
+		"update": {held: []string{"a b"}, values: []string{"c d"}, want: []string{`"c d"`}},
+		"delete": {held: []string{"a b", `"a b"`, `"c" "d"`}},
+		"keep":   {held: []string{"a b", `"x"`}, values: []string{"a b", "y"}, want: []string{"a b", `"y"`}},
+		"refused": { // the value spf is deleted, and restored when its replacement fails
+			held: []string{`"a"`, `"spf"`}, values: []string{"a", "refused"}, want: []string{`"a"`, `"spf"`}, wantFailure: true,
+		},
 		"update in quotes": {parses: true, held: []string{"a b", "x y"}, values: []string{"a b", "c d"}, want: []string{"a b", "c d"}},
 		"delete in quotes": {parses: true, held: []string{"a b"}},
 	} {
@@ -94,8 +106,7 @@ func TestExistingTXTValuesAreSentAsTheProviderFindsThem(t *testing.T) {
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			failed := err != nil
-			wantFailure := name == "refused"
-			if failed != wantFailure || !slices.Equal(p.held, c.want) {
+			if failed != c.wantFailure || !slices.Equal(p.held, c.want) {
 				t.Errorf("got %v, and the service has %q, want %q", err, p.held, c.want)
 			}
 		})

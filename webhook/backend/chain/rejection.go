@@ -23,18 +23,18 @@ const maxDoublings = 10
 
 // isPostponed reports whether it is too early for another attempt. During each attempt, resolvers may cache that the name does not
 // exist. So the delay is doubled each time, up to a week.
-func (r rejection) isPostponed(wants string, now time.Time) bool {
+func (r rejection) isPostponed(desiredRecords string, now time.Time) bool {
 	repetitions := max(r.Times-1, 0)
 	doublings := min(repetitions, maxDoublings)
-	return r.Wants == wants && now.Sub(r.At) < firstDelay<<doublings
+	return r.Wants == desiredRecords && now.Sub(r.At) < firstDelay<<doublings
 }
 
 // next returns the state after another rejection.
-func (r rejection) next(wants string, now time.Time) rejection {
-	if r.Wants != wants {
+func (r rejection) next(desiredRecords string, now time.Time) rejection {
+	if r.Wants != desiredRecords {
 		r.Times = 0
 	}
-	return rejection{Wants: wants, At: now, Times: r.Times + 1}
+	return rejection{Wants: desiredRecords, At: now, Times: r.Times + 1}
 }
 
 type rejectionStore struct {
@@ -60,6 +60,8 @@ func (r *rejectionStore) set(unit string, latest rejection) {
 		delete(r.units, unit)
 	}
 }
+
+func (r *rejectionStore) remove(unit string) { r.set(unit, rejection{}) }
 
 // retention is how long a rejection is stored: twice the maximum backoff.
 const retention = 2 * (firstDelay << maxDoublings)

@@ -30,8 +30,8 @@ type unitRepair struct {
 	others  map[backend.Key]*backend.RRset
 }
 
-// repair returns the repair of the pending units.
-func (a *applyCall) repair() *repair {
+// registerRepair determines the repair of the pending units, and notes it in the state of the zone, where later calls can cancel it.
+func (a *applyCall) registerRepair() *repair {
 	r := &repair{call: a}
 	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
@@ -52,7 +52,7 @@ func (a *applyCall) repair() *repair {
 	return r
 }
 
-// cancelRepairs ends the earlier repairs of names that are now deleted.
+// cancelRepairs ends the earlier repairs of names that this call deletes, and forgets the repairs that have ended.
 func (a *applyCall) cancelRepairs() {
 	repairing := a.backend.zoneState(a.zone).repairing
 	maps.DeleteFunc(repairing, func(name string, r *repair) bool {
@@ -60,17 +60,19 @@ func (a *applyCall) cancelRepairs() {
 			return true
 		}
 		u := a.pending[name]
-		return u != nil && u.desired() == ""
+		onlyDeletes := u != nil && u.describeDesired() == ""
+		return onlyDeletes
 	})
 }
 
 // repairs returns the changes after which the name of a partly applied unit has records again, each with an ownership record.
 func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
-	if u.replaced == nil || !slices.ContainsFunc(u.changes, isRecord) {
+	wasSent := u.replaced != nil
+	if !wasSent || !slices.ContainsFunc(u.changes, isRecord) {
 		return nil
 	}
 	onlyOwnershipLeft := !slices.ContainsFunc(u.writes, func(w write) bool { return isRecord(w.Change) })
-	if onlyOwnershipLeft {
+	if onlyOwnershipLeft { // the records themselves are as desired, so the unit is completed instead of undone
 		for _, w := range u.writes {
 			changes = append(changes, backend.Change{Old: w.current, New: w.New, Unit: w.Unit})
 		}
@@ -85,6 +87,11 @@ type partialResult struct {
 	hasWanted map[string]bool // names with one of the wanted records
 	created   bool            // a new record exists, other than an ownership record
 	undeleted bool            // a record to be deleted still exists, other than an ownership record
+}
+
+// lacksReplacement reports whether records are wanted for a name, and none of them exists.
+func (r partialResult) lacksReplacement(name string) bool {
+	return r.wanted[name] && !r.hasWanted[name]
 }
 
 func (u *unit) resultIn(existing existingRecords) partialResult {
@@ -112,32 +119,32 @@ func (u *unit) resultIn(existing existingRecords) partialResult {
 // restorations returns the changes that restore the lost records of a unit, and add its missing ownership records.
 func (u *unit) restorations(existing existingRecords) (changes []backend.Change) {
 	result := u.resultIn(existing)
-	needsOwners := result.undeleted
-	var owners []backend.Change
+	hasOldRecords := result.undeleted
+	var oldOwners []backend.Change
 	for _, c := range u.changes {
 		before := u.replaced[c.Key()]
 		current := existing.find(c.Key())
-		restore := backend.Change{New: before, Unit: c.Unit}
+		restore := backend.Change{Old: current, New: before, Unit: c.Unit}
 		switch {
-		case current != nil:
+		case current != nil: // the RRset exists, but may have lost values
 			if hasLostText(before, current, c.New) {
-				changes = append(changes, backend.Change{Old: current, New: before, Unit: c.Unit})
+				changes = append(changes, restore)
 			}
-		case before == nil:
+		case before == nil: // nothing was lost, but a new record may lack its ownership record
 			if c.New != nil && isOwnership(c) && result.created {
 				changes = append(changes, backend.Change{New: c.New, Unit: c.Unit})
 			}
-		case c.New != nil:
+		case c.New != nil: // an update has deleted the old RRset, and has not created the new one
 			changes = append(changes, restore)
-		case isOwnership(c):
-			owners = append(owners, restore)
-		case result.wanted[before.Name] && !result.hasWanted[before.Name]: // it was deleted for a record of another type
+		case isOwnership(c): // deleted as requested, but still needed if an old record remains or is restored
+			oldOwners = append(oldOwners, restore)
+		case result.lacksReplacement(before.Name): // deleted as requested, for example an address for a CNAME that was then rejected
 			changes = append(changes, restore)
-			needsOwners = true
+			hasOldRecords = true
 		}
 	}
-	if needsOwners {
-		changes = append(changes, owners...)
+	if hasOldRecords {
+		changes = append(changes, oldOwners...)
 	}
 	return changes
 }
@@ -148,12 +155,12 @@ func hasLostText(before, now, wanted *backend.RRset) bool {
 	if before == nil || now == nil || wanted == nil || now.Type != "TXT" {
 		return false
 	}
-	hasMore := func(x, y *backend.RRset) bool {
+	hasValueNotIn := func(x, y *backend.RRset) bool {
 		return slices.ContainsFunc(x.Values, func(value string) bool { return !slices.Contains(y.Values, value) })
 	}
-	lostOld := hasMore(before, now)
-	lacksWanted := hasMore(wanted, now)
-	gainedNew := hasMore(now, before)
+	lostOld := hasValueNotIn(before, now)
+	lacksWanted := hasValueNotIn(wanted, now)
+	gainedNew := hasValueNotIn(now, before)
 	return lostOld && lacksWanted && !gainedNew
 }
 
@@ -164,17 +171,18 @@ func (r *repair) try(background context.Context, since time.Time) {
 	}
 	b := r.call.backend
 	zone := r.call.zone
-	listing, err := b.content(background, since)
+	listing, err := b.recentListing(background, since)
 	r.err = err
 	if err != nil {
 		return
 	}
 
 	existing := listing.in(zone)
-	var changes []backend.Change
 	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool {
-		return b.zoneState(zone).repairing[u.name] == nil || u.isOutdated(existing)
+		isCanceled := b.zoneState(zone).repairing[u.name] == nil
+		return isCanceled || u.isOutdated(existing)
 	})
+	var changes []backend.Change
 	for _, u := range r.units {
 		changes = append(changes, u.changes...)
 	}
@@ -189,16 +197,17 @@ func (r *repair) try(background context.Context, since time.Time) {
 
 // keepRetryable removes the units for which the last attempt had no temporary error.
 func (r *repair) keepRetryable() {
-	again := map[backend.Key]bool{} // the zero key means all changes
+	isTemporary := map[backend.Key]bool{}
 	for _, e := range backend.Errors(r.err) {
 		for _, key := range append(e.Rest, e.Key) {
-			again[key] = e.Kind == backend.Temporary
+			isTemporary[key] = e.Kind == backend.Temporary
 		}
 	}
-	if again[backend.Key{}] {
+	wholeZone := backend.Key{}
+	if isTemporary[wholeZone] {
 		return
 	}
-	isRetryable := func(c backend.Change) bool { return again[c.Key()] }
+	isRetryable := func(c backend.Change) bool { return isTemporary[c.Key()] }
 	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool { return !slices.ContainsFunc(u.changes, isRetryable) })
 }
 

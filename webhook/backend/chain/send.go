@@ -32,62 +32,83 @@ var errNotListed = errors.New("the other webhook has accepted the change, but it
 // send sends the writes of the named units (changes that are made together), and compares all pending units with the new listing. It does
 // not begin after ctx has ended.
 func (a *applyCall) send(ctx, background context.Context, names []string) (err error) {
-	a.publish(nil)
+	a.storeProgress()
 	began := time.Now()
 	defer func() { a.noteFailures(names, err, time.Since(began)) }()
-	if u := a.onlyAlias(names); u != nil && slices.Contains(a.attempts.search.suspects, u.name) {
-		return a.deleteFirst(ctx, background, u)
-	}
 
-	aliases := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !a.pending[name].changesAlias() })
-	used := a.existing.texts.spelling(a.backend.spelling)
-	err = a.write(ctx, background, names, everyWrite)
-	if errors.Is(err, errNotListed) {
-		err = a.tryOtherSpelling(background, names, used)
+	rejectedEarlier := a.attempts.search.suspects
+	if a.mayDeleteFirst(names) && slices.Contains(rejectedEarlier, names[0]) {
+		return a.deleteFirst(ctx, background, a.pending[names[0]])
 	}
-	if errors.Is(err, errNotListed) && len(a.remaining(aliases)) > 0 {
-		// If a CNAME replaces an address, providers that create before they delete silently lose the CNAME.
-		err = a.write(background, background, aliases, everyWrite)
-		if err == nil && len(a.remaining(names)) > 0 {
-			err = errNotListed
-		}
-	}
-
-	if u := a.onlyAlias(a.remaining(names)); u != nil && concernsRecord(err) && ctx.Err() == nil {
-		return a.deleteFirst(ctx, background, u)
+	err = a.writeAndRetryUnlisted(ctx, background, names)
+	if left := a.remaining(names); a.mayDeleteFirst(left) && concernsRecord(err) && ctx.Err() == nil {
+		return a.deleteFirst(ctx, background, a.pending[left[0]])
 	}
 	return err
 }
 
+// writeAndRetryUnlisted writes the units. If they are accepted but not listed, it tries the remedies for two known causes.
+func (a *applyCall) writeAndRetryUnlisted(ctx, background context.Context, names []string) error {
+	aliases := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !a.pending[name].changesAlias() })
+	usedSpelling := a.existing.texts.spellingToSend(a.backend.spelling)
+	err := a.write(ctx, background, names, everyWrite)
+	if !errors.Is(err, errNotListed) {
+		return err
+	}
+
+	// Some providers only find an old TXT value with quotes, and others only without.
+	err = a.tryOtherSpelling(background, names, usedSpelling)
+	if !errors.Is(err, errNotListed) || len(a.remaining(aliases)) == 0 {
+		return err
+	}
+
+	// If a CNAME replaces an address, providers that create before they delete silently lose the CNAME. By now, the address is gone.
+	if err := a.finishUnits(background, aliases); err != nil {
+		return err
+	}
+	if len(a.remaining(names)) > 0 {
+		return errNotListed
+	}
+	return nil
+}
+
+// finishUnits sends the remaining writes of units that were begun, even if the caller of Apply has returned.
+func (a *applyCall) finishUnits(background context.Context, names []string) error {
+	return a.write(background, background, names, everyWrite)
+}
+
 func everyWrite(write) bool { return true }
 
-// onlyAlias returns the only unit of a list if deleteFirst may be tried for it, and otherwise nil.
-func (a *applyCall) onlyAlias(names []string) *unit {
+func onlyDeletions(w write) bool { return w.New == nil }
+
+// mayDeleteFirst reports whether names has a single unit, which changes between a CNAME and other records, and is not postponed.
+func (a *applyCall) mayDeleteFirst(names []string) bool {
 	if len(names) != 1 {
-		return nil
+		return false
 	}
 	u := a.pending[names[0]]
-	if !u.changesAlias() || a.backend.zoneState(a.zone).rejections.get(u.name).isPostponed(u.desired(), time.Now()) {
-		return nil
+	if !u.changesAlias() {
+		return false
 	}
-	return u
+	lastRejection := a.backend.zoneState(a.zone).rejections.get(u.name)
+	return !lastRejection.isPostponed(u.describeDesired(), time.Now())
 }
 
 // deleteFirst makes a rejected change between a CNAME and other records in two requests. Some services do not accept a CNAME beside the
 // records that it replaces, and their providers create before they delete. The name has no answer between the requests. So if the second
 // one is rejected, too, this is only tried again after a delay, or if other records are requested.
 func (a *applyCall) deleteFirst(ctx, background context.Context, u *unit) error {
-	if err := a.write(ctx, background, []string{u.name}, func(w write) bool { return w.New == nil }); err != nil {
+	if err := a.write(ctx, background, []string{u.name}, onlyDeletions); err != nil {
 		return err
 	}
 	// The records are deleted now, so the second request is sent even if ctx has ended.
-	err := a.write(background, background, []string{u.name}, everyWrite)
+	err := a.finishUnits(background, []string{u.name})
 	rejections := a.backend.zoneState(a.zone).rejections
-	next := rejection{}
-	if err != nil {
-		next = rejections.get(u.name).next(u.desired(), time.Now())
+	if err == nil {
+		rejections.remove(u.name)
+		return nil
 	}
-	rejections.set(u.name, next)
+	rejections.set(u.name, rejections.get(u.name).next(u.describeDesired(), time.Now()))
 	return err
 }
 
@@ -95,16 +116,7 @@ func (a *applyCall) deleteFirst(ctx, background context.Context, u *unit) error 
 // rejected request, continue after their response, or report no errors at all. The next request also needs that listing: without it, some
 // providers reject everything, and others create records twice.
 func (a *applyCall) write(ctx, background context.Context, names []string, selected func(write) bool) error {
-	r := &sentRequest{call: a, awaited: map[string]bool{}}
-	for _, name := range a.remaining(names) {
-		u := a.pending[name]
-		r.awaited[name] = !u.changesAlias()
-		for _, w := range u.writes {
-			if selected(w) {
-				r.writes = append(r.writes, w)
-			}
-		}
-	}
+	r := a.newRequest(names, selected)
 	if len(r.writes) == 0 {
 		return nil
 	}
@@ -112,14 +124,14 @@ func (a *applyCall) write(ctx, background context.Context, names []string, selec
 	if err := r.post(ctx, background); err != nil {
 		return err
 	}
-	if r.err == nil {
-		a.publish(r.awaited)
+	if r.wasAccepted() {
+		a.storeProgressAssuming(r.awaited)
 	}
 	if err := r.awaitResult(background); err != nil {
 		return err
 	}
 	if mayContinue(r.err) {
-		r.took = time.Since(r.began)
+		r.took = time.Since(r.began) // without a response, only the listings have shown when the request ended
 	}
 
 	made := len(r.open()) == 0
@@ -127,7 +139,7 @@ func (a *applyCall) write(ctx, background context.Context, names []string, selec
 	switch {
 	case made:
 		return nil
-	case r.err == nil:
+	case r.wasAccepted():
 		return errNotListed
 	}
 	return r.err
@@ -144,6 +156,23 @@ type sentRequest struct {
 	err   error // nil if the request was accepted
 }
 
+// newRequest returns a request with the selected writes of those units that are still pending.
+func (a *applyCall) newRequest(names []string, selected func(write) bool) *sentRequest {
+	r := &sentRequest{call: a, awaited: map[string]bool{}}
+	for _, name := range a.remaining(names) {
+		u := a.pending[name]
+		r.awaited[name] = !u.changesAlias()
+		for _, w := range u.writes {
+			if selected(w) {
+				r.writes = append(r.writes, w)
+			}
+		}
+	}
+	return r
+}
+
+func (r *sentRequest) wasAccepted() bool { return r.err == nil }
+
 // post sends the request and waits for the response until background ends. It returns an error if ctx ends before the request is sent.
 func (r *sentRequest) post(ctx, background context.Context) error {
 	b := r.call.backend
@@ -153,6 +182,7 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 		return err
 	}
 	defer end()
+	// If the response is overdue, the caller of Apply returns, and this goroutine continues to wait.
 	timer := time.AfterFunc(timeout, func() { r.call.stop(stillWriting(timeout)) })
 	defer timer.Stop()
 	for _, w := range r.writes {
@@ -174,8 +204,9 @@ func (r *sentRequest) quietTime() time.Duration {
 	switch {
 	case mayContinue(r.err):
 		return quietTimeouts * timeout
-	case r.err != nil, !slices.ContainsFunc(open, isAwaited):
-		return a.backend.lag // names may have no answer until the next request
+	case !r.wasAccepted(), !slices.ContainsFunc(open, isAwaited):
+		// Nothing more is expected, and names may have no answer until the next request. So wait only as long as listings are known to lag.
+		return a.backend.lag
 	case slices.ContainsFunc(open, hasLostRecord):
 		return lostTimeouts * timeout
 	default: // some services list a change only after a few seconds
@@ -185,37 +216,11 @@ func (r *sentRequest) quietTime() time.Duration {
 
 // awaitResult lists the records until all writes are made, or the other webhook has stopped making them. It only fails if ctx ends.
 func (r *sentRequest) awaitResult(ctx context.Context) error {
-	a := r.call
 	timeout := r.call.backend.config.Timeout
-	last := a.existing
-	lastProgress := time.Now()
-	incomplete := false
+	seen := listingHistory{last: r.call.existing, changedAt: time.Now()}
 	for pause := timeout / checksPerTimeout; ; pause = min(2*pause, timeout/2) {
-		listing, err := a.backend.content(ctx, time.Now())
-		if err != nil {
-			a.stop(fmt.Errorf("cannot check the result of the last request: %w", err))
-		} else {
-			existing := listing.in(a.zone)
-			r.noteListing(ctx, existing)
-			if len(r.open()) == 0 {
-				if r.err == nil && incomplete {
-					a.backend.lag = max(a.backend.lag, time.Since(r.began)-r.took)
-				}
-				return nil
-			}
-
-			changed := r.differ(last, existing)
-			if changed {
-				last = existing
-				lastProgress = time.Now()
-			}
-			incomplete = true
-			if r.hasStopped(lastProgress, changed) {
-				return nil
-			}
-			if mayContinue(r.err) {
-				a.stop(fmt.Errorf("%w; the request may still be running, and no other is sent until it has ended", r.err))
-			}
+		if finished := r.pollResult(ctx, &seen); finished {
+			return nil
 		}
 		if err := sleep.For(ctx, pause); err != nil {
 			return err
@@ -223,12 +228,51 @@ func (r *sentRequest) awaitResult(ctx context.Context) error {
 	}
 }
 
+// listingHistory is what the listings after a request have shown of its records so far.
+type listingHistory struct {
+	last          existingRecords
+	changedAt     time.Time
+	wasIncomplete bool // a listing has lacked some of the writes
+}
+
+// pollResult lists the records once, and updates seen. If the result is unknown for now, it lets the caller of Apply return with an error.
+func (r *sentRequest) pollResult(ctx context.Context, seen *listingHistory) (finished bool) {
+	a := r.call
+	listing, err := a.backend.recentListing(ctx, time.Now())
+	if err != nil {
+		a.stop(fmt.Errorf("cannot check the result of the last request: %w", err))
+		return false
+	}
+	existing := listing.in(a.zone)
+	r.noteListing(ctx, existing)
+	if len(r.open()) == 0 {
+		if wasListedLate := r.wasAccepted() && seen.wasIncomplete; wasListedLate {
+			sinceResponse := time.Since(r.began) - r.took
+			a.backend.lag = max(a.backend.lag, sinceResponse)
+		}
+		return true
+	}
+
+	seen.wasIncomplete = true
+	changed := r.differ(seen.last, existing)
+	if changed {
+		seen.last, seen.changedAt = existing, time.Now()
+	}
+	if r.hasStopped(seen.changedAt, changed) {
+		return true
+	}
+	if mayContinue(r.err) {
+		a.stop(fmt.Errorf("%w; the request may still be running, and no other is sent until it has ended", r.err))
+	}
+	return false
+}
+
 // noteListing learns from a listing after the request, and updates the pending units and the progress.
 func (r *sentRequest) noteListing(ctx context.Context, existing existingRecords) {
 	r.noteStored(ctx, existing)
 	r.learnSpelling(&existing.texts)
 	r.call.decideUnits(existing)
-	r.call.publish(nil)
+	r.call.storeProgress()
 }
 
 // hasStopped reports whether the other webhook no longer works on the request. changed means that the latest listing has shown progress.
@@ -240,7 +284,7 @@ func (r *sentRequest) hasStopped(lastProgress time.Time, changed bool) bool {
 		return true
 	}
 	// Some providers continue after an error response, so a second listing must confirm their progress.
-	return r.err == nil && r.quietTime() == 0
+	return r.wasAccepted() && r.quietTime() == 0
 }
 
 // open returns the writes of the request that are still necessary.
@@ -262,22 +306,8 @@ func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) 
 	var altered []write
 	for _, w := range r.writes {
 		listed := existing.find(w.Key())
-		if listed == nil {
-			b.stored.forget(w.Key())
-			continue
-		}
-		if w.New == nil {
-			continue
-		}
-		accepted := r.err == nil
-		unchanged := identical(listed, w.current)
-		notWritten := !accepted && unchanged
-		if notWritten || b.stored.accepts(listed, w.New) {
-			continue
-		}
-		differs := b.stored.note(w.New, listed, accepted, unchanged)
-		if differs && !isOwnership(w.Change) {
-			altered = append(altered, write{w.Change, listed})
+		if differs := r.noteStoredRecord(w, listed); differs && !isOwnership(w.Change) {
+			altered = append(altered, write{Change: w.Change, current: listed})
 		}
 	}
 
@@ -286,6 +316,24 @@ func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) 
 			"zone", r.call.zone, "records", len(altered), "example", altered[0].Key().String(),
 			"requested", describe(altered[0].New), "stored", describe(altered[0].current))
 	}
+}
+
+// noteStoredRecord remembers the form in which one write is listed. It reports whether that form is new and differs from the request.
+func (r *sentRequest) noteStoredRecord(w write, listed *backend.RRset) (differs bool) {
+	forms := &r.call.backend.stored
+	if listed == nil {
+		forms.forget(w.Key())
+		return false
+	}
+	if w.New == nil {
+		return false
+	}
+	unchanged := identical(listed, w.current)
+	notWritten := !r.wasAccepted() && unchanged
+	if notWritten || forms.accepts(listed, w.New) {
+		return false
+	}
+	return forms.note(w.New, listed, r.wasAccepted(), unchanged)
 }
 
 func describe(r *backend.RRset) string {

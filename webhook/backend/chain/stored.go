@@ -14,8 +14,8 @@ import (
 type storedForms struct {
 	mu    sync.Mutex
 	byKey map[backend.Key]storedForm
-	// allValues reports that the service has stored a record with several values. From then on, a missing value counts as a failed write.
-	allValues bool
+	// storesAllValues reports that the service has stored a record with several values. From then on, a missing value is a failed write.
+	storesAllValues bool
 }
 
 // storedForm is a record as it was written, and as it was listed afterwards.
@@ -26,15 +26,15 @@ type storedForm struct {
 	attempts int // the number of consecutive writes without effect
 }
 
-// confirmationDelay returns how long a form is accepted after a number of writes without effect; 0: for ever.
-func confirmationDelay(attempts int) time.Duration {
+// expiryAfter returns storedForm.until after a number of writes without effect. After the third, the form is accepted for ever.
+func expiryAfter(attempts int) time.Time {
 	switch attempts {
 	case 1:
-		return time.Minute
+		return time.Now().Add(time.Minute)
 	case 2:
-		return time.Hour
+		return time.Now().Add(time.Hour)
 	}
-	return 0
+	return time.Time{}
 }
 
 // hasSettings reports whether a record has the TTL and the properties of a wanted one. A wanted TTL of 0 matches every TTL.
@@ -43,13 +43,9 @@ func hasSettings(r, wanted *backend.RRset) bool {
 	return hasTTL && maps.Equal(r.Attrs, wanted.Attrs)
 }
 
-// hasValues reports whether a record has the wanted values, as far as the service stores them. The caller must hold mu.
-func (s *storedForms) hasValues(r, wanted *backend.RRset) bool {
-	if slices.Equal(r.Values, wanted.Values) {
-		return true
-	}
-	mayStoreOnlyFirst := !s.allValues
-	return mayStoreOnlyFirst && slices.Equal(r.Values, wanted.Values[:1])
+// isCutToFirstValue reports whether r has only the first wanted value, in a service that may store no more. The caller must hold mu.
+func (s *storedForms) isCutToFirstValue(r, wanted *backend.RRset) bool {
+	return !s.storesAllValues && slices.Equal(r.Values, wanted.Values[:1])
 }
 
 // note stores the result of a write, and reports whether listed is another form of the written record. accepted means that the other
@@ -58,34 +54,35 @@ func (s *storedForms) hasValues(r, wanted *backend.RRset) bool {
 func (s *storedForms) note(written, listed *backend.RRset, accepted, unchanged bool) (differs bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	complete := slices.Equal(listed.Values, written.Values)
-	if complete {
-		if len(written.Values) > 1 {
-			s.allValues = true
-		}
-		differs = !hasSettings(listed, written)
-	} else {
-		differs = accepted && s.hasValues(listed, written)
-	}
-	if !differs {
-		return false
+	hasAllValues := slices.Equal(listed.Values, written.Values)
+	if hasAllValues && len(written.Values) > 1 {
+		s.storesAllValues = true
 	}
 
-	if s.byKey == nil {
-		s.byKey = map[backend.Key]storedForm{}
+	hasOtherSettings := hasAllValues && !hasSettings(listed, written)
+	hasOnlyFirstValue := !hasAllValues && accepted && s.isCutToFirstValue(listed, written)
+	if !hasOtherSettings && !hasOnlyFirstValue {
+		return false
 	}
+	s.remember(written, listed, unchanged)
+	return true
+}
+
+// remember stores listed as the form of written. After a write without effect, the form expires, so that the write is repeated. The caller
+// must hold mu.
+func (s *storedForms) remember(written, listed *backend.RRset, hadNoEffect bool) {
 	form := storedForm{written: *written, listed: *listed}
-	if unchanged {
+	if hadNoEffect {
 		form.attempts = 1
 		if previous := s.byKey[written.Key]; identical(&previous.written, written) {
 			form.attempts += previous.attempts
 		}
+		form.until = expiryAfter(form.attempts)
 	}
-	if delay := confirmationDelay(form.attempts); delay > 0 {
-		form.until = time.Now().Add(delay)
+	if s.byKey == nil {
+		s.byKey = map[backend.Key]storedForm{}
 	}
 	s.byKey[written.Key] = form
-	return true
 }
 
 // accepts reports whether an existing record is the service's form of a wanted one.
@@ -97,16 +94,18 @@ func (s *storedForms) accepts(existing, wanted *backend.RRset) bool {
 	if !known || expired || existing == nil {
 		return false
 	}
-	if !hasSettings(&form.written, wanted) || !hasSettings(existing, &form.listed) {
+	// The form applies if the same TTL and properties are wanted as were written then, and the record still has those that resulted.
+	formApplies := hasSettings(&form.written, wanted) && hasSettings(existing, &form.listed)
+	if !formApplies {
 		return false
 	}
-	// The stored TTL and properties are also accepted with other values, such as a failover writes. Missing values are only accepted if the
-	// wanted values are the same as the written values.
 	if slices.Equal(existing.Values, wanted.Values) {
-		return true
+		return true // even if the form has other values, as after a failover
 	}
-	wasWritten := slices.Equal(form.written.Values, wanted.Values)
-	return wasWritten && s.hasValues(existing, wanted) && slices.Equal(existing.Values, form.listed.Values)
+
+	// Missing values are only accepted if writing exactly these values has had exactly this result.
+	isKnownResult := slices.Equal(form.written.Values, wanted.Values) && slices.Equal(form.listed.Values, existing.Values)
+	return isKnownResult && s.isCutToFirstValue(existing, wanted)
 }
 
 // forget removes the form of a record that no longer exists.
@@ -123,7 +122,7 @@ func (s *storedForms) formOf(existing *backend.RRset, wanted backend.RRset) back
 	}
 	stored := *existing
 	if wanted.TTL == 0 {
-		stored.TTL = 0
+		stored.TTL = 0 // no TTL was requested, so any TTL of the provider is accepted
 	}
 	return stored
 }

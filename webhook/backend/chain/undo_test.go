@@ -27,8 +27,8 @@ func requireHeld(t *testing.T, p *chaintest.Peer, want ...string) {
 	}
 }
 
-// swap adds a host with its ownership record to a peer, and returns the changes that replace it by an alias.
-func swap(p *chaintest.Peer) []backend.Change {
+// prepareAliasSwap adds a host with its ownership record to a peer, and returns the changes that replace it by an alias.
+func prepareAliasSwap(p *chaintest.Peer) []backend.Change {
 	address := rrset("www.zone.example", "A", time.Minute, "192.0.2.1")
 	alias := rrset("www.zone.example", "CNAME", time.Minute, "lb.example.net")
 	owner := rrset("a-www.zone.example", "TXT", time.Minute, "owner")
@@ -50,7 +50,7 @@ func TestAnAddressIsRestoredIfTheAliasIsRejected(t *testing.T) {
 		} {
 			p := chaintest.New()
 			order(p)
-			changes := swap(p)
+			changes := prepareAliasSwap(p)
 			p.Refuse = func(e chaintest.Endpoint) int {
 				if e.RecordType == "CNAME" {
 					return status
@@ -84,8 +84,11 @@ func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 	t.Parallel()
 	for _, accepted := range []bool{true, false} {
 		p := chaintest.New()
-		p.Jealous, p.CreatesFirst, p.AllOrNothing = true, true, true
-		changes := swap(p)
+		p.CreatesFirst, p.AllOrNothing = true, true
+		p.Jealous = true // rejects a CNAME while the address exists
+		changes := prepareAliasSwap(p)
+
+		// The swap is sent among valid hosts, so the backend first has to find out which change is rejected.
 		const otherHosts = 40
 		const wantRecords = otherHosts + 2 // with www and its ownership record
 		withHosts := slices.Clone(changes)
@@ -94,7 +97,7 @@ func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 			withHosts = append(withHosts, backend.Change{New: &r, Unit: r.Name})
 		}
 		b := open(t, chain.Config{URL: serve(t, p)})
-		if !accepted {
+		if !accepted { // the alias fails with its ownership record, even after the address was deleted
 			p.Do(func() { p.Refuse = refusing(http.StatusBadRequest, "cname-www.zone.example").Refuse })
 		}
 		err := b.Apply(t.Context(), zone, withHosts)
@@ -107,6 +110,8 @@ func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 		if accepted {
 			continue
 		}
+
+		// The same alias is requested again. The address must not be deleted in a request of its own.
 		p.Applied() // discards the requests so far
 		if err := b.Apply(t.Context(), zone, changes); err == nil {
 			t.Error("no error when it is refused again")
@@ -118,6 +123,7 @@ func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 			}
 		}
 
+		// An alias with another target is tried at once.
 		p.Do(func() { p.Refuse = nil })
 		alias := changes[1].New
 		alias.Values = []string{"other.example.net"}

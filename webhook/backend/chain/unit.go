@@ -20,11 +20,11 @@ type unit struct {
 	changes []backend.Change
 	writes  []write // changes that are still necessary
 	// replaced contains the RRsets that existed before the first request. Some providers delete before they create, and may stop in
-	// between.
+	// between. It has an entry for each change that was sent, which is nil for a creation.
 	replaced map[backend.Key]*backend.RRset
 }
 
-// isOwnership reports whether a change is about an ownership record.
+// isOwnership reports whether a change is about an ownership record: a TXT record in the unit of another name, such as a-www in www.
 func isOwnership(c backend.Change) bool {
 	return c.Key().Type == "TXT" && c.Key().Name != c.Group()
 }
@@ -49,8 +49,8 @@ func (u *unit) changesAlias() bool {
 	return false
 }
 
-// desired describes the desired records.
-func (u *unit) desired() string {
+// describeDesired returns a text that shows whether two attempts have the same desired records. It is empty if the unit only deletes.
+func (u *unit) describeDesired() string {
 	var out []string
 	for _, c := range u.changes {
 		if c.New != nil {
@@ -60,8 +60,9 @@ func (u *unit) desired() string {
 	return strings.Join(out, " ")
 }
 
-// missing describes the desired records that do not exist yet, without ownership records. A repair does not change the description.
-func (u *unit) missing() string {
+// describeMissing is like describeDesired, but only for the records that do not exist yet. It omits ownership records, so that it stays the
+// same if a repair writes them.
+func (u *unit) describeMissing() string {
 	var out []string
 	for _, w := range u.writes {
 		if w.New != nil && !isOwnership(w.Change) {
@@ -74,11 +75,14 @@ func (u *unit) missing() string {
 
 // open returns the changes that are not made yet, and the deletions that a repair may undo.
 func (u *unit) open() []backend.Change {
-	return slices.DeleteFunc(slices.Clone(u.changes), func(c backend.Change) bool {
-		mayBeUndone := c.New == nil && u.replaced[c.Key()] != nil
-		isOpen := u.needs(c.Key()) || mayBeUndone
-		return !isOpen
-	})
+	open := make([]backend.Change, 0, len(u.changes))
+	for _, c := range u.changes {
+		isSentDeletion := c.New == nil && u.replaced[c.Key()] != nil
+		if u.needs(c.Key()) || isSentDeletion {
+			open = append(open, c)
+		}
+	}
+	return open
 }
 
 // needs reports whether an RRset must still be written.
@@ -118,7 +122,7 @@ func (u *unit) isHalfMade(c *backend.Change, current *backend.RRset) bool {
 // hasLostRecords reports whether a request has deleted an RRset of the unit while desired records are still missing.
 func (u *unit) hasLostRecords(existing existingRecords) bool {
 	for key, before := range u.replaced {
-		if before != nil && existing.find(key) == nil && u.missing() != "" {
+		if before != nil && existing.find(key) == nil && u.describeMissing() != "" {
 			return true
 		}
 	}

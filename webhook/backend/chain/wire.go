@@ -46,7 +46,7 @@ type changes struct {
 func changesOf(writes []write, texts *listedTexts, learned spelling) changes {
 	existing := func(w write) endpoint {
 		e := w.endpoint(w.current)
-		if listed := texts.byKey[w.Key()]; listed != nil && texts.spelling(learned) == asListed {
+		if listed := texts.byKey[w.Key()]; listed != nil && texts.spellingToSend(learned) == asListed {
 			e.Targets = listed
 		}
 		return e
@@ -60,7 +60,7 @@ func changesOf(writes []write, texts *listedTexts, learned spelling) changes {
 			out.Delete = append(out.Delete, existing(w))
 		default:
 			out.UpdateOld = append(out.UpdateOld, existing(w))
-			out.UpdateNew = append(out.UpdateNew, texts.keep(w.Key(), w.endpoint(w.New)))
+			out.UpdateNew = append(out.UpdateNew, texts.keepListedSpelling(w.Key(), w.endpoint(w.New)))
 		}
 	}
 	return out
