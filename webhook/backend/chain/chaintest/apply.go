@@ -1,7 +1,6 @@
 package chaintest
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"net/http"
@@ -25,13 +24,17 @@ const (
 	opRemoveOld // the first half of an update; see DeletesFirst
 )
 
-// respondToApply executes changes, and returns the status of the response as soon as there is one. The caller must hold mu.
+// statusAccepted is the status of a step that the service does not reject.
+const statusAccepted = 0
+
+// respondToApply executes changes in a goroutine, and returns the status of the response as soon as there is one. With RespondsOnError
+// or GatewayTimeout, that can be before the last change. The caller must hold mu.
 func (p *Peer) respondToApply(ctx context.Context, c Changes) int {
 	p.applying++
 	if p.applying > 1 {
 		p.faults.Overlapping++
 	}
-	var gateway <-chan time.Time
+	var gateway <-chan time.Time // never ready without a GatewayTimeout
 	if p.GatewayTimeout > 0 {
 		gateway = time.After(p.GatewayTimeout)
 	}
@@ -70,38 +73,51 @@ func (p *Peer) apply(ctx context.Context, c Changes, respond func(status int)) i
 	}
 
 	p.sleep(p.RequestTime)
-	steps := p.steps(c)
-	held, written := p.held, p.written // what AllOrNothing restores after a rejection
 	if p.AllOrNothing {
-		p.sleep(time.Duration(len(steps)) * p.ChangeTime)
-		held, written = maps.Clone(held), maps.Clone(written)
+		return p.applyAtomically(ctx, p.steps(c))
 	}
+	return p.applyOneByOne(ctx, p.steps(c), respond)
+}
 
-	failedStatus := 0
+// applyAtomically restores the records if a step is rejected.
+func (p *Peer) applyAtomically(ctx context.Context, steps []step) int {
+	// Other requests are served during a sleep. So the time of all steps passes first, and no request sees only some of them.
+	heldBefore, writtenBefore := p.held, p.written
+	p.sleep(time.Duration(len(steps)) * p.ChangeTime)
+	heldBefore, writtenBefore = maps.Clone(heldBefore), maps.Clone(writtenBefore)
+
 	for _, s := range steps {
-		if !p.AllOrNothing {
-			p.sleep(p.ChangeTime)
-		}
 		if p.StopsOnDisconnect && ctx.Err() != nil {
 			return http.StatusInternalServerError
 		}
-		switch status := p.rejects(s); {
-		case status == 0:
-			p.execute(s)
-		case p.AllOrNothing:
-			p.held, p.written = held, written
+		if status := p.submit(s); status != statusAccepted {
+			p.held, p.written = heldBefore, writtenBefore
 			return status
-		case p.HidesErrors:
+		}
+	}
+	return http.StatusNoContent
+}
+
+// applyOneByOne keeps the steps before a rejected one. The peer's settings decide whether it also makes the later steps.
+func (p *Peer) applyOneByOne(ctx context.Context, steps []step, respond func(status int)) int {
+	finalStatus := http.StatusNoContent
+	for _, s := range steps {
+		p.sleep(p.ChangeTime)
+		if p.StopsOnDisconnect && ctx.Err() != nil {
+			return http.StatusInternalServerError
+		}
+		switch status := p.submit(s); {
+		case status == statusAccepted, p.HidesErrors:
 			continue
 		case p.RespondsOnError:
 			respond(status)
 		case p.ContinuesOnError:
-			failedStatus = status
+			finalStatus = status
 		default:
 			return status
 		}
 	}
-	return cmp.Or(failedStatus, http.StatusNoContent)
+	return finalStatus
 }
 
 // steps returns the changes in the order in which they are made.
@@ -125,43 +141,60 @@ func (p *Peer) steps(c Changes) []step {
 	return steps
 }
 
-// rejects returns the status with which the service rejects a step, or 0.
-func (p *Peer) rejects(s step) int {
-	if s.op == opRemoveOld {
-		return 0
+// submit executes a step, or returns the status with which the service rejects it.
+func (p *Peer) submit(s step) int {
+	if s.op != opRemoveOld { // an update is only counted and checked in its second half
+		p.countChange()
+		if status := p.statusOfChange(s.Endpoint); status != statusAccepted {
+			return status
+		}
 	}
+	p.execute(s)
+	return statusAccepted
+}
+
+// countChange counts a change for the rate limit of the current minute.
+func (p *Peer) countChange() {
 	if time.Since(p.minute) >= time.Minute {
 		p.minute = time.Now()
 		p.changes = 0
 	}
 	p.changes++
-	if p.ChangesPerMinute > 0 && p.changes > p.ChangesPerMinute {
-		return http.StatusInternalServerError // external-dns has no other status
-	}
-
-	status := p.refuses(s.Endpoint)
-	if status == 0 && p.RefuseWrite != nil {
-		status = p.RefuseWrite(s.Endpoint)
-	}
-	_, exists := p.held[keyOf(s.Endpoint)]
-	wouldCreate := status == 0 && !exists
-	if wouldCreate && p.Jealous && p.conflictsWithAlias(s.Endpoint) {
-		return http.StatusInternalServerError
-	}
-	return status
 }
 
+// statusOfChange returns the status with which the service rejects a change of e, or statusAccepted.
+func (p *Peer) statusOfChange(e Endpoint) int {
+	if p.ChangesPerMinute > 0 && p.changes > p.ChangesPerMinute {
+		return http.StatusInternalServerError // not 429, because external-dns responds with 500 to all errors
+	}
+	if status := p.refuses(e); status != statusAccepted {
+		return status
+	}
+	if p.RefuseWrite != nil {
+		if status := p.RefuseWrite(e); status != statusAccepted {
+			return status
+		}
+	}
+	_, exists := p.held[keyOf(e)]
+	rejectsAliasConflicts := p.Jealous
+	if !exists && rejectsAliasConflicts && p.conflictsWithAlias(e) {
+		return http.StatusInternalServerError
+	}
+	return statusAccepted
+}
+
+// execute changes the records, and counts the writes that the client should not have sent.
 func (p *Peer) execute(s step) {
 	k := keyOf(s.Endpoint)
 	_, exists := p.held[k]
-	s.Labels = nil
+	s.Labels = nil // a DNS service does not store labels
 	switch {
 	case s.op == opDelete || s.op == opRemoveOld:
 		delete(p.held, k)
 		delete(p.written, k)
 		return
 	case s.op == opCreate && p.CreatesFirst && p.conflictsWithAlias(s.Endpoint):
-		return
+		return // the records that it replaces are not deleted yet, so the service silently ignores the new one, like BIND
 	case s.op == opCreate && exists:
 		p.faults.Duplicates++
 	case reflect.DeepEqual(p.written[k].Endpoint, s.Endpoint):
@@ -170,7 +203,7 @@ func (p *Peer) execute(s step) {
 	p.held[k] = s.Endpoint
 	p.written[k] = lastWrite{s.Endpoint, time.Now()}
 	if p.Store != nil {
-		p.held[k] = p.Store(s.Endpoint) // under the requested key, because the service ignores the spelling
+		p.held[k] = p.Store(s.Endpoint) // still under k, so that later requests find it even if Store respells the name
 	}
 }
 

@@ -285,7 +285,7 @@ func (p *Peer) adjust(w http.ResponseWriter, body []byte) {
 	}
 	var out []Endpoint
 	for _, e := range asked {
-		if status := p.refuses(e); status != 0 {
+		if status := p.refuses(e); status != statusAccepted {
 			w.WriteHeader(status)
 			return
 		}
@@ -300,7 +300,7 @@ func (p *Peer) adjust(w http.ResponseWriter, body []byte) {
 
 func (p *Peer) refuses(e Endpoint) int {
 	if p.Refuse == nil {
-		return 0
+		return statusAccepted
 	}
 	return p.Refuse(e)
 }
