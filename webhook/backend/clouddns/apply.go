@@ -14,8 +14,8 @@ import (
 const (
 	// parallel is the number of requests for one zone at a time.
 	parallel = 4
-	// page is the number of record sets that Cloud DNS lists in one response.
-	page = 1000
+	// pageSize is the number of record sets that Cloud DNS lists in one response.
+	pageSize = 1000
 )
 
 // The indexes of the quantities in a batchwrite.Cost.
@@ -30,7 +30,7 @@ func (s *service) Batches(
 	_ context.Context, zone *hosted.Zone[managedZone, *recordSet], _ []backend.Change,
 ) batchwrite.Batches[*recordSet] {
 	return batchwrite.Batches[*recordSet]{
-		Service: &writer{Zone: zone, service: s}, Parallel: parallel, Page: page,
+		Service: &writer{Zone: zone, service: s}, Parallel: parallel, Page: pageSize,
 		Room: batchwrite.Cost{costAdditions: s.config.BatchSize, costDeletions: s.config.BatchSize, costData: maxData},
 	}
 }
@@ -48,7 +48,7 @@ type writer struct {
 // Encode implements batchwrite.Service.
 func (w *writer) Encode(r *backend.RRset) *recordSet { return encode(r) }
 
-// At implements batchwrite.Service.
+// At implements batchwrite.Service. It reads all record sets of a name.
 func (w *writer) At(ctx context.Context, name string, _ []string, _ []record) (records []record, err error) {
 	err = w.service.client.records(ctx, w.ID, name, func(page []*recordSet) {
 		for _, raw := range page {
@@ -74,24 +74,36 @@ func (w *writer) Cost(e edit) (c batchwrite.Cost) {
 // Send implements batchwrite.Service. Requests that a full zone would reject are not sent.
 func (w *writer) Send(ctx context.Context, edits []edit) error {
 	added := growth(edits)
-	w.mu.Lock()
-	fullErr, refusedGrowth := w.fullErr, w.refusedGrowth
-	w.mu.Unlock()
-	if fullErr != nil && added >= refusedGrowth {
-		return fullErr
+	if err := w.checkRoom(added); err != nil {
+		return err
 	}
-
 	err := w.service.client.change(ctx, w.ID, request(edits))
+	w.noteRoom(added, err)
+	return err
+}
+
+// checkRoom returns the error of an earlier request, if that has shown that the zone has no room for so many more record sets.
+func (w *writer) checkRoom(added int) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	isBelowKnownLimit := w.fullErr == nil || added < w.refusedGrowth
+	if added < w.refusedGrowth {
+		return nil
+	}
+	return w.fullErr
+}
+
+// noteRoom learns from the result of a request whether the zone is full.
+func (w *writer) noteRoom(added int, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	switch {
 	case err == nil && added < 0:
-		w.fullErr = nil // there is room again
-	case classify(err) == full && added > 0 && isBelowKnownLimit:
-		w.fullErr, w.refusedGrowth = err, added
+		w.fullErr = nil // the zone has shrunk, so there is room again
+	case classify(err) == full && added > 0:
+		if isSmallestRefusal := w.fullErr == nil || added < w.refusedGrowth; isSmallestRefusal {
+			w.fullErr, w.refusedGrowth = err, added
+		}
 	}
-	return err
 }
 
 // growth returns how many record sets the edits add, less those that they delete.
@@ -107,31 +119,41 @@ func growth(edits []edit) (n int) {
 	return n
 }
 
-// Refusal implements batchwrite.Service.
+// Refusal implements batchwrite.Service. It returns why a request has failed, and in Named the record sets that are to blame.
 func (w *writer) Refusal(err error, edits []edit) batchwrite.Refusal {
 	reason := classify(err)
 	change := request(edits)
-	r := batchwrite.Refusal{Kind: reason.kind(), Err: explain(err, change, backend.Key{}), Named: culpritsOf(err, change)}
-	r.About = func(key backend.Key) error { return explain(err, change, key) }
+	wholeChange := backend.Key{}
+	r := batchwrite.Refusal{
+		Kind:  reason.kind(),
+		Err:   explain(err, change, wholeChange),
+		Named: culpritsOf(err, change),
+		About: func(key backend.Key) error { return explain(err, change, key) },
+	}
 
 	switch reason {
-	case stale:
-		r.Reason, r.Kind = batchwrite.Stale, backend.Temporary // Kind is reported only if reading again shows no conflict
-	case refused:
+	case stale: // the records are read again. If that shows no conflict, the error is only temporary
+		r.Reason, r.Kind = batchwrite.Stale, backend.Temporary
+	case refused: // a record cannot be stored, or the request is too large
 		r.Reason = batchwrite.Unfit
 	case full: // only new record sets are to blame
-		r.Reason, r.Named = batchwrite.Unfit, nil
-		for _, e := range edits {
-			if e.Before == nil {
-				r.Named = append(r.Named, e.Key())
-			}
-		}
-	case faulty:
+		r.Reason, r.Named = batchwrite.Unfit, createdKeys(edits)
+	case faulty: // Cloud DNS has failed, and may or may not have made the change
 		r.Reason = batchwrite.Failed
-	default:
-		r.Reason, r.Err = batchwrite.Closed, w.service.explain(err)
+	default: // every request to the zone would fail now, for example for lack of permissions
+		r.Reason, r.Err = batchwrite.Closed, w.service.handleZoneError(err)
 	}
 	return r
+}
+
+// createdKeys returns the record sets that do not exist before the edits.
+func createdKeys(edits []edit) (keys []backend.Key) {
+	for _, e := range edits {
+		if e.Before == nil {
+			keys = append(keys, e.Key())
+		}
+	}
+	return keys
 }
 
 // request returns the change that makes the edits.

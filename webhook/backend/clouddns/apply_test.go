@@ -72,6 +72,7 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 	all := createHosts(10_000, "192.0.2.1")
 	mustList(t, b)
 	onePercent, rest := all[:200], all[200:]
+	allAfterChange := slices.Concat(withAddress(onePercent, "192.0.2.2"), rest)
 	for _, step := range []struct {
 		name    string
 		changes []backend.Change
@@ -79,7 +80,7 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 	}{
 		{"create", all, 20},
 		{"change 1 %", updatesTo(onePercent, "192.0.2.2"), 1},
-		{"delete", deletes(slices.Concat(withAddress(onePercent, "192.0.2.2"), rest)), 20},
+		{"delete", deletes(allAfterChange), 20},
 	} {
 		s.ResetCalls()
 		mustApply(t, b, step.changes)
@@ -215,9 +216,9 @@ func TestManyChangesByOthers(t *testing.T) {
 	put(s, all)
 	b := openBackend(t, c)
 	mustList(t, b)
-	for _, change := range updatesTo(all, "192.0.2.1") {
+	for _, change := range updatesTo(all, "192.0.2.1") { // all addresses, with unchanged values
 		r := record(*change.New)
-		r.TTL = 77
+		r.TTL = 77 // no conflict, but Cloud DNS rejects deletions with the old TTL, so the backend has to read the records again
 		s.Put(project, "main", r)
 	}
 	s.ResetCalls()
@@ -231,7 +232,7 @@ func TestManyChangesByOthers(t *testing.T) {
 	}
 }
 
-// The message does not contain the RRset in conflict.
+// The backend finds the RRset in conflict even if the service's message does not name it.
 func TestConflictWithoutDetails(t *testing.T) {
 	t.Parallel()
 	s, c := startFake(t)
@@ -334,7 +335,7 @@ func TestUnitLargerThanARequest(t *testing.T) {
 		t.Errorf("%d changes, want 4", n)
 	}
 
-	// A unit replaces two long TXT records. The first has a conflict, so the second is not changed.
+	// A unit replaces two TXT records that are too long for one request. The first has a conflict, so the second is not changed.
 	long := func(label, c string) backend.RRset { return set(label, "TXT", strings.Repeat(c, 48_000)) }
 	one, two := long("one", "a"), long("two", "a")
 	mustApply(t, b, []backend.Change{{New: &one, Unit: "u"}, {New: &two, Unit: "u"}})
@@ -378,11 +379,11 @@ func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	mustApply(t, b, all)
 }
 
-// The changes in other requests are made.
+// If one request fails, the changes in the other requests are still made.
 func TestFailureOfOneRequest(t *testing.T) {
 	t.Parallel()
 	s, c := startFake(t)
-	c.BatchSize = 2
+	c.BatchSize = 2 // one host and its ownership record in each request
 	b := openBackend(t, c)
 	mustList(t, b)
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", Status: 501, Message: "not implemented"})

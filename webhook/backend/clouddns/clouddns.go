@@ -61,11 +61,11 @@ type service struct {
 
 // Classify implements hosted.Service.
 func (s *service) Classify(_ context.Context, err error) (backend.Kind, error) {
-	return classify(err).kind(), s.explain(err)
+	return classify(err).kind(), s.handleZoneError(err)
 }
 
-// explain returns an error about a zone as users should read it. If the zone does not exist, it is searched again next time.
-func (s *service) explain(err error) error {
+// handleZoneError returns an error about a zone as users should read it. If the zone does not exist, it is searched again next time.
+func (s *service) handleZoneError(err error) error {
 	if classify(err) == gone {
 		s.Forget()
 	}

@@ -59,7 +59,7 @@ func TestConformance(t *testing.T) {
 	backendtest.Run(t, harness(func(*clouddnstest.Limits) {}))
 }
 
-// Messages have the format of earlier years.
+// Here, error messages also name record sets by their index in the change, as Cloud DNS did in the past.
 func TestConformanceWithTinyPages(t *testing.T) {
 	t.Parallel()
 	backendtest.Run(t, harness(func(l *clouddnstest.Limits) {
@@ -96,7 +96,7 @@ func record(r backend.RRset) clouddnstest.Record {
 	for _, v := range r.Values {
 		switch r.Type {
 		case "TXT":
-			v = texts(v)
+			v = quoteText(v)
 		case "CNAME", "MX", "NAPTR", "NS", "PTR", "SRV":
 			v = strings.TrimSuffix(v, ".") + "."
 		}
@@ -105,8 +105,8 @@ func record(r backend.RRset) clouddnstest.Record {
 	return out
 }
 
-// texts returns a TXT value in quotes, with only the necessary escape sequences.
-func texts(v string) string {
+// quoteText returns a TXT value in quotes, with only the necessary escape sequences.
+func quoteText(v string) string {
 	if v == "" {
 		return `""`
 	}
@@ -138,7 +138,7 @@ func verify(t *testing.T, held []clouddnstest.Record, want []backend.RRset) {
 		i := slices.IndexFunc(held, func(r clouddnstest.Record) bool { return r.Name == w.Name+"." && r.Type == w.Type })
 		if i < 0 {
 			isGone := len(w.Values) == 0
-			isWildcardAnswer := w.TTL == 0
+			isWildcardAnswer := w.TTL == 0 // the suite gives no TTL to answers that follow from a wildcard
 			if !isGone && !isWildcardAnswer {
 				t.Errorf("the service does not hold %s", w.Key)
 			}
@@ -170,18 +170,23 @@ func wire(t *testing.T, r clouddnstest.Record) []string {
 		const headerLength = 3 + 10 // the name x., type, class, TTL and length
 		data := string(packed[headerLength:n])
 		if r.Type == "TXT" {
-			var text strings.Builder
-			for data != "" {
-				length := int(data[0])
-				text.WriteString(data[1 : 1+length])
-				data = data[1+length:]
-			}
-			data = text.String()
+			data = joinCharacterStrings(data)
 		}
 		out = append(out, data)
 	}
 	slices.Sort(out)
 	return out
+}
+
+// joinCharacterStrings joins the strings of a TXT record in wire format, each of which begins with a byte for its length.
+func joinCharacterStrings(data string) string {
+	var text strings.Builder
+	for data != "" {
+		length := int(data[0])
+		text.WriteString(data[1 : 1+length])
+		data = data[1+length:]
+	}
+	return text.String()
 }
 
 // set returns an RRset of the zone.
@@ -215,7 +220,7 @@ func createHosts(n int, value string) []backend.Change {
 	return changes
 }
 
-// put creates the same records as another client.
+// put stores the new records of the changes directly in the fake, as another client would.
 func put(s *clouddnstest.Server, changes []backend.Change) {
 	for _, c := range changes {
 		raw := record(*c.New)

@@ -34,12 +34,12 @@ func (s *service) Read(ctx context.Context, zone string, last *content) (managed
 		size = last.Count
 	}
 	c := batchwrite.NewContent[*recordSet](size)
-	complete := false
+	hasSOA := false
 	const allNames = ""
 	err = s.client.records(ctx, managed, allNames, func(page []*recordSet) {
 		for _, raw := range page {
 			if raw.Type == "SOA" && nameOf(raw) == zone {
-				complete = true
+				hasSOA = true
 			}
 			c.Add(toRecord(zone, raw))
 		}
@@ -47,10 +47,10 @@ func (s *service) Read(ctx context.Context, zone string, last *content) (managed
 	switch {
 	case err != nil:
 		return managed, nil, err
-	case !complete: // every managed zone has a SOA record
+	case !hasSOA: // every managed zone has a SOA record
 		return managed, nil, fmt.Errorf("the listing of %s has no SOA record, so it is incomplete", managed)
 	}
-	return managed, c.Or(last), nil
+	return managed, c.Or(last), nil // last itself if the records are the same, so that callers recognize an unchanged zone
 }
 
 // nameOf returns the canonical name of a record set, or its name without the last dot if it has no canonical form.
@@ -61,7 +61,7 @@ func nameOf(raw *recordSet) string {
 	return strings.TrimSuffix(raw.Name, ".")
 }
 
-// toRecord converts a record set.
+// toRecord converts a record set. One that cannot be decoded is marked as foreign, so that it is neither listed nor changed.
 func toRecord(zone string, raw *recordSet) record {
 	r := record{Key: backend.Key{Name: nameOf(raw), Type: raw.Type}, Raw: raw}
 	set, err := decode(zone, raw)

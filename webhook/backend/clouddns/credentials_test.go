@@ -27,7 +27,7 @@ func TestWorkloadIdentity(t *testing.T) {
 	c.CredentialsFile = file(t, s.WorkloadIdentityFile(subject))
 	_, err := openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Denied, "no access token", "rejected by the attribute condition")
-	s.SubjectToken("from-the-cluster")
+	s.SubjectToken("from-the-cluster") // makes the token valid
 	mustList(t, openBackend(t, c))
 
 	c.Projects = nil // these credentials contain no project
@@ -67,6 +67,8 @@ func TestDefaultCredentials(t *testing.T) {
 		b := openBackend(t, c)
 		_, err := b.List(t.Context(), zone)
 		requireZoneError(t, err, backend.Temporary, "no credentialsFile is set")
+
+		// The server responds now, but has no credentials until it is given a project.
 		t.Setenv("GCE_METADATA_HOST", s.Host())
 		_, err = b.List(t.Context(), zone)
 		requireZoneError(t, err, backend.Denied, "metadata server")
@@ -168,33 +170,30 @@ func TestAChangedKeyFileIsUsed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for where, set := range map[string]func(){
-		"in the settings": func() {},
+	replaceKey := func(content []byte) {
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for where, nameKeyFile := range map[string]func(){
+		"in the settings": func() { c.CredentialsFile = path },
 		"in the environment": func() {
 			t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", path)
 			c.CredentialsFile = ""
 		},
 	} {
-		set()
+		nameKeyFile()
 		b := openBackend(t, c)
 		mustList(t, b)
-		for _, key := range []struct {
-			content []byte
-			good    bool
-		}{{content: wrong, good: false}, {content: s.KeyFile(project), good: true}} {
-			if err := os.WriteFile(path, key.content, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			_, err := b.List(t.Context(), zone)
-			isAsWanted := err == nil
-			if !key.good {
-				isAsWanted = err != nil && strings.Contains(err.Error(), "invalid_grant")
-			}
-			if !isAsWanted {
-				t.Errorf("file named %s: got %v after the key changed (new key is valid: %t)", where, err, key.good)
-			}
+
+		replaceKey(wrong)
+		if _, err := b.List(t.Context(), zone); err == nil || !strings.Contains(err.Error(), "invalid_grant") {
+			t.Errorf("file named %s: got %v after the key changed to an invalid one", where, err)
 		}
-		c.CredentialsFile = path
+		replaceKey(s.KeyFile(project))
+		if _, err := b.List(t.Context(), zone); err != nil {
+			t.Errorf("file named %s: got %v after the key changed to a valid one", where, err)
+		}
 	}
 }
 

@@ -64,7 +64,7 @@ func classifyAnswer(e *googleapi.Error) failureReason {
 		return denied
 	case e.Code == http.StatusForbidden:
 		return classifyForbidden(e)
-	case e.Code == http.StatusNotFound && !strings.Contains(e.Message, "entity.change"):
+	case e.Code == http.StatusNotFound && !strings.Contains(e.Message, "entity.change"): // a missing record set would be named like this
 		return gone
 	case e.Code == http.StatusNotFound, e.Code == http.StatusConflict, e.Code == http.StatusPreconditionFailed,
 		hasReason(e, "cnameResourceRecordSetConflict"):
@@ -138,11 +138,7 @@ func explain(err error, change *dns.Change, key backend.Key) error {
 
 	reason, text := "", strings.TrimSpace(answer.Message)
 	if len(answer.Errors) > 0 {
-		item := answer.Errors[0]
-		isAboutKey := func(e googleapi.ErrorItem) bool { return slices.Contains(culprits(e.Message, change), key) }
-		if i := slices.IndexFunc(answer.Errors, isAboutKey); i >= 0 {
-			item = answer.Errors[i]
-		}
+		item := itemAbout(answer.Errors, change, key)
 		reason, text = " "+item.Reason, item.Message
 	}
 	if text == "" {
@@ -158,6 +154,16 @@ func explain(err error, change *dns.Change, key backend.Key) error {
 		text += " (see the permissions in docs/backends/clouddns.md)"
 	}
 	return hosted.Reword(err, fmt.Sprintf("%s (%d%s)", text, answer.Code, reason))
+}
+
+// itemAbout returns the first item that names the record set with this key, or else the first item.
+func itemAbout(items []googleapi.ErrorItem, change *dns.Change, key backend.Key) googleapi.ErrorItem {
+	for _, item := range items {
+		if slices.Contains(culprits(item.Message, change), key) {
+			return item
+		}
+	}
+	return items[0]
 }
 
 // explainZoneError is explain for an error that is not about a change.

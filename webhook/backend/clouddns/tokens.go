@@ -63,8 +63,9 @@ func (e *tokenError) failureReason() failureReason {
 		return faulty
 	case strings.Contains(text, "status code 429"):
 		return throttled
-		// "status code 4" matches every other client error.
-	case strings.Contains(text, "status code 4"), strings.Contains(text, "failed to open credential file"):
+	case strings.Contains(text, "status code 4"): // every other client error
+		return denied
+	case strings.Contains(text, "failed to open credential file"):
 		return denied
 	}
 	return noResponse

@@ -52,26 +52,9 @@ func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool)
 
 // choose returns the managed zone of a name. If the settings allow several, that is an error, never a guess.
 func (s *service) choose(ctx context.Context, name string, list func(project string) ([]managedZone, error)) (managedZone, error) {
-	projects, err := s.projects(ctx)
+	named, err := s.zonesNamed(ctx, name, list)
 	if err != nil {
 		return managedZone{}, err
-	}
-
-	var named []managedZone
-	for _, project := range projects {
-		zones, err := list(project)
-		if err != nil {
-			err = fmt.Errorf("project %s: %w", project, err)
-			if classify(err) == gone { // A project that does not exist is a mistake in the settings.
-				err = &backend.Error{Kind: backend.Rejected, Err: explainZoneError(err)}
-			}
-			return managedZone{}, err
-		}
-		for _, m := range zones {
-			if m.dnsName == name {
-				named = append(named, m)
-			}
-		}
 	}
 
 	eligible := slices.DeleteFunc(slices.Clone(named), func(m managedZone) bool { return !s.eligible(m) })
@@ -84,11 +67,37 @@ func (s *service) choose(ctx context.Context, name string, list func(project str
 				"If you need neither, exclude the name in domainFilter",
 			len(eligible), joined(eligible), eligible[0].id)}
 	case len(named) > 0:
-		err = fmt.Errorf("no managed zone of this name can be used: there is %s, but the settings require %s", joined(named), s.allowed())
+		err = fmt.Errorf("no managed zone of this name can be used: there is %s, but the settings require %s", joined(named), s.describeAllowed())
 	default:
-		err = fmt.Errorf("there is no managed zone of this name in %s", s.allowed())
+		err = fmt.Errorf("there is no managed zone of this name in %s", s.describeAllowed())
 	}
 	return managedZone{}, &hosted.NotListed{Err: &backend.Error{Kind: backend.Rejected, Err: err}}
+}
+
+// zonesNamed returns the managed zones with a DNS name in all projects, whether or not the settings allow them.
+func (s *service) zonesNamed(ctx context.Context, name string, list func(project string) ([]managedZone, error)) ([]managedZone, error) {
+	projects, err := s.projects(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var named []managedZone
+	for _, project := range projects {
+		zones, err := list(project)
+		if err != nil {
+			err = fmt.Errorf("project %s: %w", project, err)
+			if classify(err) == gone { // A project that does not exist is a mistake in the settings.
+				err = &backend.Error{Kind: backend.Rejected, Err: explainZoneError(err)}
+			}
+			return nil, err
+		}
+		for _, m := range zones {
+			if m.dnsName == name {
+				named = append(named, m)
+			}
+		}
+	}
+	return named, nil
 }
 
 // isPrivate reports whether a zone is known to be private, from the settings or from an earlier Find.
@@ -111,8 +120,8 @@ func (s *service) eligible(m managedZone) bool {
 	})
 }
 
-// allowed describes the managed zones that the settings allow.
-func (s *service) allowed() string {
+// describeAllowed describes the managed zones that the settings allow.
+func (s *service) describeAllowed() string {
 	where := "the project of the credentials"
 	if len(s.config.Projects) > 0 {
 		where = "project " + strings.Join(s.config.Projects, ", ")

@@ -24,19 +24,24 @@ func TestTwoManagedZonesOfOneName(t *testing.T) {
 		"visibility: public or private", "managedZones: [")
 	requireZoneError(t, b.Apply(t.Context(), zone, create(set("www", "A", "192.0.2.1"))), backend.Rejected, "2 managed zones")
 
-	for name, choose := range map[string]func(*clouddns.Config){
-		"inside by visibility":       func(c *clouddns.Config) { c.Visibility = "private" },
-		"inside by id":               func(c *clouddns.Config) { c.ManagedZones = []string{fmt.Sprint(inside)} },
-		"inside by name":             func(c *clouddns.Config) { c.ManagedZones = []string{"other", "inside"} },
-		"inside by project and name": func(c *clouddns.Config) { c.ManagedZones = []string{project + "/inside", "elsewhere/main"} },
-		"outside by visibility":      func(c *clouddns.Config) { c.Visibility = "public" },
+	const insideRecord, outsideRecord = "inside.zone.example A", "outside.zone.example A"
+	for name, tt := range map[string]struct {
+		want   string
+		choose func(*clouddns.Config)
+	}{
+		"inside by visibility": {insideRecord, func(c *clouddns.Config) { c.Visibility = "private" }},
+		"inside by id":         {insideRecord, func(c *clouddns.Config) { c.ManagedZones = []string{fmt.Sprint(inside)} }},
+		"inside by name":       {insideRecord, func(c *clouddns.Config) { c.ManagedZones = []string{"other", "inside"} }},
+		"inside by project and name": {insideRecord, func(c *clouddns.Config) {
+			c.ManagedZones = []string{project + "/inside", "elsewhere/main"}
+		}},
+		"outside by visibility": {outsideRecord, func(c *clouddns.Config) { c.Visibility = "public" }},
 	} {
 		config := c
-		choose(&config)
+		tt.choose(&config)
 		listed := mustList(t, openBackend(t, config))
-		want := strings.Fields(name)[0] + ".zone.example A" // a case begins with the label that its zone has
-		if got := keys(listed); !slices.Equal(got, []string{want}) {
-			t.Errorf("%s: listed %q, want %q", name, got, want)
+		if got := keys(listed); !slices.Equal(got, []string{tt.want}) {
+			t.Errorf("%s: listed %q, want %q", name, got, tt.want)
 		}
 	}
 
@@ -120,7 +125,7 @@ func TestANewZoneIsFoundAtOnce(t *testing.T) {
 	}
 }
 
-// The new zone has the same name and another ID.
+// The new zone has the same name and another ID. The first List or Apply still uses the old ID and fails; the second finds the new one.
 func TestRecreatedZone(t *testing.T) {
 	t.Parallel()
 	s, c := startFake(t)
@@ -151,7 +156,7 @@ func TestUnsupportedDelegations(t *testing.T) {
 	for _, tt := range []struct {
 		why, name, zone string
 		config          clouddns.Config
-		message         string
+		message         string // part of the expected error; empty if the delegation is accepted
 	}{
 		{"public", "sub." + zone, zone, c, ""},
 		{"a wildcard", "*.sub." + zone, zone, c, "a wildcard cannot be of type NS"},
