@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -46,6 +47,13 @@ func set(name, typ string, ttl int64, rrdatas ...string) *dns.ResourceRecordSet 
 
 func add(sets ...*dns.ResourceRecordSet) *dns.Change { return &dns.Change{Additions: sets} }
 
+func remove(sets ...*dns.ResourceRecordSet) *dns.Change { return &dns.Change{Deletions: sets} }
+
+// setAt returns a record set whose name is not relative to the zone.
+func setAt(name, typ string, ttl int64, rrdatas ...string) *dns.ResourceRecordSet {
+	return &dns.ResourceRecordSet{Name: name, Type: typ, Ttl: ttl, Rrdatas: rrdatas}
+}
+
 func many(n int, typ, value string) []*dns.ResourceRecordSet {
 	sets := make([]*dns.ResourceRecordSet, n)
 	for i := range sets {
@@ -66,6 +74,13 @@ func values(n int) []string {
 // The fake's code cites the source of each error.
 func TestRejections(t *testing.T) {
 	t.Parallel()
+	existing := []clouddnstest.Record{
+		{Name: "there.zone.example.", Type: "A", TTL: 300, Rrdatas: []string{"192.0.2.1"}},
+		{Name: "two.zone.example.", Type: "A", TTL: 300, Rrdatas: []string{"192.0.2.1", "192.0.2.2"}},
+		{Name: "alias.zone.example.", Type: "CNAME", TTL: 300, Rrdatas: []string{"x.example."}},
+		{Name: "routed.zone.example.", Type: "A", TTL: 300, RoutingPolicy: map[string]any{"kind": "x"}},
+	}
+	apexNS := setAt("zone.example.", "NS", 21600, "ns-cloud-a1.googledomains.com.", "ns-cloud-a2.googledomains.com.")
 	for _, c := range []struct {
 		name   string
 		change *dns.Change
@@ -74,32 +89,25 @@ func TestRejections(t *testing.T) {
 	}{
 		{"an empty change", &dns.Change{}, 400, "required"},
 		{"1,001 additions", add(many(1001, "A", "192.0.2.1")...), 403, "quotaExceeded"},
-		{"1,001 deletions", &dns.Change{Deletions: many(1001, "A", "192.0.2.1")}, 403, "quotaExceeded"},
+		{"1,001 deletions", remove(many(1001, "A", "192.0.2.1")...), 403, "quotaExceeded"},
 		{"too much data", add(many(400, "TXT", `"`+strings.Repeat("x", 250)+`"`)...), 403, "quotaExceeded"},
 		{"101 values", add(set("www", "A", 300, values(101)...)), 403, "quotaExceeded"},
 		{"9 name servers", add(set("sub", "NS", 300, "a.example.", "b.example.", "c.example.", "d.example.", "e.example.", "f.example.",
 			"g.example.", "h.example.", "i.example.")), 403, "quotaExceeded"},
-		{"a deletion of a missing RRset", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("no", "A", 300, "192.0.2.1")}}, 404, "notFound"},
-		{"a deletion with another TTL", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("there", "A", 301, "192.0.2.1")}}, 412,
-			"conditionNotMet"},
-		{"a deletion with another value", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("there", "A", 300, "192.0.2.2")}}, 412,
-			"conditionNotMet"},
-		{"a deletion of a part", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("two", "A", 300, "192.0.2.1")}}, 412, "conditionNotMet"},
-		{"a deletion of a routing policy as if it had values", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("routed", "A", 300)}}, 412,
-			"conditionNotMet"},
+		{"a deletion of a missing RRset", remove(set("no", "A", 300, "192.0.2.1")), 404, "notFound"},
+		{"a deletion with another TTL", remove(set("there", "A", 301, "192.0.2.1")), 412, "conditionNotMet"},
+		{"a deletion with another value", remove(set("there", "A", 300, "192.0.2.2")), 412, "conditionNotMet"},
+		{"a deletion of a part", remove(set("two", "A", 300, "192.0.2.1")), 412, "conditionNotMet"},
+		{"a deletion of a routing policy as if it had values", remove(set("routed", "A", 300)), 412, "conditionNotMet"},
 		{"an addition of what exists", add(set("there", "A", 300, "192.0.2.1")), 409, "alreadyExists"},
 		{"an addition twice", add(set("www", "A", 300, "192.0.2.1"), set("www", "A", 300, "192.0.2.1")), 409, "alreadyExists"},
 		{"a CNAME beside others", add(set("there", "CNAME", 300, "x.example.")), 400, "cnameResourceRecordSetConflict"},
 		{"an address beside a CNAME", add(set("alias", "A", 300, "192.0.2.1")), 400, "cnameResourceRecordSetConflict"},
 		{"a CNAME with two values", add(set("www", "CNAME", 300, "x.example.", "y.example.")), 400, "invalid"},
-		{"a CNAME at the apex", add(&dns.ResourceRecordSet{Name: "zone.example.", Type: "CNAME", Ttl: 300, Rrdatas: []string{"x.example."}}), 400,
-			"invalid"},
-		{"the apex without NS", &dns.Change{Deletions: []*dns.ResourceRecordSet{{Name: "zone.example.", Type: "NS", Ttl: 21600,
-			Rrdatas: []string{"ns-cloud-a1.googledomains.com.", "ns-cloud-a2.googledomains.com."}}}}, 400, "invalidZoneApex"},
-		{"a name of another zone", add(&dns.ResourceRecordSet{Name: "www.otherzone.example.", Type: "A", Ttl: 300,
-			Rrdatas: []string{"192.0.2.1"}}), 400, "invalid"},
-		{"a name without its dot", add(&dns.ResourceRecordSet{Name: "www.zone.example", Type: "A", Ttl: 300, Rrdatas: []string{"192.0.2.1"}}),
-			400, "invalid"},
+		{"a CNAME at the apex", add(setAt("zone.example.", "CNAME", 300, "x.example.")), 400, "invalid"},
+		{"the apex without NS", remove(apexNS), 400, "invalidZoneApex"},
+		{"a name of another zone", add(setAt("www.otherzone.example.", "A", 300, "192.0.2.1")), 400, "invalid"},
+		{"a name without its dot", add(setAt("www.zone.example", "A", 300, "192.0.2.1")), 400, "invalid"},
 		{"a label of 64 bytes", add(set(strings.Repeat("x", 64), "A", 300, "192.0.2.1")), 400, "invalid"},
 		{"a TTL below zero", add(set("www", "A", -1, "192.0.2.1")), 400, "invalid"},
 		{"a TTL beyond 31 bits", add(set("www", "A", 1<<31, "192.0.2.1")), 400, "invalid"},
@@ -121,11 +129,9 @@ func TestRejections(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			s, client := service(t)
-			s.Put(project, "main", clouddnstest.Record{Name: "there.zone.example.", Type: "A", TTL: 300, Rrdatas: []string{"192.0.2.1"}})
-			s.Put(project, "main", clouddnstest.Record{Name: "two.zone.example.", Type: "A", TTL: 300, Rrdatas: []string{"192.0.2.1", "192.0.2.2"}})
-			s.Put(project, "main", clouddnstest.Record{Name: "alias.zone.example.", Type: "CNAME", TTL: 300, Rrdatas: []string{"x.example."}})
-			s.Put(project, "main", clouddnstest.Record{Name: "routed.zone.example.", Type: "A", TTL: 300,
-				RoutingPolicy: map[string]any{"kind": "x"}})
+			for _, r := range existing {
+				s.Put(project, "main", r)
+			}
 			before := s.Records(project, "main")
 			_, err := client.Changes.Create(project, "main", c.change).Context(t.Context()).Do()
 			requireRejected(t, err, c.code, c.reason)
@@ -194,6 +200,37 @@ func TestZonesAndPages(t *testing.T) {
 	s.AddZone(clouddnstest.Zone{Project: "another", Name: "main", DNSName: "zone.example."})
 	s.Limit(func(l *clouddnstest.Limits) { l.ZonesPage, l.Page = 2, 3 })
 
+	checkZoneListings(t, client)
+	byID := fmt.Sprint(id)
+	checkRecordListings(t, client, byID)
+
+	_, err := client.ResourceRecordSets.List(project, byID).Type("A").Do()
+	requireRejected(t, err, 400, "required")
+
+	_, err = client.ResourceRecordSets.List(project, byID).PageToken("made-up").Do()
+	requireRejected(t, err, 400, "invalid")
+	_, err = client.ResourceRecordSets.List(project, "unknown").Do()
+	requireRejected(t, err, 404, "notFound")
+	_, err = client.ManagedZones.Get(project, "unknown").Do()
+	requireRejected(t, err, 404, "notFound")
+
+	_, err = client.Changes.Create(project, "forward", add(set("www", "A", 1, "192.0.2.1"))).Do()
+	requireRejected(t, err, 400, "invalid")
+
+	// Each page counts as a request, and so does the rejected change.
+	if calls := s.Calls(); calls["managedZones.list"] != 3 || calls["changes.create"] != 2 {
+		t.Errorf("counted %v", calls)
+	}
+
+	s.ResetCalls()
+	if calls := s.Calls(); len(calls) != 0 {
+		t.Errorf("counted %v after the reset", calls)
+	}
+}
+
+// checkZoneListings lists the project's three zones in two pages, and then one of them by name.
+func checkZoneListings(t *testing.T, client *dns.Service) {
+	t.Helper()
 	var names []string
 	pages := 0
 	err := client.ManagedZones.List(project).Pages(t.Context(), func(r *dns.ManagedZonesListResponse) error {
@@ -215,14 +252,17 @@ func TestZonesAndPages(t *testing.T) {
 	if one, err := client.ManagedZones.List(project).DnsName("corp.example.").Do(); err != nil || len(one.ManagedZones) != 1 {
 		t.Errorf("by name: %v, %v", one, err)
 	}
+}
 
-	byID := fmt.Sprint(id)
-	if _, err := client.Changes.Create(project, byID, add(many(7, "A", "192.0.2.1")...)).Do(); err != nil {
+// checkRecordListings adds hosts to a zone in one change, lists them in pages, and then one of them by name.
+func checkRecordListings(t *testing.T, client *dns.Service, zoneID string) {
+	t.Helper()
+	if _, err := client.Changes.Create(project, zoneID, add(many(7, "A", "192.0.2.1")...)).Do(); err != nil {
 		t.Fatal(err)
 	}
 	var sets []string
-	pages = 0
-	err = client.ResourceRecordSets.List(project, byID).Pages(t.Context(), func(r *dns.ResourceRecordSetsListResponse) error {
+	pages := 0
+	err := client.ResourceRecordSets.List(project, zoneID).Pages(t.Context(), func(r *dns.ResourceRecordSetsListResponse) error {
 		pages++
 		for _, set := range r.Rrsets {
 			sets = append(sets, set.Name+set.Type)
@@ -234,30 +274,10 @@ func TestZonesAndPages(t *testing.T) {
 		t.Errorf("got %q in %d pages, %v; want 9 sorted in 3", sets, pages, err)
 	}
 
-	one, err := client.ResourceRecordSets.List(project, byID).Name("h0003.zone.example.").Type("A").Do()
+	one, err := client.ResourceRecordSets.List(project, zoneID).Name("h0003.zone.example.").Type("A").Do()
 	hasOneRRset := err == nil && len(one.Rrsets) == 1
 	if !hasOneRRset || one.Rrsets[0].Name != "h0003.zone.example." {
 		t.Errorf("one RRset: %v, %v", one, err)
-	}
-	_, err = client.ResourceRecordSets.List(project, byID).Type("A").Do()
-	requireRejected(t, err, 400, "required")
-
-	_, err = client.ResourceRecordSets.List(project, byID).PageToken("made-up").Do()
-	requireRejected(t, err, 400, "invalid")
-	_, err = client.ResourceRecordSets.List(project, "unknown").Do()
-	requireRejected(t, err, 404, "notFound")
-	_, err = client.ManagedZones.Get(project, "unknown").Do()
-	requireRejected(t, err, 404, "notFound")
-
-	_, err = client.Changes.Create(project, "forward", add(set("www", "A", 1, "192.0.2.1"))).Do()
-	requireRejected(t, err, 400, "invalid")
-	if calls := s.Calls(); calls["managedZones.list"] != 3 || calls["changes.create"] != 2 {
-		t.Errorf("counted %v", calls)
-	}
-
-	s.ResetCalls()
-	if calls := s.Calls(); len(calls) != 0 {
-		t.Errorf("counted %v after the reset", calls)
 	}
 }
 
@@ -342,12 +362,8 @@ func TestTokens(t *testing.T) {
 		"subject_token_type": {"urn:ietf:params:oauth:token-type:jwt"}, "scope": {dns.NdevClouddnsReadwriteScope}, "subject_token": {"known"},
 	}
 	with := func(key, value string) url.Values {
-		v := url.Values{key: {value}}
-		for k := range exchange {
-			if k != key {
-				v[k] = exchange[k]
-			}
-		}
+		v := maps.Clone(exchange)
+		v.Set(key, value)
 		return v
 	}
 

@@ -9,7 +9,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"path"
 	"slices"
@@ -125,11 +124,15 @@ func (s *Server) tokenForKey(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.FormValue("grant_type") != grantJWT {
-		s.grant(w, errors.New("unsupported grant type"), "", nil)
+		denyGrant(w, errors.New("unsupported grant type"))
 		return
 	}
 	scope, err := s.verify(r.FormValue("assertion"))
-	s.grant(w, err, scope, nil)
+	if err != nil {
+		denyGrant(w, err)
+		return
+	}
+	apicalltest.WriteJSON(w, http.StatusOK, s.grant(scope))
 }
 
 // verify checks the signature and the claims of an assertion (RFC 7523 §3).
@@ -156,18 +159,28 @@ func checkScope(scope string) error {
 
 // tokenForSubject issues a token for the token of another identity provider (RFC 8693).
 func (s *Server) tokenForSubject(w http.ResponseWriter, r *http.Request) {
+	if err := s.checkExchange(r); err != nil {
+		denyGrant(w, err)
+		return
+	}
+	response := s.grant(r.FormValue("scope"))
+	response["issued_token_type"] = tokenAccess
+	apicalltest.WriteJSON(w, http.StatusOK, response)
+}
+
+// checkExchange checks the pool, the subject token and the scope of a token exchange.
+func (s *Server) checkExchange(r *http.Request) error {
 	subject := r.FormValue("subject_token")
 	s.mu.Lock()
 	known := s.subjects[subject]
 	s.mu.Unlock()
-	err := checkScope(r.FormValue("scope"))
 	switch {
 	case r.FormValue("grant_type") != grantExchange, r.FormValue("audience") != audience, r.FormValue("subject_token_type") != tokenJWT:
-		err = errors.New("not a token exchange for this pool")
+		return errors.New("not a token exchange for this pool")
 	case !known:
-		err = errors.New("the given credential is rejected by the attribute condition")
+		return errors.New("the given credential is rejected by the attribute condition")
 	}
-	s.grant(w, err, r.FormValue("scope"), map[string]any{"issued_token_type": tokenAccess})
+	return checkScope(r.FormValue("scope"))
 }
 
 // metadata is the necessary part of the metadata server (https://cloud.google.com/compute/docs/metadata/overview).
@@ -186,7 +199,7 @@ func (s *Server) metadata(w http.ResponseWriter, r *http.Request) {
 	case path == "project/project-id":
 		_, _ = w.Write([]byte(project))
 	case path == "instance/service-accounts/default/token":
-		s.grant(w, nil, r.FormValue("scopes"), nil)
+		apicalltest.WriteJSON(w, http.StatusOK, s.grant(r.FormValue("scopes")))
 	case path == "instance/service-accounts/default/email":
 		_, _ = w.Write([]byte(account))
 	default:
@@ -194,19 +207,18 @@ func (s *Server) metadata(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// grant responds with an access token, or with an error (RFC 6749 §5).
-func (s *Server) grant(w http.ResponseWriter, why error, scope string, extraFields map[string]any) {
-	if why != nil {
-		apicalltest.WriteJSON(w, http.StatusBadRequest, map[string]string{"error": "invalid_grant", "error_description": why.Error()})
-		return
-	}
+// grant issues an access token, and returns the body of the response (RFC 6749 §5.1).
+func (s *Server) grant(scope string) map[string]any {
 	token, lifetime := s.issueToken(scope)
-	answer := map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(lifetime.Seconds())}
-	maps.Copy(answer, extraFields)
-	apicalltest.WriteJSON(w, http.StatusOK, answer)
+	return map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(lifetime.Seconds())}
 }
 
-// issueToken returns a new access token. It ends with its scope.
+// denyGrant responds to a request for a token with an error (RFC 6749 §5.2).
+func denyGrant(w http.ResponseWriter, why error) {
+	apicalltest.WriteJSON(w, http.StatusBadRequest, map[string]string{"error": "invalid_grant", "error_description": why.Error()})
+}
+
+// issueToken returns a new access token. It ends with its scope, such as ".cloud-platform", so that impersonate can check the scope.
 func (s *Server) issueToken(scope string) (token string, lifetime time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
