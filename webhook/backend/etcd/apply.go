@@ -18,6 +18,7 @@ const (
 	maxBytes                = 512 << 10 // in one transaction; etcd's limit is 1.5 MiB
 	maxParallelTransactions = 8
 	maxAttempts             = 6
+	maxSharedAttempts       = 2 // after that many conflicts, a unit gets its own transaction, so that it delays no others
 )
 
 var (
@@ -36,7 +37,8 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 		return b.wrap("apply", zone, err)
 	}
 	a := &apply{Backend: b, zone: z, conn: c}
-	a.run(ctx, a.filterStorable(backend.Units(changes)))
+	storable := a.rejectUnstorable(backend.Units(changes))
+	a.run(ctx, storable)
 	return errors.Join(a.errs...)
 }
 
@@ -56,44 +58,54 @@ type apply struct {
 	deletedNames []string           // names with deleted RRsets
 }
 
-// filterStorable rejects the units with records that Limits excludes, and returns the others.
-func (a *apply) filterStorable(units [][]backend.Change) [][]backend.Change {
-	return slices.DeleteFunc(units, func(unit []backend.Change) bool {
-		for _, c := range unit {
-			if c.New == nil {
-				continue
-			}
-			if err := a.limits.Check(a.zone.zone, *c.New); err != nil {
-				a.reject(unit, &rejection{backend.Rejected, c.Key(), err})
-				return true
-			}
-		}
-		return false
-	})
-}
-
-// run applies the units. If another writer has changed their keys, it plans them again.
-func (a *apply) run(ctx context.Context, units [][]backend.Change) {
-	for attempt := 0; len(units) > 0; attempt++ {
-		if attempt == maxAttempts {
-			for _, unit := range units {
-				a.reject(unit, &rejection{backend.Conflict, unit[0].Key(), errContended})
-			}
-			break
-		}
-		a.retries = nil
-		a.round(ctx, units, attempt)
-		units = a.retries
-		if len(units) > 0 && ctx.Err() == nil {
-			if err := a.zone.refresh(ctx, a.conn); err != nil {
-				a.fail(slices.Concat(units...), err)
-				break
-			}
+// rejectUnstorable rejects the units with records that Limits excludes, and returns the others.
+func (a *apply) rejectUnstorable(units [][]backend.Change) [][]backend.Change {
+	storable := units[:0]
+	for _, unit := range units {
+		if rejected := a.checkLimits(unit); rejected != nil {
+			a.reject(unit, rejected)
+		} else {
+			storable = append(storable, unit)
 		}
 	}
+	return storable
+}
+
+// checkLimits returns why a new record of the unit cannot be stored, or nil.
+func (a *apply) checkLimits(unit []backend.Change) *rejection {
+	for _, c := range unit {
+		if c.New == nil {
+			continue
+		}
+		if err := a.limits.Check(a.zone.zone, *c.New); err != nil {
+			return &rejection{backend.Rejected, c.Key(), err}
+		}
+	}
+	return nil
+}
+
+// run applies the units, and then deletes the guard keys that only the deleted records needed.
+func (a *apply) run(ctx context.Context, units [][]backend.Change) {
+	a.writeWithRetries(ctx, units)
 	a.reportUnreached(ctx)
 	if ctx.Err() == nil && !a.stopped {
 		a.removeGuards(ctx)
+	}
+}
+
+// writeWithRetries writes the units. If another writer has changed their keys, it updates the zone's copy and plans them again.
+func (a *apply) writeWithRetries(ctx context.Context, units [][]backend.Change) {
+	for attempt := 0; attempt < maxAttempts && len(units) > 0; attempt++ {
+		units = a.round(ctx, units, attempt)
+		if len(units) > 0 && ctx.Err() == nil {
+			if err := a.zone.refresh(ctx, a.conn); err != nil {
+				a.fail(slices.Concat(units...), err)
+				return
+			}
+		}
+	}
+	for _, unit := range units {
+		a.reject(unit, &rejection{backend.Conflict, unit[0].Key(), errContended})
 	}
 }
 
@@ -110,8 +122,9 @@ func (a *apply) reportUnreached(ctx context.Context) {
 	a.errs = append(a.errs, backend.Unreached("etcd: apply", a.zone.zone, a.unreached, err))
 }
 
-// round plans the units in order, and sends each transaction as soon as it is full.
-func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int) {
+// round plans the units in order, and sends each transaction as soon as it is full. It returns the units that must be tried again.
+func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int) [][]backend.Change {
+	a.retries = nil
 	var g errgroup.Group
 	g.SetLimit(maxParallelTransactions)
 	send := func(b *batch) {
@@ -125,24 +138,10 @@ func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int
 
 	current := newBatch()
 	for _, unit := range units {
-		if a.isStopped(ctx) {
-			a.skip(unit)
+		p, mustWrite := a.planOrFinish(ctx, unit)
+		if !mustWrite {
 			continue
 		}
-		p, rejected := a.zone.plan(unit, a.limits)
-		switch {
-		case rejected != nil:
-			a.reject(unit, rejected)
-			continue
-		case p == nil:
-			a.retry(unit)
-			continue
-		case p.isEmpty():
-			const noRevision = 0 // nothing is written
-			a.succeed(noRevision, p)
-			continue
-		}
-
 		if p.large() {
 			g.Go(func() error {
 				a.commitLarge(ctx, p)
@@ -150,8 +149,7 @@ func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int
 			})
 			continue
 		}
-		// After two conflicts with other writers, a unit gets its own transaction, so that it does not delay others.
-		if !current.fits(p) || attempt >= 2 {
+		if !current.fits(p) || attempt >= maxSharedAttempts {
 			send(current)
 			current = newBatch()
 		}
@@ -159,6 +157,28 @@ func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int
 	}
 	send(current)
 	_ = g.Wait() // failures are collected in a.errs
+	return a.retries
+}
+
+// planOrFinish returns the plan of a unit that needs a transaction. For any other unit, it records the result of this round.
+func (a *apply) planOrFinish(ctx context.Context, unit []backend.Change) (_ *plan, mustWrite bool) {
+	if a.isStopped(ctx) {
+		a.skip(unit)
+		return nil, false
+	}
+	p, rejected := a.zone.plan(unit, a.limits)
+	switch {
+	case rejected != nil:
+		a.reject(unit, rejected)
+	case p == nil: // the zone's copy was discarded, and is loaded again before the next round
+		a.retry(unit)
+	case p.isEmpty():
+		const noRevision = 0 // nothing is written
+		a.succeed(noRevision, p)
+	default:
+		return p, true
+	}
+	return nil, false
 }
 
 // commit sends one transaction. If etcd rejects it because of its size, each unit is sent separately.
@@ -179,11 +199,11 @@ func (a *apply) commit(ctx context.Context, b *batch) {
 			a.commit(ctx, single)
 		}
 	case err != nil:
-		a.stop(err)
+		a.stopUnlessRejected(err)
 		for _, p := range b.plans {
 			a.fail(p.unit, err)
 		}
-	case !resp.Succeeded:
+	case !resp.Succeeded: // a condition has failed, because another writer has changed the keys
 		for _, p := range b.plans {
 			a.retry(p.unit)
 		}
@@ -201,21 +221,21 @@ func (a *apply) commitLarge(ctx context.Context, p *plan) {
 			guards = append(guards, guardOp(p.layout, parent.name))
 		}
 	}
-	size := maxOps
+	opsPerTransaction := maxOps
 	if _, _, bytes := p.size(); bytes > maxBytes {
 		const longTextsPerTransaction = 4
-		size = longTextsPerTransaction
+		opsPerTransaction = longTextsPerTransaction
 	}
 
 	rev := p.rev
-	for ops := range slices.Chunk(p.operations(guards), size) {
+	for ops := range slices.Chunk(p.appendOperations(guards), opsPerTransaction) {
 		var compares []*pb.Compare
 		for _, s := range p.spans {
 			compares = append(compares, s.unchangedSince(rev))
 		}
 		resp, err := a.conn.commit(ctx, compares, ops)
 		if err != nil {
-			a.stop(err)
+			a.stopUnlessRejected(err)
 			a.fail(p.unit, err)
 			return
 		}
@@ -234,8 +254,8 @@ func (a *apply) isStopped(ctx context.Context) bool {
 	return a.stopped || ctx.Err() != nil
 }
 
-// stop prevents further transactions after an error that would affect them, too.
-func (a *apply) stop(err error) {
+// stopUnlessRejected prevents further transactions, because err would affect them, too. Only a rejection is specific to one transaction.
+func (a *apply) stopUnlessRejected(err error) {
 	if kind, _ := a.classify(err); kind == backend.Rejected {
 		return
 	}

@@ -3,6 +3,8 @@ package etcd
 import pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 // batch is one transaction within etcd's limits. It contains only complete units (changes that are made together).
+//
+// Every name above a record needs a guard key. The transaction has a condition for each guard that exists, and creates the others.
 type batch struct {
 	plans                []*plan
 	guards               map[string]bool     // parent names, and whether their guard key exists; see guard
@@ -60,9 +62,11 @@ func (b *batch) add(p *plan) {
 	compares, ops, bytes := p.size()
 	// A guard that the batch already checks or writes is not counted again.
 	for _, parent := range p.parents {
-		if _, seen := b.guards[parent.name]; !seen {
+		if _, isCounted := b.guards[parent.name]; !isCounted {
 			b.guards[parent.name] = parent.guarded
-		} else if parent.guarded {
+			continue
+		}
+		if parent.guarded {
 			compares--
 		} else {
 			ops--
@@ -79,8 +83,8 @@ func (b *batch) transaction() ([]*pb.Compare, []*pb.RequestOp) {
 	compares := make([]*pb.Compare, 0, b.compares)
 	ops := make([]*pb.RequestOp, 0, b.ops)
 	for _, p := range b.plans {
-		compares = p.compares(compares)
-		ops = p.operations(ops)
+		compares = p.appendCompares(compares)
+		ops = p.appendOperations(ops)
 	}
 	l := b.plans[0].layout
 	for name, exists := range b.guards {

@@ -12,27 +12,37 @@ import (
 // keeps CoreDNS from answering for a name with the records below it. Unnecessary guards do no harm, so after an error they remain until the
 // next attempt.
 func (a *apply) removeGuards(ctx context.Context) {
-	if len(a.deletedNames) == 0 || a.zone.waitFor(ctx, a.conn, a.rev) != nil {
+	if len(a.deletedNames) == 0 {
+		return
+	}
+	// The zone's copy must contain our deletions before it can show which guards are unnecessary.
+	if err := a.zone.waitFor(ctx, a.conn, a.rev); err != nil {
 		return
 	}
 	for _, level := range a.zone.idleGuards(a.deletedNames) {
 		for names := range slices.Chunk(level, maxOps/2) { // each name needs two conditions
-			var compares []*pb.Compare
-			var ops []*pb.RequestOp
-			for _, name := range names {
-				key := a.zone.guardKey(name)
-				dir := a.zone.path(name)
-				// The guard must be the only key below the name. Appending a zero byte gives the next possible key.
-				before := span{first: dir + "/", end: key}
-				after := span{first: key + "\x00", end: dir + "0"} // "0" is the byte after "/"
-				compares = append(compares, before.isEmpty(), after.isEmpty())
-				ops = append(ops, deleteOp(key))
-			}
-			if _, err := a.conn.commit(ctx, compares, ops); err != nil {
+			if err := a.deleteGuardsIfAlone(ctx, names); err != nil {
 				return
 			}
 		}
 	}
+}
+
+// deleteGuardsIfAlone deletes the guards of names in one transaction, on condition that each guard is the only key below its name.
+func (a *apply) deleteGuardsIfAlone(ctx context.Context, names []string) error {
+	var compares []*pb.Compare
+	var ops []*pb.RequestOp
+	for _, name := range names {
+		key := a.zone.guardKey(name)
+		nextPossibleKey := key + "\x00"
+		dir := a.zone.path(name)
+		beforeGuard := span{first: dir + "/", end: key}
+		afterGuard := span{first: nextPossibleKey, end: dir + "0"} // "0" is the byte after "/"
+		compares = append(compares, beforeGuard.isEmpty(), afterGuard.isEmpty())
+		ops = append(ops, deleteOp(key))
+	}
+	_, err := a.conn.commit(ctx, compares, ops)
+	return err
 }
 
 // idleGuards returns the unnecessary guards of the names and their parents, grouped by depth, the longest names first.
@@ -55,7 +65,8 @@ func (z *zone) idleGuards(names []string) [][]string {
 	}
 	for _, name := range names {
 		consider(name)
-		z.forEachParent(name, typeA, consider) // typeA includes the parents of the apex addresses
+		// The type only matters for the apex, whose addresses are stored at apex.dns.<zone>. typeA includes the names above that path.
+		z.forEachParent(name, typeA, consider)
 	}
 
 	const maxDepth = 128 // no name has more labels

@@ -38,15 +38,18 @@ type layout struct {
 // path returns the path of a name: "/skydns/org/example/www".
 func (l layout) path(name string) string { return string(l.appendPath(make([]byte, 0, 128), name)) }
 
+// appendPath appends the prefix, and then the labels of the name from the last to the first.
 func (l layout) appendPath(dst []byte, name string) []byte {
 	dst = append(dst, l.prefix...)
 	for end := len(name); end > 0; {
 		start := lastPartStart(name[:end], '.')
 		dst = append(dst, '/')
-		if start == 0 && l.wildcard != "" && name[:end] == "*" {
+		label := name[start:end]
+		isWildcard := start == 0 && label == "*"
+		if isWildcard && l.wildcard != "" {
 			return append(dst, l.wildcard...)
 		}
-		dst = append(dst, name[start:end]...)
+		dst = append(dst, label...)
 		end = start - 1
 	}
 	return dst
@@ -123,7 +126,7 @@ func (l layout) stripCount(name string, t rrType) int {
 // forEachParent calls f with every name above the record, up to the zone's apex. Each of these names needs a guard.
 func (l layout) forEachParent(name string, t rrType, f func(above string)) {
 	if name == l.zone {
-		if t.isAddress() {
+		if t.isAddress() { // stored at apex.dns.<zone>
 			f("dns." + l.zone)
 			f(l.zone)
 		}
@@ -138,31 +141,44 @@ func (l layout) forEachParent(name string, t rrType, f func(above string)) {
 // parseKey splits a key below the zone into the name and the ID, which is "" for a key without one. ok is false if CoreDNS cannot be
 // queried for the path.
 func (l layout) parseKey(key string) (name, id string, ok bool) {
-	rest, ok := strings.CutPrefix(key, l.prefix+"/")
+	path, ok := strings.CutPrefix(key, l.prefix+"/")
 	if !ok {
 		return "", "", false
 	}
-	if start := lastPartStart(rest, '/'); strings.HasPrefix(rest[start:], idMark) {
-		if start == 0 {
-			return "", "", false
-		}
-		rest, id = rest[:start-1], rest[start:]
+	path, id = cutID(path)
+	pathName, ok := nameOfPath(path)
+	if !ok {
+		return "", "", false
 	}
+	name = l.recordName(pathName)
+	return name, id, backend.InZone(name, l.zone)
+}
 
+// cutID splits "org/example/$a-4jq2m0c8vt" into "org/example" and the ID. A path without an ID is returned unchanged.
+func cutID(path string) (dir, id string) {
+	start := lastPartStart(path, '/')
+	if !strings.HasPrefix(path[start:], idMark) {
+		return path, ""
+	}
+	return strings.TrimSuffix(path[:start], "/"), path[start:]
+}
+
+// nameOfPath converts "org/example/www" to "www.example.org". ok is false if the path or one of its segments is empty.
+func nameOfPath(path string) (name string, ok bool) {
 	b := make([]byte, 0, 64)
-	for end := len(rest); end >= 0; {
-		start := lastPartStart(rest[:end], '/')
-		if start == end {
-			return "", "", false
+	for end := len(path); end >= 0; {
+		start := lastPartStart(path[:end], '/')
+		segment := path[start:end]
+		if segment == "" {
+			return "", false
 		}
 		if len(b) > 0 {
 			b = append(b, '.')
 		}
-		b = append(b, rest[start:end]...)
+		b = append(b, segment...)
 		end = start - 1
 	}
-	name = l.recordName(string(b))
-	return name, id, backend.InZone(name, l.zone)
+	return string(b), true
 }
 
 // recordName is the inverse of pathName: it replaces the wildcard label by an asterisk.

@@ -167,7 +167,7 @@ func TestKeysAndValuesHaveTheSkyDNSLayout(t *testing.T) {
 		},
 	} {
 		typ := typeOf(tt.typ)
-		if tt.typ == "fill" {
+		if tt.typ == "fill" { // not a record type, but a key that brings the sum of SRV weights to 100
 			typ = typeFill
 		}
 		s, err := testLayout.service(tt.name, typ, tt.value, 60)
@@ -175,9 +175,9 @@ func TestKeysAndValuesHaveTheSkyDNSLayout(t *testing.T) {
 			t.Error(err)
 		}
 		key := testLayout.keyOf(tt.name, typ, hash(typ, tt.value))
-		got := key[:len(key)-len(valueHash{})]
-		if json := s.encode(); got != tt.key || json != tt.json {
-			t.Errorf("%s %s is\n\t%s %s, want\n\t%s %s", tt.name, tt.typ, got, json, tt.key, tt.json)
+		keyWithoutHash := key[:len(key)-len(valueHash{})]
+		if json := s.encode(); keyWithoutHash != tt.key || json != tt.json {
+			t.Errorf("%s %s is\n\t%s %s, want\n\t%s %s", tt.name, tt.typ, keyWithoutHash, json, tt.key, tt.json)
 		}
 	}
 
@@ -194,7 +194,7 @@ func TestCoreDNSReturnsTXTValuesUnchanged(t *testing.T) {
 		text := rapid.OneOf(texts(), anyBytes).Draw(t, "text")
 		stored, err := escapeText(text)
 		if err != nil {
-			return
+			return // such a text is rejected, and never stored
 		}
 		if got := unescapeText(stored); got != text {
 			t.Fatalf("stored %q is read as %q, was %q", stored, got, text)
@@ -220,11 +220,11 @@ func packed(t interface{ Fatal(...any) }, stored string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const header, name, fixedFields = 12, 3, 10
+	const header, name, fixedFields = 12, 3, 10 // bytes before the data of the record
 	data := wire[header+name+fixedFields:]
 	var b strings.Builder
 	for len(data) > 0 {
-		n := int(data[0])
+		n := int(data[0]) // each string begins with its length
 		b.Write(data[1 : 1+n])
 		data = data[1+n:]
 	}
@@ -233,8 +233,18 @@ func packed(t interface{ Fatal(...any) }, stored string) string {
 
 func TestTXTValuesOfTheCoreDNSProviderAreUnquoted(t *testing.T) {
 	for text, want := range map[string]string{
-		`"heritage=external-dns"`: "heritage=external-dns", `plain`: "plain", ``: "", `"`: `"`, `""`: "", `"a" "b"`: "ab",
-		`"a\"b"`: `a"b`, `"a"b"c"`: `"a"b"c"`, `say "hi"`: `say "hi"`, `"open \"`: `"open \"`,
+		`"heritage=external-dns"`: "heritage=external-dns",
+		`""`:                      "",
+		`"a" "b"`:                 "ab",
+		`"a\"b"`:                  `a"b`,
+
+		// Anything but a list of quoted strings stays unchanged.
+		`plain`:    "plain",
+		``:         "",
+		`"`:        `"`,
+		`"a"b"c"`:  `"a"b"c"`,
+		`say "hi"`: `say "hi"`,
+		`"open \"`: `"open \"`,
 	} {
 		if got := backend.Text(text); got != want {
 			t.Errorf("%q becomes %q, want %q", text, got, want)
@@ -265,7 +275,7 @@ func TestFillsMakeWeightsAddUp(t *testing.T) {
 	})
 }
 
-// FuzzDecode checks that scan returns the same as encoding/json, or false.
+// FuzzDecode checks that decode and its fast path, scan, agree with encoding/json, and that encoding does not change a value.
 func FuzzDecode(f *testing.F) {
 	for _, s := range []string{
 		`{}`, `{"host":"192.0.2.1","port":-1,"priority":-1,"ttl":300,"targetstrip":1,"group":"www.example.org"}`,
@@ -275,25 +285,31 @@ func FuzzDecode(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
-		var short, full service
-		err := json.Unmarshal(value, &full)
-		if short.scan(value) && (err != nil || short != full) {
-			t.Fatalf("%q is scanned as %+v; it is %+v, %v", value, short, full, err)
+		var want service
+		jsonErr := json.Unmarshal(value, &want)
+		agreesWithJSON := func(got service) bool { return jsonErr == nil && got == want }
+
+		var scanned service
+		if scanned.scan(value) && !agreesWithJSON(scanned) {
+			t.Fatalf("%q is scanned as %+v; it is %+v, %v", value, scanned, want, jsonErr)
 		}
-		got, decodeErr := decode(value)
-		bothFail := err != nil && decodeErr != nil
-		bothAgree := err == nil && decodeErr == nil && got == full
+
+		decoded, decodeErr := decode(value)
+		bothFail := decodeErr != nil && jsonErr != nil
+		bothAgree := decodeErr == nil && agreesWithJSON(decoded)
 		if !bothFail && !bothAgree {
-			t.Fatalf("%q is decoded as %+v, %v; it is %+v, %v", value, got, decodeErr, full, err)
+			t.Fatalf("%q is decoded as %+v, %v; it is %+v, %v", value, decoded, decodeErr, want, jsonErr)
 		}
-		if again, err := decode([]byte(full.encode())); err == nil && again != full && full.Host != "" {
-			requireReplaced(t, full, again)
+
+		roundTripped, err := decode([]byte(want.encode()))
+		if err == nil && roundTripped != want && want.Host != "" {
+			requireSameExceptInvalidUTF8(t, want, roundTripped)
 		}
 	})
 }
 
-// requireReplaced permits the only difference after encoding: bytes that are not UTF-8 become U+FFFD.
-func requireReplaced(t *testing.T, before, after service) {
+// requireSameExceptInvalidUTF8 permits the only difference after encoding: bytes that are not UTF-8 become U+FFFD.
+func requireSameExceptInvalidUTF8(t *testing.T, before, after service) {
 	t.Helper()
 	for _, text := range []*string{&before.Host, &before.Text, &before.Group} {
 		*text = strings.ToValidUTF8(*text, "�")

@@ -52,25 +52,11 @@ func (r *replica) plan(unit []backend.Change, rev int64, limits backend.Limits) 
 	for _, c := range unit {
 		name := c.Key().Name
 		t := typeOf(c.Key().Type)
-		if c.New != nil && limits.Clamp(c.New.TTL) != c.New.TTL {
-			wanted := *c.New
-			wanted.TTL = limits.Clamp(wanted.TTL)
-			c.New = &wanted
-		}
+		c.New = withClampedTTL(c.New, limits)
 
-		items := r.names[name].ofType(t)
-		existing := currentSet(name, t, items)
-		write, err := backend.Decide(existing, c)
-		if err != nil && large && partlyMade(existing, c) {
-			write, err = true, nil // not a conflict: the interrupted change is continued
-		}
+		write, err := r.needsWrite(name, t, c, large)
 		if err != nil {
 			return nil, &rejection{backend.Conflict, c.Key(), err}
-		}
-
-		// Keys of other programs are replaced even if they have the same values.
-		if !write && c.New != nil {
-			write = !areAsWeWriteThem(items)
 		}
 		if write {
 			if err := w.replace(name, t, c.New); err != nil {
@@ -82,6 +68,34 @@ func (r *replica) plan(unit []backend.Change, rev int64, limits backend.Limits) 
 		return nil, rejected
 	}
 	return w.plan, nil
+}
+
+// withClampedTTL returns the RRset with a TTL within the limits. set can be nil, and is not modified.
+func withClampedTTL(set *backend.RRset, limits backend.Limits) *backend.RRset {
+	if set == nil || limits.Clamp(set.TTL) == set.TTL {
+		return set
+	}
+	clamped := *set
+	clamped.TTL = limits.Clamp(set.TTL)
+	return &clamped
+}
+
+// needsWrite reports whether keys must be written or deleted for a change. An error is a conflict with the existing RRset.
+func (r *replica) needsWrite(name string, t rrType, c backend.Change, inLargeUnit bool) (bool, error) {
+	items := r.names[name].ofType(t)
+	existing := currentSet(name, t, items)
+	differs, err := backend.Decide(existing, c)
+	wasInterrupted := err != nil && inLargeUnit && partlyMade(existing, c)
+	switch {
+	case wasInterrupted: // not a conflict: the change is continued
+		return true, nil
+	case err != nil:
+		return false, err
+	case differs:
+		return true, nil
+	}
+	// Keys of other programs are replaced even if they have the same values.
+	return c.New != nil && !areAsWeWriteThem(items), nil
 }
 
 // isLarge reports whether a unit may need several transactions.
@@ -129,8 +143,8 @@ func areAsWeWriteThem(items []item) bool {
 // isEmpty reports whether no change is necessary.
 func (p *plan) isEmpty() bool { return len(p.puts) == 0 && len(p.deletes) == 0 }
 
-// compares appends the conditions for the plan.
-func (p *plan) compares(out []*pb.Compare) []*pb.Compare {
+// appendCompares appends the conditions for the plan.
+func (p *plan) appendCompares(out []*pb.Compare) []*pb.Compare {
 	for _, s := range p.spans {
 		out = append(out, s.unchangedSince(p.rev))
 	}
@@ -145,8 +159,8 @@ func (p *plan) compares(out []*pb.Compare) []*pb.Compare {
 	return out
 }
 
-// operations appends the writes, then the deletions.
-func (p *plan) operations(out []*pb.RequestOp) []*pb.RequestOp {
+// appendOperations appends the writes, then the deletions.
+func (p *plan) appendOperations(out []*pb.RequestOp) []*pb.RequestOp {
 	for _, put := range p.puts {
 		out = append(out, putOp(put.key, put.value))
 	}

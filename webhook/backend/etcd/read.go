@@ -28,8 +28,11 @@ const (
 	unreliable             // CoreDNS does not return the record, or only until a lease ends
 )
 
+// isForeign reports whether another program wrote the item's key.
+func (it *item) isForeign() bool { return it.key != "" }
+
 func (l layout) keyOfItem(name string, it *item) string {
-	if it.key != "" {
+	if it.isForeign() {
 		return it.key
 	}
 	return l.keyOf(name, it.typ, it.hash)
@@ -47,85 +50,92 @@ type parsedKey struct {
 var errNoName = errors.New("its path cannot be queried as a name: labels must be in lower case, and below the zone")
 
 // read parses a key. leased reports whether the key is deleted when a lease ends.
+//
+// The key /skydns/org/example/www/$a-4jq2m0c8vt has the path name www.example.org and the ID $a-4jq2m0c8vt. Keys of other programs have no
+// ID, and their path name can have more labels than the name of their record.
 func (l layout) read(key string, value []byte, modRevision int64, leased bool) (parsedKey, error) {
-	name, id, ok := l.parseKey(key)
-	if !ok || !isCanonicalName(name) {
+	pathName, id, ok := l.parseKey(key)
+	if !ok || !isCanonicalName(pathName) {
 		return parsedKey{}, errNoName
 	}
 	s, err := decode(value)
 	if err != nil {
 		return parsedKey{}, err
 	}
-	if id == idMark {
-		return parsedKey{name: name, guard: true}, nil
+	if isGuard := id == idMark; isGuard {
+		return parsedKey{name: pathName, guard: true}, nil
 	}
 
-	hint := typeNone
+	typeInID := typeNone
 	if id != "" {
-		hint = typeOfID(id)
+		typeInID = typeOfID(id)
 	}
-	var r parsedKey
-	r.name = l.owner(name, id, &s)
-	if r.name == "" {
+	name := l.owner(pathName, id, &s)
+	if name == "" {
 		return parsedKey{}, errNoName
 	}
-	records, n, err := s.records(r.name, hint)
+	records, n, err := s.records(name, typeInID)
 	if err != nil {
 		return parsedKey{}, err
 	}
 
 	ttl := cmp.Or(s.TTL, serverTTL)
-	r.n = n
+	parsed := parsedKey{name: name, n: n}
 	for i, rec := range records[:n] {
 		it := item{value: rec.value, key: key, modRevision: modRevision, ttl: ttl, typ: rec.typ}
-		if n == 1 {
-			l.markOwn(&it, r.name, name, id, &s)
+		mayBeOurs := n == 1 && l.isOurPath(pathName, name, it.typ) // we never write two records into one key
+		if mayBeOurs {
+			l.markIfOurs(&it, name, id, &s)
 		}
 		if leased || !s.isAnswered(it.typ) {
 			it.form = unreliable
 		}
-		r.items[i] = it
+		parsed.items[i] = it
 	}
-	return r, nil
+	return parsed, nil
 }
 
-// markOwn marks the item as ours if its key is the one that we would have written.
-func (l layout) markOwn(it *item, name, pathName, id string, s *service) {
-	switch {
-	case it.typ == typePTR:
-		if id != "" || pathName != name {
-			return
-		}
-	case name == l.zone && it.typ.isAddress():
-		if !strings.HasPrefix(pathName, "apex.dns.") {
-			return
-		}
-	case pathName != name:
+// isOurPath reports whether this backend would store a record of that name and type at pathName.
+func (l layout) isOurPath(pathName, name string, t rrType) bool {
+	if name == l.zone && t.isAddress() {
+		return strings.HasPrefix(pathName, "apex.dns.")
+	}
+	return pathName == name
+}
+
+// markIfOurs marks the item as ours if its key has one of our IDs, and as exact if the stored value is also what we would write.
+func (l layout) markIfOurs(it *item, name, id string, stored *service) {
+	h, ok := parseOurID(id, it.typ)
+	if !ok {
 		return
 	}
-
-	if it.typ != typePTR {
-		hashText, ok := strings.CutPrefix(id, idMark)
-		if ok {
-			hashText, ok = strings.CutPrefix(hashText, it.typ.idPrefix())
-		}
-		if !ok || len(hashText) != len(it.hash) {
-			return
-		}
-		copy(it.hash[:], hashText)
-	}
-
+	it.hash = h
 	it.key = "" // our own keys are not stored, because keyOfItem can derive them
-	want, err := l.service(name, it.typ, it.value, s.TTL)
-	if err == nil && *s == want {
+	want, err := l.service(name, it.typ, it.value, stored.TTL)
+	if err == nil && *stored == want {
 		it.form = exact
 	}
 }
 
-// owner returns the name of the record, or "" if it is not in the zone. It removes the ID from the path, or as many labels as targetstrip
-// specifies. Addresses below apex.dns belong to the zone's apex.
-func (l layout) owner(name, id string, s *service) string {
+// parseOurID returns the hash in an ID such as $a-4jq2m0c8vt. ok is false if we would not write such an ID for the type.
+func parseOurID(id string, t rrType) (h valueHash, ok bool) {
+	if t == typePTR {
+		return h, id == "" // our PTR keys have no ID, because CoreDNS finds them only at the exact path
+	}
+	typeAndHash, hasMark := strings.CutPrefix(id, idMark)
+	hashText, hasType := strings.CutPrefix(typeAndHash, t.idPrefix())
+	if !hasMark || !hasType || len(hashText) != len(h) {
+		return h, false
+	}
+	copy(h[:], hashText)
+	return h, true
+}
+
+// owner returns the name of the record at a path name, or "" if it is not in the zone. Addresses below apex.dns belong to the zone's apex.
+func (l layout) owner(pathName, id string, s *service) string {
+	name := pathName
 	if id == "" {
+		// Other programs add labels instead of an ID, as in 0badcafe.www.example.org. TargetStrip is the number of these labels.
 		for range s.TargetStrip {
 			dot := strings.IndexByte(name, '.')
 			if dot < 0 {

@@ -49,40 +49,44 @@ func (r *replica) put(key string, value []byte, modRevision int64, leased bool) 
 
 // add adds a new key.
 func (r *replica) add(key string, value []byte, modRevision int64, leased bool) {
-	got, err := r.read(key, value, modRevision, leased)
+	parsed, err := r.read(key, value, modRevision, leased)
 	if err != nil { // CoreDNS logs the same error for every affected query
 		r.invalid[key] = err
 		r.log.Warn("a key in etcd is not a record, so it is not changed", "zone", r.zone, "key", key, "error", err)
 		return
 	}
-	if got.guard {
-		r.guards[got.name] = struct{}{}
+	if parsed.guard {
+		r.guards[parsed.name] = struct{}{}
 		return
 	}
 
-	e := r.names[got.name]
+	e := r.names[parsed.name]
 	if e == nil {
 		e = &entry{}
-		r.names[got.name] = e
+		r.names[parsed.name] = e
 	}
 	if len(e.items) == 0 {
-		r.countBelow(got.name, 1)
+		r.countBelow(parsed.name, 1)
 	}
-	for _, it := range got.items[:got.n] {
-		at, _ := slices.BinarySearchFunc(e.items, it.typ, func(i item, t rrType) int { return int(i.typ) - int(t) })
-		e.items = slices.Insert(e.items, at, it)
-		if it.key != "" {
-			r.foreignKeys[it.key] = got.name
+	for _, it := range parsed.items[:parsed.n] {
+		e.items = slices.Insert(e.items, e.startOfType(it.typ), it)
+		if it.isForeign() {
+			r.foreignKeys[it.key] = parsed.name
 		}
 	}
 
-	hasHostAndText := got.n == 2
-	host := &got.items[0]
-	isHiddenByText := hasHostAndText && host.form == unreliable && !leased
-	if isHiddenByText && !host.typ.isAddress() {
+	if !leased && parsed.hasHostHiddenByText() {
 		r.unanswered = append(r.unanswered, key)
 	}
-	r.markDirty(got.name)
+	r.markDirty(parsed.name)
+}
+
+// hasHostHiddenByText reports whether a key contains a host name and a text, of which CoreDNS returns only the text. The key must have no
+// lease, which would make all its items unreliable.
+func (k *parsedKey) hasHostHiddenByText() bool {
+	hasHostAndText := k.n == 2
+	host := &k.items[0]
+	return hasHostAndText && host.form == unreliable && !host.typ.isAddress()
 }
 
 // logUnanswered logs once which keys have a host that CoreDNS does not return.
@@ -106,12 +110,12 @@ func (r *replica) remove(key string) {
 	if !ok {
 		return
 	}
-	if id == idMark {
+	if isGuard := id == idMark; isGuard {
 		delete(r.guards, name)
 		return
 	}
 	removed := r.removeAt(name, key)
-	if !removed && name == "apex.dns."+r.zone {
+	if !removed && name == "apex.dns."+r.zone { // the addresses of the apex are stored at this path
 		r.removeAt(r.zone, key)
 	}
 }
@@ -157,12 +161,13 @@ func (r *replica) needsGuard(name string) bool {
 	if r.below[name] > 0 {
 		return true
 	}
-	e := r.names[r.zone]
-	if e == nil {
+	// The addresses of the apex are stored at apex.dns.<zone>, so they are also below two names.
+	apex := r.names[r.zone]
+	if apex == nil {
 		return false
 	}
 	isAboveApexPath := name == r.zone || name == "dns."+r.zone
-	return isAboveApexPath && slices.ContainsFunc(e.items, func(it item) bool { return it.typ.isAddress() })
+	return isAboveApexPath && slices.ContainsFunc(apex.items, func(it item) bool { return it.typ.isAddress() })
 }
 
 // currentSet returns the RRset of items of one type, or nil without items.
@@ -188,12 +193,18 @@ func rrset(name string, t rrType, items []item) backend.RRset {
 	return set
 }
 
+// startOfType returns the index at which the items of a type begin, or would be inserted.
+func (e *entry) startOfType(t rrType) int {
+	start, _ := slices.BinarySearchFunc(e.items, t, func(it item, t rrType) int { return int(it.typ) - int(t) })
+	return start
+}
+
 // ofType returns the items of one type. They are adjacent.
 func (e *entry) ofType(t rrType) []item {
 	if e == nil {
 		return nil
 	}
-	first, _ := slices.BinarySearchFunc(e.items, t, func(i item, t rrType) int { return int(i.typ) - int(t) })
+	first := e.startOfType(t)
 	end := first
 	for end < len(e.items) && e.items[end].typ == t {
 		end++
@@ -204,7 +215,7 @@ func (e *entry) ofType(t rrType) []item {
 // rrsets returns all RRsets. The slice is never modified afterwards. Without changes, the same slice is returned.
 func (r *replica) rrsets() []backend.RRset {
 	u := update{replica: r, list: r.list}
-	if r.dirty == nil {
+	if isFirstList := r.dirty == nil; isFirstList {
 		u.list = make([]backend.RRset, 0, len(r.names))
 		u.copied = true
 		for name := range r.names {
@@ -225,8 +236,8 @@ func (r *replica) rrsets() []backend.RRset {
 type update struct {
 	*replica
 	list        []backend.RRset
-	copied      bool
-	freeIndexes []int32
+	copied      bool    // list is no longer the previous list, and may be modified
+	freeIndexes []int32 // positions of deleted RRsets in list
 }
 
 // copyList copies the list before its first change.
@@ -248,30 +259,39 @@ func (u *update) rewrite(name string) {
 		t := items[0].typ
 		ofType := e.ofType(t)
 		items = items[len(ofType):]
-		if t == typeFill {
+		if t == typeFill { // only corrects the weights of SRV records, and is not a record itself
 			continue
 		}
 		set := rrset(name, t, ofType)
 		if slices.ContainsFunc(ofType, func(it item) bool { return it.form == unreliable }) {
 			set.TTL = 0 // external-dns requests another TTL and therefore writes the record again
 		}
-		switch {
-		case written >= len(e.indexes):
-			u.copyList()
-			e.indexes = append(e.indexes, int32(len(u.list)))
-			u.list = append(u.list, set)
-		case !set.Same(&u.list[e.indexes[written]]) || set.TTL != u.list[e.indexes[written]].TTL:
-			u.copyList()
-			u.list[e.indexes[written]] = set
-		}
+		u.store(e, written, &set)
 		written++
 	}
 
+	// If the name has fewer RRsets than before, its remaining positions become free.
 	u.freeIndexes = append(u.freeIndexes, e.indexes[written:]...)
 	e.indexes = e.indexes[:written]
 	if len(e.items) == 0 {
 		delete(u.names, name)
 	}
+}
+
+// store makes set the nth RRset of a name. It reuses the name's nth position in the list, or appends a new position.
+func (u *update) store(e *entry, n int, set *backend.RRset) {
+	if n >= len(e.indexes) {
+		u.copyList()
+		e.indexes = append(e.indexes, int32(len(u.list)))
+		u.list = append(u.list, *set)
+		return
+	}
+	index := e.indexes[n]
+	if listed := &u.list[index]; set.Same(listed) && set.TTL == listed.TTL {
+		return
+	}
+	u.copyList()
+	u.list[index] = *set
 }
 
 // compact moves RRsets from the end of the list to the free indexes.

@@ -45,14 +45,22 @@ func sorted(sets []backend.RRset) []backend.RRset {
 	return slices.SortedFunc(slices.Values(sets), func(a, b backend.RRset) int { return strings.Compare(a.Key.String(), b.Key.String()) })
 }
 
+// drawKey draws a key of any kind, often at the paths that are special for the apex.
+func drawKey(t *rapid.T) string {
+	tail := rapid.SampledFrom([]string{
+		"/0badcafe", "/1badcafe", // keys of other programs
+		"/$a-0123456789", "/$txt-0123456789", // our keys
+		"/$", // a guard
+		"",   // the path of the name itself
+	}).Draw(t, "tail")
+	few := rapid.SampledFrom([]string{"example.org", "dns.example.org", "apex.dns.example.org", "x.apex.dns.example.org", "www.example.org"})
+	return testLayout.path(rapid.OneOf(few, names()).Draw(t, "name")) + tail
+}
+
 // An updated replica has the same list as a new one. Returned lists never change. Without a change, the same list is returned.
 func TestAnUpdatedReplicaEqualsAFreshReplica(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		keys := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string {
-			tail := rapid.SampledFrom([]string{"/0badcafe", "/1badcafe", "/$a-0123456789", "/$txt-0123456789", "/$", ""}).Draw(t, "tail")
-			few := rapid.SampledFrom([]string{"example.org", "dns.example.org", "apex.dns.example.org", "x.apex.dns.example.org", "www.example.org"})
-			return testLayout.path(rapid.OneOf(few, names()).Draw(t, "name")) + tail
-		}), 1, 6).Draw(t, "keys")
+		keys := rapid.SliceOfN(rapid.Custom(drawKey), 1, 6).Draw(t, "keys")
 		values := rapid.SampledFrom([]string{
 			`{"host":"192.0.2.1","targetstrip":1}`, `{"host":"192.0.2.2"}`, `{"host":"2001:db8::1","text":"\"both\"","targetstrip":1}`,
 			`{"text":"text"}`, `{"host":"lb.example.net","ttl":60}`, `{`, `{}`,
@@ -63,7 +71,7 @@ func TestAnUpdatedReplicaEqualsAFreshReplica(t *testing.T) {
 			before := r.rrsets()
 			remembered := slices.Clone(before)
 			key := rapid.SampledFrom(keys).Draw(t, "key")
-			if rapid.IntRange(0, 2).Draw(t, "what") == 0 {
+			if isDeletion := rapid.IntRange(0, 2).Draw(t, "what") == 0; isDeletion {
 				delete(s, key)
 				r.remove(key)
 			} else {
@@ -98,25 +106,22 @@ func TestPlanProducesTheDesiredRecords(t *testing.T) {
 		existing := map[backend.Key]backend.RRset{}
 		for range rapid.IntRange(1, 8).Draw(t, "steps") {
 			set := sets().Draw(t, "set")
-			c := backend.Change{New: &set}
-			if old, ok := existing[set.Key]; ok {
-				c.Old = &old
-				if rapid.Bool().Draw(t, "delete") {
-					c.New = nil
-				}
-			}
+			c := drawChange(t, existing, set)
 			p, rejected := s.replica().plan([]backend.Change{c}, firstRevision, limits)
 			if rejected != nil {
-				if rejected.kind != backend.Conflict || !aliasBeside(existing, set) {
+				isJustified := rejected.kind == backend.Conflict && hasCNAMEConflict(existing, set)
+				if !isJustified {
 					t.Fatalf("%s is refused: %v", set.Key, rejected.err)
 				}
 				continue
 			}
+
 			s.apply(p)
 			delete(existing, set.Key)
 			if c.New != nil {
 				existing[set.Key] = set
 			}
+
 			r := s.replica()
 			if diff := cmp.Diff(sorted(slices.Collect(maps.Values(existing))), sorted(r.rrsets())); diff != "" {
 				t.Fatalf("after %s (-want +got):\n%s", set.Key, diff)
@@ -124,17 +129,34 @@ func TestPlanProducesTheDesiredRecords(t *testing.T) {
 			if again, rejected := r.plan([]backend.Change{c}, firstRevision, limits); rejected != nil || !again.isEmpty() {
 				t.Fatalf("the same change again: %+v %+v", again, rejected)
 			}
-
-			for name := range r.below {
-				if _, guarded := r.guards[name]; !guarded {
-					t.Fatalf("nothing guards %s", name)
-				}
-			}
+			requireParentsGuarded(t, r)
 		}
 	})
 }
 
-func aliasBeside(existing map[backend.Key]backend.RRset, set backend.RRset) bool {
+// drawChange returns the creation of set. If its key exists, it returns an update to set, or a deletion.
+func drawChange(t *rapid.T, existing map[backend.Key]backend.RRset, set backend.RRset) backend.Change {
+	old, exists := existing[set.Key]
+	if !exists {
+		return backend.Change{New: &set}
+	}
+	if rapid.Bool().Draw(t, "delete") {
+		return backend.Change{Old: &old}
+	}
+	return backend.Change{Old: &old, New: &set}
+}
+
+// requireParentsGuarded requires a guard key at each name with records below it. CoreDNS would otherwise answer with these records.
+func requireParentsGuarded(t *rapid.T, r *replica) {
+	for name := range r.below {
+		if _, guarded := r.guards[name]; !guarded {
+			t.Fatalf("nothing guards %s", name)
+		}
+	}
+}
+
+// hasCNAMEConflict reports whether adding set would put a CNAME and another type at one name.
+func hasCNAMEConflict(existing map[backend.Key]backend.RRset, set backend.RRset) bool {
 	for key := range existing {
 		if key.Name == set.Name && key.Type != set.Type && (key.Type == "CNAME" || set.Type == "CNAME") {
 			return true
@@ -162,7 +184,8 @@ func TestPlanReplacesKeysOfOtherPrograms(t *testing.T) {
 	}
 
 	for key := range s {
-		if strings.Contains(key, "/www/") && !strings.Contains(key, "/$") {
+		isOurKey := strings.Contains(key, "/$")
+		if strings.Contains(key, "/www/") && !isOurKey {
 			t.Errorf("%s still exists", key)
 		}
 	}
@@ -252,12 +275,14 @@ func TestOnlyALargeInterruptedUnitContinues(t *testing.T) {
 		slices.Sort(old.Values)
 		slices.Sort(wanted.Values)
 
+		// The store looks as if the change from old to wanted was interrupted after its first new value.
 		half := old
 		half.Values = append(slices.Clone(old.Values), wanted.Values[0])
 		slices.Sort(half.Values)
 		s := store{}
 		p, _ := s.replica().plan([]backend.Change{{New: &half}}, firstRevision, limits)
 		s.apply(p)
+
 		p, rejected := s.replica().plan([]backend.Change{{Old: &old, New: &wanted}}, firstRevision, limits)
 		if got := rejected == nil; got != tt.continues {
 			t.Errorf("%d values, half made: planned %v, want %v", tt.values, got, tt.continues)

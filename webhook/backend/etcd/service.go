@@ -68,14 +68,14 @@ func (l layout) service(name string, t rrType, value string, ttl uint32) (servic
 		s.Priority, s.Weight, s.Port = storedNumber(numbers[0]), storedNumber(numbers[1]), storedNumber(numbers[2])
 		s.setTarget("$srv.", host)
 		return s, err
-	case typeFill:
+	case typeFill: // not a record: "<priority> <weight>" brings the sum of the SRV weights to 100
 		numbers, _, err := splitNumbers(value, 2)
-		s.Host = name
+		s.Host = name // an alias to the name itself, which CoreDNS omits from answers
 		s.Priority = numbers[0]
 		s.Weight = numbers[1]
 		return s, err
 	}
-	return s, nil
+	return s, nil // A, AAAA and CNAME only need the host
 }
 
 // guard returns the value of a key without an answer. Such a key exists at every name above a record. Without it, CoreDNS would answer
@@ -84,14 +84,16 @@ func guard(name string) service {
 	return service{Host: name, Port: unusedNumber, Priority: unusedNumber, TargetStrip: 1, Group: name}
 }
 
-// setTarget sets host as the target of a mail or service record, but not as an alias.
-func (s *service) setTarget(label, host string) {
-	s.Host = label + host
-	s.TargetStrip = 1
-	if host == "." {
+// setTarget sets host as the target of a mail or service record. CoreDNS would also follow the host as an alias, so it gets a prefix such
+// as "$mx.", with which it cannot exist. TargetStrip removes this label again in MX and SRV answers.
+func (s *service) setTarget(prefix, host string) {
+	if isRoot := host == "."; isRoot {
 		s.Host = host
 		s.TargetStrip = 0
+		return
 	}
+	s.Host = prefix + host
+	s.TargetStrip = 1
 }
 
 // storedNumber returns n, or explicitZero if n is 0.
@@ -130,7 +132,7 @@ func (s *service) records(name string, hint rrType) (out [2]record, n int, err e
 	}
 	if s.Text != "" {
 		text := unescapeText(s.Text)
-		if hint == typeNone {
+		if isForeignKey := hint == typeNone; isForeignKey {
 			text = backend.Text(text) // external-dns's CoreDNS provider stores the quotes
 		}
 		out[n] = record{typeTXT, text}
@@ -156,13 +158,14 @@ func (s *service) isAnswered(t rrType) bool {
 	return t == typePTR || hostIsAddress
 }
 
+// hostRecord returns the record that the field Host represents. Its type depends on the form of the host and on the other fields.
 func (s *service) hostRecord(name string, hint rrType) (record, error) {
 	if hint == typeFill {
 		return record{typeFill, strconv.Itoa(s.Priority) + " " + strconv.Itoa(s.Weight)}, nil
 	}
 	if a, err := netip.ParseAddr(s.Host); err == nil && a.Zone() == "" {
 		if s.Mail {
-			return record{}, errIgnored // CoreDNS generates a mail host
+			return record{}, errIgnored // an MX record cannot contain an address, so CoreDNS generates a host name for it
 		}
 		a = a.Unmap()
 		if a.Is4() {

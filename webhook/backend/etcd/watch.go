@@ -52,17 +52,18 @@ func newZone(lifetime context.Context, l layout, log *slog.Logger) *zone {
 func (z *zone) refresh(ctx context.Context, c *conn) error {
 	const maxLoads = 3 // a copy that turns out to be unusable is loaded again
 	for range maxLoads {
-		known, err := z.load(ctx, c)
+		copyRevision, err := z.load(ctx, c)
 		if err != nil {
 			return err
 		}
+		// Only the header of the response is used. It has etcd's current revision, whether or not the key exists.
 		resp, err := c.Get(ctx, z.guardKey(z.zone), clientv3.WithKeysOnly())
 		if err != nil {
 			return err
 		}
-		if resp.Header.Revision < known || resp.Header.ClusterId != z.clusterID() {
+		if resp.Header.Revision < copyRevision || resp.Header.ClusterId != z.clusterID() {
 			z.log.Warn("etcd was restored from a backup or replaced; reading the zone again",
-				"zone", z.zone, "revision", resp.Header.Revision, "known", known)
+				"zone", z.zone, "revision", resp.Header.Revision, "known", copyRevision)
 			z.discard()
 			continue
 		}
@@ -118,7 +119,7 @@ func (z *zone) load(ctx context.Context, c *conn) (int64, error) {
 		return rev, nil
 	}
 	select {
-	case done := <-z.loading.DoChan("", func() (any, error) { return z.read(c) }):
+	case done := <-z.loading.DoChan("", func() (any, error) { return z.readAndWatch(c) }):
 		return done.Val.(int64), done.Err
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", errReading, context.Cause(ctx))
@@ -135,8 +136,8 @@ func (z *zone) revision() (rev int64, loaded bool) {
 	return z.rev, z.replica != nil
 }
 
-// read reads the zone and starts its watch.
-func (z *zone) read(c *conn) (rev int64, err error) {
+// readAndWatch reads the zone and starts its watch.
+func (z *zone) readAndWatch(c *conn) (rev int64, err error) {
 	if rev, loaded := z.revision(); loaded { // another call has loaded it
 		return rev, nil
 	}
@@ -188,7 +189,8 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 		if p.err != nil {
 			return nil, 0, 0, p.err
 		}
-		if rev == 0 {
+		isFirstPage := r == nil
+		if isFirstPage { // all further pages are read at its revision
 			rev, cluster = p.Header.Revision, p.Header.ClusterId
 		}
 		next = nil
@@ -197,7 +199,7 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 			afterLast := string(last.Key) + "\x00"
 			next = fetch(afterLast, rev)
 		}
-		if r == nil {
+		if isFirstPage {
 			r = newReplica(z.layout, z.log, int(p.Count))
 		}
 		for _, kv := range p.Kvs {
@@ -219,8 +221,8 @@ func (z *zone) follow(ctx context.Context, c *conn, r *replica) {
 	}
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	if z.replica == r {
-		z.drop()
+	if z.replica == r { // without its watch, the copy would become outdated
+		z.discardLocked()
 	}
 }
 
@@ -265,10 +267,10 @@ func (z *zone) applyResponse(r *replica, resp clientv3.WatchResponse) {
 func (z *zone) discard() {
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	z.drop()
+	z.discardLocked()
 }
 
-func (z *zone) drop() {
+func (z *zone) discardLocked() {
 	z.replica = nil
 	if z.stop != nil {
 		z.stop()

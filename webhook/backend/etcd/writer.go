@@ -28,24 +28,26 @@ func (w *writer) hasChanged(name string, t rrType) bool {
 	return slices.ContainsFunc(w.changed, func(c changedSet) bool { return c.name == name && c.typ == t })
 }
 
-// replace replaces the RRset of one name and type by set.
+// replace replaces the RRset of one name and type by set, or deletes it if set is nil.
 func (w *writer) replace(name string, t rrType, set *backend.RRset) error {
 	w.changed = append(w.changed, changedSet{name, t, set})
 	dir := w.dir(name, t)
+	// The transaction must fail if another writer has changed our keys in this directory since the plan was made.
 	if s := idSpan(dir); !slices.Contains(w.plan.spans, s) {
 		w.plan.spans = append(w.plan.spans, s)
 	}
+	var ttl uint32
 	if set != nil {
+		ttl = uint32(set.TTL / time.Second)
 		w.forEachParent(name, t, w.requireGuard)
 	}
-	e := w.names[name]
-	if err := w.write(name, dir, t, e.ofType(t), values(set), set); err != nil {
+	if err := w.write(name, dir, t, values(set), ttl); err != nil {
 		return err
 	}
 	if t != typeSRV {
 		return nil
 	}
-	return w.write(name, dir, typeFill, e.ofType(typeFill), weightFills(set), set)
+	return w.write(name, dir, typeFill, weightFills(set), ttl)
 }
 
 // requireGuard adds to the plan that a parent name needs a guard key; see guard.
@@ -56,24 +58,24 @@ func (w *writer) requireGuard(name string) {
 	}
 }
 
-// write writes a key for each new or changed value and deletes the other keys of the items.
-func (w *writer) write(name, dir string, t rrType, items []item, values []string, set *backend.RRset) error {
-	var existing map[string]*item
-	if len(items) > 0 {
-		existing = make(map[string]*item, len(items))
+// write plans a key for each new or changed value, and the deletion of all other keys of the name and type.
+func (w *writer) write(name, dir string, t rrType, values []string, ttl uint32) error {
+	var obsolete map[string]*item // by key: at first all existing items, in the end those that no value needs
+	if items := w.names[name].ofType(t); len(items) > 0 {
+		obsolete = make(map[string]*item, len(items))
 		for i := range items {
-			existing[w.keyOfItem(name, &items[i])] = &items[i]
+			obsolete[w.keyOfItem(name, &items[i])] = &items[i]
 		}
 	}
 
 	for _, v := range values {
 		key := w.keyFor(name, dir, t, v)
-		ttl := uint32(set.TTL / time.Second)
-		it, exists := existing[key]
+		it, exists := obsolete[key]
 		if exists {
-			delete(existing, key)
+			delete(obsolete, key)
 			w.plan.keeps = append(w.plan.keeps, keyRevision{key, it.modRevision})
-			if it.form == exact && it.ttl == ttl && it.value == v {
+			isUpToDate := it.form == exact && it.ttl == ttl && it.value == v
+			if isUpToDate {
 				continue
 			}
 		}
@@ -83,12 +85,13 @@ func (w *writer) write(name, dir string, t rrType, items []item, values []string
 		}
 		w.plan.puts = append(w.plan.puts, keyValue{key, s.encode()})
 		if t == typePTR && !exists {
+			// A PTR key is not below dir, so it needs a condition of its own that no other writer has created it.
 			w.plan.absent = append(w.plan.absent, key)
 		}
 	}
 
-	for key, it := range existing {
-		if err := w.delete(name, key, it); err != nil {
+	for key, it := range obsolete {
+		if err := w.deleteKey(name, key, it); err != nil {
 			return err
 		}
 	}
@@ -106,23 +109,29 @@ func (w *writer) keyFor(name, dir string, t rrType, v string) string {
 	return dir + "/" + idMark + t.idPrefix() + string(h[:])
 }
 
-// delete deletes a key. If it also contains a record of another type, that record is written to its own key.
-func (w *writer) delete(name, key string, it *item) error {
+// deleteKey deletes a key. If it also contains a record of another type, that record is written to its own key.
+func (w *writer) deleteKey(name, key string, it *item) error {
 	deletion := keyRevision{key, it.modRevision}
 	if slices.Contains(w.plan.deletes, deletion) {
 		return nil
 	}
 	w.plan.deletes = append(w.plan.deletes, deletion)
-	if it.key == "" { // our own keys contain only one record
+	if !it.isForeign() { // our own keys contain only one record
 		return nil
 	}
 	e := w.names[name]
 	for _, other := range e.items {
 		sharesKey := other.key == key && other.typ != it.typ
-		if !sharesKey || w.hasChanged(name, other.typ) || w.inUnit(name, other.typ) {
+		if !sharesKey {
 			continue
 		}
-		if err := w.replace(name, other.typ, currentSet(name, other.typ, e.ofType(other.typ))); err != nil {
+		isHandledAnyway := w.hasChanged(name, other.typ) || w.inUnit(name, other.typ)
+		if isHandledAnyway {
+			continue
+		}
+		// Replacing the RRset by itself moves it to our own keys.
+		unchanged := currentSet(name, other.typ, e.ofType(other.typ))
+		if err := w.replace(name, other.typ, unchanged); err != nil {
 			return err
 		}
 	}
@@ -133,8 +142,10 @@ func (w *writer) inUnit(name string, t rrType) bool {
 	return slices.ContainsFunc(w.plan.unit, func(c backend.Change) bool { return c.Key().Name == name && typeOf(c.Key().Type) == t })
 }
 
-// weightFills returns a filler value for each SRV priority whose weights do not add up to 100. The filler has the missing weight, which may
-// be negative, and its key has no answer. CoreDNS returns each weight as a percentage, which then equals the weight itself.
+// weightFills returns the fillers for an SRV RRset, each as "<priority> <weight>".
+//
+// CoreDNS answers with each weight as a percentage of all weights of its priority, so 10 and 30 would become 25 and 75. A filler with the
+// weight 60 brings the sum to 100, which keeps them unchanged. A filler's weight can be negative, and it never appears in an answer.
 func weightFills(set *backend.RRset) []string {
 	sums := map[int]int{}
 	for _, v := range values(set) {
