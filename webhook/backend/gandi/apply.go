@@ -46,21 +46,27 @@ type writer struct {
 // isListingCheaper reports whether it takes fewer requests to read the whole domain than to read each name before it is written. Only as
 // many names are considered as can be written before the timeout.
 func (a *account) isListingCheaper(ctx context.Context, domain string, changes []backend.Change) bool {
-	changed := map[string]int{} // changes per name; a name with several changes is written as a whole, and always read first
-	for _, c := range changes {
-		if !c.Old.Same(c.New) {
-			changed[c.Key().Name]++
-		}
-	}
-	names := 0
-	for _, c := range changes {
-		if c.Old != nil && changed[c.Old.Name] == 1 && !c.Old.Same(c.New) {
-			names++
-		}
-	}
-	nameRequests := min(names, a.capacity(ctx)/2) // each name takes a read and a write
+	nameRequests := min(readsSavedByListing(changes), a.capacity(ctx)/2) // each name takes a read and a write
 	listingRequests := int(a.traffic.forDomain(domain).pages.Load())
 	return nameRequests > listingRequests
+}
+
+// readsSavedByListing counts the names whose only change replaces or deletes an RRset. A new listing makes no difference for other names:
+// a creation needs no read, and a name with several changes is always read before it is written as a whole.
+func readsSavedByListing(changes []backend.Change) (reads int) {
+	isNoOp := func(c backend.Change) bool { return c.Old.Same(c.New) }
+	changesPerName := map[string]int{}
+	for _, c := range changes {
+		if !isNoOp(c) {
+			changesPerName[c.Key().Name]++
+		}
+	}
+	for _, c := range changes {
+		if c.Old != nil && changesPerName[c.Old.Name] == 1 && !isNoOp(c) {
+			reads++
+		}
+	}
+	return reads
 }
 
 // capacity returns how many requests can be sent before ctx ends.
@@ -95,7 +101,7 @@ func (w *writer) At(ctx context.Context, name string, _ []string, known []entry)
 	return entries, w.Failure(ctx, err)
 }
 
-// read returns the records of a name.
+// read returns the records of a name. Names are case-sensitive in LiveDNS, so each spelling, such as www and WWW, is read separately.
 func (w *writer) read(ctx context.Context, spellings []string) (entries []entry, _ error) {
 	for _, name := range spellings {
 		shown, err := w.account.client.recordsAt(ctx, w.ID, name)
@@ -153,21 +159,27 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 		return errChanged
 	}
 
-	// At the domain's apex there can be records that LiveDNS does not list.
-	name := spellings[0]
-	canWriteAsWhole := len(spellings) == 1 && name != "@"
+	// The apex is never replaced as a whole, because that would delete the records that LiveDNS does not list there.
+	canWriteAsWhole := len(spellings) == 1 && spellings[0] != "@"
 	if len(edits) > 1 && canWriteAsWhole {
-		items, kept := w.items(existing, edits)
-		if kept > 0 && slices.ContainsFunc(items, func(r record) bool { return r.Type == "CNAME" }) {
-			return errChanged // other records were created at the name of the new CNAME
-		}
-		err := w.writeName(ctx, name, items)
-		// LiveDNS can reject other programs' records in this request, such as an old TTL below 300. Then the edits are written separately.
-		if !isRefused(err) || kept == 0 {
-			return err
-		}
+		return w.writeTogether(ctx, spellings[0], existing, edits)
 	}
 	return w.writeEach(ctx, edits)
+}
+
+// writeTogether makes several edits of a name in one request, which must repeat the existing records that stay unchanged.
+func (w *writer) writeTogether(ctx context.Context, name string, existing []entry, edits []edit) error {
+	kept := uneditedRecords(existing, edits)
+	items := append(kept, newRecords(edits)...)
+	if len(kept) > 0 && slices.ContainsFunc(items, func(r record) bool { return r.Type == "CNAME" }) {
+		return errChanged // other records were created at the name of the new CNAME
+	}
+	err := w.writeName(ctx, name, items)
+	if isRefused(err) && len(kept) > 0 {
+		// The cause can be a kept record that LiveDNS no longer accepts, such as one with a TTL below 300. Separate writes do not repeat it.
+		return w.writeEach(ctx, edits)
+	}
+	return err
 }
 
 // needsRead reports whether the name of the edits must be read before they are written.
@@ -195,36 +207,43 @@ const undoTime = time.Minute
 // writeEach writes record sets one after the other. If a write fails, the earlier writes are undone.
 func (w *writer) writeEach(ctx context.Context, edits []edit) error {
 	for i, e := range edits {
-		err := w.writeOne(ctx, e)
-		if err == nil {
-			continue
+		if err := w.writeOne(ctx, e); err != nil {
+			return w.undo(ctx, edits[:i], err)
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
-		defer cancel()
-		for _, made := range slices.Backward(edits[:i]) {
-			if undoErr := w.writeOne(ctx, edit{Before: made.After, After: made.Before}); undoErr != nil {
-				err = fmt.Errorf("%w; %s could not be put back: %w", err, made.Key(), undoErr)
-			}
-		}
-		return err
 	}
 	return nil
 }
 
-// items returns all records that a name should have after the edits. kept is the number of existing records that stay unchanged.
-func (w *writer) items(existing []entry, edits []edit) (items []record, kept int) {
+// undo reverts the edits that were made before a failure. It returns the failure, with the errors of reverting appended.
+func (w *writer) undo(ctx context.Context, made []edit, failure error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
+	defer cancel()
+	for _, e := range slices.Backward(made) {
+		if err := w.writeOne(ctx, edit{Before: e.After, After: e.Before}); err != nil {
+			failure = fmt.Errorf("%w; %s could not be put back: %w", failure, e.Key(), err)
+		}
+	}
+	return failure
+}
+
+// uneditedRecords returns the existing records that no edit replaces or deletes.
+func uneditedRecords(existing []entry, edits []edit) (records []record) {
 	for _, e := range existing {
 		if !slices.ContainsFunc(edits, func(ours edit) bool { return ours.Key() == e.Key }) {
-			items = append(items, e.Raw)
+			records = append(records, e.Raw)
 		}
 	}
-	kept = len(items)
+	return records
+}
+
+// newRecords returns the records that the edits write.
+func newRecords(edits []edit) (records []record) {
 	for _, e := range edits {
 		if e.After != nil {
-			items = append(items, e.After.Raw)
+			records = append(records, e.After.Raw)
 		}
 	}
-	return items, kept
+	return records
 }
 
 func (w *writer) writeOne(ctx context.Context, e edit) error {

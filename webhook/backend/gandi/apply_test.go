@@ -76,6 +76,7 @@ func requireRecords(t *testing.T, s *ganditest.Server, want ...string) {
 	}
 }
 
+// requireRequests checks the numbers of requests since the last s.Reset, and resets them.
 func requireRequests(t *testing.T, s *ganditest.Server, want map[string]int) {
 	t.Helper()
 	if diff := cmp.Diff(want, s.Requests()); diff != "" {
@@ -84,11 +85,13 @@ func requireRequests(t *testing.T, s *ganditest.Server, want map[string]int) {
 	s.Reset()
 }
 
-// The provider of external-dns makes a request for each RRset, reads the domains before, and lists in pages of 100.
+// Each changed RRset takes one write, and a listing one request for 500 records. For comparison, external-dns's own Gandi provider also
+// reads the domains before it writes, and lists in pages of 100.
 func TestNumberOfRequests(t *testing.T) {
 	t.Parallel()
 	const n = 1000
 	s, b := startWithRecords(t)
+	// hosts returns an address and then an ownership record for each name. Only the addresses depend on the generation.
 	hosts := func(generation int) (all []backend.RRset) {
 		for i := range n {
 			host := fmt.Sprintf("host%04d.%s", i, zone)
@@ -111,19 +114,22 @@ func TestNumberOfRequests(t *testing.T) {
 	requireRequests(t, s, map[string]int{"GET records": pages})
 
 	var changes []backend.Change
-	before, after := hosts(1), hosts(2)
-	for i := 0; i < 2*n; i += 200 { // one name in a hundred
-		changes = append(changes, update(before[i], after[i]), update(before[i+1], after[i+1]))
-		before[i] = after[i]
+	current, next := hosts(1), hosts(2)
+	for host := 0; host < n; host += 100 {
+		address, ownership := 2*host, 2*host+1
+		changes = append(changes, update(current[address], next[address]), update(current[ownership], next[ownership]))
+		current[address] = next[address]
 	}
 	apply(t, b, changes...)
 	requireRequests(t, s, map[string]int{"GET records": pages, "PUT rrset": n / 100}) // the TXT records do not change
-	apply(t, b, update(before[1], before[1]))
+
+	noOp := update(current[1], current[1])
+	apply(t, b, noOp)
 	requireRequests(t, s, map[string]int{})
 
 	list(t, b, zone)
 	s.Reset()
-	apply(t, b, remove(before...)...)
+	apply(t, b, remove(current...)...)
 	requireRequests(t, s, map[string]int{"GET records": pages, "DELETE rrset": 2 * n})
 	requireRecords(t, s)
 }
@@ -161,7 +167,13 @@ func TestNamesAreReadBeforeTheyAreReplaced(t *testing.T) {
 	s.Reset()
 	apply(t, b, remove(gone...)...)
 	requireRecords(t, s, `two7 CAA 300 0 issue "ca.example.net"`)
-	requireRequests(t, s, map[string]int{"GET records": 1, "DELETE rrset": 10, "GET name": 10, "DELETE name": 9, "PUT name": 1})
+	requireRequests(t, s, map[string]int{
+		"GET records":  1,
+		"DELETE rrset": 10, // the names with one RRset
+		"GET name":     10, // the names with two RRsets
+		"DELETE name":  9,
+		"PUT name":     1, // two7 keeps its CAA record
+	})
 }
 
 // A name with two RRsets becomes a CNAME, and the opposite, in one request.
@@ -196,16 +208,17 @@ func TestAllRRsetsOfANameAreReplacedTogether(t *testing.T) {
 		`www TXT 1234 "a" "b\195\188"`)
 	requireRequests(t, s, map[string]int{"GET name": 1, "PUT name": 1})
 
-	// An old record is kept even if LiveDNS would now reject its TTL.
+	// An old record is kept even if LiveDNS would now reject its TTL: "PUT name" fails, and the RRsets are written separately.
 	s.Put(zone, ganditest.Record{Name: "www", Type: "CAA", TTL: 60, Values: []string{`0 issue "ca.example.net"`}})
 	s.Reset()
 	apply(t, b, update(rr(www, "A", noTTL, "192.0.2.2"), rr(www, "A", 10*time.Minute, "192.0.2.3")),
 		removeOne(rr(www, "AAAA", noTTL, "2001:db8::2")))
 	requireRecords(t, s, "www A 600 192.0.2.3", `www CAA 60 0 issue "ca.example.net"`, `www TXT 1234 "a" "b\195\188"`)
 	requireRequests(t, s, map[string]int{"GET name": 1, "PUT name": 1, "PUT rrset": 1, "DELETE rrset": 1})
+
+	// With both addresses back and the records of other clients gone, one request deletes the whole name.
 	apply(t, b, update(rr(www, "A", noTTL, "192.0.2.3"), rr(www, "A", 10*time.Minute, "192.0.2.2")),
 		createOne(rr(www, "AAAA", 10*time.Minute, "2001:db8::2")))
-
 	s.Remove(zone, "www", "CAA")
 	s.Remove(zone, "www", "TXT")
 	list(t, b, zone)
@@ -256,7 +269,8 @@ func TestConflictDeletesTheNewOwnershipRecord(t *testing.T) {
 	requireRequests(t, s, map[string]int{"POST records": 3, "GET name": 3, "DELETE rrset": 2})
 }
 
-// The provider of external-dns loses values, adds dots, and uses the TTL of another record.
+// Only missing TTLs and those outside the limits are adjusted. For comparison, external-dns's own Gandi provider loses values, adds dots,
+// and uses the TTL of another record.
 func TestRRsetsKeepTheirValuesAndTTLs(t *testing.T) {
 	t.Parallel()
 	s, b := startWithRecords(t)
@@ -350,6 +364,7 @@ func TestConcurrentUpdates(t *testing.T) {
 	}
 }
 
+// The zone is home.example.org, a part of the domain.
 func TestOnlyRecordsOfTheZoneAreDeleted(t *testing.T) {
 	t.Parallel()
 	s, b := startWithRecords(t,
@@ -358,9 +373,15 @@ func TestOnlyRecordsOfTheZoneAreDeleted(t *testing.T) {
 		ganditest.Record{Name: "x.home", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 		ganditest.Record{Name: "x.home", Type: "CAA", TTL: 300, Values: []string{`0 issue "ca"`}})
 	const home = "home." + zone
-	unmanaged := remove(rr("www."+zone, "A", noTTL, "192.0.2.1"), rr(home, "NS", noTTL, "ns1.example.net"),
-		rr("x."+home, "CAA", noTTL, `0 issue "ca"`))
-	invalidUnit := inUnit("x."+home, remove(rr("x/y."+home, "A", noTTL, "192.0.2.1"), rr("x."+home, "A", noTTL, "192.0.2.1"))...)
+	unmanaged := remove(
+		rr("www."+zone, "A", noTTL, "192.0.2.1"),    // outside the zone
+		rr(home, "NS", noTTL, "ns1.example.net"),    // the zone's own name servers
+		rr("x."+home, "CAA", noTTL, `0 issue "ca"`), // an unsupported type
+	)
+	invalidUnit := inUnit("x."+home,
+		removeOne(rr("x/y."+home, "A", noTTL, "192.0.2.1")), // names with a slash are not supported
+		removeOne(rr("x."+home, "A", noTTL, "192.0.2.1")),
+	)
 	err := b.Apply(t.Context(), home, append(unmanaged, invalidUnit...))
 	var failed []string
 	for _, e := range backend.Errors(err) {

@@ -25,7 +25,7 @@ func TestValidate(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		config gandi.Config
-		want   []string // "field: value: part of what is wanted"
+		want   []string // "field: value: part of the advice"; the value of a secret is empty
 	}{
 		{"a token", ok, nil},
 		{"a key", gandi.Config{APIKey: "key", SharingID: "org"}, nil},
@@ -73,23 +73,32 @@ func TestValidate(t *testing.T) {
 			continue
 		}
 		for _, w := range tt.want {
-			// head is the field with its value, and part is a piece of the advice.
-			head, part, _ := strings.Cut(w, ": must")
-			if part == "" {
-				i := strings.LastIndex(w, ": ")
-				head, part = w[:i], w[i+len(": "):]
-			}
-			matches := func(mistake string) bool { return strings.HasPrefix(mistake, head) && strings.Contains(mistake, part) }
-			if !slices.ContainsFunc(got, matches) {
+			if !hasMistake(got, w) {
 				t.Errorf("%s: %q, want %q", tt.name, got, w)
 			}
 		}
+
 		_, newErr := gandi.New(tt.config, nil, nil)
 		wantError := err != nil
 		if gotError := newErr != nil; gotError != wantError {
 			t.Errorf("%s: New returns %v and Validate %v", tt.name, newErr, err)
 		}
 	}
+}
+
+// hasMistake reports whether one of the messages begins with the field and value of want, and contains its advice.
+func hasMistake(messages []string, want string) bool {
+	fieldAndValue, advice := splitAdvice(want)
+	return slices.ContainsFunc(messages, func(m string) bool { return strings.HasPrefix(m, fieldAndValue) && strings.Contains(m, advice) })
+}
+
+// splitAdvice splits "timeout: -1ns: must be …" at ": must". If no text follows that, it splits at the last ": " instead.
+func splitAdvice(message string) (fieldAndValue, advice string) {
+	if before, after, _ := strings.Cut(message, ": must"); after != "" {
+		return before, after
+	}
+	i := strings.LastIndex(message, ": ")
+	return message[:i], message[i+len(": "):]
 }
 
 // mistakes returns the *setting.Error values in an error.

@@ -122,7 +122,8 @@ func asOthersWrite(domain string, r backend.RRset) ganditest.Record {
 	return out
 }
 
-// inShortEscapedStrings quotes a TXT value in strings of at most 100 bytes.
+// inShortEscapedStrings quotes a TXT value in strings of at most 100 bytes. It escapes all bytes except lower-case letters. Non-ASCII
+// bytes also stay as they are if the value fits into one string, where no character can be cut in two.
 func inShortEscapedStrings(v string) string {
 	if v == "" {
 		return `""`
@@ -165,22 +166,24 @@ func verify(t *testing.T, s *ganditest.Server, domain string, want []backend.RRs
 	}
 
 	for _, w := range want {
-		// A name that does not exist is answered by the wildcard of its closest existing ancestor, if there is one.
-		name := w.Name
-		for n := name; !exists[n] && n != domain && strings.Contains(n, "."); {
-			_, n, _ = strings.Cut(n, ".")
-			if exists["*."+n] {
-				name = "*." + n
-			}
-			if exists[n] || exists["*."+n] {
-				break
-			}
-		}
-		got := zone[name][w.Type]
+		got := zone[answeringName(w.Name, domain, exists)][w.Type]
 		if diff := cmp.Diff(slices.Sorted(slices.Values(w.Values)), got); diff != "" {
 			t.Errorf("%s is not answered as wanted (-want +got):\n%.2000s", w.Key, diff)
 		}
 	}
+}
+
+// answeringName returns the name whose records answer a query. For a name that does not exist, that is the wildcard of its closest existing
+// ancestor, if there is one. Otherwise it is the queried name itself.
+func answeringName(queried, domain string, exists map[string]bool) string {
+	ancestor := queried
+	for !exists[ancestor] && ancestor != domain && strings.Contains(ancestor, ".") {
+		_, ancestor, _ = strings.Cut(ancestor, ".")
+		if wildcard := "*." + ancestor; exists[wildcard] {
+			return wildcard
+		}
+	}
+	return queried
 }
 
 // canonical parses the values of a record independently of the backend.
@@ -193,22 +196,7 @@ func canonical(t *testing.T, domain string, r ganditest.Record) []string {
 			t.Fatalf("%s %s is %q: %v", r.Name, r.Type, v, err)
 		}
 		if r.Type == "TXT" {
-			wire := make([]byte, dns.MaxMsgSize)
-			const compress = false
-			end, err := dns.PackRR(rr, wire, 0, nil, compress)
-			if err != nil {
-				t.Fatal(err)
-			}
-			nameLength := len("x."+domain) + 2 // with the first length byte and the root
-			const fixedFields = 10             // type, class, TTL and length
-			data := wire[nameLength+fixedFields : end]
-			text := ""
-			for len(data) > 0 {
-				end := 1 + int(data[0]) // each string begins with its length
-				text += string(data[1:end])
-				data = data[end:]
-			}
-			set.Values = append(set.Values, text)
+			set.Values = append(set.Values, textOnTheWire(t, rr, "x."+domain))
 			continue
 		}
 		_, data, _ := strings.Cut(rr.String(), "\t"+r.Type+"\t")
@@ -219,6 +207,27 @@ func canonical(t *testing.T, domain string, r ganditest.Record) []string {
 		t.Fatal(err)
 	}
 	return slices.Sorted(slices.Values(set.Values))
+}
+
+// textOnTheWire returns the joined strings of the TXT record at name, as a client receives them: without quotes and escape sequences.
+func textOnTheWire(t *testing.T, record dns.RR, name string) string {
+	t.Helper()
+	wire := make([]byte, dns.MaxMsgSize)
+	const compress = false
+	size, err := dns.PackRR(record, wire, 0, nil, compress)
+	if err != nil {
+		t.Fatal(err)
+	}
+	nameLength := len(name) + 2 // with the first length byte and the root
+	const fixedFields = 10      // type, class, TTL and length
+	data := wire[nameLength+fixedFields : size]
+	text := ""
+	for len(data) > 0 {
+		end := 1 + int(data[0]) // each string begins with its length
+		text += string(data[1:end])
+		data = data[end:]
+	}
+	return text
 }
 
 // noTTL is the TTL of an RRset that specifies none.

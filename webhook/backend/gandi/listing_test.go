@@ -49,42 +49,60 @@ func TestAListingIsKeptForItsLifetime(t *testing.T) {
 // Records that are created or deleted move others to another page. A listing that can lack a record is not used.
 func TestChangesWhilePagesAreRead(t *testing.T) {
 	t.Parallel()
-	const all, perPage = 20, 5
-	fill := func(s *ganditest.Server) {
-		for i := range all {
-			s.Put(zone, ganditest.Record{Name: fmt.Sprintf("h%02d", i), Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
-		}
-	}
-	withPageHook := func(t *testing.T, beforePage func(s *ganditest.Server, page int)) (*gandi.Backend, *ganditest.Server) {
-		t.Helper()
-		s := startFake(t, ganditest.Options{Domains: []string{zone}, PerPage: perPage, MaxPerPage: perPage})
-		fill(s)
-		var page atomic.Int64 // counts the pages of all readings
-		front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Query().Get("page") != "" {
-				beforePage(s, int(page.Add(1)))
-			}
-			s.ServeHTTP(w, r)
-		}))
-		t.Cleanup(front.Close)
-		return openBackend(t, s, gandi.Config{Endpoint: front.URL}), s
-	}
+	requireChangesOfOthersAreNoticed(t)
+	requireOwnWritesAreNoticed(t)
+	requireConstantChangesFail(t)
+}
 
-	b, s := withPageHook(t, func(s *ganditest.Server, page int) {
-		if page == 2 { // h05 moves to the first page, which was read already
-			s.Remove(zone, "h00", "A")
+// The zone of startPagedZone has the records h00 to h19, on four pages.
+const (
+	pagedRecords    = 20
+	recordsPerPage  = 5
+	pagesPerListing = pagedRecords / recordsPerPage
+)
+
+func putPagedRecords(s *ganditest.Server) {
+	for i := range pagedRecords {
+		s.Put(zone, ganditest.Record{Name: fmt.Sprintf("h%02d", i), Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
+	}
+}
+
+// startPagedZone calls beforePage before each request for a page. The requests are numbered from 1, across all listings.
+func startPagedZone(t *testing.T, beforePage func(s *ganditest.Server, request int)) (*gandi.Backend, *ganditest.Server) {
+	t.Helper()
+	s := startFake(t, ganditest.Options{Domains: []string{zone}, PerPage: recordsPerPage, MaxPerPage: recordsPerPage})
+	putPagedRecords(s)
+	var requests atomic.Int64
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("page") != "" {
+			beforePage(s, int(requests.Add(1)))
 		}
-		if page == 6 { // h04 comes a second time
+		s.ServeHTTP(w, r)
+	}))
+	t.Cleanup(front.Close)
+	return openBackend(t, s, gandi.Config{Endpoint: front.URL}), s
+}
+
+func requireChangesOfOthersAreNoticed(t *testing.T) {
+	t.Helper()
+	b, s := startPagedZone(t, func(s *ganditest.Server, request int) {
+		switch request {
+		case 2: // h05 moves to the first page, which was read already; the smaller total ends the first attempt
+			s.Remove(zone, "h00", "A")
+		case 2 + pagesPerListing: // the last page of the second attempt repeats a record, although the total stays the same
 			s.Put(zone, ganditest.Record{Name: "aaa", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 			s.Remove(zone, "h19", "A")
 		}
 	})
 	requireAll(t, b, s)
+}
 
-	// The backend notices its own writes even if the total stays the same: h05 moves to the page that was read already, and
-	// another record takes its place in the count.
-	b, s = withPageHook(t, func(_ *ganditest.Server, page int) {
-		if page == all/perPage+2 { // the second page of the second reading
+// The pages do not show this change: h05 moves to the page that was read already, and a new last record keeps the total the same.
+func requireOwnWritesAreNoticed(t *testing.T) {
+	t.Helper()
+	var b *gandi.Backend
+	b, s := startPagedZone(t, func(_ *ganditest.Server, request int) {
+		if request == pagesPerListing+2 { // the second page of the second listing
 			h00 := rr("h00."+zone, "A", 5*time.Minute, "192.0.2.1")
 			zzz := rr("zzz."+zone, "A", 5*time.Minute, "192.0.2.1")
 			changes := append(remove(h00), create(zzz)...)
@@ -93,14 +111,18 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 			}
 		}
 	})
-	requireAll(t, b, s) // the first reading is undisturbed
+	requireAll(t, b, s) // the first listing is undisturbed
 	requireAll(t, b, s)
+}
 
-	b, _ = withPageHook(t, func(s *ganditest.Server, page int) {
-		if page%2 == 0 {
-			s.Remove(zone, fmt.Sprintf("h%02d", page%all), "A")
+// A record is deleted and restored in turns, so each page has another total than the page before.
+func requireConstantChangesFail(t *testing.T) {
+	t.Helper()
+	b, _ := startPagedZone(t, func(s *ganditest.Server, request int) {
+		if request%2 == 0 {
+			s.Remove(zone, fmt.Sprintf("h%02d", request%pagedRecords), "A")
 		} else {
-			fill(s)
+			putPagedRecords(s)
 		}
 	})
 	if sets, err := b.List(t.Context(), zone); err == nil || sets != nil {
@@ -123,6 +145,14 @@ func requireAll(t *testing.T, b *gandi.Backend, s *ganditest.Server) {
 	}
 }
 
+// serveWithoutHeaders passes on only the status and the body of the fake's response.
+func serveWithoutHeaders(s *ganditest.Server, w http.ResponseWriter, r *http.Request) {
+	answer := httptest.NewRecorder()
+	s.ServeHTTP(answer, r)
+	w.WriteHeader(answer.Code)
+	_, _ = w.Write(answer.Body.Bytes())
+}
+
 // Without the header Total-Count, pages are read until one is empty.
 func TestPagesWithoutATotal(t *testing.T) {
 	t.Parallel()
@@ -131,10 +161,7 @@ func TestPagesWithoutATotal(t *testing.T) {
 		s.Put(zone, ganditest.Record{Name: fmt.Sprintf("h%02d", i), Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	}
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer := httptest.NewRecorder()
-		s.ServeHTTP(answer, r)
-		w.WriteHeader(answer.Code)
-		_, _ = w.Write(answer.Body.Bytes())
+		serveWithoutHeaders(s, w, r)
 	}))
 	t.Cleanup(front.Close)
 	if got := list(t, openBackend(t, s, gandi.Config{Endpoint: front.URL}), zone); len(got) != 12 {
@@ -154,10 +181,7 @@ func TestPagesThatNeverEnd(t *testing.T) {
 			return
 		}
 		r.URL.RawQuery = ""
-		answer := httptest.NewRecorder()
-		s.ServeHTTP(answer, r)
-		w.WriteHeader(answer.Code)
-		_, _ = w.Write(answer.Body.Bytes())
+		serveWithoutHeaders(s, w, r)
 	}))
 	t.Cleanup(front.Close)
 	_, err := openBackend(t, s, gandi.Config{Endpoint: front.URL}).List(t.Context(), zone)

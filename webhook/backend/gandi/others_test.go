@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
 )
 
+// In the tests of undoing, another client creates the address www after the listing. Apply first creates the ownership record a-www, then
+// finds the conflict at www, and undoes what it has created.
+
 // LiveDNS responds with 200 to the create of an existing record. A later failure must not delete it.
 func TestUndoKeepsExistingRecords(t *testing.T) {
 	t.Parallel()
@@ -25,7 +28,7 @@ func TestUndoKeepsExistingRecords(t *testing.T) {
 	requireRecords(t, s, `a-www TXT 300 "owner=hub"`, "www A 300 192.0.2.99")
 }
 
-// The repeated create finds the record of the first one.
+// The creation of the ownership record is repeated, and finds the record of the first attempt. It is still ours, and must be deleted.
 func TestUndoAfterALostResponse(t *testing.T) {
 	t.Parallel()
 	s, b := startWithRecords(t)
@@ -57,7 +60,7 @@ func TestUndoAfterTheTimeout(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	b := withResponses(t, s, func(r *http.Request) int {
-		if r.Method == http.MethodDelete && ctx.Err() == nil {
+		if r.Method == http.MethodDelete && ctx.Err() == nil { // the caller's time ends during the first attempt to undo
 			cancel()
 			return http.StatusServiceUnavailable
 		}
@@ -78,8 +81,8 @@ func TestWebPageIsNoResponseToADelete(t *testing.T) {
 	for _, status := range []int{http.StatusNotFound, http.StatusOK} {
 		s, b := startWithRecords(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 		list(t, b, zone)
-		for what, page := range map[string]func(n, status int){"read": s.Page, "delete": s.PageWrites} {
-			page(1, status)
+		for what, respondWithWebPage := range map[string]func(n, status int){"read": s.Page, "delete": s.PageWrites} {
+			respondWithWebPage(1, status)
 			if err := b.Apply(t.Context(), zone, remove(rr("www."+zone, "A", noTTL, "192.0.2.1"))); err == nil {
 				t.Errorf("a page with status %d in answer to the %s: the record is reported as deleted", status, what)
 			}

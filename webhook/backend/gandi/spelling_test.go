@@ -7,6 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
 )
 
+// Names are case-sensitive in LiveDNS. Changes of demov3 must also reach records that another client has created as demoV3.
 func TestNamesAreAddressedAsListed(t *testing.T) {
 	t.Parallel()
 	s, b := startWithRecords(t)
@@ -21,12 +22,14 @@ func TestNamesAreAddressedAsListed(t *testing.T) {
 	apply(t, b, backend.Change{Old: &old, New: &changed}, backend.Change{Old: &text})
 	requireRecords(t, s, "demoV3 A 300 192.0.2.2")
 
+	// A new record gets the spelling of the record that it replaces.
 	list(t, b, zone)
 	apply(t, b, backend.Change{Old: &changed}, backend.Change{New: &alias})
 	requireRecords(t, s, "demoV3 CNAME 300 example.net.")
 	apply(t, b, backend.Change{Old: &alias})
 	requireRecords(t, s)
 
+	// An RRset that exists in two spellings is not changed.
 	s.Put(zone, ganditest.Record{Name: "demoV3", Type: "A", TTL: 300, Values: old.Values})
 	s.Put(zone, ganditest.Record{Name: "demov3", Type: "A", TTL: 300, Values: changed.Values})
 	list(t, b, zone)

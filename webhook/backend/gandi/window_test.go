@@ -13,6 +13,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
 )
 
+// These tests are about changes between a listing and a write, and about undoing a unit that fails halfway. s.Put writes as another client
+// would, and a-www is the ownership record of www.
+
+// addresses returns an A record with 192.0.2.1 for each label.
 func addresses(labels ...string) (records []ganditest.Record) {
 	for _, l := range labels {
 		records = append(records, ganditest.Record{Name: l, Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
@@ -41,12 +45,12 @@ func TestConcurrentCalls(t *testing.T) {
 	for _, r := range addresses("one", "two", "three", "www") {
 		s.Put(zone, r)
 	}
-	reached, proceed := make(chan struct{}), make(chan struct{})
+	writeBlocked, releaseWrite := make(chan struct{}), make(chan struct{})
 	var hasBlocked atomic.Bool
 	b := withResponses(t, s, func(r *http.Request) int {
 		if r.Method == http.MethodPut && hasBlocked.CompareAndSwap(false, true) { // only the first write waits
-			close(reached)
-			<-proceed
+			close(writeBlocked)
+			<-releaseWrite
 		}
 		return passThrough
 	})
@@ -54,14 +58,14 @@ func TestConcurrentCalls(t *testing.T) {
 	was, wanted := rr("www."+zone, "A", noTTL, "192.0.2.1"), rr("www."+zone, "A", noTTL, "192.0.2.2")
 	first, second := make(chan error), make(chan error)
 	go func() { first <- b.Apply(t.Context(), zone, []backend.Change{update(was, wanted)}) }()
-	<-reached
+	<-writeBlocked
 	s.Put(zone, ganditest.Record{Name: "new", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}}) // so that the zone is not as it was listed
 	go func() {
 		second <- b.Apply(t.Context(), zone, remove(rr("one."+zone, "A", noTTL, "192.0.2.1"), rr("two."+zone, "A", noTTL, "192.0.2.1"),
 			rr("three."+zone, "A", noTTL, "192.0.2.1"), was))
 	}()
 	time.Sleep(200 * time.Millisecond) // lets the second call begin
-	close(proceed)
+	close(releaseWrite)
 	if err := <-first; err != nil {
 		t.Error(err)
 	}
@@ -83,7 +87,8 @@ func TestCNAMEConflictKeepsTheAddress(t *testing.T) {
 	requireRecords(t, s, "www A 300 192.0.2.1", `www TXT 300 "theirs"`)
 }
 
-// LiveDNS would reject an existing RRset of the name today, so the others are changed one by one. If one fails, they are undone.
+// The TTL of the existing CAA record is below the minimum, so LiveDNS rejects a request for the whole name. The RRsets are then changed one
+// by one. When the MX record fails, the earlier changes are undone.
 func TestRRsetsOfANameAreAllChangedOrNone(t *testing.T) {
 	t.Parallel()
 	s, b := startWithRecords(t, ganditest.Record{Name: "www", Type: "CAA", TTL: 60, Values: []string{`0 issue "ca.example.net"`}},
@@ -91,7 +96,8 @@ func TestRRsetsOfANameAreAllChangedOrNone(t *testing.T) {
 	list(t, b, zone)
 	www := "www." + zone
 	changes := create(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
-	changes = append(changes, update(rr(www, "MX", noTTL, "10 mail."+zone), rr(www, "MX", noTTL, "10 192.0.2.1")))
+	invalidMX := rr(www, "MX", noTTL, "10 192.0.2.1") // the host must not be an address
+	changes = append(changes, update(rr(www, "MX", noTTL, "10 mail."+zone), invalidMX))
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Rejected, "www.example.org MX: refused (400 Bad Request)")
 	requireRecords(t, s, `www CAA 60 0 issue "ca.example.net"`, "www MX 300 10 mail")
@@ -117,6 +123,7 @@ func TestOwnershipRecordIsCheckedBeforeADelete(t *testing.T) {
 	}
 }
 
+// Another client overwrites our new ownership record just before the address fails. The undo must not delete that client's record.
 func TestUndoKeepsChangesOfOthers(t *testing.T) {
 	t.Parallel()
 	s := startFake(t, ganditest.Options{Domains: []string{zone}})
@@ -138,7 +145,7 @@ func TestUndoKeepsChangesOfOthers(t *testing.T) {
 	requireRecords(t, s, `a-www TXT 300 "owner=another"`)
 }
 
-// The name always has a record while a CNAME is undone.
+// An address becomes a CNAME, and then the deletion of its ownership record fails. The name always has a record while this is undone.
 func TestUndoOfACNAMEInOneRequest(t *testing.T) {
 	t.Parallel()
 	s := startFake(t, ganditest.Options{Domains: []string{zone}})

@@ -102,74 +102,79 @@ func (a *account) Read(ctx context.Context, zone string, last *batchwrite.Conten
 		a.forgetIfGone(zone, err)
 		return domain, nil, err
 	}
-	return domain, a.content(all, domain, zone).Or(last), nil
+	return domain, a.content(all, domain, zone).Or(last), nil // last if nothing has changed
 }
 
-// readDomain reads every record of a domain. Pages are counted by position, so if a record is created or deleted in the meantime, other
-// records move to a page that has been read already. The domain is read again if the numbers of records differ, if a record is returned
-// twice, or if this backend has written to it. No writes are allowed during the last attempt.
+// readDomain reads every record of a domain. If a record is created or deleted in the meantime, other records move to another page and can
+// be missed. The domain is then read again.
 func (a *account) readDomain(ctx context.Context, domain string) ([]record, error) {
 	t := a.traffic.forDomain(domain)
-	for attempt := 1; ; attempt++ {
-		if attempt == maxReadAttempts {
-			if err := t.gate.Acquire(ctx, wholeGate); err != nil {
-				return nil, fmt.Errorf("waited for writes: %w", context.Cause(ctx))
-			}
-			defer t.gate.Release(wholeGate)
-		}
-		writesBefore := t.writes.Load()
-		all, pages, err := a.readPages(ctx, domain)
-		if err == nil && pages > 1 && t.writes.Load() != writesBefore {
-			err = errChangedBetweenPages
-		}
-		switch {
-		case err == nil:
-			t.pages.Store(int64(pages))
-			return all, nil
-		case !errors.Is(err, errChangedBetweenPages) || attempt == maxReadAttempts:
-			return nil, err
+	for range maxReadAttempts - 1 {
+		all, err := a.tryReadDomain(ctx, domain, t)
+		if !errors.Is(err, errChangedBetweenPages) {
+			return all, err
 		}
 	}
+
+	// The last attempt blocks the writes of this backend, so that they cannot disturb it again.
+	if err := t.gate.Acquire(ctx, wholeGate); err != nil {
+		return nil, fmt.Errorf("waited for writes: %w", context.Cause(ctx))
+	}
+	defer t.gate.Release(wholeGate)
+	return a.tryReadDomain(ctx, domain, t)
 }
 
-// readPages reads every record of a domain, and sorts them by name and type. Each page has the total number of records. Without that
-// number, an empty page is the last one.
+// tryReadDomain reads a domain once. It also fails if this backend has written between two pages, which the pages do not always show.
+func (a *account) tryReadDomain(ctx context.Context, domain string, t *traffic) ([]record, error) {
+	writesBefore := t.writes.Load()
+	all, pages, err := a.readPages(ctx, domain)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(all, byNameAndType)
+	wroteBetweenPages := pages > 1 && t.writes.Load() != writesBefore
+	if hasDuplicate(all) || wroteBetweenPages {
+		return nil, errChangedBetweenPages
+	}
+	t.pages.Store(int64(pages))
+	return all, nil
+}
+
+// readPages reads all pages of a domain. Each page has the total number of records. Without that number, an empty page is the last one.
 func (a *account) readPages(ctx context.Context, domain string) (all []record, pages int, err error) {
-	announced := unknownTotal
-	var previous []record
-	for more := true; more; {
-		pages++
+	var previousPage []record
+	var previousTotal int
+	for pages = 1; ; pages++ {
 		page, total, err := a.client.page(ctx, domain, pages)
 		if err != nil {
 			return nil, 0, err
 		}
-		if total == unknownTotal && len(page) > 0 && slices.EqualFunc(page, previous, sameNameAndType) {
+		if total == unknownTotal && len(page) > 0 && slices.EqualFunc(page, previousPage, sameNameAndType) {
 			return nil, 0, errSamePage
 		}
-		previous = page
 		all = append(all, page...)
 
-		totalChanged := pages > 1 && total != announced
+		totalChanged := pages > 1 && total != previousTotal
 		hasTooMany := total != unknownTotal && len(all) > total
 		endsEarly := len(page) == 0 && len(all) < total
 		if totalChanged || hasTooMany || endsEarly {
 			return nil, 0, errChangedBetweenPages
 		}
-		announced = total
-		if total == unknownTotal {
-			more = len(page) > 0
-		} else {
-			more = len(all) < total
+		if len(all) == total || len(page) == 0 {
+			return all, pages, nil
 		}
+		previousPage, previousTotal = page, total
 	}
+}
 
-	slices.SortFunc(all, byNameAndType)
-	for i := 1; i < len(all); i++ {
-		if sameNameAndType(all[i-1], all[i]) {
-			return nil, 0, errChangedBetweenPages
+// hasDuplicate reports whether a record was returned twice.
+func hasDuplicate(sorted []record) bool {
+	for i := 1; i < len(sorted); i++ {
+		if sameNameAndType(sorted[i-1], sorted[i]) {
+			return true
 		}
 	}
-	return all, pages, nil
+	return false
 }
 
 func byNameAndType(a, b record) int {
