@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
+// Comments in this file name the source of a behavior: "livedns" is Gandi's API documentation, and the others, such as octodns and
+// dnscontrol, are clients of the real service.
+
 // Record is an RRset in LiveDNS.
 type Record struct {
 	Name   string   `json:"rrset_name"` // relative to the domain, "@" for the apex
@@ -86,9 +89,9 @@ func (d *domain) create(r *http.Request) response {
 
 // sameValues reports whether rec has the values of an existing record, in any order.
 func (d *domain) sameValues(existing, rec Record) bool {
-	checked, why := d.check(rec)
+	normalized, why := d.normalize(rec)
 	a := slices.Sorted(slices.Values(existing.Values))
-	b := slices.Sorted(slices.Values(checked.Values))
+	b := slices.Sorted(slices.Values(normalized.Values))
 	return why == nil && slices.Equal(a, b)
 }
 
@@ -117,11 +120,11 @@ func (d *domain) putName(r *http.Request) response {
 		if slices.ContainsFunc(body.Items[:i], func(o Record) bool { return o.Type == rec.Type }) {
 			return invalid("items", "duplicate rrset "+rec.Type)
 		}
-		checked, why := d.check(rec)
+		normalized, why := d.normalize(rec)
 		if why != nil {
 			return invalid("items", fmt.Sprintf("%s (param: %s %s %v)", why.description, rec.Name, rec.Type, rec.Values))
 		}
-		body.Items[i] = checked
+		body.Items[i] = normalized
 	}
 	if why := checkCoexistence(body.Items); why != "" {
 		return invalid("items", why)
@@ -177,7 +180,7 @@ func (d *domain) deleteRRset(r *http.Request) response {
 
 // put creates or replaces an RRset, if it is valid.
 func (d *domain) put(rec Record) response {
-	rec, why := d.check(rec)
+	rec, why := d.normalize(rec)
 	if why != nil {
 		return invalid(why.field, why.description)
 	}
@@ -200,8 +203,8 @@ func checkCoexistence(all []Record) string {
 // refusal is an error about a field of a body.
 type refusal struct{ field, description string }
 
-// check returns the RRset as LiveDNS stores it, or why it rejects it.
-func (d *domain) check(r Record) (Record, *refusal) {
+// normalize returns the RRset as LiveDNS stores it, or why it rejects it.
+func (d *domain) normalize(r Record) (Record, *refusal) {
 	types := strings.Fields("A AAAA ALIAS CAA CDS CNAME DNAME DS KEY LOC MX NAPTR NS OPENPGPKEY PTR RP SPF SRV SSHFP TLSA TXT WKS")
 	fqdn := r.Name + "." + d.name
 	if r.Name == "@" {
@@ -217,18 +220,22 @@ func (d *domain) check(r Record) (Record, *refusal) {
 		return r, &refusal{"rrset_type", r.Type + " is not allowed at the domain's own name"}
 	case r.Type == "ALIAS" && r.Name != "@": // octodns: "only '@' is allowed for ALIAS records"
 		return r, &refusal{"rrset_name", "only '@' is allowed for ALIAS records"}
-	case r.TTL == 0:
+	}
+
+	if r.TTL == 0 {
 		r.TTL = 10800 // livedns: the default
+	}
+	switch {
 	case r.TTL < 300: // octodns issue 1234: "60 is less than minimum value 300"
 		return r, &refusal{"rrset_ttl", fmt.Sprintf("%d is less than minimum value 300", r.TTL)}
 	case r.TTL > 2592000: // dnscontrol issue 108: "2629800 is greater than maximum value 2592000"
 		return r, &refusal{"rrset_ttl", fmt.Sprintf("%d is greater than maximum value 2592000", r.TTL)}
 	}
-	return d.checkValues(r)
+	return d.normalizeValues(r)
 }
 
-// checkValues is the part of check that concerns the values.
-func (d *domain) checkValues(r Record) (Record, *refusal) {
+// normalizeValues is the part of normalize that concerns the values.
+func (d *domain) normalizeValues(r Record) (Record, *refusal) {
 	if len(r.Values) == 0 {
 		return r, &refusal{"rrset_values", "Required"}
 	}
