@@ -56,11 +56,12 @@ type Batches[R any] struct {
 	Parallel  int           // number of concurrent requests; the default is 1
 	Page      int           // records in one response of a listing, to decide whether to read some names or all; 0: always read all
 	Margin    time.Duration // no request is begun if less than this is left before the deadline
-	// Careful is for a service that does not check preconditions. If a unit changes several names, all records that it replaces are read
-	// before the first request.
+
+	// Careful is set if the service cannot reject a request whose records have changed since the listing. A unit that changes several names
+	// then reads all records that it replaces before its first request.
 	Careful bool
-	// Cached is for a listing that may be many minutes old. All records of a unit are then checked before any is changed, because its
-	// ownership record may have another owner by now.
+	// Cached is set if the listing comes from a cache and may be many minutes old. A unit then also verifies the records that it leaves
+	// unchanged: for example, an address must not be updated if its ownership record names another owner by now.
 	Cached bool
 }
 
@@ -160,14 +161,14 @@ func (b Batches[R]) Apply(ctx context.Context, listed *Content[R], changes []bac
 		enoughFailures: 1 + b.Parallel, // a single outage can fail all concurrent requests
 	}}
 	if listed == nil {
-		if err := a.refresh(ctx, nil); err != nil {
+		if err := a.refreshZone(ctx); err != nil {
 			return err
 		}
 	}
 
 	var units []*unit[R]
 	for _, changes := range backend.Units(changes) {
-		if formed := a.prepare(changes); formed != nil {
+		if formed, ok := a.formOrRefuse(changes); ok {
 			units = append(units, &unit[R]{changes: formed})
 		}
 	}
@@ -181,18 +182,17 @@ type apply[R any] struct {
 	report
 }
 
-// prepare returns the changes of a unit as the service will store them. If it cannot store one of them, the unit is refused, and the result
-// is nil.
-func (a *apply[R]) prepare(changes []backend.Change) []backend.Change {
-	formed := make([]backend.Change, len(changes))
+// formOrRefuse returns the changes of a unit as the service will store them. If it cannot store one of them, the unit is refused.
+func (a *apply[R]) formOrRefuse(changes []backend.Change) (formed []backend.Change, ok bool) {
+	formed = make([]backend.Change, len(changes))
 	for i, c := range changes {
 		var err error
 		if formed[i], err = a.Form(c); err != nil {
 			_ = a.refuse(changes, backend.Rejected, c.Key(), err) // it is recorded for the result of Apply
-			return nil
+			return nil, false
 		}
 	}
-	return formed
+	return formed, true
 }
 
 // Formed implements Service.Form for a service that stores RRsets within limits unchanged.
@@ -223,7 +223,7 @@ func (a *apply[R]) write(ctx context.Context, units []*unit[R]) {
 			}
 		case len(ready) == 0: // no progress, so the conflicts are final
 			for _, u := range waiting {
-				_ = a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err) // it is recorded for the result of Apply
+				_ = a.reportConflict(u) // it is recorded for the result of Apply
 			}
 			return
 		}
@@ -231,50 +231,67 @@ func (a *apply[R]) write(ctx context.Context, units []*unit[R]) {
 	}
 }
 
-// plan divides units into ready and waiting units. keysToRead must be read first, because the listing may be outdated. If two
-// units change the same name, the second unit waits for the first.
+// plan divides units into those that are ready to be sent and those that must wait. keysToRead are the records that must be read again
+// before the waiting units can be decided. A unit that needs no edits is counted as made, and is in neither list.
 func (a *apply[R]) plan(units []*unit[R]) (ready, waiting []*unit[R], keysToRead []backend.Key) {
-	mayBeSplitOnOldListing := a.Cached && a.Scope != Zone
-	written := map[string]bool{}
-	isNameWritten := func(e Edit[R]) bool { return written[e.Key().Name] }
-	for _, u := range units {
-		unverified := u.plan(a.ZoneState, a.Service)
-		if a.Careful || mayBeSplitOnOldListing {
-			unverified = append(unverified, u.notRead(a.ZoneState)...)
-		}
-		if a.Cached {
-			unverified = append(unverified, a.checkUnchanged(u)...)
-		}
-		keysToRead = append(keysToRead, unverified...)
+	// If two units change the same name, the second unit waits for the first.
+	busyNames := map[string]bool{}
+	hasBusyName := func(e Edit[R]) bool { return busyNames[e.Key().Name] }
 
-		if len(unverified) > 0 || u.conflict != nil || slices.ContainsFunc(u.edits, isNameWritten) {
+	for _, u := range units {
+		unverified := a.planUnit(u)
+		switch {
+		case len(unverified) > 0:
+			keysToRead = append(keysToRead, unverified...)
 			waiting = append(waiting, u)
-			continue
+		case u.conflict != nil, slices.ContainsFunc(u.edits, hasBusyName):
+			waiting = append(waiting, u)
+		case u.isAlreadyMade():
+			a.noteMade(u.changes)
+		default:
+			ready = append(ready, u)
+			for _, e := range u.edits {
+				busyNames[e.Key().Name] = true
+			}
 		}
-		for _, e := range u.edits {
-			written[e.Key().Name] = true
-		}
-		ready = append(ready, a.unlessAlreadyMade(u)...)
 	}
 	return ready, waiting, keysToRead
 }
 
-// checkUnchanged makes the edits of a unit depend on the records that it leaves unchanged. If they fit into its request, they are replaced
-// by themselves, so that the service checks them. Otherwise their keys are returned, to be read first.
-func (a *apply[R]) checkUnchanged(u *unit[R]) (keysToRead []backend.Key) {
+// planUnit sets the edits or the conflict of a unit. It returns the keys that must be read again before this result can be trusted.
+func (a *apply[R]) planUnit(u *unit[R]) (keysToRead []backend.Key) {
+	keysToRead = u.plan(a.ZoneState, a.Service)
+
+	// Unless the scope is Zone, each name needs its own request. With an old listing, the first name could be changed before the request
+	// for the second name reveals a conflict.
+	mayFailHalfway := a.Cached && a.Scope != Zone
+	mustReadFirst := a.Careful || mayFailHalfway
+	if mustReadFirst && u.changesSeveralNames() {
+		keysToRead = append(keysToRead, u.unreadReplacedKeys(a.ZoneState)...)
+	}
+	if a.Cached {
+		uncovered := a.addNoOpEdits(u)
+		keysToRead = append(keysToRead, uncovered...)
+	}
+	return keysToRead
+}
+
+// addNoOpEdits makes the service verify the records that a unit leaves unchanged: it adds edits that replace these records by themselves.
+// It returns the keys whose edits do not fit into the unit's request. They must be verified by reading them instead.
+func (a *apply[R]) addNoOpEdits(u *unit[R]) (keysToRead []backend.Key) {
 	if len(u.edits) == 0 || u.conflict != nil {
 		return nil
 	}
 	for _, c := range u.changes {
-		records, fresh := a.ZoneState.at(c.Key().Name)
+		records, isUpToDate := a.ZoneState.at(c.Key().Name)
 		existing := find(records, c.Key())
-		if fresh || existing == nil || u.hasEdit(c.Key()) {
+		if isUpToDate || existing == nil || u.hasEdit(c.Key()) {
 			continue
 		}
-		same := Edit[R]{Before: existing, After: new(*existing)}
-		cost := u.cost.plus(a.Cost(same))
+		noOp := Edit[R]{Before: existing, After: new(*existing)}
+		cost := u.cost.plus(a.Cost(noOp))
 		if a.Scope == Zone && cost.Fits(a.Room) {
-			u.edits = append(u.edits, same)
+			u.edits = append(u.edits, noOp)
 			u.cost = cost
 		} else {
 			keysToRead = append(keysToRead, c.Key())
@@ -283,26 +300,20 @@ func (a *apply[R]) checkUnchanged(u *unit[R]) (keysToRead []backend.Key) {
 	return keysToRead
 }
 
-// unlessAlreadyMade returns the unit, or nothing if the zone already has its records.
-func (a *apply[R]) unlessAlreadyMade(u *unit[R]) []*unit[R] {
-	if len(u.edits) == 0 {
-		a.noteMade(u.changes)
-		return nil
-	}
-	return []*unit[R]{u}
-}
+// refreshZone reads all existing records of the zone.
+func (a *apply[R]) refreshZone(ctx context.Context) error { return a.refresh(ctx, nil) }
 
 // refresh reads the existing records with these keys, or the whole zone if that takes fewer requests or there are no keys.
 func (a *apply[R]) refresh(ctx context.Context, keys []backend.Key) error {
-	types := map[string][]string{}
+	typesByName := map[string][]string{}
 	for _, k := range keys {
-		if !slices.Contains(types[k.Name], k.Type) {
-			types[k.Name] = append(types[k.Name], k.Type)
+		if !slices.Contains(typesByName[k.Name], k.Type) {
+			typesByName[k.Name] = append(typesByName[k.Name], k.Type)
 		}
 	}
 
 	records, revision := a.ZoneState.size()
-	if len(types) == 0 || a.ListingIsCheaper(len(types), records) {
+	if len(typesByName) == 0 || a.ListingIsCheaper(len(typesByName), records) {
 		all, err := a.All(ctx)
 		if err == nil {
 			a.ZoneState.replaceListing(all, revision)
@@ -312,7 +323,7 @@ func (a *apply[R]) refresh(ctx context.Context, keys []backend.Key) error {
 
 	var group errgroup.Group
 	group.SetLimit(a.Parallel)
-	for name, types := range types {
+	for name, types := range typesByName {
 		group.Go(func() (err error) {
 			panicked := backend.Caught(func() { err = a.refreshName(ctx, name, types) })
 			return cmp.Or(err, panicked)

@@ -102,14 +102,21 @@ func (fake *fakeService) Send(_ context.Context, edits []Edit[int]) error {
 	fake.mu.Lock()
 	defer fake.mu.Unlock()
 	fake.requests++
-	var err error
+	var injected error
 	if fake.fault != nil {
-		err = fake.fault(fake.requests)
-		if err != nil && !errors.Is(err, errLost) {
-			return err
-		}
+		injected = fake.fault(fake.requests)
 	}
+	if injected != nil && !errors.Is(injected, errLost) {
+		return injected
+	}
+	if err := fake.commit(edits); err != nil {
+		return err
+	}
+	return injected // with errLost, the request fails although the edits were made
+}
 
+// commit makes all edits, or refuses them all.
+func (fake *fakeService) commit(edits []Edit[int]) error {
 	var taken, unfit []backend.Key
 	next := maps.Clone(fake.sets)
 	for _, e := range edits {
@@ -141,7 +148,7 @@ func (fake *fakeService) Send(_ context.Context, edits []Edit[int]) error {
 		return &refused{errUnfit, unfit}
 	}
 	fake.sets = next
-	return err
+	return nil
 }
 
 func (fake *fakeService) Refusal(err error, _ []Edit[int]) Refusal {
@@ -163,8 +170,8 @@ func host(i int, typ, value string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: fmt.Sprintf("h%d.example.org", i), Type: typ}, TTL: time.Minute, Values: []string{value}}
 }
 
-// Changes without an error were made, records of other programs are not overwritten, a name and its ownership record are changed together,
-// an invalid record does not affect the others, and without further faults the zone gets the desired records.
+// The first Apply meets invalid records, an outdated listing and a failing request. It must report what it has not made, change a name
+// together with its ownership record, and keep the records of other programs. A second Apply without faults must succeed.
 func TestApplyWithRandomFaults(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -183,42 +190,15 @@ func TestApplyWithRandomFaults(t *testing.T) {
 		listed, _ := fake.All(t.Context())
 		changes := difference(listed, drawOwnedHosts(t, "wanted", hosts, someUnfit))
 
-		theirs := map[backend.Key]backend.RRset{}
-		for range rapid.IntRange(0, 3).Draw(t, "others") { // changes of other programs since the listing
-			r := host(rapid.IntRange(0, hosts-1).Draw(t, "theirs"), "TXT", "theirs")
-			if _, alias := fake.sets[backend.Key{Name: r.Name, Type: "CNAME"}]; !alias {
-				fake.put(r)
-				theirs[r.Key] = r
-			}
-		}
-
-		faultyRequest := rapid.IntRange(0, 8).Draw(t, "bad request") // 0: none
-		faultErr := rapid.SampledFrom([]error{errBroken, errLost}).Draw(t, "how")
-		fake.fault = func(n int) error {
-			if faultyRequest > 0 && n == faultyRequest+1 { // the listing above was the first request
-				return faultErr
-			}
-			return nil
-		}
+		theirs := putRecordsOfOthers(t, fake, hosts)
+		hasFault := injectRandomFault(t, fake)
 
 		before := maps.Clone(fake.sets)
-		failed := map[backend.Key]bool{}
-		for _, e := range backend.Errors(b.Apply(t.Context(), listed, changes)) {
-			failed[e.Key] = true
-			if e.Key == (backend.Key{}) {
-				t.Fatalf("unexpected error about the whole zone: %v", e)
-			}
-		}
+		failed := failedKeys(t, b.Apply(t.Context(), listed, changes))
 		requireMadeOrFailed(t, fake, changes, failed)
-
-		for _, unit := range backend.Units(changes) {
-			refused := slices.ContainsFunc(unit, func(c backend.Change) bool { return failed[c.Key()] })
-			changed := slices.ContainsFunc(unit, func(c backend.Change) bool { return !fake.sets[c.Key()].Set.Same(before[c.Key()].Set) })
-			if faultyRequest == 0 && refused && changed {
-				t.Fatalf("%s is changed in part, although there was no temporary error", unit[0].Group())
-			}
+		if !hasFault { // after a temporary error, a unit may stay partly made
+			requireFailedUnitsUnchanged(t, changes, failed, before, fake.sets)
 		}
-
 		for key, r := range theirs {
 			if got := fake.sets[key]; !got.Set.Same(&r) {
 				t.Fatalf("%s is %v, but another client wrote it after the listing", key, got.Set)
@@ -226,16 +206,73 @@ func TestApplyWithRandomFaults(t *testing.T) {
 		}
 
 		fake.fault = nil
-		listed, _ = fake.All(t.Context())
-		want := drawOwnedHosts(t, "at last", hosts, onlyValid)
-		if err := b.Apply(t.Context(), listed, difference(listed, want)); err != nil {
-			t.Fatal(err)
-		}
-		listed, _ = fake.All(t.Context())
-		if len(difference(listed, want)) > 0 {
-			t.Fatalf("%d changes are left after an Apply without faults", len(difference(listed, want)))
-		}
+		requireConvergence(t, b, drawOwnedHosts(t, "at last", hosts, onlyValid))
 	})
+}
+
+// putRecordsOfOthers writes up to three TXT records as other programs would, and returns them.
+func putRecordsOfOthers(t *rapid.T, fake *fakeService, hosts int) map[backend.Key]backend.RRset {
+	theirs := map[backend.Key]backend.RRset{}
+	for range rapid.IntRange(0, 3).Draw(t, "others") {
+		r := host(rapid.IntRange(0, hosts-1).Draw(t, "theirs"), "TXT", "theirs")
+		if _, hasCNAME := fake.sets[backend.Key{Name: r.Name, Type: "CNAME"}]; !hasCNAME {
+			fake.put(r)
+			theirs[r.Key] = r
+		}
+	}
+	return theirs
+}
+
+// injectRandomFault plans a temporary error for one of the requests after the first listing, or for none.
+func injectRandomFault(t *rapid.T, fake *fakeService) (injected bool) {
+	const listingRequests = 1
+	faultyRequest := rapid.IntRange(0, 8).Draw(t, "bad request")
+	faultErr := rapid.SampledFrom([]error{errBroken, errLost}).Draw(t, "how")
+	if faultyRequest == 0 {
+		return false
+	}
+	fake.fault = func(request int) error {
+		if request == listingRequests+faultyRequest {
+			return faultErr
+		}
+		return nil
+	}
+	return true
+}
+
+// failedKeys returns the RRsets that the result of an Apply reports as failed.
+func failedKeys(t *rapid.T, result error) map[backend.Key]bool {
+	failed := map[backend.Key]bool{}
+	for _, e := range backend.Errors(result) {
+		if e.Key == (backend.Key{}) {
+			t.Fatalf("unexpected error about the whole zone: %v", e)
+		}
+		failed[e.Key] = true
+	}
+	return failed
+}
+
+// requireFailedUnitsUnchanged requires that no record of a unit has changed if one of its changes has failed.
+func requireFailedUnitsUnchanged(t *rapid.T, changes []backend.Change, failed map[backend.Key]bool, old, now map[backend.Key]Record[int]) {
+	hasFailed := func(c backend.Change) bool { return failed[c.Key()] }
+	hasChanged := func(c backend.Change) bool { return !now[c.Key()].Set.Same(old[c.Key()].Set) }
+	for _, unit := range backend.Units(changes) {
+		if slices.ContainsFunc(unit, hasFailed) && slices.ContainsFunc(unit, hasChanged) {
+			t.Fatalf("%s is changed in part, although there was no temporary error", unit[0].Group())
+		}
+	}
+}
+
+// requireConvergence requires that one Apply with a new listing gives the zone exactly the wanted records.
+func requireConvergence(t *rapid.T, b Batches[int], want map[backend.Key]backend.RRset) {
+	listed, _ := b.All(t.Context())
+	if err := b.Apply(t.Context(), listed, difference(listed, want)); err != nil {
+		t.Fatal(err)
+	}
+	listed, _ = b.All(t.Context())
+	if left := difference(listed, want); len(left) > 0 {
+		t.Fatalf("%d changes are left after an Apply without faults", len(left))
+	}
 }
 
 // Values for the parameter unfit of drawOwnedHosts.

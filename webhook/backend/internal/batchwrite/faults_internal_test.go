@@ -75,6 +75,7 @@ func TestAnUnreadableNameDoesNotAffectOthers(t *testing.T) {
 	for _, isConflictListed := range []bool{true, false} {
 		s := &unreadable{newFakeService(), map[string]bool{}}
 		listed := NewContent[int](0)
+		// A conflict makes Apply read the hidden name: at once if the listing shows it, otherwise after the service has refused the write.
 		s.put(host(1, "TXT", "theirs"))
 		if isConflictListed {
 			listed, _ = s.All(t.Context())
@@ -133,7 +134,7 @@ func TestNothingIsReadAfterTheServiceClosed(t *testing.T) {
 	t.Parallel()
 	fake := newFakeService()
 	theirs, ours, other := host(1, "TXT", "theirs"), host(1, "TXT", "a"), host(2, "TXT", "a")
-	fake.put(theirs)
+	fake.put(theirs) // conflicts with ours, so Apply would read the name again after it has sent the other change
 	listed, _ := fake.All(t.Context())
 	fake.requests = 0
 	// The call fails. Only its reads are of interest.
@@ -150,6 +151,7 @@ func TestErrorsWhileUndoingAreReported(t *testing.T) {
 	address, alias := host(1, "A", "192.0.2.1"), host(1, "CNAME", "a.example")
 	fake.put(address)
 	listed, _ := fake.All(t.Context())
+	// The service accepts the deletion of the address. It then refuses to create the alias, and to restore the address.
 	err := applySerially(t, &closing{fakeService: fake, accepts: 1}, listed, RRset, backend.Change{Old: &address}, backend.Change{New: &alias})
 	requireFailed(t, err, alias.Key)
 	if !strings.Contains(err.Error(), "h1.example.org A could not be put back: closed") {
@@ -175,30 +177,35 @@ func TestRecordsDeletedAfterTheListingCauseNoConflict(t *testing.T) {
 	}
 }
 
-// A listing of several pages can have one record from before and another from after a change of another program. If one is the guard of the
-// other, nothing is changed.
+// A guard is a record that must be as expected for the rest of its unit to be made. Another program has changed a guard and an address
+// while the pages of the zone were read, so the listing has the old guard and the new address. Nothing must be written.
 func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 	t.Parallel()
-	before := host(1, "TXT", "before")
-	after := host(1, "TXT", "after")
-	address := host(2, "A", "192.0.2.2")
-	former := host(2, "A", "192.0.2.1")
+	oldGuard, newGuard := host(1, "TXT", "before"), host(1, "TXT", "after")
+	oldAddress, newAddress := host(2, "A", "192.0.2.1"), host(2, "A", "192.0.2.2")
+	unit := oldAddress.Name
 	for name, changes := range map[string][]backend.Change{
-		"restored": {{Old: &before, New: &before, Unit: former.Name, Guard: true}, {Old: &address, New: &former, Unit: former.Name}},
-		"deleted":  {{Old: &before, Unit: former.Name, Guard: true}, {Old: &address, Unit: former.Name}},
+		"restored": {
+			{Old: &oldGuard, New: &oldGuard, Unit: unit, Guard: true},
+			{Old: &newAddress, New: &oldAddress, Unit: unit},
+		},
+		"deleted": {
+			{Old: &oldGuard, Unit: unit, Guard: true},
+			{Old: &newAddress, Unit: unit},
+		},
 	} {
 		for _, scope := range []Scope{Zone, Name, RRset} {
 			fake := newFakeService()
-			fake.put(before)
-			fake.put(address)
+			fake.put(oldGuard)
+			fake.put(newAddress)
 			listed, _ := fake.All(t.Context())
-			fake.put(after)
+			fake.put(newGuard)
 			written := false
-			fake.fault = func(int) error {
+			fake.fault = func(int) error { // called for each write
 				written = true
 				return nil
 			}
-			requireFailed(t, applySerially(t, fake, listed, scope, changes...), before.Key, address.Key)
+			requireFailed(t, applySerially(t, fake, listed, scope, changes...), oldGuard.Key, newAddress.Key)
 			if written {
 				t.Errorf("%s in scope %d: something was written", name, scope)
 			}
@@ -206,7 +213,7 @@ func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 	}
 }
 
-// overlapping is a service in which a deletion waits for the next listing to begin, and that listing for the deletion.
+// overlapping is a service that makes a deletion during its second listing, so that this listing still contains the deleted record.
 type overlapping struct {
 	*fakeService
 	listings      int
@@ -217,16 +224,16 @@ func (s *overlapping) All(ctx context.Context) (*Content[int], error) {
 	c, err := s.fakeService.All(ctx)
 	s.listings++
 	if s.listings == 1 {
-		s.put(host(2, "TXT", "theirs"))
+		s.put(host(2, "TXT", "theirs")) // a write to this name is now refused, which causes the second listing
 	} else {
 		close(s.secondListing)
-		time.Sleep(time.Second)
+		time.Sleep(time.Second) // lets the deletion finish first
 	}
 	return c, err
 }
 
 func (s *overlapping) Send(ctx context.Context, edits []Edit[int]) error {
-	if edits[0].After == nil {
+	if isDeletion := edits[0].After == nil; isDeletion {
 		<-s.secondListing
 	}
 	return s.fakeService.Send(ctx, edits)
@@ -242,8 +249,13 @@ func TestAListingDoesNotRestoreRecordsDeletedInTheMeantime(t *testing.T) {
 		b := batchesOf(s)
 		b.Room = Cost{2} // changes in a request
 		b.Parallel = 2
-		requireFailed(t, b.Apply(t.Context(), nil, []backend.Change{
-			{New: &one, Unit: "u"}, {New: &two, Unit: "u"}, {Old: &address, Unit: "v"}, {New: &alias, Unit: "w"}}), one.Key, two.Key)
+		changes := []backend.Change{
+			{New: &one, Unit: "u"}, // conflicts with the record that overlapping adds after the first listing
+			{New: &two, Unit: "u"},
+			{Old: &address, Unit: "v"}, // made during the second listing
+			{New: &alias, Unit: "w"},   // must succeed, although the second listing contains the address
+		}
+		requireFailed(t, b.Apply(t.Context(), nil, changes), one.Key, two.Key)
 	})
 }
 
@@ -261,7 +273,7 @@ func TestNamesAreReadConcurrently(t *testing.T) {
 		var changes []backend.Change
 		for i := range 8 {
 			r := host(i, "TXT", "a")
-			s.put(r)
+			s.put(r) // the listing shows the change as already made, which Apply verifies by reading the name
 			changes = append(changes, backend.Change{New: &r})
 		}
 		listed, _ := s.All(t.Context())

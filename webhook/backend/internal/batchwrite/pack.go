@@ -48,10 +48,44 @@ func (c Cost) overlap(o, room Cost) (sum float64) {
 	return sum
 }
 
-// pack distributes units (groups of changes) over as few requests as possible, in two rounds. A unit with an alias of a record that another
-// unit creates is in the second round, because services reject an alias of a record that does not exist. A unit that is larger than a
-// request is sent alone, and so is every unit if a request cannot change the whole zone.
+// pack distributes units (groups of changes) over as few requests as possible. A request is a list of units, and a round is a list of
+// requests that can be sent concurrently.
+//
+// There are two rounds, because services reject an alias of a record that does not exist: if one unit creates the target of another unit's
+// alias, the alias is sent in the second round.
 func (b Batches[R]) pack(units []*unit[R]) (rounds [2][][]*unit[R]) {
+	created := unitsByCreatedRecord(units)
+	var independent, dependent []*unit[R]
+	for _, u := range units {
+		if u.needsAliasTarget(created) {
+			dependent = append(dependent, u)
+		} else {
+			independent = append(independent, u)
+		}
+	}
+	rounds[0] = b.packRound(independent)
+	rounds[1] = b.packRound(dependent)
+	return rounds
+}
+
+// packRound distributes units that do not depend on each other over requests.
+func (b Batches[R]) packRound(units []*unit[R]) (requests [][]*unit[R]) {
+	var combinable []*unit[R]
+	for _, u := range units {
+		if b.fitsZoneRequest(u) {
+			combinable = append(combinable, u)
+		} else {
+			requests = append(requests, []*unit[R]{u})
+		}
+	}
+	return append(requests, fill(combinable, b.Room)...)
+}
+
+// fitsZoneRequest reports whether a request can change any names of the zone, and has room for the whole unit.
+func (b Batches[R]) fitsZoneRequest(u *unit[R]) bool { return b.Scope == Zone && u.cost.Fits(b.Room) }
+
+// unitsByCreatedRecord returns which unit writes each name and type.
+func unitsByCreatedRecord[R any](units []*unit[R]) map[backend.Key]*unit[R] {
 	created := map[backend.Key]*unit[R]{}
 	for _, u := range units {
 		for _, e := range u.edits {
@@ -60,23 +94,7 @@ func (b Batches[R]) pack(units []*unit[R]) (rounds [2][][]*unit[R]) {
 			}
 		}
 	}
-
-	var fitting [2][]*unit[R]
-	for _, u := range units {
-		round := 0
-		if u.needsAliasTarget(created) {
-			round = 1
-		}
-		if b.Scope == Zone && u.cost.Fits(b.Room) {
-			fitting[round] = append(fitting[round], u)
-		} else {
-			rounds[round] = append(rounds[round], []*unit[R]{u})
-		}
-	}
-	for i, units := range fitting {
-		rounds[i] = append(rounds[i], fill(units, b.Room)...)
-	}
-	return rounds
+	return created
 }
 
 // needsAliasTarget reports whether the unit has an alias of a record that another unit creates.
@@ -85,7 +103,8 @@ func (u *unit[R]) needsAliasTarget(created map[backend.Key]*unit[R]) bool {
 		if e.After == nil || !e.After.Set.Alias() {
 			return false
 		}
-		creator := created[backend.Key{Name: e.After.Set.Values[0], Type: e.After.Type}]
+		target := backend.Key{Name: e.After.Set.Values[0], Type: e.After.Type}
+		creator := created[target]
 		return creator != nil && creator != u
 	})
 }
@@ -103,8 +122,19 @@ func fill[R any](units []*unit[R], room Cost) [][]*unit[R] {
 		return cmp.Or(largestFirst, byName)
 	})
 
+	n := minRequests(ordered, room)
+	for {
+		if requests := spread(ordered, n, room); requests != nil {
+			return requests
+		}
+		n += 1 + n/100 // steps of about 1 % keep the number of attempts small
+	}
+}
+
+// minRequests returns how many requests the units would need if no room were wasted.
+func minRequests[R any](units []*unit[R], room Cost) int {
 	var total Cost
-	for _, u := range ordered {
+	for _, u := range units {
 		total = total.plus(u.cost)
 	}
 	n := 1
@@ -114,13 +144,7 @@ func fill[R any](units []*unit[R], room Cost) [][]*unit[R] {
 			n = max(n, needed)
 		}
 	}
-
-	for {
-		if requests := spread(ordered, n, room); requests != nil {
-			return requests
-		}
-		n += 1 + n/100 // steps of about 1 % keep the number of attempts small
-	}
+	return n
 }
 
 // spread puts each unit, the largest first, into the request with which its cost overlaps least, so that no limit is reached early. It
@@ -151,29 +175,36 @@ func spread[R any](ordered []*unit[R], n int, room Cost) [][]*unit[R] {
 // splitUnit divides the changes of a unit into requests. Their order does the least harm if a later request fails. A change that is too
 // large for a request is sent alone.
 func (b Batches[R]) splitUnit(u *unit[R]) (parts [][]backend.Change) {
-	if b.Scope == Zone && u.cost.Fits(b.Room) {
+	if b.fitsZoneRequest(u) {
 		return [][]backend.Change{u.changes}
 	}
-	replaced := map[string]bool{} // names with a replaced or deleted record: new records only have a precondition in a request of their own
+	replacesRecords := map[string]bool{} // by name: whether the unit replaces or deletes a record there
 	for _, c := range u.changes {
-		replaced[c.Key().Name] = replaced[c.Key().Name] || c.Old != nil
+		if c.Old != nil {
+			replacesRecords[c.Key().Name] = true
+		}
+	}
+	canShareRequest := func(previous, next backend.Change) bool {
+		if b.Scope != Name {
+			return b.Scope == Zone
+		}
+		// If a name only gets new records, each is sent alone, because only then does the service check that it does not exist yet.
+		name := previous.Key().Name
+		return name == next.Key().Name && replacesRecords[name]
 	}
 
-	var sum Cost
-	var last backend.Key
-	for _, c := range backend.Sequence(u.changes) {
-		key := c.Key()
+	var partCost Cost // of the last part
+	sequence := backend.Sequence(u.changes)
+	for i, c := range sequence {
 		cost := b.Cost(Edit[R]{Before: b.record(c.Old), After: b.record(c.New)})
-		sum = sum.plus(cost)
-		continuesName := b.Scope == Name && key.Name == last.Name && replaced[key.Name]
-		together := b.Scope == Zone || continuesName
-		joinsLastPart := parts != nil && together && sum.Fits(b.Room)
-		if !joinsLastPart {
-			parts = append(parts, nil)
-			sum = cost
+		joinsLastPart := i > 0 && canShareRequest(sequence[i-1], c) && partCost.plus(cost).Fits(b.Room)
+		if joinsLastPart {
+			parts[len(parts)-1] = append(parts[len(parts)-1], c)
+			partCost = partCost.plus(cost)
+		} else {
+			parts = append(parts, []backend.Change{c})
+			partCost = cost
 		}
-		parts[len(parts)-1] = append(parts[len(parts)-1], c)
-		last = key
 	}
 	return parts
 }

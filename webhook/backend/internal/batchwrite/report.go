@@ -18,14 +18,14 @@ type report struct {
 	cancelStart    context.CancelCauseFunc // ends startCtx
 	enoughFailures int                     // failed requests in a row after which no more requests are sent
 
-	mu        sync.Mutex
-	errs      []error
-	done      int              // changes that were made, or were not necessary
-	unreached []backend.Change // changes that were not made before the deadline
-	stopped   *backend.Error   // why no more requests are sent
-	skipped   []backend.Change // changes that were not made because stopped was set
-	denials   int              // forbidden units (groups of changes) since the last success
-	failures  int              // failed requests since the last success
+	mu       sync.Mutex
+	errs     []error
+	done     int              // changes that were made, or were not necessary
+	timedOut []backend.Change // changes that were not made before the deadline
+	stopped  *backend.Error   // why no more requests are sent
+	skipped  []backend.Change // changes that were not made because stopped was set
+	denials  int              // forbidden units (groups of changes) since the last success
+	failures int              // failed requests since the last success
 }
 
 var errNotTried = errors.New("not tried any more")
@@ -33,16 +33,22 @@ var errNotTried = errors.New("not tried any more")
 // outcome returns all errors, joined. An error about the whole zone means that no change was made.
 func (r *report) outcome() error {
 	if len(r.skipped) > 0 {
-		why := fmt.Errorf("%w; %d changes were made before, %d were not tried", r.stopped.Err, r.done, len(r.skipped))
-		e := backend.Unreached(r.op, r.zone, r.skipped, why)
-		e.Kind = r.stopped.Kind
-		if r.done == 0 && len(r.errs) == 0 {
-			e.Key, e.Rest = backend.Key{}, nil // makes it an error about the whole zone
-		}
-		r.errs = append(r.errs, e)
+		r.errs = append(r.errs, r.skippedError())
 	}
-	unfinished := backend.Unfinished(r.startCtx, r.op, r.zone, r.unreached, r.done)
+	unfinished := backend.Unfinished(r.startCtx, r.op, r.zone, r.timedOut, r.done) // nil if no change has timed out
 	return errors.Join(append(r.errs, unfinished)...)
+}
+
+// skippedError returns one error for all changes that were not tried after the Apply was stopped.
+func (r *report) skippedError() *backend.Error {
+	why := fmt.Errorf("%w; %d changes were made before, %d were not tried", r.stopped.Err, r.done, len(r.skipped))
+	e := backend.Unreached(r.op, r.zone, r.skipped, why)
+	e.Kind = r.stopped.Kind
+	isOnlyResult := r.done == 0 && len(r.errs) == 0
+	if isOnlyResult {
+		e.Key, e.Rest = backend.Key{}, nil // an error without keys is about the whole zone
+	}
+	return e
 }
 
 func (r *report) noteMade(changes []backend.Change) {
@@ -58,32 +64,36 @@ func (r *report) subtractDone(n int) {
 	r.done -= n
 }
 
-// refuse reports changes that belong together and are not made because one of them, the culprit, is impossible. Without a culprit, all get
-// the same error. It returns the culprit's error, which is reported first.
+// refuse records an error for each change of a unit, and returns the first of them. The culprit is the change that is impossible: its
+// error is first, and the other errors refer to it. If the culprit is the zero key, all changes get the same error.
 func (r *report) refuse(changes []backend.Change, kind backend.Kind, culprit backend.Key, why error) *backend.Error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	addError := func(key backend.Key, err error) *backend.Error {
+	var first *backend.Error
+	addError := func(key backend.Key, err error) {
 		e := &backend.Error{Kind: kind, Op: r.op, Zone: r.zone, Key: key, Err: err}
 		r.errs = append(r.errs, e)
-		return e
+		first = cmp.Or(first, e)
 	}
 
-	var first *backend.Error
+	// If the unit was sent in parts, the culprit can be in another part, which has reported it.
 	if slices.ContainsFunc(changes, func(c backend.Change) bool { return c.Key() == culprit }) {
-		first = addError(culprit, why)
+		addError(culprit, why)
 	}
+	isCulpritUnknown := culprit == backend.Key{}
 	for _, c := range changes {
-		var reported *backend.Error
-		switch {
-		case culprit == (backend.Key{}):
-			reported = addError(c.Key(), why)
-		case c.Key() != culprit:
-			reported = addError(c.Key(), fmt.Errorf("not changed, because %s is not: %w", culprit, why))
+		if isCulpritUnknown {
+			addError(c.Key(), why)
+		} else if c.Key() != culprit {
+			addError(c.Key(), fmt.Errorf("not changed, because %s is not: %w", culprit, why))
 		}
-		first = cmp.Or(first, reported)
 	}
 	return first
+}
+
+// reportConflict refuses a unit because of the conflict that was found when it was planned.
+func (a *apply[R]) reportConflict(u *unit[R]) *backend.Error {
+	return a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err)
 }
 
 // appendCause appends more to the error e, and reports e if that has not happened yet.
@@ -96,29 +106,31 @@ func (r *report) appendCause(e *backend.Error, more error) {
 	}
 }
 
-// blame reports changes that the service has refused.
-func (r *report) blame(changes []backend.Change, why Refusal) *backend.Error {
-	for _, c := range changes {
-		if slices.Contains(why.Named, c.Key()) {
-			if why.About != nil {
-				why.Err = why.About(c.Key())
-			}
-			return r.refuse(changes, why.Kind, c.Key(), why.Err)
-		}
+// findCulprit returns the first of the changes that the service names in its refusal, with the error about it. If the service names none
+// of them, the result is the zero key with the error of the whole request.
+func findCulprit(changes []backend.Change, refusal Refusal) (backend.Key, error) {
+	i := slices.IndexFunc(changes, func(c backend.Change) bool { return slices.Contains(refusal.Named, c.Key()) })
+	if i < 0 {
+		return backend.Key{}, refusal.Err
 	}
-	return r.refuse(changes, why.Kind, backend.Key{}, why.Err)
+	culprit := changes[i].Key()
+	if errorAbout := refusal.About; errorAbout != nil {
+		return culprit, errorAbout(culprit)
+	}
+	return culprit, refusal.Err
 }
 
 // fail reports units that the service has refused, and stops the Apply if further requests would fail, too.
 func (a *apply[R]) fail(units []*unit[R], why Refusal) (failed *backend.Error) {
 	for _, u := range units {
-		reported := a.blame(u.changes, why)
+		culprit, cause := findCulprit(u.changes, why)
+		reported := a.refuse(u.changes, why.Kind, culprit, cause)
 		failed = cmp.Or(failed, reported)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch why.Reason {
-	case Late:
+	case Late: // the service allows the next request only after the deadline
 		a.cancelStart(why.Err)
 	case Forbidden:
 		a.denials++
@@ -138,7 +150,7 @@ func (r *report) deniedTooOften() bool {
 	return r.denials >= maxDenials
 }
 
-// stop ends the Apply for a reason that does not concern these units.
+// stop ends the Apply for a reason that does not concern these units, and skips them. Only the first reason is kept.
 func (a *apply[R]) stop(err error, units []*unit[R]) {
 	a.mu.Lock()
 	if a.stopped == nil && a.startCtx.Err() == nil {
@@ -148,7 +160,7 @@ func (a *apply[R]) stop(err error, units []*unit[R]) {
 	a.skipIfEnded(units)
 }
 
-// skipIfEnded reports whether no more requests are sent. If so, the units are reported later.
+// skipIfEnded reports whether no more requests are sent. If so, it records the units as not tried, and outcome reports them.
 func (a *apply[R]) skipIfEnded(units []*unit[R]) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -159,7 +171,7 @@ func (a *apply[R]) skipIfEnded(units []*unit[R]) bool {
 		}
 	case a.startCtx.Err() != nil:
 		for _, u := range units {
-			a.unreached = append(a.unreached, u.changes...)
+			a.timedOut = append(a.timedOut, u.changes...)
 		}
 	default:
 		return false

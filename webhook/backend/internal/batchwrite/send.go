@@ -17,13 +17,13 @@ import (
 
 // sendAll sends units (groups of changes that are made together or not at all), with up to Parallel concurrent requests.
 func (a *apply[R]) sendAll(ctx context.Context, units []*unit[R]) {
-	for _, requests := range a.pack(units) {
+	for _, round := range a.pack(units) {
 		var group errgroup.Group
 		group.SetLimit(a.Parallel)
-		for _, units := range requests {
+		for _, request := range round {
 			group.Go(func() error {
-				if panicked := backend.Caught(func() { a.sendOrSplit(ctx, units) }); panicked != nil {
-					_ = a.fail(units, Refusal{Reason: Failed, Err: panicked}) // it is recorded for the result of Apply
+				if panicked := backend.Caught(func() { a.sendOrSplit(ctx, request) }); panicked != nil {
+					_ = a.fail(request, Refusal{Reason: Failed, Err: panicked}) // it is recorded for the result of Apply
 				}
 				return nil
 			})
@@ -32,6 +32,7 @@ func (a *apply[R]) sendAll(ctx context.Context, units []*unit[R]) {
 	}
 }
 
+// sendOrSplit sends units in one request, or a single unit in several requests if it does not fit into one.
 func (a *apply[R]) sendOrSplit(ctx context.Context, units []*unit[R]) {
 	if len(units) == 1 {
 		if parts := a.splitUnit(units[0]); len(parts) > 1 {
@@ -45,100 +46,125 @@ func (a *apply[R]) sendOrSplit(ctx context.Context, units []*unit[R]) {
 // send makes the changes of units in one request. If it fails, the records are read again, or the request is divided, until each unit is
 // written or its error is known. It returns the first error, or nil.
 func (a *apply[R]) send(ctx context.Context, units []*unit[R]) *backend.Error {
-	var failed *backend.Error
+	var firstErr *backend.Error
 	for refreshes := 0; len(units) > 0; refreshes++ {
 		if a.skipIfEnded(units) {
-			return cmp.Or(failed, a.notTried(units))
+			return cmp.Or(firstErr, a.notTried(units))
 		}
-		var edits []Edit[R]
-		for _, u := range units {
-			edits = append(edits, u.edits...)
-		}
-		err := a.Send(ctx, edits)
-		if err == nil {
-			a.ZoneState.wrote(edits)
-			for _, u := range units {
-				a.noteMade(u.changes)
-			}
-			return failed
+		refusal, ok := a.sendOnce(ctx, units)
+		if ok {
+			return firstErr
 		}
 
-		r := a.Refusal(err, edits)
-		isUnconfirmed := func(u *unit[R]) bool { return !u.confirmed }
-		if r.Reason == Stale && refreshes < maxRefreshes && slices.ContainsFunc(units, isUnconfirmed) {
-			next, refused, changed := a.refreshAndPlan(ctx, units, r.Named, refreshes)
-			failed = cmp.Or(failed, refused)
-			units = next
-			if changed {
-				continue
-			}
+		mayBeOutdated := func(u *unit[R]) bool { return !u.confirmed }
+		canRefreshHelp := refusal.Reason == Stale && refreshes < maxRefreshes && slices.ContainsFunc(units, mayBeOutdated)
+		if !canRefreshHelp {
+			return cmp.Or(firstErr, a.handleRefusal(ctx, units, refusal))
 		}
-		refused := a.handleRefusal(ctx, units, r)
-		return cmp.Or(failed, refused)
+
+		keys := keysToRefresh(units, refusal.Named, refreshes)
+		if err := a.refresh(ctx, keys); err != nil {
+			why := backend.Errors(err)[0]
+			return cmp.Or(firstErr, a.handleRefusal(ctx, units, Refusal{Reason: Failed, Kind: why.Kind, Err: why.Err}))
+		}
+		remaining, planChanged, conflictErr := a.replan(units, keys)
+		firstErr = cmp.Or(firstErr, conflictErr)
+		if !planChanged { // the same request would be refused again
+			return cmp.Or(firstErr, a.handleRefusal(ctx, remaining, refusal))
+		}
+		units = remaining
 	}
-	return failed
+	return firstErr
+}
+
+// sendOnce sends the edits of units in one request. It records a success, or returns why the request failed.
+func (a *apply[R]) sendOnce(ctx context.Context, units []*unit[R]) (_ Refusal, ok bool) {
+	var edits []Edit[R]
+	for _, u := range units {
+		edits = append(edits, u.edits...)
+	}
+	if err := a.Send(ctx, edits); err != nil {
+		return a.Refusal(err, edits), false
+	}
+	a.ZoneState.wrote(edits)
+	for _, u := range units {
+		a.noteMade(u.changes)
+	}
+	return Refusal{}, true
 }
 
 // handleRefusal reports the units of a refused request, or divides them to find those that caused the refusal.
 func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusal) *backend.Error {
 	isCausedByService := r.Reason == Failed || r.Reason == Late
-	switch {
-	case len(units) == 1 && isCausedByService: // this error has more details than one about the deadline
-		return a.fail(units, r)
-	case a.skipIfEnded(units):
+	if len(units) == 1 && isCausedByService {
+		return a.fail(units, r) // even if the Apply has ended, because r has more details than an error about the deadline
+	}
+	if a.skipIfEnded(units) {
 		return a.notTried(units)
-	case r.Reason == Closed:
+	}
+	if r.Reason == Closed {
 		a.stop(&backend.Error{Kind: r.Kind, Err: r.Err}, units)
 		return a.notTried(units)
-	case len(units) == 1, isCausedByService:
-		return a.fail(units, r)
-	case r.Reason == Forbidden && a.deniedTooOften():
-		return a.fail(units, r)
 	}
 
+	// Dividing only helps if some of the units can succeed without the others.
+	if len(units) == 1 || isCausedByService {
+		return a.fail(units, r)
+	}
+	if r.Reason == Forbidden && a.deniedTooOften() {
+		return a.fail(units, r)
+	}
 	some, others := divide(units, r.Named)
 	someFailed := a.send(ctx, some)
 	othersFailed := a.send(ctx, others)
 	return cmp.Or(someFailed, othersFailed)
 }
 
-// refreshAndPlan rereads the records that the service has reported as stale, and plans the units again. For several units, it reads the
-// whole zone from the second time on, because some services name only one RRset per request. changed is false if the plan is the same as
-// before.
-func (a *apply[R]) refreshAndPlan(
-	ctx context.Context, units []*unit[R], named []backend.Key, refreshes int,
-) (next []*unit[R], refused *backend.Error, changed bool) {
-	var keys []backend.Key
+// keysToRefresh returns what to read after the service has refused units as stale. No keys mean the whole zone.
+func keysToRefresh[R any](units []*unit[R], blamed []backend.Key, earlierRefreshes int) []backend.Key {
 	if len(units) == 1 {
-		for _, c := range units[0].changes {
-			keys = append(keys, c.Key())
-		}
-	} else if refreshes == 0 {
-		keys = named
+		return keysOf(units[0].changes)
 	}
-	if err := a.refresh(ctx, keys); err != nil {
-		why := backend.Errors(err)[0]
-		return nil, a.handleRefusal(ctx, units, Refusal{Reason: Failed, Kind: why.Kind, Err: why.Err}), true
+	if earlierRefreshes == 0 {
+		return blamed
 	}
+	return nil // some services blame only one RRset per request, so each further stale RRset would cost another request
+}
 
+func keysOf(changes []backend.Change) (keys []backend.Key) {
+	for _, c := range changes {
+		keys = append(keys, c.Key())
+	}
+	return keys
+}
+
+// replan plans units again after a refresh. It reports those that now have a conflict, and returns those that must still be sent.
+func (a *apply[R]) replan(units []*unit[R], refreshed []backend.Key) (remaining []*unit[R], planChanged bool, firstErr *backend.Error) {
 	for _, u := range units {
-		before := u.edits
+		refusedEdits := u.edits
 		u.plan(a.ZoneState, a.Service)
 		if u.conflict != nil {
-			reported := a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err)
-			refused = cmp.Or(refused, reported)
-			changed = true
+			reported := a.reportConflict(u)
+			firstErr = cmp.Or(firstErr, reported)
+			planChanged = true
 			continue
 		}
 		if a.Cached {
-			a.checkUnchanged(u) // the keys that it returns were read before the first request
+			a.addNoOpEdits(u) // the keys that it returns were read before the first request
 		}
-		same := slices.EqualFunc(before, u.edits, samePrecondition[R])
-		changed = changed || !same
-		u.confirmed = same && u.wasRefreshed(keys)
-		next = append(next, a.unlessAlreadyMade(u)...)
+
+		if slices.EqualFunc(refusedEdits, u.edits, samePrecondition[R]) {
+			u.confirmed = u.wasRefreshed(refreshed)
+		} else {
+			planChanged = true
+		}
+		if u.isAlreadyMade() {
+			a.noteMade(u.changes)
+		} else {
+			remaining = append(remaining, u)
+		}
 	}
-	return next, refused, changed
+	return remaining, planChanged, firstErr
 }
 
 // samePrecondition reports whether two edits expect the same existing record.
@@ -158,37 +184,48 @@ func (a *apply[R]) sendParts(ctx context.Context, changes []backend.Change, part
 	var done [][]Edit[R]
 	for i, part := range parts {
 		u := &unit[R]{changes: part}
-		var failed *backend.Error
-		u.plan(a.ZoneState, a.Service)
-		if u.conflict != nil {
-			failed = a.refuse(part, backend.Conflict, u.conflict.key, u.conflict.err)
-		} else {
-			failed = a.send(ctx, a.unlessAlreadyMade(u))
+		if failed := a.planAndSend(ctx, u); failed != nil {
+			undone := a.undo(ctx, done, failed, part)
+			unsent := keysOf(slices.Concat(parts[i+1:]...))
+			a.reportOtherParts(changesWithKeys(changes, append(undone, unsent...)), failed)
+			return
 		}
-		if failed == nil {
-			done = append(done, u.edits)
-			continue
-		}
+		done = append(done, u.edits)
+	}
+}
 
-		notMade := a.undo(ctx, done, failed, part)
-		for _, c := range slices.Concat(parts[i+1:]...) {
-			notMade = append(notMade, c.Key())
+// planAndSend makes the changes of one unit. If that fails, it returns the first error.
+func (a *apply[R]) planAndSend(ctx context.Context, u *unit[R]) *backend.Error {
+	u.plan(a.ZoneState, a.Service)
+	if u.conflict != nil {
+		return a.reportConflict(u)
+	}
+	if u.isAlreadyMade() {
+		a.noteMade(u.changes)
+		return nil
+	}
+	return a.send(ctx, []*unit[R]{u})
+}
+
+func changesWithKeys(changes []backend.Change, keys []backend.Key) (found []backend.Change) {
+	for _, c := range changes {
+		if slices.Contains(keys, c.Key()) {
+			found = append(found, c)
 		}
-		var unreported []backend.Change
-		for _, c := range changes {
-			if slices.Contains(notMade, c.Key()) {
-				unreported = append(unreported, c)
-			}
-		}
-		switch {
-		case len(unreported) == 0: // all are reported already
-		case errors.Is(failed, errNotTried):
-			a.skipIfEnded([]*unit[R]{{changes: unreported}})
-		default:
-			_ = a.refuse(unreported, failed.Kind, failed.Key, failed.Err) // it is recorded for the result of Apply
-		}
+	}
+	return found
+}
+
+// reportOtherParts reports changes that were undone or never sent, in the same way as the part of their unit that has failed.
+func (a *apply[R]) reportOtherParts(changes []backend.Change, failed *backend.Error) {
+	if len(changes) == 0 {
 		return
 	}
+	if errors.Is(failed, errNotTried) { // the Apply has ended, so these changes are skipped, too
+		a.skipIfEnded([]*unit[R]{{changes: changes}})
+		return
+	}
+	_ = a.refuse(changes, failed.Kind, failed.Key, failed.Err) // it is recorded for the result of Apply
 }
 
 const (
@@ -198,9 +235,10 @@ const (
 	undoPause = 500 * time.Millisecond
 )
 
-// undo reverts the changes of a unit of which a later part has failed. If the failure is temporary, the changes are kept, because the next
-// synchronization requests them again. Only records that were deleted to make room for the failed part are restored. Errors of restoring
-// are appended to failed.
+// undo reverts the earlier requests of a unit after part has failed. Errors of reverting are appended to failed.
+//
+// After a temporary failure, most changes are kept, because the next synchronization requests them again. It then only restores records
+// that were deleted to make room for part, such as the address of a name that should have become a CNAME.
 func (a *apply[R]) undo(ctx context.Context, done [][]Edit[R], failed *backend.Error, part []backend.Change) (undone []backend.Key) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
 	defer cancel()
@@ -223,14 +261,16 @@ func (a *apply[R]) undoRequest(ctx context.Context, failed *backend.Error, edits
 		return nil
 	}
 	err := a.revert(ctx, edits)
-	for _, e := range slices.Backward(edits) {
-		switch {
-		case err == nil:
+	switch {
+	case err == nil:
+		for _, e := range slices.Backward(edits) {
 			undone = append(undone, e.Key())
-		case len(edits) > 1:
+		}
+	case len(edits) == 1:
+		a.appendCause(failed, fmt.Errorf("%s could not be put back: %w", edits[0].Key(), err))
+	default:
+		for _, e := range slices.Backward(edits) {
 			undone = append(undone, a.undoRequest(ctx, failed, []Edit[R]{e})...)
-		default:
-			a.appendCause(failed, fmt.Errorf("%s could not be put back: %w", e.Key(), err))
 		}
 	}
 	return undone
@@ -247,28 +287,38 @@ func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
 		}
 
 		r := a.Refusal(err, reversal)
-		if r.Reason == Stale && len(edits) == 1 { // an earlier attempt succeeded without a response, or another program has changed the record
-			key := edits[0].Key()
-			known, _ := a.ZoneState.at(key.Name)
-			records, err := a.At(ctx, key.Name, []string{key.Type}, known)
-			now := find(records, key)
-			switch {
-			case err != nil:
-				r = Refusal{Reason: Failed, Kind: backend.KindOf(err), Err: err}
-			case now.rrset().Same(edits[0].Before.rrset()):
-				return nil
-			default:
-				return mismatch(now, backend.ErrConflict)
+		if r.Reason == Stale && len(edits) == 1 {
+			// Either an earlier attempt succeeded without a response, or another program has changed the record. Reading it shows which.
+			existing, readErr := a.readRecord(ctx, edits[0].Key())
+			if readErr == nil {
+				return checkRestored(existing, edits[0].Before)
 			}
+			r = Refusal{Reason: Failed, Kind: backend.KindOf(readErr), Err: readErr}
 		}
 
-		if r.Kind != backend.Temporary || r.Reason == Late || r.Reason == Stale {
+		canRetry := r.Kind == backend.Temporary && r.Reason != Late && r.Reason != Stale
+		if !canRetry {
 			return r.Err
 		}
 		if sleep.For(ctx, undoPause) != nil {
 			return r.Err
 		}
 	}
+}
+
+// readRecord reads one record set from the service. It returns nil if there is none.
+func (a *apply[R]) readRecord(ctx context.Context, key backend.Key) (*Record[R], error) {
+	known, _ := a.ZoneState.at(key.Name)
+	records, err := a.At(ctx, key.Name, []string{key.Type}, known)
+	return find(records, key), err
+}
+
+// checkRestored returns a conflict unless the existing record equals the original. Both can be nil.
+func checkRestored[R any](existing, original *Record[R]) error {
+	if existing.rrset().Same(original.rrset()) {
+		return nil
+	}
+	return mismatch(existing, backend.ErrConflict)
 }
 
 // inverse returns the edits that undo edits.

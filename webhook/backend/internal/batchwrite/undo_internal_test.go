@@ -16,20 +16,20 @@ import (
 type refusing struct {
 	*fakeService
 	errs        []error
-	asked       int
+	writes      int
 	failedReads int // number of reads that fail
 }
 
 func (s *refusing) Send(ctx context.Context, edits []Edit[int]) error {
-	err := s.errs[min(s.asked, len(s.errs)-1)]
-	s.asked++
+	err := s.errs[min(s.writes, len(s.errs)-1)]
+	s.writes++
 	if err != nil {
 		return err
 	}
 	err = s.fakeService.Send(ctx, edits)
 	for _, e := range edits {
 		if e.After != nil {
-			e.After.Raw = s.sets[e.Key()].Raw
+			e.After.Raw = s.sets[e.Key()].Raw // stores the new version in the edit, like a service with ETags
 		}
 	}
 	return err
@@ -53,28 +53,31 @@ func (s *refusing) Refusal(err error, edits []Edit[int]) Refusal {
 	return s.fakeService.Refusal(err, edits)
 }
 
+// A unit has deleted a TXT record with the value "a", and has then failed. undo must create the record again.
 func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 	const attemptsIn20Seconds = 40 // one after each undoPause
+	failFor20Seconds := func(err error) []error { return append(slices.Repeat([]error{err}, attemptsIn20Seconds), nil) }
+	recordExists := []error{&refused{error: errTaken}}
 	for _, c := range []struct {
 		name        string
 		errs        []error
 		failedReads int
-		existing    string
+		existing    string // value of the record when the undo begins; "": it does not exist
 		took        time.Duration
 		message     string // in the error; "": no error
 	}{
-		{name: "fails for 20 seconds", errs: append(slices.Repeat([]error{errBroken}, attemptsIn20Seconds), nil), took: 20 * time.Second},
+		{name: "fails for 20 seconds", errs: failFor20Seconds(errBroken), took: 20 * time.Second},
 		{name: "always fails", errs: []error{errBroken}, took: undoTime, message: "out of order"},
-		{name: "unreachable for 20 seconds", errs: append(slices.Repeat([]error{errClosed}, attemptsIn20Seconds), nil), took: 20 * time.Second},
+		{name: "unreachable for 20 seconds", errs: failFor20Seconds(errClosed), took: 20 * time.Second},
 		{
 			name:        "already restored, but unreadable for 20 seconds",
-			errs:        []error{&refused{errTaken, nil}},
+			errs:        recordExists,
 			failedReads: attemptsIn20Seconds,
 			existing:    "a",
 			took:        20 * time.Second,
 		},
-		{name: "already restored, but the answer was lost", errs: []error{&refused{errTaken, nil}}, existing: "a", took: 0},
-		{name: "changed by another client", errs: []error{&refused{errTaken, nil}}, existing: "z", took: 0, message: `"z"`},
+		{name: "already restored, but the answer was lost", errs: recordExists, existing: "a", took: 0},
+		{name: "changed by another client", errs: recordExists, existing: "z", took: 0, message: `"z"`},
 		{name: "rejected permanently", errs: []error{errUnfit}, took: 0, message: "cannot be stored"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -95,17 +98,20 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 				if took := time.Since(began); took > c.took || took < c.took-time.Second {
 					t.Errorf("took %s, want %s", took, c.took)
 				}
-				if deleted.Before.Raw != 0 {
+				if deleted.Before.Raw != 0 { // Send must have stored the new version in a copy
 					t.Error("the undo modified the listing")
 				}
+
+				if c.message != "" {
+					if len(undone) != 0 || !strings.Contains(failed.Error(), c.message) {
+						t.Errorf("%v, want %q; undone: %v", failed, c.message, undone)
+					}
+					return
+				}
 				existing := s.sets[was.Key].Set
-				isRestored := failed.Err.Error() == "it failed" && len(undone) == 1 && existing.Same(&was)
-				isFailureReported := len(undone) == 0 && strings.Contains(failed.Error(), c.message)
-				switch {
-				case c.message == "" && !isRestored:
+				hasAppendedError := failed.Err.Error() != "it failed"
+				if hasAppendedError || len(undone) != 1 || !existing.Same(&was) {
 					t.Errorf("%v; undone: %v, exists: %v", failed, undone, existing)
-				case c.message != "" && !isFailureReported:
-					t.Errorf("%v, want %q; undone: %v", failed, c.message, undone)
 				}
 			})
 		})

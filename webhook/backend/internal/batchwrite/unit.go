@@ -14,7 +14,7 @@ type unit[R any] struct {
 	edits     []Edit[R]
 	cost      Cost
 	conflict  *conflict // why the unit cannot be made
-	confirmed bool      // the replaced records were just read and are as expected, so the service refuses the new ones
+	confirmed bool      // its records were read again after a refusal and are as expected, so another read would not help
 }
 
 // conflict is why a unit cannot be made.
@@ -26,9 +26,10 @@ type conflict struct {
 // errMixed is the reason of a conflict between record sets with and without a set identifier.
 var errMixed = errors.New("a record set without a set identifier must be the only one of its name and type; not changed")
 
-// plan finds the edits that the unit needs, or its conflict. No edits are needed if the zone already has its records. keysToRead must be
-// read again, because the result depends on an old listing: the service checks the preconditions of edits, but not unchanged records. A
-// no-op change needs no check unless it is a guard, because external-dns sends a no-op for the ownership record of each updated record.
+// plan sets the edits that the unit needs, or its conflict. No edits are needed if the zone already has its records.
+//
+// The plan is based on a listing, which may be outdated. The service notices that only for the records that it is asked to edit.
+// keysToRead are the other records on which the plan depends, unless they were read during this Apply.
 func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (keysToRead []backend.Key) {
 	u.edits = nil
 	u.cost = Cost{}
@@ -37,70 +38,105 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (keysToRead []backen
 
 	drafts := map[string][]Record[R]{} // by name: the records after the edits so far
 	for _, c := range u.changes {
-		key := c.Key()
-		records, fresh := s.at(key.Name)
-		if draft, ok := drafts[key.Name]; ok {
+		name := c.Key().Name
+		records, isUpToDate := s.at(name)
+		if draft, ok := drafts[name]; ok {
 			records = draft
 		}
-		before := find(records, key)
+		before := find(records, c.Key())
 		write, err := decide(before, c)
-		if !fresh && dependsOnListing(c, write, err) {
-			keysToRead = append(keysToRead, key)
-		}
-		if err != nil && u.conflict == nil {
-			u.conflict = &conflict{key, err}
-		}
-		if err != nil || !write {
-			continue
+		if !isUpToDate && dependsOnListing(c, write, err) {
+			keysToRead = append(keysToRead, c.Key())
 		}
 
-		e := Edit[R]{Before: before}
-		if c.New != nil {
-			e.After = &Record[R]{Key: key, Set: c.New, Raw: service.Encode(c.New)}
+		if err != nil {
+			u.noteConflict(c.Key(), err)
+		} else if write {
+			e := newEdit(service, before, c)
+			drafts[name] = applyEdit(records, e)
+			u.add(e)
 		}
-		drafts[key.Name] = applyEdit(records, e)
-		u.add(e)
 	}
-
 	for _, e := range u.edits {
 		u.cost = u.cost.plus(service.Cost(e))
-		if e.After == nil || u.conflict != nil {
-			continue
-		}
-		if other, err := checkNeighbors(*e.After, drafts[e.After.Name], flattens(service, e.After.Name)); err != nil {
-			u.conflict = &conflict{e.After.Key, err}
-			if _, fresh := s.at(other.Name); !fresh {
-				keysToRead = append(keysToRead, other)
-			}
+	}
+	if u.conflict != nil {
+		return keysToRead
+	}
+
+	if neighbor, found := u.findNeighborConflict(drafts, service); found != nil {
+		u.conflict = found
+		if _, isUpToDate := s.at(neighbor.Name); !isUpToDate {
+			keysToRead = append(keysToRead, neighbor) // it may have been deleted since the listing
 		}
 	}
 	return keysToRead
 }
 
-// dependsOnListing reports whether the result of decide for a change is only right if the listing is current.
-func dependsOnListing(c backend.Change, write bool, err error) bool {
-	if err != nil || c.Guard {
-		return true
+// noteConflict stores a conflict, unless the unit already has one.
+func (u *unit[R]) noteConflict(key backend.Key, err error) {
+	if u.conflict == nil {
+		u.conflict = &conflict{key, err}
 	}
-	isAlreadyMade := !write && !c.Old.Same(c.New)
-	return isAlreadyMade
 }
+
+// newEdit returns the edit that makes the change c to the existing record, which can be nil.
+func newEdit[R any](service Service[R], existing *Record[R], c backend.Change) Edit[R] {
+	e := Edit[R]{Before: existing}
+	if c.New != nil {
+		e.After = &Record[R]{Key: c.Key(), Set: c.New, Raw: service.Encode(c.New)}
+	}
+	return e
+}
+
+// findNeighborConflict looks for a new record that cannot exist beside a neighbor, which is another record of its name. drafts contains the
+// records of each name after the edits.
+func (u *unit[R]) findNeighborConflict(drafts map[string][]Record[R], service Service[R]) (neighbor backend.Key, found *conflict) {
+	for _, e := range u.edits {
+		if e.After == nil {
+			continue
+		}
+		name := e.After.Name
+		if other, err := checkNeighbors(*e.After, drafts[name], flattens(service, name)); err != nil {
+			return other, &conflict{e.After.Key, err}
+		}
+	}
+	return backend.Key{}, nil
+}
+
+// dependsOnListing reports whether the result of decide for a change is only right if the listing is current.
+func dependsOnListing(c backend.Change, write bool, conflictErr error) bool {
+	switch {
+	case conflictErr != nil: // the conflicting record may be gone
+		return true
+	case c.Guard: // the rest of the unit must only be made if this record is as expected
+		return true
+	case write: // the service checks the precondition of the edit
+		return false
+	}
+	// The listing shows the change as already made. That is not verified for a no-op, because external-dns sends a no-op for the ownership
+	// record of each updated record.
+	isNoOp := c.Old.Same(c.New)
+	return !isNoOp
+}
+
+// isAlreadyMade reports whether the zone already has the records of a planned unit without a conflict.
+func (u *unit[R]) isAlreadyMade() bool { return len(u.edits) == 0 }
 
 func (u *unit[R]) hasEdit(key backend.Key) bool {
 	return slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return e.Key() == key })
 }
 
-// notRead returns the RRsets that the unit replaces and that were not read during this Apply, if it changes several names.
-func (u *unit[R]) notRead(s *ZoneState[R]) (keys []backend.Key) {
-	changesSeveralNames := false
+func (u *unit[R]) changesSeveralNames() bool {
+	return slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return e.Key().Name != u.edits[0].Key().Name })
+}
+
+// unreadReplacedKeys returns the RRsets that the unit replaces or deletes, and that were not read during this Apply.
+func (u *unit[R]) unreadReplacedKeys(s *ZoneState[R]) (keys []backend.Key) {
 	for _, e := range u.edits {
-		changesSeveralNames = changesSeveralNames || e.Key().Name != u.edits[0].Key().Name
-		if _, fresh := s.at(e.Key().Name); e.Before != nil && !fresh {
+		if _, isUpToDate := s.at(e.Key().Name); e.Before != nil && !isUpToDate {
 			keys = append(keys, e.Key())
 		}
-	}
-	if !changesSeveralNames {
-		return nil
 	}
 	return keys
 }

@@ -97,11 +97,14 @@ type nameState[R any] struct {
 	learned int // value of ZoneState.revision when the records were read or written
 }
 
-// startApply begins an Apply with a listing. If it is the same listing as last time, later reads and writes are still valid: a listing that
-// was begun before a write has ended is never returned as the last one (see listing.Cache.Writing).
+// startApply begins an Apply with a listing. A new listing replaces all that is known. With the same listing as last time, the results of
+// the reads and writes since then are kept, because they are newer.
+//
+// A new listing cannot lack an earlier write: listing.Cache.Writing discards the listings that overlap with a write.
 func (s *ZoneState[R]) startApply(listed *Content[R]) {
 	s.revisionAtStart = s.revision
-	if s.base != listed || s.names == nil {
+	isFirstApply := s.names == nil
+	if s.base != listed || isFirstApply {
 		s.base = listed
 		s.listed = listed
 		s.names = map[string]nameState[R]{}
@@ -113,10 +116,10 @@ func (s *ZoneState[R]) startApply(listed *Content[R]) {
 func (s *ZoneState[R]) at(name string) (records []Record[R], fresh bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.lookup(name)
+	return s.atLocked(name)
 }
 
-func (s *ZoneState[R]) lookup(name string) (records []Record[R], fresh bool) {
+func (s *ZoneState[R]) atLocked(name string) (records []Record[R], fresh bool) {
 	if state, ok := s.names[name]; ok {
 		return state.records, state.learned > s.revisionAtStart
 	}
@@ -132,13 +135,14 @@ func (s *ZoneState[R]) replaceListing(all *Content[R], revisionAtRequest int) {
 	maps.DeleteFunc(s.names, func(_ string, state nameState[R]) bool { return state.learned <= revisionAtRequest })
 }
 
+// learn stores the records that were just read at a name.
 func (s *ZoneState[R]) learn(name string, records []Record[R]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.set(name, records)
+	s.learnLocked(name, records)
 }
 
-func (s *ZoneState[R]) set(name string, records []Record[R]) {
+func (s *ZoneState[R]) learnLocked(name string, records []Record[R]) {
 	s.revision++
 	s.names[name] = nameState[R]{records, s.revision}
 }
@@ -159,8 +163,8 @@ func (s *ZoneState[R]) wrote(edits []Edit[R]) {
 	defer s.mu.Unlock()
 	for _, e := range edits {
 		name := e.Key().Name
-		records, _ := s.lookup(name)
-		s.set(name, applyEdit(records, e))
+		records, _ := s.atLocked(name)
+		s.learnLocked(name, applyEdit(records, e))
 	}
 }
 
