@@ -17,17 +17,17 @@ import (
 type cachedZone[Z comparable, R any] struct {
 	backend  *Backend[Z, R]
 	name     string
-	clock    atomic.Int64
+	clock    atomic.Int64        // orders reads, writes and listings; see tick
 	applying *semaphore.Weighted // one Apply at a time, so that each begins with the writes of the last
 
 	mu        sync.Mutex
-	id        Z // the zone that journal describes
-	journal   journal[R]
-	schedule  schedule
-	listing   *job         // the listing in progress, or nil
-	pace      *pace        // of that listing
-	abandoned []sharedRead // reads whose callers have timed out
-	failed    failedUnits[R]
+	id        Z              // the zone that journal describes
+	journal   journal[R]     // the last listing, with the results of later reads and writes
+	schedule  schedule       // when that listing is renewed, and when it expires
+	listing   *job           // the listing in progress, or nil
+	pace      *pace          // of that listing
+	abandoned []sharedRead   // reads whose callers have timed out
+	failed    failedUnits[R] // changes whose next attempt is delayed
 
 	lookupRetry  readRetry // for finding the zone's ID
 	listingRetry readRetry // for listing all records
@@ -71,34 +71,36 @@ func (z *cachedZone[Z, R]) last() (_ content[Z, R], ok bool) {
 	if c == nil {
 		return content[Z, R]{}, false
 	}
-	// The content is copied, because batchwrite.ZoneState only replaces what it knows if a listing has a new address.
+	// batchwrite.ZoneState compares listings by pointer. The copy makes it use this listing instead of what it remembers.
 	return content[Z, R]{new(*c), z.id}, true
 }
 
 // read returns the content for List.
 func (z *cachedZone[Z, R]) read(ctx context.Context) (content[Z, R], error) {
-	z.checkID(ctx)
+	z.expireIfZoneReplaced(ctx)
 	if err := z.awaitUsable(ctx); err != nil {
 		return content[Z, R]{}, err
 	}
-	if err := z.readDoubted(ctx); err != nil {
+	if err := z.rereadFailedWrites(ctx); err != nil {
 		return content[Z, R]{}, err
 	}
 	c, _ := z.last()
 	return c, nil
 }
 
-// checkID discards the listing if the name no longer refers to its zone, because that was deleted or the settings select another.
-func (z *cachedZone[Z, R]) checkID(ctx context.Context) {
+// expireIfZoneReplaced discards the listing if its zone was deleted, or if the name now refers to another zone.
+func (z *cachedZone[Z, R]) expireIfZoneReplaced(ctx context.Context) {
 	z.mu.Lock()
-	isDue := !z.schedule.listed.IsZero() && z.lookupRetry.isDue()
+	hasListing := !z.schedule.listed.IsZero()
+	isDue := hasListing && z.lookupRetry.isDue()
 	z.mu.Unlock()
 	if !isDue {
 		return
 	}
 
 	id, err := z.backend.service.Find(ctx, z.name)
-	isTemporaryFailure := err != nil && z.backend.failure(ctx, "", z.name, err).Kind == backend.Temporary
+	const noOperation = "" // the error is only classified, not shown
+	isTemporaryFailure := err != nil && z.backend.failure(ctx, noOperation, z.name, err).Kind == backend.Temporary
 
 	z.mu.Lock()
 	defer z.mu.Unlock()
@@ -117,21 +119,27 @@ func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 	lastErr := z.listingRetry.err
 	isRenewing := z.listing != nil || lastErr != nil
 	isUsable := z.schedule.isUsable(now, isRenewing)
-	isDue := !isUsable || !now.Before(z.schedule.renewal)
-	if isDue && z.listingRetry.isDue() {
-		z.startListing(!isUsable)
+	if z.listingRetry.isDue() {
+		isRenewalDue := !now.Before(z.schedule.renewal)
+		if !isUsable {
+			z.startUrgentListing()
+		} else if isRenewalDue {
+			z.startListing()
+		}
 	}
 	listing := z.listing
 	z.mu.Unlock()
 
-	switch {
-	case isUsable:
+	if isUsable {
 		return nil
-	case listing == nil:
+	}
+	if listing == nil { // the last listing has failed, and it is too early for another attempt
 		return lastErr
 	}
 	err := listing.wait(ctx)
-	if err != nil && ctx.Err() != nil && lastErr != nil { // all callers may time out before a listing fails
+	hasTimedOut := err != nil && ctx.Err() != nil
+	if hasTimedOut && lastErr != nil {
+		// If listings take longer to fail than callers wait, callers would only ever see timeouts. So the last cause is added.
 		why := fmt.Errorf("%w; the previous listing failed: %w", backend.Errors(err)[0].Err, backend.Errors(lastErr)[0].Err)
 		return &backend.Error{Kind: backend.Temporary, Err: why}
 	}
@@ -147,8 +155,7 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 			z.mu.Unlock()
 			return nil
 		}
-		const isAwaited = true
-		z.startListing(isAwaited)
+		z.startUrgentListing() // if an older listing is still in progress, the next iteration starts a new one
 		listing := z.listing
 		z.mu.Unlock()
 		if err := listing.wait(ctx); err != nil {
@@ -158,15 +165,18 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 }
 
 // startListing starts a listing, unless one is in progress. The caller must hold mu.
-func (z *cachedZone[Z, R]) startListing(isAwaited bool) {
+func (z *cachedZone[Z, R]) startListing() {
 	if z.listing == nil {
 		p := newPace(z.backend.lifetime)
 		z.pace = p
 		z.listing = z.backend.background.start(func(ctx context.Context) error { return z.list(ctx, p) })
 	}
-	if isAwaited {
-		z.pace.isAwaited.Store(true)
-	}
+}
+
+// startUrgentListing is startListing for a caller that waits for the result. The listing then does not pause between pages.
+func (z *cachedZone[Z, R]) startUrgentListing() {
+	z.startListing()
+	z.pace.isAwaited.Store(true)
 }
 
 // list lists the zone and stores the result.
@@ -195,7 +205,7 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 		}
 		return err
 	}
-	if id != z.id {
+	if id != z.id { // all that is known is about another zone
 		z.id = id
 		z.journal = journal[R]{}
 		z.failed = failedUnits[R]{}

@@ -10,13 +10,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
+// In these tests, the zone begins with the TXT records a=1 and b=1, and its listing is cached. s.change writes through the backend, and
+// s.put and s.remove write as another program would. s.requireListed takes the expected records, and the requests since the last check.
+
 func TestWritesAndConflictsUpdateTheListing(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
-		s.requireNoError(errors.Join(s.change("a", "1", "2"), s.change("b", "1", ""), s.change("c", "", "1")))
+		s.requireNoError(errors.Join(s.change("a", "1", "2"), s.change("b", "1", absent), s.change("c", absent, "1")))
 		s.requireListed("a=2 c=1", "write:3")
 		s.put("d", "theirs")
-		if err := s.change("d", "", "1"); backend.KindOf(err) != backend.Conflict {
+		if err := s.change("d", absent, "1"); backend.KindOf(err) != backend.Conflict {
 			s.t.Errorf("got %v, want a conflict", err)
 		}
 		s.requireListed("a=2 c=1 d=theirs", "read:1 write:1")
@@ -32,9 +35,9 @@ func TestKeysAreReadAfterALostResponse(t *testing.T) {
 		if sets, err := s.List(s.t.Context(), zone); !errors.Is(err, errDown) {
 			s.t.Errorf("listed %v, %v, although the result of a write is unknown", sets, err)
 		}
-		s.inject("read", fault{})
+		s.repair("read")
 		s.requireListed("a=2 b=1", "read:2 write:1")
-		s.requireListed("a=2 b=1", "")
+		s.requireListed("a=2 b=1", noRequests)
 	})
 }
 
@@ -43,7 +46,7 @@ func TestAnUnchangedZoneStaysTheSameSlice(t *testing.T) {
 	withService(t, func(s *service) {
 		s.requireNoError(s.change("a", "1", "2"))
 		before := s.list()
-		for _, keys := range [][]backend.Key{keys("b", "missing"), nil} {
+		for _, keys := range [][]backend.Key{keys("b", "missing"), wholeZone()} {
 			s.requireNoError(s.Refresh(s.t.Context(), zone, keys))
 			if &s.list()[0] != &before[0] {
 				s.t.Errorf("another slice after reading %v", keys)
@@ -58,12 +61,12 @@ func TestARenewalNeitherDelaysNorLosesAWrite(t *testing.T) {
 		s.remove("b")
 		s.inject("list", fault{delay: 2 * time.Minute})
 		time.Sleep(lifetime - time.Second)
-		s.requireListed("a=1 b=1", "list:1")
+		s.requireListed("a=1 b=1", "list:1") // starts the slow renewal, and returns the old listing
 		time.Sleep(time.Minute)
 		s.requireNoError(s.change("a", "1", "2"))
 		s.requireListed("a=2 b=1", "write:1")
 		time.Sleep(time.Minute + time.Second)
-		s.requireListed("a=2", "")
+		s.requireListed("a=2", noRequests) // the renewal has noticed that b is gone, and has not reset a
 	})
 }
 
@@ -94,7 +97,7 @@ func TestAZoneThatKeepsFailingBecomesAnError(t *testing.T) {
 		if n := s.counts()["list"]; n > 60 {
 			s.t.Errorf("%d listings, want about one a minute", n)
 		}
-		s.inject("list", fault{})
+		s.repair("list")
 		time.Sleep(time.Minute)
 		s.requireListed("a=1 b=1", "list:1")
 	})
@@ -105,7 +108,7 @@ func TestADeniedRenewalIsAnErrorAtOnce(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("list", fault{err: errDenied})
 		time.Sleep(lifetime - time.Second)
-		s.requireListed("a=1 b=1", "list:1")
+		s.requireListed("a=1 b=1", "list:1") // starts the renewal, which fails in the background
 		if _, err := s.List(s.t.Context(), zone); backend.KindOf(err) != backend.Denied {
 			s.t.Errorf("got %v, want it to be denied", err)
 		}
@@ -116,8 +119,8 @@ func TestAThrottledListingContinues(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
 		s.inject("list", fault{err: errThrottled})
-		time.AfterFunc(5*time.Minute, func() { s.inject("list", fault{}) })
-		s.requireNoError(s.Refresh(s.t.Context(), zone, nil))
+		time.AfterFunc(5*time.Minute, func() { s.repair("list") })
+		s.requireNoError(s.Refresh(s.t.Context(), zone, wholeZone()))
 	})
 }
 
@@ -158,8 +161,12 @@ func TestAnOldListingDoesNotChangeAnothersRecord(t *testing.T) {
 		changes  []backend.Change
 		requests string
 	}{
-		{batchwrite.Zone, update, "read:2 write:1"}, {batchwrite.Zone, deletion, "read:2 write:1"},
-		{batchwrite.RRset, update, "read:1"}, {batchwrite.RRset, deletion, "read:2"},
+		// One request has both records. The service refuses it, and both names are read.
+		{batchwrite.Zone, update, "read:2 write:1"},
+		{batchwrite.Zone, deletion, "read:2 write:1"},
+		// Each record would need its own request, so the conflict is found by reading first.
+		{batchwrite.RRset, update, "read:1"},
+		{batchwrite.RRset, deletion, "read:2"},
 	} {
 		withService(t, func(s *service) {
 			s.scope = c.scope

@@ -31,11 +31,11 @@ type Service[Z comparable, R any] interface {
 
 // Backend implements backend.Backend, backend.Refresher, backend.Postponer and backend.Closer for a Service.
 type Backend[Z comparable, R any] struct {
-	service Service[Z, R]
-	ops     Ops
-	limits  backend.Limits
-	records *listing.Cache[content[Z, R]] // by name of the zone; only used without a cache
-	states  batchwrite.ZoneStates[R]      // by name of the zone
+	service  Service[Z, R]
+	ops      Ops
+	limits   backend.Limits
+	listings *listing.Cache[content[Z, R]] // by name of the zone; only used without a cache
+	states   batchwrite.ZoneStates[R]      // by name of the zone
 
 	lifetime   time.Duration // of a cached listing; 0: there is no cache
 	background *background
@@ -58,7 +58,7 @@ type content[Z comparable, R any] struct {
 // New returns a backend. cache is how long a listing of a zone is used again; with 0, each List reads the zone.
 func New[Z comparable, R any](service Service[Z, R], ops Ops, limits backend.Limits, cache time.Duration) *Backend[Z, R] {
 	return &Backend[Z, R]{
-		service: service, ops: ops, limits: limits, records: listing.New[content[Z, R]](0),
+		service: service, ops: ops, limits: limits, listings: listing.New[content[Z, R]](0),
 		lifetime: cache, background: newBackground(), caches: map[string]*cachedZone[Z, R]{},
 	}
 }
@@ -69,7 +69,7 @@ func (b *Backend[Z, R]) Limits() backend.Limits { return b.limits }
 // Close implements backend.Closer.
 func (b *Backend[Z, R]) Close() error {
 	b.background.close()
-	return errors.Join(b.records.Close(), b.service.Close())
+	return errors.Join(b.listings.Close(), b.service.Close())
 }
 
 // List implements backend.Backend.
@@ -89,16 +89,23 @@ func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], e
 	if z := b.cached(zone); z != nil {
 		return z.read(ctx)
 	}
-	c, err := b.records.Get(ctx, zone, func(ctx context.Context, last content[Z, R]) (content[Z, R], error) {
+	return b.readUncached(ctx, zone)
+}
+
+// readUncached is read for a backend without a cache.
+func (b *Backend[Z, R]) readUncached(ctx context.Context, zone string) (content[Z, R], error) {
+	c, err := b.listings.Get(ctx, zone, func(ctx context.Context, last content[Z, R]) (content[Z, R], error) {
 		id, records, err := b.service.Read(ctx, zone, last.Content)
 		if err != nil {
 			return content[Z, R]{}, b.failure(ctx, b.ops.Read, zone, err)
 		}
-		// batchwrite.ZoneState recognizes a new listing by its address. An unchanged listing shows that our later writes were reverted.
+		// If another program has reverted our writes, Read returns the same pointer as last time, and batchwrite.ZoneState would assume
+		// that the writes still exist. The copy shows it that the listing is new.
 		return content[Z, R]{new(*records), id}, nil
 	})
-	if _, ok := errors.AsType[*backend.Error](err); err != nil && !ok {
-		err = &backend.Error{Kind: backend.Temporary, Err: err} // The caller stopped waiting. The service has not failed.
+	_, isFromService := errors.AsType[*backend.Error](err)
+	if err != nil && !isFromService { // for example, the caller has stopped waiting
+		err = &backend.Error{Kind: backend.Temporary, Err: err}
 	}
 	return c, err
 }
@@ -107,7 +114,7 @@ func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], e
 func (b *Backend[Z, R]) readNow(ctx context.Context, zone string) (content[Z, R], error) {
 	z := b.cached(zone)
 	if z == nil {
-		b.records.Changed(zone)
+		b.listings.Changed(zone) // keeps read from joining a listing that is already in progress
 		return b.read(ctx, zone)
 	}
 	if err := z.listNow(ctx); err != nil {
@@ -122,7 +129,7 @@ func (b *Backend[Z, R]) last(zone string) (_ content[Z, R], ok bool) {
 	if z := b.cached(zone); z != nil {
 		return z.last()
 	}
-	return b.records.Last(zone)
+	return b.listings.Last(zone)
 }
 
 // Listed returns the RRsets of a zone when it was last listed, nil if it never was.
@@ -133,6 +140,9 @@ func Listed[Z comparable, R any](b *Backend[Z, R], zone string) []backend.RRset 
 	return nil
 }
 
+// noneMade is the number of changes that were made, for an Apply that ends before its first request.
+const noneMade = 0
+
 // Apply implements backend.Backend.
 func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	z := b.cached(zone)
@@ -140,24 +150,29 @@ func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backen
 		return b.apply(ctx, zone, changes)
 	}
 	if z.applying.Acquire(ctx, 1) != nil {
-		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
+		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, noneMade)
 	}
 	defer z.applying.Release(1)
 
-	due, postponed := z.due(changes)
+	// Changes that keep failing are postponed: they are not sent, and their last error is returned again.
+	due, postponedErr := z.due(changes)
 	err := b.apply(ctx, zone, due)
 	z.noteResult(ctx, due, err)
-	isAboutZone := err != nil && backend.Errors(err)[0].Key == backend.Key{}
-	if postponed == nil || isAboutZone {
+	if postponedErr == nil || isAboutWholeZone(err) {
 		return err
 	}
-	return errors.Join(err, postponed)
+	return errors.Join(err, postponedErr)
+}
+
+// isAboutWholeZone reports whether the result of an Apply names no RRset, which means that no change at all was made.
+func isAboutWholeZone(err error) bool {
+	return err != nil && backend.Errors(err)[0].Key == backend.Key{}
 }
 
 // apply sends changes to the service.
 func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backend.Change) error {
 	if ctx.Err() != nil || len(changes) == 0 {
-		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
+		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, noneMade) // nil if there are no changes
 	}
 	id, err := b.service.Find(ctx, zone)
 	if err != nil {
@@ -175,11 +190,11 @@ func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backen
 		batches.ZoneState = b.states.Of(zone)
 	}
 	if cache := b.cached(zone); cache != nil {
-		batches.Service = recorder[Z, R]{batches.Service, cache, z}
+		batches.Service = recorder[Z, R]{Service: batches.Service, cache: cache, zone: z} // updates the cache with each read and write
 		batches.Cached = true
 	}
 
-	endWriting := b.records.Writing(zone)
+	endWriting := b.listings.Writing(zone)
 	defer endWriting()
 	return batches.Apply(ctx, z.Listed, changes)
 }

@@ -14,8 +14,9 @@ type moment int64
 
 // fact is what a read or write has shown about some keys of a name.
 type fact[R any] struct {
-	at      moment // the start of a read, or the end of a write: a read never replaces a write that it may have missed
-	covers  func(backend.Key) bool
+	// at is the start of a read, or the end of a write. A read that overlaps with a write may have missed it, and so counts as older.
+	at      moment
+	covers  func(backend.Key) bool // whether the key was read or written
 	records []batchwrite.Record[R] // those of the covered keys that exist
 }
 
@@ -28,28 +29,33 @@ type journal[R any] struct {
 	doubts    map[backend.Key]moment // keys that a failed write may have changed, with the moment of the failure
 }
 
-// current returns the listing with all facts, or nil.
+// current applies the new facts to the listing and returns it. The result is nil before the first listing.
 func (j *journal[R]) current() *batchwrite.Content[R] {
 	if j.content == nil || len(j.unapplied) == 0 {
 		return j.content
 	}
 	names := make(map[string][]batchwrite.Record[R], len(j.unapplied))
 	for _, name := range j.unapplied {
-		records := slices.Clone(j.content.Names[name])
-		for _, f := range j.facts[name] {
-			records = slices.DeleteFunc(records, func(r batchwrite.Record[R]) bool { return f.covers(r.Key) })
-			records = append(records, f.records...)
-		}
-		names[name] = records
+		names[name] = j.recordsAfterFacts(name)
 	}
 	j.content = j.content.With(names)
 	j.unapplied = nil
 	return j.content
 }
 
+// recordsAfterFacts returns the listed records of a name, after each fact has replaced the records that it covers.
+func (j *journal[R]) recordsAfterFacts(name string) []batchwrite.Record[R] {
+	records := slices.Clone(j.content.Names[name])
+	for _, f := range j.facts[name] {
+		records = slices.DeleteFunc(records, func(r batchwrite.Record[R]) bool { return f.covers(r.Key) })
+		records = append(records, f.records...)
+	}
+	return records
+}
+
 // learn adds a fact about a name.
 func (j *journal[R]) learn(name string, f fact[R]) {
-	if f.at < j.listedAt {
+	if f.at < j.listedAt { // the listing is newer
 		return
 	}
 	if j.facts == nil {
@@ -68,25 +74,33 @@ func (j *journal[R]) doubt(key backend.Key, at moment) {
 	j.doubts[key] = at
 }
 
-// doubted returns the keys that may have changed since they were last read or written.
+// doubted forgets the resolved doubts, and returns the keys of the others.
 func (j *journal[R]) doubted() []backend.Key {
-	maps.DeleteFunc(j.doubts, func(key backend.Key, at moment) bool {
-		resolvesDoubt := func(f fact[R]) bool { return f.at > at && f.covers(key) }
-		return at < j.listedAt || slices.ContainsFunc(j.facts[key.Name], resolvesDoubt)
-	})
+	maps.DeleteFunc(j.doubts, j.isKnownSince)
 	return slices.Collect(maps.Keys(j.doubts))
+}
+
+// isKnownSince reports whether the key was listed, read or written after that moment.
+func (j *journal[R]) isKnownSince(key backend.Key, since moment) bool {
+	isNewerFact := func(f fact[R]) bool { return f.at > since && f.covers(key) }
+	return j.listedAt > since || slices.ContainsFunc(j.facts[key.Name], isNewerFact)
 }
 
 // replace stores a newer listing, and keeps the facts that it may lack.
 func (j *journal[R]) replace(listed *batchwrite.Content[R], began moment) {
-	last := j.current()
-	for name, facts := range j.facts {
-		j.facts[name] = slices.DeleteFunc(facts, func(f fact[R]) bool { return f.at < began })
-	}
-	maps.DeleteFunc(j.facts, func(_ string, facts []fact[R]) bool { return len(facts) == 0 })
+	previous := j.current()
+	j.forgetFactsBefore(began)
 	j.content = listed
 	j.listedAt = began
 	j.unapplied = slices.Collect(maps.Keys(j.facts))
-	withFacts := j.current()
-	j.content = withFacts.WithSetsOf(last)
+
+	// Callers of List recognize an unchanged zone by its slice of RRsets, so the previous slice is reused if the RRsets are the same.
+	j.content = j.current().WithSetsOf(previous)
+}
+
+func (j *journal[R]) forgetFactsBefore(limit moment) {
+	for name, facts := range j.facts {
+		j.facts[name] = slices.DeleteFunc(facts, func(f fact[R]) bool { return f.at < limit })
+	}
+	maps.DeleteFunc(j.facts, func(_ string, facts []fact[R]) bool { return len(facts) == 0 })
 }

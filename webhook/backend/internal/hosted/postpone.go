@@ -23,14 +23,14 @@ const (
 type failedUnits[R any] map[string]*failedUnit[R]
 
 type failedUnit[R any] struct {
-	retry
+	retry    // when the next attempt is due
 	changes  []backend.Change
 	existing map[string][]batchwrite.Record[R] // the records at its names after the attempt
 	err      error
 	failedAt time.Time
 }
 
-// Postponed implements backend.Postponer.
+// Postponed implements backend.Postponer. It returns the last error of a change whose next attempt is not due yet, otherwise nil.
 func (b *Backend[Z, R]) Postponed(zone string, c backend.Change) *backend.Error {
 	z := b.cached(zone)
 	if z == nil {
@@ -40,7 +40,7 @@ func (b *Backend[Z, R]) Postponed(zone string, c backend.Change) *backend.Error 
 	defer z.mu.Unlock()
 	f := z.failed[c.Group()]
 	isDelayed := f != nil && !f.isDue() && f.has(c)
-	if !isDelayed || !f.isCurrent(z.journal.current()) {
+	if !isDelayed || !f.areRecordsUnchanged(z.journal.current()) {
 		return nil
 	}
 	for _, e := range backend.Errors(f.err) {
@@ -74,7 +74,7 @@ func (u failedUnits[R]) find(unit []backend.Change, zone *batchwrite.Content[R])
 	}
 	isNew := func(c backend.Change) bool { return !f.has(c) }
 	hasSameChanges := len(f.changes) == len(unit) && !slices.ContainsFunc(unit, isNew)
-	if !hasSameChanges || !f.isCurrent(zone) {
+	if !hasSameChanges || !f.areRecordsUnchanged(zone) {
 		return nil
 	}
 	return f
@@ -84,8 +84,8 @@ func (f *failedUnit[R]) has(c backend.Change) bool {
 	return slices.ContainsFunc(f.changes, func(earlier backend.Change) bool { return sameChange(earlier, c) })
 }
 
-// isCurrent reports whether the names of the unit have the same records as after its last attempt.
-func (f *failedUnit[R]) isCurrent(zone *batchwrite.Content[R]) bool {
+// areRecordsUnchanged reports whether the names of the unit have the same records as after its last attempt.
+func (f *failedUnit[R]) areRecordsUnchanged(zone *batchwrite.Content[R]) bool {
 	for name, records := range f.existing {
 		if !batchwrite.SameRecords(records, zone.Names[name]) {
 			return false
@@ -99,6 +99,7 @@ func sameChange(a, b backend.Change) bool {
 	if a.Key() != b.Key() || !a.Old.Same(b.Old) {
 		return false
 	}
+	// A unit is named after its host name (Group). A TXT record at another name in the unit is the ownership record.
 	createsOwnership := a.Old == nil && a.New.Type == "TXT" && a.New.Name != a.Group()
 	if createsOwnership {
 		return true
@@ -106,7 +107,8 @@ func sameChange(a, b backend.Change) bool {
 	if !a.New.Same(b.New) {
 		return false
 	}
-	return a.New == nil || a.New.TTL == b.New.TTL
+	isDeletion := a.New == nil
+	return isDeletion || a.New.TTL == b.New.TTL
 }
 
 // noteResult stores which units of an Apply have failed.
@@ -114,37 +116,45 @@ func (z *cachedZone[Z, R]) noteResult(ctx context.Context, changes []backend.Cha
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	zone := z.journal.current()
+	wasNeverListed := zone == nil // then there are no records with which a later attempt could be compared
 	now := time.Now()
 	byKey := errorsByKey(result)
 	// A unit is forgotten if it was not attempted again long after its delay.
 	maps.DeleteFunc(z.failed, func(_ string, f *failedUnit[R]) bool { return now.Sub(f.failedAt) > 2*maxUnitDelay })
 
 	for _, unit := range backend.Units(changes) {
+		unitName := unit[0].Group()
 		err := errorOf(unit, byKey)
-		if err == nil || zone == nil || apicall.Ended(err) { // units for which no time was left continue at once
-			delete(z.failed, unit[0].Group())
+		if !shouldDelay(err) || wasNeverListed {
+			delete(z.failed, unitName)
 			continue
 		}
 
-		f := z.failed.find(unit, zone)
+		f := z.failed.find(unit, zone) // if the same unit has failed before, its delay keeps growing
 		if f == nil {
 			f = &failedUnit[R]{changes: unit, existing: map[string][]batchwrite.Record[R]{}}
 		}
 		for _, c := range unit {
 			f.existing[c.Key().Name] = zone.Names[c.Key().Name]
 		}
-		longest := maxUnitDelay
-		if backend.KindOf(err) == backend.Temporary {
-			longest = maxTemporaryDelay
-		}
 		f.err = err
 		f.failedAt = now
-		f.noteFailure(ctx, min(longest, z.backend.lifetime))
-		z.failed[unit[0].Group()] = f
+		f.noteFailure(ctx, min(longestDelayAfter(err), z.backend.lifetime))
+		z.failed[unitName] = f
 	}
 }
 
-// rankedError is an error with its position in the result of Apply, which has the cause of a unit's failure first.
+// shouldDelay reports whether the result of a unit delays its next attempt. A unit that only ran out of time continues at once.
+func shouldDelay(result error) bool { return result != nil && !apicall.Ended(result) }
+
+func longestDelayAfter(err error) time.Duration {
+	if backend.KindOf(err) == backend.Temporary {
+		return maxTemporaryDelay
+	}
+	return maxUnitDelay
+}
+
+// rankedError is an error with its position in the result of Apply. The order matters: a unit's first error is the cause of the others.
 type rankedError struct {
 	err  backend.Error
 	rank int
@@ -156,7 +166,7 @@ func errorsByKey(result error) map[backend.Key]*rankedError {
 	for i, e := range backend.Errors(result) {
 		ranked := &rankedError{*e, i}
 		byKey[e.Key] = ranked
-		for _, key := range e.Rest {
+		for _, key := range e.Rest { // further RRsets with the same error
 			byKey[key] = ranked
 		}
 	}
@@ -165,13 +175,14 @@ func errorsByKey(result error) map[backend.Key]*rankedError {
 
 // errorOf returns an error for each failed RRset of a unit, joined.
 func errorOf(unit []backend.Change, byKey map[backend.Key]*rankedError) error {
+	zoneErr := byKey[backend.Key{}]
 	var found []rankedError
 	for _, c := range unit {
-		if e := cmp.Or(byKey[c.Key()], byKey[backend.Key{}]); e != nil {
-			own := *e
-			own.err.Key = c.Key()
-			own.err.Rest = nil
-			found = append(found, own)
+		if e := cmp.Or(byKey[c.Key()], zoneErr); e != nil {
+			narrowed := *e // a copy that is only about this RRset
+			narrowed.err.Key = c.Key()
+			narrowed.err.Rest = nil
+			found = append(found, narrowed)
 		}
 	}
 	slices.SortStableFunc(found, func(a, b rankedError) int { return a.rank - b.rank })

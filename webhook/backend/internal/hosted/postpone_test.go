@@ -8,7 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// keepFailing tries to create c once a second. Its ownership record differs each time, like an encrypted one.
+// keepFailing tries to create the record c once a second, requires that each attempt fails, and returns how many writes reached the
+// service. The ownership record differs each time, like an encrypted one.
 func (s *service) keepFailing(kind backend.Kind) (writes int) {
 	s.t.Helper()
 	const tenMinutes = 600 // seconds
@@ -21,6 +22,7 @@ func (s *service) keepFailing(kind backend.Kind) (writes int) {
 	return s.counts()["write"]
 }
 
+// create creates the TXT record c together with its ownership record.
 func (s *service) create(text, ownership string) error {
 	return s.Apply(s.t.Context(), zone, []backend.Change{{New: txt("c", text)}, {New: txt("owner", ownership), Unit: "c." + zone}})
 }
@@ -32,9 +34,9 @@ func TestAFailingChangeIsRepeatedLessOften(t *testing.T) {
 		if writes := s.keepFailing(backend.Denied); writes > 12 { // the delay doubles after each failure
 			s.t.Errorf("%d writes in ten minutes", writes)
 		}
-		s.inject("write", fault{})
-		s.requireNoError(s.change("a", "1", "2"))
-		time.Sleep(5 * time.Minute) // the longest delay
+		s.repair("write")
+		s.requireNoError(s.change("a", "1", "2")) // other names are not delayed
+		time.Sleep(5 * time.Minute)               // the longest delay
 		s.requireNoError(s.create("1", "ours"))
 	})
 }
@@ -49,7 +51,7 @@ func TestAnotherChangeOfAFailingNameIsSentAtOnce(t *testing.T) {
 		if s.Postponed(zone, failed) == nil || s.Postponed(zone, other) != nil {
 			s.t.Error("exactly the failed change must be postponed")
 		}
-		s.inject("write", fault{})
+		s.repair("write")
 		s.requireNoError(s.create("2", "ours"))
 	})
 }
@@ -60,7 +62,7 @@ func TestAChangeIsRepeatedAtOnceIfItsConflictIsGone(t *testing.T) {
 		s.put("c", "theirs")
 		s.keepFailing(backend.Conflict)
 		s.remove("c")
-		s.requireNoError(s.Refresh(s.t.Context(), zone, nil))
+		s.requireNoError(s.Refresh(s.t.Context(), zone, wholeZone()))
 		s.requireNoError(s.create("1", "ours"))
 	})
 }
@@ -68,6 +70,7 @@ func TestAChangeIsRepeatedAtOnceIfItsConflictIsGone(t *testing.T) {
 func TestAChangeIsRepeatedSoonAfterAnOutage(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
+		// The existing record makes the backend read the name. That read fails, so the error is temporary instead of a conflict.
 		s.put("c", "theirs")
 		s.inject("read", fault{err: errDown})
 		s.keepFailing(backend.Temporary)

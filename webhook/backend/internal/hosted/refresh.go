@@ -49,36 +49,54 @@ func (b *Backend[Z, R]) Refresh(ctx context.Context, zone string, keys []backend
 	return nil
 }
 
-// startReads returns reads that cover the keys: abandoned ones, and a new one for the rest. A read of the whole zone is used only once.
-// Other reads are kept, because the caller may need them again after it has timed out in another zone.
-func (z *cachedZone[Z, R]) startReads(keys []backend.Key) (reads []sharedRead) {
+// startReads returns reads that cover the keys, or the whole zone if there are no keys. It reuses abandoned reads where it can.
+func (z *cachedZone[Z, R]) startReads(keys []backend.Key) []sharedRead {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.abandoned = slices.DeleteFunc(z.abandoned, func(r sharedRead) bool { return !r.isUsable(abandonedRetention) })
-	for i, r := range z.abandoned {
-		if len(keys) == 0 && len(r.keys) == 0 { // both are about the whole zone
-			z.abandoned = slices.Delete(z.abandoned, i, i+1)
-			return []sharedRead{r}
-		}
-		isCovered := func(k backend.Key) bool { return r.keys[k] }
-		if !slices.ContainsFunc(keys, isCovered) {
-			continue
-		}
-		reads = append(reads, r)
-		keys = slices.DeleteFunc(keys, isCovered)
-		if len(keys) == 0 {
-			return reads
-		}
+	if len(keys) == 0 {
+		return []sharedRead{z.takeOrStartZoneRead()}
 	}
 
-	rest := sharedRead{keys: map[backend.Key]bool{}}
-	for _, k := range keys {
-		rest.keys[k] = true
+	// These reads stay in z.abandoned, because the caller may need them again after it has timed out in another zone.
+	var reads []sharedRead
+	uncovered := keys
+	for _, r := range z.abandoned {
+		isCovered := func(k backend.Key) bool { return r.keys[k] }
+		if slices.ContainsFunc(uncovered, isCovered) {
+			reads = append(reads, r)
+			uncovered = slices.DeleteFunc(uncovered, isCovered)
+		}
 	}
-	rest.job = z.backend.background.start(func(ctx context.Context) error { return z.readKeys(ctx, keys) })
-	return append(reads, rest)
+	if len(uncovered) > 0 {
+		reads = append(reads, z.startRead(uncovered))
+	}
+	return reads
 }
 
+// takeOrStartZoneRead returns a read of the whole zone. An abandoned one is reused only once. The caller must hold mu.
+func (z *cachedZone[Z, R]) takeOrStartZoneRead() sharedRead {
+	isWholeZone := func(r sharedRead) bool { return len(r.keys) == 0 }
+	i := slices.IndexFunc(z.abandoned, isWholeZone)
+	if i < 0 {
+		return z.startRead(nil)
+	}
+	read := z.abandoned[i]
+	z.abandoned = slices.Delete(z.abandoned, i, i+1)
+	return read
+}
+
+// startRead reads keys in the background, or the whole zone if there are no keys.
+func (z *cachedZone[Z, R]) startRead(keys []backend.Key) sharedRead {
+	read := sharedRead{keys: map[backend.Key]bool{}}
+	for _, k := range keys {
+		read.keys[k] = true
+	}
+	read.job = z.backend.background.start(func(ctx context.Context) error { return z.readKeys(ctx, keys) })
+	return read
+}
+
+// abandon keeps reads for later calls, after their caller has stopped waiting.
 func (z *cachedZone[Z, R]) abandon(reads []sharedRead) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
@@ -89,8 +107,8 @@ func (z *cachedZone[Z, R]) abandon(reads []sharedRead) {
 	}
 }
 
-// readDoubted reads the keys of failed writes, because the service may have made them.
-func (z *cachedZone[Z, R]) readDoubted(ctx context.Context) error {
+// rereadFailedWrites reads the keys of failed writes, because the service may have made them.
+func (z *cachedZone[Z, R]) rereadFailedWrites(ctx context.Context) error {
 	z.mu.Lock()
 	keys := z.journal.doubted()
 	rereadRetry := z.rereadRetry
@@ -102,7 +120,7 @@ func (z *cachedZone[Z, R]) readDoubted(ctx context.Context) error {
 		return rereadRetry.err
 	}
 	err := z.readKeys(ctx, keys)
-	if ctx.Err() == nil {
+	if ctx.Err() == nil { // a timeout of the caller does not count as a failure of the service
 		z.mu.Lock()
 		defer z.mu.Unlock()
 		z.rereadRetry.note(ctx, err, z.backend.lifetime)
@@ -110,7 +128,7 @@ func (z *cachedZone[Z, R]) readDoubted(ctx context.Context) error {
 	return err
 }
 
-// readKeys reads keys from the service. It lists the zone if there are none, or if that takes fewer requests.
+// readKeys reads keys from the service into the cache. It lists the zone if there are no keys, or if that takes fewer requests.
 func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) error {
 	last, isListed := z.last()
 	if len(keys) == 0 || !isListed {
@@ -119,19 +137,15 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 
 	names, types := typesByName(keys)
 	zone := &Zone[Z, R]{ID: last.zone, Name: z.name, Listed: last.Content, backend: z.backend, isReadOnly: true}
-	batches := z.backend.service.Batches(ctx, zone, nil)
+	batches := z.backend.service.Batches(ctx, zone, nil) // no changes: only its methods for reading are used
 	if ranges, ok := batches.Service.(RangeReader[R]); ok {
-		began := z.tick()
-		all := func(backend.Key) bool { return true }
-		return ranges.AtEach(ctx, names, func(name string, records []batchwrite.Record[R]) {
-			z.update(zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{at: began, covers: all, records: records}) })
-		})
+		return z.readRanges(ctx, ranges, zone.ID, names)
 	}
 	if batches.ListingIsCheaper(len(names), last.Count) {
 		return z.listNow(ctx)
 	}
 
-	service := recorder[Z, R]{batches.Service, z, zone}
+	service := recorder[Z, R]{Service: batches.Service, cache: z, zone: zone} // stores the results of At in the cache
 	var group errgroup.Group
 	group.SetLimit(max(batches.Parallel, 1))
 	for _, name := range names {
@@ -142,6 +156,16 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 		group.Go(func() error { return catchPanic(read) })
 	}
 	return group.Wait()
+}
+
+// readRanges reads all records of the names into the cache.
+func (z *cachedZone[Z, R]) readRanges(ctx context.Context, reader RangeReader[R], id Z, names []string) error {
+	began := z.tick()
+	everyKey := func(backend.Key) bool { return true }
+	return reader.AtEach(ctx, names, func(name string, records []batchwrite.Record[R]) {
+		result := fact[R]{at: began, covers: everyKey, records: records}
+		z.update(id, func(j *journal[R]) { j.learn(name, result) })
+	})
 }
 
 // typesByName returns the names of the keys in their order, and the types of each name.

@@ -8,6 +8,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// In these tests, the zone begins with the TXT records a=1 and b=1, and its listing is cached. s.change writes through the backend, and
+// s.put and s.remove write as another program would. s.requireListed takes the expected records, and the requests since the last check.
+
 func TestRefreshReadsKeysUnlessAListingIsCheaper(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
@@ -15,9 +18,9 @@ func TestRefreshReadsKeysUnlessAListingIsCheaper(t *testing.T) {
 		s.put("b", "2")
 		s.put("c", "1")
 		s.requireNoError(s.Refresh(s.t.Context(), zone, keys("a", "c")))
-		s.requireListed("b=1 c=1", "read:2")
+		s.requireListed("b=1 c=1", "read:2") // b was not read, so it keeps its cached value
 		s.requireNoError(s.Refresh(s.t.Context(), zone, keys("w", "x", "y", "z")))
-		s.requireListed("b=2 c=1", "list:1")
+		s.requireListed("b=2 c=1", "list:1") // a listing is cheaper than four reads, and also updates b
 	})
 }
 
@@ -36,16 +39,16 @@ func TestRefreshDoesNotUseAListingThatBeganEarlier(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("list", fault{delay: time.Second})
 		time.Sleep(lifetime - time.Second)
-		s.requireListed("a=1 b=1", "list:1")
+		s.requireListed("a=1 b=1", "list:1") // starts a renewal, which misses the next change
 		s.put("a", "2")
-		s.requireNoError(s.Refresh(s.t.Context(), zone, nil))
+		s.requireNoError(s.Refresh(s.t.Context(), zone, wholeZone()))
 		s.requireListed("a=2 b=1", "list:1")
 	})
 }
 
 func TestASlowRefreshSucceedsInTheNextCall(t *testing.T) {
 	t.Parallel()
-	for operation, keys := range map[string][]backend.Key{"read": keys("a"), "list": nil} {
+	for operation, keys := range map[string][]backend.Key{"read": keys("a"), "list": wholeZone()} {
 		withService(t, func(s *service) {
 			s.inject(operation, fault{delay: 15 * time.Second})
 			s.put("a", "2")
@@ -57,9 +60,9 @@ func TestASlowRefreshSucceedsInTheNextCall(t *testing.T) {
 			if refresh() == nil {
 				s.t.Error("Refresh has not waited for the response")
 			}
-			s.requireNoError(refresh())
+			s.requireNoError(refresh()) // waits for the remaining 5 seconds of the same request
 			s.requireListed("a=2 b=1", operation+":1")
-			time.Sleep(2 * time.Minute)
+			time.Sleep(2 * time.Minute) // longer than a response is reused
 			if refresh() == nil {
 				s.t.Error("Refresh has used an old response")
 			}

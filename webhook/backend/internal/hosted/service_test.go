@@ -24,6 +24,11 @@ const (
 	lifetime = 20 * time.Minute
 )
 
+const (
+	absent     = "" // the text of a record that does not exist
+	noRequests = "" // for requireListed
+)
+
 var (
 	errStale     = errors.New("stale")
 	errDown      = errors.New("down")
@@ -89,13 +94,19 @@ func (s *service) put(label, text string) {
 }
 
 // remove deletes a record as another program would.
-func (s *service) remove(label string) { s.put(label, "") }
+func (s *service) remove(label string) { s.put(label, absent) }
 
 func (s *service) inject(operation string, f fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.faults[operation] = f
 }
+
+// repair removes the fault of an operation.
+func (s *service) repair(operation string) { s.inject(operation, fault{}) }
+
+// wholeZone returns the keys with which Refresh reads the whole zone.
+func wholeZone() []backend.Key { return nil }
 
 // counts returns the requests since the last call.
 func (s *service) counts() map[string]int {
@@ -106,6 +117,7 @@ func (s *service) counts() map[string]int {
 	return maps.Clone(s.requests)
 }
 
+// change changes the text of a record through the backend.
 func (s *service) change(label, from, to string) error {
 	return s.Apply(s.t.Context(), zone, []backend.Change{{Old: txt(label, from), New: txt(label, to)}})
 }
@@ -138,6 +150,7 @@ func (s *service) requireListed(records, requests string) {
 	}
 }
 
+// request counts a request, executes it with do, and applies the fault of its operation.
 func (s *service) request(ctx context.Context, operation string, do func() error) (err error) {
 	s.mu.Lock()
 	s.requests[operation]++

@@ -53,28 +53,35 @@ func NewZones[Z, L any](
 // Find returns the zone of a name. If choose returns a NotListed, it is called again with lists that are requested from now on.
 func (z *Zones[Z, L]) Find(ctx context.Context, name string) (Z, error) {
 	began := z.clock.Add(1)
-	since := z.oldest.Load()
-	for {
-		usedOldList := false
-		found, err := z.choose(ctx, name, func(id string) (L, error) {
+	chooseFromListsAfter := func(since int64) (zone Z, usedOldList bool, err error) {
+		zone, err = z.choose(ctx, name, func(id string) (L, error) {
 			l, err := z.list(ctx, id, since)
 			usedOldList = usedOldList || l.requested < began
 			return l.list, err
 		})
-		missing, isMissing := errors.AsType[*NotListed](err)
-		switch {
-		case isMissing && usedOldList:
-			since = began // the second attempt only accepts new lists
-			continue
-		case isMissing:
-			err = missing.Err
-		case err == nil:
-			z.mu.Lock()
-			defer z.mu.Unlock()
-			z.found[name] = found
-		}
-		return found, err
+		return zone, usedOldList, err
 	}
+
+	zone, usedOldList, err := chooseFromListsAfter(z.oldest.Load())
+	for isNotListed(err) && usedOldList { // the zone may have been created after that list was read
+		zone, usedOldList, err = chooseFromListsAfter(began)
+	}
+	if missing, ok := errors.AsType[*NotListed](err); ok {
+		return zone, missing.Err
+	}
+	if err != nil {
+		return zone, err
+	}
+
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.found[name] = zone
+	return zone, nil
+}
+
+func isNotListed(err error) bool {
+	_, ok := errors.AsType[*NotListed](err)
+	return ok
 }
 
 // List returns one of the lists, from the cache if possible.
@@ -107,6 +114,6 @@ func (z *Zones[Z, L]) list(ctx context.Context, id string, since int64) (numbere
 		if err != nil || l.requested > since {
 			return l, err
 		}
-		z.lists.Changed(id)
+		z.lists.Changed(id) // the cached list is too old, so the next Get must read it again
 	}
 }
