@@ -24,6 +24,7 @@ func Run(t *testing.T, cached Cached, other backend.Backend, zone string) {
 		return &backend.RRset{Key: backend.Key{Name: label + "." + zone, Type: typ}, Values: values}
 	}
 	apply := func(b backend.Backend, changes ...backend.Change) error { return b.Apply(t.Context(), zone, changes) }
+	// check requires that the operations of a step have succeeded, and that both backends then list the same records.
 	check := func(step string, errs ...error) {
 		t.Helper()
 		if slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
@@ -49,11 +50,13 @@ func Run(t *testing.T, cached Cached, other backend.Backend, zone string) {
 	check("delete", apply(cached, backend.Change{Old: alias}, backend.Change{Old: owner, Unit: www.Name}))
 	check("another creates", apply(other, backend.Change{New: theirs}), refresh())
 	check("another deletes", apply(other, backend.Change{Old: theirs}), refresh())
-	err := apply(other, backend.Change{New: www})
+
+	// The cache learns of this record without a Refresh, because its own write conflicts with it.
+	otherErr := apply(other, backend.Change{New: www})
 	if err := apply(cached, backend.Change{New: moved}); backend.KindOf(err) != backend.Conflict {
 		t.Errorf("got %v, want a conflict", err)
 	}
-	check("conflict", err)
+	check("conflict", otherErr)
 }
 
 func listed(t *testing.T, b backend.Backend, zone string) map[backend.Key][]backend.RRset {
