@@ -34,12 +34,12 @@ type Cache[T any] struct {
 }
 
 type zone[T any] struct {
-	last   T          // the last listing, of any age
-	listed bool       // whether last contains a listing
-	until  time.Time  // when Get stops returning last
-	once   bool       // Get returns last only one more time
-	writes int        // number of writes in progress
-	flight *flight[T] // the listing in progress, or nil
+	last      T          // the last listing, of any age
+	listed    bool       // whether last contains a listing
+	expires   time.Time  // when Get stops returning last
+	singleUse bool       // Get returns last only one more time
+	writes    int        // number of writes in progress
+	flight    *flight[T] // the listing in progress, or nil
 }
 
 // flight is a listing in progress.
@@ -62,10 +62,10 @@ func New[T any](lifetime time.Duration) *Cache[T] {
 func (c *Cache[T]) Get(ctx context.Context, name string, list func(ctx context.Context, last T) (T, error)) (T, error) {
 	c.mu.Lock()
 	z := c.zone(name)
-	if z.listed && time.Now().Before(z.until) {
-		if z.once {
-			z.once = false
-			z.until = time.Time{} // its lifetime is over
+	if z.listed && time.Now().Before(z.expires) {
+		if z.singleUse {
+			z.singleUse = false
+			z.expires = time.Time{} // its lifetime is over
 		}
 		defer c.mu.Unlock()
 		return z.last, nil
@@ -85,7 +85,11 @@ func (c *Cache[T]) Get(ctx context.Context, name string, list func(ctx context.C
 	}
 	f.waiting++
 	c.mu.Unlock()
+	return c.await(ctx, f)
+}
 
+// await waits for the result of a listing. The caller must have counted itself in f.waiting.
+func (c *Cache[T]) await(ctx context.Context, f *flight[T]) (T, error) {
 	select {
 	case <-f.done:
 		return f.content, f.err
@@ -118,17 +122,21 @@ func (c *Cache[T]) run(z *zone[T], f *flight[T], last T, list func(context.Conte
 		return // the zone changed during the listing, so only callers that were already waiting get the result
 	}
 	z.flight = nil
-	if err != nil || z.writes > 0 { // the result can contain a part of the changes
+	mayHavePartialWrite := z.writes > 0
+	if err != nil || mayHavePartialWrite {
 		return
 	}
 	z.last = content
 	z.listed = true
-	z.until = began.Add(c.lifetime)
-	z.once = false
-	wouldBeUnused := f.waiting == 0 && time.Until(z.until) <= 0
+	z.expires = began.Add(c.lifetime)
+	z.singleUse = false
+
+	// If all callers have timed out and the listing has already expired, it is kept for one more call. Otherwise a zone that takes longer
+	// to list than callers wait could never be read.
+	wouldBeUnused := f.waiting == 0 && time.Until(z.expires) <= 0
 	if wouldBeUnused {
-		z.until = time.Now().Add(resultRetention)
-		z.once = true
+		z.expires = time.Now().Add(resultRetention)
+		z.singleUse = true
 	}
 }
 
@@ -144,7 +152,7 @@ func (c *Cache[T]) Last(name string) (content T, ok bool) {
 func (c *Cache[T]) Changed(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.zone(name).changed()
+	c.zone(name).invalidate()
 }
 
 // Writing must be called before a write to the zone, and the returned function after the write. Both calls do the same as Changed. In
@@ -153,19 +161,19 @@ func (c *Cache[T]) Writing(name string) (done func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	z := c.zone(name)
-	z.changed()
+	z.invalidate()
 	z.writes++
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		z.changed()
+		z.invalidate()
 		z.writes--
 	}
 }
 
-func (z *zone[T]) changed() {
-	z.until = time.Time{}
-	z.once = false
+func (z *zone[T]) invalidate() {
+	z.expires = time.Time{}
+	z.singleUse = false
 	z.flight = nil
 }
 
