@@ -15,36 +15,41 @@ import (
 
 // convertProvider returns the backend of the instance's view.
 func (in *instance) convertProvider() (kind string, b tree) {
-	kind, b = "chain", tree{}
-	switch in.provider {
-	case "rfc2136":
-		kind, b = "rfc2136", in.rfc2136()
-	case "coredns", "skydns":
-		kind, b = "etcd", in.etcd()
-	case "aws":
-		kind, b = "route53", in.route53()
-	case "google":
-		kind, b = "clouddns", in.cloudDNS()
-	case "azure", "azure-dns", "azure-private-dns":
-		kind, b = "azuredns", in.azureDNS()
-	case "gandi":
-		kind = "gandi"
-		b.set("personalAccessTokenFile", in.credentialFile("GANDI_PAT"))
-		b.set("apiKeyFile", in.credentialFile("GANDI_KEY"))
-		b.set("sharingID", in.take("GANDI_SHARING_ID"))
-		b.set("defaultTTL", "10m")
-	case "inmemory":
-		kind = "memory"
-	case "webhook":
-		b = in.otherWebhook()
-	default:
-		b = in.providerOfExternalDNS()
-	}
-
+	kind, b = in.convertBackend()
 	in.convertInterval(kind, b)
-	if kind != "chain" {
+	if kind != "chain" { // with chain, the provider runs in another container than the webhook
 		in.convertEnvironment()
 	}
+	in.rejectRemainingProviderFlags(kind)
+	return kind, b
+}
+
+// convertBackend returns the kind and the settings of the backend that replaces the instance's provider.
+func (in *instance) convertBackend() (kind string, b tree) {
+	switch in.provider {
+	case "rfc2136":
+		return "rfc2136", in.rfc2136()
+	case "coredns", "skydns":
+		return "etcd", in.etcd()
+	case "aws":
+		return "route53", in.route53()
+	case "google":
+		return "clouddns", in.cloudDNS()
+	case "azure", "azure-dns", "azure-private-dns":
+		return "azuredns", in.azureDNS()
+	case "gandi":
+		return "gandi", in.gandi()
+	case "inmemory":
+		return "memory", tree{}
+	case "webhook":
+		return "chain", in.convertSidecar()
+	default:
+		return "chain", in.convertBuiltInProvider()
+	}
+}
+
+// rejectRemainingProviderFlags removes and reports the provider's flags that affect records, and that the backend has not taken.
+func (in *instance) rejectRemainingProviderFlags(kind string) {
 	flagsOfProvider := "^" + regexp.QuoteMeta(in.cloud()) + "-|^zone-id-filter$|^ETCD_TLS_"
 	for _, flag := range in.flagsMatching(flagsOfProvider) {
 		if !slices.Contains(in.flagsMatching(unneededFlags), flag) {
@@ -52,14 +57,14 @@ func (in *instance) convertProvider() (kind string, b tree) {
 			delete(in.flags, flag)
 		}
 	}
-	return kind, b
 }
 
 // convertInterval makes the release send no more periodic requests than the instance did.
 func (in *instance) convertInterval(kind string, b tree) {
 	given := in.take("interval")
 	interval := cmp.Or(given, "1m")
-	if !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind) {
+	hasCacheSetting := !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind)
+	if hasCacheSetting {
 		b.set("cache", cmp.Or(in.take("provider-cache-time"), interval))
 	}
 	if kind == "route53" || kind == "azuredns" {
@@ -92,12 +97,12 @@ func (in *instance) rfc2136() tree {
 		b.set("gssTSIG.enabled", true)
 		b.set("gssTSIG.realm", in.take("rfc2136-kerberos-realm"))
 		b.set("gssTSIG.username", in.take("rfc2136-kerberos-username"))
-		b.set("gssTSIG.passwordFile", in.credentialFile("rfc2136-kerberos-password"))
+		b.set("gssTSIG.passwordFile", in.takeCredential("rfc2136-kerberos-password"))
 		in.note("If the servers are domain controllers, set activeDirectory (docs/backends/rfc2136.md).")
 	} else if !in.takeSwitch("rfc2136-insecure") {
 		b.set("tsig.name", in.take("rfc2136-tsig-keyname"))
 		b.set("tsig.algorithm", in.take("rfc2136-tsig-secret-alg"))
-		b.set("tsig.secretFile", in.credentialFile("rfc2136-tsig-secret"))
+		b.set("tsig.secretFile", in.takeCredential("rfc2136-tsig-secret"))
 	}
 	if in.takeSwitch("rfc2136-use-tls") {
 		b.set("tls.enabled", true)
@@ -126,9 +131,18 @@ func (in *instance) etcd() tree {
 	b := tree{"endpoints": strings.Split(cmp.Or(in.take("ETCD_URLS"), "http://localhost:2379"), ",")}
 	b.set("prefix", strings.TrimSuffix(in.take("coredns-prefix"), "/"))
 	b.set("username", in.take("ETCD_USERNAME"))
-	b.set("passwordFile", in.credentialFile("ETCD_PASSWORD"))
+	b.set("passwordFile", in.takeCredential("ETCD_PASSWORD"))
 	b.set("tls.serverName", in.take("ETCD_TLS_SERVER_NAME"))
 	in.convertTLS(b, "ETCD_CA_FILE", "ETCD_CERT_FILE", "ETCD_KEY_FILE")
+	return b
+}
+
+func (in *instance) gandi() tree {
+	b := tree{}
+	b.set("personalAccessTokenFile", in.takeCredential("GANDI_PAT"))
+	b.set("apiKeyFile", in.takeCredential("GANDI_KEY"))
+	b.set("sharingID", in.take("GANDI_SHARING_ID"))
+	b.set("defaultTTL", "10m")
 	return b
 }
 
@@ -150,7 +164,8 @@ func (in *instance) route53() tree {
 		in.problem("--aws-assume-role-external-id is not printed. Set it as externalID in the backend of view %s.", in.name)
 	}
 	role := in.convertIdentity("aws.roleArn", "eks.amazonaws.com/role-arn")
-	if role != "" && role != in.values.get("identity.aws.roleArn") {
+	roleOfPod := in.values.get("identity.aws.roleArn") // that of the first instance with a role
+	if role != "" && role != roleOfPod {
 		b["webIdentity"] = tree{"role": role, "tokenFile": "/var/run/secrets/eks.amazonaws.com/serviceaccount/token"}
 	}
 	return b
@@ -181,7 +196,7 @@ type azureFile struct {
 
 func (in *instance) azureDNS() tree {
 	b := tree{"type": "public"}
-	f := in.readAzureFile()
+	f := in.takeAzureFile()
 	if in.provider == "azure-private-dns" {
 		b.set("type", "private")
 	}
@@ -201,11 +216,16 @@ func (in *instance) azureDNS() tree {
 	b.set("endpoint", f.ResourceManagerEndpoint)
 	b.set("audience", f.ResourceManagerAudience)
 	b.set("authority", f.ActiveDirectoryAuthorityHost)
+	in.convertAzureAuth(b, f)
+	return b
+}
 
+// convertAzureAuth sets how the backend logs in.
+func (in *instance) convertAzureAuth(b tree, f azureFile) {
 	managedClientID := cmp.Or(in.take("azure-user-assigned-identity-client-id"), f.UserAssignedIdentityID)
 	switch {
 	case f.AADClientSecret != "" && !strings.EqualFold(f.AADClientSecret, "msi"): // "msi" stands for a managed identity
-		file := in.mountKey(in.inSecret("aadClientSecret", f.AADClientSecret).SecretKeyRef)
+		file := in.mountKey(in.ensureSecret("aadClientSecret", f.AADClientSecret).SecretKeyRef)
 		b["auth"] = tree{"method": "clientSecret", "tenantID": f.TenantID, "clientID": f.AADClientID, "clientSecretFile": file}
 	case f.UseManagedIdentityExtension && !f.UseWorkloadIdentityExtension:
 		b.set("auth.method", "managedIdentity")
@@ -218,11 +238,10 @@ func (in *instance) azureDNS() tree {
 			in.values.set("identity.azure.clientId", f.AADClientID)
 		}
 	}
-	return b
 }
 
-// readAzureFile reads azure.json, and removes its mount.
-func (in *instance) readAzureFile() (f azureFile) {
+// takeAzureFile reads azure.json, and removes its mount.
+func (in *instance) takeAzureFile() (f azureFile) {
 	name := cmp.Or(in.take("azure-config-file"), "/etc/kubernetes/azure.json")
 	_ = yaml.Unmarshal([]byte(in.readFile(name)), &f) // the error could quote the client secret
 	in.Container.VolumeMounts = slices.DeleteFunc(in.Container.VolumeMounts, func(mount corev1.VolumeMount) bool {

@@ -73,16 +73,22 @@ func (c *conversion) add(namespace, object string, running *externaldns.Running,
 	in.selection = in.selectingFlags()
 	in.provider = in.take("provider")
 	in.sources = in.takeAll("source")
-
-	words := strings.Fields(notInViewName.ReplaceAllString(path.Base(object), " "))
-	const maxNameLength = 30
-	shortened := fmt.Sprintf("%.*s", maxNameLength, strings.Join(words, "-"))
-	in.name = cmp.Or(strings.TrimRight(shortened, "-"), in.provider)
-	if slices.ContainsFunc(c.instances, func(other *instance) bool { return other.name == in.name }) {
-		in.name += fmt.Sprint("-", len(c.instances)+1)
-	}
+	in.name = c.viewNameFor(in)
 	c.instances = append(c.instances, in)
 	return nil
+}
+
+// viewNameFor returns "public" for deployment/external-dns-public, or the provider if nothing is left of the object's name.
+// A name that is already in use gets a number.
+func (c *conversion) viewNameFor(in *instance) string {
+	const maxNameLength = 30
+	words := strings.Fields(notInViewName.ReplaceAllString(path.Base(in.object), " "))
+	shortened := fmt.Sprintf("%.*s", maxNameLength, strings.Join(words, "-"))
+	name := cmp.Or(strings.TrimRight(shortened, "-"), in.provider)
+	if slices.ContainsFunc(c.instances, func(other *instance) bool { return other.name == name }) {
+		name += fmt.Sprint("-", len(c.instances)+1)
+	}
+	return name
 }
 
 func hasSpokednsSidecar(running *externaldns.Running) bool {
@@ -104,7 +110,10 @@ func (c *conversion) convert() {
 	c.convertResources()
 	c.checkRegistry()
 	c.convertRemainingFlags()
+	c.validateConfiguration()
+}
 
+func (c *conversion) validateConfiguration() {
 	text, err := json.Marshal(c.values["config"])
 	if err == nil && len(c.problems) == 0 { // validation would report the known problems a second time
 		_, err = config.Decode("config", text, backendkind.All())

@@ -44,8 +44,8 @@ type flags struct {
 
 // Run runs the command.
 func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
-	own := &flags{}
-	parser, err := program.Flags{Name: "spokedns convert", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(own)
+	opts := &flags{}
+	parser, err := program.Flags{Name: "spokedns convert", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(opts)
 	if err != nil {
 		return err
 	}
@@ -56,14 +56,14 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	c := &conversion{
-		values: tree{"image": tree{"repository": own.Image}}, givenZones: own.Zone,
+		values: tree{"image": tree{"repository": opts.Image}}, givenZones: opts.Zone,
 		webhookEnv: map[string]corev1.EnvVar{}, newSecrets: map[string]string{},
 	}
-	for _, like := range own.Like {
+	for _, like := range opts.Like {
 		if externaldns.IsObject(like) {
-			err = own.readCluster(ctx, c, like, version)
+			err = opts.readCluster(ctx, c, like, version)
 		} else {
-			err = own.readFile(c, like)
+			err = opts.readFile(c, like)
 		}
 		if err != nil {
 			return fmt.Errorf("--like=%s: %w", like, err)
@@ -81,25 +81,25 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	return nil
 }
 
-func (own *flags) readCluster(ctx context.Context, c *conversion, object, version string) error {
-	cluster, err := own.Config("spokedns-webhook/" + version)
+func (opts *flags) readCluster(ctx context.Context, c *conversion, object, version string) error {
+	cluster, err := opts.Config("spokedns-webhook/" + version)
 	if err != nil {
 		return err
 	}
-	running, err := externaldns.FindRunning(ctx, cluster, own.Namespace, object)
+	running, err := externaldns.FindRunning(ctx, cluster, opts.Namespace, object)
 	if err != nil {
-		return fmt.Errorf("in namespace %s (--namespace): %w", own.Namespace, err)
+		return fmt.Errorf("in namespace %s (--namespace): %w", opts.Namespace, err)
 	}
 	api, err := listwatch.New(cluster)
 	if err != nil {
 		return err
 	}
-	return c.add(own.Namespace, object, running, func(kind, name string, into any) bool {
-		return api.Get(ctx, fmt.Sprintf("/api/v1/namespaces/%s/%ss/%s", own.Namespace, strings.ToLower(kind), name), into) == nil
+	return c.add(opts.Namespace, object, running, func(kind, name string, into any) bool {
+		return api.Get(ctx, fmt.Sprintf("/api/v1/namespaces/%s/%ss/%s", opts.Namespace, strings.ToLower(kind), name), into) == nil
 	})
 }
 
-func (own *flags) readFile(c *conversion, file string) error {
+func (opts *flags) readFile(c *conversion, file string) error {
 	content, err := manifest.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("must be deployment/NAME, or a file with the output of helm template: %w", err)
@@ -107,7 +107,7 @@ func (own *flags) readFile(c *conversion, file string) error {
 	if err := release.CheckWorkloads(file, content); err != nil {
 		return err
 	}
-	releases, err := release.ParseAll(file, content, own.Namespace)
+	releases, err := release.ParseAll(file, content, opts.Namespace)
 	for _, r := range releases {
 		get := func(kind, name string, into any) bool {
 			u := r.Objects.Find(manifest.Ref{Kind: kind, Namespace: r.Namespace, Name: name})

@@ -18,14 +18,29 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// deployment returns the manifest of an external-dns. container and pod are further fields in flow style, and sidecar another container.
-func deployment(name, flags, container, sidecar, pod string) string {
-	args, _ := json.Marshal(strings.Fields("--source=ingress --domain-filter=example.org " + flags))
-	return fmt.Sprintf("---\n{apiVersion: apps/v1, kind: Deployment, metadata: {name: external-dns-%s}, spec: {template: {spec: "+
-		"{containers: [{name: external-dns, image: 'external-dns:v0.24.0', args: %s, %s}, %s], %s}}}}\n", name, args, container, sidecar, pod)
+// extras are optional parts of a Deployment, as YAML in flow style.
+type extras struct {
+	container string // further fields of external-dns's container
+	sidecar   string // another container
+	pod       string // one further field of the pod's spec
 }
 
-func plain(name, flags string) string { return deployment(name, flags, "", "", "") }
+// deployment returns the manifest of an external-dns.
+func deployment(name, flags string, extra extras) string {
+	args, _ := json.Marshal(strings.Fields("--source=ingress --domain-filter=example.org " + flags))
+	return fmt.Sprintf(`---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: external-dns-%s}
+spec:
+  template:
+    spec:
+      containers: [{name: external-dns, image: 'external-dns:v0.24.0', args: %s, %s}, %s]
+      %s
+`, name, args, extra.container, extra.sidecar, extra.pod)
+}
+
+func plain(name, flags string) string { return deployment(name, flags, extras{}) }
 
 func object(kind, metadata, rest string) string {
 	return fmt.Sprintf("---\n{apiVersion: v1, kind: %s, metadata: {%s}, %s}\n", kind, metadata, rest)
@@ -51,21 +66,27 @@ func converted(t *testing.T, manifests string) (string, error) {
 const (
 	memory = "--provider=inmemory "
 	bind   = "--provider=rfc2136 --rfc2136-host=2001:db8::53 --rfc2136-tsig-axfr --rfc2136-tsig-keyname=key "
-	azure  = "volumes: [{name: file, secret: {secretName: azure}}]"
 	mount  = "volumeMounts: [{name: file, mountPath: /etc/kubernetes}]"
 )
 
-// In all cases, credentials are "HIDDEN". The expected texts are separated by "|".
+// secretVolume returns the volume for mount, with the files of a Secret.
+func secretVolume(secret string) string {
+	return "volumes: [{name: file, secret: {secretName: " + secret + "}}]"
+}
+
+// In all cases, credentials are "HIDDEN". want has parts of the values or the report, separated by "|". If it begins with NOT CONVERTED,
+// the command must exit with the status Incomplete.
 func TestConversions(t *testing.T) {
-	role := func(name string) string {
+	accountWithRole := func(name string) string {
 		return object("ServiceAccount",
 			"name: "+name+", annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::123456789012:role/"+name+"'}", "")
 	}
 
 	const keyFile = mount + ", env: [{name: GOOGLE_APPLICATION_CREDENTIALS, value: /etc/kubernetes/key.json}]"
+	// awsAccount returns an instance that is named after its type of zones, and reads its credentials file from a Secret.
 	awsAccount := func(zoneType, secret string) string {
 		const file = mount + ", env: [{name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/kubernetes/aws}]"
-		return deployment(zoneType, "--provider=aws --aws-zone-type="+zoneType, file, "", strings.Replace(azure, "azure", secret, 1))
+		return deployment(zoneType, "--provider=aws --aws-zone-type="+zoneType, extras{container: file, pod: secretVolume(secret)})
 	}
 
 	withPathFromConfigMap := strings.NewReplacer("value: /etc/kubernetes/aws", "valueFrom: {configMapKeyRef: {name: c, key: path}}").Replace
@@ -76,7 +97,8 @@ func TestConversions(t *testing.T) {
 
 	const awsKey = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
 	privateAWS := plain("b", "--provider=aws --aws-zone-type=private")
-	withPodAnnotation := strings.NewReplacer("template: {", "template: {metadata: {annotations: {iam.amazonaws.com/role: writer}}, ").Replace
+	withPodAnnotation := strings.NewReplacer(
+		"template:\n", "template:\n    metadata: {annotations: {iam.amazonaws.com/role: writer}}\n").Replace
 	azureJSON := `{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `
 	azureJSON = strings.ReplaceAll(azureJSON, "ID", `"00000000-0000-0000-0000-000000000001"`)
 	azureJSON += `"aadClientSecret": "HIDDEN"}`
@@ -87,7 +109,7 @@ func TestConversions(t *testing.T) {
 			want:      "defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]|create secret generic dns-a-rfc2136-tsig-secret",
 		},
 		"flags in a Secret": {
-			manifests: deployment("a", bind, "envFrom: [{secretRef: {name: s}}]", "", "") +
+			manifests: deployment("a", bind, extras{container: "envFrom: [{secretRef: {name: s}}]"}) +
 				object("Secret", "name: s", "stringData: {EXTERNAL_DNS_RFC2136_TSIG_SECRET: HIDDEN, EXTERNAL_DNS_INGRESS_CLASS: inside}"),
 			want: "secretFile:/etc/credentials/s/EXTERNAL_DNS_RFC2136_TSIG_SECRET|ingressClasses:[inside]",
 		},
@@ -116,11 +138,11 @@ func TestConversions(t *testing.T) {
 			want:      "extraArgs:[--publish-internal-services]",
 		},
 		"a token in a URL": {
-			manifests: deployment("a", "--provider=pdns", "env: [{name: HTTPS_PROXY, value: 'http://HIDDEN@proxy'}]", "", ""),
+			manifests: deployment("a", "--provider=pdns", extras{container: "env: [{name: HTTPS_PROXY, value: 'http://HIDDEN@proxy'}]"}),
 			want:      "https-proxy",
 		},
 		"a temporary directory": {
-			manifests: deployment("a", "--provider=pdns", "volumeMounts: [{name: t, mountPath: /tmp}]", "", ""),
+			manifests: deployment("a", "--provider=pdns", extras{container: "volumeMounts: [{name: t, mountPath: /tmp}]"}),
 			want:      "provider:pdns",
 		},
 		"no ownership records": {
@@ -132,22 +154,28 @@ func TestConversions(t *testing.T) {
 			want:      "make it the first --like",
 		},
 		"etcd": {
-			manifests: deployment("a", "--provider=coredns",
-				"env: [{name: ETCD_USERNAME, value: u}, {name: ETCD_PASSWORD, value: HIDDEN}]", "", ""),
+			manifests: deployment("a", "--provider=coredns", extras{
+				container: "env: [{name: ETCD_USERNAME, value: u}, {name: ETCD_PASSWORD, value: HIDDEN}]",
+			}),
 			want: "passwordFile:/etc/credentials/dns-a-etcd-password/value,username:u",
 		},
 		"Gandi": {
-			manifests: deployment("a", "--provider=gandi", "env: [{name: GANDI_PAT, valueFrom: {secretKeyRef: {name: s, key: k}}}]", "", ""),
-			want:      "personalAccessTokenFile:/etc/credentials/s/k",
+			manifests: deployment("a", "--provider=gandi", extras{
+				container: "env: [{name: GANDI_PAT, valueFrom: {secretKeyRef: {name: s, key: k}}}]",
+			}),
+			want: "personalAccessTokenFile:/etc/credentials/s/k",
 		},
 		"two roles in AWS": {
-			manifests: deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
-				deployment("b", "--provider=aws --aws-zone-type=private", "", "", "serviceAccountName: b") + role("b"),
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{pod: "serviceAccountName: a"}) + accountWithRole("a") +
+				deployment("b", "--provider=aws --aws-zone-type=private", extras{pod: "serviceAccountName: b"}) + accountWithRole("b"),
 			want: "roleArn:arn:aws:iam::123456789012:role/a|webIdentity:{role:arn:aws:iam::123456789012:role/b|grant it to default/dns-webhook",
 		},
 		"two key files at one path": {
-			manifests: deployment("a", "--provider=google --google-zone-visibility=public", keyFile, "", azure) +
-				deployment("b", "--provider=google --google-zone-visibility=private", keyFile, "", strings.Replace(azure, "azure", "b", 1)),
+			manifests: deployment("a", "--provider=google --google-zone-visibility=public", extras{
+				container: keyFile,
+				pod:       secretVolume("azure"),
+			}) +
+				deployment("b", "--provider=google --google-zone-visibility=private", extras{container: keyFile, pod: secretVolume("b")}),
 			want: "credentialsFile:/etc/kubernetes/key.json|credentialsFile:/views/b/etc/kubernetes/key.json|mountPath:/views/b/etc/kubernetes",
 		},
 		"one file in a variable of both instances": {
@@ -155,7 +183,7 @@ func TestConversions(t *testing.T) {
 			want:      "value:/etc/kubernetes/aws",
 		},
 		"a file in a variable of the second instance": {
-			manifests: deployment("a", memory, mount, "", azure) + awsAccount("private", "b"),
+			manifests: deployment("a", memory, extras{container: mount, pod: secretVolume("azure")}) + awsAccount("private", "b"),
 			want:      "value:/views/private/etc/kubernetes/aws",
 		},
 		"one file at a path from a ConfigMap": {
@@ -163,18 +191,20 @@ func TestConversions(t *testing.T) {
 			want:      "configMapKeyRef:{key:path,name:c}",
 		},
 		"a moved file at a path from a ConfigMap": {
-			manifests: deployment("a", memory, mount, "", azure) +
+			manifests: deployment("a", memory, extras{container: mount, pod: secretVolume("azure")}) +
 				withPathFromConfigMap(awsAccount("private", "b")) + configMapWithPath,
 			want: "value:/views/private/etc/kubernetes/aws",
 		},
 		"azure.json": {
-			manifests: deployment("a", "--provider=azure-private-dns", mount, "", azure) +
+			manifests: deployment("a", "--provider=azure-private-dns", extras{container: mount, pod: secretVolume("azure")}) +
 				object("Secret", "name: azure", "stringData: {azure.json: '"+azureJSON+"'}"),
 			want: "resourceGroups:[dns]|type:private|method:clientSecret",
 		},
 		"two providers": {
 			manifests: plain("a", "--provider=pdns --pdns-api-key=HIDDEN --pdns-server=http://u:HIDDEN@pdns") +
-				deployment("b", "--provider=webhook", "", "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}", ""),
+				deployment("b", "--provider=webhook", extras{
+					sidecar: "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}",
+				}),
 			want: "name:EXTERNAL_DNS_PDNS_API_KEY|{name:SERVER_PORT,value:8890}|port:8890|--pw=$(pw0)",
 		},
 		"both types of hosted zones": {
@@ -190,7 +220,7 @@ func TestConversions(t *testing.T) {
 			want:      "shares view a|ingressClasses:[a],kinds:[ingress]}},{action:keep,match:{kinds:[ingress]}},{action:drop}|# kubectl",
 		},
 		"azure.json in a ConfigMap": {
-			manifests: deployment("a", "--provider=azure", mount, "", "volumes: [{name: file, configMap: {name: c}}]") +
+			manifests: deployment("a", "--provider=azure", extras{container: mount, pod: "volumes: [{name: file, configMap: {name: c}}]"}) +
 				object("ConfigMap", "name: c", `data: {azure.json: '{"subscriptionId": "s", "useManagedIdentityExtension": true}'}`),
 			want: "subscriptions:[s],tags:true",
 		},
@@ -199,12 +229,14 @@ func TestConversions(t *testing.T) {
 			want:      "podAnnotations:{iam.amazonaws.com/role:writer}",
 		},
 		"affinity, resources and interval": {
-			manifests: deployment("a", "--provider=aws --interval=5m", "resources: {limits: {memory: 64Mi}}", "",
-				"affinity: {nodeAffinity: {}, podAntiAffinity: {}}"),
+			manifests: deployment("a", "--provider=aws --interval=5m", extras{
+				container: "resources: {limits: {memory: 64Mi}}",
+				pod:       "affinity: {nodeAffinity: {}, podAntiAffinity: {}}",
+			}),
 			want: "affinity:{nodeAffinity:{}}|left out: podAntiAffinity|limits:{memory:64Mi},requests:{memory:64Mi}|cache:5m|--interval=5m",
 		},
 		"DynamoDB": {
-			manifests: deployment("a", "--provider=aws --registry=dynamodb", awsKey, "", ""),
+			manifests: deployment("a", "--provider=aws --registry=dynamodb", extras{container: awsKey}),
 			want:      "env:[{name:AWS_SECRET_ACCESS_KEY|interval:1m",
 		},
 		"one name of a Secret in two namespaces": {
@@ -213,12 +245,14 @@ func TestConversions(t *testing.T) {
 		},
 
 		"a key of one instance": {
-			manifests: deployment("a", "--provider=aws --aws-zone-type=public", awsKey, "", "") + privateAWS,
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{container: awsKey}) + privateAWS,
 			want:      "NOT CONVERTED|AWS_SECRET_ACCESS_KEY differs from deployment/external-dns-b, and is left out",
 		},
 		"a default file of one instance": {
-			manifests: deployment("a", "--provider=aws --aws-zone-type=public",
-				"volumeMounts: [{name: file, mountPath: /.aws}]", "", azure) + privateAWS,
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{
+				container: "volumeMounts: [{name: file, mountPath: /.aws}]",
+				pod:       secretVolume("azure"),
+			}) + privateAWS,
 			want: "NOT CONVERTED|/.aws is left out",
 		},
 		"selectors that can overlap": {
@@ -226,7 +260,7 @@ func TestConversions(t *testing.T) {
 			want:      "NOT CONVERTED|values for zoneIDs",
 		},
 		"a role of one instance": {
-			manifests: deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{pod: "serviceAccountName: a"}) + accountWithRole("a") +
 				privateAWS,
 			want: "NOT CONVERTED|would use the identity of deployment/external-dns-a",
 		},
@@ -316,7 +350,7 @@ func TestConversions(t *testing.T) {
 func TestAnInvalidDeploymentIsNotSkipped(t *testing.T) {
 	for name, invalid := range map[string]string{
 		"a tab":        "---\napiVersion: apps/v1\nkind: Deployment\nspec:\n\treplicas: 1\n",
-		"a wrong type": deployment("b", memory, "env: text", "", ""),
+		"a wrong type": deployment("b", memory, extras{container: "env: text"}),
 	} {
 		got, err := converted(t, plain("a", memory)+invalid)
 		rejectsFile := err != nil && !errors.Is(err, Incomplete) && strings.Contains(err.Error(), "releases.yaml:")
@@ -392,7 +426,7 @@ func TestNestedMountsMoveTogether(t *testing.T) {
 			mounts += ", {name: inner, mountPath: /certs/ca}"
 			volumes += ", {name: inner, secret: {secretName: " + inner + "}}"
 		}
-		return deployment(name, flags, "volumeMounts: ["+mounts+"]", "", "volumes: ["+volumes+"]")
+		return deployment(name, flags, extras{container: "volumeMounts: [" + mounts + "]", pod: "volumes: [" + volumes + "]"})
 	}
 	first := instance("a", memory, "certs", "ca")
 	for name, c := range map[string]struct {

@@ -59,35 +59,39 @@ func (in *instance) secret(name string) (data map[string]string, found bool) {
 	return data, true
 }
 
-// inSecret returns the Secret key that holds the value of a flag or variable. If no Secret has it, a step asks the user to create a Secret.
-func (in *instance) inSecret(setting, value string) *corev1.EnvVarSource {
+// ensureSecret returns the Secret key that holds the value of a flag or variable. If no Secret has it, a step asks the user to create one.
+func (in *instance) ensureSecret(setting, value string) *corev1.EnvVarSource {
 	from := in.source(strings.Trim(value, "$()"))
 	isReference := value != "" && reference.FindString(value) == value
 	if isReference && from.SecretKeyRef != nil {
 		return from
 	}
-	if earlier := in.newSecrets[setting+"="+value]; earlier != "" && !reference.MatchString(value) {
+
+	// Instances with the same literal value share a Secret. The same $(NAME) can stand for different values.
+	assignment := setting + "=" + value
+	if earlier := in.newSecrets[assignment]; earlier != "" && !reference.MatchString(value) {
 		return secretKey(earlier, "value")
 	}
 
 	suffix := strings.ReplaceAll(strings.Trim(setting, "-_"), "_", "-")
 	name := "dns-" + in.name + "-" + strings.ToLower(suffix)
-	in.newSecrets[setting+"="+value] = name
+	in.newSecrets[assignment] = name
 	in.prepare("Put the value of %s of %s into a Secret:\nkubectl -n %s create secret generic %s --from-literal=value=…",
 		setting, in.object, in.instances[0].namespace, name)
 	return secretKey(name, "value")
 }
 
-// credentialFile removes a flag with a credential, and returns the file that has its value in the webhook's container, or "".
-func (in *instance) credentialFile(flag string) string {
+// takeCredential removes a flag with a credential, and returns the file that has its value in the webhook's container, or "".
+func (in *instance) takeCredential(flag string) string {
 	value := cmp.Or(in.flags[flag]...)
 	delete(in.flags, flag)
 	if value == "" {
 		return ""
 	}
-	return in.mountKey(in.inSecret(spelled(flag), value).SecretKeyRef)
+	return in.mountKey(in.ensureSecret(spelled(flag), value).SecretKeyRef)
 }
 
+// mountKey mounts a Secret in the webhook's container, and returns the file with the key's value.
 func (in *instance) mountKey(key *corev1.SecretKeySelector) string {
 	directory := "/etc/credentials/" + key.Name
 	in.values.add("secrets", tree{"secretName": key.Name, "mountPath": directory})
@@ -102,7 +106,7 @@ func (in *instance) printable(e corev1.EnvVar) corev1.EnvVar {
 	if harmlessName.MatchString(e.Name) && !hasCredential(e.Value) {
 		return e
 	}
-	return corev1.EnvVar{Name: e.Name, ValueFrom: in.inSecret(e.Name, e.Value)}
+	return corev1.EnvVar{Name: e.Name, ValueFrom: in.ensureSecret(e.Name, e.Value)}
 }
 
 func (in *instance) volume(mount corev1.VolumeMount) (found corev1.Volume) {
@@ -114,7 +118,8 @@ func (in *instance) volume(mount corev1.VolumeMount) (found corev1.Volume) {
 
 // convertIdentity returns the cloud identity of the instance's ServiceAccount. The new pod gets it, unless an identity is already set.
 func (in *instance) convertIdentity(setting, annotation string) string {
-	if in.account.Name == "" && in.Pod.ServiceAccountName != "" {
+	isAccountUnreadable := in.account.Name == "" && in.Pod.ServiceAccountName != ""
+	if isAccountUnreadable {
 		in.problem("Its ServiceAccount cannot be read. If that has the annotation %s, copy it to webhook.identity.%s.", annotation, setting)
 	}
 	identity := in.account.Annotations[annotation]

@@ -13,7 +13,8 @@ func TestNoCredentialIsPrinted(t *testing.T) {
 		asOneArgument := `"` + words + `"`
 		asSeparateArguments := `"` + strings.ReplaceAll(words, " ", `", "`) + `"`
 		for _, args := range []string{asOneArgument, asSeparateArguments} {
-			manifest := deployment("a", "--provider=webhook ARGS", "", `{name: webhook, image: unifi, args: ["ARGS"]}`, "")
+			// Both external-dns and its sidecar get the arguments, in place of the list item "ARGS".
+			manifest := deployment("a", "--provider=webhook ARGS", extras{sidecar: `{name: webhook, image: unifi, args: ["ARGS"]}`})
 			got, err := converted(t, strings.ReplaceAll(manifest, `"ARGS"`, args))
 			if strings.Contains(got, "HIDDEN") || !strings.Contains(got, "image:unifi") {
 				t.Errorf("%s: error %v:\n%s", args, err, got)

@@ -17,14 +17,7 @@ type scope struct {
 
 // readScope converts the flags that select zones and names.
 func (in *instance) readScope() (s scope) {
-	include, exclude := in.takeAll("domain-filter"), in.takeAll("exclude-domains")
-	s.filter.RegexInclude = in.take("regex-domain-filter")
-	s.filter.RegexExclude = in.take("regex-domain-exclusion")
-	if !s.isByRegex() {
-		s.filter.Include, s.filter.Exclude = canonicalDomains(include), canonicalDomains(exclude)
-	} else if len(include)+len(exclude) > 0 {
-		in.note("--domain-filter and --exclude-domains are left out, because external-dns ignores them beside a regular expression.")
-	}
+	s.filter = in.readDomainFilter()
 
 	family := in.cloud()
 	matchesParent := family == "aws" && in.takeSwitch("aws-zone-match-parent")
@@ -35,25 +28,44 @@ func (in *instance) readScope() (s scope) {
 	case "azure":
 		namedZones = in.takeAll("zone-name-filter")
 	}
+
 	isCloud := slices.Contains([]string{"aws", "azure", "google"}, family)
-	switch {
-	case isCloud && in.givenZones == nil:
+	if isCloud && in.givenZones == nil {
+		// With either flag, the domain filter selects names, whose zone can be a parent of its domains.
 		s.filter.ParentZones = matchesParent || namedZones != nil
 		in.note("Its view finds the zones at the service. For a fixed list instead, run convert with --zone=example.org for each zone.")
 		return s
-	case namedZones == nil || isCloud:
-		namedZones = zonesOf(s.filter.Include, in.givenZones)
 	}
 
+	usesRFC2136Zones := family == "rfc2136" && namedZones != nil
+	if !usesRFC2136Zones {
+		namedZones = zonesOf(s.filter.Include, in.givenZones)
+	}
 	if len(namedZones) == 0 {
 		in.problem("No --domain-filter names its zones. Run convert again with --zone=example.org for each zone.")
 	}
-	s.zones = []string{}
+	s.zones = []string{} // a fixed list, even if it stays empty
 	for _, zone := range namedZones {
 		s.zones = appendNew(s.zones, canonical(zone))
 	}
 	return s
 }
+
+func (in *instance) readDomainFilter() (filter zonesource.DomainFilter) {
+	include, exclude := in.takeAll("domain-filter"), in.takeAll("exclude-domains")
+	filter.RegexInclude = in.take("regex-domain-filter")
+	filter.RegexExclude = in.take("regex-domain-exclusion")
+	if filter.RegexInclude == "" && filter.RegexExclude == "" {
+		filter.Include, filter.Exclude = canonicalDomains(include), canonicalDomains(exclude)
+	} else if len(include)+len(exclude) > 0 {
+		in.note("--domain-filter and --exclude-domains are left out, because external-dns ignores them beside a regular expression.")
+	}
+	return filter
+}
+
+func (s scope) findsZonesAtService() bool { return s.zones == nil }
+
+func (s scope) includesAllDomains() bool { return s.domains() == nil }
 
 func (s scope) isByRegex() bool { return s.filter.RegexInclude != "" || s.filter.RegexExclude != "" }
 
@@ -61,7 +73,7 @@ func (s scope) isByRegex() bool { return s.filter.RegexInclude != "" || s.filter
 func (s scope) writeTo(view tree) {
 	filter := tree{}
 	exceedsFilter := func(zone string) bool { return !isWithin(zone, s.filter.Include) }
-	if s.zones == nil || slices.ContainsFunc(s.zones, exceedsFilter) {
+	if s.findsZonesAtService() || slices.ContainsFunc(s.zones, exceedsFilter) {
 		filter.set("include", s.filter.Include)
 	}
 	filter.set("exclude", s.filter.Exclude)
@@ -69,16 +81,17 @@ func (s scope) writeTo(view tree) {
 	filter.set("regexExclude", s.filter.RegexExclude)
 	filter.set("parentZones", s.filter.ParentZones)
 	view.set("zones", s.zones)
-	if s.zones == nil || len(filter) > 0 {
+	if s.findsZonesAtService() || len(filter) > 0 {
 		view["domainFilter"] = filter
 	}
 }
 
 // domains returns the domains that contain all names of the scope, or nil if any name can be in it.
 func (s scope) domains() (all []string) {
-	if s.zones == nil || s.filter.Include == nil {
-		return slices.Concat(s.zones, s.filter.Include)
+	if s.findsZonesAtService() || s.filter.Include == nil {
+		return slices.Concat(s.zones, s.filter.Include) // at most one of them is set
 	}
+	// Both limit the scope, so it has their intersection.
 	for _, domain := range slices.Concat(s.zones, s.filter.Include) {
 		if isWithin(domain, s.zones) && isWithin(domain, s.filter.Include) {
 			all = appendNew(all, domain)
@@ -89,23 +102,26 @@ func (s scope) domains() (all []string) {
 
 // contains reports whether the scope has a domain. The scope can still exclude subdomains.
 func (s scope) contains(domain string) bool {
-	isIncluded := s.domains() == nil || isWithin(domain, s.domains())
+	isIncluded := s.includesAllDomains() || isWithin(domain, s.domains())
 	return isIncluded && !isWithin(domain, s.filter.Exclude)
 }
 
 // mayShareZone reports whether two scopes at one service can have the same zone.
 func (s scope) mayShareZone(other scope) bool {
-	// reaches reports whether a zone of b can be in a zone of a, or be the same.
-	reaches := func(a, b scope) bool {
-		switch {
-		case a.zones != nil:
-			return slices.ContainsFunc(b.zones, func(zone string) bool { return isWithin(zone, a.zones) })
-		case a.domains() == nil && b.domains() == nil, a.filter.ParentZones:
-			return true
-		}
-		return slices.ContainsFunc(b.domains(), a.contains)
+	return s.mayContainZoneOf(other) || other.mayContainZoneOf(s)
+}
+
+// mayContainZoneOf reports whether a zone of the other scope can be a zone of s, or be below one.
+func (s scope) mayContainZoneOf(other scope) bool {
+	switch {
+	case !s.findsZonesAtService():
+		return slices.ContainsFunc(other.zones, func(zone string) bool { return isWithin(zone, s.zones) })
+	case s.filter.ParentZones: // its zones can be anywhere above its domains
+		return true
+	case s.includesAllDomains() && other.includesAllDomains():
+		return true
 	}
-	return reaches(s, other) || reaches(other, s)
+	return slices.ContainsFunc(other.domains(), s.contains)
 }
 
 // union returns the scope with the names of both. ok is false if no domain filter selects exactly those.
@@ -119,7 +135,7 @@ func (s scope) union(other scope) (both scope, ok bool) {
 
 	both.zones = appendNew(slices.Clone(s.zones), other.zones...)
 	both.filter.ParentZones = s.filter.ParentZones || other.filter.ParentZones
-	if s.domains() != nil && other.domains() != nil {
+	if !s.includesAllDomains() && !other.includesAllDomains() {
 		both.filter.Include = appendNew(s.domains(), other.domains()...)
 	}
 	for _, excluded := range slices.Concat(s.filter.Exclude, other.filter.Exclude) {
@@ -128,6 +144,7 @@ func (s scope) union(other scope) (both scope, ok bool) {
 		}
 	}
 
+	// An exclusion of one scope, such as a.org, would also remove a domain that the other one includes, such as x.a.org.
 	isLost := func(domain string) bool {
 		isInEither := s.contains(domain) || other.contains(domain)
 		return isInEither && !both.contains(domain)

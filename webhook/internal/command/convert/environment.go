@@ -25,7 +25,8 @@ func (in *instance) cloud() string {
 	return family
 }
 
-// convertEnvironment gives the webhook's container the files and variables of the instance.
+// convertEnvironment gives the webhook's container the files and variables of the instance. All views share that container,
+// so a file is moved to /views/NAME if an earlier instance has another file at its path.
 func (in *instance) convertEnvironment() {
 	in.hasOwnBackend = true
 	in.convertMounts()
@@ -56,30 +57,36 @@ func (in *instance) convertMounts() {
 
 func (in *instance) convertVariables() {
 	for _, e := range in.env {
-		file := in.pathIn(e)
-		other := in.otherReaderOf(e, file)
-		if moved := in.pathInWebhook(file); moved != file {
-			e = corev1.EnvVar{Name: e.Name, Value: moved}
-		}
-		earlier, exists := in.webhookEnv[e.Name]
-		switch {
-		case !neededVariable.MatchString(e.Name):
-			in.note("The variable %s is not needed.", e.Name)
-		case other != nil:
-			in.problem("%s differs from %s, and is left out, because all views would read it. "+
-				"Set it in the backend of the instance's view (docs/configuration.md).", e.Name, other.object)
-		case isFileVariable(e) && reference.MatchString(file) && in.hasMovedFiles():
-			in.problem("The path in %s cannot be read, and may lead to the file of another instance. "+
-				"Write the path itself into the variable, and run convert again.", e.Name)
-		case !exists:
-			in.webhookEnv[e.Name] = e
-			in.values.add("webhook.env", in.printable(e))
-		case !reflect.DeepEqual(e, earlier):
-			in.problem("%s differs from an earlier instance. Set it in the backend of the instance's view (docs/configuration.md).", e.Name)
-		}
+		in.convertVariable(e)
 	}
 	if len(in.Container.EnvFrom) > 0 {
 		in.problem("The objects of its envFrom cannot be read, and may have flags or credentials. Convert the Deployment in the cluster.")
+	}
+}
+
+// convertVariable gives a variable to the webhook's container, unless the backend does not need it, or it conflicts with another instance.
+func (in *instance) convertVariable(e corev1.EnvVar) {
+	file := in.pathIn(e) // any value may be the path of a mounted file
+	isPathUnresolved := isFileVariable(e) && reference.MatchString(file)
+	unintendedReader := in.unintendedReaderOf(e, file)
+	if moved := in.pathInWebhook(file); moved != file {
+		e = corev1.EnvVar{Name: e.Name, Value: moved}
+	}
+	earlier, exists := in.webhookEnv[e.Name]
+	switch {
+	case !neededVariable.MatchString(e.Name):
+		in.note("The variable %s is not needed.", e.Name)
+	case unintendedReader != nil:
+		in.problem("%s differs from %s, and is left out, because all views would read it. "+
+			"Set it in the backend of the instance's view (docs/configuration.md).", e.Name, unintendedReader.object)
+	case isPathUnresolved && in.hasMovedFiles():
+		in.problem("The path in %s cannot be read, and may lead to the file of another instance. "+
+			"Write the path itself into the variable, and run convert again.", e.Name)
+	case !exists:
+		in.webhookEnv[e.Name] = e
+		in.values.add("webhook.env", in.printable(e))
+	case !reflect.DeepEqual(e, earlier):
+		in.problem("%s differs from an earlier instance. Set it in the backend of the instance's view (docs/configuration.md).", e.Name)
 	}
 }
 
@@ -99,8 +106,9 @@ func (in *instance) hasMovedFiles() bool {
 	return slices.ContainsFunc(in.Container.VolumeMounts, isMoved)
 }
 
-// otherReaderOf returns an instance that lacks a variable, and whose backend would take credentials from it, or nil.
-func (in *instance) otherReaderOf(e corev1.EnvVar, file string) *instance {
+// unintendedReaderOf returns an instance whose backend would take credentials from a variable, such as an AWS instance for AWS_PROFILE,
+// although it does not have the same value, or the same file at that path. It returns nil if there is none.
+func (in *instance) unintendedReaderOf(e corev1.EnvVar, file string) *instance {
 	for _, other := range in.instances {
 		readsVariable := strings.HasPrefix(e.Name, strings.ToUpper(other.cloud())+"_") && !regionVariable.MatchString(e.Name)
 		if !readsVariable {
@@ -188,21 +196,30 @@ func (in *instance) readFile(name string) string {
 		return ""
 	}
 	for _, source := range objectsIn(&file.volume) {
-		key := file.path
-		if i := slices.IndexFunc(source.items, func(item corev1.KeyToPath) bool { return path.Clean(item.Path) == key }); i >= 0 {
-			key = source.items[i].Key
-		}
-		var data map[string]string
-		if source.kind == "Secret" {
-			data, _ = in.secret(*source.name)
-		} else {
-			var configMap corev1.ConfigMap
-			in.get(source.kind, *source.name, &configMap)
-			data = configMap.Data
-		}
-		if content, found := data[key]; found {
+		if content, found := in.dataOf(source)[source.keyAt(file.path)]; found {
 			return content
 		}
 	}
 	return ""
+}
+
+// dataOf returns the data of a Secret or ConfigMap. An unreadable one has none.
+func (in *instance) dataOf(source objectReference) map[string]string {
+	if source.kind == "Secret" {
+		data, _ := in.secret(*source.name)
+		return data
+	}
+	var configMap corev1.ConfigMap
+	in.get(source.kind, *source.name, &configMap)
+	return configMap.Data
+}
+
+// keyAt returns the key of the object that is at a path of its volume. A file has the name of its key, unless an item renames it.
+func (r objectReference) keyAt(pathInVolume string) string {
+	for _, item := range r.items {
+		if path.Clean(item.Path) == pathInVolume {
+			return item.Key
+		}
+	}
+	return pathInVolume
 }

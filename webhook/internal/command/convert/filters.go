@@ -10,13 +10,13 @@ import (
 
 // convertFilters sets the matches and the action for the rules of the instance, and the addresses and the TTL of its view.
 func (in *instance) convertFilters(view tree) {
-	match := tree{}
+	forAllKinds := tree{}
 	in.matches = in.matchesByKind()
 	in.action = tree{"action": "keep"}
-	in.convertRanges(view, match)
-	match.set("namespaces", split(in.takeAll("namespace")))
-	match.set("labelFilter", in.take("label-filter"))
-	match.set("annotationFilter", in.take("annotation-filter"))
+	in.convertRanges(view, forAllKinds)
+	forAllKinds.set("namespaces", split(in.takeAll("namespace")))
+	forAllKinds.set("labelFilter", in.take("label-filter"))
+	forAllKinds.set("annotationFilter", in.take("annotation-filter"))
 	view.set("ttl", in.take("min-ttl")) // in spite of its name, it only applies to records without a TTL
 
 	// Before v0.18, external-dns always forces the default targets.
@@ -25,8 +25,8 @@ func (in *instance) convertFilters(view tree) {
 		in.values.set("config.targets."+in.name+".static", in.takeAll("default-targets"))
 		in.action = tree{"action": "rewrite", "target": in.name}
 	}
-	for _, ofKinds := range in.matches {
-		maps.Copy(ofKinds, match)
+	for _, match := range in.matches {
+		maps.Copy(match, forAllKinds)
 	}
 }
 
@@ -44,9 +44,9 @@ func (in *instance) matchesByKind() []tree {
 	byFamily := map[string]tree{"ingress": ingresses, "service": services, "gateway": routes}
 	for _, source := range in.sources {
 		family, _, _ := strings.Cut(source, "-")
-		match := byFamily[family]
-		if len(match) == 0 {
-			match = others
+		match := others
+		if hasOwnFilter := len(byFamily[family]) > 0; hasOwnFilter {
+			match = byFamily[family]
 		}
 		for _, kind := range in.kindsOf(source) {
 			match.add("kinds", kind)
@@ -55,9 +55,11 @@ func (in *instance) matchesByKind() []tree {
 	return slices.DeleteFunc([]tree{ingresses, routes, services, others}, func(match tree) bool { return match["kinds"] == nil })
 }
 
+// convertRanges sets the view's addresses to the included ranges, or else to all addresses, without the excluded ranges.
 func (in *instance) convertRanges(view, match tree) {
-	included, excluded := in.ranges("target-net-filter"), in.ranges("exclude-target-net")
-	if in.Before(24) { // releases before v0.24 also exclude CNAMEs
+	included, excluded := in.takeRanges("target-net-filter"), in.takeRanges("exclude-target-net")
+	// Before v0.24, --target-net-filter also excludes CNAMEs, so the rules only match objects with an included address.
+	if in.Before(24) {
 		match.set("targetCIDRs", included)
 	}
 	if included == nil && excluded != nil {
@@ -72,7 +74,7 @@ func (in *instance) convertRanges(view, match tree) {
 	}
 }
 
-func (in *instance) ranges(flag string) (all []netip.Prefix) {
+func (in *instance) takeRanges(flag string) (all []netip.Prefix) {
 	for _, text := range in.takeAll(flag) {
 		if p, err := netip.ParsePrefix(text); err != nil {
 			in.note("--%s=%s is not an address range, so external-dns ignores it.", flag, text)

@@ -15,42 +15,59 @@ import (
 // reference matches $(NAME) in a flag: a variable whose value is in another object, such as a Secret.
 var reference = regexp.MustCompile(`\$\(([\w.-]+)\)`)
 
-// readFlags sets flags and env. It expands each readable envFrom into its variables, because they may set flags.
+// readFlags sets in.flags, and leaves the variables that provide no flag in in.env.
 func (in *instance) readFlags() {
 	c := in.Container
-	c.EnvFrom = slices.DeleteFunc(c.EnvFrom, func(from corev1.EnvFromSource) bool {
-		data, found := in.data(from)
-		for _, key := range slices.Sorted(maps.Keys(data)) {
-			if !slices.ContainsFunc(c.Env, named(from.Prefix+key)) {
-				c.Env = append(c.Env, corev1.EnvVar{Name: from.Prefix + key, ValueFrom: keyOf(from, key)})
-			}
-		}
-		return found // an expanded envFrom is removed
-	})
+	in.expandEnvFrom(c)
 
-	// The pod is read again, now with the expanded variables.
+	// The expanded variables may set flags, so the pod is read again. RunningIn does not know its metadata.
 	metadata := in.Metadata
 	in.Running = externaldns.RunningIn(in.Pod)
-	in.env = slices.Clone(c.Env)
 	in.Metadata = metadata
+
 	in.flags = externaldns.ChangedFlags(slices.Concat(in.Flags, in.Unknown))
-	for _, e := range c.Env { // these providers have variables instead of flags
-		if strings.HasPrefix(e.Name, "ETCD_") || strings.HasPrefix(e.Name, "GANDI_") || e.Name == "GOOGLE_APPLICATION_CREDENTIALS" {
+	for _, e := range c.Env {
+		if isProviderSetting(e.Name) {
 			in.flags[e.Name] = []string{cmp.Or(e.Value, "$("+e.Name+")")}
 		}
 	}
 
-	inArgs := strings.Join(slices.Concat(c.Command, c.Args), " ")
-	in.env = slices.DeleteFunc(in.env, func(e corev1.EnvVar) bool {
-		return in.flags[e.Name] != nil || strings.HasPrefix(e.Name, "EXTERNAL_DNS_") || strings.Contains(inArgs, "$("+e.Name+")")
-	})
+	commandLine := strings.Join(slices.Concat(c.Command, c.Args), " ")
+	providesFlag := func(e corev1.EnvVar) bool {
+		return in.flags[e.Name] != nil || strings.HasPrefix(e.Name, "EXTERNAL_DNS_") || strings.Contains(commandLine, "$("+e.Name+")")
+	}
+	in.env = slices.DeleteFunc(slices.Clone(c.Env), providesFlag)
+}
+
+// expandEnvFrom replaces each readable envFrom of a container by one variable for each of its keys. Existing variables take precedence.
+func (in *instance) expandEnvFrom(c *corev1.Container) {
+	unreadable := c.EnvFrom[:0]
+	for _, from := range c.EnvFrom {
+		data, isReadable := in.readEnvFrom(from)
+		for _, key := range slices.Sorted(maps.Keys(data)) {
+			name := from.Prefix + key
+			if !slices.ContainsFunc(c.Env, named(name)) {
+				c.Env = append(c.Env, corev1.EnvVar{Name: name, ValueFrom: keyOf(from, key)})
+			}
+		}
+		if !isReadable {
+			unreadable = append(unreadable, from)
+		}
+	}
+	c.EnvFrom = unreadable
+}
+
+// isProviderSetting reports whether a provider reads a variable instead of a flag. Such a variable is converted like a flag.
+func isProviderSetting(variable string) bool {
+	return strings.HasPrefix(variable, "ETCD_") || strings.HasPrefix(variable, "GANDI_") || variable == "GOOGLE_APPLICATION_CREDENTIALS"
 }
 
 // selectingFlags returns the flags that determine which objects and names the instance publishes.
 func (in *instance) selectingFlags() (args []string) {
 	withoutFilters := externaldns.WithoutFilters(in.Flags)
 	for _, flag := range in.remainingFlags() {
-		if externaldns.HasFlag(in.Flags, flag) && !externaldns.HasFlag(withoutFilters, flag) {
+		isFilter := externaldns.HasFlag(in.Flags, flag) && !externaldns.HasFlag(withoutFilters, flag)
+		if isFilter {
 			args = append(args, externaldns.FormatFlag(flag, in.peek(flag))...)
 		}
 	}
@@ -70,13 +87,17 @@ func keyOf(from corev1.EnvFromSource, key string) *corev1.EnvVarSource {
 	}
 }
 
-func (in *instance) data(from corev1.EnvFromSource) (data map[string]string, found bool) {
-	if from.SecretRef != nil {
+// readEnvFrom returns the data of the Secret or ConfigMap that an envFrom names.
+func (in *instance) readEnvFrom(from corev1.EnvFromSource) (data map[string]string, isReadable bool) {
+	switch {
+	case from.SecretRef != nil:
 		return in.secret(from.SecretRef.Name)
+	case from.ConfigMapRef != nil:
+		var configMap corev1.ConfigMap
+		isReadable = in.get("ConfigMap", from.ConfigMapRef.Name, &configMap)
+		return configMap.Data, isReadable
 	}
-	var configMap corev1.ConfigMap
-	found = from.ConfigMapRef == nil || in.get("ConfigMap", from.ConfigMapRef.Name, &configMap)
-	return configMap.Data, found
+	return nil, true // it names no object, so nothing is missing
 }
 
 // source returns where the value of a variable is. It is empty if that is unknown.
@@ -84,7 +105,7 @@ func (in *instance) source(variable string) *corev1.EnvVarSource {
 	if i := slices.IndexFunc(in.Container.Env, named(variable)); i >= 0 {
 		return cmp.Or(in.Container.Env[i].ValueFrom, &corev1.EnvVarSource{})
 	}
-	if from := in.Container.EnvFrom; len(from) == 1 {
+	if from := in.Container.EnvFrom; len(from) == 1 { // the variable can only be in this unreadable object
 		return keyOf(from[0], strings.TrimPrefix(variable, from[0].Prefix))
 	}
 	return &corev1.EnvVarSource{}

@@ -35,7 +35,10 @@ func (in *instance) convertPod() {
 	in.convertMetadata("podAnnotations", func(owner *instance) map[string]string { return owner.Metadata.Annotations })
 	in.convertMetadata("serviceAccount.labels", func(owner *instance) map[string]string { return owner.account.Labels })
 	in.convertMetadata("serviceAccount.annotations", func(owner *instance) map[string]string { return owner.account.Annotations })
+	in.reportUnconvertedPodSettings()
+}
 
+func (in *instance) reportUnconvertedPodSettings() {
 	if unused := in.unusedPodSettings(); unused != nil {
 		in.note("These parts of its pod are left out: %s.", strings.Join(unused, ", "))
 	}
@@ -65,23 +68,24 @@ func (in *instance) scheduling() tree {
 
 // convertMetadata adds labels or annotations to a value of the chart, unless they would give one instance's identity to another.
 func (in *instance) convertMetadata(path string, read func(*instance) map[string]string) {
-	converted, _ := in.values.get(path).(map[string]string)
-	if converted == nil {
+	converted, isSetByEarlierInstance := in.values.get(path).(map[string]string)
+	if !isSetByEarlierInstance {
 		converted = map[string]string{}
 	}
 	var unused []string
 	for _, key := range slices.Sorted(maps.Keys(read(in))) {
 		value := read(in)[key]
-		hasOtherIdentity := func(other *instance) bool { return other.cloud() == in.cloud() && read(other)[key] != value }
+		hasOtherValueInSameCloud := func(other *instance) bool { return other.cloud() == in.cloud() && read(other)[key] != value }
 		earlier, exists := converted[key]
 		conflicts := exists && earlier != value
+		differsBetweenInstances := conflicts || slices.ContainsFunc(in.instances, hasOtherValueInSameCloud)
 		switch {
 		case ofIdentity.MatchString(key) && in.values["identity"] != nil: // the chart sets it
 		case ofOldRelease.MatchString(key):
 			unused = append(unused, key)
 		case isCredential(key), hasCredential(value):
 			in.problem("%s may contain a credential, and is not printed. Add it to webhook.%s.", key, path)
-		case mayBeIdentity.MatchString(key) && (conflicts || slices.ContainsFunc(in.instances, hasOtherIdentity)):
+		case mayBeIdentity.MatchString(key) && differsBetweenInstances:
 			in.problem("%s is left out, because it would apply to the views of other instances, too. Therefore %s.", key, ownRelease)
 		case conflicts:
 			unused = append(unused, key)
@@ -139,7 +143,23 @@ func (in *instance) sharedDirectory(other corev1.Container) string {
 
 // convertResources gives the new external-dns the sum of the instances' resources. Helm adds the chart's defaults for missing ones.
 func (c *conversion) convertResources() {
-	requests, limits := corev1.ResourceList{}, corev1.ResourceList{}
+	requests, limits := c.sumResources()
+	const gibibyte = 1 << 30
+	if memory := *requests.Memory(); memory.Value() > gibibyte && limits.Memory().IsZero() {
+		// Without a limit, the chart's default would apply, which could be lower than the request.
+		const limitPerRequest = 2
+		memory.Mul(limitPerRequest)
+		limits[corev1.ResourceMemory] = memory
+	}
+	if len(requests) > 0 {
+		c.values.set("externalDNS.resources", corev1.ResourceRequirements{Requests: requests, Limits: limits})
+		c.notes = append(c.notes, "The resources are only those of external-dns. For large zones, also raise webhook.webhook.resources.")
+	}
+}
+
+// sumResources adds up the resources of all instances. A resource only has a limit if every instance limits it.
+func (c *conversion) sumResources() (requests, limits corev1.ResourceList) {
+	requests, limits = corev1.ResourceList{}, corev1.ResourceList{}
 	addTo := func(sum, more corev1.ResourceList) {
 		for name, quantity := range more {
 			total := sum[name]
@@ -161,15 +181,5 @@ func (c *conversion) convertResources() {
 			delete(limits, name)
 		}
 	}
-
-	const gibibyte = 1 << 30
-	if memory := *requests.Memory(); memory.Value() > gibibyte && limits.Memory().IsZero() { // the chart's limit could be lower
-		const limitPerRequest = 2
-		memory.Mul(limitPerRequest)
-		limits[corev1.ResourceMemory] = memory
-	}
-	if len(requests) > 0 {
-		c.values.set("externalDNS.resources", corev1.ResourceRequirements{Requests: requests, Limits: limits})
-		c.notes = append(c.notes, "The resources are only those of external-dns. For large zones, also raise webhook.webhook.resources.")
-	}
+	return requests, limits
 }

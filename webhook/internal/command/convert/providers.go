@@ -22,45 +22,52 @@ func (in *instance) servedByExternalDNS() bool {
 	return slices.Contains(strings.Fields(names), in.provider)
 }
 
-// providerOfExternalDNS adds the instance's provider to the chart's providers, and returns the settings of backend chain.
-func (in *instance) providerOfExternalDNS() tree {
+// convertBuiltInProvider adds the instance's provider to the chart's providers, and returns the settings of backend chain.
+func (in *instance) convertBuiltInProvider() tree {
 	if !in.servedByExternalDNS() {
 		in.problem("The chart has no --provider=%s. Use the service's webhook (docs/backends/services.md).", in.provider)
 	}
-	p := in.providerEntry(in.Container, in.env)
+	entry := in.providerEntry(in.Container, in.env)
 	prefix := regexp.QuoteMeta(strings.Replace(in.provider, "alibabacloud", "alibaba", 1))
 	for _, flag := range in.flagsMatching("^(" + prefix + "|tls|zone|batch)-") {
-		values := in.flags[flag]
-		args := externaldns.FormatFlag(flag, values)
-		switch {
-		case args == nil && values != nil:
-			in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.providers.%s.args.", flag, in.provider)
-		case isCredential(flag) || slices.ContainsFunc(values, hasCredential):
-			p.add("env", corev1.EnvVar{Name: variableOf(flag), ValueFrom: in.inSecret("--"+flag, values[0])})
-		default:
-			for _, arg := range args {
-				p.add("args", arg)
-			}
-			for _, e := range in.Container.Env {
-				if strings.Contains(strings.Join(args, " "), "$("+e.Name+")") {
-					p.add("env", e)
-				}
-			}
-		}
+		in.addProviderFlag(entry, flag)
 		delete(in.flags, flag)
 	}
-	return tree{"provider": in.addProvider(p)}
+	return tree{"provider": in.addProvider(entry)}
+}
+
+// addProviderFlag adds a flag to an entry of the chart's providers, with the variables that it refers to. A credential goes into a Secret.
+func (in *instance) addProviderFlag(entry tree, flag string) {
+	values := in.flags[flag]
+	args := externaldns.FormatFlag(flag, values)
+	if isUnknown := args == nil && values != nil; isUnknown {
+		in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.providers.%s.args.", flag, in.provider)
+		return
+	}
+	if isCredential(flag) || slices.ContainsFunc(values, hasCredential) {
+		entry.add("env", corev1.EnvVar{Name: variableOf(flag), ValueFrom: in.ensureSecret("--"+flag, values[0])})
+		return
+	}
+
+	for _, arg := range args {
+		entry.add("args", arg)
+	}
+	for _, e := range in.Container.Env {
+		if strings.Contains(strings.Join(args, " "), "$("+e.Name+")") {
+			entry.add("env", e)
+		}
+	}
 }
 
 // addProvider adds one of external-dns's providers to the values, and returns its name. Instances with the same settings share it.
-func (in *instance) addProvider(p tree) (name string) {
-	in.providerSettings = maps.Clone(p)
+func (in *instance) addProvider(entry tree) (name string) {
+	in.providerSettings = maps.Clone(entry)
 	hasProvider := func(other *instance) bool { return other.providerSettings != nil }
 	first := in.instances[slices.IndexFunc(in.instances, hasProvider)]
 	switch {
 	case first == in:
-		in.values.set("providers."+in.provider, p)
-	case first.provider != in.provider || !reflect.DeepEqual(first.providerSettings, p):
+		in.values.set("providers."+in.provider, entry)
+	case first.provider != in.provider || !reflect.DeepEqual(first.providerSettings, entry):
 		in.problem("--provider=%s: a release can have only one of external-dns's providers, with one set of flags and credentials, so %s.",
 			in.provider, ownRelease)
 		return "missing-" + in.provider // the chart refuses this, so that the view cannot use the other instance's credentials
@@ -73,27 +80,28 @@ func (in *instance) addProvider(p tree) (name string) {
 
 // providerEntry returns an entry of the chart's providers with the variables and files of a container.
 func (in *instance) providerEntry(c *corev1.Container, env []corev1.EnvVar) tree {
-	p := tree{}
-	p.set("envFrom", c.EnvFrom)
+	entry := tree{}
+	entry.set("envFrom", c.EnvFrom)
 	for _, e := range env {
-		p.add("env", in.printable(e))
+		entry.add("env", in.printable(e))
 	}
 	for _, mount := range c.VolumeMounts {
+		isUnneeded := c == in.Container && mount.MountPath == "/tmp" // external-dns writes no files
 		if secret := in.volume(mount).Secret; secret != nil && mount.SubPath == "" {
-			entry := tree{"secretName": secret.SecretName, "mountPath": mount.MountPath}
-			entry.set("items", secret.Items)
-			p.add("secrets", entry)
-		} else if c != in.Container || mount.MountPath != "/tmp" { // external-dns writes no files
+			mounted := tree{"secretName": secret.SecretName, "mountPath": mount.MountPath}
+			mounted.set("items", secret.Items)
+			entry.add("secrets", mounted)
+		} else if !isUnneeded {
 			in.problem("A provider can only mount whole Secrets. If it needs %s, add one to its secrets in webhook.providers.", mount.MountPath)
 		}
 	}
-	return p
+	return entry
 }
 
-// otherWebhook adds the instance's sidecar to the chart's providers, and returns the settings of backend chain.
-func (in *instance) otherWebhook() tree {
+// convertSidecar adds the instance's sidecar to the chart's providers, and returns the settings of backend chain.
+func (in *instance) convertSidecar() tree {
 	c := in.Sidecar()
-	port := in.WebhookURL().Port()
+	oldPort := in.WebhookURL().Port()
 	if c == nil {
 		return tree{"url": in.take("webhook-provider-url")}
 	}
@@ -103,38 +111,51 @@ func (in *instance) otherWebhook() tree {
 		c.Args = nil
 	}
 
-	// All providers run in one pod, so each needs its own ports.
+	port := in.assignPorts(c, oldPort)
+	entry := in.providerEntry(c, c.Env)
+	entry["image"] = c.Image
+	entry["port"] = json.Number(port)
+	in.addSidecarFlags(entry, c.Args)
+	in.values.set("providers."+in.name, entry)
+	return tree{"provider": in.name}
+}
+
+// assignPorts gives a sidecar its own ports, because all providers run in one pod. It gets the port at which the sidecar has served the
+// webhook protocol, and returns the new one.
+func (in *instance) assignPorts(c *corev1.Container, port string) string {
 	const defaultPort, firstFreePort, firstHealthPort = "8888", 8889, 8081
 	position := slices.Index(in.instances, in)
-	protocol, health := portSettings(c.Image)
+	protocolSetting, healthSetting := portSettings(c.Image)
 	defaultMayBeTaken := position > 0 || slices.ContainsFunc(in.instances, (*instance).servedByExternalDNS)
 	if defaultMayBeTaken || port != defaultPort {
 		port = strconv.Itoa(firstFreePort + position)
-		setPort(c, cmp.Or(protocol, "SERVER_PORT="), port)
+		setPort(c, cmp.Or(protocolSetting, "SERVER_PORT="), port)
 	}
-	if health != "" {
-		setPort(c, health, strconv.Itoa(firstHealthPort+position))
+	if healthSetting != "" {
+		setPort(c, healthSetting, strconv.Itoa(firstHealthPort+position))
 	}
-	if protocol == "" || c.Command != nil {
+	isUnknownImage := protocolSetting == ""
+	if isUnknownImage || c.Command != nil {
 		in.problem("Check that webhook.providers.%s needs no command, listens on port %s, and does not need port 8080.", in.name, port)
 	}
+	return port
+}
 
-	p := in.providerEntry(c, c.Env)
-	p["image"] = c.Image
-	p["port"] = json.Number(port)
-	flags := externaldns.AllFlags(c.Args)
+// addSidecarFlags adds flags to an entry of the chart's providers. A value that may be a credential is passed in a variable from a Secret,
+// as in --pw=$(pw0).
+func (in *instance) addSidecarFlags(entry tree, args []string) {
+	flags := externaldns.AllFlags(args)
 	for _, flag := range slices.Sorted(maps.Keys(flags)) {
 		for i, value := range flags[flag] {
-			if e := in.printable(corev1.EnvVar{Name: flag, Value: value}); e.ValueFrom != nil {
-				e.Name = fmt.Sprint(flag, i)
-				value = "$(" + e.Name + ")"
-				p.add("env", e)
+			variable := in.printable(corev1.EnvVar{Name: flag, Value: value})
+			if isInSecret := variable.ValueFrom != nil; isInSecret {
+				variable.Name = fmt.Sprint(flag, i)
+				value = "$(" + variable.Name + ")"
+				entry.add("env", variable)
 			}
-			p.add("args", "--"+flag+strings.TrimSuffix("="+value, "=true")) // a switch has no value
+			entry.add("args", "--"+flag+strings.TrimSuffix("="+value, "=true")) // a switch has no value
 		}
 	}
-	in.values.set("providers."+in.name, p)
-	return tree{"provider": in.name}
 }
 
 // portSettings returns the flags or variables that set the ports of a known webhook image. The caller appends the port number.

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
-// noAdvice lets merge accept different values without reporting a problem.
+// noAdvice lets takeFromAll accept different values without reporting a problem.
 const noAdvice = ""
 
 const ownRelease = "convert this instance alone, for a release of its own"
@@ -44,10 +44,20 @@ func (c *conversion) convertSharedSettings() {
 		}
 	}
 	c.convertOwnership(dns)
-	registries := c.merge("registry", "The values have the first one. Unless that suits both DNS services", "txt")
+	registries := c.takeFromAll("registry", "The values have the first one. Unless that suits both DNS services", "txt")
 	dns.set("registry", registries[0])
 
-	policies := c.merge("policy", "The values have the one that changes least. If that is not enough", "sync")
+	c.convertPolicy(dns)
+	c.convertRecordTypes(dns)
+	c.convertAnnotationPrefixes(dns)
+	dns.set("eventsEmit", c.takeFromAll("events-emit", noAdvice))
+	dns.set("gateway.listenerSets", slices.Contains(c.takeFromAll("gateway-listener-sets", noAdvice), "true"))
+	dns.set("ingressClasses", c.ingressClasses())
+	c.convertSharedFilters(dns)
+}
+
+func (c *conversion) convertPolicy(dns tree) {
+	policies := c.takeFromAll("policy", "The values have the one that changes least. If that is not enough", "sync")
 	// Each of these policies changes less than the one before, so the last match wins.
 	for _, policy := range []string{"sync", "upsert-only", "create-only"} {
 		if slices.Contains(policies, policy) {
@@ -55,18 +65,15 @@ func (c *conversion) convertSharedSettings() {
 		}
 	}
 	c.planFlags = append(c.planFlags, fmt.Sprint("--policy=", dns["policy"]))
+}
 
-	types := c.merge("managed-record-types", "The values have all types. If a view must not get them", "A", "AAAA", "CNAME")
-	if !slices.Equal(types, []string{"A", "AAAA", "CNAME"}) {
+func (c *conversion) convertRecordTypes(dns tree) {
+	defaultTypes := []string{"A", "AAAA", "CNAME"}
+	types := c.takeFromAll("managed-record-types", "The values have all types. If a view must not get them", defaultTypes...)
+	if !slices.Equal(types, defaultTypes) {
 		dns.set("managedRecordTypes", types)
 		c.planFlags = append(c.planFlags, externaldns.FormatFlag("managed-record-types", types)...)
 	}
-
-	c.convertAnnotationPrefixes(dns)
-	dns.set("eventsEmit", c.merge("events-emit", noAdvice))
-	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", noAdvice), "true"))
-	dns.set("ingressClasses", c.ingressClasses())
-	c.convertSharedFilters(dns)
 }
 
 // convertOwnership reads the ownershipFlags of all instances. The new external-dns gets those of the first one.
@@ -93,7 +100,7 @@ func (c *conversion) convertSharedFilters(dns tree) {
 	filters := map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"}
 	for _, flag := range slices.Sorted(maps.Keys(filters)) {
 		if c.otherWithDifferentFlag(first, flag) == nil && first.filterFitsChart(flag) {
-			dns.set(filters[flag], cmp.Or(c.merge(flag, noAdvice)...))
+			dns.set(filters[flag], cmp.Or(c.takeFromAll(flag, noAdvice)...))
 		} else {
 			c.supportFilterInRules(flag)
 		}
@@ -117,8 +124,9 @@ func (c *conversion) ingressClasses() (all []string) {
 	return all
 }
 
-// merge removes a flag from all instances, and returns all its values. Unless advice is empty, differing values are reported as a problem.
-func (c *conversion) merge(flag, advice string, defaults ...string) (all []string) {
+// takeFromAll removes a flag from all instances, and returns all its values. An instance without the flag contributes the defaults.
+// Differing values are reported as a problem, in which ownRelease completes the last sentence of advice.
+func (c *conversion) takeFromAll(flag, advice string, defaults ...string) (all []string) {
 	for _, in := range c.instances {
 		values := slices.Sorted(slices.Values(in.takeAll(flag)))
 		if values == nil {
@@ -135,16 +143,19 @@ func (c *conversion) merge(flag, advice string, defaults ...string) (all []strin
 }
 
 func (c *conversion) convertAnnotationPrefixes(dns tree) {
+	// Flags has the default prefix of a known release, too. An unknown release may read either standard prefix.
 	lacksPrefixFlag := func(in *instance) bool { return !externaldns.HasFlag(in.Flags, "annotation-prefix") }
 	hasUnknownPrefix := slices.ContainsFunc(c.instances, lacksPrefixFlag)
-	prefixes := c.merge("annotation-prefix", noAdvice, externaldns.Prefix)
-	if slices.Contains(c.merge(externaldns.LegacyPrefixFlag, noAdvice), "true") || hasUnknownPrefix {
+	prefixes := c.takeFromAll("annotation-prefix", noAdvice, externaldns.Prefix)
+	readsLegacyPrefix := slices.Contains(c.takeFromAll(externaldns.LegacyPrefixFlag, noAdvice), "true")
+	if readsLegacyPrefix || hasUnknownPrefix {
 		prefixes = append(prefixes, externaldns.AlphaPrefix)
 	}
+	isCustom := func(p string) bool { return p != externaldns.Prefix && p != externaldns.AlphaPrefix }
 	switch {
 	case len(prefixes) == 1:
 		dns.set("annotationPrefix", prefixes[0])
-	case slices.ContainsFunc(prefixes, func(p string) bool { return p != externaldns.Prefix && p != externaldns.AlphaPrefix }):
+	case slices.ContainsFunc(prefixes, isCustom):
 		c.problems = append(c.problems, "--annotation-prefix is "+strings.Join(prefixes, " and ")+", but applies to all views. "+
 			"Give the objects one prefix and the annotation webhook-view, or convert each instance alone, for a release of its own.")
 	default:
@@ -154,10 +165,10 @@ func (c *conversion) convertAnnotationPrefixes(dns tree) {
 
 // otherWithDifferentFlag returns another instance that the flag applies to and that has a different value for it, or nil.
 func (c *conversion) otherWithDifferentFlag(in *instance, flag string) *instance {
-	// A flag whose name has none of these sources applies to all instances.
+	// --ignore-ingress-tls-spec, for example, only applies to instances with the source ingress. Flags that name no source apply to all.
 	source := regexp.MustCompile(`ingress|service|traefik|crd|gateway|pod|openshift|gloo`).FindString(flag)
 	for _, other := range c.instances {
-		flagApplies := strings.Contains(strings.Join(other.sources, " "), source)
+		flagApplies := source == "" || strings.Contains(strings.Join(other.sources, " "), source)
 		if flagApplies && !slices.Equal(other.peek(flag), in.peek(flag)) {
 			return other
 		}
@@ -168,35 +179,42 @@ func (c *conversion) otherWithDifferentFlag(in *instance, flag string) *instance
 // convertRemainingFlags passes flags on to the new external-dns, or reports them.
 func (c *conversion) convertRemainingFlags() {
 	for _, in := range c.instances {
-		var unused []string
-		for _, flag := range in.flagsMatching(unneededFlags + "|" + providerFlags) {
-			unused = append(unused, spelled(flag))
-			delete(in.flags, flag)
-		}
-		if unused != nil {
-			in.note("These flags are left out, because they have no effect on records here: %s.", strings.Join(unused, ", "))
-		}
-
+		in.dropUnneededFlags()
 		for _, flag := range in.remainingFlags() {
-			other := c.otherWithDifferentFlag(in, flag)
-			switch {
-			case externaldns.FormatFlag(flag, in.flags[flag]) == nil:
-				in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.externalDNS.extraArgs.", flag)
-			case isCredential(flag):
-				in.problem("--%s is a credential. Set %s in webhook.externalDNS.env, and give the flag to plan.", flag, variableOf(flag))
-			case slices.Contains([]string{"dry-run", "once", "kubeconfig", "server"}, flag):
-				in.problem("--%s is left out. The new release continuously publishes the objects of the cluster in which you install it.", flag)
-			case slices.Contains([]string{"traefik-enable-legacy", "crd-source-apiversion", "crd-source-kind"}, flag):
-				in.problem("--%s is left out. The webhook only reads the groups traefik.io and externaldns.k8s.io: migrate the objects.", flag)
-			case other != nil:
-				in.problem("--%s differs from %s, and is left out. To use it for all views, add it to webhook.externalDNS.extraArgs. Otherwise, %s.",
-					flag, other.object, ownRelease)
-			default:
-				for _, arg := range externaldns.FormatFlag(flag, c.merge(flag, noAdvice)) {
-					c.values.add("externalDNS.extraArgs", arg)
-					c.planFlags = append(c.planFlags, arg)
-				}
-			}
+			c.convertRemainingFlag(in, flag)
+		}
+	}
+}
+
+func (in *instance) dropUnneededFlags() {
+	var unused []string
+	for _, flag := range in.flagsMatching(unneededFlags + "|" + providerFlags) {
+		unused = append(unused, spelled(flag))
+		delete(in.flags, flag)
+	}
+	if unused != nil {
+		in.note("These flags are left out, because they have no effect on records here: %s.", strings.Join(unused, ", "))
+	}
+}
+
+func (c *conversion) convertRemainingFlag(in *instance, flag string) {
+	other := c.otherWithDifferentFlag(in, flag)
+	switch {
+	case externaldns.FormatFlag(flag, in.flags[flag]) == nil:
+		in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.externalDNS.extraArgs.", flag)
+	case isCredential(flag):
+		in.problem("--%s is a credential. Set %s in webhook.externalDNS.env, and give the flag to plan.", flag, variableOf(flag))
+	case slices.Contains([]string{"dry-run", "once", "kubeconfig", "server"}, flag):
+		in.problem("--%s is left out. The new release continuously publishes the objects of the cluster in which you install it.", flag)
+	case slices.Contains([]string{"traefik-enable-legacy", "crd-source-apiversion", "crd-source-kind"}, flag):
+		in.problem("--%s is left out. The webhook only reads the groups traefik.io and externaldns.k8s.io: migrate the objects.", flag)
+	case other != nil:
+		in.problem("--%s differs from %s, and is left out. To use it for all views, add it to webhook.externalDNS.extraArgs. Otherwise, %s.",
+			flag, other.object, ownRelease)
+	default:
+		for _, arg := range externaldns.FormatFlag(flag, c.takeFromAll(flag, noAdvice)) {
+			c.values.add("externalDNS.extraArgs", arg)
+			c.planFlags = append(c.planFlags, arg)
 		}
 	}
 }

@@ -27,9 +27,7 @@ func (in *instance) convertViews() []*newView {
 	v := &newView{name: in.name, instances: []*instance{in}, scope: in.scope, settings: tree{}}
 	in.convertFilters(v.settings)
 	v.kind, v.backend = in.convertProvider()
-	ids, _ := v.backend["zoneIDs"].([]string)
-	hasBothTypes := v.kind == "route53" && v.backend["zoneType"] == nil && v.scope.zones == nil && len(ids) != 1
-	if !hasBothTypes {
+	if !v.mayHaveBothZoneTypes() {
 		return []*newView{v}
 	}
 	if in.storesOwnersElsewhere() {
@@ -40,6 +38,23 @@ func (in *instance) convertViews() []*newView {
 	return []*newView{v.withZoneType("public"), v.withZoneType("private")}
 }
 
+// mayHaveBothZoneTypes reports whether the view can find both public and private hosted zones at Route 53.
+func (v *newView) mayHaveBothZoneTypes() bool {
+	if v.kind != "route53" || !v.scope.findsZonesAtService() {
+		return false
+	}
+	selectsOneType := v.backend["zoneType"] != nil
+	selectsOneZone := len(v.backendList("zoneIDs")) == 1
+	return !selectsOneType && !selectsOneZone
+}
+
+// backendList returns a setting of the backend that is a list. It returns nil if the setting is missing, or is a single value.
+func (v *newView) backendList(key string) []string {
+	list, _ := v.backend[key].([]string)
+	return list
+}
+
+// withZoneType returns a copy of the view for one type of hosted zones.
 func (v newView) withZoneType(zoneType string) *newView {
 	const maxPrefixLength = 22 // leaves room for "-private"
 	prefix := fmt.Sprintf("%.*s", maxPrefixLength, v.name)
@@ -73,25 +88,42 @@ var awsAccountID = regexp.MustCompile(`::\d+:`)
 
 // account returns the AWS account of the view, or "" if it is unknown.
 func (v *newView) account() string {
-	roles, _ := v.backend["roles"].([]string)
-	firstRole := cmp.Or(roles...)
+	firstRole := cmp.Or(v.backendList("roles")...)
 	return awsAccountID.FindString(cmp.Or(firstRole, v.instances[0].identity))
 }
 
 // mayShareService reports whether the backends of two views can reach the same zones.
 func (v *newView) mayShareService(other *newView) bool {
-	differs := func(key string) bool { return !reflect.DeepEqual(v.backend[key], other.backend[key]) }
-	isDisjoint := func(key string) bool { // a missing selector selects all zones
-		own, _ := v.backend[key].([]string)
-		others, _ := other.backend[key].([]string)
-		overlaps := slices.ContainsFunc(own, func(value string) bool { return slices.Contains(others, value) })
-		return v.backend[key] != nil && other.backend[key] != nil && differs(key) && !overlaps
+	if v.kind != other.kind || v.kind == "memory" || v.account() != other.account() {
+		return false
 	}
+	const (
+		serviceSettings = "servers endpoints prefix url provider profile type sharingID"
+		zoneSelectors   = "zoneIDs zoneType zoneTags projects visibility managedZones subscriptions resourceGroups zones"
+	)
+	for setting := range strings.FieldsSeq(serviceSettings) {
+		if !reflect.DeepEqual(v.backend[setting], other.backend[setting]) {
+			return false
+		}
+	}
+	for selector := range strings.FieldsSeq(zoneSelectors) {
+		if !v.overlapsIn(selector, other) {
+			return false
+		}
+	}
+	return true
+}
 
-	places := strings.Fields("servers endpoints prefix url provider profile type sharingID")
-	selectors := strings.Fields("zoneIDs zoneType zoneTags projects visibility managedZones subscriptions resourceGroups zones")
-	isSameService := v.kind == other.kind && v.kind != "memory" && v.account() == other.account()
-	return isSameService && !slices.ContainsFunc(places, differs) && !slices.ContainsFunc(selectors, isDisjoint)
+// overlapsIn reports whether the values that two views have for a selector, such as zoneType or zoneIDs, can select the same zone.
+func (v *newView) overlapsIn(selector string, other *newView) bool {
+	if v.backend[selector] == nil || other.backend[selector] == nil { // a missing selector selects all zones
+		return true
+	}
+	if reflect.DeepEqual(v.backend[selector], other.backend[selector]) {
+		return true
+	}
+	isInOtherList := func(value string) bool { return slices.Contains(other.backendList(selector), value) }
+	return slices.ContainsFunc(v.backendList(selector), isInOtherList)
 }
 
 // merge adds the instance of another view. If that is impossible, it returns why.
@@ -101,19 +133,24 @@ func (v *newView) merge(other *newView) (difference string) {
 	}
 
 	both, ok := v.scope.union(other.scope)
-	instances := slices.Concat(v.instances, other.instances)
 	// A rule that drops the domains which only one instance excludes also applies to all later rules.
 	// So only one instance can have such exclusions, and it must be the last.
-	slices.SortStableFunc(instances, func(a, b *instance) int { return len(a.ownExclusions(both)) - len(b.ownExclusions(both)) })
-	secondLast := instances[len(instances)-2]
-	if !ok || len(secondLast.ownExclusions(both)) > 0 {
+	var withoutExclusions, withExclusions []*instance
+	for _, in := range slices.Concat(v.instances, other.instances) {
+		if len(in.ownExclusions(both)) > 0 {
+			withExclusions = append(withExclusions, in)
+		} else {
+			withoutExclusions = append(withoutExclusions, in)
+		}
+	}
+	if !ok || len(withExclusions) > 1 {
 		return "their domain filters cannot be combined"
 	}
 
 	added := other.instances[0]
 	added.note("It shares view %s with %s, because both can write to the same zones.", v.name, v.instances[0].object)
 	v.scope = both
-	v.instances = instances
+	v.instances = slices.Concat(withoutExclusions, withExclusions)
 	added.sharesView = true
 	return ""
 }
