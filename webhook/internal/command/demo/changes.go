@@ -36,7 +36,7 @@ func (t *Table) ChangesSince(before *Table) (lines []string) {
 	}
 
 	for _, row := range slices.SortedFunc(maps.Keys(allAnswers), rowKey.compare) {
-		line, reason := "", ""
+		var changes []viewChange
 		for _, view := range views {
 			answer, ok := newAnswers[row][view]
 			switch {
@@ -45,24 +45,31 @@ func (t *Table) ChangesSince(before *Table) (lines []string) {
 			case !ok:
 				answer.Why = "no object requests it any more"
 			}
-			change := answer.changeFrom(oldAnswers[row][view])
-			if change == "" {
-				continue
+			if change := answer.changeFrom(oldAnswers[row][view]); change != "" {
+				changes = append(changes, viewChange{text: view + " " + change, reason: answer.Why})
 			}
-			if reason != "" && reason != answer.Why { // a common reason is only written once, at the end
-				line += ", " + reason
-			}
-			if line != "" {
-				line += "; "
-			}
-			line += view + " " + change
-			reason = answer.Why
 		}
-		if line != "" {
-			lines = append(lines, fmt.Sprintf("%s %s: %s, %s", row.host, row.recordType, line, reason))
+		if len(changes) > 0 {
+			lines = append(lines, fmt.Sprintf("%s %s: %s", row.host, row.recordType, joinChanges(changes)))
 		}
 	}
 	return lines
+}
+
+// viewChange is how and why the answer of one view has changed.
+type viewChange struct{ text, reason string }
+
+// joinChanges lists one or more changes. Consecutive changes with the same reason only have it once, after the last of them.
+func joinChanges(changes []viewChange) (line string) {
+	last := len(changes) - 1
+	for i, change := range changes[:last] {
+		line += change.text
+		if change.reason != "" && change.reason != changes[i+1].reason {
+			line += ", " + change.reason
+		}
+		line += "; "
+	}
+	return line + changes[last].text + ", " + changes[last].reason
 }
 
 func (k rowKey) compare(other rowKey) int {
@@ -72,13 +79,14 @@ func (k rowKey) compare(other rowKey) int {
 // changeFrom returns the change from an old answer, such as "10.0.0.1 → 203.0.113.10"; "" if there is none.
 func (a Answer) changeFrom(old Answer) string {
 	sameValues := slices.Equal(a.Values, old.Values)
-	isNew := a.Rule != "" && old.Rule == ""
+	exists, existed := a.Rule != "", old.Rule != "" // every answer in a table has a Rule
+	isNew := exists && !existed
 	switch {
 	case !sameValues && len(old.Values) > 0:
 		return old.text() + " → " + a.text()
 	case !sameValues || isNew:
 		return a.text()
-	case a.Rule != "" && a.Rule != old.Rule: // Why is not compared, because its rule number changes when a rule is inserted above
+	case exists && a.Rule != old.Rule: // Why is not compared, because its rule number changes when a rule is inserted above
 		return "still " + a.text()
 	}
 	return ""

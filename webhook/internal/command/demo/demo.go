@@ -37,33 +37,40 @@ type flags struct {
 
 // Run runs the command until ctx ends, or until the table is printed if --once is set.
 func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
-	own := &flags{}
+	opts := &flags{}
 	args, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "spokedns demo", About: about, Flags: own, Version: version}
+	command := commandline.Command{Name: "spokedns demo", About: about, Flags: opts, Version: version}
 	in, err := commandline.Parse(command, args, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
 
-	useSampleManifests := len(own.File) == 0
-	useSampleRules := in.Config == "" && in.ForgetVariables() // ForgetVariables is false if flags configure the rules
-	unchanged := false                                        // the folder contains exactly the samples
+	useSampleManifests := len(opts.File) == 0
+	useSampleRules := false
+	if in.Config == "" {
+		// Environment variables may be meant for another webhook, so only flags can replace the sample rules.
+		hasNoRuleFlags := in.ForgetVariables()
+		useSampleRules = hasNoRuleFlags
+	}
+	hasOriginalSamples := false
 	if useSampleManifests || useSampleRules {
-		if _, statErr := os.Stat(own.Folder); own.Once && statErr != nil { // --once leaves no new folder
-			if own.Folder, err = os.MkdirTemp("", "spokedns-demo-"); err != nil {
+		_, statErr := os.Stat(opts.Folder)
+		isNewFolder := statErr != nil
+		if opts.Once && isNewFolder { // --once leaves no new folder
+			if opts.Folder, err = os.MkdirTemp("", "spokedns-demo-"); err != nil {
 				return fmt.Errorf("%w: set TMPDIR to a folder that can be written", err)
 			}
-			defer func() { _ = os.RemoveAll(own.Folder) }()
+			defer func() { _ = os.RemoveAll(opts.Folder) }()
 		}
-		if unchanged, err = Write(own.Folder, useSampleManifests); err != nil {
-			return fmt.Errorf("--folder=%s: %w: must be a folder that can be written", own.Folder, err)
+		if hasOriginalSamples, err = Write(opts.Folder, useSampleManifests); err != nil {
+			return fmt.Errorf("--folder=%s: %w: must be a folder that can be written", opts.Folder, err)
 		}
 	}
-	own.selectInput(in, useSampleManifests, useSampleRules)
+	opts.selectInput(in, useSampleManifests, useSampleRules)
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s, err := start(ctx, in, own, externalDNSFlags, stdin, wrapping{stdout, columnsOf(stdout)})
+	s, err := start(ctx, in, opts, externalDNSFlags, stdin, wrapping{stdout, columnsOf(stdout)})
 	if err != nil {
 		return err
 	}
@@ -75,9 +82,9 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	fmt.Fprintf(s.screen, "\n%s%s", s.table.Text(s.screen.columns), s.notes())
 	switch {
-	case useSampleManifests && !unchanged:
+	case useSampleManifests && !hasOriginalSamples:
 		fmt.Fprintf(s.screen, "\n  These are your edited samples. To restore the original ones, stop the demo,\n"+
-			"  delete %s, and start it again.\n", own.Folder)
+			"  delete %s, and start it again.\n", opts.Folder)
 	case useSampleManifests && useSampleRules:
 		if err := s.table.Check(); err != nil {
 			return err
@@ -86,10 +93,10 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 			"  clients get the cluster's own, and no private address is public.\n")
 	}
 
-	if own.Once {
+	if opts.Once {
 		return nil
 	}
-	if err := s.printHelp(ctx, own); err != nil {
+	if err := s.printHelp(ctx, opts); err != nil {
 		return err
 	}
 	s.follow(ctx)
@@ -97,12 +104,12 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 }
 
 // selectInput points the flags to the samples that are used. Other rules get the backend memory by default.
-func (own *flags) selectInput(in *commandline.Invocation, useSampleManifests, useSampleRules bool) {
+func (opts *flags) selectInput(in *commandline.Invocation, useSampleManifests, useSampleRules bool) {
 	if useSampleManifests {
-		own.File = []string{own.Folder}
+		opts.File = []string{opts.Folder}
 	}
 	if useSampleRules {
-		in.Config = filepath.Join(own.Folder, Rules)
+		in.Config = filepath.Join(opts.Folder, Rules)
 	} else {
 		in.Classic.Backend = cmp.Or(in.Classic.Backend, "memory")
 	}

@@ -14,32 +14,18 @@ import (
 // Add appends the rows of a host name, without the values of the answers: one for each type of record that objects request for it, or that
 // exists. stopped contains the messages about blocked deletions.
 func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopped []string) {
-	targets := map[string][]string{} // by record type
-	objects := []string{}
+	var requesters []*claim.Claim
+	var objects []string
 	for _, c := range claims {
-		if !c.Names(host) { // the object only covers the host with a wildcard
-			continue
-		}
-		objects = append(objects, describe(c, host))
-		for _, target := range c.TargetsOf(host) {
-			targets[typeOf(target)] = append(targets[typeOf(target)], target)
-		}
-		// Others contains the remaining records of the host, each as "TYPE value".
-		for _, other := range c.Others[host] {
-			typ, value, _ := strings.Cut(other, " ")
-			targets[typ] = append(targets[typ], value)
+		if c.Names(host) { // other objects only cover the host with a wildcard
+			requesters = append(requesters, c)
+			objects = append(objects, describe(c, host))
 		}
 	}
-	for _, n := range names {
-		for _, r := range n.Records {
-			typ := strings.Replace(r.Type, "CNAME", "A", 1) // both share a row
-			if _, hasRow := targets[typ]; !hasRow {
-				targets[typ] = nil // a row without targets
-			}
-		}
-	}
+	targets := requestedTargets(requesters, host)
+	addExistingTypes(targets, names)
 	if len(targets) == 0 && len(objects) > 0 {
-		targets["A"] = nil
+		targets["A"] = nil // objects without an address get a row, too
 	}
 
 	for _, typ := range slices.Sorted(maps.Keys(targets)) {
@@ -51,6 +37,34 @@ func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopp
 			row.Answers = append(row.Answers, explain(v, names, stopped))
 		}
 		t.Rows = append(t.Rows, row)
+	}
+}
+
+// requestedTargets returns the values that objects request for a host, by record type.
+func requestedTargets(claims []*claim.Claim, host string) map[string][]string {
+	targets := map[string][]string{}
+	for _, c := range claims {
+		for _, target := range c.TargetsOf(host) {
+			targets[typeOf(target)] = append(targets[typeOf(target)], target)
+		}
+		// Others contains the remaining records of the host, each as "TYPE value".
+		for _, other := range c.Others[host] {
+			typ, value, _ := strings.Cut(other, " ")
+			targets[typ] = append(targets[typ], value)
+		}
+	}
+	return targets
+}
+
+// addExistingTypes adds an entry without targets for each type of record that exists, but that no object requests.
+func addExistingTypes(targets map[string][]string, names []view.Name) {
+	for _, n := range names {
+		for _, r := range n.Records {
+			typ := strings.Replace(r.Type, "CNAME", "A", 1) // both share a row
+			if _, hasRow := targets[typ]; !hasRow {
+				targets[typ] = nil
+			}
+		}
 	}
 }
 

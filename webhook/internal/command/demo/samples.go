@@ -28,34 +28,50 @@ func Write(folder string, manifests bool) (fresh bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	hasRules := slices.ContainsFunc(existing, func(file fs.DirEntry) bool { return file.Name() == Rules })
-	hasManifests := slices.ContainsFunc(existing, func(file fs.DirEntry) bool { return file.Name() != Rules })
-
 	all, err := samples.ReadDir("samples")
 	if err != nil {
 		return false, err
 	}
-	mayHaveOnlySamples := !hasManifests || len(existing) == len(all)
-	fresh = manifests && mayHaveOnlySamples
+
+	hasOtherFiles := slices.ContainsFunc(existing, func(file fs.DirEntry) bool { return file.Name() != Rules })
+	if hasOtherFiles {
+		return manifests && len(existing) == len(all) && hasUnchangedSamples(folder, all), nil
+	}
+
+	lacksRules := len(existing) == 0
 	for _, file := range all {
-		text, err := samples.ReadFile("samples/" + file.Name())
-		if err != nil {
-			return false, err
-		}
-		path := filepath.Join(folder, file.Name())
 		isNeeded := manifests
 		if file.Name() == Rules {
-			isNeeded = !hasRules
+			isNeeded = lacksRules
 		}
-		if isNeeded && !hasManifests {
-			if err := os.WriteFile(path, text, 0o644); err != nil {
-				return false, err
-			}
+		if !isNeeded {
+			continue
 		}
-		written, err := os.ReadFile(path)
-		fresh = fresh && err == nil && bytes.Equal(written, text)
+		if err := writeSample(folder, file.Name()); err != nil {
+			return false, err
+		}
 	}
-	return fresh, nil
+	return manifests && hasUnchangedSamples(folder, all), nil
+}
+
+func writeSample(folder, name string) error {
+	text, err := samples.ReadFile("samples/" + name)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(folder, name), text, 0o644)
+}
+
+// hasUnchangedSamples reports whether a folder has all these samples with their original content.
+func hasUnchangedSamples(folder string, files []fs.DirEntry) bool {
+	for _, file := range files {
+		original, sampleErr := samples.ReadFile("samples/" + file.Name())
+		inFolder, folderErr := os.ReadFile(filepath.Join(folder, file.Name()))
+		if sampleErr != nil || folderErr != nil || !bytes.Equal(inFolder, original) {
+			return false
+		}
+	}
+	return true
 }
 
 // Check compares the table with the expected answers for the unchanged samples, and returns an error for each difference.

@@ -59,13 +59,13 @@ const (
 
 // start starts the dry run with the manifests and the configuration.
 func start(
-	ctx context.Context, in *commandline.Invocation, own *flags, externalDNSFlags []string, stdin io.Reader, screen wrapping,
+	ctx context.Context, in *commandline.Invocation, opts *flags, externalDNSFlags []string, stdin io.Reader, screen wrapping,
 ) (*session, error) {
 	s := &session{
 		invocation: in, log: slog.New(slog.DiscardHandler), screen: screen, errors: map[string][]string{},
-		manifests: manifest.Follow(own.File...), input: manifest.Input{Paths: own.File, Exclude: in.Config, Address: own.Address},
+		manifests: manifest.Follow(opts.File...), input: manifest.Input{Paths: opts.File, Exclude: in.Config, Address: opts.Address},
 	}
-	if slices.Contains(own.File, "-") {
+	if slices.Contains(opts.File, "-") {
 		text, err := manifest.ReadAll(stdin)
 		if err != nil {
 			return nil, fmt.Errorf("--file=-: %w", err)
@@ -87,13 +87,13 @@ func start(
 
 	settings := &dryrun.Settings{
 		Invocation: in, Cluster: s.cluster.Config(), Manifests: func() *manifest.Objects { return s.input.Previous },
-		EmptyZones: true, Delays: true, Flags: externalDNSFlags, Log: s.log, Address: own.Address,
+		EmptyZones: true, Delays: true, Flags: externalDNSFlags, Log: s.log, Address: opts.Address,
 	}
 	if s.Session, err = settings.Start(ctx, f); err != nil {
 		return nil, err
 	}
 	const anyPort = true // if the requested one is in use
-	s.nameServers = dryrun.NewNameServers(ctx, own.Answer, anyPort, screen)
+	s.nameServers = dryrun.NewNameServers(ctx, opts.Answer, anyPort, screen)
 	return s, nil
 }
 
@@ -112,30 +112,35 @@ func columnsOf(screen io.Writer) int {
 
 // follow updates the answers when a file changes, until ctx ends.
 func (s *session) follow(ctx context.Context) {
-	unsettled := 0
+	unprintedUpdates := 0
 	for ctx.Err() == nil {
 		started := time.Now()
 		wait := fileInterval
-		if s.manifests.Changed() {
-			s.cluster.Replace(s.readManifests())
-		}
-		if s.rules != nil && s.rules.Changed() {
-			err := s.applyRules(ctx)
-			s.printErrors("rules", lines(err)...)
-			s.rulesApplied = err == nil
-		}
+		s.reloadChangedFiles(ctx)
 		if !s.settled() {
 			table, err := s.update(ctx)
-			unsettled++
+			unprintedUpdates++
 			isComplete := err == nil && s.settled()
-			if isComplete || unsettled > maxUnsettled {
-				unsettled = 0
+			if isComplete || unprintedUpdates > maxUnsettled {
+				unprintedUpdates = 0
 				s.printErrors("webhook", lines(err)...)
 				s.printChanges(table)
 			}
-			wait = max(wait, time.Since(started)) // limits the load: with some kinds of objects, settled never reports true
+			// With some kinds of objects, settled never reports true. Waiting as long as the update took limits the load.
+			wait = max(wait, time.Since(started))
 		}
 		listwatch.Wait(ctx, wait)
+	}
+}
+
+func (s *session) reloadChangedFiles(ctx context.Context) {
+	if s.manifests.Changed() {
+		s.cluster.Replace(s.readManifests())
+	}
+	if s.rules != nil && s.rules.Changed() {
+		err := s.applyRules(ctx)
+		s.printErrors("rules", lines(err)...)
+		s.rulesApplied = err == nil
 	}
 }
 
@@ -271,14 +276,14 @@ func (s *session) notes() string {
 }
 
 // printHelp starts the web page, and prints what the user can do.
-func (s *session) printHelp(ctx context.Context, own *flags) error {
-	address, err := s.servePage(ctx, own.Pages)
+func (s *session) printHelp(ctx context.Context, opts *flags) error {
+	address, err := s.servePage(ctx, opts.Pages)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintln(s.screen)
 	s.printQueries()
-	fmt.Fprintf(s.screen, "  %-10s %s: edit, add or delete a file to see the new answers\n", "Change", strings.Join(own.File, ", "))
+	fmt.Fprintf(s.screen, "  %-10s %s: edit, add or delete a file to see the new answers\n", "Change", strings.Join(opts.File, ", "))
 	if s.invocation.Config != "" {
 		fmt.Fprintf(s.screen, "  %-10s %s: which addresses each view publishes\n", "Rules", s.invocation.Config)
 	}
