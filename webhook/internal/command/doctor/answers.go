@@ -23,19 +23,15 @@ func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
 		upToDate, outdated, unreachable = z.askNameServers(ctx, want)
 		return len(outdated) == 0
 	})
-	noneResponds := len(upToDate)+len(outdated) == 0
-	if asker, ok := z.Backend.(backend.Asker); ok {
-		for _, a := range asker.Ask(ctx, z.zone, want.Name, []string{want.Type}) {
-			if len(a.RRsets) > 0 && a.RRsets[0].Same(want) { // a hidden primary need not allow queries
-				upToDate = append(upToDate, a.Server)
-			}
-		}
+	noNameServerResponds := len(upToDate)+len(outdated) == 0
+	upToDate = append(upToDate, z.backendServersWith(ctx, want)...)
+	if ctx.Err() != nil {
+		return
 	}
 
+	// A server with several views can answer this computer from another view than the internal one that has the record.
 	mayBeOtherView := !z.isPublic() && len(upToDate) > 0 && len(z.file.Views) > 1
 	switch {
-	case ctx.Err() != nil:
-		return
 	case len(outdated) > 0 && mayBeOtherView:
 		z.add(warning, "answers", "the test record is missing on "+strings.Join(outdated, ", "),
 			"check transfers to these servers, unless they answer this computer from another view")
@@ -52,11 +48,26 @@ func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
 		return
 	}
 	message := strings.Join(unreachable, ", ") + " cannot be queried from here"
-	if noneResponds {
+	if noNameServerResponds {
 		z.add(skipped, "answers", message, "")
 	} else {
 		z.add(warning, "answers", message+", although other name servers can", "check the server, its address, and firewalls")
 	}
+}
+
+// backendServersWith returns the backend's own servers that answer with a record. The others are ignored, because a
+// hidden primary need not allow queries.
+func (z *zone) backendServersWith(ctx context.Context, want *backend.RRset) (servers []string) {
+	asker, ok := z.Backend.(backend.Asker)
+	if !ok {
+		return nil
+	}
+	for _, answer := range asker.Ask(ctx, z.zone, want.Name, []string{want.Type}) {
+		if len(answer.RRsets) > 0 && answer.RRsets[0].Same(want) {
+			servers = append(servers, answer.Server)
+		}
+	}
+	return servers
 }
 
 // askNameServers queries all addresses of the zone's name servers. A server is unreachable if none of its addresses responds.

@@ -21,37 +21,18 @@ import (
 
 // checkCluster checks what the webhook reads from the API server. It returns the zones of DNSZones, by view.
 func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string][]zonesource.Zone) {
-	s := d.settings
-	if s.Cluster == nil {
+	if d.settings.Cluster == nil {
 		r.add(skipped, "objects", "no cluster is configured, so permissions and targets are not checked", "")
 		return nil
 	}
 
-	inMemory := *d.file
-	inMemory.Views = slices.Clone(d.file.Views)
-	for i := range inMemory.Views {
-		inMemory.Views[i].Backend = config.Section{Kind: "memory", Settings: &backendkind.Memory{InsteadOf: d.file.Views[i].Backend.Settings}}
-		// A backend in memory needs a zone, but a view has none if only its provider knows them. The domain "invalid" is reserved.
-		inMemory.Views[i].Zones = append(slices.Clip(inMemory.Views[i].Zones), "invalid")
-	}
-	cluster, err := server.NewOnCopies(ctx, s.Invocation, &inMemory, s.Cluster, s.Log, server.Originals{Empty: true})
-	if err == nil {
-		cluster.KeepMetadata(keysOf(d.file).Concerns)
-		const reopenBackends = false
-		err = cluster.Use(ctx, &inMemory, reopenBackends)
-	}
+	cluster, err := d.newWebhookInMemory(ctx)
 	if err != nil {
 		r.add(failed, "objects", err.Error(), "correct the configuration")
 		return nil
 	}
 	d.cluster = cluster
-
-	isInPod := s.Invocation.Config == commandline.ChartConfig
-	if err := cluster.ReadEdits(ctx); apierrors.IsForbidden(err) && isInPod {
-		r.add(failed, "objects", err.Error(), "allow the webhook to get and update its Lease. "+restoreRoles)
-	} else if err != nil {
-		r.add(skipped, "rules", "the rules are not compared with earlier ones, because the webhook's Lease cannot be read: "+err.Error(), "")
-	}
+	d.readEarlierRules(ctx, r)
 
 	go func() { _ = cluster.Watcher().Run(ctx) }() // it returns no error when ctx ends
 	await(ctx, d.Timeout, func() bool {
@@ -59,11 +40,12 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	})
 	// The readers of targets and DNSZones report a problem until they have read their objects.
 	var targets *report
+	var zonesErr error
 	const maxReadTime = 5 * time.Second
 	await(ctx, min(maxReadTime, d.Timeout), func() bool {
 		targets = d.checkTargets()
-		zones, err = cluster.FoundZones()
-		return err == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status == failed })
+		zones, zonesErr = cluster.FoundZones()
+		return zonesErr == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status == failed })
 	})
 
 	d.checkKinds(r)
@@ -71,10 +53,40 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	d.checkObjects(r)
 	d.checkRules(r)
 	r.Checks = append(r.Checks, targets.Checks...)
-	if err != nil {
-		r.add(failed, "objects", err.Error(), "allow the webhook to list and watch DNSZones, whose CRD is in charts/zonecontroller/crds")
+	if zonesErr != nil {
+		r.add(failed, "objects", zonesErr.Error(), "allow the webhook to list and watch DNSZones, whose CRD is in charts/zonecontroller/crds")
 	}
 	return zones
+}
+
+// newWebhookInMemory returns a webhook that reads the cluster as configured, but has empty zones in memory instead of its backends.
+func (d *doctor) newWebhookInMemory(ctx context.Context) (*server.Server, error) {
+	inMemory := *d.file
+	inMemory.Views = slices.Clone(d.file.Views)
+	for i := range inMemory.Views {
+		inMemory.Views[i].Backend = config.Section{Kind: "memory", Settings: &backendkind.Memory{InsteadOf: d.file.Views[i].Backend.Settings}}
+		// A backend in memory needs a zone, but a view has none if only its provider knows them. The domain "invalid" is reserved.
+		inMemory.Views[i].Zones = append(slices.Clip(inMemory.Views[i].Zones), "invalid")
+	}
+
+	s := d.settings
+	webhook, err := server.NewOnCopies(ctx, s.Invocation, &inMemory, s.Cluster, s.Log, server.Originals{Empty: true})
+	if err != nil {
+		return nil, err
+	}
+	webhook.KeepMetadata(keysOf(d.file).Concerns) // the labels and annotations in which checkObjects looks for mistakes
+	const reopenBackends = false
+	return webhook, webhook.Use(ctx, &inMemory, reopenBackends)
+}
+
+// readEarlierRules reads the rules in the webhook's Lease. In the webhook's pod, a missing permission is one that the webhook lacks, too.
+func (d *doctor) readEarlierRules(ctx context.Context, r *report) {
+	isInPod := d.settings.Invocation.Config == commandline.ChartConfig
+	if err := d.cluster.ReadEdits(ctx); apierrors.IsForbidden(err) && isInPod {
+		r.add(failed, "objects", err.Error(), "allow the webhook to get and update its Lease. "+restoreRoles)
+	} else if err != nil {
+		r.add(skipped, "rules", "the rules are not compared with earlier ones, because the webhook's Lease cannot be read: "+err.Error(), "")
+	}
 }
 
 const restoreRoles = "An upgrade of the release restores its roles and their bindings"

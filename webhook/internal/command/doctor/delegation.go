@@ -32,24 +32,31 @@ func (z *zone) checkDelegation(ctx context.Context) {
 	}
 
 	internet, err := z.resolver.Internet(ctx)
-	for _, name := range z.hosting.NameServers {
-		switch {
-		case err == nil:
-			z.servers = append(z.servers, internet.Server(ctx, name, z.records))
-		case errors.Is(err, delegation.ErrRedirected):
-			z.servers = append(z.servers, delegation.Server{Name: name}) // without addresses, it is not queried
-		default:
-			z.servers = append(z.servers, delegation.ServerIn(name, z.records))
-		}
-	}
 	if err != nil {
+		z.addServersWithoutInternet(err)
 		z.add(skipped, check, "it cannot be checked from here: "+err.Error(), "")
 		return
+	}
+	for _, name := range z.hosting.NameServers {
+		z.servers = append(z.servers, internet.Server(ctx, name, z.records))
 	}
 	z.checkParent(ctx, internet)
 }
 
-// checkParent compares the zone's name servers with those in the parent zone.
+// addServersWithoutInternet adds the name servers with the addresses that the zone itself has for them. If the network redirects DNS
+// queries, they get no addresses, so that they are not queried.
+func (z *zone) addServersWithoutInternet(cause error) {
+	for _, name := range z.hosting.NameServers {
+		if errors.Is(cause, delegation.ErrRedirected) {
+			z.servers = append(z.servers, delegation.Server{Name: name})
+		} else {
+			z.servers = append(z.servers, delegation.ServerIn(name, z.records))
+		}
+	}
+}
+
+// checkParent compares the zone's name servers with those in the parent zone. If the parent leads clients to this zone, it also
+// checks each server and its DNSSEC keys.
 func (z *zone) checkParent(ctx context.Context, internet *delegation.Internet) {
 	const check = "delegation"
 	apex := cmp.Or(z.hosting.Apex, z.zone)
@@ -66,18 +73,19 @@ func (z *zone) checkParent(ctx context.Context, internet *delegation.Internet) {
 		" at the registrar or in zone " + found.Parent
 	isParentBelowTLD := strings.Contains(strings.Trim(found.Parent, "."), ".")
 	isDelegated := func(s delegation.Server) bool { return slices.ContainsFunc(found.Servers, s.Is) }
+	hasDelegation, hasOwnServers := len(delegated) > 0, len(own) > 0
 	switch {
-	case len(delegated) == 0 && len(own) == 0 && isParentBelowTLD:
+	case !hasDelegation && !hasOwnServers && isParentBelowTLD:
 		z.add(skipped, check, "it is a part of zone "+found.Parent+". --write tests whether the backend changes that zone", "")
 		z.servers = found.ParentServers
 		return
-	case len(delegated) == 0:
+	case !hasDelegation:
 		z.add(failed, check, "zone "+found.Parent+" does not delegate it, so no client finds its records", fix)
 		return
-	case len(own) > 0 && !slices.ContainsFunc(z.servers, isDelegated):
+	case hasOwnServers && !slices.ContainsFunc(z.servers, isDelegated):
 		z.add(failed, check, message+", but this copy of the zone names none of them", fix+", or configure the right zone")
 		return
-	case len(own) > 0 && !slices.Equal(own, delegated):
+	case hasOwnServers && !slices.Equal(own, delegated):
 		z.add(warning, check, message+", but the zone has other NS records", fix)
 	case found.Hidden:
 		z.add(skipped, check, "the NS records in zone "+found.Parent+" cannot be queried, because one server has both zones", "")
@@ -94,7 +102,7 @@ func (z *zone) checkParent(ctx context.Context, internet *delegation.Internet) {
 func (z *zone) checkNameServers(found *delegation.Delegation, probes []delegation.Probe) {
 	const check = "delegation"
 	statusIfDead := failed
-	if slices.ContainsFunc(probes, found.LeadsTo) { // resolvers try the next address
+	if hasWorkingAddress := slices.ContainsFunc(probes, found.LeadsTo); hasWorkingAddress { // resolvers try the next address
 		statusIfDead = warning
 	}
 	z.servers = nil

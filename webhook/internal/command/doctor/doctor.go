@@ -67,28 +67,28 @@ type doctor struct {
 
 // Run runs the command. It returns the exit status 1 if a check has failed.
 func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
-	own := &flags{}
+	opts := &flags{}
 	args, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "spokedns doctor", About: about, Flags: own, Version: version}
+	command := commandline.Command{Name: "spokedns doctor", About: about, Flags: opts, Version: version}
 	in, err := commandline.Parse(command, args, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
 
-	if own.URL != "" && !in.HasConfiguration() && own.Object == "" {
-		d := &doctor{flags: own}
+	if opts.URL != "" && !in.HasConfiguration() && opts.Object == "" {
+		d := &doctor{flags: opts}
 		found := &report{Checks: d.checkLeader(ctx, nil)}
-		return found.write(stdout, own.Output)
+		return found.write(stdout, opts.Output)
 	}
-	release, err := own.Locate(ctx, in, own.Object, own.Namespace)
+	release, err := opts.Locate(ctx, in, opts.Object, opts.Namespace)
 	if err != nil {
 		return err
 	}
 	if release != nil {
-		return own.checkRelease(ctx, release, args, externalDNSFlags, stdout)
+		return opts.checkRelease(ctx, release, args, externalDNSFlags, stdout)
 	}
 
-	d := &doctor{flags: own, settings: &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
+	d := &doctor{flags: opts, settings: &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
 	if err := d.configure(ctx); err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if ctx.Err() != nil {
 		found.add(failed, "all", "the command was interrupted", "run it again")
 	}
-	return found.write(stdout, own.Output)
+	return found.write(stdout, opts.Output)
 }
 
 // configure reads the configuration like plan. The DNS services can be checked without a cluster.

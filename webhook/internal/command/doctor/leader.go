@@ -38,11 +38,19 @@ func (d *doctor) checkLeader(ctx context.Context, own []result) []result {
 
 // missesReadableZone reports whether the leader does not use a zone that doctor could read.
 func missesReadableZone(leader, own []result) bool {
-	return slices.ContainsFunc(leader, func(zone result) bool {
-		wasRead := func(c result) bool {
-			return c.Check == "access" && c.Status == passed && c.View == zone.View && c.Zone == zone.Zone
+	for _, reported := range leader {
+		isZoneProblem := reported.Check == "zone" && reported.Status != passed
+		if isZoneProblem && hasAccess(own, reported.View, reported.Zone) {
+			return true
 		}
-		return zone.Check == "zone" && zone.Status != passed && slices.ContainsFunc(own, wasRead)
+	}
+	return false
+}
+
+// hasAccess reports whether a zone has passed the check "access".
+func hasAccess(results []result, viewName, zoneName string) bool {
+	return slices.ContainsFunc(results, func(c result) bool {
+		return c.Check == "access" && c.Status == passed && c.View == viewName && c.Zone == zoneName
 	})
 }
 
@@ -106,7 +114,7 @@ func requestReport(ctx context.Context, pages string) (found diagnosis.Report, e
 	withoutProxy := &http.Client{Timeout: leaderTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := withoutProxy.Do(request)
 	if failure, hasURL := errors.AsType[*url.Error](err); hasURL {
-		err = failure.Err // the path in the Lease is only for those who may read it
+		err = failure.Err // omits the URL, because its path can be from the Lease, which not every user may read
 	}
 	if err != nil {
 		return found, err

@@ -27,15 +27,47 @@ func (z *zone) checkOwners(ctx context.Context) {
 		z.add(skipped, "owners", "the registry "+z.file.ExternalDNS.Registry+" has no ownership records", "")
 		return
 	}
-	own := registry.Owner()
+	ownID := registry.Owner()
 	all := owners.Of(z.records, registry)
-	if doubt := ownership.DoubtfulID(own); doubt != "" {
+	if doubt := ownership.DoubtfulID(ownID); doubt != "" {
 		z.add(warning, "owners", doubt, "")
 	}
 
 	shared := share.ReadZone(z.zone, z.records, registry, nil)
 	installations := shared.Installations()
-	names := map[string][]string{} // by owner
+	names := namesByOwner(all, shared, installations)
+
+	knowsAllOwners := z.checkEncryption(registry)
+	if knowsAllOwners {
+		z.checkUnowned(names)
+		z.checkOtherFamily(all, ownID)
+	}
+	if knowsAllOwners || len(names[ownID]) > 0 {
+		z.add(passed, "owners", fmt.Sprintf("this cluster (%q) has %s%s", ownID, describe(names[ownID]), lastSeen(installations[ownID])), "")
+	}
+	ownRecords := slices.DeleteFunc(all, func(o owners.Owned) bool { return o.Owner != ownID })
+	z.checkPrefixes(ownRecords)
+	z.checkPlainText(ownRecords, registry)
+	if z.cluster != nil {
+		z.checkHeartbeat(ctx, installations[ownID], names[ownID])
+		z.checkObjectsExist(ownRecords, registry)
+	}
+
+	for _, owner := range slices.Sorted(maps.Keys(names)) {
+		switch owner {
+		case ownID: // reported above
+		case share.Owner:
+			z.add(passed, "owners", "several clusters share "+describe(names[owner]), "")
+		default:
+			unshared := slices.DeleteFunc(slices.Clone(names[owner]), func(host string) bool { return shared.Names[host] != nil })
+			z.checkOtherOwner(owner, installations[owner], names[owner], z.requested(unshared))
+		}
+	}
+}
+
+// namesByOwner returns the names that each owner ID owns or shares.
+func namesByOwner(all []owners.Owned, shared *share.Zone, installations map[string]share.Installation) map[string][]string {
+	names := map[string][]string{}
 	for owner, installation := range installations {
 		if installation.PresenceAt(time.Now()) != share.Gone {
 			names[owner] = nil // a present owner is reported even without names
@@ -49,33 +81,7 @@ func (z *zone) checkOwners(ctx context.Context) {
 			names[c.Cluster] = append(names[c.Cluster], host)
 		}
 	}
-
-	isReadable := z.checkEncryption(registry)
-	if isReadable {
-		z.checkUnowned(names)
-		z.checkOtherFamily(all, own)
-	}
-	if isReadable || len(names[own]) > 0 {
-		z.add(passed, "owners", fmt.Sprintf("this cluster (%q) has %s%s", own, describe(names[own]), lastSeen(installations[own])), "")
-	}
-	ownRecords := slices.DeleteFunc(all, func(o owners.Owned) bool { return o.Owner != own })
-	z.checkPrefixes(ownRecords)
-	z.checkPlainText(ownRecords, registry)
-	if z.cluster != nil {
-		z.checkHeartbeat(ctx, installations[own], names[own])
-		z.checkObjectsExist(ownRecords, registry)
-	}
-
-	for _, owner := range slices.Sorted(maps.Keys(names)) {
-		switch owner {
-		case own: // reported above
-		case share.Owner:
-			z.add(passed, "owners", "several clusters share "+describe(names[owner]), "")
-		default:
-			unshared := slices.DeleteFunc(slices.Clone(names[owner]), func(host string) bool { return shared.Names[host] != nil })
-			z.checkOtherOwner(owner, installations[owner], names[owner], z.requested(unshared))
-		}
-	}
+	return names
 }
 
 // checkUnowned reports requested names whose addresses have no ownership record. byOwner has the names that have one.
@@ -102,11 +108,11 @@ func (z *zone) checkUnowned(byOwner map[string][]string) {
 }
 
 // checkOtherFamily reports addresses without an owner at this cluster's names. Clients get them, too.
-func (z *zone) checkOtherFamily(all []owners.Owned, own string) {
+func (z *zone) checkOtherFamily(all []owners.Owned, ownID string) {
 	hasOwner, isOwnName := map[backend.Key]bool{}, map[string]bool{}
 	for _, o := range all {
 		hasOwner[o.Record.Key] = true
-		if o.Owner == own && zones.IsAddressOrCNAME(o.Record.Type) {
+		if o.Owner == ownID && zones.IsAddressOrCNAME(o.Record.Type) {
 			isOwnName[o.Record.Name] = true
 		}
 	}
@@ -120,7 +126,7 @@ func (z *zone) checkOtherFamily(all []owners.Owned, own string) {
 	found.report(z.report, warning, "owners", "delete it, unless it is intended")
 }
 
-// checkEncryption reports whether the webhook can read all ownership records.
+// checkEncryption warns of ownership records that the webhook cannot decrypt. It returns true if there are none.
 func (z *zone) checkEncryption(registry ownership.Registry) bool {
 	var hosts []string
 	for _, r := range z.records {
@@ -128,7 +134,8 @@ func (z *zone) checkEncryption(registry ownership.Registry) bool {
 		if !isEncrypted || registry.OwnerOf(r.Type, r.Values) != "" {
 			continue
 		}
-		for host := range registry.NotedAt(r.Name) {
+		describedHosts := registry.NotedAt(r.Name)
+		for host := range describedHosts {
 			hosts = append(hosts, host)
 			break // the first candidate is enough for the message
 		}
@@ -149,15 +156,15 @@ func (z *zone) checkEncryption(registry ownership.Registry) bool {
 
 // checkPrefixes reports this cluster's ownership records that its external-dns does not find.
 func (z *zone) checkPrefixes(own []owners.Owned) {
-	found := map[*backend.RRset]bool{}
-	hidden := map[string][]string{} // by prefix
+	hasExpectedPrefix := map[*backend.RRset]bool{} // a record can have several ownership records
 	for _, o := range own {
 		if !o.OtherPrefix {
-			found[o.Record] = true
+			hasExpectedPrefix[o.Record] = true
 		}
 	}
+	hidden := map[string][]string{} // by prefix
 	for _, o := range own {
-		if !found[o.Record] {
+		if !hasExpectedPrefix[o.Record] {
 			hidden[o.Prefix] = append(hidden[o.Prefix], o.Record.Name)
 		}
 	}
@@ -171,7 +178,8 @@ func (z *zone) checkPrefixes(own []owners.Owned) {
 func (z *zone) checkPlainText(own []owners.Owned, registry ownership.Registry) {
 	var hosts []string
 	for _, o := range own {
-		if registry.HasKey() && ownership.Noted(o.Text.Type, o.Text.Values) {
+		isReadableWithoutKey := ownership.Noted(o.Text.Type, o.Text.Values)
+		if registry.HasKey() && isReadableWithoutKey {
 			hosts = append(hosts, o.Record.Name)
 		}
 	}
@@ -186,20 +194,22 @@ const copiedIDFix = "give each cluster its own owner ID (in the chart: webhook.e
 
 // checkHeartbeat checks whether the heartbeat of this owner ID is current, and is this cluster's.
 func (z *zone) checkHeartbeat(ctx context.Context, installation share.Installation, names []string) {
+	isEnabled := z.file.Heartbeat
 	exists := installation.Record() != nil
-	if !exists && !z.file.Heartbeat {
+	if !exists && !isEnabled {
 		return
 	}
 	cluster, err := z.cluster.ClusterID(ctx)
+	isOfOtherCluster := err == nil && exists && cluster != installation.Cluster
 	isCurrent := exists && installation.PresenceAt(time.Now()) == share.Running
 	switch {
-	case err != nil && z.file.Heartbeat:
+	case err != nil && isEnabled:
 		z.add(failed, "owners", err.Error(), "allow that. Until then, the webhook writes no heartbeat, and may not delete names")
-	case err == nil && exists && cluster != installation.Cluster:
+	case isOfOtherCluster:
 		z.add(warning, "owners",
 			fmt.Sprintf("the heartbeat of owner ID %q is that of another cluster, so this one deletes nothing", installation.Owner),
 			copiedIDFix+"wait an hour, or delete "+installation.Record().String())
-	case !z.file.Heartbeat:
+	case !isEnabled:
 		z.add(warning, "owners", "heartbeat is off, but this owner ID still has one, so other clusters will report it as silent",
 			"unless another cluster has the same ID, delete "+installation.Record().String())
 	case len(names) > 0 && !isCurrent:
@@ -276,10 +286,10 @@ func (z *zone) requested(hosts []string) []string {
 		return nil
 	}
 	objects := z.cluster.Watcher().Snapshot()
-	parts := z.rules.InParts(policy.Facts{})
+	rules := z.rules.InParts(policy.Facts{})
 	isRequested := func(host string) bool {
 		return slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
-			return c.Names(host) && parts.Excludes(z.view, c, host) == policy.NotExcluded
+			return c.Names(host) && rules.Excludes(z.view, c, host) == policy.NotExcluded
 		})
 	}
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !isRequested(host) })

@@ -13,7 +13,7 @@ import (
 )
 
 // checkRelease checks the objects of a release with the user's permissions, and runs all other checks in one of its pods.
-func (own *flags) checkRelease(ctx context.Context, found *pod.Pod, args, externalDNSFlags []string, to io.Writer) error {
+func (opts *flags) checkRelease(ctx context.Context, found *pod.Pod, args, externalDNSFlags []string, to io.Writer) error {
 	all := &report{}
 	all.addProblems(found.Problems(ctx))
 	if !slices.ContainsFunc(all.Checks, func(c result) bool { return c.Check == "pods" }) {
@@ -31,7 +31,7 @@ func (own *flags) checkRelease(ctx context.Context, found *pod.Pod, args, extern
 
 	all.Checks = append(all.Checks, inside.Checks...)
 	all.addProblems(found.PossibleCauses(ctx, all.problemText()))
-	return all.write(to, own.Output)
+	return all.write(to, opts.Output)
 }
 
 func (r *report) addProblems(problems []pod.Problem) {

@@ -25,7 +25,8 @@ func (z *zone) checkWrite(ctx context.Context) {
 	}
 
 	interrupt.NeedsCleanup(ctx)
-	current, err := z.put(ctx, key, ownRecord(z.records, key))
+	leftOver := ownRecord(z.records, key)
+	current, err := z.put(ctx, key, leftOver)
 	if err == nil {
 		current, err = z.put(ctx, key, current) // changes the value
 	}
@@ -36,31 +37,39 @@ func (z *zone) checkWrite(ctx context.Context) {
 		z.add(failed, "write", err.Error(), fixFor(err, z.View.Backend.Kind)+". If only a subdomain may be changed, add --below")
 	}
 
-	// A failed request may have taken effect, so only a new listing shows what is to be deleted.
-	cleanupErr := z.retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
-		records, err := z.List(ctx, z.zone)
-		current = ownRecord(records, key)
-		if current == nil {
-			return err
-		}
-		return z.Apply(ctx, z.zone, []backend.Change{{Old: current}})
-	})
-
+	wasListed, cleanupErr := z.deleteTestRecord(ctx, key)
+	mayStoreNoText := z.View.Backend.Kind == "chain" && z.file.ExternalDNS.Registry != "txt"
 	switch {
 	case cleanupErr != nil:
 		z.add(failed, "write", key.String()+" may be left: "+cleanupErr.Error(),
 			fixFor(cleanupErr, z.View.Backend.Kind)+", then repeat --write")
 	case err != nil: // reported above
-	case current == nil && z.View.Backend.Kind == "chain" && z.file.ExternalDNS.Registry != "txt":
+	case !wasListed && mayStoreNoText:
 		z.add(skipped, "write", key.String()+" was accepted, but is not listed: the provider stores no TXT records, or makes a dry run", "")
-	case current == nil:
+	case !wasListed:
 		z.add(failed, "write", key.String()+" was accepted, but is not listed", "check whether the provider makes a dry run, or filters names")
 	default:
 		z.add(passed, "write", key.String()+" was created, changed and deleted", "")
 	}
 }
 
-// testRecordKey returns the name and type of the test record.
+// deleteTestRecord deletes the record, even if ctx has ended. A failed request may have taken effect, so only a new listing shows what is
+// to be deleted.
+func (z *zone) deleteTestRecord(ctx context.Context, key backend.Key) (wasListed bool, err error) {
+	err = z.retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
+		records, listErr := z.List(ctx, z.zone)
+		record := ownRecord(records, key)
+		wasListed = record != nil
+		if !wasListed {
+			return listErr
+		}
+		return z.Apply(ctx, z.zone, []backend.Change{{Old: record}})
+	})
+	return wasListed, err
+}
+
+// testRecordKey returns the name and type of the test record. It is in the last domain of --below that belongs to the zone, otherwise in
+// a domain to which the view's filter limits the zone, otherwise directly in the zone.
 func (z *zone) testRecordKey() backend.Key {
 	hash := sha256.Sum256([]byte(z.file.ExternalDNS.TXTOwnerID))
 	domain := z.zone
