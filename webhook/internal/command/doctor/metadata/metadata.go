@@ -82,7 +82,8 @@ func (k Keys) checkLabel(c *claim.Claim, key string) string {
 	return k.checkKeyOfRules(c, key)
 }
 
-// checkKeyOfRules checks a label or annotation that no rule reads.
+// checkKeyOfRules checks whether a key that no rule reads is meant as one that the rules do read: it may be misspelled, or be a label
+// instead of an annotation, or the reverse.
 func (k Keys) checkKeyOfRules(c *claim.Claim, key string) string {
 	label, annotation := intendedWord(key, k.Labels), intendedWord(key, k.Annotations)
 	switch {
@@ -105,22 +106,25 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string) string {
 	}
 
 	prefix, name := k.split(key)
-	known := spelling.Nearest(name, names())
-	isStandard := prefix == externaldns.Prefix || prefix == externaldns.AlphaPrefix
-	if isOverride(name) && !isStandard {
-		known = name
+	intendedName := spelling.Nearest(name, names())
+	if isOverride(name) {
+		if prefix == externaldns.Prefix || prefix == externaldns.AlphaPrefix {
+			return "" // the rules check these overrides
+		}
+		intendedName = name
 	}
-	isStandardOverride := isOverride(name) && isStandard
-	effective := k.keyFor(c, known)
+	if intendedName == "" {
+		return "" // unknown names are for providers or filters
+	}
+
+	keyInEffect := k.keyFor(c, intendedName)
 	switch {
-	case known == "" || isStandardOverride: // unknown names are for providers or filters, and the rules check overrides
-		return ""
-	case effective == "":
-		return "is ignored: it must be " + k.Prefixes[0] + known
-	case effective == key:
+	case keyInEffect == "":
+		return "is ignored: it must be " + k.Prefixes[0] + intendedName
+	case keyInEffect == key:
 		return checkValue(c, name, c.Annotations[key])
-	case slices.Contains(k.Prefixes, prefix) && c.Annotations[effective] != c.Annotations[key]:
-		return fmt.Sprintf("is ignored, because %s has another value: keep one of them", effective)
+	case slices.Contains(k.Prefixes, prefix) && c.Annotations[keyInEffect] != c.Annotations[key]:
+		return fmt.Sprintf("is ignored, because %s has another value: keep one of them", keyInEffect)
 	}
 	return ""
 }
@@ -143,4 +147,5 @@ func names() []string {
 	}
 }
 
+// isOverride reports whether an annotation is for the webhook, such as webhook-view.
 func isOverride(name string) bool { return strings.HasPrefix(name, "webhook-") }
