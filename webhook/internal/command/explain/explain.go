@@ -77,17 +77,14 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	}
 
 	e.Name = strings.Trim(strings.TrimSpace(e.Name), ".")
-	object, isRef := claim.ParseRef(e.Name)
-	isObject := isRef && object.Namespace != ""
-	isHost := e.Name != "" && !strings.Contains(e.Name, "/")
-	if !isHost && !isObject {
-		return fmt.Errorf(
-			"%q: must be a host name, or an object as KIND/NAMESPACE/NAME, for example www.example.org or ingress/shop/front",
-			e.Name,
-		)
+	object, err := parseSubject(e.Name)
+	if err != nil {
+		return err
 	}
 
-	e.Plugin = e.Plugin || e.isOnlyInCluster(ctx)
+	if !e.Plugin && e.isOnlyInCluster(ctx) {
+		e.Plugin = true // connect through the API server, as if kubectl had started the command
+	}
 	found, _ := e.findPod(ctx) // e.ask reports the error
 	defer e.printDNSRecords(ctx, found, stdout)
 	if found != nil && !found.ServesPagesAt(e.Port) {
@@ -109,6 +106,18 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		return fmt.Errorf("not published, and waiting does not change that: %s", why)
 	}
 	return fmt.Errorf("not published within %s: %s", e.Wait, why)
+}
+
+// parseSubject checks the command's argument, and returns the object that it names. For a host name, the result has no Namespace.
+func parseSubject(name string) (claim.Ref, error) {
+	object, isRef := claim.ParseRef(name)
+	isObject := isRef && object.Namespace != ""
+	isHost := name != "" && !strings.Contains(name, "/")
+	if !isHost && !isObject {
+		return claim.Ref{}, fmt.Errorf(
+			"%q: must be a host name, or an object as KIND/NAMESPACE/NAME, for example www.example.org or ingress/shop/front", name)
+	}
+	return object, nil
 }
 
 // knownNames is the webhook's response about the requested names.
@@ -142,12 +151,16 @@ func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, er
 		return knownNames{}, err
 	}
 	requested := page.Hosts{Object: object, Hosts: []string{e.Name}}
-	if object.Namespace != "" {
+	if isObject := object.Namespace != ""; isObject {
 		if _, err := fetchInto(ctx, client, base.JoinPath("objects", object.Kind, object.Namespace, object.Name), &requested); err != nil {
 			return knownNames{final: isNotFound(err)}, err
 		}
 	}
+	return e.askAboutHosts(ctx, client, base, requested)
+}
 
+// askAboutHosts requests the explanation of each host from the pages at base, and combines the responses.
+func (e *explanation) askAboutHosts(ctx context.Context, client *http.Client, base *url.URL, requested page.Hosts) (knownNames, error) {
 	var out bytes.Buffer
 	var missing []string
 	excluded := false
@@ -204,20 +217,25 @@ func (e *explanation) isOnlyInCluster(ctx context.Context) bool {
 	}
 	var local page.Names
 	_, err := fetchInto(ctx, &http.Client{}, &url.URL{Scheme: "http", Host: localAddress, Path: "/names", RawQuery: "limit=1"}, &local)
-	return err != nil || len(local.Health.Backends) == 0
+	isWebhook := err == nil && len(local.Health.Backends) > 0 // another program may have the port
+	return !isWebhook
 }
 
 // connect returns a client for the webhook's pages, and their URL.
 func (e *explanation) connect(ctx context.Context) (*http.Client, *url.URL, error) {
-	if !e.throughAPI() {
-		given := cmp.Or(e.URL, "http://"+cmp.Or(e.Listen, localAddress))
-		base, err := url.Parse(given)
-		if err != nil || base.Host == "" || !isHTTP(base) {
-			return nil, nil, fmt.Errorf("--url: %q: must be an address like http://127.0.0.1:8080", given)
-		}
-		return &http.Client{}, base, nil
+	if e.throughAPI() {
+		return e.connectThroughAPI(ctx)
 	}
+	given := cmp.Or(e.URL, "http://"+cmp.Or(e.Listen, localAddress))
+	base, err := url.Parse(given)
+	if err != nil || base.Host == "" || !isHTTP(base) {
+		return nil, nil, fmt.Errorf("--url: %q: must be an address like http://127.0.0.1:8080", given)
+	}
+	return &http.Client{}, base, nil
+}
 
+// connectThroughAPI returns a client for the API server, and the URL of its proxy to the webhook's Service or pod.
+func (e *explanation) connectThroughAPI(ctx context.Context) (*http.Client, *url.URL, error) {
 	cfg, err := e.Config(e.userAgent)
 	if err != nil {
 		return nil, nil, err
