@@ -20,15 +20,20 @@ import (
 // Find returns the requested names that external-dns does not own, and the changes that take ownership of them. from is another owner ID
 // whose names can be taken. With onlyFrom, only that owner's names are considered.
 func Find(ctx context.Context, s *dryrun.Session, from string, onlyFrom bool) ([]Name, *plan.Changes, error) {
-	zones, names, err := synchronized(ctx, s)
+	zones, statesByView, err := synchronize(ctx, s)
 	if err != nil {
 		return nil, nil, err
 	}
-	return find(ctx, s, zones, names, from, onlyFrom)
+	candidates := findCandidates(s, zones, statesByView, from)
+	if onlyFrom {
+		candidates = zones.onlyOwnedBy(candidates, from)
+	}
+	changes, err := changesToAdopt(ctx, s, zones, candidates, from)
+	return candidates, changes, err
 }
 
-// synchronized returns the records, and the names of each view, when external-dns has nothing left to do.
-func synchronized(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]view.Name, error) {
+// synchronize runs external-dns until it has nothing left to do. It returns the records, and the state of each host in each view.
+func synchronize(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]view.Name, error) {
 	if err := s.Synchronize(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -36,31 +41,38 @@ func synchronized(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]
 	if err != nil {
 		return nil, nil, err
 	}
-	names, err := s.Names(nil)
-	return zones, names, err
+	statesByView, err := s.Names(nil) // nil adds no hosts from the initial zones
+	return zones, statesByView, err
 }
 
-func find(
-	ctx context.Context, s *dryrun.Session, zones *Zones, names map[string][]view.Name, from string, onlyFrom bool,
-) (all []Name, _ *plan.Changes, _ error) {
+// findCandidates returns the requested names of all views that external-dns does not own.
+func findCandidates(s *dryrun.Session, zones *Zones, statesByView map[string][]view.Name, fromOwner string) (candidates []Name) {
 	unowned := s.ExternalDNS.Unowned()
 	for _, v := range viewsOf(s) {
-		all = append(all, zones.Names(names[v], unowned, s.ExternalDNS.OwnerID(), from)...)
+		candidates = append(candidates, zones.Names(statesByView[v], unowned, s.ExternalDNS.OwnerID(), fromOwner)...)
 	}
-	all = slices.DeleteFunc(all, func(n Name) bool { return onlyFrom && !slices.Contains(zones.Owners(n.View, n.Host), from) })
+	return candidates
+}
 
+// onlyOwnedBy removes the candidates that have no ownership record of an owner.
+func (z *Zones) onlyOwnedBy(candidates []Name, ownerID string) []Name {
+	return slices.DeleteFunc(candidates, func(n Name) bool { return !slices.Contains(z.Owners(n.View, n.Host), ownerID) })
+}
+
+// changesToAdopt returns the changes that write external-dns's ownership records for the candidates, and delete those of the former owner.
+func changesToAdopt(ctx context.Context, s *dryrun.Session, zones *Zones, candidates []Name, fromOwner string) (*plan.Changes, error) {
 	var taken []*endpoint.Endpoint
-	for _, n := range all {
-		if n.Left == "" { // there is no reason to leave the name
-			taken = append(taken, n.Records...)
+	for _, candidate := range candidates {
+		if whyLeft := candidate.Left; whyLeft == "" {
+			taken = append(taken, candidate.Records...)
 		}
 	}
 	ownershipRecords, err := s.ExternalDNS.OwnershipRecords(ctx, taken)
 	changes := zones.Changes(ownershipRecords)
-	if from != s.ExternalDNS.OwnerID() {
-		changes.Delete = zones.superseded(taken, ownershipRecords, from)
+	if fromOwner != s.ExternalDNS.OwnerID() {
+		changes.Delete = zones.superseded(taken, ownershipRecords, fromOwner)
 	}
-	return all, changes, err
+	return changes, err
 }
 
 // ZonesOf indexes the current records of all views.
@@ -91,28 +103,18 @@ func viewsOf(s *dryrun.Session) (names []string) {
 
 // Simulate takes over the names of an owner in the copies of the zones. It returns warnings about names that would keep this owner.
 func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []string, _ error) {
-	zones, names, err := synchronized(ctx, s)
+	zones, statesByView, err := synchronize(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	const onlyFrom = true
-	_, changes, err := find(ctx, s, zones, names, from, onlyFrom)
+	candidates := zones.onlyOwnedBy(findCandidates(s, zones, statesByView, from), from)
+	changes, err := changesToAdopt(ctx, s, zones, candidates, from)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, v := range viewsOf(s) {
-		published := map[string]bool{}
-		for _, n := range names[v] {
-			published[n.Host] = n.State == view.Published || n.State == view.LeftAlone
-		}
-		var notUpdated []string
-		for name := range zones.recordTypes {
-			if name.view == v && !published[name.host] && slices.Contains(zones.Owners(v, name.host), from) {
-				notUpdated = append(notUpdated, name.host)
-			}
-		}
-		if notUpdated != nil {
+		if notUpdated := zones.unwantedHostsOf(from, v, statesByView[v]); notUpdated != nil {
 			warnings = append(warnings, fmt.Sprintf("view %s would not update %s of owner %q, such as %s, because it publishes no object for them",
 				v, preview.Counted(len(notUpdated), "name", "names"), from, slices.Min(notUpdated)))
 		}
@@ -123,3 +125,20 @@ func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []s
 	}
 	return warnings, nil
 }
+
+// unwantedHostsOf returns the existing hosts of an owner for which a view publishes no object.
+func (z *Zones) unwantedHostsOf(ownerID, viewName string, states []view.Name) (hosts []string) {
+	isWanted := map[string]bool{}
+	for _, n := range states {
+		isWanted[n.Host] = wantsToPublish(n.State)
+	}
+	for existing := range z.recordTypes {
+		if existing.view == viewName && !isWanted[existing.host] && slices.Contains(z.Owners(viewName, existing.host), ownerID) {
+			hosts = append(hosts, existing.host)
+		}
+	}
+	return hosts
+}
+
+// wantsToPublish reports whether a view publishes a host, or would do so if external-dns owned its records.
+func wantsToPublish(state view.State) bool { return state == view.Published || state == view.LeftAlone }

@@ -2,7 +2,6 @@ package adoption
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -55,7 +54,7 @@ func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones
 	for _, e := range records {
 		if o, ok := ownerOf(e); ok {
 			owners[e] = o
-			if o.id != "" {
+			if isEncrypted := o.id == ""; !isEncrypted {
 				z.ownershipRecords[e.Key()] = e
 			}
 			continue
@@ -78,27 +77,30 @@ func ownerOf(e *endpoint.Endpoint) (o owner, ok bool) {
 		return owner{}, false
 	}
 	o.record = e.DNSName
+	isEncrypted := false
 	for _, value := range e.Targets {
 		text := backend.Text(value)
 		if labels := ownership.Labels(text); labels != nil {
 			o.id, o.object = labels[endpoint.OwnerLabelKey], labels[endpoint.ResourceLabelKey]
 			return o, true
 		}
-		ok = ok || ownership.Sealed(text)
+		isEncrypted = isEncrypted || ownership.Sealed(text)
 	}
-	return o, ok
+	return o, isEncrypted
 }
 
-// hostsOf returns the hosts in view v that the ownership record named text may describe: the hosts that follow from this name, and the
-// longest existing host whose ownership record would have this name with a suffix, another wildcard replacement, or before v0.12.
-func (z *Zones) hostsOf(v, text string) (hosts []string) {
-	for host := range ownership.Records(text) {
+// hostsOf returns the hosts in a view that an ownership record may describe. Its owner's --txt-prefix and --txt-suffix are unknown.
+func (z *Zones) hostsOf(viewName, recordName string) (hosts []string) {
+	for host := range ownership.Records(recordName) {
 		hosts = append(hosts, host)
 	}
+
+	// With a suffix, another wildcard replacement, or before v0.12, the host can only be guessed. The longest existing one is chosen:
+	// a-www-api describes www-api if that exists, and otherwise www with the suffix -api.
 	longest := ""
-	for host := range possibleHosts(text) {
+	for _, host := range possibleHosts(recordName) {
 		isLonger := len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*"))
-		if isLonger && z.recordTypes[viewHost{v, host}] != nil {
+		if isLonger && z.recordTypes[viewHost{viewName, host}] != nil {
 			longest = host
 		}
 	}
@@ -108,38 +110,43 @@ func (z *Zones) hostsOf(v, text string) (hosts []string) {
 	return hosts
 }
 
-// possibleHosts yields the host names that an ownership record describes if its name has a prefix, has a suffix after the first label, or
-// is for a wildcard.
-func possibleHosts(text string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		label, _, _ := strings.Cut(text, ".")
-		starts := []int{0} // where the host can begin: at the start, or after a record type such as "a-"
-		if typ, _, typed := strings.Cut(label, "-"); typed {
-			starts = append(starts, len(typ)+1)
+// possibleHosts returns the guesses for the host of an ownership record. Each separator in its name may end a prefix, end the replacement
+// of a wildcard, or begin a suffix.
+func possibleHosts(recordName string) (hosts []string) {
+	for i := range len(recordName) {
+		if !strings.ContainsRune("-._", rune(recordName[i])) {
+			continue
 		}
-		for i := range len(text) {
-			if !strings.ContainsRune("-._", rune(text[i])) {
-				continue
-			}
-			if !yield(text[i+1:]) { // without a prefix that ends here
-				return
-			}
-			if text[i] == '.' && !yield("*"+text[i:]) { // with the wildcard restored
-				return
-			}
-			for _, start := range starts {
-				mayBeginSuffix := start < i && i <= len(label)
-				if !mayBeginSuffix {
-					continue
-				}
-				for end := i; end < len(text); end++ {
-					if text[end] == '.' && !yield(text[start:i]+text[end:]) { // without the suffix from i to end
-						return
-					}
-				}
+		hosts = append(hosts, recordName[i+1:]) // x-www.example.org → www.example.org
+		if recordName[i] == '.' {
+			hosts = append(hosts, "*"+recordName[i:]) // a-any.example.org → *.example.org
+		}
+		hosts = append(hosts, withoutSuffix(recordName, i)...) // a-www-blue.example.org → www.example.org
+	}
+	return hosts
+}
+
+// withoutSuffix returns the hosts that remain if a suffix begins at an index. A suffix follows the host's first label, and may have dots.
+func withoutSuffix(recordName string, suffixStart int) (hosts []string) {
+	firstLabel, _, _ := strings.Cut(recordName, ".")
+	if suffixStart > len(firstLabel) {
+		return nil
+	}
+	hostStarts := []int{0}
+	if recordType, _, mayHaveType := strings.Cut(firstLabel, "-"); mayHaveType {
+		hostStarts = append(hostStarts, len(recordType+"-"))
+	}
+	for _, hostStart := range hostStarts {
+		if hostStart >= suffixStart {
+			continue
+		}
+		for suffixEnd := suffixStart; suffixEnd < len(recordName); suffixEnd++ {
+			if recordName[suffixEnd] == '.' {
+				hosts = append(hosts, recordName[hostStart:suffixStart]+recordName[suffixEnd:])
 			}
 		}
 	}
+	return hosts
 }
 
 // Names returns the names that objects request and that have records that external-dns does not own. from is another owner ID
@@ -153,8 +160,7 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 	for _, n := range names {
 		key := viewHost{n.View, n.Host}
 		isRequested := len(n.Claims) > 0 || n.Decision != "" // only external-dns knows names from templates, and objects of other kinds
-		isWanted := n.State == view.Published || n.State == view.LeftAlone
-		if !isRequested || !isWanted || len(records[key]) == 0 {
+		if !isRequested || !wantsToPublish(n.State) || len(records[key]) == 0 {
 			continue
 		}
 		found := Name{View: n.View, Host: n.Host, Records: records[key], claims: slices.Concat(n.Claims, labeledObjects(records[key]))}
@@ -231,7 +237,8 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 		written[e.Key()] = true
 	}
 	for key, e := range z.ownershipRecords {
-		if o, _ := ownerOf(e); o.id != from || written[key] || len(e.Targets) > 1 {
+		hasOtherValues := len(e.Targets) > 1
+		if o, _ := ownerOf(e); o.id != from || written[key] || hasOtherValues {
 			continue
 		}
 		described := z.describedBy(e)
