@@ -19,43 +19,36 @@ type Owned struct {
 
 // Of returns the records that have an ownership record with a record type in its name.
 func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
-	records := map[backend.Key]*backend.RRset{}
-	for i := range zone {
-		if r := &zone[i]; registry.OwnerOf(r.Type, r.Values) == "" {
-			records[r.Key] = r
-		}
-	}
-
+	records := ordinaryRecords(zone, registry)
 	type ownerPrefix struct{ owner, prefix string }
-	uses := map[ownerPrefix]int{}
-	var uncertain []Owned
+	prefixUses := map[ownerPrefix]int{}
+	var possibleLeftovers []Owned
 	for i := range zone {
 		text := &zone[i]
 		o := Owned{Text: text, Owner: registry.OwnerOf(text.Type, text.Values)}
 		if o.Owner == "" {
 			continue
 		}
-		o.Record, _ = firstExisting(registry.NotedAt(text.Name), text.SetID, records)
+
+		withOwnPrefix := registry.NotedAt(text.Name) // the records that it may describe with the registry's prefix
+		o.Record, _ = firstExisting(withOwnPrefix, text.SetID, records)
 		if o.Record != nil {
-			for name, typ := range registry.NotedAt(text.Name) {
-				if name != o.Record.Name && records[backend.Key{Name: name, Type: typ, SetID: text.SetID}] != nil {
-					o.Ambiguous = true
-				}
-			}
+			o.Ambiguous = otherHostExists(withOwnPrefix, o.Record.Key, records)
 			all = append(all, o)
 			continue
 		}
 
-		var skipped bool
-		o.Record, skipped = firstExisting(ownership.Records(text.Name), text.SetID, records)
+		withAnyPrefix := ownership.Records(text.Name)
+		var mayBeLeftover bool
+		o.Record, mayBeLeftover = firstExisting(withAnyPrefix, text.SetID, records)
 		if o.Record == nil {
 			continue
 		}
 		o.OtherPrefix = true
 		o.Prefix = ownership.Prefix(text.Name, o.Record.Name, o.Record.Type)
-		uses[ownerPrefix{o.Owner, o.Prefix}]++
-		if skipped {
-			uncertain = append(uncertain, o)
+		prefixUses[ownerPrefix{o.Owner, o.Prefix}]++
+		if mayBeLeftover {
+			possibleLeftovers = append(possibleLeftovers, o)
 		} else {
 			all = append(all, o)
 		}
@@ -63,24 +56,45 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 
 	// The ownership record a-b-a-www can be a leftover of the deleted host b-a-www. It only belongs to www if another ownership record of this
 	// owner has the prefix a-b-, too.
-	for _, o := range uncertain {
-		if uses[ownerPrefix{o.Owner, o.Prefix}] > 1 {
+	for _, o := range possibleLeftovers {
+		if prefixUses[ownerPrefix{o.Owner, o.Prefix}] > 1 {
 			all = append(all, o)
 		}
 	}
 	return all
 }
 
+// ordinaryRecords indexes the records that are not ownership records.
+func ordinaryRecords(zone []backend.RRset, registry ownership.Registry) map[backend.Key]*backend.RRset {
+	records := map[backend.Key]*backend.RRset{}
+	for i := range zone {
+		if r := &zone[i]; registry.OwnerOf(r.Type, r.Values) == "" {
+			records[r.Key] = r
+		}
+	}
+	return records
+}
+
+// otherHostExists reports whether a candidate (name and type) with another name than the chosen one exists, too.
+func otherHostExists(candidates iter.Seq2[string, string], chosen backend.Key, records map[backend.Key]*backend.RRset) bool {
+	for name, typ := range candidates {
+		if name != chosen.Name && records[backend.Key{Name: name, Type: typ, SetID: chosen.SetID}] != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // firstExisting returns the first candidate (name and type) that exists in records.
-// skipped reports whether an earlier candidate had a type.
+// mayBeLeftover reports whether an earlier candidate with a type is missing: the ownership record may be left from its deletion.
 func firstExisting(
 	candidates iter.Seq2[string, string], setID string, records map[backend.Key]*backend.RRset,
-) (_ *backend.RRset, skipped bool) {
+) (_ *backend.RRset, mayBeLeftover bool) {
 	for name, typ := range candidates {
 		if r := records[backend.Key{Name: name, Type: typ, SetID: setID}]; r != nil {
-			return r, skipped
+			return r, mayBeLeftover
 		}
-		skipped = skipped || typ != ""
+		mayBeLeftover = mayBeLeftover || typ != ""
 	}
-	return nil, skipped
+	return nil, mayBeLeftover
 }
