@@ -23,8 +23,10 @@ func (in *inspection) checkPods(ctx context.Context, pods []corev1.Pod) {
 		isFailedHook := isJob(p) && p.Status.Phase == corev1.PodFailed
 		isActive := p.Status.Phase == corev1.PodPending || p.Status.Phase == corev1.PodRunning
 		shouldRun := !isJob(p) && isActive
-		isRelevant := shouldRun || isFailedHook
-		if isReady(p) || !isRelevant {
+		if !shouldRun && !isFailedHook {
+			continue
+		}
+		if isReady(p) {
 			continue
 		}
 		problem := problemOf(p)
@@ -45,20 +47,20 @@ func isJob(p *corev1.Pod) bool { return p.Spec.RestartPolicy != corev1.RestartPo
 // detailOf returns the last lines of a crashed container, or the last warning about a pod that does not become ready. It returns "" if the
 // user may not read these.
 func (p *Pod) detailOf(ctx context.Context, name string, problem podProblem) string {
-	var text []byte
-	switch {
-	case problem.crashedContainer != "":
-		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashedContainer, "--tail=3", problem.previousFlag).Output()
-		return lastLines(string(text))
-	case problem.Severity == Suspicious:
-		text, _ = p.kubectl(ctx, "get", "events", "--field-selector=type=Warning,reason!=Unhealthy,involvedObject.name="+name,
-			`--output=jsonpath={range .items[*]}{.message}{"\n"}{end}`).Output()
+	if problem.crashedContainer != "" {
+		log, _ := p.kubectl(ctx, "logs", name, "--container="+problem.crashedContainer, "--tail=3", problem.previousFlag).Output()
+		return lastLines(string(log))
 	}
-	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return lines[len(lines)-1]
+	if problem.Severity != Suspicious { // the message already has the reason
+		return ""
+	}
+	events, _ := p.kubectl(ctx, "get", "events", "--field-selector=type=Warning,reason!=Unhealthy,involvedObject.name="+name,
+		`--output=jsonpath={range .items[*]}{.message}{"\n"}{end}`).Output()
+	warnings := strings.Split(strings.TrimSpace(string(events)), "\n")
+	return warnings[len(warnings)-1]
 }
 
-// lastLines returns the end of a log. A short last line, such as that of BIND, rarely has the reason.
+// lastLines returns the last line of a log. A short one, such as that of BIND, rarely has the reason, so earlier lines are then added.
 func lastLines(log string) (text string) {
 	const enoughBytes, maxLineLength = 150, 500
 	lines := strings.Split(strings.TrimSpace(log), "\n")
@@ -97,16 +99,17 @@ func problemOf(p *corev1.Pod) podProblem {
 				fix = "raise its memory limit, which is one of the chart's values resources.limits.memory (docs/performance.md)"
 			}
 			return podProblem{crashedContainer: c.Name, previousFlag: previousFlag, Problem: Problem{
-				Message: fmt.Sprintf("%s has exited with status %d (%s)", subject, exit.ExitCode, exit.Reason),
-				Fix:     fix,
+				Severity: Broken,
+				Message:  fmt.Sprintf("%s has exited with status %d (%s)", subject, exit.ExitCode, exit.Reason),
+				Fix:      fix,
 			}}
 		case waiting != nil && waiting.Message != "":
-			return podProblem{Problem: Problem{Message: subject + " cannot start: " + waiting.Message, Fix: describe}}
+			return podProblem{Problem: Problem{Message: subject + " cannot start: " + waiting.Message, Fix: describe, Severity: Broken}}
 		}
 	}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
-			return podProblem{Problem: Problem{Message: "pod " + p.Name + " has no node: " + c.Message, Fix: describe}}
+			return podProblem{Problem: Problem{Message: "pod " + p.Name + " has no node: " + c.Message, Fix: describe, Severity: Broken}}
 		}
 	}
 	return podProblem{Problem: Problem{Message: "pod " + p.Name + " is not ready yet", Fix: describe, Severity: Suspicious}}

@@ -17,7 +17,8 @@ func (in *inspection) checkRoles(ctx context.Context) {
 			return
 		}
 		for _, o := range found {
-			isOfRelease := o.Namespace == in.Namespace || strings.HasPrefix(o.Name, in.Namespace+":") // release names are not unique
+			// Another namespace can have a release with the same name. Outside its own namespace, its objects are named NAMESPACE:NAME.
+			isOfRelease := o.Namespace == in.Namespace || strings.HasPrefix(o.Name, in.Namespace+":")
 			if isOfRelease {
 				all = append(all, o)
 				in.addManualChange(resource, &o.ObjectMeta)
@@ -31,20 +32,22 @@ func (in *inspection) checkRoles(ctx context.Context) {
 
 // unpairedRoles describes the roles without a binding, and the bindings without their role.
 func unpairedRoles(objects []rbacv1.RoleBinding) (all []string) {
+	isRole := func(o rbacv1.RoleBinding) bool { return o.RoleRef.Name == "" }
 	exists, isBound := map[string]bool{}, map[string]bool{}
 	for _, o := range objects {
-		if o.RoleRef.Name == "" {
+		if isRole(o) {
 			exists[o.Name] = true
 		} else {
 			isBound[o.RoleRef.Name] = true
 		}
 	}
 	for _, o := range objects {
-		switch role := o.RoleRef.Name; {
-		case role == "" && !isBound[o.Name]: // o is a role
+		bindsRoleOfSameName := o.RoleRef.Name == o.Name
+		switch {
+		case isRole(o) && !isBound[o.Name]:
 			all = append(all, "permissions are missing, because the role "+o.Name+" has no binding")
-		case role == o.Name && !exists[role]: // o is a binding of the role with its own name
-			all = append(all, "permissions are missing, because the role "+role+" does not exist")
+		case bindsRoleOfSameName && !exists[o.Name]:
+			all = append(all, "permissions are missing, because the role "+o.Name+" does not exist")
 		}
 	}
 	return all
