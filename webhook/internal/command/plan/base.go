@@ -51,44 +51,49 @@ func (p *oldPath) read(in manifest.Input) (*manifest.Objects, []manifest.Problem
 var manifestField = regexp.MustCompile(`\bapiVersion"?\s*:`)
 
 // classifyDiff classifies the paths of --diff by their content. current is the release of --like, or nil.
-func (own *flags) classifyDiff(current *release.Release) (*base, error) {
+func (opts *flags) classifyDiff(current *release.Release) (*base, error) {
 	var paths []*oldPath
-	b := &base{}
-	for _, name := range own.Diff {
-		p := own.readOldPath(name, current)
-		paths = append(paths, p)
-		if p.release == nil {
-			continue
-		}
-		// The manifests of a whole cluster contain the release, too, so the file with the fewest objects is taken as the release.
-		if b.config == nil || p.release.Objects.Count < b.config.release.Objects.Count {
-			b.config = p
-		}
+	for _, name := range opts.Diff {
+		paths = append(paths, opts.readOldPath(name, current))
 	}
+	oldRelease := smallestRelease(paths)
+	b := &base{config: oldRelease}
+	releaseHasManifests := oldRelease != nil && len(paths) == 1 && opts.releaseFileHasManifests(oldRelease.release, current)
 
 	// An empty file comes last, and is taken as the configuration or the manifests, whichever is still missing.
 	longestFirst := func(p, q *oldPath) int { return len(q.content) - len(p.content) }
 	slices.SortStableFunc(paths, longestFirst)
+	plansManifests := len(opts.File) > 0
 	for _, p := range paths {
-		if p == b.config { // already taken as the release
-			alsoHasManifests := len(paths) == 1 && own.hasManifests(p.release, current)
-			if !alsoHasManifests {
-				continue
-			}
-		}
-		if len(own.File) > 0 && b.takesAsManifests(p) {
+		switch {
+		case p == oldRelease && !releaseHasManifests: // it is already the configuration
+		case plansManifests && b.takesAsManifests(p):
 			if b.manifests != nil {
 				return nil, sameKindError(b.manifests, p, "manifests")
 			}
 			b.manifests = p
-			continue
+		default:
+			if b.config != nil {
+				return nil, sameKindError(b.config, p, "configuration files")
+			}
+			b.config = p
 		}
-		if b.config != nil {
-			return nil, sameKindError(b.config, p, "configuration files")
-		}
-		b.config = p
 	}
 	return b, nil
+}
+
+// smallestRelease returns the path with the old release, or nil. The manifests of a whole cluster contain the release, too, so it chooses
+// the file with the fewest objects.
+func smallestRelease(paths []*oldPath) (smallest *oldPath) {
+	for _, p := range paths {
+		if p.release == nil {
+			continue
+		}
+		if smallest == nil || p.release.Objects.Count < smallest.release.Objects.Count {
+			smallest = p
+		}
+	}
+	return smallest
 }
 
 func sameKindError(first, second *oldPath, kind string) error {
@@ -97,12 +102,12 @@ func sameKindError(first, second *oldPath, kind string) error {
 }
 
 // readOldPath reads one path of --diff.
-func (own *flags) readOldPath(name string, current *release.Release) *oldPath {
+func (opts *flags) readOldPath(name string, current *release.Release) *oldPath {
 	info, err := os.Stat(name)
 	p := &oldPath{name: name, folder: err == nil && info.IsDir()}
 	p.content, p.err = manifest.ReadFile(name)
 	if p.err == nil && current != nil {
-		p.release, _ = release.Parse(name, p.content, own.Namespace) // a file that is no release has manifests or a configuration
+		p.release, _ = release.Parse(name, p.content, opts.Namespace) // a file that is no release has manifests or a configuration
 	}
 	return p
 }
@@ -116,19 +121,19 @@ func (b *base) takesAsManifests(p *oldPath) bool {
 	return isEmpty && b.config != nil
 }
 
-// hasManifests reports whether the file with an old release also has the old manifests.
-func (own *flags) hasManifests(old, current *release.Release) bool {
-	currentFileHasBoth := slices.Contains(own.File, own.Object) // --file and --like name the same file
+// releaseFileHasManifests reports whether the file with an old release also has the old manifests.
+func (opts *flags) releaseFileHasManifests(old, current *release.Release) bool {
+	currentFileHasBoth := slices.Contains(opts.File, opts.Object) // --file and --like name the same file
 	if currentFileHasBoth {
 		return true
 	}
 	isOutsideRelease := func(ref manifest.Ref) bool { return current.Objects.Find(ref) == nil && ref.Namespace != old.Namespace }
-	return len(own.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOutsideRelease)
+	return len(opts.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOutsideRelease)
 }
 
 // readOld reads what --diff names. For the rest, the base has the current settings and configuration.
-func (own *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, error) {
-	b, err := own.classifyDiff(settings.Release)
+func (opts *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, error) {
+	b, err := opts.classifyDiff(settings.Release)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +146,7 @@ func (own *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, err
 		return b, nil
 	}
 
-	input := own.input(&b.settings)
+	input := opts.input(&b.settings)
 	input.Previous = &manifest.Objects{} // a folder may have been empty
 	var problems []manifest.Problem
 	b.objects, problems = b.manifests.read(input)
@@ -151,6 +156,7 @@ func (own *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, err
 	return b, nil
 }
 
+// readConfiguration sets b.file to the old configuration, if --diff names one. An invalid one is an error if only rules are compared.
 func (b *base) readConfiguration() (err error) {
 	switch {
 	case b.config == nil:
@@ -187,7 +193,7 @@ func (b *base) complete(ctx context.Context, like dryrun.Like, current *dryrun.S
 	if b.objects != nil {
 		b.settings.UseManifests(b.objects)
 	}
-	if b.settings.UseFlagsOf(ctx, like) != nil { // the change may add external-dns
+	if b.settings.UseFlagsOf(ctx, like) != nil { // the base may lack an external-dns that the change adds
 		b.settings.Flags = current.Flags
 	}
 	if b.hasValidConfiguration() {

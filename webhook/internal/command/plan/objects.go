@@ -13,8 +13,8 @@ import (
 )
 
 // input returns how manifests are read for a dry run.
-func (own *flags) input(settings *dryrun.Settings) manifest.Input {
-	in := manifest.Input{Namespace: own.Namespace}
+func (opts *flags) input(settings *dryrun.Settings) manifest.Input {
+	in := manifest.Input{Namespace: opts.Namespace}
 	if settings.Release != nil {
 		in.Release = settings.Release.Objects
 	}
@@ -23,22 +23,22 @@ func (own *flags) input(settings *dryrun.Settings) manifest.Input {
 
 // readObjects sets the cluster or the manifests of a dry run. found only has the messages about the manifests; objects without errors
 // are planned. With old manifests, the old objects of an invalid file are kept.
-func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.Settings, old *base) (found preview.Plan, err error) {
-	if len(own.File) == 0 {
+func (opts *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.Settings, old *base) (found preview.Plan, err error) {
+	if len(opts.File) == 0 {
 		return found, settings.UseCluster(f)
 	}
-	input := own.input(settings)
-	input.Paths = own.File
+	input := opts.input(settings)
+	input.Paths = opts.File
 	input.Stdin = stdin
 	if old.objects != nil {
-		input.Previous = old.objects.MovedTo(old.manifests.name, own.File[0])
+		input.Previous = old.objects.MovedTo(old.manifests.name, opts.File[0])
 	}
 	objects, problems := manifest.Read(input)
 	settings.UseManifests(objects)
 	f.Kubernetes.Enabled = true
 
 	for _, warning := range objects.Warnings {
-		failsStrictPlan := own.Strict && !old.hasMistake(warning)
+		failsStrictPlan := opts.Strict && !old.hasMistake(warning)
 		isError := failsStrictPlan || len(problems) > 0 // the warning may be the cause of the problems
 		switch {
 		case warning.Serious && isError:

@@ -64,15 +64,15 @@ const (
 
 // Run runs the command. It returns Changes or Unpublished if the plan has such names.
 func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
-	own := &flags{}
+	opts := &flags{}
 	ownArgs, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "spokedns plan", About: about, Flags: own, Version: version}
+	command := commandline.Command{Name: "spokedns plan", About: about, Flags: opts, Version: version}
 	in, err := commandline.Parse(command, ownArgs, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
-	if !own.needsThisComputer() {
-		installed, err := own.Locate(ctx, in, own.Object, own.Namespace)
+	if !opts.needsThisComputer() {
+		installed, err := opts.Locate(ctx, in, opts.Object, opts.Namespace)
 		if err != nil {
 			return err
 		}
@@ -83,32 +83,37 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 
 	restoreCollector := collectLessOften()
 	defer restoreCollector()
-	limited, cancel := context.WithTimeout(ctx, own.Timeout)
+	limited, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
 	// The plan has the reason for each name that fails, so the webhook's log would only repeat it.
-	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Address: own.Address, Log: slog.New(slog.DiscardHandler)}
-	planned, p, err := own.simulate(limited, settings, stdin)
+	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Address: opts.Address, Log: slog.New(slog.DiscardHandler)}
+	planned, p, err := opts.simulate(limited, settings, stdin)
 	if err != nil {
-		if own.Output == "markdown" { // the comment on a pull request must not be empty
+		if opts.Output == "markdown" { // the comment on a pull request must not be empty
 			failed := &preview.Plan{Errors: strings.Split(err.Error(), "\n")}
-			return errors.Join(err, failed.Write(stdout, own.Output, own.All))
+			return errors.Join(err, failed.Write(stdout, opts.Output, opts.All))
 		}
 		return err
 	}
 	defer planned.Stop()
 
-	if err := p.Write(stdout, own.Output, own.All); err != nil {
+	if err := p.Write(stdout, opts.Output, opts.All); err != nil {
 		return err
 	}
-	if own.Answer.IsValid() {
-		if err := answer(ctx, own.Answer, planned, stderr); err != nil {
+	if opts.Answer.IsValid() {
+		if err := answer(ctx, opts.Answer, planned, stderr); err != nil {
 			return err
 		}
 	}
+	return opts.exitStatus(p)
+}
+
+// exitStatus returns the result of the command for a plan, or nil for the exit status 0.
+func (opts *flags) exitStatus(p *preview.Plan) error {
 	switch {
 	case len(p.Errors) > 0:
 		return errors.New(strings.Join(p.Errors, "\n"))
-	case own.Strict && p.NewlyUnpublished() > 0:
+	case opts.Strict && p.NewlyUnpublished() > 0:
 		return Unpublished
 	case p.Changes():
 		return Changes
@@ -117,43 +122,43 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 }
 
 // needsThisComputer reports whether flags name files or ports, which a pod does not have.
-func (own *flags) needsThisComputer() bool {
-	return len(own.File)+len(own.Diff) > 0 || own.Answer.IsValid()
+func (opts *flags) needsThisComputer() bool {
+	return len(opts.File)+len(opts.Diff) > 0 || opts.Answer.IsValid()
 }
 
 // simulate returns the plan, and its dry run, which the caller must stop.
-func (own *flags) simulate(
+func (opts *flags) simulate(
 	ctx context.Context, settings *dryrun.Settings, stdin io.Reader,
 ) (*dryrun.Session, *preview.Plan, error) {
-	f, err := own.configuration(settings)
+	f, err := opts.configuration(settings)
 	if err != nil {
 		return nil, nil, err
 	}
-	old, err := own.readOld(settings, f)
+	old, err := opts.readOld(settings, f)
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := own.readObjects(f, stdin, settings, old)
+	manifestMessages, err := opts.readObjects(f, stdin, settings, old)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := settings.UseFlagsOf(ctx, own.Like); err != nil {
+	if err := settings.UseFlagsOf(ctx, opts.Like); err != nil {
 		return nil, nil, err
 	}
-	old.complete(ctx, own.Like, settings)
+	old.complete(ctx, opts.Like, settings)
 	if settings.Manifests != nil {
 		dryrun.AssumeAddresses([]*dryrun.Settings{settings, &old.settings}, []*config.File{f, cmp.Or(old.file, f)})
 	}
 
 	oldZones, err := old.publish(ctx, f, settings)
 	if err != nil {
-		return nil, nil, fmt.Errorf("--diff=%s: %w", strings.Join(own.Diff, " --diff="), err)
+		return nil, nil, fmt.Errorf("--diff=%s: %w", strings.Join(opts.Diff, " --diff="), err)
 	}
 	planned, err := settings.Start(ctx, f)
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := own.preview(ctx, planned, oldZones)
+	p, err := opts.preview(ctx, planned, oldZones)
 	if err == nil {
 		err = old.markPreexisting(ctx, p, settings)
 	}
@@ -162,17 +167,17 @@ func (own *flags) simulate(
 		return nil, nil, err
 	}
 
-	p.Notes = slices.Concat(old.errors, found.Notes, settings.Notes, p.Notes)
+	p.Notes = slices.Concat(old.errors, manifestMessages.Notes, settings.Notes, p.Notes)
 	p.InvalidBase = len(old.errors) > 0
-	p.Warnings = slices.Concat(found.Warnings, old.changedProviders(settings.Release), p.Warnings)
-	p.SetErrors(found.Errors)
+	p.Warnings = slices.Concat(manifestMessages.Warnings, old.changedProviders(settings.Release), p.Warnings)
+	p.SetErrors(manifestMessages.Errors)
 	return planned, p, nil
 }
 
 // preview synchronizes a dry run, and compares the result with the zones in other. If other is nil, it compares with the initial zones.
-func (own *flags) preview(ctx context.Context, planned *dryrun.Session, other map[string]dryrun.Zones) (*preview.Plan, error) {
+func (opts *flags) preview(ctx context.Context, planned *dryrun.Session, other map[string]dryrun.Zones) (*preview.Plan, error) {
 	var warnings []string
-	for _, owner := range own.Owners {
+	for _, owner := range opts.Owners {
 		ownerWarnings, err := adoption.Simulate(ctx, planned, owner)
 		if err != nil {
 			return nil, err
@@ -183,13 +188,13 @@ func (own *flags) preview(ctx context.Context, planned *dryrun.Session, other ma
 		return nil, err
 	}
 	p, err := planned.Preview(ctx, other)
-	if err != nil || len(own.Owners) == 0 {
+	if err != nil || len(opts.Owners) == 0 {
 		return p, err
 	}
 
 	for _, v := range p.Views {
 		for i := range v.Names {
-			if n := &v.Names[i]; n.Action == preview.ChangeOwnership { // the takeover has changed its ownership record
+			if n := &v.Names[i]; n.Action == preview.ChangeOwnership { // the plan shows only what changes after the takeover
 				n.Action = preview.Keep
 			}
 		}
@@ -200,19 +205,19 @@ func (own *flags) preview(ctx context.Context, planned *dryrun.Session, other ma
 }
 
 // configuration returns the configuration to plan with, and sets whether its zones are read.
-func (own *flags) configuration(settings *dryrun.Settings) (*config.File, error) {
-	if err := settings.ReadRelease(own.Like); err != nil {
+func (opts *flags) configuration(settings *dryrun.Settings) (*config.File, error) {
+	if err := settings.ReadRelease(opts.Like); err != nil {
 		return nil, err
 	}
 	in := settings.Invocation
 	if settings.ConfiguredByRelease() {
-		settings.EmptyZones = len(own.File) > 0 // only the release's pod has the credentials to read the zones
+		settings.EmptyZones = len(opts.File) > 0 // only the release's pod has the credentials to read the zones
 	} else if in.Config == "" && in.Classic.Backend == "" {
 		in.Classic.Backend = "memory"
 		settings.EmptyZones = true
 	}
-	if own.Empty != nil {
-		settings.EmptyZones = *own.Empty
+	if opts.Empty != nil {
+		settings.EmptyZones = *opts.Empty
 	}
 	return settings.Configuration()
 }
