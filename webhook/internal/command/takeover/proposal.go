@@ -25,8 +25,8 @@ type proposal struct {
 }
 
 // propose finds the changes. It prints the deletions, and the names that are left.
-func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*proposal, error) {
-	names, changes, err := adoption.Find(ctx, t.Session, t.fromOwner, own.SkipUnowned)
+func (t *takeover) propose(ctx context.Context, opts *flags, stdout io.Writer) (*proposal, error) {
+	names, changes, err := adoption.Find(ctx, t.Session, t.fromOwner, opts.SkipUnowned)
 	if err != nil {
 		return nil, err
 	}
@@ -34,13 +34,15 @@ func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*
 	if err != nil {
 		return nil, err
 	}
-	if message := t.OtherOwner(zones); message != "" && t.fromOwner == "" {
-		return nil, errors.New(message)
+	// If only other owner IDs have names, the user has probably not selected the right external-dns.
+	if wrongOwnerHint := t.OtherOwner(zones); wrongOwnerHint != "" && t.fromOwner == "" {
+		return nil, errors.New(wrongOwnerHint)
 	}
+	// removeHeartbeats still needs the zones when their copies are gone.
 	for i := range t.Configuration().Views {
 		t.zoneNames = append(t.zoneNames, t.ZoneCopy(i).Names())
 	}
-	if err := t.checkNotRunning(ctx, own.Stopped, stdout); err != nil {
+	if err := t.checkNotRunning(ctx, opts.Stopped, stdout); err != nil {
 		return nil, err
 	}
 
@@ -49,14 +51,14 @@ func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*
 	if err != nil {
 		return nil, err
 	}
-	if own.Delete {
+	if opts.Delete {
 		if p.deletions, err = t.findUnrequested(ctx, time.Now(), stdout); err != nil {
 			return nil, err
 		}
 	}
 
 	for _, n := range p.names {
-		if n.Left == "" { // there is no reason to leave the name
+		if canTake(n) {
 			p.taken++
 			continue
 		}
@@ -65,6 +67,9 @@ func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*
 	return p, nil
 }
 
+// canTake reports whether there is no reason to leave a name as it is.
+func canTake(n adoption.Name) bool { return n.Left == "" }
+
 func (t *takeover) showNothingToDo(stdout io.Writer) {
 	fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
 	if t.fromOwner != "" {
@@ -72,24 +77,31 @@ func (t *takeover) showNothingToDo(stdout io.Writer) {
 	}
 }
 
-// show prints the names that are taken over, and the shared names. It resets p.taken if no name can be taken over in the zones' copies.
-func (t *takeover) show(ctx context.Context, p *proposal, stdout io.Writer) error {
-	if p.taken > 0 {
-		unownedBefore := len(t.ExternalDNS.Unowned())
-		if err := t.showTaken(ctx, p.names, p.changes, stdout); err != nil {
-			return err
-		}
-		if len(t.ExternalDNS.Unowned()) == unownedBefore {
-			if len(p.shared)+len(p.deletions) == 0 {
-				return errors.New("none of them can be taken over")
-			}
-			p.taken = 0
-		}
+// rehearse takes the names over in the copies of the zones, and prints the result. If that fails for all names, only the other changes
+// remain in the proposal.
+func (t *takeover) rehearse(ctx context.Context, p *proposal, stdout io.Writer) error {
+	if p.taken == 0 {
+		return nil
 	}
+	unownedBefore := len(t.ExternalDNS.Unowned())
+	if err := t.tryInCopies(ctx, p.names, p.changes, stdout); err != nil {
+		return err
+	}
+	if tookAnyName := len(t.ExternalDNS.Unowned()) != unownedBefore; tookAnyName {
+		return nil
+	}
+	if len(p.shared)+len(p.deletions) == 0 {
+		return errors.New("none of them can be taken over")
+	}
+	p.taken = 0
+	return nil
+}
+
+// showShared prints what happens to the shared names of the other owner.
+func (t *takeover) showShared(p *proposal, stdout io.Writer) {
 	for _, zone := range p.shared {
 		zone.show(stdout, t.Configuration().Views[zone.view].Name, t.fromOwner, t.ExternalDNS.OwnerID())
 	}
-	return nil
 }
 
 // apply makes the changes in the zones themselves.

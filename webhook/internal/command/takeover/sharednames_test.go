@@ -13,16 +13,20 @@ import (
 )
 
 func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
-	command := start(t, strings.Replace(hub, "target: hub}", "target: hub, share: true}", 1), shop, "blue")
+	const fromOwner = "blue"
+	sharingConfig := strings.Replace(hub, "target: hub}", "target: hub, share: true}", 1)
+	command := start(t, sharingConfig, shop, fromOwner)
 	zone := command.Backend(0).(*memory.Backend)
 	put := func(name, typ string, values ...string) {
 		zone.Put("example.org", backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: values})
 	}
+	// recordsOf returns the TXT value in which a cluster stores its address and its ownership record for a shared name.
 	recordsOf := func(cluster, host, address string) string {
 		return `spokedns-share/1 {"cluster":"` + cluster + `","records":[{"type":"A","ttl":60,"values":["` + address + `"]},` +
 			`{"name":"a-` + host + `","type":"TXT","ttl":60,"values":["heritage=external-dns,external-dns/owner=` + cluster + `"]}]}`
 	}
 
+	// blue shares three names: www, which the Ingress shop requests here; api, which red shares, too; and old, which only blue has.
 	const shared = "heritage=external-dns,external-dns/owner=shared-by-clusters"
 	for _, host := range []string{"www.example.org", "old.example.org", "api.example.org"} {
 		put(host, "A", "203.0.113.1")
@@ -32,17 +36,17 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 	put("api.example.org", "A", "203.0.113.1", "203.0.113.2")
 	put("_shared.api.example.org", "TXT",
 		recordsOf("blue", "api.example.org", "203.0.113.1"), recordsOf("red", "api.example.org", "203.0.113.2"))
-	last := time.Now().Truncate(time.Second)
-	put("_clusters.example.org", "TXT", `spokedns-cluster/1 {"cluster":"blue","at":"`+last.UTC().Format(time.RFC3339)+`"}`)
+	heartbeatAt := time.Now().Truncate(time.Second)
+	put("_clusters.example.org", "TXT", `spokedns-cluster/1 {"cluster":"blue","at":"`+heartbeatAt.UTC().Format(time.RFC3339)+`"}`)
 
 	// Find synchronizes, so that the webhook knows which names are requested.
 	if _, _, err := adoption.Find(t.Context(), command.Session, command.fromOwner, skipUnowned); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := command.findShared(t.Context(), last.Add(time.Minute)); err == nil || !strings.Contains(err.Error(), "still running") {
+	if _, err := command.findShared(t.Context(), heartbeatAt.Add(time.Minute)); err == nil || !strings.Contains(err.Error(), "still running") {
 		t.Errorf("a minute after its last heartbeat: %v", err)
 	}
-	found, err := command.findShared(t.Context(), last.Add(time.Hour))
+	found, err := command.findShared(t.Context(), heartbeatAt.Add(time.Hour))
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%v: %v", err, found)
 	}

@@ -67,17 +67,17 @@ type takeover struct {
 
 // Run runs the command. It writes only after the user has confirmed.
 func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
-	own := &flags{}
+	opts := &flags{}
 	ownArgs, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "spokedns takeover", About: about, Flags: own, Version: version}
+	command := commandline.Command{Name: "spokedns takeover", About: about, Flags: opts, Version: version}
 	in, err := commandline.Parse(command, ownArgs, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
-	if err := own.checkCombination(); err != nil {
+	if err := opts.checkCombination(); err != nil {
 		return err
 	}
-	installed, err := own.Locate(ctx, in, own.Object, own.Namespace)
+	installed, err := opts.Locate(ctx, in, opts.Object, opts.Namespace)
 	if err != nil {
 		return err
 	}
@@ -86,24 +86,24 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 
 	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags}
-	return own.runHere(ctx, settings, stdin, stdout, stderr)
+	return opts.runHere(ctx, settings, stdin, stdout, stderr)
 }
 
 // checkCombination returns an error if a flag requires another one.
-func (own *flags) checkCombination() error {
-	if own.Delete && own.FromOwner == "" {
+func (opts *flags) checkCombination() error {
+	if opts.Delete && opts.FromOwner == "" {
 		return errors.New("--delete-unrequested: requires --from-owner with the owner ID of the removed cluster")
 	}
-	if own.SkipUnowned && own.FromOwner == "" {
+	if opts.SkipUnowned && opts.FromOwner == "" {
 		return errors.New("--skip-unowned: requires --from-owner")
 	}
 	return nil
 }
 
 // runHere finds and shows the changes in this process, and makes them after the confirmation.
-func (own *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin io.Reader, stdout, stderr io.Writer) error {
+func (opts *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin io.Reader, stdout, stderr io.Writer) error {
 	givenFlags := settings.Flags // UseFlagsOf adds others
-	if err := settings.ReadRelease(own.Like); err != nil {
+	if err := settings.ReadRelease(opts.Like); err != nil {
 		return err
 	}
 	f, err := settings.Configuration()
@@ -114,14 +114,14 @@ func (own *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin 
 	if err := settings.UseCluster(f); err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, own.Timeout)
+	readCtx, cancel := context.WithTimeout(ctx, opts.Timeout)
 	defer cancel()
-	if err := settings.UseFlagsOf(limited, own.Like); err != nil {
+	if err := settings.UseFlagsOf(readCtx, opts.Like); err != nil {
 		return err
 	}
-	own.ignoreFiltersOfOneView(settings, f, givenFlags, stdout)
+	opts.ignoreFiltersOfOneView(settings, f, givenFlags, stdout)
 
-	started, err := settings.Start(limited, f)
+	started, err := settings.Start(readCtx, f)
 	if err != nil {
 		return err
 	}
@@ -131,8 +131,8 @@ func (own *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin 
 		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
 	}
 
-	t := &takeover{Session: started, fromOwner: own.FromOwner, log: settings.Log}
-	p, err := t.propose(limited, own, stdout)
+	t := &takeover{Session: started, fromOwner: opts.FromOwner, log: settings.Log}
+	p, err := t.propose(readCtx, opts, stdout)
 	if err != nil {
 		return err
 	}
@@ -140,39 +140,43 @@ func (own *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin 
 		t.showNothingToDo(stdout)
 		return nil
 	}
-	if err := t.show(limited, p, stdout); err != nil {
+	if err := t.rehearse(readCtx, p, stdout); err != nil {
 		return err
 	}
-	if f.DryRun || !own.approves(p, stdin, stdout) {
+	t.showShared(p, stdout)
+	if f.DryRun || !opts.approves(p, stdin, stdout) {
 		return errors.New("nothing was written")
 	}
 
 	interrupt.NeedsCleanup(ctx)
-	limited, cancel = context.WithTimeout(ctx, own.Timeout)
-	defer cancel()
-	runningErr := t.checkNotRunning(limited, own.Stopped, io.Discard)
-	changedErr := t.recheck(limited, settings, f, p.deletions)
+	// The confirmation can take any time, so the checks are repeated, with a new timeout.
+	recheckCtx, cancelRecheck := context.WithTimeout(ctx, opts.Timeout)
+	defer cancelRecheck()
+	runningErr := t.checkNotRunning(recheckCtx, opts.Stopped, io.Discard)
+	changedErr := t.recheck(recheckCtx, settings, f, p.deletions)
 	if err := cmp.Or(runningErr, changedErr); err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
 	}
 	return t.apply(ctx, p, stdout)
 }
 
-// ignoreFiltersOfOneView removes the filters of --like if it is an external-dns that the views replace: they select one view's objects, and
-// exclude the other owner's objects. Names without an owner are then skipped, because the filters may be what protects them.
-func (own *flags) ignoreFiltersOfOneView(settings *dryrun.Settings, f *config.File, given []string, to io.Writer) {
-	if !settings.OtherProvider || len(f.Views) == 1 {
+// ignoreFiltersOfOneView handles a --like that names one of several old instances which the views replace. Its filters select the objects
+// of only one view, and would hide those of --from-owner, so they are removed.
+// Names without an owner are then skipped, because the filters may be what protects them.
+func (opts *flags) ignoreFiltersOfOneView(settings *dryrun.Settings, f *config.File, given []string, to io.Writer) {
+	isOldInstance := settings.OtherProvider // it does not use this webhook
+	if !isOldInstance || len(f.Views) == 1 {
 		return
 	}
 	switch {
-	case own.FromOwner == "":
-		fmt.Fprintf(to, "Only the objects that %s selects are considered. For the names of another instance, add --from-owner.\n", own.Object)
-	case own.Delete: // without its sources and domain filter, names that it requests or excludes would be deleted
-		fmt.Fprintf(to, "With --delete-unrequested, the filters of %s apply. For another instance's names, omit that flag.\n", own.Object)
+	case opts.FromOwner == "":
+		fmt.Fprintf(to, "Only the objects that %s selects are considered. For the names of another instance, add --from-owner.\n", opts.Object)
+	case opts.Delete: // without its sources and domain filter, names that it requests or excludes would be deleted
+		fmt.Fprintf(to, "With --delete-unrequested, the filters of %s apply. For another instance's names, omit that flag.\n", opts.Object)
 	default:
-		fmt.Fprintf(to, "The rules of the views apply instead of the filters of %s. Names without an owner are left.\n", own.Object)
+		fmt.Fprintf(to, "The rules of the views apply instead of the filters of %s. Names without an owner are left.\n", opts.Object)
 		settings.Flags = externaldns.MergeFlags(given, externaldns.WithoutFilters(settings.Flags))
-		own.SkipUnowned = true
+		opts.SkipUnowned = true
 	}
 }
 
@@ -184,14 +188,15 @@ func requestsHosts(objects claim.Facts) bool {
 	return false
 }
 
-// showTaken writes the ownership records to the copies of the zones, and prints what external-dns changes in its next synchronization.
-func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes *plan.Changes, to io.Writer) error {
+// tryInCopies writes the ownership records to the copies of the zones, and prints what external-dns changes in its next synchronization.
+func (t *takeover) tryInCopies(ctx context.Context, names []adoption.Name, changes *plan.Changes, to io.Writer) error {
 	unownedBefore := len(t.ExternalDNS.Unowned())
 	applyErr := t.Current().Apply(ctx, changes)
 	if err := t.Synchronize(ctx); err != nil {
 		return err
 	}
-	if applyErr != nil && len(t.ExternalDNS.Unowned()) == unownedBefore {
+	failedForAll := applyErr != nil && len(t.ExternalDNS.Unowned()) == unownedBefore
+	if failedForAll {
 		_, err := fmt.Fprintln(to, applyErr)
 		return err
 	}
@@ -204,31 +209,36 @@ func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes
 		p.Notes = append(p.Notes, "not all of them can be taken over: "+applyErr.Error())
 	}
 
-	for i := range p.Views {
-		v := &p.Views[i]
-		v.Others = 0
-		isTaken := func(shown preview.Name) bool {
-			// With its new owner, a name can also appear in views that have refused it until now.
-			return slices.ContainsFunc(names, func(n adoption.Name) bool {
-				affectsView := n.View == v.Name || shown.Action.Changes()
-				return n.Host == shown.Host && n.Left == "" && affectsView
-			})
-		}
-		v.Names = slices.DeleteFunc(v.Names, func(shown preview.Name) bool { return !isTaken(shown) })
-	}
-	p.Views = slices.DeleteFunc(p.Views, func(v preview.View) bool { return len(v.Names) == 0 })
+	limitToTaken(p, names)
 	fmt.Fprintf(to, "Owner %s would own these records, and update them in its next synchronization:\n\n", t.ExternalDNS.OwnerID())
 	const withUnchanged = true
 	return p.Write(to, "text", withUnchanged)
 }
 
+// limitToTaken removes everything from a plan that is not about the names that are taken over.
+func limitToTaken(p *preview.Plan, names []adoption.Name) {
+	for i := range p.Views {
+		v := &p.Views[i]
+		v.Others = 0 // the number of names that no object requests
+		isTaken := func(shown preview.Name) bool {
+			// With its new owner, a name can also appear in views that have refused it until now.
+			return slices.ContainsFunc(names, func(n adoption.Name) bool {
+				affectsView := n.View == v.Name || shown.Action.Changes()
+				return n.Host == shown.Host && canTake(n) && affectsView
+			})
+		}
+		v.Names = slices.DeleteFunc(v.Names, func(shown preview.Name) bool { return !isTaken(shown) })
+	}
+	p.Views = slices.DeleteFunc(p.Views, func(v preview.View) bool { return len(v.Names) == 0 })
+}
+
 // approves reports whether the user agrees to the changes, with --yes or when asked.
-func (own *flags) approves(p *proposal, stdin io.Reader, stdout io.Writer) bool {
+func (opts *flags) approves(p *proposal, stdin io.Reader, stdout io.Writer) bool {
 	question := "Take them over?"
 	if len(p.deletions) > 0 {
 		question = "Make these changes, including the deletions? Other clusters may still need these names."
 	}
-	return own.Yes || confirmed(question, stdin, stdout)
+	return opts.Yes || confirmed(question, stdin, stdout)
 }
 
 // confirmed asks the user. The end of the input means no.
@@ -240,7 +250,7 @@ func confirmed(question string, stdin io.Reader, stdout io.Writer) bool {
 
 // write writes the ownership records to the zones themselves, unless a name has got an owner in the meantime.
 func (t *takeover) write(ctx context.Context, names []adoption.Name, changes *plan.Changes) error {
-	if err := t.WriteZones(ctx); err != nil {
+	if err := t.WriteZones(ctx); err != nil { // only switches from the copies to the real zones
 		return err
 	}
 	zones, err := adoption.ZonesOf(ctx, t.Session)
@@ -248,7 +258,7 @@ func (t *takeover) write(ctx context.Context, names []adoption.Name, changes *pl
 		return err
 	}
 	for _, n := range names {
-		if why := zones.Left(n, t.ExternalDNS.OwnerID(), t.fromOwner); n.Left == "" && why != "" {
+		if why := zones.Left(n, t.ExternalDNS.OwnerID(), t.fromOwner); canTake(n) && why != "" {
 			return fmt.Errorf("nothing was written, because the zones have changed meanwhile: %s: %s", n.Host, why)
 		}
 	}

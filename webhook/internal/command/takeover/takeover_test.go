@@ -47,14 +47,16 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			command := start(t, toFile(dir), strings.Replace(shop, "www.example.net", "example.org", 1), "", c.flags...)
+			const noOtherOwner = ""
+			requestsWWWAndApex := strings.Replace(shop, "www.example.net", "example.org", 1)
+			command := start(t, toFile(dir), requestsWWWAndApex, noOtherOwner, c.flags...)
 			names, changes, err := adoption.Find(t.Context(), command.Session, command.fromOwner, skipUnowned)
 			if err != nil {
 				t.Fatal(err)
 			}
 
 			var output bytes.Buffer
-			if err := command.showTaken(t.Context(), names, changes, &output); err != nil || !strings.Contains(output.String(), c.refused) {
+			if err := command.tryInCopies(t.Context(), names, changes, &output); err != nil || !strings.Contains(output.String(), c.refused) {
 				t.Errorf("got %v, and want %q in\n%s", err, c.refused, &output)
 			}
 			err = command.write(t.Context(), names, changes)

@@ -65,7 +65,7 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 // deletionsIn is findUnrequested for the owned records of one zone.
 func (t *takeover) deletionsIn(viewName, zone string, owned []owners.Owned, index *adoption.Zones, to io.Writer) []backend.Change {
 	var changes []backend.Change
-	deleted := map[backend.Key]bool{}
+	deleted := map[backend.Key]bool{} // a record occurs in owned once for each of its ownership records
 	for _, o := range owned {
 		host := o.Record.Name
 		if o.Owner != t.fromOwner || !t.isUnrequested(viewName, zone, host) {
@@ -75,7 +75,8 @@ func (t *takeover) deletionsIn(viewName, zone string, owned []owners.Owned, inde
 			fmt.Fprintf(to, "%s %s is left: %s\n", viewName, o.Record.Key, why)
 			continue
 		}
-		changes = append(changes, backend.Change{Old: o.Text, Unit: host, Guard: true})
+		ownershipRecord := o.Text
+		changes = append(changes, backend.Change{Old: ownershipRecord, Unit: host, Guard: true})
 		if !deleted[o.Record.Key] {
 			changes = append(changes, backend.Change{Old: o.Record, Unit: host})
 			deleted[o.Record.Key] = true
@@ -146,12 +147,14 @@ func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *co
 // isUnrequested reports whether it is certain that no object requests a name in a zone of a view, even one without an address.
 func (t *takeover) isUnrequested(viewName, zone, host string) bool {
 	return slices.ContainsFunc(t.Current().Provider().Explain(host), func(n view.Name) bool {
-		if n.View != viewName || n.Zone != zone || len(n.Parts) > 0 {
+		isSharedByClusters := len(n.Parts) > 0
+		if n.View != viewName || n.Zone != zone || isSharedByClusters {
 			return false
 		}
-		if n.State == view.Dropped {
+		if n.State == view.Dropped { // a rule excludes the name from this view
 			return true
 		}
+		// Foreign means that the records are unmanaged. Wants covers the routes that no Gateway accepts now.
 		requestsHost := func(c *claim.Claim) bool { return c.Names(host) || c.Wants(host) }
 		return n.State == view.Foreign && !slices.ContainsFunc(t.Watcher().Snapshot().ByHost(host), requestsHost)
 	})

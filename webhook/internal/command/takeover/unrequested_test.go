@@ -20,18 +20,24 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 	dir := t.TempDir()
 	zone := strings.Join([]string{
 		"$ORIGIN example.org.\n$TTL 300\n@ SOA ns host 1 2 3 4 5\n@ NS ns",
+		// Deleted, except for the MX record, which has no ownership record.
 		"gone A 10.0.0.1", "gone MX 1 mail", "a-gone" + ownedBy + "blue",
+		// Deleted, although its ownership record has another prefix.
 		"prefix CNAME gone", "_owner-cname.prefix" + ownedBy + "blue",
+		// Kept, because the Ingress shop requests it.
 		"www A 10.0.0.1", "a-www" + ownedBy + "blue",
+		// Kept, because green owns them, alone or together with blue.
 		"other A 10.0.0.1", "a-other" + ownedBy + "green",
 		"both A 10.0.0.1", "a-both" + ownedBy + "blue", "x-a-both" + ownedBy + "green",
+		// Kept, because the ownership record can be a leftover of a host team-a-manual.
 		"manual A 10.0.0.1", "a-team-a-manual" + ownedBy + "blue", "",
 	}, "\n")
 	if err := os.WriteFile(filepath.Join(dir, "db.example.org"), []byte(zone), 0o600); err != nil {
 		t.Fatal(err)
 	}
 
-	command := start(t, toFile(dir), shop, "blue")
+	const fromOwner = "blue"
+	command := start(t, toFile(dir), shop, fromOwner)
 	if err := command.Synchronize(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -55,12 +61,16 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 	}
 }
 
+// If --like names an old instance and there are several views, its sources and filters are removed, but not with --delete-unrequested.
 func TestDeletionsKeepTheSourcesAndFiltersOfTheInstance(t *testing.T) {
 	const all = "--source=pod --domain-filter=a.example.org --txt-owner-id=green"
-	for deletes, want := range map[bool]string{true: all, false: "--txt-owner-id=green"} {
+	const withoutFilters = "--txt-owner-id=green"
+	for deletes, want := range map[bool]string{true: all, false: withoutFilters} {
 		settings := &dryrun.Settings{OtherProvider: true, Flags: strings.Fields(all)}
-		own := &flags{FromOwner: "blue", Delete: deletes}
-		own.ignoreFiltersOfOneView(settings, &config.File{Views: make([]config.View, 2)}, nil, io.Discard)
+		opts := &flags{FromOwner: "blue", Delete: deletes}
+		twoViews := &config.File{Views: make([]config.View, 2)}
+		var noFlagsOfUser []string
+		opts.ignoreFiltersOfOneView(settings, twoViews, noFlagsOfUser, io.Discard)
 		if got := strings.Join(settings.Flags, " "); got != want {
 			t.Errorf("--delete-unrequested=%t: the flags are %q, want %q", deletes, got, want)
 		}
