@@ -15,7 +15,7 @@ type Record struct {
 	IsShared bool // it is a part of a shared name
 }
 
-// joins reports whether two clusters can have these records side by side, because both have chosen a form that is made for that.
+// joins reports whether two clusters can have these records side by side: with different set identifiers, or as a shared name.
 func (r Record) joins(other Record) bool {
 	areSiblings := r.SetID != "" && other.SetID != "" && r.SetID != other.SetID
 	areShared := r.IsShared && other.IsShared
@@ -46,7 +46,7 @@ func (h Holder) String() string {
 	return fmt.Sprintf("%s has %s in view %s (see TXT %s)", owner, h.Name, h.View, h.Text)
 }
 
-// blocks reports whether external-dns by itself leaves a requested record to the holder.
+// blocks reports whether the holder's record takes the place of a requested one, so that external-dns would not write that.
 func (h Holder) blocks(r Record) bool {
 	areAddresses := slices.Contains(AddressTypes(), h.Type) && slices.Contains(AddressTypes(), r.Type)
 	typesCollide := h.Type == r.Type || areAddresses
@@ -70,31 +70,37 @@ const (
 // Decide returns the result for a requested record, and the cluster that causes it. holders are those of its name in all views, and for a
 // name such as _acme-challenge.www also those of its host.
 func Decide(requested Record, holders []Holder) (Result, Holder) {
-	var own, rivals []Holder
+	var own []Holder
 	for _, h := range holders {
 		if h.IsOwn {
 			own = append(own, h)
 		}
 	}
-	for _, h := range holders {
-		isOfOwnHost := h.Name != requested.Name && slices.ContainsFunc(own, func(o Holder) bool { return o.Name == h.Name })
-		if !h.IsOwn && !isOfOwnHost && !isPartner(h.Owner, own, holders) {
-			rivals = append(rivals, h)
+
+	isPublished := slices.ContainsFunc(own, func(h Holder) bool { return h.hasSameViewAndName(requested) })
+	if !isPublished {
+		for _, h := range holders {
+			if !h.IsOwn && h.blocks(requested) && !h.joins(requested) {
+				return Occupied, h
+			}
 		}
 	}
-
-	blocker := slices.IndexFunc(holders, func(h Holder) bool { return !h.IsOwn && h.blocks(requested) && !h.joins(requested) })
-	isPublished := slices.ContainsFunc(own, func(h Holder) bool { return h.hasSameViewAndName(requested) })
-	joinsRequested := func(h Holder) bool { return !h.IsOwn && h.joins(requested) }
-	switch {
-	case blocker >= 0 && !isPublished:
-		return Occupied, holders[blocker]
-	case len(rivals) == 0, slices.ContainsFunc(holders, joinsRequested):
+	if slices.ContainsFunc(holders, func(h Holder) bool { return !h.IsOwn && h.joins(requested) }) {
 		return Allowed, Holder{}
-	case isPublished:
-		return Contested, rivals[0]
 	}
-	return Refused, rivals[0]
+
+	for _, h := range holders {
+		// If this cluster has the host www, another holder of www does not keep it from publishing _acme-challenge.www.
+		isOfOwnHost := h.Name != requested.Name && slices.ContainsFunc(own, func(o Holder) bool { return o.Name == h.Name })
+		if h.IsOwn || isOfOwnHost || isPartner(h.Owner, own, holders) {
+			continue
+		}
+		if isPublished {
+			return Contested, h
+		}
+		return Refused, h
+	}
+	return Allowed, Holder{}
 }
 
 // isPartner reports whether an owner and this cluster have a name together in some view.
