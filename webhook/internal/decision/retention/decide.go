@@ -30,16 +30,19 @@ func Decide(record *Record, objects []Object) Finding {
 	exclusion, isExcluded := exclusionOf(record, objects)
 	isReplaced := record.Replacement == ReplacementRequested
 	mustGo := isExcluded || isReplaced
+	ownerIDIsInUseElsewhere := record.OwnerIDInUse != ""
+	mayBeOfOtherProgram := record.Foreign != ""
+	isWatchInterrupted := record.Interrupted != ""
 	// A record that this process has not written comes from a restored backup, or from another cluster with the same owner ID. If it must go,
-	// and names one of our objects, it is deleted once. Only another cluster would write it again.
-	ignoresOrigin := mustGo && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
+	// and names one of our objects, it is assumed to be restored, and is deleted once. Only another cluster would write it again.
+	isAssumedRestored := mustGo && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
 
 	switch {
-	case record.OwnerIDInUse != "" && !isReplaced: // a rebuilt cluster must be able to update its names at once
+	case ownerIDIsInUseElsewhere && !isReplaced: // replacements go ahead: a rebuilt cluster must be able to update its names at once
 		return Finding{Cause: OtherPublisher, Reason: record.OwnerIDInUse}
 	case record.IsRevoked:
 		return Finding{Cause: ExcludedByRule, Reason: "the client that requested the record deletes it"}
-	case record.Foreign != "" && !ignoresOrigin:
+	case mayBeOfOtherProgram && !isAssumedRestored:
 		return Finding{Cause: OtherPublisher, Reason: record.Foreign}
 	case isExcluded:
 		return exclusion
@@ -47,7 +50,7 @@ func Decide(record *Record, objects []Object) Finding {
 		return Finding{Cause: Replaced, Reason: "the name now needs another type of record, or another set identifier"}
 	case record.Replacement == ReplacementNotStorable:
 		kept = Finding{Cause: ReplacementRefused, Reason: record.Refusal + "; the existing record is kept"}
-	case kept.Cause == NotSelected && record.Interrupted != "": // the watch is interrupted, so the object may have lost its address
+	case kept.Cause == NotSelected && isWatchInterrupted: // the object may have lost its address unnoticed
 		kept.Cause = Held
 		kept.Reason = Uncheckable(kept.Object, record.Interrupted)
 	}
@@ -108,7 +111,8 @@ func longestKept(record *Record, objects []Object) Finding {
 
 // exclusionOf returns why the view must not have a record, if there is evidence for that.
 func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
-	if len(record.Forbidden) > 0 && len(record.Forbidden) == len(record.Values) {
+	hasOnlyForbiddenValues := len(record.Forbidden) > 0 && len(record.Forbidden) == len(record.Values)
+	if hasOnlyForbiddenValues {
 		return Finding{Cause: ExcludedByRule, Reason: record.forbiddenReason()}, true
 	}
 	hasOnlyExcludedValues := len(record.Values) > 0 && len(excludedValues(record, objects)) == len(record.Values)
@@ -116,12 +120,15 @@ func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
 	if isKept && !hasOnlyExcludedValues {
 		return Finding{}, false
 	}
-	// If Ingress a is replaced by Ingress b with the same address, the ownership record still names a. So if b is excluded while another
-	// object holds the name, only the values show that the record is b's. The hold would otherwise keep them without a deadline.
+
+	// Now nothing keeps the record, or all its values are excluded. It must go if it was published for an excluded object.
+	//
+	// The ownership record does not always name that object: if Ingress a is replaced by Ingress b with the same address, it still names a.
+	// If b is excluded while another object holds the name, the hold would keep b's address without a deadline. So the values decide then.
 	hasOwn := slices.ContainsFunc(objects, func(o Object) bool { return o.Own })
-	byValues := !hasOwn && longestKept(record, objects).Cause == Held
+	isAttributedByValues := !hasOwn && longestKept(record, objects).Cause == Held
 	for _, o := range objects {
-		isItsRecord := o.Own || byValues
+		isItsRecord := o.Own || isAttributedByValues
 		if o.Result == Excluded && isItsRecord {
 			return Finding{Cause: ExcludedByRule, Reason: o.Reason, Object: o.Ref, Withdrawn: record.Forbidden}, true
 		}

@@ -11,18 +11,29 @@ import (
 // order, so external-dns has also read all earlier ones.
 type Progress map[claim.Ref]time.Time
 
-// Add adds an endpoint that external-dns reports. It is evidence if it has the first address of an Ingress or a Service. A later address
-// could equal a former one, and other kinds can have their addresses from the objects of another watch.
+// Add adds an endpoint that external-dns reports. If it has the first address of an Ingress or a Service, external-dns has read the change
+// that assigned this address.
+//
+// A later address proves nothing, because it could equal a former one. Neither do other kinds, which can have their addresses from the
+// objects of another watch.
 func (p Progress) Add(facts claim.Facts, object string, targets []string) {
 	ref, _ := claim.ParseRef(object)
-	completed := claim.IncompleteUntil(facts, ref)
+	addressedAt := claim.IncompleteUntil(facts, ref)
+	isNewer := addressedAt.After(p.Of(ref))
 	hasOwnAddress := ref.Kind == "ingress" || ref.Kind == "service"
-	if !completed.After(p.Of(ref)) || !hasOwnAddress || claim.LostTargets(facts, ref) {
+	if !isNewer || !hasOwnAddress {
+		return
+	}
+	if hadEarlierAddress := claim.LostTargets(facts, ref); hadEarlierAddress {
 		return
 	}
 	c := facts.ByRef(ref)
-	if c != nil && c.HostTargets == nil && len(c.Targets) > 0 && slices.Equal(c.Targets, targets) {
-		p[claim.Ref{Kind: ref.Kind, Namespace: ref.Namespace}] = completed
+	if c == nil {
+		return
+	}
+	hasSameTargetsForAllHosts := c.HostTargets == nil && len(c.Targets) > 0
+	if hasSameTargetsForAllHosts && slices.Equal(c.Targets, targets) {
+		p[claim.Ref{Kind: ref.Kind, Namespace: ref.Namespace}] = addressedAt
 	}
 }
 
