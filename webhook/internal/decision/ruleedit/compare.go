@@ -25,27 +25,39 @@ func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, n
 	if slices.Equal(accepted, idsOf(current)) {
 		return nil, m
 	}
-	isNew := func(r Rule) bool { return !slices.Contains(accepted, r.id()) }
-	next = Memory{Accepted: slices.Clone(current), Known: slices.Clone(m.Known)}
-	for _, former := range m.Accepted {
-		inView := m.rulesOfSameView(former, current)
-		var edit Dangling
-		if !slices.ContainsFunc(inView, former.selectsTheSame) {
-			edit = closestEdit(former, filter(inView, isNew), objects)
-		}
-		if edit.refersToNothing() && !slices.Contains(m.Known, edit.Rule.id()) && objects.Affects(edit) {
-			edit.Closest = closestValue(edit, objects)
-			dangling = append(dangling, edit)
-		}
-	}
+	dangling = m.danglingEdits(current, objects)
 
+	// A dangling rule is not accepted. Its former version stays, so that the next call finds the edit again.
+	next = Memory{Accepted: slices.Clone(current), Known: slices.Clone(m.Known)}
 	for _, edit := range dangling {
-		edit.Former.View = edit.Rule.View
+		edit.Former.View = edit.Rule.View // the view may have been renamed
 		next.Accepted = slices.DeleteFunc(next.Accepted, func(r Rule) bool { return r.id() == edit.Rule.id() })
 		next.Accepted = append(next.Accepted, edit.Former)
 	}
 	next.remember(accepted)
 	return dangling, next
+}
+
+// danglingEdits returns the edits of accepted rules that added a condition which selects nothing, and may have cost an object its rule.
+func (m Memory) danglingEdits(current []Rule, objects Objects) (dangling []Dangling) {
+	accepted := idsOf(m.Accepted)
+	isNew := func(r Rule) bool { return !slices.Contains(accepted, r.id()) }
+	for _, former := range m.Accepted {
+		inView := m.rulesOfSameView(former, current)
+		if slices.ContainsFunc(inView, former.selectsTheSame) {
+			continue
+		}
+		edit := closestEdit(former, filter(inView, isNew), objects)
+		if !edit.refersToNothing() {
+			continue
+		}
+		isRevert := slices.Contains(m.Known, edit.Rule.id())
+		if !isRevert && objects.Affects(edit) {
+			edit.Closest = closestValue(edit, objects)
+			dangling = append(dangling, edit)
+		}
+	}
+	return dangling
 }
 
 // AcceptingFilters returns a Memory that has accepted the externalDNSFilters among the current rules.
@@ -87,11 +99,13 @@ func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) 
 			continue
 		}
 		edit := Dangling{Rule: r, Former: former, Condition: danglingCondition(r, former, objects)}
-		hasOtherFields := len(former.Conditions) > 0 && r.textForFieldsOf(former) == ""
-		if hasOtherFields && correctSpelling(edit.Condition, objects) == "" {
+		// The rules are compared in the fields of the former one. A rule with none of them is unrelated, unless it has a typing error.
+		formerText, newText := former.textForFieldsOf(former), r.textForFieldsOf(former)
+		sharesNoField := len(former.Conditions) > 0 && newText == ""
+		if sharesNoField && !isMisspelled(edit.Condition, objects) {
 			continue
 		}
-		distance := spelling.Edits(former.textForFieldsOf(former), r.textForFieldsOf(former))
+		distance := spelling.Edits(formerText, newText)
 		winsTie := distance == shortest && closest.refersToNothing()
 		if distance < shortest || winsTie {
 			closest, shortest = edit, distance
@@ -109,20 +123,24 @@ func danglingCondition(r, former Rule, objects Objects) Condition {
 		if len(unmatched) > 0 {
 			return unmatched[0]
 		}
-		return added[0]
+		return added[0] // each one selects objects, but not their combination
 	}
+
+	// The rule still selects objects, but one value of a list may not.
 	removed := filter(former.Conditions, func(c Condition) bool { return !slices.Contains(r.Conditions, c) })
 	for _, c := range unmatched {
 		countInField := func(all []Condition) int { return len(Rule{Conditions: all}.Values(c.Field)) }
-		// If other new values take the place of all former ones, this one is merely unused.
+		// If [a] becomes [b, c], and b selects objects, b takes the place of a, and c is merely unused.
 		matching := countInField(added) - countInField(unmatched)
 		isAdditional := matching > 0 && matching >= countInField(removed)
-		if !isAdditional || correctSpelling(c, objects) != "" {
+		if !isAdditional || isMisspelled(c, objects) {
 			return c
 		}
 	}
 	return Condition{}
 }
+
+func isMisspelled(c Condition, objects Objects) bool { return correctSpelling(c, objects) != "" }
 
 // closestValue returns the value that was probably meant, or "".
 func closestValue(edit Dangling, objects Objects) string {
