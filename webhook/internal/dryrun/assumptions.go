@@ -21,25 +21,8 @@ import (
 // AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Dry runs that are
 // compared must be passed together, each with its configuration, and the base last.
 func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
-	var known, ranges, classes []string
-	for _, f := range files {
-		for _, target := range f.Targets {
-			known = append(known, target.Static...)
-		}
-		for _, v := range f.Views {
-			ranges = append(ranges, v.Addresses...)
-			for _, r := range v.Rules {
-				ranges = append(ranges, r.Match.TargetCIDRs...)
-				classes = append(classes, r.Match.IngressClasses...)
-			}
-		}
-	}
-	for _, s := range dryRuns {
-		known = slices.Concat(known, s.Manifests().Addresses(), externaldns.FlagValues(s.Flags, "default-targets"))
-		ranges = slices.Concat(ranges, s.targetNets())
-	}
-
-	set := placeholder.New(known, ranges)
+	set := newPlaceholders(dryRuns, files)
+	classes := ingressClassesInRules(files)
 	for i, s := range dryRuns {
 		s.Placeholders = set
 		sharesManifestsWithFirst := i > 0 && s.Manifests() == dryRuns[0].Manifests()
@@ -52,6 +35,38 @@ func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
 		}
 		s.UseManifests(s.Manifests()) // the API server must have the added objects
 	}
+}
+
+// newPlaceholders returns a set that knows all addresses and address ranges in the configurations, manifests and flags.
+func newPlaceholders(dryRuns []*Settings, files []*config.File) *placeholder.Set {
+	var known, ranges []string
+	for _, f := range files {
+		for _, target := range f.Targets {
+			known = append(known, target.Static...)
+		}
+		for _, v := range f.Views {
+			ranges = append(ranges, v.Addresses...)
+			for _, r := range v.Rules {
+				ranges = append(ranges, r.Match.TargetCIDRs...)
+			}
+		}
+	}
+	for _, s := range dryRuns {
+		known = slices.Concat(known, s.Manifests().Addresses(), externaldns.FlagValues(s.Flags, "default-targets"))
+		ranges = slices.Concat(ranges, s.targetNets())
+	}
+	return placeholder.New(known, ranges)
+}
+
+func ingressClassesInRules(files []*config.File) (classes []string) {
+	for _, f := range files {
+		for _, v := range f.Views {
+			for _, r := range v.Rules {
+				classes = append(classes, r.Match.IngressClasses...)
+			}
+		}
+	}
+	return classes
 }
 
 // targetNets returns the ranges by which external-dns selects addresses.
@@ -69,6 +84,7 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 	for name, target := range f.Targets {
 		if kind, object := target.Follows(); object != nil {
 			ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name})
+			// An object that the planned change deletes will have no address, so none is assumed.
 			if !s.Manifests().Specifies(ref) && !s.deletes(ref) {
 				all[name] = placeholder.Unknown{Description: "address of " + ref.String(), Assumed: allowedAddress(f, name, s.Address, public)}
 			}
@@ -79,8 +95,8 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 			continue
 		}
 		ref := manifest.Ref{Kind: "ConfigMap", Namespace: cmp.Or(site.Namespace, s.namespace), Name: cmp.Or(site.Name, wanip.DefaultName)}
-		if u := s.Manifests().Find(ref); u != nil && u.Object["data"] != nil {
-			continue
+		if configMap := s.Manifests().Find(ref); configMap != nil && configMap.Object["data"] != nil {
+			continue // the manifests have the address of the site
 		}
 		unknown := placeholder.Unknown{Description: "WAN address", Assumed: allowedAddress(f, name, public)}
 		if slices.Equal(site.Families, []string{"ipv6"}) {
@@ -148,26 +164,30 @@ func (s *Session) doubtfulAssumptions() (warnings []string) {
 	}
 	objects := s.settings.Manifests()
 	f := s.Configuration()
-	isRange := func(text string) bool { return strings.ContainsAny(text, ".:") } // unlike "public" and "private"
-	byAddress := len(s.settings.targetNets()) > 0
-	byGateway := f.Filters.GatewayLabelFilter != ""
-	for _, v := range f.Views {
-		byAddress = byAddress || slices.ContainsFunc(v.Addresses, isRange)
-		for _, r := range v.Rules {
-			byAddress = byAddress || len(r.Match.TargetCIDRs) > 0
-			byGateway = byGateway || len(r.Match.GatewayClasses) > 0 || r.Match.GatewayLabelFilter != ""
-		}
-	}
+	byAddress := len(s.settings.targetNets()) > 0 || slices.ContainsFunc(f.Views, selectsByAddress)
+	byGateway := f.Filters.GatewayLabelFilter != "" || slices.ContainsFunc(f.Views, selectsByGateway)
 
 	if byAddress && len(objects.WithAssumedAddress) > 0 {
 		warnings = append(warnings, fmt.Sprintf("rules or filters select by address, so the result for objects such as %s is only right if "+
 			"they get one like %s (--address)", objects.WithAssumedAddress[0], s.settings.Address))
 	}
-	for _, ref := range objects.AssumedGateways {
-		if byGateway {
+	if byGateway {
+		for _, ref := range objects.AssumedGateways {
 			warnings = append(warnings, fmt.Sprintf("rules or filters select Gateways by class or label, so the result for the routes of %s "+
 				"may be wrong: add its manifest with --file", ref))
 		}
 	}
 	return warnings
+}
+
+func selectsByAddress(v config.View) bool {
+	isRange := func(text string) bool { return strings.ContainsAny(text, ".:") } // unlike "public" and "private"
+	matchesRange := func(r policy.Rule) bool { return len(r.Match.TargetCIDRs) > 0 }
+	return slices.ContainsFunc(v.Addresses, isRange) || slices.ContainsFunc(v.Rules, matchesRange)
+}
+
+func selectsByGateway(v config.View) bool {
+	return slices.ContainsFunc(v.Rules, func(r policy.Rule) bool {
+		return len(r.Match.GatewayClasses) > 0 || r.Match.GatewayLabelFilter != ""
+	})
 }

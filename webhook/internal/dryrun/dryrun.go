@@ -136,22 +136,23 @@ func (s *Session) start(f *config.File) error {
 	}
 	go func() { _ = s.Watcher().Run(s.ctx) }() // it returns no error when ctx ends
 
-	// If the sources do not follow from the objects, both programs read a cluster at the same time.
-	started := make(chan error, 1)
-	if s.settings.Manifests == nil && len(f.Filters.Sources) > 0 {
-		go func() { started <- s.UpdateExternalDNS() }()
+	// With configured sources, external-dns need not wait for the webhook's objects, so both read a real cluster at the same time.
+	canStartEarly := s.settings.Manifests == nil && len(f.Filters.Sources) > 0
+	earlyStart := make(chan error, 1)
+	if canStartEarly {
+		go func() { earlyStart <- s.UpdateExternalDNS() }()
 	} else {
-		started <- nil
+		earlyStart <- nil
 	}
 	if err := s.waitForObjects(); err != nil {
 		s.cancel()
-		<-started //nolint:errcheck // external-dns was canceled, so its error adds nothing
+		<-earlyStart //nolint:errcheck // external-dns was canceled, so its error adds nothing
 		return err
 	}
-	if err := <-started; err != nil {
+	if err := <-earlyStart; err != nil {
 		return err
 	}
-	return s.UpdateExternalDNS()
+	return s.UpdateExternalDNS() // it keeps an external-dns that already runs with the right flags
 }
 
 // Stop ends the dry run.
@@ -232,6 +233,7 @@ func (s *Session) Synchronize(ctx context.Context) error {
 		case changes == nil: // external-dns has failed before it had a plan
 			return err
 		case !changes.HasChanges() && previousSucceeded && s.Current().Provider().Settled():
+			// The webhook knows that another synchronization would have the same result, so that one is skipped.
 			s.Current().Provider().EndSynchronization()
 			return nil
 		case !changes.HasChanges():

@@ -13,42 +13,49 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// ContinueAfter simulates oldSettings with the configuration old in empty zones. The next dry run, which must have the configuration
-// next, continues with these zones. Everything that it starts is stopped when ctx ends.
-func (s *Settings) ContinueAfter(ctx context.Context, oldSettings *Settings, old, next *config.File) error {
-	oldSettings.EmptyZones, s.EmptyZones = true, true
-	earlier, err := oldSettings.Start(ctx, old)
+// ContinueAfter simulates the base, which is the state before the planned change, in empty zones. The next dry run, which must have
+// nextConfig, continues with the resulting records. Everything that ContinueAfter starts is stopped when ctx ends.
+func (s *Settings) ContinueAfter(ctx context.Context, baseSettings *Settings, baseConfig, nextConfig *config.File) error {
+	baseSettings.EmptyZones, s.EmptyZones = true, true
+	base, err := baseSettings.Start(ctx, baseConfig)
 	if err != nil {
 		return err
 	}
-	context.AfterFunc(ctx, earlier.Stop)
-	if err := earlier.Synchronize(ctx); err != nil {
+	context.AfterFunc(ctx, base.Stop)
+	if err := base.Synchronize(ctx); err != nil {
 		return err
 	}
-	// external-dns must look for the old kinds of objects, too, so that it deletes their names.
-	s.Earlier = earlier
-	s.sources = oldSettings.sources
-	s.base = earlier
-	if reflect.DeepEqual(old.Views, next.Views) {
+	s.base = base
+	s.sources = baseSettings.sources // external-dns must look for the base's kinds of objects, too, so that it deletes their names
+
+	// The next dry run takes its zones from s.Earlier, which must have the same views.
+	if reflect.DeepEqual(baseConfig.Views, nextConfig.Views) {
+		s.Earlier = base
 		return nil
 	}
-
-	// This dry run never synchronizes. It only provides the old records in the views of the next configuration.
-	if s.Earlier, err = oldSettings.Start(ctx, next); err != nil {
+	// The views differ, so another dry run holds the base's records in the next views. It never synchronizes.
+	if s.Earlier, err = baseSettings.Start(ctx, nextConfig); err != nil {
 		return err
 	}
 	context.AfterFunc(ctx, s.Earlier.Stop)
-	for i, v := range old.Views {
-		for _, zone := range earlier.ZoneCopy(i).Names() {
-			records, err := earlier.ZoneCopy(i).List(ctx, zone)
+	return s.copyBaseZones(ctx, s.Earlier, baseConfig.Views, nextConfig.Views)
+}
+
+// copyBaseZones copies each zone of the base into the view that continues it. It adds a note for each zone without such a view.
+func (s *Settings) copyBaseZones(ctx context.Context, to *Session, baseViews, nextViews []config.View) error {
+	for i, v := range baseViews {
+		for _, zone := range s.base.ZoneCopy(i).Names() {
+			records, err := s.base.ZoneCopy(i).List(ctx, zone)
 			if err != nil {
 				return err
 			}
-			successor := slices.IndexFunc(next.Views, func(n config.View) bool { return continues(n, v, zone) })
+			successor := slices.IndexFunc(nextViews, func(next config.View) bool { return continues(next, v, zone) })
 			if successor < 0 {
 				s.Notes = append(s.Notes,
 					fmt.Sprintf("zone %s is no longer managed at the old backend of view %s: its records there are not deleted", zone, v.Name))
-			} else if err := s.Earlier.ZoneCopy(successor).Put(ctx, zone, records); err != nil {
+				continue
+			}
+			if err := to.ZoneCopy(successor).Put(ctx, zone, records); err != nil {
 				return err
 			}
 		}
@@ -64,11 +71,12 @@ func (s *Settings) PreviewOfBase(ctx context.Context) (*preview.Plan, error) {
 	return s.base.Preview(ctx, nil)
 }
 
-// continues reports whether a view writes a zone to the same place as an old view.
-func continues(next, old config.View, zone string) bool {
-	isSameView := next.Name == old.Name && next.Backend.Equal(old.Backend)
-	samePlace := next.Backend.SharesZones(old.Backend) || isSameView
-	mayHaveZone := slices.Contains(next.CanonicalZones(), zone) || next.ZonesFrom != nil || len(next.Zones) == 0
+// continues reports whether a view writes a zone to the same place as a view of the base.
+func continues(next, base config.View, zone string) bool {
+	isSameView := next.Name == base.Name && next.Backend.Equal(base.Backend)
+	samePlace := next.Backend.SharesZones(base.Backend) || isSameView
+	discoversZones := next.ZonesFrom != nil || len(next.Zones) == 0
+	mayHaveZone := slices.Contains(next.CanonicalZones(), zone) || discoversZones
 	return samePlace && mayHaveZone
 }
 
@@ -84,15 +92,17 @@ func (s *Session) hiddenEffects() (warnings []string) {
 		return nil
 	}
 
+	hasNoRecords := func(n view.Name) bool { return len(n.Records) == 0 }
+	isSharedByClusters := func(n view.Name) bool { return len(n.Parts) > 0 }
 	var abandoned, shared []string
-	oldOwner := base.ExternalDNS.OwnerID()
+	baseOwner := base.ExternalDNS.OwnerID()
 	for host := range claim.Hosts(s.Watcher().Snapshot()) {
-		old := slices.DeleteFunc(base.Current().Provider().Explain(host), func(n view.Name) bool { return len(n.Records) == 0 })
-		hasFewerViews := len(s.Current().Provider().Explain(host)) < len(old)
+		publishedInBase := slices.DeleteFunc(base.Current().Provider().Explain(host), hasNoRecords)
+		hasFewerViews := len(s.Current().Provider().Explain(host)) < len(publishedInBase)
 		if hasFewerViews {
 			abandoned = append(abandoned, host)
 		}
-		if oldOwner != s.ExternalDNS.OwnerID() && slices.ContainsFunc(old, func(n view.Name) bool { return len(n.Parts) > 0 }) {
+		if baseOwner != s.ExternalDNS.OwnerID() && slices.ContainsFunc(publishedInBase, isSharedByClusters) {
 			shared = append(shared, host)
 		}
 	}
@@ -103,15 +113,15 @@ func (s *Session) hiddenEffects() (warnings []string) {
 	}
 	if len(shared) > 0 {
 		warnings = append(warnings, fmt.Sprintf("shared names such as %s keep the addresses of the old owner ID. To remove them, run: %s",
-			slices.Min(shared), s.takeoverCommand(oldOwner)))
+			slices.Min(shared), s.takeoverCommand(baseOwner)))
 	}
-	if s.deletesAnyRecord() && !base.deletesAnyRecord() {
+	if s.deletesRegardlessOfOwner() && !base.deletesRegardlessOfOwner() {
 		warnings = append(warnings, "with --registry=noop and --policy=sync, external-dns deletes the records that no object requests, also "+
 			"those of other programs. To see them, plan with --no-empty-zones and without --diff")
 	}
 	return warnings
 }
 
-func (s *Session) deletesAnyRecord() bool {
+func (s *Session) deletesRegardlessOfOwner() bool {
 	return s.Configuration().ExternalDNS.Registry == "noop" && s.ExternalDNS.Policy() == "sync"
 }

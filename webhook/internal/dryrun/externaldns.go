@@ -29,7 +29,7 @@ func repeatedFlags(f *config.File) (texts map[string]*string, lists map[string]*
 func (s *Settings) withFlags(f *config.File) *config.File {
 	copied := *f
 	if externaldns.HasFlag(s.Flags, "txt-prefix") || externaldns.HasFlag(s.Flags, "txt-suffix") {
-		copied.ExternalDNS.TXTPrefix, copied.ExternalDNS.TXTSuffix = "", ""
+		copied.ExternalDNS.TXTPrefix, copied.ExternalDNS.TXTSuffix = "", "" // they exclude each other, so either flag replaces both
 	}
 	texts, lists := repeatedFlags(&copied)
 	for name, setting := range texts {
@@ -45,7 +45,7 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 	if externaldns.HasFlag(s.Flags, "namespace") {
 		copied.Filters.Namespaces = externaldns.Namespaces(s.Flags)
 		if len(copied.Filters.Namespaces) != 1 {
-			copied.ExternalDNS.Namespace = ""
+			copied.ExternalDNS.Namespace = "" // this setting can only hold a single namespace
 		}
 	}
 
@@ -79,7 +79,7 @@ func (s *Settings) setAnnotationPrefixes(f *config.File) {
 // result of withFlags. If f has no sources either, they are derived from the kinds of the objects.
 func (s *Settings) externalDNSFlags(f *config.File, objects claim.Facts) []string {
 	flags := externaldns.MergeFlags([]string{"--registry=" + f.ExternalDNS.Registry}, s.Flags)
-	add := func(name string, values ...string) {
+	addUnlessGiven := func(name string, values ...string) {
 		given := externaldns.HasFlag(flags, name)
 		for _, value := range values {
 			if value != "" && !given {
@@ -93,26 +93,27 @@ func (s *Settings) externalDNSFlags(f *config.File, objects claim.Facts) []strin
 	}
 	texts, lists := repeatedFlags(f)
 	for _, name := range slices.Sorted(maps.Keys(lists)) {
-		add(name, *lists[name]...)
+		addUnlessGiven(name, *lists[name]...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
-		add(name, *texts[name])
+		addUnlessGiven(name, *texts[name])
 	}
 	if f.Filters.ListenerSets {
 		flags = externaldns.MergeFlags(flags, []string{"--gateway-listener-sets"})
 	}
 
-	add("annotation-prefix", f.Kubernetes.AnnotationPrefix)
+	// A custom prefix takes precedence over a single standard one. Without either, external-dns reads both standard prefixes.
+	addUnlessGiven("annotation-prefix", f.Kubernetes.AnnotationPrefix)
 	if prefixes := f.Filters.AnnotationPrefixes; len(prefixes) == 1 {
-		add("annotation-prefix", prefixes[0])
+		addUnlessGiven("annotation-prefix", prefixes[0])
 	} else if !externaldns.HasFlag(flags, "annotation-prefix") {
 		flags = externaldns.MergeFlags(flags, []string{"--" + externaldns.LegacyPrefixFlag})
 	}
 
-	add("provider", "webhook")
-	add("policy", "sync")
+	addUnlessGiven("provider", "webhook")
+	addUnlessGiven("policy", "sync")
 	s.addSources(objects)
-	add("source", slices.Sorted(maps.Keys(s.sources))...)
+	addUnlessGiven("source", slices.Sorted(maps.Keys(s.sources))...)
 	return flags
 }
 

@@ -40,7 +40,12 @@ func (s *Settings) ReadRelease(l Like) error {
 
 // ConfiguredByRelease reports whether the configuration is that of Settings.Release.
 func (s *Settings) ConfiguredByRelease() bool {
-	return s.Release != nil && s.Release.Webhook != nil && s.Invocation.Config == "" && s.Invocation.ForgetVariables()
+	if s.Release == nil || s.Release.Webhook == nil || s.Invocation.Config != "" {
+		return false
+	}
+	// Environment variables may be meant for another webhook, so they are discarded. Only flags can replace the release's configuration.
+	hasNoConfigurationFlags := s.Invocation.ForgetVariables()
+	return hasNoConfigurationFlags
 }
 
 // Configuration returns the configuration to simulate.
@@ -51,7 +56,8 @@ func (s *Settings) Configuration() (*config.File, error) {
 	return s.Invocation.Configuration()
 }
 
-// UseFlagsOf reads the flags of external-dns from the release or from the object that runs it, if one is named.
+// UseFlagsOf reads the flags of external-dns from the release or from the object that runs it, if one is named. It also sets the
+// namespace in which the ConfigMaps of sites are expected.
 func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	_, namespaceErr := program.Namespace(os.Getenv("POD_NAMESPACE"), "")
 	isOutsidePod := namespaceErr != nil
@@ -74,6 +80,12 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 
 	s.OtherProvider = running.HasOtherProvider()
 	s.useVersionOf(running)
+	s.noteFlagsOfOtherRelease(running)
+	return s.mergeFlagsOf(running)
+}
+
+// noteFlagsOfOtherRelease adds notes about the flags that are renamed or unknown in the simulated release.
+func (s *Settings) noteFlagsOfOtherRelease(running *externaldns.Running) {
 	for _, old := range running.Renamed {
 		s.Notes = append(
 			s.Notes,
@@ -86,14 +98,18 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 			"ignored, because this program does not know these flags of another release of external-dns: "+running.UnknownNames(),
 		)
 	}
+}
 
+// mergeFlagsOf adds the flags of an external-dns to the user's. It ignores those whose values cannot be read, but fails for the --txt-
+// flags, which determine the records that external-dns owns.
+func (s *Settings) mergeFlagsOf(running *externaldns.Running) error {
 	var hidden []string
 	s.Flags, hidden = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, s.withKey(running.Flags)))
 	switch {
 	case slices.ContainsFunc(hidden, func(flag string) bool { return strings.HasPrefix(flag, "--txt-") }):
 		return fmt.Errorf(
 			"--like=%s: its flags %s have values from a Secret, ConfigMap or file: give them after --",
-			l.Object,
+			s.like.Object,
 			strings.Join(hidden, " "),
 		)
 	case len(hidden) > 0:

@@ -23,19 +23,7 @@ type viewHost struct{ view, host string }
 
 // Names returns all names by view: the requested ones, and those that exist in the zones.
 func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) {
-	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
-	existed := map[viewHost]bool{}
-	for name, z := range zones {
-		for _, r := range z.Before {
-			if !ownership.Noted(r.Type, r.Values) && !backend.Reserved(r.Name) {
-				hosts = append(hosts, r.Name)
-				existed[viewHost{name, r.Name}] = true
-			}
-		}
-	}
-	slices.Sort(hosts)
-	hosts = slices.Compact(hosts)
-
+	hosts, existed := s.knownHosts(zones)
 	explained := make([][]view.Name, len(hosts))
 	err := parallel.InChunks(len(hosts), func(_, from, to int) {
 		for i := from; i < to; i++ {
@@ -56,6 +44,23 @@ func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) 
 		}
 	}
 	return names, err
+}
+
+// knownHosts returns the sorted hosts of the webhook, external-dns and the zones, and which of them had records before the dry run.
+func (s *Session) knownHosts(zones map[string]Zones) ([]string, map[viewHost]bool) {
+	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
+	existed := map[viewHost]bool{}
+	for name, z := range zones {
+		for _, r := range z.Before {
+			isOwnershipRecord := ownership.Noted(r.Type, r.Values)
+			if !isOwnershipRecord && !backend.Reserved(r.Name) {
+				hosts = append(hosts, r.Name)
+				existed[viewHost{name, r.Name}] = true
+			}
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts), existed
 }
 
 // requesters returns the objects that request exactly this host, whether or not a Gateway serves it.
@@ -97,27 +102,17 @@ func (s *Session) explainObjects(n *view.Name, objects []*claim.Claim) {
 	found := s.examineObjects(n, objects, unreported)
 
 	allExcluded := len(objects) > 0 && len(found.exclusions) == len(objects)
-	isMissing := unreported && n.State != view.Foreign
+	isUnmanaged := n.State == view.Foreign // it has records that nothing in this cluster requests
+	isMissing := unreported && !isUnmanaged
 	needsReason := isMissing || n.State == view.Waiting
 	switch {
-	case !s.ExternalDNS.Manages(n.Host) && n.State != view.Foreign:
+	case !s.ExternalDNS.Manages(n.Host) && !isUnmanaged:
 		n.State = view.Dropped
 		n.Decision = preview.Excluded
 		n.Why = "external-dns's domain filter excludes the name"
 		n.Doubts = nil
 	case allExcluded && unreported:
-		n.Why = strings.Join(found.exclusions, "; ")
-		switch {
-		case n.DeletionBlocked:
-			n.Why += deletion.BlockedAdvice
-		case n.State == view.Unasked || n.State == view.Dropped:
-			n.State = view.Dropped
-			n.Decision = found.decision
-		case n.State == view.LeftAlone:
-			n.State = view.Dropped
-			n.Decision = found.decision
-			n.Why += ". Its records are kept, because another external-dns may publish them"
-		}
+		explainExclusion(n, found)
 	case n.State == view.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
 		n.State = view.Held
 		n.Why = "external-dns changes no records with --policy=create-only"
@@ -125,6 +120,22 @@ func (s *Session) explainObjects(n *view.Name, objects []*claim.Claim) {
 		n.Why = strings.Join(found.obstacles, "; ")
 	default:
 		n.Doubts = slices.Concat(n.Doubts, found.ignored)
+	}
+}
+
+// explainExclusion sets the reason and the state of a name whose objects are all excluded. A pending deletion keeps its state.
+func explainExclusion(n *view.Name, found objectFindings) {
+	n.Why = strings.Join(found.exclusions, "; ")
+	switch {
+	case n.DeletionBlocked:
+		n.Why += deletion.BlockedAdvice
+	case n.State == view.Unasked || n.State == view.Dropped:
+		n.State = view.Dropped
+		n.Decision = found.decision
+	case n.State == view.LeftAlone: // external-dns does not own the existing records
+		n.State = view.Dropped
+		n.Decision = found.decision
+		n.Why += ". Its records are kept, because another external-dns may publish them"
 	}
 }
 
@@ -143,7 +154,8 @@ func (s *Session) examineObjects(n *view.Name, objects []*claim.Claim, unreporte
 		attachment := s.Watcher().Attachment(c.Ref, n.Host)
 		if why := s.exclusion(c, n.Host, attachment, unreported); why != "" {
 			found.exclusions = append(found.exclusions, why)
-			if !unreported && len(n.Claims) > 1 {
+			isPublishedForOthers := !unreported && len(n.Claims) > 1
+			if isPublishedForOthers {
 				n.Claims = slices.DeleteFunc(n.Claims, func(ref claim.Ref) bool { return ref == c.Ref })
 			}
 			continue
@@ -156,7 +168,7 @@ func (s *Session) examineObjects(n *view.Name, objects []*claim.Claim, unreporte
 		if why := s.obstacle(c, n.Host, attachment); why != "" {
 			why = manifest.RefOf(c.Ref).String() + ": " + why
 			found.obstacles = append(found.obstacles, why)
-			if !c.Names(n.Host) { // reported even if another object publishes the name
+			if isUnservedRoute := !c.Names(n.Host); isUnservedRoute { // reported even if another object publishes the name
 				found.ignored = append(found.ignored, why)
 			}
 		}
@@ -169,7 +181,8 @@ func (s *Session) examineObjects(n *view.Name, objects []*claim.Claim, unreporte
 
 // exclusion returns why external-dns is not meant to publish a host of an object; "" if it is.
 func (s *Session) exclusion(c *claim.Claim, host string, attachment watch.Attachment, unreported bool) string {
-	if !c.Names(host) { // the filters apply to the Gateways that the route refers to, too
+	if isUnservedRoute := !c.Names(host); isUnservedRoute {
+		// No Gateway serves the host, so the filters for Gateways are applied to those that the route refers to.
 		named := *c
 		named.HostGateways = map[string][]claim.Gateway{host: attachment.Named}
 		c = &named

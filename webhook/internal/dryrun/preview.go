@@ -25,21 +25,8 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 	if err != nil {
 		return nil, err
 	}
-	p := &preview.Plan{Placeholders: s.settings.Placeholders}
-	otherOwner := s.OtherOwner(zones)
-	for _, warning := range s.ExternalDNS.Warnings() {
-		if !strings.HasPrefix(warning, "Obsolete legacy TXT") { // a running older release still needs that record
-			p.Notes = append(p.Notes, "external-dns: "+warning)
-		}
-	}
-	var withVariables []string
-	if s.settings.Manifests != nil {
-		p.Assumed = s.settings.Address.String()
-		for _, object := range s.settings.Manifests().WithVariables {
-			withVariables = append(withVariables, object.Resource())
-		}
-	}
-
+	wrongOwnerHint := s.OtherOwner(zones) // "" unless the simulated external-dns seems to have the wrong owner ID
+	externalDNSNotes := s.externalDNSNotes()
 	if other != nil {
 		for name, z := range zones {
 			zones[name] = Zones{Before: other[name].After, After: z.After}
@@ -49,14 +36,54 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 	if err != nil {
 		return nil, err
 	}
-	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.outsideZones(names)}, p.Notes)
-	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
 
+	p := &preview.Plan{Placeholders: s.settings.Placeholders}
+	if s.settings.Manifests != nil {
+		p.Assumed = s.settings.Address.String()
+	}
+	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, wrongOwnerHint, s.outsideZones(names)}, externalDNSNotes)
+	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
+	s.addViews(p, names, zones)
+	comparesWithRealZones := !s.settings.EmptyZones && other == nil
+	p.IgnoreAssumedChanges(comparesWithRealZones)
+
+	if wrongOwnerHint == "" { // with the wrong owner ID, every name would be unowned
+		p.Warnings = s.unownedWarnings(s.markUnowned(p))
+	}
+	s.addWarnings(p)
+	p.Sort()
+	return p, nil
+}
+
+// externalDNSNotes returns the warnings of external-dns as notes.
+func (s *Session) externalDNSNotes() (notes []string) {
+	for _, warning := range s.ExternalDNS.Warnings() {
+		if !strings.HasPrefix(warning, "Obsolete legacy TXT") { // a running older release still needs that record
+			notes = append(notes, "external-dns: "+warning)
+		}
+	}
+	return notes
+}
+
+// objectsWithVariables returns the objects of the manifests that have unfilled variables.
+func (s *Session) objectsWithVariables() (objects []string) {
+	if s.settings.Manifests == nil {
+		return nil
+	}
+	for _, object := range s.settings.Manifests().WithVariables {
+		objects = append(objects, object.Resource())
+	}
+	return objects
+}
+
+// addViews adds each view to a plan, with the changes of its names. Both maps are by view.
+func (s *Session) addViews(p *preview.Plan, names map[string][]view.Name, zones map[string]Zones) {
+	withVariables := s.objectsWithVariables()
 	for i, v := range s.Configuration().Views {
 		if v.ZonesFrom != nil && len(s.ZoneCopy(i).Names()) == 0 {
 			p.Notes = append(p.Notes, "view "+v.Name+" has its zones from DNSZones, and there are none: with --file, add the manifests with them")
 		}
-		changed, others := preview.Of(names[v.Name], zones[v.Name].Before, zones[v.Name].After, withVariables)
+		changed, unrequestedCount := preview.Of(names[v.Name], zones[v.Name].Before, zones[v.Name].After, withVariables)
 		for j := range changed {
 			s.explainDeletion(&changed[j])
 		}
@@ -67,15 +94,13 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 			Empty:   s.settings.EmptyZones && s.settings.Earlier == nil,
 			Public:  v.Addresses.Public(),
 			Names:   changed,
-			Others:  others,
+			Others:  unrequestedCount,
 		})
 	}
-	comparesWithRealZones := !s.settings.EmptyZones && other == nil
-	p.IgnoreAssumedChanges(comparesWithRealZones)
+}
 
-	if otherOwner == "" {
-		p.Warnings = s.markUnowned(p)
-	}
+// addWarnings adds the warnings about the configuration, and about what the plan cannot show.
+func (s *Session) addWarnings(p *preview.Plan) {
 	p.Warnings = slices.Concat(p.Warnings, s.viewsWithoutZones(), s.keptByPolicy(p),
 		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
@@ -87,8 +112,6 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 	} else {
 		p.Notes = append(p.Notes, s.ignoredKinds()...)
 	}
-	p.Sort()
-	return p, nil
 }
 
 // keptByPolicy returns a warning for each view with dropped names that stay published, because external-dns deletes nothing.
@@ -111,25 +134,16 @@ func (s *Session) keptByPolicy(p *preview.Plan) (warnings []string) {
 // explainDeletion names the objects that no longer request a name. If the --policy of external-dns forbids deletions, the name is shown as
 // kept, not as waiting for its deletion.
 func (s *Session) explainDeletion(n *preview.Name) {
-	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync" && !n.Action.Changes() // its other records can still change
+	isDeletionForbidden := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync"
+	kept := isDeletionForbidden && !n.Action.Changes() // if other records of the name change, the plan shows that instead
 	needsReason := n.Action == preview.Delete || kept || n.DeletionBlocked
 	if !needsReason {
 		return
 	}
 
 	objects := s.Watcher().Snapshot()
-	var old []claim.Ref
-	if s.settings.base != nil {
-		for _, c := range requesters(s.settings.base.Watcher().Snapshot(), n.Host) {
-			old = append(old, c.Ref)
-		}
-	}
-	if ref, known := claim.ParseRef(n.OldObject); known && len(old) == 0 {
-		old = append(old, ref)
-	}
-
 	var reasons []string
-	for _, ref := range old {
+	for _, ref := range s.formerRequesters(n) {
 		if !slices.ContainsFunc(requesters(objects, n.Host), func(c *claim.Claim) bool { return c.Ref == ref }) {
 			reasons = append(reasons, manifest.RefOf(ref).String()+" "+s.whyGone(objects, ref))
 		}
@@ -147,6 +161,19 @@ func (s *Session) explainDeletion(n *preview.Name) {
 	}
 }
 
+// formerRequesters returns the objects that requested a name before the planned change, or else the object in its ownership record.
+func (s *Session) formerRequesters(n *preview.Name) (refs []claim.Ref) {
+	if base := s.settings.base; base != nil {
+		for _, c := range requesters(base.Watcher().Snapshot(), n.Host) {
+			refs = append(refs, c.Ref)
+		}
+	}
+	if ref, known := claim.ParseRef(n.OldObject); known && len(refs) == 0 {
+		return []claim.Ref{ref}
+	}
+	return refs
+}
+
 // whyGone returns why an object does not request a name that was published for it.
 func (s *Session) whyGone(objects claim.Facts, ref claim.Ref) string {
 	watched, _ := objects.Watched(ref.Kind)
@@ -162,9 +189,9 @@ func (s *Session) whyGone(objects claim.Facts, ref claim.Ref) string {
 	return "was deleted"
 }
 
-// markUnowned finds the requested names that external-dns will never update, although their records may be right now. It returns a warning
-// for each of their owners.
-func (s *Session) markUnowned(p *preview.Plan) (warnings []string) {
+// markUnowned marks the requested names that external-dns will never update, although their records may be right now. It returns them by
+// their owner ID.
+func (s *Session) markUnowned(p *preview.Plan) map[string][]string {
 	if s.Configuration().ExternalDNS.Registry != "txt" {
 		return nil
 	}
@@ -193,9 +220,13 @@ func (s *Session) markUnowned(p *preview.Plan) (warnings []string) {
 			}
 		}
 	}
+	return hosts
+}
 
-	for _, owner := range slices.Sorted(maps.Keys(hosts)) {
-		names := slices.Compact(slices.Sorted(slices.Values(hosts[owner])))
+// unownedWarnings returns a warning for each owner, with the command that takes over its hosts.
+func (s *Session) unownedWarnings(hostsByOwner map[string][]string) (warnings []string) {
+	for _, owner := range slices.Sorted(maps.Keys(hostsByOwner)) {
+		names := slices.Compact(slices.Sorted(slices.Values(hostsByOwner[owner])))
 		warnings = append(warnings, fmt.Sprintf("external-dns (owner ID %q) will never update or delete %s with %s, such as %s. "+
 			"If no other program manages them, run: %s",
 			s.ExternalDNS.OwnerID(), preview.Counted(len(names), "name", "names"), s.describeOwner(owner), names[0], s.takeoverCommand(owner)))
@@ -213,33 +244,44 @@ func (s *Session) describeOwner(owner string) string {
 	return fmt.Sprintf("the owner ID %q", owner)
 }
 
-// takeoverCommand returns the command that takes over the names of an owner. For a Helm release, the command runs in the webhook's pod,
-// which has the credentials of the backend.
+// takeoverCommand returns the command that takes over the names of an owner.
 func (s *Session) takeoverCommand(owner string) string {
-	command := "spokedns takeover"
-	settings := s.settings
-	r := settings.Release
-	switch {
-	case settings.ConfiguredByRelease() && r.ExternalDNS != nil:
-		command += " -n " + shell.Quote(r.Namespace)
-	case settings.Invocation.Config == commandline.ChartConfig:
-		command += " -n " + shell.Quote(cmp.Or(os.Getenv("POD_NAMESPACE"), settings.like.Namespace))
-	default:
-		if settings.Invocation.Config != "" {
-			command += " --config=" + shell.Quote(settings.Invocation.Config)
-		}
-		if settings.like.Object != "" {
-			command += " --like=" + shell.Quote(settings.like.Object) + " -n " + shell.Quote(settings.like.Namespace)
-		}
-	}
-
+	command := "spokedns takeover" + s.settings.installationFlags()
 	if owner != "" && owner != s.ExternalDNS.OwnerID() {
 		command += " --from-owner=" + shell.Quote(owner)
 	}
-	findsFlags := settings.like.Object != "" || settings.Invocation.Config == commandline.ChartConfig
-	needsFlags := len(settings.Flags) > 0 || settings.Invocation.Config == ""
-	if needsFlags && !findsFlags {
+	if s.settings.mustRepeatFlags() {
 		command += ", with the flags of this plan for the backend and for external-dns"
 	}
 	return command
 }
+
+// installationFlags returns the flags with which takeover selects the planned installation, each after a space. For a Helm release, that
+// is only the namespace: the command then runs in the webhook's pod, which has the credentials of the backend.
+func (s *Settings) installationFlags() (flags string) {
+	if s.ConfiguredByRelease() && s.Release.ExternalDNS != nil {
+		return " -n " + shell.Quote(s.Release.Namespace)
+	}
+	if s.runsInPod() {
+		return " -n " + shell.Quote(cmp.Or(os.Getenv("POD_NAMESPACE"), s.like.Namespace))
+	}
+	if s.Invocation.Config != "" {
+		flags += " --config=" + shell.Quote(s.Invocation.Config)
+	}
+	if s.like.Object != "" {
+		flags += " --like=" + shell.Quote(s.like.Object) + " -n " + shell.Quote(s.like.Namespace)
+	}
+	return flags
+}
+
+// mustRepeatFlags reports whether the plan has flags that takeover needs, and cannot read from --like or from the pod.
+func (s *Settings) mustRepeatFlags() bool {
+	if s.like.Object != "" || s.runsInPod() {
+		return false
+	}
+	hasExternalDNSFlags := len(s.Flags) > 0
+	isConfiguredByFlags := s.Invocation.Config == ""
+	return hasExternalDNSFlags || isConfiguredByFlags
+}
+
+func (s *Settings) runsInPod() bool { return s.Invocation.Config == commandline.ChartConfig }
