@@ -53,20 +53,28 @@ func (r *run) permissionsOf(namespace string) []permission {
 		if matches == no {
 			continue
 		}
-		out := permission{grant: i, shared: g.Shared, certain: matches == yes}
-		for _, h := range g.Hosts {
-			if hosts, err := hostsOf(h, namespace); err == nil { // it fails for an object without a namespace if {{namespace}} is required
-				out.hosts = append(out.hosts, hosts)
-				if baseHost(h) != "" {
-					out.underscored = append(out.underscored, hosts)
-				}
-			}
-		}
-		permissions = append(permissions, out)
+		p := permission{grant: i, shared: g.Shared, certain: matches == yes}
+		p.hosts, p.underscored = g.hostPatternsFor(namespace)
+		permissions = append(permissions, p)
 	}
 
 	r.permissions[namespace] = permissions
 	return permissions
+}
+
+// hostPatternsFor returns the grant's hosts with {{namespace}} filled in, and those of them that have a label such as _acme-challenge.
+func (g *grant) hostPatternsFor(namespace string) (all, underscored []pattern.Pattern) {
+	for _, text := range g.Hosts {
+		hosts, err := hostsOf(text, namespace)
+		if err != nil {
+			continue // the text has {{namespace}}, and the object has no namespace
+		}
+		all = append(all, hosts)
+		if baseHost(text) != "" {
+			underscored = append(underscored, hosts)
+		}
+	}
+	return all, underscored
 }
 
 // hasLabels reports whether the namespace has the labels that the grant requires.
@@ -169,9 +177,9 @@ func (r Refusal) String() string {
 	return fmt.Sprintf("namespace %s is not allowed to publish %s", cmp.Or(r.Claim.Namespace, "(none)"), r.Host)
 }
 
-// checkAccess finds the requests that are not allowed to use the host, and those for which this is uncertain. covering are all claims
-// that the index has for the host.
-func (r *run) checkAccess(host string, covering []*claim.Claim) {
+// enforceAccess refuses the requests that are not allowed to use the host, and marks those for which this is uncertain. covering are all
+// claims that the index has for the host.
+func (r *run) enforceAccess(host string, covering []*claim.Claim) {
 	for i := range r.requests {
 		req := &r.requests[i]
 		switch r.mayPublish(req.claim.Namespace, host) {
@@ -182,16 +190,16 @@ func (r *run) checkAccess(host string, covering []*claim.Claim) {
 		}
 	}
 	if r.policy.exclusive {
-		r.checkBaseHost(host)
-		r.checkUnservedOwner(host, covering)
-		r.checkExclusive(host)
+		r.reserveForBaseHostOwner(host)
+		r.reserveForUnservedOwner(host, covering)
+		r.reserveForOwner(host)
 	}
 }
 
-// checkBaseHost refuses a name such as _acme-challenge.www.example.org to all namespaces except the owner of www.example.org, because other
-// namespaces could use the name to get a certificate for that host. If no object requests the host, the owner of *.www.example.org is used.
-// A namespace with an explicit grant, such as _acme-challenge.*, is not refused.
-func (r *run) checkBaseHost(name string) {
+// reserveForBaseHostOwner refuses a name such as _acme-challenge.www.example.org to all namespaces except the owner of www.example.org,
+// because other namespaces could use the name to get a certificate for that host. If no object requests the host, the owner of
+// *.www.example.org is used. A namespace with an explicit grant, such as _acme-challenge.*, is not refused.
+func (r *run) reserveForBaseHostOwner(name string) {
 	host := baseHost(name)
 	if host == "" || r.facts.Claims == nil {
 		return
@@ -228,7 +236,7 @@ func (r *run) ownerOf(host string) *request {
 			separate.requests = append(separate.requests, req)
 		}
 	}
-	separate.checkAccess(host, covering)
+	separate.enforceAccess(host, covering)
 	return oldestAllowed(separate.requests, anyRequest)
 }
 
@@ -237,21 +245,16 @@ func (r *run) refuse(req *request, owner *claim.Claim, host string) {
 	r.refused = append(r.refused, Refusal{Claim: req.claim, Holder: owner, Host: host})
 }
 
-// checkUnservedOwner refuses the host to other namespaces while it is still published for a route that has lost its Gateway.
-func (r *run) checkUnservedOwner(host string, covering []*claim.Claim) {
-	var unserved []request
-	for _, c := range covering {
-		lacksGateway := !c.Names(host) && c.Wants(host)
-		if lacksGateway && r.policy.FilteredBy(c, host) == "" && r.mayPublish(c.Namespace, host) != no {
-			unserved = append(unserved, request{claim: c})
-		}
-	}
+// reserveForUnservedOwner refuses the host to other namespaces while it is still published for a route that has lost its Gateway.
+func (r *run) reserveForUnservedOwner(host string, covering []*claim.Claim) {
+	unserved := r.unservedRequests(host, covering)
 	if len(unserved) == 0 {
 		return
 	}
 
 	owner := r.currentOwner(host, slices.Concat(r.requests, unserved))
-	if owner == nil || owner.claim.Names(host) {
+	isOwnerUnserved := owner != nil && !owner.claim.Names(host)
+	if !isOwnerUnserved {
 		return
 	}
 	for i := range r.requests {
@@ -262,33 +265,49 @@ func (r *run) checkUnservedOwner(host string, covering []*claim.Claim) {
 	}
 }
 
-// checkExclusive refuses the host to all namespaces except its current owner. If the host has no owner yet, the namespace of the oldest
+// unservedRequests returns the routes that request the host and may be allowed to publish it, but that no Gateway accepts now.
+func (r *run) unservedRequests(host string, covering []*claim.Claim) (unserved []request) {
+	for _, c := range covering {
+		lacksGateway := !c.Names(host) && c.Wants(host)
+		if lacksGateway && r.policy.FilteredBy(c, host) == "" && r.mayPublish(c.Namespace, host) != no {
+			unserved = append(unserved, request{claim: c})
+		}
+	}
+	return unserved
+}
+
+// reserveForOwner refuses the host to all namespaces except its current owner. If the host has no owner yet, the namespace of the oldest
 // allowed object becomes the owner. An object whose age or permission is unknown may be that oldest object, so the decision is then
 // uncertain.
-func (r *run) checkExclusive(host string) {
+func (r *run) reserveForOwner(host string) {
 	if i := slices.IndexFunc(r.requests, func(req request) bool { return req.missing == objectMissing }); i >= 0 {
 		r.markUncertain("other objects may request the name, too: " + r.requests[i].missingReason)
 		return
 	}
-	owner := oldestAllowed(r.requests, anyRequest)
-	isOfOtherNamespace := func(req request) bool { return !req.refused && req.claim.Namespace != owner.claim.Namespace }
-	if owner == nil || !slices.ContainsFunc(r.requests, isOfOtherNamespace) {
+	oldest := oldestAllowed(r.requests, anyRequest)
+	if oldest == nil {
+		return
+	}
+	isOfOtherNamespace := func(req request) bool { return !req.refused && req.claim.Namespace != oldest.claim.Namespace }
+	isContested := slices.ContainsFunc(r.requests, isOfOtherNamespace)
+	if !isContested {
 		return
 	}
 
 	current := r.currentOwner(host, r.requests)
-	if why := r.whyOwnerIsUnknown(host); why != "" && current == nil {
+	isDecidedByAge := current == nil
+	if why := r.whyOwnerIsUnknown(host); why != "" && isDecidedByAge {
 		r.markUncertain(why)
 		return
 	}
-	owner = cmp.Or(current, owner)
+	owner := cmp.Or(current, oldest)
 	for i := range r.requests {
 		req := &r.requests[i]
 		if !r.competesWith(req, owner, host) {
 			continue
 		}
 		switch {
-		case current == nil && req.claim.Created.IsZero():
+		case isDecidedByAge && req.claim.Created.IsZero():
 			r.markUncertain(refText(req.claim) + " may be the oldest object that requests the name: its age is unknown")
 			return
 		case owner.whyUncertain != "":

@@ -116,8 +116,9 @@ func (r *run) lacksUsableTarget(v *view, i int) bool {
 	return len(r.requests[i].targets) > 0 && r.outcomesOf(i)[0].action == Keep && !v.addresses.allowsAny(r.targetsOf(i))
 }
 
-// onlyAllowedAliases returns the CNAME targets of some objects, if all others only have addresses that the view does not allow. Those
-// must not displace the CNAME. It returns nil if one object has both, because its host name probably stands for its addresses.
+// onlyAllowedAliases returns the CNAME targets to publish if the host also has addresses, but the view allows none of them. For example,
+// in a public view, 10.0.0.1 of one Ingress must not displace lb.example.net of another Ingress. It returns nil in all other cases, and
+// also if the same object has both targets, because its host name then probably stands for its addresses.
 func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
 	hasCNAMEBesideAddress := len(recs) > 1 && recs[len(recs)-1].typ == endpoint.RecordTypeCNAME // a CNAME is sorted last
 	if v.addresses.allowsAll() || !hasCNAMEBesideAddress {
@@ -137,28 +138,34 @@ func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
 	return allowed
 }
 
-// restrict removes the addresses that the view must not contain from the endpoints of the name, which begin at first. If no address is
-// left, it changes the verdict.
+// restrict removes the addresses that the view must not contain from the endpoints of the name, which begin at the index first of the
+// result. If no address is left, it holds the name for an incomplete object, or else changes the verdict.
 func (p *publisher) restrict(first int) {
 	removed, hasAddress := p.removeForbidden(first)
-	isEmpty := len(p.run.out.Endpoints) == first
 	if len(removed) > 0 {
 		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
 	}
+	if hasAddress || p.holds != holdsNothing {
+		return
+	}
 
-	lacksAllowed := len(removed) > 0 || p.withoutGateway
-	losesAddress := lacksAllowed || p.verdict.action == Drop
-	if hasAddress || p.holds != holdsNothing || !losesAddress {
+	hasOnlyUnusableAddresses := len(removed) > 0 || p.withoutGateway
+	if !hasOnlyUnusableAddresses {
+		if p.verdict.action == Drop {
+			p.holdForIncompleteObject() // the rules may publish the object once it is complete
+		}
 		return
 	}
-	if p.awaitObject() || !lacksAllowed {
+	if isHeld := p.holdForIncompleteObject(); isHeld {
 		return
 	}
+
 	if len(removed) == 0 {
 		p.addNote("external-dns reports no address of the Gateways that the rule matches")
 	}
 	p.verdict.winner.rank = NoAddress
-	if isEmpty {
+	hasOtherRecords := len(p.run.out.Endpoints) > first
+	if !hasOtherRecords {
 		p.verdict.action = Drop
 	}
 }

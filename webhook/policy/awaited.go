@@ -10,45 +10,72 @@ import (
 // awaitedGateway is a Gateway that an object names, and that gives it no address for the host now.
 type awaitedGateway struct {
 	claim.Gateway
-	certainty certainty // the result of a rule that matches this Gateway: earlier or later
-	problem   string    // the end of a message, such as "does not exist"
+	// certainty is the result of a rule that matches this Gateway. It is later if the Gateway is expected to serve the host, and earlier
+	// if it may only have served the host in the past.
+	certainty certainty
+	problem   string // the end of a message, such as "does not exist"
 }
 
 // awaitedGateways returns the Gateways that may change the result for a request when they exist, accept it, or get an address.
 func (p *Policy) awaitedGateways(req *request, host string) (awaited []awaitedGateway) {
 	serving := servingGateways(req.claim, host)
+	hasAddressOfAnotherGateway := req.targets != nil && len(req.claim.Gateways) > 1
 	for _, g := range serving {
-		if len(g.Targets) == 0 && req.targets != nil && len(req.claim.Gateways) > 1 {
+		if len(g.Targets) == 0 && hasAddressOfAnotherGateway {
 			awaited = append(awaited, awaitedGateway{g, later, "has no address now"})
 		}
 	}
 
+	// The parents are the Gateways that the object names, whether or not they serve it.
 	for _, parent := range req.claim.Parents {
-		switch {
-		case isAmong(parent, serving):
-			parent.Listeners = p.missingListeners(parent)
-			if parent.Listeners != nil {
-				awaited = append(awaited, awaitedGateway{parent, earlier, "has no listener " + parent.Listeners[0] + " now"})
-			}
-			parent.Listeners = parent.Unaccepted[host]
-			if parent.Listeners != nil {
-				awaited = append(awaited, awaitedGateway{parent, later, "does not accept it on the listener " + parent.Listeners[0] + " now"})
-			}
-		case parent.Missing:
-			parent.Missing = req.claim.Kind != "virtualservice" // rules match a Gateway of Istio only by its name, which is known
-			awaited = append(awaited, awaitedGateway{parent, later, "does not exist"})
-		case slices.Contains(parent.Hosts, host):
-			awaited = append(awaited, awaitedGateway{parent, later, "does not accept it now"})
-		default: // many routes name two Gateways, and let their listeners choose the hosts
-			awaited = append(awaited, awaitedGateway{parent, earlier, "has no listener for it now"})
+		if isAmong(parent, serving) {
+			awaited = p.appendAwaitedListeners(awaited, parent, host)
+		} else {
+			awaited = append(awaited, awaitedParent(parent, req.claim.Kind, host))
 		}
 	}
 	return awaited
 }
 
+// appendAwaitedListeners handles a Gateway that serves the host, but maybe not on all listeners. It appends one entry for the listeners
+// that are missing, and one for those that have not accepted the route. Each entry has only these listeners, for rules to match.
+func (p *Policy) appendAwaitedListeners(awaited []awaitedGateway, parent claim.Gateway, host string) []awaitedGateway {
+	limitedTo := func(listeners []string) claim.Gateway {
+		limited := parent
+		limited.Listeners = listeners
+		return limited
+	}
+	if missing := p.missingListeners(parent); missing != nil {
+		awaited = append(awaited, awaitedGateway{limitedTo(missing), earlier, "has no listener " + missing[0] + " now"})
+	}
+	if unaccepted := parent.Unaccepted[host]; unaccepted != nil {
+		awaited = append(awaited, awaitedGateway{limitedTo(unaccepted), later, "does not accept it on the listener " + unaccepted[0] + " now"})
+	}
+	return awaited
+}
+
+// awaitedParent describes a Gateway that an object of this kind names, and that does not serve the host.
+func awaitedParent(parent claim.Gateway, kind, host string) awaitedGateway {
+	if parent.Missing {
+		// For rules, Missing means that the Gateway may have any class and labels. A Gateway of Istio is only matched by its name.
+		if kind == "virtualservice" {
+			parent.Missing = false
+		}
+		return awaitedGateway{parent, later, "does not exist"}
+	}
+	hasListenerForHost := slices.Contains(parent.Hosts, host)
+	if hasListenerForHost {
+		return awaitedGateway{parent, later, "does not accept it now"}
+	}
+	// No listener is expected to appear: many routes name two Gateways, and let their listeners choose the hosts.
+	return awaitedGateway{parent, earlier, "has no listener for it now"}
+}
+
 // missingListeners returns the listeners that rules name, and that a Gateway does not have now, if a route refers to all its listeners.
 func (p *Policy) missingListeners(parent claim.Gateway) (names []string) {
-	if parent.Listeners != nil || parent.AllListeners == nil {
+	refersToAllListeners := parent.Listeners == nil
+	areListenersKnown := parent.AllListeners != nil
+	if !refersToAllListeners || !areListenersKnown {
 		return nil
 	}
 	for _, pattern := range p.gatewaysInRules {
@@ -68,6 +95,7 @@ func servingGateways(c *claim.Claim, host string) []claim.Gateway {
 }
 
 // isAmong reports whether a route's reference to a Gateway, or to one of its listeners, names one of these Gateways.
+// On both sides, nil Listeners stand for any listener.
 func isAmong(parent claim.Gateway, gateways []claim.Gateway) bool {
 	isNamed := func(listener string) bool {
 		return parent.Listeners == nil || slices.Contains(parent.Listeners, listener)

@@ -3,8 +3,6 @@ package policy
 import (
 	"slices"
 
-	"sigs.k8s.io/external-dns/endpoint"
-
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
@@ -30,7 +28,7 @@ func (r *run) classify(req *request) retention.State {
 		return r.classifyUnreportedAddress(req)
 	case c.Pending:
 		return retention.AwaitsAddress
-	case c.LacksAddress(host), claim.Source(c.Kind) == "traefik-proxy":
+	case c.LacksAddress(host), claim.Source(c.Kind) == "traefik-proxy": // the routers of Traefik never get an address
 		return retention.WithoutAddress
 	}
 	return retention.AddressUnknown
@@ -59,25 +57,31 @@ func (r *run) classifyUnreportedAddress(req *request) retention.State {
 
 // classifyByLabel returns the state of an object that is only known from the label of an endpoint, or from an ownership record.
 func (r *run) classifyByLabel(req *request) retention.State {
-	// external-dns only merges endpoints of one kind.
-	mayHaveAddress := func(rc rec) bool {
-		return rc.isAddressOrCNAME() && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
-	}
 	isAnonymous := req.claim.Kind == "" // there is no object to look for in the labels
-	isReported := isAnonymous || slices.ContainsFunc(r.reported, req.isInLabelOf)
 	switch {
-	case isReported && len(r.requests) > 1 && !slices.ContainsFunc(r.reported, mayHaveAddress):
-		return retention.OnlyOtherRecords
-	case isReported && r.holdReason != "":
-		return retention.Outdated
-	case isReported:
-		return retention.Reported
+	case isAnonymous || slices.ContainsFunc(r.reported, req.isInLabelOf):
+		return r.classifyReportedLabel(req)
 	case req.missingReason == claim.NotWanted: // kubernetes.kinds excludes its kind, so this is no failure to read it
 		return retention.Omitted
 	case req.missing == objectMissing:
 		return retention.Unreadable
 	}
 	return retention.KindMissing
+}
+
+// classifyReportedLabel returns the state of an object that external-dns reports, and that the webhook has not read.
+func (r *run) classifyReportedLabel(req *request) retention.State {
+	// external-dns only merges endpoints of one kind, so an address with the label of another kind is not the object's.
+	mayBeItsAddress := func(rc rec) bool { return rc.isAddressOrCNAME() && req.claim.MergedWith(rc.kindInLabel()) }
+	sharesHost := len(r.requests) > 1
+	isHostHeld := r.holdReason != ""
+	switch {
+	case sharesHost && !slices.ContainsFunc(r.reported, mayBeItsAddress):
+		return retention.OnlyOtherRecords
+	case isHostHeld:
+		return retention.Outdated
+	}
+	return retention.Reported
 }
 
 // classifyForType returns the state of an object for a record such as TXT, which does not depend on its address.
@@ -94,11 +98,15 @@ func (r *run) classifyForType(req *request, typ string) retention.State {
 
 // reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.
 func (r *run) reportsAddressOf(req *request) bool {
-	isIn := func(rc rec) bool { return rc.isAddressOrCNAME() && req.appearsIn(rc) }
-	if !req.claim.Names(r.name) { // the same address does not show that an object requests the host
-		isIn = func(rc rec) bool { return rc.isAddressOrCNAME() && req.isInLabelOf(rc) }
+	mayHaveUnclaimedAddress := len(req.unclaimed) > 0
+	if mayHaveUnclaimedAddress {
+		return true
 	}
-	return len(req.unclaimed) > 0 || slices.ContainsFunc(r.reported, isIn)
+	if req.claim.Names(r.name) {
+		return slices.ContainsFunc(r.reported, func(rc rec) bool { return rc.isAddressOrCNAME() && req.appearsIn(rc) })
+	}
+	// The object does not name the host. Having the same address does not show that it requests the host, so only the label counts.
+	return slices.ContainsFunc(r.reported, func(rc rec) bool { return rc.isAddressOrCNAME() && req.isInLabelOf(rc) })
 }
 
 // isUnserved reports whether a route may request the host, but no Gateway serves it. The route can have the host from a listener.

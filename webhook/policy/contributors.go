@@ -7,9 +7,9 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
-// fromAny reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
+// mayComeFrom reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
 // records with different set identifiers.
-func (r *run) fromAny(recs []rec, isSelected func(i int) bool) bool {
+func (r *run) mayComeFrom(recs []rec, isSelected func(i int) bool) bool {
 	for i := range r.requests {
 		if isSelected(i) && r.contributes(&r.requests[i], recs) {
 			return true
@@ -18,36 +18,47 @@ func (r *run) fromAny(recs []rec, isSelected func(i int) bool) bool {
 	return false
 }
 
-// contributes reports whether recs, which have one set identifier, can come from the request. A DNSEndpoint can have several set
-// identifiers, and its targets are known. Every other object has at most one.
+// contributes reports whether recs, which have one set identifier, can come from the request.
 func (r *run) contributes(req *request, recs []rec) bool {
-	mayHaveSeveralIDs := req.claim.Kind == "crd"
-	requestsID := req.hasSetID(&recs[0])
-	isUnreported := func(t string) bool { return !hasTarget(r.recs, t) }
-	isItsOtherRecord := func(rc rec) bool {
-		if req.hasSetID(&rc) {
-			return true
-		}
-		isPlainSibling := rc.setID == "" && recs[0].setID != ""
-		return isPlainSibling && req.appearsIn(rc) && !slices.ContainsFunc(recs, req.isInLabelOf)
-	}
-
 	switch {
 	case req.role == placeholder && req.isAbsent():
+		// A placeholder has no targets, so only its set identifier can be compared.
 		_, id := r.splitSetID(r.name, req.claim.SetIDsOf("")[0])
-		return requestsID || recs[0].setID == id
+		return req.hasSetID(&recs[0]) || recs[0].setID == id
 	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
-	case req.isLabelOnly():
+	case req.isLabelOnly(): // only its name is known, so nothing rules it out
 		return true
-	case !mayHaveSeveralIDs && !requestsID && slices.ContainsFunc(r.recs, isItsOtherRecord):
-		return false
-	case slices.ContainsFunc(recs, req.appearsIn):
-		return true
-	case mayHaveSeveralIDs && len(req.targets) > 0 && !slices.ContainsFunc(req.targets, isUnreported):
+	case r.isReportedWithOtherSetID(req, recs):
 		return false
 	}
-	return requestsID || recs[0].setID == ""
+	return slices.ContainsFunc(recs, req.appearsIn) || req.hasSetID(&recs[0]) || recs[0].setID == ""
+}
+
+// isReportedWithOtherSetID reports whether records with another set identifier than that of recs account for the whole request.
+func (r *run) isReportedWithOtherSetID(req *request, recs []rec) bool {
+	// A DNSEndpoint can have several set identifiers, so all its targets must be found in other records.
+	if req.claim.Kind == "crd" {
+		if len(req.targets) == 0 || slices.ContainsFunc(recs, req.appearsIn) {
+			return false
+		}
+		isUnreported := func(target string) bool { return !hasTarget(r.recs, target) }
+		return !slices.ContainsFunc(req.targets, isUnreported)
+	}
+
+	// Every other object has at most one set identifier, so one other record is enough.
+	if req.hasSetID(&recs[0]) {
+		return false
+	}
+	requestsItsSetID := func(other rec) bool { return req.hasSetID(&other) }
+	if slices.ContainsFunc(r.recs, requestsItsSetID) {
+		return true
+	}
+	if recs[0].setID == "" || slices.ContainsFunc(recs, req.isInLabelOf) {
+		return false
+	}
+	appearsWithoutSetID := func(other rec) bool { return other.setID == "" && req.appearsIn(other) }
+	return slices.ContainsFunc(r.recs, appearsWithoutSetID)
 }
 
 // appearsIn reports whether a record has the claim's label, or one of its targets.
@@ -79,7 +90,7 @@ func (req *request) hasSetID(rc *rec) bool {
 // oldestPublished returns the oldest claim that is kept and contributes to recs. others names the claims that differ from it in kind and
 // targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves from Ingresses
 // to HTTPRoutes when the Ingresses are deleted.
-func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []string) {
+func (r *run) oldestPublished(v *view, recs []rec) (oldest *request, others []string) {
 	if len(r.requests) < 2 {
 		return nil, nil
 	}
@@ -91,46 +102,46 @@ func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []str
 			continue
 		}
 		req := &r.requests[i]
-		if first == nil || older(req.claim, first.claim) {
-			first = req
+		if oldest == nil || older(req.claim, oldest.claim) {
+			oldest = req
 		}
 	}
 
-	if first == nil {
+	if oldest == nil {
 		return nil, nil
 	}
 	for i := range r.requests {
 		req := &r.requests[i]
-		if publishes(i) && req.claim.Kind != first.claim.Kind && !slices.Equal(req.targets, first.targets) {
+		if publishes(i) && req.claim.Kind != oldest.claim.Kind && !slices.Equal(req.targets, oldest.targets) {
 			others = append(others, refText(req.claim))
 		}
 	}
-	return first, others
+	return oldest, others
 }
 
-// unreadableRival returns why the host must be held if objects of several kinds contribute to recs, and one object cannot be read. The
+// whyOldestIsUnknown returns why the host must be held if objects of several kinds contribute to recs, and one object cannot be read. The
 // oldest object decides which kind is published, and the age of the unreadable object is unknown.
-func (r *run) unreadableRival(recs []rec) (why string) {
+func (r *run) whyOldestIsUnknown(recs []rec) (why string) {
 	for i := range r.requests {
 		req := &r.requests[i]
 		if !req.isUnreadable() || r.isDropped(i) || !r.contributes(req, recs) {
 			continue
 		}
 		isRival := func(other int) bool { return !r.isDropped(other) && r.requests[other].claim.Kind != req.claim.Kind }
-		if r.fromAny(recs, isRival) {
+		if r.mayComeFrom(recs, isRival) {
 			return refText(req.claim) + " may be the oldest object that requests the name: " + req.missingReason
 		}
 	}
 	return ""
 }
 
-// onlyOfUnknown returns why recs must be held if no wanted object contributes to them, but one that may be dropped does. The object
-// for which the host is rewritten may have no address, or another set identifier.
-func (r *run) onlyOfUnknown(recs []rec) (why string) {
+// whyContributorIsUncertain returns why recs must be held if no wanted object contributes to them, but one that may be dropped does. The
+// object for which the host is rewritten may have no address, or another set identifier.
+func (r *run) whyContributorIsUncertain(recs []rec) (why string) {
 	isWanted := func(i int) bool { return r.isCertain(i) && !r.isDropped(i) }
 	for i := range r.requests {
 		mayBeDropped := len(r.outcomesOf(i)) > 1 && slices.ContainsFunc(r.outcomesOf(i), func(o outcome) bool { return o.action == Drop })
-		if mayBeDropped && r.contributes(&r.requests[i], recs) && !r.fromAny(recs, isWanted) {
+		if mayBeDropped && r.contributes(&r.requests[i], recs) && !r.mayComeFrom(recs, isWanted) {
 			return r.requests[i].unknownReason()
 		}
 	}
@@ -153,7 +164,7 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 		switch {
 		case r.isDropped(i), isOfOtherKind:
 			excluded = append(excluded, req.targets...)
-			if !r.isMergedWithKept(req, recs) {
+			if !r.isMergedWithKept(req, recs) { // otherwise, the addresses of unknown origin may be those of the kept claim
 				excluded = append(excluded, req.unclaimed...)
 			}
 			if req.refused && req.targets == nil {
@@ -171,9 +182,18 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 		}
 	}
 
-	if areKeptTargetsKnown || hasUnknownRefusedTargets {
-		return targets // if the addresses of a refused claim are unknown, any other address in recs may belong to that claim
+	if areKeptTargetsKnown {
+		return targets
 	}
+	if hasUnknownRefusedTargets {
+		return targets // any further address in recs may belong to the refused claim
+	}
+	// The unknown targets of a kept claim are taken to be the reported ones that are not excluded.
+	return appendTargetsExcept(targets, recs, excluded)
+}
+
+// appendTargetsExcept appends the targets of recs that are not excluded.
+func appendTargetsExcept(targets []string, recs []rec, excluded []string) []string {
 	for i := range recs {
 		for _, t := range recs[i].targets {
 			if !slices.Contains(excluded, t) {
@@ -186,7 +206,7 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 
 // isMergedWithKept reports whether recs can come from a kept claim whose endpoints external-dns merges with those of the request.
 func (r *run) isMergedWithKept(req *request, recs []rec) bool {
-	return r.fromAny(recs, func(other int) bool {
+	return r.mayComeFrom(recs, func(other int) bool {
 		return !r.isDropped(other) && r.requests[other].claim.MergedWith(req.claim.Kind)
 	})
 }
@@ -195,7 +215,8 @@ func (r *run) isMergedWithKept(req *request, recs []rec) bool {
 func (r *run) appendTargetsOf(i int, recs []rec, kept, excluded []string) (allKept, allExcluded []string) {
 	req := &r.requests[i]
 	// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
-	// If it reports the targets of no object, a flag hides them. If it only reports those of others, it has not seen this object's yet.
+	// So a target is only kept if recs have it, unless it comes from an annotation, or external-dns has not seen it yet. The latter is
+	// assumed if external-dns only reports the targets of other objects. If it reports those of no object, one of its flags hides them.
 	isUnseen := !r.reportsTargetOf(*req) && slices.ContainsFunc(r.requests, r.reportsTargetOf)
 	selected := r.targetsOf(i)
 	for _, t := range req.targets {
@@ -211,39 +232,48 @@ func (r *run) appendTargetsOf(i int, recs []rec, kept, excluded []string) (allKe
 // keptValues returns the values of a record that is never rewritten, without those that only dropped claims request. ok is false if it is
 // unknown which claim requests a value.
 func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
-	const anyValue = ""
-	requests := func(i int, value string) bool {
-		return slices.ContainsFunc(otherValues(r.requests[i].claim, host, rc.typ), func(own string) bool {
-			return value == anyValue || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
-		})
-	}
-	hasDroppedValues := false
-	for i := range r.requests {
-		if r.isDropped(i) && requests(i, anyValue) {
-			hasDroppedValues = true
-			break
-		}
-	}
-	if !hasDroppedValues {
+	if !r.hasDroppedValues(host, rc.typ) {
 		return rc.targets, true
 	}
-
 	for _, value := range rc.targets {
-		kept, dropped := false, false
-		for i := range r.requests {
-			if requests(i, value) {
-				kept = kept || !r.isDropped(i)
-				dropped = dropped || r.isDropped(i)
-			}
-		}
-		switch {
-		case kept:
-			values = append(values, value)
-		case !dropped:
+		byKept, byDropped := r.whoRequests(host, rc.typ, value)
+		if !byKept && !byDropped {
 			return nil, false
+		}
+		if byKept {
+			values = append(values, value)
 		}
 	}
 	return values, true
+}
+
+// hasDroppedValues reports whether a dropped claim requests a record of a type such as TXT.
+func (r *run) hasDroppedValues(host, typ string) bool {
+	for i := range r.requests {
+		if r.isDropped(i) && len(otherValues(r.requests[i].claim, host, typ)) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// whoRequests reports whether a kept claim requests a value of a record such as TXT, and whether a dropped claim does. An empty value
+// matches every value.
+func (r *run) whoRequests(host, typ, value string) (byKept, byDropped bool) {
+	matches := func(own string) bool {
+		return value == "" || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
+	}
+	for i := range r.requests {
+		if !slices.ContainsFunc(otherValues(r.requests[i].claim, host, typ), matches) {
+			continue
+		}
+		if r.isDropped(i) {
+			byDropped = true
+		} else {
+			byKept = true
+		}
+	}
+	return byKept, byDropped
 }
 
 // hasDefaultTargets reports whether external-dns reports other addresses instead of those of all objects, as with --force-default-targets.
@@ -251,9 +281,9 @@ func (r *run) hasDefaultTargets(req *request) bool {
 	if len(req.unclaimed) == 0 || req.overrides.replacesStatus {
 		return false
 	}
-	mayHaveThem := func(other request) bool { return other.mayHaveAnyAddress(r.name) || r.reportsTargetOf(other) }
+	mayExplainReported := func(other request) bool { return other.mayHaveAnyAddress(r.name) || r.reportsTargetOf(other) }
 	isReplaced := func(rc rec) bool { return rc.isAddressOrCNAME() && r.hasReplacedTargets(&rc) }
-	return slices.ContainsFunc(r.reported, isReplaced) && !slices.ContainsFunc(r.requests, mayHaveThem)
+	return slices.ContainsFunc(r.reported, isReplaced) && !slices.ContainsFunc(r.requests, mayExplainReported)
 }
 
 // isResolvedIn reports whether external-dns has replaced the host names that the claim publishes by their addresses. It does not do so for

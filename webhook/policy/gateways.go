@@ -70,17 +70,23 @@ func (r *rule) matchGateways(req *request, host string) certainty {
 		return yes
 	}
 	c := req.claim
-	_, hasGateways := possibleClasses(c.Kind)
+	if slices.ContainsFunc(servingGateways(c, host), r.matchGateway) {
+		return yes
+	}
+
+	// The parents are the Gateways that a route names in its spec, whether or not they serve it.
+	areParentsKnown := len(c.Parents) > 0
 	onlyByClass := len(r.gateways) == 0 && r.selectors.gatewayLabels.Empty()
-	mayNameMatchingGateway := len(c.Parents) == 0 || slices.ContainsFunc(c.Parents, r.matchGateway)
-	switch {
-	case slices.ContainsFunc(servingGateways(c, host), r.matchGateway):
+	if !areParentsKnown && onlyByClass && matchAnyOf(r.gatewayClasses, c.ClassesOf(host)) {
 		return yes
-	case len(c.Parents) == 0 && onlyByClass && matchAnyOf(r.gatewayClasses, c.ClassesOf(host)):
+	}
+	if r.action == Drop && r.matchesEvery(c.Parents) { // the spec is enough to exclude a route, but not to publish it
 		return yes
-	case r.action == Drop && r.matchesEvery(c.Parents): // the spec is enough to exclude a route, but not to publish it
-		return yes
-	case hasGateways && req.missing >= classMissing && mayNameMatchingGateway:
+	}
+
+	_, canHaveGateways := possibleClasses(c.Kind)
+	mayNameMatchingGateway := !areParentsKnown || slices.ContainsFunc(c.Parents, r.matchGateway)
+	if canHaveGateways && req.hasUnknownClassOrGateways() && mayNameMatchingGateway {
 		return maybe
 	}
 	return req.matchAwaited(r.matchGateway)

@@ -17,79 +17,103 @@ func (p *publisher) holdAddresses(recs []rec, reason string) error {
 
 func isAddressType(typ string) bool { return typeRank(typ) < rankOther }
 
-// hold keeps the published records that have these types and the set identifier of rc, and creates no records.
-func (p *publisher) hold(rc *rec, ofType func(string) bool) error {
+// hold keeps the published records that have these types and the set identifier of the requested record, and creates no records.
+func (p *publisher) hold(requested *rec, ofType func(string) bool) error {
 	p.holds = holdsRecords
-	existing, err := p.existing(rc, ofType)
-	for _, ep := range existing {
-		p.keepPublished(rc, ep, p.labels(rc))
+	existing, err := p.existing(requested, ofType)
+	for _, published := range existing {
+		p.keepPublished(requested, published, p.labels(requested))
 	}
 	return err
 }
 
-// awaitObject holds a name that gets no address, if the reason is that one of its objects is incomplete. It reports whether it has done so.
-func (p *publisher) awaitObject() bool {
-	r := p.run
-	for _, ep := range r.publishedAddresses(p.view) {
-		found := p.find(p.recordOf(ep))
-		i := slices.IndexFunc(r.requests, func(req request) bool { return req.claim.Ref == found.Object })
-		if found.Cause != retention.ObjectIncomplete || i < 0 {
-			continue
-		}
+// holdForIncompleteObject holds a name that gets no address, if the reason is that one of its objects is incomplete: for example, the
+// object waits for its load balancer or its Gateway.
+func (p *publisher) holdForIncompleteObject() (isHeld bool) {
+	reason, found := p.incompleteObjectOfPublishedAddress()
+	if !found {
+		reason, found = p.objectAwaitingGateway()
+	}
+	if found {
 		p.holds = awaitsObject
-		p.verdict.reason = found.Reason
-		if r.requests[i].state == retention.AwaitsAddress { // it usually returns soon, so the log needs no advice yet
-			p.verdict.reason = found.Object.String() + " has no address now"
-		}
-		return true
+		p.verdict.reason = reason
 	}
-
-	for i := range r.requests {
-		req := &r.requests[i]
-		if req.awaitsGateway() && !req.refused && r.ruling(p.view, req, addressTypes).Result == retention.Unknown {
-			p.holds = awaitsObject
-			p.verdict.reason = req.unknownReason()
-			return true
-		}
-	}
-	return false
+	return found
 }
 
-// recordOf describes a published endpoint of the host.
-func (p *publisher) recordOf(ep *endpoint.Endpoint) *retention.Record {
-	record := &retention.Record{View: p.view.name, Name: p.name, Values: ep.Targets}
-	_, record.SetID, _ = SplitSetID(p.run.policy.viewNames, ep.SetIdentifier)
-	if !isAddressType(ep.RecordType) {
-		record.Type = ep.RecordType
+// incompleteObjectOfPublishedAddress looks for an incomplete object that requests the host, and for which a published address is kept.
+func (p *publisher) incompleteObjectOfPublishedAddress() (reason string, found bool) {
+	r := p.run
+	for _, published := range r.publishedAddresses(p.view) {
+		finding := p.decideRetention(p.retentionRecordOf(published))
+		i := slices.IndexFunc(r.requests, func(req request) bool { return req.claim.Ref == finding.Object })
+		isAmongRequests := i >= 0
+		if finding.Cause != retention.ObjectIncomplete || !isAmongRequests {
+			continue
+		}
+		if r.requests[i].state == retention.AwaitsAddress {
+			// The address usually returns soon, so the log does not need the advice in finding.Reason yet.
+			return finding.Object.String() + " has no address now", true
+		}
+		return finding.Reason, true
+	}
+	return "", false
+}
+
+// objectAwaitingGateway looks for an object that waits for a Gateway, and about whose address the view cannot decide yet.
+func (p *publisher) objectAwaitingGateway() (reason string, found bool) {
+	for i := range p.run.requests {
+		req := &p.run.requests[i]
+		if !req.awaitsGateway() || req.refused {
+			continue
+		}
+		if p.run.ruling(p.view, req, addressTypes).Result == retention.Unknown {
+			return req.unknownReason(), true
+		}
+	}
+	return "", false
+}
+
+// retentionRecordOf converts a published endpoint of the host to the form in which package retention decides whether it stays.
+func (p *publisher) retentionRecordOf(published *endpoint.Endpoint) *retention.Record {
+	record := &retention.Record{View: p.view.name, Name: p.name, Type: addressTypes, Values: published.Targets}
+	_, record.SetID, _ = SplitSetID(p.run.policy.viewNames, published.SetIdentifier)
+	if !isAddressType(published.RecordType) {
+		record.Type = published.RecordType
 	}
 	if p.run.facts.Object != nil {
-		object, known := p.run.facts.Object(p.view.name, p.name, ep.RecordType)
-		record.Object, _ = claim.ParseRef(object)
+		object, known := p.run.facts.Object(p.view.name, p.name, published.RecordType)
+		record.Object, _ = claim.ParseRef(object) // zero if the ownership record names no object
 		record.HasOwnership = known
 	}
 	return record
 }
 
 // keepRefused keeps the existing records of refused objects, because a restriction must not delete published names.
-func (p *publisher) keepRefused(rc *rec, ofType func(string) bool) error {
+func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error {
 	if len(p.run.refused) == 0 {
 		return nil
 	}
-	existing, err := p.existing(rc, ofType)
-	for _, ep := range existing {
-		req := p.refusedPublisher(p.recordOf(ep))
-		if req != nil && p.keepPublished(rc, ep, rc.withResource(&req.claim.Ref)) {
+	existing, err := p.existing(requested, ofType)
+	for _, published := range existing {
+		req := p.refusedPublisher(p.retentionRecordOf(published))
+		if req == nil {
+			continue
+		}
+		if isKept := p.keepPublished(requested, published, requested.withResource(&req.claim.Ref)); isKept {
 			p.holds = holdsRecords
 		}
 	}
 	return err
 }
 
-// refusedPublisher returns a refused request that the view does not exclude, and for whose namespace a record is published, or may be.
+// refusedPublisher returns the refused request for which an existing record is kept, or nil. The view must not exclude the request, and
+// the record must belong to the request's namespace, unless its owner is unknown.
 func (p *publisher) refusedPublisher(record *retention.Record) *request {
+	isOwnerUnknown := record.Object == (claim.Ref{})
 	for i := range p.run.requests {
 		req := &p.run.requests[i]
-		mayBeItsRecord := record.Object == (claim.Ref{}) || record.Object.Namespace == req.claim.Namespace
+		mayBeItsRecord := isOwnerUnknown || record.Object.Namespace == req.claim.Namespace
 		if req.refused && mayBeItsRecord && p.run.ruling(p.view, req, record.Type).Result != retention.Excluded {
 			return req
 		}
@@ -98,17 +122,17 @@ func (p *publisher) refusedPublisher(record *retention.Record) *request {
 }
 
 // keepPublished adds an endpoint as it is published now, as far as the view does not exclude it. It reports whether anything is left.
-func (p *publisher) keepPublished(rc *rec, ep *endpoint.Endpoint, labels map[string]string) bool {
-	found := p.find(p.recordOf(ep))
-	if found.Cause == retention.ExcludedByRule {
+func (p *publisher) keepPublished(requested *rec, published *endpoint.Endpoint, labels map[string]string) bool {
+	finding := p.decideRetention(p.retentionRecordOf(published))
+	if finding.Cause == retention.ExcludedByRule {
 		return false
 	}
-	out := p.run.newEndpoint(ep)
-	id := rc.setID
-	out.Targets = found.Remaining(ep.Targets)
-	if !p.sameSetID(ep.SetIdentifier, id) {
+	id := requested.setID
+	if !p.sameSetID(published.SetIdentifier, id) {
 		id = "" // the record is stored without a set identifier
 	}
+	out := p.run.newEndpoint(published)
+	out.Targets = finding.Remaining(published.Targets)
 	out.DNSName = p.name
 	out.SetIdentifier = p.setID(id)
 	out.Labels = labels
@@ -129,26 +153,26 @@ func (p *publisher) fetch() error {
 	return nil
 }
 
-// existing returns the published endpoints that have these types and the set identifier of rc. Many DNS services store no set identifiers,
-// so it falls back to the endpoints without a set identifier, unless an object requests such endpoints, too.
-func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint.Endpoint, err error) {
+// existing returns the published endpoints that have these types and the set identifier of the requested record. Many DNS services store no
+// set identifiers, so it falls back to the endpoints without a set identifier, unless an object requests such endpoints, too.
+func (p *publisher) existing(requested *rec, ofType func(string) bool) (matching []*endpoint.Endpoint, err error) {
 	if err := p.fetch(); err != nil {
 		return nil, err
 	}
-	withSetID := func(id string) (eps []*endpoint.Endpoint) {
-		for _, ep := range p.published {
-			if ep != nil && ofType(ep.RecordType) && p.sameSetID(ep.SetIdentifier, id) {
-				eps = append(eps, ep)
+	withSetID := func(id string) (matching []*endpoint.Endpoint) {
+		for _, published := range p.published {
+			if published != nil && ofType(published.RecordType) && p.sameSetID(published.SetIdentifier, id) {
+				matching = append(matching, published)
 			}
 		}
-		return eps
+		return matching
 	}
 	hasNoSetID := func(other rec) bool { return other.setID == "" && other.isIn(p.view.name) && ofType(other.typ) }
-	eps = withSetID(rc.setID)
-	if eps == nil && rc.setID != "" && !slices.ContainsFunc(p.run.recs, hasNoSetID) {
+	matching = withSetID(requested.setID)
+	if matching == nil && requested.setID != "" && !slices.ContainsFunc(p.run.recs, hasNoSetID) {
 		return withSetID(""), nil
 	}
-	return eps, nil
+	return matching, nil
 }
 
 // onlyType returns a function that matches one record type.

@@ -99,34 +99,38 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			r := adjust(t, tt.config, policy.Facts{Claims: tt.claims, Published: published}, in, ep("free.example.org TXT x"))
 			same(t, r.Endpoints, append(eps(ep("free.example.org TXT x")), tt.want...))
+			wantHeld := tt.reason != ""
 			d := r.Decisions[1] // the first is about free.example.org
 			isHeldForReason := d.Action == policy.Hold && strings.Contains(d.String(), tt.reason)
 			switch {
-			case tt.reason == "" && d.Action == policy.Hold:
+			case !wantHeld && d.Action == policy.Hold:
 				t.Errorf("%v, want a decision", d)
-			case tt.reason != "" && !isHeldForReason:
+			case wantHeld && !isHeldForReason:
 				t.Errorf("%v, want held because of %q", d, tt.reason)
 			}
 
+			// The same in an empty zone.
 			r = adjust(t, tt.config, policy.Facts{Claims: tt.claims, Published: records()}, in)
-			if tt.reason != "" && len(r.Endpoints) != 0 {
+			if wantHeld && len(r.Endpoints) != 0 {
 				t.Errorf("%v is published; a held name must get no new records", r.Endpoints)
 			}
 
+			// The same if the existing records are unknown.
 			_, err := compiled(t, tt.config).Adjust(eps(in), policy.Facts{Claims: tt.claims})
 			var unpublished *policy.UnpublishedError
 			namesHostAndView := errors.As(err, &unpublished) && unpublished.Host == "www.example.org" && unpublished.View == "public"
-			if tt.reason != "" && !namesHostAndView {
+			if wantHeld && !namesHostAndView {
 				t.Errorf("error %v when it is not known what is published, want an *UnpublishedError", err)
 			}
-			if tt.reason == "" && err != nil {
+			if !wantHeld && err != nil {
 				t.Error(err)
 			}
 		})
 	}
 }
 
-// Each view keeps its own published records, with its own set identifiers.
+// Each view keeps its own published records, with its own set identifiers. Only the view public needs the class of the
+// unreadable Ingress, so it holds its address, while the view internal gets the reported one.
 func TestEachViewHoldsItsOwnRecords(t *testing.T) {
 	config := splitHorizon()
 	facts := policy.Facts{
@@ -167,7 +171,10 @@ func TestInvalidEndpointsAreHeld(t *testing.T) {
 	if held != 4 { // all names except good.example.org
 		t.Errorf("%d decisions are holds with a reason, want 4: %v", held, r.Decisions)
 	}
-	r = adjust(t, oneView(policy.Rule{Action: policy.Rewrite, Target: "hub"}), policy.Facts{}, in[1])
+
+	// An invalid address does not matter if the name is rewritten.
+	withInvalidAddress := in[1]
+	r = adjust(t, oneView(policy.Rule{Action: policy.Rewrite, Target: "hub"}), policy.Facts{}, withInvalidAddress)
 	same(t, r.Endpoints, eps(ep("bad.example.org A 203.0.113.10")))
 }
 
@@ -179,11 +186,12 @@ func TestAnAddressOfADroppedAndAKeptObjectIsKept(t *testing.T) {
 	prod := ingress("prod/front", "nginx", shop)
 	prod.Unknown = "forbidden"
 	facts := policy.Facts{Claims: objects(canary, prod), Published: records(ep(shop + " A 203.0.113.5"))}
-	for published, want := range map[*claim.Claim]int{prod: 1, canary: 0} {
-		facts.Object = func(string, string, string) (string, bool) { return published.Ref.String(), true }
+	recordsLeftByOwner := map[*claim.Claim]int{prod: 1, canary: 0} // by the object in the ownership record
+	for owner, want := range recordsLeftByOwner {
+		facts.Object = func(string, string, string) (string, bool) { return owner.Ref.String(), true }
 		r := adjust(t, c, facts, ep(shop+" A 203.0.113.5", from(canary.Ref.String())))
 		if len(r.Endpoints) != want {
-			t.Errorf("published for %s: %v stays, want %d", published.Ref, r.Endpoints, want)
+			t.Errorf("published for %s: %v stays, want %d", owner.Ref, r.Endpoints, want)
 		}
 		for _, e := range r.Endpoints {
 			if got := e.Labels[endpoint.ResourceLabelKey]; got != prod.Ref.String() {

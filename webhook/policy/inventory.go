@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 )
 
-// inventory implements ruleedit.Objects.
+// inventory implements ruleedit.Objects: it tries rules on the cluster's objects, to find edits after which a value selects nothing.
 type inventory struct {
 	policy *Policy
 	claims claim.Facts
@@ -50,12 +50,13 @@ func matcherOf(r ruleedit.Rule) func(req *request, host string) bool {
 	settings.ListenerSets = true // the conditions do not store this setting, so it must exclude nothing
 	filtering := &Policy{filters: settings.compile()}
 	return func(req *request, host string) bool {
+		// A filter such as ingressClasses lets all Services pass, which does not show that its value selects anything.
 		isOnlyForOtherKinds := len(r.Conditions) == 1 && !canHave(req.claim.Kind, r.Conditions[0].Field)
 		return !isOnlyForOtherKinds && filtering.FilteredBy(req.claim, host) == ""
 	}
 }
 
-// Selects implements ruleedit.Objects.
+// Selects reports whether a rule selects any object. That is assumed if it names a kind that the webhook does not read.
 func (in *inventory) Selects(r ruleedit.Rule) bool {
 	return slices.ContainsFunc(r.Values("kinds"), in.isUnwatched) || in.anyMatches(matcherOf(r))
 }
@@ -63,21 +64,23 @@ func (in *inventory) Selects(r ruleedit.Rule) bool {
 // isUnwatched reports whether external-dns may have objects of a kind that the webhook never reads, such as pods.
 func (in *inventory) isUnwatched(word string) bool {
 	kind := claim.KindOf(word)
-	if in.claims == nil || !slices.Contains(kinds(), kind) || slices.Contains(claim.Kinds(), kind) {
+	isKindOfExternalDNS := slices.Contains(kinds(), kind)
+	isReadByDefault := slices.Contains(claim.Kinds(), kind)
+	if in.claims == nil || !isKindOfExternalDNS || isReadByDefault {
 		return false
 	}
 	isWatched, _ := in.claims.Watched(kind)
 	return !isWatched
 }
 
-// Affects implements ruleedit.Objects.
+// Affects reports whether an edit may have taken an object out of its rule, or out of the filters.
 func (in *inventory) Affects(d ruleedit.Dangling) bool {
 	if in.claims == nil {
 		return false
 	}
 	for kind := range whyUnreadable(in.claims) {
 		if canHave(kind, d.Field) {
-			return true
+			return true // one of the unreadable objects may be affected
 		}
 	}
 	if d.IsOfFilters() {
@@ -85,6 +88,8 @@ func (in *inventory) Affects(d ruleedit.Dangling) bool {
 		now := matcherOf(d.Rule)
 		return in.anyMatches(func(req *request, host string) bool { return before(req, host) && !now(req, host) })
 	}
+
+	// An object has lost its rule if the former version may match it, and neither the edited rule nor one before it does.
 	edit := danglingEdit{d, compileSelection(d.Former)}
 	upToEdited := in.policy.view(d.Rule.View).rules[:d.Rule.Index+1]
 	return in.anyMatches(func(req *request, host string) bool {
@@ -93,7 +98,7 @@ func (in *inventory) Affects(d ruleedit.Dangling) bool {
 	})
 }
 
-// Values implements ruleedit.Objects.
+// Values returns the values that the objects have for a field of Match, sorted.
 func (in *inventory) Values(field string) []string {
 	found := map[string]bool{}
 	for c := range claim.All(in.claims) {

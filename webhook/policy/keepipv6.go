@@ -23,22 +23,32 @@ func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 
 // keepsIPv6Address reports whether a reported address belongs to an object whose rule has keepIPv6.
 func (r *run) keepsIPv6Address(address string) bool {
-	// external-dns merges the addresses of all objects. So an address of unknown origin is only published if every object has keepIPv6,
-	// and no rule is narrowed to some of an object's Gateways.
-	allKeep := true
 	for i := range r.requests {
-		outcomes := r.outcomesOf(i)
-		hasKeepIPv6 := len(outcomes) == 1 && outcomes[0].keepIPv6
-		if hasKeepIPv6 && slices.Contains(r.targetsOf(i), address) {
+		if r.hasKeepIPv6(i) && slices.Contains(r.targetsOf(i), address) {
 			return true
 		}
-		if allKeep {
-			keepsEveryAddress := hasKeepIPv6 && !r.narrowed(i)
-			allKeep = keepsEveryAddress || r.isBesideAddress(&r.requests[i])
+	}
+	// external-dns merges the addresses of all objects, so this one can be that of any object.
+	return r.keepsEveryIPv6Address()
+}
+
+// keepsEveryIPv6Address reports whether all objects that request an address have keepIPv6, and no rule is narrowed to some of an object's
+// Gateways.
+func (r *run) keepsEveryIPv6Address() bool {
+	for i := range r.requests {
+		if r.hasKeepIPv6(i) && !r.narrowed(i) {
+			continue
+		}
+		addsOnlyOtherRecords := r.isBesideAddress(&r.requests[i])
+		if !addsOnlyOtherRecords {
+			return false
 		}
 	}
-	return allKeep
+	return true
 }
+
+// hasKeepIPv6 reports whether it is certain that the rule of request i has keepIPv6.
+func (r *run) hasKeepIPv6(i int) bool { return r.isCertain(i) && r.outcomesOf(i)[0].keepIPv6 }
 
 // withIPv6 returns the answer with its IPv6 addresses replaced. The answer is unchanged if it is a host name, or if addresses is empty.
 func (a *answer) withIPv6(addresses []string) *answer {

@@ -17,36 +17,55 @@ import (
 // otherwise attribute the former address of one object to another object. A difference between endpoints and claims is not enough evidence,
 // because flags of external-dns can change names and targets.
 func (r *run) whyOutdated(host string) (why string) {
-	if r.facts.Interrupted == "" && !claim.AnyChangedRecently(r.facts.Claims) {
+	mayHaveMissedChanges := r.facts.Interrupted != ""
+	if !mayHaveMissedChanges && !claim.AnyChangedRecently(r.facts.Claims) {
 		return ""
 	}
 	for i := range r.reported {
 		rc := &r.reported[i]
-		ref, known := claim.ParseRef(rc.labels[endpoint.ResourceLabelKey])
-		watched, unreadable := r.facts.Claims.Watched(ref.Kind)
-		if !known || unreadable != "" {
+		labeled, hasLabel := claim.ParseRef(rc.labels[endpoint.ResourceLabelKey])
+		isWatched, unreadableReason := r.facts.Claims.Watched(labeled.Kind)
+		if !hasLabel || unreadableReason != "" {
 			continue
 		}
 
-		report := claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}
-		former, unknown := r.unexplained(report, rc.targets)
-		if ref.Kind == "service" && claim.LostUnknownAddresses(r.facts.Claims, host) && slices.ContainsFunc(r.requests, r.reportsTargetOf) {
-			former = cmp.Or(former, unknown) // no flag has replaced the targets, so the unknown value is probably a lost address
-		}
-		mayBeByTemplate := unknown != "" && r.existsWithoutHost(ref, host)
-		if former == "" && !mayBeByTemplate {
-			formerObject, unknownObject := r.unexplained(report, []string{ref.String()})
-			former = formerObject
-			unknown = cmp.Or(unknown, unknownObject)
-		}
+		former, unknown := r.unexplainedInRecord(rc, labeled, host)
 		switch {
 		case former != "":
 			return "external-dns has not read the last change of its objects yet: it still reports " + former
-		case unknown != "" && watched && r.facts.Interrupted != "":
+		case unknown != "" && isWatched && mayHaveMissedChanges:
 			return "external-dns reports " + unknown + ", and the objects may have changed: " + r.facts.Interrupted
 		}
 	}
 	return ""
+}
+
+// unexplainedInRecord looks for something in a reported record that no current claim accounts for: first among its targets, and then the
+// object in its label. The results are those of unexplained.
+func (r *run) unexplainedInRecord(rc *rec, labeled claim.Ref, host string) (former, unknown string) {
+	report := claim.Report{Kind: labeled.Kind, Host: host, SetID: rc.ep.SetIdentifier}
+	formerTarget, unknownTarget := r.unexplained(report, rc.targets)
+	if labeled.Kind == "service" && r.mayReportLostServiceAddress(host) {
+		formerTarget = cmp.Or(formerTarget, unknownTarget)
+	}
+	// If a template of external-dns gives the object the host, the label is right although the object does not name the host.
+	mayBeByTemplate := unknownTarget != "" && r.existsWithoutHost(labeled, host)
+	if formerTarget != "" || mayBeByTemplate {
+		return formerTarget, unknownTarget
+	}
+
+	formerObject, unknownObject := r.unexplained(report, []string{labeled.String()})
+	return formerObject, cmp.Or(unknownTarget, unknownObject)
+}
+
+// mayReportLostServiceAddress reports whether an unknown target is probably a former one: a Service with the addresses of nodes or pods,
+// which the webhook never knows, has just given up the host.
+func (r *run) mayReportLostServiceAddress(host string) bool {
+	if !claim.LostUnknownAddresses(r.facts.Claims, host) {
+		return false
+	}
+	// If external-dns reports the own target of an object, none of its flags has replaced the targets by unknown ones.
+	return slices.ContainsFunc(r.requests, r.reportsTargetOf)
 }
 
 // existsWithoutHost reports whether an object exists, and does not name a host itself.
@@ -58,23 +77,9 @@ func (r *run) existsWithoutHost(ref claim.Ref, host string) bool {
 // unexplained returns two examples of reported values that no current claim accounts for. former is a value that a claim had until
 // recently, and unknown is a value that no claim had recently. Each is "" if there is no such value.
 func (r *run) unexplained(report claim.Report, values []string) (former, unknown string) {
-	explains := func(req request) bool {
-		if req.claim.Causes(report) {
-			return true
-		}
-		if r.facts.Interrupted != "" { // the value can also be that of a change which the webhook has missed
-			return false
-		}
-		mayHaveIt := req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
-		if !mayHaveIt {
-			return false
-		}
-		// A node can have the address that the same Service had as a load balancer. The former address of another Service stays suspect.
-		return claim.LostTargets(r.facts.Claims, req.claim.Ref) || !claim.Formerly(r.facts.Claims, report)
-	}
-
 	for _, value := range values {
 		report.Value = value
+		explains := func(req request) bool { return r.accountsFor(&req, report) }
 		switch {
 		case slices.ContainsFunc(r.requests, explains):
 			continue
@@ -87,6 +92,25 @@ func (r *run) unexplained(report claim.Report, values []string) (former, unknown
 	return former, unknown
 }
 
+// accountsFor reports whether the current version of a request's object can be why external-dns reports a value.
+func (r *run) accountsFor(req *request, report claim.Report) bool {
+	if req.claim.Causes(report) {
+		return true
+	}
+	if r.facts.Interrupted != "" { // the value can also be that of a change which the webhook has missed
+		return false
+	}
+	mayBeOfItsPodsOrNodes := req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
+	if !mayBeOfItsPodsOrNodes {
+		return false
+	}
+	if claim.LostTargets(r.facts.Claims, req.claim.Ref) {
+		return true // a node can have the address that the same Service had as a load balancer
+	}
+	isFormerValueOfAnother := claim.Formerly(r.facts.Claims, report)
+	return !isFormerValueOfAnother
+}
+
 // mayHaveAnyAddress reports whether the request is a Service whose addresses are those of pods or nodes.
 func (req *request) mayHaveAnyAddress(host string) bool {
 	return req.claim.Kind == "service" && req.targets == nil && !req.claim.Awaits(host)
@@ -94,7 +118,8 @@ func (req *request) mayHaveAnyAddress(host string) bool {
 
 // isOutdated reports whether external-dns may report another version of an object than the webhook has read.
 func (r *run) isOutdated(req *request) bool {
-	if r.holdReason == "" {
+	isHostHeld := r.holdReason != ""
+	if !isHostHeld {
 		return req.selection == justExcluded
 	}
 	mayHaveAddress := req.claim.Names(r.name) && !isWithoutAddress(req.claim, r.name)
@@ -114,20 +139,23 @@ func (r *run) selectionOfReported(c *claim.Claim) selection {
 	return selected
 }
 
-// mayBeUnread reports whether an object got its address so recently that external-dns may not have seen the address yet. external-dns has
-// seen it if it has requested the reviewed record since, or if it has noticed a later change of an object of the same kind: that the
-// record's object has given up the name, or that another object has got its first address.
+// mayBeUnread reports whether an object got its address so recently that external-dns may not have seen the address yet.
 func (r *run) mayBeUnread(c *claim.Claim) bool {
-	completed := claim.IncompleteUntil(r.facts.Claims, c.Ref)
-	if completed.IsZero() {
+	gotAddressAt := claim.IncompleteUntil(r.facts.Claims, c.Ref)
+	if gotAddressAt.IsZero() { // not recently
 		return false
 	}
-	if r.reviewed == nil {
+	if r.reviewed == nil { // only the record under review shows how far external-dns has read
 		return true
 	}
-	noticedChanges := []time.Time{r.reviewed.RequestedAt, r.gaveUpAt(c.Kind, r.reviewed), r.reviewed.Progress.Of(c.Ref)}
-	isAfterCompletion := func(at time.Time) bool { return at.After(completed) }
-	return !slices.ContainsFunc(noticedChanges, isAfterCompletion)
+	// external-dns has seen the address if it has noticed anything later.
+	noticed := []time.Time{
+		r.reviewed.RequestedAt,         // it has requested the record
+		r.gaveUpAt(c.Kind, r.reviewed), // the record's object, of the same kind, has given up the name
+		r.reviewed.Progress.Of(c.Ref),  // another object of the same kind has got its first address
+	}
+	isLater := func(at time.Time) bool { return at.After(gotAddressAt) }
+	return !slices.ContainsFunc(noticed, isLater)
 }
 
 // gaveUpAt returns when the object of a record stopped requesting it, if that was in the last minutes, and the object has this kind.

@@ -68,6 +68,29 @@ func drawUpTo(t *rapid.T, limit int, values []string, label string) []string {
 	return slices.Sorted(slices.Values(drawn))
 }
 
+// drawIngress draws the Ingress number i, in one of three namespaces. Its annotation can have a value that is invalid for the key.
+func drawIngress(t *rapid.T, i int) *claim.Claim {
+	c := &claim.Claim{
+		Ref:   claim.Ref{Kind: "ingress", Namespace: fmt.Sprint("n", i%3), Name: fmt.Sprint("i", i)},
+		Hosts: drawUpTo(t, 2, drawnHosts, "hosts"),
+		// External-dns creates no endpoint for an object without targets.
+		Targets:      drawUpTo(t, 3, drawnTargets, "targets"),
+		IngressClass: rapid.SampledFrom(drawnClasses).Draw(t, "class"),
+	}
+	if rapid.Bool().Draw(t, "labelled") {
+		c.Labels = map[string]string{"team": "shop"}
+	}
+	if rapid.IntRange(0, 3).Draw(t, "known") == 0 {
+		c.IngressClass, c.Unknown = "", "no right to read it"
+	}
+	keys := []string{"", "webhook-target", "webhook-view", "webhook-ttl", "webhook-weight", "alias"}
+	if key := rapid.SampledFrom(keys).Draw(t, "annotation"); key != "" {
+		value := rapid.SampledFrom([]string{"keep", "v4", "192.0.2.1", "v0", "v1,v0", "30", "true", "nonsense"}).Draw(t, "value")
+		annotated(c, newer+key, value)
+	}
+	return createdAt(rapid.IntRange(0, 3).Draw(t, "age"), c)
+}
+
 func drawScenario(t *rapid.T) scenario {
 	s := scenario{config: policy.Config{Targets: map[string]policy.Target{
 		"v4": {Static: []string{"203.0.113.10"}}, "dual": {Static: []string{"203.0.113.10", "2001:db8::10"}},
@@ -83,25 +106,7 @@ func drawScenario(t *rapid.T) scenario {
 
 	var claims []*claim.Claim
 	for i := range rapid.IntRange(0, 7).Draw(t, "claims") {
-		c := &claim.Claim{
-			Ref:   claim.Ref{Kind: "ingress", Namespace: fmt.Sprint("n", i%3), Name: fmt.Sprint("i", i)},
-			Hosts: drawUpTo(t, 2, drawnHosts, "hosts"),
-			// External-dns creates no endpoint for an object without targets.
-			Targets:      drawUpTo(t, 3, drawnTargets, "targets"),
-			IngressClass: rapid.SampledFrom(drawnClasses).Draw(t, "class"),
-		}
-		if rapid.Bool().Draw(t, "labelled") {
-			c.Labels = map[string]string{"team": "shop"}
-		}
-		if rapid.IntRange(0, 3).Draw(t, "known") == 0 {
-			c.IngressClass, c.Unknown = "", "no right to read it"
-		}
-		keys := []string{"", "webhook-target", "webhook-view", "webhook-ttl", "webhook-weight", "alias"}
-		if key := rapid.SampledFrom(keys).Draw(t, "annotation"); key != "" {
-			value := rapid.SampledFrom([]string{"keep", "v4", "192.0.2.1", "v0", "v1,v0", "30", "true", "nonsense"}).Draw(t, "value")
-			annotated(c, newer+key, value)
-		}
-		claims = append(claims, createdAt(rapid.IntRange(0, 3).Draw(t, "age"), c))
+		claims = append(claims, drawIngress(t, i))
 	}
 
 	s.claims = objects(claims...)
@@ -124,39 +129,51 @@ func (s scenario) facts() policy.Facts {
 
 // endpoints returns what external-dns would send: endpoints merged from several claims, in any order, each with the label and the
 // properties of one of them.
-func (s scenario) endpoints(seed uint64) []*endpoint.Endpoint {
+func (s scenario) endpoints(seed uint64) (out []*endpoint.Endpoint) {
 	random := rand.New(rand.NewPCG(seed, 1))
-	type key struct{ host, typ string }
-	claimsOf := map[key][]*claim.Claim{}
-	targets := map[key][]string{}
-	for _, c := range s.claims.claims {
-		for _, h := range c.Hosts {
-			for _, t := range c.Targets {
-				k := key{h, endpoint.SuitableType(t)}
-				claimsOf[k] = append(claimsOf[k], c)
-				targets[k] = append(targets[k], t)
-			}
-			k := key{h, "MX"}
-			claimsOf[k] = append(claimsOf[k], c)
-			targets[k] = []string{"10.mx.example.org"}
-		}
-	}
-
-	var out []*endpoint.Endpoint
-	keys := slices.SortedFunc(maps.Keys(targets), func(a, b key) int { return strings.Compare(a.host+a.typ, b.host+b.typ) })
-	for _, k := range keys {
+	requested := s.requestedValues()
+	keys := slices.SortedFunc(maps.Keys(requested), func(a, b hostAndType) int { return strings.Compare(a.host+a.typ, b.host+b.typ) })
+	for _, key := range keys {
+		values := requested[key]
 		if random.IntN(2) == 0 { // not merged, as before v0.21 and across sources
-			for i, c := range claimsOf[k] {
-				own := min(i, len(targets[k])-1) // each claim has its own address, but all share one MX value
-				out = append(out, endpointOf(c, k.host, k.typ, targets[k][own]))
+			for _, v := range values {
+				out = append(out, endpointOf(v.claim, key.host, key.typ, v.target))
 			}
 			continue
 		}
-		c := claimsOf[k][random.IntN(len(claimsOf[k]))]
-		out = append(out, endpointOf(c, k.host, k.typ, slices.Compact(slices.Sorted(slices.Values(targets[k])))...))
+		var targets []string
+		for _, v := range values {
+			targets = append(targets, v.target)
+		}
+		slices.Sort(targets)
+		labeled := values[random.IntN(len(values))].claim
+		out = append(out, endpointOf(labeled, key.host, key.typ, slices.Compact(targets)...))
 	}
 	random.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
 	return out
+}
+
+type hostAndType struct{ host, typ string }
+
+type requestedValue struct {
+	claim  *claim.Claim
+	target string
+}
+
+// requestedValues returns the values of each record. For each of its hosts, a claim requests its own targets, and a common MX value.
+func (s scenario) requestedValues() map[hostAndType][]requestedValue {
+	requested := map[hostAndType][]requestedValue{}
+	for _, c := range s.claims.claims {
+		for _, host := range c.Hosts {
+			for _, target := range c.Targets {
+				key := hostAndType{host, endpoint.SuitableType(target)}
+				requested[key] = append(requested[key], requestedValue{c, target})
+			}
+			mx := hostAndType{host, "MX"}
+			requested[mx] = append(requested[mx], requestedValue{c, "10.mx.example.org"})
+		}
+	}
+	return requested
 }
 
 // endpointOf returns the endpoint that external-dns creates for a claim.

@@ -8,8 +8,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// findPublished sets request.published for an object that awaits an address while the view still publishes the host.
-func (r *run) findPublished(v *view, req *request) {
+// setPublishedValues sets request.published and run.wasPublished if an object awaits an address while the view still publishes the host.
+// If another object has an address, the published values may be that rival's. They then only count if the ownership record names req.
+func (r *run) setPublishedValues(v *view, req *request) {
 	req.published = nil
 	if req.state != retention.AwaitsAddress {
 		return
@@ -50,26 +51,28 @@ func (r *run) isPublishedFor(req *request, v *view, host string, e *endpoint.End
 	return refIs(&req.claim.Ref, object)
 }
 
-// byAnyAddress returns the outcomes of the rules with targetCIDRs that publish a request, and would apply with a suitable address.
-func (v *view) byAnyAddress(req *request, host string) (all []outcome) {
+// outcomesWithAnyAddress returns the outcomes of the rules with targetCIDRs that publish a request, and would apply with a suitable
+// address.
+func (v *view) outcomesWithAnyAddress(req *request, host string) (all []outcome) {
 	for i := range v.rules {
 		r := &v.rules[i]
 		matches := r.matchObject(req, host)
-		if matches == yes && len(r.cidrs) == 0 {
-			break
+		dependsOnAddress := len(r.cidrs) > 0
+		if matches == yes && !dependsOnAddress {
+			break // this rule applies with every address, so later rules are never reached
 		}
 		o := v.withOverrides(req, r.outcome())
-		if matches >= maybe && len(r.cidrs) > 0 && o.action != Drop {
+		if matches >= maybe && dependsOnAddress && o.action != Drop {
 			all = append(all, o)
 		}
 	}
 	return all
 }
 
-// byLostAddress returns the outcome that a request had before its object lost its address. It infers that outcome from the published
-// records. The parameter current is the outcome that the rules give the request now.
-func (r *run) byLostAddress(v *view, req *request, host string, current outcome) outcome {
-	possible := v.byAnyAddress(req, host)
+// outcomeBeforeAddressLoss returns the outcome that a request had before its object lost its address. It infers that outcome from the
+// published records. The parameter current is the outcome that the rules give the request now.
+func (r *run) outcomeBeforeAddressLoss(v *view, req *request, host string, current outcome) outcome {
+	possible := v.outcomesWithAnyAddress(req, host)
 	if len(possible) == 0 || current.evenWithoutAddress {
 		return current
 	}
@@ -85,7 +88,8 @@ func (r *run) byLostAddress(v *view, req *request, host string, current outcome)
 		if o.action != Keep {
 			return false
 		}
-		return o.rule == nil || len(o.rule.cidrs) == 0 || o.rule.inRange(req.published)
+		keepsAnyAddress := o.rule == nil || len(o.rule.cidrs) == 0
+		return keepsAnyAddress || o.rule.inRange(req.published)
 	}
 	rewrites := func(o outcome) bool { return o.action == Rewrite } // its target has another address now
 

@@ -101,9 +101,9 @@ func (r *rule) matchIngressClass(req *request) certainty {
 	if class != "" && pattern.Any(r.ingressClasses, class) {
 		return yes
 	}
-	hasClass, _ := possibleClasses(req.claim.Kind)
+	canHaveClass, _ := possibleClasses(req.claim.Kind)
 	switch {
-	case hasClass && req.missing >= classMissing:
+	case canHaveClass && req.hasUnknownClassOrGateways():
 		return maybe
 	case req.missing == defaultClassMissing:
 		return earlier
@@ -130,7 +130,7 @@ func matchAnyOf(globs []pattern.Pattern, values []string) bool {
 
 func matchSelector(selector labels.Selector, have map[string]string, req *request) certainty {
 	switch {
-	case !selector.Empty() && req.missing >= objectMissing:
+	case !selector.Empty() && req.hasUnknownMetadata():
 		return maybe
 	case selector.Matches(labels.Set(have)):
 		return yes
@@ -139,7 +139,7 @@ func matchSelector(selector labels.Selector, have map[string]string, req *reques
 }
 
 func matchPairs(pairs []pair, have map[string]string, req *request) certainty {
-	if len(pairs) > 0 && req.missing >= objectMissing {
+	if len(pairs) > 0 && req.hasUnknownMetadata() {
 		return maybe
 	}
 	if hasPairs(pairs, have) {
@@ -160,30 +160,46 @@ func hasPairs(pairs []pair, have map[string]string) bool {
 
 // matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
 func (r *rule) matchTargets(req *request, recs []rec) certainty {
-	inRange := r.inRange(req.targets) || r.inRange(req.unclaimed)
-	hasUnknownTargets := req.targets == nil && len(req.unclaimed) == 0
-	if hasUnknownTargets && !req.isAbsent() && req.state != retention.Outdated {
-		inRange = slices.ContainsFunc(recs, func(rc rec) bool { return rc.isAddressOrCNAME() && r.inRange(rc.targets) })
+	if req.hasOnlyOtherRecords() {
+		return no
 	}
-
+	if !r.hasAddressInRange(req, recs) {
+		return r.matchUnseenTargets(req, recs)
+	}
 	isOutside := func(target string) bool { return !r.inRange([]string{target}) }
-	mayBeInRange := func(g claim.Gateway) bool { return len(g.Targets) == 0 || r.inRange(g.Targets) }
+	if req.isOfUnreadableKind() && slices.ContainsFunc(req.unclaimed, isOutside) {
+		return maybe // the addresses may belong to several objects
+	}
+	return yes
+}
+
+// hasAddressInRange compares the request's addresses with the ranges. If they are unknown, it uses the addresses that external-dns
+// reports for the host, provided that these can be the object's current ones.
+func (r *rule) hasAddressInRange(req *request, recs []rec) bool {
+	if req.targets != nil || len(req.unclaimed) > 0 {
+		return r.inRange(req.targets) || r.inRange(req.unclaimed)
+	}
+	if req.isAbsent() || req.state == retention.Outdated {
+		return false
+	}
+	return slices.ContainsFunc(recs, func(rc rec) bool { return rc.isAddressOrCNAME() && r.inRange(rc.targets) })
+}
+
+// matchUnseenTargets is for a request without a known address in the ranges. It reports whether the object may have such an address
+// nevertheless, may have had one, or may get one from a Gateway.
+func (r *rule) matchUnseenTargets(req *request, recs []rec) certainty {
 	// If rules publish objects without an address, it is no accident that a router has none.
 	needsNoAddress := req.state == retention.WithoutAddress && len(req.claim.WithoutAddress) > 0
+	hasAddressByAnnotation := req.overrides.replacesStatus
 	switch {
-	case req.hasOnlyOtherRecords(), needsNoAddress && !inRange:
-		return no
-	case inRange && req.hidesOthers() && slices.ContainsFunc(req.unclaimed, isOutside):
-		return maybe // the addresses may belong to several objects
-	case inRange:
-		return yes
-	case req.overrides.replacesStatus:
+	case needsNoAddress, hasAddressByAnnotation:
 		return no
 	case req.mayHaveUnreportedTargets(recs):
 		return maybe
 	case req.state != retention.Reported, req.isUnreadable():
 		return earlier
 	}
+	mayBeInRange := func(g claim.Gateway) bool { return len(g.Targets) == 0 || r.inRange(g.Targets) }
 	return req.matchAwaited(mayBeInRange)
 }
 

@@ -37,17 +37,19 @@ const (
 	ours = "ingress/team-a/www"
 )
 
+// In every case, www.example.org already has the records A 198.51.100.9 and TXT "before". A case that wants one of them expects a hold.
+// Unless a case sets other times, the object of team-a is older than that of team-b.
 func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
-	teamA := func(with ...string) *claim.Claim {
-		return annotated(createdAt(1, ingress("team-a/www", "nginx", shop, "10.0.0.1")), with...)
+	teamA := func(annotations ...string) *claim.Claim {
+		return annotated(createdAt(1, ingress("team-a/www", "nginx", shop, "10.0.0.1")), annotations...)
 	}
-	teamB := func(with ...string) *claim.Claim {
-		return annotated(createdAt(2, ingress("team-b/www", "nginx", shop, "10.0.0.2")), with...)
+	teamB := func(annotations ...string) *claim.Claim {
+		return annotated(createdAt(2, ingress("team-b/www", "nginx", shop, "10.0.0.2")), annotations...)
 	}
 	grantToTeams := func(values ...string) []policy.Grant {
 		return []policy.Grant{{Namespaces: []string{"team-*"}, Hosts: values}}
 	}
-	text := func(namespace string, minute int, others ...string) *claim.Claim {
+	txtObject := func(namespace string, minute int, others ...string) *claim.Claim {
 		return createdAt(minute, object("crd/"+namespace+"/txt", shop, func(c *claim.Claim) {
 			c.Beside = []string{shop}
 			c.Others = map[string][]string{shop: others}
@@ -149,7 +151,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "a foreign TXT record",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{teamA(), text("team-b", 2, "TXT stolen")},
+			claims:  []*claim.Claim{teamA(), txtObject("team-b", 2, "TXT stolen")},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org TXT stolen", from("crd/team-b/txt"))),
 			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			message: "not allowed for crd/team-b/txt",
@@ -157,7 +159,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "own and foreign TXT values",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")},
+			claims:  []*claim.Claim{txtObject("team-a", 1, "TXT ours"), txtObject("team-b", 2, "TXT stolen")},
 			in:      eps(ep("www.example.org TXT ours stolen", from("crd/team-b/txt"))),
 			want:    eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			message: "not allowed for crd/team-b/txt",
@@ -165,7 +167,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "a TXT value of no object",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")},
+			claims:  []*claim.Claim{txtObject("team-a", 1, "TXT ours"), txtObject("team-b", 2, "TXT stolen")},
 			in:      eps(ep("www.example.org TXT ours other", from("crd/team-b/txt"))),
 			want:    eps(ep("www.example.org TXT before", from("crd/team-a/txt"))),
 			message: "the owner of the values is unknown",
@@ -173,7 +175,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "an address beside our TXT record",
 			config:  exclusive(hubAndSpoke()),
-			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), teamB()},
+			claims:  []*claim.Claim{txtObject("team-a", 1, "TXT ours"), teamB()},
 			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			want:    eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			message: "not allowed for ingress/team-b/www",
@@ -223,7 +225,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:     "a TXT record beside a foreign address",
 			config:   exclusive(keep),
-			claims:   []*claim.Claim{text("team-a", 1, "TXT ours"), teamB()},
+			claims:   []*claim.Claim{txtObject("team-a", 1, "TXT ours"), teamB()},
 			in:       eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			want:     eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT before", from("crd/team-a/txt"))),
 			message:  "not allowed for crd/team-a/txt",
@@ -337,18 +339,10 @@ func TestOtherNamespacesChangeNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		s.config.Names.Exclusive = true
-		// The existing records belong to none of the drawn namespaces.
 		got := s.adjusted(t, rapid.Uint64().Draw(t, "random"))
-		refused := map[string][]claim.Ref{}
-		for _, d := range got.Decisions {
-			if d.Detail == nil {
-				continue
-			}
-			for _, r := range d.Detail.Refused {
-				refused[d.Host] = append(refused[d.Host], r.Claim.Ref)
-			}
-		}
+		refused := refusedByHost(got)
 
+		// The same scenario without the refused requests, and without restrictions, must give the same records.
 		var staying []*claim.Claim
 		isStillRequested := map[string]bool{}
 		for _, c := range s.claims.claims {
@@ -375,6 +369,21 @@ func TestOtherNamespacesChangeNothing(t *testing.T) {
 	})
 }
 
+// refusedByHost returns the objects that are not allowed to use each host.
+func refusedByHost(result policy.Result) map[string][]claim.Ref {
+	refused := map[string][]claim.Ref{}
+	for _, d := range result.Decisions {
+		if d.Detail == nil {
+			continue
+		}
+		for _, r := range d.Detail.Refused {
+			refused[d.Host] = append(refused[d.Host], r.Claim.Ref)
+		}
+	}
+	return refused
+}
+
+// adjusted returns the result for the scenario if its existing records belong to none of the drawn namespaces.
 func (s scenario) adjusted(t *rapid.T, seed uint64) policy.Result {
 	p, err := policy.New(s.config)
 	if err != nil {

@@ -98,39 +98,45 @@ func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message str
 	if len(r.requests) < 2 {
 		return ""
 	}
-	o := r.kindOrderFor(v)
-	first := r.preferred(v, o, ready)
-	if first == nil {
+	order := r.kindOrderFor(v)
+	preferred := r.preferred(v, order, ready)
+	if preferred == nil {
+		return ""
+	}
+	others, otherNames := r.lessPreferred(order, preferred)
+	if len(others) == 0 {
 		return ""
 	}
 
 	before, _ := r.winner()
 	wasRewrittenToPublic := before.rewritesToPublic()
-	var others []*request
-	var names []string
+	r.reevaluateAs(v, standby, others)
+	after, _ := r.winner()
+	mayBecomePrivate := wasRewrittenToPublic && !after.rewritesToPublic() && !r.allPublic(recs)
+	if mayBecomePrivate {
+		r.reevaluateAs(v, regular, others) // undoes the preference
+		return refText(preferred.claim) + " comes first, but it is unknown whether it has a public address, so the name is still rewritten"
+	}
+	return refText(preferred.claim) + " is ready and comes first, so " + strings.Join(otherNames, ", ") + " is not published"
+}
+
+// lessPreferred returns the requests whose kind comes after that of the preferred request, and their names for messages.
+func (r *run) lessPreferred(order kindOrder, preferred *request) (requests []*request, names []string) {
 	for i := range r.requests {
-		req := &r.requests[i]
-		if o.before(first, req) {
-			req.role = standby
-			others = append(others, req)
+		if req := &r.requests[i]; order.before(preferred, req) {
+			requests = append(requests, req)
 			names = append(names, refText(req.claim))
 		}
 	}
-	if len(others) == 0 {
-		return ""
-	}
+	return requests, names
+}
 
-	r.evaluate(v)
-	after, _ := r.winner()
-	mayBecomePrivate := wasRewrittenToPublic && !after.rewritesToPublic() && !r.allPublic(recs)
-	if mayBecomePrivate { // the preference is undone
-		for _, req := range others {
-			req.role = regular
-		}
-		r.evaluate(v)
-		return refText(first.claim) + " comes first, but it is unknown whether it has a public address, so the name is still rewritten"
+// reevaluateAs gives some requests a new role, and updates the outcomes of all. A request on standby is not published.
+func (r *run) reevaluateAs(v *view, newRole role, requests []*request) {
+	for _, req := range requests {
+		req.role = newRole
 	}
-	return refText(first.claim) + " is ready and comes first, so " + strings.Join(names, ", ") + " is not published"
+	r.evaluate(v)
 }
 
 // allPublic reports whether all published addresses are known to be public.

@@ -151,13 +151,15 @@ func drawObjects(t *rapid.T) (all []drawnObject) {
 // endpointsOf returns the endpoints that external-dns creates for the objects that it has seen: one for each kind and type.
 func endpointsOf(t *rapid.T, all []drawnObject) (in []*endpoint.Endpoint) {
 	for _, o := range all {
+		if !o.seen {
+			continue
+		}
 		for _, target := range o.Targets {
 			typ := endpoint.SuitableType(target)
 			i := slices.IndexFunc(in, func(e *endpoint.Endpoint) bool {
 				return e.RecordType == typ && strings.HasPrefix(e.Labels[endpoint.ResourceLabelKey], o.Kind+"/")
 			})
 			switch {
-			case !o.seen: // external-dns creates no endpoint for it
 			case i < 0:
 				in = append(in, ep(shop+" "+typ+" "+target, from(o.Ref.String())))
 			default:
@@ -173,33 +175,7 @@ func endpointsOf(t *rapid.T, all []drawnObject) (in []*endpoint.Endpoint) {
 // whatever was published before. Run it with -rapid.checks=100000 after a change to decisions.
 func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		on := true
-		c := policy.Config{
-			Overrides: policy.Overrides{Prefer: &on, Share: &on},
-			Targets: map[string]policy.Target{"hub": {
-				Static: []string{"203.0.113.10", "203.0.113.11"}, Check: &policy.Check{TCP: 443, Every: time.Second, Failures: 3},
-			}},
-			Views: []policy.View{{Name: "public", Zones: []string{"example.org"}}},
-		}
-		v := &c.Views[0]
-		if rapid.Bool().Draw(t, "prefer") {
-			order := rapid.Permutation([]string{"httproute", "ingress", "service", "grpcroute"}).Draw(t, "order")
-			v.Prefer = order[:rapid.IntRange(1, 4).Draw(t, "kinds")]
-		}
-		for _, action := range []policy.Action{policy.Drop, policy.Rewrite, policy.Keep} {
-			rule := policy.Rule{Match: policy.Match{Namespaces: []string{string(action)}}, Action: action}
-			if action == policy.Rewrite {
-				rule.Target = "hub"
-			}
-			if action != policy.Drop {
-				rule.Ready = rapid.Bool().Draw(t, "ready")
-				if rapid.Bool().Draw(t, "share") {
-					rule.Share = &policy.Share{Mode: policy.ShareAll}
-				}
-			}
-			v.Rules = append(v.Rules, rule)
-		}
-
+		c := drawConfigByNamespace(t)
 		p, err := policy.New(c)
 		if err != nil {
 			t.Fatal(err)
@@ -207,42 +183,82 @@ func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 		var published []*endpoint.Endpoint
 		for range rapid.IntRange(1, 4).Draw(t, "steps") {
 			all := drawObjects(t)
-			claims := []*claim.Claim{}
-			states := map[claim.Ref]health.State{}
-			rewritten := false
-			for _, o := range all {
-				claims = append(claims, o.Claim)
-				states[o.Ref] = o.state
-				rewritten = rewritten || o.action == policy.Rewrite
-			}
-
-			hubStates := []health.State{health.Up, health.Down, health.Recovering, health.Unknown}
-			answers := rapid.SliceOfN(rapid.SampledFrom(hubStates), 2, 2).Draw(t, "hub")
-			r, err := p.Adjust(endpointsOf(t, all), policy.Facts{
-				Claims: objects(claims...), Published: records(published...),
-				Ready: func(c *claim.Claim, _ string, _ time.Duration) health.State { return states[c.Ref] },
-				Check: func(_, address string, _ time.Duration) (health.State, error) {
-					i := slices.Index(c.Targets["hub"].Static, address)
-					return answers[i], errors.New("refused")
-				},
-			})
+			facts := drawFacts(t, all, c.Targets["hub"].Static)
+			facts.Published = records(published...)
+			r, err := p.Adjust(endpointsOf(t, all), facts)
 			if err != nil {
 				t.Fatal(err)
 			}
 
-			for _, e := range r.Endpoints {
-				for _, target := range e.Targets {
-					if addr := netip.MustParseAddr(target); rewritten && privateip.Is(addr) {
-						t.Fatalf("%s is published though an object is rewritten: %v", target, r.Decisions)
-					}
-					for _, o := range all {
-						if o.action == policy.Drop && slices.Contains(o.Targets, target) {
-							t.Fatalf("%s of %s is published, which is dropped: %v", target, o.Ref, r.Decisions)
-						}
-					}
-				}
-			}
+			checkNoAddressLeaks(t, all, r)
 			published = r.Endpoints
 		}
 	})
+}
+
+// drawConfigByNamespace draws a view with one rule for each action. A rule matches the namespace that is named after its action.
+func drawConfigByNamespace(t *rapid.T) policy.Config {
+	on := true
+	c := policy.Config{
+		Overrides: policy.Overrides{Prefer: &on, Share: &on},
+		Targets: map[string]policy.Target{"hub": {
+			Static: []string{"203.0.113.10", "203.0.113.11"}, Check: &policy.Check{TCP: 443, Every: time.Second, Failures: 3},
+		}},
+		Views: []policy.View{{Name: "public", Zones: []string{"example.org"}}},
+	}
+	v := &c.Views[0]
+	if rapid.Bool().Draw(t, "prefer") {
+		order := rapid.Permutation([]string{"httproute", "ingress", "service", "grpcroute"}).Draw(t, "order")
+		v.Prefer = order[:rapid.IntRange(1, 4).Draw(t, "kinds")]
+	}
+	for _, action := range []policy.Action{policy.Drop, policy.Rewrite, policy.Keep} {
+		rule := policy.Rule{Match: policy.Match{Namespaces: []string{string(action)}}, Action: action}
+		if action == policy.Rewrite {
+			rule.Target = "hub"
+		}
+		if action != policy.Drop {
+			rule.Ready = rapid.Bool().Draw(t, "ready")
+			if rapid.Bool().Draw(t, "share") {
+				rule.Share = &policy.Share{Mode: policy.ShareAll}
+			}
+		}
+		v.Rules = append(v.Rules, rule)
+	}
+	return c
+}
+
+// drawFacts returns the objects with their readiness, and draws the results of the health checks of the hub's addresses.
+func drawFacts(t *rapid.T, all []drawnObject, hubAddresses []string) policy.Facts {
+	claims := []*claim.Claim{}
+	states := map[claim.Ref]health.State{}
+	for _, o := range all {
+		claims = append(claims, o.Claim)
+		states[o.Ref] = o.state
+	}
+	anyState := rapid.SampledFrom([]health.State{health.Up, health.Down, health.Recovering, health.Unknown})
+	hubStates := rapid.SliceOfN(anyState, len(hubAddresses), len(hubAddresses)).Draw(t, "hub")
+	return policy.Facts{
+		Claims: objects(claims...),
+		Ready:  func(c *claim.Claim, _ string, _ time.Duration) health.State { return states[c.Ref] },
+		Check: func(_, address string, _ time.Duration) (health.State, error) {
+			return hubStates[slices.Index(hubAddresses, address)], errors.New("refused")
+		},
+	}
+}
+
+// checkNoAddressLeaks checks that the result has no address of a dropped object, and no private address if an object is rewritten.
+func checkNoAddressLeaks(t *rapid.T, all []drawnObject, r policy.Result) {
+	rewritten := slices.ContainsFunc(all, func(o drawnObject) bool { return o.action == policy.Rewrite })
+	for _, e := range r.Endpoints {
+		for _, target := range e.Targets {
+			if addr := netip.MustParseAddr(target); rewritten && privateip.Is(addr) {
+				t.Fatalf("%s is published though an object is rewritten: %v", target, r.Decisions)
+			}
+			for _, o := range all {
+				if o.action == policy.Drop && slices.Contains(o.Targets, target) {
+					t.Fatalf("%s of %s is published, which is dropped: %v", target, o.Ref, r.Decisions)
+				}
+			}
+		}
+	}
 }

@@ -21,8 +21,8 @@ const (
 func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
 	rewritten := p.verdict.action == Rewrite && rc.isAddressOrCNAME()
 	requests := p.run.requests
-	kept := p.propertiesOfUnreadable(rc)
-	hasOnlyReported := len(requests) == 1 && !mayHaveProperties(requests[0].claim) && len(kept) == 0
+	ofUnreadable := p.propertiesOfUnreadable(rc)
+	hasOnlyReported := len(requests) == 1 && !mayHaveProperties(requests[0].claim) && len(ofUnreadable) == 0
 	if len(requests) == 0 || hasOnlyReported {
 		return withoutOverrides(rc.props, rewritten)
 	}
@@ -33,21 +33,22 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 		}
 		return !rc.isAddressOrCNAME() || requests[i].role == placeholder || p.run.sharesRecord(&requests[i], targets, rewritten)
 	}
-	var all endpoint.ProviderSpecific
+	var ofObjects endpoint.ProviderSpecific
 	for i := range requests {
 		req := &requests[i]
 		if !req.isLabelOnly() && hasRecord(i) {
-			all = append(all, p.propertiesOf(req.claim, rc)...)
-			all = append(all, p.run.fromDNSEndpoint(req.claim, rc)...)
+			ofObjects = append(ofObjects, p.propertiesOf(req.claim, rc)...)
+			ofObjects = append(ofObjects, p.run.fromDNSEndpoint(req.claim, rc)...)
 		}
 	}
-	reported := p.reportedProperties(rc, hasRecord)
+	byPrecedence := slices.Concat(ofObjects, p.reportedProperties(rc, hasRecord), ofUnreadable)
+	return withoutOverrides(firstOfEachName(byPrecedence), rewritten)
+}
 
-	// The sort is stable, so if several claims set the same property, the value of the first claim is kept.
-	all = slices.Concat(all, reported, kept)
+// firstOfEachName sorts properties by name, in place, and keeps only the first value of each.
+func firstOfEachName(all endpoint.ProviderSpecific) endpoint.ProviderSpecific {
 	slices.SortStableFunc(all, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
-	all = slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
-	return withoutOverrides(all, rewritten)
+	return slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 }
 
 func mayHaveProperties(c *claim.Claim) bool {
@@ -63,6 +64,7 @@ func (p *publisher) reportedProperties(rc *rec, hasRecord func(i int) bool) (rep
 		if found.typ != rc.typ || found.setID != rc.setID || !found.isIn(p.view.name) {
 			continue
 		}
+		// An endpoint has the properties of the object in its label, which need not be published in this record.
 		labeled := p.labeledRequest(&found)
 		hasNoOtherSource := len(requests) == 1 || labeled < 0
 		if hasNoOtherSource || setsPropertiesOfRecord(labeled) {
@@ -108,30 +110,40 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 	if len(ids) != 1 {
 		return nil
 	}
-	if _, id := p.run.splitSetID(p.name, ids[0]); id != rc.setID && len(p.run.requests) > 1 {
+	sharesHost := len(p.run.requests) > 1
+	if _, id := p.run.splitSetID(p.name, ids[0]); id != rc.setID && sharesHost {
 		return nil
 	}
 	if c.Kind != "crd" {
 		return fromAnnotations(c.Annotations)
 	}
-	requestsType := func(req request) bool { return req.claim != c && otherValues(req.claim, p.name, rc.typ) != nil }
-	isMerged := otherValues(c, p.name, rc.typ) != nil && slices.ContainsFunc(p.run.requests, requestsType)
-	requestsSuchRecord := c.OnlyBeside(p.name)
-	if rc.isAddressOrCNAME() {
-		requestsSuchRecord = !c.OnlyBeside(p.name)
+	if !sharesHost || !p.isRecordOfDNSEndpoint(c, rc) {
+		return nil
 	}
-	isItsRecord := isMerged || requestsSuchRecord
 	for name, value := range c.HostProperties[p.name] {
-		if len(p.run.requests) > 1 && isItsRecord {
-			all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})
-		}
+		all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})
 	}
 	return all
 }
 
+// isRecordOfDNSEndpoint reports whether the properties that a DNSEndpoint has for the host apply to a record. They apply to its addresses,
+// or to its other records if it requests no address. They also apply to a record such as TXT that it requests together with another object.
+func (p *publisher) isRecordOfDNSEndpoint(c *claim.Claim, rc *rec) bool {
+	requestsType := func(some *claim.Claim) bool { return otherValues(some, p.name, rc.typ) != nil }
+	isOtherRequester := func(req request) bool { return req.claim != c && requestsType(req.claim) }
+	if requestsType(c) && slices.ContainsFunc(p.run.requests, isOtherRequester) {
+		return true
+	}
+	requestsAddress := !c.OnlyBeside(p.name)
+	if rc.isAddressOrCNAME() {
+		return requestsAddress
+	}
+	return !requestsAddress
+}
+
 // labeledRequest returns the index of the request whose claim is in the record's label, or -1.
 func (p *publisher) labeledRequest(rc *rec) int {
-	return slices.IndexFunc(p.run.requests, func(req request) bool { return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) })
+	return slices.IndexFunc(p.run.requests, func(req request) bool { return req.isInLabelOf(*rc) })
 }
 
 // withoutOverrides removes the properties with overrides. For a rewritten record, it also removes alias, because that belongs to the

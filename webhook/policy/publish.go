@@ -43,6 +43,27 @@ func (p *publisher) publish() (decided bool, err error) {
 	}
 
 	p.verdict = r.decide(v, p.name, recs)
+	p.holdHostIfNeeded(recs)
+	recs = r.addPlaceholders(v, p.name, recs, &p.verdict)
+	if len(recs) == 0 && p.verdict.action == Keep {
+		isHeld := p.holdForIncompleteObject()
+		return isHeld, nil
+	}
+	if len(recs) == 0 && p.verdict.action != Drop { // there is nothing to rewrite or to hold
+		return false, nil
+	}
+
+	first := len(r.out.Endpoints)
+	if err := p.publishAll(recs); err != nil {
+		return false, err
+	}
+	p.restrict(first)
+	return true, nil
+}
+
+// holdHostIfNeeded replaces the verdict of the rules by a hold if the host is paused, its name is invalid, or its objects are in doubt.
+func (p *publisher) holdHostIfNeeded(recs []rec) {
+	r := p.run
 	mayBePublished := slices.ContainsFunc(r.outcomes, func(o outcome) bool { return o.action != Drop })
 	isDropped := len(r.requests) > 0 && !mayBePublished
 	paused := r.pausedBy()
@@ -54,20 +75,6 @@ func (p *publisher) publish() (decided bool, err error) {
 	case r.holdReason != "" && !isDropped:
 		p.verdict = verdict{action: Hold, reason: r.holdReason}
 	}
-
-	recs = r.withoutAddress(v, p.name, recs, &p.verdict)
-	if len(recs) == 0 && p.verdict.action != Drop {
-		if p.verdict.action != Keep {
-			return false, nil
-		}
-		return p.awaitObject(), nil
-	}
-	first := len(r.out.Endpoints)
-	if err := p.publishAll(recs); err != nil {
-		return false, err
-	}
-	p.restrict(first)
-	return true, nil
 }
 
 // publishAll publishes the records. They are sorted by set identifier, and addresses come first.
@@ -127,43 +134,38 @@ func (p *publisher) publishOther(rc *rec) error {
 // isDropped reports whether the view drops every claim that the record can come from. external-dns only merges endpoints of one kind, so
 // only claims of the kind in the record's label are considered. If no claim has that kind, all claims are considered.
 func (p *publisher) isDropped(rc *rec) bool {
-	dropsOneOfKind, dropsAll := false, true
-	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
+	kind := rc.kindInLabel()
+	isOfKind := func(req request) bool { return req.claim.MergedWith(kind) }
+	considersAll := !slices.ContainsFunc(p.run.requests, isOfKind)
 	for i := range p.run.requests {
-		isOfKind := p.run.requests[i].claim.MergedWith(kind)
-		switch {
-		case p.run.isDropped(i):
-			dropsOneOfKind = dropsOneOfKind || isOfKind
-		case isOfKind:
+		isConsidered := considersAll || isOfKind(p.run.requests[i])
+		if isConsidered && !p.run.isDropped(i) {
 			return false
-		default:
-			dropsAll = false
 		}
 	}
-	return dropsOneOfKind || dropsAll
+	return true
 }
 
 // publishAddresses publishes the A, AAAA and CNAME records of one set identifier.
 func (p *publisher) publishAddresses(recs []rec) error {
 	action := p.verdict.action
-	// narrowed means that the records may contain addresses of Gateways that the rule does not match.
-	narrowed := action == Keep && p.run.fromAny(recs, p.run.narrowed)
-	// mixed means that the records may contain addresses that must not be published, so the addresses are taken from the objects instead.
-	hasUnpublished := func(i int) bool { return p.run.isDropped(i) || p.run.requests[i].overrides.replacesStatus }
-	mixed := narrowed
-	if !mixed && action != Hold {
-		mixed = p.run.fromAny(recs, hasUnpublished)
+	if action == Hold {
+		return p.holdAddresses(recs, p.verdict.reason)
 	}
+
+	// narrowed means that the records may contain addresses of Gateways that the rule does not match.
+	narrowed := action == Keep && p.run.mayComeFrom(recs, p.run.narrowed)
+	hasUnpublished := func(i int) bool { return p.run.isDropped(i) || p.run.requests[i].overrides.replacesStatus }
+	// mixed means that the records may contain addresses that must not be published, so the addresses are taken from the objects instead.
+	mixed := narrowed || p.run.mayComeFrom(recs, hasUnpublished)
 	isPublished := func(i int) bool { return !p.run.isDropped(i) }
-	if mixed && !p.run.fromAny(recs, isPublished) {
+	if mixed && !p.run.mayComeFrom(recs, isPublished) {
 		action = Drop // even if claims with other set identifiers are published
 	}
 
 	switch action {
 	case Drop:
 		return p.keepRefused(&recs[0], isAddressType)
-	case Hold:
-		return p.holdAddresses(recs, p.verdict.reason)
 	case Rewrite:
 		return p.rewriteAddresses(recs)
 	}
@@ -172,7 +174,7 @@ func (p *publisher) publishAddresses(recs []rec) error {
 
 // rewriteAddresses publishes the values of the verdict's target instead of the records.
 func (p *publisher) rewriteAddresses(recs []rec) error {
-	if why := p.run.onlyOfUnknown(recs); why != "" {
+	if why := p.run.whyContributorIsUncertain(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
 	if p.verdict.winner.answer.isOfSite() {
@@ -201,21 +203,19 @@ func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
 			return p.holdAddresses(recs, recs[i].targetErr.Error())
 		}
 	}
-	if why := p.run.unreadableRival(recs); why != "" {
+	if why := p.run.whyOldestIsUnknown(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
 	if p.keepCurrentCNAME(recs) {
 		return nil
 	}
 
+	// If objects of several kinds have different addresses, only the kind of the oldest object is published.
 	kind := anyKind
 	if oldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
 		kind = oldest.claim.Kind
 		mixed = true
-		recs = slices.Clone(recs)
-		for i := range recs {
-			recs[i].labels = recs[i].withResource(&oldest.claim.Ref)
-		}
+		recs = relabeled(recs, &oldest.claim.Ref)
 		p.addConflict("the name has the address of " + refText(oldest.claim) + " until that object is deleted, so those of " +
 			strings.Join(others, ", ") + " are not published")
 	}
@@ -238,6 +238,15 @@ func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
 	}
 	p.emitAnswer(recs, p.validAnswer(answerOf(own)))
 	return nil
+}
+
+// relabeled returns copies of the records whose label "resource" names this object.
+func relabeled(recs []rec, ref *claim.Ref) []rec {
+	recs = slices.Clone(recs)
+	for i := range recs {
+		recs[i].labels = recs[i].withResource(ref)
+	}
+	return recs
 }
 
 // resolve returns the values of a target for this name. If they cannot be used, why is the reason, and the name is held.
@@ -378,7 +387,7 @@ func (r *rec) withResource(ref *claim.Ref) map[string]string {
 // now, or else the first published object of any kind. It returns nil if no published object has a name.
 func (p *publisher) representative(rc *rec) *claim.Ref {
 	var firstOfAnyKind *claim.Ref
-	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
+	kind := rc.kindInLabel()
 	for i := range p.run.requests {
 		if !p.mayRepresent(i, rc) {
 			continue

@@ -68,51 +68,61 @@ func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, mes
 	if all == nil || winner == nil {
 		return nil, ""
 	}
-	action := winner.action
-	public := winner.rewritesToPublic()
-	hasSameAction := func(i int) bool {
-		return r.affectsAddress(i) && r.outcomesOf(i)[0].action == action && r.outcomesOf(i)[0].rewritesToPublic() == public
-	}
 	states := readiness{}
 	for i := range r.requests {
-		if state, found := all[&r.requests[i]]; found && hasSameAction(i) {
-			states[&r.requests[i]] = state
+		req := &r.requests[i]
+		if state, isReported := all[req]; isReported && r.hasActionOf(i, winner) {
+			states[req] = state
 		}
 	}
 
-	var failing []string
-	var others []*request // the requests to exclude; also objects that external-dns omits, which must not replace an unready object
-	// excludesAny means that at least one request is excluded because of its health.
-	excludesAny := false
+	var unhealthy, unreported []*request
 	best := states.best()
 	for i := range r.requests {
-		req := &r.requests[i]
-		state, found := states[req]
-		if state == health.Down && found {
-			failing = append(failing, refText(req.claim))
-		}
-		switch {
-		case !hasSameAction(i):
+		if !r.hasActionOf(i, winner) {
 			continue
-		case !found || !isHealthyEnough(state, best):
-			others = append(others, req)
-			excludesAny = excludesAny || found
+		}
+		req := &r.requests[i]
+		state, isReported := states[req]
+		switch {
+		case !isReported:
+			unreported = append(unreported, req)
+		case !isHealthyEnough(state, best):
+			unhealthy = append(unhealthy, req)
 		case state != health.Unchecked:
 			needReady = append(needReady, req.claim.Ref)
 		}
 	}
+	if len(unhealthy) > 0 {
+		// Objects that external-dns omits are excluded, too, because they must not replace an unready object.
+		r.reevaluateAs(v, standby, append(unhealthy, unreported...))
+	}
+	return needReady, r.unreadyMessage(states)
+}
 
-	if excludesAny {
-		for _, req := range others {
-			req.role = standby
+// hasActionOf reports whether request i affects the address and has the winner's action. Rewrites to public and to private addresses
+// count as different actions.
+func (r *run) hasActionOf(i int, winner *outcome) bool {
+	if !r.affectsAddress(i) {
+		return false
+	}
+	o := &r.outcomesOf(i)[0]
+	return o.action == winner.action && o.rewritesToPublic() == winner.rewritesToPublic()
+}
+
+// unreadyMessage names the claims without ready endpoints. If there is none, it returns why readiness is unknown, or "".
+func (r *run) unreadyMessage(states readiness) string {
+	var failing []string
+	for i := range r.requests {
+		req := &r.requests[i]
+		if state, found := states[req]; found && state == health.Down {
+			failing = append(failing, refText(req.claim))
 		}
-		r.evaluate(v)
 	}
 	if len(failing) == 0 {
-		return needReady, r.facts.ReadyUnknown
+		return r.facts.ReadyUnknown
 	}
-	return needReady, "no ready endpoints: " + strings.Join(failing, ", ") +
-		". The address is used only if no other object or cluster serves the name"
+	return "no ready endpoints: " + strings.Join(failing, ", ") + ". The address is used only if no other object or cluster serves the name"
 }
 
 // delayUnseen delays a request of unknown health, by marking it as recovering, if another request's address is published and its own
@@ -132,8 +142,8 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 		return
 	}
 
-	// A CNAME is never published beside the address of another object of its kind.
-	besidePublished := func(req *request) bool {
+	// A CNAME is never published beside the address of another object of its kind, so its absence says nothing about its health.
+	isDisplacedCNAME := func(req *request) bool {
 		if slices.ContainsFunc(req.targets, isAddress) {
 			return false
 		}
@@ -145,7 +155,7 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 		if state != health.Unknown || len(req.targets) == 0 || req.isResolvedIn(recs) {
 			continue
 		}
-		if !isPublished(req) && !besidePublished(req) {
+		if !isPublished(req) && !isDisplacedCNAME(req) {
 			states[req] = health.Recovering
 		}
 	}

@@ -33,6 +33,9 @@ type rec struct {
 // isAddressOrCNAME reports whether the record has an address or a CNAME. These records of a host are decided together.
 func (r *rec) isAddressOrCNAME() bool { return typeRank(r.typ) < rankOther }
 
+// kindInLabel returns the kind of the object in the record's label "resource", or "" if it has no such label.
+func (r *rec) kindInLabel() string { return kindOf(r.labels[endpoint.ResourceLabelKey]) }
+
 // isIn reports whether a view can publish the record.
 func (r *rec) isIn(view string) bool { return r.view == allViews || r.view == view }
 

@@ -8,50 +8,70 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// attributeUnclaimed sets request.unclaimed: which further reported addresses may belong to each request. external-dns only merges
-// endpoints of one kind, but if endpoints of several kinds are equal, it reports only one endpoint.
+// attributeUnclaimed finds the reported addresses that no claim has, and adds them to request.unclaimed of each request that they may
+// belong to.
 func (r *run) attributeUnclaimed() {
-	hasAnonymousRequest := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
-	for j := range r.reported {
-		rc := &r.reported[j]
+	for i := range r.reported {
+		rc := &r.reported[i]
 		if !rc.isAddressOrCNAME() {
 			continue
 		}
-		label := rc.labels[endpoint.ResourceLabelKey]
-		unclaimed := r.unclaimedIn(rc, kindOf(label))
+		unclaimed := r.unclaimedIn(rc, rc.kindInLabel())
 		if len(unclaimed) == 0 {
 			continue
 		}
-
-		isReplaced := r.hasReplacedTargets(rc)
-		hasObjectWithUnknownAddresses := slices.ContainsFunc(r.requests, func(req request) bool {
-			return req.claim.Kind == kindOf(label) && r.hasUnknownAddresses(&req)
-		})
-		mayBeResolved := slices.ContainsFunc(r.requests, func(req request) bool { return req.isInLabelOf(*rc) && req.isResolvedIn(r.reported) })
-		mayBeOfAnyKind := label == "" && !hasAnonymousRequest
-
-		for i := range r.requests {
-			req := &r.requests[i]
-			mayHaveThem := req.claim.MergedWith(kindOf(label)) || mayBeOfAnyKind
-			switch {
-			case isReplaced: // external-dns only replaces the targets of objects that have some
-				mayHaveThem = !isWithoutAddress(req.claim, r.name)
-			case hasObjectWithUnknownAddresses: // another object accounts for them
-				mayHaveThem = mayHaveThem && !isWithoutAddress(req.claim, r.name) && !r.reportsTargetOf(*req)
-			case mayBeResolved:
-				mayHaveThem = mayHaveThem && !isWithoutAddress(req.claim, r.name)
-			}
-			if mayHaveThem {
-				req.unclaimed = append(req.unclaimed, unclaimed...)
-			}
+		if r.hasReplacedTargets(rc) {
+			r.attributeReplaced(unclaimed)
+		} else {
+			r.attributeByLabel(rc, unclaimed)
 		}
+	}
+}
+
+// attributeReplaced attributes addresses by which external-dns has replaced the targets of all objects that have some. The kind in the
+// label does not matter: the endpoints of all kinds are then equal, and external-dns reports only one of them.
+func (r *run) attributeReplaced(unclaimed []string) {
+	for i := range r.requests {
+		if req := &r.requests[i]; !isWithoutAddress(req.claim, r.name) {
+			req.unclaimed = append(req.unclaimed, unclaimed...)
+		}
+	}
+}
+
+// attributeByLabel attributes the unclaimed addresses of a record to objects of the kind in its label, because external-dns only merges
+// endpoints of one kind.
+func (r *run) attributeByLabel(rc *rec, unclaimed []string) {
+	kind := rc.kindInLabel()
+	isUnlabeled := rc.labels[endpoint.ResourceLabelKey] == ""
+	isAnonymous := func(req request) bool { return req.claim.Kind == "" }
+	mayBeOfAnyKind := isUnlabeled && !slices.ContainsFunc(r.requests, isAnonymous)
+
+	// An object can account for the addresses in two ways: its own addresses are unknown, or external-dns has resolved its host name.
+	mayBeUnknownOnes := slices.ContainsFunc(r.requests, func(req request) bool {
+		return req.claim.Kind == kind && r.hasUnknownAddresses(&req)
+	})
+	mayBeResolved := slices.ContainsFunc(r.requests, func(req request) bool { return req.isInLabelOf(*rc) && req.isResolvedIn(r.reported) })
+	areAccountedFor := mayBeUnknownOnes || mayBeResolved
+
+	for i := range r.requests {
+		req := &r.requests[i]
+		if !req.claim.MergedWith(kind) && !mayBeOfAnyKind {
+			continue
+		}
+		if areAccountedFor && isWithoutAddress(req.claim, r.name) {
+			continue
+		}
+		if mayBeUnknownOnes && r.reportsTargetOf(*req) { // this object is reported with its known targets
+			continue
+		}
+		req.unclaimed = append(req.unclaimed, unclaimed...)
 	}
 }
 
 // hasReplacedTargets reports whether a record has other addresses than its objects, as with --force-default-targets. Such a record can also
 // represent objects of other kinds.
 func (r *run) hasReplacedTargets(rc *rec) bool {
-	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
+	kind := rc.kindInLabel()
 	isReplaced := func(req request) bool {
 		// A DNSEndpoint without targets can only have the default ones, so it does not matter which DNSEndpoint the label names.
 		isItsRecord := req.isInLabelOf(*rc)
@@ -117,6 +137,7 @@ func (r *run) removeFiltered(host string) {
 	if !slices.ContainsFunc(r.requests, filtered) {
 		return
 	}
+	// All filtered requests are removed first, so that isEvidentIn compares each of them only with the selected ones.
 	all := slices.Clone(r.requests)
 	r.requests = slices.DeleteFunc(r.requests, filtered)
 	var evident []request
@@ -137,7 +158,7 @@ func (r *run) isEvidentIn(req *request, host string, rc *rec) bool {
 		return true
 	}
 	return slices.ContainsFunc(rc.targets, func(value string) bool {
-		report := claim.Report{Kind: kindOf(rc.labels[endpoint.ResourceLabelKey]), Host: host, SetID: rc.ep.SetIdentifier, Value: value}
+		report := claim.Report{Kind: rc.kindInLabel(), Host: host, SetID: rc.ep.SetIdentifier, Value: value}
 		causesReport := func(other request) bool { return other.claim.Causes(report) }
 		return req.claim.Causes(report) && !slices.ContainsFunc(r.requests, causesReport)
 	})

@@ -53,7 +53,7 @@ type role int8
 
 const (
 	regular     role = iota
-	placeholder      // the object has no address, so run.withoutAddress gives it a record
+	placeholder      // the object has no address, so run.addPlaceholders gives it a record
 	standby          // another claim is preferred, or healthier
 )
 
@@ -69,14 +69,20 @@ const (
 	namespaceMissing                // only the object's kind is known
 )
 
+// hasUnknownClassOrGateways reports whether the object may have any class, or further Gateways.
+func (req *request) hasUnknownClassOrGateways() bool { return req.missing >= classMissing }
+
+// hasUnknownMetadata reports whether the object may have any labels and annotations.
+func (req *request) hasUnknownMetadata() bool { return req.missing >= objectMissing }
+
 // isLabelOnly reports whether the claim is only known from the label of an endpoint, or from an ownership record.
 func (req *request) isLabelOnly() bool {
-	return req.missing == kindUnwatched || req.missing >= objectMissing
+	return req.missing == kindUnwatched || req.hasUnknownMetadata()
 }
 
 // isUnreadable reports whether the claim's targets are unknown, because the webhook cannot read its object or its Gateways now.
 func (req *request) isUnreadable() bool {
-	return req.missing >= classMissing && req.targets == nil && req.missingReason != claim.NotWanted
+	return req.hasUnknownClassOrGateways() && req.targets == nil && req.missingReason != claim.NotWanted
 }
 
 // usesProperties reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which
@@ -102,12 +108,12 @@ func (r *run) gatherRequests(host string, group []entry) {
 	for _, c := range r.claims {
 		r.requests = append(r.requests, r.knownRequest(c, host))
 	}
-	unknown := r.followLabels(host, group)
+	missingObject := r.addRequestsFromLabels(host, group)
 	r.holdReason = r.whyOutdated(host)
 	r.removeFiltered(host)
-	if len(r.requests) == 0 && unknown != "" {
+	if len(r.requests) == 0 && missingObject != "" {
 		r.claims = nil
-		r.holdReason = unknown + " does not exist, or has not been read yet"
+		r.holdReason = missingObject + " does not exist, or has not been read yet"
 		return
 	}
 
@@ -118,9 +124,9 @@ func (r *run) gatherRequests(host string, group []entry) {
 	r.sortRequests()
 	if r.holdReason == "" { // while the host is held, a reported address may be the former one of another object
 		r.attributeUnclaimed()
-		r.holdReason = r.unreadablePublisher(host)
+		r.holdReason = r.whyPublisherIsUnreadable(host)
 	}
-	r.checkAccess(host, covering)
+	r.enforceAccess(host, covering)
 	for i := range r.requests {
 		r.complete(&r.requests[i])
 	}
@@ -143,8 +149,8 @@ func (r *run) complete(req *request) {
 	req.awaited = r.policy.awaitedGateways(req, r.name)
 	req.lastRead = r.lastRead(req)
 	req.state = r.classify(req)
-	r.checkDefaultClass(req)
-	r.checkClass(req)
+	r.markLostDefaultClass(req)
+	r.markUnknownClass(req)
 	r.readOverrides(req)
 	r.limitToViewsOfSetIDs(req, r.name)
 	if req.selection == justExcluded {
@@ -167,22 +173,31 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 		views = append(views, view)
 	}
 
-	isUnread := req.state == retention.Outdated && len(r.policy.filters.AnnotationPrefixes) > 0
-	isIgnored := len(r.reported) > 0 && !slices.ContainsFunc(r.reported, func(rc rec) bool { return req.hasSetID(&rc) })
-	if isIgnored && !isUnread && !req.isAbsent() {
-		return // the annotation set-identifier has a prefix that external-dns does not read
+	if views == nil || r.isSetIDIgnored(req) {
+		return
 	}
-	if views != nil && req.overrides.views != nil {
-		views = slices.DeleteFunc(views, func(view string) bool { return !slices.Contains(req.overrides.views, view) })
+	if byAnnotation := req.overrides.views; byAnnotation != nil { // webhook-view must allow the views, too
+		views = slices.DeleteFunc(views, func(view string) bool { return !slices.Contains(byAnnotation, view) })
 	}
-	if views != nil {
-		req.overrides.views = views
-		req.overrides.bySetID = true
-	}
+	req.overrides.views = views
+	req.overrides.bySetID = true
 }
 
-// checkDefaultClass checks whether an Ingress without a class may have lost its default class.
-func (r *run) checkDefaultClass(req *request) {
+// isSetIDIgnored reports whether external-dns reports an object without its set identifier. The annotation set-identifier then has a
+// prefix that external-dns does not read.
+func (r *run) isSetIDIgnored(req *request) bool {
+	if len(r.reported) == 0 || req.isAbsent() {
+		return false
+	}
+	arePrefixesKnown := len(r.policy.filters.AnnotationPrefixes) > 0
+	if req.state == retention.Outdated && arePrefixesKnown {
+		return false // external-dns has not read the annotation yet
+	}
+	return !slices.ContainsFunc(r.reported, func(rc rec) bool { return req.hasSetID(&rc) })
+}
+
+// markLostDefaultClass sets request.missing if an Ingress without a class may have lost its default class.
+func (r *run) markLostDefaultClass(req *request) {
 	lacksDefault := req.claim.IngressClass == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
 	if !lacksDefault {
 		return
@@ -195,8 +210,9 @@ func (r *run) checkDefaultClass(req *request) {
 	}
 }
 
-// checkClass checks whether the class of an Ingress exists in the cluster. Traefik and Contour need no IngressClass for their own kinds.
-func (r *run) checkClass(req *request) {
+// markUnknownClass handles an Ingress whose class is neither in the cluster nor in a rule. With names.knownClasses, the class counts as
+// missing information; otherwise, it is only reported. Traefik and Contour need no IngressClass for their own kinds.
+func (r *run) markUnknownClass(req *request) {
 	class := req.claim.IngressClass
 	known := r.facts.IngressClasses
 	inRules := r.policy.classesInRules
@@ -204,23 +220,9 @@ func (r *run) checkClass(req *request) {
 		return
 	}
 
-	meant, cached := r.suggestions[class]
-	if !cached {
-		candidates := slices.DeleteFunc(slices.Concat(known, inRules), r.isDangling)
-		meant = spelling.Nearest(class, candidates)
-		r.suggestions[class] = meant
-	}
-
-	needsUnreadableClasses := known == nil && r.policy.knownClasses
-	if len(known) == 0 && meant == "" && !needsUnreadableClasses {
+	why := r.whyClassIsDoubtful(class)
+	if why == "" {
 		return
-	}
-	why := "the cluster has no IngressClass of this name"
-	if known == nil {
-		why = "the cluster's IngressClasses cannot be read"
-	}
-	if meant != "" {
-		why += "; did you mean " + meant + "?"
 	}
 	if r.policy.knownClasses && req.missing == nothingMissing {
 		req.missing = classMissing
@@ -230,9 +232,42 @@ func (r *run) checkClass(req *request) {
 	r.ignore(req, "class", class, why)
 }
 
-// followLabels adds the requests of claims that are only known from the labels of endpoints, and the overrides in the properties of
-// endpoints. missing is an object that should be known but is not.
-func (r *run) followLabels(host string, group []entry) (missing string) {
+// whyClassIsDoubtful returns a message about a class that is neither in the cluster nor in a rule, or "" if nothing suggests a mistake.
+// Many clusters have no IngressClasses at all.
+func (r *run) whyClassIsDoubtful(class string) string {
+	meant := r.similarClass(class)
+	clusterHasClasses := len(r.facts.IngressClasses) > 0
+	areClassesUnreadable := r.facts.IngressClasses == nil
+	isRequiredCheckImpossible := areClassesUnreadable && r.policy.knownClasses
+	isDoubtful := clusterHasClasses || meant != "" || isRequiredCheckImpossible
+	if !isDoubtful {
+		return ""
+	}
+
+	why := "the cluster has no IngressClass of this name"
+	if areClassesUnreadable {
+		why = "the cluster's IngressClasses cannot be read"
+	}
+	if meant != "" {
+		why += "; did you mean " + meant + "?"
+	}
+	return why
+}
+
+// similarClass returns the class in the cluster or in a rule that was probably meant, or "". The result is cached for the run.
+func (r *run) similarClass(class string) string {
+	meant, cached := r.suggestions[class]
+	if !cached {
+		candidates := slices.DeleteFunc(slices.Concat(r.facts.IngressClasses, r.policy.classesInRules), r.isDangling)
+		meant = spelling.Nearest(class, candidates)
+		r.suggestions[class] = meant
+	}
+	return meant
+}
+
+// addRequestsFromLabels adds the requests of claims that are only known from the labels of endpoints, and the overrides in the properties
+// of endpoints. missing is an object that should be known but is not.
+func (r *run) addRequestsFromLabels(host string, group []entry) (missing string) {
 	for _, e := range group {
 		label := e.ep.Labels[endpoint.ResourceLabelKey]
 		if label == "" {

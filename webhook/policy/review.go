@@ -23,11 +23,12 @@ func (p Parts) Review(record *retention.Record, in []*endpoint.Endpoint) retenti
 		pub.view = r.policy.view(record.View)
 	}
 	_, _ = pub.publish() // the only error is that the existing records are unknown, but the caller has passed one
-	return pub.find(record)
+	return pub.decideRetention(record)
 }
 
-// find describes the objects that request an existing record, and returns what package retention decides for them.
-func (p *publisher) find(record *retention.Record) retention.Finding {
+// decideRetention describes the objects that request an existing record, and returns what package retention decides for them.
+// It first fills in the fields of the record that only the policy knows: Interrupted, Unrequested and Forbidden.
+func (p *publisher) decideRetention(record *retention.Record) retention.Finding {
 	r := p.run
 	record.Interrupted = r.facts.Interrupted
 	record.Unrequested = "neither external-dns nor a known object requests it"
@@ -65,8 +66,7 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 		return found
 	}
 	for _, c := range r.facts.Claims.ByHost(r.name) {
-		requestsHost := c.Names(r.name) || c.Wants(r.name)
-		if requestsHost && !isActive(c.Ref) {
+		if requestsHost(c, r.name) && !isActive(c.Ref) {
 			inactive = append(inactive, r.completeInactive(r.knownRequest(c, r.name)))
 		}
 	}
@@ -75,19 +75,27 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 	if record.Object == (claim.Ref{}) || isActive(record.Object) || slices.ContainsFunc(inactive, isItsObject) {
 		return inactive
 	}
-	own, exists := r.requestByRef(record.Object, r.name)
-	if _, whyNot := r.facts.Claims.Watched(record.Object.Kind); whyNot != "" { // what is left of the kind may be outdated
-		own = unreadableRequest(record.Object, whyNot)
-	}
-	if !exists {
-		return inactive
-	}
-
-	own = r.completeInactive(own)
-	if r.mayStillRequest(&own, record) {
-		inactive = append(inactive, own)
+	if owner, mayRequest := r.requestOfOwner(record); mayRequest {
+		inactive = append(inactive, owner)
 	}
 	return inactive
+}
+
+// requestsHost reports whether an object requests a host, even if it is a route that no Gateway accepts now.
+func requestsHost(c *claim.Claim, host string) bool { return c.Names(host) || c.Wants(host) }
+
+// requestOfOwner returns the request of the object in the ownership record, and whether that object may still request the host.
+func (r *run) requestOfOwner(record *retention.Record) (owner request, mayRequest bool) {
+	owner, mayExist := r.requestByRef(record.Object, r.name)
+	if !mayExist {
+		return request{}, false
+	}
+	if _, whyUnwatched := r.facts.Claims.Watched(record.Object.Kind); whyUnwatched != "" {
+		owner = unreadableRequest(record.Object, whyUnwatched) // a claim that is still known may be outdated
+	}
+	owner = r.completeInactive(owner)
+	mayRequest = r.mayStillRequest(&owner, record)
+	return owner, mayRequest
 }
 
 // completeInactive completes a request that is not in r.requests.
@@ -103,20 +111,22 @@ func (r *run) completeInactive(req request) request {
 // can come from a listener, or from a template of external-dns.
 func (r *run) mayStillRequest(own *request, record *retention.Record) bool {
 	c := own.claim
-	isOptional := slices.Contains(claim.OptionalKinds(), c.Kind) && r.policy.includesWithoutAddress
+	hasGivenUpName := func() bool { return !r.gaveUpAt(c.Kind, record).IsZero() }
 	switch own.state {
 	case retention.Unreadable:
 		return true
 	case retention.KindMissing:
-		return isOptional || slices.Contains(claim.Kinds(), c.Kind)
+		// Only the kinds count that the webhook would watch if their CRD existed.
+		isNeededOptionalKind := slices.Contains(claim.OptionalKinds(), c.Kind) && r.policy.includesWithoutAddress
+		return isNeededOptionalKind || slices.Contains(claim.Kinds(), c.Kind)
 	case retention.Omitted:
 		if own.isLabelOnly() {
 			return record.Filter.OmitsKind()
 		}
 		mayHaveLostAddress := r.facts.Interrupted != ""
-		return mayHaveLostAddress && r.gaveUpAt(c.Kind, record).IsZero()
+		return mayHaveLostAddress && !hasGivenUpName()
 	case retention.NotReportedYet:
-		return r.gaveUpAt(c.Kind, record).IsZero()
+		return !hasGivenUpName()
 	}
 	return c.Pending || isUnserved(c, r.name)
 }
@@ -125,11 +135,7 @@ func (r *run) mayStillRequest(own *request, record *retention.Record) bool {
 func (p *publisher) describe(req *request, record *retention.Record) (o retention.Object, concerned bool) {
 	r := p.run
 	o, requestsType := r.objectOf(req, record)
-	if !o.Own && o.Values != nil && !requestsSetID(req.claim, record) {
-		return o, false
-	}
-	requestsHost := req.claim.Names(r.name) || req.claim.Wants(r.name)
-	if o.Own && !requestsHost && r.isReportedAfterItsEnd(record) { // what the rules say about it now concerns its other hosts
+	if r.isUnrelated(&o, req.claim, record) {
 		return o, false
 	}
 
@@ -137,7 +143,7 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 	if req.refused && o.Own && r.isReverted(record) {
 		o.Ruling = retention.Ruling{Result: retention.Excluded, Reason: "the change of the configuration that allowed it was reverted"}
 	}
-	if o.Own && o.Result == retention.Excluded {
+	if o.Own && o.Ruling.Result == retention.Excluded { // the exclusion counts even if the object no longer requests the type
 		return o, true
 	}
 	isOfOtherNamespace := record.Object != (claim.Ref{}) && record.Object.Namespace != o.Namespace
@@ -146,14 +152,25 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		return o, false
 	}
 
-	if o.Result == retention.Wanted && o.State == retention.Reported {
+	if o.Ruling.Result == retention.Wanted && o.State == retention.Reported {
 		o.Ruling = p.rulingOfHost(record.Type)
 	}
 	o.HasPlaceholder = req.role == placeholder
-	if o.Result != retention.Excluded {
+	if o.Ruling.Result != retention.Excluded {
 		p.describeIncluded(&o, req, record)
 	}
 	return o, true
+}
+
+// isUnrelated reports whether what the rules say about an object concerns other records than this one.
+func (r *run) isUnrelated(o *retention.Object, c *claim.Claim, record *retention.Record) bool {
+	isPublishedForIt := o.Own
+	if isPublishedForIt {
+		hasGivenUpHost := !requestsHost(c, r.name) && r.isReportedAfterItsEnd(record)
+		return hasGivenUpHost
+	}
+	hasOnlyOtherSetIDs := o.Values != nil && !requestsSetID(c, record)
+	return hasOnlyOtherSetIDs
 }
 
 // objectOf returns the state and the values of a request's object for a record, and whether it may request the record's type.
@@ -191,7 +208,7 @@ func (p *publisher) describeIncluded(o *retention.Object, req *request, record *
 
 // rewrittenValues returns the addresses to which the view may rewrite an object. A dropped object can have the same ones of its own.
 func (p *publisher) rewrittenValues(req *request) (values []string) {
-	for _, o := range p.run.possibleOutcomes(p.view, req, nil) {
+	for _, o := range p.run.appendPossibleOutcomes(p.view, req, nil) {
 		if o.action == Rewrite {
 			values = append(values, p.run.valuesOf(o.answer)...)
 		}
@@ -230,7 +247,7 @@ func isOwn(o *retention.Object, record *retention.Record) bool {
 // reportsType reports whether external-dns reports a record of a type that may be the object's. Those of a DNSEndpoint are known.
 func (r *run) reportsType(req *request, typ string) bool {
 	isOfItsKind := func(rc rec) bool {
-		return rc.typ == typ && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
+		return rc.typ == typ && req.claim.MergedWith(rc.kindInLabel())
 	}
 	return req.claim.Kind != "crd" && slices.ContainsFunc(r.reported, isOfItsKind)
 }

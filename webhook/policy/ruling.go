@@ -17,23 +17,24 @@ const addressTypes = ""
 // ruling returns whether a view wants the records of an object with a type, which can be addressTypes. It ignores whether the object
 // may use the name, and whether another one is preferred, because neither takes back an exclusion.
 func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
-	now := r.possibleOutcomes(v, req, nil)
-	if len(now) > 1 {
+	possible := r.appendPossibleOutcomes(v, req, nil)
+	if len(possible) > 1 {
 		return heldBecause(req.unknownReason())
 	}
-	if now[0].action != Drop {
+	current := &possible[0]
+	if current.action != Drop {
 		needsAddress := typ == addressTypes
-		if !needsAddress || r.hasAllowedAddress(v, req, &now[0]) {
+		if !needsAddress || r.hasAllowedAddress(v, req, current) {
 			return retention.Ruling{Result: retention.Wanted}
 		}
 	}
 	// The object gets no address now. It counts as incomplete, not as excluded, if a rule that may have matched earlier would give it one.
-	for _, o := range r.byRules(v, req, earlier, nil) {
+	for _, o := range r.appendRuleOutcomes(v, req, earlier, nil) {
 		if r.hasAllowedAddress(v, req, &o) || r.mayGetAllowedAddress(v, req, &o) {
 			return retention.Ruling{Result: retention.Unknown, Cause: retention.ObjectIncomplete, Reason: req.unknownReason()}
 		}
 	}
-	if now[0].action == Drop {
+	if current.action == Drop {
 		return retention.Ruling{Result: retention.Excluded, Reason: excludedReason}
 	}
 	return v.noAddressLeft()
@@ -64,18 +65,25 @@ func (req *request) unknownReason() string {
 	return refText(req.claim) + ": " + reason
 }
 
-// possibleOutcomes appends the possible outcomes of a request to out. There are several only if missing information makes a difference.
-func (r *run) possibleOutcomes(v *view, req *request, out []outcome) []outcome {
+// appendPossibleOutcomes appends the possible outcomes of a request to out. There are several only if missing information makes a
+// difference.
+func (r *run) appendPossibleOutcomes(v *view, req *request, out []outcome) []outcome {
 	start := len(out)
-	out = r.byRules(v, req, maybe, out)
-	// An object that is not published as things are needs no hold, so its records have the delay of an incomplete object.
+	out = r.appendRuleOutcomes(v, req, maybe, out)
+
+	// If the object gets an address as things are, start over and include the rules that may match once its Gateway is ready. An object
+	// that gets no address needs no such hold: its existing records are deleted with the delay of an incomplete object.
 	if req.awaitsGateway() && r.hasAllowedAddress(v, req, &out[start]) {
-		out = r.byRules(v, req, later, out[:start])
+		out = r.appendRuleOutcomes(v, req, later, out[:start])
 	}
+
+	// external-dns names only one object. If its kind is unreadable, there may be further objects, to which other rules apply.
 	isCertain := len(out[start:]) == 1
-	if req.hidesOthers() && isCertain {
+	if req.isOfUnreadableKind() && isCertain {
 		out = append(out, r.hiddenRivals(v, req, &out[start])...)
 	}
+
+	// Unknown permissions or annotations may keep the object out of the view, whatever the rules say.
 	isInDoubt := req.whyUncertain != "" || req.overrides.whyViewsUnknown != "" || r.hasUnknownOverrides(req)
 	if isInDoubt && slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop }) {
 		out = append(out, outcome{action: Drop, rank: Override})
@@ -83,31 +91,34 @@ func (r *run) possibleOutcomes(v *view, req *request, out []outcome) []outcome {
 	return out
 }
 
-// byRules appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides.
-func (r *run) byRules(v *view, req *request, atLeast certainty, out []outcome) []outcome {
+// appendRuleOutcomes appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides.
+func (r *run) appendRuleOutcomes(v *view, req *request, atLeast certainty, out []outcome) []outcome {
 	start := len(out)
-	add := func(o outcome) {
+	addIfNew := func(o outcome) {
 		o = v.withOverrides(req, o)
 		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.hasSameEffect(&o) }) {
 			out = append(out, o)
 		}
 	}
-	needsAddress := false
+	// An object without an address is not published yet if an earlier rule may drop it by the address that it gets.
+	mayBeDroppedLater := false
 	for i := range v.rules {
 		rule := &v.rules[i]
 		matches := r.matchEdited(v, rule, req)
 		if matches < atLeast {
-			needsAddress = needsAddress || r.mayDropLater(rule, req)
+			mayBeDroppedLater = mayBeDroppedLater || r.mayDropLater(rule, req)
 			continue
 		}
 		o := rule.outcome()
-		o.evenWithoutAddress = o.evenWithoutAddress && !needsAddress
-		add(o)
+		if mayBeDroppedLater {
+			o.evenWithoutAddress = false
+		}
+		addIfNew(o)
 		if matches == yes {
 			return out
 		}
 	}
-	add(outcome{action: Keep, rank: len(v.rules)})
+	addIfNew(outcome{action: Keep, rank: len(v.rules)}) // the default, because no rule matches for certain
 	return out
 }
 
@@ -120,6 +131,10 @@ func (r *run) hasAllowedAddress(v *view, req *request, o *outcome) bool {
 		return true
 	case o.action == Rewrite && !o.keepIPv6:
 		return false
+	}
+
+	// Only the object's own addresses are left: all with Keep, or those of IPv6 with keepIPv6.
+	switch {
 	case req.state != retention.Reported:
 		return true // flags of external-dns can replace the object's own addresses
 	case req.overrides.replacesStatus:

@@ -105,16 +105,21 @@ func (r *run) decideHost(name string, group []entry) error {
 	}
 
 	if !covered && len(group) > 0 {
-		r.out.Outside = append(r.out.Outside, Outside{Host: name, Object: group[0].ep.Labels[endpoint.ResourceLabelKey]})
-		const isRewritten = false // no rule applies outside the zones
-		for _, e := range group {
-			ep := r.newEndpoint(e.ep)
-			ep.ProviderSpecific = withoutOverrides(ep.ProviderSpecific, isRewritten)
-			r.out.Endpoints = append(r.out.Endpoints, ep)
-		}
+		r.passOnOutside(name, group)
 	}
 	sortEndpoints(r.out.Endpoints[start:])
 	return nil
+}
+
+// passOnOutside adds the endpoints of a name outside all zones to the result, unchanged except for their overrides.
+func (r *run) passOnOutside(name string, group []entry) {
+	r.out.Outside = append(r.out.Outside, Outside{Host: name, Object: group[0].ep.Labels[endpoint.ResourceLabelKey]})
+	const isRewritten = false // no rule applies outside the zones
+	for _, e := range group {
+		ep := r.newEndpoint(e.ep)
+		ep.ProviderSpecific = withoutOverrides(ep.ProviderSpecific, isRewritten)
+		r.out.Endpoints = append(r.out.Endpoints, ep)
+	}
 }
 
 // covers reports whether the canonical name is in one of the view's zones.
@@ -149,54 +154,65 @@ func (r *run) enterView(v *view) []rec {
 	for i := range r.requests {
 		r.requests[i].role = regular
 		r.requests[i].danglingEdit = nil
-		r.findPublished(v, &r.requests[i])
+		r.setPublishedValues(v, &r.requests[i])
 	}
 	return r.recsInView
 }
 
-// report adds the Decision.
+// report adds the Decision about the current host in the publisher's view to the result.
 func (r *run) report(pub *publisher) {
 	decided := &pub.verdict
 	out := Decision{
-		View:   pub.view.name,
-		Host:   r.name,
-		Action: decided.action,
-		Rule:   NoRule,
-		Claims: r.claims,
-		Share:  decided.winner.share,
-		Behind: decided.needReady,
+		View:       pub.view.name,
+		Host:       r.name,
+		Action:     decided.action,
+		Rule:       NoRule,
+		Claims:     r.claims,
+		Share:      decided.winner.share,
+		Behind:     decided.needReady,
+		Unreported: r.hasUnreportedTarget(),
 	}
+	isHeld := pub.holds != holdsNothing
 	switch {
-	case pub.holds != holdsNothing:
+	case isHeld:
 		out.Action = Hold
 	case decided.winner.rank == Refused, decided.winner.rank == Override, decided.winner.rank == NoAddress:
-		out.Rule = decided.winner.rank
+		out.Rule = decided.winner.rank // no rule has decided, and these constants say what has
 	case decided.winner.rule != nil:
 		out.Rule, out.Name = decided.winner.rule.index, decided.winner.rule.name
 	}
 
-	isUnreported := func(target string) bool { return !hasTarget(r.recs, target) }
-	out.Unreported = slices.ContainsFunc(r.requests, func(req request) bool {
-		return !req.overrides.replacesStatus && slices.ContainsFunc(req.targets, isUnreported)
-	})
-	if out.Action == Rewrite {
-		out.Target = decided.winner.answer.name
-	}
 	if decided.action == Rewrite {
 		out.Site = decided.winner.answer.dynamicTarget()
+		if !isHeld {
+			out.Target = decided.winner.answer.name
+		}
 	}
-
-	bySetID := func(req request) bool { return req.overrides.bySetID }
-	i := slices.IndexFunc(r.requests, bySetID)
-	if i >= 0 && out.Action == Drop && out.Rule == Override {
-		decided.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
+	if out.Action == Drop && out.Rule == Override {
+		r.noteDropBySetID(decided)
 	}
-	if r.pending != "" && out.Action == Keep {
+	hasOnlyExistingRecords := r.pending != ""
+	if hasOnlyExistingRecords && out.Action == Keep {
 		out.Action = Hold
 		decided.reason = r.pending
 	}
 	out.Detail = r.detailOf(decided)
 	r.out.Decisions = append(r.out.Decisions, out)
+}
+
+// hasUnreportedTarget reports whether external-dns omits an address that an object of the current host has in its status or spec.
+func (r *run) hasUnreportedTarget() bool {
+	isUnreported := func(target string) bool { return !hasTarget(r.recs, target) }
+	return slices.ContainsFunc(r.requests, func(req request) bool {
+		return !req.overrides.replacesStatus && slices.ContainsFunc(req.targets, isUnreported)
+	})
+}
+
+// noteDropBySetID sets the verdict's note if the set identifier of an object limits its views.
+func (r *run) noteDropBySetID(decided *verdict) {
+	if i := slices.IndexFunc(r.requests, func(req request) bool { return req.overrides.bySetID }); i >= 0 {
+		decided.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
+	}
 }
 
 // detailOf returns the Detail for the current host, or nil if there is nothing to add to its Decision.

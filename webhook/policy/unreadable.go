@@ -12,17 +12,17 @@ import (
 
 // This file decides what is unknown about an object whose kind cannot be read. A name that depends on none of it is not held.
 
-// hidesOthers reports whether the object's kind cannot be read now. external-dns names only one of the objects that request a host.
-func (req *request) hidesOthers() bool { return req.missing >= objectMissing && req.isUnreadable() }
+// isOfUnreadableKind reports whether the object's kind cannot be read now. external-dns names only one of the objects that request a host.
+func (req *request) isOfUnreadableKind() bool { return req.hasUnknownMetadata() && req.isUnreadable() }
 
 // hasUnknownOverrides reports whether an unreadable object may have overrides that external-dns does not pass on: annotations with another
 // prefix, on a DNSEndpoint, for another operator, or on a second object with the host.
 func (r *run) hasUnknownOverrides(req *request) bool {
-	if !req.hidesOthers() {
+	if !req.isOfUnreadableKind() {
 		return false
 	}
 	if r.policy.overrides.scout {
-		return true
+		return true // the annotations of another operator are honored, and external-dns never passes them on
 	}
 	last := claim.LastKnown(r.facts.Claims, req.claim.Kind)
 	if last == nil {
@@ -31,13 +31,13 @@ func (r *run) hasUnknownOverrides(req *request) bool {
 	hadOtherOverrides := func(c *claim.Claim) bool {
 		return c.Kind == req.claim.Kind && c.Names(r.name) && req.texts.lacksOverridesOf(c)
 	}
-	own := req.lastRead
-	return own == nil || req.texts.lacksOverridesOf(own) || slices.ContainsFunc(last.ByHost(r.name), hadOtherOverrides)
+	wasNeverRead := req.lastRead == nil
+	return wasNeverRead || req.texts.lacksOverridesOf(req.lastRead) || slices.ContainsFunc(last.ByHost(r.name), hadOtherOverrides)
 }
 
 // lastRead returns the object as it was before its kind became unreadable, or nil.
 func (r *run) lastRead(req *request) *claim.Claim {
-	if !req.hidesOthers() {
+	if !req.isOfUnreadableKind() {
 		return nil
 	}
 	if last := claim.LastKnown(r.facts.Claims, req.claim.Kind); last != nil {
@@ -67,33 +67,36 @@ func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
 	if own.action == Drop {
 		return nil
 	}
-	// A single address is that of the named object, so a dropped object has added nothing.
-	hasOneAddress := len(r.reported) == 1 && len(r.reported[0].targets) == 1
-	// Only the kind of the other objects is known.
 	hidden := *req
-	hidden.missing = namespaceMissing
-	outcomesOfHidden := r.byRules(v, &hidden, maybe, nil)
-	return slices.DeleteFunc(outcomesOfHidden, func(o outcome) bool {
-		addsNoAddress := own.action == Rewrite || hasOneAddress
-		losesToOwn := addsNoAddress && !o.precedes(own)
+	hidden.missing = namespaceMissing // only the kind of the other objects is known
+	outcomesOfHidden := r.appendRuleOutcomes(v, &hidden, maybe, nil)
+
+	// An object with a weaker outcome, such as a drop, only matters if its address would be published. That cannot happen with a rewrite,
+	// nor with a single reported address, which is that of the named object.
+	hasOneAddress := len(r.reported) == 1 && len(r.reported[0].targets) == 1
+	publishesNoHiddenAddress := own.action == Rewrite || hasOneAddress
+	changesNothing := func(o outcome) bool {
+		losesToOwn := publishesNoHiddenAddress && !o.precedes(own)
 		return losesToOwn || o.hasSameEffect(own)
-	})
+	}
+	return slices.DeleteFunc(outcomesOfHidden, changesNothing)
 }
 
 // propertiesOfUnreadable returns the existing record's properties for providers, if the annotations of one of its objects cannot be read.
 // external-dns does not report these properties, so the record would get the provider's defaults.
 func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpecific) {
-	isUnreadable := slices.ContainsFunc(p.run.requests, func(req request) bool { return req.hidesOthers() })
+	isUnreadable := slices.ContainsFunc(p.run.requests, func(req request) bool { return req.isOfUnreadableKind() })
 	if !isUnreadable || p.run.facts.Published == nil {
 		return nil
 	}
 	existing, _ := p.existing(rc, onlyType(rc.typ)) // the only error is that Published is nil
-	isReported := slices.ContainsFunc(rc.props, func(property endpoint.ProviderSpecificProperty) bool {
+	// An existing webhook/aws-weight is kept as aws/weight, unless external-dns reports current properties of that form.
+	reportsRoute53Properties := slices.ContainsFunc(rc.props, func(property endpoint.ProviderSpecificProperty) bool {
 		return strings.HasPrefix(property.Name, route53Prefix)
 	})
 	for _, ep := range existing {
 		for _, property := range ep.ProviderSpecific {
-			if attribute, found := strings.CutPrefix(property.Name, route53Prefix); found && !isReported {
+			if attribute, found := strings.CutPrefix(property.Name, route53Prefix); found && !reportsRoute53Properties {
 				property.Name = "aws/" + attribute
 			}
 			if intree.ProviderOf(property.Name) != "" {

@@ -152,12 +152,12 @@ func (r *run) evaluate(v *view) {
 		case req.refused:
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: Refused})
 		default:
-			r.outcomes = r.possibleOutcomes(v, req, r.outcomes)
+			r.outcomes = r.appendPossibleOutcomes(v, req, r.outcomes)
 			own := r.outcomes[r.spans[i]:]
 			isCertain := len(own) == 1 && req.overrides.whyViewsUnknown == ""
 			hasLostAddress := req.published != nil
 			if isCertain && hasLostAddress {
-				own[0] = r.byLostAddress(v, req, r.name, own[0])
+				own[0] = r.outcomeBeforeAddressLoss(v, req, r.name, own[0])
 			}
 		}
 		r.spans = append(r.spans, len(r.outcomes))
@@ -234,21 +234,29 @@ func strength(action Action) int {
 	return 0
 }
 
-// undecidedReason returns why the host must be held: the outcome of a request is uncertain, and could change the decision. A rewrite can
-// only be changed by a rewrite that outranks it or by a preferred kind, but a claim with unknown views may have other records.
+// undecidedReason returns why the host must be held: the outcome of a request is uncertain, and could change the decision.
 func (r *run) undecidedReason(v *view, winner *outcome) (reason string) {
 	for i := range r.requests {
-		possible := r.outcomesOf(i)
-		if len(possible) == 1 {
-			continue
-		}
-		replacesWinner := func(o outcome) bool { return o.action == Rewrite && o.outranks(winner) && !o.hasSameEffect(winner) }
-		matters := winner == nil || winner.action != Rewrite || slices.ContainsFunc(possible, replacesWinner)
-		if matters || r.mayBePreferred(v, &r.requests[i]) || r.requests[i].overrides.whyViewsUnknown != "" {
+		if !r.isCertain(i) && r.mayChangeDecision(v, i, winner) {
 			return r.requests[i].unknownReason()
 		}
 	}
 	return ""
+}
+
+// mayChangeDecision reports whether it matters which of its possible outcomes request i has. winner is nil if no request has won.
+func (r *run) mayChangeDecision(v *view, i int, winner *outcome) bool {
+	if winner == nil || winner.action != Rewrite {
+		return true
+	}
+	// A rewrite can only be replaced by a rewrite that outranks it, or by an object of a preferred kind.
+	req := &r.requests[i]
+	replacesWinner := func(o outcome) bool { return o.action == Rewrite && o.outranks(winner) && !o.hasSameEffect(winner) }
+	if slices.ContainsFunc(r.outcomesOf(i), replacesWinner) || r.mayBePreferred(v, req) {
+		return true
+	}
+	// The address is certain, but a claim with unknown views may have other records, such as TXT, that are not meant for this view.
+	return req.overrides.whyViewsUnknown != ""
 }
 
 // requestedTTL returns the lowest TTL in the overrides of published claims; 0 if there is none.
@@ -271,31 +279,31 @@ func (r *run) requestedShare() *Share {
 	return nil
 }
 
-// recordTTL returns the lowest TTL in the annotations of published claims. Without annotations, it returns read, which is the TTL that
-// external-dns reports, unless that TTL may come from a dropped claim: if objects have the same addresses, external-dns reports the TTL of
-// an arbitrary object.
-func (r *run) recordTTL(view string, read endpoint.TTL) (ttl endpoint.TTL) {
-	annotated, anyDropped := false, false
+// recordTTL returns the lowest TTL in the annotations of published claims, or else the TTL that external-dns reports for these claims.
+// ofAllClaims is the TTL that it reports for the merged record.
+func (r *run) recordTTL(view string, ofAllClaims endpoint.TTL) (ttl endpoint.TTL) {
+	anyDropped := false
 	for i := range r.requests {
-		own := r.requests[i].ttl
-		annotated = annotated || own > 0
-		anyDropped = anyDropped || r.isDropped(i)
-		if !r.isDropped(i) {
-			ttl = lowerTTL(ttl, own)
+		if r.isDropped(i) {
+			anyDropped = true
+		} else {
+			ttl = lowerTTL(ttl, r.requests[i].ttl)
 		}
 	}
 	if ttl > 0 {
 		return ttl
 	}
-	if !annotated && !anyDropped {
-		return read
+	if !anyDropped {
+		return ofAllClaims
 	}
-	return r.reportedTTL(view, annotated)
+	// If objects have the same addresses, external-dns reports the TTL of an arbitrary object, which can be the dropped one.
+	return r.reportedTTL(view)
 }
 
 // reportedTTL returns the lowest TTL that external-dns reports for the addresses of published claims. If a claim of the host is annotated
 // with a TTL, only the claims count whose TTL the webhook cannot read from annotations.
-func (r *run) reportedTTL(view string, annotated bool) (ttl endpoint.TTL) {
+func (r *run) reportedTTL(view string) (ttl endpoint.TTL) {
+	annotated := slices.ContainsFunc(r.requests, func(req request) bool { return req.ttl > 0 })
 	for _, rc := range r.reported {
 		if !rc.isAddressOrCNAME() || !rc.isIn(view) || r.hasDroppedTTL(&rc) {
 			continue

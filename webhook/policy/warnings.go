@@ -114,6 +114,16 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 		return
 	}
 
+	unrestricted := v.unrestrictedObjects(sources)
+	if len(unrestricted) > 0 {
+		errs.Add(fmt.Sprintf("%s.rules[%d].match.ingressClasses", path, first), strings.Join(v.Rules[first].Match.IngressClasses, ","),
+			"view "+v.Name+" drops Ingresses by class, but publishes "+strings.Join(sortedSet(unrestricted), " and ")+", also internal ones; "+
+				"match what it should publish by ingressClasses and gateways, and end with {action: drop}")
+	}
+}
+
+// unrestrictedObjects returns "all Services" or "all routes" for each such kind that external-dns reads and the view publishes entirely.
+func (v View) unrestrictedObjects(sources []string) []string {
 	var unrestricted []string
 	for _, kind := range claim.Kinds() {
 		source := claim.Source(kind)
@@ -128,29 +138,14 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 			unrestricted = append(unrestricted, "all routes")
 		}
 	}
-
-	if len(unrestricted) > 0 {
-		errs.Add(fmt.Sprintf("%s.rules[%d].match.ingressClasses", path, first), strings.Join(v.Rules[first].Match.IngressClasses, ","),
-			"view "+v.Name+" drops Ingresses by class, but publishes "+strings.Join(sortedSet(unrestricted), " and ")+", also internal ones; "+
-				"match what it should publish by ingressClasses and gateways, and end with {action: drop}")
-	}
+	return unrestricted
 }
 
 // publishesAll reports whether the view publishes all objects of a kind that has no ingress class: no rule can drop such an object,
 // and it is published even if no rule names it and its address is internal.
 func (v View) publishesAll(kind string) bool {
-	// The rules are tried on an example object, with names that only a wildcard matches.
-	const unnamed = "x--any--x"
-	object := &claim.Claim{Ref: claim.Ref{Kind: kind, Namespace: unnamed}}
-	host := unnamed
-	if kind != "service" {
-		object.Gateways = []claim.Gateway{{Namespace: unnamed, Name: unnamed, Class: unnamed}}
-	}
-	if len(v.Zones) > 0 {
-		zone, _ := backend.Name(v.Zones[0])
-		host += "." + zone
-	}
-
+	object, host := v.exampleObject(kind)
+	allowsAllAddresses := v.Addresses == nil
 	for i, config := range v.Rules {
 		r := compileRule(i, config, nil)
 		if !r.canMatchClassless(kind) {
@@ -161,10 +156,25 @@ func (v View) publishesAll(kind string) bool {
 		}
 		mayPublishInternal := r.action == Rewrite || len(r.cidrs) == 0
 		if r.matchObject(&request{claim: object}, host) == yes && mayPublishInternal {
-			return r.action == Rewrite || v.Addresses == nil
+			return r.action == Rewrite || allowsAllAddresses
 		}
 	}
-	return v.Addresses == nil
+	return allowsAllAddresses // without a matching rule, the object keeps its own address
+}
+
+// exampleObject returns an object and its host, on which rules can be tried. Only a wildcard matches their names.
+func (v View) exampleObject(kind string) (*claim.Claim, string) {
+	const unnamed = "x--any--x"
+	object := &claim.Claim{Ref: claim.Ref{Kind: kind, Namespace: unnamed}}
+	host := unnamed
+	if kind != "service" {
+		object.Gateways = []claim.Gateway{{Namespace: unnamed, Name: unnamed, Class: unnamed}}
+	}
+	if len(v.Zones) > 0 {
+		zone, _ := backend.Name(v.Zones[0])
+		host += "." + zone
+	}
+	return object, host
 }
 
 // canMatchClassless reports whether the rule can match any object of a kind that has no ingress class.

@@ -14,6 +14,25 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// hubAndSpokeWith returns hubAndSpoke with a value at the path of a field. A kind or a host goes into a new first rule, which drops.
+func hubAndSpokeWith(field, value string) policy.Config {
+	c := hubAndSpoke()
+	dropFirst := func(m policy.Match) {
+		c.Views[0].Rules = slices.Insert(c.Views[0].Rules, 0, policy.Rule{Match: m, Action: policy.Drop})
+	}
+	switch {
+	case strings.Contains(field, "zones"):
+		c.Views[0].Zones = append(c.Views[0].Zones, value)
+	case strings.Contains(field, "kinds"):
+		dropFirst(policy.Match{Kinds: []string{value}})
+	case strings.Contains(field, "hosts"):
+		dropFirst(policy.Match{Hosts: []string{value}})
+	default:
+		c.Targets["hub"] = policy.Target{Static: []string{value}}
+	}
+	return c
+}
+
 // The first release accepted all of these settings. Later ones return warnings, and still publish the names.
 func TestWarningsDoNotPreventPublishing(t *testing.T) {
 	t.Parallel()
@@ -30,21 +49,7 @@ func TestWarningsDoNotPreventPublishing(t *testing.T) {
 		"https://hub.example.org": "targets.hub.static[0]",
 		"203.0.113.10/32":         "targets.hub.static[0]",
 	} {
-		c := hubAndSpoke()
-		rule := policy.Rule{Action: policy.Drop}
-		switch {
-		case strings.Contains(field, "zones"):
-			c.Views[0].Zones = append(c.Views[0].Zones, value)
-		case strings.Contains(field, "kinds"):
-			rule.Match.Kinds = []string{value}
-		case strings.Contains(field, "hosts"):
-			rule.Match.Hosts = []string{value}
-		default:
-			c.Targets["hub"] = policy.Target{Static: []string{value}}
-		}
-		if len(rule.Match.Kinds)+len(rule.Match.Hosts) > 0 {
-			c.Views[0].Rules = append([]policy.Rule{rule}, c.Views[0].Rules...)
-		}
+		c := hubAndSpokeWith(field, value)
 		found := mistakes(errors.Join(c.Doubts()...))
 		namesTheSetting := len(found) == 1 && found[0].Field == field && found[0].Value == value
 		if !namesTheSetting || found[0].Want == "" {
@@ -55,9 +60,9 @@ func TestWarningsDoNotPreventPublishing(t *testing.T) {
 			t.Errorf("%s %s: %v", field, value, err)
 			continue
 		}
-		want := "203.0.113.10"
+		want := "203.0.113.10" // the address of the hub
 		if strings.HasPrefix(field, "targets") {
-			want = "203.0.113.9" // the existing address
+			want = "203.0.113.9" // with an invalid target, the existing address is held
 		}
 		r, err := p.Adjust(eps(ep("www.example.org A 10.0.0.1")), policy.Facts{Published: records(ep("www.example.org A 203.0.113.9"))})
 		publishesWanted := len(r.Endpoints) == 1 && r.Endpoints[0].Targets[0] == want
@@ -79,6 +84,7 @@ func TestTheKindsOfExternalDNSCauseNoWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// It finds the kind in code such as fmt.Sprintf("ingress/%s/%s", namespace, name).
 	label := regexp.MustCompile(`Sprintf\("([A-Za-z0-9-]+)/%s`)
 	// The sources create these labels from the kind of the route.
 	kinds := map[string]bool{"httproute": true, "grpcroute": true, "tlsroute": true, "tcproute": true, "udproute": true}
@@ -118,6 +124,8 @@ func TestNamesThatNeverMatchCauseWarnings(t *testing.T) {
 	}
 }
 
+// The first rule always drops the ingress class internal, and the rules of the case follow it. Services and routes have no such class, so
+// there is a warning if the view publishes all of them.
 func TestDroppingOnlyAnIngressClassCausesAWarning(t *testing.T) {
 	t.Parallel()
 	drop := policy.Rule{Action: policy.Drop}

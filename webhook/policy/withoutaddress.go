@@ -49,9 +49,9 @@ func (r *run) isIncludedWithoutAddress(i int) bool {
 	return r.mayInclude(&r.requests[i]) && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
 }
 
-// withoutAddress returns recs with a placeholder record for each object that external-dns omits because the object has no address. A
+// addPlaceholders returns recs with a placeholder record for each object that external-dns omits because the object has no address. A
 // placeholder has no targets, so it is only added if the verdict rewrites it, or holds or drops the existing records.
-func (r *run) withoutAddress(v *view, host string, recs []rec, decided *verdict) []rec {
+func (r *run) addPlaceholders(v *view, host string, recs []rec, decided *verdict) []rec {
 	added := false
 	for i := range r.requests {
 		if !r.needsPlaceholder(i, decided.action) {
@@ -115,9 +115,9 @@ func whyUnreadable(facts claim.Facts) map[string]string {
 	return reasons
 }
 
-// unreadablePublisher returns why the host must be held, if its address is published for an object that neither the webhook can read nor
-// external-dns reports. The object may still exist without an address, and other objects must not get its name.
-func (r *run) unreadablePublisher(host string) (why string) {
+// whyPublisherIsUnreadable returns why the host must be held, if its address is published for an object that neither the webhook can read
+// nor external-dns reports. The object may still exist without an address, and other objects must not get its name.
+func (r *run) whyPublisherIsUnreadable(host string) (why string) {
 	if len(r.unreadable) == 0 || r.facts.Object == nil {
 		return ""
 	}
