@@ -19,7 +19,7 @@ const dryRunReason = "this is a dry run (dryRun), so the webhook changes no reco
 // isExcluded reports whether the rules of a view exclude all objects of a host, whatever external-dns has read of them.
 func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 	objects := k.claims(host)
-	if len(objects) == 0 {
+	if len(objects) == 0 { // there is nothing to apply the rules to, so their last decision counts
 		d, isDecided := k.decision(v, host)
 		return isDecided && d.action == policy.Drop && d.rule != policy.Refused
 	}
@@ -40,7 +40,8 @@ func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 		if !k.config.Registry.Written() {
 			return true // the zone does not show who owns a record
 		}
-		return owner != "" && !k.config.Registry.Doubts(owner)
+		isOtherOwner := k.config.Registry.Doubts(owner)
+		return owner != "" && !isOtherOwner
 	})
 }
 
@@ -65,17 +66,23 @@ func (k *knowledge) hints(n *Name) (all []string) {
 		all = append(all, wildcard)
 	}
 
+	return append(all, k.missingObjectHints(n)...)
+}
+
+// missingObjectHints returns where to look if no known object requests a name, but there are sources that the webhook does not read.
+func (k *knowledge) missingObjectHints(n *Name) []string {
 	sources := k.unreadSources()
-	if former, isKnown := claim.ParseRef(n.Object); isKnown {
+	if former, isKnown := claim.ParseRef(n.Object); isKnown { // the name was published for this object, so only its source matters
 		sources = slices.DeleteFunc(sources, func(source string) bool { return source != claim.Source(former.Kind) })
 	}
-	if len(n.Claims) == 0 && len(sources) > 0 {
-		all = append(all,
-			"if an object should request it, run `spokedns doctor`, which checks annotations and DNSRecords",
-			"the annotation hostname belongs on a Service, Ingress or route, not on a Deployment or Pod",
-			"the object's source may be missing (in the chart: webhook.externalDNS.sources), such as "+strings.Join(sources, ", "))
+	if len(n.Claims) > 0 || len(sources) == 0 {
+		return nil
 	}
-	return all
+	return []string{
+		"if an object should request it, run `spokedns doctor`, which checks annotations and DNSRecords",
+		"the annotation hostname belongs on a Service, Ingress or route, not on a Deployment or Pod",
+		"the object's source may be missing (in the chart: webhook.externalDNS.sources), such as " + strings.Join(sources, ", "),
+	}
 }
 
 // wildcardHint describes the closest wildcard above a name without records, or returns "".

@@ -88,16 +88,16 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		return err
 	}
 	p.acceptEdits(ctx, claims)
-	outdated := p.noteInSync(in.all(), claims, time.Now())
+	outdatedHosts := p.noteInSync(in.all(), claims, time.Now())
 	p.addresses.noteSynchronization(claims)
 
 	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
-	names := in.len + len(withoutAddress)
+	nameCount := in.len + len(withoutAddress)
 	a := &adjusting{
-		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]deletion.Key, 0, names),
+		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(nameCount), requested: make([]deletion.Key, 0, nameCount),
 		in: in, known: p.facts(claims, snapshot), others: p.otherClustersIn(snapshot),
 		policies: p.lastSharePolicies(snapshot),
-		compare:  p.config.Thorough || p.ownershipMismatches.comparisonDue(names, time.Now()),
+		compare:  p.config.Thorough || p.ownershipMismatches.comparisonDue(nameCount, time.Now()),
 	}
 	if err := a.decide(ctx, in.parts(p.partSize, withoutAddress), respond); err != nil {
 		return err
@@ -109,48 +109,60 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	respond(kept)
 
-	if p.config.Registry.Written() && p.externalDNS.mayMigrate(snapshot, p.deletions.IsRequested, time.Now()) {
+	if p.config.Registry.Written() && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
 		p.inSyncVersion.Store(nil) // external-dns may have to write ownership records
 	}
 	if p.config.Tell != nil {
 		p.config.Tell(ctx, append(notices, keptNotices...))
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
-		p.progress.noteAdjust(claims, names, outdated, time.Now())
+		p.progress.noteAdjust(claims, nameCount, outdatedHosts, time.Now())
 		p.viewsChanged.Store(false)
-		hasPendingDeletions := len(kept) > 0 || a.awaitsDeletion
-		stable := !p.config.OtherSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
-		// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
-		settled := sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })
-		p.settled.Store(&settled)
+		a.storeSettled(claims, kept)
 	}
 	return nil
+}
+
+// storeSettled stores the answer for Provider.Settled: whether another synchronization with the same objects and zones would have the same
+// result. kept are the records whose deletion is pending.
+func (a *adjusting) storeSettled(claims claim.Facts, kept []*endpoint.Endpoint) {
+	p := a.Provider // the stored function must not keep a, and with it the request, in memory
+	hasPendingDeletions := len(kept) > 0 || a.awaitsDeletion
+	stable := !p.config.OtherSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
+	settled := sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })
+	p.settled.Store(&settled)
 }
 
 // decide applies the rules to all parts, and responds with what the views can publish. If a DNS service fails, the decisions are still made
 // and stored, so that users can query them.
 func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], respond func([]*endpoint.Endpoint)) error {
 	rules := a.config.Policy.InParts(a.known)
-	var failed error
+	var publishErr error
 	for part := range parts {
 		result, err := rules.Adjust(part.endpoints, part.withoutAddress)
 		if err != nil {
 			return err
 		}
 		a.noteDecisions(result)
-		var logging errgroup.Group
+		var logging errgroup.Group // logs the decisions while publish runs
 		logging.Go(parallel.Caught(func() error {
 			a.round.add(ctx, a.log, result.Decisions)
 			return nil
 		}))
-		if failed == nil {
-			failed = a.publish(ctx, result.Endpoints, part.last, respond)
+		if publishErr == nil {
+			publishErr = a.publish(ctx, result.Endpoints, part.last, respond)
 		}
 		if err := logging.Wait(); err != nil {
-			return errors.Join(failed, err)
+			return errors.Join(publishErr, err)
 		}
 	}
+	a.storeDecisions(ctx)
+	return publishErr
+}
 
+// storeDecisions makes the decisions of all parts available until the next Adjust, and reports the objects that the rules have refused.
+func (a *adjusting) storeDecisions(ctx context.Context) {
 	decided := &result{
 		siteTargets: a.siteTargetsOf(a.special, a.snapshot), shares: a.policies, unpublished: a.unpublishedOf(a.special, a.refused),
 	}
@@ -160,7 +172,6 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], res
 	if a.config.Refused != nil {
 		a.config.Refused(ctx, refusalsOf(a.special))
 	}
-	return failed
 }
 
 // noteDecisions keeps what publish and conclude need of the decisions of a part.
@@ -270,10 +281,12 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 	return facts
 }
 
-// keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust. Records without
-// an ownership record are included, because external-dns may own them by settings that the webhook does not know. They are omitted if they
-// would displace records of the name that have an ownership record, or if external-dns has received an older listing: it would create them,
-// and become their owner.
+// keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust.
+//
+// This usually includes records without an ownership record, because external-dns may own them by settings that the webhook does not know.
+// There are two exceptions:
+//   - external-dns has received an older listing. It would create such a record, and become its owner.
+//   - Another record of the name has an ownership record, and could be displaced.
 func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
 	if !p.config.Registry.Written() {
 		return snapshot.Published
@@ -341,7 +354,9 @@ func missingClaims(in *request, facts claim.Facts) []claim.Ref {
 			continue
 		}
 		// The CRD of an unwatched kind may just have been installed. If the kind is unwatched for another reason, reading would fail.
-		if watched, why := facts.Watched(ref.Kind); watched || why == "" {
+		isWatched, whyUnwatched := facts.Watched(ref.Kind)
+		lacksCRD := whyUnwatched == ""
+		if isWatched || lacksCRD {
 			// The index may store ref, whose strings share the memory of the request.
 			ref.Kind, ref.Namespace, ref.Name = strings.Clone(ref.Kind), strings.Clone(ref.Namespace), strings.Clone(ref.Name)
 			missing = append(missing, ref)

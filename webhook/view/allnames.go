@@ -19,27 +19,38 @@ type listed struct {
 }
 
 // allNames returns every name that has a record in a zone of the views, or that an object requests there, and its state.
+// The names stay in the chunks in which they were collected in parallel.
 func (p *Provider) allNames() [][]listed {
 	k := p.knowledge()
-	names := [][]listed{}
 	zoning := k.zones.Zoning()
-	if k.snapshot != nil {
-		for i := range k.snapshot.Contents {
-			content := &k.snapshot.Contents[i]
-			existing := k.collectNames(len(content.RRsets), func(i int, add addName) {
-				if r := &content.RRsets[i]; k.firstRecord(content.View, r.Name) == r { // once for each name
-					add(&content.ViewZone, r.Name, withRecords)
-				}
-			})
-			names = append(names, existing...)
-		}
-	}
+	return append(k.namesWithRecords(), k.namesWithoutRecords(zoning)...)
+}
 
-	hosts := slices.Collect(claim.Hosts(k.facts))
-	if p.config.Claims == nil {
-		hosts = p.result.Load().unpublished
+// namesWithRecords returns the names that exist in the zones.
+func (k *knowledge) namesWithRecords() [][]listed {
+	chunks := [][]listed{}
+	if k.snapshot == nil {
+		return chunks
 	}
-	missing := k.collectNames(len(hosts), func(i int, add addName) {
+	for i := range k.snapshot.Contents {
+		content := &k.snapshot.Contents[i]
+		ofZone := k.collectNames(len(content.RRsets), func(j int, add addName) {
+			if r := &content.RRsets[j]; k.firstRecord(content.View, r.Name) == r { // once for each name
+				add(&content.ViewZone, r.Name, withRecords)
+			}
+		})
+		chunks = append(chunks, ofZone...)
+	}
+	return chunks
+}
+
+// namesWithoutRecords returns each requested host once for every view that has a zone for it, but no record.
+func (k *knowledge) namesWithoutRecords(zoning *zones.Zoning) [][]listed {
+	hosts := slices.Collect(claim.Hosts(k.facts))
+	if k.config.Claims == nil { // no objects are watched, so only the last Adjust shows what is requested
+		hosts = k.result.Load().unpublished
+	}
+	return k.collectNames(len(hosts), func(i int, add addName) {
 		for _, v := range k.views.All {
 			if zone, _ := zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
 				at := v.In(zone)
@@ -47,7 +58,6 @@ func (p *Provider) allNames() [][]listed {
 			}
 		}
 	})
-	return append(names, missing...)
 }
 
 // firstRecord returns the first existing record of a name that is not an ownership record, or nil.

@@ -72,21 +72,22 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, p.result.Load().siteTargets)
 	}
 
-	snapshot, err := p.zones.Current(ctx)
+	// If only some zones cannot be listed, the snapshot has their last known records, which are usually sufficient.
+	snapshot, listErr := p.zones.Current(ctx)
 	if snapshot == nil {
-		return false, err
+		return false, listErr
 	}
-	if p.config.Registry.IgnoresZones() {
-		if err != nil {
-			return false, err
+	if p.config.Registry.IgnoresZones() { // external-dns has not compared its changes with the zones, so that needs current records
+		if listErr != nil {
+			return false, listErr
 		}
-		entries = p.withoutMade(entries, snapshot)
+		entries = p.reconcileWithZones(entries, snapshot)
 	}
 	markBackedOff(entries)
 	snapshot, outdated := p.refreshedFor(ctx, entries, snapshot)
 	p.refuseNamesOfOthers(entries, snapshot, outdated)
 	p.refuseWithoutOwnership(entries, snapshot)
-	return true, p.carryOut(ctx, entries, snapshot, wholePlan) // the error of the listing is ignored: the last snapshot is sufficient
+	return true, p.carryOut(ctx, entries, snapshot, wholePlan)
 }
 
 // The values for the parameter isWholePlan of carryOut.
@@ -112,8 +113,8 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.isOwnership })
 	removeBackedOff(entries, jobs, &out)
 	removeForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
-	removeForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkOwnership })
-	removeForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkNotOwned })
+	removeForbidden(jobs, backend.Conflict, &out, inEveryJob(checkOwnership))
+	removeForbidden(jobs, backend.Conflict, &out, inEveryJob(checkNotOwned))
 	removeForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) })
 
 	for _, j := range jobs {
@@ -137,15 +138,17 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 		}
 	}
 
-	// Heartbeats are not reported, because they would hide that no name changes.
-	unreported := func(x *entry) bool {
-		if out.failed(x) {
-			return false
-		}
-		isSharedBookkeeping := out.isSharedUpdate && x.isOwnership
-		return x.changesNothing() || isSharedBookkeeping
+	return p.report(ctx, slices.DeleteFunc(entries, out.needsNoReport), out)
+}
+
+// needsNoReport reports whether a change is left out of the log and the metrics.
+func (o *outcome) needsNoReport(x *entry) bool {
+	if o.failed(x) {
+		return false
 	}
-	return p.report(ctx, slices.DeleteFunc(entries, unreported), out)
+	// Heartbeats are written all the time, so counting them would hide that no name changes.
+	isSharedBookkeeping := o.isSharedUpdate && x.isOwnership
+	return x.changesNothing() || isSharedBookkeeping
 }
 
 // jobsOf groups the valid entries by view and zone, and adds the invalid entries to out as failures.

@@ -23,13 +23,13 @@ func removeBackedOff(entries []*entry, jobs []*job, out *outcome) {
 			kinds[x.backedOff.Kind] = true
 		}
 	}
-	for kind := range kinds {
+	for kind := range kinds { // one call of removeForbidden reports all its failures with the same kind
 		lastError := func(x *entry) error {
 			if x.backedOff == nil || x.backedOff.Kind != kind {
 				return nil
 			}
 			return x.backedOff
 		}
-		removeForbidden(jobs, kind, out, func(*job) check { return lastError })
+		removeForbidden(jobs, kind, out, inEveryJob(lastError))
 	}
 }

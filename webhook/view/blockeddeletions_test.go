@@ -14,6 +14,7 @@ import (
 // 100 of 120 objects are deleted by mistake, and the deletion limit keeps their names. While they are restored, the webhook restarts, its
 // view is renamed, or the DNS server is down. The remaining deletions stay blocked, although they are below the limit.
 func TestBlockedDeletionsStayBlocked(t *testing.T) {
+	// restart passes the blocked deletions to a new webhook as JSON, the form in which they are stored.
 	restart := func(t *testing.T, dns *externalDNS, s setup) {
 		state, err := json.Marshal(dns.webhook.Provider().BlockedDeletions())
 		if err != nil {
@@ -55,7 +56,7 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s setup
 				dns, _ := withDefaultDelays(t, func(c *setup) { s = *c }) // keeps the setup for reloads and restarts
-				if strings.Contains(name, "owner") {                      // the webhook is configured with a different owner ID than external-dns
+				if strings.Contains(name, "owner unknown") {              // the webhook is configured with a different owner ID than external-dns
 					dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
 					dns.configure(t, s)
 				}
@@ -67,6 +68,8 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 					dns.synchronize(t)
 					time.Sleep(time.Second)
 				}
+
+				// After 60 objects are restored, the other 40 deletions alone would be below the limit of half the names.
 				dns.setObjects(append(kept, deleted[:60]...))
 				dns.synchronize(t)
 				change(t, dns, s)

@@ -131,8 +131,8 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 		return
 	}
 
-	r, err := v.RRsetOf(e, setID)
-	if err != nil {
+	r, invalid := v.RRsetOf(e, setID)
+	if invalid != nil { // the endpoint still gets an entry, under its canonical name if possible, and is refused below
 		if name, nameErr := backend.Name(r.Name); nameErr == nil {
 			r.Name = name
 		}
@@ -143,25 +143,39 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	in.readLabels(x, e, as)
 	x.removed = x.removed || as == roleDeleted
 
-	zone, inside := in.zoning.ZoneOf(v, r.Name)
-	if x.isOwnership && v.Names.Match(x.unit) {
-		zone, inside = in.zoning.ZoneAround(v, r.Name)
-	}
+	zone, isInUse := in.zoneOf(x)
 	x.zone = zone
 	switch {
-	case err != nil:
-		x.refused = err
-	case !inside && zone != "":
-		x.refused = fmt.Errorf("zone %s of view %s is not in use: %s", zone, v.Name, in.zoning.Of[v.In(zone)].Waits)
-	case !inside && x.isOwnership && in.inZone(v, x.unit):
-		x.refused = fmt.Errorf("the ownership record of %s %w", x.unit, errOutsideZone)
-	case !inside:
-		x.refused = fmt.Errorf("the name is in no zone of view %s", v)
+	case invalid != nil:
+		x.refused = invalid
+	case !isInUse:
+		x.refused = in.whyNoZoneInUse(x)
 	case as == roleNew:
 		x.setNew(&r)
-	case x.old == nil:
+	case x.old == nil: // of several old states, the first one counts
 		x.old = &r
 	}
+}
+
+// zoneOf returns the zone of an entry, which is "" if there is none.
+func (in *intake) zoneOf(x *entry) (zone string, isInUse bool) {
+	if x.isOwnership && x.view.Names.Match(x.unit) {
+		// The view's domain filter only has to match the owned name: a filter for dev.example.org excludes a-dev.example.org.
+		return in.zoning.ZoneAround(x.view, x.key.Name)
+	}
+	return in.zoning.ZoneOf(x.view, x.key.Name)
+}
+
+// whyNoZoneInUse returns the error for an entry that has no zone, or whose zone is not in use.
+func (in *intake) whyNoZoneInUse(x *entry) error {
+	v := x.view
+	switch {
+	case x.zone != "":
+		return fmt.Errorf("zone %s of view %s is not in use: %s", x.zone, v.Name, in.zoning.Of[v.In(x.zone)].Waits)
+	case x.isOwnership && in.inZone(v, x.unit):
+		return fmt.Errorf("the ownership record of %s %w", x.unit, errOutsideZone)
+	}
+	return fmt.Errorf("the name is in no zone of view %s", v)
 }
 
 // readLabels adds to an entry what the labels of one of its endpoints say.
@@ -220,21 +234,25 @@ func setClone(to *string, text string) {
 func (in *intake) entry(v *zones.View, key backend.Key) *entry {
 	withoutName := rrsetKey{v, backend.Key{Type: key.Type, SetID: key.SetID}}
 	byName := in.byKey[withoutName]
-	x := byName[key.Name]
-	if x == nil {
-		key.Name, key.Type, key.SetID = strings.Clone(key.Name), strings.Clone(key.Type), strings.Clone(key.SetID)
-		x = &entry{view: v, key: key}
-		if byName == nil {
-			byName = map[string]*entry{}
-			withoutName.Type, withoutName.SetID = key.Type, key.SetID // the copies, so that the map does not keep the request in memory
-			in.byKey[withoutName] = byName
-		}
-		byName[key.Name] = x
-		in.entries = append(in.entries, x)
+	if x := byName[key.Name]; x != nil {
+		return x
 	}
+
+	// The entry and the maps get copies of the strings, so that they do not keep the request in memory.
+	key.Name, key.Type, key.SetID = strings.Clone(key.Name), strings.Clone(key.Type), strings.Clone(key.SetID)
+	if byName == nil {
+		byName = map[string]*entry{}
+		withoutName.Type, withoutName.SetID = key.Type, key.SetID
+		in.byKey[withoutName] = byName
+	}
+	x := &entry{view: v, key: key}
+	byName[key.Name] = x
+	in.entries = append(in.entries, x)
 	return x
 }
 
+// setNew sets the new state, and refuses the change if the backend cannot store it. The values of an earlier new state are kept, except
+// for a CNAME, which can only have one.
 func (x *entry) setNew(r *backend.RRset) {
 	if x.new != nil && r.Type != endpoint.RecordTypeCNAME {
 		r.Values = union(x.new.Values, r.Values)

@@ -74,51 +74,66 @@ func (p *Provider) currentRecords(ctx context.Context) (*zones.Snapshot, error) 
 	return p.zones.Current(ctx)
 }
 
-// withoutMade returns the changes that have not been made yet. Creations of records that external-dns already owns become updates. If some
-// changes affect records that it does not own, they get notOwned, and only the changes of their host names are returned.
-func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*entry {
+// reconcileWithZones compares the changes with the existing records, and returns those that have not been made yet. If some changes affect
+// records that external-dns does not own, only the changes of their host names are returned. It overwrites the slice entries.
+func (p *Provider) reconcileWithZones(entries []*entry, snapshot *zones.Snapshot) []*entry {
 	existing := existingRRsets(entries, snapshot)
 	p.crdRegistry.mu.Lock()
 	defer p.crdRegistry.mu.Unlock()
 
-	notOwned := map[hostKey]bool{}
-	entries = slices.DeleteFunc(entries, func(x *entry) bool {
-		if x.refused != nil {
-			return x.removed && x.new == nil && x.zone == "" // records outside the view's zones are not deleted
+	pending := entries[:0]
+	for _, x := range entries {
+		if isDone := p.reconcileEntry(x, existing[rrsetKey{x.view, x.key}], snapshot); !isDone {
+			pending = append(pending, x)
 		}
-		r := existing[rrsetKey{x.view, x.key}]
-		id := deletion.KeyOf(x.view, x.key)
-		ours := r != nil && p.isWrittenOrMarked(x.view, r, snapshot)
-		_, refused := p.crdRegistry.refusedCreates[id]
-		old, err := x.oldState(r, ours, refused)
-		switch {
-		case errors.Is(err, errExistsNow):
-			delete(p.crdRegistry.refusedCreates, id)
-			x.notOwned = err
-		case err != nil:
-			x.notOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
-				err, p.config.Registry.TextName(x.key.Name, x.key.Type), p.config.Registry.Text())
-		default:
-			x.old = old
-			isAlreadyDeleted := r == nil && x.new == nil
-			if old != nil && !isAlreadyDeleted {
-				p.crdRegistry.written[contentOf(x.view, old)] = true // if the call fails, external-dns requests the record as a creation
-			}
-			needsWrite, err := backend.Decide(r, backend.Change{Old: x.old, New: x.new})
-			isMade := err == nil && !needsWrite
-			return isMade
-		}
-		notOwned[hostKey{x.view.Name, x.unit}] = true
-		return false
-	})
-
-	if !slices.ContainsFunc(entries, func(x *entry) bool { return x.notOwned != nil }) {
-		return entries
 	}
-	return slices.DeleteFunc(entries, func(x *entry) bool {
-		isOfForeignHost := x.refused == nil && notOwned[hostKey{x.view.Name, x.unit}]
-		return !isOfForeignHost
-	})
+	clear(entries[len(pending):])
+
+	foreignHosts := map[unitKey]bool{}
+	for _, x := range pending {
+		if x.notOwned != nil {
+			foreignHosts[x.unitKey()] = true
+		}
+	}
+	if len(foreignHosts) == 0 {
+		return pending
+	}
+	// This Apply is going to fail, and external-dns will request the other changes again.
+	return slices.DeleteFunc(pending, func(x *entry) bool { return x.refused != nil || !foreignHosts[x.unitKey()] })
+}
+
+// reconcileEntry compares a change with its existing record, which may be nil, and reports whether nothing is left to do. It turns the
+// creation of a record that external-dns already owns into an update, and sets x.notOwned if external-dns does not own the record.
+// The caller must hold crdRegistry.mu.
+func (p *Provider) reconcileEntry(x *entry, existing *backend.RRset, snapshot *zones.Snapshot) (isDone bool) {
+	if x.refused != nil {
+		isDeletionOutsideZones := x.removed && x.new == nil && x.zone == ""
+		return isDeletionOutsideZones // counts as done, so that external-dns forgets the records of a removed zone
+	}
+
+	id := deletion.KeyOf(x.view, x.key)
+	isOurs := existing != nil && p.isWrittenOrMarked(x.view, existing, snapshot)
+	_, wasRefused := p.crdRegistry.refusedCreates[id]
+	old, err := x.oldState(existing, isOurs, wasRefused)
+	if errors.Is(err, errExistsNow) {
+		delete(p.crdRegistry.refusedCreates, id) // allows the next request to delete the record
+		x.notOwned = err
+		return false
+	}
+	if err != nil {
+		x.notOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
+			err, p.config.Registry.TextName(x.key.Name, x.key.Type), p.config.Registry.Text())
+		return false
+	}
+
+	x.old = old
+	isAlreadyDeleted := existing == nil && x.new == nil
+	if old != nil && !isAlreadyDeleted {
+		// If this Apply fails, external-dns requests the record again as a creation. The old record must still count as its own then.
+		p.crdRegistry.written[contentOf(x.view, old)] = true
+	}
+	needsWrite, err := backend.Decide(existing, backend.Change{Old: x.old, New: x.new})
+	return err == nil && !needsWrite
 }
 
 // existingRRsets returns the existing RRset of each change, which is nil if there is none.
@@ -145,7 +160,8 @@ func (p *Provider) isWrittenOrMarked(v *zones.View, r *backend.RRset, snapshot *
 	return p.crdRegistry.written[contentOf(v, r)] || p.config.Registry.Marks(r.Name, r.Type, snapshot.TextsOf(v, r.SetID))
 }
 
-// noteAttempts stores the records that were written. If the backend's response was lost, a record counts as written.
+// noteAttempts stores the records that were written, and the creations that had a conflict.
+// If the backend's response was lost, a record counts as written.
 func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.Snapshot) {
 	registry := &p.crdRegistry
 	registry.mu.Lock()
@@ -190,17 +206,19 @@ func (p *Provider) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snap
 		return out, nil
 	}
 	var refused []refusal
-	out = slices.DeleteFunc(out, func(e *endpoint.Endpoint) bool {
+	remaining := out[:0]
+	for _, e := range out {
 		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 		key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 		id := deletion.KeyOf(v, key)
-		before, wasRefused := p.crdRegistry.refusedCreates[id]
-		if wasRefused && before == p.nameHash(v, key, snapshot) {
+		hashAtRefusal, wasRefused := p.crdRegistry.refusedCreates[id]
+		if wasRefused && hashAtRefusal == p.nameHash(v, key, snapshot) {
 			refused = append(refused, refusal{view: v, key: key, label: "taken", err: errTaken})
-			return true
+			continue
 		}
 		delete(p.crdRegistry.refusedCreates, id)
-		return false
-	})
-	return out, refused
+		remaining = append(remaining, e)
+	}
+	clear(out[len(remaining):])
+	return remaining, refused
 }

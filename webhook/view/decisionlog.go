@@ -148,29 +148,36 @@ func (l *decisionLog) newRound(names int) *decisionRound {
 	}
 }
 
-// sharedRuling returns the ruling of a decision. Its strings are copies, because decisions share the memory of a request.
+// sharedRuling returns the ruling of a decision. It reuses a ruling with the same hash from this round or the last one.
 func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *ruling {
-	r := round.currentRulings[hash]
-	if r != nil {
+	if r := round.currentRulings[hash]; r != nil {
 		return r
 	}
-	r = round.rulingsBefore[hash]
+	r := round.rulingsBefore[hash]
 	if r == nil {
-		r = &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
-		if d.Detail != nil {
-			r.detail = strings.Clone(d.Detail.String())
-			r.doubts = d.Detail.Ignored
-			r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0 // an internal and a public object often have one name
-			for _, ref := range d.Detail.Dropped {
-				ref, _ = claim.ParseRef(strings.Clone(ref.String())) // copies the strings of ref
-				r.dropped = append(r.dropped, ref)
-			}
-			for _, refused := range d.Detail.Refused {
-				r.denied = append(r.denied, Denial{refused.Claim.Ref, strings.Clone(refused.String())})
-			}
-		}
+		r = newRuling(d)
 	}
 	round.currentRulings[hash] = r
+	return r
+}
+
+// newRuling returns the ruling of a decision. Its strings are copies, because decisions share the memory of a request.
+func newRuling(d *policy.Decision) *ruling {
+	r := &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
+	if d.Detail == nil {
+		return r
+	}
+	r.detail = strings.Clone(d.Detail.String())
+	r.doubts = d.Detail.Ignored
+	// It is no conflict if the view drops one of the objects: an internal and a public object often have the same name.
+	r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0
+	for _, ref := range d.Detail.Dropped {
+		copied, _ := claim.ParseRef(strings.Clone(ref.String()))
+		r.dropped = append(r.dropped, copied)
+	}
+	for _, refused := range d.Detail.Refused {
+		r.denied = append(r.denied, Denial{refused.Claim.Ref, strings.Clone(refused.String())})
+	}
 	return r
 }
 
@@ -179,38 +186,52 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 	debug := log.Enabled(ctx, slog.LevelDebug)
 	for i := range decisions {
 		d := &decisions[i]
-		round.counts[[2]string{d.View, string(d.Action)}]++
-		if d.Detail != nil && d.Detail.Failing != "" {
-			round.failing[d.View]++
+		round.count(d)
+		if isNew := round.store(d); !isNew {
+			if debug {
+				log.DebugContext(ctx, "decision, as before", "decision", d.String())
+			}
+			continue
 		}
-
-		h := newHash(round.seed).addRuling(d)
-		key := round.hostHash(d.View, d.Host)
-		latest := decision{ruling: round.sharedRuling(h.Sum64(), d), since: round.start}
-		latest.contentHash = h.addClaims(d).Sum64()
-		before, known := round.before.decision(key)
-		isNew := !known || before.contentHash != latest.contentHash
-		excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
-		needsNotice := isNew && excludes && d.Rule != policy.Refused
-		if needsNotice && len(round.dropped) < maxDroppedNotices {
+		if needsDroppedNotice(d) && len(round.dropped) < maxDroppedNotices {
 			round.dropped = append(round.dropped, *d)
 		}
-		if !isNew {
-			latest.since = before.since
-		}
-		round.current[key] = latest
-
-		mayLog := round.changed < maxLogLines || debug
-		switch {
-		case isNew && mayLog:
+		if round.changed < maxLogLines || debug {
 			log.Log(ctx, levelOf(d), "decision", "decision", d.String())
-			round.changed++
-		case isNew:
-			round.changed++
-		case debug:
-			log.DebugContext(ctx, "decision, as before", "decision", d.String())
 		}
+		round.changed++
 	}
+}
+
+// count counts a decision for the metrics.
+func (round *decisionRound) count(d *policy.Decision) {
+	round.counts[[2]string{d.View, string(d.Action)}]++
+	if d.Detail != nil && d.Detail.Failing != "" {
+		round.failing[d.View]++
+	}
+}
+
+// store adds a decision to the round, and reports whether it differs from the last decision about its name.
+func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
+	h := newHash(round.seed)
+	rulingHash := h.addRuling(d).Sum64()
+	contentHash := h.addClaims(d).Sum64() // of the ruling and the objects
+	latest := decision{contentHash: contentHash, ruling: round.sharedRuling(rulingHash, d), since: round.start}
+
+	key := round.hostHash(d.View, d.Host)
+	before, known := round.before.decision(key)
+	isNew = !known || before.contentHash != contentHash
+	if !isNew {
+		latest.since = before.since
+	}
+	round.current[key] = latest
+	return isNew
+}
+
+// needsDroppedNotice reports whether a decision excludes a name. Refused objects are reported separately, through Config.Refused.
+func needsDroppedNotice(d *policy.Decision) bool {
+	excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
+	return excludes && d.Rule != policy.Refused
 }
 
 // end stores the decisions in the decisionLog, and their numbers in the metrics.
@@ -277,6 +298,7 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 		log.WarnContext(ctx, "more records are not published than are shown", "refused", changed, "shown", maxLogLines)
 	}
 
+	// Names that only the previous Adjust had may belong to another external-dns, so they keep their reasons.
 	for key, reason := range l.refusals {
 		if _, stillApplies := l.previousDecisions[key]; stillApplies && current[key] == "" {
 			current[key] = reason
@@ -297,13 +319,32 @@ func joinReasons(reasons, another string) string {
 	return reasons + "; " + another
 }
 
-// logFailures logs failed changes. A change that failed in the same way in the last call is logged at level debug.
+// logFailures logs failed changes, and stores them for the explanations of names and for notes.
 func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries []*entry, out *outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.noteFailedChanges(entries, out)
+	logged := l.logEachFailure(ctx, log, out.failures)
 
-	failures := out.failures
+	earlierFailuresAreObsolete := out.isWholePlan || len(l.failedChanges) == 0
+	if earlierFailuresAreObsolete {
+		l.loggedFailures = logged
+		l.failureNote = ""
+	}
+	hasFailures := len(out.failures) > 0
+	if out.isWholePlan || hasFailures {
+		l.applied = true
+	}
+	if hasFailures && !backend.IsOutage(out.failures[0].err) { // package zones reports outages
+		f := out.failures[0]
+		l.failureNote = fmt.Sprintf("%d changes failed in the last synchronization, such as to %s %s in view %s: %v",
+			out.missing(), f.entry.op(), f.entry.key, f.viewName(), f.err)
+	}
+}
+
+// logEachFailure logs failures, and returns their hashes. It uses level debug for repeated failures, for outages, and for changes that only
+// failed together with another one. The caller must hold mu.
+func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, failures []*failure) map[uint64]struct{} {
 	current := make(map[uint64]struct{}, len(failures))
 	changed := 0
 	for _, f := range failures {
@@ -325,24 +366,14 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 	if changed > maxLogLines {
 		log.WarnContext(ctx, "more changes failed than are shown", "failed", changed, "shown", maxLogLines)
 	}
-
-	if out.isWholePlan || len(l.failedChanges) == 0 {
-		l.loggedFailures = current
-		l.failureNote = ""
-	}
-	l.applied = l.applied || out.isWholePlan || len(failures) > 0
-	if len(failures) > 0 && !backend.IsOutage(failures[0].err) { // package zones reports outages
-		f := failures[0]
-		l.failureNote = fmt.Sprintf("%d changes failed in the last synchronization, such as to %s %s in view %s: %v",
-			out.missing(), f.entry.op(), f.entry.key, f.viewName(), f.err)
-	}
+	return current
 }
 
 // noteFailedChanges stores why the changes of each name have failed. The caller must hold mu.
 func (l *decisionLog) noteFailedChanges(entries []*entry, out *outcome) {
 	earlier := l.failedChanges
 	l.failedChanges = make(map[uint64]string, len(out.entries))
-	if !out.isWholePlan && len(earlier) > 0 {
+	if !out.isWholePlan && len(earlier) > 0 { // the names that were not attempted now keep their failures
 		maps.Copy(l.failedChanges, earlier)
 		for _, x := range entries {
 			delete(l.failedChanges, l.hostHash(x.view.Name, x.unit))

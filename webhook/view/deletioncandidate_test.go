@@ -95,11 +95,10 @@ func (o object) withClaim(change func(*claim.Claim)) object {
 func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 	route := func(o object) object {
 		o = o.withClaim(func(c *claim.Claim) { c.Kind = "httproute" })
-		for _, e := range clone(eps{endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1")}) {
-			o.endpoints = append(o.endpoints, e.WithLabel(endpoint.ResourceLabelKey, o.claim.Ref.String()))
-		}
+		o.endpoints = eps{endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1").WithLabel(endpoint.ResourceLabelKey, o.claim.Ref.String())}
 		return o
 	}
+	// unserved returns a change after which the object requests these hosts, but no Gateway accepts it.
 	unserved := func(hosts ...string) func(object) []object {
 		return func(o object) []object {
 			return []object{o.withClaim(func(c *claim.Claim) {
@@ -113,9 +112,9 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 	for name, c := range map[string]struct {
 		initial func(object) object // returns the object that first requests the name; nil means an Ingress
 		change  func(object) []object
-		watch   func(*claim.Index)
-		want    time.Duration
-		why     string
+		watch   func(*claim.Index) // changes which kinds the webhook can read
+		want    time.Duration      // how long the name stays after the change; maxWait means for ever
+		why     string             // a part of its explanation meanwhile
 	}{
 		"its object is deleted": {
 			change: func(object) []object { return nil },
@@ -197,13 +196,10 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 					s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
 				})
 				www := ingressFor("", "www.example.org")
-				others := ingressesIn("a", 5)
+				// Other names keep the deletion below the limit. They belong to Services, so that c.watch does not affect them.
+				others := withKind("service", ingressesIn("a", 5))
 				if c.initial != nil {
 					www = c.initial(www)
-				}
-				for i := range others {
-					others[i].claim.Kind = "service"
-					others[i].endpoints[0].Labels[endpoint.ResourceLabelKey] = others[i].claim.Ref.String()
 				}
 				dns.setObjects(slices.Concat(others, []object{www}))
 				dns.settle(t)
@@ -409,6 +405,56 @@ func objectsInStates(states map[string]string) []object {
 	return objects
 }
 
+// retentionModel knows which names must exist, and which must be deleted. The keys of its maps are hosts without their zone.
+type retentionModel struct {
+	states         map[string]string    // see objectsInStates
+	lastRequested  map[string]time.Time // when the host last had an object
+	filteredSince  map[string]time.Time // when its object became "unseen" by external-dns
+	existed        map[string]bool      // whether it was published at the last call of observe
+	lastUnreadable time.Time            // when the webhook last started, or could not read the objects
+}
+
+func newRetentionModel() *retentionModel {
+	return &retentionModel{
+		states: map[string]string{}, lastRequested: map[string]time.Time{}, filteredSince: map[string]time.Time{},
+		existed: map[string]bool{}, lastUnreadable: time.Now(),
+	}
+}
+
+func (m *retentionModel) setState(host, state string) {
+	if state == "unseen" && m.states[host] != "unseen" {
+		m.filteredSince[host] = time.Now()
+	}
+	m.states[host] = state
+}
+
+func (m *retentionModel) noteRequests() {
+	for host, state := range m.states {
+		if state != "gone" {
+			m.lastRequested[host] = time.Now()
+		}
+	}
+}
+
+// observe stores which names are published, and returns an error if one was deleted too early or is kept too long.
+func (m *retentionModel) observe(t *testing.T, dns *externalDNS) error {
+	const latestDeletion = deleteAfter + time.Second
+	for host, last := range m.lastRequested {
+		exists := dns.isPublished(t, host+".example.org")
+		mayExpire := m.states[host] == "unseen" && time.Since(m.filteredSince[host]) >= keepUnreported
+		mustStay := m.existed[host] && time.Since(last) < deleteAfter && !mayExpire
+		if mustStay && !exists {
+			return fmt.Errorf("%s is missing, although it was requested %v ago", host, time.Since(last))
+		}
+		mustBeGone := time.Since(last) > latestDeletion && time.Since(m.lastUnreadable) > latestDeletion
+		if mustBeGone && exists {
+			return fmt.Errorf("%s exists, although no object has requested it for %v", host, time.Since(last))
+		}
+		m.existed[host] = exists
+	}
+	return nil
+}
+
 // Whatever happens to objects, Gateways, permissions, filters, the API server and the webhook: every name exists that an object has
 // requested in the last half minute, and names that were not requested for longer are deleted. If external-dns filters out an object, its
 // name may be deleted after five minutes.
@@ -431,7 +477,7 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 		var violation string
 		synctest.Test(t, func(t *testing.T) {
 			facts := &partialIndex{}
-			change := func(s *setup) {
+			usePartialIndex := func(s *setup) {
 				first := s.change
 				s.change = func(c *view.Config) {
 					first(c)
@@ -440,12 +486,8 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 				}
 			}
 
-			dns, _ := withDefaultDelays(t, change)
-			states := map[string]string{}
-			lastRequested := map[string]time.Time{}
-			existed := map[string]bool{}
-			lastUnreadable := time.Now()
-			filteredSince := map[string]time.Time{}
+			dns, _ := withDefaultDelays(t, usePartialIndex)
+			model := newRetentionModel()
 			for i, now := range steps {
 				switch now.action {
 				case "forbid":
@@ -458,45 +500,25 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 					facts.syncErr = nil
 				case "restart":
 					dns.webhook = view.Switch{}
-					lastUnreadable = time.Now()
+					model.lastUnreadable = time.Now()
 					s := one()
 					s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
-					change(&s)
+					usePartialIndex(&s)
 					dns.configure(t, s)
 				default:
-					if now.action == "unseen" && states[now.host] != "unseen" {
-						filteredSince[now.host] = time.Now()
-					}
-					states[now.host] = now.action
+					model.setState(now.host, now.action)
 				}
-				dns.setObjects(objectsInStates(states))
+				dns.setObjects(objectsInStates(model.states))
 
 				for range now.seconds {
-					for host, state := range states {
-						if state != "gone" {
-							lastRequested[host] = time.Now()
-						}
-					}
+					model.noteRequests()
 					if watched, _ := dns.index.Snapshot().Watched("ingress"); !watched || facts.syncErr != nil {
-						lastUnreadable = time.Now()
+						model.lastUnreadable = time.Now()
 					}
 					_, _ = dns.trySynchronize(t) // while the API server is down, it fails
-					for host, last := range lastRequested {
-						exists := dns.isPublished(t, host+".example.org")
-						mayExpire := states[host] == "unseen" && time.Since(filteredSince[host]) >= keepUnreported
-						mustStay := existed[host] && time.Since(last) < deleteAfter && !mayExpire
-						mustBeGone := time.Since(last) > deleteAfter+time.Second && time.Since(lastUnreadable) > deleteAfter+time.Second
-						switch {
-						case mustStay && !exists:
-							violation = fmt.Sprintf("step %d: %s is missing, although it was requested %v ago", i, host, time.Since(last))
-						case mustBeGone && exists:
-							violation = fmt.Sprintf("step %d: %s exists, although no object has requested it for %v", i, host, time.Since(last))
-						}
-						existed[host] = exists
-						if violation != "" {
-							violation += "\n" + dns.rig.log.String()
-							return
-						}
+					if err := model.observe(t, dns); err != nil {
+						violation = fmt.Sprintf("step %d: %v\n%s", i, err, dns.rig.log)
+						return
 					}
 					time.Sleep(time.Second)
 				}
@@ -540,13 +562,15 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dns, _ := withDefaultDelays(t, nil)
-				for i, objects := range slices.Concat(c.before, c.after) {
+				for _, objects := range c.before {
 					dns.setObjects(objects)
 					time.Sleep(time.Second)
-					if i < len(c.before) {
-						dns.settle(t)
-						time.Sleep(time.Second)
-					}
+					dns.settle(t)
+					time.Sleep(time.Second)
+				}
+				for _, objects := range c.after {
+					dns.setObjects(objects)
+					time.Sleep(time.Second)
 				}
 				dns.synchronizeFor(t, 2*time.Minute, 10*time.Second)
 				if got := strings.Contains(dns.rig.log.String(), "has just got its address"); got != c.awaited {

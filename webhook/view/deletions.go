@@ -48,21 +48,26 @@ func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoin
 			zones.Fill(e, r, a.views.SetID(a.views.ByName[k.View], r.SetID))
 			endpoints = append(endpoints, e)
 		}
-		if k.MustGo() && !k.IsIgnored {
+		contradictsRules := k.MustGo()
+		if contradictsRules && !k.IsIgnored { // IsIgnored: external-dns could have deleted it already, and has not tried
 			a.awaitsDeletion = true
 		}
 		if k.Announce {
-			state := Held
-			if k.IsLeftOver() {
-				state = Leaving
-			}
-			notices = appendNotice(notices, k.Object.String(), k.View, k.Name, state, k.Explanation())
+			notices = appendNotice(notices, k.Object.String(), k.View, k.Name, noticeStateOf(&k.Verdict), k.Explanation())
 		}
-		if k.First {
+		if k.First { // the notice is repeated in every synchronization, the log line is not
 			a.logKept(ctx, &k.Verdict)
 		}
 	}
 	return endpoints, notices, nil
+}
+
+// noticeStateOf returns Leaving for a record that is still published against the rules, and Held for one that is kept on purpose.
+func noticeStateOf(v *deletion.Verdict) State {
+	if v.IsLeftOver() {
+		return Leaving
+	}
+	return Held
 }
 
 func (p *Provider) logKept(ctx context.Context, v *deletion.Verdict) {
@@ -89,12 +94,13 @@ func (p *Provider) leftOverNotes() []string {
 
 // checkOrigin returns a check that forbids to delete the records of another external-dns with the same owner ID.
 func (p *Provider) checkOrigin(j *job) check {
-	replaced := unitsWith(j.entries, func(x *entry) bool { return x.new != nil })
+	unitsWithNewRecord := unitsWith(j.entries, func(x *entry) bool { return x.new != nil })
 	return func(x *entry) error {
 		if x.isOwnership {
 			return nil
 		}
-		return p.deletions.CheckOrigin(x.forReview(), p.config.Registry, func() bool { return replaced()[x.unitKey()] })
+		isReplaced := func() bool { return unitsWithNewRecord()[x.unitKey()] }
+		return p.deletions.CheckOrigin(x.forReview(), p.config.Registry, isReplaced)
 	}
 }
 
@@ -117,13 +123,16 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func
 		switch {
 		case x.isOwnership:
 			return nil
-		case !isDeletion || v.Action == deletion.Delete:
+		case !isDeletion || v.Action == deletion.Delete: // nothing is deleted, or the deletion is due
 			return p.deletions.CheckCreation(x.forReview())
 		case v.Action == deletion.Wait && hasOwnership()[x.unitKey()]:
 			return errPostponed // the ownership record is also kept, so external-dns requests the deletion again
 		case v.Action == deletion.Keep || v.IsDelayed():
 			return errors.New(v.Explanation())
-		case reported:
+		}
+
+		// The deletion limit blocks the change.
+		if reported {
 			return errCompanion
 		}
 		reported = true

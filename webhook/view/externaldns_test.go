@@ -47,29 +47,22 @@ func drawObject(t *rapid.T, number int) object {
 	var ttl endpoint.TTL
 	var props endpoint.ProviderSpecific
 	if ref.Kind != "crd" {
-		annotation := draw("annotation", "", "", "", "ttl", "webhook-target", "webhook-view", "webhook-ttl")
-		value := map[string]string{"ttl": "60", "webhook-target": "hub", "webhook-view": "one", "webhook-ttl": "30"}[annotation]
-		o.claim.Annotations = map[string]string{"external-dns.alpha.kubernetes.io/" + annotation: value}
-		if annotation == "ttl" {
-			ttl = 60
-		} else if annotation != "" {
-			props = endpoint.ProviderSpecific{{Name: "webhook/" + annotation[len("webhook-"):], Value: value}}
-		}
+		o.claim.Annotations, ttl, props = drawObjectAnnotation(t)
 	}
 	if ref.Kind == "ingress" {
 		o.claim.IngressClass = draw("class", "internal", "public")
 	}
 
-	own := map[string][]string{"A": {draw("address", "10.0.0.1", "10.0.0.2")}}
+	targetsByType := map[string][]string{"A": {draw("address", "10.0.0.1", "10.0.0.2")}}
 	switch draw("targets", "A", "A", "A", "AAAA", "CNAME", "MX") {
 	case "AAAA":
-		own["AAAA"] = []string{"fd00::1"}
+		targetsByType["AAAA"] = []string{"fd00::1"}
 	case "CNAME":
-		own = map[string][]string{"CNAME": {"lb.example.net"}}
+		targetsByType = map[string][]string{"CNAME": {"lb.example.net"}}
 	case "MX":
 		if ref.Kind == "crd" {
-			own = map[string][]string{"MX": {"10 mx.example.org"}}
-			o.claim.Beside = o.claim.Hosts
+			targetsByType = map[string][]string{"MX": {"10 mx.example.org"}}
+			o.claim.Beside = o.claim.Hosts // the hosts for which the object requests no address
 		}
 	}
 
@@ -80,7 +73,7 @@ func drawObject(t *rapid.T, number int) object {
 		o.claim.SetIDs = []string{id}
 	}
 
-	for typ, targets := range own {
+	for typ, targets := range targetsByType {
 		if typ != "MX" {
 			o.claim.Targets = union(o.claim.Targets, targets)
 		}
@@ -89,6 +82,21 @@ func drawObject(t *rapid.T, number int) object {
 		o.endpoints = append(o.endpoints, e.WithLabel(endpoint.ResourceLabelKey, ref.String()))
 	}
 	return o
+}
+
+// drawObjectAnnotation draws an annotation, and returns it with the TTL and the properties that external-dns derives from it.
+func drawObjectAnnotation(t *rapid.T) (annotations map[string]string, ttl endpoint.TTL, props endpoint.ProviderSpecific) {
+	const noEffect = ""
+	names := []string{noEffect, noEffect, noEffect, "ttl", "webhook-target", "webhook-view", "webhook-ttl"}
+	values := map[string]string{"ttl": "60", "webhook-target": "hub", "webhook-view": "one", "webhook-ttl": "30"}
+	name := rapid.SampledFrom(names).Draw(t, "annotation")
+	if name == "ttl" {
+		ttl = 60
+	}
+	if property, isForWebhook := strings.CutPrefix(name, "webhook-"); isForWebhook {
+		props = endpoint.ProviderSpecific{{Name: "webhook/" + property, Value: values[name]}}
+	}
+	return map[string]string{"external-dns.alpha.kubernetes.io/" + name: values[name]}, ttl, props
 }
 
 func union(a, b []string) []string { return slices.Sorted(slices.Values(slices.Concat(a, b))) }
@@ -169,22 +177,7 @@ func (dns *externalDNS) sourceEndpoints() eps {
 	var out eps
 	seen := map[string]bool{}
 	for _, kind := range []string{"service", "ingress", "crd", "httproute"} {
-		merged := map[endpoint.EndpointKey]*endpoint.Endpoint{}
-		for _, i := range dns.random.Perm(len(dns.objects)) {
-			if dns.objects[i].claim.Kind != kind {
-				continue
-			}
-			for _, e := range clone(dns.objects[i].endpoints) {
-				key := endpoint.EndpointKey{DNSName: e.DNSName, RecordType: e.RecordType, SetIdentifier: e.SetIdentifier, RecordTTL: e.RecordTTL}
-				if first := merged[key]; first != nil {
-					first.Targets = endpoint.NewTargets(append(first.Targets, e.Targets...)...)
-				} else {
-					merged[key] = e
-				}
-			}
-		}
-
-		for _, e := range merged { // in the order of a map, as external-dns does
+		for _, e := range dns.mergedEndpointsOf(kind) { // in the order of a map, as external-dns does
 			id := e.RecordType + e.DNSName + "/" + e.SetIdentifier + e.Targets.String()
 			if !seen[id] {
 				seen[id] = true
@@ -193,6 +186,25 @@ func (dns *externalDNS) sourceEndpoints() eps {
 		}
 	}
 	return append(out, clone(dns.ofOtherKinds)...)
+}
+
+// mergedEndpointsOf merges the endpoints of all objects of a kind, in a random order.
+func (dns *externalDNS) mergedEndpointsOf(kind string) map[endpoint.EndpointKey]*endpoint.Endpoint {
+	merged := map[endpoint.EndpointKey]*endpoint.Endpoint{}
+	for _, i := range dns.random.Perm(len(dns.objects)) {
+		if dns.objects[i].claim.Kind != kind {
+			continue
+		}
+		for _, e := range clone(dns.objects[i].endpoints) {
+			key := endpoint.EndpointKey{DNSName: e.DNSName, RecordType: e.RecordType, SetIdentifier: e.SetIdentifier, RecordTTL: e.RecordTTL}
+			if first := merged[key]; first != nil {
+				first.Targets = endpoint.NewTargets(append(first.Targets, e.Targets...)...)
+			} else {
+				merged[key] = e
+			}
+		}
+	}
+	return merged
 }
 
 // Records and the next three methods implement the provider for external-dns's registry, over the protocol's JSON.
@@ -353,6 +365,21 @@ func uncontested(objects []object, published string) string {
 	return strings.Join(remaining, "\n")
 }
 
+// reloadWhileSynchronizing synchronizes twice, and loads s just before the nth call of Adjust or Apply, counted from 1.
+func (dns *externalDNS) reloadWhileSynchronizing(t *testing.T, rt *rapid.T, s setup, nth int) {
+	calls := 0
+	dns.beforeCall = func() {
+		calls++
+		if calls == nth {
+			dns.configure(t, s)
+		}
+	}
+	dns.synchronize(rt)
+	dns.synchronize(rt)
+	dns.beforeCall = func() {}
+	dns.configure(t, s) // in case there was no such call
+}
+
 func checkConvergence(t *testing.T, rt *rapid.T) {
 	config := externaldns.Config{
 		TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME", "MX"},
@@ -377,16 +404,7 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 		if rapid.Bool().Draw(rt, "reload") {
 			s = draw()
 			calls := rapid.IntRange(0, 3).Draw(rt, "after calls")
-			dns.beforeCall = func() {
-				calls--
-				if calls == 0 {
-					dns.configure(t, s)
-				}
-			}
-			dns.synchronize(rt)
-			dns.synchronize(rt)
-			dns.beforeCall = func() {}
-			dns.configure(t, s) // in case beforeCall has not reloaded it
+			dns.reloadWhileSynchronizing(t, rt, s, calls)
 		}
 		dns.settle(rt)
 		time.Sleep(wait)

@@ -28,10 +28,11 @@ func (p *externalDNSProcess) zones() []string {
 	return p.domainFilter
 }
 
-// migration makes external-dns's flag --migrate-from-txt-owner work. With this flag, external-dns plans an update of each record that it
-// owns, and writes the new owner with the update. But it skips all updates if every record has its desired values and labels, which is the
-// normal state. So some of the records whose owner may have to be replaced are reported with an additional label. Without the flag,
-// external-dns does not compare labels.
+// migration makes external-dns's flag --migrate-from-txt-owner work.
+//
+// With this flag, external-dns writes the new owner ID by updating all its records. But it only does so if at least one record differs from
+// its desired values or labels, and normally none does. So the webhook creates a difference: it adds a label to some records whose owner
+// may have to be replaced. Without the flag, this has no effect, because external-dns does not compare labels.
 type migration struct {
 	owners   map[string]bool // owner IDs that external-dns has used since it started
 	labelled *labelledNames  // nil if no record gets the label
@@ -108,13 +109,13 @@ func (p *externalDNSProcess) toLabel() *labelledNames {
 	return p.labelled
 }
 
-// mayMigrate chooses the records that are reported with the label: existing records that external-dns requests, and whose ownership records
-// have an owner ID that external-dns has not used since it started. It reports whether the choice has changed.
-func (p *externalDNSProcess) mayMigrate(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool, now time.Time) bool {
+// updateMigrationLabels chooses the records that are reported with the label: existing records that external-dns requests, and whose
+// ownership records have an owner ID that external-dns has not used since it started. It reports whether the choice has changed.
+func (p *externalDNSProcess) updateMigrationLabels(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if snapshot.Len() > manyRecords && now.Sub(p.chosenAt) < comparisonInterval {
-		return false
+		return false // searching so many records in every synchronization would take too long
 	}
 	p.chosenAt = now
 
@@ -145,7 +146,7 @@ func (p *externalDNSProcess) namesOfOtherOwners(snapshot *zones.Snapshot, isRequ
 			if owner == "" || p.owners[owner] || count[owner] == perOwner {
 				continue
 			}
-			for name, typ := range ownership.Records(text.Name) {
+			for name, typ := range ownership.Records(text.Name) { // the records that text may be the ownership record of
 				if typ != "" && isRequested(deletion.Key{View: content.View.Name, Name: name, Type: typ, SetID: text.SetID}) {
 					names[hostKey{content.View.Name, name}] = true
 					count[owner]++

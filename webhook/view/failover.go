@@ -81,30 +81,37 @@ func (t siteTargets) siteOf(d *policy.Decision) string {
 	return d.Site
 }
 
-// siteNames returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions share the
-// memory of a request.
-func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
-	atSite, unchanged := 0, 0
+// isUnchangedBy reports whether the decisions give a site's address to exactly the names in t, with the same targets. atSite is the number
+// of names to which they give one.
+func (t siteTargets) isUnchangedBy(decisions []policy.Decision) (isUnchanged bool, atSite int) {
+	unchanged := 0
 	for i := range decisions {
 		d := &decisions[i]
-		site := last.siteOf(d)
+		site := t.siteOf(d)
 		if site == "" {
 			continue
 		}
 		atSite++
-		if last[hostKey{d.View, d.Host}] == site {
+		if t[hostKey{d.View, d.Host}] == site {
 			unchanged++
 		}
 	}
-	if atSite == unchanged && atSite == len(last) {
+	return atSite == unchanged && atSite == len(t), atSite
+}
+
+// siteNames returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions share the
+// memory of a request.
+func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
+	isUnchanged, atSite := last.isUnchangedBy(decisions)
+	if isUnchanged {
 		return last
 	}
 
 	names := make(siteTargets, atSite)
 	for i := range decisions {
 		d := &decisions[i]
-		if last.siteOf(d) != "" {
-			names[hostKey{d.View, strings.Clone(d.Host)}] = last.siteOf(d)
+		if site := last.siteOf(d); site != "" {
+			names[hostKey{d.View, strings.Clone(d.Host)}] = site
 		}
 	}
 	return names
@@ -114,18 +121,18 @@ func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
 	last := p.result.Load().siteTargets
 	names := siteNames(decisions, last)
-	if hasUnusedZones(snapshot.Zoning) {
-		all := maps.Clone(names)
-		for at, target := range last {
-			v := p.views.ByName[at.view]
-			if v == nil {
-				continue
-			}
-			if zone, inside := snapshot.Zoning.ZoneOf(v, at.name); zone != "" && !inside {
-				all[at] = target
-			}
+	if !hasUnusedZones(snapshot.Zoning) {
+		return names
+	}
+	names = maps.Clone(names) // it may be last, which must not be modified
+	for at, target := range last {
+		v := p.views.ByName[at.view]
+		if v == nil {
+			continue
 		}
-		names = all
+		if zone, isInUse := snapshot.Zoning.ZoneOf(v, at.name); zone != "" && !isInUse {
+			names[at] = target
+		}
 	}
 	return names
 }
@@ -221,7 +228,7 @@ func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, mo
 		for j := range content.RRsets {
 			r := &content.RRsets[j]
 			target := names[hostKey{content.View.Name, r.Name}]
-			move := moves[target].forType(r.Type)
+			move := moves[target].forType(r.Type) // a name without a target gets the zero Move, which changes nothing
 			values := move.newValues(r)
 			values = p.config.Policy.Allowed(content.View.Name, r.Type, values)
 			if len(values) == 0 || slices.Equal(values, r.Values) {

@@ -11,7 +11,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -26,9 +25,9 @@ type refusal struct {
 }
 
 // fitAll calls fit for all endpoints. It returns what the views can publish, plus the existing records that are kept in place of refused
-// endpoints. before contains earlier refusals, whose kept records are added, too.
+// endpoints. rejected are the refusals of the DNS services, whose kept records are added, too.
 func (a *adjusting) fitAll(
-	in []*endpoint.Endpoint, before []refusal, requested func() map[deletion.Key]bool,
+	in []*endpoint.Endpoint, rejected []refusal, requested requestedRecords,
 ) ([]*endpoint.Endpoint, []refusal, error) {
 	fitted := make([]*endpoint.Endpoint, len(in))
 	refusals := make([][]refusal, parallel.Chunks(len(in)))
@@ -47,9 +46,9 @@ func (a *adjusting) fitAll(
 
 	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
 	refused := slices.Concat(refusals...)
-	a.removeExcluded(before)
+	a.removeExcluded(rejected)
 	a.removeExcluded(refused)
-	for _, r := range slices.Concat(before, refused) {
+	for _, r := range slices.Concat(rejected, refused) {
 		fitted = append(fitted, r.kept...)
 	}
 	// Kept records, and records whose set identifier the view cannot store, may be out of order.
@@ -96,10 +95,8 @@ func hasAddressBeside(before []*endpoint.Endpoint, cname *endpoint.Endpoint) boo
 
 // fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no
 // view is responsible for it.
-func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]bool) (*endpoint.Endpoint, *refusal) {
-	p := a.Provider
-	snapshot := a.snapshot
-	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
+func (a *adjusting) fit(e *endpoint.Endpoint, requested requestedRecords) (*endpoint.Endpoint, *refusal) {
+	v, setID, ok := a.views.ViewOf(e.SetIdentifier)
 	if !ok {
 		return nil, nil // the configuration does not have this view
 	}
@@ -108,38 +105,38 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 		setID = ""
 	}
 
-	// The first check that fails determines the label of the refusal.
 	r, err := v.RRsetOf(e, setID)
-	label := "invalid"
-	if err == nil {
-		zone, inside := snapshot.Zoning.ZoneOf(v, r.Name)
-		if !inside {
-			return nil, nil // external-dns sends every name it finds, whatever the zones are
-		}
-		label = "unsupported"
-		err = limits.Check(zone, r)
+	if err != nil {
+		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err, requested)
 	}
-	if err == nil {
-		label = "invalid"
-		err = a.checkNameLength(v, r.Key)
+	zone, inside := a.snapshot.Zoning.ZoneOf(v, r.Name)
+	if !inside {
+		return nil, nil // external-dns sends every name it finds, whatever the zones are
 	}
-	if err == nil {
-		label = "taken"
-		err = a.checkAvailable(v, &r, e.Labels, requested)
+	if err := limits.Check(zone, r); err != nil {
+		return nil, a.refuseIfInZone(v, e, r.Key, "unsupported", err, requested)
 	}
-	if err == nil {
-		r.TTL = v.ClampAdjusted(r.TTL)
-		return inStoredForm(e, &r, p.views.SetID(v, setID)), nil
+	if err := a.checkNameLength(v, r.Key); err != nil {
+		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err, requested)
 	}
+	if err := a.checkAvailable(v, &r, e.Labels, requested); err != nil {
+		return nil, a.refuseIfInZone(v, e, r.Key, "taken", err, requested)
+	}
+	r.TTL = v.ClampAdjusted(r.TTL)
+	return inStoredForm(e, &r, a.views.SetID(v, setID)), nil
+}
 
-	if name, nameErr := backend.Name(r.Name); nameErr == nil {
-		r.Name = name
-		if _, inside := snapshot.Zoning.ZoneOf(v, name); !inside {
-			return nil, nil
+// refuseIfInZone is like refuse, but returns nil for a valid name outside the zones of v, for which the view is not responsible.
+func (a *adjusting) refuseIfInZone(
+	v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, why error, requested requestedRecords,
+) *refusal {
+	if canonical, err := backend.Name(key.Name); err == nil {
+		key.Name = canonical
+		if _, inside := a.snapshot.Zoning.ZoneOf(v, canonical); !inside {
+			return nil
 		}
 	}
-	refused := p.refuse(v, e, r.Key, label, err, snapshot, requested)
-	return nil, &refused
+	return new(a.refuse(v, e, key, label, why, a.snapshot, requested))
 }
 
 // checkNameLength returns an error if the name of a new record is too long to have an ownership record.
@@ -152,7 +149,7 @@ func (a *adjusting) checkNameLength(v *zones.View, key backend.Key) error {
 }
 
 // checkAvailable returns an error if other records or other clusters have the name of r. labels are those of its endpoint.
-func (a *adjusting) checkAvailable(v *zones.View, r *backend.RRset, labels endpoint.Labels, requested func() map[deletion.Key]bool) error {
+func (a *adjusting) checkAvailable(v *zones.View, r *backend.RRset, labels endpoint.Labels, requested requestedRecords) error {
 	if err := a.nameConflict(v, r, a.snapshot, requested); err != nil {
 		return err
 	}
@@ -181,19 +178,20 @@ func inStoredForm(e *endpoint.Endpoint, r *backend.RRset, setID string) *endpoin
 // refuse returns the refusal of e by v, with the existing records that are kept instead.
 func (p *Provider) refuse(
 	v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, err error,
-	snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
+	snapshot *zones.Snapshot, requested requestedRecords,
 ) refusal {
 	r := refusal{view: v, key: key, label: label, err: err, object: e.Labels[endpoint.ResourceLabelKey]}
 	if errors.Is(err, errReserved) {
-		return r
+		return r // the existing records at a reserved name are not the object's to keep
 	}
+	// For example, the A record of an object that now requests only an AAAA record.
 	isFormerAddress := func(typ string) bool {
 		areAddresses := zones.IsAddressOrCNAME(typ) && zones.IsAddressOrCNAME(key.Type)
-		return areAddresses && !requested()[deletion.Key{View: v.Name, Name: key.Name, Type: typ}]
+		return areAddresses && !requested.has(v, key.Name, typ)
 	}
 	for _, existing := range p.keepable(snapshot)(v.Name, key.Name) {
-		inPlace := replaces(existing.RecordType, key.Type) || isFormerAddress(existing.RecordType)
-		if inPlace && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
+		wouldBeReplaced := replaces(existing.RecordType, key.Type) || isFormerAddress(existing.RecordType)
+		if wouldBeReplaced && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
 			existing.Labels = e.Labels
 			r.kept = append(r.kept, existing)
 		}

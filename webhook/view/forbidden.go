@@ -13,6 +13,11 @@ import (
 // check returns why a change must not be made, or nil.
 type check func(*entry) error
 
+// inEveryJob returns an argument for removeForbidden that uses the same check for all jobs.
+func inEveryJob(c check) func(*job) check {
+	return func(*job) check { return c }
+}
+
 // errPostponed is returned for a deletion that is not made yet. The response to external-dns reports success, and external-dns requests the
 // deletion again in its next synchronization.
 var errPostponed = errors.New("postponed")
@@ -43,38 +48,41 @@ func unitsWith(entries []*entry, matches func(*entry) bool) func() map[unitKey]b
 // of another type that would replace the kept record, and of the ownership record. It searches all jobs for them, because the ownership
 // record of a zone's apex can be in the parent zone.
 func removeForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*job) check) {
-	type set struct {
-		unitKey
-		setID string
-	}
-	reasons := map[set]error{}
-	fail := func(x *entry, err error) {
-		x.postponed = errors.Is(err, errPostponed)
-		if !x.postponed {
-			out.fail(x, kind, err)
-		}
-	}
-
+	blocked := map[relatedChanges]error{} // the error for the changes that are related to a forbidden one
 	for _, j := range jobs {
-		forbids := checkOf(j)
+		whyForbidden := checkOf(j)
 		for _, x := range j.entries {
-			if err := forbids(x); err != nil {
-				fail(x, err)
-				reasons[set{x.unitKey(), x.key.SetID}] = fmt.Errorf("%w: %w", errCompanion, err)
+			if err := whyForbidden(x); err != nil {
+				out.failOrPostpone(x, kind, err)
+				blocked[x.related()] = fmt.Errorf("%w: %w", errCompanion, err)
 			}
 		}
 	}
 
+	// An update neither adds nor removes a record, so it does not depend on the related changes.
+	isBlocked := func(x *entry) bool { return blocked[x.related()] != nil && x.op() != "update" }
 	for _, j := range jobs {
-		j.entries = slices.DeleteFunc(j.entries, func(x *entry) bool {
-			err := reasons[set{x.unitKey(), x.key.SetID}]
-			if err == nil || x.op() == "update" {
-				return false
+		for _, x := range j.entries {
+			if isBlocked(x) && !out.failed(x) {
+				out.failOrPostpone(x, kind, blocked[x.related()])
 			}
-			if !out.failed(x) {
-				fail(x, err)
-			}
-			return true
-		})
+		}
+		j.entries = slices.DeleteFunc(j.entries, isBlocked)
+	}
+}
+
+// relatedChanges identifies the changes of a unit that have the same set identifier.
+type relatedChanges struct {
+	unitKey
+	setID string
+}
+
+func (x *entry) related() relatedChanges { return relatedChanges{x.unitKey(), x.key.SetID} }
+
+// failOrPostpone marks a change as postponed if err is errPostponed, and as failed otherwise.
+func (o *outcome) failOrPostpone(x *entry, kind backend.Kind, err error) {
+	x.postponed = errors.Is(err, errPostponed)
+	if !x.postponed {
+		o.fail(x, kind, err)
 	}
 }

@@ -33,33 +33,37 @@ const (
 // neighborhoodOf returns the neighborhood of a requested record, and the record of another program that causes it.
 func (p *Provider) neighborhoodOf(v *zones.View, k backend.Key, snapshot *zones.Snapshot) (neighborhood, *backend.RRset) {
 	if !p.config.Registry.Written() {
-		return unobstructed, nil
+		return unobstructed, nil // without ownership records, the zone does not show which records are foreign
 	}
-	var obstacle, neighbor *backend.RRset
-	address := firstAddress
+	var obstacle, compatible *backend.RRset // records of other programs
+	hasOwnAddress := false
 	for content, existing := range snapshot.RRsets(v, k.Name) {
-		switch {
-		case existing.SetID != k.SetID || zones.OwnerOf(existing) != "":
+		if !isPlannedWith(existing, k) {
 			continue
-		case existing.Type == k.Type:
-			return unobstructed, nil
-		case p.isOwnID(snapshot.Labels(content, existing.Key)[endpoint.OwnerLabelKey]):
-			if zones.IsAddressOrCNAME(existing.Type) {
-				address = furtherAddress
-			}
+		}
+		if existing.Type == k.Type {
+			return unobstructed, nil // the record exists, so nothing has to be created
+		}
+		owner := snapshot.Labels(content, existing.Key)[endpoint.OwnerLabelKey]
+		switch {
+		case p.isOwnID(owner):
+			hasOwnAddress = hasOwnAddress || zones.IsAddressOrCNAME(existing.Type)
 		case mayJoin(k.Type, existing, content.Zone):
-			neighbor = existing
+			compatible = existing
 		default:
 			obstacle = existing
 		}
 	}
+
 	switch {
 	case obstacle != nil:
 		return obstructed, obstacle
-	case neighbor != nil:
-		return address, neighbor
+	case compatible == nil:
+		return unobstructed, nil
+	case hasOwnAddress:
+		return furtherAddress, compatible
 	}
-	return unobstructed, nil
+	return firstAddress, compatible
 }
 
 // mayJoin reports whether a record of a type may be created beside a record of another program. Only addresses may, and only if the other
@@ -71,25 +75,31 @@ func mayJoin(typ string, foreign *backend.RRset, zone string) bool {
 }
 
 // separateFromForeign adds besideSuffix to the addresses that external-dns would not create otherwise.
-//
-// The first address of a name gets the suffix only after external-dns has had one synchronization to create the record.
-// Most installations never need the suffix, and a registry outside the zone, which the configuration may fail to mention, would store it.
-// A further address cannot wait, because external-dns would delete the one that it replaces.
 func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) error {
 	return parallel.InChunks(len(out), func(_, from, to int) {
 		for _, e := range out[from:to] {
-			if !a.snapshot.MayHaveNonAddress(e.DNSName) {
-				continue
-			}
-			v, setID, _ := a.views.ViewOf(e.SetIdentifier)
-			key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-			found, _ := a.neighborhoodOf(v, key, a.snapshot)
-			switch {
-			case found == firstAddress && !a.deletions.WasRequested(deletion.KeyOf(v, key)):
-				a.inSyncVersion.Store(nil) // the next synchronization must not wait for a change
-			case found == firstAddress, found == furtherAddress:
-				e.SetIdentifier += besideSuffix
+			if a.snapshot.MayHaveNonAddress(e.DNSName) {
+				a.addSuffixIfNeeded(e)
 			}
 		}
 	})
+}
+
+func (a *adjusting) addSuffixIfNeeded(e *endpoint.Endpoint) {
+	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
+	situation, _ := a.neighborhoodOf(v, key, a.snapshot)
+	switch situation {
+	case firstAddress:
+		// external-dns first gets one synchronization to create the record without the suffix, which works in most installations.
+		// The suffix has a risk: if external-dns has a registry outside the zone, unknown to the webhook, that registry would store it.
+		if a.deletions.WasRequested(deletion.KeyOf(v, key)) {
+			e.SetIdentifier += besideSuffix
+		} else {
+			a.inSyncVersion.Store(nil) // the next synchronization must not wait for a change
+		}
+	case furtherAddress:
+		// This address cannot wait, because external-dns would delete the one that it replaces.
+		e.SetIdentifier += besideSuffix
+	}
 }

@@ -18,20 +18,14 @@ import (
 // which namespace has a name. external-dns does not compare labels, so these endpoints get a property that no existing record has.
 // The update is then subject to the owner ID and the --policy of external-dns, like any other.
 func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
-	readsNamespaces := a.config.Policy.Fenced() && a.config.Registry.Written() && a.config.Claims != nil
+	restrictsNamespaces := a.config.Policy.Fenced()
+	hasOwnershipRecords := a.config.Registry.Written()
+	readsNamespaces := restrictsNamespaces && hasOwnershipRecords && a.config.Claims != nil
 	if !readsNamespaces || !a.compare || a.config.DryRun {
 		return nil
 	}
 
-	found := make([][]*endpoint.Endpoint, parallel.Chunks(len(out)))
-	err := parallel.InChunks(len(out), func(chunk, from, to int) {
-		for _, e := range out[from:to] {
-			if a.hasOutdatedNamespace(e) {
-				found[chunk] = append(found[chunk], e)
-			}
-		}
-	})
-	moved := slices.Concat(found...)
+	moved, err := a.withOutdatedNamespace(out)
 	if err != nil || len(moved) == 0 {
 		return err
 	}
@@ -42,7 +36,7 @@ func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 		v, _, _ := a.views.ViewOf(e.SetIdentifier)
 		name := hostKey{v.Name, e.DNSName}
 		ref, _ := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey])
-		isKept := kept[keptName{hostKey: name}] || kept[keptName{name, ref.Namespace}]
+		isKept := kept[keptName{name, allNamespaces}] || kept[keptName{name, ref.Namespace}]
 		isWatched := objects.ByRef(ref) != nil // for other kinds, the label can name another object in each synchronization
 		if isWatched && !isKept {
 			// The value differs from "true", which the registry of external-dns can set on the existing record.
@@ -51,6 +45,19 @@ func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 		}
 	}
 	return nil
+}
+
+// withOutdatedNamespace returns the endpoints for which hasOutdatedNamespace is true.
+func (a *adjusting) withOutdatedNamespace(all []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
+	found := make([][]*endpoint.Endpoint, parallel.Chunks(len(all)))
+	err := parallel.InChunks(len(all), func(chunk, from, to int) {
+		for _, e := range all[from:to] {
+			if a.hasOutdatedNamespace(e) {
+				found[chunk] = append(found[chunk], e)
+			}
+		}
+	})
+	return slices.Concat(found...), err
 }
 
 // hasOutdatedNamespace reports whether a record exists as requested, and our ownership record for it should get the requesting namespace.
@@ -69,14 +76,17 @@ func (a *adjusting) hasOutdatedNamespace(e *endpoint.Endpoint) bool {
 // keptName is a name whose records are only in the response so that external-dns does not delete them.
 type keptName struct {
 	hostKey
-	namespace string // limits the entry to the records that are labelled with this namespace; "" means all records
+	namespace string // limits the entry to the records that are labelled with this namespace
 }
+
+// allNamespaces makes a keptName apply to all records of the name.
+const allNamespaces = ""
 
 // keptUnchanged returns the names that are held or refused.
 func (a *adjusting) keptUnchanged() map[keptName]bool {
 	kept := map[keptName]bool{}
 	for _, r := range a.refused {
-		kept[keptName{hostKey: hostKey{r.view.Name, r.key.Name}}] = true
+		kept[keptName{hostKey{r.view.Name, r.key.Name}, allNamespaces}] = true
 	}
 	for i := range a.special {
 		d := &a.special[i]
@@ -84,7 +94,7 @@ func (a *adjusting) keptUnchanged() map[keptName]bool {
 		isPartlyHeld := d.Detail != nil && d.Detail.Reason != ""
 		switch {
 		case d.Action == policy.Hold, d.Rule == policy.Refused, isPartlyHeld:
-			kept[keptName{hostKey: name}] = true
+			kept[keptName{name, allNamespaces}] = true
 		case d.Detail != nil:
 			for _, r := range d.Detail.Refused {
 				kept[keptName{name, r.Claim.Namespace}] = true

@@ -47,17 +47,18 @@ func (p *Provider) managesHeartbeats() bool {
 func (p *Provider) updateHeartbeats(ctx context.Context) error {
 	snapshot := p.zones.Last()
 	if !p.managesHeartbeats() {
-		p.heartbeats.forget(func(hostKey) bool { return true })
+		p.heartbeats.forgetProblems(func(hostKey) bool { return true })
 		return nil
 	}
 	if p.Ready() != nil || time.Now().Before(p.heartbeats.listAfter) {
 		return nil
 	}
 	isOld := snapshot == nil || time.Since(snapshot.ListedAt) > share.ReadInterval
-	if !isOld && len(p.dueHeartbeats(ctx, snapshot)) == 0 {
+	if !isOld && len(p.reviewHeartbeats(ctx, snapshot)) == 0 {
 		return nil
 	}
 
+	// The last listing only shows whether there may be work. What is written follows from a new one.
 	limited, cancel := withHalfTime(ctx)
 	defer cancel()
 	snapshot, err := p.zones.List(limited, sameZones)
@@ -66,37 +67,39 @@ func (p *Provider) updateHeartbeats(ctx context.Context) error {
 	}
 	if snapshot != nil {
 		viewOf := func(u *sharedUpdate) *zones.View { return u.View }
-		zones.InParallel(p.dueHeartbeats(ctx, snapshot), viewOf, func(u *sharedUpdate) { p.writeHeartbeat(ctx, u, snapshot) })
+		zones.InParallel(p.reviewHeartbeats(ctx, snapshot), viewOf, func(u *sharedUpdate) { p.writeHeartbeat(ctx, u, snapshot) })
 	}
 	return err
 }
 
-// dueHeartbeats returns the changes that are due, and reports the zones in which this cluster cannot have a heartbeat.
-func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) (updates []*sharedUpdate) {
-	cluster, err := p.config.Cluster(ctx)
+// reviewHeartbeats reports the zones in which this cluster cannot have a heartbeat, and returns the changes that are due.
+func (p *Provider) reviewHeartbeats(ctx context.Context, snapshot *zones.Snapshot) (updates []*sharedUpdate) {
+	cluster, clusterErr := p.config.Cluster(ctx)
 	own := share.Installation{Owner: p.config.Registry.Owner(), Cluster: cluster, Version: p.config.Version, LastSeen: time.Now()}
-	isDrained := p.config.rails().EmptiesZones() && p.recordsDrained() == nil
+	isDrained := p.config.rails().EmptiesZones() && p.recordsDrained() == nil // the cluster is being removed, and has no records left
+	wantsHeartbeat := p.config.Heartbeat && !isDrained
 	isUnlisted := func(zone hostKey) bool { return listingOf(snapshot, p.views.ByName[zone.view].In(zone.name)) == nil }
-	p.heartbeats.forget(isUnlisted)
+	p.heartbeats.forgetProblems(isUnlisted)
 
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
 		if content.Failed {
 			continue
 		}
-		if err != nil {
-			p.noteHeartbeat(ctx, content.ViewZone, reasonHeartbeatFailed, "the heartbeat is not updated: "+err.Error())
+		if clusterErr != nil {
+			p.noteHeartbeat(ctx, content.ViewZone, reasonHeartbeatFailed, "the heartbeat is not updated: "+clusterErr.Error())
 			continue
 		}
-		changes := p.heartbeats.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, p.config.Heartbeat && !isDrained)
+		changes := p.heartbeats.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, wantsHeartbeat)
 		existing, _ := content.Shared.OwnInstallation()
-		why := p.whyOwnerIDIsInUse(ctx, content)
+		ownerIDProblem := p.whyOwnerIDIsInUse(ctx, content)
 		switch {
 		case len(changes) > 0:
 			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes})
-		case why != "" || time.Since(existing.LastSeen) < share.ShortestInterval:
-			// With a recent heartbeat, an empty why clears the earlier problem.
-			p.noteHeartbeat(ctx, content.ViewZone, reasonOwnerIDInUse, why)
+		case ownerIDProblem != noHeartbeatProblem:
+			p.noteHeartbeat(ctx, content.ViewZone, reasonOwnerIDInUse, ownerIDProblem)
+		case time.Since(existing.LastSeen) < share.ShortestInterval: // a recent heartbeat of this cluster ends any earlier problem
+			p.noteHeartbeat(ctx, content.ViewZone, reasonOwnerIDInUse, noHeartbeatProblem)
 		}
 	}
 	return updates
@@ -111,7 +114,7 @@ func (p *Provider) writeHeartbeat(ctx context.Context, u *sharedUpdate, snapshot
 		}
 		return err
 	})()
-	problem := ""
+	problem := noHeartbeatProblem
 	if err != nil {
 		problem = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters cannot tell that this one runs: %v", u.changes[0].Key(), err)
 	}
@@ -146,19 +149,21 @@ const (
 	reasonOwnerIDInUse    = "OwnerIDInUse"
 )
 
-// noteHeartbeat stores the problem with the heartbeat of a zone, which is "" if there is none, and warns when a problem begins.
+const noHeartbeatProblem = ""
+
+// noteHeartbeat stores or clears the problem with the heartbeat of a zone, and warns when a problem begins.
 func (p *Provider) noteHeartbeat(ctx context.Context, at zones.ViewZone, reason, problem string) {
 	key := hostKey{at.View.Name, at.Zone}
 	message := fmt.Sprintf("view %s, zone %s: %s", at.View.Name, at.Zone, problem)
 	p.heartbeats.mu.Lock()
 	_, hadProblem := p.heartbeats.problems[key]
 	p.heartbeats.problems[key] = message
-	if problem == "" {
+	if problem == noHeartbeatProblem {
 		delete(p.heartbeats.problems, key)
 	}
 	p.heartbeats.mu.Unlock()
 
-	if hadProblem || problem == "" {
+	if hadProblem || problem == noHeartbeatProblem {
 		return
 	}
 	p.log.WarnContext(ctx, problem, "view", at.View.Name, "zone", at.Zone)
@@ -177,8 +182,8 @@ func (h *heartbeats) announcer(at zones.ViewZone) *share.Announcer {
 	return h.announcers[key]
 }
 
-// forget discards the problems of some zones.
-func (h *heartbeats) forget(selects func(zone hostKey) bool) {
+// forgetProblems discards the problems of some zones.
+func (h *heartbeats) forgetProblems(selects func(zone hostKey) bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	maps.DeleteFunc(h.problems, func(zone hostKey, _ string) bool { return selects(zone) })

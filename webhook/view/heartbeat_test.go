@@ -10,6 +10,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// In these tests, request replaces all Ingresses of a cluster, each given as "namespace class host address". expect takes a host, its
+// address in the view public, and its address in the view internal. Only the clusters that are passed to runSpokes work during that time.
+
 const heartbeatOn, heartbeatOff = true, false
 
 func setHeartbeat(on bool, spokes ...*spoke) {
@@ -48,7 +51,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 		}
 
 		setHeartbeat(heartbeatOff, second)
-		runSpokes(time.Hour, second, third)
+		runSpokes(time.Hour, second, third) // the first cluster is down from here on
 		check(t, "owners after an hour", third.owners(), "spoke-1 2 late 1.2.3", "spoke-3 1 unknown")
 		check(t, "silent names after an hour", silent(), "0")
 		time.Sleep(23 * time.Hour)
@@ -61,6 +64,8 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 	})
 }
 
+// A second cluster has the owner ID of the first one. It must neither delete www, which it does not request, nor the public record of wiki,
+// which its rules exclude. The first cluster can still delete its name old.
 func TestACopiedOwnerIDDeletesNothingWhileTheFirstClusterRuns(t *testing.T) {
 	for _, copyHasTheSetting := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -83,6 +88,7 @@ func TestACopiedOwnerIDDeletesNothingWhileTheFirstClusterRuns(t *testing.T) {
 	}
 }
 
+// A new cluster replaces one with the same owner ID. It only deletes names after an hour without a heartbeat of the former one.
 func TestARebuiltClusterUpdatesAtOnceAndDeletesLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startSpokes(t, "spoke-1", "spoke-1")
@@ -111,6 +117,7 @@ func TestAFailingHeartbeatIsReported(t *testing.T) {
 	})
 }
 
+// A drained cluster deletes its heartbeat, too. Another cluster with its owner ID cannot be drained while that heartbeat exists.
 func TestADrainEndsWithTheHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startSpokes(t, "spoke-1", "spoke-1")
@@ -120,11 +127,11 @@ func TestADrainEndsWithTheHeartbeat(t *testing.T) {
 		}
 		setHeartbeat(heartbeatOn, all...)
 		first.request("a public www 10.1.0.1")
-		copied.request()
+		copied.deleteIngresses()
 		if err := copied.rig.Drained(); err == nil || !strings.Contains(err.Error(), "nothing is deleted") {
 			t.Errorf("the copy reports %v, want why it deletes nothing", err)
 		}
-		first.request()
+		first.deleteIngresses()
 		runSpokes(time.Minute, first)
 		err := first.rig.Drained()
 		left := first.list("public")

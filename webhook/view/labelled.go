@@ -14,18 +14,20 @@ type Labelled struct {
 	views         *zones.Views
 	records       *zones.Records
 	replaced      *replaced      // the manually replaced records, or nil
-	names         *labelledNames // the names whose owner may have to be migrated, or nil
+	migrating     *labelledNames // the names whose owner may have to be migrated, or nil
 	withOwnership bool           // All yields the ownership records instead of their labels
 }
 
 func (p *Provider) labelled(s *zones.Snapshot) Labelled {
-	return Labelled{views: &p.views, records: s.Records, replaced: p.ownershipMismatches.currentReplaced(), names: p.externalDNS.toLabel()}
+	return Labelled{
+		views: &p.views, records: s.Records, replaced: p.ownershipMismatches.currentReplaced(), migrating: p.externalDNS.toLabel(),
+	}
 }
 
 // label adds the labels that are not in a record's ownership record.
 func (l Labelled) label(e *endpoint.Endpoint) {
 	l.replaced.label(l.views, e)
-	l.names.label(l.views, e)
+	l.migrating.label(l.views, e)
 }
 
 // WithOwnershipRecords returns the same records as Provider.Records has them: with ownership records instead of their labels.
@@ -57,16 +59,8 @@ func (l Labelled) All() iter.Seq[*endpoint.Endpoint] {
 	if l.records == nil {
 		return slices.Values[[]*endpoint.Endpoint](nil)
 	}
-	var all iter.Seq[*endpoint.Endpoint]
-	if l.replaced != nil {
-		all = slices.Values(l.records.Endpoints())
-	} else if !l.withOwnership {
-		all = l.records.Labelled() // nil if labels cannot replace the ownership records
-	}
-	if all == nil {
-		all = l.records.All()
-	}
-	if l.names == nil && l.replaced == nil {
+	all := l.fromZones()
+	if l.migrating == nil && l.replaced == nil {
 		return all
 	}
 	return func(yield func(*endpoint.Endpoint) bool) {
@@ -77,4 +71,18 @@ func (l Labelled) All() iter.Seq[*endpoint.Endpoint] {
 			}
 		}
 	}
+}
+
+// fromZones yields the records before label is applied to them. Where possible, labels take the place of the ownership records.
+func (l Labelled) fromZones() iter.Seq[*endpoint.Endpoint] {
+	if l.replaced != nil {
+		return slices.Values(l.records.Endpoints()) // includes the ownership records, as Provider.Records does
+	}
+	if l.withOwnership {
+		return l.records.All()
+	}
+	if withLabels := l.records.Labelled(); withLabels != nil {
+		return withLabels
+	}
+	return l.records.All() // external-dns must read the ownership records itself, for example because they are encrypted
 }

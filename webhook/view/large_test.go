@@ -20,12 +20,12 @@ import (
 // memoryMeter is a backend that measures the memory in use when it receives changes.
 type memoryMeter struct {
 	backend.Backend
-	inUse uint64
+	peak uint64
 }
 
-func (w *memoryMeter) Apply(ctx context.Context, zone string, changes []backend.Change) error {
-	w.inUse = max(w.inUse, inUse())
-	return w.Backend.Apply(ctx, zone, changes)
+func (meter *memoryMeter) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	meter.peak = max(meter.peak, inUse())
+	return meter.Backend.Apply(ctx, zone, changes)
 }
 
 func inUse() uint64 {
@@ -35,71 +35,81 @@ func inUse() uint64 {
 	return m.HeapAlloc
 }
 
+const bulkyNames = 10_000
+
+// writeBulkyEndpoints writes a JSON field with bulkyNames A records and their ownership records. Each has a label of 1,600 bytes.
+func writeBulkyEndpoints(to io.Writer, field, address string) {
+	const ownershipText = `"heritage=external-dns,external-dns/owner=me"`
+	resource := strings.Repeat("x", 1600)
+	labels := func(ownedRecord string) string {
+		return fmt.Sprintf(`{"owner":"me","resource":%q,"ownedRecord":%q}`, resource, ownedRecord)
+	}
+	hostName := func(i int) string { return fmt.Sprintf("host%d.example.org", i) }
+
+	fmt.Fprintf(to, `%q:[null`, field) // null is ignored, and lets each endpoint begin with a comma
+	addressLabels := labels("")        // only ownership records have an owned record
+	for i := range bulkyNames {
+		fmt.Fprintf(to, `,{"dnsName":%q,"targets":[%q],"recordType":"A","recordTTL":300,"labels":%s}`, hostName(i), address, addressLabels)
+	}
+	for i := range bulkyNames {
+		fmt.Fprintf(to, `,{"dnsName":%q,"targets":[%q],"recordType":"TXT","labels":%s}`, "a-"+hostName(i), ownershipText, labels(hostName(i)))
+	}
+	fmt.Fprint(to, `]`)
+}
+
+// postStreamedChanges posts the body that write produces, and returns its size. A pipe keeps the body out of the measured memory.
+func postStreamedChanges(t *testing.T, h http.Handler, write func(io.Writer)) (size int64) {
+	t.Helper()
+	from, to := io.Pipe()
+	go func() {
+		buffered := bufio.NewWriterSize(to, 1<<20)
+		write(buffered)
+		_ = to.CloseWithError(buffered.Flush())
+	}()
+	counted := &countingReader{Reader: from}
+	request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/records", counted)
+	request.Header.Set("Content-Type", extdns.MediaType)
+	response := httptest.NewRecorder()
+	h.ServeHTTP(response, request)
+	if response.Code != http.StatusNoContent {
+		t.Fatalf("status %d: %s", response.Code, response.Body)
+	}
+	return counted.n
+}
+
 // All names point to the hub, whose address changes. external-dns sends each record twice, with labels that need most of the memory. The
 // webhook keeps only a small part of that while the backend works.
 func TestMemoryOfALargeApply(t *testing.T) {
-	const names, maxBytes = 10_000, 1500 // the limit is per name; the request has 7000 bytes per name
-	var w *memoryMeter
+	const names, maxBytes = bulkyNames, 1500 // the limit is per name; the request has 7000 bytes per name
+	var meter *memoryMeter
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend {
-		w = &memoryMeter{Backend: b}
-		return w
+		meter = &memoryMeter{Backend: b}
+		return meter
 	}
 	r := start(t, s)
 	h := extdns.Handler(r, extdns.Options{Budget: time.Hour}, slog.New(slog.DiscardHandler))
-	labels := `"labels":{"owner":"me","resource":"` + strings.Repeat("x", 1600) + `","ownedRecord":"`
-	list := func(to io.Writer, name, address string) {
-		fmt.Fprintf(to, `%q:[null`, name) // null is ignored, and lets each endpoint begin with a comma
-		for i := range names {
-			fmt.Fprintf(to, `,{"dnsName":"host%d.example.org","targets":[%q],"recordType":"A","recordTTL":300,%s"}}`, i, address, labels)
-		}
-		for i := range names {
-			fmt.Fprintf(to,
-				`,{"dnsName":"a-host%d.example.org","targets":["\"heritage=external-dns,external-dns/owner=me\""],`+
-					`"recordType":"TXT",%shost%d.example.org"}}`,
-				i, labels, i)
-		}
-		fmt.Fprint(to, `]`)
-	}
-	apply := func(write func(io.Writer)) (size int64) {
-		t.Helper()
-		from, to := io.Pipe()
-		go func() {
-			buffered := bufio.NewWriterSize(to, 1<<20)
-			write(buffered)
-			_ = to.CloseWithError(buffered.Flush())
-		}()
-		counted := &countingReader{Reader: from}
-		request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/records", counted)
-		request.Header.Set("Content-Type", extdns.MediaType)
-		response := httptest.NewRecorder()
-		h.ServeHTTP(response, request)
-		if response.Code != http.StatusNoContent {
-			t.Fatalf("status %d: %s", response.Code, response.Body)
-		}
-		return counted.n
-	}
 
-	apply(func(to io.Writer) {
+	postStreamedChanges(t, h, func(to io.Writer) {
 		fmt.Fprint(to, "{")
-		list(to, "create", "203.0.113.10")
+		writeBulkyEndpoints(to, "create", "203.0.113.10")
 		fmt.Fprint(to, "}")
 	})
 	r.records(t)
 	before := inUse()
-	w.inUse = 0
-	size := apply(func(to io.Writer) {
+	meter.peak = 0
+	size := postStreamedChanges(t, h, func(to io.Writer) {
 		fmt.Fprint(to, "{")
-		list(to, "updateOld", "203.0.113.10")
+		writeBulkyEndpoints(to, "updateOld", "203.0.113.10")
 		fmt.Fprint(to, ",")
-		list(to, "updateNew", "203.0.113.20")
+		writeBulkyEndpoints(to, "updateNew", "203.0.113.20")
 		fmt.Fprint(to, "}")
 	})
 	const defaultMaxBody = 64 << 20
 	if size <= defaultMaxBody {
 		t.Errorf("the request has %d bytes only", size)
 	}
-	if got := (w.inUse - before) / names; w.inUse < before || got > maxBytes {
+	if got := (meter.peak - before) / names; meter.peak < before || got > maxBytes {
 		t.Errorf("%d bytes are in use for each name, want at most %d", got, maxBytes)
 	}
 

@@ -54,17 +54,17 @@ func (p *Provider) Names(q Query) Listing {
 	names, now := p.survey.Get(p.allNames)
 	k := p.knowledge()
 	states := States()
-	counts, total := make([]int, len(states)), make([]int, len(states))
-	named := k.hostsOf(q.Namespace)
+	matching, total := make([]int, len(states)), make([]int, len(states)) // numbers of names, by their index in states
+	namespaceHosts := k.hostsOf(q.Namespace)
 	chosen := page{views: k.views.All, after: q.After, limit: cmp.Or(q.Limit, DefaultLimit)}
 	for _, part := range names {
 		for i := range part {
 			n := &part[i]
 			total[n.state]++
-			if !k.matches(n, &q, named) {
+			if !k.matches(n, &q, namespaceHosts) {
 				continue
 			}
-			counts[n.state]++
+			matching[n.state]++
 			if q.State == "" || q.State == states[n.state] {
 				chosen.add(n)
 			}
@@ -74,15 +74,7 @@ func (p *Provider) Names(q Query) Listing {
 
 	out := Listing{
 		At: now, Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
-		States: map[State]int{}, All: map[State]int{}, Names: make([]Name, len(chosen.names)),
-	}
-	for i, n := range total {
-		if n > 0 {
-			out.All[states[i]] = n
-		}
-		if counts[i] > 0 {
-			out.States[states[i]] = counts[i]
-		}
+		States: countsByState(matching), All: countsByState(total), Names: make([]Name, len(chosen.names)),
 	}
 	for i, n := range chosen.names {
 		out.Names[i] = k.name(n.View, n.Zone, n.host)
@@ -91,6 +83,17 @@ func (p *Provider) Names(q Query) Listing {
 		out.Next = chosen.last
 	}
 	return out
+}
+
+// countsByState converts numbers in the order of States to a map without zeros.
+func countsByState(counts []int) map[State]int {
+	byState := map[State]int{}
+	for i, state := range States() {
+		if counts[i] > 0 {
+			byState[state] = counts[i]
+		}
+	}
+	return byState
 }
 
 // page collects the names of a page: the first limit host names that sort behind after. Names can be added in any order.
@@ -146,8 +149,8 @@ func (p *page) cut() {
 	p.lenAfterCut = len(p.names)
 }
 
-// matches reports whether a name matches all fields of the query but State. named are the hosts that objects in Query.Namespace request.
-func (k *knowledge) matches(n *listed, q *Query, named map[string]bool) bool {
+// matches reports whether a name matches all fields of the query but State. namespaceHosts is the result of hostsOf.
+func (k *knowledge) matches(n *listed, q *Query, namespaceHosts map[string]bool) bool {
 	switch {
 	case !q.selectsZone(*n.ViewZone):
 		return false
@@ -155,15 +158,19 @@ func (k *knowledge) matches(n *listed, q *Query, named map[string]bool) bool {
 		return false
 	case q.Owner != "" && !k.hasOwner(n, q.Owner):
 		return false
-	case q.Namespace == "" || named[n.host]:
+	case q.Namespace == "" || namespaceHosts[n.host]:
 		return true
-	case k.facts != nil && States()[n.state] != Leaving:
-		return false
 	}
-	// The object may be deleted, or the webhook does not watch it.
+	// If the object is unwatched or deleted, only the ownership record shows its namespace.
+	mayLackObject := k.facts == nil || States()[n.state] == Leaving
+	return mayLackObject && k.wasPublishedFor(n, q.Namespace)
+}
+
+// wasPublishedFor reports whether an ownership record of a name refers to an object in a namespace.
+func (k *knowledge) wasPublishedFor(n *listed, namespace string) bool {
 	return slices.ContainsFunc(k.existingRecords(n.View, n.host), func(e *endpoint.Endpoint) bool {
 		labels := k.snapshot.LabelsOf(n.View.Name, n.host, e.RecordType)
-		return ownership.Namespace(labels[endpoint.ResourceLabelKey]) == q.Namespace
+		return ownership.Namespace(labels[endpoint.ResourceLabelKey]) == namespace
 	})
 }
 

@@ -59,6 +59,25 @@ func isListedTooLate(n, previous view.Name) bool {
 	return n.Host < previous.Host
 }
 
+type hostInView struct{ view, host string }
+
+func checkListedOnceInOrder(rt *rapid.T, all []view.Name, want map[hostInView]bool) {
+	seen := map[hostInView]bool{}
+	for i, n := range all {
+		key := hostInView{n.View, n.Host}
+		if !want[key] || seen[key] {
+			rt.Fatalf("%v is unexpected, or listed twice", key)
+		}
+		seen[key] = true
+		if i > 0 && isListedTooLate(n, all[i-1]) {
+			rt.Fatalf("%v is listed after %s", key, all[i-1].Host)
+		}
+	}
+	if len(all) != len(want) {
+		rt.Fatalf("%d names, want %d", len(all), len(want))
+	}
+}
+
 // With any filter and page size, every name is on exactly one page.
 func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -76,15 +95,9 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 			change: func(c *view.Config) { c.Claims = complete{x} },
 		})
 		x.Watch("ingress", kindIsRead, "")
-		type name struct{ view, host string }
-		want := map[name]bool{}
-		add := func(views []string, host string) {
-			for _, v := range views {
-				want[name{v, host}] = true
-			}
-		}
+		want := map[hostInView]bool{}
 
-		both := []string{"public", "internal"}
+		// Ingresses, some of which external-dns does not report. Their hosts are listed in both views, unless they are in no zone.
 		var requested eps
 		for i := range rapid.IntRange(0, 40).Draw(rt, "objects") {
 			label := draw("host", "w", "www", "*.apps", "x.apps", "a.sub", "b.sub", "h"+fmt.Sprint(i))
@@ -95,12 +108,14 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 				requested = append(requested, a(host, "10.0.0.1").WithLabel(endpoint.ResourceLabelKey, ref.String()))
 			}
 			if !strings.HasSuffix(host, ".net") {
-				add(both, host)
+				want[hostInView{"public", host}] = true
+				want[hostInView{"internal", host}] = true
 			}
 		}
 
 		r.records(t)
 		changes := plan.Changes{Create: r.adjust(t, requested...)}
+		// Records without an object, only in the view internal. A name with both A and AAAA must still be listed once.
 		for i := range rapid.IntRange(0, 20).Draw(rt, "records of others") {
 			e := record(draw("type", "A", "AAAA"), fmt.Sprintf("s%d.example.org", i%10), "192.0.2.1")
 			if e.RecordType == "AAAA" {
@@ -109,7 +124,7 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 			e.SetIdentifier = "internal"
 			if !slices.ContainsFunc(changes.Create, func(o *endpoint.Endpoint) bool { return o.Key() == e.Key() }) {
 				changes.Create = append(changes.Create, e)
-				add([]string{"internal"}, e.DNSName)
+				want[hostInView{"internal", e.DNSName}] = true
 			}
 		}
 
@@ -117,20 +132,7 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 		r.records(t)
 
 		all := r.pages(rt, view.Query{Limit: rapid.IntRange(1, 12).Draw(rt, "limit")})
-		seen := map[name]bool{}
-		for i, n := range all {
-			key := name{n.View, n.Host}
-			if !want[key] || seen[key] {
-				rt.Fatalf("%v is unexpected, or listed twice", key)
-			}
-			seen[key] = true
-			if i > 0 && isListedTooLate(n, all[i-1]) {
-				rt.Fatalf("%v is listed after %s", key, all[i-1].Host)
-			}
-		}
-		if len(all) != len(want) {
-			rt.Fatalf("%d names, want %d", len(all), len(want))
-		}
+		checkListedOnceInOrder(rt, all, want)
 
 		q := view.Query{
 			Text:      draw("text", "", "s", ".sub"),

@@ -287,7 +287,8 @@ func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 func TestDeletionLimitForEachOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, _ := withDefaultDelays(t, nil)
-		both := func(a, b []object) {
+		// The webhook watches all objects, but each external-dns only reports its own, which are in dns.objects.
+		synchronizeBoth := func(a, b []object) {
 			dns.setObjects(slices.Concat(a, b))
 			all := dns.objects
 			dns.config.TXTOwnerID = "other"
@@ -301,10 +302,10 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 
 		a, b := ingressesIn("a", 100), ingressesIn("z", 5)
 		for range 4 {
-			both(a, b)
+			synchronizeBoth(a, b)
 		}
 		for range 120 {
-			both(a[25:], b[:4])
+			synchronizeBoth(a[25:], b[:4])
 			time.Sleep(time.Second)
 		}
 		if n := dns.count(t, "example.org"); n != 79 { // 75 of one owner, and 4 of the other
@@ -394,15 +395,7 @@ func readAndAdjust(ctx context.Context, r registry.Registry, found eps) error {
 // finds the host for the other view.
 func TestDeletionIsDelayedInEachView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		without := func(class string) []policy.Rule {
-			return []policy.Rule{{Match: policy.Match{IngressClasses: []string{class}}, Action: policy.Drop}}
-		}
-		dns, _ := withDefaultDelays(t, func(s *setup) {
-			s.views = []policy.View{
-				{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
-				{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
-			}
-		})
+		dns, _ := withDefaultDelays(t, inViews)
 		public := ingressFor("public", "www.example.org")
 		inside := ingressFor("internal", "www.example.org")
 		inside.claim.Name = "inside"
@@ -737,7 +730,7 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 				dns.index.Watch("ingress", kindIsUnread, reason)
 				public := (&instance{namespace: "public"}).ingress("www", "www.example.org", "10.0.0.1")
 				inside := (&instance{namespace: "internal"}).ingress("www", "www.example.org", "10.0.0.1")
-				dns.objects = []object{public}
+				dns.objects = []object{public} // unlike setObjects, this shows the object only to external-dns
 				dns.settle(t)
 				dns.objects = []object{inside}
 				dns.synchronize(t)

@@ -46,25 +46,29 @@ func (dns *externalDNS) checkDeletionOfAll(t *testing.T) {
 	}
 }
 
+// external-dns restarts with --txt-owner-id=later and --migrate-from-txt-owner=me. It must take over all records, whether or not the
+// webhook is configured with the new ID, and whether it receives labels or reads the ownership records.
 func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 	for _, configured := range []bool{true, false} {
 		for _, path := range []string{"/labels", "/records", "/records with encryption"} {
 			t.Run(fmt.Sprintf("txtOwnerID is changed too: %t, path %s", configured, path), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					names := 110 // more than are reported with a label
-					if strings.HasSuffix(path, "encryption") {
+					isEncrypted := strings.HasSuffix(path, "encryption")
+					names := 110 // the webhook marks only 100 names for migration, and the others must follow
+					if isEncrypted {
 						names = 5
 					}
 					unlimited := func(c *view.Config) { c.MinDeletes = 2 * names }
 					dns, _ := withDefaultDelays(t, nil)
 					dns.readsOwnership = path != "/labels"
-					if strings.HasSuffix(path, "encryption") {
+					if isEncrypted {
 						dns.config.TXTEncryptEnabled = true
 						dns.config.TXTEncryptAESKey = strings.Repeat("k", 32)
 					}
 					dns.restartWebhook(t, unlimited)
 					dns.setObjects(ingressesIn("a", names))
 					dns.settle(t)
+
 					dns.config.TXTOwnerID, dns.config.TXTOwnerOld = "later", "me"
 					if configured {
 						dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "later", TXTPrefix: dns.config.TXTPrefix})
@@ -74,14 +78,16 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 						t.Fatal(err)
 					}
 					dns.synchronizeFor(t, 4*time.Second, time.Second)
-					if !dns.config.TXTEncryptEnabled { // with encryption, the labels always differ
+					if !isEncrypted { // with encryption, the labels always differ, so external-dns never settles during a migration
 						dns.settle(t)
 					}
 					got := dns.owners(t)
 					allAreMigrated := got["later"] == names && len(got) == 1
-					if !dns.config.TXTEncryptEnabled && !allAreMigrated {
+					if !isEncrypted && !allAreMigrated { // encrypted owners cannot be counted
 						t.Errorf("owners are %v", got)
 					}
+
+					// Without the flag, external-dns can only delete the records that it has migrated.
 					dns.config.TXTOwnerOld = ""
 					dns.checkDeletionOfAll(t)
 				})
@@ -124,6 +130,8 @@ func TestDoubtfulOwnerIDsAreReported(t *testing.T) {
 	})
 }
 
+// Records are created, updated and deleted even if the flags of external-dns (dns.config) differ from what the webhook assumes (c).
+// Both begin with the prefix _owner-%{record_type}. and the owner ID me.
 func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
 	for name, change := range map[string]func(dns *externalDNS, c *ownership.Config){
 		"prefix instead of none": func(_ *externalDNS, c *ownership.Config) { c.TXTPrefix = "" },
@@ -156,9 +164,9 @@ func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dns, _ := withDefaultDelays(t, nil)
 					dns.readsOwnership = readsOwnership
-					own := ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: dns.config.TXTPrefix}
-					change(dns, &own)
-					dns.webhookRegistry = ownership.New(own)
+					assumed := ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: dns.config.TXTPrefix}
+					change(dns, &assumed)
+					dns.webhookRegistry = ownership.New(assumed)
 					dns.restartWebhook(t, func(c *view.Config) { c.MinDeletes = 100 })
 					in := instance{namespace: "a"}
 					dns.setObjects(append(ingressesIn("a", 5), in.ingress("star", "*.example.org", "10.0.0.1")))

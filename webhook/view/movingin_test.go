@@ -35,10 +35,11 @@ func TestNamesOutsideTheDomainFilterAreNotTouched(t *testing.T) {
 		}
 		dns.restartWebhook(t, nil)
 		dns.wantRecord(t, "it has our owner ID", "other.example.org", "A", "10.0.0.9")
-		dns.wantRecord(t, "it is requested", "www.example.org", "A")
+		dns.wantNoRecord(t, "it is requested, but outside the filter", "www.example.org", "A")
 	})
 }
 
+// The apex only has an ownership record in the old format without a record type. Its address is changed, deleted, and created again.
 func TestTheZonesOwnNameFollowsWithAnOldOwnershipRecord(t *testing.T) {
 	for _, prefix := range []string{"", "k8s."} {
 		synctest.Test(t, func(t *testing.T) {
@@ -65,6 +66,7 @@ func shopAt(team, target string) object {
 	return o
 }
 
+// A name can only have one CNAME. It stays with the object that had it first, even if its target changes and that of a rival sorts first.
 func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shop = "shop.example.org"

@@ -15,9 +15,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// requestedIn returns a function that returns all requested records: the endpoints in the slice in, and the records that were accepted or
-// refused in earlier parts of the request. The set is computed at the function's first call.
-func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) func() map[deletion.Key]bool {
+// requestedRecords returns the set of the records that external-dns requests. Its keys have no set identifiers. It is a function so that
+// the set is only built if a check needs it.
+type requestedRecords func() map[deletion.Key]bool
+
+func (requested requestedRecords) has(v *zones.View, name, typ string) bool {
+	return requested()[deletion.Key{View: v.Name, Name: name, Type: typ}]
+}
+
+// requestedIn returns all requested records: the endpoints in the slice in, and the records that were accepted or refused in earlier parts
+// of the request.
+func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) requestedRecords {
 	return sync.OnceValue(func() map[deletion.Key]bool {
 		records := make(map[deletion.Key]bool, len(in)+len(accepted))
 		for _, key := range accepted {
@@ -45,13 +53,10 @@ var errReserved = errors.New("names that begin with _shared., _shared-any. or _c
 // which may belong to another object.
 var errBesideAlias = errors.New("the existing record is an alias, which cannot have other records at its name")
 
-// nameConflict returns an error if r has a name that is needed for an ownership record, or for a TXT record of shared names. The owner of r
-// could otherwise prevent that another object's name is published.
-//
-// If ownership records have names that hosts can have, too, such as a-www.example.org, only CNAME and TXT records are conflicts, and only
-// if the host (www.example.org) has a record. Existing records are still updated.
-func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool) error {
-	for name := range ownership.Records(r.Name) {
+// nameConflict returns an error if the requested record r has a reserved name or set identifier, or cannot be published because of the
+// other records at its name.
+func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
+	for name := range ownership.Records(r.Name) { // r's own name, and the names for which r could be an ownership record
 		if backend.Reserved(name) {
 			return errReserved
 		}
@@ -62,90 +67,128 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 	if isNewBesideCNAME(v, r, snapshot, requested) {
 		return errBesideAlias
 	}
-	if err := p.blockedReplacement(v, r, snapshot, requested); err != nil {
+	if err := p.checkTypeChange(v, r, snapshot, requested); err != nil {
 		return err
 	}
+	return p.checkOwnershipName(v, r, snapshot, requested)
+}
 
+// checkOwnershipName returns an error if r has the name that the ownership record of another record needs. The owner of r could otherwise
+// prevent that the other record is published.
+//
+// A name such as _owner-a.www.example.org is always reserved. A name such as a-www.example.org can be that of a host, too, so it is only
+// refused for a new CNAME or TXT record, and only if the A record of www.example.org exists or is requested.
+func (p *Provider) checkOwnershipName(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
 	isAlwaysReserved := p.config.Registry.HasUnderscoreNames()
-	mayConflict := isAlwaysReserved || r.Type == endpoint.RecordTypeCNAME || r.Type == endpoint.RecordTypeTXT
-	if !mayConflict {
+	collidesWithTXT := r.Type == endpoint.RecordTypeCNAME || r.Type == endpoint.RecordTypeTXT
+	if !isAlwaysReserved && !collidesWithTXT {
 		return nil
 	}
-	for name, typ := range p.config.Registry.NotedAt(r.Name) {
-		displacesOwnership := func() bool {
-			if snapshot.Has(v, r.Name, r.Type) {
-				return false
-			}
-			return snapshot.Has(v, name, typ) || requested()[deletion.Key{View: v.Name, Name: name, Type: typ}]
+	isReservedFor := func(ownedName, ownedType string) bool {
+		if isAlwaysReserved {
+			return true
 		}
-		if isAlwaysReserved || displacesOwnership() {
-			return fmt.Errorf("the name is reserved for the ownership record of %s %s; choose another name", name, typ)
+		if snapshot.Has(v, r.Name, r.Type) {
+			return false // an existing record is still updated
+		}
+		return snapshot.Has(v, ownedName, ownedType) || requested.has(v, ownedName, ownedType)
+	}
+	for ownedName, ownedType := range p.config.Registry.NotedAt(r.Name) { // the records whose ownership record would have r's name
+		if isReservedFor(ownedName, ownedType) {
+			return fmt.Errorf("the name is reserved for the ownership record of %s %s; choose another name", ownedName, ownedType)
 		}
 	}
 	return nil
 }
 
-// isNewBesideCNAME reports whether r is a new record that neither replaces the requested CNAME at its name, nor can exist beside it.
-func isNewBesideCNAME(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool) bool {
-	if zones.IsAddressOrCNAME(r.Type) || snapshot.Has(v, r.Name, r.Type) {
+// isNewBesideCNAME reports whether r is a new record, such as an MX, at the name of a CNAME that exists and is still requested.
+func isNewBesideCNAME(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) bool {
+	wouldReplaceCNAME := zones.IsAddressOrCNAME(r.Type)
+	if wouldReplaceCNAME || snapshot.Has(v, r.Name, r.Type) {
 		return false
 	}
-	cname := deletion.Key{View: v.Name, Name: r.Name, Type: endpoint.RecordTypeCNAME}
-	return snapshot.Has(v, cname.Name, cname.Type) && requested()[cname] && !isFlattened(v, r.Name, snapshot)
+	cnameStays := snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) && requested.has(v, r.Name, endpoint.RecordTypeCNAME)
+	return cnameStays && !isFlattened(v, r.Name, snapshot)
 }
 
-// blockedReplacement returns an error if r would replace an address or CNAME of another type, and external-dns would delete the old record
-// without creating r. It creates no CNAME beside other records, and nothing beside or in place of an address that it does not own.
-func (p *Provider) blockedReplacement(
-	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
-) error {
+// checkTypeChange returns an error if a name changes between A, AAAA and CNAME, and external-dns would delete the old record without
+// creating the new record r. It creates no CNAME beside other records, and nothing beside or in place of an address that it does not own.
+func (p *Provider) checkTypeChange(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
 	if !zones.IsAddressOrCNAME(r.Type) || !snapshot.MayHaveOtherAddressType(r.Name, r.Type) {
 		return nil
 	}
-	exists := snapshot.Has(v, r.Name, r.Type)
-	if exists && !p.isForeignBesideOtherFamily(v, r.Key, snapshot) {
+	// If r's type exists, r is usually just an update. The exception is a change from our A to an AAAA of another program, or vice versa.
+	typeExists := snapshot.Has(v, r.Name, r.Type)
+	if typeExists && !p.isForeignBesideOtherFamily(v, r.Key, snapshot) {
+		return nil
+	}
+	if !p.replacesOwnedAddress(v, r, typeExists, snapshot, requested) {
 		return nil
 	}
 
-	replaced, foreign := p.displacedBy(v, r, exists, snapshot, requested)
-	if replaced == nil {
-		return nil
-	}
-	if foreign != nil && foreign.Type == r.Type {
-		return errors.New("the name has a record of this type that external-dns does not own, so it cannot create this one")
-	}
-	if foreign != nil {
+	if foreign := p.foreignObstacle(v, r, snapshot); foreign != nil {
+		if foreign.Type == r.Type {
+			return errors.New("the name has a record of this type that external-dns does not own, so it cannot create this one")
+		}
 		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it", foreign.Type)
 	}
+	if r.Type == endpoint.RecordTypeCNAME {
+		return checkCNAMEIsAlone(v, r.Name, requested)
+	}
+	return nil
+}
+
+// checkCNAMEIsAlone returns an error if an object requests a record such as MX or TXT at the name of a CNAME.
+func checkCNAMEIsAlone(v *zones.View, name string, requested requestedRecords) error {
 	for _, typ := range v.Backend.Limits().Types {
-		if r.Type == endpoint.RecordTypeCNAME && !zones.IsAddressOrCNAME(typ) &&
-			requested()[deletion.Key{View: v.Name, Name: r.Name, Type: typ}] {
+		if !zones.IsAddressOrCNAME(typ) && requested.has(v, name, typ) {
 			return fmt.Errorf("a CNAME cannot have other records at its name (RFC 1034 §3.6.2), and an object requests one of type %s", typ)
 		}
 	}
 	return nil
 }
 
-// displacedBy returns the existing address or CNAME that r would replace, and a record without an owner that prevents the creation of r.
-// Each can be nil. exists reports whether the name has a record with the type of r.
-func (p *Provider) displacedBy(
-	v *zones.View, r *backend.RRset, exists bool, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
-) (replaced, foreign *backend.RRset) {
+// replacesOwnedAddress reports whether r would replace an address or CNAME that has an owner. typeExists reports whether the name already
+// has a record with the type of r.
+func (p *Provider) replacesOwnedAddress(
+	v *zones.View, r *backend.RRset, typeExists bool, snapshot *zones.Snapshot, requested requestedRecords,
+) bool {
 	for _, existing := range snapshot.RRsets(v, r.Name) {
-		isAddress := zones.IsAddressOrCNAME(existing.Type)
-		switch {
-		case existing.SetID != r.SetID || zones.OwnerOf(existing) != "":
+		if !isPlannedWith(existing, r.Key) || p.lacksOwnershipRecord(v, existing.Key, snapshot) {
 			continue
-		case p.config.Registry.Written() && snapshot.OwnershipRecord(v, existing.Key) == nil:
-			if isAddress || mustBeAlone(v, r, snapshot) {
-				foreign = existing
-			}
-		case exists && requested()[deletion.Key{View: v.Name, Name: r.Name, Type: existing.Type}]: // existing stays; r is just not updated
-		case isAddress:
-			replaced = existing
+		}
+		if typeExists && requested.has(v, r.Name, existing.Type) {
+			continue // existing is still requested and stays; external-dns merely fails to update r
+		}
+		if zones.IsAddressOrCNAME(existing.Type) {
+			return true
 		}
 	}
-	return replaced, foreign
+	return false
+}
+
+// foreignObstacle returns a record without an owner that keeps external-dns from creating r, or nil.
+func (p *Provider) foreignObstacle(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) (obstacle *backend.RRset) {
+	for _, existing := range snapshot.RRsets(v, r.Name) {
+		if !isPlannedWith(existing, r.Key) || !p.lacksOwnershipRecord(v, existing.Key, snapshot) {
+			continue
+		}
+		if zones.IsAddressOrCNAME(existing.Type) || mustBeAlone(v, r, snapshot) {
+			obstacle = existing
+		}
+	}
+	return obstacle
+}
+
+// isPlannedWith reports whether external-dns plans an existing record together with a requested one of the same name: it has the same set
+// identifier, and is no ownership record.
+func isPlannedWith(existing *backend.RRset, requested backend.Key) bool {
+	return existing.SetID == requested.SetID && zones.OwnerOf(existing) == ""
+}
+
+// lacksOwnershipRecord reports whether external-dns writes ownership records, and a record has none.
+func (p *Provider) lacksOwnershipRecord(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
+	return p.config.Registry.Written() && snapshot.OwnershipRecord(v, k) == nil
 }
 
 // mustBeAlone reports whether r is a CNAME that allows no other record at its name.
@@ -155,8 +198,8 @@ func mustBeAlone(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) bool
 
 // isForeignBesideOtherFamily reports whether external-dns does not own an existing A or AAAA record, and its name has the other type, too.
 func (p *Provider) isForeignBesideOtherFamily(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
-	both := snapshot.Has(v, k.Name, endpoint.RecordTypeAAAA) && snapshot.Has(v, k.Name, endpoint.RecordTypeA)
-	if !both || !p.config.Registry.Written() || snapshot.OwnershipRecord(v, k) != nil {
+	hasBothFamilies := snapshot.Has(v, k.Name, endpoint.RecordTypeAAAA) && snapshot.Has(v, k.Name, endpoint.RecordTypeA)
+	if !hasBothFamilies || !p.lacksOwnershipRecord(v, k, snapshot) {
 		return false
 	}
 	for content, existing := range snapshot.RRsets(v, k.Name) {

@@ -261,7 +261,7 @@ func TestACNAMEIsRefusedBesideAddressesWithoutTheirSetIdentifier(t *testing.T) {
 		dns.settle(t)
 	}
 	dns.wantRecord(t, "preferred", www, "A", "192.0.2.1")
-	dns.wantRecord(t, "replaced", www, "CNAME")
+	dns.wantNoRecord(t, "replaced", www, "CNAME")
 	if got := dns.rig.Explain(www)[0]; got.State != view.Refused || !strings.Contains(got.Why, "a CNAME cannot have addresses") {
 		t.Errorf("the name is %s: %s", got.State, got.Why)
 	}

@@ -267,14 +267,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
 	n.DeletionBlocked = n.State == Failed && k.verdicts[k.decisionLog.hostHash(v.Name, host)].Action == deletion.Block
 	if d, decided := k.decision(v, host); decided {
-		n.Since = time.Unix(d.since, 0).UTC()
-		n.Decision = d.outcome
-		if d.rule >= 0 { // negative values stand for decisions that no rule has made
-			n.Rule = d.rule + 1
-		}
-		n.Doubts = d.doubts
-		n.Denied = d.denied
-		n.Dropped = d.dropped
+		n.setDecision(d)
 	}
 	for _, c := range claims {
 		n.Claims = append(n.Claims, c.Ref)
@@ -292,18 +285,35 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 		n.addSharedParts(k.snapshot.SharedAt(v, host))
 	}
 
-	if n.State == Published && n.Owner != "" && len(n.Parts) == 0 && k.config.Registry.Doubts(n.Owner) {
-		if n.Why != "" {
-			n.Why += "; "
-		}
-		n.Why += "only the external-dns with the owner ID " + n.Owner + " updates it. " +
-			"If that no longer runs, use `spokedns takeover --from-owner=" + shell.Quote(n.Owner) + "`"
+	isShared := len(n.Parts) > 0
+	hasOtherOwner := n.Owner != "" && k.config.Registry.Doubts(n.Owner)
+	if n.State == Published && hasOtherOwner && !isShared {
+		n.addTakeoverAdvice()
 	}
 	if why := k.result.Load().contested[hostKey{v.Name, host}]; why != "" {
 		n.Doubts = append(slices.Clip(n.Doubts), why)
 	}
 	slices.SortFunc(n.Records, Record.Compare)
 	return n
+}
+
+func (n *Name) setDecision(d decision) {
+	n.Since = time.Unix(d.since, 0).UTC()
+	n.Decision = d.outcome
+	if d.rule >= 0 { // negative values stand for decisions that no rule has made
+		n.Rule = d.rule + 1
+	}
+	n.Doubts = d.doubts
+	n.Denied = d.denied
+	n.Dropped = d.dropped
+}
+
+func (n *Name) addTakeoverAdvice() {
+	if n.Why != "" {
+		n.Why += "; "
+	}
+	n.Why += "only the external-dns with the owner ID " + n.Owner + " updates it. " +
+		"If that no longer runs, use `spokedns takeover --from-owner=" + shell.Quote(n.Owner) + "`"
 }
 
 // decision returns the last decision about a name. If two external-dns instances share the webhook, the other one may have requested the
@@ -350,6 +360,7 @@ func (k *knowledge) claims(host string) []*claim.Claim {
 // state returns the state of a name, and why. exists reports whether it has records.
 func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State, why string) {
 	s, why = k.stateByLastSynchronization(at, host, exists)
+	// A name does not wait for its publication if the next synchronization is going to exclude it.
 	if s == Waiting && k.isExcluded(at.View, host) {
 		if !k.hasOwnRecord(at.View, host) {
 			return Dropped, ""
@@ -368,16 +379,15 @@ func (k *knowledge) stateByLastSynchronization(at zones.ViewZone, host string, e
 	if s != Waiting && s != Unasked && s != Published {
 		return s, why
 	}
-	since, trouble := k.zones.Trouble(at)
-	problem := "zone " + at.Zone + " is " + since + ": " + trouble
-	switch {
-	case since == "":
+	outage, cause := k.zones.Trouble(at) // outage is a text such as "unreachable since …"
+	if outage == "" {
 		return s, why
-	case s == Published:
-		return s, "these are the last known records, and changes are paused: " + problem
-	default:
-		return Waiting, problem
 	}
+	problem := "zone " + at.Zone + " is " + outage + ": " + cause
+	if s == Published {
+		return s, "these are the last known records, and changes are paused: " + problem
+	}
+	return Waiting, problem
 }
 
 // stateByRules is like state, but ignores unreachable DNS servers.
@@ -391,12 +401,12 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 	changed := k.hasChangedObjects(host)
 	key := k.decisionLog.hostHash(v.Name, host)
 	verdict, hasVerdict := k.verdicts[key]
-	isPending := hasVerdict && exists && !changed && !k.otherMayRequest(verdict)
-	isKept := isPending && verdict.Action != deletion.Delete
+	isDeletionPending := hasVerdict && exists && !changed && !k.otherMayRequest(verdict)
+	isKeptOnPurpose := isDeletionPending && verdict.Action != deletion.Delete
 	switch {
-	case k.failedChanges[key] != "" && !isKept:
+	case k.failedChanges[key] != "" && !isKeptOnPurpose:
 		return Failed, k.failedChanges[key]
-	case isPending:
+	case isDeletionPending:
 		return stateOf(verdict), verdict.Explanation()
 	case changed:
 		return Waiting, "external-dns has not synchronized since an object that requests the name has changed"
@@ -437,11 +447,18 @@ func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exis
 		return Waiting, "external-dns has not updated its records yet. If it does not, check its --policy: create-only never updates"
 	case exists:
 		return Published, d.detail
+	}
+	return k.stateBeforeCreation(v, host, d)
+}
+
+// stateBeforeCreation returns the state of a name that the decision d publishes, but that has no records.
+func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d decision) (s State, why string) {
+	switch {
 	case within(host, k.filteredZones):
 		return Waiting, restartAdvice(k.filteredZones)
-	case d.action == policy.Keep && d.detail == "" && !k.isPublishable(v, host):
+	case d.action == policy.Keep && d.detail == "" && !k.wasInLastResponse(v, host):
 		return k.stateOfUnrequested(v, host) // the decision is from an earlier synchronization
-	case !k.isPublishable(v, host):
+	case !k.wasInLastResponse(v, host):
 		return Dropped, cmp.Or(d.detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
 	}
 	return Waiting, "external-dns creates the record in its next synchronization. " +
@@ -516,8 +533,8 @@ func (k *knowledge) lacksAddress(object claim.Ref, host string) bool {
 	return c != nil && c.LacksAddress(host)
 }
 
-// isPublishable reports whether the last response to external-dns had a record for the name.
-func (k *knowledge) isPublishable(v *zones.View, host string) bool {
+// wasInLastResponse reports whether the last response to external-dns had a record for the name.
+func (k *knowledge) wasInLastResponse(v *zones.View, host string) bool {
 	return slices.ContainsFunc(v.Backend.Limits().Types, func(typ string) bool {
 		return k.deletions.WasRequested(deletion.Key{View: v.Name, Name: host, Type: typ})
 	})

@@ -11,8 +11,12 @@ import (
 type Notice struct {
 	Object     claim.Ref
 	View, Host string
-	// State is Held, Refused, LeftAlone or Dropped. It is Published if settings of the object are ignored, Unasked if Host is in no zone,
-	// Leaving if the rules exclude a record that is not deleted, and Foreign if another cluster has a name that is published.
+	// State says what the notice is about:
+	//   - Held, Refused, LeftAlone, Dropped: the name is in this state.
+	//   - Published: settings of the object are ignored.
+	//   - Unasked: Host is in no zone.
+	//   - Leaving: the rules exclude a record, but it has not been deleted.
+	//   - Foreign: the name is published, but another cluster has it, too.
 	State State
 	Why   string
 }
@@ -35,8 +39,9 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 			notifyObjects(d, Published, strings.Join(d.Detail.Ignored, "; "))
 		}
 	}
+	const noView = ""
 	for _, o := range outside {
-		notices = appendNotice(notices, o.Object, "", strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
+		notices = appendNotice(notices, o.Object, noView, strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
 	}
 	for i := range dropped {
 		d := &dropped[i]

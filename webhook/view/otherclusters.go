@@ -45,20 +45,25 @@ func (p *Provider) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
 func (o *otherClusters) checkRequested(record exclusive.Record, object string) error {
 	holders := o.holdersFor(record, ownership.Namespace(object))
 	result, rival := exclusive.Decide(record, holders)
-	switch {
-	case result == exclusive.Occupied: // the record stays in the response, which takeover and --migrate-from-txt-owner need
+	if result == exclusive.Occupied {
+		// Another cluster has this very record, so external-dns does not write it anyway. It stays in the response, because takeover and
+		// --migrate-from-txt-owner need it there.
 		o.noteOccupied(holders)
-	case !o.config.Policy.Exclusive():
 		return nil
-	case result == exclusive.Refused:
+	}
+	if !o.config.Policy.Exclusive() {
+		return nil
+	}
+	switch result {
+	case exclusive.Refused:
 		o.noteOccupied(holders)
 		return errOfAnotherCluster(rival)
-	case result == exclusive.Contested:
+	case exclusive.Contested: // both clusters already publish the name
 		o.noteContested(record, object, rival)
+		return nil
 	default:
 		return o.checkKnown(record.Name, holders)
 	}
-	return nil
 }
 
 // refuseNamesOfOthers refuses the changes that would create a name of another cluster. outdated are the zones with an old listing.
@@ -90,7 +95,8 @@ func errOfAnotherCluster(rival exclusive.Holder) error {
 	return fmt.Errorf("the name belongs to another cluster: %s. Choose another name, or remove it from that cluster", rival)
 }
 
-// holdersFor returns the clusters that have the name of a record or its host, except those that names.allow lets a namespace join.
+// holdersFor returns the clusters that have the name of a record or the host that it belongs to, such as www for
+// _acme-challenge.www. It omits other clusters if names.allow lets the namespace publish the record beside theirs.
 func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []exclusive.Holder {
 	holders := o.holdersOf(record.Name)
 	for _, host := range policy.BaseHosts(record.Name) {
@@ -100,7 +106,7 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 		}
 	}
 	return slices.DeleteFunc(holders, func(h exclusive.Holder) bool {
-		if h.IsOwn || h.Record == record {
+		if h.IsOwn || h.Record == record { // no grant lets two clusters own the very same record
 			return false
 		}
 		rules := o.config.Policy.InParts(policy.Facts{NamespaceLabels: o.config.NamespaceLabels})
@@ -141,6 +147,7 @@ func (o *otherClusters) owns(v *zones.View, key backend.Key) bool {
 	return owner != "" && !o.isOwnID(owner)
 }
 
+// noteOccupied remembers the records of the holders and their ownership records, so that refreshOccupied notices when they are deleted.
 func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

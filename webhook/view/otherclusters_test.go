@@ -16,7 +16,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// withTwoSpokes runs a test in simulated time.
+// withTwoSpokes runs a test in simulated time, with two clusters that have exclusive names and write the same zones. The view internal
+// publishes every Ingress with its own address. The view public only publishes the class public, with hubAddress.
+//
+// In these tests, request replaces all Ingresses of a cluster, each given as "namespace class host address". expect takes a host, its
+// address in the view public, and its address in the view internal.
 func withTwoSpokes(t *testing.T, test func(t *testing.T, first, second *spoke)) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startSpokes(t, "spoke-1", "spoke-2")
@@ -24,23 +28,29 @@ func withTwoSpokes(t *testing.T, test func(t *testing.T, first, second *spoke)) 
 	})
 }
 
+// The first cluster has an internal name. The second one cannot publish it until the first one gives it up, even if it cannot decrypt the
+// ownership record, or its webhook has to learn its own owner ID from external-dns.
 func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 	otherKey := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 32)))
-	for name, tt := range map[string]struct{ firstKey, secondKey, configuredID, owner string }{
-		"plain": {configuredID: "spoke-2", owner: "spoke-1"},
+	for name, tt := range map[string]struct {
+		firstKey, secondKey string // encrypt the ownership records of each cluster, if set
+		configuredID        string // the owner ID in the configuration of the second webhook
+		ownerInNotice       string
+	}{
+		"plain": {configuredID: "spoke-2", ownerInNotice: "spoke-1"},
 		"encrypted": {
-			firstKey:     encryptionKey,
-			secondKey:    encryptionKey,
-			configuredID: "spoke-2",
-			owner:        "spoke-1",
+			firstKey:      encryptionKey,
+			secondKey:     encryptionKey,
+			configuredID:  "spoke-2",
+			ownerInNotice: "spoke-1",
 		},
 		"two keys": {
-			firstKey:     encryptionKey,
-			secondKey:    otherKey,
-			configuredID: "spoke-2",
-			owner:        "another encryption key",
+			firstKey:      encryptionKey,
+			secondKey:     otherKey,
+			configuredID:  "spoke-2",
+			ownerInNotice: "another encryption key",
 		},
-		"owner ID not configured": {configuredID: "default", owner: "spoke-1"},
+		"owner ID not configured": {configuredID: "default", ownerInNotice: "spoke-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
@@ -51,9 +61,9 @@ func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 				second.request("dev public payroll 10.2.0.1", "dev public own 10.2.0.1")
 				second.expect("payroll", noAddress, "10.1.0.1")
 				second.expect("own", hubAddress, "10.2.0.1")
-				second.expectNotice(view.Refused, tt.owner)
+				second.expectNotice(view.Refused, tt.ownerInNotice)
 
-				first.request()
+				first.deleteIngresses()
 				runSpokes(time.Minute, second)
 				second.expect("payroll", hubAddress, "10.2.0.1")
 			})
@@ -61,6 +71,7 @@ func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 	}
 }
 
+// The second cluster has published a name of the first one before its names became exclusive. Both keep their records, and warn.
 func TestAContestedNameStaysWithAWarning(t *testing.T) {
 	withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
 		first.request("hr internal payroll 10.1.0.1")
@@ -77,6 +88,7 @@ func TestAContestedNameStaysWithAWarning(t *testing.T) {
 	})
 }
 
+// The existing records have exactly the values that the second cluster requests, but they still belong to the first one.
 func TestANameWithTheSameHubAddressIsNotOwned(t *testing.T) {
 	withTwoSpokes(t, func(t *testing.T, first, second *spoke) {
 		first.request("shop public www 10.1.0.1")
@@ -88,6 +100,7 @@ func TestANameWithTheSameHubAddressIsNotOwned(t *testing.T) {
 	})
 }
 
+// Names such as _acme-challenge.www belong to the cluster that has www, unless a grant mentions their underscore label.
 func TestNamesAboutAHostBelongToItsSpoke(t *testing.T) {
 	withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
 		first.request("shop internal www 10.1.0.1")
@@ -99,10 +112,11 @@ func TestNamesAboutAHostBelongToItsSpoke(t *testing.T) {
 	})
 }
 
+// While the second cluster cannot read the internal view, it cannot see who has a name there. It keeps its names, but creates none.
 func TestANewNameWaitsForTheViewThatMayShowItsOwner(t *testing.T) {
 	withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
-		internal := second.failIn("internal")
-		first.request("shop public www 10.1.0.1")
+		internal := second.failIn("internal")     // works until failAll
+		first.request("shop public www 10.1.0.1") // shows the second cluster that it is not alone
 		second.request("dev public old 10.2.0.1")
 		internal.failAll(errDown)
 		first.request("hr internal payroll 10.1.0.1")
@@ -118,8 +132,11 @@ func TestANewNameWaitsForTheViewThatMayShowItsOwner(t *testing.T) {
 	})
 }
 
+// An older Ingress in dev requests the name of shop. If the webhook can decrypt the ownership record, it sees that the name is shop's, and
+// publishes shop's new address. Without the key, the record is kept unchanged.
 func TestAnEncryptedNameStaysWithItsNamespace(t *testing.T) {
-	for keyOfWebhook, want := range map[string]string{encryptionKey: "10.1.0.2", "": "10.1.0.1"} {
+	const noKey = ""
+	for keyOfWebhook, want := range map[string]string{encryptionKey: "10.1.0.2", noKey: "10.1.0.1"} {
 		withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
 			s.encrypt(encryptionKey, keyOfWebhook)
 			s.request("shop public www 10.1.0.1")
@@ -130,7 +147,7 @@ func TestAnEncryptedNameStaysWithItsNamespace(t *testing.T) {
 					t.Errorf("%s is not encrypted: %q", r.Key, r.Values)
 				}
 			}
-			s.request()
+			s.deleteIngresses()
 			if left := s.list("internal"); len(left) > 0 {
 				t.Errorf("left after the deletion: %v", left)
 			}
@@ -148,13 +165,17 @@ func (b *outdated) List(context.Context, string) ([]backend.RRset, error) { retu
 func (*outdated) Refresh(context.Context, string, []backend.Key) error    { return nil }
 func (*outdated) UsesCache() bool                                         { return true }
 
+// An Ingress gets a new address, which Readdress writes without external-dns. That must fail if another cluster has taken over the name,
+// even though the cached listing still shows our ownership record.
 func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 	for isTakenOver, want := range map[bool]string{false: "10.1.0.2", true: "10.1.0.1"} {
 		withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
 			s.request("shop internal www 10.1.0.1")
 			var changes claim.Changes
 			s.change = func(c *view.Config) {
-				c.Views[1].Backend = &outdated{c.Views[1].Backend, s.list("internal")}
+				internal := &c.Views[1]
+				internal.Backend = &outdated{Backend: internal.Backend, listed: s.list("internal")}
+				// Readdress only runs if these two are set.
 				c.Changes = func() claim.Changes { return changes }
 				c.Moves = func(string) view.Moves { return view.Moves{} }
 			}
@@ -165,9 +186,10 @@ func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 				taken := backend.RRset{Key: key, Values: []string{"heritage=external-dns,external-dns/owner=spoke-2"}}
 				s.zones["internal"].(*memory.Backend).Put("example.org", taken)
 			}
+
 			moved := *s.objects[0].claim
 			moved.Targets = []string{"10.1.0.2"}
-			changes.Version = 1
+			changes.Version = 1 // makes Readdress look for changed objects
 			s.index.Put(&moved)
 			_, err := s.webhook.Readdress(t.Context())
 			if isTakenOver && err == nil {

@@ -26,6 +26,18 @@ func (f *failure) viewName() string {
 	return f.entry.view.Name
 }
 
+// describe returns the view, the record, the error and its kind.
+func (f *failure) describe() string {
+	prefix := ""
+	if name := f.viewName(); name != "" {
+		prefix = "view " + name + ": "
+	}
+	if _, namesRecord := errors.AsType[*backend.Error](f.err); !namesRecord {
+		prefix += f.entry.key.String() + ": "
+	}
+	return fmt.Sprintf("%s%v (%s)", prefix, f.err, f.kind)
+}
+
 // outcome collects the failures of an Apply.
 type outcome struct {
 	isWholePlan    bool // the changes are everything that external-dns requests; false for a failover
@@ -95,16 +107,7 @@ func (o *outcome) add(ctx context.Context, part []*entry, err error) {
 		o.unsure = map[*entry]bool{}
 	}
 	for _, e := range backend.Errors(err) {
-		affected := part // an error without a known key applies to all entries
-		if x := byKey[e.Key]; x != nil {
-			affected = []*entry{x}
-			for _, key := range e.Rest {
-				if x := byKey[key]; x != nil {
-					affected = append(affected, x)
-				}
-			}
-		}
-
+		affected := entriesAffectedBy(e, part, byKey)
 		result := resultOf(e.Kind)
 		if isCausedByEndOf(ctx, e) {
 			o.late = true
@@ -119,6 +122,21 @@ func (o *outcome) add(ctx context.Context, part []*entry, err error) {
 		}
 		o.failures = append(o.failures, &failure{affected[0], e.Kind, e})
 	}
+}
+
+// entriesAffectedBy returns the entries whose keys an error names. An error without a known key applies to all entries.
+func entriesAffectedBy(e *backend.Error, all []*entry, byKey map[backend.Key]*entry) []*entry {
+	first := byKey[e.Key]
+	if first == nil {
+		return all
+	}
+	affected := []*entry{first}
+	for _, key := range e.Rest {
+		if x := byKey[key]; x != nil {
+			affected = append(affected, x)
+		}
+	}
+	return affected
 }
 
 // isCausedByEndOf reports whether ctx has ended, and err is the result of that.
@@ -163,17 +181,9 @@ func (o *outcome) err(total int) error {
 			continue // the failure of the other record has the reason
 		}
 		n++
-		if n > maxShownFailures {
-			continue
+		if n <= maxShownFailures {
+			b.WriteString("; " + f.describe())
 		}
-		b.WriteString("; ")
-		if name := f.viewName(); name != "" {
-			b.WriteString("view " + name + ": ")
-		}
-		if _, ok := errors.AsType[*backend.Error](f.err); !ok {
-			b.WriteString(f.entry.key.String() + ": ")
-		}
-		fmt.Fprintf(&b, "%v (%s)", f.err, f.kind)
 	}
 	if n > maxShownFailures {
 		fmt.Fprintf(&b, "; and %d more, see the log", n-maxShownFailures)

@@ -120,6 +120,7 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 		return d, true
 	}
 
+	// The requested record replaces nothing, but a record of another program may keep external-dns from creating it.
 	found, foreign := p.neighborhoodOf(v, key, snapshot)
 	if found != obstructed && found != firstAddress {
 		return d, false
@@ -136,25 +137,7 @@ func (o *ownershipMismatches) report(
 ) (notices []Notice) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	differing := make(map[uint64]mismatch, len(differences))
-	reasons := make(map[uint64]string, len(o.reported))
-	var repeated []difference
-	for _, d := range differences {
-		host := d.hostHash(o.seed)
-		existing := d.existingHash(o.seed)
-		first, again := differing[host]
-		differing[host] = mismatch{existing: cmp.Or(first.existing, existing), requested: append(first.requested, strings.Clone(d.requestedType))}
-		if again { // only the first difference of a name is reported
-			continue
-		}
-		if o.differing[host].existing == existing && d.neighborhood != firstAddress {
-			repeated = append(repeated, d)
-		}
-		if why := o.reported[host]; why != "" && d.neighborhood != firstAddress {
-			reasons[host] = why
-		}
-	}
-	o.differing = differing
+	repeated, reported := o.storeDifferences(differences)
 
 	o.replaced = replaced{}
 	counts := map[[2]string]int{}
@@ -167,8 +150,8 @@ func (o *ownershipMismatches) report(
 		}
 		host := d.hostHash(o.seed)
 		notices = appendNotice(notices, d.object, d.view.Name, d.existing.DNSName, LeftAlone, why)
-		reasons[host] = why
-		if o.reported[host] != "" {
+		reported[host] = why
+		if wasLogged := o.reported[host] != ""; wasLogged {
 			continue
 		}
 		logged++
@@ -181,16 +164,48 @@ func (o *ownershipMismatches) report(
 		log.WarnContext(ctx, "more records that external-dns does not own are outdated than are shown", "names", logged, "shown", maxLogLines)
 	}
 
-	o.reported = reasons
-	o.notes = nil
-	byName := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
-	for _, key := range slices.SortedFunc(maps.Keys(counts), byName) {
-		view, reason := key[0], key[1]
-		o.notes = append(o.notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
-			"`spokedns explain NAME` says how to correct each one", view, counts[key], reason))
-	}
+	o.reported = reported
+	o.notes = mismatchNotes(counts)
 	zones.Replace(m.namesNotOwned, counts)
 	return notices
+}
+
+// storeDifferences replaces o.differing. It returns the first difference of each name that had the same existing record in the last Adjust,
+// and the entries of o.reported for the names that still differ. The caller must hold mu.
+func (o *ownershipMismatches) storeDifferences(differences []difference) (repeated []difference, stillReported map[uint64]string) {
+	previous := o.differing
+	o.differing = make(map[uint64]mismatch, len(differences))
+	stillReported = make(map[uint64]string, len(o.reported))
+	for _, d := range differences {
+		host := d.hostHash(o.seed)
+		m, isKnownName := o.differing[host]
+		m.existing = cmp.Or(m.existing, d.existingHash(o.seed))
+		m.requested = append(m.requested, strings.Clone(d.requestedType))
+		o.differing[host] = m
+
+		willBeCreated := d.neighborhood == firstAddress // see separateFromForeign
+		if isKnownName || willBeCreated {
+			continue
+		}
+		if previous[host].existing == m.existing {
+			repeated = append(repeated, d)
+		}
+		if why := o.reported[host]; why != "" {
+			stillReported[host] = why
+		}
+	}
+	return repeated, stillReported
+}
+
+// mismatchNotes returns a message for each number of names. The keys of counts are a view and a reason.
+func mismatchNotes(counts map[[2]string]int) (notes []string) {
+	byViewAndReason := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
+	for _, key := range slices.SortedFunc(maps.Keys(counts), byViewAndReason) {
+		view, reason := key[0], key[1]
+		notes = append(notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
+			"`spokedns explain NAME` says how to correct each one", view, counts[key], reason))
+	}
+	return notes
 }
 
 // explain returns why a difference lasts: reason is for metrics, why for users. labels is set if a manually replaced record is restored.

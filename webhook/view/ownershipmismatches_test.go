@@ -73,6 +73,18 @@ func (dns *externalDNS) wantRecord(t *testing.T, why, name, typ string, values .
 	}
 }
 
+func (dns *externalDNS) wantNoRecord(t *testing.T, why, name, typ string) {
+	t.Helper()
+	dns.wantRecord(t, why, name, typ)
+}
+
+// requestNothing deletes all objects, and synchronizes several times.
+func (dns *externalDNS) requestNothing(t *testing.T) {
+	t.Helper()
+	dns.request(t)
+}
+
+// heritage returns the value of an ownership record.
 func heritage(owner, resource string) string {
 	return "heritage=external-dns,external-dns/owner=" + owner + ",external-dns/resource=" + resource
 }
@@ -84,9 +96,9 @@ func TestPublishedTXTRecordIsUpdated(t *testing.T) {
 	dns.wantRecord(t, "published", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.1 -all")
 	dns.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.2 -all"))
 	dns.wantRecord(t, "changed", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.2 -all")
-	dns.request(t)
-	dns.wantRecord(t, "removed", "_spf.example.org", "TXT")
-	dns.wantRecord(t, "removed", "_owner-txt._spf.example.org", "TXT")
+	dns.requestNothing(t)
+	dns.wantNoRecord(t, "removed", "_spf.example.org", "TXT")
+	dns.wantNoRecord(t, "removed", "_owner-txt._spf.example.org", "TXT")
 }
 
 func TestOwnershipRecordWithOtherValues(t *testing.T) {
@@ -103,7 +115,7 @@ func TestNothingIsPublishedBesideAnotherOwner(t *testing.T) {
 		record("TXT", "_owner-a.svc.example.org", heritage("cluster-a", "ingress/x/y")))
 	dns.request(t, a("good.example.org", "192.0.2.5"), a("svc.example.org", "192.0.2.4"))
 	dns.wantRecord(t, "unrelated name", "good.example.org", "A", "192.0.2.5")
-	dns.wantRecord(t, "refused", "svc.example.org", "A")
+	dns.wantNoRecord(t, "refused", "svc.example.org", "A")
 	if log := dns.rig.log.String(); !strings.Contains(log, `_owner-a.svc.example.org already exists and names owner \"cluster-a\"`) {
 		t.Errorf("the log does not say why:\n%s", log)
 	}
@@ -155,19 +167,19 @@ func TestDeletedOwnershipRecordIsRestored(t *testing.T) {
 	dns.request(t, a("www.example.org", "192.0.2.2"))
 	dns.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
 	dns.wantRecord(t, "written anew", "a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
-	dns.wantRecord(t, "removed", "api.example.org", "A")
+	dns.wantNoRecord(t, "removed", "api.example.org", "A")
 }
 
 // A restored backup of the zone has names whose objects were deleted. They are deleted again.
 func TestNameRestoredFromBackupIsDeleted(t *testing.T) {
 	dns := withExistingRecords(t, externaldns.Config{})
 	dns.request(t, a("www.example.org", "192.0.2.1"))
-	dns.request(t)
-	dns.wantRecord(t, "deleted", "www.example.org", "A")
+	dns.requestNothing(t)
+	dns.wantNoRecord(t, "deleted", "www.example.org", "A")
 	dns.put("www.example.org", "A", "192.0.2.1")
 	dns.put("a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
-	dns.request(t)
-	dns.wantRecord(t, "deleted again", "www.example.org", "A")
+	dns.requestNothing(t)
+	dns.wantNoRecord(t, "deleted again", "www.example.org", "A")
 }
 
 // Names that external-dns skips silently are logged once, counted, and added to the notes.
@@ -341,9 +353,9 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 		}
 		dns.request(t, host, alias)
 		dns.wantRecord(t, "restored", "host.example.org", "A", "192.0.2.1")
-		dns.wantRecord(t, "deleted", "host.example.org", "CNAME")
+		dns.wantNoRecord(t, "deleted", "host.example.org", "CNAME")
 		dns.wantRecord(t, "restored", "alias.example.org", "CNAME", "lb.example.net")
-		dns.wantRecord(t, "deleted", "alias.example.org", "A")
+		dns.wantNoRecord(t, "deleted", "alias.example.org", "A")
 		dns.wantRecord(t, "not requested", "gone.example.org", "CNAME", "elsewhere.example.net")
 		if n := strings.Count(dns.rig.log.String(), "the record was replaced manually"); n != 2 {
 			t.Errorf("two replacements are logged %d times:\n%s", n, dns.rig.log)
@@ -363,7 +375,7 @@ func TestManualRecordIsKeptWithoutObject(t *testing.T) {
 	dns.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
 	dns.synchronize(t)
 	dns.synchronize(t)
-	dns.request(t)
+	dns.requestNothing(t)
 	dns.wantRecord(t, "made by hand", "host.example.org", "CNAME", "elsewhere.example.net")
 	if changes := dns.synchronize(t); changes != nil {
 		t.Errorf("external-dns does not converge: %v", changes)

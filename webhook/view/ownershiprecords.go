@@ -14,9 +14,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// useExistingOwnership uses each existing ownership record as the old state of its change, if the owner is the same. external-dns computes
-// the old state from labels, which may differ after an incomplete Apply. For all other records, a difference is a conflict. An ownership
-// record that external-dns has read is also replaced for another owner, which --migrate-from-txt-owner needs.
+// useExistingOwnership corrects the old state in the changes of ownership records. external-dns computes that state from labels, so it can
+// differ from the zone after an incomplete Apply, and the backend would report a conflict.
 func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 	for _, x := range j.entries {
 		if !x.isOwnership || x.key.Type != endpoint.RecordTypeTXT {
@@ -30,7 +29,7 @@ func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 		}
 		switch {
 		case existing == nil && x.new != nil:
-			x.old = nil
+			x.old = nil // the update of a missing record becomes a creation
 		case existing != nil && x.mayReplaceOwnership(existing, snapshot):
 			x.old = existing
 		}
@@ -38,11 +37,11 @@ func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 }
 
 // mayReplaceOwnership reports whether an existing TXT record has the owner of the change, or is an ownership record that external-dns
-// has read.
+// has read. The latter may have any owner, which --migrate-from-txt-owner needs.
 func (x *entry) mayReplaceOwnership(existing *backend.RRset, snapshot *zones.Snapshot) bool {
-	wasRead := x.old != nil && snapshot.Told.Load()
+	wasRead := x.old != nil && snapshot.Told.Load() // Told: external-dns has received this snapshot
 	owner := zones.OwnerOf(existing)
-	if owner == "" {
+	if owner == "" { // without a readable owner, it is only an ownership record if it is encrypted
 		return wasRead && slices.ContainsFunc(existing.Values, ownership.Sealed)
 	}
 	return wasRead || owner == zones.OwnerOf(x.old) || owner == zones.OwnerOf(x.new)
@@ -51,12 +50,9 @@ func (x *entry) mayReplaceOwnership(existing *backend.RRset, snapshot *zones.Sna
 // checkOwnershipRecords returns a function that returns an error for new records with an existing ownership record of another owner:
 // external-dns would not replace the ownership record, and could never change the new records again.
 func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
-	updatedOwnership := map[rrsetKey]bool{}
-	hasCreations := slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
-	for _, x := range entries {
-		if hasCreations && x.isOwnership && x.op() == "update" {
-			updatedOwnership[rrsetKey{x.view, x.key}] = true
-		}
+	var updatedOwnership map[rrsetKey]bool // only needed for creations
+	if slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil }) {
+		updatedOwnership = ownershipUpdatesIn(entries)
 	}
 	return func(x *entry) error {
 		isCreation := x.old == nil && x.new != nil
@@ -71,6 +67,17 @@ func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 			"run `spokedns takeover --from-owner=%s`, or delete the TXT value that begins with heritage=external-dns",
 			text.Name, zones.OwnerOf(text), shell.Quote(zones.OwnerOf(text)))
 	}
+}
+
+// ownershipUpdatesIn returns the ownership records that the entries update.
+func ownershipUpdatesIn(entries []*entry) map[rrsetKey]bool {
+	updated := map[rrsetKey]bool{}
+	for _, x := range entries {
+		if x.isOwnership && x.op() == "update" {
+			updated[rrsetKey{x.view, x.key}] = true
+		}
+	}
+	return updated
 }
 
 var errOwnerChanged = errors.New("the name had another owner when external-dns read the zone, so it waits for the next synchronization")
@@ -95,6 +102,7 @@ var errOutsideZone = errors.New("would be outside the zone: " +
 	"(in the chart: webhook.externalDNS.txtPrefix). For names with the former prefix, then run `spokedns takeover`")
 
 // withoutImpliedOwnership removes the changes of ownership records outside the zone, if an older one in the zone covers their records.
+// This concerns the apex: a-example.org is outside the zone example.org, but the older format without a record type is inside.
 func withoutImpliedOwnership(entries []*entry, registry ownership.Registry, snapshot *zones.Snapshot) []*entry {
 	isOutside := func(x *entry) bool { return errors.Is(x.refused, errOutsideZone) }
 	if !slices.ContainsFunc(entries, isOutside) {

@@ -48,14 +48,15 @@ func (p *progress) noteAdjust(facts claim.Facts, requested int, outdated []strin
 func (p *progress) synchronizationStarted() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.canComplete() {
+	if p.isOutcomeKnown() {
 		p.published = p.adjusted
 		p.idle = p.requested == 0 && !p.hasChanges
 	}
 }
 
-// canComplete is false while changes are being made, or if it is unknown which changes were made.
-func (p *progress) canComplete() bool {
+// isOutcomeKnown reports whether it is known what has become of the last Adjust.
+// It is false while changes are being made, or if it is unknown which changes were made.
+func (p *progress) isOutcomeKnown() bool {
 	hasUnknownChanges := p.adjusted == nil && p.hasChanges
 	return p.applying == 0 && !p.adjustedAt.IsZero() && !hasUnknownChanges
 }
@@ -75,7 +76,7 @@ func (p *progress) noteApply() (done func(failuresKnown bool)) {
 		if !failuresKnown {
 			p.adjusted = nil
 		}
-		if p.canComplete() {
+		if p.isOutcomeKnown() {
 			p.published = p.adjusted
 		}
 	}
@@ -86,7 +87,8 @@ func (p *progress) noteApply() (done func(failuresKnown bool)) {
 func (p *progress) lastComplete(now time.Time) (claim.Facts, map[string]bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Sub(p.adjustedAt) >= planDuration && p.canComplete() {
+	noApplyFollows := now.Sub(p.adjustedAt) >= planDuration
+	if noApplyFollows && p.isOutcomeKnown() {
 		return p.adjusted, p.outdatedHosts
 	}
 	return p.published, p.outdatedHosts
@@ -134,22 +136,25 @@ func objectsDiffer(host string, since, now claim.Facts) bool {
 	if since == now || now == nil {
 		return false
 	}
-	requesting := func(f claim.Facts) (addressed []*claim.Claim, requested bool) {
-		if f == nil {
-			return nil, false
-		}
-		for _, c := range f.ByHost(host) {
-			if !c.Names(host) {
-				continue
-			}
-			requested = true
-			if !c.Awaits(host) {
-				addressed = append(addressed, c)
-			}
-		}
-		return addressed, requested
-	}
-	current, requested := requesting(now)
-	published, _ := requesting(since)
+	current, requested := addressedObjectsOf(host, now)
+	published, _ := addressedObjectsOf(host, since)
 	return requested && !slices.Equal(current, published)
+}
+
+// addressedObjectsOf returns the objects that request a host and do not wait for an address. requested reports whether any object
+// requests the host. f may be nil.
+func addressedObjectsOf(host string, f claim.Facts) (addressed []*claim.Claim, requested bool) {
+	if f == nil {
+		return nil, false
+	}
+	for _, c := range f.ByHost(host) {
+		if !c.Names(host) {
+			continue
+		}
+		requested = true
+		if !c.Awaits(host) {
+			addressed = append(addressed, c)
+		}
+	}
+	return addressed, requested
 }

@@ -35,7 +35,7 @@ const (
 	readdressBurst = 3
 )
 
-// allow reports whether the address of a host may change now.
+// allow reports whether the address of a host may change now, and counts that change against its rate limit.
 func (a *addresses) allow(host string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -45,8 +45,8 @@ func (a *addresses) allow(host string) bool {
 	return a.limits[host].Allow()
 }
 
-// forget removes the limits of hosts whose address has not changed recently.
-func (a *addresses) forget() {
+// pruneLimits removes the limits of hosts whose address has not changed recently.
+func (a *addresses) pruneLimits() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.limits == nil {
@@ -80,8 +80,9 @@ func (a *addresses) sameClass(now *claim.Claim, host string) bool {
 // claimPair is the former and the current state of an object.
 type claimPair struct{ old, now *claim.Claim }
 
-// changedClaims returns all objects as of the last call, and the former and the current state of each object that has changed since.
-func (a *addresses) changedClaims(changes claim.Changes, facts claim.Facts) (before claim.Facts, pairs []claimPair) {
+// advanceTo stores the current objects.
+// It returns all objects as of the last call, and the former and the current state of each object that has changed since.
+func (a *addresses) advanceTo(changes claim.Changes, facts claim.Facts) (before claim.Facts, pairs []claimPair) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	before = a.facts
@@ -121,7 +122,7 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 	}
 	changes := p.config.Changes()
 	facts := p.config.Claims.Snapshot()
-	before, pairs := p.addresses.changedClaims(changes, facts)
+	before, pairs := p.addresses.advanceTo(changes, facts)
 	formerEndpoints, newEndpoints := p.addresses.changedEndpoints(pairs, facts)
 	if len(formerEndpoints) == 0 || p.config.Registry.IgnoresZones() {
 		return 0, nil
@@ -146,31 +147,35 @@ func (p *Provider) canReaddress() bool {
 // changedEndpoints returns the endpoints that external-dns creates for names with changed addresses, with the former and with the new
 // addresses. Names that several objects request are left to external-dns.
 func (a *addresses) changedEndpoints(pairs []claimPair, facts claim.Facts) (formerEndpoints, newEndpoints []*endpoint.Endpoint) {
-	a.forget()
+	a.pruneLimits()
 	for _, pair := range pairs {
 		old, now := pair.old, pair.now
 		if hasNewTargetAnnotation(old, now) {
 			continue
 		}
 		for _, host := range now.Hosts {
-			from, to := old.TargetsOf(host), now.TargetsOf(host)
-			hasNewAddress := old.Names(host) && !slices.Equal(from, to)
-			if !hasNewAddress {
-				continue
-			}
-			isOtherwiseSame := sameAddressKind(from, to) && a.sameClass(now, host) && sameRecord(old, now, host)
-			if !isOtherwiseSame {
+			if !a.hasOnlyNewAddress(old, now, host) {
 				continue
 			}
 			isOtherRequester := func(c *claim.Claim) bool { return c != now && c.Names(host) }
 			if slices.ContainsFunc(facts.ByHost(host), isOtherRequester) || !a.allow(host) {
 				continue
 			}
-			formerEndpoints = append(formerEndpoints, endpointsFor(now.Ref, host, from)...)
-			newEndpoints = append(newEndpoints, endpointsFor(now.Ref, host, to)...)
+			formerEndpoints = append(formerEndpoints, endpointsFor(now.Ref, host, old.TargetsOf(host))...)
+			newEndpoints = append(newEndpoints, endpointsFor(now.Ref, host, now.TargetsOf(host))...)
 		}
 	}
 	return formerEndpoints, newEndpoints
+}
+
+// hasOnlyNewAddress reports whether an object has another address for a host, and nothing else has changed that affects its records.
+func (a *addresses) hasOnlyNewAddress(old, now *claim.Claim, host string) bool {
+	from, to := old.TargetsOf(host), now.TargetsOf(host)
+	wasRequested := old.Names(host)
+	if !wasRequested || slices.Equal(from, to) {
+		return false
+	}
+	return sameAddressKind(from, to) && a.sameClass(now, host) && sameRecord(old, now, host)
 }
 
 // sameRecord reports whether an object has the same set identifiers and properties for a host as before. They can select other views, and
@@ -264,7 +269,7 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 		return nil
 	}
 	if hasAdjuster(v) {
-		return nil
+		return nil // the DNS service decides in which form it stores e, and is only asked in an Adjust
 	}
 	zone, inside := snapshot.Zoning.ZoneOf(v, e.DNSName)
 	requested := p.deletions.IsRequested(deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})

@@ -42,6 +42,7 @@ func (in *instance) readdress(t *testing.T) int {
 	return n
 }
 
+// An Ingress has the address 203.0.113.1, and changes. Only a plain change of the address is published without external-dns.
 func TestNewAddressesOfObjects(t *testing.T) {
 	hidden := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"203.0.113.128/25"}}, Action: policy.Drop}
 	for _, tt := range []struct {
@@ -204,9 +205,11 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 				policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.2"}}, Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}})
 			for _, s := range steps {
 				var objects []object
+				requested := map[string]string{} // the address of each host
 				for i, a := range s.addressIndexes {
 					name := string(rune('a' + i))
 					objects = append(objects, in.ingress(name, name+".example.org", addresses[a]))
+					requested[name+".example.org"] = addresses[a]
 				}
 				in.replace(objects)
 				in.readdress(t)
@@ -216,11 +219,10 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 				}
 				in.synchronize(t)
 				for host, address := range in.existingHosts(t) {
-					now := objects[host[0]-'a'].claim.Targets[0]
-					was := written[host]
 					// Only an address that the webhook has written is checked. The others were left to external-dns.
-					if was == now && address != now {
-						t.Fatalf("%s was given %s, and external-dns makes it %s: %v", host, was, address, steps)
+					wasUpToDate := written[host] == requested[host]
+					if wasUpToDate && address != written[host] {
+						t.Fatalf("%s was given %s, and external-dns makes it %s: %v", host, written[host], address, steps)
 					}
 				}
 			}

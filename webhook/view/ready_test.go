@@ -19,8 +19,9 @@ import (
 // site is a cluster that shares a name as long as its pods are ready.
 type site struct {
 	*instance
+	address      string
 	tracker      health.Tracker
-	begun        time.Time
+	begun        time.Time // when its webhook started
 	apiReachable bool
 }
 
@@ -28,21 +29,26 @@ const resolverTTL = time.Minute
 
 const podsReady, podsUnready = true, false
 
+// sites starts clusters that share www.example.org, with the addresses 203.0.113.1, 203.0.113.2 and so on.
 func sites(t *testing.T, names ...string) []*site {
 	all := sharingClusters(t, names...)
 	var sites []*site
 	for i := range all {
-		s := &site{instance: &all[i], begun: time.Now(), apiReachable: true}
+		s := &site{instance: &all[i], address: fmt.Sprintf("203.0.113.%d", i+1), begun: time.Now(), apiReachable: true}
 		s.start(t)
-		s.setObjects([]object{s.ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
+		s.setObjects([]object{s.ingress("www", "www.example.org", s.address)})
 		sites = append(sites, s)
 	}
 	return sites
 }
 
+func (s *site) hasReadyPods() bool {
+	return s.tracker.State(time.Now(), time.Time{}, resolverTTL) != health.Down
+}
+
 // start restarts the webhook without its earlier state.
 func (s *site) start(t *testing.T) {
-	ready := s.tracker.State(time.Now(), time.Time{}, resolverTTL) != health.Down
+	ready := s.hasReadyPods()
 	s.tracker = health.Tracker{}
 	s.begun = time.Now()
 	s.tracker.Record(ready, time.Now())
@@ -170,6 +176,28 @@ func TestAFailedClusterStaysExcludedWhileOtherPodsRestart(t *testing.T) {
 	})
 }
 
+// earlyRejoiner compares two successive answers. It returns a site that has rejoined while it was still recovering, and a healthy site that
+// made this unnecessary. Both are nil if there is no such pair.
+func earlyRejoiner(all []*site, before, now []string) (early, healthy *site) {
+	for _, s := range all {
+		state := s.tracker.State(time.Now(), s.begun, resolverTTL)
+		if !slices.Contains(now, s.address) {
+			continue
+		}
+		wasInAnswer := slices.Contains(before, s.address)
+		if state == health.Recovering && !wasInAnswer {
+			early = s
+		}
+		if state == health.Up && wasInAnswer {
+			healthy = s
+		}
+	}
+	if early == nil || healthy == nil {
+		return nil, nil
+	}
+	return early, healthy
+}
+
 // With any failures of three clusters, their pods and their API servers, the name has an answer. A cluster that was excluded for unready
 // pods does not rejoin a healthy one before the TTL has passed. In the end, the answer has the clusters with ready pods.
 func TestLawsOfReadyNames(t *testing.T) {
@@ -205,16 +233,8 @@ func TestLawsOfReadyNames(t *testing.T) {
 				if len(now) == 0 {
 					t.Fatalf("the name has no answer after %v", steps)
 				}
-				state := func(i int) health.State { return all[i].tracker.State(time.Now(), all[i].begun, resolverTTL) }
-				answered := func(i int, in []string) bool { return slices.Contains(in, fmt.Sprintf("203.0.113.%d", i+1)) }
-				rejoinsEarly := func(i int) bool { return state(i) == health.Recovering && !answered(i, before) && answered(i, now) }
-				staysHealthy := func(i int) bool { return state(i) == health.Up && answered(i, before) && answered(i, now) }
-				for i := range all {
-					for j := range all {
-						if rejoinsEarly(i) && staysHealthy(j) {
-							t.Fatalf("%s is back too early, beside %s: %v", all[i].namespace, all[j].namespace, steps)
-						}
-					}
+				if early, healthy := earlyRejoiner(all, before, now); early != nil {
+					t.Fatalf("%s is back too early, beside %s: %v", early.namespace, healthy.namespace, steps)
 				}
 				before = now
 			}
@@ -238,11 +258,12 @@ func TestLawsOfReadyNames(t *testing.T) {
 				checkAnswer()
 			}
 
+			// After half an hour without further failures, the answer has exactly the clusters with ready pods, if there are any.
 			var want []string
-			for i, s := range all {
+			for _, s := range all {
 				s.apiReachable = true
-				if s.tracker.State(time.Now(), time.Time{}, resolverTTL) != health.Down {
-					want = append(want, fmt.Sprintf("203.0.113.%d", i+1))
+				if s.hasReadyPods() {
+					want = append(want, s.address)
 				}
 			}
 

@@ -66,7 +66,7 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 	return failed
 }
 
-// refreshedFor returns a snapshot that shows who has the new and the shared names among some changes now. outdated are the zones that
+// refreshedFor returns a snapshot with the current owners of the names that the entries create or share. outdated are the zones that
 // could not be read again.
 func (p *Provider) refreshedFor(
 	ctx context.Context, entries []*entry, snapshot *zones.Snapshot,
@@ -80,11 +80,20 @@ func (p *Provider) refreshedFor(
 	}
 
 	needed := p.refreshNeededBy(entries, snapshot)
-	// Even without a cache, the snapshot is as old as the synchronization. A precondition does not cover the other views.
+	// Even without a cache, another cluster may have created a name since the synchronization began. The write itself would only detect
+	// that in its own view, so all views are listed again.
 	mayBeOvertaken := hasRivals && slices.ContainsFunc(entries, (*entry).createsRecord)
 	if len(needed) == 0 && !mayBeOvertaken {
 		return snapshot, nil
 	}
+	return p.refreshAndList(ctx, needed, snapshot)
+}
+
+// refreshAndList refreshes the caches, and lists all zones again. It returns the old snapshot if there is no new one. outdated are the
+// zones for which either step has failed.
+func (p *Provider) refreshAndList(
+	ctx context.Context, needed refresh, snapshot *zones.Snapshot,
+) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
 	outdated = needed.run(ctx)
 
 	ctx, cancel := withHalfTime(ctx)
@@ -104,7 +113,7 @@ func (p *Provider) refreshedFor(
 	return listed, outdated
 }
 
-// refreshNeededBy returns what must be read again to know who has the new and the shared names among some changes.
+// refreshNeededBy returns what must be read again to know the owners of the names that the entries create or share.
 func (p *Provider) refreshNeededBy(entries []*entry, snapshot *zones.Snapshot) refresh {
 	isShared := func(x *entry) bool {
 		return p.sharePolicies(x.view)[x.unit].Share || snapshot.SharedAt(x.view, x.unit) != nil

@@ -25,8 +25,7 @@ func typesReplacedBy(typ string) []string {
 }
 
 // ownershipRecord returns the ownership record for the existing record, with matches = true. If there is none, it returns the ownership
-// record of the record that was replaced. labels is then set if this external-dns created the replaced record for the object that requests
-// the name now.
+// record of the record that was replaced, and the result of labelsToRestore.
 func (d *difference) ownershipRecord(
 	snapshot *zones.Snapshot, r ownership.Registry,
 ) (text *backend.RRset, matches bool, labels endpoint.Labels) {
@@ -36,26 +35,30 @@ func (d *difference) ownershipRecord(
 		return text, true, nil
 	}
 
-	replacedTypes := typesReplacedBy(k.Type)
-	for _, typ := range replacedTypes {
-		k.Type = typ
-		text = snapshot.OwnershipRecord(d.view, k)
-		if text == nil {
-			continue
+	for _, typ := range typesReplacedBy(k.Type) {
+		original := backend.Key{Name: k.Name, Type: typ, SetID: k.SetID}
+		if text = snapshot.OwnershipRecord(d.view, original); text != nil {
+			return text, false, d.labelsToRestore(original, text, r)
 		}
-		valuesAt := func(name string) []string {
-			if text.Name == name {
-				return text.Values
-			}
-			return nil
-		}
-		labels = zones.LabelsOf(text)
-		if !r.Owns(k.Name, k.Type, valuesAt) || labels[endpoint.ResourceLabelKey] != d.object {
-			labels = nil
-		}
-		return text, false, labels
 	}
 	return nil, false, nil
+}
+
+// labelsToRestore returns the labels in text, the ownership record of a replaced record. It returns nil unless this external-dns created
+// the original for the object that requests the name now.
+func (d *difference) labelsToRestore(original backend.Key, text *backend.RRset, r ownership.Registry) endpoint.Labels {
+	// Owns looks up the ownership record under its configured name, so it does not find text if that has another prefix.
+	lookUpTXT := func(name string) []string {
+		if text.Name == name {
+			return text.Values
+		}
+		return nil
+	}
+	labels := zones.LabelsOf(text)
+	if !r.Owns(original.Name, original.Type, lookUpTXT) || labels[endpoint.ResourceLabelKey] != d.object {
+		return nil
+	}
+	return labels
 }
 
 // currentReplaced returns a copy of the replaced names, or nil if there are none.

@@ -3,7 +3,6 @@ package view
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -37,16 +36,23 @@ func (a *adjusting) describe(candidates []*deletion.Candidate) {
 	if len(candidates) == 0 {
 		return
 	}
-	sources := retention.Sources{}
-	read := retention.Progress{}
-	byName := map[hostKey][]*deletion.Candidate{}
+	sources := retention.Sources{}   // from which sources external-dns reports objects
+	progress := retention.Progress{} // how far external-dns has caught up with the objects
 	for e := range a.in.all() {
 		sources.Add(e.Object)
-		read.Add(a.known.Claims, e.Object, e.Targets)
+		progress.Add(a.known.Claims, e.Object, e.Targets)
 	}
 	for _, candidate := range candidates {
-		candidate.Record.Progress = read
+		candidate.Record.Progress = progress
 		candidate.Record.Filter = sources.FilterOf(candidate.Label(), a.config.rails().EmptiesZones())
+	}
+	a.noteReplacements(candidates)
+}
+
+// noteReplacements marks the candidates for which a replacement is requested. An accepted replacement takes precedence over a refused one.
+func (a *adjusting) noteReplacements(candidates []*deletion.Candidate) {
+	byName := map[hostKey][]*deletion.Candidate{}
+	for _, candidate := range candidates {
 		name := hostKey{candidate.View, candidate.Name}
 		byName[name] = append(byName[name], candidate)
 	}
@@ -92,11 +98,15 @@ func (a *adjusting) removeExcluded(refused []refusal) {
 	rules := a.config.Policy.InParts(a.known)
 	for i := range refused {
 		r := &refused[i]
-		r.kept = slices.DeleteFunc(r.kept, func(e *endpoint.Endpoint) bool {
+		allowed := r.kept[:0]
+		for _, e := range r.kept {
 			found := rules.Review(a.keptRecord(r, e), endpointsOf(reported[e.DNSName]))
 			e.Targets = found.Remaining(e.Targets)
-			return found.Cause == retention.ExcludedByRule
-		})
+			if found.Cause != retention.ExcludedByRule {
+				allowed = append(allowed, e)
+			}
+		}
+		r.kept = allowed
 	}
 }
 

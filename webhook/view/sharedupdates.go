@@ -48,17 +48,13 @@ func (p *Provider) trySharedUpdate(ctx context.Context, attempt int) (overtaken 
 
 	var errs []error
 	isFirstAttempt := attempt == 0
-	relist := !isFirstAttempt || snapshot == nil || time.Since(snapshot.ListedAt) > interval ||
-		p.zones.Changed(snapshot) || p.monitors.FailedRecently(time.Now())
+	relist := !isFirstAttempt || p.needsNewListing(snapshot, interval)
 	if relist {
-		begun := time.Now()
-		limited, cancel := withHalfTime(ctx)
-		listed, err := p.zones.List(limited, sameZones)
-		cancel()
-		errs = append(errs, err)
-		if listed == nil || listed.ListedAt.Before(begun) {
+		listed, err := p.listAnew(ctx)
+		if listed == nil {
 			return false, err
 		}
+		errs = append(errs, err) // the readable zones are still updated
 		snapshot = listed
 	}
 
@@ -70,6 +66,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, attempt int) (overtaken 
 
 	for _, u := range updates {
 		errs = append(errs, u.err)
+		// A retry helps if the conflict may be due to an old listing, or if our pods have just failed, perhaps with those of other clusters.
 		expectsConflicts := attempt < maxSharedRetries && u.monitor.FailedRecently(time.Now())
 		wasCached := isFirstAttempt && usesCache(u.View)
 		wasOutdated := !relist || wasCached
@@ -85,12 +82,38 @@ func (p *Provider) trySharedUpdate(ctx context.Context, attempt int) (overtaken 
 	return overtaken, errors.Join(errs...)
 }
 
+// needsNewListing reports whether the last snapshot, which may be nil, is too old for an update of shared names.
+func (p *Provider) needsNewListing(last *zones.Snapshot, maxAge time.Duration) bool {
+	if last == nil || time.Since(last.ListedAt) > maxAge || p.zones.Changed(last) {
+		return true
+	}
+	hasJustLostPods := p.monitors.FailedRecently(time.Now())
+	return hasJustLostPods // the zones show whether other clusters have lost theirs, too
+}
+
+// listAnew lists the zones. It returns nil instead of a snapshot from before the call, and both a snapshot and an error if some zones fail.
+func (p *Provider) listAnew(ctx context.Context) (*zones.Snapshot, error) {
+	begun := time.Now()
+	ctx, cancel := withHalfTime(ctx)
+	defer cancel()
+	listed, err := p.zones.List(ctx, sameZones)
+	if listed == nil || listed.ListedAt.Before(begun) {
+		return nil, err
+	}
+	return listed, err
+}
+
 // runSharedUpdate writes the changes of one zone, refreshes its cached listing, and sets u.result.
 func (p *Provider) runSharedUpdate(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot, isFirstAttempt bool) (err error) {
-	zone := refresh{}
-	zone.addZone(u.ViewZone)
+	wholeZone := refresh{}
+	wholeZone.addZone(u.ViewZone) // adds nothing if the backend has no cache
+	refreshCache := func() error {
+		errByZone := wholeZone.run(ctx)
+		return errByZone[u.ViewZone]
+	}
+
 	if isFirstAttempt && u.needsCurrentListing {
-		if err := zone.run(ctx)[u.ViewZone]; err != nil {
+		if err := refreshCache(); err != nil {
 			return err
 		}
 		u.result = sharedOvertaken // causes another attempt, with the refreshed listing
@@ -101,7 +124,7 @@ func (p *Provider) runSharedUpdate(ctx context.Context, u *sharedUpdate, snapsho
 	if err != nil {
 		return err
 	}
-	return zone.run(ctx)[u.ViewZone] // the next update needs the changes of the other clusters
+	return refreshCache() // the next update needs the changes of the other clusters
 }
 
 // sharedUpdate is an update of the shared names in one zone.
@@ -138,8 +161,11 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 		monitor.IsCached = usesCache(content.View)
 		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now())
 		policies := p.sharePolicies(content.View)
-		if wasJustSilent && policies == nil && p.awaitsObjects() {
-			continue // after a heartbeat, the other clusters would use stored records whose objects may be gone
+		awaitsFirstAdjust := policies == nil
+		if wasJustSilent && awaitsFirstAdjust && p.awaitsObjects() {
+			// This cluster is back from an outage, and does not know its objects yet. A heartbeat would make the other clusters use its
+			// stored records again, although their objects may be gone.
+			continue
 		}
 		monitor.IsUnwanted = p.unwantedIn(ctx, &content, snapshot, wasJustSilent)
 		changes := monitor.Due(content.Shared, policies, time.Now())

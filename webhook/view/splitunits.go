@@ -25,49 +25,69 @@ func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.
 
 	var records []*entry
 	for _, j := range jobs {
-		j.entries = withoutUnits(j.entries, failed, out)
+		j.entries = failAndRemoveUnits(j.entries, failed, out)
 		records = append(records, j.entries...)
 	}
 	p.run(ctx, jobs, snapshot, out)
 	maps.Copy(failed, failedUnits(records, out))
 
-	last = withoutUnits(last, failed, out)
-	for _, x := range first {
-		mayBeMade := func(record *entry) bool {
-			return record.unitKey() == x.unitKey() && out.mayBeMade(record)
-		}
-		err := failed[x.unitKey()]
-		mayUndo := err != nil && x.op() != "update" && !out.failed(x)
-		if mayUndo && !slices.ContainsFunc(records, mayBeMade) {
-			out.fail(x, backend.Conflict, err)
-			undo := &entry{view: x.view, zone: x.zone, key: x.key, old: x.new, new: x.old, unit: x.unit, isOwnership: true}
-			last = append(last, undo)
-		}
-	}
+	last = failAndRemoveUnits(last, failed, out)
+	last = append(last, revokeOwnershipChanges(first, records, failed, out)...)
 	p.run(ctx, p.jobsOf(last, out), snapshot, out)
+}
+
+// revokeOwnershipChanges finds the ownership records that were created or deleted in vain, because all changes of the owned records have
+// failed. It marks their changes as failed, too, and returns the changes that undo them.
+func revokeOwnershipChanges(ownershipChanges, records []*entry, failed map[unitKey]error, out *outcome) (undo []*entry) {
+	for _, x := range ownershipChanges {
+		unitErr := failed[x.unitKey()]
+		wasCreatedOrDeleted := x.op() != "update" && !out.failed(x)
+		if unitErr == nil || !wasCreatedOrDeleted {
+			continue
+		}
+		mayBeNeeded := slices.ContainsFunc(records, func(record *entry) bool {
+			return record.unitKey() == x.unitKey() && out.mayBeMade(record)
+		})
+		if mayBeNeeded {
+			continue
+		}
+		out.fail(x, backend.Conflict, unitErr)
+		undo = append(undo, &entry{view: x.view, zone: x.zone, key: x.key, old: x.new, new: x.old, unit: x.unit, isOwnership: true})
+	}
+	return undo
 }
 
 // takeSeparateOwnership removes the changes of ownership records that are in another zone than the owned record from jobs. last are the
 // deletions, unless they make room for an ownership record with another set identifier. first are all other changes.
 func takeSeparateOwnership(jobs []*job, zoning *zones.Zoning) (first, last []*entry) {
-	var all []*entry
-	for _, j := range jobs {
-		j.entries = slices.DeleteFunc(j.entries, func(x *entry) bool {
-			if !x.isOwnership || len(jobs) == 1 {
-				return false
-			}
-			zone, _ := zoning.ZoneOf(x.view, x.unit)
-			if zone != x.zone {
-				all = append(all, x)
-			}
-			return zone != x.zone
-		})
+	if len(jobs) == 1 {
+		return nil, nil // all changes are in one zone
 	}
-	for _, x := range all {
+	isSeparate := func(x *entry) bool {
+		if !x.isOwnership {
+			return false
+		}
+		zoneOfOwned, _ := zoning.ZoneOf(x.view, x.unit)
+		return zoneOfOwned != x.zone
+	}
+	var separate []*entry
+	for _, j := range jobs {
+		remaining := j.entries[:0]
+		for _, x := range j.entries {
+			if isSeparate(x) {
+				separate = append(separate, x)
+			} else {
+				remaining = append(remaining, x)
+			}
+		}
+		j.entries = remaining
+	}
+
+	for _, x := range separate {
 		writesSameName := func(other *entry) bool {
 			return other.new != nil && other.view == x.view && other.key.Name == x.key.Name
 		}
-		if slices.ContainsFunc(all, writesSameName) { // includes x itself, unless it is a deletion
+		if slices.ContainsFunc(separate, writesSameName) { // includes x itself, unless it is a deletion
 			first = append(first, x)
 		} else {
 			last = append(last, x)
@@ -87,13 +107,12 @@ func failedUnits(entries []*entry, out *outcome) map[unitKey]error {
 	return failed
 }
 
-// withoutUnits removes the entries of failed units, and adds them to out as failures.
-func withoutUnits(entries []*entry, failed map[unitKey]error, out *outcome) []*entry {
-	return slices.DeleteFunc(entries, func(x *entry) bool {
-		err := failed[x.unitKey()]
-		if err != nil {
+// failAndRemoveUnits removes the entries of failed units, and adds them to out as failures.
+func failAndRemoveUnits(entries []*entry, failed map[unitKey]error, out *outcome) []*entry {
+	for _, x := range entries {
+		if err := failed[x.unitKey()]; err != nil {
 			out.fail(x, backend.Conflict, err)
 		}
-		return err != nil
-	})
+	}
+	return slices.DeleteFunc(entries, func(x *entry) bool { return failed[x.unitKey()] != nil })
 }

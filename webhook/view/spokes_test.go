@@ -108,6 +108,9 @@ func (s *spoke) request(ingresses ...string) {
 	runSpokes(time.Minute, s)
 }
 
+// deleteIngresses deletes all Ingresses, and lets a minute pass.
+func (s *spoke) deleteIngresses() { s.request() }
+
 // runSpokes lets some clusters work for a time, and for at least three synchronizations.
 func runSpokes(duration time.Duration, spokes ...*spoke) {
 	interval := min(duration/3, 2*time.Minute)

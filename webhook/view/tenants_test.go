@@ -23,9 +23,14 @@ func drawHostileObject(t *rapid.T, number int) object {
 	draw := func(name string, from ...string) string { return rapid.SampledFrom(from).Draw(t, name) }
 	cluster := draw("as", "aaa", "blue", "green")
 	forgedName := draw("about", "_owner-a.www.example.org", "_owner-a.shop.example.org", "_dmarc.example.org")
-	part := `spokedns-share/1 {"cluster":"` + cluster + `","records":[` +
-		`{"type":"A","ttl":60,"values":["198.51.100.66"]},{"type":"MX","ttl":60,"values":["10 b.example.net"]},` +
-		`{"name":"` + forgedName + `","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`
+	// The TXT value in which a cluster stores its records of a shared name.
+	forgedRecords := []string{
+		`{"type":"A","ttl":60,"values":["198.51.100.66"]}`,
+		`{"type":"MX","ttl":60,"values":["10 b.example.net"]}`,
+		fmt.Sprintf(`{"name":%q,"type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}`, forgedName),
+	}
+	forgedShare := fmt.Sprintf(`spokedns-share/1 {"cluster":%q,"records":[%s]}`, cluster, strings.Join(forgedRecords, ","))
+	const forgedHeartbeat = `spokedns-cluster/1 {"cluster":"green","at":"x"}`
 
 	prefix := draw("name", "_shared.", "_shared.", "_shared-any.", "_clusters.", "_owner-a.", "_owner-cname.")
 	name := prefix + draw("of", "www.", "shop.", "apps.", "") + "example.org"
@@ -33,7 +38,7 @@ func drawHostileObject(t *rapid.T, number int) object {
 	target := map[string]string{
 		"A":     "198.51.100.66",
 		"CNAME": "b.example.net",
-		"TXT":   draw("text", part, part, `spokedns-cluster/1 {"cluster":"green","at":"x"}`, "b"),
+		"TXT":   draw("text", forgedShare, forgedShare, forgedHeartbeat, "b"),
 	}[typ]
 	canonical, err := idn.ASCII(name)
 	if err != nil {
@@ -43,7 +48,7 @@ func drawHostileObject(t *rapid.T, number int) object {
 	ref := claim.Ref{Kind: draw("kind", "ingress", "service", "crd"), Namespace: "b", Name: fmt.Sprint("grab-", number)}
 	o := object{claim: &claim.Claim{Ref: ref, Hosts: []string{canonical}, Created: time.Now()}}
 	if typ == "TXT" {
-		o.claim.Beside = o.claim.Hosts
+		o.claim.Beside = o.claim.Hosts // the hosts for which the object requests no address
 	} else {
 		o.claim.Targets = []string{target}
 	}
@@ -100,8 +105,8 @@ func answersDespite(t *testing.T, hostile []object, hostileFirst, sharesAll bool
 		all[i].configure(t, s)
 	}
 
-	theirs := []object{blue.ingress("www", "www.example.org", "203.0.113.1"), blue.ingress("shop", "shop.example.org", "203.0.113.2")}
-	steps := [][]object{theirs, append(hostile, theirs...)}
+	legitimate := []object{blue.ingress("www", "www.example.org", "203.0.113.1"), blue.ingress("shop", "shop.example.org", "203.0.113.2")}
+	steps := [][]object{legitimate, append(hostile, legitimate...)}
 	if hostileFirst {
 		steps[0] = hostile
 	}

@@ -17,46 +17,55 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// unwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted. Records are unwanted if the last synchronization has found no object
-// for them, or if the watched objects show this: after an outage, the webhook writes before external-dns has synchronized.
+// unwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted, which gets this cluster's records of a host and their ownership
+// records. They are unwanted if the last synchronization has found no object for them, or if the watched objects show this: after an
+// outage, the webhook writes before external-dns has synchronized.
+//
+// wasJustSilent means that the heartbeat of our owner ID had just expired, so that no other cluster with this ID was running.
 func (p *Provider) unwantedIn(
 	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, wasJustSilent bool,
 ) func(host string, records []backend.RRset) bool {
 	v := zone.View
-	registry := p.config.Registry
 	if !wasJustSilent && p.whyOwnerIDIsInUse(ctx, zone) != "" {
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
 	withoutObject := sync.OnceValue(p.recordsWithoutObject)
-	hasLostObject := sync.OnceValue(func() lostObject { return p.lostObjectIn(v, snapshot) })
+	lostObjectCheck := sync.OnceValue(func() lostObject { return p.lostObjectIn(v, snapshot) })
 
 	return func(host string, records []backend.RRset) bool {
-		var objects []claim.Ref
-		isUnrequested := true
-		for i := range records {
-			r := &records[i]
-			switch {
-			case r.Name != host: // an ownership record
-				labels := ownership.Labels(registry.Decrypt(r.Values[0]))
-				object, _ := claim.ParseRef(labels[endpoint.ResourceLabelKey])
-				objects = append(objects, object)
-			case p.deletions.IsForeign(deletion.KeyOf(v, r.Key)):
-				return false
-			default:
-				key := deletion.GroupOf(v, r.Key)
-				isUnrequested = isUnrequested && !p.deletions.IsRequested(key) && withoutObject()[key]
-			}
+		isForeign := func(r backend.RRset) bool { return r.Name == host && p.deletions.IsForeign(deletion.KeyOf(v, r.Key)) }
+		if slices.ContainsFunc(records, isForeign) {
+			return false
 		}
-		if isUnrequested {
+
+		// What the last synchronization has found.
+		mayHaveObject := func(r backend.RRset) bool {
+			if r.Name != host {
+				return false // an ownership record
+			}
+			key := deletion.GroupOf(v, r.Key)
+			return p.deletions.IsRequested(key) || !withoutObject()[key]
+		}
+		if !slices.ContainsFunc(records, mayHaveObject) {
 			return true
 		}
-		for _, object := range objects {
-			if !hasLostObject()(host, object) {
-				return false
-			}
-		}
-		return len(objects) > 0
+
+		// What the watched objects show now.
+		objects := p.objectsInOwnershipRecords(host, records)
+		return len(objects) > 0 && lostObjectCheck().appliesToAll(host, objects)
 	}
+}
+
+// objectsInOwnershipRecords returns the objects for which a host was published. Its ownership records are the records with other names.
+func (p *Provider) objectsInOwnershipRecords(host string, records []backend.RRset) (objects []claim.Ref) {
+	for _, r := range records {
+		if r.Name != host {
+			labels := ownership.Labels(p.config.Registry.Decrypt(r.Values[0]))
+			object, _ := claim.ParseRef(labels[endpoint.ResourceLabelKey]) // an invalid label has no watched kind, so it never counts as lost
+			objects = append(objects, object)
+		}
+	}
+	return objects
 }
 
 // recordsWithoutObject returns the records for which the last synchronization has found no object.
@@ -76,6 +85,15 @@ func (p *Provider) awaitsObjects() bool {
 // lostObject reports whether the object for which a host was published is certainly deleted or dropped, and no other one replaces it.
 type lostObject func(host string, object claim.Ref) bool
 
+func (isLost lostObject) appliesToAll(host string, objects []claim.Ref) bool {
+	for _, object := range objects {
+		if !isLost(host, object) {
+			return false
+		}
+	}
+	return true
+}
+
 func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObject {
 	if p.config.Claims == nil || p.awaitsObjects() {
 		return func(string, claim.Ref) bool { return false }
@@ -85,13 +103,13 @@ func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObj
 	return func(host string, object claim.Ref) bool {
 		isWatched, _ := facts.Claims.Watched(object.Kind)
 		if !isWatched || facts.Interrupted != "" || p.config.Registry.Elsewhere(object.String()) {
-			return false
+			return false // the object may exist unseen: its kind or namespace is not watched, or the watch is interrupted
 		}
 		if own := facts.Claims.ByRef(object); own != nil && !own.Names(host) {
 			return false // the host may come from a template, which only external-dns knows
 		}
 		isStillWanted := slices.ContainsFunc(facts.Claims.ByHost(host), func(c *claim.Claim) bool {
-			requestsHost := c.Names(host) || c.Wants(host)
+			requestsHost := c.Names(host) || c.Wants(host) // Wants: as a Route that no Gateway accepts now
 			return requestsHost && rules.Excludes(v.Name, c, host) != policy.ExcludedByRule
 		})
 		return !isStillWanted
