@@ -24,53 +24,63 @@ func (r *reconciliation) archiveLastCopies(ctx context.Context, leaving []*leavi
 	if slices.ContainsFunc(r.state.sortedServers(), isServingPrimary) {
 		return
 	}
-	for _, role := range []v1alpha1.Role{v1alpha1.Primary, v1alpha1.Secondary} {
-		found := false
-		for _, l := range leaving {
-			if l.role == role && l.err == nil && l.successor == nil {
-				wasRead := r.archiveCopy(ctx, l)
-				found = found || wasRead
-			}
-		}
-		if found {
-			return
-		}
+	if hasCopy := r.archiveCopies(ctx, leaving, v1alpha1.Primary); !hasCopy {
+		r.archiveCopies(ctx, leaving, v1alpha1.Secondary)
 	}
 }
 
-// archiveCopy saves the RRsets of other programs on one server, and reports whether it has read the zone there.
-func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) bool {
+// archiveCopies calls archiveCopy for the servers with a role that are about to lose the zone, and reports whether any of them has a copy.
+func (r *reconciliation) archiveCopies(ctx context.Context, leaving []*leavingServer, role v1alpha1.Role) (hasCopy bool) {
+	for _, l := range leaving {
+		keepsZone := l.err != nil || l.successor != nil
+		if l.role != role || keepsZone {
+			continue
+		}
+		if r.archiveCopy(ctx, l) {
+			hasCopy = true
+		}
+	}
+	return hasCopy
+}
+
+// archiveCopy saves the RRsets of other programs on one server, and stores a failure in l.err. It reports whether the server has a copy
+// of the zone, so that no secondary needs to be read instead.
+func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) (hasCopy bool) {
 	if !l.controlled() {
-		return l.role == v1alpha1.Primary // without a control channel, the zone and these RRsets stay on the server
+		// Without a control channel, the zone is not deleted. So a primary keeps these RRsets itself.
+		return l.role == v1alpha1.Primary
 	}
 	live, soa, err := l.readZone(ctx)
 	if err != nil {
-		isForbiddenCopy := l.role == v1alpha1.Secondary && refuses(err)
-		mayHaveZone := l.serial != 0 && classify(err) != notServed
-		if mayHaveZone && !isForbiddenCopy {
+		secondaryForbidsTransfer := l.role == v1alpha1.Secondary && refuses(err)
+		mayHaveZone := l.hasServed() && classify(err) != notServed
+		if mayHaveZone && !secondaryForbidsTransfer {
 			l.noteError(fmt.Errorf("the records of other programs cannot be saved: %w", err))
 		}
 		return false
 	}
+	l.err = r.archiveForeign(ctx, l, live, soa.Serial)
+	return true
+}
 
+// archiveForeign saves the RRsets in live that other programs have created.
+func (r *reconciliation) archiveForeign(ctx context.Context, l *leavingServer, live []backend.RRset, serial uint32) error {
 	exact := l.verbatim(ctx, live)
 	foreign := slices.DeleteFunc(slices.Clone(exact.live), func(set backend.RRset) bool {
 		isApexNS := set.Type == "NS" && set.Name == r.state.name
 		return set.Type == "SOA" || isApexNS || r.Ledger.Has(l.ledger, set.Key)
 	})
-	l.err = exact.err
-	if l.err != nil || len(foreign) == 0 {
-		return true
+	if exact.err != nil || len(foreign) == 0 {
+		return exact.err
 	}
 
 	slices.SortFunc(foreign, func(a, b backend.RRset) int { return content.CompareKeys(a.Key, b.Key) })
-	saved, err := r.archive.Save(ctx, l.origin(), soa.Serial, foreign)
-	l.err = err
-	if saved.Parts > 0 {
+	saved, err := r.archive.Save(ctx, l.origin(), serial, foreign)
+	if wasStored := saved.Parts > 0; wasStored {
 		r.Events.zone(r.zone, EventArchived, "%d RRsets of other programs on %s come back if the zone is created again before %s; to prevent "+
 			"that, delete the ConfigMaps %s/%s-*", len(foreign), l.name, saved.Expires.UTC().Format(deadlineLayout), r.Namespace, saved.Name)
 	}
-	return true
+	return err
 }
 
 // withArchive adds the archived RRsets to the content for empty primaries.
@@ -81,14 +91,16 @@ func (r *reconciliation) withArchive(ctx context.Context, from peerCopy, primari
 	}
 	copies, sets, err := r.archive.Find(ctx, origins)
 	isLost := slices.ContainsFunc(primaries, func(p *primary) bool { return p.lost })
-	if err != nil && !isLost { // a zone that a server has lost is also restored while the API server is down
+	// The error is ignored for a zone that a server has lost, so that it is restored even while the API server is down.
+	if err != nil && !isLost {
 		return peerCopy{err: err}
 	}
 	for _, c := range copies {
 		r.state.noteSerial(c.Serial)
 	}
 	if len(copies) > 0 {
-		from.err = nil // a secondary that is down has nothing newer than the last primary had
+		// Stop waiting for a secondary that is down: it has nothing newer than what was archived from the last primary.
+		from.err = nil
 	}
 	from.live = merge(from.live, sets)
 	from.archived = copies
@@ -108,7 +120,7 @@ func (r *reconciliation) dropArchived(ctx context.Context, copies []archive.Copy
 // expireArchive deletes expired copies until ctx ends.
 func (c *Controller) expireArchive(ctx context.Context) {
 	for sleep.For(ctx, time.Hour) == nil {
-		if err := c.archive.Drop(ctx); err != nil {
+		if err := c.archive.Drop(ctx); err != nil { // every call of Drop also deletes the expired copies
 			c.opts.Log.Warn("expired records cannot be deleted from the archive", "error", err)
 		}
 	}

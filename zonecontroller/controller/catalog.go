@@ -29,11 +29,11 @@ type catalog struct {
 	queueing sync.Mutex
 	queue    []*membership
 
-	writing  sync.Mutex                                      // guards the fields below
-	serial   uint32                                          // the highest serial of all producers
-	isAhead  bool                                            // the serial is higher than that of any secondary
-	settings map[types.NamespacedName]*nameserver.ZoneConfig // last written to each primary
-	notified time.Time                                       // when the primaries last repeated their notifications
+	writing              sync.Mutex                                      // guards the fields below
+	serial               uint32                                          // the highest serial of all producers
+	isAheadOfSecondaries bool                                            // the serial is higher than that of any secondary
+	settings             map[types.NamespacedName]*nameserver.ZoneConfig // last written to each primary
+	notified             time.Time                                       // when the primaries last repeated their notifications
 }
 
 // membership is a request to add a zone to a catalog zone, or to remove it.
@@ -102,21 +102,31 @@ func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary
 // removeFromCatalogs removes the zone from catalog zones that its secondaries no longer use, and deletes catalog zones
 // from primaries that have none of their members.
 func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) {
-	inUse := catalogsOf(secondaries)
-	leaving = slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.err != nil || l.successor != nil })
+	keepsZone := func(l *leavingServer) bool { return l.err != nil || l.successor != nil }
+	leaving = slices.DeleteFunc(slices.Clone(leaving), keepsZone)
+	r.leaveCatalogs(ctx, leaving, catalogsOf(secondaries))
+	r.deleteUnneededCatalogs(ctx, leaving)
+}
+
+// leaveCatalogs removes the zone from the catalog zones of the leaving servers, except from those that are still in use.
+func (r *reconciliation) leaveCatalogs(ctx context.Context, leaving []*leavingServer, inUse []string) {
 	for _, l := range leaving {
 		switch name := catalogOf(l.object); {
 		case name == "": // it uses no catalog zone
 		case slices.Contains(inUse, name):
-			l.catalog = name
+			l.keptByCatalog = name
 		default:
 			l.err = r.catalog(name).change(ctx, r.state.leaveRequest(), r.servers)
 			delete(r.state.catalogs, name)
 		}
 	}
+}
+
+// deleteUnneededCatalogs deletes each catalog zone from the leaving primaries that are no longer among its producers.
+func (r *reconciliation) deleteUnneededCatalogs(ctx context.Context, leaving []*leavingServer) {
 	zones, err := r.listZones(ctx)
 	if err != nil {
-		return
+		return // without the DNSZones, the producers are unknown
 	}
 	for i := range r.servers {
 		name := catalogOf(&r.servers[i])
@@ -125,9 +135,12 @@ func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leav
 		}
 		_, producers := catalogMembers(name, zones, r.servers)
 		for _, l := range leaving {
+			if l.role != v1alpha1.Primary || l.err != nil {
+				continue
+			}
 			// The last producer keeps the catalog zone, because secondaries must read that it is empty.
 			isReplaced := len(producers) > 0 && !producers[l.name]
-			if l.role == v1alpha1.Primary && l.err == nil && isReplaced && zoneConflict(name, zones, l.name) == nil {
+			if isReplaced && zoneConflict(name, zones, l.name) == nil {
 				l.err = r.catalog(name).removeFrom(ctx, l)
 			}
 		}
@@ -149,7 +162,7 @@ func catalogMembers(
 				members[zones[i].Spec.ZoneName] = true
 			}
 		}
-		selected, err := choose(&zones[i], servers)
+		selected, err := chooseServers(&zones[i], servers)
 		if err != nil || !slices.ContainsFunc(selected.servers, func(s *v1alpha1.DNSServer) bool { return catalogOf(s) == name }) {
 			continue
 		}
@@ -229,10 +242,7 @@ func (c *catalog) change(ctx context.Context, m *membership, servers []v1alpha1.
 
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	c.queueing.Lock()
-	batch := c.queue
-	c.queue = nil
-	c.queueing.Unlock()
+	batch := c.takeQueue()
 	if len(batch) > 0 { // an empty batch means that another caller has written m
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.opts.Call)
 		defer cancel()
@@ -245,6 +255,14 @@ func (c *catalog) change(ctx context.Context, m *membership, servers []v1alpha1.
 		return fmt.Errorf("catalog zone %s: %w", c.name, m.err)
 	}
 	return nil
+}
+
+func (c *catalog) takeQueue() []*membership {
+	c.queueing.Lock()
+	defer c.queueing.Unlock()
+	batch := c.queue
+	c.queue = nil
+	return batch
 }
 
 // notifyEvery is the minimum interval between repeated notifications, for all missing zones together.
@@ -302,14 +320,14 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 	if err != nil {
 		return err
 	}
-	allowed, names := catalogMembers(c.name, zones, servers)
+	allowed, primaries := catalogMembers(c.name, zones, servers)
 	for _, m := range batch {
 		for _, name := range m.primaries {
-			names[name] = true
+			primaries[name] = true
 		}
 	}
 
-	producers, mayLackMembers, errs := c.readProducers(ctx, names, zones, servers)
+	producers, mayLackMembers, errs := c.readProducers(ctx, primaries, zones, servers)
 	maps.Copy(allowed, c.retainedMembers(ctx, zones, producers))
 	var members []backend.RRset
 	for zone := range c.members(allowed, producers, mayLackMembers, batch) {
@@ -320,13 +338,14 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 	return errors.Join(errs...)
 }
 
-// readProducers transfers the catalog zone from the named servers.
+// readProducers transfers the catalog zone from the named servers, and raises c.serial to their serials. mayLackMembers is true if
+// the secondaries may have a newer catalog zone than the producers that were read.
 func (c *catalog) readProducers(
 	ctx context.Context, names map[types.NamespacedName]bool, zones []v1alpha1.DNSZone, servers []v1alpha1.DNSServer,
 ) (producers []*producer, mayLackMembers bool, errs []error) {
 	// A producer with an unknown or lower serial may be restored from a backup that lacks members, while secondaries have a higher serial.
-	known := c.serial
-	mayLackMembers = !c.isAhead
+	highestBefore := c.serial
+	mayLackMembers = !c.isAheadOfSecondaries
 	for i := range servers {
 		p := &producer{name: keyOf(&servers[i])}
 		if !names[p.name] {
@@ -338,7 +357,7 @@ func (c *catalog) readProducers(
 			continue
 		}
 		p.conn = c.connections.get(ctx, &servers[i])
-		if err := p.conn.available(); err != nil {
+		if err := p.conn.whyUnavailable(); err != nil {
 			mayLackMembers = true
 			continue // it is updated when it can be reached again
 		}
@@ -350,8 +369,8 @@ func (c *catalog) readProducers(
 			mayLackMembers = true
 			continue
 		}
-		if rfc2136.Newer(known, p.soa.Serial) {
-			c.isAhead = false
+		if rfc2136.Newer(highestBefore, p.soa.Serial) {
+			c.isAheadOfSecondaries = false
 			mayLackMembers = true
 		}
 		c.serial = laterSerial(c.serial, p.soa.Serial)
@@ -374,13 +393,18 @@ func (c *catalog) updateProducers(
 			continue
 		}
 		c.serial = laterSerial(c.serial, p.soa.Serial)
-		if p.soa.Serial != serialBefore && !c.isAhead {
+		hasChanged := p.soa.Serial != serialBefore
+		if hasChanged && !c.isAheadOfSecondaries { // secondaries only transfer the change if its serial is higher than theirs
 			c.serial = laterSerial(c.serial, floor)
-			c.isAhead = true
+			c.isAheadOfSecondaries = true
 		}
 	}
+	return append(errs, c.alignSerials(ctx, producers)...)
+}
 
-	for _, p := range producers { // all producers need the same serial
+// alignSerials raises the serial on the producers that are behind.
+func (c *catalog) alignSerials(ctx context.Context, producers []*producer) (errs []error) {
+	for _, p := range producers {
 		if p.live == nil || !rfc2136.Newer(c.serial, p.soa.Serial) {
 			continue
 		}
@@ -395,16 +419,15 @@ func (c *catalog) updateProducers(
 // the catalog zone, or a primary could not be read, all allowed zones are members, because secondaries delete unlisted zones.
 func (c *catalog) members(allowed map[string]bool, producers []*producer, mayLackMembers bool, batch []*membership) map[string]bool {
 	members := map[string]bool{}
-	found := false
 	for _, p := range producers {
-		found = found || p.live != nil
 		for i := range p.live {
 			if zone, ours := memberOf(c.name, &p.live[i]); ours && allowed[zone] {
 				members[zone] = true
 			}
 		}
 	}
-	if !found || mayLackMembers {
+	catalogExists := slices.ContainsFunc(producers, func(p *producer) bool { return p.live != nil })
+	if !catalogExists || mayLackMembers {
 		maps.Copy(members, allowed)
 	}
 	for _, m := range batch { // the last request for a zone wins
@@ -443,7 +466,11 @@ func (c *catalog) updatePrimary(
 			return err
 		}
 	}
+	return c.writeMembers(ctx, p, members)
+}
 
+// writeMembers replaces our entries in the catalog zone of a producer, and reads its new serial.
+func (c *catalog) writeMembers(ctx context.Context, p *producer, members []backend.RRset) error {
 	isOurs := map[backend.Key]bool{} // entries that we did not create are kept
 	for i := range p.live {
 		_, ours := memberOf(c.name, &p.live[i])
@@ -467,7 +494,7 @@ func (c *catalog) raiseSerial(ctx context.Context, p *producer) error {
 	if err != nil {
 		return err
 	}
-	changes, err := soaChange(live, nil, c.serial)
+	changes, err := serialChange(live, c.serial)
 	if err != nil || len(changes) == 0 {
 		return err
 	}

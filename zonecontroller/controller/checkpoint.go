@@ -32,22 +32,21 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 	} else if err := r.Ledger.Load(ctx, saved.Ledger); err != nil {
 		return fmt.Errorf("load the ledger: %w", err)
 	}
+	r.applyCheckpoint(c)
+	return nil
+}
 
-	z := r.state
+// applyCheckpoint initializes the zone's state from its checkpoint.
+func (r *reconciliation) applyCheckpoint(c *checkpoint.Checkpoint) {
+	z, saved := r.state, c.Zone()
 	z.checkpoint = c
 	z.versions = c.Records()
 	z.signing.Signing = saved.Signing
-	if !c.Exists() {
+	if !c.Exists() { // then only the status shows which DS records the parent zone may have
 		z.signing.Announced = r.zone.Status.DSRecords
 	}
 	if lacksStatus(r.zone) {
-		z.addServers(serversOf(saved))
-		for _, s := range z.servers {
-			s.since = r.now
-			if s.role == v1alpha1.Primary {
-				z.noteSerial(s.serial)
-			}
-		}
+		z.restoreServers(saved, r.now)
 	}
 	for _, s := range saved.Servers {
 		if state := z.servers[serverName(&v1alpha1.ZoneServer{Name: s.Name})]; state != nil {
@@ -57,7 +56,17 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 	if saved.UID != r.zone.UID { // the DNSZone was restored or created again
 		z.awaited = awaited{objects: slices.Collect(maps.Keys(z.versions)), arrival: r.now}
 	}
-	return nil
+}
+
+// restoreServers takes the servers from a checkpoint, and the zone's serial from the primaries among them.
+func (z *zoneState) restoreServers(saved checkpoint.Zone, now time.Time) {
+	z.addServers(serversOf(saved))
+	for _, s := range z.servers {
+		s.since = now
+		if s.role == v1alpha1.Primary {
+			z.noteSerial(s.serial)
+		}
+	}
 }
 
 // ledger returns the identifier of the zone's ledger.
@@ -100,7 +109,7 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	}
 	for _, s := range r.state.sortedServers() {
 		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
-		if !r.state.canRepair(s) {
+		if !r.state.needsLatestSerial(s) {
 			// Keep the saved serial, so that not every DNS update causes a write.
 			server.Serial = cmp.Or(savedSerial(before, server.Name), s.serial)
 		}
@@ -112,9 +121,10 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	return nil
 }
 
-// canRepair reports whether s is a primary whose lost records another server would have. Only its latest serial shows such a loss.
-func (z *zoneState) canRepair(s *serverState) bool {
-	return s.role == v1alpha1.Primary && s.serial != 0 && len(z.servers) > 1
+// needsLatestSerial reports whether the checkpoint must follow every serial of s. That is so for a primary beside other servers: a lower
+// serial than the saved one shows that it has lost records, which can then be copied from the others.
+func (z *zoneState) needsLatestSerial(s *serverState) bool {
+	return s.role == v1alpha1.Primary && s.hasServed() && len(z.servers) > 1
 }
 
 // savedSerial returns the serial of a server in a checkpoint, or 0.
@@ -144,20 +154,20 @@ const (
 // remaining returns the objects that are still awaited, and the earliest of their deadlines.
 func (a awaited) remaining(present map[types.NamespacedName]bool, now time.Time) (rest awaited, until time.Time) {
 	if len(a.objects) == 0 {
-		return a, until
+		return a, time.Time{}
 	}
 	rest.arrival = a.arrival
 	if slices.ContainsFunc(a.objects, func(id types.NamespacedName) bool { return present[id] }) {
 		rest.arrival = now
 	}
-	namespaces := map[string]bool{}
+	namespaceHasRecords := map[string]bool{}
 	for id := range present {
-		namespaces[id.Namespace] = true
+		namespaceHasRecords[id.Namespace] = true
 	}
 
 	for _, id := range a.objects {
 		end := rest.arrival.Add(awaitNamespace)
-		if namespaces[id.Namespace] {
+		if namespaceHasRecords[id.Namespace] {
 			end = rest.arrival.Add(awaitObject)
 		}
 		if present[id] || !now.Before(end) {

@@ -28,17 +28,10 @@ func childZones(below []v1alpha1.DNSZone, selected selection) content.Below {
 	return children
 }
 
-// hiddenText describes the records that a child zone hides, or returns "". It omits DNSRecords in the child zone's namespace, unless the
-// parent zone is in that namespace, too. Only their own statuses report them.
+// hiddenText describes the records that a child zone hides, or returns "".
 func (d *desired) hiddenText() string {
 	keys := slices.SortedFunc(maps.Keys(d.hidden), content.CompareKeys)
-	keys = slices.DeleteFunc(keys, func(key backend.Key) bool {
-		childNamespace := d.hidden[key].Namespace
-		records := d.records[key]
-		isElsewhere := func(r types.NamespacedName) bool { return r.Namespace != childNamespace }
-		allInChildNamespace := len(records) > 0 && !slices.ContainsFunc(records, isElsewhere)
-		return allInChildNamespace && childNamespace != d.zone.Namespace
-	})
+	keys = slices.DeleteFunc(keys, d.concernsOnlyTenant)
 	if len(keys) == 0 {
 		return ""
 	}
@@ -47,6 +40,16 @@ func (d *desired) hiddenText() string {
 		more = fmt.Sprintf("; hidden are %s", listKeys(keys))
 	}
 	return hiddenBy(keys[0], d.hidden[keys[0]]) + more
+}
+
+// concernsOnlyTenant reports whether another namespace hides an RRset of its own DNSRecords with its own child zone. That is no problem of
+// the parent zone, so only the statuses of these DNSRecords report it.
+func (d *desired) concernsOnlyTenant(key backend.Key) bool {
+	childNamespace := d.hidden[key].Namespace
+	records := d.records[key]
+	isElsewhere := func(r types.NamespacedName) bool { return r.Namespace != childNamespace }
+	allInChildNamespace := len(records) > 0 && !slices.ContainsFunc(records, isElsewhere)
+	return allInChildNamespace && childNamespace != d.zone.Namespace
 }
 
 // hiddenForeignText describes the RRsets of other programs that child zones hide, or returns "".
@@ -62,7 +65,7 @@ func (p *plan) hiddenForeignText(primaries []*primary) string {
 	if len(keys) == 0 {
 		return ""
 	}
-	child := hidden[keys[0]]
+	child := hidden[keys[0]] // the message is only about one child zone
 	keys = slices.DeleteFunc(keys, func(key backend.Key) bool { return hidden[key] != child })
 	return fmt.Sprintf("the zone %s of DNSZone %s hides records of other programs: %s; let these programs write to that zone, "+
 		"check that it has their current values, and delete them in %s", child.Spec.ZoneName, keyOf(child), listKeys(keys), p.soa.Name)
@@ -72,7 +75,7 @@ func (p *plan) hiddenForeignText(primaries []*primary) string {
 func withoutDelegations(sets []backend.RRset) []backend.RRset {
 	isGlue := map[backend.Key]bool{}
 	for i := range sets {
-		maps.Copy(isGlue, glue(sets[i].Name, sets[i:i+1]))
+		maps.Copy(isGlue, glue(sets[i].Name, sets[i:i+1])) // empty unless sets[i] has the type NS
 	}
 	return slices.DeleteFunc(slices.Clone(sets), func(set backend.RRset) bool {
 		return set.Type == "NS" || set.Type == "DS" || isGlue[set.Key]

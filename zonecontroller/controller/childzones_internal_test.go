@@ -55,6 +55,7 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		time.Sleep(settled)
 		w.wantCondition(www, v1alpha1.Ready, "True Answered")
 
+		// A tenant's child zone hides the existing record www.
 		child := tenant(zoneObject("child", "www.example.org"))
 		w.create(child)
 		time.Sleep(settled)
@@ -63,14 +64,16 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		w.wantCondition(zone, v1alpha1.Ready, "True Serving") // a tenant must not block what waits for this zone
 		w.wantCondition(zone, v1alpha1.Degraded, "True HiddenByChildZone", "www.example.org A", "DNSZone team/child")
 		w.wantRecord("api-a", "True Answered")
-		w.want("api A=192.0.2.2; www A=192.0.2.1", a) // hidden records stay published
+		w.wantContent("api A=192.0.2.2; www A=192.0.2.1", a) // hidden records stay published
 
+		// A record that is created after the child zone is hidden, too.
 		late := recordObject("a.www", "zone", "A", "192.0.2.3")
 		w.create(late)
-		w.start()
+		w.restart()
 		time.Sleep(settled)
 		w.wantCondition(late, v1alpha1.Ready, "False HiddenByChildZone")
 
+		// Hidden records cause no repeated writes.
 		before := len(w.steps)
 		time.Sleep(2 * resync)
 		if len(w.steps) != before {
@@ -81,18 +84,20 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		time.Sleep(settled)
 		w.wantCondition(www, v1alpha1.Ready, "True Answered")
 		w.wantCondition(late, v1alpha1.Ready, "True Answered")
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantHealthyZone("zone")
 
+		// A tenant hides its own record with its own child zone.
 		change(w, zone, func(z *v1alpha1.DNSZone) { z.Spec.RecordNamespaces = []string{"team"} })
 		guest := tenant(recordObject("guest", "zone", "A", "192.0.2.4"))
 		guest.Spec.Zone.Namespace = "dns"
-		own := tenant(zoneObject("guest", "guest.example.org"))
-		w.create(guest, own)
+		guestZone := tenant(zoneObject("guest", "guest.example.org"))
+		w.create(guest, guestZone)
 		time.Sleep(settled)
 		w.wantCondition(guest, v1alpha1.Ready, "False HiddenByChildZone")
 		w.wantCondition(zone, v1alpha1.Ready, "True Serving") // the namespace only hides its own record
-		w.delete(own)
+		w.delete(guestZone)
 
+		// The status advises a delegation for a child zone that has none.
 		w.create(zoneObject("b", "b.example.org"))
 		time.Sleep(settled)
 		w.wantCondition(zone, v1alpha1.Ready, "True Serving",

@@ -21,7 +21,7 @@ func toCompare(primaries []*primary, secondaries []*zoneServer) []*zoneServer {
 	restart := primaries[0].conn.recoveredAt()
 	return slices.DeleteFunc(slices.Clone(secondaries), func(s *zoneServer) bool {
 		isKnownEqual := !s.diverged && s.comparedAt.After(restart)
-		return s.err != nil || s.serial == 0 || isKnownEqual
+		return s.err != nil || !s.hasServed() || isKnownEqual
 	})
 }
 
@@ -33,7 +33,7 @@ func awaitsComparison(primaries []*primary, secondaries []*zoneServer) bool {
 // compareCopies finds the secondaries that have the primary's serial, but other records.
 func compareCopies(ctx context.Context, primaries []*primary, secondaries []*zoneServer) {
 	for _, s := range secondaries {
-		if s.serial == 0 { // it has not transferred the zone yet
+		if !s.hasServed() { // its first transfer is a complete one, and needs no comparison
 			s.comparedAt = time.Now()
 		}
 	}
@@ -53,24 +53,26 @@ func (s *zoneServer) compareWith(ctx context.Context, p *primary) {
 		return
 	}
 	live, soa, err := s.readZone(ctx)
-	s.conn.DNS.Forget(s.zone.Spec.ZoneName)
-	isComparable := err == nil && soa.Serial == p.serial
-	if !isComparable && !refuses(err) {
-		return
-	}
-
-	var differ []backend.Key
-	if err == nil {
-		differ = differences([]map[backend.Key]*backend.RRset{allSets(p.live), allSets(live)})
-	}
+	s.conn.DNS.Forget(s.zone.Spec.ZoneName) // drops the client's cached copy
 	switch {
-	case len(differ) == 0: // the copy is equal, or may not be transferred
+	case refuses(err): // a copy that may not be transferred counts as equal
+		s.noteComparison(p, nil)
+	case err == nil && soa.Serial == p.serial:
+		s.noteComparison(p, differences([]map[backend.Key]*backend.RRset{allSets(p.live), allSets(live)}))
+	default: // the comparison stays due
+	}
+}
+
+// noteComparison stores the result of a comparison. differ are the RRsets that differ between the secondary and the primary.
+func (s *zoneServer) noteComparison(p *primary, differ []backend.Key) {
+	switch {
+	case len(differ) == 0: // the copy is equal
 	case s.diverged: // the copy already differed at the last comparison
 		s.warning = fmt.Errorf("it has the serial of the primary, but other records: %s; let it transfer the whole zone, "+
 			"with `rndc retransfer` or `knotc zone-retransfer`", listKeys(differ))
 	default: // a new difference: assume that the primary was restored from a backup
 		p.rolledBack = true
-		p.settings = nil
+		p.settings = nil // the backup may have old settings, so they are written again
 	}
 	s.comparedAt = time.Now()
 	s.diverged = len(differ) > 0

@@ -157,7 +157,7 @@ func (c *connection) controlDue(now time.Time) bool {
 // the control channel are part of the DNSServer's status.
 func (c *connection) refreshZone(ctx context.Context, log *slog.Logger, zone string) {
 	now := time.Now()
-	if c.available() != nil || !c.controlDue(now) {
+	if c.whyUnavailable() != nil || !c.controlDue(now) {
 		return
 	}
 	if err := c.Refresh(ctx, zone); err != nil {
@@ -207,9 +207,10 @@ func (c *connection) opened() uint64 {
 	return 0
 }
 
-// mayHaveRestarted reports, after a poll, whether the server has closed a connection. It waits for a poll without a new connection, so
-// that a server that closes idle connections between all polls does not cause transfers each time.
-func (c *connection) mayHaveRestarted() bool {
+// detectRestart is called after each poll. If the server has closed a connection, it notes a possible restart and returns true.
+// Some servers close idle connections between all polls, which must not cause transfers each time. So a restart is only noted at the first
+// poll that needed no new connection.
+func (c *connection) detectRestart() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	before := c.openedAtPoll
@@ -231,8 +232,8 @@ func (c *connection) recoveredAt() time.Time {
 	return c.recovered
 }
 
-// available returns why the server cannot be used, or nil.
-func (c *connection) available() error {
+// whyUnavailable returns why the server cannot be used, or nil.
+func (c *connection) whyUnavailable() error {
 	if c.err != nil {
 		return c.err
 	}

@@ -306,7 +306,7 @@ func (c *Controller) zonesOfServer(ctx context.Context, o client.Object) []recon
 	server := o.(*v1alpha1.DNSServer)
 	zones, err := c.listZones(ctx)
 	zones = slices.DeleteFunc(zones, func(z v1alpha1.DNSZone) bool {
-		selected, err := choose(&z, []v1alpha1.DNSServer{*server})
+		selected, err := chooseServers(&z, []v1alpha1.DNSServer{*server})
 		matches := err == nil && len(selected.servers)+len(selected.forbidden) > 0
 		isOnServer := isOn(&z, keyOf(server)) || c.memory.has(&z, keyOf(server))
 		isAffected := matches || isOnServer || catalogOf(server) == z.Spec.ZoneName

@@ -20,8 +20,8 @@ import (
 
 const example = "example.org"
 
-// want checks the records of the example zone on the servers.
-func (w *fixture) want(holds string, servers ...*fakeServer) {
+// wantContent checks the records of the example zone on the servers.
+func (w *fixture) wantContent(holds string, servers ...*fakeServer) {
 	w.t.Helper()
 	for _, s := range servers {
 		if got := s.records(example); got != holds {
@@ -40,18 +40,28 @@ func (w *fixture) wantRecord(name, want string) v1alpha1.DNSRecord {
 	return r
 }
 
-// wantZone checks a zone's conditions: "Ready Accepted Degraded".
-func (w *fixture) wantZone(name string, want ...string) v1alpha1.DNSZone {
+// zoneConditions has the status and reason of each condition of a zone, such as "True Serving", or "none" if the condition is not set.
+type zoneConditions struct{ ready, accepted, degraded string }
+
+// wantZone checks a zone's conditions.
+func (w *fixture) wantZone(name string, want zoneConditions) v1alpha1.DNSZone {
 	w.t.Helper()
 	z := w.zone(name)
-	var got []string
-	for _, kind := range []string{v1alpha1.Ready, v1alpha1.Accepted, v1alpha1.Degraded} {
-		got = append(got, reason(z.Status.Conditions, kind))
+	got := zoneConditions{
+		ready:    reason(z.Status.Conditions, v1alpha1.Ready),
+		accepted: reason(z.Status.Conditions, v1alpha1.Accepted),
+		degraded: reason(z.Status.Conditions, v1alpha1.Degraded),
 	}
-	if !slices.Equal(got, want) {
-		w.t.Errorf("%s is %q, want %q: %+v", name, got, want, z.Status)
+	if got != want {
+		w.t.Errorf("%s is %+v, want %+v: %+v", name, got, want, z.Status)
 	}
 	return z
+}
+
+// wantHealthyZone checks that a zone is ready, accepted and not degraded.
+func (w *fixture) wantHealthyZone(name string) v1alpha1.DNSZone {
+	w.t.Helper()
+	return w.wantZone(name, zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "False AsWished"})
 }
 
 // settled is long enough for the controller to finish its work.
@@ -68,8 +78,8 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 		w.create(zoneObject("zone", example), www, recordObject("mail", "zone", "MX", "10 a.example.net"), backup)
 		w.start()
 		time.Sleep(settled)
-		w.want("mail MX=10 a.example.net,20 b.example.net; www A=192.0.2.1", a, b, c)
-		z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("mail MX=10 a.example.net,20 b.example.net; www A=192.0.2.1", a, b, c)
+		z := w.wantHealthyZone("zone")
 		if z.Status.Ready != "3/3" || len(z.Status.Servers) != 3 {
 			t.Errorf("want three ready servers: %+v", z)
 		}
@@ -87,7 +97,7 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 		change(w, www, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) // a rename
 		w.delete(backup)
 		time.Sleep(settled)
-		w.want("mail MX=10 a.example.net; web A=192.0.2.1", a, b, c)
+		w.wantContent("mail MX=10 a.example.net; web A=192.0.2.1", a, b, c)
 
 		before := w.zone("zone").ResourceVersion
 		steps := len(w.steps)
@@ -100,7 +110,7 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 		current := w.zone("zone")
 		w.delete(&current)
 		time.Sleep(settled)
-		w.want(zoneAbsent, a, b, c)
+		w.wantContent(zoneAbsent, a, b, c)
 
 		var gone v1alpha1.DNSZone
 		err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &gone)
@@ -124,27 +134,27 @@ func TestForeignRecordsAreNotOverwritten(t *testing.T) {
 		w.create(zoneObject("zone", example), recordObject("taken", "zone", "A", "192.0.2.1"), recordObject("same", "zone", "A", "192.0.2.2"))
 		w.start()
 		time.Sleep(settled)
-		w.want("hand A=192.0.2.9; same A=192.0.2.2; taken A=192.0.2.3", a)
-		w.want("hand A=192.0.2.9; same A=192.0.2.2", b)
+		w.wantContent("hand A=192.0.2.9; same A=192.0.2.2; taken A=192.0.2.3", a)
+		w.wantContent("hand A=192.0.2.9; same A=192.0.2.2", b)
 		w.wantRecord("taken-a", "False Conflict")
 		w.wantRecord("same-a", "True Answered")
-		w.wantZone("zone", "True Serving", "True Accepted", "True PrimariesDiffer")
-		w.wantFirst("zone", ReasonPrimariesDiffer)
+		w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True PrimariesDiffer"})
+		w.wantFirstReason("zone", ReasonPrimariesDiffer)
 		if n := w.process.memory.totals().degraded[ReasonPrimariesDiffer]; n != 1 {
 			t.Errorf("%d zones count as different, want 1", n)
 		}
 
-		a.write(example, "taken.example.org", "A") // the other program deletes it
+		a.deleteRRset(example, "taken.example.org", "A") // the other program deletes it
 		time.Sleep(settled)
-		w.wantFirst("zone", ReasonServing)
-		w.want("hand A=192.0.2.9; same A=192.0.2.2; taken A=192.0.2.1", a, b)
+		w.wantFirstReason("zone", ReasonServing)
+		w.wantContent("hand A=192.0.2.9; same A=192.0.2.2; taken A=192.0.2.1", a, b)
 		w.wantRecord("taken-a", "True Answered")
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantHealthyZone("zone")
 
 		z := w.zone("zone")
 		w.delete(&z)
 		time.Sleep(settled)
-		w.want("hand A=192.0.2.9", a, b) // the controller did not create the zone, so it remains
+		w.wantContent("hand A=192.0.2.9", a, b) // the controller did not create the zone, so it remains
 	})
 }
 
@@ -156,10 +166,10 @@ func TestManualEditsOfOwnedRecordsAreReverted(t *testing.T) {
 		w.start()
 		time.Sleep(settled)
 		a.write(example, "www.example.org", "A", "203.0.113.1")
-		b.write(example, "api.example.org", "A")
+		b.deleteRRset(example, "api.example.org", "A")
 		time.Sleep(settled)
-		w.want("api A=192.0.2.2; www A=192.0.2.1", a, b)
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("api A=192.0.2.2; www A=192.0.2.1", a, b)
+		w.wantHealthyZone("zone")
 	})
 }
 
@@ -196,18 +206,18 @@ func TestLostZoneIsRestored(t *testing.T) {
 					if restart {
 						w.process.stop()
 					}
-					a.withLock(func() { a.up = false })
+					a.goDown()
 					time.Sleep(settled)
 					a.withLock(func() {
 						a.up = true
 						wipe(a)
 					})
 					if restart {
-						w.start()
+						w.restart()
 					}
 					time.Sleep(settled)
-					w.want("foreign TXT=x; foreign2 TXT=y; www A=192.0.2.1", a, b, c)
-					w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+					w.wantContent("foreign TXT=x; foreign2 TXT=y; www A=192.0.2.1", a, b, c)
+					w.wantHealthyZone("zone")
 					if !w.hasEvent(EventHealed) {
 						t.Errorf("%q", w.events)
 					}
@@ -218,7 +228,7 @@ func TestLostZoneIsRestored(t *testing.T) {
 					// The secondary still receives changes.
 					w.create(recordObject("new", "zone", "A", "192.0.2.5"))
 					time.Sleep(settled)
-					w.want("foreign TXT=x; foreign2 TXT=y; new A=192.0.2.5; www A=192.0.2.1", a, b, c)
+					w.wantContent("foreign TXT=x; foreign2 TXT=y; new A=192.0.2.5; www A=192.0.2.1", a, b, c)
 				})
 			})
 		}
@@ -235,9 +245,9 @@ func TestRecreatedZoneExceedsTheSerialOfItsSecondary(t *testing.T) {
 		time.Sleep(settled)
 		a.write(example, "only.example.org", "TXT", "x")
 		c.sync(example)
-		a.withLock(func() { clear(a.zones) })
+		a.loseZones()
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a, b, c)
+		w.wantContent("www A=192.0.2.1", a, b, c)
 	})
 }
 
@@ -257,14 +267,14 @@ func TestLargeRRsetsAreAddedAfterTheZoneIsCreated(t *testing.T) {
 			s.write(example, "foreign.example.org", "A", many...)
 		}
 		time.Sleep(settled)
-		a.withLock(func() { clear(a.zones) })
+		a.loseZones()
 		time.Sleep(settled)
 		for _, name := range []string{"many.example.org", "foreign.example.org"} {
 			if got := len(a.zones[example].sets[backend.Key{Name: name, Type: "A"}].Values); got != len(many) {
 				t.Errorf("%s has %d values", name, got)
 			}
 		}
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantHealthyZone("zone")
 	})
 }
 
@@ -304,18 +314,19 @@ func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 				}
 				serial := a.zones[example].serial()
 				if c.outage {
-					b.withLock(func() { b.up = false })
-					time.AfterFunc(settled, func() { b.withLock(func() { b.up = true }) })
+					b.goDown()
+					time.AfterFunc(settled, b.comeUp)
 				}
 				a.withLock(func() {
 					z := a.zones[example]
 					clear(z.sets)
+					// The backup has an old serial, and a foreign record that no other server has.
 					z.sets[backend.Key{Name: "kept.example.org", Type: "TXT"}] = rrset("kept.example.org", "TXT", "x")
 					z.setSerial(1)
 				})
 				time.Sleep(2 * time.Minute)
-				w.want(c.want, a)
-				w.wantZone("zone", "True Serving", "True Accepted", c.degraded)
+				w.wantContent(c.want, a)
+				w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: c.degraded})
 				if now := a.zones[example].serial(); now <= serial {
 					t.Errorf("serial %d, before the backup %d: secondaries do not follow", now, serial)
 				}
@@ -351,16 +362,16 @@ func TestOnlyPrimaryRecoversForeignRecordsFromASecondary(t *testing.T) {
 				w, a, s := newServedFixture(t)
 				a.write(example, "foreign.example.org", "TXT", "x")
 				time.Sleep(settled)
-				w.want(whole, s)
+				w.wantContent(whole, s)
 				if c.outage > 0 {
-					s.withLock(func() { s.up = false })
+					s.goDown()
 				}
 				a.withLock(func() { c.wipe(a) })
 				time.Sleep(c.outage)
-				s.withLock(func() { s.up = true })
+				s.comeUp()
 				time.Sleep(2 * time.Minute)
-				w.want(c.want, a, s)
-				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+				w.wantContent(c.want, a, s)
+				w.wantHealthyZone("zone")
 			})
 		})
 	}
@@ -385,7 +396,7 @@ func TestRefusedRecordDoesNotBlockTransfersAfterARestore(t *testing.T) {
 		time.Sleep(settled)
 		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 		time.Sleep(time.Minute)
-		w.want("new A=192.0.2.2; www A=192.0.2.1", a, s)
+		w.wantContent("new A=192.0.2.2; www A=192.0.2.1", a, s)
 	})
 }
 
@@ -440,7 +451,7 @@ func TestFailingServerOrRecordDoesNotAffectOthers(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				w.create(recordObject("new", "zone", "A", "192.0.2.5"), recordObject("other", "zone", "A", "192.0.2.6"))
 				time.Sleep(settled)
-				w.want("new A=192.0.2.5; other A=192.0.2.6; www A=192.0.2.1", b)
+				w.wantContent("new A=192.0.2.5; other A=192.0.2.6; www A=192.0.2.1", b)
 				w.wantRecord("new-a", c.record)
 				w.wantRecord("www-a", "True Answered")
 				z := w.zone("zone")
@@ -449,9 +460,9 @@ func TestFailingServerOrRecordDoesNotAffectOthers(t *testing.T) {
 				}
 				a.withLock(func() { c.heal(a) })
 				time.Sleep(time.Minute)
-				w.want("new A=192.0.2.5; other A=192.0.2.6; www A=192.0.2.1", a, b)
+				w.wantContent("new A=192.0.2.5; other A=192.0.2.6; www A=192.0.2.1", a, b)
 				w.wantRecord("new-a", "True Answered")
-				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+				w.wantHealthyZone("zone")
 			})
 		})
 	}
@@ -467,26 +478,22 @@ func TestZoneIsRemovedFromDeselectedServers(t *testing.T) {
 		w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
-		selectOnly := func(name string) {
-			change(w, z, func(z *v1alpha1.DNSZone) {
-				z.Spec.ServerSelector = metav1.LabelSelector{
-					MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: strings.Fields(name)}},
-				}
-			})
+		selectOnly := func(names ...string) {
+			change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting(names...) })
 		}
 
 		selectOnly("a")
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a)
-		w.want(zoneAbsent, b)
+		w.wantContent("www A=192.0.2.1", a)
+		w.wantContent(zoneAbsent, b)
 		if s := w.zone("zone").Status; s.Ready != "1/1" || len(s.Servers) != 1 {
 			t.Errorf("%+v", s)
 		}
 
-		selectOnly("a b")
+		selectOnly("a", "b")
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a, b)
-		b.withLock(func() { b.up = false })
+		w.wantContent("www A=192.0.2.1", a, b)
+		b.goDown()
 		selectOnly("a")
 		time.Sleep(settled)
 		if s := w.zone("zone").Status; len(s.Servers) != 2 || s.Servers[1].State != v1alpha1.Leaving ||
@@ -524,8 +531,8 @@ func TestServerDeletionRemovesItsZonesFirst(t *testing.T) {
 		if err := w.api.Get(t.Context(), key, &o); !apierrors.IsNotFound(err) {
 			t.Errorf("%v, %+v", err, o)
 		}
-		w.want("", a)
-		w.want(zoneAbsent, b)
+		w.wantContent(zoneEmpty, a)
+		w.wantContent(zoneAbsent, b)
 	})
 }
 
@@ -542,18 +549,18 @@ func TestOlderOfTwoDuplicateZonesIsServed(t *testing.T) {
 		w.create(old, young, recordObject("old", "z-old", "A", "192.0.2.1"), recordObject("young", "young", "A", "192.0.2.2"))
 		w.start()
 		time.Sleep(settled)
-		w.want("old A=192.0.2.1", a)
-		w.want(zoneAbsent, b)
-		w.wantZone("young", "False NotAccepted", "False DuplicateZone", "none")
+		w.wantContent("old A=192.0.2.1", a)
+		w.wantContent(zoneAbsent, b)
+		w.wantZone("young", zoneConditions{ready: "False NotAccepted", accepted: "False DuplicateZone", degraded: "none"})
 		w.wantRecord("young-a", "False ZoneNotReady")
 
 		change(w, young, func(z *v1alpha1.DNSZone) {
 			z.Spec.ServerSelector = metav1.LabelSelector{MatchLabels: map[string]string{"name": "b"}}
 		})
 		time.Sleep(settled)
-		w.want("old A=192.0.2.1", a)
-		w.want("young A=192.0.2.2", b)
-		w.wantZone("young", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("old A=192.0.2.1", a)
+		w.wantContent("young A=192.0.2.2", b)
+		w.wantHealthyZone("young")
 
 		for _, z := range []*v1alpha1.DNSZone{old, young} {
 			change(w, z, func(z *v1alpha1.DNSZone) {
@@ -563,15 +570,15 @@ func TestOlderOfTwoDuplicateZonesIsServed(t *testing.T) {
 		}
 		w.create(recordObject("late", "z-old", "A", "192.0.2.3"))
 		time.Sleep(settled)
-		w.want("late A=192.0.2.3; old A=192.0.2.1", a)
-		w.want("young A=192.0.2.2", b)
+		w.wantContent("late A=192.0.2.3; old A=192.0.2.1", a)
+		w.wantContent("young A=192.0.2.2", b)
 		w.wantCondition(old, v1alpha1.Degraded, "True DuplicateZone", "dns/b", "DNSZone dns/young has the name")
 		w.wantCondition(young, v1alpha1.Degraded, "True DuplicateZone", "dns/a", "DNSZone dns/z-old has the name")
 
 		w.delete(old)
 		time.Sleep(settled)
-		w.want("young A=192.0.2.2", a, b)
-		w.wantZone("young", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("young A=192.0.2.2", a, b)
+		w.wantHealthyZone("young")
 	})
 }
 
@@ -588,7 +595,7 @@ func TestCrossNamespaceUseMustBeAllowed(t *testing.T) {
 		w.create(z, r)
 		w.start()
 		time.Sleep(settled)
-		got := w.wantZone("zone", "False NoServers", "True Accepted", "False AsWished")
+		got := w.wantZone("zone", zoneConditions{ready: "False NoServers", accepted: "True Accepted", degraded: "False AsWished"})
 		if !strings.Contains(got.Status.Conditions[1].Message+got.Status.Conditions[0].Message, "infra/a") {
 			t.Errorf("%+v", got.Status)
 		}
@@ -597,14 +604,14 @@ func TestCrossNamespaceUseMustBeAllowed(t *testing.T) {
 		s.Namespace, s.Name = "infra", "a"
 		change(w, &s, func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"dns"} })
 		time.Sleep(settled)
-		w.want("", a)
+		w.wantContent(zoneEmpty, a)
 		if err := w.api.Get(t.Context(), keyOf(r), r); err != nil || reason(r.Status.Conditions, v1alpha1.Ready) != "False NamespaceNotAllowed" {
 			t.Errorf("%v %+v", err, r.Status)
 		}
 
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.RecordNamespaces = []string{"*"} })
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a)
+		w.wantContent("www A=192.0.2.1", a)
 	})
 }
 
@@ -621,29 +628,32 @@ func TestInvalidEditKeepsThePublishedRecord(t *testing.T) {
 		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False Invalid")
-		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
+		w.wantContent("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
 
-		w.start()
-		b.withLock(func() { clear(b.zones) })
+		// The published version survives a restart, and is restored on a server that loses the zone.
+		w.restart()
+		b.loseZones()
 		time.Sleep(settled)
-		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
+		w.wantContent("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
 
 		// The published version still blocks conflicting records, until its object is deleted.
 		w.create(recordObject("alias", "zone", "CNAME", "else.example.net."))
 		change(w, recordObject("alias", "zone", "CNAME", ""), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "www" })
 		time.Sleep(settled)
 		w.wantRecord("alias-cname", "False NameTaken")
-		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
+		w.wantContent("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
 
 		w.delete(www)
 		time.Sleep(settled)
-		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www CNAME=else.example.net", a, b)
+		w.wantContent("mail MX=10 mx.example.net; new A=192.0.2.2; www CNAME=else.example.net", a, b)
+
+		// Deleting an invalid object also deletes its published version if no other object requests the name.
 		mail := recordObject("mail", "zone", "MX", "")
 		change(w, mail, func(r *v1alpha1.DNSRecord) { r.Spec.Values, r.Generation = []string{"mx"}, r.Generation+1 })
 		time.Sleep(settled)
 		w.delete(mail)
 		time.Sleep(settled)
-		w.want("new A=192.0.2.2; www CNAME=else.example.net", a, b)
+		w.wantContent("new A=192.0.2.2; www CNAME=else.example.net", a, b)
 	})
 }
 
@@ -660,10 +670,10 @@ func TestInvalidObjectsAreReportedAndDoNotAffectOthers(t *testing.T) {
 			recordObject("lost", "nowhere", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a)
-		w.wantZone("bad", "False NotAccepted", "False Invalid", "none")
-		w.wantZone("selector", "False NotAccepted", "False InvalidSelector", "none")
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("www A=192.0.2.1", a)
+		w.wantZone("bad", zoneConditions{ready: "False NotAccepted", accepted: "False Invalid", degraded: "none"})
+		w.wantZone("selector", zoneConditions{ready: "False NotAccepted", accepted: "False InvalidSelector", degraded: "none"})
+		w.wantHealthyZone("zone")
 		w.wantRecord("mail-mx", "False Invalid")
 		w.wantRecord("lost-a", "False ZoneNotFound")
 	})
@@ -681,10 +691,10 @@ func TestSecondariesFollowTheCatalogZone(t *testing.T) {
 		w.create(zoneObject("zone", example), zoneObject("two", "two.example"), recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a, b, c)
-		w.wantZone("two", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("www A=192.0.2.1", a, b, c)
+		w.wantHealthyZone("two")
 
-		a.withLock(func() { clear(a.zones) })
+		a.loseZones()
 		time.Sleep(settled)
 		if got := len(a.zones["catalog.example"].sets); got != 4 { // NS, version, two members
 			t.Errorf("%v", a.zones["catalog.example"].sets)
@@ -693,7 +703,7 @@ func TestSecondariesFollowTheCatalogZone(t *testing.T) {
 		z := w.zone("zone")
 		w.delete(&z)
 		time.Sleep(settled)
-		w.want(zoneAbsent, a, b, c)
+		w.wantContent(zoneAbsent, a, b, c)
 		if c.records("two.example") == zoneAbsent {
 			t.Error("the other zone is gone, too")
 		}

@@ -88,7 +88,7 @@ func scenarios() map[string]scenario {
 			},
 			action: func(w *fixture) {
 				s := w.servers["dns/a"]
-				s.withLock(func() { clear(s.zones) })
+				s.loseZones()
 			},
 			want: "api A=192.0.2.2; foreign TXT=x; www A=192.0.2.1",
 		},
@@ -148,14 +148,14 @@ func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 		killed = w.process.killed
 		stepsUntilKill := w.steps[:min(kill, len(w.steps))]
 		w.mu.Unlock()
-		w.start()
+		w.restart()
 		time.Sleep(2 * soon)
 		wantOnB := s.want
 		if s.wantOnB != "" {
 			wantOnB = s.wantOnB
 		}
-		w.want(s.want, a, c)
-		w.want(wantOnB, b)
+		w.wantContent(s.want, a, c)
+		w.wantContent(wantOnB, b)
 
 		var z v1alpha1.DNSZone
 		err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &z)
@@ -167,7 +167,7 @@ func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 		case err != nil:
 			t.Error(err)
 		default:
-			w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+			w.wantHealthyZone("zone")
 			w.wantLedger()
 		}
 		if t.Failed() {
@@ -188,13 +188,11 @@ func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
 			w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
 			w.startAndKill(kill, afterStep)
 			time.Sleep(soon)
-			w.mu.Lock()
-			killed = w.process.killed
-			w.mu.Unlock()
+			killed = w.process.dead()
 			w.delete(z)
-			w.start()
+			w.restart()
 			time.Sleep(2 * soon)
-			w.want(zoneAbsent, a, b, c)
+			w.wantContent(zoneAbsent, a, b, c)
 			if err := w.api.Get(t.Context(), keyOf(z), z); !apierrors.IsNotFound(err) {
 				t.Errorf("killed at step %d: %v, %+v; %q", kill, err, z.Status, w.steps)
 			}

@@ -10,17 +10,17 @@ import (
 
 // desired contains the RRsets that objects specify for a zone. It is immutable.
 type desired struct {
-	zone      types.NamespacedName
-	soa       backend.RRset
-	sets      []backend.RRset                        // without the SOA
-	index     map[backend.Key]int                    // position of each RRset in sets
-	own       []backend.Key                          // specified by the DNSZone: SOA, NS and glue
-	records   map[backend.Key][]types.NamespacedName // the DNSRecords of an RRset
-	referrals map[backend.Key]bool                   // only part of referrals, so never authoritative
-	parts     map[types.NamespacedName]backend.RRset // what each DNSRecord contributes
-	faults    map[types.NamespacedName]content.Fault // rejected DNSRecords; parts has their last published version, if any
-	children  content.Below                          // child zones that share a server with this zone
-	hidden    map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from a child zone instead
+	zone       types.NamespacedName
+	soa        backend.RRset
+	sets       []backend.RRset                        // without the SOA
+	index      map[backend.Key]int                    // position of each RRset in sets
+	inZoneSpec []backend.Key                          // specified by the DNSZone: SOA, NS and glue
+	records    map[backend.Key][]types.NamespacedName // the DNSRecords of an RRset
+	referrals  map[backend.Key]bool                   // only part of referrals, so never authoritative
+	parts      map[types.NamespacedName]backend.RRset // what each DNSRecord contributes
+	faults     map[types.NamespacedName]content.Fault // rejected DNSRecords; parts has their last published version, if any
+	children   content.Below                          // child zones that share a server with this zone
+	hidden     map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from a child zone instead
 }
 
 // newDesired combines the RRsets of a zone and of its records.
@@ -33,7 +33,7 @@ func newDesired(z *v1alpha1.DNSZone, records []v1alpha1.DNSRecord, history conte
 		records: wanted.Of, parts: wanted.Parts, referrals: wanted.Delegated, faults: faults, children: children,
 	}
 	for _, set := range own {
-		d.own = append(d.own, set.Key)
+		d.inZoneSpec = append(d.inZoneSpec, set.Key)
 		if set.Type == "SOA" {
 			d.soa = set
 		} else {

@@ -15,7 +15,8 @@ import (
 // errUnsigned is the problem of a primary without keys.
 var errUnsigned = errors.New("it does not sign the zone: its log says why; a zone in its own configuration needs a DNSSEC policy there")
 
-// signing is what the controller knows about the DNSSEC keys of a zone.
+// signing is what the controller knows about the DNSSEC keys of a zone. A DS record is first listed in the zone's status. After a wait
+// it becomes announced, which means that the parent zone is assumed to have it.
 type signing struct {
 	checkpoint.Signing
 	listed map[string]time.Time // for each DS record that is not in Announced: since when the status lists it
@@ -44,51 +45,72 @@ func (z *zoneState) notePolicy(policy string, primaries []*primary) {
 	}
 }
 
-// readKeys returns the DS records that the parent zone needs. They cover all primaries, because each primary signs with its own keys.
-func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []string {
-	known := &r.state.signing
-	if policy := r.zone.Spec.DNSSECPolicy; !nameserver.Signs(policy) {
-		if known.Policy == policy && !r.state.hasLeavingPrimary() { // no server signs any more
-			if len(known.Announced) > 0 {
-				r.Events.zone(r.zone, EventUnsigned, "the zone is no longer signed; resolvers reject it while the parent zone has these DS records: %q",
-					known.Announced)
-			}
-			*known = signing{Signing: checkpoint.Signing{Policy: policy}}
-		}
-		return known.Announced
+// updateDSRecords reads the keys of the primaries, updates r.state.signing, and returns the DS records that the parent zone needs. They
+// cover all primaries, because each primary signs with its own keys.
+func (r *reconciliation) updateDSRecords(ctx context.Context, primaries []*primary) []string {
+	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
+		r.forgetUnusedKeys()
+		return r.state.signing.Announced
 	}
 
 	forEach(primaries, func(p *primary) { p.readKeys(ctx) })
-	var all []string
-	knowsAllKeys := len(primaries) > 0
-	firstDeselection := r.now
-	for _, p := range primaries {
-		all = append(all, p.ds...)
-		knowsAllKeys = knowsAllKeys && len(p.ds) > 0
-	}
-	for _, s := range r.state.servers {
-		if s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving {
-			knowsAllKeys = false
-			if s.since.Before(firstDeselection) {
-				firstDeselection = s.since
-			}
-		}
-	}
-	if !knowsAllKeys {
-		all = slices.Concat(all, known.Announced, r.state.status.DSRecords)
-	}
-	slices.Sort(all)
-	all = slices.Compact(all)
+	needed := r.state.neededDSRecords(primaries)
+	r.reportNewKeys(needed)
 
-	added := slices.DeleteFunc(slices.Clone(all), func(ds string) bool { return slices.Contains(r.state.status.DSRecords, ds) })
-	if !subset(added, known.Announced) && len(known.Announced) > 0 {
+	// A DS record must have been listed for one TTL before a move started.
+	deadline := r.startOfMove().Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
+	r.state.signing = r.state.signing.announce(needed, r.now, deadline, r.state.hasLeavingPrimary())
+	return needed
+}
+
+// forgetUnusedKeys forgets the keys of a zone whose policy disables signing, as soon as no server signs it any more.
+func (r *reconciliation) forgetUnusedKeys() {
+	policy := r.zone.Spec.DNSSECPolicy
+	mayStillBeSigned := r.state.signing.Policy != policy || r.state.hasLeavingPrimary()
+	if mayStillBeSigned {
+		return
+	}
+	if announced := r.state.signing.Announced; len(announced) > 0 {
+		r.Events.zone(r.zone, EventUnsigned, "the zone is no longer signed; resolvers reject it while the parent zone has these DS records: %q",
+			announced)
+	}
+	r.state.signing = signing{Signing: checkpoint.Signing{Policy: policy}}
+}
+
+// neededDSRecords returns the sorted DS records of the primaries. The earlier DS records are kept while the keys of any primary are
+// unknown. That includes leaving primaries, whose keys are not read.
+func (z *zoneState) neededDSRecords(primaries []*primary) []string {
+	var needed []string
+	for _, p := range primaries {
+		needed = append(needed, p.ds...)
+	}
+	hasUnknownKeys := func(p *primary) bool { return len(p.ds) == 0 }
+	if len(primaries) == 0 || slices.ContainsFunc(primaries, hasUnknownKeys) || z.hasLeavingPrimary() {
+		needed = slices.Concat(needed, z.signing.Announced, z.status.DSRecords)
+	}
+	slices.Sort(needed)
+	return slices.Compact(needed)
+}
+
+// reportNewKeys creates an Event if the status gets DS records that the parent zone lacks, while the parent zone has others.
+func (r *reconciliation) reportNewKeys(needed []string) {
+	isInStatus := func(ds string) bool { return slices.Contains(r.state.status.DSRecords, ds) }
+	added := slices.DeleteFunc(slices.Clone(needed), isInStatus)
+	if announced := r.state.signing.Announced; len(announced) > 0 && !subset(added, announced) {
 		r.Events.zone(r.zone, EventNewKeys, "a primary has new keys; resolvers reject its signatures until the parent zone has these DS "+
 			"records: %q", added)
 	}
-	// A DS record must have been listed for one TTL before a move started.
-	deadline := firstDeselection.Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
-	*known = known.announce(all, r.now, deadline, r.state.hasLeavingPrimary())
-	return all
+}
+
+// startOfMove returns when the first of the leaving primaries was deselected, or the current time if there is none.
+func (r *reconciliation) startOfMove() time.Time {
+	start := r.now
+	for _, s := range r.state.servers {
+		if s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving && s.since.Before(start) {
+			start = s.since
+		}
+	}
+	return start
 }
 
 // readKeys stores the DS records of the primary's keys, or that it has none.
@@ -102,7 +124,7 @@ func (p *primary) readKeys(ctx context.Context) {
 		p.err = err
 	case len(ds) == 0:
 		p.unsignedErr = errUnsigned
-		p.settings = nil
+		p.settings = nil // the next reconciliation writes the policy again
 	default:
 		p.ds = ds
 	}
@@ -110,19 +132,21 @@ func (p *primary) readKeys(ctx context.Context) {
 
 // announce returns the state after the status lists the DS records in all. A DS record is announced (assumed to be in the parent zone) once
 // the status has listed it since the deadline. There is no such wait if all announced keys are gone and no primary is being removed.
-func (s signing) announce(all []string, now, deadline time.Time, leaving bool) signing {
+func (s signing) announce(all []string, now, deadline time.Time, isMoving bool) signing {
 	next := signing{Signing: s.Signing, listed: map[string]time.Time{}}
 	next.Announced = nil
+	needsNoWait := !isMoving && !shareKey(all, s.Announced)
 	for _, ds := range all {
 		since, isListed := s.listed[ds]
 		hasWaited := isListed && !since.After(deadline)
-		needsNoWait := !leaving && !shareKey(all, s.Announced)
 		switch {
 		case slices.Contains(s.Announced, ds), hasWaited, needsNoWait:
 			next.Announced = append(next.Announced, ds)
-		case isListed && !leaving:
+		case isMoving:
+			// The wait is reset while a move to other primaries is blocked. Otherwise the move would resume without user action.
+		case isListed:
 			next.listed[ds] = since
-		case !leaving: // while a move to other primaries is blocked, time does not count, or the move would resume without user action
+		default:
 			next.listed[ds] = now
 		}
 	}
@@ -140,23 +164,18 @@ func (r *reconciliation) trusts(p *primary) bool {
 
 // followSigner returns the settings for secondaries. Secondaries of a signed zone keep transferring from primaries with the same keys,
 // because resolvers reject signatures of keys that they have not cached, or that the parent zone does not know yet.
-func (r *reconciliation) followSigner(want *settings, all []string, primaries []*primary) *settings {
+func (r *reconciliation) followSigner(want *settings, dsRecords []string, primaries []*primary) *settings {
 	followed := *want
-	known := &r.state.signing
 	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
 		return &followed
 	}
-	followed.anyKeys, followed.keys = all, all
-	i := slices.IndexFunc(primaries, func(p *primary) bool { return p.name.String() == known.Signer })
-	if i < 0 {
-		i = slices.IndexFunc(primaries, func(p *primary) bool { return p.err == nil && len(p.ds) > 0 && r.trusts(p) })
-	}
-	if i < 0 || want.frozen {
+	followed.anyKeys, followed.keys = dsRecords, dsRecords
+	signer := r.chooseSigner(primaries)
+	if signer == nil || want.keepPrimaries {
 		return &followed
 	}
 
-	signer := primaries[i]
-	known.Signer = signer.name.String()
+	r.state.signing.Signer = signer.name.String()
 	if len(signer.ds) > 0 {
 		followed.keys = signer.ds
 	}
@@ -167,6 +186,22 @@ func (r *reconciliation) followSigner(want *settings, all []string, primaries []
 		}
 	}
 	return &followed
+}
+
+// chooseSigner returns the primary whose signatures the secondaries get: the same as before, or else a working one with trusted keys,
+// or nil.
+func (r *reconciliation) chooseSigner(primaries []*primary) *primary {
+	for _, p := range primaries {
+		if p.name.String() == r.state.signing.Signer {
+			return p
+		}
+	}
+	for _, p := range primaries {
+		if p.err == nil && len(p.ds) > 0 && r.trusts(p) {
+			return p
+		}
+	}
+	return nil
 }
 
 func subset(part, all []string) bool {

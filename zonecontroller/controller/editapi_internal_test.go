@@ -131,7 +131,7 @@ func (w *editFixture) loseObjects() {
 		change(w.fixture, w.schemas.object(o), func(u *unstructured.Unstructured) { u.SetFinalizers(nil) })
 	}
 	w.apply(nil)
-	w.start()
+	w.restart()
 }
 
 // complaints returns the messages of all DNSZones and DNSRecords that are Degraded or not Ready.

@@ -67,7 +67,7 @@ func (n *network) answers() (all []string) {
 			}
 			s.withLock(func() {
 				if s.role == v1alpha1.Primary && s.given[zone].DNSSECPolicy == "default" {
-					records += "; signatures"
+					records += "; signatures" // a pseudo record, so that the end of signing counts as a lost answer
 				}
 			})
 			for record := range strings.SplitSeq(records, "; ") {
@@ -135,7 +135,7 @@ func (c *networkConn) Apply(ctx context.Context, zone string, changes []backend.
 func (c *networkConn) Ensure(ctx context.Context, z nameserver.ZoneConfig, fill nameserver.Content) (bool, error) {
 	defer c.network.observe()
 	switch {
-	case c.control == nil:
+	case c.control == nil: // the zone cannot be created, so it must exist
 		_, err := c.SOA(ctx, z.Zone)
 		return false, err
 	case c.control.server.role != c.config.Role: // the channel leads to a server with another role than the DNSServer's
@@ -147,6 +147,11 @@ func (c *networkConn) Ensure(ctx context.Context, z nameserver.ZoneConfig, fill 
 	case len(z.Primaries) == 0:
 		return false, &nameserver.Unsupported{Reason: "no primary is selected"}
 	}
+	return c.ensureSecondary(ctx, z, fill)
+}
+
+// ensureSecondary configures the zone on a secondary, and lets it transfer from the servers at the addresses of its primaries.
+func (c *networkConn) ensureSecondary(ctx context.Context, z nameserver.ZoneConfig, fill nameserver.Content) (bool, error) {
 	s := c.control.server
 	s.transfers.Lock()
 	defer s.transfers.Unlock()

@@ -23,10 +23,19 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// sampleOfEdits matches the edits that run without EDITS=all.
-const sampleOfEdits = `public rename in two steps=0|internal recreate|inner replace|second misspell metadata|` +
-	`public remove spec.dnssecPolicy|misspell spec.recordNamespaces|misspell spec.recordsFrom.*matchLabels.dns|` +
-	`own recreate|restore .3 1 7|label of other zones|inner from sibling spec(.address=192.0.2.1)?$|second rename with`
+// sampleOfEdits matches the names of the edits that run without EDITS=all. A name has the form "object operation path=value".
+const sampleOfEdits = `public rename in two steps=0|` +
+	`internal recreate|` +
+	`inner replace|` +
+	`second misspell metadata|` +
+	`public remove spec.dnssecPolicy|` +
+	`misspell spec.recordNamespaces|` +
+	`misspell spec.recordsFrom.*matchLabels.dns|` +
+	`own recreate|` +
+	`restore .3 1 7|` +
+	`label of other zones|` +
+	`inner from sibling spec(.address=192.0.2.1)?$|` +
+	`second rename with`
 
 // editSettled is how long the controller gets after an edit.
 const editSettled = 8 * time.Second
@@ -100,27 +109,35 @@ func withField(o edittest.Object, path, value string) edittest.Object {
 func serverEdits(setup edittest.Setup) (edits []edittest.Edit) {
 	const site = "metadata.labels.site"
 	for i, o := range setup {
-		add := func(operation edittest.Operation, path string, objects ...edittest.Object) {
-			step := slices.Concat(setup[:i], objects, setup[i+1:])
-			edits = append(edits, edittest.Edit{Operation: operation, Object: o, Path: path, Steps: []edittest.Setup{step}})
-		}
 		if o.Kind != "DNSServer" {
 			continue
 		}
-		twin := withField(o, "spec.address", o.Name+":53")
-		add(edittest.Respell, "as a host name", twin)
-		twin.Name = "twin"
-		add(edittest.Rename, "with a host name", twin)
-		add(edittest.Copy, "as a secondary with a host name", o, withField(twin, "spec.role", "Secondary"))
-		if o.Name == "inner" {
-			onSpare := withField(o, "spec.address", "spare:53")
-			add(replaceMachine, "", withField(onSpare, "spec.control.knot.socket", "/run/spare"))
-			atSameAddress := withField(twin, "spec.address", "192.0.2.4:53")
-			add(edittest.Copy, "with the label of other zones", o, withField(atSameAddress, site, "hub"))
-			other := withField(setup[0], site, "office")
-			other.Name = o.Name
-			add(edittest.FromSibling, "spec", other)
+		// replaceWith adds an edit that replaces o with some objects.
+		replaceWith := func(operation edittest.Operation, description string, objects ...edittest.Object) {
+			step := slices.Concat(setup[:i], objects, setup[i+1:])
+			edits = append(edits, edittest.Edit{Operation: operation, Object: o, Path: description, Steps: []edittest.Setup{step}})
 		}
+		byHostName := withField(o, "spec.address", o.Name+":53") // another address of the same server
+		twin := byHostName
+		twin.Name = "twin"
+		replaceWith(edittest.Respell, "as a host name", byHostName)
+		replaceWith(edittest.Rename, "with a host name", twin)
+		replaceWith(edittest.Copy, "as a secondary with a host name", o, withField(twin, "spec.role", "Secondary"))
+		if o.Name != "inner" {
+			continue
+		}
+
+		// inner, at the site office, is the only server of the internal example.org. The public example.org is at the site hub.
+		onSpare := withField(o, "spec.address", "spare:53")
+		replaceWith(replaceMachine, "", withField(onSpare, "spec.control.knot.socket", "/run/spare"))
+
+		atSameAddress := withField(twin, "spec.address", "192.0.2.4:53")
+		replaceWith(edittest.Copy, "with the label of other zones", o, withField(atSameAddress, site, "hub"))
+
+		hubPrimary := setup[0]
+		withSpecOfHub := withField(hubPrimary, site, "office")
+		withSpecOfHub.Name = o.Name
+		replaceWith(edittest.FromSibling, "spec", withSpecOfHub)
 	}
 	return edits
 }
@@ -187,7 +204,7 @@ func (w *editFixture) check(e edittest.Edit) {
 		w.apply(withReferences(step, e))
 		time.Sleep(pause)
 	}
-	w.start()
+	w.restart()
 	time.Sleep(2*time.Second + clockOffset)
 	w.checkStatus(e)
 
@@ -207,13 +224,19 @@ func (w *editFixture) check(e edittest.Edit) {
 	}
 }
 
-// checkStatus checks that the statuses are not better than the answers, and that they explain a reference to nothing.
+// checkStatus checks the statuses and answers while an edit is applied.
 func (w *editFixture) checkStatus(e edittest.Edit) {
 	complaints, answers := w.complaints(), w.network.answers()
 	if e.Operation == replaceMachine && !slices.Contains(answers, "spare example.org dhcp-inner A=203.0.113.99") {
 		w.t.Errorf("the new machine lacks the record of another program: %q", answers)
 	}
-	isReference := hasField(e, `labels|matchLabels|Expressions...(key|values)|(record|allowed)Namespaces|spec\.zone\.`)
+	w.checkMistakeIsExplained(e, complaints)
+	w.checkReadyRecordsAreAnswered(answers)
+}
+
+// checkMistakeIsExplained checks that a status names the field of a misspelled reference, or of an edited DNSSEC policy.
+func (w *editFixture) checkMistakeIsExplained(e edittest.Edit, complaints string) {
+	isReference := fieldMatches(e, `labels|matchLabels|Expressions...(key|values)|(record|allowed)Namespaces|spec\.zone\.`)
 	if e.Operation == edittest.Misspell && isReference {
 		suggestion := regexp.MustCompile(`spec\..*did you mean \S*` + fmt.Sprint(e.Old))
 		if !suggestion.MatchString(complaints) {
@@ -223,6 +246,9 @@ func (w *editFixture) checkStatus(e edittest.Edit) {
 	if e.Field == "spec.dnssecPolicy" && !strings.Contains(complaints, "dnssecPolicy") {
 		w.t.Errorf("no status names dnssecPolicy: %q", complaints)
 	}
+}
+
+func (w *editFixture) checkReadyRecordsAreAnswered(answers []string) {
 	var records v1alpha1.DNSRecordList
 	if err := w.api.List(w.t.Context(), &records); err != nil {
 		w.t.Fatal(err)
@@ -235,7 +261,7 @@ func (w *editFixture) checkStatus(e edittest.Edit) {
 	}
 }
 
-func hasField(e edittest.Edit, pattern string) bool {
+func fieldMatches(e edittest.Edit, pattern string) bool {
 	return regexp.MustCompile(pattern).MatchString(e.Field)
 }
 
@@ -247,9 +273,9 @@ func requestsRemoval(e edittest.Edit) bool {
 	case e.Operation == edittest.Recreate:
 		policy, _, _ := unstructured.NestedString(e.Object.Fields, "spec", "deletionPolicy")
 		return policy != "Retain"
-	case hasField(e, `^spec\.(name$|type|values|nameServers)`): // the content of records
+	case fieldMatches(e, `^spec\.(name$|type|values|nameServers)`): // the content of records
 		return true
 	}
 	selectsOthers := e.Operation == edittest.Remove || e.Operation == edittest.FromSibling
-	return selectsOthers && hasField(e, `^metadata|serverSelector|recordsFrom|(record|allowed)Namespaces|^spec\.zone\b`)
+	return selectsOthers && fieldMatches(e, `^metadata|serverSelector|recordsFrom|(record|allowed)Namespaces|^spec\.zone\b`)
 }

@@ -78,18 +78,18 @@ func TestDeselectedServerIsCleanedUpWhenItReturns(t *testing.T) {
 		w.create(z, www, recordObject("api", "zone", "A", "192.0.2.2"))
 		w.start()
 		time.Sleep(settled)
-		w.want("api A=192.0.2.2; www A=192.0.2.1", a, b)
+		w.wantContent("api A=192.0.2.2; www A=192.0.2.1", a, b)
 
-		b.withLock(func() { b.up = false })
+		b.goDown()
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a") })
 		time.Sleep(settled)
 		w.delete(www)
 		time.Sleep(settled)
-		w.want("api A=192.0.2.2", a)
+		w.wantContent("api A=192.0.2.2", a)
 
-		b.withLock(func() { b.up = true })
+		b.comeUp()
 		time.Sleep(time.Minute)
-		w.want("", b)
+		w.wantContent(zoneEmpty, b)
 		if got := w.ledger[z.UID]; got[backend.Key{Name: "www.example.org", Type: "A"}] {
 			t.Errorf("the ledger has it still: %v", got)
 		}
@@ -117,6 +117,8 @@ func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
+
+		// The keys of one primary and one secondary become unreadable. Both must stay in the settings of a and c.
 		for _, name := range []string{"b", "d"} {
 			w.delete(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name}})
 		}
@@ -133,7 +135,7 @@ func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 			if !slices.Equal(from, []string{"192.0.2.1:53 a", "192.0.2.2:53 b"}) {
 				t.Errorf("%s: a secondary fetches from %v", phase, from)
 			}
-			w.start()
+			w.restart()
 		}
 	})
 }
@@ -161,9 +163,9 @@ func TestZoneSettingsAreReappliedRegularly(t *testing.T) {
 			}
 		}
 		before := c.ensured[example]
-		a.withLock(func() { a.up = false })
+		a.goDown()
 		time.Sleep(settled)
-		a.withLock(func() { a.up = true })
+		a.comeUp()
 		time.Sleep(settled)
 		if more := c.ensured[example] - before; more == 0 || more > 2 {
 			t.Errorf("after another server came back, it was given its settings %d times", more)
@@ -181,13 +183,13 @@ func TestRecordIsNotReadyWhileAPrimaryLacksTheZone(t *testing.T) {
 		w.wantRecord("www-a", "True Answered")
 
 		b := w.server("b", v1alpha1.Primary)
-		b.withLock(func() { b.up = false })
+		b.goDown()
 		// An empty edit raises the generation, so that the controller connects again.
-		change(w, &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "b"}}, func(*v1alpha1.DNSServer) {})
+		change(w, serverNamed("b"), func(*v1alpha1.DNSServer) {})
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False ServerUnreachable")
 
-		b.withLock(func() { b.up = true })
+		b.comeUp()
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "True Answered")
 		b.withLock(func() {
@@ -214,10 +216,10 @@ func TestZoneIsNotKeptForAnInvalidSuccessor(t *testing.T) {
 		w.create(z, successor, recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
-		w.wantZone("heir", "False NotAccepted", "False Invalid", "none")
+		w.wantZone("heir", zoneConditions{ready: "False NotAccepted", accepted: "False Invalid", degraded: "none"})
 		w.delete(z)
 		time.Sleep(settled)
-		w.want(zoneAbsent, a)
+		w.wantContent(zoneAbsent, a)
 	})
 }
 
@@ -232,26 +234,29 @@ func TestDeletingADuplicateZoneKeepsTheSuccessorsRecords(t *testing.T) {
 		w.create(young, old, recordObject("www", "a-young", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
+
+		// The older DNSZone gets the same record, and also selects a, on which the younger one has the name.
 		other := recordObject("www", "b-old", "A", "192.0.2.1")
 		other.Name, other.UID = "other", "uid-other"
 		w.create(other)
 		change(w, old, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a", "b") })
 		time.Sleep(settled)
-		w.wantZone("b-old", "True Serving", "True Accepted", "True DuplicateZone")
+		w.wantZone("b-old", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True DuplicateZone"})
 		w.wantRecord("other", "True Answered")
 
 		w.process.stop()
 		w.delete(young)
 		a.withLock(func() {
+			// The hook refuses nothing. It fails the test if any record changes during the takeover.
 			a.refuses = func(c backend.Change) error {
 				t.Errorf("%s was changed", c.Key())
 				return nil
 			}
 		})
-		w.start()
+		w.restart()
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a, b)
-		w.wantZone("b-old", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("www A=192.0.2.1", a, b)
+		w.wantHealthyZone("b-old")
 	})
 }
 
@@ -319,14 +324,14 @@ func TestFailedCatalogWriteIsRetried(t *testing.T) {
 			a.fails = map[string]error{catalogZone: &nameserver.Unfetched{Server: a.name, Zone: catalogZone, Err: errIgnored}}
 		})
 		time.Sleep(settled)
-		w.want("", a, b, c)
-		w.wantZone("zone", "True Serving", "True Accepted", "True ServersFailing")
+		w.wantContent(zoneEmpty, a, b, c)
+		w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True ServersFailing"})
 		a.withLock(func() { a.fails = nil })
 		time.Sleep(time.Minute)
 		if !a.lists(example) {
 			t.Error("the catalog zone was never written again")
 		}
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantHealthyZone("zone")
 	})
 }
 
@@ -340,6 +345,8 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 			w.create(zoneObject("first", "first.example"))
 			w.start()
 			time.Sleep(settled)
+
+			// The backup of the catalog zone lists only first.example. Three later changes raise the serial on the secondary.
 			var backup fakeZone
 			a.withLock(func() {
 				backup = *a.zones[catalogZone]
@@ -351,6 +358,8 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 			w.delete(second)
 			w.create(zoneObject("third", "third.example"))
 			time.Sleep(settled)
+
+			// The primary returns to the backup, and a new zone makes the controller write the catalog zone.
 			dropped := c.dropped
 			if restarts {
 				w.process.stop()
@@ -358,7 +367,7 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 			a.withLock(func() { a.zones[catalogZone] = &backup })
 			w.create(zoneObject("zone", example))
 			if restarts {
-				w.start()
+				w.restart()
 			}
 			time.Sleep(settled)
 			for _, zone := range []string{example, "first.example", "third.example"} {
@@ -384,7 +393,7 @@ func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 		w.create(z, zoneObject("first", "first.example"))
 		w.start()
 		time.Sleep(settled)
-		b.withLock(func() { b.up = false })
+		b.goDown()
 		time.Sleep(settled)
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a", "b", "c") })
 		time.Sleep(settled)
@@ -392,9 +401,9 @@ func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 			t.Fatal("want the zone only in the catalog of the reachable primary")
 		}
 
-		b.withLock(func() { b.up = true })
+		b.comeUp()
 		time.Sleep(time.Minute)
-		a.withLock(func() { a.up = false })
+		a.goDown()
 		time.Sleep(settled)
 		w.create(zoneObject("second", "second.example"))
 		time.Sleep(time.Minute)

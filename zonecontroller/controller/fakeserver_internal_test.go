@@ -105,12 +105,23 @@ func (s *fakeServer) write(zone, name, typ string, values ...string) {
 	z.setSerial(z.serial() + 1)
 }
 
+func (s *fakeServer) deleteRRset(zone, name, typ string) { s.write(zone, name, typ) }
+
+func (s *fakeServer) goDown() { s.withLock(func() { s.up = false }) }
+
+func (s *fakeServer) comeUp() { s.withLock(func() { s.up = true }) }
+
+func (s *fakeServer) loseZones() { s.withLock(func() { clear(s.zones) }) }
+
 func rrset(name, typ string, values ...string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 5 * time.Minute, Values: values}
 }
 
-// zoneAbsent is the result of records for a zone that the server does not have.
-const zoneAbsent = "-"
+// Special results of records.
+const (
+	zoneAbsent = "-" // the server does not have the zone
+	zoneEmpty  = ""  // the zone has only NS and SOA records
+)
 
 // records returns the records of a zone except NS and SOA, such as "www A=192.0.2.1", or zoneAbsent.
 func (s *fakeServer) records(zone string) string {
@@ -171,7 +182,7 @@ func (p *process) dead() bool {
 	return p.killed
 }
 
-// sync simulates a zone transfer to a secondary.
+// sync simulates a zone transfer to a secondary. One with a catalog zone first adds or deletes the zone, as the newest catalog says.
 func (s *fakeServer) sync(zone string) {
 	s.transfers.Lock()
 	defer s.transfers.Unlock()
@@ -310,35 +321,8 @@ func (conn *fakeConn) Apply(_ context.Context, zone string, changes []backend.Ch
 		defer conn.server.mu.Unlock()
 		before := z.serial()
 		for _, c := range changes {
-			if c.Key().Type == "SOA" {
-				z.soa = *c.New
-				continue
-			}
-			if conn.server.refuses != nil {
-				err := conn.server.refuses(c)
-				if errors.Is(err, errIgnored) {
-					continue
-				}
-				if err != nil {
-					kind := backend.Rejected
-					var reported *backend.Error
-					if errors.As(err, &reported) {
-						kind = reported.Kind
-					}
-					failed = append(failed, &backend.Error{Kind: kind, Op: "fake: update", Zone: zone, Key: c.Key(), Err: err})
-					continue
-				}
-			}
-			live, found := z.sets[c.Key()]
-			isLive := func(set *backend.RRset) bool { return set != nil && live.Same(set) }
-			if found && !isLive(c.Old) && !isLive(c.New) {
-				failed = append(failed, &backend.Error{Kind: backend.Conflict, Op: "fake: update", Zone: zone, Key: c.Key(), Err: backend.ErrConflict})
-				continue
-			}
-			if c.New == nil {
-				delete(z.sets, c.Key())
-			} else {
-				z.sets[c.Key()] = *c.New
+			if err := conn.server.applyChange(zone, z, c); err != nil {
+				failed = append(failed, err)
 			}
 		}
 		if z.serial() == before {
@@ -347,6 +331,39 @@ func (conn *fakeConn) Apply(_ context.Context, zone string, changes []backend.Ch
 		return nil
 	})
 	return errors.Join(append(failed, err)...)
+}
+
+// applyChange makes one change, unless the server refuses it or has unexpected values. The caller holds s.mu.
+func (s *fakeServer) applyChange(zone string, z *fakeZone, c backend.Change) error {
+	if c.Key().Type == "SOA" {
+		z.soa = *c.New
+		return nil
+	}
+	if s.refuses != nil {
+		err := s.refuses(c)
+		if errors.Is(err, errIgnored) {
+			return nil
+		}
+		if err != nil {
+			kind := backend.Rejected
+			if reported, ok := errors.AsType[*backend.Error](err); ok {
+				kind = reported.Kind
+			}
+			return &backend.Error{Kind: kind, Op: "fake: update", Zone: zone, Key: c.Key(), Err: err}
+		}
+	}
+
+	live, found := z.sets[c.Key()]
+	isLive := func(set *backend.RRset) bool { return set != nil && live.Same(set) }
+	if found && !isLive(c.Old) && !isLive(c.New) {
+		return &backend.Error{Kind: backend.Conflict, Op: "fake: update", Zone: zone, Key: c.Key(), Err: backend.ErrConflict}
+	}
+	if c.New == nil {
+		delete(z.sets, c.Key())
+	} else {
+		z.sets[c.Key()] = *c.New
+	}
+	return nil
 }
 
 // Answers implements DNS.
@@ -442,19 +459,25 @@ func (conn *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill 
 		return true, conn.addSecondaryZone(c.Zone)
 	}
 
-	promote := func() error {
-		return conn.process.step("promote "+conn.server.name, func() error {
-			conn.server.withLock(func() { conn.server.zones[c.Zone].sealed = false })
-			return nil
-		})
+	if !has {
+		return conn.addPrimaryZone(ctx, c, fill)
 	}
-	if has {
-		if !z.sealed {
-			return false, nil
-		}
-		return true, promote()
+	if z.sealed { // an earlier process was killed before the last step
+		return true, conn.promote(c.Zone)
 	}
+	return false, nil
+}
 
+// promote lets a filled zone accept transfers and updates.
+func (conn *fakeConn) promote(zone string) error {
+	return conn.process.step("promote "+conn.server.name, func() error {
+		conn.server.withLock(func() { conn.server.zones[zone].sealed = false })
+		return nil
+	})
+}
+
+// addPrimaryZone creates a zone in three steps, between which the process can be killed: add, fill and promote.
+func (conn *fakeConn) addPrimaryZone(ctx context.Context, c nameserver.ZoneConfig, fill nameserver.Content) (changed bool, err error) {
 	sets, err := fill(ctx)
 	if err != nil {
 		return false, err
@@ -490,7 +513,7 @@ func (conn *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill 
 	if err != nil {
 		return true, err
 	}
-	return true, promote()
+	return true, conn.promote(c.Zone)
 }
 
 // addSecondaryZone adds an empty zone that follows all primaries.

@@ -159,11 +159,17 @@ const (
 	afterStep  = true
 )
 
-// start starts or restarts the controller.
+// start starts the controller, after stopping any earlier process.
 func (w *fixture) start() {
 	w.t.Helper()
 	const never = 0
 	w.startAndKill(never, beforeStep)
+}
+
+// restart replaces the controller with a new process, which has only the stored state.
+func (w *fixture) restart() {
+	w.t.Helper()
+	w.start()
 }
 
 // startAndKill restarts the controller, and kills it before or after step killAt. The first step has the number 1.
@@ -176,27 +182,7 @@ func (w *fixture) startAndKill(killAt int, after bool) {
 	w.t.Cleanup(cancel)
 	p := &process{fixture: w, killAt: killAt, after: after, loaded: map[types.UID]bool{}}
 	w.process = p
-	api := interceptor.NewClient(w.api, interceptor.Funcs{
-		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
-			return p.step(fmt.Sprintf("patch %T %s", o, o.GetName()), func() error { return c.Patch(ctx, o, patch, opts...) })
-		},
-		Update: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.UpdateOption) error {
-			return p.step(fmt.Sprintf("update %T %s", o, o.GetName()), func() error { return c.Update(ctx, o, opts...) })
-		},
-		SubResourcePatch: func(
-			ctx context.Context, c client.Client, sub string, o client.Object, patch client.Patch, opts ...client.SubResourcePatchOption,
-		) error {
-			return p.step(fmt.Sprintf("status %T %s", o, o.GetName()), func() error {
-				before := w.zoneIfAny(o)
-				err := c.SubResource(sub).Patch(ctx, o, patch, opts...)
-				if (placementChanged{}).Update(event.UpdateEvent{ObjectOld: before, ObjectNew: w.zoneIfAny(o)}) {
-					w.wake()
-				}
-				return err
-			})
-		},
-	})
-	c := New(api, Options{
+	c := New(w.apiClient(p), Options{
 		Dial: p.dial, Ledger: fakeLedger{p}, Secrets: w.api, ConfigMaps: w.configMaps(p), Namespace: "dns",
 		Log:    slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Events: NewEvents(w), Writers: 1, Channel: p.channel,
@@ -209,6 +195,31 @@ func (w *fixture) startAndKill(killAt int, after bool) {
 	}
 	ended.Go(func() { _ = c.Work(ctx) })
 	ended.Go(func() { w.drive(ctx, c) })
+}
+
+// apiClient returns the client with which a process writes objects. Each write is a step at which the process can be killed.
+func (w *fixture) apiClient(p *process) client.Client {
+	return interceptor.NewClient(w.api, interceptor.Funcs{
+		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
+			return p.step(fmt.Sprintf("patch %T %s", o, o.GetName()), func() error { return c.Patch(ctx, o, patch, opts...) })
+		},
+		Update: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.UpdateOption) error {
+			return p.step(fmt.Sprintf("update %T %s", o, o.GetName()), func() error { return c.Update(ctx, o, opts...) })
+		},
+		SubResourcePatch: func(
+			ctx context.Context, c client.Client, sub string, o client.Object, patch client.Patch, opts ...client.SubResourcePatchOption,
+		) error {
+			return p.step(fmt.Sprintf("status %T %s", o, o.GetName()), func() error {
+				before := w.zoneIfAny(o)
+				err := c.SubResource(sub).Patch(ctx, o, patch, opts...)
+				// As with the manager, a status only causes a reconciliation if a zone's servers have changed.
+				if (placementChanged{}).Update(event.UpdateEvent{ObjectOld: before, ObjectNew: w.zoneIfAny(o)}) {
+					w.wake()
+				}
+				return err
+			})
+		},
+	})
 }
 
 // configMaps returns the client with which a process writes checkpoints.
@@ -229,23 +240,7 @@ func (w *fixture) configMaps(p *process) client.Client {
 // drive reconciles everything whenever the manager would reconcile something.
 func (w *fixture) drive(ctx context.Context, c *Controller) {
 	for ctx.Err() == nil {
-		delay := time.Hour
-		requeue := func(r reconcile.Result, err error) {
-			if err != nil {
-				r.RequeueAfter = time.Second
-			}
-			if r.RequeueAfter > 0 {
-				delay = min(delay, r.RequeueAfter)
-			}
-		}
-		var servers v1alpha1.DNSServerList
-		_ = w.api.List(ctx, &servers)
-		for i := range servers.Items {
-			requeue(c.ReconcileServer(ctx, reconcile.Request{NamespacedName: keyOf(&servers.Items[i])}))
-		}
-		for _, key := range w.keys(ctx) {
-			requeue(c.Reconcile(ctx, reconcile.Request{NamespacedName: key}))
-		}
+		delay := w.reconcileAll(ctx, c)
 		select {
 		case <-ctx.Done():
 		case <-time.After(delay):
@@ -263,7 +258,30 @@ func (w *fixture) drive(ctx context.Context, c *Controller) {
 	}
 }
 
-func (w *fixture) keys(ctx context.Context) []types.NamespacedName {
+// reconcileAll reconciles each server and zone once, and returns the time until the first of them is due again.
+func (w *fixture) reconcileAll(ctx context.Context, c *Controller) time.Duration {
+	delay := time.Hour
+	requeue := func(r reconcile.Result, err error) {
+		if err != nil {
+			r.RequeueAfter = time.Second
+		}
+		if r.RequeueAfter > 0 {
+			delay = min(delay, r.RequeueAfter)
+		}
+	}
+	var servers v1alpha1.DNSServerList
+	_ = w.api.List(ctx, &servers)
+	for i := range servers.Items {
+		requeue(c.ReconcileServer(ctx, reconcile.Request{NamespacedName: keyOf(&servers.Items[i])}))
+	}
+	for _, key := range w.knownZones(ctx) {
+		requeue(c.Reconcile(ctx, reconcile.Request{NamespacedName: key}))
+	}
+	return delay
+}
+
+// knownZones returns the DNSZones that exist, and those that DNSRecords name.
+func (w *fixture) knownZones(ctx context.Context) []types.NamespacedName {
 	var keys []types.NamespacedName
 	var zones v1alpha1.DNSZoneList
 	_ = w.api.List(ctx, &zones)
@@ -405,6 +423,11 @@ func recordObject(name, zone, typ string, values ...string) *v1alpha1.DNSRecord 
 	}
 }
 
+// serverNamed returns an object that identifies an existing DNSServer, to change or delete it.
+func serverNamed(name string) *v1alpha1.DNSServer {
+	return &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name}}
+}
+
 // server adds a DNSServer with its server.
 func (w *fixture) server(name string, role v1alpha1.Role, change ...func(*v1alpha1.DNSServer)) *fakeServer {
 	w.t.Helper()
@@ -497,8 +520,8 @@ func reason(conditions []metav1.Condition, kind string) string {
 	return "none"
 }
 
-// wantFirst checks the reason of the condition that kubectl shows.
-func (w *fixture) wantFirst(zone, reason string) {
+// wantFirstReason checks the reason of the condition that kubectl shows.
+func (w *fixture) wantFirstReason(zone, reason string) {
 	w.t.Helper()
 	if c := w.zone(zone).Status.Conditions; c[0].Reason != reason {
 		w.t.Errorf("the conditions of %s begin with %+v, want %s", zone, c[0], reason)

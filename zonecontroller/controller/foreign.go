@@ -77,8 +77,8 @@ func completePrimaries(primaries []*primary) []*primary {
 // waitForForeign is how long a primary that has lost foreign RRsets waits for a secondary that may have them.
 const waitForForeign = 5 * time.Minute
 
-// waitsUntil returns when the wait for foreign RRsets ends. The first call starts the wait.
-func (z *zoneState) waitsUntil(now time.Time) time.Time {
+// startWaiting starts the wait for foreign RRsets, unless it has already started, and returns when it ends.
+func (z *zoneState) startWaiting(now time.Time) (end time.Time) {
 	if z.waitingSince.IsZero() {
 		z.waitingSince = now
 	}
@@ -114,6 +114,7 @@ func merge(sets, more []backend.RRset) []backend.RRset {
 }
 
 // copyForEmpty returns the zone content from which empty primaries get the foreign RRsets. It reads nothing if no primary is empty.
+// The sources are, in the order of precedence: former addresses of the primaries, other servers, the archive, and the parent zone.
 func (r *reconciliation) copyForEmpty(
 	ctx context.Context, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
 ) peerCopy {
@@ -135,11 +136,16 @@ func (r *reconciliation) copyForEmpty(
 		return from
 	}
 
-	isNewZone := r.state.serial == 0 && from.live == nil && from.err == nil
-	if !isNewZone {
-		return r.withArchive(ctx, from, primaries)
+	isNewZone := !r.state.wasServed() && from.live == nil && from.err == nil
+	if isNewZone {
+		return r.withArchiveAndParent(ctx, from, primaries)
 	}
-	// While a deleted child zone was in the archive, its names may have got further records in the parent zone.
+	return r.withArchive(ctx, from, primaries)
+}
+
+// withArchiveAndParent adds the archived RRsets, and those that the parent zone has at the zone's names. Both can exist: while a deleted
+// child zone was in the archive, its names may have got further records in the parent zone.
+func (r *reconciliation) withArchiveAndParent(ctx context.Context, from peerCopy, primaries []*primary) peerCopy {
 	ofParent := r.copyFromParent(ctx, primaries)
 	if ofParent.err != nil {
 		return ofParent
@@ -152,27 +158,24 @@ func (r *reconciliation) copyForEmpty(
 }
 
 // findCopy returns the content of another primary, or else the latest copy on one of the other servers. A secondary keeps lost
-// RRsets until its next transfer.
+// RRsets until its next transfer. If a server that may have a copy is unavailable, the result has an error until waitForForeign is over.
 func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, others []*zoneServer) peerCopy {
 	if peers := completePrimaries(primaries); len(peers) > 0 {
 		return peers[0].verbatim(ctx, peers[0].live)
 	}
 
-	if i := slices.IndexFunc(others, func(s *zoneServer) bool { return s.diverged }); i >= 0 {
-		// Start with the diverged server: other secondaries with its serial have lost the RRsets, too.
-		others = slices.Concat(others[i:], others[:i])
-	}
 	var unavailable error
-	for _, s := range slices.SortedStableFunc(slices.Values(others), latestSerialFirst) {
-		if s.serial == 0 {
-			continue // it never had the zone
+	for _, s := range bestCopyFirst(others) {
+		if !s.hasServed() {
+			continue
 		}
 		live, soa, err := s.readZone(ctx)
-		if err == nil && !rfc2136.Newer(s.serial, soa.Serial) {
+		isRolledBack := rfc2136.Newer(s.serial, soa.Serial)
+		if err == nil && !isRolledBack {
 			r.state.noteSerial(soa.Serial)
 			return s.verbatim(ctx, live)
 		}
-		isTemporary := classify(err) == unreachable || errors.As(err, new(*failure))
+		isTemporary := classify(err) == unreachable || errors.As(err, new(*transferError))
 		// Do not wait for a deselected primary: handOver copies its RRsets when it is reachable again.
 		if unavailable == nil && s.state != v1alpha1.Leaving && isTemporary {
 			unavailable = fmt.Errorf("%s: %w", s.name, err)
@@ -182,11 +185,20 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 	if unavailable == nil {
 		return peerCopy{}
 	}
-	if end := r.state.waitsUntil(r.now); r.now.Before(end) {
+	if end := r.state.startWaiting(r.now); r.now.Before(end) {
 		until := end.UTC().Format(time.TimeOnly + " MST")
 		return peerCopy{err: fmt.Errorf("records of other programs may be lost; waiting for them until %s: %w", until, unavailable)}
 	}
 	return peerCopy{}
+}
+
+// bestCopyFirst sorts servers by their serial, the latest first. With equal serials, a server whose copy differs from the primary comes
+// first, because the others have lost the same RRsets as the primary.
+func bestCopyFirst(servers []*zoneServer) []*zoneServer {
+	if i := slices.IndexFunc(servers, func(s *zoneServer) bool { return s.diverged }); i >= 0 {
+		servers = slices.Concat(servers[i:], servers[:i])
+	}
+	return slices.SortedStableFunc(slices.Values(servers), latestSerialFirst)
 }
 
 func latestSerialFirst(a, b *zoneServer) int {
@@ -221,36 +233,45 @@ func (s *zoneServer) readZone(ctx context.Context) ([]backend.RRset, rfc2136.SOA
 	return transfer(ctx, s.conn.DNS, s.zone.Spec.ZoneName)
 }
 
-// restore finds the foreign RRsets that primaries have lost.
-func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer) {
-	hasPeers := len(completePrimaries(primaries)) > 0
-	unavailable := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
+// planRestoration finds the foreign RRsets that each primary has lost, and stores the changes in its toRestore.
+func (r *reconciliation) planRestoration(ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer) {
+	hasCompletePrimary := len(completePrimaries(primaries)) > 0
+	hasUnreadPrimary := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
 	for _, p := range primaries {
-		if p.err == nil && p.inherited != nil && !p.filled {
-			withInherited := merge(p.live, p.inherited)
-			p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(withInherited, plan.ours))
-			continue
-		}
-		mayLackRecords := p.rolledBack || p.incomplete
-		if p.err != nil || !mayLackRecords {
-			continue
-		}
-		if !hasPeers && !p.rolledBack { // the secondaries have already transferred its content
-			p.incomplete = unavailable
-			continue
-		}
-
-		from := r.findCopy(ctx, primaries, secondaries)
-		p.err = from.err
 		if p.err != nil {
 			continue
 		}
-		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(from.live, plan.ours))
-		p.incomplete = from.live == nil && unavailable
-		if p.rolledBack && len(p.toRestore) > 0 {
-			p.restoreFirst = r.now.Before(r.state.waitsUntil(r.now))
+		canBeCompleted := p.incomplete && hasCompletePrimary
+		switch {
+		case p.inherited != nil && !p.filled: // it already had a zone, and gets the missing RRsets from its former address
+			p.toRestore = p.additionsFrom(merge(p.live, p.inherited), plan)
+		case p.rolledBack || canBeCompleted:
+			from := r.findCopy(ctx, primaries, secondaries)
+			r.planRestorationFrom(from, p, plan, hasUnreadPrimary)
+		case p.incomplete:
+			// The secondaries have already transferred its incomplete content. Only a primary that was not read can have more.
+			p.incomplete = hasUnreadPrimary
 		}
 	}
+}
+
+func (r *reconciliation) planRestorationFrom(from peerCopy, p *primary, plan *plan, hasUnreadPrimary bool) {
+	if from.err != nil {
+		p.err = from.err
+		return
+	}
+	p.toRestore = p.additionsFrom(from.live, plan)
+	p.incomplete = from.live == nil && hasUnreadPrimary
+	if p.rolledBack && len(p.toRestore) > 0 {
+		// A higher serial would replace the copies on the secondaries. So for a limited time, the restoration must succeed first.
+		end := r.state.startWaiting(r.now)
+		p.restoreFirst = r.now.Before(end)
+	}
+}
+
+// additionsFrom returns the changes that add those foreign RRsets of source that the primary lacks.
+func (p *primary) additionsFrom(source []backend.RRset, plan *plan) []backend.Change {
+	return restoration(foreignSets(p.live, plan.ours), foreignSets(source, plan.ours))
 }
 
 // isRestored reports whether the primary has accepted all foreign RRsets that it lacked.

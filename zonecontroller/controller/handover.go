@@ -21,21 +21,21 @@ type keepError struct{ error }
 // errSameServer means that a selected DNSServer is the same server, for example after the object was renamed.
 var errSameServer = errors.New("it is selected under another name")
 
+// errNothingToKeep means that a leaving server does not have the zone, or cannot be read and has never served it.
+var errNothingToKeep = errors.New("it has nothing to keep")
+
 // handOver copies the RRsets that only leaving (deselected) primaries have to the selected primaries. It returns the servers from which the
 // zone can be removed. The other leaving servers keep the zone until a selected primary serves all records, with keys whose DS records can
 // be in the parent zone.
 func (r *reconciliation) handOver(
 	ctx context.Context, plan *plan, want *settings, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
 ) (released []*leavingServer, problems []readiness) {
-	selected := slices.Clone(secondaries)
-	for _, p := range primaries {
-		selected = append(selected, &p.zoneServer)
-	}
+	selected := allServers(primaries, secondaries)
 	serving := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return p.err != nil })
 	keepReason := r.checkReplacement(primaries, serving)
-	if keepReason != nil {
-		needsReplacement := len(primaries) == 0 || r.state.hasLeavingPrimary()
-		want.frozen = want.frozen || needsReplacement
+	needsReplacement := len(primaries) == 0 || r.state.hasLeavingPrimary()
+	if needsReplacement && keepReason != nil {
+		want.keepPrimaries = true
 	}
 
 	for _, l := range leaving {
@@ -46,18 +46,18 @@ func (r *reconciliation) handOver(
 		switch {
 		case slices.ContainsFunc(selected, func(s *zoneServer) bool { return isSameServer(l.object, s.object) }):
 			err = errSameServer
-		case mistake != "" && l.serial != 0:
+		case mistake != "" && l.hasServed():
 			err = keepError{errors.New("it keeps the zone unchanged: " + mistake)}
-			if keepReason == nil {
+			if keepReason == nil { // the mistake is the only reason to keep the zone
 				problems = []readiness{{reason: ReasonHeld, message: "a server was deselected, probably by mistake"}}
 			}
-		case deletedWithoutPrimary && r.zone.Spec.DeletionPolicy == v1alpha1.Retain:
+		case deletedWithoutPrimary && r.zone.Spec.DeletionPolicy == v1alpha1.Retain: // forget the server, and leave the zone on it
 			delete(r.state.servers, l.name)
 			continue
 		case deletedWithoutPrimary: // there is nothing to wait for
 		case l.role == v1alpha1.Primary:
-			err = l.handOver(ctx, plan, serving, keepReason)
-		case !deleted:
+			err = l.handOverPrimary(ctx, plan, serving, keepReason)
+		case !deleted: // a deselected secondary; one whose DNSServer is deleted waits for no replacement
 			err = l.checkSecondaryReplaced(ctx, secondaries, keepReason)
 		}
 		if err == nil {
@@ -71,6 +71,14 @@ func (r *reconciliation) handOver(
 		r.state.noteSerial(p.serial)
 	}
 	return released, problems
+}
+
+func allServers(primaries []*primary, secondaries []*zoneServer) []*zoneServer {
+	all := slices.Clone(secondaries)
+	for _, p := range primaries {
+		all = append(all, &p.zoneServer)
+	}
+	return all
 }
 
 // noteHandOver stores the result of a server's handover, and reports whether the removal of the zone from it continues.
@@ -89,14 +97,18 @@ func (r *reconciliation) noteHandOver(l *leavingServer, err error) (isReleased b
 }
 
 // checkSecondaryReplaced returns why a leaving secondary must keep the zone, or nil.
-func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries []*zoneServer, keepReason error) (err error) {
-	switch {
-	case keepReason != nil:
-		_, err = l.read(ctx, keepReason)
-	case slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return s.serial == 0 }):
-		_, err = l.read(ctx, keepError{errors.New("it keeps the zone until the new secondaries have it")})
+func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries []*zoneServer, keepReason error) error {
+	isNew := func(s *zoneServer) bool { return !s.hasServed() }
+	if keepReason == nil && slices.ContainsFunc(secondaries, isNew) {
+		keepReason = keepError{errors.New("it keeps the zone until the new secondaries have it")}
 	}
-	return err
+	if keepReason == nil {
+		return nil
+	}
+	if _, err := l.read(ctx); errors.Is(err, errNothingToKeep) {
+		return nil
+	}
+	return keepReason
 }
 
 // ownKeysAfter is how long a promoted secondary may still answer with the keys of its former primary.
@@ -120,63 +132,46 @@ func (r *reconciliation) checkReplacement(primaries, serving []*primary) error {
 	return nil
 }
 
-// read returns the content of a leaving server, with keepReason as the error. Both results are nil if the server has nothing to keep.
-func (l *leavingServer) read(ctx context.Context, keepReason error) ([]backend.RRset, error) {
+// read returns the content of a leaving server and stores its serial. The error is errNothingToKeep, or that of the transfer.
+func (l *leavingServer) read(ctx context.Context) ([]backend.RRset, error) {
 	live, soa, err := l.readZone(ctx)
-	if err != nil || rfc2136.Newer(l.serial, soa.Serial) {
+	mayHaveLostRecords := err != nil || rfc2136.Newer(l.serial, soa.Serial)
+	if mayHaveLostRecords {
 		l.resetAt = l.now
+	}
+	if err == nil {
+		l.serial = soa.Serial
+		return live, nil
 	}
 	var gone *rfc2136.NotServed
 	lacksZone := errors.As(err, &gone) && gone.Rcode != "SERVFAIL" // SERVFAIL: the server has a file that it has not loaded
-	switch {
-	case err == nil:
-		l.serial = soa.Serial
-	case l.serial == 0 || lacksZone:
-		return nil, nil
-	case keepReason == nil:
-		return nil, err
+	if !l.hasServed() || lacksZone {
+		return nil, errNothingToKeep
 	}
-	return live, keepReason
+	return nil, err
 }
 
-// handOver copies the RRsets of other programs from a leaving primary to the serving primaries. It returns nil if the serving primaries
-// have all records, and can replace the leaving primary.
-func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*primary, keepReason error) error {
+// handOverPrimary copies the RRsets of other programs from a leaving primary to the serving primaries. It returns why the leaving primary
+// must keep the zone, or nil. keepReason is the result of checkReplacement.
+func (l *leavingServer) handOverPrimary(ctx context.Context, plan *plan, serving []*primary, keepReason error) error {
+	// The RRsets with which the zone was just created on a selected primary count as handed over.
 	if i := slices.IndexFunc(serving, func(p *primary) bool { return p.filled }); i >= 0 && l.handedOver == nil {
 		l.handedOver = foreignSets(serving[i].live, plan.ours)
 	}
-	live, keepReason := l.read(ctx, keepReason)
-	if live == nil || len(serving) == 0 {
+	live, err := l.read(ctx)
+	switch {
+	case errors.Is(err, errNothingToKeep):
+		return nil
+	case err != nil:
+		return cmp.Or(keepReason, err)
+	case live == nil || len(serving) == 0:
 		return keepReason
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.Call)
-	defer cancel()
-	exact := l.verbatim(ctx, live)
-	if exact.err != nil {
-		return exact.err
-	}
 
-	foreign := foreignSets(exact.live, plan.ours)
-	var lacking []backend.Key
-	hasNewWrites := false
-	for _, p := range serving {
-		keys, copied, err := p.takeOver(ctx, plan, l, foreign)
-		if err != nil {
-			return err
-		}
-		lacking = append(lacking, keys...)
-		hasNewWrites = hasNewWrites || copied
-		for i := range live {
-			if key := live[i].Key; p.failed[key] != nil && plan.has(key) && !p.has(key) {
-				lacking = append(lacking, key)
-			}
-		}
+	lacking, hasNewWrites, err := l.copyTo(ctx, plan, serving, live)
+	if err != nil {
+		return err
 	}
-
-	for _, key := range lacking {
-		delete(foreign, key)
-	}
-	l.handedOver = foreign
 	switch {
 	case len(lacking) > 0:
 		slices.SortFunc(lacking, content.CompareKeys)
@@ -188,6 +183,46 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 	return keepReason
 }
 
+// copyTo copies the foreign RRsets in live to the serving primaries. It returns the RRsets that any of them still lacks, and whether any
+// changes were sent.
+func (l *leavingServer) copyTo(
+	ctx context.Context, plan *plan, serving []*primary, live []backend.RRset,
+) (lacking []backend.Key, sentChanges bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, l.Call)
+	defer cancel()
+	exact := l.verbatim(ctx, live)
+	if exact.err != nil {
+		return nil, false, exact.err
+	}
+
+	foreign := foreignSets(exact.live, plan.ours)
+	for _, p := range serving {
+		differing, copied, err := p.takeOver(ctx, plan, l, foreign)
+		if err != nil {
+			return nil, false, err
+		}
+		lacking = append(lacking, differing...)
+		lacking = append(lacking, p.refusedToCreate(plan, live)...)
+		sentChanges = sentChanges || copied
+	}
+
+	for _, key := range lacking {
+		delete(foreign, key)
+	}
+	l.handedOver = foreign
+	return lacking, sentChanges, nil
+}
+
+// refusedToCreate returns the desired RRsets among sets that the primary does not have, because it has rejected them.
+func (p *primary) refusedToCreate(plan *plan, sets []backend.RRset) (keys []backend.Key) {
+	for i := range sets {
+		if key := sets[i].Key; p.failed[key] != nil && plan.has(key) && !p.has(key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
 func sameValues(a, b *backend.RRset) bool {
 	return a != nil && b != nil && slices.Equal(a.Values, b.Values)
 }
@@ -197,14 +232,14 @@ func (p *primary) has(key backend.Key) bool {
 	return slices.ContainsFunc(p.live, func(s backend.RRset) bool { return s.Key == key })
 }
 
-// takeOver makes on p what other programs have changed on a leaving primary, whose foreign RRsets are sets. It returns the RRsets that
-// still differ, and whether it has sent any changes.
+// takeOver repeats on p the changes that other programs have made on a leaving primary. onLeaving are the foreign RRsets of that primary.
+// It returns the RRsets that still differ, and whether it has sent any changes.
 func (p *primary) takeOver(
-	ctx context.Context, plan *plan, from *leavingServer, sets map[backend.Key]*backend.RRset,
+	ctx context.Context, plan *plan, from *leavingServer, onLeaving map[backend.Key]*backend.RRset,
 ) (lacking []backend.Key, copied bool, err error) {
 	zone := p.zone.Spec.ZoneName
 	live, soa, err := transfer(ctx, p.conn.DNS, zone)
-	// If both are one server, the serial of from lies between the two that were read from p.
+	// p was read before and after the leaving primary. If both are one server, then p.serial <= from.serial <= soa.Serial.
 	mayBeSameServer := !rfc2136.Newer(p.serial, from.serial) && !rfc2136.Newer(from.serial, soa.Serial)
 	if err == nil && mayBeSameServer {
 		err = p.distinguish(ctx, from, live, soa.Serial)
@@ -213,31 +248,34 @@ func (p *primary) takeOver(
 		return nil, false, fmt.Errorf("%s: %w", p.name, err)
 	}
 
-	has := foreignSets(live, plan.ours)
-	from.updateShared(p, sets, has)
-	changes, lacking := handOverChanges(sets, has, from.handedOver, from.sharedWith(p))
+	onSelected := foreignSets(live, plan.ours)
+	from.updateShared(p, onLeaving, onSelected)
+	changes, lacking := handOverChanges(onLeaving, onSelected, from.handedOver, from.sharedWith(p))
 	if len(changes) == 0 {
 		return lacking, false, nil
 	}
 
 	for _, e := range backend.Errors(p.conn.DNS.Apply(ctx, zone, changes)) {
-		if e.Key == (backend.Key{}) || e.Kind == backend.Temporary {
+		wholeUpdateFailed := e.Key == (backend.Key{})
+		if wholeUpdateFailed || e.Kind == backend.Temporary {
 			return nil, false, fmt.Errorf("%s: %w", p.name, e)
 		}
 		lacking = append(lacking, e.Key)
 	}
+
+	// Bring onSelected up to date with the accepted changes, to remember what both primaries have now.
 	for _, c := range changes {
 		switch {
 		case slices.Contains(lacking, c.Key()): // rejected
 		case c.New == nil:
-			delete(has, c.Key())
+			delete(onSelected, c.Key())
 			p.Log.Info("record deleted, because another program has deleted it on the former primary",
 				"server", p.name, "former", from.name, "record", c.Key().String(), "values", c.Old.Values)
 		default:
-			has[c.Key()] = c.New
+			onSelected[c.Key()] = c.New
 		}
 	}
-	from.updateShared(p, sets, has)
+	from.updateShared(p, onLeaving, onSelected)
 	return lacking, true, nil
 }
 
@@ -274,7 +312,7 @@ func handOverChanges(leaving, selected, handedOver, shared map[backend.Key]*back
 func (p *primary) distinguish(ctx context.Context, other *leavingServer, live []backend.RRset, serial uint32) error {
 	const step = 16
 	raised := nextSerial(serial + step)
-	changes, err := soaChange(live, nil, raised)
+	changes, err := serialChange(live, raised)
 	if err == nil {
 		err = p.conn.DNS.Apply(ctx, p.zone.Spec.ZoneName, changes)
 	}

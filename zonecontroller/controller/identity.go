@@ -59,14 +59,14 @@ func aliasesOf(s *v1alpha1.DNSServer, all []v1alpha1.DNSServer) aliases {
 	return same
 }
 
-// include reports whether a condition is true for the name of any of the DNSServers.
-func (a aliases) include(matches func(types.NamespacedName) bool) bool {
+// anyName reports whether a condition is true for the name of any of the DNSServers.
+func (a aliases) anyName(matches func(types.NamespacedName) bool) bool {
 	return slices.ContainsFunc(a, func(s v1alpha1.DNSServer) bool { return matches(keyOf(&s)) })
 }
 
 // controls tests whether the control channel of s belongs to the server at the DNS address of other. After an error, that is unknown.
 func (s *zoneServer) controls(ctx context.Context, other *zoneServer) (bool, error) {
-	if err := errors.Join(s.conn.available(), other.conn.available()); err != nil {
+	if err := errors.Join(s.conn.whyUnavailable(), other.conn.whyUnavailable()); err != nil {
 		return false, err
 	}
 	server, isSupported := s.conn.Nameserver.(interface {
@@ -91,7 +91,7 @@ func (s *zoneServer) controls(ctx context.Context, other *zoneServer) (bool, err
 // and another error if the test must be repeated.
 func (l *leavingServer) checkDistinct(ctx context.Context, selected []*zoneServer) error {
 	for _, s := range selected {
-		if s.conn.available() != nil {
+		if s.conn.whyUnavailable() != nil {
 			continue
 		}
 		isSame, err := l.controls(ctx, s)

@@ -23,11 +23,7 @@ import (
 // selectServers changes the servers of the DNSZone zone, and waits.
 func (w *fixture) selectServers(servers ...string) {
 	w.t.Helper()
-	change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) {
-		z.Spec.ServerSelector = metav1.LabelSelector{
-			MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: servers}},
-		}
-	})
+	change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting(servers...) })
 	time.Sleep(settled)
 }
 
@@ -63,27 +59,26 @@ func TestTheLastCopyIsKept(t *testing.T) {
 		time.Sleep(settled)
 		w.selectServers("misspelled")
 		time.Sleep(2 * orphanAfter)
-		w.want(all, a, c)
-		// Each string is the status and the reason of one of the zone's conditions.
-		w.wantZone("zone", "False NoServers", "True Accepted", "True ServersFailing")
+		w.wantContent(all, a, c)
+		w.wantZone("zone", zoneConditions{ready: "False NoServers", accepted: "True Accepted", degraded: "True ServersFailing"})
 
 		w.selectServers("c")
-		w.want(all, a, c)
-		w.wantZone("zone", "False NoPrimary", "True Accepted", "True ServersFailing")
+		w.wantContent(all, a, c)
+		w.wantZone("zone", zoneConditions{ready: "False NoPrimary", accepted: "True Accepted", degraded: "True ServersFailing"})
 
 		b := w.server("b", v1alpha1.Primary)
-		b.withLock(func() { b.up = false })
+		b.goDown()
 		w.selectServers("b")
-		w.start()
+		w.restart()
 		time.Sleep(settled)
-		w.want(all, a, c)
+		w.wantContent(all, a, c)
 		w.wantDegraded("until a selected primary serves it")
 
-		b.withLock(func() { b.up = true })
+		b.comeUp()
 		time.Sleep(2 * settled)
-		w.want(all, b)
-		w.want(zoneAbsent, a, c)
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent(all, b)
+		w.wantContent(zoneAbsent, a, c)
+		w.wantHealthyZone("zone")
 	})
 }
 
@@ -93,23 +88,24 @@ func TestDeselectedPrimaryHandsOverRecordsWhenItReturns(t *testing.T) {
 		w.selectServers("a")
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		a.write(example, "pc."+example, "A", "192.0.2.7")
-		a.withLock(func() { a.up = false })
+		a.goDown()
 		b := w.server("b", v1alpha1.Primary)
 		w.selectServers("b")
-		w.want("www A=192.0.2.1", b)
+		w.wantContent("www A=192.0.2.1", b)
 
+		// When a returns, dhcp is copied to b. pc has other values on b, which blocks the move.
 		b.write(example, "pc."+example, "A", "192.0.2.8")
-		a.withLock(func() { a.up = true })
+		a.comeUp()
 		time.Sleep(2 * settled)
-		w.want("dhcp A=192.0.2.9; pc A=192.0.2.8; www A=192.0.2.1", b)
+		w.wantContent("dhcp A=192.0.2.9; pc A=192.0.2.8; www A=192.0.2.1", b)
 		w.wantDegraded("pc.example.org A")
 
-		// A write without values deletes the record.
-		b.write(example, "dhcp."+example, "A") // dhcp was already copied to b, and is not copied again
-		a.write(example, "pc."+example, "A")
+		// Deleting pc on a resolves the conflict, so that the move ends.
+		b.deleteRRset(example, "dhcp."+example, "A") // dhcp was already copied to b, and is not copied again
+		a.deleteRRset(example, "pc."+example, "A")
 		time.Sleep(2 * settled)
-		w.want("pc A=192.0.2.8; www A=192.0.2.1", b)
-		w.want(zoneAbsent, a)
+		w.wantContent("pc A=192.0.2.8; www A=192.0.2.1", b)
+		w.wantContent(zoneAbsent, a)
 	})
 }
 
@@ -122,7 +118,7 @@ func TestMoveKeepsAConflict(t *testing.T) {
 		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
 		w.selectServers("b")
-		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", b)
+		w.wantContent("dhcp A=192.0.2.9; www A=192.0.2.1", b)
 		w.wantRecord("dhcp-a", "False Conflict")
 	})
 }
@@ -136,7 +132,7 @@ func TestServerThatIsLoadingKeepsAConflict(t *testing.T) {
 		time.Sleep(settled)
 		a.withLock(func() { a.loading = true })
 		time.Sleep(settled)
-		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a)
+		w.wantContent("dhcp A=192.0.2.9; www A=192.0.2.1", a)
 		w.wantRecord("dhcp-a", "False Conflict")
 	})
 }
@@ -156,7 +152,7 @@ func TestEditDuringOurUpdateIsReverted(t *testing.T) {
 		})
 		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 		time.Sleep(5 * time.Second)
-		w.want("new A=192.0.2.2; www A=192.0.2.1", a)
+		w.wantContent("new A=192.0.2.2; www A=192.0.2.1", a)
 	})
 }
 
@@ -177,14 +173,14 @@ func TestRefusedEditsKeepTheRecord(t *testing.T) {
 				www := recordObject("www", "zone", "A")
 				change(w, www, edit)
 				time.Sleep(settled)
-				w.start()
-				a.withLock(func() { clear(a.zones) })
+				w.restart()
+				a.loseZones()
 				time.Sleep(settled)
 				w.wantRecord("www-a", "False "+want)
-				w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a, c)
+				w.wantContent("dhcp A=192.0.2.9; www A=192.0.2.1", a, c)
 				w.delete(www)
 				time.Sleep(2 * settled)
-				w.want("dhcp A=192.0.2.9", a, c)
+				w.wantContent("dhcp A=192.0.2.9", a, c)
 			})
 		})
 	}
@@ -203,10 +199,10 @@ func TestInvalidEditKeepsTheRecordWhileAnotherFails(t *testing.T) {
 			}
 		})
 		w.create(recordObject("many", "zone", "TXT", "text"))
-		for _, value := range []string{"192.0.2.2", "192.0.2"} {
+		for _, value := range []string{"192.0.2.2", "192.0.2"} { // a valid edit, then an invalid one
 			change(w, recordObject("www", "zone", "A"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{value} })
 			time.Sleep(settled)
-			w.want("www A=192.0.2.2", a)
+			w.wantContent("www A=192.0.2.2", a)
 		}
 	})
 }
@@ -221,12 +217,12 @@ func TestInvalidEditKeepsTheRecordWithoutACheckpoint(t *testing.T) {
 		if err := w.stored.DeleteAllOf(t.Context(), &corev1.ConfigMap{}, client.InNamespace("dns")); err != nil {
 			t.Fatal(err)
 		}
-		a.withLock(func() { a.up = false })
-		w.start()
+		a.goDown()
+		w.restart()
 		time.Sleep(settled)
-		a.withLock(func() { a.up = true })
+		a.comeUp()
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a, c)
+		w.wantContent("www A=192.0.2.1", a, c)
 	})
 }
 
@@ -238,21 +234,23 @@ func TestRestoredObjectsStillOwnTheirRecords(t *testing.T) {
 		w.forceDelete(zoneObject("zone", example), zoneObject("duplicate", example),
 			recordObject("www", "zone", "A"), recordObject("old", "zone", "A"))
 
+		// The duplicate is restored first, and so is the older object now. The DNSRecords are still missing.
 		w.create(restored(zoneObject("duplicate", example)))
 		time.Sleep(time.Second)
 		w.create(restored(zoneObject("zone", example)))
-		w.start()
+		w.restart()
 		time.Sleep(10 * time.Minute)
-		w.start()
+		w.restart()
 		time.Sleep(settled)
-		w.want("old A=192.0.2.2; www A=192.0.2.1", a, c)
-		w.wantZone("zone", "True Serving", "True Accepted", "True Restoring")
-		w.wantFirst("duplicate", v1alpha1.ReasonDuplicateZone)
+		w.wantContent("old A=192.0.2.2; www A=192.0.2.1", a, c)
+		w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True Restoring"})
+		w.wantFirstReason("duplicate", v1alpha1.ReasonDuplicateZone)
 
+		// One DNSRecord arrives with a new value. The other one stays missing, and so counts as deleted.
 		w.create(restored(recordObject("www", "zone", "A", "192.0.2.3")))
 		time.Sleep(settled)
-		w.want("www A=192.0.2.3", a, c)
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("www A=192.0.2.3", a, c)
+		w.wantHealthyZone("zone")
 
 		w.delete(zoneObject("duplicate", example))
 		w.delete(zoneObject("zone", example))
@@ -287,10 +285,10 @@ func TestAPrimaryIsRestoredTogetherWithTheObjects(t *testing.T) {
 					a.zones[example].setSerial(serialOfBackup)
 				})
 				w.create(restored(zoneObject("zone", example)))
-				w.start()
+				w.restart()
 				time.Sleep(settled)
-				w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a, b)
-				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+				w.wantContent("dhcp A=192.0.2.9; www A=192.0.2.1", a, b)
+				w.wantHealthyZone("zone")
 			})
 		})
 	}
@@ -300,9 +298,10 @@ func TestTheAdviceEndsADeletionThatWaitsForAServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
-		c.withLock(func() { c.up = false })
+		c.goDown()
 		w.delete(zoneObject("zone", example))
 		time.Sleep(settled)
+		// Apply the patch from the kubectl command in the status.
 		ready := meta.FindStatusCondition(w.zone("zone").Status.Conditions, v1alpha1.Ready)
 		_, patch, _ := strings.Cut(ready.Message, "--patch=")
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) {
@@ -313,7 +312,7 @@ func TestTheAdviceEndsADeletionThatWaitsForAServer(t *testing.T) {
 		time.Sleep(settled)
 		w.create(restored(zoneObject("zone", example)))
 		time.Sleep(settled)
-		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a)
+		w.wantContent("dhcp A=192.0.2.9; www A=192.0.2.1", a)
 	})
 }
 
@@ -329,8 +328,8 @@ func TestCheckpointFailureDoesNotBlockPublishing(t *testing.T) {
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a)
-		w.wantZone("zone", "True Serving", "True Accepted", "True Ledger")
+		w.wantContent("www A=192.0.2.1", a)
+		w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True Ledger"})
 		w.wantDegraded("exceeded quota")
 	})
 }
@@ -338,30 +337,32 @@ func TestCheckpointFailureDoesNotBlockPublishing(t *testing.T) {
 func TestSecondaryKeepsTheZoneWhenTheOnlyPrimaryIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, c := newServedFixture(t)
-		primaryMeta := zoneObject("a", example).ObjectMeta // only for the name and the namespace
-		w.delete(&v1alpha1.DNSServer{ObjectMeta: primaryMeta})
+		w.delete(serverNamed("a"))
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", c)
-		w.wantZone("zone", "False NoPrimary", "True Accepted", "True ServersFailing")
+		w.wantContent("www A=192.0.2.1", c)
+		w.wantZone("zone", zoneConditions{ready: "False NoPrimary", accepted: "True Accepted", degraded: "True ServersFailing"})
 	})
 }
 
 func TestWrongNewAndMissingDNSSECKeysAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
+		// Wrong keys: the secondary has other keys than its primary.
 		c.withLock(func() { c.ds = []string{"2 13 2 CD"} })
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		time.Sleep(settled)
-		w.wantZone("zone", "False NotServing", "True Accepted", "True ServersFailing")
+		w.wantZone("zone", zoneConditions{ready: "False NotServing", accepted: "True Accepted", degraded: "True ServersFailing"})
 		w.wantDegraded("dns/c is Failed: resolvers reject its answers")
 
+		// New keys: the primary gets them, too.
 		a.withLock(func() { a.ds = c.ds })
 		time.Sleep(2 * settled)
-		z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		z := w.wantHealthyZone("zone")
 		if z.Status.DSRecords[0] != c.ds[0] || !w.hasEvent(EventNewKeys) {
 			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.events)
 		}
 
+		// Missing keys. The write changes the serial, so that the controller reads the primary again.
 		a.withLock(func() { a.ds = []string{} })
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		time.Sleep(settled)
@@ -376,16 +377,18 @@ func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
 		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
 		b.withLock(func() { b.ds = []string{"2 13 2 CD"} })
+
+		// a is deselected before the status has listed the keys of b for one TTL. Waiting afterwards does not help.
 		w.selectServers("a", "b")
 		w.selectServers("b")
 		time.Sleep(time.Hour)
-		w.want("www A=192.0.2.1", a, b)
+		w.wantContent("www A=192.0.2.1", a, b)
 		w.wantDegraded("sign with other keys")
 
 		w.selectServers("a", "b")
 		time.Sleep(300 * time.Second) // the zone's TTL
 		w.selectServers("b")
-		w.want(zoneAbsent, a)
+		w.wantContent(zoneAbsent, a)
 		if ds := w.zone("zone").Status.DSRecords; !slices.Equal(ds, b.ds) {
 			t.Errorf("the DS records are %q, want only %q", ds, b.ds)
 		}
@@ -402,32 +405,32 @@ func TestPromotedServerGetsItsOwnKeysLater(t *testing.T) {
 		time.AfterFunc(3*time.Second, func() { b.withLock(func() { b.ds = []string{"2 13 2 CD"} }) })
 		w.selectServers("b")
 		// The former primary a keeps the zone, because b now signs with other keys.
-		w.want("www A=192.0.2.1", a, b)
+		w.wantContent("www A=192.0.2.1", a, b)
 	})
 }
 
 func TestSecondariesAreReplacedInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, c := newServedFixture(t)
-		c.withLock(func() { clear(c.zones) }) // without a restart
+		c.loseZones() // without a restart
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", c)
+		w.wantContent("www A=192.0.2.1", c)
 
 		d := w.server("d", v1alpha1.Secondary)
-		d.withLock(func() { d.up = false })
+		d.goDown()
 		w.selectServers("a", "d")
-		w.want("www A=192.0.2.1", c)
-		d.withLock(func() { d.up = true })
+		w.wantContent("www A=192.0.2.1", c)
+		d.comeUp()
 		time.Sleep(2 * settled)
-		w.want(zoneAbsent, c)
+		w.wantContent(zoneAbsent, c)
 	})
 }
 
 func TestLossOfARejectedZoneIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
-		w.selectServers("not a label")
-		a.withLock(func() { clear(a.zones) })
+		w.selectServers("not a label") // makes the selector invalid
+		a.loseZones()
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False ZoneNotReady")
 		if status := w.zone("zone").Status; status.Ready != "1/2" || status.Servers[0].State != v1alpha1.Failed {

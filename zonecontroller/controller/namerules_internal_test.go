@@ -20,7 +20,7 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 			s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}.example.org"}}}
 		})
 		allowNames := func(names ...string) {
-			server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}}
+			server := serverNamed("a")
 			change(w, server, func(s *v1alpha1.DNSServer) { s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: names}} })
 			time.Sleep(settled)
 		}
@@ -80,16 +80,16 @@ func TestOlderZoneDoesNotDisplaceAServedOne(t *testing.T) {
 
 		for _, disturb := range []func(){
 			func() {
-				server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}}
+				server := serverNamed("a")
 				change(w, server, func(s *v1alpha1.DNSServer) { s.Spec.ZoneNames = nil })
 			},
-			func() { w.start() },
-			func() { a.withLock(func() { clear(a.zones) }) },
+			w.restart,
+			a.loseZones,
 		} {
 			disturb()
 			time.Sleep(settled)
 			w.wantCondition(zone, v1alpha1.Ready, "True Serving")
-			w.want("www A=192.0.2.1", a)
+			w.wantContent("www A=192.0.2.1", a)
 		}
 		w.wantCondition(old, v1alpha1.Accepted, "False DuplicateZone", "DNSZone dns/zone has the name")
 
@@ -123,13 +123,13 @@ func TestNewNameRulesKeepPublishedRecords(t *testing.T) {
 		time.Sleep(settled)
 		w.wantCondition(www, v1alpha1.Ready, "False NameNotAllowed",
 			`"www" is not allowed for DNSRecords of the namespace "team"`, `["team" "*.team"]`)
-		w.want("api A=192.0.2.2; www A=192.0.2.1", a)
+		w.wantContent("api A=192.0.2.2; www A=192.0.2.1", a)
 
 		w.create(recordObject("www", "zone", "A", "192.0.2.9"))
 		w.delete(api)
 		change(w, fresh, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "new.team" })
 		time.Sleep(settled)
-		w.want("new.team A=192.0.2.3; www A=192.0.2.9", a)
+		w.wantContent("new.team A=192.0.2.3; www A=192.0.2.9", a)
 		w.wantRecord("www-a", "True Answered")
 		w.wantCondition(fresh, v1alpha1.Ready, "True Answered")
 	})

@@ -23,9 +23,9 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 	}
 	remove := func(s *fakeServer) { write(s) } // without values, write deletes the RRset
 	lose := func(s *fakeServer) {
-		s.withLock(func() { s.up = false })
+		s.goDown()
 		remove(s)
-		s.withLock(func() { s.up = true })
+		s.comeUp()
 		time.Sleep(editSettled)
 	}
 
@@ -49,8 +49,8 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 				time.Sleep(editSettled)
 				c.event(a, b)
 				w.selectServers("b")
-				w.want(c.want, b)
-				w.want(zoneAbsent, a)
+				w.wantContent(c.want, b)
+				w.wantContent(zoneAbsent, a)
 			})
 		})
 	}
@@ -62,7 +62,7 @@ func TestAMoveAnnouncesDeletions(t *testing.T) {
 		a.write(example, "pc."+example, "A", "192.0.2.7")
 		w.server("b", v1alpha1.Primary)
 		time.Sleep(editSettled)
-		a.write(example, "pc."+example, "A")
+		a.deleteRRset(example, "pc."+example, "A")
 		time.Sleep(editSettled)
 		w.wantDegraded("pc.example.org A")
 		w.wantDegraded("a move deletes")
@@ -90,7 +90,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		}
 		w.wantDegraded("lab.example.org CNAME, pc.lab.example.org A")
 
-		a.write(lab, "pc."+lab, "A")
+		a.deleteRRset(lab, "pc."+lab, "A")
 		a.withLock(func() { delete(a.zones, lab) })
 		time.Sleep(editSettled)
 		if got := a.records(lab); got != "" {

@@ -47,34 +47,42 @@ func (p *plan) obstacle(key backend.Key) *readiness {
 // from which primaries without the zone get the RRsets of other programs.
 func (r *reconciliation) plan(ctx context.Context, selected selection, primaries []*primary, source []backend.RRset) (*plan, error) {
 	readable := slices.DeleteFunc(slices.Clone(primaries), func(s *primary) bool { return s.live == nil })
-	var zones [][]backend.RRset
+	var contents [][]backend.RRset // in the order of readable
 	for _, s := range readable {
-		zones = append(zones, s.live)
+		contents = append(contents, s.live)
 	}
-	if len(zones) == 0 && source != nil {
-		zones = append(zones, source)
+	if len(contents) == 0 && source != nil {
+		contents = append(contents, source)
 	}
 
-	history := content.History{Published: r.state.versions, Held: r.held, Refused: map[types.NamespacedName]content.Fault{}}
-	children := childZones(r.below, selected)
-	p, changes := r.compare(newDesired(r.zone, r.records, history, children), zones)
-	for r.correctHistory(history, p, zones) {
-		p, changes = r.compare(newDesired(r.zone, r.records, history, children), zones)
-	}
+	p, changes := r.compareUntilStable(childZones(r.below, selected), contents)
 
 	moves := p.moves(r.state.versions)
 	for i, s := range readable {
 		s.changes = slices.DeleteFunc(changes[i], func(c backend.Change) bool { return p.withheld[c.Key()] != nil })
-		content.Together(s.changes, moves)
+		content.Together(s.changes, moves) // a renamed RRset is only deleted if the server accepts the new one
 	}
 	unready := r.state.unready(r.records, p.desired)
 	for _, s := range primaries {
 		s.toVerify = maps.Clone(unready)
 	}
 	if len(readable) == 0 {
-		return p, nil // a server that is still loading the zone may have RRsets of other programs with these names
+		// Claim nothing yet: a server that is still loading the zone may have RRsets of other programs with these names.
+		return p, nil
 	}
 	return p, r.claim(ctx, p, p.sets)
+}
+
+// compareUntilStable compares the desired RRsets with the servers. The result can change what is desired: a DNSRecord that was renamed to
+// a name of another program keeps its published version. So the comparison is repeated until there are no more such corrections.
+func (r *reconciliation) compareUntilStable(children content.Below, contents [][]backend.RRset) (*plan, [][]backend.Change) {
+	history := content.History{Published: r.state.versions, Held: r.held, Refused: map[types.NamespacedName]content.Fault{}}
+	for {
+		p, changes := r.compare(newDesired(r.zone, r.records, history, children), contents)
+		if corrected := r.correctHistory(history, p, contents); !corrected {
+			return p, changes
+		}
+	}
 }
 
 // claim adds RRsets to the ledger if we publish them for the first time.
@@ -94,14 +102,14 @@ func (r *reconciliation) claim(ctx context.Context, p *plan, sets []backend.RRse
 }
 
 // compare returns the conflicts of the desired RRsets with the content of the servers, and the changes for each.
-func (r *reconciliation) compare(want *desired, zones [][]backend.RRset) (*plan, [][]backend.Change) {
+func (r *reconciliation) compare(want *desired, contents [][]backend.RRset) (*plan, [][]backend.Change) {
 	ledger := r.state.ledger()
 	p := &plan{
-		desired: want, withheld: map[backend.Key]error{}, compared: len(zones) > 0,
+		desired: want, withheld: map[backend.Key]error{}, compared: len(contents) > 0,
 		inLedger: func(key backend.Key) bool { return r.Ledger.Has(ledger, key) },
 	}
-	changes := make([][]backend.Change, len(zones))
-	for i, live := range zones {
+	changes := make([][]backend.Change, len(contents))
+	for i, live := range contents {
 		var conflicts map[backend.Key]error
 		changes[i], conflicts = content.Changes(p.sets, p.inLedger, live)
 		for key, err := range conflicts {

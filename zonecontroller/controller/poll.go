@@ -30,7 +30,7 @@ func (c *Controller) poll(ctx context.Context) {
 	defer tick.Stop()
 	for ticks := 0; ; ticks++ {
 		for name, conn := range c.connections.usable() {
-			isDue := ticks%downFactor == 0 || conn.available() != nil
+			isDue := ticks%downFactor == 0 || conn.whyUnavailable() != nil
 			if !isDue {
 				continue
 			}
@@ -64,12 +64,17 @@ func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName
 		queries.Go(func() error { return c.pollZone(pollCtx, server, conn, zone) })
 	}
 	err := queries.Wait()
-	switch {
-	case ctx.Err() != nil: // the controller is stopping
-	case err != nil && conn.markDown(err):
-		c.opts.Log.Warn("server cannot be reached", "server", server, "error", err)
-		c.reconcileAll(ctx, server)
-	case err == nil && conn.mayHaveRestarted():
+	if ctx.Err() != nil {
+		return // the controller is stopping
+	}
+	if err != nil {
+		if wasUp := conn.markDown(err); wasUp {
+			c.opts.Log.Warn("server cannot be reached", "server", server, "error", err)
+			c.reconcileAll(ctx, server)
+		}
+		return
+	}
+	if conn.detectRestart() {
 		c.opts.Log.Debug("server has closed its connection, and may have restarted", "server", server)
 		c.reconcileAll(ctx, server)
 	}
@@ -91,7 +96,7 @@ func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, 
 	if response == unreachable {
 		return err
 	}
-	if conn.markUp() {
+	if wasDown := conn.markUp(); wasDown {
 		c.opts.Log.Info("server can be reached again", "server", server)
 		c.reconcileAll(ctx, server)
 		return nil
@@ -108,32 +113,46 @@ func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, 
 
 // updateFromPoll stores the response of a server, and reports whether the zone must be reconciled.
 func (z *zoneState) updateFromPoll(s *serverState, response answer, serial uint32, now time.Time) bool {
-	switch {
-	case s.state == v1alpha1.Leaving:
+	if s.state == v1alpha1.Leaving {
 		return false
-	case z.refused: // the DNSZone is not accepted, so only its status is updated
-		hasServed := s.serial != 0 && s.state != v1alpha1.Pending
-		startedServing := !s.serves() && response == served
-		stoppedServing := s.serves() && response != served
-		return hasServed && (startedServing || stoppedServing)
+	}
+	if z.refused { // the DNSZone is not accepted, so only its status is updated
+		return s.startedOrStoppedServing(response)
 	}
 
-	hasNewContent := response == served && (serial != s.serial || s.unread)
-	changed := response != s.answer || hasNewContent
-	if response != served && s.role == v1alpha1.Secondary {
-		s.settings = nil // the server has lost the settings together with the zone
+	if response != served {
+		if s.role == v1alpha1.Secondary {
+			s.settings = nil // the server has lost the settings together with the zone
+		}
+		return response != s.answer
 	}
-	isServingSecondary := response == served && s.answer == served && s.role == v1alpha1.Secondary
-	if !isServingSecondary {
-		return changed
+	if s.answer != served { // it did not serve the zone before
+		return true
 	}
 
-	isCatchingUp := s.state == v1alpha1.Serving && rfc2136.Newer(serial, s.serial) && !rfc2136.Newer(serial, z.serial)
-	if changed && !isCatchingUp {
+	hasNewContent := serial != s.serial || s.unread
+	if s.role != v1alpha1.Secondary {
+		return hasNewContent
+	}
+	if hasNewContent && !s.isCatchingUp(serial, z.serial) {
 		return true
 	}
 	s.noteAnswer(serial, z.serial, now)
 	return s.refreshDue(now)
+}
+
+// startedOrStoppedServing reports whether a response contradicts the state of a server that has had the zone.
+func (s *serverState) startedOrStoppedServing(response answer) bool {
+	if !s.hasServed() || s.state == v1alpha1.Pending {
+		return false
+	}
+	servesNow := response == served
+	return servesNow != s.serves()
+}
+
+// isCatchingUp reports whether a polled serial is the normal progress of a serving secondary: s.serial < polled <= latest.
+func (s *serverState) isCatchingUp(polled, latest uint32) bool {
+	return s.state == v1alpha1.Serving && rfc2136.Newer(polled, s.serial) && !rfc2136.Newer(polled, latest)
 }
 
 func (c *Controller) serial(ctx context.Context, conn *connection, zone string) (rfc2136.SOA, error) {

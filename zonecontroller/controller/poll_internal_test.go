@@ -64,45 +64,45 @@ func TestPollOfASecondaryReconcilesOnlyWhenNeeded(t *testing.T) {
 	const previous, latest = 8, 10 // serials
 	const notBehind time.Duration = -1
 	for name, tt := range map[string]struct {
-		state     v1alpha1.ZoneState
-		behind    time.Duration // how long it has been behind; 0: it is not behind
-		refreshIn time.Duration
-		answers   uint32 // the serial in its response
-		triggered bool
-		wantSince time.Duration // how long it has been behind afterwards
+		state      v1alpha1.ZoneState
+		behind     time.Duration // how long it has been behind; 0: it is not behind
+		refreshIn  time.Duration
+		polled     uint32 // the serial in its response
+		triggered  bool
+		wantBehind time.Duration // how long it has been behind afterwards
 	}{
 		"a change a moment ago": {
-			state: v1alpha1.Serving, answers: previous,
+			state: v1alpha1.Serving, polled: previous, wantBehind: 0, // it is behind from now on
 		},
 		"still the same serial": {
-			state: v1alpha1.Serving, behind: 5 * time.Second, refreshIn: time.Second, answers: previous, wantSince: 5 * time.Second,
+			state: v1alpha1.Serving, behind: 5 * time.Second, refreshIn: time.Second, polled: previous, wantBehind: 5 * time.Second,
 		},
 		"a missed notification": {
-			state: v1alpha1.Serving, behind: refreshAfter, answers: previous, triggered: true, wantSince: refreshAfter,
+			state: v1alpha1.Serving, behind: refreshAfter, polled: previous, triggered: true, wantBehind: refreshAfter,
 		},
 		"one of many changes fetched": {
-			state: v1alpha1.Serving, behind: refreshAfter, answers: previous + 1, wantSince: notBehind,
+			state: v1alpha1.Serving, behind: refreshAfter, polled: previous + 1, wantBehind: notBehind,
 		},
 		"all fetched": {
-			state: v1alpha1.Serving, behind: refreshAfter, answers: latest, wantSince: notBehind,
+			state: v1alpha1.Serving, behind: refreshAfter, polled: latest, wantBehind: notBehind,
 		},
 		"an older serial": {
-			state: v1alpha1.Serving, answers: previous - 1, triggered: true, wantSince: notBehind,
+			state: v1alpha1.Serving, polled: previous - 1, triggered: true, wantBehind: notBehind,
 		},
 		"behind, refreshed earlier": {
-			state: v1alpha1.Behind, behind: time.Hour, refreshIn: time.Second, answers: previous, wantSince: time.Hour,
+			state: v1alpha1.Behind, behind: time.Hour, refreshIn: time.Second, polled: previous, wantBehind: time.Hour,
 		},
 		"behind, refresh is due": {
-			state: v1alpha1.Behind, behind: time.Hour, answers: previous, triggered: true, wantSince: time.Hour,
+			state: v1alpha1.Behind, behind: time.Hour, polled: previous, triggered: true, wantBehind: time.Hour,
 		},
 		"behind no more": {
-			state: v1alpha1.Behind, behind: time.Hour, answers: latest, triggered: true, wantSince: time.Hour,
+			state: v1alpha1.Behind, behind: time.Hour, polled: latest, triggered: true, wantBehind: time.Hour,
 		},
 		"back, just refreshed": {
-			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: previous, wantSince: time.Second,
+			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, polled: previous, wantBehind: time.Second,
 		},
 		"back with the latest serial": {
-			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: latest, triggered: true, wantSince: time.Second,
+			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, polled: latest, triggered: true, wantBehind: time.Second,
 		},
 	} {
 		z := &zoneState{serial: latest}
@@ -110,12 +110,12 @@ func TestPollOfASecondaryReconcilesOnlyWhenNeeded(t *testing.T) {
 		if tt.behind > 0 {
 			s.behindSince, s.refreshAt = now.Add(-tt.behind), now.Add(tt.refreshIn)
 		}
-		triggered := z.updateFromPoll(s, served, tt.answers, now)
+		triggered := z.updateFromPoll(s, served, tt.polled, now)
 		since := notBehind
 		if !s.behindSince.IsZero() {
 			since = now.Sub(s.behindSince)
 		}
-		if triggered != tt.triggered || since != tt.wantSince {
+		if triggered != tt.triggered || since != tt.wantBehind {
 			t.Errorf("%s: reconciled: %t, behind since %s", name, triggered, since)
 		}
 	}

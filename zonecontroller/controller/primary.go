@@ -43,20 +43,21 @@ func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary
 			return
 		}
 		p.read(ctx)
-		if refuses(p.err) && p.ensure(ctx, want, noContent) == nil {
+		if !refuses(p.err) {
+			return
+		}
+		if err := p.ensure(ctx, want, noContent); err == nil { // otherwise p.err keeps the refusal
 			p.err = nil
 			p.read(ctx)
 		}
 	})
 	compareCopies(ctx, primaries, secondaries)
-	noneLost := true
 	for _, p := range primaries {
 		r.state.noteSerial(p.serial)
 		r.noteLoss(p)
-		noneLost = noneLost && !p.lost
 	}
-	if noneLost {
-		r.state.waitingSince = time.Time{}
+	if !slices.ContainsFunc(primaries, func(p *primary) bool { return p.lost }) {
+		r.state.waitingSince = time.Time{} // ends the wait for lost RRsets
 	}
 }
 
@@ -74,7 +75,7 @@ func (p *primary) read(ctx context.Context) {
 		p.live = live
 		p.answer = served
 		p.unread = false
-		p.rolledBack = p.serial != 0 && rfc2136.Newer(p.serial, soa.Serial)
+		p.rolledBack = p.hasServed() && rfc2136.Newer(p.serial, soa.Serial)
 		if p.rolledBack {
 			p.settings = nil // the settings may be old, too
 		} else {
@@ -85,11 +86,13 @@ func (p *primary) read(ctx context.Context) {
 
 // noteLoss reports at once that a server has lost the zone. The state remains until the zone is restored.
 func (r *reconciliation) noteLoss(p *primary) {
-	message := "the server has lost the zone; it is created again"
+	var message string
 	switch {
 	case p.rolledBack:
 		message = fmt.Sprintf("the server has lost changes up to serial %d; missing records are restored, and existing ones are kept", p.serial)
-	case !p.empty() || p.serial == 0: // the zone is not known to be missing, or the server never had it
+	case p.empty() && p.hasServed():
+		message = "the server has lost the zone; it is created again"
+	default:
 		return
 	}
 	if !p.lost {
@@ -120,31 +123,19 @@ func (r *reconciliation) fill(
 	defer unlock()
 
 	foreign := foreignSets(from.live, plan.ours)
-	err := from.err
-	var sets []backend.RRset
-	if err == nil {
-		floor := r.lowestFirstSerial(ctx, secondaries)
-		sets, err = r.firstContent(plan, foreign, floor)
-	}
-	first := func(ctx context.Context) ([]backend.RRset, error) { return sets, r.claim(ctx, plan, sets) }
-
+	first, contentErr := r.contentToFill(ctx, plan, from, foreign, secondaries)
 	forEach(empty, func(p *primary) {
-		p.err = err
-		if p.err == nil {
-			p.err = p.create(ctx, want, r.state, first)
+		if contentErr != nil {
+			p.err = contentErr
+			return
 		}
+		p.createAndRead(ctx, want, r.state, first)
 		if p.err != nil {
 			return
 		}
-		p.read(ctx)
-		if p.err == nil && p.live == nil {
-			p.err = errors.New("the server accepted the zone and does not answer for it yet")
-		}
-		if p.err == nil {
-			p.filled = true
-			p.toRestore = restoration(foreignSets(p.live, plan.ours), foreign)
-			p.incomplete = from.live == nil && r.state.serial != 0
-		}
+		p.filled = true
+		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreign) // such as RRsets that were too large for the initial content
+		p.incomplete = from.live == nil && r.state.wasServed()
 	})
 
 	for _, p := range empty {
@@ -154,9 +145,36 @@ func (r *reconciliation) fill(
 	return filled
 }
 
+// contentToFill returns the callback that provides the initial content. Our RRsets are added to the ledger only when it is called.
+func (r *reconciliation) contentToFill(
+	ctx context.Context, plan *plan, from peerCopy, foreign map[backend.Key]*backend.RRset, secondaries []*zoneServer,
+) (nameserver.Content, error) {
+	if from.err != nil {
+		return nil, from.err
+	}
+	floor := r.lowestFirstSerial(ctx, secondaries)
+	sets, err := r.firstContent(plan, foreign, floor)
+	if err != nil {
+		return nil, err
+	}
+	return func(ctx context.Context) ([]backend.RRset, error) { return sets, r.claim(ctx, plan, sets) }, nil
+}
+
+// createAndRead creates the zone on the primary, and transfers it back. It stores a failure in p.err.
+func (p *primary) createAndRead(ctx context.Context, want *settings, zone *zoneState, first nameserver.Content) {
+	p.err = p.create(ctx, want, zone, first)
+	if p.err != nil {
+		return
+	}
+	p.read(ctx)
+	if p.empty() {
+		p.err = errors.New("the server accepted the zone and does not answer for it yet")
+	}
+}
+
 // lowestFirstSerial returns the lowest serial with which the zone may be created, or 0 for a new zone.
 func (r *reconciliation) lowestFirstSerial(ctx context.Context, secondaries []*zoneServer) uint32 {
-	if r.state.serial == 0 {
+	if !r.state.wasServed() {
 		return 0
 	}
 	forEach(secondaries, func(s *zoneServer) { s.readSerial(ctx) })
@@ -170,11 +188,15 @@ func (r *reconciliation) lowestFirstSerial(ctx context.Context, secondaries []*z
 // policy, so that a misspelled policy does not keep a lost zone from being restored.
 func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, first nameserver.Content) error {
 	err := p.ensure(ctx, want, first)
+	if !errors.As(err, new(*nameserver.Unsupported)) {
+		return err
+	}
 	former := *want
 	former.DNSSECPolicy = zone.signing.Policy
+	// A zone with announced DS records was signed, so an empty policy cannot be the one that it had.
 	isFormerPolicyUnknown := former.DNSSECPolicy == "" && len(zone.signing.Announced) > 0
-	hadOtherPolicy := zone.serial != 0 && former.DNSSECPolicy != want.DNSSECPolicy && !isFormerPolicyUnknown
-	if errors.As(err, new(*nameserver.Unsupported)) && hadOtherPolicy {
+	hadOtherPolicy := zone.wasServed() && former.DNSSECPolicy != want.DNSSECPolicy && !isFormerPolicyUnknown
+	if hadOtherPolicy {
 		return p.ensure(ctx, &former, first)
 	}
 	return err
@@ -223,7 +245,7 @@ func (c *Controller) lockFilling(zone string) (unlock func()) {
 func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 	for _, p := range primaries {
 		r.state.noteSerial(p.serial)
-		if isFrozen(p.err) && !p.lost {
+		if isFrozen(p.err) && !p.lost { // a frozen zone accepts no updates, but is still answered
 			p.set(v1alpha1.Serving, p.err.Error(), p.now)
 			continue
 		}
@@ -231,7 +253,7 @@ func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 			p.setFailed(p.err)
 			continue
 		}
-		if p.unsignedErr != nil && len(r.state.signing.Announced) > 0 {
+		if p.unsignedErr != nil && len(r.state.signing.Announced) > 0 { // the parent zone has DS records, so resolvers reject it
 			p.setFailed(p.unsignedErr)
 			continue
 		}

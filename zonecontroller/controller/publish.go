@@ -21,38 +21,43 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 
 	floor := highest
 	if p.rolledBack {
-		floor = nextSerial(floor)
+		floor = nextSerial(floor) // secondaries may have the highest serial with other content
 	}
-	soa, err := soaChange(p.live, &plan.soa, floor)
+	soaChanges, err := soaChange(p.live, &plan.soa, floor)
 	if err != nil {
 		p.failed[plan.soa.Key] = err
 	}
 
-	// Secondaries may still have lost RRsets until they transfer a higher serial.
+	// Lost RRsets are restored before the serial is raised, because secondaries only have them until they transfer a higher serial.
 	p.apply(ctx, plan, p.toRestore)
-	if p.err != nil {
-		if p.restoreFirst {
-			return
-		}
-		p.err = nil // a failed restoration must not block our own records
+	if p.err != nil && p.restoreFirst {
+		return
 	}
-	p.apply(ctx, plan, soa)
+	p.err = nil // otherwise, a failed restoration must not block our own records
+
+	p.apply(ctx, plan, soaChanges)
 	if err := p.failed[plan.soa.Key]; err != nil && p.rolledBack {
-		p.err = err
+		p.err = err // with its old serial, secondaries would ignore all further changes
 	}
 	p.updated = p.apply(ctx, plan, p.changes)
 
 	p.logDeletions()
-	changes := slices.Concat(p.toRestore, soa, p.changes)
-	if len(changes) > 0 {
-		p.Metrics.changed(changes, p.failed, p.err)
-		if soa, err := p.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName); err == nil && !rfc2136.Newer(p.serial, soa.Serial) {
-			// If the serial has risen by more than one, another program may have written, too.
-			p.unread = rfc2136.Newer(soa.Serial, nextSerial(p.serial))
-			p.serial = soa.Serial
-		}
+	if all := slices.Concat(p.toRestore, soaChanges, p.changes); len(all) > 0 {
+		p.Metrics.changed(all, p.failed, p.err)
+		p.readSerialAfterUpdate(ctx)
 	}
 	p.verify(ctx, plan)
+}
+
+// readSerialAfterUpdate stores the primary's new serial. An error or a lower serial is left for the next poll to find.
+func (p *primary) readSerialAfterUpdate(ctx context.Context) {
+	soa, err := p.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName)
+	if err != nil || rfc2136.Newer(p.serial, soa.Serial) {
+		return
+	}
+	// If the serial has risen by more than one, another program may have written, too.
+	p.unread = rfc2136.Newer(soa.Serial, nextSerial(p.serial))
+	p.serial = soa.Serial
 }
 
 // logDeletions logs the RRsets that were deleted, because no object is left whose status could show that.
@@ -91,11 +96,19 @@ func soaChange(live []backend.RRset, want *backend.RRset, floor uint32) ([]backe
 	return []backend.Change{{Old: &live[i], New: &next}}, nil
 }
 
+// serialChange returns the change that raises a server's serial to floor, if it is lower.
+func serialChange(live []backend.RRset, floor uint32) ([]backend.Change, error) {
+	return soaChange(live, nil, floor)
+}
+
 // apply writes changes to one primary, unless the primary has already failed. A rejected change only affects its own RRset, and is stored
 // in p.failed. apply reports whether all other changes were made.
 func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Change) bool {
-	if p.err != nil || len(changes) == 0 {
-		return p.err == nil
+	if p.err != nil {
+		return false
+	}
+	if len(changes) == 0 {
+		return true
 	}
 	for _, c := range changes {
 		if c.New != nil && plan.has(c.New.Key) {
@@ -162,8 +175,8 @@ func (p *primary) verifyByTransfer(ctx context.Context, referred []backend.RRset
 
 // pruneLedger removes RRsets from the ledger (the list of our published RRsets) if no server has them, or other programs manage them.
 func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries []*primary) {
-	mayHave := func(p *primary) bool { return p.err != nil || len(p.failed) > 0 }
-	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHave) || r.state.hasLeavingPrimary() {
+	mayHaveStaleSets := func(p *primary) bool { return p.err != nil || len(p.failed) > 0 }
+	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHaveStaleSets) || r.state.hasLeavingPrimary() {
 		return
 	}
 	stale := slices.DeleteFunc(r.Ledger.Keys(r.state.ledger()), plan.has)

@@ -36,7 +36,8 @@ func (s *zoneServer) hasNewAddress() bool {
 func (r *reconciliation) checkNewAddress(ctx context.Context, s *zoneServer) error {
 	address := s.object.Spec.Address
 	for _, other := range claimsOn(aliasesOf(s.object, r.servers), r.above) {
-		if other.There && other.Spec.ZoneName == r.state.name && other.UID != r.zone.UID {
+		isOnServer := other.There
+		if isOnServer && other.Spec.ZoneName == r.state.name && other.UID != r.zone.UID {
 			return fmt.Errorf("the server at spec.address %s has the zone of DNSZone %s: delete that, or set the address to %s again",
 				address, keyOf(other), s.location.Address)
 		}
@@ -55,19 +56,16 @@ func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*pr
 		if p.err != nil || !p.hasNewAddress() {
 			continue
 		}
-		lacksRecords := p.live == nil || p.rolledBack
-		if lacksRecords && p.location.LeftAt.IsZero() {
+		// If the server at the new address lacks the zone, or has an older version, it is not the same machine.
+		isOtherMachine := p.live == nil || p.rolledBack
+		if isOtherMachine && !p.hasChangedMachine() {
 			p.location.LeftAt = r.now
 		}
-		if p.formerErr == nil || r.now.Sub(p.formerReadAt) >= formerRetry {
-			former := r.readFormer(ctx, p)
-			p.inherited = former.live
-			p.formerErr = former.err
-			p.formerReadAt = r.now
-		}
+		r.inheritFromFormer(ctx, p)
 
+		// For the same machine, LeftAt is zero. Then the deadline has passed, and the primary does not wait.
 		until := p.location.LeftAt.Add(orphanTime(r.zone))
-		p.awaitsFormer = p.formerErr != nil && r.now.Before(until) && !r.state.isServedBeside(p.serverState)
+		p.awaitsFormer = p.formerErr != nil && r.now.Before(until) && !r.state.hasUnmovedPeer(p.serverState)
 		if p.awaitsFormer {
 			problems = append(problems, readiness{reason: ReasonServersFailing, message: fmt.Sprintf(
 				"%s may lack records of other programs, because its former spec.address %s cannot be read: %v; the controller gives up at %s "+
@@ -77,10 +75,26 @@ func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*pr
 	return problems
 }
 
-// isServedBeside reports whether another server has served the zone since before s left its address, and so has given s all records.
-func (z *zoneState) isServedBeside(s *serverState) bool {
-	return slices.ContainsFunc(z.sortedServers(), func(o *serverState) bool {
-		return o != s && o.serves() && o.since.Before(s.location.LeftAt) && o.location.LeftAt.IsZero()
+// inheritFromFormer stores the zone at a primary's former address in p.inherited. After a failure, it does nothing for formerRetry.
+func (r *reconciliation) inheritFromFormer(ctx context.Context, p *primary) {
+	if p.formerErr != nil && r.now.Sub(p.formerReadAt) < formerRetry {
+		return
+	}
+	former := r.readFormer(ctx, p)
+	p.inherited = former.live
+	p.formerErr = former.err
+	p.formerReadAt = r.now
+}
+
+// hasChangedMachine reports whether the DNSServer's new address is known to be another machine. location.LeftAt is since when.
+func (s *serverState) hasChangedMachine() bool { return !s.location.LeftAt.IsZero() }
+
+// hasUnmovedPeer reports whether another server has served the zone since before s changed its machine. That server has all records, so
+// s does not need its former machine.
+func (z *zoneState) hasUnmovedPeer(s *serverState) bool {
+	return slices.ContainsFunc(z.sortedServers(), func(peer *serverState) bool {
+		servedBeforeChange := peer.serves() && peer.since.Before(s.location.LeftAt)
+		return peer != s && servedBeforeChange && !peer.hasChangedMachine()
 	})
 }
 
@@ -115,7 +129,7 @@ func (r *reconciliation) noteLocations(primaries []*primary, secondaries []*zone
 		if !p.isRestored() || p.awaitsFormer {
 			continue
 		}
-		if p.hasNewAddress() && !p.location.LeftAt.IsZero() {
+		if p.hasNewAddress() && p.hasChangedMachine() {
 			r.Events.zone(r.zone, EventOrphaned, "%s is another machine now; the server at %s keeps the zone", p.name, p.location.Address)
 		}
 		p.location = locationOf(p.object)

@@ -50,7 +50,7 @@ type result struct {
 
 // Reconcile reconciles one zone.
 func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	if req.NamespacedName == noZone {
+	if req.NamespacedName == noZone { // this key stands for the DNSRecords without spec.zone
 		return c.reportSelectedRecords(ctx, time.Now())
 	}
 	c.memory.pause(ctx, req.NamespacedName)
@@ -84,7 +84,7 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 
-	wait := r.state.next(outcome)
+	wait := r.state.scheduleNext(outcome)
 	if !outcome.due.IsZero() {
 		untilDue := max(time.Until(outcome.due), time.Millisecond) // 0 would mean no further reconciliation
 		wait = min(wait, untilDue)
@@ -112,8 +112,8 @@ func (r *reconciliation) storeState(ctx context.Context, zone types.NamespacedNa
 // resync is the interval between reconciliations of a zone without problems.
 const resync = 10 * time.Minute
 
-// next returns the time until the next reconciliation, unless an event requests it earlier.
-func (z *zoneState) next(outcome result) time.Duration {
+// scheduleNext counts the failed attempts, and returns the time until the next reconciliation, unless an event requests it earlier.
+func (z *zoneState) scheduleNext(outcome result) time.Duration {
 	switch {
 	case outcome.gone:
 		return 0
@@ -159,30 +159,36 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	if fault != nil {
 		return r.reject(ctx, fault), nil
 	}
-	heldPolicy := r.holdPolicy()
-	heldRecords, err := r.holdRecords(ctx)
+
+	// Keep what an edit has probably removed by mistake, and forget the DNSRecords that were really deleted.
+	policyProblems := r.holdPolicy()
+	recordProblems, err := r.holdRecords(ctx)
 	if err != nil {
 		return result{}, err
 	}
-	absent, err := r.forgetDeleted(ctx)
+	absentRecords, err := r.forgetDeleted(ctx)
 	if err != nil {
 		return result{}, err
 	}
 
+	// Read the servers.
 	primaries, secondaries := r.openServers(ctx, selected)
 	leaving := r.openLeaving(ctx)
 	settings := newSettings(r.zone, primaries, secondaries)
 	r.readPrimaries(ctx, primaries, secondaries, settings)
-	unread := r.readFormerMachines(ctx, primaries)
+	addressProblems := r.readFormerMachines(ctx, primaries)
 	r.state.overtake(secondaries)
 	if err := r.register(ctx); err != nil {
 		return result{}, err
 	}
 
+	// Plan the changes, and create the zone on the primaries that lack it.
 	from := r.copyForEmpty(ctx, primaries, secondaries, leaving)
 	plan, err := r.plan(ctx, selected, primaries, from.live)
-	if err == nil && r.fill(ctx, plan, settings, from, primaries, secondaries) {
-		plan, err = r.plan(ctx, selected, primaries, nil) // with the content of the new zones
+	if err == nil {
+		if filled := r.fill(ctx, plan, settings, from, primaries, secondaries); filled {
+			plan, err = r.plan(ctx, selected, primaries, nil) // with the content of the new zones
+		}
 	}
 	if err != nil {
 		text := fmt.Sprintf("the list of published records cannot be saved, so no new records are published: %v", err)
@@ -190,39 +196,44 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		return result{}, fmt.Errorf("write the ledger: %w", err)
 	}
 
+	// Update the primaries.
 	r.noteShared(plan, primaries, leaving)
-	r.restore(ctx, plan, primaries, secondaries)
+	r.planRestoration(ctx, plan, primaries, secondaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
 	r.state.notePublished(plan, primaries)
 	r.state.notePolicy(r.zone.Spec.DNSSECPolicy, primaries)
-	keys := r.readKeys(ctx, primaries)
+	dsRecords := r.updateDSRecords(ctx, primaries)
 	healed := r.setStates(primaries)
 	r.reportRecords(plan, primaries)
 
-	unlisted := r.addToCatalogs(ctx, primaries, secondaries)
-	released, heldServers := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
-	followed := r.followSigner(settings, keys, primaries)
-	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, followed, r.state.serial, primaries) })
-	overtaken := r.release(ctx, released, secondaries)
+	// Update the secondaries, remove the zone from deselected servers, and clean up.
+	catalogProblems := r.addToCatalogs(ctx, primaries, secondaries)
+	released, serverProblems := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
+	secondarySettings := r.followSigner(settings, dsRecords, primaries)
+	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, secondarySettings, r.state.serial, primaries) })
+	mustRaiseSerial := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
 	r.pruneLedger(ctx, plan, primaries)
 	r.dropArchived(ctx, from.archived, primaries)
 	r.noteLocations(primaries, secondaries)
 
+	// Save the checkpoint, and write the status.
 	problems := slices.Concat(
-		plan.problems(selected, primaries), unlisted, warnings(secondaries...), absent.problems(r.state.awaited.objects),
-		heldPolicy, heldRecords, heldServers, unread, r.saveCheckpoint(ctx),
+		plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), absentRecords.problems(r.state.awaited.objects),
+		policyProblems, recordProblems, serverProblems, addressProblems,
 	)
+	problems = append(problems, r.saveCheckpoint(ctx)...)
 	r.reportProblems(problems)
 	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries))
-	status.DSRecords = keys
+	status.DSRecords = dsRecords
 	r.writeStatus(status)
 
 	hasServerLeft := len(r.state.servers) < len(primaries)+len(secondaries)+len(leaving)
+	keepsFormerRecords := absentRecords.moving || len(r.held) > 0
 	return result{
-		again:       healed || overtaken || hasServerLeft,
-		due:         absent.until,
-		incomplete:  absent.moving || len(r.held) > 0 || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
+		again:       healed || mustRaiseSerial || hasServerLeft,
+		due:         absentRecords.until,
+		incomplete:  keepsFormerRecords || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()
 }
@@ -236,7 +247,7 @@ func (r *reconciliation) accept(ctx context.Context) (selection, *content.Fault)
 		}
 		return selection{}, &content.Fault{Reason: v1alpha1.ReasonInvalid, Message: strings.Join(texts, "; ")}
 	}
-	selected, err := choose(r.zone, r.servers)
+	selected, err := chooseServers(r.zone, r.servers)
 	if err != nil {
 		return selected, &content.Fault{Reason: ReasonInvalidSelector, Message: err.Error()}
 	}

@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
+// withoutSpecZone is the zone of a DNSRecord that only labels can add to zones.
+const withoutSpecZone = ""
+
 // withRecordsFrom adds label selectors to spec.recordsFrom of a zone.
 func withRecordsFrom(z *v1alpha1.DNSZone, labels ...map[string]string) *v1alpha1.DNSZone {
 	for _, l := range labels {
@@ -24,7 +27,7 @@ func labelled(r *v1alpha1.DNSRecord, labels map[string]string) *v1alpha1.DNSReco
 	return r
 }
 
-// wantIn checks in which zones a record is, and whether it is answered there.
+// wantIn checks in which zones a record is, and whether it is answered there. Each item of want is "DNSZone FQDN reason".
 func (w *fixture) wantIn(name string, want ...string) {
 	w.t.Helper()
 	var got []string
@@ -45,19 +48,19 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		first := withRecordsFrom(zoneObject("first", example), outside, shop)
 		second := withRecordsFrom(zoneObject("second", "example.com"), shop)
 		named := labelled(recordObject("named", "first", "A", "192.0.2.9"), shop)
-		both := labelled(recordObject("both", "", "A", "192.0.2.1"), shop)
-		one := labelled(recordObject("one", "", "A", "192.0.2.2"), outside)
-		none := recordObject("none", "", "A", "192.0.2.3")
+		both := labelled(recordObject("both", withoutSpecZone, "A", "192.0.2.1"), shop)
+		one := labelled(recordObject("one", withoutSpecZone, "A", "192.0.2.2"), outside)
+		none := recordObject("none", withoutSpecZone, "A", "192.0.2.3")
 		w.create(first, second, named, both, one, none)
 		w.start()
 		time.Sleep(settled)
-		w.want("both A=192.0.2.1; named A=192.0.2.9; one A=192.0.2.2", a)
+		w.wantContent("both A=192.0.2.1; named A=192.0.2.9; one A=192.0.2.2", a)
 		if got := a.records("example.com"); got != "both A=192.0.2.1" {
 			t.Errorf("example.com has %q", got)
 		}
 		w.wantIn("both-a", "dns/first both.example.org Answered", "dns/second both.example.com Answered")
 		w.wantIn("one-a", "dns/first one.example.org Answered")
-		w.wantIn("named-a")
+		w.wantIn("named-a") // a record with spec.zone lists no zones, and its labels are ignored
 		if r := w.wantRecord("both-a", "True Answered"); r.Status.FQDN != "both.example.org" || r.Status.Zone != example {
 			t.Errorf("%+v", r.Status)
 		}
@@ -71,7 +74,7 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		change(w, second, func(z *v1alpha1.DNSZone) { z.Spec.RecordsFrom = nil })
 		change(w, none, func(r *v1alpha1.DNSRecord) { r.Spec.Zone.Name = "second" })
 		time.Sleep(settled)
-		w.want("both A=192.0.2.1; named A=192.0.2.9", a)
+		w.wantContent("both A=192.0.2.1; named A=192.0.2.9", a)
 		if got := a.records("example.com"); got != "none A=192.0.2.3" {
 			t.Errorf("example.com has %q", got)
 		}
@@ -81,7 +84,7 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		w.wantRecord("none-a", "True Answered")
 
 		before, steps := w.record("both-a").ResourceVersion, len(w.steps)
-		w.start() // a restart must change nothing
+		w.restart() // a restart must change nothing
 		time.Sleep(resync + settled)
 		if w.record("both-a").ResourceVersion != before || len(w.steps) != steps {
 			t.Errorf("unexpected writes: %q", w.steps[steps:])
@@ -99,18 +102,19 @@ func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 		second := withRecordsFrom(zoneObject("second", "example.com"), shop)
 		second.Spec.RecordNamespaces = []string{"team"}
 		second.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}"}}}
+		// In the second zone, an older CNAME blocks the A record www, and the name rule rejects guest.
 		alias := recordObject("www", "second", "CNAME", "host.example.net")
 		alias.CreationTimestamp = metav1.NewTime(alias.CreationTimestamp.Add(-time.Hour))
-		guest := labelled(recordObject("guest", "", "A", "192.0.2.2"), shop)
+		guest := labelled(recordObject("guest", withoutSpecZone, "A", "192.0.2.2"), shop)
 		guest.Namespace = "team"
-		w.create(first, second, alias, labelled(recordObject("www", "", "A", "192.0.2.1"), shop), guest)
+		w.create(first, second, alias, labelled(recordObject("www", withoutSpecZone, "A", "192.0.2.1"), shop), guest)
 		w.start()
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a)
+		w.wantContent("www A=192.0.2.1", a)
 		if got := a.records("example.com"); got != "www CNAME=host.example.net" {
 			t.Errorf("example.com has %q", got)
 		}
-		w.wantIn("www-a", "dns/first www.example.org Answered", "dns/second  NameTaken")
+		w.wantIn("www-a", "dns/first www.example.org Answered", "dns/second  NameTaken") // a rejected record has no FQDN
 		w.wantRecord("www-a", "False NameTaken")
 
 		err := w.api.Get(t.Context(), keyOf(guest), guest)
@@ -129,7 +133,7 @@ func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 			}
 		})
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a) // an invalid selector deletes nothing
+		w.wantContent("www A=192.0.2.1", a) // an invalid selector deletes nothing
 		if got := reason(w.zone("first").Status.Conditions, v1alpha1.Accepted); got != "False Invalid" {
 			t.Error(got)
 		}

@@ -96,7 +96,7 @@ func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
 		case published:
 			return readiness{reason: f.Reason, message: fmt.Sprintf("%v; its earlier version (%s) stays in DNS", f, part.Key)}, part.Name
 		case plan.compared: // the servers were read, and no published version was found
-			before.FQDN = ""
+			return readiness{reason: f.Reason, message: f.Error()}, ""
 		}
 		return readiness{reason: f.Reason, message: f.Error()}, before.FQDN
 	})
@@ -117,7 +117,7 @@ func (r *reconciliation) reportAllRecords(answered bool, outcome readiness) {
 func (r *reconciliation) reportWith(
 	evaluate func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (outcome readiness, fqdn string),
 ) {
-	reported := map[types.UID]v1alpha1.RecordZone{}
+	unwritten := map[types.UID]v1alpha1.RecordZone{}
 	r.state.records = 0
 	r.state.ready = 0
 	r.state.hasSelectedResults = false
@@ -136,16 +136,17 @@ func (r *reconciliation) reportWith(
 			r.state.ready++
 		}
 
+		// A record that is selected by labels can be in several zones. reportSelectedRecords combines their stored results.
 		isSelectedByLabels := content.ZoneOf(record) == noZone
 		if !isSelectedByLabels {
 			r.reportRecord(record, before, next, r.state.name, r.now)
 		}
 		if next != statusIn(r.state.key, record) {
-			reported[record.UID] = next
+			unwritten[record.UID] = next
 			r.state.hasSelectedResults = r.state.hasSelectedResults || isSelectedByLabels
 		}
 	}
-	r.state.reported = reported
+	r.state.reported = unwritten
 }
 
 // readiness returns the result for an RRset on all primaries.
@@ -172,24 +173,33 @@ func (p *plan) readiness(key backend.Key, primaries []*primary) readiness {
 
 // readiness returns the result for an RRset on one primary.
 func (p *primary) readiness(key backend.Key) readiness {
-	failed, wrong := p.failed[key], p.wrongAnswers[key]
-	mayHaveChanged := p.toVerify[key] || p.serial == 0 || p.lost
-	isVerified := p.updated && p.toVerify[key] && wrong == nil // then p.err is about other RRsets
+	if err := p.failed[key]; err != nil {
+		return readiness{reason: reasonOfFailedChange(err), message: fmt.Sprintf("%s: %v", p.name, err)}
+	}
+
+	wrongAnswer := p.wrongAnswers[key]
+	// An error of the server does not affect an RRset that it already had, or that it has just accepted and answered.
+	alreadyHadIt := !p.toVerify[key] && p.hasServed() && !p.lost
+	isVerified := p.updated && p.toVerify[key] && wrongAnswer == nil
 	switch {
-	case failed != nil && backend.KindOf(failed) == backend.Conflict:
-		return readiness{reason: v1alpha1.ReasonConflict, message: fmt.Sprintf("%s: %v", p.name, failed)}
-	case failed != nil && backend.KindOf(failed) == backend.Temporary:
-		return readiness{reason: ReasonServerUnreachable, message: fmt.Sprintf("%s: %v", p.name, failed)}
-	case failed != nil:
-		return readiness{reason: ReasonRefused, message: fmt.Sprintf("%s: %v", p.name, failed)}
-	case isFrozen(p.err) && mayHaveChanged:
+	case isFrozen(p.err) && !alreadyHadIt:
 		return readiness{reason: ReasonRefused, message: fmt.Sprintf("%s: %v", p.name, p.err)}
-	case p.err != nil && mayHaveChanged && !isVerified:
+	case p.err != nil && !alreadyHadIt && !isVerified:
 		return readiness{reason: ReasonServerUnreachable, message: fmt.Sprintf("%s: %v", p.name, p.err)}
-	case wrong != nil:
-		return readiness{reason: ReasonNotAnswered, message: fmt.Sprintf("%s accepted it, but does not answer it: %v", p.name, wrong)}
+	case wrongAnswer != nil:
+		return readiness{reason: ReasonNotAnswered, message: fmt.Sprintf("%s accepted it, but does not answer it: %v", p.name, wrongAnswer)}
 	}
 	return readiness{ready: true}
+}
+
+func reasonOfFailedChange(err error) string {
+	switch backend.KindOf(err) {
+	case backend.Conflict:
+		return v1alpha1.ReasonConflict
+	case backend.Temporary:
+		return ReasonServerUnreachable
+	}
+	return ReasonRefused
 }
 
 // lastStatus returns the last result for a record, even if its status is not written yet.

@@ -16,8 +16,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/internal/reference"
 )
 
-// A reference to nothing removes nothing: a server or DNSRecord that leaves a zone because of one is held, which means that its records
-// are kept unchanged. The checkpoint has the references that were last applied completely, so that an edit is recognized after a restart.
+// A reference is a value in a selector or in spec.recordNamespaces. If an edit adds one that matches no object, such as "site: hbu" for
+// "site: hub", the edit is probably a mistake. The servers and DNSRecords that leave the zone because of it are held: their records are
+// kept unchanged. The checkpoint has the references that were last applied completely, so that an edit is recognized after a restart.
 
 func serverReferences(z *v1alpha1.DNSZone) reference.List {
 	return reference.InSelector("spec.serverSelector", z.Spec.ServerSelector)
@@ -39,7 +40,7 @@ func (r *reconciliation) whyServerIsHeld(s *v1alpha1.DNSServer) string {
 	if s.DeletionTimestamp != nil {
 		return ""
 	}
-	if selected, _ := choose(r.zone, []v1alpha1.DNSServer{*s}); len(selected.forbidden) > 0 {
+	if selected, _ := chooseServers(r.zone, []v1alpha1.DNSServer{*s}); len(selected.forbidden) > 0 {
 		return misspelledNamespace(s, r.zone.Namespace)
 	}
 	var all []metav1.Object
@@ -48,7 +49,9 @@ func (r *reconciliation) whyServerIsHeld(s *v1alpha1.DNSServer) string {
 	}
 	references := serverReferences(r.zone)
 	applied := r.state.checkpoint.Zone().ServerReferences
-	return cmp.Or(references.Unresolved(applied, all).Explain("DNSServer", s), references.Misspelled(applied, s))
+	mistakeInSelector := references.Unresolved(applied, all).Explain("DNSServer", s)
+	mistakeInLabel := references.Misspelled(applied, s)
+	return cmp.Or(mistakeInSelector, mistakeInLabel)
 }
 
 // misspelledNamespace describes an entry of allowedNamespaces that is a typing error for a namespace, or returns "".
@@ -64,34 +67,28 @@ func misspelledNamespace(s *v1alpha1.DNSServer, namespace string) string {
 
 // holdRecords finds the published DNSRecords that have left the zone because of a mistake, and returns the problem for its status.
 func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
-	left, err := r.leftRecords(ctx)
+	left, err := r.formerMembers(ctx)
 	if err != nil || len(left) == 0 {
 		return nil, err
 	}
 
-	var list v1alpha1.DNSRecordList
-	if err := r.client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
-		return nil, fmt.Errorf("list DNSRecords: %w", err)
-	}
-	var all, selectable []metav1.Object
-	for i := range list.Items {
-		record := &list.Items[i]
-		all = append(all, record)
-		if content.ZoneOf(record) == noZone && r.allows(record.Namespace) {
-			selectable = append(selectable, record)
-		}
+	all, selectable, err := r.referableRecords(ctx)
+	if err != nil {
+		return nil, err
 	}
 
 	references := recordReferences(r.zone)
 	applied := r.state.checkpoint.Zone().RecordReferences
-	namespaces := namespaceReferences(r.zone).Unresolved(applied, all)
-	selectors := references.Unresolved(applied, selectable)
+	unmatchedNamespaces := namespaceReferences(r.zone).Unresolved(applied, all)
+	unmatchedSelectors := references.Unresolved(applied, selectable)
 	r.held = map[types.NamespacedName]bool{}
 	var texts []string
 	for _, record := range left {
-		why := namespaces.Explain("DNSRecord", record)
-		if r.allows(record.Namespace) {
-			why = cmp.Or(selectors.Explain("DNSRecord", record), references.Misspelled(applied, record))
+		var why string
+		if r.allows(record.Namespace) { // so it has left because of a selector or a label
+			why = cmp.Or(unmatchedSelectors.Explain("DNSRecord", record), references.Misspelled(applied, record))
+		} else {
+			why = unmatchedNamespaces.Explain("DNSRecord", record)
 		}
 		if why != "" {
 			r.held[keyOf(record)] = true
@@ -105,12 +102,28 @@ func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
 	return []readiness{{reason: ReasonHeld, message: message}}, nil
 }
 
+// referableRecords returns all DNSRecords, and those among them that the zone could select by their labels.
+func (r *reconciliation) referableRecords(ctx context.Context) (all, selectable []metav1.Object, err error) {
+	var list v1alpha1.DNSRecordList
+	if err := r.client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, nil, fmt.Errorf("list DNSRecords: %w", err)
+	}
+	for i := range list.Items {
+		record := &list.Items[i]
+		all = append(all, record)
+		if content.ZoneOf(record) == noZone && r.allows(record.Namespace) {
+			selectable = append(selectable, record)
+		}
+	}
+	return all, selectable, nil
+}
+
 func (r *reconciliation) allows(namespace string) bool {
 	return content.Allows(r.zone.Namespace, r.zone.Spec.RecordNamespaces, namespace)
 }
 
-// leftRecords returns the published DNSRecords that still exist, but that the zone no longer selects or allows.
-func (r *reconciliation) leftRecords(ctx context.Context) (left []*v1alpha1.DNSRecord, err error) {
+// formerMembers returns the published DNSRecords that still exist, but that the zone no longer selects or allows.
+func (r *reconciliation) formerMembers(ctx context.Context) (left []*v1alpha1.DNSRecord, err error) {
 	members := make(map[types.NamespacedName]bool, len(r.records))
 	for i := range r.records {
 		members[keyOf(&r.records[i])] = r.allows(r.records[i].Namespace)

@@ -69,14 +69,14 @@ func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 					z.Spec.ServerSelector = metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "a", Operator: "Like"}}}
 				})
 				time.Sleep(settled)
-				w.wantZone("zone", "False NotAccepted", "False InvalidSelector", "none")
+				w.wantZone("zone", zoneConditions{ready: "False NotAccepted", accepted: "False InvalidSelector", degraded: "none"})
 				b.withLock(func() { c.after(b) })
-				w.delete(&v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "b"}})
+				w.delete(serverNamed("b"))
 				if took := w.goneAfter("b"); took < c.minWait || took > c.maxWait {
 					t.Errorf("the DNSServer was deleted after %s, want from %s to %s", took, c.minWait, c.maxWait)
 				}
-				w.want("www A=192.0.2.1", a)
-				w.want(c.wantRecords, b)
+				w.wantContent("www A=192.0.2.1", a)
+				w.wantContent(c.wantRecords, b)
 			})
 		})
 	}
@@ -111,12 +111,12 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			before := a.records(catalogZone)
 			w.create(namesake(), recordObject("www", "namesake", "A", "192.0.2.1"))
 			time.Sleep(settled)
-			z := w.wantZone("namesake", "False NotAccepted", "False DuplicateZone", "none")
+			z := w.wantZone("namesake", zoneConditions{ready: "False NotAccepted", accepted: "False DuplicateZone", degraded: "none"})
 			wantMessage(t, z.Status.Conditions, v1alpha1.Accepted, catalogZone, "DNSServer dns/c", "is on dns/a", "spec.control.catalog.zone")
 			if got := a.records(catalogZone); got != before {
 				t.Errorf("the catalog zone was %q and is %q", before, got)
 			}
-			w.want("", a, c)
+			w.wantContent(zoneEmpty, a, c)
 		})
 	})
 
@@ -131,8 +131,8 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			w.catalogSecondary("c", a, b)
 			w.create(member)
 			time.Sleep(settled)
-			w.wantZone("namesake", "True Serving", "True Accepted", "False AsWished")
-			got := w.wantZone("zone", "True Serving", "True Accepted", "True ServersFailing")
+			w.wantHealthyZone("namesake")
+			got := w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True ServersFailing"})
 			wantMessage(t, got.Status.Conditions, v1alpha1.Degraded, "catalog zone "+catalogZone, "dns/a", "DNSZone dns/namesake")
 
 			change(w, member, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("b", "c") })
@@ -147,7 +147,7 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			if !a.lists(example) {
 				t.Error("the name is free, and the catalog zone is not written")
 			}
-			w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+			w.wantHealthyZone("zone")
 		})
 	})
 }

@@ -21,10 +21,10 @@ func TestReinstalledControllerStillOwnsItsRecords(t *testing.T) {
 		w.process.stop()
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Finalizers = nil })
 		change(w, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.9"} })
-		w.want("api A=192.0.2.2; www A=192.0.2.1", a)
-		w.start()
+		w.wantContent("api A=192.0.2.2; www A=192.0.2.1", a)
+		w.restart()
 		time.Sleep(settled)
-		w.want("api A=192.0.2.2; www A=192.0.2.9", a)
+		w.wantContent("api A=192.0.2.2; www A=192.0.2.9", a)
 		w.wantRecord("www-a", "True Answered")
 	})
 }

@@ -40,7 +40,7 @@ func (r *reconciliation) observe(ctx context.Context) (answered bool) {
 	var servers []*zoneServer
 	for i := range r.servers {
 		s := r.state.servers[keyOf(&r.servers[i])]
-		hasServed := s != nil && s.serial != 0
+		hasServed := s != nil && s.hasServed()
 		if hasServed && s.state != v1alpha1.Leaving && s.state != v1alpha1.Pending {
 			servers = append(servers, new(r.server(ctx, s, &r.servers[i])))
 		}

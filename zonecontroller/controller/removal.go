@@ -32,9 +32,9 @@ func orphanTime(z *v1alpha1.DNSZone) time.Duration {
 // leavingServer is a server from which the zone is being removed.
 type leavingServer struct {
 	zoneServer
-	ledger    types.UID
-	successor *successor // the DNSZone that takes over the zone on this server, or nil
-	catalog   string     // catalog zone because of which the server keeps the zone
+	ledger        types.UID
+	successor     *successor // the DNSZone that takes over the zone on this server, or nil
+	keptByCatalog string     // catalog zone because of which the server keeps the zone
 
 	beforeFill []backend.RRset // the content of a primary before the zone was created on other primaries in this reconciliation
 }
@@ -80,51 +80,69 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 	return leaving
 }
 
-// release removes the zone from servers that are no longer selected. If the DNSZone is being deleted, our records are deleted first, so
-// that servers that still transfer the zone do not keep them. Then the zone is removed from the secondaries, and last from the primaries. A
-// zone that we did not create remains without our records. If the zone continues on other servers, our records are deleted last, because
-// secondaries may still transfer from the removed primary. release returns true if the remaining servers must raise their serial above the
-// serial of a removed primary.
-func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (overtake bool) {
-	withRole := func(role v1alpha1.Role) []*leavingServer {
-		return slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.role != role || l.err != nil })
-	}
-	deleteOurs := func(l *leavingServer) {
-		l.err = l.deleteOwnRecords(ctx)
-		// A server that rejects the update may still delete the whole zone, for example one that has no content yet.
-		mayDeleteZone := refuses(l.err) && l.successor == nil
-		if mayDeleteZone && l.removeZone(ctx) == nil && l.checkUnserved(ctx) == nil {
-			l.err = nil
-		}
-	}
-	removeZone := func(l *leavingServer) {
-		if l.successor == nil && l.catalog == "" {
-			l.err = l.removeZone(ctx)
-		}
-	}
-
+// release removes the zone from servers that are no longer selected. A zone that we did not create remains, without our records. It
+// reports whether the remaining servers must raise their serial above that of a removed primary.
+func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (mustRaiseSerial bool) {
 	r.archiveLastCopies(ctx, leaving)
 	if r.zone.DeletionTimestamp != nil {
-		forEach(withRole(v1alpha1.Primary), deleteOurs)
-	}
-	r.removeFromCatalogs(ctx, leaving, secondaries)
-	forEach(withRole(v1alpha1.Secondary), removeZone)
-	forEach(withRole(v1alpha1.Primary), removeZone)
-	if r.zone.DeletionTimestamp == nil {
-		forEach(withRole(v1alpha1.Primary), deleteOurs)
-		for _, l := range withRole(v1alpha1.Primary) { // its secondaries must accept the serials of the remaining primaries
-			if rfc2136.Newer(l.serial, r.state.serial) {
-				r.state.serial = nextSerial(l.serial)
-				overtake = true
-			}
-		}
+		// Our records are deleted first, so that servers that still transfer the zone do not keep them.
+		withdrawRecords(ctx, leaving)
+		r.removeFromServers(ctx, leaving, secondaries)
+	} else {
+		// The zone continues elsewhere. Our records are deleted last, because its secondaries may still transfer from a leaving primary.
+		r.removeFromServers(ctx, leaving, secondaries)
+		withdrawRecords(ctx, leaving)
+		mustRaiseSerial = r.state.overtakeLeaving(leaving)
 	}
 	for _, l := range leaving {
 		if l.finishLeaving() {
 			delete(r.state.servers, l.name)
 		}
 	}
-	return overtake
+	return mustRaiseSerial
+}
+
+// workingServers returns the servers with a role on which no step of the removal has failed so far.
+func workingServers(leaving []*leavingServer, role v1alpha1.Role) []*leavingServer {
+	return slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.role != role || l.err != nil })
+}
+
+// withdrawRecords deletes our records from the leaving primaries.
+func withdrawRecords(ctx context.Context, leaving []*leavingServer) {
+	forEach(workingServers(leaving, v1alpha1.Primary), func(l *leavingServer) {
+		l.err = l.deleteOwnRecords(ctx)
+		if !refuses(l.err) || l.successor != nil {
+			return
+		}
+		// A server that rejects the update may still delete the whole zone, for example one that has no content yet.
+		if l.removeZone(ctx) == nil && l.ensureUnserved(ctx) == nil {
+			l.err = nil
+		}
+	})
+}
+
+// removeFromServers removes the zone from catalog zones, then from the leaving secondaries, and last from the leaving primaries.
+func (r *reconciliation) removeFromServers(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) {
+	removeUnlessKept := func(l *leavingServer) {
+		if l.successor == nil && l.keptByCatalog == "" {
+			l.err = l.removeZone(ctx)
+		}
+	}
+	r.removeFromCatalogs(ctx, leaving, secondaries)
+	forEach(workingServers(leaving, v1alpha1.Secondary), removeUnlessKept)
+	forEach(workingServers(leaving, v1alpha1.Primary), removeUnlessKept)
+}
+
+// overtakeLeaving raises the zone's serial above any leaving primary that is ahead. Otherwise the secondaries of that primary would ignore
+// the changes of the remaining primaries.
+func (z *zoneState) overtakeLeaving(leaving []*leavingServer) (raised bool) {
+	for _, l := range workingServers(leaving, v1alpha1.Primary) {
+		if rfc2136.Newer(l.serial, z.serial) {
+			z.serial = nextSerial(l.serial)
+			raised = true
+		}
+	}
+	return raised
 }
 
 // releaseDeleted removes servers that are being deleted from a zone that is not accepted, and reports whether any remain.
@@ -137,7 +155,7 @@ func (r *reconciliation) releaseDeleted(ctx context.Context) (remain bool) {
 		s.startLeaving(r.now)
 		l := r.newLeavingServer(ctx, s)
 		if l.err == nil {
-			l.err = l.checkUnserved(ctx)
+			l.err = l.ensureUnserved(ctx)
 		}
 		if l.finishLeaving() {
 			delete(r.state.servers, s.name)
@@ -148,8 +166,8 @@ func (r *reconciliation) releaseDeleted(ctx context.Context) (remain bool) {
 	return remain
 }
 
-// checkUnserved returns nil if the server does not serve the zone. It deletes a zone that was created there but never served.
-func (l *leavingServer) checkUnserved(ctx context.Context) error {
+// ensureUnserved returns nil if the server does not serve the zone. It deletes a zone that was created there but never served.
+func (l *leavingServer) ensureUnserved(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, l.Call)
 	defer cancel()
 	_, err := l.conn.DNS.SOA(ctx, l.zone.Spec.ZoneName)
@@ -157,7 +175,7 @@ func (l *leavingServer) checkUnserved(ctx context.Context) error {
 	case served:
 		return errors.New("it serves the zone, which stays as long as the DNSZone is not accepted")
 	case notServed:
-		if l.serial != 0 { // it has served the zone, and may still have its records
+		if l.hasServed() { // it may still have its records
 			return nil
 		}
 		return l.removeZone(ctx)
@@ -246,15 +264,15 @@ func glue(zone string, live []backend.RRset) map[backend.Key]bool {
 func (l *leavingServer) finishLeaving() bool {
 	wait := orphanTime(l.zone)
 	until := l.since.Add(wait)
-	if l.keptAt.After(l.since) {
+	if l.keptAt.After(l.since) { // the time during which the server had to keep the zone does not count
 		until = l.keptAt.Add(wait)
 	}
 	switch {
-	case l.err == nil && l.catalog != "":
+	case l.err == nil && l.keptByCatalog != "":
 		l.Events.zone(
 			l.zone, EventOrphaned,
 			"%s keeps the zone: it uses catalog zone %s, as another server does that keeps the zone; specify another catalog zone for it",
-			l.name, l.catalog,
+			l.name, l.keptByCatalog,
 		)
 	case l.err == nil:
 		l.Events.zone(l.zone, EventLeft, "the zone has left %s", l.name)
@@ -266,7 +284,7 @@ func (l *leavingServer) finishLeaving() bool {
 		l.Log.Warn("gave up on a server, which may still have the zone", "zone", l.zone.Spec.ZoneName, "server", l.name, "error", l.err)
 		l.Metrics.orphans.Inc()
 	}
-	if l.catalog == "" && l.conn.DNS != nil {
+	if l.keptByCatalog == "" && l.conn.DNS != nil {
 		l.conn.DNS.Forget(l.zone.Spec.ZoneName)
 	}
 	return true

@@ -81,21 +81,22 @@ func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, a
 	if at, err := time.Parse(time.RFC3339, secret.Annotations[keySince]); err == nil {
 		since = at
 	}
-	// After some intervals, all clients of the server have read the new key from the Secret.
-	next, err := keyfile.Rotate(secret.Data, keyfile.Ages{Since: since, Now: now, Longest: after, Heard: 3 * c.opts.Probe})
+	untilClientsUseKey := 3 * c.opts.Probe // every probe reads the Secret again
+	next, err := keyfile.Rotate(secret.Data, keyfile.Ages{Since: since, Now: now, Longest: after, Heard: untilClientsUseKey})
 	if err != nil {
 		return &content.Fault{Reason: ReasonSecretMalformed, Message: fmt.Sprintf("Secret %s: %v", name, err)}
 	}
-	if next == nil {
+	if next == nil { // no step is due
 		return nil
 	}
-	if next.Await != (keyfile.Key{}) {
-		if err := c.await(ctx, channels, next); err != nil {
+	if dependsOnServers := next.Await != (keyfile.Key{}); dependsOnServers {
+		if err := c.syncServerKeys(ctx, channels, next); err != nil {
 			return err
 		}
 	}
 
-	if next.Changes {
+	replacesKey := next.Changes
+	if replacesKey {
 		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, keySince, now.UTC().Format(time.RFC3339))
 	}
 	secret.Data = next.Data
@@ -103,7 +104,7 @@ func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, a
 	if apierrors.IsConflict(err) { // the Secret was already updated for another DNSServer with this key
 		return nil
 	}
-	if err == nil && next.Changes {
+	if err == nil && replacesKey {
 		c.opts.Log.Info("control key changed", "secret", name, "was", next.Used.Name, "is", next.Await.Name)
 	}
 	return err
@@ -138,31 +139,24 @@ func (c *Controller) channelsWithKey(ctx context.Context, secret *corev1.Secret)
 	return channels, nil
 }
 
-// await returns nil if all servers accept the next key or, at the end of the rotation, if all servers reject the previous key. Otherwise it
-// sends rndc reconfig, because the kubelet updates the Secret in the servers' pods with a delay. The current key is tested first: a server
-// gives no reason for a rejection, so a rejection is only meaningful if the current key works.
-func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, turn *keyfile.Turn) error {
+// syncServerKeys returns nil if all servers are ready for a step of the rotation: they accept the next key or, in the last step, reject
+// the previous key. The other servers get an rndc reconfig, because the kubelet updates the Secret in their pods with a delay.
+func (c *Controller) syncServerKeys(ctx context.Context, channels []nameserver.RNDC, step *keyfile.Turn) error {
+	currentKey, testedKey, mustBeRejected := step.Used, step.Await, step.Refused
 	var pendingErr error
 	for _, channel := range channels {
-		channel.Key = turn.Used
-		control, err := c.opts.Channel(channel)
-		if err == nil {
-			_, err = control.Status(ctx)
-		}
+		// A server gives no reason for a rejection, so a rejection is only meaningful if the current key works.
+		control, err := c.connectWithKey(ctx, channel, currentKey)
 		if err != nil {
 			return err
 		}
 
-		channel.Key = turn.Await
-		probe, err := c.opts.Channel(channel)
-		if err == nil {
-			_, err = probe.Status(ctx)
-		}
-		refused := errors.As(err, new(*rndc.Denied))
-		switch {
-		case err != nil && !refused:
+		_, err = c.connectWithKey(ctx, channel, testedKey)
+		isRejected := errors.As(err, new(*rndc.Denied))
+		if err != nil && !isRejected {
 			return err
-		case refused == turn.Refused: // the server already treats the key as this step requires
+		}
+		if isRejected == mustBeRejected {
 			continue
 		}
 
@@ -171,7 +165,7 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, turn
 			return err
 		}
 		what := "does not accept the next key yet, so the current key is kept"
-		if turn.Refused {
+		if mustBeRejected {
 			what = "still accepts the previous key"
 		}
 		pendingErr = fmt.Errorf(
@@ -180,4 +174,15 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, turn
 		)
 	}
 	return pendingErr
+}
+
+// connectWithKey opens a control channel, and tests the key with rndc status.
+func (c *Controller) connectWithKey(ctx context.Context, config nameserver.RNDC, key keyfile.Key) (Channel, error) {
+	config.Key = key
+	channel, err := c.opts.Channel(config)
+	if err != nil {
+		return nil, err
+	}
+	_, err = channel.Status(ctx)
+	return channel, err
 }

@@ -87,7 +87,7 @@ func (w *fixture) serversWithSharedKey(mountDelay time.Duration) (secret *corev1
 		s.withLock(func() { s.controls, s.mounted = controls, controls })
 		servers = append(servers, s)
 	}
-	go func() {
+	go func() { // simulates the kubelet, which mounts the Secret with a delay
 		for w.t.Context().Err() == nil {
 			snapshot := w.secret()
 			select {
@@ -177,6 +177,7 @@ func (b staleReader) Get(_ context.Context, _ client.ObjectKey, o client.Object,
 func TestConcurrentRotationIsNotAnError(t *testing.T) {
 	w := newFixture(t)
 	secret, _ := w.serversWithSharedKey(time.Second)
+	// The update stands for the rotation by another DNSServer. The controller reads the older version, so its own update conflicts.
 	old := secret.DeepCopy()
 	if err := w.api.Update(t.Context(), secret); err != nil {
 		t.Fatal(err)
@@ -201,10 +202,8 @@ func TestRotationRecoversFromACrashAtAnyStep(t *testing.T) {
 				_, servers := w.serversWithSharedKey(5 * time.Second)
 				w.startAndKill(step, moment)
 				time.Sleep(3 * time.Minute)
-				w.mu.Lock()
-				killed = w.process.killed
-				w.mu.Unlock()
-				w.start()
+				killed = w.process.dead()
+				w.restart()
 				time.Sleep(3 * time.Minute)
 				w.wantRotated(servers)
 				if updates := strings.Count(strings.Join(w.steps, "\n"), "update *v1.Secret"); updates < 4 {

@@ -29,23 +29,24 @@ func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, 
 		return
 	}
 	hasSource := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live != nil })
-	needsFirstTransfer := s.serial == 0 && s.controlled()
+	needsFirstTransfer := !s.hasServed() && s.controlled()
 	if needsFirstTransfer && len(primaries) > 0 && !hasSource { // ensure would wait for the transfer until the timeout
 		s.set(v1alpha1.Pending, "waiting until a primary has the zone", s.now)
 		return
 	}
-	unchanged := s.hasSettings(want) && s.settingsAreFresh(want, s.now)
+	hasNewSettings := !s.hasSettings(want) || !s.settingsAreFresh(want, s.now)
 	isHealthy := s.state == v1alpha1.Serving && !s.diverged && s.message == ""
-	if isHealthy && unchanged && len(want.keys) == 0 {
+	isSigned := len(want.keys) > 0
+	if isHealthy && !hasNewSettings && !isSigned {
 		return
 	}
 	if s.controlled() {
 		s.warning = cmp.Or(s.ensure(ctx, want, noContent), s.warning)
-	} else {
+	} else { // there is nothing to write, so the settings count as applied
 		s.settings = &want.ZoneConfig
 		s.settingsAt = s.now
 	}
-	s.catchUp(ctx, want, latest, primaries, !unchanged)
+	s.catchUp(ctx, want, latest, primaries, hasNewSettings)
 }
 
 // catchUp queries a secondary, triggers a transfer if it needs one, and sets its state.
@@ -57,19 +58,24 @@ func (s *zoneServer) catchUp(ctx context.Context, want *settings, latest uint32,
 	switch {
 	case err == nil:
 		s.noteAnswer(soa.Serial, latest, s.now)
-		if !s.behindSince.IsZero() && hasNewSettings {
+		if s.isBehind() && hasNewSettings {
 			s.refresh(ctx, primaries)
 		}
 		keysErr := s.checkKeys(ctx, want)
-		staysRejected := keysErr != nil && s.behindSince.IsZero()
-		if s.diverged || staysRejected {
+		// With the latest serial, no regular transfer would replace the wrong keys.
+		keepsWrongKeys := keysErr != nil && !s.isBehind()
+		if s.diverged || keepsWrongKeys {
 			s.retransfer(ctx, want, primaries)
 		}
-		s.setFollowing(latest, want, keysErr)
+		if keysErr != nil {
+			s.setWrongKeys(keysErr)
+		} else {
+			s.setFollowing(latest, want)
+		}
 	case s.answer != notServed:
 		s.noteError(err)
 		s.setFailed(err)
-	case s.warning != nil:
+	case s.warning != nil: // it lacks the zone, which could not be configured
 		s.set(v1alpha1.Failed, s.warning.Error(), s.now)
 	default:
 		s.set(v1alpha1.Provisioned, fmt.Sprintf("waiting for a transfer from a primary (%v)", err), s.now)
@@ -82,14 +88,18 @@ func (s *zoneServer) controlled() bool {
 	return control != nil && control.Catalog == nil
 }
 
+// isBehind reports whether a secondary lacks the latest serial, and makes no progress.
+func (s *serverState) isBehind() bool { return !s.behindSince.IsZero() }
+
 // noteAnswer stores the serial of a secondary, and since when the secondary has been behind the latest serial without progress.
 func (s *serverState) noteAnswer(serial, latest uint32, now time.Time) {
-	fetched := !s.behindSince.IsZero() && serial != s.serial
+	hasLatest := !rfc2136.Newer(latest, serial)
+	madeProgress := s.isBehind() && serial != s.serial
 	s.serial = serial
 	switch {
-	case fetched || !rfc2136.Newer(latest, serial):
+	case hasLatest || madeProgress:
 		s.behindSince = time.Time{}
-	case s.behindSince.IsZero():
+	case !s.isBehind():
 		s.behindSince = now
 		s.refreshAt = now.Add(refreshAfter)
 	}
@@ -97,7 +107,7 @@ func (s *serverState) noteAnswer(serial, latest uint32, now time.Time) {
 
 // refreshDue reports whether a secondary must be told to transfer the latest serial.
 func (s *serverState) refreshDue(now time.Time) bool {
-	return !s.behindSince.IsZero() && !now.Before(s.refreshAt)
+	return s.isBehind() && !now.Before(s.refreshAt)
 }
 
 // refresh makes a secondary transfer the latest serial, and schedules the retry. If the secondary has no control channel, the primaries
@@ -119,26 +129,31 @@ func (s *zoneServer) retransfer(ctx context.Context, want *settings, primaries [
 	server, isSupported := s.conn.Nameserver.(interface {
 		Retransfer(ctx context.Context, zone string) error
 	})
-	if isSupported && !want.frozen && !slices.ContainsFunc(primaries, func(p *primary) bool { return p.err != nil }) {
+	if isSupported && !want.keepPrimaries && !slices.ContainsFunc(primaries, func(p *primary) bool { return p.err != nil }) {
 		s.warning = cmp.Or(server.Retransfer(ctx, s.zone.Spec.ZoneName), s.warning)
 	}
 }
 
+// setWrongKeys sets the state of a secondary whose answers resolvers reject. It gets some time for a transfer before it counts as failed.
+func (s *zoneServer) setWrongKeys(err error) {
+	isTransferOverdue := s.state == v1alpha1.Provisioned && s.now.Sub(s.since) >= refreshAfter
+	if s.state == v1alpha1.Failed || isTransferOverdue {
+		s.setFailed(err)
+		return
+	}
+	s.set(v1alpha1.Provisioned, "waiting for a transfer with the keys of a primary", s.now)
+}
+
 // setFollowing sets the state of a secondary that answers for the zone. It is serving after it had the latest serial once.
-// A short delay after each change does not affect the state, unless resolvers reject its answers in the meantime.
-func (s *zoneServer) setFollowing(latest uint32, want *settings, keysErr error) {
+// A short delay after each change does not affect the state.
+func (s *zoneServer) setFollowing(latest uint32, want *settings) {
 	late := s.now.Sub(s.behindSince) >= behindAfter
 	isBrieflyBehind := s.state == v1alpha1.Serving && !late
-	isTransferOverdue := s.state == v1alpha1.Provisioned && s.now.Sub(s.since) >= refreshAfter
 	switch {
-	case keysErr != nil && (s.state == v1alpha1.Failed || isTransferOverdue):
-		s.setFailed(keysErr)
-	case keysErr != nil:
-		s.set(v1alpha1.Provisioned, "waiting for a transfer with the keys of a primary", s.now)
-	case s.behindSince.IsZero() || isBrieflyBehind:
+	case !s.isBehind() || isBrieflyBehind:
 		const filled = false
 		s.setServing(filled)
-	case late && want.frozen:
+	case late && want.keepPrimaries:
 		s.set(v1alpha1.Behind, "it keeps its former primaries until the selected ones can replace them", s.behindSince)
 	case late:
 		message := fmt.Sprintf("it has stayed at serial %d since %s, and the zone has %d: it must reach a primary over TCP "+

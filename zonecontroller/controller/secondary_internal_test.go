@@ -41,12 +41,15 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 		c.withLock(func() { c.stuck = true })
 		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 		changed := time.Now()
-		time.Sleep(refreshAfter)
-		w.want("www A=192.0.2.1", c)
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
 
+		// A short delay is not reported.
+		time.Sleep(refreshAfter)
+		w.wantContent("www A=192.0.2.1", c)
+		w.wantHealthyZone("zone")
+
+		// A longer one is reported, with the time of the change as its start.
 		time.Sleep(behindAfter)
-		w.wantZone("zone", "False NotServing", "True Accepted", "True ServersFailing")
+		w.wantZone("zone", zoneConditions{ready: "False NotServing", accepted: "True Accepted", degraded: "True ServersFailing"})
 		behind := w.onServer("zone", "dns/c")
 		late := behind.Since.Sub(changed)
 		if behind.State != v1alpha1.Behind || behind.Serial != old.Serial {
@@ -70,24 +73,25 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 			t.Errorf("it was refreshed %d times; %q", refreshed, w.events)
 		}
 
-		w.start()
+		w.restart()
 		time.Sleep(10 * time.Minute)
 		if again := w.onServer("zone", "dns/c"); again != behind {
 			t.Errorf("after a restart: %+v, want %+v", again, behind)
 		}
 
-		refreshed, checked := counts()
+		// The backoff has reached its maximum. With each refresh, the primary's settings are checked, too.
+		refreshesBefore, checksBefore := counts()
 		time.Sleep(10 * maxRefreshInterval)
-		again, rechecked := counts()
-		refreshes, checks := again-refreshed, rechecked-checked
+		refreshesAfter, checksAfter := counts()
+		refreshes, checks := refreshesAfter-refreshesBefore, checksAfter-checksBefore
 		if refreshes < 9 || refreshes > 10 || checks < refreshes {
 			t.Errorf("in ten minutes it was refreshed %d times, and the settings of its primary were checked %d times", refreshes, checks)
 		}
 
 		c.withLock(func() { c.stuck = false })
 		time.Sleep(settled)
-		w.want("new A=192.0.2.2; www A=192.0.2.1", a, c)
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantContent("new A=192.0.2.2; www A=192.0.2.1", a, c)
+		w.wantHealthyZone("zone")
 	})
 }
 
@@ -112,8 +116,8 @@ func TestSecondaryIsRefreshedAfterAMissedNotify(t *testing.T) {
 				c.withLock(func() { c.missedNotify = true })
 				w.create(recordObject("www", "zone", "A", "192.0.2.1"))
 				time.Sleep(refreshAfter + settled)
-				w.want("www A=192.0.2.1", c)
-				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+				w.wantContent("www A=192.0.2.1", c)
+				w.wantHealthyZone("zone")
 				if w.hasEvent(EventBehind) {
 					t.Errorf("%q", w.events)
 				}
@@ -133,16 +137,16 @@ func TestReturningSecondaryIsRefreshedAtOnce(t *testing.T) {
 				time.Sleep(time.Hour)
 				w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 				time.Sleep(settled)
-				a.withLock(func() { a.up = true })
-				c.withLock(func() { c.up = true })
+				a.comeUp()
+				c.comeUp()
 				for range 50 {
 					time.Sleep(100 * time.Millisecond)
 					if got := w.onServer("zone", "dns/c"); got.State == v1alpha1.Serving && c.records(example) != a.records(example) {
 						t.Fatalf("%+v, and it has %q", got, c.records(example))
 					}
 				}
-				w.want("new A=192.0.2.2; www A=192.0.2.1", a, c)
-				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+				w.wantContent("new A=192.0.2.2; www A=192.0.2.1", a, c)
+				w.wantHealthyZone("zone")
 			})
 		})
 	}
@@ -161,15 +165,15 @@ func TestMissedCatalogNotifyIsRepeated(t *testing.T) {
 		c.withLock(func() { c.missedNotify = true })
 		w.create(zoneObject("zone", example))
 		time.Sleep(settled)
-		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		w.wantHealthyZone("zone")
 		if c.records(example) == zoneAbsent {
 			t.Error("the secondary has not added the zone")
 		}
 		c.withLock(func() { c.missedNotify = true })
 		w.delete(first)
 		time.Sleep(settled)
-		if got := c.records("first.example"); got != zoneAbsent || len(w.keys(t.Context())) != 1 {
-			t.Errorf("the secondary still has the zone (%s), and the zones are %v", got, w.keys(t.Context()))
+		if got := c.records("first.example"); got != zoneAbsent || len(w.knownZones(t.Context())) != 1 {
+			t.Errorf("the secondary still has the zone (%s), and the zones are %v", got, w.knownZones(t.Context()))
 		}
 	})
 }

@@ -21,9 +21,9 @@ type selection struct {
 	all       []v1alpha1.DNSServer  // all DNSServers, selected or not
 }
 
-// choose returns the servers that match a zone's selector and allow its namespace. An empty selector matches none, because
+// chooseServers returns the servers that match a zone's selector and allow its namespace. An empty selector matches none, because
 // a forgotten line must not publish a zone on all servers.
-func choose(z *v1alpha1.DNSZone, servers []v1alpha1.DNSServer) (selection, error) {
+func chooseServers(z *v1alpha1.DNSZone, servers []v1alpha1.DNSServer) (selection, error) {
 	c := selection{all: servers}
 	if len(z.Spec.ServerSelector.MatchLabels)+len(z.Spec.ServerSelector.MatchExpressions) == 0 {
 		return c, nil
@@ -62,7 +62,7 @@ func (c *selection) admit(z *v1alpha1.DNSZone, current map[types.NamespacedName]
 	var free []*v1alpha1.DNSServer
 	for _, s := range c.servers {
 		server := aliasesOf(s, c.all)
-		isOnServer := server.include(func(name types.NamespacedName) bool { return current[name] != nil })
+		isOnServer := server.anyName(func(name types.NamespacedName) bool { return current[name] != nil })
 		f := content.Admit(s, content.Claim{DNSZone: z, There: isOnServer}, claimsOn(server, above))
 		switch {
 		case f == nil:
@@ -104,8 +104,8 @@ func claimsOn(server aliases, zones []v1alpha1.DNSZone) []content.Claim {
 	var all []content.Claim
 	for i := range zones {
 		z := &zones[i]
-		isOnServer := server.include(func(name types.NamespacedName) bool { return isOn(z, name) })
-		selected, err := choose(z, server)
+		isOnServer := server.anyName(func(name types.NamespacedName) bool { return isOn(z, name) })
+		selected, err := chooseServers(z, server)
 		selectsServer := err == nil && z.DeletionTimestamp == nil && len(selected.servers) > 0
 		if isOnServer || selectsServer {
 			all = append(all, content.Claim{DNSZone: z, There: isOnServer})

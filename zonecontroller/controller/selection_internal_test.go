@@ -49,7 +49,7 @@ func TestChooseAppliesSelectorAndAllowedNamespaces(t *testing.T) {
 		{selector: expression("tier", "Like", "p"), wantErr: true},
 	} {
 		z := &v1alpha1.DNSZone{ObjectMeta: metav1.ObjectMeta{Namespace: "dns"}, Spec: v1alpha1.DNSZoneSpec{ServerSelector: c.selector}}
-		got, err := choose(z, servers)
+		got, err := chooseServers(z, servers)
 		if gotErr := err != nil; gotErr != c.wantErr {
 			t.Errorf("%+v: error %v, want one: %t", c.selector, err, c.wantErr)
 		}

@@ -26,7 +26,7 @@ const maxOvertakes = 3
 func (z *zoneState) overtake(secondaries []*zoneServer) {
 	ahead := false
 	for _, s := range secondaries {
-		if s.serial != 0 && rfc2136.Newer(s.serial, z.serial) && z.overtakes < maxOvertakes {
+		if s.hasServed() && rfc2136.Newer(s.serial, z.serial) && z.overtakes < maxOvertakes {
 			z.serial = nextSerial(s.serial)
 			ahead = true
 		}

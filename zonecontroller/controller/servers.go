@@ -30,7 +30,7 @@ type zoneServer struct {
 // server returns a server with its connection.
 func (r *reconciliation) server(ctx context.Context, state *serverState, object *v1alpha1.DNSServer) zoneServer {
 	conn := r.connections.get(ctx, object)
-	return zoneServer{task: r.task, serverState: state, object: object, conn: conn, err: conn.available()}
+	return zoneServer{task: r.task, serverState: state, object: object, conn: conn, err: conn.whyUnavailable()}
 }
 
 // openServers returns the selected servers, and starts the removal of the zone from its other servers.
@@ -65,7 +65,7 @@ func (r *reconciliation) openServers(ctx context.Context, selected selection) (p
 	return primaries, secondaries
 }
 
-// forEach calls a function for all servers at the same time.
+// forEach calls a function for all servers at the same time. A panic becomes the error of its server.
 func forEach[S interface{ fail(err error) }](servers []S, do func(S)) {
 	var wait sync.WaitGroup
 	for _, s := range servers {
@@ -107,15 +107,15 @@ func transfer(ctx context.Context, server DNS, zone string) ([]backend.RRset, rf
 		return nil, soa, soaErr
 	}
 	if soaErr == nil && classify(err) == unreachable {
-		err = &failure{err}
+		err = &transferError{err}
 	}
 	return nil, soa, err
 }
 
-// failure is an error of a server that responds to other queries.
-type failure struct{ error }
+// transferError is a failed transfer from a server that responds to other queries.
+type transferError struct{ error }
 
-func (f *failure) Unwrap() error { return f.error }
+func (f *transferError) Unwrap() error { return f.error }
 
 // classify returns what a DNS error means for the zones of a server.
 func classify(err error) answer {
@@ -124,22 +124,22 @@ func classify(err error) answer {
 		return served
 	case errors.As(err, new(*rfc2136.NotServed)):
 		return notServed
-	case errors.As(err, new(*nameserver.Denied)), errors.As(err, new(*failure)), backend.KindOf(err) != backend.Temporary:
+	case errors.As(err, new(*nameserver.Denied)), errors.As(err, new(*transferError)), backend.KindOf(err) != backend.Temporary:
 		return denied
 	}
 	return unreachable
 }
 
 // refuses reports whether a server has rejected a request.
-func refuses(err error) bool { return classify(err) == denied && !errors.As(err, new(*failure)) }
+func refuses(err error) bool { return classify(err) == denied && !errors.As(err, new(*transferError)) }
 
 // settings are the settings of a zone for all servers. Primaries notify the zone's secondaries, and allow them to transfer
 // it.
 type settings struct {
 	nameserver.ZoneConfig
-	// frozen means that secondaries with the zone keep their current primaries, because a primary's key cannot be read, or because the
-	// selected primaries cannot replace the deselected primaries yet.
-	frozen bool
+	// keepPrimaries means that secondaries with the zone keep their current primaries, because a primary's key cannot be read, or because
+	// the selected primaries cannot replace the deselected primaries yet.
+	keepPrimaries bool
 	// keys are the DS records of the primaries that secondaries transfer from. anyKeys are the DS records of all primaries.
 	keys, anyKeys []string
 	// invalidatedAt is when a server last became reachable again, or a secondary was behind. Older settings are written again, because their
@@ -162,7 +162,9 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 	for _, p := range primaries {
 		invalidate(p.conn.recoveredAt())
 		if p.conn.err != nil {
-			s.frozen = s.frozen || p.serial != 0
+			if p.hasServed() { // it is missing from s.Primaries, but secondaries must continue to transfer from it
+				s.keepPrimaries = true
+			}
 			continue
 		}
 		s.Primaries = append(s.Primaries, p.conn.endpoint())
@@ -216,10 +218,10 @@ func noContent(context.Context) ([]backend.RRset, error) {
 // settings, and nothing is known to be missing.
 func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserver.Content) error {
 	configured := s.hasSettings(want)
-	hasZone := s.serial != 0 && s.answer != notServed
-	frozen := want.frozen && s.role == v1alpha1.Secondary && hasZone
+	hasZone := s.hasServed() && s.answer != notServed
+	keepsItsPrimaries := want.keepPrimaries && s.role == v1alpha1.Secondary && hasZone
 	isCurrent := configured && s.settingsAreFresh(want, s.now)
-	if frozen || isCurrent {
+	if keepsItsPrimaries || isCurrent {
 		return nil
 	}
 	if !s.conn.controlDue(s.now) {
@@ -232,14 +234,7 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 	defer cancel()
 	changed, err := s.writeSettings(ctx, want, first)
 	if err != nil {
-		if !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable {
-			s.conn.controlFailed(s.now)
-		}
-		if configured && isControlError(err) {
-			return nil // the DNSServer's status reports it, and the zone lacks nothing
-		}
-		s.settings = nil // the settings may be partly applied
-		return err
+		return s.noteSettingsError(err, configured)
 	}
 
 	s.settings = &want.ZoneConfig
@@ -249,6 +244,19 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 		s.Log.Info("zone provisioned", "zone", s.zone.Spec.ZoneName, "server", s.name)
 	}
 	return nil
+}
+
+// noteSettingsError stores that the settings could not be written. It returns nil if that does not affect the zone.
+func (s *zoneServer) noteSettingsError(err error, wasConfigured bool) error {
+	isChannelDown := !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable
+	if isChannelDown {
+		s.conn.controlFailed(s.now)
+	}
+	if wasConfigured && isControlError(err) {
+		return nil // the DNSServer's status reports it, and the zone lacks nothing
+	}
+	s.settings = nil // the settings may be partly applied
+	return err
 }
 
 // isControlError reports whether an error is about the server's control channel, and not about one zone.

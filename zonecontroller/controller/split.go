@@ -42,11 +42,12 @@ func (r *reconciliation) parentOn(p *primary) *v1alpha1.DNSZone {
 
 // readParent returns the RRsets of other programs that belong into this zone from the parent zone on a primary.
 func (r *reconciliation) readParent(ctx context.Context, p *primary, parent *v1alpha1.DNSZone) ([]backend.RRset, error) {
-	source := p.zoneServer
+	source := p.zoneServer // a copy that reads the parent zone from the same server
 	source.zone = parent
+	// The zones below this one are included, because the RRsets at their names belong into them.
 	children := childZones(r.below, selection{servers: []*v1alpha1.DNSServer{p.object}})
 	children[r.state.name] = r.zone
-	read := func() ([]backend.RRset, error) {
+	readHidden := func() ([]backend.RRset, error) {
 		live, _, err := source.readZone(ctx)
 		if classify(err) == notServed {
 			return nil, nil
@@ -54,26 +55,35 @@ func (r *reconciliation) readParent(ctx context.Context, p *primary, parent *v1a
 		return setsForChild(parent.Spec.ZoneName, live, children, r.zone), err
 	}
 
-	before, err := read()
-	if len(before) == 0 {
+	before, err := readHidden()
+	if len(before) == 0 { // there is nothing to copy, or the transfer has failed
 		return nil, err
 	}
-	saved, err := r.checkpoints.Zone(ctx, parent)
+	isPublishedByParent, err := r.loadLedgerOf(ctx, parent)
+	if err != nil {
+		return nil, err
+	}
+	foreign := foreignSets(before, isPublishedByParent)
+
+	// The parent zone is reconciled concurrently. An RRset that has just left its ledger looks foreign, but is gone at the second read.
+	after, err := readHidden()
+	if err != nil {
+		return nil, err
+	}
+	exact := source.verbatim(ctx, slices.DeleteFunc(after, func(set backend.RRset) bool { return foreign[set.Key] == nil }))
+	return exact.live, exact.err
+}
+
+// loadLedgerOf returns a function that reports whether we have published an RRset in another zone.
+func (r *reconciliation) loadLedgerOf(ctx context.Context, z *v1alpha1.DNSZone) (func(backend.Key) bool, error) {
+	saved, err := r.checkpoints.Zone(ctx, z)
 	if err != nil {
 		return nil, err
 	}
 	if err := r.Ledger.Load(ctx, saved.Ledger); err != nil {
 		return nil, err
 	}
-	foreign := foreignSets(before, func(key backend.Key) bool { return r.Ledger.Has(saved.Ledger, key) })
-
-	// The parent zone is reconciled concurrently. An RRset that has just left its ledger looks foreign, but is gone at the second read.
-	after, err := read()
-	if err != nil {
-		return nil, err
-	}
-	exact := source.verbatim(ctx, slices.DeleteFunc(after, func(set backend.RRset) bool { return foreign[set.Key] == nil }))
-	return exact.live, exact.err
+	return func(key backend.Key) bool { return r.Ledger.Has(saved.Ledger, key) }, nil
 }
 
 // setsForChild returns the RRsets of a parent zone that one of its children hides, and can have itself.

@@ -157,6 +157,12 @@ func (z *zoneState) hasLeavingPrimary() bool {
 // serves reports whether the server answers for the zone, possibly with old content.
 func (s *serverState) serves() bool { return s.state == v1alpha1.Serving || s.state == v1alpha1.Behind }
 
+// hasServed reports whether the server has ever responded with a serial of the zone.
+func (s *serverState) hasServed() bool { return s.serial != 0 }
+
+// wasServed reports whether any server has ever responded with a serial of the zone.
+func (z *zoneState) wasServed() bool { return z.serial != 0 }
+
 func (s *serverState) set(state v1alpha1.ZoneState, message string, now time.Time) {
 	if s.state != state {
 		s.state = state

@@ -13,26 +13,32 @@ import (
 
 // successor is another DNSZone for which a server keeps the zone, for example after the object was renamed.
 type successor struct {
-	ledger types.UID
-	wants  *desired
+	ledger    types.UID
+	requested *desired
 }
 
 // successor returns another accepted DNSZone with this name on the server, or nil.
 func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServer) (*successor, error) {
-	same := aliasesOf(server, r.servers)
-	others := claimsOn(same, r.above)
-	for _, o := range others {
-		isCandidate := o.Spec.ZoneName == r.state.name && o.UID != r.zone.UID && o.DeletionTimestamp == nil
-		if !isCandidate || content.Fenced(server, o, others) != nil { // Fenced: its namespace may not use the name
+	serverAliases := aliasesOf(server, r.servers) // all DNSServers for this server
+	claims := claimsOn(serverAliases, r.above)    // the DNSZones there with this name, or with that of a parent domain
+	for _, other := range claims {
+		isCandidate := other.Spec.ZoneName == r.state.name && other.UID != r.zone.UID && other.DeletionTimestamp == nil
+		if !isCandidate {
 			continue
 		}
-		_, faults := content.Zone(o.DNSZone)
-		servers, err := choose(o.DNSZone, r.servers)
-		if err == nil && len(faults) == 0 && same.include(servers.has) {
-			return r.loadSuccessor(ctx, o.DNSZone)
+		mayUseName := content.Fenced(server, other, claims) == nil
+		if mayUseName && r.isValidAndSelects(other.DNSZone, serverAliases) {
+			return r.loadSuccessor(ctx, other.DNSZone)
 		}
 	}
 	return nil, nil
+}
+
+// isValidAndSelects reports whether a DNSZone has a valid spec, and selects the server under any of its names.
+func (r *reconciliation) isValidAndSelects(z *v1alpha1.DNSZone, server aliases) bool {
+	_, faults := content.Zone(z)
+	selected, err := chooseServers(z, r.servers)
+	return err == nil && len(faults) == 0 && server.anyName(selected.has)
 }
 
 func (r *reconciliation) loadSuccessor(ctx context.Context, z *v1alpha1.DNSZone) (*successor, error) {
@@ -48,19 +54,21 @@ func (r *reconciliation) loadSuccessor(ctx context.Context, z *v1alpha1.DNSZone)
 	if err != nil {
 		return nil, err
 	}
-	next := &successor{ledger: saved.Ledger, wants: newDesired(z, records, content.History{}, nil)}
+	next := &successor{ledger: saved.Ledger, requested: newDesired(z, records, content.History{}, nil)}
 	return next, r.Ledger.Load(ctx, saved.Ledger)
 }
 
 // changesForSuccessor adapts the deletions of our RRsets. Those that the successor requests get its values instead, so that no name is
-// denied in between. The successor then takes ownership of the equal values.
+// missing in between. The successor then takes ownership of the equal values.
 func (l *leavingServer) changesForSuccessor(deletions []backend.Change) (changes []backend.Change) {
-	wants := l.successor.wants
+	requested := l.successor.requested
 	for _, c := range deletions {
-		if wants.has(c.Key()) {
-			c.New = &wants.sets[wants.index[c.Key()]]
+		if requested.has(c.Key()) {
+			position := requested.index[c.Key()]
+			c.New = &requested.sets[position] // turns the deletion into an update
 		}
-		if !l.Ledger.Has(l.successor.ledger, c.Key()) && !sameValues(c.Old, c.New) {
+		isOwnedBySuccessor := l.Ledger.Has(l.successor.ledger, c.Key())
+		if !isOwnedBySuccessor && !sameValues(c.Old, c.New) {
 			changes = append(changes, c)
 		}
 	}

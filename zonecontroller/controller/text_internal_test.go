@@ -32,8 +32,8 @@ func TestLocalAddressesAreRemovedFromMessages(t *testing.T) {
 // While a problem persists unchanged, the controller writes no status and creates no Event.
 func TestFaultsAreWrittenOnce(t *testing.T) {
 	for name, fail := range map[string]func(w *fixture, a, c *fakeServer){
-		"down":      func(_ *fixture, a, _ *fakeServer) { a.withLock(func() { a.up = false }) },
-		"secondary": func(_ *fixture, _, c *fakeServer) { c.withLock(func() { c.up = false }) },
+		"down":      func(_ *fixture, a, _ *fakeServer) { a.goDown() },
+		"secondary": func(_ *fixture, _, c *fakeServer) { c.goDown() },
 		"wrong key": func(_ *fixture, a, _ *fakeServer) { a.withLock(func() { a.denied = true }) },
 		"no control": func(_ *fixture, a, _ *fakeServer) {
 			a.withLock(func() { a.controlErr = &nameserver.Unreachable{Server: a.name, Err: errIgnored} })
@@ -45,8 +45,8 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 			})
 		},
 		"leaving": func(w *fixture, a, _ *fakeServer) {
-			a.withLock(func() { a.up = false })
-			w.delete(&v1alpha1.DNSServer{ObjectMeta: zoneObject("a", example).ObjectMeta})
+			a.goDown()
+			w.delete(serverNamed("a"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

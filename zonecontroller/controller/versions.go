@@ -31,6 +31,7 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err e
 			present[keyOf(&r.records[i])] = true
 		}
 	}
+	// After a restore, DNSRecords that may still arrive count as present.
 	r.state.awaited, kept.until = r.state.awaited.remaining(present, r.now)
 	for _, id := range r.state.awaited.objects {
 		present[id] = true
@@ -40,18 +41,27 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err e
 		if present[id] || r.held[id] {
 			continue
 		}
-		var record v1alpha1.DNSRecord
-		if err := r.client.Get(ctx, id, &record); client.IgnoreNotFound(err) != nil {
-			return kept, fmt.Errorf("read DNSRecord %s: %w", id, err)
+		isMoving, err := r.isMovingToOtherZone(ctx, id)
+		if err != nil {
+			return kept, err
 		}
-		namesOtherZone := content.ZoneOf(&record) != noZone // false if the DNSRecord was not found
-		if record.DeletionTimestamp == nil && namesOtherZone && !content.Answered(&record) {
+		if isMoving {
 			kept.moving = true
 		} else {
 			delete(r.state.versions, id)
 		}
 	}
 	return kept, nil
+}
+
+// isMovingToOtherZone reports whether a DNSRecord that has left this zone names another one, which does not answer it yet.
+func (r *reconciliation) isMovingToOtherZone(ctx context.Context, id types.NamespacedName) (bool, error) {
+	var record v1alpha1.DNSRecord
+	if err := r.client.Get(ctx, id, &record); client.IgnoreNotFound(err) != nil {
+		return false, fmt.Errorf("read DNSRecord %s: %w", id, err)
+	}
+	namesOtherZone := content.ZoneOf(&record) != noZone // false if the DNSRecord was not found
+	return record.DeletionTimestamp == nil && namesOtherZone && !content.Answered(&record), nil
 }
 
 // problems reports the DNSRecords that are missing after a restore.
@@ -68,6 +78,16 @@ func (a absence) problems(missing []types.NamespacedName) []readiness {
 
 // correctHistory updates the history with conflicts and published RRsets found on the servers, and reports whether to plan again.
 func (r *reconciliation) correctHistory(history content.History, p *plan, zones [][]backend.RRset) (corrected bool) {
+	hasRefused := refuseBlockedMoves(history, p)
+	if len(zones) == 0 { // no server was read
+		return hasRefused
+	}
+	hasRecovered := r.recoverPublishedVersions(history, p, zones[0])
+	return hasRefused || hasRecovered
+}
+
+// refuseBlockedMoves adds the DNSRecords to history.Refused whose new name or type cannot be served. They keep their published version.
+func refuseBlockedMoves(history content.History, p *plan) (corrected bool) {
 	for id, last := range history.Published {
 		key := p.parts[id].Key
 		if key == last.Key {
@@ -78,20 +98,25 @@ func (r *reconciliation) correctHistory(history content.History, p *plan, zones 
 			corrected = true
 		}
 	}
-	// Without a checkpoint, only the status tells which RRset a refused object has published.
+	return corrected
+}
+
+// recoverPublishedVersions completes history.Published for refused DNSRecords that the checkpoint lacks. The name in the status of such a
+// DNSRecord tells which RRset it has published, and live has the values.
+func (r *reconciliation) recoverPublishedVersions(history content.History, p *plan, live []backend.RRset) (corrected bool) {
 	for i := range r.records {
 		id := keyOf(&r.records[i])
 		_, known := history.Published[id]
 		_, refused := p.faults[id]
-		if known || !refused || len(zones) == 0 {
+		if known || !refused {
 			continue
 		}
 		key := backend.Key{Name: r.state.lastStatus(&r.records[i]).FQDN, Type: strings.ToUpper(r.records[i].Spec.Type)}
-		if !p.inLedger(key) || p.has(key) {
+		if !p.inLedger(key) || p.has(key) { // we have not published it, or another object specifies it now
 			continue
 		}
-		if at := slices.IndexFunc(zones[0], func(s backend.RRset) bool { return s.Key == key }); at >= 0 {
-			history.Published[id] = zones[0][at]
+		if at := slices.IndexFunc(live, func(s backend.RRset) bool { return s.Key == key }); at >= 0 {
+			history.Published[id] = live[at]
 			corrected = true
 		}
 	}

@@ -17,26 +17,15 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// problems returns the problems of a zone besides the states of its servers.
+// problems returns the problems of a zone besides the states of its servers. The first one becomes the reason of Degraded.
 func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	var all []readiness
 	add := func(reason, text string) { all = append(all, readiness{reason: reason, message: text}) }
 	for _, s := range primaries {
-		if isFrozen(s.err) {
-			add(ReasonFrozen, fmt.Sprintf("%s: %v", s.name, s.err))
-		}
-		for _, key := range p.own {
-			if err := s.failed[key]; err != nil {
-				add(ReasonZoneRefused, fmt.Sprintf("%s: %v", s.name, err))
-			}
-		}
-		// Report rejected deletions, and rejected restores of other programs' RRsets, here: they have no DNSRecord with a status.
-		if keys := p.rejectedWithoutObject(s); len(keys) > 0 {
-			add(ReasonServersFailing, fmt.Sprintf("%s does not delete or restore %s: %v", s.name, listKeys(keys), s.failed[keys[0]]))
-		}
+		all = append(all, p.problemsOn(s)...)
 		all = append(all, warnings(&s.zoneServer)...)
 	}
-	for _, key := range p.own {
+	for _, key := range p.inZoneSpec {
 		if err := p.withheld[key]; err != nil {
 			add(ReasonZoneRefused, err.Error())
 		}
@@ -45,11 +34,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 		add(v1alpha1.ReasonHidden, text)
 	}
 
-	var foreign []map[backend.Key]*backend.RRset
-	for _, s := range completePrimaries(primaries) {
-		foreign = append(foreign, foreignSets(s.live, p.ours))
-	}
-	if differ := differences(foreign); len(differ) > 0 {
+	if differ := p.foreignDifferences(primaries); len(differ) > 0 {
 		add(
 			ReasonPrimariesDiffer,
 			fmt.Sprintf("the primaries have different records of other programs: %s; change them so that they are the same: "+
@@ -67,6 +52,33 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 		all = append(all, s.keyProblems()...)
 	}
 	return all
+}
+
+// problemsOn returns the failed changes on a primary that concern the zone, and not a single DNSRecord.
+func (p *plan) problemsOn(s *primary) (all []readiness) {
+	add := func(reason, text string) { all = append(all, readiness{reason: reason, message: text}) }
+	if isFrozen(s.err) {
+		add(ReasonFrozen, fmt.Sprintf("%s: %v", s.name, s.err))
+	}
+	for _, key := range p.inZoneSpec {
+		if err := s.failed[key]; err != nil {
+			add(ReasonZoneRefused, fmt.Sprintf("%s: %v", s.name, err))
+		}
+	}
+	// Report rejected deletions, and rejected restores of other programs' RRsets, here: they have no DNSRecord with a status.
+	if keys := p.rejectedWithoutObject(s); len(keys) > 0 {
+		add(ReasonServersFailing, fmt.Sprintf("%s does not delete or restore %s: %v", s.name, listKeys(keys), s.failed[keys[0]]))
+	}
+	return all
+}
+
+// foreignDifferences returns the RRsets of other programs that differ between the primaries.
+func (p *plan) foreignDifferences(primaries []*primary) []backend.Key {
+	var foreign []map[backend.Key]*backend.RRset
+	for _, s := range completePrimaries(primaries) {
+		foreign = append(foreign, foreignSets(s.live, p.ours))
+	}
+	return differences(foreign)
 }
 
 // rejectedWithoutObject returns the sorted RRsets that no object specifies, and whose changes a primary has rejected.
@@ -124,7 +136,7 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 		texts = slices.Insert(texts, 0, outcome.message)
 	case serving < wanted:
 		r.setFalse(status, v1alpha1.Ready, ReasonNotServing, servers.text(r.state.servingText()))
-	case (reason == ReasonZoneRefused || reason == ReasonLedger) && !problems[0].ready:
+	case len(problems) > 0 && makesZoneUnready(problems[0]):
 		r.setFalse(status, v1alpha1.Ready, reason, strings.Join(texts, "; "))
 	default:
 		r.setTrue(status, v1alpha1.Ready, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+undelegated)
@@ -139,6 +151,13 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 	}
 	status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	return status
+}
+
+// makesZoneUnready reports whether a problem sets Ready to False, although all servers serve the zone.
+func makesZoneUnready(problem readiness) bool {
+	blocksPublishing := problem.reason == ReasonZoneRefused || problem.reason == ReasonLedger
+	isOnlyWarning := problem.ready
+	return blocksPublishing && !isOnlyWarning
 }
 
 // serverSummary is what the states of a zone's servers mean for its conditions.
@@ -179,7 +198,7 @@ func (z *zoneState) servingText() string {
 	serving, wanted := z.countServers()
 	unknown := 0
 	for _, s := range z.servers {
-		if s.state == v1alpha1.Failed && s.answer == denied && s.serial != 0 {
+		if s.state == v1alpha1.Failed && s.answer == denied && s.hasServed() {
 			unknown++
 		}
 	}
