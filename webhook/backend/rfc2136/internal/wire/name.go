@@ -93,40 +93,37 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 // name. plain is false if the text contains escape sequences.
 func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, err error) {
 	start := len(b)
-	length := 0
+	length := 0 // of the labels so far, in wire format
 	lowestOffset := off
 	plain = true
-	next = -1 // unknown until the first pointer or the root label
+	const unknown = -1
+	next = unknown // in the message, the name ends with its first pointer or with the root label
 	for {
 		if off >= len(msg) {
 			return nil, 0, false, errTruncated
 		}
 		c := int(msg[off])
 		switch {
-		case c == 0:
-			if next < 0 {
+		case c == 0: // the root label
+			if next == unknown {
 				next = off + 1
 			}
-			if len(b) == start {
+			if isRoot := len(b) == start; isRoot {
 				b = append(b, '.')
 			}
 			return b, next, plain, nil
 		case c >= pointerMark:
-			if off+1 >= len(msg) {
-				return nil, 0, false, errTruncated
+			target, err := pointerTarget(msg, off, lowestOffset)
+			if err != nil {
+				return nil, 0, false, err
 			}
-			if next < 0 {
+			if next == unknown {
 				next = off + pointerLen
-			}
-			// A pointer refers to an earlier offset (RFC 1035 §4.1.4). Decreasing offsets prevent loops.
-			target := (c&^pointerMark)<<8 | int(msg[off+1])
-			if target >= lowestOffset {
-				return nil, 0, false, errPointer
 			}
 			off, lowestOffset = target, target
 		case c > maxLabel:
 			return nil, 0, false, errPointer
-		default:
+		default: // a label of c bytes
 			end := off + 1 + c
 			if end > len(msg) {
 				return nil, 0, false, errTruncated
@@ -140,11 +137,24 @@ func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, 
 			if len(b) > start {
 				b = append(b, '.')
 			}
-			var ok bool
-			b, ok = appendLabelText(b, label)
-			plain = plain && ok
+			var isPlainLabel bool
+			b, isPlainLabel = appendLabelText(b, label)
+			plain = plain && isPlainLabel
 		}
 	}
+}
+
+// pointerTarget returns the offset to which the compression pointer at off refers. It must be lower than all offsets of the name so far
+// (RFC 1035 §4.1.4), which prevents loops.
+func pointerTarget(msg []byte, off, lowestOffset int) (int, error) {
+	if off+pointerLen > len(msg) {
+		return 0, errTruncated
+	}
+	target := int(msg[off]&^pointerMark)<<8 | int(msg[off+1])
+	if target >= lowestOffset {
+		return 0, errPointer
+	}
+	return target, nil
 }
 
 // plainBytes maps bytes that need no escape sequence to lower case, and others to 0.

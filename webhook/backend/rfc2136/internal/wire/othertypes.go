@@ -22,7 +22,8 @@ const genericPrefix = `\#`
 func Text(t Type, data []byte) (string, error) {
 	if !t.HasText() {
 		other := readOther(t, data, 0, len(data))
-		if other.malformed && dns.TypeToRR[uint16(t)] != nil {
+		isKnownType := dns.TypeToRR[uint16(t)] != nil
+		if other.malformed && isKnownType {
 			return "", errData(t)
 		}
 		return other.text, nil
@@ -53,20 +54,20 @@ func parseOther(t Type, value string) (dns.RR, error) {
 		return nil, fmt.Errorf("%q is not a value of type %s: must be one line", value, t)
 	}
 	line := ". 0 IN " + t.String() + " " + value
-	rr, err := parseLine(line, "")
-	if err != nil { // names without a final dot are absolute, too
+	const noOrigin, rootOrigin = "", "."
+	rr, err := parseLine(line, noOrigin)
+	if err != nil {
+		// A name may lack its final dot. The root as origin completes it, but would also turn "@" into the root.
 		if strings.Contains(" "+value+" ", " @ ") {
 			return nil, fmt.Errorf("%q is not a value of type %s: must have complete names instead of @", value, t)
 		}
-		rr, err = parseLine(line, ".")
-	}
-	if err == nil {
-		if n := minFields(t); rr == nil || len(strings.Fields(value)) < n {
-			err = fmt.Errorf("must have at least %d fields", max(n, 1))
-		}
+		rr, err = parseLine(line, rootOrigin)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a value of type %s: %w", value, t, err)
+	}
+	if n := minFields(t); rr == nil || len(strings.Fields(value)) < n {
+		return nil, fmt.Errorf("%q is not a value of type %s: must have at least %d fields", value, t, max(n, 1))
 	}
 	return rr, nil
 }
@@ -114,25 +115,38 @@ type otherData struct {
 	malformed bool   // invalid for the type
 }
 
+// readOther reads the record data msg[off:end]. The text is the library's if that encodes to the same data again, otherwise generic.
 func readOther(t Type, msg []byte, off, end int) otherData {
-	other := otherData{raw: msg[off:end], data: msg[off:end], malformed: true}
-	if rr := unpack(t, msg, off, end); rr != nil {
-		other.malformed = strings.HasSuffix(rr.String(), " ") // the last field is missing
-		packed, err := pack(rr)
-		isEquivalent := bytes.Equal(packed, other.raw) || mayBeCompressed(t)
-		if err == nil && isEquivalent {
-			other.raw = packed
-			lowerNames(reflect.ValueOf(rr).Elem())
-			if other.data, err = pack(rr); err != nil {
-				other.data = other.raw
-			}
-			other.text = strings.TrimPrefix(rr.String(), rr.Header().String())
-		}
-	}
-	if again, err := appendOtherData(nil, t, other.text); err != nil || !bytes.Equal(again, other.data) {
+	other := readWithLibrary(t, msg, off, end)
+	encoded, err := appendOtherData(nil, t, other.text)
+	if isLossless := err == nil && bytes.Equal(encoded, other.data); !isLossless {
 		other.text = strings.TrimSpace(fmt.Sprintf("%s %d %x", genericPrefix, len(other.data), other.data))
 	}
 	return other
+}
+
+// readWithLibrary reads the record data msg[off:end]. If the library cannot parse or reproduce it, the result has the received bytes and no
+// text.
+func readWithLibrary(t Type, msg []byte, off, end int) otherData {
+	received := msg[off:end]
+	rr := unpack(t, msg, off, end)
+	if rr == nil {
+		return otherData{raw: received, data: received, malformed: true}
+	}
+	lacksLastField := strings.HasSuffix(rr.String(), " ")
+	uncompressed, err := pack(rr)
+	isReproduced := bytes.Equal(uncompressed, received) || mayBeCompressed(t) // compressed data cannot be compared
+	if err != nil || !isReproduced {
+		return otherData{raw: received, data: received, malformed: lacksLastField}
+	}
+
+	lowerNames(reflect.ValueOf(rr).Elem())
+	lowered, err := pack(rr)
+	if err != nil {
+		lowered = uncompressed
+	}
+	text := strings.TrimPrefix(rr.String(), rr.Header().String())
+	return otherData{text: text, raw: uncompressed, data: lowered, malformed: lacksLastField}
 }
 
 // unpack parses the record data msg[off:end] with the library. It returns nil if the data is invalid for the type.

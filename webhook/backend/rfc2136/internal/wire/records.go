@@ -15,7 +15,7 @@ type Record struct {
 	TTL   uint32
 
 	msg      []byte
-	off, end int
+	off, end int // the data is msg[off:end]
 }
 
 // AppendValue appends the value in the form of backend.Canonical or Text. Names may contain escape sequences.
@@ -58,14 +58,12 @@ type Records struct {
 	// Section is the section of the current record.
 	Section Section
 
-	msg    []byte
-	next   int    // offset of the next record
-	left   int    // number of unread records in the current section
-	all    bool   // read all sections, see ResetAll
-	inNext int    // number of records in the next section
-	inLast int    // number of records in the section after the next
-	name   []byte // reused by read
-	err    error
+	msg              []byte
+	next             int                 // offset of the next record
+	unread           [Additional + 1]int // number of records that are still to be read, by section
+	skipOtherClasses bool                // otherwise a class other than IN is an error
+	name             []byte              // reused by read
+	err              error
 }
 
 // Reset continues with the answer section of the next message.
@@ -83,10 +81,9 @@ func (r *Records) Reset(msg []byte) error {
 	}
 	r.msg = msg
 	r.next = off
-	r.left = int(h.Counts[AnswerCount])
+	r.unread = [Additional + 1]int{Answer: int(h.Counts[AnswerCount])}
 	r.Section = Answer
-	r.all = false
-	r.inNext, r.inLast = 0, 0
+	r.skipOtherClasses = false
 	return nil
 }
 
@@ -96,32 +93,37 @@ func (r *Records) ResetAll(msg []byte) error {
 		return err
 	}
 	h, err := ReadHeader(msg)
-	r.all = true
-	r.inNext = int(h.Counts[AuthorityCount])
-	r.inLast = int(h.Counts[AdditionalCount])
+	r.skipOtherClasses = true
+	r.unread[Authority] = int(h.Counts[AuthorityCount])
+	r.unread[Additional] = int(h.Counts[AdditionalCount])
 	return err
 }
 
 // Next reads the next record of the message. It returns false at the end and after an error, see Err.
 func (r *Records) Next() bool {
 	for {
-		for r.left == 0 && r.inNext+r.inLast > 0 {
-			r.left = r.inNext
-			r.inNext = r.inLast
-			r.inLast = 0
-			r.Section++
-		}
-		if r.left == 0 || r.err != nil {
+		if !r.seekUnread() || r.err != nil {
 			return false
 		}
-		r.left--
+		r.unread[r.Section]--
 		r.err = r.read()
-		if r.all && errors.Is(r.err, errClass) {
+		if r.skipOtherClasses && errors.Is(r.err, errClass) {
 			r.err = nil
 			continue
 		}
 		return r.err == nil
 	}
+}
+
+// seekUnread moves to the first section with unread records. It returns false if there is none.
+func (r *Records) seekUnread() bool {
+	for section := r.Section; section <= Additional; section++ {
+		if r.unread[section] > 0 {
+			r.Section = section
+			return true
+		}
+	}
+	return false
 }
 
 // Err returns the error that stopped Next, or nil.
