@@ -73,7 +73,7 @@ func (r *run) step(ctx context.Context) error {
 	case errors.Is(err, wire.ErrEchoed): // the zone shows whether the changes were made
 		return r.resolve(ctx, n)
 	case isBadKey(err): // Knot also responds so to a name or type that the key may not change
-		code = wire.BadKey
+		return r.isolateRejected(ctx, n, wire.BadKey)
 	case err != nil:
 		if isSlow(err) { // the next call sends smaller messages
 			const shrinkFactor = 4
@@ -88,7 +88,12 @@ func (r *run) step(ctx context.Context) error {
 	case concernsZone(code):
 		return r.responseError("update", code)
 	}
+	return r.isolateRejected(ctx, n, code)
+}
 
+// isolateRejected handles a rejected message of n units. The response does not say which unit is the cause, so the next message has half
+// as many. A unit that was alone in its message has failed.
+func (r *run) isolateRejected(ctx context.Context, n int, code wire.Rcode) error {
 	if err := r.probe(ctx, code); err != nil {
 		return err
 	}
@@ -96,7 +101,7 @@ func (r *run) step(ctx context.Context) error {
 		r.limit = n / 2
 		return nil
 	}
-	r.rejectNextFor(r.unitResponseError(r.pending[0], code))
+	r.rejectWholeUnit(r.unitResponseError(r.pending[0], code))
 	return nil
 }
 
@@ -121,23 +126,32 @@ func (r *run) fill() int {
 	r.message.Reset()
 	n := 0
 	for n < min(len(r.pending), r.limit, r.unitsPerMessage()) {
-		start := r.message.Mark()
-		err := r.pending[n].encode(r.message, r.copy, r.scope)
-		if err == nil && r.message.Len() <= capacity {
+		excess, err := r.tryAdd(r.pending[n], capacity)
+		if err == nil && excess == 0 {
 			n++
 			continue
 		}
-		excess := r.message.Len() - capacity
-		r.message.Rollback(start)
 		if n > 0 {
-			break
+			break // the unit is tried again as the first one of the next message
 		}
+		// Not even an empty message can take the unit.
 		if err == nil {
 			err = fmt.Errorf("the change needs %d bytes more than the 64 KiB of one UPDATE message", excess)
 		}
 		r.rejectNext(&rejection{r.pending[0].changes[0].Key(), backend.Rejected, err})
 	}
 	return n
+}
+
+// tryAdd adds a unit to the message, unless it cannot be encoded or the message would be excess bytes longer than capacity.
+func (r *run) tryAdd(u *unit, capacity int) (excess int, err error) {
+	start := r.message.Mark()
+	err = u.encode(r.message, r.copy, r.scope)
+	excess = max(0, r.message.Len()-capacity)
+	if err != nil || excess > 0 {
+		r.message.Rollback(start)
+	}
+	return excess, err
 }
 
 // send sends an UPDATE message and returns the response code.
@@ -157,8 +171,11 @@ func (r *run) probe(ctx context.Context, code wire.Rcode) error {
 	r.probed = true
 	r.message.Reset()
 	answer, err := r.send(ctx, r.message)
-	if err != nil || answer != code {
+	if err != nil {
 		return err
+	}
+	if answer != code {
+		return nil // the rejection was about a record
 	}
 	if code == wire.Refused {
 		return fmt.Errorf("%w, or the zone is frozen", r.responseError("update", code))
@@ -170,22 +187,19 @@ func (r *run) probe(ctx context.Context, code wire.Rcode) error {
 // message was already a retry, the next message has half as many units.
 func (r *run) resolve(ctx context.Context, n int) error {
 	tries := r.pending[0].tries
-	if tries > 0 {
+	isRetry, isAlone := tries > 0, n == 1
+	if isRetry {
 		r.limit = max(1, n/2)
-		if !r.waited { // a change whose response was lost may not be visible yet
-			r.waited = true
-			const shortPause = visibilityDelay / 8
-			if err := sleep.For(ctx, shortPause); err != nil {
-				return err
-			}
+		if err := r.pauseOnce(ctx); err != nil {
+			return err
 		}
 	}
 	switch {
-	case n == 1 && tries >= maxTries:
+	case isAlone && tries >= maxTries: // the server keeps objecting to a record that the transfers do not show
 		r.rejectNext(&rejection{r.pending[0].changes[0].Key(), backend.Conflict, errHidden})
 		return nil
-	case n == 1 && tries > 0: // the copy may be wrong although its serial is current
-		if err := r.transfer(ctx, nil); err != nil {
+	case isAlone && isRetry: // the copy may be wrong although its serial is current
+		if err := r.transferAll(ctx); err != nil {
 			return err
 		}
 	default:
@@ -195,6 +209,16 @@ func (r *run) resolve(ctx context.Context, n int) error {
 	}
 	r.decidePending(n)
 	return nil
+}
+
+// pauseOnce sleeps briefly, once per run: a change whose response was lost may not be visible in transfers yet.
+func (r *run) pauseOnce(ctx context.Context) error {
+	if r.waited {
+		return nil
+	}
+	r.waited = true
+	const shortPause = visibilityDelay / 8
+	return sleep.For(ctx, shortPause)
 }
 
 // decidePending compares all pending units with the zone's copy. It counts a failed attempt for the first n of them.
@@ -223,8 +247,8 @@ func (r *run) rejectNext(rejected *rejection) {
 	r.pending = r.pending[1:]
 }
 
-// rejectNextFor removes the first pending unit, which the server rejected without naming the RRset, and reports an error for each RRset.
-func (r *run) rejectNextFor(cause error) {
+// rejectWholeUnit removes the first pending unit, which the server rejected without naming the RRset. Each RRset gets an error.
+func (r *run) rejectWholeUnit(cause error) {
 	changes := r.pending[0].changes
 	r.pending = r.pending[1:]
 	for _, c := range changes {
@@ -260,8 +284,8 @@ func (rejected *rejection) errors(zone string, changes []backend.Change) []error
 
 // aborted is the error about all pending changes after a server has failed as a whole.
 type aborted struct {
-	error
-	cause error
+	error       // as it is reported
+	cause error // the failure of the server
 }
 
 func (a *aborted) Unwrap() error { return a.error }
@@ -275,16 +299,22 @@ func abortCause(err error) error {
 }
 
 // abort reports all pending changes as failed.
-func (r *run) abort(err error) {
-	kind := kindOf(err)
-	cause := r.server.explain(err)
-	rest := changesOf(r.pending)
-	if errors.As(err, new(*responseError)) || kind != backend.Temporary {
-		r.errs = append(r.errs, &aborted{&backend.Error{Kind: kind, Op: opUpdate, Zone: r.zone, Err: cause}, err})
-		return
+func (r *run) abort(cause error) {
+	r.errs = append(r.errs, &aborted{error: r.abortError(cause), cause: cause})
+}
+
+// abortError returns an error about the whole zone. If the run was only interrupted, for example by a lost connection, the error has the
+// progress and the remaining changes instead.
+func (r *run) abortError(cause error) error {
+	kind := kindOf(cause)
+	explained := r.server.explain(cause)
+	isResponse := errors.As(cause, new(*responseError))
+	if isResponse || kind != backend.Temporary {
+		return &backend.Error{Kind: kind, Op: opUpdate, Zone: r.zone, Err: explained}
 	}
-	cause = fmt.Errorf("%d of %d changes made, this one is the next: %w", r.made, r.made+len(rest), cause)
-	r.errs = append(r.errs, &aborted{backend.Unreached(opUpdate, r.zone, rest, cause), err})
+	rest := changesOf(r.pending)
+	progress := fmt.Errorf("%d of %d changes made, this one is the next: %w", r.made, r.made+len(rest), explained)
+	return backend.Unreached(opUpdate, r.zone, rest, progress)
 }
 
 func changesOf(units []*unit) []backend.Change {

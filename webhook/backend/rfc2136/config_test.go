@@ -37,45 +37,103 @@ func wrongFields(err error) []string {
 
 func TestValidateNamesEveryMistake(t *testing.T) {
 	t.Parallel()
+	// Each configuration maps to the fields that must be reported.
 	for text, want := range map[string][]string{
 		`servers: ["192.0.2.53:53"]`: nil,
-		`servers: ["[2001:db8::53]:53", "ns.example.org:853"]
+
+		`
+servers: ["[2001:db8::53]:53", "ns.example.org:853"]
 tsig: {name: externaldns., algorithm: HMAC-SHA512., secret: c2VjcmV0}
 tls: {enabled: true, serverName: ns.example.org}
 timeout: 3s
 minTTL: 1m
-defaultTTL: 1h`: nil,
+defaultTTL: 1h
+`: nil,
+
 		`{}`:                      {"servers"},
 		`servers: [dns]`:          {"servers[0]"},
 		`servers: ["dns:0"]`:      {"servers[0]"},
 		`servers: [":53"]`:        {"servers[0]"},
 		`servers: ["a:1", "a:1"]`: {"servers[1]"},
-		`servers: ["a:1"]` + "\nactiveDirectory: yes":     {"activeDirectory"},
-		`servers: ["a:1"]` + "\ntsig: {secret: c2VjcmV0}": {"tsig.name"},
-		`servers: ["a:1"]` + "\ntsig: {name: k}":          {"tsig.secret"},
-		`servers: ["a:1"]` + "\ntsig: {name: 'k k', algorithm: md5, secret: '?'}": {
-			"tsig.algorithm", "tsig.name", "tsig.secret",
-		},
-		`servers: ["a:1"]` + "\ntsig: {name: k, secret: c2VjcmV0, secretFile: f}": {"tsig.secretFile"},
-		`servers: ["dc1.example.org:53"]` +
-			"\ngssTSIG: {enabled: true, username: u, keytabFile: f, kdcs: [dc1, 'dc2:88', '2001:db8::1']}": nil,
-		`servers: ["192.0.2.53:53"]` + "\ngssTSIG: {enabled: true, username: u, passwordFile: f, serverName: dc1.example.org}": nil,
-		`servers: ["192.0.2.53:53"]` + "\ngssTSIG: {enabled: true, username: u, password: c2VjcmV0}": {
-			"gssTSIG.serverName",
-		},
-		`servers: ["a:1", "b:1"]` + "\ngssTSIG: {enabled: true, username: u@R, password: c2VjcmV0, keytabFile: f, serverName: a}": {
-			"gssTSIG.passwordFile", "gssTSIG.serverName", "gssTSIG.username",
-		},
-		`servers: ["a:1"]` + "\ntsig: {name: k, secret: c2VjcmV0}\ngssTSIG: {enabled: true, kdcs: ['a:b']}": {
-			"gssTSIG.enabled", "gssTSIG.kdcs[0]", "gssTSIG.passwordFile", "gssTSIG.username",
-		},
-		`servers: ["a:1"]` + "\ngssTSIG: {username: u}":                          {"gssTSIG.enabled"},
-		`servers: ["a:1"]` + "\ntls: {caFile: f}":                                {"tls.enabled"},
-		`servers: ["a:1"]` + "\ntls: {enabled: true, certFile: f}":               {"tls.keyFile"},
-		`servers: ["a:1"]` + "\ntimeout: -1s\nminTTL: -1s\ndefaultTTL: 1000000h": {"defaultTTL", "minTTL", "timeout"},
-		"servers: []\ntsig: {algorithm: x, secret: x}\ntls: {enabled: false, keyFile: x}": {
-			"servers", "tls.certFile", "tls.enabled", "tsig.name",
-		},
+
+		`
+servers: ["a:1"]
+activeDirectory: yes
+`: {"activeDirectory"},
+
+		`
+servers: ["a:1"]
+tsig: {secret: c2VjcmV0}
+`: {"tsig.name"},
+
+		`
+servers: ["a:1"]
+tsig: {name: k}
+`: {"tsig.secret"},
+
+		`
+servers: ["a:1"]
+tsig: {name: 'k k', algorithm: md5, secret: '?'}
+`: {"tsig.algorithm", "tsig.name", "tsig.secret"},
+
+		`
+servers: ["a:1"]
+tsig: {name: k, secret: c2VjcmV0, secretFile: f}
+`: {"tsig.secretFile"},
+
+		`
+servers: ["dc1.example.org:53"]
+gssTSIG: {enabled: true, username: u, keytabFile: f, kdcs: [dc1, 'dc2:88', '2001:db8::1']}
+`: nil,
+
+		`
+servers: ["192.0.2.53:53"]
+gssTSIG: {enabled: true, username: u, passwordFile: f, serverName: dc1.example.org}
+`: nil,
+
+		`
+servers: ["192.0.2.53:53"]
+gssTSIG: {enabled: true, username: u, password: c2VjcmV0}
+`: {"gssTSIG.serverName"},
+
+		`
+servers: ["a:1", "b:1"]
+gssTSIG: {enabled: true, username: u@R, password: c2VjcmV0, keytabFile: f, serverName: a}
+`: {"gssTSIG.passwordFile", "gssTSIG.serverName", "gssTSIG.username"},
+
+		`
+servers: ["a:1"]
+tsig: {name: k, secret: c2VjcmV0}
+gssTSIG: {enabled: true, kdcs: ['a:b']}
+`: {"gssTSIG.enabled", "gssTSIG.kdcs[0]", "gssTSIG.passwordFile", "gssTSIG.username"},
+
+		`
+servers: ["a:1"]
+gssTSIG: {username: u}
+`: {"gssTSIG.enabled"},
+
+		`
+servers: ["a:1"]
+tls: {caFile: f}
+`: {"tls.enabled"},
+
+		`
+servers: ["a:1"]
+tls: {enabled: true, certFile: f}
+`: {"tls.keyFile"},
+
+		`
+servers: ["a:1"]
+timeout: -1s
+minTTL: -1s
+defaultTTL: 1000000h
+`: {"defaultTTL", "minTTL", "timeout"},
+
+		`
+servers: []
+tsig: {algorithm: x, secret: x}
+tls: {enabled: false, keyFile: x}
+`: {"servers", "tls.certFile", "tls.enabled", "tsig.name"},
 	} {
 		var c rfc2136.Config
 		if err := yaml.UnmarshalWithOptions([]byte(text), &c, yaml.Strict()); err != nil {
@@ -158,6 +216,7 @@ func TestDocumentedConfigurationIsValid(t *testing.T) {
 		if err := yaml.Unmarshal([]byte(text), &file); err != nil {
 			t.Fatal(err)
 		}
+		// Only this backend's section is decoded strictly, to find unknown fields.
 		_, section, _ := strings.Cut(text, "  rfc2136:\n")
 		var strict rfc2136.Config
 		if err := yaml.UnmarshalWithOptions([]byte(section), &strict, yaml.Strict()); err != nil {
@@ -214,12 +273,13 @@ func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 		}
 	}
 
-	write(c.GSSTSIG.ConfigFile, nil)
+	write(c.GSSTSIG.ConfigFile, nil) // an empty krb5.conf is valid, so the following errors are about the keytab
 	c.GSSTSIG.KeytabFile = "/dev/zero"
 	if _, err := rfc2136.New(c); err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
 		t.Errorf("a keytab without end: %v", err)
 	}
 
+	// The keytab is cut off after every number of bytes.
 	c.GSSTSIG.KeytabFile = filepath.Join(dir, "keytab")
 	for n := range len(whole) + 1 {
 		write(c.GSSTSIG.KeytabFile, whole[:n])

@@ -29,9 +29,9 @@ func (b *Backend) Away(zone string) []backend.Absence {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var out []backend.Absence
-	for i, absence := range p.excluded {
-		if absence != nil {
-			out = append(out, backend.Absence{Server: p.sessions[i].server.addr, Since: absence.since, Err: absence.cause})
+	for i, excluded := range p.excluded {
+		if excluded != nil {
+			out = append(out, backend.Absence{Server: p.sessions[i].server.addr, Since: excluded.since, Err: excluded.cause})
 		}
 	}
 	return out
@@ -43,7 +43,7 @@ func (p *primaries) activeServers() []int {
 	defer p.mu.Unlock()
 	servers := make([]int, 0, len(p.excluded))
 	for i := range p.excluded {
-		isStandby := p.backend.replicas != 0 && i != p.activeReplica
+		isStandby := p.isReplicated() && i != p.activeReplica
 		if p.excluded[i] == nil && !isStandby {
 			servers = append(servers, i)
 		}
@@ -51,29 +51,41 @@ func (p *primaries) activeServers() []int {
 	return servers
 }
 
-// excludeFailed excludes the servers that failed while other servers succeeded, and returns the servers that stay active. If no server has
-// succeeded, the servers whose only error is errRolledBack stay active. If no server would stay active, or if a server has failed and ctx
-// has ended, nothing is excluded and the result is empty. The caller holds p.mu.
+// excludeFailed excludes the servers that failed while others succeeded, and returns those that stay active. An empty result means that
+// the request has failed as a whole and no server was excluded. errs is indexed by server. The caller holds p.mu.
 func (p *primaries) excludeFailed(ctx context.Context, asked []int, errs []error) (active []int) {
-	asked = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return p.excluded[i] != nil }) // excluded by another call
-	active = serversWhere(asked, func(i int) bool { return errs[i] == nil })
+	asked = serversWhere(asked, func(i int) bool { return p.excluded[i] == nil }) // another call may have excluded some meanwhile
+	active = usableServers(asked, errs)
 	if len(active) == 0 {
-		active = serversWhere(asked, func(i int) bool { return errors.Is(errs[i], errRolledBack) })
+		return active // the last servers are never excluded
 	}
-	if len(active) < len(asked) && ctx.Err() != nil {
-		return nil
+	if someFailed := len(active) < len(asked); someFailed && ctx.Err() != nil {
+		return nil // the cause may be the end of ctx instead of the server
 	}
 	for _, i := range asked {
-		if len(active) > 0 && !slices.Contains(active, i) {
-			p.excluded[i] = &exclusion{
-				since:         time.Now(),
-				cause:         p.sessions[i].server.explain(errs[i]),
-				missedChanges: map[backend.Key]backend.Change{},
-			}
-			go p.restore(p.backend.lifetime, i)
+		if !slices.Contains(active, i) {
+			p.exclude(i, errs[i])
 		}
 	}
 	return active
+}
+
+// usableServers returns the servers that have succeeded. If there are none, it returns those that responded with an older zone.
+func usableServers(asked []int, errs []error) []int {
+	if succeeded := serversWhere(asked, func(i int) bool { return errs[i] == nil }); len(succeeded) > 0 {
+		return succeeded
+	}
+	return serversWhere(asked, func(i int) bool { return errors.Is(errs[i], errRolledBack) })
+}
+
+// exclude excludes a server and starts to restore it in the background. The caller holds p.mu.
+func (p *primaries) exclude(i int, cause error) {
+	p.excluded[i] = &exclusion{
+		since:         time.Now(),
+		cause:         p.sessions[i].server.explain(cause),
+		missedChanges: map[backend.Key]backend.Change{},
+	}
+	go p.restore(p.backend.lifetime, i)
 }
 
 // serversWhere returns the servers that match, in a new slice.
@@ -81,65 +93,95 @@ func serversWhere(servers []int, matches func(i int) bool) []int {
 	return slices.DeleteFunc(slices.Clone(servers), func(i int) bool { return !matches(i) })
 }
 
-// finishRound excludes the servers that failed as a whole while others succeeded, and stores the successful changes for all excluded
-// servers. It returns the servers that became active again during the round and were not written to.
-func (p *primaries) finishRound(ctx context.Context, units []*unit, errs []error, done []bool) (missing []int) {
+// finishRound evaluates a round in which the units were sent to the active servers. It excludes the servers that failed as a whole while
+// others succeeded. Excluded servers get the changes later, so it removes their errors from errs. It returns the servers that need another
+// round. errs and attempted are indexed by server.
+func (p *primaries) finishRound(ctx context.Context, units []*unit, errs []error, attempted []bool) (next []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var asked []int
-	failed := make([]error, len(errs))
-	for i := range done {
-		failed[i] = abortCause(errs[i])
-		if done[i] {
-			asked = append(asked, i)
-		} else if p.backend.replicas == 0 && p.excluded[i] == nil { // replicas get the changes by replication instead
-			missing = append(missing, i)
-		}
-	}
-	p.excludeFailed(ctx, asked, failed)
-
-	var excluded []*exclusion
-	for i, absence := range p.excluded {
-		if absence != nil {
-			excluded = append(excluded, absence)
+	next = p.rejoinedServers(attempted)
+	p.excludeAborted(ctx, errs, attempted)
+	for i := range errs {
+		if p.excluded[i] != nil {
 			errs[i] = nil
 		}
 	}
-	if len(excluded) == 0 {
-		return missing
-	}
-	for _, c := range successfulChanges(units, errors.Join(errs...)) {
-		for _, absence := range excluded {
-			absence.missedChanges[c.Key()] = c
-		}
-	}
-	return missing
+	p.storeMissed(units, errs)
+	return next
 }
 
-// restore makes a server active again as soon as it has the changes that it missed. While a server is unreachable, only one of its zones
-// at a time tries to connect.
+// rejoinedServers returns the servers that became active again during a round and therefore lack its changes. The caller holds p.mu.
+func (p *primaries) rejoinedServers(attempted []bool) []int {
+	if p.isReplicated() {
+		return nil // the other servers get the changes by replication
+	}
+	var rejoined []int
+	for i := range attempted {
+		if !attempted[i] && p.excluded[i] == nil {
+			rejoined = append(rejoined, i)
+		}
+	}
+	return rejoined
+}
+
+// excludeAborted is excludeFailed for a write. A server that has only rejected single records has not failed. The caller holds p.mu.
+func (p *primaries) excludeAborted(ctx context.Context, errs []error, attempted []bool) {
+	var asked []int
+	causes := make([]error, len(errs))
+	for i := range attempted {
+		if attempted[i] {
+			asked = append(asked, i)
+			causes[i] = abortCause(errs[i])
+		}
+	}
+	p.excludeFailed(ctx, asked, causes)
+}
+
+// storeMissed adds the changes that the active servers have made to the missed changes of each excluded server. The caller holds p.mu.
+func (p *primaries) storeMissed(units []*unit, errs []error) {
+	anyExcluded := slices.ContainsFunc(p.excluded, func(e *exclusion) bool { return e != nil })
+	if !anyExcluded {
+		return
+	}
+	for _, c := range successfulChanges(units, errors.Join(errs...)) {
+		for _, excluded := range p.excluded {
+			if excluded != nil {
+				excluded.missedChanges[c.Key()] = c
+			}
+		}
+	}
+}
+
+// restore makes a server active again as soon as it has the changes that it missed.
 func (p *primaries) restore(ctx context.Context, i int) {
 	server := p.sessions[i].server
 	for pause := server.retryInterval; ctx.Err() == nil; pause = min(2*pause, time.Minute) {
-		server.restoring.Lock()
-		var err error
-		if panicked := backend.Caught(func() { err = p.catchUp(ctx, i) }); panicked != nil {
-			err = panicked
-		}
-		if isTransport(err) {
-			_ = sleep.For(ctx, server.retryInterval) // the loop checks ctx
-		}
-		server.restoring.Unlock()
+		err := p.attemptRestore(ctx, i)
 		if err == nil {
 			return
 		}
 		p.mu.Lock()
-		p.excluded[i].cause = p.sessions[i].server.explain(err)
+		p.excluded[i].cause = server.explain(err)
 		p.mu.Unlock()
 		if !isTransport(err) { // the server has a problem with this zone, which may be permanent
-			_ = sleep.For(ctx, pause)
+			_ = sleep.For(ctx, pause) // the loop checks ctx
 		}
 	}
+}
+
+// attemptRestore runs catchUp, for one zone of the server at a time. If the server is unreachable, it pauses before it releases the lock,
+// so that all zones together make only one attempt to connect per interval.
+func (p *primaries) attemptRestore(ctx context.Context, i int) (err error) {
+	server := p.sessions[i].server
+	server.restoring.Lock()
+	if panicked := backend.Caught(func() { err = p.catchUp(ctx, i) }); panicked != nil {
+		err = panicked
+	}
+	if isTransport(err) {
+		_ = sleep.For(ctx, server.retryInterval) // the caller checks ctx
+	}
+	server.restoring.Unlock()
+	return err
 }
 
 // catchUp writes the missed changes to a server and ends its exclusion.
@@ -148,7 +190,7 @@ func (p *primaries) catchUp(ctx context.Context, i int) error {
 	err := s.withLock(ctx, func() error {
 		s.lastChange = lastChange{} // the server may have lost that change
 		err := s.refresh(ctx)
-		s.rolledBack = false
+		s.rolledBack = false // an older zone must not exclude the server again after it has caught up
 		return err
 	})
 	if err != nil {
@@ -156,7 +198,7 @@ func (p *primaries) catchUp(ctx context.Context, i int) error {
 	}
 
 	var others []backend.RRset
-	if p.backend.applied.Load() {
+	if isWriter := p.backend.applied.Load(); isWriter { // a program that only reads, like the command plan, copies no records
 		others = p.agreedContent(ctx)
 	}
 	return s.withLock(ctx, func() error { return p.writeMissed(ctx, i, others) })
@@ -173,7 +215,7 @@ func (p *primaries) writeMissed(ctx context.Context, i int, others []backend.RRs
 			if p.endExclusion(i) {
 				return nil
 			}
-			continue
+			continue // more changes have arrived since takeMissed
 		}
 
 		var units []*unit

@@ -34,19 +34,17 @@ func (h history) since(version int, condensed bool) []string {
 		if condensed {
 			to = last
 		}
-		out = append(out, h.soa(from))
-		out = append(out, missing(h[from], h[to])...)
-		out = append(out, h.soa(to))
-		out = append(out, missing(h[to], h[from])...)
+		deleted, added := onlyInFirst(h[from], h[to]), onlyInFirst(h[to], h[from])
+		out = slices.Concat(out, []string{h.soa(from)}, deleted, []string{h.soa(to)}, added)
 		from = to
 	}
 	return append(out, h.soa(last))
 }
 
-func missing(from, in map[string]bool) []string {
+func onlyInFirst(first, second map[string]bool) []string {
 	var out []string
-	for line := range from {
-		if !in[line] {
+	for line := range first {
+		if !second[line] {
 			out = append(out, line)
 		}
 	}
@@ -65,6 +63,28 @@ func pieces(rt *rapid.T, lines []string) transfers {
 	return out
 }
 
+// answer responds like a server with this history. For an IXFR query, it draws one of the responses that a server may give.
+func (h history) answer(t *testing.T, rt *rapid.T, q *dns.Msg) []*dns.Msg {
+	send := func(lines []string) []*dns.Msg { return pieces(rt, lines).to(t, q) }
+	asked := q.Question[0].Qtype
+	if asked == dns.TypeSOA {
+		return []*dns.Msg{message(t, q, h.soa(len(h)-1))}
+	}
+	if asked != dns.TypeIXFR {
+		return send(h.full())
+	}
+	clientVersion := int(q.Ns[0].(*dns.SOA).Serial) - 1
+	const refuse, wholeZone, condensed, eachStep = 0, 1, 2, 3
+	style := rapid.IntRange(refuse, eachStep).Draw(rt, "answer")
+	switch style {
+	case refuse:
+		return rcode(q, dns.RcodeRefused)
+	case wholeZone:
+		return send(h.full())
+	}
+	return send(h.since(clientVersion, style == condensed))
+}
+
 func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		// All records of a name and type have the same TTL, as on real servers.
@@ -78,22 +98,7 @@ func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 
 		var h history
 		f := startFake(t, func(q *dns.Msg) []*dns.Msg {
-			switch q.Question[0].Qtype {
-			case dns.TypeSOA:
-				return []*dns.Msg{message(t, q, h.soa(len(h)-1))}
-			case dns.TypeIXFR:
-				from := int(q.Ns[0].(*dns.SOA).Serial) - 1
-				const refuse, wholeZone, condensed, eachStep = 0, 1, 2, 3
-				style := rapid.IntRange(refuse, eachStep).Draw(rt, "answer")
-				switch style {
-				case refuse:
-					return rcode(q, dns.RcodeRefused)
-				case wholeZone:
-					return pieces(rt, h.full()).to(t, q)
-				}
-				return pieces(rt, h.since(from, style == condensed)).to(t, q)
-			}
-			return pieces(rt, h.full()).to(t, q)
+			return h.answer(t, rt, q)
 		})
 		b, err := rfc2136.New(rfc2136.Config{Servers: []string{f.addr}, Timeout: 5 * time.Second})
 		if err != nil {

@@ -21,20 +21,16 @@ const maxConfSize = 1 << 20
 // conf reads the relevant settings of krb5.conf. KDCs are queried over TCP, like the DNS servers.
 func (g GSSTSIG) conf() (*config.Config, error) {
 	path := cmp.Or(g.ConfigFile, strings.TrimPrefix(os.Getenv("KRB5_CONFIG"), "FILE:"))
-	text, err := readConf(cmp.Or(path, "/etc/krb5.conf"))
-	if path == "" && errors.Is(err, os.ErrNotExist) {
-		err = nil // the default file is optional
+	invalid := func(err error) error {
+		return &setting.Error{Field: "configFile", Value: path, Want: "must be a readable krb5.conf: " + err.Error()}
 	}
-	parsed := krb5Conf{kdcs: map[string][]string{}}
-	if err == nil {
-		err = parsed.read(text, readIncludes)
-	}
-	conf := config.New()
-	if err == nil {
-		conf, err = config.NewFromString(parsed.libDefaults())
-	}
+	parsed, err := loadKrb5Conf(path)
 	if err != nil {
-		return nil, &setting.Error{Field: "configFile", Value: path, Want: "must be a readable krb5.conf: " + err.Error()}
+		return nil, invalid(err)
+	}
+	conf, err := config.NewFromString(parsed.libDefaults())
+	if err != nil {
+		return nil, invalid(err)
 	}
 
 	for realm, kdcs := range parsed.kdcs {
@@ -48,6 +44,17 @@ func (g GSSTSIG) conf() (*config.Config, error) {
 	conf.LibDefaults.UDPPreferenceLimit = 1 // 1 means that only TCP is used
 	conf.LibDefaults.DefaultTGSEnctypeIDs = gss.SignTypes()
 	return conf, nil
+}
+
+// loadKrb5Conf parses a file with its includes. Without a path, it parses the default file, which is optional.
+func loadKrb5Conf(path string) (*krb5Conf, error) {
+	text, err := readConf(cmp.Or(path, "/etc/krb5.conf"))
+	lacksDefaultFile := path == "" && errors.Is(err, os.ErrNotExist)
+	if err != nil && !lacksDefaultFile {
+		return nil, err
+	}
+	parsed := &krb5Conf{kdcs: map[string][]string{}}
+	return parsed, parsed.read(text, readIncludes)
 }
 
 func readConf(path string) (string, error) {
@@ -115,15 +122,10 @@ var errBraces = errors.New("its braces do not match")
 
 // read adds the settings of a text. If a setting occurs twice, the first value is used.
 func (k *krb5Conf) read(text string, include func(directive, path string) []string) error {
-	section := []string{""} // the name of the section, empty before the first one, and then those of its open blocks
-	previous := ""          // the last name before a brace
+	section := []string{""} // the section and its open blocks, such as {"realms", "EXAMPLE.ORG"}; "" before the first section
+	previous := ""          // the name of the last line that had one
 	for line := range strings.Lines(text) {
-		if comment := strings.IndexAny(line, "#;"); comment >= 0 {
-			line = line[:comment]
-		}
-		name, value, _ := strings.Cut(line, "=")
-		name = strings.TrimSpace(name)
-		value = strings.Trim(value, "\" \t\r\n")
+		name, value := splitConfLine(line)
 		directive, path, _ := strings.Cut(name, " ")
 		inBlock := len(section) > 1
 		isInclude := directive == "include" || directive == "includedir"
@@ -139,9 +141,9 @@ func (k *krb5Conf) read(text string, include func(directive, path string) []stri
 				return errBraces
 			}
 			section = section[:len(section)-1]
-		case value == "{":
+		case value == "{": // EXAMPLE.ORG = {
 			section = append(section, name)
-		case name == "{":
+		case name == "{": // the brace is on its own line, below "EXAMPLE.ORG ="
 			section = append(section, previous)
 		case include != nil && isInclude:
 			for _, text := range include(directive, strings.TrimSpace(path)) {
@@ -160,6 +162,18 @@ func (k *krb5Conf) read(text string, include func(directive, path string) []stri
 	return nil
 }
 
+// splitConfLine splits "name = value # comment". A line without "=" has only a name.
+func splitConfLine(line string) (name, value string) {
+	if comment := strings.IndexAny(line, "#;"); comment >= 0 {
+		line = line[:comment]
+	}
+	name, value, _ = strings.Cut(line, "=")
+	name = strings.TrimSpace(name)
+	value = strings.Trim(value, "\" \t\r\n")
+	return name, value
+}
+
+// set stores a setting if it is needed for a login.
 func (k *krb5Conf) set(section []string, name, value string) {
 	inRealm := len(section) == 2 && section[0] == "realms"
 	inLibDefaults := len(section) == 1 && section[0] == "libdefaults"

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
+// confWith returns the settings with a default realm ("": none) and the KDCs of the realm AD.TEST.
 func confWith(realm string, kdcs ...string) krb5Conf {
 	k := krb5Conf{realm: realm, kdcs: map[string][]string{}}
 	if len(kdcs) > 0 {
@@ -22,32 +23,93 @@ func confWith(realm string, kdcs ...string) krb5Conf {
 
 func TestRealmAndKDCsAreReadFromKrb5Conf(t *testing.T) {
 	t.Parallel()
+	// Each directive includes two files. One sets the realm and has a nested include, which is ignored. The other adds a KDC that is named
+	// after the directive: "include one" adds include-one.
+	include := func(directive, path string) []string {
+		return []string{
+			"[libdefaults]\ndefault_realm = AD.TEST\ninclude again\n",
+			"[realms]\nAD.TEST = {\nkdc = " + directive + "-" + path + "\n}\n",
+		}
+	}
 	for text, want := range map[string]krb5Conf{
-		"": confWith(""),
-		"[libdefaults]\n default_realm = AD.TEST # ours\n default_realm = OTHER.TEST\n":                       confWith("AD.TEST"),
-		"[libdefaults]\n dns_canonicalize_hostname = fallback\n rdns = perhaps\n ticket_lifetime = forever\n": confWith(""),
-		"module /usr/lib/krb5/plugins.so:x\n[libdefaults]\n a line without a meaning\n":                       confWith(""),
-		"[realms]\nAD.TEST = {\n" +
-			" kdc = dc1.ad.test\n kdc = [2001:db8::1]:750\n}\n": confWith("", "dc1.ad.test:88", "[2001:db8::1]:750"),
-		"[realms]\nAD.TEST =\n{\n kdc = \"dc1.ad.test\"\n}\n" +
-			"[realms]\nAD.TEST = {\n kdc = dc2.ad.test\n}\n": confWith("", "dc1.ad.test:88", "dc2.ad.test:88"),
-		"[realms]\nAD.TEST = {\n v4_name_convert = {\n  kdc = x\n }\n kdc = dc1.ad.test\n}\n": confWith("", "dc1.ad.test:88"),
-		"[appdefaults]\npam = {\n default_realm = X\n AD.TEST = {\n  kdc = x\n }\n}\n":        confWith(""),
-		"[libdefaults]\n include one\n default_realm = X\n" +
-			"[realms]\nincludedir two\n": confWith("AD.TEST", "include-one:88", "includedir-two:88"),
+		// An empty file.
+		``: confWith(""),
+
+		// The first value of a setting is used.
+		`[libdefaults]
+ default_realm = AD.TEST # ours
+ default_realm = OTHER.TEST
+`: confWith("AD.TEST"),
+
+		// Other settings may have any value.
+		`[libdefaults]
+ dns_canonicalize_hostname = fallback
+ rdns = perhaps
+ ticket_lifetime = forever
+`: confWith(""),
+
+		// Unknown lines are ignored.
+		`module /usr/lib/krb5/plugins.so:x
+[libdefaults]
+ a line without a meaning
+`: confWith(""),
+
+		// The default port is 88.
+		`[realms]
+AD.TEST = {
+ kdc = dc1.ad.test
+ kdc = [2001:db8::1]:750
+}
+`: confWith("", "dc1.ad.test:88", "[2001:db8::1]:750"),
+
+		// A brace may be on its own line, and a realm may occur twice.
+		`[realms]
+AD.TEST =
+{
+ kdc = "dc1.ad.test"
+}
+[realms]
+AD.TEST = {
+ kdc = dc2.ad.test
+}
+`: confWith("", "dc1.ad.test:88", "dc2.ad.test:88"),
+
+		// A nested block does not define the KDCs of the realm.
+		`[realms]
+AD.TEST = {
+ v4_name_convert = {
+  kdc = x
+ }
+ kdc = dc1.ad.test
+}
+`: confWith("", "dc1.ad.test:88"),
+
+		// Other sections are ignored.
+		`[appdefaults]
+pam = {
+ default_realm = X
+ AD.TEST = {
+  kdc = x
+ }
+}
+`: confWith(""),
+
+		// Included files are read in place.
+		`[libdefaults]
+ include one
+ default_realm = X
+[realms]
+includedir two
+`: confWith("AD.TEST", "include-one:88", "includedir-two:88"),
 	} {
 		got := confWith("")
-		err := got.read(text, func(directive, path string) []string {
-			return []string{
-				"[libdefaults]\ndefault_realm = AD.TEST\ninclude again\n",
-				"[realms]\nAD.TEST = {\nkdc = " + directive + "-" + path + "\n}\n",
-			}
-		})
+		err := got.read(text, include)
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%q is parsed as %+v, want %+v: %v", text, got, want, err)
 		}
 	}
 
+	// Unmatched braces are errors.
 	for _, text := range []string{
 		"}", "[realms]\n}\n", "[realms]\nAD.TEST = {\n kdc = dc1.ad.test\n",
 		"[realms]\nAD.TEST = {\n[libdefaults]\n",
@@ -70,8 +132,9 @@ func TestKrb5ConfOfRedHatIsAccepted(t *testing.T) {
 		"krb5.conf": "includedir " + parts + "/\nincludedir " + dir + "/nowhere\n" +
 			"[libdefaults]\n dns_canonicalize_hostname = fallback\n clockskew = 60\n" +
 			" default_tkt_enctypes = aes +camellia\n default_ccache_name = KEYRING:persistent:%{uid}\n",
-		"parts/realm":          "[libdefaults]\n default_realm = AD.TEST\n",
-		"parts/kdc.conf":       "[realms]\n AD.TEST = {\n  kdc = dc1.ad.test\n }\n",
+		"parts/realm":    "[libdefaults]\n default_realm = AD.TEST\n",
+		"parts/kdc.conf": "[realms]\n AD.TEST = {\n  kdc = dc1.ad.test\n }\n",
+		// Backups and hidden files must be skipped. Reading one would be an error.
 		"parts/realm~":         "}",
 		"parts/.hidden.conf":   "}",
 		"parts/kdc.conf.saved": "}",

@@ -13,15 +13,18 @@ import (
 // After any sequence of changes, a current copy is not missing the last change, and a copy from before it is.
 func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		// current gets all changes. For the name that was changed last, before keeps the address from before its last run of changes.
 		before := newZoneCopy("example.org", recordScope(), 0)
 		current := newZoneCopy("example.org", recordScope(), 0)
-		value := rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2"})
+		const noRecord = ""
+		value := rapid.SampledFrom([]string{noRecord, "192.0.2.1", "192.0.2.2"})
 		addressOrNil := func(name, value string) *backend.RRset {
-			if value == "" {
+			if value == noRecord {
 				return nil
 			}
 			return &backend.RRset{Key: backend.Key{Name: name, Type: "A"}, TTL: time.Minute, Values: []string{value}}
 		}
+		// put replaces the address of a name in a copy, or deletes it if r is nil.
 		put := func(c *zoneCopy, name string, r *backend.RRset) {
 			delete(c.index, key{name, wire.A})
 			if r != nil {
@@ -35,6 +38,7 @@ func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 			put(before, name, r)
 			put(current, name, r)
 		}
+
 		var noted lastChange
 		lastName := ""
 		for range rapid.IntRange(0, 6).Draw(t, "changes") {
@@ -43,19 +47,21 @@ func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 			if c.Old.Same(c.New) {
 				continue
 			}
-			if name != lastName {
+			if name != lastName { // consecutive changes of one name count as one
 				put(before, name, c.Old)
 				lastName = name
 			}
 			noted.note([]*unit{{changes: []backend.Change{c}}}, time.Now())
 			put(current, name, c.New)
 		}
-		differs := lastName != "" && !before.find(lastName, wire.A).Same(current.find(lastName, wire.A))
+
+		// Nothing is missing if there was no change, or if the changes have restored the original address.
+		wantMissing := lastName != "" && !before.find(lastName, wire.A).Same(current.find(lastName, wire.A))
 		if noted.missingFrom(current) {
 			t.Fatalf("%v is missing from the current copy", noted)
 		}
-		if missing := noted.missingFrom(before); missing != differs {
-			t.Fatalf("%v: missing before %t, want %t", noted, missing, differs)
+		if missing := noted.missingFrom(before); missing != wantMissing {
+			t.Fatalf("%v: missing before %t, want %t", noted, missing, wantMissing)
 		}
 	})
 }

@@ -51,14 +51,14 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { _ = l.Close() })
+			endless := &endlessServer{soa: soa, record: c.record, incremental: c.differences}
 			go func() {
-				transfers := 0
 				for {
 					conn, err := l.Accept()
 					if err != nil {
 						return
 					}
-					transfers = answerEndlessly(conn, transfers, soa, c.differences, c.record)
+					endless.serve(conn)
 				}
 			}()
 
@@ -82,42 +82,54 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 	}
 }
 
-// answerEndlessly serves one connection. The first transfer ends, the others do not.
-func answerEndlessly(conn net.Conn, transfers int, soa func(int) dns.RR, differences bool, next func(int) dns.RR) int {
+// endlessServer is a DNS server whose first transfer is a small zone. Later transfers never end.
+type endlessServer struct {
+	soa         func(serial int) dns.RR
+	record      func(i int) dns.RR
+	incremental bool // an IXFR query gets an endless difference instead of an endless zone
+	transfers   int  // so far, on all connections
+}
+
+// serve responds on one connection until the client closes it.
+func (s *endlessServer) serve(conn net.Conn) {
 	defer conn.Close()
 	c := &dns.Conn{Conn: conn}
 	for {
 		q, err := c.ReadMsg()
 		if err != nil {
-			return transfers
+			return
 		}
 		m := new(dns.Msg).SetReply(q)
-		m.Answer = []dns.RR{soa(1 + transfers)}
-		if q.Question[0].Qtype == dns.TypeSOA {
-			_ = c.WriteMsg(m)
-			continue
+		switch {
+		case q.Question[0].Qtype == dns.TypeSOA:
+			m.Answer = []dns.RR{s.soa(1 + s.transfers)} // a new serial makes the client transfer again
+		case s.transfers == 0:
+			s.transfers++
+			m.Answer = []dns.RR{s.soa(1), s.record(0), s.soa(1)}
+		default:
+			s.transfers++
+			s.sendEndlessly(c, q)
+			return
 		}
-		transfers++
-		if transfers == 1 {
-			m.Answer = []dns.RR{soa(1), next(0), soa(1)}
-			_ = c.WriteMsg(m)
-			continue
+		_ = c.WriteMsg(m) // after an error, the next read fails, too
+	}
+}
+
+// sendEndlessly responds to a transfer query with records until the client closes the connection.
+func (s *endlessServer) sendEndlessly(c *dns.Conn, q *dns.Msg) {
+	m := new(dns.Msg).SetReply(q)
+	m.Answer = []dns.RR{s.soa(2)}
+	if s.incremental && q.Question[0].Qtype == dns.TypeIXFR {
+		m.Answer = append(m.Answer, s.soa(1), s.soa(2)) // from serial 1 to 2, nothing is deleted, and all further records are added
+	}
+	const recordsPerMessage = 500
+	for first := 1; ; first += recordsPerMessage {
+		for i := range recordsPerMessage {
+			m.Answer = append(m.Answer, s.record(first+i))
 		}
-		m.Answer = []dns.RR{soa(2)}
-		if differences && q.Question[0].Qtype == dns.TypeIXFR {
-			m.Answer = append(m.Answer, soa(1), soa(2))
+		if err := c.WriteMsg(m); err != nil {
+			return
 		}
-		i := 1
-		for {
-			const recordsPerMessage = 500
-			for range recordsPerMessage {
-				m.Answer = append(m.Answer, next(i))
-				i++
-			}
-			if err := c.WriteMsg(m); err != nil {
-				return transfers
-			}
-			m.Answer = nil
-		}
+		m.Answer = nil
 	}
 }

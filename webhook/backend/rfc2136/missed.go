@@ -1,6 +1,7 @@
 package rfc2136
 
 import (
+	"iter"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -15,65 +16,83 @@ import (
 // deletes it if necessary.
 func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges map[backend.Key]backend.Change) []backend.Change {
 	var changes []backend.Change
-	replace := func(old, wanted *backend.RRset, unit string) {
-		ttlDiffers := old != nil && wanted != nil && old.TTL != wanted.TTL
-		if !old.Same(wanted) || ttlDiffers {
-			changes = append(changes, backend.Change{Old: old, New: wanted, Unit: unit})
-		}
-	}
 	for k, c := range missedChanges {
-		replace(existing.get(k), c.New, c.Unit)
+		changes = appendIfEffective(changes, backend.Change{Old: existing.get(k), New: c.New, Unit: c.Unit})
 	}
 	if len(others) == 0 {
 		return changes
 	}
 
-	ownedByOthers, ownedHere := ownedSets(others), ownedSets(existing.sets)
+	ownedThere, ownedHere := ownedSets(others), ownedSets(existing.sets)
 	for i := range others {
 		wanted := &others[i]
-		unit, owned := ownedByOthers[wanted.Key]
+		unit, isOwnedThere := ownedThere[wanted.Key]
 		_, hasNewerChange := missedChanges[wanted.Key]
-		isDisputed := wanted.TTL == 0 // the active servers disagree
-		if hasNewerChange || !owned || isDisputed {
+		isDisputed := wanted.TTL == 0 // an RRset has no TTL if the active servers disagree about it
+		if hasNewerChange || !isOwnedThere || isDisputed {
 			continue
 		}
 		old := existing.get(wanted.Key)
-		if _, owned := ownedHere[wanted.Key]; old == nil || owned {
-			replace(old, wanted, unit)
+		_, isOwnedHere := ownedHere[wanted.Key]
+		if old == nil || isOwnedHere {
+			changes = appendIfEffective(changes, backend.Change{Old: old, New: wanted, Unit: unit})
 		}
 	}
 	return changes
 }
 
-// ownedSets maps the RRsets that external-dns owns, and their ownership records, to the name that groups their changes (Change.Unit). The
-// name of an ownership record contains the type before the owned name, as in a-www or edns-a.www. Other formats (a suffix, a replacement
-// for the asterisk) are not recognized; external-dns corrects these records itself.
-func ownedSets(sets []backend.RRset) map[backend.Key]string {
-	owned := map[backend.Key]string{}
-	for i := range sets {
-		ownership := &sets[i]
-		if ownership.Type != "TXT" || !strings.HasPrefix(strings.TrimPrefix(ownership.Values[0], `"`), "heritage=external-dns,") {
-			continue
-		}
-		owned[ownership.Key] = ownership.Name
-		wordStart := 0
-		for i, c := range []byte(ownership.Name) {
-			if c != '-' && c != '.' && c != '_' {
-				continue
-			}
-			if t, ok := wire.TypeOf(strings.ToUpper(ownership.Name[wordStart:i])); ok {
-				record := backend.Key{Name: ownership.Name[i+1:], Type: t.String()}
-				owned[record] = record.Name
-				owned[ownership.Key] = record.Name
-			}
-			wordStart = i + 1
-		}
+// appendIfEffective appends c unless it leaves both the values and the TTL as they are.
+func appendIfEffective(changes []backend.Change, c backend.Change) []backend.Change {
+	ttlDiffers := c.Old != nil && c.New != nil && c.Old.TTL != c.New.TTL
+	if c.Old.Same(c.New) && !ttlDiffers {
+		return changes
 	}
-	return owned
+	return append(changes, c)
 }
 
-// successfulChanges returns the changes without an error, including unchanged RRsets, which a server needs if its zone was emptied. It
-// clones all strings, because the originals would keep a large request in memory.
+// ownedSets maps the RRsets that external-dns owns, and their ownership records, to the name that groups their changes (Change.Unit).
+func ownedSets(sets []backend.RRset) map[backend.Key]string {
+	units := map[backend.Key]string{}
+	for i := range sets {
+		ownership := &sets[i]
+		if !isOwnershipRecord(ownership) {
+			continue
+		}
+		units[ownership.Key] = ownership.Name // a unit of its own, unless the owned RRset is recognized
+		for owned := range keysOwnedBy(ownership.Name) {
+			units[owned] = owned.Name
+			units[ownership.Key] = owned.Name
+		}
+	}
+	return units
+}
+
+func isOwnershipRecord(r *backend.RRset) bool {
+	return r.Type == "TXT" && strings.HasPrefix(strings.TrimPrefix(r.Values[0], `"`), "heritage=external-dns,")
+}
+
+// keysOwnedBy yields the RRsets to which the name of an ownership record may refer: each word that is a type, with the rest as the name.
+// Both a-www and edns-a.www refer to the A records of www. Other formats (a suffix, a replacement for the asterisk) are not recognized;
+// external-dns corrects these records itself.
+func keysOwnedBy(ownershipName string) iter.Seq[backend.Key] {
+	return func(yield func(backend.Key) bool) {
+		rest := ownershipName
+		for {
+			separator := strings.IndexAny(rest, "-._")
+			if separator < 0 {
+				return
+			}
+			word := rest[:separator]
+			rest = rest[separator+1:]
+			t, isType := wire.TypeOf(strings.ToUpper(word))
+			if isType && !yield(backend.Key{Name: rest, Type: t.String()}) {
+				return
+			}
+		}
+	}
+}
+
+// successfulChanges returns the changes without an error, including unchanged RRsets, which a server needs if its zone was emptied.
 func successfulChanges(units []*unit, err error) []backend.Change {
 	failed := map[backend.Key]bool{}
 	for _, e := range backend.Errors(err) {
@@ -81,7 +100,7 @@ func successfulChanges(units []*unit, err error) []backend.Change {
 			return nil // the error concerns the whole zone
 		}
 		failed[e.Key] = true
-		for _, k := range e.Rest {
+		for _, k := range e.Rest { // the changes that were not reached
 			failed[k] = true
 		}
 	}
@@ -89,20 +108,21 @@ func successfulChanges(units []*unit, err error) []backend.Change {
 	var all []backend.Change
 	for _, u := range units {
 		for _, c := range u.changes {
-			k := c.Key()
-			if failed[k] {
-				continue
+			if !failed[c.Key()] {
+				all = append(all, cloneForReplay(c))
 			}
-			kept := &backend.RRset{Key: backend.Key{Name: strings.Clone(k.Name), Type: k.Type}, Values: clonedValues(c.New)}
-			change := backend.Change{Unit: strings.Clone(c.Unit)}
-			if c.New == nil {
-				change.Old = kept
-			} else {
-				kept.TTL = c.New.TTL
-				change.New = kept
-			}
-			all = append(all, change)
 		}
 	}
 	return all
+}
+
+// cloneForReplay returns what is needed to repeat a change on another server: the new RRset, or only the key for a deletion. It clones
+// the strings, because the originals would keep a large request in memory.
+func cloneForReplay(c backend.Change) backend.Change {
+	k := backend.Key{Name: strings.Clone(c.Key().Name), Type: c.Key().Type}
+	unit := strings.Clone(c.Unit)
+	if c.New == nil {
+		return backend.Change{Old: &backend.RRset{Key: k}, Unit: unit}
+	}
+	return backend.Change{New: &backend.RRset{Key: k, TTL: c.New.TTL, Values: clonedValues(c.New)}, Unit: unit}
 }

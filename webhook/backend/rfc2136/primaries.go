@@ -16,12 +16,15 @@ type primaries struct {
 	backend  *Backend
 
 	mu            sync.Mutex
-	activeReplica int               // index of the only server in use, if all are replicas
-	excluded      []*exclusion      // indexed like sessions; nil for an active server
-	copies        [][]backend.RRset // the servers' RRsets when they were last compared
-	agreed        []backend.RRset   // the result of that comparison
-	disputed      map[backend.Key]backend.RRset
+	activeReplica int                           // index of the only server in use, if all are replicas
+	excluded      []*exclusion                  // indexed like sessions; nil for an active server
+	copies        [][]backend.RRset             // the servers' RRsets when they were last compared
+	agreed        []backend.RRset               // the result of that comparison
+	disputed      map[backend.Key]backend.RRset // those of agreed whose values differ between the servers
 }
+
+// isReplicated reports whether the servers replicate the zone among themselves, so that only one of them is used at a time.
+func (p *primaries) isReplicated() bool { return p.backend.replicas > 0 }
 
 // each runs f for the servers concurrently.
 func (p *primaries) each(servers []int, f func(i int, s *session)) {
@@ -46,8 +49,8 @@ func (p *primaries) query(ctx context.Context, query func(i int, s *session) err
 			return active, nil
 		}
 		errs = append(errs, err)
-		triedAll := len(errs) > p.backend.replicas
-		if triedAll || ctx.Err() != nil {
+		maxAttempts := 1 + p.backend.replicas // the active servers, then each standby replica
+		if len(errs) >= maxAttempts || ctx.Err() != nil {
 			return nil, errors.Join(errs...)
 		}
 	}
@@ -65,21 +68,33 @@ func (p *primaries) queryOnce(ctx context.Context, query func(i int, s *session)
 		return active, nil
 	}
 
-	if p.backend.replicas > 0 && p.activeReplica == asked[0] && ctx.Err() == nil {
-		p.activeReplica = (p.activeReplica + 1) % len(p.sessions)
+	if p.isReplicated() && ctx.Err() == nil {
+		p.failOver(asked[0])
 	}
+	return nil, p.joinQueryErrors(asked, errs)
+}
+
+// failOver activates the replica after the failed one, unless another call has already switched. The caller holds p.mu.
+func (p *primaries) failOver(failed int) {
+	if p.activeReplica == failed {
+		p.activeReplica = (failed + 1) % len(p.sessions)
+	}
+}
+
+// joinQueryErrors converts errs, which is indexed by server, to backend errors in place and joins them. The caller holds p.mu.
+func (p *primaries) joinQueryErrors(asked []int, errs []error) error {
 	for _, i := range asked {
 		if errs[i] == nil && p.excluded[i] != nil {
-			errs[i] = p.excluded[i].cause // another call has excluded it
+			errs[i] = p.excluded[i].cause // it has responded, but another call has excluded it meanwhile
 		}
 		if err := errs[i]; err != nil {
 			errs[i] = &backend.Error{Kind: kindOf(err), Op: opList, Zone: p.zone, Err: p.sessions[i].server.explain(err)}
 		}
 	}
-	return nil, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
-// probe reads the version of the zone.
+// probe checks that the servers respond and that their serials have not gone backwards.
 func (p *primaries) probe(ctx context.Context) error {
 	_, err := p.query(ctx, func(_ int, s *session) error {
 		v, _, err := s.querySOA(ctx)
@@ -91,6 +106,7 @@ func (p *primaries) probe(ctx context.Context) error {
 	return err
 }
 
+// list reads the zone from the active servers and merges their RRsets. If none has changed, it returns the previous result.
 func (p *primaries) list(ctx context.Context) ([]backend.RRset, error) {
 	all := make([][]backend.RRset, len(p.sessions))
 	active, err := p.query(ctx, func(i int, s *session) error {
@@ -99,7 +115,7 @@ func (p *primaries) list(ctx context.Context) ([]backend.RRset, error) {
 		}
 		all[i] = s.copy.sets
 		if s.rolledBack {
-			s.rolledBack = false
+			s.rolledBack = false // it is reported once
 			return errRolledBack
 		}
 		return nil
@@ -121,6 +137,7 @@ func (p *primaries) list(ctx context.Context) ([]backend.RRset, error) {
 	return p.agreed, nil
 }
 
+// sameSlice compares by identity. A session keeps its slice as long as the zone is unchanged.
 func sameSlice(a, b []backend.RRset) bool {
 	if len(a) != len(b) {
 		return false
@@ -134,11 +151,11 @@ func (p *primaries) apply(ctx context.Context, units []*unit) error {
 		return nil
 	}
 	errs := make([]error, len(p.sessions))
-	done := make([]bool, len(p.sessions))
+	attempted := make([]bool, len(p.sessions))
 	servers := p.activeServers()
 	for len(servers) > 0 {
 		p.each(servers, func(i int, s *session) {
-			done[i] = true
+			attempted[i] = true
 			if err := s.acquire(ctx); err != nil {
 				errs[i] = backend.Unfinished(ctx, opUpdate, p.zone, changesOf(units), 0)
 				return
@@ -146,7 +163,7 @@ func (p *primaries) apply(ctx context.Context, units []*unit) error {
 			defer s.release()
 			errs[i] = s.apply(ctx, p.unitsFor(s, units))
 		})
-		servers = p.finishRound(ctx, units, errs, done)
+		servers = p.finishRound(ctx, units, errs, attempted) // those that became active again meanwhile
 	}
 	return errors.Join(errs...)
 }
@@ -181,6 +198,7 @@ func (p *primaries) unitsFor(s *session, units []*unit) []*unit {
 
 // agree merges the RRsets of the servers. If an RRset differs in values or TTL, or is missing on a server, all its values are returned
 // without a TTL. This never equals the desired RRset, so the next synchronization writes it to all servers, or deletes it from all.
+// disputed has those of the returned RRsets that differ in more than their TTL.
 func agree(copies [][]backend.RRset) (agreed []backend.RRset, disputed map[backend.Key]backend.RRset) {
 	if len(copies) == 1 {
 		return copies[0], nil
@@ -196,22 +214,26 @@ func agree(copies [][]backend.RRset) (agreed []backend.RRset, disputed map[backe
 			continue
 		}
 
-		union := backend.RRset{Key: key}
-		sameValues := true
-		for _, r := range versions {
-			sameValues = sameValues && r.Same(first)
-			if r != nil {
-				union.Values = append(union.Values, r.Values...)
-			}
-		}
-		slices.Sort(union.Values)
-		union.Values = slices.Compact(union.Values)
-		if !sameValues {
+		union := backend.RRset{Key: key, Values: allValues(versions)}
+		agreed = append(agreed, union)
+		hasOtherValues := func(r *backend.RRset) bool { return !r.Same(first) }
+		if slices.ContainsFunc(versions, hasOtherValues) {
 			disputed[key] = union
 		}
-		agreed = append(agreed, union)
 	}
 	return agreed, disputed
+}
+
+// allValues returns the values that any version of an RRset has, sorted.
+func allValues(versions []*backend.RRset) []string {
+	var values []string
+	for _, r := range versions {
+		if r != nil {
+			values = append(values, r.Values...)
+		}
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
 }
 
 // groupByKey returns the versions of each RRset, indexed like copies. A version is nil if that copy lacks the RRset.

@@ -106,20 +106,20 @@ func keyAndValueOfRR(rr dns.RR) (backend.Key, string) {
 // checkPrerequisites returns the response code for the prerequisites of an update.
 func (p *primary) checkPrerequisites(q *dns.Msg) int {
 	required := content{}
-	for _, rr := range q.Answer {
+	for _, rr := range q.Answer { // in an UPDATE, this section has the prerequisites
 		k, value := keyAndValueOfRR(rr)
 		matchesAnyType := k.Type == "ANY" && p.uses(k.Name)
 		used := p.sets[k] != nil || matchesAnyType
 		switch rr.Header().Class {
-		case dns.ClassNONE:
+		case dns.ClassNONE: // must not exist
 			if used {
 				return dns.RcodeYXRrset
 			}
-		case dns.ClassANY:
+		case dns.ClassANY: // must exist
 			if !used {
 				return dns.RcodeNXRrset
 			}
-		default:
+		default: // must have exactly these values
 			required[k] = append(required[k], value)
 		}
 	}
@@ -136,7 +136,7 @@ func (p *primary) update(q *dns.Msg) int {
 	if code := p.checkPrerequisites(q); code != dns.RcodeSuccess {
 		return code
 	}
-	for _, rr := range q.Ns {
+	for _, rr := range q.Ns { // in an UPDATE, this section has the changes
 		k, value := keyAndValueOfRR(rr)
 		if rr.Header().Class == dns.ClassANY {
 			delete(p.sets, k)
@@ -180,6 +180,14 @@ func (p *primary) set(change func()) {
 	change()
 }
 
+// rollBackTo replaces the zone and lowers its serial, like a restore from a backup.
+func (p *primary) rollBackTo(sets content) {
+	p.set(func() {
+		p.sets = maps.Clone(sets)
+		p.serial = 1
+	})
+}
+
 // A server is excluded after a failure until it has the missed changes, without delaying the others. A server that only rejects one
 // record stays active.
 func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
@@ -203,7 +211,7 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 		"permits only reading":    {updates(dns.RcodeRefused), "REFUSED"},
 		"with an unwritable disk": {updates(dns.RcodeServerFailure), "SERVFAIL"},
 		"rejects one record": {func(q *dns.Msg) int {
-			if len(q.Ns) > 0 {
+			if hasChanges := len(q.Ns) > 0; hasChanges { // the empty update with which the backend probes is accepted
 				return dns.RcodeRefused
 			}
 			return dns.RcodeSuccess
@@ -236,7 +244,8 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 			if len(excluded) != 1 || excluded[0].Server != failing.addr || !strings.Contains(excluded[0].Err.Error(), c.exclusionCause) {
 				t.Errorf("%+v are excluded, want %s for %s", excluded, failing.addr, c.exclusionCause)
 			}
-			if listed, err := f.backend.List(t.Context(), testZone); err != nil || len(listed) != 1 || listed[0].TTL == 0 {
+			const disputedTTL = 0 // listed if the active servers disagree
+			if listed, err := f.backend.List(t.Context(), testZone); err != nil || len(listed) != 1 || listed[0].TTL == disputedTTL {
 				t.Errorf("%+v are listed (%v)", listed, err)
 			}
 
@@ -267,11 +276,12 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 type fixture struct {
 	fatal   func(...any)
 	servers []*primary
-	saved   []content
+	saved   []content // a backup of each server
 	backend *Backend
-	wanted  map[string]string // addresses by name
+	wanted  map[string]string // by name: an address, hub for a CNAME, or "" for no record
 }
 
+// restart replaces the backend with a new one, like a restart of the webhook.
 func (f *fixture) restart() {
 	if f.backend != nil {
 		_ = f.backend.Close()
@@ -309,24 +319,30 @@ func (f *fixture) synchronize(t *testing.T) error {
 	var changes []backend.Change
 	for _, name := range names() {
 		for _, typ := range []string{"A", "CNAME"} {
-			wanted := typeOf(f.wanted[name]) == typ
-			value := f.wanted[name]
-			r, text := rrset(name, typ, value), rrset(strings.ToLower(typ)+"-"+name, "TXT", ownerText)
-			listedRecord, listedOwner := listed[r.Key], listed[text.Key]
-			switch {
-			case !wanted && listedRecord != nil && listedOwner != nil:
-				changes = append(changes, backend.Change{Old: listedRecord, Unit: name})
-				changes = append(changes, backend.Change{Old: listedOwner, Unit: name})
-			case wanted && listedRecord == nil:
-				changes = append(changes, backend.Change{New: r, Unit: name})
-				changes = append(changes, backend.Change{New: text, Old: listedOwner, Unit: name})
-			case wanted && listedOwner != nil && (!listedRecord.Same(r) || listedRecord.TTL != r.TTL):
-				changes = append(changes, backend.Change{Old: listedRecord, New: r, Unit: name})
-				changes = append(changes, backend.Change{Old: listedOwner, New: text, Unit: name})
-			}
+			changes = append(changes, f.plan(listed, name, typ)...)
 		}
 	}
 	return f.backend.Apply(t.Context(), testZone, changes)
+}
+
+// plan returns the changes of external-dns for one name and type.
+func (f *fixture) plan(listed map[backend.Key]*backend.RRset, name, typ string) []backend.Change {
+	record := rrset(name, typ, f.wanted[name])
+	ownership := rrset(strings.ToLower(typ)+"-"+name, "TXT", ownerText)
+	oldRecord, oldOwnership := listed[record.Key], listed[ownership.Key]
+	write := []backend.Change{{Old: oldRecord, New: record, Unit: name}, {Old: oldOwnership, New: ownership, Unit: name}}
+	isWanted := typeOf(f.wanted[name]) == typ
+	switch {
+	case oldRecord == nil && isWanted:
+		return write
+	case oldRecord == nil || oldOwnership == nil: // only owned records are updated or deleted
+		return nil
+	case !isWanted:
+		return []backend.Change{{Old: oldRecord, Unit: name}, {Old: oldOwnership, Unit: name}}
+	case !oldRecord.Same(record) || oldRecord.TTL != record.TTL:
+		return write
+	}
+	return nil
 }
 
 // typeOf returns the type of a record with the value, or "" if there must be none.
@@ -371,17 +387,11 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 			case "save":
 				f.saved[i], _ = s.state()
 			case "empty":
-				s.set(func() {
-					s.sets = content{}
-					s.serial = 1
-					published[i] = nil
-				})
+				s.rollBackTo(content{})
+				published[i] = nil
 			case "put back":
-				s.set(func() {
-					s.sets = maps.Clone(f.saved[i])
-					s.serial = 1
-					published[i] = nil
-				})
+				s.rollBackTo(f.saved[i])
+				published[i] = nil
 			case "want":
 				name := rapid.SampledFrom(names()).Draw(rt, "name")
 				f.wanted[name] = rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2", hub}).Draw(rt, "address")
@@ -402,24 +412,29 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 		for _, s := range f.servers {
 			s.set(func() { s.down = false })
 		}
-		want := f.wantedContent()
-		var wrong string
-		for end := time.Now().Add(3 * visibilityDelay); time.Now().Before(end); {
-			err := f.synchronize(t)
-			f.requireNothingVanished(rt, published, manual)
-			wrong = f.describeDifferences(want, manual)
-			excluded := f.backend.Away(testZone)
-			if wrong == "" && len(excluded) == 0 {
-				return
-			}
-			if len(excluded) > 0 {
-				wrong += fmt.Sprint(excluded)
-			}
-			wrong += fmt.Sprint(err)
-			time.Sleep(time.Millisecond)
-		}
-		rt.Fatalf("want %v; %s", want, wrong)
+		f.requireConvergence(t, rt, published, manual)
 	})
+}
+
+// requireConvergence synchronizes until all servers are active and have the desired records. Nothing may vanish on the way.
+func (f *fixture) requireConvergence(t *testing.T, rt *rapid.T, published []content, manual backend.Key) {
+	want := f.wantedContent()
+	var wrong string
+	for end := time.Now().Add(3 * visibilityDelay); time.Now().Before(end); {
+		err := f.synchronize(t)
+		f.requireNothingVanished(rt, published, manual)
+		wrong = f.describeDifferences(want, manual)
+		excluded := f.backend.Away(testZone)
+		if wrong == "" && len(excluded) == 0 {
+			return
+		}
+		if len(excluded) > 0 {
+			wrong += fmt.Sprint(excluded)
+		}
+		wrong += fmt.Sprint(err)
+		time.Sleep(time.Millisecond)
+	}
+	rt.Fatalf("want %v; %s", want, wrong)
 }
 
 // requireNothingVanished requires that each server still has its published records that are desired, and that only the first one has

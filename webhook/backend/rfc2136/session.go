@@ -90,7 +90,7 @@ func (s *session) withLock(ctx context.Context, use func() error) error {
 func (s *session) query(ctx context.Context, use func() error) error {
 	queued := time.Now()
 	return s.withLock(ctx, func() error {
-		if s.timeoutAt.After(queued) {
+		if timedOutMeanwhile := s.timeoutAt.After(queued); timedOutMeanwhile {
 			return s.timeoutErr
 		}
 		err := use()
@@ -112,32 +112,34 @@ func (s *session) close() {
 
 // answer is a server's response, which can have several messages.
 type answer struct {
-	session    *session
-	id         uint16
-	opcode     uint8
-	verifier   *wire.Verifier
-	unverified bool // an unsigned rejection, which may not be from the server
-	Header     wire.Header
-	Message    []byte // valid until the next message is read
+	session           *session
+	id                uint16
+	opcode            uint8
+	verifier          *wire.Verifier
+	unsignedRejection bool // REFUSED or NOTAUTH without a valid signature, which may not be from the server
+	Header            wire.Header
+	Message           []byte // valid until the next message is read
 }
 
-// request sends the message that build returns and reads the first message of the response. If an open connection was closed by the
-// server, or its key is no longer accepted, the message is sent once more on a new one. This is safe: if an UPDATE was already executed,
-// its prerequisites fail. After an unsigned rejection, the key is renewed once, because Windows responds in this way if it has deleted
-// the GSS context.
-func (s *session) request(ctx context.Context, build func(b []byte, id uint16) ([]byte, error)) (*answer, error) {
+// buildMessage appends a message with the identifier to b.
+type buildMessage func(b []byte, id uint16) ([]byte, error)
+
+// request sends a message and reads the first message of the response. If the connection or the key has become invalid since the last
+// request, it sends the message again. This is safe: if an UPDATE was already executed, its prerequisites fail.
+func (s *session) request(ctx context.Context, build buildMessage) (*answer, error) {
 	for {
 		reused := s.hasAnswered()
 		a, err := s.requestAfterHandshake(ctx, build)
 		if err != nil {
 			s.close()
 			if reused && ctx.Err() == nil && isStale(err) {
-				continue
+				continue // only once, because the next connection is new
 			}
 			return nil, err
 		}
 
-		needsNewKey := reused && !s.renewed && a.unverified
+		// Windows sends an unsigned rejection if it has deleted the GSS context. One new key shows whether that is the cause.
+		needsNewKey := reused && !s.renewed && a.unsignedRejection
 		if !needsNewKey {
 			return a, nil
 		}
@@ -153,7 +155,7 @@ func (s *session) hasAnswered() bool { return s.conn != nil && s.answered }
 
 // requestAfterHandshake is requestOnce, but sends a small query first on a new TLS connection. BIND 9.18 closes the connection if it
 // receives the end of the handshake together with a message of nearly 64 KiB.
-func (s *session) requestAfterHandshake(ctx context.Context, build func(b []byte, id uint16) ([]byte, error)) (*answer, error) {
+func (s *session) requestAfterHandshake(ctx context.Context, build buildMessage) (*answer, error) {
 	if s.server.tls != nil && !s.hasAnswered() {
 		if _, err := s.requestOnce(ctx, s.soaQuery); err != nil {
 			return nil, err
@@ -174,7 +176,7 @@ func (s *session) soaQuery(b []byte, id uint16) ([]byte, error) {
 	return wire.AppendQuery(b, id, s.zone, wire.SOA, nil)
 }
 
-func (s *session) requestOnce(ctx context.Context, build func(b []byte, id uint16) ([]byte, error)) (*answer, error) {
+func (s *session) requestOnce(ctx context.Context, build buildMessage) (*answer, error) {
 	if err := s.connect(ctx); err != nil {
 		return nil, err
 	}
@@ -194,20 +196,21 @@ func (s *session) requestOnce(ctx context.Context, build func(b []byte, id uint1
 		return nil, s.transportError(ctx, "send to", err)
 	}
 	a := &answer{session: s, id: id, opcode: wire.OpcodeOf(signed), verifier: verifier}
-	return a, a.next(ctx)
+	return a, a.readMessage(ctx)
 }
 
-// read reads and checks the next message of the response.
-func (a *answer) read(ctx context.Context) error {
+// readNext reads a further message of the response, with a new deadline.
+func (a *answer) readNext(ctx context.Context) error {
 	if a.session.conn == nil {
 		return a.session.transportError(ctx, "read the answer of", net.ErrClosed)
 	}
 	stop := a.session.setDeadline(ctx)
 	defer stop()
-	return a.next(ctx)
+	return a.readMessage(ctx)
 }
 
-func (a *answer) next(ctx context.Context) error {
+// readMessage reads one message and checks that it responds to the request. The caller has set the deadline.
+func (a *answer) readMessage(ctx context.Context) error {
 	s := a.session
 	if s.buf == nil {
 		s.buf = make([]byte, wire.MaxMessage)
@@ -225,18 +228,24 @@ func (a *answer) next(ctx context.Context) error {
 		return fmt.Errorf("%s sent something else instead of the response", s.server.addr)
 	}
 	s.answered = true
+	return a.verifySignature()
+}
 
-	err = a.verifier.Verify(a.Message, time.Now())
+// verifySignature checks the signature of the current message. After an error, the connection is closed.
+func (a *answer) verifySignature() error {
+	err := a.verifier.Verify(a.Message, time.Now())
 	if err == nil {
-		a.unverified = false
+		a.unsignedRejection = false
 		return nil
 	}
-	if a.Header.Rcode == wire.NoError || isSignatureError(err) {
-		s.close()
+	claimsSuccess := a.Header.Rcode == wire.NoError
+	rejectsOurKey := isSignatureError(err)
+	if claimsSuccess || rejectsOurKey {
+		a.session.close()
 		return err
 	}
 	// Error responses may be unsigned: some servers cannot sign a response to a message that they could not parse.
-	a.unverified = a.Header.Rcode == wire.Refused || a.Header.Rcode == wire.NotAuth
+	a.unsignedRejection = a.Header.Rcode == wire.Refused || a.Header.Rcode == wire.NotAuth
 	return nil
 }
 
@@ -266,18 +275,23 @@ func (s *session) connect(ctx context.Context) error {
 // renew gets a new key. It keeps the connection if possible, because a new connection requires a full transfer of the zone.
 func (s *session) renew(ctx context.Context) error {
 	s.renewed = false
-	if s.conn != nil {
-		key, err := s.server.newKey(ctx, s.conn)
-		if err == nil {
-			s.key = key
-			return nil
-		}
-		s.close()
-		if !isStale(err) || ctx.Err() != nil {
-			return err
-		}
+	if s.conn == nil {
+		return s.openConnection(ctx)
 	}
+	key, err := s.server.newKey(ctx, s.conn)
+	if err == nil {
+		s.key = key
+		return nil
+	}
+	s.close()
+	if isStale(err) && ctx.Err() == nil {
+		return s.openConnection(ctx)
+	}
+	return err
+}
 
+// openConnection gives the session a new connection with a new key.
+func (s *session) openConnection(ctx context.Context) error {
 	conn, key, err := s.server.dial(ctx)
 	if err != nil {
 		return err

@@ -86,6 +86,12 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 	}
 }
 
+func confirmWithEchoedSignature(q *dns.Msg) []*dns.Msg {
+	m := new(dns.Msg).SetReply(q)
+	m.Extra = []dns.RR{q.IsTsig()}
+	return []*dns.Msg{m}
+}
+
 // For zones that accept unsecure updates, too, Active Directory repeats the signature of the request. Such a response proves nothing, so
 // the zone is read instead.
 func TestAnEchoedSignatureIsNotTrusted(t *testing.T) {
@@ -97,13 +103,11 @@ func TestAnEchoedSignatureIsNotTrusted(t *testing.T) {
 		f.answer = func(q *dns.Msg) []*dns.Msg {
 			switch {
 			case q.Opcode == dns.OpcodeUpdate && made.Load():
-				return rcode(q, dns.RcodeYXDomain)
+				return rcode(q, dns.RcodeYXDomain) // the name exists already
 			case q.Opcode == dns.OpcodeUpdate:
 				made.Store(!lies) // a lying server confirms the update without making it
-				m := new(dns.Msg).SetReply(q)
-				m.Extra = []dns.RR{q.IsTsig()}
-				return []*dns.Msg{m}
-			case made.Load():
+				return confirmWithEchoedSignature(q)
+			case made.Load(): // a transfer after the update
 				return []*dns.Msg{message(t, q, "SOA 2", "www 60 A 192.0.2.1", "SOA 2")}
 			}
 			return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")}
@@ -133,14 +137,13 @@ func TestManyMessagesWithEchoedSignatures(t *testing.T) {
 		defer mu.Unlock()
 		if q.Opcode == dns.OpcodeUpdate {
 			held = append(held, q.Ns...)
-			m := new(dns.Msg).SetReply(q)
-			m.Extra = []dns.RR{q.IsTsig()}
-			return []*dns.Msg{m}
+			return confirmWithEchoedSignature(q)
 		}
 		soa := message(t, q, fmt.Sprintf("SOA %d", len(held)+1))
 		if q.Question[0].Qtype == dns.TypeSOA {
 			return []*dns.Msg{soa}
 		}
+		// A transfer, with one message for each of the large records.
 		all := []*dns.Msg{soa}
 		for _, rr := range held {
 			m := new(dns.Msg).SetReply(q)
@@ -185,7 +188,8 @@ func TestAnUnsignedRejectionIsRetriedOnce(t *testing.T) {
 	}
 }
 
-// checkUnsignedRejection updates a server that rejects with the code: only the first update if it forgot the context, otherwise all.
+// checkUnsignedRejection updates a server that rejects with the code: only the first update if it forgot the context, otherwise all. With
+// echoes, a rejection repeats the signature of the request; without, it has none.
 func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
 	f := startFake(t, nil)
 	key := rfc2136.TSIG{Name: "key", Secret: secret}
@@ -220,14 +224,18 @@ func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
 		return updates.Load() - before, err
 	}
 
-	first, err := apply()
+	withRetry, err := apply()
 	wantSuccess := forgot
 	if succeeded := err == nil; succeeded != wantSuccess {
-		t.Fatalf("after %d messages: %v", first, err)
+		t.Fatalf("after %d messages: %v", withRetry, err)
 	}
-	second, err := apply()
-	isRefusedWithoutRetry := err != nil && second == first-1
-	if !forgot && !isRefusedWithoutRetry {
-		t.Errorf("a refusal took %d messages, and the next one %d: want no third key for it: %v", first, second, err)
+
+	// If the new key has not helped, the next update is not retried with yet another key, so it takes one message less.
+	withoutRetry, err := apply()
+	if forgot {
+		return
+	}
+	if err == nil || withoutRetry != withRetry-1 {
+		t.Errorf("a refusal took %d messages, and the next one %d: want no third key for it: %v", withRetry, withoutRetry, err)
 	}
 }

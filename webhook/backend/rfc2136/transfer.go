@@ -20,34 +20,45 @@ const fullTransferInterval = 10 * time.Minute
 // changed until it reached the serial of the copy.
 func (s *session) read(ctx context.Context) error {
 	if s.copy == nil {
-		return s.transfer(ctx, nil)
+		return s.transferAll(ctx)
 	}
 	current, _, err := s.querySOA(ctx)
 	if err != nil {
 		return err
 	}
-	if s.conn != s.copyConn || time.Since(s.lastFullTransfer) > fullTransferInterval {
-		return s.transfer(ctx, nil)
+	reconnected := s.conn != s.copyConn
+	if reconnected || time.Since(s.lastFullTransfer) > fullTransferInterval {
+		return s.transferAll(ctx)
 	}
 	if current == s.copy.version {
 		return nil
 	}
+	if current.Serial == s.copy.version.Serial {
+		return s.transferAll(ctx) // another field of the SOA has changed, and there are no differences between equal serials
+	}
+	return s.transferUpTo(ctx, current)
+}
 
-	if current.Serial != s.copy.version.Serial {
-		forward := Newer(current.Serial, s.copy.version.Serial)
-		err = s.transfer(ctx, s.copy)
+// transferUpTo updates the copy with the differences up to the announced version. If the server has none, or they lead to another version,
+// it transfers the whole zone.
+func (s *session) transferUpTo(ctx context.Context, announced wire.Version) error {
+	serialHasRisen := Newer(announced.Serial, s.copy.version.Serial)
+	if err := s.transfer(ctx, s.copy); err != nil {
 		if isTransport(err) {
 			return err
 		}
-		if err == nil && s.copy.version == current {
-			return nil
-		}
-		if err == nil && forward && Newer(s.copy.version.Serial, current.Serial) {
-			return nil // a version later than current means that another client has changed the zone since the SOA query
-		}
+		return s.transferAll(ctx)
 	}
-	return s.transfer(ctx, nil)
+	reached := s.copy.version
+	changedSinceQuery := serialHasRisen && Newer(reached.Serial, announced.Serial) // by another client
+	if reached == announced || changedSinceQuery {
+		return nil
+	}
+	return s.transferAll(ctx)
 }
+
+// transferAll replaces the copy with a full transfer of the zone.
+func (s *session) transferAll(ctx context.Context) error { return s.transfer(ctx, nil) }
 
 // querySOA queries the zone's SOA record and its TTL.
 func (s *session) querySOA(ctx context.Context) (wire.Version, uint32, error) {
@@ -99,7 +110,12 @@ func (s *session) transfer(ctx context.Context, base *zoneCopy) (err error) {
 	if err := s.readTransfer(ctx, a, t); err != nil {
 		return err
 	}
+	s.replaceCopy(t)
+	return nil
+}
 
+// replaceCopy makes the result of a complete transfer the session's copy.
+func (s *session) replaceCopy(t *transfer) {
 	next := t.result()
 	if s.copy != nil && Newer(s.copy.version.Serial, next.version.Serial) {
 		s.rolledBack = true
@@ -111,7 +127,6 @@ func (s *session) transfer(ctx context.Context, base *zoneCopy) (err error) {
 	}
 	s.copy = next
 	s.copyConn = s.conn
-	return nil
 }
 
 // readTransfer passes the records of all messages of the response to t, and checks that the last message is signed.
@@ -133,7 +148,7 @@ func (s *session) readTransfer(ctx context.Context, a *answer, t *transfer) erro
 			return err
 		}
 
-		if t.phase == opening {
+		if t.phase == opening { // the first message had no records
 			return s.transferUnsupported()
 		}
 		if t.complete() {
@@ -142,13 +157,19 @@ func (s *session) readTransfer(ctx context.Context, a *answer, t *transfer) erro
 		if s.server.memoryLimit > 0 && t.memory() > s.server.memoryLimit {
 			return &tooLarge{s.server.addr, s.zone, t.count, s.server.memoryLimit}
 		}
-		if err := a.read(ctx); err != nil {
+		if err := a.readNext(ctx); err != nil {
 			return fmt.Errorf("the transfer was cut after %d records: %w", t.count, err)
 		}
 	}
 }
 
-// transfer processes the records of an AXFR (RFC 5936 §2.2) or IXFR (RFC 1995 §4) response in order.
+// transfer processes the records of an AXFR (RFC 5936 §2.2) or IXFR (RFC 1995 §4) response in order. With the serials of their SOA
+// records, the two forms are:
+//
+//	full:        SOA 3, all records, SOA 3
+//	incremental: SOA 3, (SOA 1, deleted, SOA 2, added), (SOA 2, deleted, SOA 3, added), SOA 3
+//
+// Each pair of parentheses is one difference. A server may respond to an IXFR query with either form.
 type transfer struct {
 	zone  string
 	scope *scope
@@ -200,7 +221,7 @@ func (t *transfer) result() *zoneCopy {
 		t.patch.put(t.soa)
 		return t.patch.commit(t.target)
 	}
-	return t.base
+	return t.base // there were no differences
 }
 
 func (t *transfer) record(r *wire.Record) error {

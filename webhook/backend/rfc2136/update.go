@@ -25,6 +25,8 @@ func (u *unit) find(name, typ string) *backend.Change {
 	return nil
 }
 
+func (u *unit) hasChange(name string, t wire.Type) bool { return u.find(name, t.String()) != nil }
+
 // add appends a change. Two changes of the same RRset are merged.
 func (u *unit) add(c backend.Change) {
 	i := slices.IndexFunc(u.changes, func(before backend.Change) bool { return before.Key() == c.Key() })
@@ -50,24 +52,31 @@ func (u *unit) encode(m *wire.Update, existing *zoneCopy, sc *scope) error {
 			u.requireAbsent(m, i, t, sc)
 			continue
 		}
-		if u.tries > 1 && differOnlyInCase(c.Old.Values) {
-			// PowerDNS ignores case when it compares TXT records, so an exact prerequisite for such an RRset always fails.
-			m.RequireSome(c.Old.Name, t)
-		} else if err := requireOld(m, t, c.Old, existing); err != nil {
+		err := u.requireOld(m, t, c.Old, existing)
+		if err != nil {
 			return err
 		}
-
-		if isUnchanged(c) || isApexNS(m.Zone(), c.Old.Name, t) {
-			continue
-		}
-		keep[i] = keptValues(c, t, existing)
-		if len(keep[i]) == 0 {
-			m.DeleteRRset(c.Old.Name, t)
-		} else if err := deleteRecords(m, c.Old.Name, t, without(c.Old.Values, keep[i])); err != nil {
+		if keep[i], err = deleteOld(m, t, c, existing); err != nil {
 			return err
 		}
 	}
 	return u.encodeNew(m, keep)
+}
+
+// deleteOld adds the deletion of a change's old records to the message. It returns the values that need not be written again.
+func deleteOld(m *wire.Update, t wire.Type, c backend.Change, existing *zoneCopy) (kept []string, err error) {
+	if isUnchanged(c) {
+		return nil, nil
+	}
+	if isApexNS(m.Zone(), c.Old.Name, t) {
+		return nil, nil // replaceApexNS deletes them later
+	}
+	kept = keptValues(c, t, existing)
+	if len(kept) == 0 {
+		m.DeleteRRset(c.Old.Name, t)
+		return nil, nil
+	}
+	return kept, deleteRecords(m, c.Old.Name, t, without(c.Old.Values, kept))
 }
 
 // encodeNew adds the new records of the unit to the message. keep has the values of each change that are not written again.
@@ -78,7 +87,7 @@ func (u *unit) encodeNew(m *wire.Update, keep [][]string) error {
 			continue
 		}
 		t, _ := wire.TypeOf(c.New.Type)
-		if c.New.Attrs[AttrData] != "" {
+		if hasWireData := c.New.Attrs[AttrData] != ""; hasWireData {
 			if err := addVerbatim(m, c.New, t); err != nil {
 				return err
 			}
@@ -114,11 +123,11 @@ func keptValues(c backend.Change, t wire.Type, existing *zoneCopy) []string {
 	if !isAddressOrText || c.Old == nil || c.New == nil {
 		return nil
 	}
-	replacesOnlyValue := len(c.Old.Values)+len(c.New.Values) == 2
+	replacesOnlyValue := len(c.Old.Values)+len(c.New.Values) == 2 // one old and one new value
 	if replacesOnlyValue || c.Old.TTL != c.New.TTL {
 		return nil
 	}
-	if existing != nil && existing.unusual[key{c.Old.Name, t}] != nil {
+	if unusualData(existing, c.Old.Name, t) != nil {
 		return nil
 	}
 	fresh := without(c.New.Values, c.Old.Values)
@@ -163,14 +172,18 @@ func replaceApexNS(m *wire.Update, c backend.Change) error {
 }
 
 // requireOld adds the prerequisite that the RRset has exactly the old values.
-func requireOld(m *wire.Update, t wire.Type, old *backend.RRset, existing *zoneCopy) error {
-	if existing != nil {
-		if unusual := existing.unusual[key{old.Name, t}]; unusual != nil && existing.find(old.Name, t).Same(old) {
-			for _, data := range unusual {
-				m.RequireRecord(old.Name, t, data)
-			}
-			return nil
+func (u *unit) requireOld(m *wire.Update, t wire.Type, old *backend.RRset, existing *zoneCopy) error {
+	// PowerDNS ignores case when it compares TXT records, so an exact prerequisite for values such as "a" and "A" always fails. After
+	// repeated failures, such an RRset only has to exist.
+	if failedRepeatedly := u.tries > 1; failedRepeatedly && differOnlyInCase(old.Values) {
+		m.RequireSome(old.Name, t)
+		return nil
+	}
+	if unusual := unusualData(existing, old.Name, t); unusual != nil && existing.find(old.Name, t).Same(old) {
+		for _, data := range unusual {
+			m.RequireRecord(old.Name, t, data)
 		}
+		return nil
 	}
 	var data []byte
 	for _, v := range old.Values {
@@ -181,6 +194,15 @@ func requireOld(m *wire.Update, t wire.Type, old *backend.RRset, existing *zoneC
 		m.RequireRecord(old.Name, t, data)
 	}
 	return nil
+}
+
+// unusualData returns the wire data of an existing RRset if it cannot be derived from the values, as for a TXT value "ab" that is stored
+// as "a" "b". Otherwise it returns nil.
+func unusualData(existing *zoneCopy, name string, t wire.Type) [][]byte {
+	if existing == nil { // the zone has not been transferred yet
+		return nil
+	}
+	return existing.unusual[key{name, t}]
 }
 
 // differOnlyInCase reports whether two of the values differ only in case.
@@ -201,27 +223,41 @@ func differOnlyInCase(values []string) bool {
 func (u *unit) requireAbsent(m *wire.Update, i int, t wire.Type, sc *scope) {
 	name := u.changes[i].Key().Name
 	createdHere := func(c backend.Change) bool { return c.Key().Name == name && c.Old == nil }
-	isFirstCreation := slices.IndexFunc(u.changes, createdHere) == i
-	nothingReplaced := !slices.ContainsFunc(u.changes, func(c backend.Change) bool { return c.Key().Name == name && c.Old != nil })
-	assumedNew := !u.decided && name != m.Zone()
-	needsUnusedName := t == wire.CNAME || assumedNew
+	isFirstCreation := slices.IndexFunc(u.changes, createdHere) == i // prerequisites about the whole name are only added once
 	switch {
-	case nothingReplaced && needsUnusedName:
-		// The first attempt assumes that the name is new, which needs one prerequisite instead of one for each type. If this is wrong,
-		// the unit is decided again with the existing records.
+	case u.expectsUnusedName(m.Zone(), name, t):
 		if isFirstCreation {
 			m.RequireUnused(name)
 		}
 	case t == wire.CNAME:
-		for _, other := range sc.types {
-			if u.find(name, other.String()) == nil || other == t {
-				m.RequireNone(name, other)
-			}
-		}
+		u.requireRoomForCNAME(m, name, sc)
 	default:
 		m.RequireNone(name, t)
-		if isFirstCreation && u.find(name, "CNAME") == nil {
+		if isFirstCreation && !u.hasChange(name, wire.CNAME) {
 			m.RequireNone(name, wire.CNAME)
+		}
+	}
+}
+
+// expectsUnusedName reports whether the unit creates an RRset of the type on the condition that its name has no records at all.
+func (u *unit) expectsUnusedName(zone, name string, t wire.Type) bool {
+	existsHere := func(c backend.Change) bool { return c.Key().Name == name && c.Old != nil }
+	if slices.ContainsFunc(u.changes, existsHere) {
+		return false
+	}
+	if t == wire.CNAME {
+		return true // it cannot share its name
+	}
+	// The first attempt assumes that a name below the apex is new, which needs one prerequisite instead of one for each type. If this is
+	// wrong, the unit is decided again with the existing records.
+	return !u.decided && name != zone
+}
+
+// requireRoomForCNAME adds the prerequisites for a CNAME that replaces other RRsets: the name has no RRsets apart from those.
+func (u *unit) requireRoomForCNAME(m *wire.Update, name string, sc *scope) {
+	for _, t := range sc.types {
+		if t == wire.CNAME || !u.hasChange(name, t) {
+			m.RequireNone(name, t)
 		}
 	}
 }

@@ -40,7 +40,14 @@ func inUnit(unit string, c backend.Change) backend.Change {
 	return c
 }
 
-// sections formats an UPDATE: its prerequisites, deletions and additions.
+// sections formats an UPDATE as one line for each prerequisite, then one for each change:
+//
+//	none NAME TYPE          the RRset must not exist; with type ANY, the name must have no records
+//	some NAME TYPE          the RRset must exist
+//	is NAME TYPE VALUE      the RRset must consist of exactly the values of these lines
+//	delete NAME TYPE        deletes the RRset
+//	remove NAME TYPE VALUE  deletes one record
+//	add NAME TYPE VALUE     adds one record
 func sections(m *dns.Msg) []string {
 	var out []string
 	for _, rr := range m.Answer {
@@ -317,16 +324,16 @@ func TestApplySendsSmallerMessagesToASlowServer(t *testing.T) {
 	t.Parallel()
 	const maxRecords = 20
 	testEnded := make(chan struct{})
-	var held atomic.Int64
+	var written atomic.Int64
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		if q.Opcode != dns.OpcodeUpdate {
 			return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")}
 		}
-		if len(q.Ns) > maxRecords {
+		if len(q.Ns) > maxRecords { // the server hangs on a large update
 			<-testEnded
 			return nil
 		}
-		held.Add(int64(len(q.Ns)))
+		written.Add(int64(len(q.Ns)))
 		return rcode(q, dns.RcodeSuccess)
 	})
 	defer close(testEnded)
@@ -338,12 +345,12 @@ func TestApplySendsSmallerMessagesToASlowServer(t *testing.T) {
 	pending := hosts(200)
 	for calls := 0; len(pending) > 0; calls++ {
 		if calls > 50 {
-			t.Fatalf("%d of 200 records were written in 50 calls", held.Load())
+			t.Fatalf("%d of 200 records were written in 50 calls", written.Load())
 		}
 		if err := b.Apply(t.Context(), zone, pending); err != nil && backend.KindOf(err) != backend.Temporary {
 			t.Fatal(err)
 		}
-		pending = hosts(200)[held.Load():]
+		pending = hosts(200)[written.Load():]
 	}
 }
 
@@ -430,7 +437,8 @@ func TestUpdateOmitsUnchangedRecords(t *testing.T) {
 			if err := f.open().Apply(t.Context(), zone, []backend.Change{replace(c.from, c.to)}); err != nil {
 				t.Fatal(err)
 			}
-			got := slices.DeleteFunc(sections(f.seen()[0]), func(line string) bool { return strings.HasPrefix(line, "is ") })
+			isPrerequisite := func(line string) bool { return strings.HasPrefix(line, "is ") }
+			got := slices.DeleteFunc(sections(f.seen()[0]), isPrerequisite)
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Errorf("the update (-want +got):\n%s", diff)
 			}

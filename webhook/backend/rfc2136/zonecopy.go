@@ -85,30 +85,42 @@ func (c *zoneCopy) load(r *wire.Record) error {
 	return nil
 }
 
-// keepUnusual stores the wire data of all records of an RRset if any record's data cannot be derived from its value.
+// keepUnusual maintains c.unusual for a loaded record. As soon as one record of an RRset is unusual, the data of all its records is stored.
 func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) {
-	data := r.Unusual()
-	stored := c.unusual[k]
-	switch {
-	case data == nil && stored == nil:
+	data, stored := r.Unusual(), c.unusual[k]
+	isUnusual, followsUnusual := data != nil, stored != nil
+	if !isUnusual && !followsUnusual {
 		return nil
-	case data == nil: // a usual record after an unusual one
-		if data, err = wire.AppendData(nil, r.Type, value); err != nil {
+	}
+	if !followsUnusual {
+		if stored, err = c.encodeLoaded(k); err != nil {
 			return err
 		}
-	case stored == nil: // the first unusual record: the earlier records are stored, too
-		if before := c.find(r.Name, r.Type); before != nil {
-			for _, v := range before.Values {
-				usual, err := wire.AppendData(nil, r.Type, v)
-				if err != nil {
-					return err
-				}
-				stored = append(stored, usual)
-			}
+	}
+	if !isUnusual {
+		if data, err = wire.AppendData(nil, r.Type, value); err != nil {
+			return err
 		}
 	}
 	c.unusual[k] = append(stored, data)
 	return nil
+}
+
+// encodeLoaded returns the wire data of the values that an RRset has so far.
+func (c *zoneCopy) encodeLoaded(k key) ([][]byte, error) {
+	loaded := c.find(k.name, k.typ)
+	if loaded == nil {
+		return nil, nil
+	}
+	var records [][]byte
+	for _, v := range loaded.Values {
+		data, err := wire.AppendData(nil, k.typ, v)
+		if err != nil {
+			return nil, err
+		}
+		records = append(records, data)
+	}
+	return records, nil
 }
 
 // finish sorts the values after loading and adds the SOA record, unless soa is empty.
@@ -184,7 +196,7 @@ func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
 	p.memory += recordMemory(r.Name, value)
 	k := key{r.Name, r.Type}
 	if p.base.unusual[k] != nil || r.Unusual() != nil {
-		return nil, "", errDiverged
+		return nil, "", errDiverged // only a full transfer stores unusual data
 	}
 
 	e := p.edits[k]
@@ -241,29 +253,41 @@ func (p *patch) put(set backend.RRset) {
 // commit returns the later version of the zone. RRsets that were returned to callers do not change. The base must not be used
 // afterwards.
 func (p *patch) commit(v wire.Version) *zoneCopy {
-	c := p.base
-	sets := <-p.sets
-	for k, e := range p.edits {
-		i, exists := c.index[k]
-		switch {
-		case len(e.Values) > 0:
-			slices.Sort(e.Values)
-			if exists {
-				sets[i] = *e
-				continue
-			}
-			c.index[k] = int32(len(sets))
-			sets = append(sets, *e)
-		case exists: // the last RRset moves to the free index
-			last := len(sets) - 1
-			sets[i] = sets[last]
-			if moved := sets[i].Key; int(i) != last {
-				t, _ := wire.TypeOf(moved.Type)
-				c.index[key{moved.Name, t}] = i
-			}
-			delete(c.index, k)
-			sets = sets[:last]
+	next := &zoneCopy{zone: p.base.zone, scope: p.base.scope, version: v, sets: <-p.sets, index: p.base.index, unusual: p.base.unusual}
+	for k, edited := range p.edits {
+		if len(edited.Values) == 0 {
+			next.deleteSet(k)
+			continue
 		}
+		slices.Sort(edited.Values)
+		next.storeSet(k, *edited)
 	}
-	return &zoneCopy{zone: c.zone, scope: c.scope, version: v, sets: sets, index: c.index, unusual: c.unusual}
+	return next
+}
+
+// storeSet replaces or adds an RRset, in a copy that callers have not seen yet.
+func (c *zoneCopy) storeSet(k key, set backend.RRset) {
+	if i, exists := c.index[k]; exists {
+		c.sets[i] = set
+		return
+	}
+	c.index[k] = int32(len(c.sets))
+	c.sets = append(c.sets, set)
+}
+
+// deleteSet deletes an RRset from a copy that callers have not seen yet. The last RRset moves to the free index.
+func (c *zoneCopy) deleteSet(k key) {
+	i, exists := c.index[k]
+	if !exists {
+		return
+	}
+	last := len(c.sets) - 1
+	if int(i) != last {
+		moved := c.sets[last]
+		t, _ := wire.TypeOf(moved.Type)
+		c.sets[i] = moved
+		c.index[key{moved.Name, t}] = i
+	}
+	delete(c.index, k)
+	c.sets = c.sets[:last]
 }

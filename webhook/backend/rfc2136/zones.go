@@ -109,22 +109,27 @@ func (z *Zones) Apply(ctx context.Context, zone string, changes []backend.Change
 	started := false
 	err := z.withSession(ctx, zone, func(s *session) error {
 		started = true
-		errs := []error{s.apply(ctx, units)}
-		for _, change := range soaChanges {
-			if err := s.applySOA(ctx, change); err != nil {
-				kind := kindOf(err)
-				if errors.Is(err, backend.ErrConflict) {
-					kind = backend.Conflict
-				}
-				errs = append(errs, change.failure(kind, zone, s.server.explain(err)))
-			}
-		}
-		return errors.Join(errs...)
+		return s.applyWithSOA(ctx, units, soaChanges)
 	})
-	if !started {
+	if !started { // ctx has ended before the session could be locked
 		err = backend.Unfinished(ctx, opUpdate, zone, changes, 0)
 	}
 	return errors.Join(append(errs, err)...)
+}
+
+// applyWithSOA writes the units and then the changes of the SOA, even if units have failed.
+func (s *session) applyWithSOA(ctx context.Context, units []*unit, soaChanges []soaChange) error {
+	errs := []error{s.apply(ctx, units)}
+	for _, change := range soaChanges {
+		if err := s.applySOA(ctx, change); err != nil {
+			kind := kindOf(err)
+			if errors.Is(err, backend.ErrConflict) {
+				kind = backend.Conflict
+			}
+			errs = append(errs, change.failure(kind, s.zone, s.server.explain(err)))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // splitSOA separates the changes of the SOA from the others.
@@ -162,7 +167,8 @@ func (z *Zones) withSession(ctx context.Context, zone string, use func(*session)
 	return use(s)
 }
 
-// limitConns closes the session's connection if too many are open, and frees its buffers, which are larger than most zones.
+// limitConns updates openConns after a session was used: a closed connection returns its slot, and a new one takes a slot. If none is free,
+// the connection is closed.
 func (z *Zones) limitConns(s *session) {
 	switch {
 	case s.conn == nil && s.counted:
@@ -174,7 +180,7 @@ func (z *Zones) limitConns(s *session) {
 			s.counted = true
 		default:
 			s.close()
-			s.in, s.out, s.buf = nil, nil, nil
+			s.in, s.out, s.buf = nil, nil, nil // the buffers are larger than most zones
 		}
 	}
 }

@@ -44,22 +44,26 @@ func Sets(zone string, records []dns.RR) ([]backend.RRset, error) {
 	c := newZoneCopy(zone, zoneScope(), len(records))
 	var soa backend.RRset
 	var r wire.Records
-	for _, rr := range records {
+	// load packs a record into a message and reads it like a record of a transfer.
+	load := func(rr dns.RR) error {
 		message, err := (&dns.Msg{Answer: []dns.RR{rr}}).Pack()
-		if err == nil {
-			err = r.Reset(message)
-		}
-		if err == nil && r.Next() {
-			if r.Type == wire.SOA {
-				soa, err = soaRRset(&r.Record)
-			} else {
-				err = c.load(&r.Record)
-			}
-		}
-		if err == nil {
-			err = r.Err()
-		}
 		if err != nil {
+			return err
+		}
+		if err := r.Reset(message); err != nil {
+			return err
+		}
+		if !r.Next() {
+			return r.Err()
+		}
+		if r.Type == wire.SOA {
+			soa, err = soaRRset(&r.Record)
+			return err
+		}
+		return c.load(&r.Record)
+	}
+	for _, rr := range records {
+		if err := load(rr); err != nil {
 			return nil, fmt.Errorf("%s %s: %w", rr.Header().Name, dns.Type(rr.Header().Rrtype), err)
 		}
 	}

@@ -65,14 +65,11 @@ func (q *querier) queryBatch(ctx context.Context, questions []question, replies 
 	for range attempts {
 		c, reused, err := q.connection(ctx)
 		if err != nil {
-			for i := range replies {
-				if replies[i].message == nil {
-					replies[i].err = err
-				}
-			}
+			failUnanswered(replies, err)
 			return
 		}
-		if !reused && q.server.tls != nil { // see session.requestAfterHandshake
+		if !reused && q.server.tls != nil {
+			// One question goes first: BIND 9.18 closes the connection if nearly 64 KiB arrive together with the end of the handshake.
 			c.query(ctx, questions[:1], replies[:1])
 		}
 		c.query(ctx, questions, replies)
@@ -80,6 +77,14 @@ func (q *querier) queryBatch(ctx context.Context, questions []question, replies 
 		retry := reused && hasStaleReply && ctx.Err() == nil
 		if !retry {
 			return
+		}
+	}
+}
+
+func failUnanswered(replies []reply, err error) {
+	for i := range replies {
+		if replies[i].message == nil {
+			replies[i].err = err
 		}
 	}
 }
@@ -193,7 +198,7 @@ func (c *queryConn) query(ctx context.Context, questions []question, replies []r
 	c.abandon(ctx, b, ids, err)
 }
 
-// register stores the questions as pending and returns their identifiers and messages.
+// register stores the questions as pending and returns their identifiers, their batch, and the signed messages to send.
 func (c *queryConn) register(questions []question, replies []reply) (ids []uint16, b *batch, out []byte) {
 	b = &batch{done: make(chan struct{})}
 	now := time.Now()
@@ -230,7 +235,8 @@ func (c *queryConn) register(questions []question, replies []reply) (ids []uint1
 	return ids, b, out
 }
 
-// abandon stops waiting for the queries. Their identifiers stay reserved, because responses may still arrive.
+// abandon fails the unanswered queries of a batch with err, or else with the error of the connection. Their identifiers stay reserved,
+// because responses may still arrive.
 func (c *queryConn) abandon(ctx context.Context, b *batch, ids []uint16, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -276,23 +282,31 @@ func (c *queryConn) deliver(msg []byte) error {
 	}
 	delete(c.pending, h.ID)
 	c.answered = true
-	if p.reply == nil {
+	if isAbandoned := p.reply == nil; isAbandoned {
 		return nil
 	}
 
-	*p.reply = reply{message: msg, header: h, sent: p.reply.sent, received: now}
-	if err = p.verify(msg, h, now); err != nil {
-		*p.reply = reply{err: err, sent: p.reply.sent, received: now}
+	verifyErr := p.verify(msg, h, now)
+	if verifyErr != nil {
+		p.finish(reply{err: verifyErr, received: now})
+	} else {
+		p.finish(reply{message: msg, header: h, received: now})
 	}
-	p.reply.signed = p.verifier.Signed()
+	if isSignatureError(verifyErr) { // the server would also reject the next query
+		c.closeLocked(verifyErr)
+	}
+	return nil
+}
+
+// finish hands the reply to the caller, and wakes the caller if its batch is complete.
+func (p *pendingQuery) finish(r reply) {
+	r.sent = p.reply.sent
+	r.signed = p.verifier.Signed()
+	*p.reply = r
 	p.batch.left--
 	if p.batch.left == 0 {
 		close(p.batch.done)
 	}
-	if isSignatureError(err) { // the server would also reject the next query
-		c.closeLocked(err)
-	}
-	return nil
 }
 
 // isAnsweredBy reports whether a message repeats the question. An error response may lack it if the server could not parse the query.

@@ -90,17 +90,18 @@ func (sc soaChange) failure(kind backend.Kind, zone string, err error) error {
 // decide compares the change with the existing SOA. It returns the SOA to be written, nil if none is necessary, or backend.ErrConflict.
 // The existing serial may be later than the requested serial. The written serial is always later than the existing serial.
 func (sc soaChange) decide(existing SOA, ttl uint32) (write *SOA, err error) {
-	matches := existing.Same(sc.new)
-	if matches && ttl == sc.ttl && !Newer(sc.new.Serial, existing.Serial) {
+	matchesNew := existing.Same(sc.new)
+	raisesSerial := Newer(sc.new.Serial, existing.Serial)
+	if matchesNew && ttl == sc.ttl && !raisesSerial {
 		return nil, nil
 	}
 	matchesOld := !sc.oldUnknown && existing.Same(sc.old)
-	if !matches && !matchesOld {
+	if !matchesNew && !matchesOld {
 		return nil, backend.ErrConflict
 	}
 
 	s := sc.new
-	if !Newer(s.Serial, existing.Serial) {
+	if !raisesSerial {
 		s.Serial = existing.Serial + 1
 		if s.Serial == 0 { // servers interpret 0 as missing
 			s.Serial = 1
@@ -116,37 +117,48 @@ func (s *session) applySOA(ctx context.Context, sc soaChange) error {
 	if err != nil {
 		return err
 	}
-	for try := range maxTries + 1 {
+	for try := range maxTries + 1 { // each round checks what the previous one has written
 		existing, ttl, err := s.querySOA(ctx)
 		if err != nil {
 			return err
 		}
-		if try > 0 && ttl != sc.ttl && SOA(existing).Same(sc.new) {
+		wasWritten := try > 0 && SOA(existing).Same(sc.new)
+		if wasWritten && ttl != sc.ttl {
 			s.keepsSOATTL = true
 		}
 		if s.keepsSOATTL {
-			ttl = sc.ttl
+			ttl = sc.ttl // the server's own TTL does not count as a difference
 		}
 		write, err := sc.decide(SOA(existing), ttl)
-		if err != nil || write == nil {
-			return err
-		}
-
-		data, err := wire.AppendData(nil, wire.SOA, write.Value())
 		if err != nil {
 			return err
 		}
-		message.Reset()
-		message.Add(s.zone, wire.SOA, sc.ttl, data)
-		code, err := s.send(ctx, message)
-		if err != nil {
-			return err
+		if write == nil {
+			return nil // the server has the requested SOA
 		}
-		if code != wire.NoError {
-			return s.responseError("update", code)
+		if err := s.sendSOA(ctx, message, *write, sc.ttl); err != nil {
+			return err
 		}
 	}
 	return errSOAIgnored
+}
+
+// sendSOA sends an update with only the SOA record. It reuses message.
+func (s *session) sendSOA(ctx context.Context, message *wire.Update, soa SOA, ttl uint32) error {
+	data, err := wire.AppendData(nil, wire.SOA, soa.Value())
+	if err != nil {
+		return err
+	}
+	message.Reset()
+	message.Add(s.zone, wire.SOA, ttl, data)
+	code, err := s.send(ctx, message)
+	if err != nil {
+		return err
+	}
+	if code != wire.NoError {
+		return s.responseError("update", code)
+	}
+	return nil
 }
 
 var errSOAIgnored = errors.New("the server confirmed the new SOA record, but has another one")
