@@ -31,7 +31,7 @@ type Attachment struct {
 
 // Attachment returns the Attachment of a host. It is the zero value for other kinds of objects.
 func (w *Watcher) Attachment(ref claim.Ref, host string) Attachment {
-	if found := w.objects([]claim.Ref{ref}); len(found) > 0 {
+	if found := w.lookupsOf([]claim.Ref{ref}); len(found) > 0 {
 		return w.store.attachment(found[0], host)
 	}
 	return Attachment{}
@@ -54,19 +54,20 @@ func (r *route) attachment(s *store, host string) Attachment {
 	var reasons []string
 	isServedByGateway := false
 	for _, p := range r.parents {
-		a, _ := s.attach(p)
-		if a == nil {
+		found, _ := s.findParent(p)
+		if found == nil {
 			out.Named = append(out.Named, s.gatewayNamedBy(p, nil))
 			reasons = union(reasons, []string{p.describe() + " does not exist"})
 			continue
 		}
-		out.Named = append(out.Named, a.gateway)
+		out.Named = append(out.Named, found.gateway)
+		listenersOfHost := r.servedHosts(r.listeners(s, p, found))[host]
 		switch {
-		case r.servedHosts(r.listeners(s, p, a))[host] == nil:
-			reasons = union(reasons, []string{p.describe() + " " + r.rejection(s, p, a)})
+		case listenersOfHost == nil:
+			reasons = union(reasons, []string{p.describe() + " " + r.rejection(s, p, found)})
 		case p.resource == gateways:
 			isServedByGateway = true
-		default:
+		default: // the parent is a ListenerSet
 			out.ListenerSet = p.String()
 		}
 	}
@@ -86,11 +87,11 @@ func (p parent) describe() string {
 }
 
 // rejection returns why an existing parent does not serve a host. It describes the listener that matches best.
-func (r *route) rejection(s *store, p parent, a *attachment) string {
+func (r *route) rejection(s *store, p parent, found *parentObject) string {
 	best := noListener
 	var names, hostnames []string
-	for _, l := range a.listeners {
-		m := r.mismatch(s, p, &l, a.namespace)
+	for _, l := range found.listeners {
+		m := r.mismatch(s, p, &l, found.namespace)
 		best = max(best, m)
 		names = append(names, l.name)
 		if m == noMismatch {
@@ -98,8 +99,8 @@ func (r *route) rejection(s *store, p parent, a *attachment) string {
 		}
 	}
 	switch {
-	case best == noListener && a.gateway.ListenerSet:
-		return fmt.Sprintf("is not accepted by Gateway %s/%s: check its allowedListeners", a.gateway.Namespace, a.gateway.Name)
+	case best == noListener && found.gateway.ListenerSet:
+		return fmt.Sprintf("is not accepted by Gateway %s/%s: check its allowedListeners", found.gateway.Namespace, found.gateway.Name)
 	case best == noListener:
 		return "has no listener, or its controller annotation hides it from external-dns"
 	case best == otherSection:
@@ -119,9 +120,10 @@ func (v *virtualService) attachment(s *store, host string) Attachment {
 	for _, k := range v.gateways {
 		if g, exists := s.objects[istioGateways][k].(*istioGateway); !exists {
 			reasons = append(reasons, "Gateway "+k.String()+" does not exist")
-		} else if len(v.servers(g, host)) == 0 {
+		} else if len(v.acceptingServers(g, host)) == 0 {
 			reasons = append(reasons, "Gateway "+k.String()+" has no server for this host and namespace, or exportTo excludes it")
 		}
 	}
-	return Attachment{Mesh: len(v.gateways) == 0 && v.base.Targets == nil, Rejected: strings.Join(reasons, "; ")}
+	hasTargetAnnotation := v.base.Targets != nil // publishes the hosts even without a Gateway
+	return Attachment{Mesh: len(v.gateways) == 0 && !hasTargetAnnotation, Rejected: strings.Join(reasons, "; ")}
 }

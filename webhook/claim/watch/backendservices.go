@@ -74,13 +74,13 @@ func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 	perHost := map[string][]claim.Ref{}
 	var all []claim.Ref
 	for _, rule := range spec.Rules {
-		name, _ := canonicalHost(rule.Host)
+		host, _ := canonicalHost(rule.Host) // "" for a rule without a host
 		for _, path := range rule.HTTP.Paths {
 			if isCertificateChallenge(path.Path) || path.Backend.isAction() {
 				continue
 			}
 			ref := claim.Ref{Kind: "service", Namespace: c.Namespace, Name: intern(path.Backend.Service.Name)}
-			perHost[name] = append(perHost[name], ref)
+			perHost[host] = append(perHost[host], ref)
 			all = append(all, ref)
 		}
 	}
@@ -88,15 +88,21 @@ func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 	if defaultService := spec.DefaultBackend.Service.Name; len(all) == 0 && defaultService != "" {
 		all = []claim.Ref{{Kind: "service", Namespace: c.Namespace, Name: intern(defaultService)}}
 	}
-	if slices.ContainsFunc(all, func(ref claim.Ref) bool { return ref.Name == "" }) { // a backend that is not a Service
-		return
+	isNoService := func(ref claim.Ref) bool { return ref.Name == "" }
+	if slices.ContainsFunc(all, isNoService) {
+		return // the readiness of such a backend is unknown
 	}
 
 	c.Services = distinct(all)
 	c.NoBackend = len(all) == 0
-	if len(c.Hosts) < 2 || len(c.Services) < 2 {
-		return
+	hostsMayDiffer := len(c.Hosts) > 1 && len(c.Services) > 1
+	if hostsMayDiffer {
+		setHostServices(c, perHost)
 	}
+}
+
+// setHostServices sets the Services of each host from the backends of its paths. A host without paths has all Services of the claim.
+func setHostServices(c *claim.Claim, perHost map[string][]claim.Ref) {
 	ofRulesWithoutHost := perHost[""]
 	c.HostServices = make(map[string][]claim.Ref, len(c.Hosts))
 	for _, h := range c.Hosts {

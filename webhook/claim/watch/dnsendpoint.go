@@ -22,17 +22,17 @@ type dnsEndpointSpec struct {
 }
 
 // readDNSEndpoint reads a DNSEndpoint. The names of its endpoints are the hosts, and the values of addresses and CNAMEs are the targets. A
-// host that only has other types is also in Beside.
+// host that only has other types, such as MX, is also in Claim.Beside: its records can exist beside the address of another object.
 func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) object {
 	c := r.baseClaim("crd", m)
-	perHost := map[string][]string{}
-	hasTarget := map[string]bool{}
-	setIDs := map[string][]string{}
+	targetsByHost := map[string][]string{}
+	hasAddressOrCNAME := map[string]bool{}
+	setIDsByHost := map[string][]string{}
 	for _, e := range spec.Endpoints {
 		if e == nil {
 			continue
 		}
-		h, ok := canonicalHost(e.DNSName)
+		host, ok := canonicalHost(e.DNSName)
 		if !ok {
 			continue
 		}
@@ -40,32 +40,28 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 		var published []string
 		if slices.Contains([]string{"A", "AAAA", "CNAME"}, e.RecordType) {
 			published = targetsOf(e.RecordType, e.Targets)
-			hasTarget[h] = true
+			hasAddressOrCNAME[host] = true
 		} else {
-			addOtherValues(c, h, e.RecordType, e.Targets)
+			addOtherValues(c, host, e.RecordType, e.Targets)
 		}
-		perHost[h] = union(perHost[h], published)
+		targetsByHost[host] = union(targetsByHost[host], published) // also adds a host without targets
 
-		setIDs[h] = union(setIDs[h], []string{e.SetID})
+		setIDsByHost[host] = union(setIDsByHost[host], []string{e.SetID})
 		if e.SetID != "" && !slices.Contains(c.SetIDs, e.SetID) {
 			c.SetIDs = append(c.SetIDs, e.SetID)
 		}
 		for _, p := range e.Properties {
-			if strings.HasPrefix(p.Name, "webhook/") {
-				setProperty(c, h, p.Name, p.Value)
-			} else if strings.Contains(p.Name, "/") || p.Name == "alias" {
-				addProviderProperty(c, h, claim.Property{Type: intern(e.RecordType), SetID: e.SetID, Name: intern(p.Name), Value: p.Value})
-			}
+			addProperty(c, host, claim.Property{Type: e.RecordType, SetID: e.SetID, Name: p.Name, Value: p.Value})
 		}
 	}
 
 	if len(c.SetIDs) > 0 {
-		c.HostSetIDs = setIDs
+		c.HostSetIDs = setIDsByHost
 	}
-	setTargets(c, perHost)
-	for _, h := range c.Hosts {
-		if !hasTarget[h] {
-			c.Beside = append(c.Beside, h)
+	setTargets(c, targetsByHost)
+	for _, host := range c.Hosts {
+		if !hasAddressOrCNAME[host] {
+			c.Beside = append(c.Beside, host)
 		}
 	}
 	return standalone{c}
@@ -106,9 +102,20 @@ func fitsType(typ, target string) bool {
 	return isAddress && !addr.Is4()
 }
 
-// setProperty sets a property of a host. If the A and AAAA records have different values, it uses the lesser string, so that the result
-// does not depend on their order.
-func setProperty(c *claim.Claim, host, name, value string) {
+// addProperty stores a setting for the webhook, such as webhook/view, or for another provider, such as aws/weight. It ignores all others.
+func addProperty(c *claim.Claim, host string, p claim.Property) {
+	switch {
+	case strings.HasPrefix(p.Name, "webhook/"):
+		setWebhookProperty(c, host, p.Name, p.Value)
+	case strings.Contains(p.Name, "/") || p.Name == "alias":
+		p.Type, p.Name = intern(p.Type), intern(p.Name)
+		addProviderProperty(c, host, p)
+	}
+}
+
+// setWebhookProperty sets a property of a host. If the A and AAAA records have different values, it uses the lesser string, so that the
+// result does not depend on their order.
+func setWebhookProperty(c *claim.Claim, host, name, value string) {
 	if c.HostProperties == nil {
 		c.HostProperties = map[string]map[string]string{}
 	}

@@ -23,6 +23,7 @@ func clusterWithAllKinds(t *testing.T) *cluster {
 	return c
 }
 
+// public has the Gateways infra/public and infra/internal, the Namespace shop, and a ListenerSet of infra/public.
 const public = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -70,6 +71,9 @@ const (
 	toInternal = `{name: internal, namespace: infra}`
 )
 
+const noAnnotations = ""
+
+// route returns the manifest of the Route shop/r, which all its parents have accepted. spec has further fields of its spec.
 func route(kind, spec, annotations string, parents ...string) string {
 	version := "v1"
 	if kind == "TCPRoute" || kind == "UDPRoute" {
@@ -87,11 +91,23 @@ spec: {parentRefs: [` + strings.Join(parents, ", ") + `], ` + spec + `}
 status: {parents: [` + strings.Join(accepted, ", ") + `]}`
 }
 
+// withGateways puts the objects of public before a Route.
+func withGateways(route string) string { return public + "---" + route }
+
 func TestClaimsOfEveryKind(t *testing.T) {
+	const toMissingListener = `{name: public, namespace: infra, sectionName: gone}`
+	withHost := route("HTTPRoute", `hostnames: ["*.example.org"]`, noAnnotations, toMissingListener)
+	withoutHost := route("HTTPRoute", `rules: []`, noAnnotations, toMissingListener)
+	routesToMissingListener := withHost + "\n---" + strings.Replace(withoutHost, "name: r,", "name: other,", 1)
+
+	publicOfOtherController := strings.Replace(public,
+		"name: public, namespace: infra",
+		"name: public, namespace: infra, annotations: {external-dns.kubernetes.io/controller: other}", 1)
+
 	publicIPs := []string{"10.0.0.2", "2001:db8::2"}
 	for name, c := range map[string]struct {
 		objects string
-		label   string
+		label   string      // the object whose claim is checked, as KIND/NAMESPACE/NAME
 		want    claim.Claim // except for Ref and annotations
 	}{
 		"ingress: rules, tls and annotations of both prefixes": {
@@ -264,7 +280,7 @@ spec:
 			want:  claim.Claim{Hosts: []string{"a.example.org", "b.example.org"}},
 		},
 		"httproute: names it shares with the listeners": {
-			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org, own.example.net, www.example.com]`, ``, toPublic),
+			objects: withGateways(route("HTTPRoute", `hostnames: [www.example.org, own.example.net, www.example.com]`, noAnnotations, toPublic)),
 			label:   "httproute/shop/r",
 			want: claim.Claim{
 				Hosts: []string{"www.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs,
@@ -272,7 +288,7 @@ spec:
 			},
 		},
 		"httproute: two gateways, two audiences": {
-			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org, only.example.net]`, ``, toPublic, toInternal),
+			objects: withGateways(route("HTTPRoute", `hostnames: [www.example.org, only.example.net]`, noAnnotations, toPublic, toInternal)),
 			label:   "httproute/shop/r",
 			want: claim.Claim{
 				Hosts: []string{"only.example.net", "www.example.org"}, GatewayClasses: []string{"hub", "inner"},
@@ -284,7 +300,7 @@ spec:
 			},
 		},
 		"httproute: one section, no names of its own": {
-			objects: public + "---" + route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: web}`),
+			objects: withGateways(route("HTTPRoute", `rules: []`, noAnnotations, `{name: public, namespace: infra, sectionName: web}`)),
 			label:   "httproute/shop/r",
 			want:    claim.Claim{Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
@@ -304,7 +320,7 @@ status: {addresses: [{value: 10.0.0.2}]}
 apiVersion: v1
 kind: Namespace
 metadata: {name: shop, labels: {team: web}}
----` + route("HTTPRoute", `hostnames: [a.web.example.org, a.mail.example.org]`, ``, `{name: teams, namespace: infra}`),
+---` + route("HTTPRoute", `hostnames: [a.web.example.org, a.mail.example.org]`, noAnnotations, `{name: teams, namespace: infra}`),
 			label: "httproute/shop/r",
 			want: claim.Claim{
 				Hosts: []string{"a.web.example.org"}, GatewayClasses: []string{"hub"}, Targets: []string{"10.0.0.2"},
@@ -312,67 +328,64 @@ metadata: {name: shop, labels: {team: web}}
 			},
 		},
 		"httproute: another port": {
-			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, `{name: public, namespace: infra, port: 80}`),
+			objects: withGateways(route("HTTPRoute", `hostnames: [www.example.org]`, noAnnotations, `{name: public, namespace: infra, port: 80}`)),
 			label:   "httproute/shop/r",
 			want:    claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{"www.example.org"}},
 		},
 		"httproute: annotated names only": {
-			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`,
-				`external-dns.kubernetes.io/hostname: x.example.org, external-dns.kubernetes.io/gateway-hostname-source: annotation-only`, toPublic),
+			objects: withGateways(route("HTTPRoute", `hostnames: [www.example.org]`,
+				`external-dns.kubernetes.io/hostname: x.example.org, external-dns.kubernetes.io/gateway-hostname-source: annotation-only`, toPublic)),
 			label: "httproute/shop/r",
 			want:  claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"httproute: an annotated name without hostnames": {
-			objects: public + "---" + route("HTTPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: x.example.org`, toPublic),
+			objects: withGateways(route("HTTPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: x.example.org`, toPublic)),
 			label:   "httproute/shop/r",
 			want:    claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"httproute: a gateway of another controller": {
-			objects: strings.Replace(public, "name: public, namespace: infra",
-				`name: public, namespace: infra, annotations: {external-dns.kubernetes.io/controller: other}`, 1) +
-				"---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic),
-			label: "httproute/shop/r",
-			want:  claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{"www.example.org"}},
+			objects: publicOfOtherController + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, noAnnotations, toPublic),
+			label:   "httproute/shop/r",
+			want:    claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{"www.example.org"}},
 		},
 		"httproute: a listener set": {
-			objects: public + "---" + route("HTTPRoute", `hostnames: [set.example.org, refused.example.org]`, ``, `{kind: ListenerSet, name: set}`),
-			label:   "httproute/shop/r",
+			objects: withGateways(route("HTTPRoute", `hostnames: [set.example.org, refused.example.org]`, noAnnotations,
+				`{kind: ListenerSet, name: set}`)),
+			label: "httproute/shop/r",
 			want: claim.Claim{
 				Hosts: []string{"set.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs, Unserved: []string{"refused.example.org"},
 			},
 		},
 		"httproute: no such gateway, and a mesh's service": {
-			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``,
-				`{name: nowhere}`, `{group: "core", kind: Service, name: s}`),
+			objects: withGateways(route("HTTPRoute", `hostnames: [www.example.org]`, noAnnotations,
+				`{name: nowhere}`, `{group: "core", kind: Service, name: s}`)),
 			label: "httproute/shop/r",
 			want: claim.Claim{
 				Unknown: "gateway shop/nowhere: not seen yet", Unconfirmed: true, Unserved: []string{"www.example.org"},
 			},
 		},
 		"httproute: its listener does not exist": {
-			objects: public + "---" + route("HTTPRoute", `hostnames: ["*.example.org"]`, ``, `{name: public, namespace: infra, sectionName: gone}`) +
-				"\n---" + strings.Replace(route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: gone}`),
-				"name: r,", "name: other,", 1),
-			label: "httproute/shop/other",
-			want:  claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{""}},
+			objects: withGateways(routesToMissingListener),
+			label:   "httproute/shop/other",
+			want:    claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{""}}, // "" stands for the hosts of the listener
 		},
 		"grpcroute: a listener for its kind only": {
-			objects: public + "---" + route("GRPCRoute", `hostnames: [grpc.example.com]`, ``, toPublic),
+			objects: withGateways(route("GRPCRoute", `hostnames: [grpc.example.com]`, noAnnotations, toPublic)),
 			label:   "grpcroute/shop/r",
 			want:    claim.Claim{Hosts: []string{"grpc.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"tlsroute": {
-			objects: public + "---" + route("TLSRoute", `hostnames: [tls.example.com]`, ``, toPublic),
+			objects: withGateways(route("TLSRoute", `hostnames: [tls.example.com]`, noAnnotations, toPublic)),
 			label:   "tlsroute/shop/r",
 			want:    claim.Claim{Hosts: []string{"tls.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"tcproute: names from the annotation": {
-			objects: public + "---" + route("TCPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: tcp.example.com`, toPublic),
+			objects: withGateways(route("TCPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: tcp.example.com`, toPublic)),
 			label:   "tcproute/shop/r",
 			want:    claim.Claim{Hosts: []string{"tcp.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"udproute": {
-			objects: public + "---" + route("UDPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: udp.example.com`, toPublic),
+			objects: withGateways(route("UDPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: udp.example.com`, toPublic)),
 			label:   "udproute/shop/r",
 			want:    claim.Claim{Hosts: []string{"udp.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},

@@ -66,32 +66,35 @@ func (f *feed) watch(ctx context.Context, version string, opened func()) (string
 	})
 }
 
+// failed handles the error of a list or watch. brief is true if a watch was still open a moment ago. The objects then still count as known.
 func (f *feed) failed(err error, brief bool) {
-	f.store.events.Add(1) // external-dns may still see changes
+	f.store.events.Add(1) // a failure counts as a change, because external-dns may see changes that this feed misses
 	state := stateOf(err)
 	if state == Unreachable {
 		f.apiHealth.failure(f.id(), err)
 	} else {
-		f.apiHealth.success(f.id())
+		f.apiHealth.success(f.id()) // a refusal is a response, too
 	}
-	if state == Absent {
+
+	switch {
+	case state == Absent:
 		f.report(Absent, "") // without a reason, because there is nothing to fix
-		return
-	}
-	if brief { // an API server that has just started has not loaded the RBAC rules yet, and rejects all requests
+	case brief: // even if forbidden: an API server that has just started rejects all requests until it has loaded the RBAC rules
 		f.store.interrupt(f.resource, err)
 		f.log.Debug("watch interrupted", "resource", f.id(), "error", err)
-		return
-	}
-	f.report(state, err.Error())
-	if state == Forbidden {
-		f.store.replace(f.resource, nil) // the objects may have been deleted since
+	case state == Forbidden:
+		f.report(Forbidden, err.Error())
+		f.store.replace(f.resource, nil) // forgets all objects, because they may have been deleted since
+	default:
+		f.report(state, err.Error())
 	}
 }
 
+// report stores the state of the resource, and logs it if it has changed.
 func (f *feed) report(state State, reason string) {
-	defer f.store.interrupt(f.resource, nil) // ends an interruption, after the state has been set
-	if !f.store.report(f.resource, state, reason) {
+	defer f.store.endInterruption(f.resource) // only after the state has been set
+	hasChanged := f.store.report(f.resource, state, reason)
+	if !hasChanged {
 		return
 	}
 	level := slog.LevelInfo

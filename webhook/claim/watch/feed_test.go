@@ -18,6 +18,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
+const (
+	briefOutage  = listwatch.Patience - time.Second // just below the time for which objects count as known without a watch
+	untilRetried = 2 * listwatch.LastRetry          // enough for another attempt, even with the longest delay
+)
+
 // connection is a connection to an API server without objects. The test can interrupt it.
 type connection struct {
 	mu      sync.Mutex
@@ -31,6 +36,15 @@ func (conn *connection) repair() {
 	conn.mu.Lock()
 	defer conn.mu.Unlock()
 	conn.cut = make(chan struct{})
+}
+
+// restartAndRefuse ends the open watches, and responds to all further requests with the status.
+func (conn *connection) restartAndRefuse(status int) {
+	conn.mu.Lock()
+	conn.refusal = status
+	close(conn.cut)
+	conn.mu.Unlock()
+	conn.repair()
 }
 
 func (conn *connection) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -102,15 +116,11 @@ func TestObjectsOutliveBriefRefusals(t *testing.T) {
 			s, stateAfter := conn.startFeed(t)
 			stateAfter(time.Second) // lets the feed list the objects and open its watch
 			s.put(s.byID[ingresses], key{"shop", "www"}, standalone{&claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}}})
-			conn.mu.Lock()
-			conn.refusal = status
-			close(conn.cut)
-			conn.mu.Unlock()
-			conn.repair()
-			if got := stateAfter(listwatch.Patience - time.Second); got != Synced || len(s.index.Kind("ingress")) != 1 {
+			conn.restartAndRefuse(status)
+			if got := stateAfter(briefOutage); got != Synced || len(s.index.Kind("ingress")) != 1 {
 				t.Errorf("%d, after a moment: %s, with %v", status, got, s.index.Kind("ingress"))
 			}
-			if got := stateAfter(2 * listwatch.LastRetry); got != want.State || len(s.index.Kind("ingress")) != want.objects {
+			if got := stateAfter(untilRetried); got != want.State || len(s.index.Kind("ingress")) != want.objects {
 				t.Errorf("%d, after a while: %s, with %v; want %s", status, got, s.index.Kind("ingress"), want.State)
 			}
 
@@ -135,15 +145,15 @@ func TestFeedStaysSyncedDuringABriefOutage(t *testing.T) {
 		}
 
 		close(conn.cut)
-		if got := stateAfter(listwatch.Patience - time.Second); got != Synced {
-			t.Errorf("%v after the connection was lost it is %s, want synced", listwatch.Patience-time.Second, got)
+		if got := stateAfter(briefOutage); got != Synced {
+			t.Errorf("%v after the connection was lost it is %s, want synced", briefOutage, got)
 		}
-		if got := stateAfter(2 * listwatch.LastRetry); got != Unreachable {
+		if got := stateAfter(untilRetried); got != Unreachable {
 			t.Errorf("long after the connection was lost it is %s, want unreachable", got)
 		}
 
 		conn.repair()
-		if got := stateAfter(2 * listwatch.LastRetry); got != Synced {
+		if got := stateAfter(untilRetried); got != Synced {
 			t.Errorf("with a connection again it is %s, want synced", got)
 		}
 

@@ -33,8 +33,19 @@ metadata: {name: %s, creationTimestamp: "%s", annotations: {ingressclass.kuberne
 spec: {controller: x}`, name, created, isDefault)
 }
 
-// waitForClass waits until the Ingress has the class, or the reason why it is unknown.
-func waitForClass(t *testing.T, w *watch.Watcher, label, class, unknown string) {
+const (
+	noClass = ""
+	noHosts = ""
+)
+
+// waitForClass waits until the Ingress is known to have the class.
+func waitForClass(t *testing.T, w *watch.Watcher, label, class string) {
+	t.Helper()
+	waitForClassAndReason(t, w, label, class, "")
+}
+
+// waitForClassAndReason also waits until the reason why the class is unknown contains unknown. With "", there must be no such reason.
+func waitForClassAndReason(t *testing.T, w *watch.Watcher, label, class, unknown string) {
 	t.Helper()
 	eventually(t, label+" of class "+class, func() string {
 		c := claimOf(w, label)
@@ -52,26 +63,27 @@ func waitForClass(t *testing.T, w *watch.Watcher, label, class, unknown string) 
 	})
 }
 
+// Among several default classes, the newest wins, then the first by name.
 func TestClasslessIngressFollowsTheDefaultClass(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, classless)
 	w := start(t, c, watch.Keep{})
-	waitForClass(t, w, "ingress/shop/plain", "", "")
+	waitForClass(t, w, "ingress/shop/plain", noClass)
 	c.apply(t, class("old", "2020-01-01T00:00:00Z", asDefault))
-	waitForClass(t, w, "ingress/shop/plain", "old", "")
+	waitForClass(t, w, "ingress/shop/plain", "old")
 	c.apply(t, class("new", "2021-01-01T00:00:00Z", asDefault))
-	waitForClass(t, w, "ingress/shop/plain", "new", "")
+	waitForClass(t, w, "ingress/shop/plain", "new")
 	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", asDefault))
-	waitForClass(t, w, "ingress/shop/plain", "also-new", "")
+	waitForClass(t, w, "ingress/shop/plain", "also-new")
 	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", notDefault))
-	waitForClass(t, w, "ingress/shop/plain", "new", "")
+	waitForClass(t, w, "ingress/shop/plain", "new")
 	c.remove(t, class("new", "2021-01-01T00:00:00Z", asDefault))
-	waitForClass(t, w, "ingress/shop/plain", "old", "")
+	waitForClass(t, w, "ingress/shop/plain", "old")
 	if diff := cmp.Diff([]string{"also-new", "old"}, w.IngressClasses()); diff != "" {
 		t.Error(diff)
 	}
 	c.apply(t, strings.Replace(classless, "spec: {", "spec: {ingressClassName: own, ", 1))
-	waitForClass(t, w, "ingress/shop/plain", "own", "")
+	waitForClass(t, w, "ingress/shop/plain", "own")
 }
 
 func TestDefaultClassIsUnknownWithoutPermission(t *testing.T) {
@@ -81,20 +93,20 @@ func TestDefaultClassIsUnknownWithoutPermission(t *testing.T) {
 	c.apply(t, front)
 	c.apply(t, class("only", "2020-01-01T00:00:00Z", asDefault))
 	w := start(t, c, watch.Keep{})
-	waitForClass(t, w, "ingress/shop/plain", "", "ingressclasses is forbidden")
+	waitForClassAndReason(t, w, "ingress/shop/plain", noClass, "ingressclasses is forbidden")
 	if known := w.IngressClasses(); known != nil {
 		t.Errorf("IngressClasses = %q, want nil without permission", known)
 	}
-	waitForClass(t, w, "ingress/shop/front", "nginx", "")
+	waitForClass(t, w, "ingress/shop/front", "nginx")
 	c.do(func() { c.forbidden = map[string]bool{} })
-	waitForClass(t, w, "ingress/shop/plain", "only", "")
+	waitForClass(t, w, "ingress/shop/plain", "only")
 }
 
 func TestRouteFollowsItsGateway(t *testing.T) {
 	c := clusterWithAllKinds(t)
-	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic))
+	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, noAnnotations, toPublic))
 	w := start(t, c, watch.Keep{})
-	waitForHosts(t, w, "httproute/shop/r", "")
+	waitForHosts(t, w, "httproute/shop/r", noHosts)
 	c.apply(t, strings.TrimSpace(public))
 	waitForHosts(t, w, "httproute/shop/r", "www.example.org")
 	c.apply(t, strings.TrimSpace(strings.Replace(public, "gatewayClassName: hub", "gatewayClassName: spoke", 1)))
@@ -105,13 +117,13 @@ func TestRouteFollowsItsGateway(t *testing.T) {
 		return ""
 	})
 	c.remove(t, strings.TrimSpace(public))
-	waitForHosts(t, w, "httproute/shop/r", "")
+	waitForHosts(t, w, "httproute/shop/r", noHosts)
 }
 
 func TestRouteIsUnknownIfItsGatewayIsForbidden(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	c.forbidden["/apis/gateway.networking.k8s.io/v1/gateways"] = true
-	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic))
+	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, noAnnotations, toPublic))
 	w := start(t, c, watch.Keep{})
 	eventually(t, "unknown", func() string {
 		got := claimOf(w, "httproute/shop/r")
@@ -125,9 +137,9 @@ func TestRouteIsUnknownIfItsGatewayIsForbidden(t *testing.T) {
 func TestResolveFindsGatewaysOfRoutes(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	w := start(t, c, watch.Keep{})
-	c.do(func() { c.stalled = true })
+	c.do(func() { c.stalled = true }) // the watches get no events, so only Resolve can find the objects
 	c.apply(t, strings.TrimSpace(public))
-	c.apply(t, route("HTTPRoute", `hostnames: [set.example.org]`, ``, `{kind: ListenerSet, name: set}`))
+	c.apply(t, route("HTTPRoute", `hostnames: [set.example.org]`, noAnnotations, `{kind: ListenerSet, name: set}`))
 	ref := claim.Ref{Kind: "httproute", Namespace: "shop", Name: "r"}
 	if err := w.Resolve(t.Context(), []claim.Ref{ref}); err != nil {
 		t.Fatal(err)
@@ -142,7 +154,7 @@ func TestMissingGatewayDoesNotMakeARouteUnknown(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	c.apply(t, strings.TrimSpace(public))
 	w := start(t, c, watch.Keep{})
-	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic, `{name: nowhere}`))
+	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, noAnnotations, toPublic, `{name: nowhere}`))
 	ref := claim.Ref{Kind: "httproute", Namespace: "shop", Name: "r"}
 	waitForHosts(t, w, ref.String(), "www.example.org")
 	if got := w.Snapshot().ByRef(ref).Unknown; got != "gateway shop/nowhere: not seen yet" {
@@ -155,8 +167,13 @@ func TestMissingGatewayDoesNotMakeARouteUnknown(t *testing.T) {
 		t.Errorf("the claim is %+v, want class hub and an empty Unknown", got)
 	}
 
+	// The missing Gateway is created, as a copy of infra/public with another class.
 	firstGateway := strings.TrimSpace(strings.Split(public, "\n---\n")[0])
-	rename := strings.NewReplacer("name: public", "name: nowhere", "infra", "shop", "hub", "late")
+	rename := strings.NewReplacer(
+		"name: public", "name: nowhere",
+		"infra", "shop",
+		"hub", "late",
+	)
 	c.apply(t, rename.Replace(firstGateway))
 	eventually(t, "of both classes", func() string {
 		if got := w.Snapshot().ByRef(ref).GatewayClasses; len(got) != 2 {
@@ -166,7 +183,7 @@ func TestMissingGatewayDoesNotMakeARouteUnknown(t *testing.T) {
 	})
 }
 
-// external-dns may filter by a label that no claim has.
+// A changed label counts as an event even if the claim stays the same, because external-dns may filter by that label.
 func TestEventsCountChangesOfOtherFields(t *testing.T) {
 	c := newCluster(t)
 	ingress := func(label string) string {

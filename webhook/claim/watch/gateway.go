@@ -70,7 +70,7 @@ func (l *rawListener) read() listener {
 		var err error
 		out.selector, err = metav1.LabelSelectorAsSelector(l.AllowedRoutes.Namespaces.Selector)
 		if err != nil {
-			out.selector = labels.Nothing()
+			out.selector = labels.Nothing() // an invalid selector allows no namespace
 		}
 	}
 	for _, k := range l.AllowedRoutes.Kinds {
@@ -181,8 +181,8 @@ func (g *gateway) allows(gatewayNamespace, namespace string) bool {
 	return g.from == "All" || g.from == "Selector"
 }
 
-// attachment is a Gateway or ListenerSet to which a Route refers.
-type attachment struct {
+// parentObject is a Gateway or ListenerSet to which a Route refers.
+type parentObject struct {
 	class     string
 	namespace string // namespace of the Gateway or ListenerSet, for listeners that allow Routes from the "Same" namespace
 	listeners []listener
@@ -190,20 +190,28 @@ type attachment struct {
 	gateway   claim.Gateway
 }
 
-// attach finds a Route's parent. If the parent is unknown, because an object cannot be read or has not been read yet, attach returns the
-// reason. If the parent does not exist, it returns neither.
-func (s *store) attach(p parent) (a *attachment, why uncertainty) {
+// findParent returns the object to which a Route refers, or nil if the store lacks it. If the object may exist all the same, because it
+// cannot be read or has not been read yet, findParent also returns the reason.
+func (s *store) findParent(p parent) (*parentObject, uncertainty) {
 	if p.resource == gateways {
-		g, why := s.gateway(p.key)
-		if g == nil {
-			return nil, why
-		}
-		return &attachment{
-			class: g.class, namespace: p.namespace, listeners: g.listeners, targets: firstNonNil(g.override, g.addresses),
-			gateway: claim.Gateway{Namespace: p.namespace, Name: p.name, Labels: g.labels},
-		}, uncertainty{}
+		return s.findGatewayParent(p)
 	}
+	return s.findListenerSetParent(p)
+}
 
+func (s *store) findGatewayParent(p parent) (*parentObject, uncertainty) {
+	g, why := s.gateway(p.key)
+	if g == nil {
+		return nil, why
+	}
+	return &parentObject{
+		class: g.class, namespace: p.namespace, listeners: g.listeners, targets: firstNonNil(g.override, g.addresses),
+		gateway: claim.Gateway{Namespace: p.namespace, Name: p.name, Labels: g.labels},
+	}, uncertainty{}
+}
+
+// findListenerSetParent combines a ListenerSet with its Gateway. The result has no listeners unless the Gateway has accepted the set.
+func (s *store) findListenerSetParent(p parent) (*parentObject, uncertainty) {
 	set, ok := s.objects[p.resource][p.key].(*listenerSet)
 	if !ok {
 		return nil, s.missing("listener set", p.resource, p.key)
@@ -213,14 +221,14 @@ func (s *store) attach(p parent) (a *attachment, why uncertainty) {
 		return nil, why
 	}
 
-	a = &attachment{
+	found := &parentObject{
 		class: g.class, namespace: p.namespace, targets: firstNonNil(set.override, g.override, g.addresses),
 		gateway: claim.Gateway{Namespace: set.gateway.namespace, Name: set.gateway.name, Labels: g.labels, ListenerSet: true},
 	}
 	if set.accepted && g.allows(set.gateway.namespace, p.namespace) {
-		a.listeners = set.listeners
+		found.listeners = set.listeners
 	}
-	return a, uncertainty{}
+	return found, uncertainty{}
 }
 
 func (s *store) gateway(k key) (*gateway, uncertainty) {
@@ -236,14 +244,16 @@ type uncertainty struct {
 	unconfirmed bool // its resource can be read, but external-dns may have seen the object before the webhook
 }
 
-// missing returns why an object is not in the store. The result is zero if the object does not exist.
+// missing returns why an object is not in the store. The result is zero if the object is known not to exist.
 func (s *store) missing(what, id string, k key) uncertainty {
-	why := s.whyUnknown(id)
-	lacksCRD := why == "" && s.state[id].State == Absent
+	lacksCRD := s.state[id].State == Absent
 	if s.confirmedMissing[lookup{id, k}] || lacksCRD {
 		return uncertainty{}
 	}
-	return uncertainty{reason: what + " " + k.String() + ": " + cmp.Or(why, "not seen yet"), unconfirmed: why == ""}
+	if why := s.whyUnknown(id); why != "" {
+		return uncertainty{reason: what + " " + k.String() + ": " + why}
+	}
+	return uncertainty{reason: what + " " + k.String() + ": not seen yet", unconfirmed: true}
 }
 
 func firstNonNil(lists ...[]string) []string {

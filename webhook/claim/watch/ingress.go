@@ -71,8 +71,8 @@ type ingressSpec struct {
 // ingress-hostname-source restricts these sources.
 func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) object {
 	c := r.baseClaim("ingress", m)
-	published := status.targets()
-	c.Targets = firstNonNil(r.targetAnnotation(m), published)
+	inStatus := status.targets()
+	c.Targets = firstNonNil(r.targetAnnotation(m), inStatus)
 	if !r.isIgnored(m) {
 		r.setIngressHosts(c, m, spec)
 		c.Pending = c.Targets == nil
@@ -80,10 +80,11 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 		r.setIngressServices(c, spec)
 	}
 	c.IngressClass = intern(cmp.Or(spec.IngressClassName, m.Annotations[ingressClassAnnotation]))
-	if c.IngressClass != "" && slices.Equal(c.Targets, published) {
+	isClaimEnough := c.IngressClass != "" && slices.Equal(c.Targets, inStatus) // see the type ingress
+	if isClaimEnough {
 		return standalone{c}
 	}
-	return &ingress{base: c, status: published}
+	return &ingress{base: c, status: inStatus}
 }
 
 // setIngressHosts sets Claim.Hosts and Claim.OnlyInTLS.
@@ -98,20 +99,21 @@ func (r *reader) setIngressHosts(c *claim.Claim, m *meta, spec *ingressSpec) {
 
 	annotated := r.hostnames(m, "hostname")
 	if source, ok := r.annotation(m, "ingress-hostname-source"); ok {
-		source = strings.ToLower(source)
-		// An unknown value selects no source.
-		if source != "defined-hosts-only" {
-			defined, inTLS = nil, nil
-		}
-		if source != "annotation-only" {
+		switch strings.ToLower(source) {
+		case "defined-hosts-only":
 			annotated = nil
+		case "annotation-only":
+			defined, inTLS = nil, nil
+		default: // an unknown value selects no source
+			defined, inTLS, annotated = nil, nil, nil
 		}
 	}
 
 	c.Hosts = canonicalHosts(append(defined, annotated...)...)
-	if further := slices.DeleteFunc(canonicalHosts(inTLS...), c.Names); len(further) > 0 {
-		c.Hosts = union(c.Hosts, further)
-		c.OnlyInTLS = further
+	isInHosts := c.Names
+	if onlyInTLS := slices.DeleteFunc(canonicalHosts(inTLS...), isInHosts); len(onlyInTLS) > 0 {
+		c.Hosts = union(c.Hosts, onlyInTLS)
+		c.OnlyInTLS = onlyInTLS
 	}
 }
 
@@ -136,10 +138,11 @@ func (i *ingress) claim(s *store) *claim.Claim {
 	return &c
 }
 
-// noteDefaultClass updates lastDefaultClass after an IngressClass was added or changed.
+// noteDefaultClass updates lastDefaultClass after an IngressClass was added or changed. If there is no default class now, the last one is
+// still remembered, unless this very change has removed its mark as the default.
 func (s *store) noteDefaultClass(changed string) {
 	current := defaultClass(s.objects[ingressClasses])
-	wasDefault := changed == s.lastDefaultClass // the class is forgotten if an edit has removed its mark as the default
+	wasDefault := changed == s.lastDefaultClass
 	if current != "" || wasDefault {
 		s.lastDefaultClass = current
 	}
@@ -151,7 +154,7 @@ func (s *store) ingressStatus(k key) []string {
 		return i.status
 	}
 	if c := s.index.Get(claim.Ref{Kind: "ingress", Namespace: k.namespace, Name: k.name}); c != nil {
-		return c.Targets
+		return c.Targets // an Ingress of which only the claim is kept has its status as its targets
 	}
 	return nil
 }

@@ -116,41 +116,49 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 	if v.reader.keep.Gateways {
 		v.setGateways(s, &c)
 	}
-	dependsOnGateways := v.base.Targets == nil || v.reader.keep.Gateways
+	hasTargetAnnotation := v.base.Targets != nil
+	dependsOnGateways := !hasTargetAnnotation || v.reader.keep.Gateways
 	why := s.whyUnknown(istioGateways)
 	if why != "" && len(v.gateways) > 0 && dependsOnGateways {
 		c.Unknown = "gateway " + v.gateways[0].String() + ": " + why
 	}
-	if v.base.Targets != nil {
+	if hasTargetAnnotation {
 		c.Hosts = canonicalHosts(v.hosts...)
-		return &c
+	} else {
+		v.setTargetsFromGateways(s, &c)
 	}
+	return &c
+}
 
+// setTargetsFromGateways sets the hosts of the claim, each with the addresses of the Gateways that accept it.
+func (v *virtualService) setTargetsFromGateways(s *store, c *claim.Claim) {
 	perHost := make(map[string][]string, len(v.hosts))
-	pending := false
-	served := map[string]bool{}
+	isServed := map[string]bool{}
 	for _, written := range v.hosts {
-		h, ok := canonicalHost(written)
+		host, ok := canonicalHost(written)
 		if !ok {
 			continue
 		}
-		published := perHost[h]
+		published := perHost[host]
 		for _, k := range v.gateways {
-			if g, ok := s.objects[istioGateways][k].(*istioGateway); ok && len(v.servers(g, written)) > 0 {
-				addresses := g.targets(s)
-				published = union(published, addresses)
-				pending = pending || len(addresses) == 0
-				served[h] = true
+			g, exists := s.objects[istioGateways][k].(*istioGateway)
+			if !exists || len(v.acceptingServers(g, written)) == 0 {
+				continue
+			}
+			isServed[host] = true
+			addresses := g.targets(s)
+			published = union(published, addresses)
+			if len(addresses) == 0 {
+				c.Pending = true
 			}
 		}
-		perHost[h] = published
+		perHost[host] = published
 	}
 
-	setTargets(&c, perHost)
-	c.Pending = pending
-	v.reader.setWithoutAddress(&c)
-	c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.WithoutAddress), func(host string) bool { return !served[host] })
-	return &c
+	setTargets(c, perHost)
+	v.reader.setWithoutAddress(c)
+	// A host that no Gateway accepts has no address either, but it is not waiting for one.
+	c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.WithoutAddress), func(host string) bool { return !isServed[host] })
 }
 
 // setGateways sets the Gateways of the claim. A Gateway that does not exist is included, because a target annotation publishes the hosts
@@ -167,34 +175,38 @@ func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 		c.Gateways = append(c.Gateways, g.forClaim(g.servers, targets))
 		for _, written := range v.hosts {
 			name, valid := canonicalHost(written)
-			if servers := v.servers(g, written); valid && len(servers) > 0 {
+			if servers := v.acceptingServers(g, written); valid && len(servers) > 0 {
 				addGateway(c, name, g.forClaim(servers, targets))
 			}
 		}
 	}
 }
 
-// servers returns the servers of the Gateway that accept the host for this VirtualService. The VirtualService must be exported to the
-// namespace of the Gateway, and a server must have the host for the namespace of the VirtualService.
-func (v *virtualService) servers(g *istioGateway, host string) []istioServer {
+// acceptingServers returns the servers of the Gateway that accept the host for this VirtualService. The VirtualService must be exported to
+// the namespace of the Gateway, and a server must have the host for the namespace of the VirtualService.
+func (v *virtualService) acceptingServers(g *istioGateway, host string) []istioServer {
 	serviceNamespace, gatewayNamespace := v.base.Namespace, g.base.Namespace
 	exported := func(to string) bool { return selectsNamespace(to, serviceNamespace, gatewayNamespace) }
 	if len(v.exportTo) > 0 && !slices.ContainsFunc(v.exportTo, exported) {
 		return nil
 	}
-	accepts := func(written string) bool {
-		namespace, name, ok := strings.Cut(written, "/")
-		if !ok {
-			namespace = "*"
-			name = written
-		}
-		if !selectsNamespace(namespace, gatewayNamespace, serviceNamespace) {
-			return false
-		}
-		return name == "*" || name == host || covers(name, host)
-	}
-	rejects := func(server istioServer) bool { return !slices.ContainsFunc(server.Hosts, accepts) }
+	rejects := func(server istioServer) bool { return !server.accepts(host, serviceNamespace, gatewayNamespace) }
 	return slices.DeleteFunc(slices.Clone(g.servers), rejects)
+}
+
+// accepts reports whether a server of a Gateway in gatewayNamespace accepts the host of a VirtualService in serviceNamespace.
+func (s istioServer) accepts(host, serviceNamespace, gatewayNamespace string) bool {
+	for _, written := range s.Hosts {
+		selector, name, hasSelector := strings.Cut(written, "/")
+		if !hasSelector {
+			selector, name = "*", written
+		}
+		matchesHost := name == "*" || name == host || covers(name, host)
+		if matchesHost && selectsNamespace(selector, gatewayNamespace, serviceNamespace) {
+			return true
+		}
+	}
+	return false
 }
 
 // selectsNamespace reports whether a selector of Istio includes a namespace. The selector is a name, "*" for all, or "." for writtenIn, the

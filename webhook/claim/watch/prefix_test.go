@@ -2,7 +2,6 @@ package watch
 
 import (
 	"encoding/json"
-	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -11,18 +10,27 @@ import (
 // TestAnotherAnnotationPrefix checks that only annotations with the configured prefix are read, and that they have their usual names in
 // claims.
 func TestAnotherAnnotationPrefix(t *testing.T) {
-	all := resources()
-	r := all[slices.IndexFunc(all, func(r *resource) bool { return r.id() == services })]
-	_, o, err := r.readObject(newReader(Keep{}, "dns.example.org/"), func(into any) error {
-		return json.Unmarshal([]byte(`{"metadata":{"name":"s","namespace":"a","annotations":{
-			"dns.example.org/hostname":"in.example.org","dns.example.org/webhook-target":"keep",
-			"external-dns.kubernetes.io/hostname":"www.example.org","external-dns.kubernetes.io/webhook-target":"hub",
-			"external-dns.alpha.kubernetes.io/webhook-view":"public"}},"spec":{"type":"ClusterIP"}}`), into)
-	})
+	const annotatedService = `{
+		"metadata": {
+			"name": "s",
+			"namespace": "a",
+			"annotations": {
+				"dns.example.org/hostname": "in.example.org",
+				"dns.example.org/webhook-target": "keep",
+				"external-dns.kubernetes.io/hostname": "www.example.org",
+				"external-dns.kubernetes.io/webhook-target": "hub",
+				"external-dns.alpha.kubernetes.io/webhook-view": "public"
+			}
+		},
+		"spec": {"type": "ClusterIP"}
+	}`
+	s := newStore(resources())
+	decode := func(into any) error { return json.Unmarshal([]byte(annotatedService), into) }
+	_, o, err := s.byID[services].readObject(newReader(Keep{}, "dns.example.org/"), decode)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := o.claim(newStore(all))
+	got := o.claim(s)
 	want := map[string]string{"hostname": "in.example.org", "webhook-target": "keep"}
 	for name, value := range want {
 		if got.Annotations[ownPrefix+name] != value {

@@ -85,14 +85,15 @@ func (r *reader) keptLabels(m *meta) map[string]string {
 	return filter(m.Labels, func(k string) bool { return r.keep.Label != nil && r.keep.Label(k) })
 }
 
-// annotations returns the annotations to keep.
+// annotations returns the annotations to keep. An annotation with a custom prefix is kept twice: as it is, and with ownPrefix instead.
 func (r *reader) annotations(m *meta) map[string]string {
 	kept := filter(m.Annotations, r.keepsAnnotation)
 	if !r.custom {
 		return kept
 	}
+	customPrefix := r.prefixes[0]
 	for k, v := range m.Annotations {
-		if name, ok := strings.CutPrefix(k, r.prefixes[0]); ok {
+		if name, ok := strings.CutPrefix(k, customPrefix); ok {
 			kept[intern(ownPrefix+name)] = v
 		}
 	}
@@ -108,7 +109,8 @@ func (r *reader) keepsAnnotation(k string) bool {
 	if !r.custom && isOverride {
 		return true // overrides apply with either prefix: an object that an override excludes from a view must not appear there
 	}
-	if hasPrefix("hub-dns-operator.io/") || hasPrefix("bindy.firestoned.io/") || k == ingressClassAnnotation {
+	isOfReplacedOperator := hasPrefix("hub-dns-operator.io/") || hasPrefix("bindy.firestoned.io/")
+	if isOfReplacedOperator || k == ingressClassAnnotation {
 		return true
 	}
 	return r.keep.Annotation != nil && r.keep.Annotation(k)
@@ -215,33 +217,31 @@ func targets(values ...string) []string {
 	return sortedSet(canonical)
 }
 
-// setTargets sets the hosts of a claim, and the targets of each host.
+// setTargets sets the hosts of a claim, and the union of their targets. It sets the targets of each host only if they differ.
 func setTargets(c *claim.Claim, perHost map[string][]string) {
 	c.Hosts, c.Targets, c.HostTargets = nil, nil, nil
-	differ := false
-	for h, t := range perHost {
-		if !differ && len(c.Hosts) > 0 {
-			differ = !slices.Equal(t, c.Targets)
+	for host, ofHost := range perHost {
+		differsFromEarlierHosts := len(c.Hosts) > 0 && !slices.Equal(ofHost, c.Targets)
+		if differsFromEarlierHosts {
+			c.HostTargets = perHost
 		}
-		c.Hosts = append(c.Hosts, h)
-		c.Targets = union(c.Targets, t)
+		c.Hosts = append(c.Hosts, host)
+		c.Targets = union(c.Targets, ofHost)
 	}
 	slices.Sort(c.Hosts)
-	if differ {
-		c.HostTargets = perHost
-	}
 }
 
 // setWithoutAddress sets WithoutAddress to the hosts for which a claim waits for an address.
 func (r *reader) setWithoutAddress(c *claim.Claim) {
-	switch {
-	case !r.keep.WithoutAddress || !c.Pending:
+	if !r.keep.WithoutAddress || !c.Pending {
 		return
-	case c.HostTargets == nil && len(c.Targets) == 0:
-		c.WithoutAddress = c.Hosts
-	default:
-		c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.Hosts), func(host string) bool { return !c.Awaits(host) })
 	}
+	hasNoAddressAtAll := c.HostTargets == nil && len(c.Targets) == 0
+	if hasNoAddressAtAll {
+		c.WithoutAddress = c.Hosts
+		return
+	}
+	c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.Hosts), func(host string) bool { return !c.Awaits(host) })
 }
 
 // union returns the sorted union of two sorted lists.

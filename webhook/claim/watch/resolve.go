@@ -26,15 +26,20 @@ const (
 	pruneAbove   = 1000                  // the size of notFoundCache above which expired entries are removed
 )
 
-// Resolve requests objects that have no claim yet from the API server, and unknown Gateways of Routes, because external-dns may have seen
-// them earlier. It returns no error for objects that do not exist, are not watched, or may not be read.
+// Resolve requests from the API server what external-dns may have seen before the watch: objects that have no claim yet, and unknown
+// Gateways of Routes. It returns no error for objects that do not exist, are not watched, or may not be read.
 func (w *Watcher) Resolve(ctx context.Context, refs []claim.Ref) error {
-	if err := w.lookUp(ctx, w.unknownObjects(ctx, refs)); err != nil {
+	unknown := w.unknownObjects(refs)
+	lacksFeed := func(l lookup) bool { return w.feed(l.id) == nil }
+	if slices.ContainsFunc(unknown, lacksFeed) {
+		w.rediscover(ctx) // a CRD may have been created since the last discovery
+	}
+	if err := w.fetchAll(ctx, unknown); err != nil {
 		return err
 	}
 	for range parentLevels {
 		unknownParents := w.store.notStored(w.store.parents(refs))
-		if err := w.lookUp(ctx, unknownParents); err != nil {
+		if err := w.fetchAll(ctx, unknownParents); err != nil {
 			return err
 		}
 	}
@@ -44,7 +49,7 @@ func (w *Watcher) Resolve(ctx context.Context, refs []claim.Ref) error {
 // Refresh requests known objects, and the Gateways of Routes, from the API server again, because they may have changed since the last event
 // of the watch. Like Resolve, it returns no error for objects that do not exist.
 func (w *Watcher) Refresh(ctx context.Context, refs []claim.Ref) error {
-	wanted := w.objects(refs)
+	wanted := w.lookupsOf(refs)
 	read := map[lookup]bool{}
 	for range 1 + parentLevels { // the objects themselves, then their parents
 		wanted = slices.DeleteFunc(wanted, func(l lookup) bool { return read[l] })
@@ -52,7 +57,7 @@ func (w *Watcher) Refresh(ctx context.Context, refs []claim.Ref) error {
 			read[l] = true
 			w.missing.forget(l)
 		}
-		if err := w.lookUp(ctx, wanted); err != nil {
+		if err := w.fetchAll(ctx, wanted); err != nil {
 			return err
 		}
 		wanted = w.store.parents(refs)
@@ -60,11 +65,11 @@ func (w *Watcher) Refresh(ctx context.Context, refs []claim.Ref) error {
 	return nil
 }
 
-// objects returns lookups for the refs whose kind is watched.
-func (w *Watcher) objects(refs []claim.Ref) []lookup {
+// lookupsOf returns lookups for the refs whose kind is watched.
+func (w *Watcher) lookupsOf(refs []claim.Ref) []lookup {
 	var all []lookup
 	for _, ref := range refs {
-		hasKind := func(r *resource) bool { return r.kind != "" && r.kind == ref.Kind }
+		hasKind := func(r *resource) bool { return r.hasClaims() && r.kind == ref.Kind }
 		if i := slices.IndexFunc(w.watched, hasKind); i >= 0 {
 			all = append(all, lookup{w.watched[i].id(), key{ref.Namespace, ref.Name}})
 		}
@@ -73,13 +78,9 @@ func (w *Watcher) objects(refs []claim.Ref) []lookup {
 }
 
 // unknownObjects returns lookups for the refs that have no claim.
-func (w *Watcher) unknownObjects(ctx context.Context, refs []claim.Ref) []lookup {
+func (w *Watcher) unknownObjects(refs []claim.Ref) []lookup {
 	hasClaim := func(ref claim.Ref) bool { return w.store.index.Get(ref) != nil }
-	wanted := w.objects(slices.DeleteFunc(slices.Clone(refs), hasClaim))
-	if slices.ContainsFunc(wanted, func(l lookup) bool { return w.feed(l.id) == nil }) {
-		w.rediscover(ctx) // a CRD may have been created since the last discovery
-	}
-	return wanted
+	return w.lookupsOf(slices.DeleteFunc(slices.Clone(refs), hasClaim))
 }
 
 // parents returns lookups for the Gateways and ListenerSets to which the Routes among refs refer.
@@ -109,7 +110,8 @@ func (s *store) notStored(all []lookup) []lookup {
 	return slices.DeleteFunc(all, func(l lookup) bool { return s.objects[l.id][l.key] != nil })
 }
 
-func (w *Watcher) lookUp(ctx context.Context, wanted []lookup) error {
+// fetchAll fetches objects in parallel. It skips duplicates, resources without a feed, and objects that were not found a moment ago.
+func (w *Watcher) fetchAll(ctx context.Context, wanted []lookup) error {
 	errs := make([]error, len(wanted))
 	seen := map[lookup]bool{}
 	var group errgroup.Group
@@ -135,7 +137,7 @@ func (w *Watcher) lookUp(ctx context.Context, wanted []lookup) error {
 func (w *Watcher) fetch(ctx context.Context, f *feed, l lookup) error {
 	w.store.beginLookup(f.resource, l.key)
 	var found object
-	defer func() { w.store.finishLookup(f.resource, l.key, found) }()
+	defer func() { w.store.finishLookup(f.resource, l.key, found) }() // stores found, unless it is still nil
 	var raw json.RawMessage
 	err := w.api.Get(ctx, f.objectPath(f.version, l.key), &raw)
 	switch {
@@ -144,7 +146,7 @@ func (w *Watcher) fetch(ctx context.Context, f *feed, l lookup) error {
 		w.store.confirmMissing(f.resource, l.key)
 		return nil
 	case listwatch.Refused(err, http.StatusForbidden):
-		return nil // Facts.Watched or Claim.Unknown reports this
+		return nil // the feed of the resource reports the missing permission
 	case err != nil:
 		return err
 	}

@@ -139,6 +139,9 @@ func resourcesFor(all []*resource, kinds []string, withNamespaces bool) []*resou
 	return slices.DeleteFunc(slices.Clone(all), func(r *resource) bool { return !wanted[r.id()] })
 }
 
+// hasClaims reports whether the objects request host names themselves, unlike IngressClasses, for example.
+func (r *resource) hasClaims() bool { return r.kind != "" }
+
 // id returns the name in RBAC rules and CRDs, such as "ingresses.networking.k8s.io".
 func (r *resource) id() string {
 	if r.group == "" {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -39,10 +38,13 @@ type route struct {
 type parent struct {
 	resource string // id of the parent's resource: gateways, listenerSets or xListenerSets
 	key
-	section  string
-	port     int32
-	accepted bool // the Gateway's controller has accepted the Route
+	section  string // selects the listener with this name; "": any name
+	port     int32  // selects the listeners with this port; 0: any port
+	accepted bool   // the reference is from the status, where the Gateway's controller has accepted the Route
 }
+
+// isFromSpec reports whether the reference is from the Route's spec. An accepted Route has each parent twice: from its spec and its status.
+func (p parent) isFromSpec() bool { return !p.accepted }
 
 // isSameObject reports whether both references name one Gateway or ListenerSet, whichever listeners they select.
 func (p parent) isSameObject(other parent) bool {
@@ -116,20 +118,26 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 		out.hosts = r.routeHosts(m, spec.Hostnames)
 	}
 	r.setServices(out.base, spec.backends())
-	for _, ref := range spec.ParentRefs {
-		if p, ok := ref.read(m.Namespace); ok {
-			out.parents = append(out.parents, p)
-		}
-	}
-	inSpec := out.parents
-	for _, status := range status.Parents {
-		p, ok := status.ParentRef.read(m.Namespace)
-		if ok && status.Conditions.accepted() && slices.ContainsFunc(inSpec, p.isSameObject) {
-			p.accepted = true
-			out.parents = append(out.parents, p)
-		}
-	}
+	out.parents = readParents(m.Namespace, spec, status)
 	return out
+}
+
+// readParents returns the references in the spec of a Route, followed by the accepted entries of its status for the same objects.
+func readParents(namespace string, spec *routeSpec, status *routeStatus) (parents []parent) {
+	for _, ref := range spec.ParentRefs {
+		if p, ok := ref.read(namespace); ok {
+			parents = append(parents, p)
+		}
+	}
+	inSpec := parents
+	for _, entry := range status.Parents {
+		p, ok := entry.ParentRef.read(namespace)
+		if ok && entry.Conditions.accepted() && slices.ContainsFunc(inSpec, p.isSameObject) {
+			p.accepted = true
+			parents = append(parents, p)
+		}
+	}
+	return parents
 }
 
 // hostsOfListeners is what a Route without a host of its own requests.
@@ -156,7 +164,7 @@ func (r *reader) routeHosts(m *meta, defined []string) []string {
 // routeHostValues collects what the parents of a Route provide, by host.
 type routeHostValues struct {
 	targets         map[string][]string
-	selectedTargets map[string][]string // only those of the Gateways that Keep.Gateway selects
+	selectedTargets map[string][]string // only those of the selected Gateways: the ones that external-dns reads
 	classes         map[string][]string
 }
 
@@ -164,97 +172,124 @@ func (r *route) claim(s *store) *claim.Claim {
 	c := *r.base
 	byHost := routeHostValues{targets: map[string][]string{}, selectedTargets: map[string][]string{}, classes: map[string][]string{}}
 	for _, p := range r.parents {
-		a, why := s.attach(p)
-		hasConfirmedReason := c.Unknown != "" && !c.Unconfirmed
-		if why.reason != "" && !hasConfirmedReason {
-			c.Unknown, c.Unconfirmed = why.reason, why.unconfirmed
-		}
-		if r.reader.keep.Gateways && !p.accepted {
-			c.Parents = append(c.Parents, r.parentOf(s, p, a))
-		}
-		if a == nil {
-			continue
-		}
-		if !slices.Contains(c.GatewayClasses, a.class) {
-			c.GatewayClasses = append(c.GatewayClasses, a.class)
-		}
-		if p.accepted {
-			r.addServedHosts(s, &c, p, a, byHost)
-		}
+		r.addParent(s, &c, p, byHost)
 	}
 
-	if r.reader.keep.Gateway != nil && r.awaitsSelected(s) {
-		keepSelectedHosts(&c, byHost.selectedTargets, byHost.targets, byHost.classes)
+	readsOnlySomeGateways := r.reader.keep.Gateway != nil
+	if readsOnlySomeGateways && r.awaitsSelected(s) {
+		byHost.removeUnselectedHosts(&c)
 	}
-	maps.Copy(byHost.targets, byHost.selectedTargets)
+	maps.Copy(byHost.targets, byHost.selectedTargets) // a host with a selected Gateway gets no addresses of other Gateways
 
 	slices.Sort(c.GatewayClasses)
 	setTargets(&c, byHost.targets)
 	c.Pending = slices.ContainsFunc(c.Hosts, func(host string) bool { return len(byHost.targets[host]) == 0 })
 	c.Unserved = r.unserved(&c)
 	r.reader.setWithoutAddress(&c)
-	for _, hostClasses := range byHost.classes {
-		if !slices.Equal(hostClasses, c.GatewayClasses) {
-			c.HostClasses = byHost.classes
-		}
+	if !byHost.allHaveClasses(c.GatewayClasses) {
+		c.HostClasses = byHost.classes
 	}
 	return &c
 }
 
+// allHaveClasses reports whether every host has exactly these GatewayClasses.
+func (v routeHostValues) allHaveClasses(classes []string) bool {
+	for _, ofHost := range v.classes {
+		if !slices.Equal(ofHost, classes) {
+			return false
+		}
+	}
+	return true
+}
+
+// addParent adds what is known about one parent to the claim and to byHost.
+func (r *route) addParent(s *store, c *claim.Claim, p parent, byHost routeHostValues) {
+	found, why := s.findParent(p)
+	setUncertainty(c, why)
+	if r.reader.keep.Gateways && p.isFromSpec() {
+		c.Parents = append(c.Parents, r.parentOf(s, p, found))
+	}
+	if found == nil { // the parent does not exist, or is unknown
+		return
+	}
+	if !slices.Contains(c.GatewayClasses, found.class) {
+		c.GatewayClasses = append(c.GatewayClasses, found.class)
+	}
+	if p.accepted {
+		r.addServedHosts(s, c, p, found, byHost)
+	}
+}
+
+// setUncertainty stores in the claim why a parent is unknown, if it is. A claim has only one reason, and a confirmed reason, such as
+// "forbidden", has priority over "not seen yet".
+func setUncertainty(c *claim.Claim, why uncertainty) {
+	hasConfirmedReason := c.Unknown != "" && !c.Unconfirmed
+	if why.reason != "" && !hasConfirmedReason {
+		c.Unknown, c.Unconfirmed = why.reason, why.unconfirmed
+	}
+}
+
 // addServedHosts adds a parent that has accepted the Route to the claim's Gateways, and its values to the hosts that it serves.
-func (r *route) addServedHosts(s *store, c *claim.Claim, p parent, a *attachment, byHost routeHostValues) {
+func (r *route) addServedHosts(s *store, c *claim.Claim, p parent, found *parentObject, byHost routeHostValues) {
 	keep := &r.reader.keep
-	listeners := r.listeners(s, p, a)
+	isSelected := keep.Gateway // nil if external-dns reads all Gateways
+	listeners := r.listeners(s, p, found)
 	if keep.Gateways && len(listeners) > 0 {
-		c.Gateways = append(c.Gateways, r.gatewayOf(p, a, listeners))
+		c.Gateways = append(c.Gateways, r.gatewayOf(p, found, listeners))
 	}
 
-	servesWithoutAddress := keep.WithoutAddress && len(a.targets) == 0
-	needsHostGateways := keep.Gateway != nil || keep.Gateways || servesWithoutAddress
+	servesWithoutAddress := keep.WithoutAddress && len(found.targets) == 0
+	needsHostGateways := isSelected != nil || keep.Gateways || servesWithoutAddress
 	for host, serving := range r.servedHosts(listeners) {
-		byHost.targets[host] = union(byHost.targets[host], a.targets)
-		byHost.classes[host] = union(byHost.classes[host], []string{a.class})
-		if keep.Gateway != nil && keep.Gateway(a.gateway) {
-			byHost.selectedTargets[host] = union(byHost.selectedTargets[host], a.targets)
+		byHost.targets[host] = union(byHost.targets[host], found.targets)
+		byHost.classes[host] = union(byHost.classes[host], []string{found.class})
+		if isSelected != nil && isSelected(found.gateway) {
+			byHost.selectedTargets[host] = union(byHost.selectedTargets[host], found.targets)
 		}
 		if needsHostGateways {
-			addGateway(c, host, r.gatewayOf(p, a, serving))
+			addGateway(c, host, r.gatewayOf(p, found, serving))
 		}
 	}
 }
 
 // awaitsSelected reports whether the Route names a Gateway that external-dns reads, but that does not exist, or serves none of its hosts.
 func (r *route) awaitsSelected(s *store) bool {
+	isSelected := r.reader.keep.Gateway
 	return slices.ContainsFunc(r.parents, func(p parent) bool {
-		a, _ := s.attach(p)
-		if a == nil {
-			return r.reader.keep.Gateway(r.parentOf(s, p, nil))
+		found, _ := s.findParent(p)
+		if found == nil {
+			return isSelected(r.parentOf(s, p, nil))
 		}
-		serves := func(other parent) bool {
-			return other.accepted && p.isSameObject(other) && len(r.servedHosts(r.listeners(s, other, a))) > 0
-		}
-		return !p.accepted && r.reader.keep.Gateway(a.gateway) && !slices.ContainsFunc(r.parents, serves)
+		return p.isFromSpec() && isSelected(found.gateway) && !r.isServedBy(s, p, found)
 	})
 }
 
-// keepSelectedHosts removes the hosts that are served only by Gateways that external-dns ignores. These hosts become Claim.Unserved, so
+// isServedBy reports whether a parent has accepted the Route, and serves at least one of its hosts.
+func (r *route) isServedBy(s *store, p parent, found *parentObject) bool {
+	return slices.ContainsFunc(r.parents, func(entry parent) bool {
+		return entry.accepted && p.isSameObject(entry) && len(r.servedHosts(r.listeners(s, entry, found))) > 0
+	})
+}
+
+// removeUnselectedHosts removes the hosts that are served only by Gateways that external-dns ignores. These hosts become Claim.Unserved, so
 // their records are kept, as if the Route had no other Gateway. Otherwise they would count as filtered out, and their records be deleted.
-func keepSelectedHosts(c *claim.Claim, selected, perHost, classes map[string][]string) {
-	for host := range perHost {
-		if _, ok := selected[host]; !ok {
-			delete(perHost, host)
-			delete(classes, host)
+func (v routeHostValues) removeUnselectedHosts(c *claim.Claim) {
+	for host := range v.targets {
+		if _, isSelected := v.selectedTargets[host]; !isSelected {
+			delete(v.targets, host)
+			delete(v.classes, host)
 			delete(c.HostGateways, host)
 		}
 	}
-	if len(perHost) == 0 {
+	if len(v.targets) == 0 {
 		c.Gateways, c.HostGateways = nil, nil
 	}
 }
 
 // listeners returns the listeners of a parent that the Route is attached to.
-func (r *route) listeners(s *store, p parent, a *attachment) []listener {
-	return slices.DeleteFunc(slices.Clone(a.listeners), func(l listener) bool { return r.mismatch(s, p, &l, a.namespace) != noMismatch })
+func (r *route) listeners(s *store, p parent, found *parentObject) []listener {
+	mismatches := func(l listener) bool { return r.mismatch(s, p, &l, found.namespace) != noMismatch }
+	return slices.DeleteFunc(slices.Clone(found.listeners), mismatches)
 }
 
 // unserved returns the hosts that the Route requests, but no listener serves.
@@ -266,16 +301,19 @@ func (r *route) unserved(c *claim.Claim) (names []string) {
 			}
 			continue
 		}
-		name, ok := canonicalHost(wanted)
-		served := c.Names(name)
-		if strings.HasPrefix(name, "*.") {
-			served = served || slices.ContainsFunc(c.Hosts, func(h string) bool { return covers(name, h) })
-		}
-		if ok && !served {
+		if name, ok := canonicalHost(wanted); ok && !hasMatchingHost(c, name) {
 			names = append(names, name)
 		}
 	}
 	return sortedSet(names)
+}
+
+// hasMatchingHost reports whether a claim has the name as a host or, if the name is a wildcard, a host that it covers.
+func hasMatchingHost(c *claim.Claim, name string) bool {
+	if c.Names(name) {
+		return true
+	}
+	return strings.HasPrefix(name, "*.") && slices.ContainsFunc(c.Hosts, func(host string) bool { return covers(name, host) })
 }
 
 // servedHosts returns the hosts that the Route serves through the listeners, each with its listeners.
@@ -293,17 +331,17 @@ func (r *route) servedHosts(listeners []listener) map[string][]listener {
 
 // gatewayOf describes, for a claim, a parent that serves the Route with these listeners according to its status. Some controllers leave
 // entries for former references there. external-dns uses them, but rules must only see the listeners that the spec still names.
-func (r *route) gatewayOf(p parent, a *attachment, listeners []listener) claim.Gateway {
-	g := a.gateway
+func (r *route) gatewayOf(p parent, found *parentObject, listeners []listener) claim.Gateway {
+	g := found.gateway
 	if !r.reader.keep.Gateways {
 		return g
 	}
-	g.Class = a.class
-	g.Targets = a.targets
+	g.Class = found.class
+	g.Targets = found.targets
 	g.Listeners = []string{} // nil would mean any listener
 	for _, l := range listeners {
 		isSpecReference := func(ref parent) bool {
-			return !ref.accepted && p.isSameObject(ref) && ref.selects(&l)
+			return ref.isFromSpec() && p.isSameObject(ref) && ref.selects(&l)
 		}
 		if slices.ContainsFunc(r.parents, isSpecReference) {
 			g.Listeners = append(g.Listeners, l.name)
@@ -319,27 +357,29 @@ func (p parent) selects(l *listener) bool {
 	return matchesSection && matchesPort
 }
 
-// parentOf describes, for a claim, a reference in the Route's spec. a is nil if the parent is unknown.
-func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
-	g := s.gatewayNamedBy(p, a)
-	if a == nil {
+// parentOf describes, for a claim, a reference in the Route's spec. found is nil if the parent is unknown.
+func (r *route) parentOf(s *store, p parent, found *parentObject) claim.Gateway {
+	g := s.gatewayNamedBy(p, found)
+	if found == nil {
 		g.Missing = true
 		return g
 	}
-	served := r.servedHosts(r.listeners(s, p, a))
-	g.Targets = a.targets
+	served := r.servedHosts(r.listeners(s, p, found))
+	g.Targets = found.targets
 	g.Hosts = slices.Sorted(maps.Keys(served))
 	g.Unaccepted = r.unaccepted(p, served)
-	for _, l := range a.listeners {
+	selectsOnlyByPort := p.section == "" && p.port != 0 // a listener that is selected by name is already in g.Listeners
+	for _, l := range found.listeners {
 		g.AllListeners = append(g.AllListeners, l.name)
-		if p.section == "" && p.port == l.port && p.port != 0 {
+		if selectsOnlyByPort && p.port == l.port {
 			g.Listeners = append(g.Listeners, l.name)
 		}
 	}
 	return g
 }
 
-// unaccepted returns Gateway.Unaccepted for a reference in the Route's spec. served are the listeners that it selects, by host.
+// unaccepted returns, by host, the listeners that a reference in the spec selects, but that have not accepted the Route. served are all
+// listeners that it selects. The result is nil if the parent has not accepted the Route at all.
 func (r *route) unaccepted(p parent, served map[string][]listener) (names map[string][]string) {
 	isStatusEntry := func(entry parent) bool { return entry.accepted && p.isSameObject(entry) }
 	if !slices.ContainsFunc(r.parents, isStatusEntry) {
@@ -347,7 +387,8 @@ func (r *route) unaccepted(p parent, served map[string][]listener) (names map[st
 	}
 	for host, listeners := range served {
 		for _, l := range listeners {
-			if slices.ContainsFunc(r.parents, func(entry parent) bool { return isStatusEntry(entry) && entry.selects(&l) }) {
+			hasAccepted := slices.ContainsFunc(r.parents, func(entry parent) bool { return isStatusEntry(entry) && entry.selects(&l) })
+			if hasAccepted {
 				continue
 			}
 			if names == nil {
@@ -359,16 +400,16 @@ func (r *route) unaccepted(p parent, served map[string][]listener) (names map[st
 	return names
 }
 
-// gatewayNamedBy returns the Gateway that p refers to. a is nil if the parent does not exist. The Gateway of an unknown ListenerSet has no
-// name.
-func (s *store) gatewayNamedBy(p parent, a *attachment) (g claim.Gateway) {
+// gatewayNamedBy returns the Gateway that p refers to. found is nil if the parent does not exist. The Gateway of an unknown ListenerSet has
+// no name.
+func (s *store) gatewayNamedBy(p parent, found *parentObject) (g claim.Gateway) {
 	if set, ok := s.objects[p.resource][p.key].(*listenerSet); ok {
 		g.Namespace, g.Name = set.gateway.namespace, set.gateway.name
 	} else if p.resource == gateways {
 		g.Namespace, g.Name = p.namespace, p.name
 	}
-	if a != nil {
-		g.Class, g.Labels = a.class, a.gateway.Labels
+	if found != nil {
+		g.Class, g.Labels = found.class, found.gateway.Labels
 	}
 	if p.section != "" {
 		g.Listeners = []string{p.section}
@@ -384,7 +425,7 @@ func addGateway(c *claim.Claim, host string, g claim.Gateway) {
 }
 
 // mismatch returns why the reference to a parent does not select the listener, or the listener does not allow the Route.
-func (r *route) mismatch(s *store, p parent, l *listener, namespace string) mismatch {
+func (r *route) mismatch(s *store, p parent, l *listener, parentNamespace string) mismatch {
 	switch {
 	case p.section != "" && p.section != l.name:
 		return otherSection
@@ -395,46 +436,9 @@ func (r *route) mismatch(s *store, p parent, l *listener, namespace string) mism
 	case len(l.kinds) > 0 && !slices.Contains(l.kinds, r.base.Kind):
 		return otherKind
 	case l.from == "All",
-		l.from == "Same" && namespace == r.base.Namespace,
+		l.from == "Same" && parentNamespace == r.base.Namespace,
 		l.from == "Selector" && s.selected(l.selector, r.base.Namespace):
 		return noMismatch
 	}
 	return otherNamespace
-}
-
-// isComparable reports whether external-dns compares a Route's host, which an annotation can contain in any form, with a listener's host.
-// external-dns ignores names that the Gateway API does not allow. A name with a trailing dot only matches listeners without a host.
-func isComparable(wanted, listener string) bool {
-	name, absolute := strings.CutSuffix(strings.TrimPrefix(wanted, "*."), ".")
-	if absolute && listener != "" {
-		return false
-	}
-	isInvalid := func(c rune) bool {
-		isOfHostName := unicode.IsLetter(c) || unicode.IsDigit(c) || c == '-' || c == '.'
-		return c > unicode.MaxASCII || !isOfHostName
-	}
-	return !strings.ContainsFunc(name, isInvalid)
-}
-
-// overlap returns the more specific of two host names if one covers the other. "" covers all names.
-func overlap(a, b string) (string, bool) {
-	if a == "" || b == "" {
-		return canonicalHost(cmp.Or(a, b))
-	}
-	a, isValidA := canonicalHost(a)
-	b, isValidB := canonicalHost(b)
-	switch {
-	case !isValidA || !isValidB:
-		return "", false
-	case a == b || covers(b, a):
-		return a, true
-	case covers(a, b):
-		return b, true
-	}
-	return "", false
-}
-
-// covers reports whether a wildcard covers the name.
-func covers(wildcard, name string) bool {
-	return strings.HasPrefix(wildcard, "*.") && strings.HasSuffix(name, wildcard[1:])
 }

@@ -40,34 +40,42 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 
 	c := r.baseClaim("service", m)
 	c.Targets = public
-	if r.keep.Filtered != nil {
+	externalDNSHasFilters := r.keep.Filtered != nil
+	if externalDNSHasFilters {
 		c.ServiceType = intern(cmp.Or(spec.Type, "ClusterIP"))
 	}
 	if spec.Type != "ExternalName" {
-		r.setServices(c, []serviceRef{{Name: m.Name}})
+		r.setServices(c, []serviceRef{{Name: m.Name}}) // the Service is its own backend
 	}
 
 	c.Pending = spec.Type == "LoadBalancer" && public == nil
-	if len(spec.ExternalIPs) > 0 && slices.Equal(public, external) {
-		c.HidesLoadBalancer = slices.ContainsFunc(status.targets(), func(address string) bool { return !slices.Contains(public, address) })
+	publishesExternalIPs := len(spec.ExternalIPs) > 0 && slices.Equal(public, external)
+	if publishesExternalIPs {
+		isUnpublished := func(address string) bool { return !slices.Contains(public, address) }
+		c.HidesLoadBalancer = slices.ContainsFunc(status.targets(), isUnpublished)
 	}
 	if !r.isIgnored(m) {
-		perHost := map[string][]string{}
-		for _, h := range canonicalHosts(r.hostnames(m, "hostname")...) {
-			perHost[h] = public
-		}
-		for _, h := range canonicalHosts(r.hostnames(m, "internal-hostname")...) {
-			perHost[h] = union(perHost[h], internal)
-		}
-		if len(perHost) > 0 {
-			setTargets(c, perHost)
-			r.setWithoutAddress(c)
-		}
+		r.setServiceHosts(c, m, public, internal)
 	}
 	if len(external) == 0 {
-		return standalone{c}
+		return standalone{c} // it has no address that another object could publish
 	}
 	return &service{base: c, selector: spec.Selector, addresses: external}
+}
+
+// setServiceHosts gives the names in the annotation hostname the public targets, and the names in internal-hostname the internal targets.
+func (r *reader) setServiceHosts(c *claim.Claim, m *meta, public, internal []string) {
+	perHost := map[string][]string{}
+	for _, h := range canonicalHosts(r.hostnames(m, "hostname")...) {
+		perHost[h] = public
+	}
+	for _, h := range canonicalHosts(r.hostnames(m, "internal-hostname")...) {
+		perHost[h] = union(perHost[h], internal)
+	}
+	if len(perHost) > 0 {
+		setTargets(c, perHost)
+		r.setWithoutAddress(c)
+	}
 }
 
 // targetsByType returns the targets for the annotations hostname and internal-hostname. external are the Service's external addresses.

@@ -60,14 +60,17 @@ func (s *store) report(r *resource, state State, reason string) bool {
 		return false
 	}
 	s.state[r.id()] = current
-	if r.kind != "" {
-		s.index.Watch(r.kind, state == Synced, reason)
+	if r.hasClaims() {
+		isComplete := state == Synced
+		s.index.Watch(r.kind, isComplete, reason)
 	}
 	staysKnown := before.State.known() && state.known()
 	if !staysKnown {
 		s.deriveAffected(r)
 	}
-	if s.hasReadAll() { // a Route that was listed before its Gateway would seem to have just got its address
+	if s.hasReadAll() {
+		// Changes of claims during startup only come from the order of the lists, so the index must forget them. Otherwise a Route that was
+		// listed before its Gateway would seem to have just got its address.
 		s.startupEnded.Do(s.index.ForgetFormer)
 	}
 	return true
@@ -108,15 +111,17 @@ func (s *store) synced() error {
 	return errors.Join(errs...)
 }
 
-// interrupt stores why the watch of a resource has ended while its objects still count as known. A nil err ends the interruption.
+// interrupt stores why the watch of a resource has ended while its objects still count as known.
 func (s *store) interrupt(r *resource, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err == nil {
-		delete(s.interrupted, r.id())
-	} else {
-		s.interrupted[r.id()] = err
-	}
+	s.interrupted[r.id()] = err
+}
+
+func (s *store) endInterruption(r *resource) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.interrupted, r.id())
 }
 
 // Interrupted returns why the latest changes of objects may be missing although Synced returns nil, or "".

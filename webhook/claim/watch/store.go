@@ -34,7 +34,7 @@ type store struct {
 	activeLookups    map[lookup]int                    // the number of unfinished lookups of each object
 	confirmedMissing map[lookup]bool                   // objects that do not exist, such as Gateways to which Routes refer
 	interrupted      map[string]error                  // why the watch of a resource has ended, by its id, until it is open again
-	filtered         func(*claim.Claim, string) string // Keep.Filtered
+	filtered         func(*claim.Claim, string) string // why external-dns's filters exclude a host, or ""; nil without filters
 	lastDefaultClass string                            // the default IngressClass, also after it was deleted
 	startupEnded     sync.Once
 }
@@ -66,41 +66,44 @@ func newStore(all []*resource) *store {
 func (s *store) replace(r *resource, objects map[key]object) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	affectsOthers := false
-	for k := range s.objects[r.id()] {
-		if _, exists := objects[k]; !exists {
-			if s.remove(r, k) {
-				affectsOthers = true
-			}
-		}
-	}
-	if r.kind != "" {
-		for _, ref := range s.index.Kind(r.kind) {
-			k := key{ref.Namespace, ref.Name}
-			if _, exists := objects[k]; !exists {
-				if s.remove(r, k) {
-					affectsOthers = true
-				}
-			}
-		}
-	}
-
+	hasRemoved := s.removeAllExcept(r, objects)
+	affectsOthers := hasRemoved && len(r.affects) > 0
 	for k, o := range objects {
 		if s.set(r, k, o) {
 			affectsOthers = true
 		}
 	}
+	// The list counts as newer than the responses to unfinished lookups. See beginLookup.
 	maps.DeleteFunc(s.activeLookups, func(l lookup, _ int) bool { return l.id == r.id() })
 	if affectsOthers {
 		s.deriveAffected(r)
 	}
 }
 
+// removeAllExcept removes the objects of a resource that are not in kept.
+func (s *store) removeAllExcept(r *resource, kept map[key]object) (hasRemoved bool) {
+	removeUnlessKept := func(k key) {
+		if _, isKept := kept[k]; !isKept {
+			s.remove(r, k)
+			hasRemoved = true
+		}
+	}
+	for k := range s.objects[r.id()] {
+		removeUnlessKept(k)
+	}
+	if r.hasClaims() { // standalone objects are only in the index
+		for _, ref := range s.index.Kind(r.kind) {
+			removeUnlessKept(key{ref.Namespace, ref.Name})
+		}
+	}
+	return hasRemoved
+}
+
 func (s *store) put(r *resource, k key, o object) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.activeLookups, lookup{r.id(), k})
-	if s.set(r, k, o) {
+	if affectsOthers := s.set(r, k, o); affectsOthers {
 		s.deriveAffected(r)
 	}
 }
@@ -109,9 +112,8 @@ func (s *store) delete(r *resource, k key) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.activeLookups, lookup{r.id(), k})
-	if s.remove(r, k) {
-		s.deriveAffected(r)
-	}
+	s.remove(r, k)
+	s.deriveAffected(r)
 }
 
 // beginLookup must be called before an object is requested from the API server, and finishLookup afterwards. If the watch reports the
@@ -133,7 +135,10 @@ func (s *store) finishLookup(r *resource, k key, o object) {
 	} else {
 		delete(s.activeLookups, l)
 	}
-	if isStillWanted && o != nil && s.set(r, k, o) {
+	if !isStillWanted || o == nil {
+		return
+	}
+	if affectsOthers := s.set(r, k, o); affectsOthers {
 		s.deriveAffected(r)
 	}
 }
@@ -151,18 +156,19 @@ func (s *store) confirmMissing(r *resource, k key) {
 // set adds or replaces an object. It reports whether the claims of other objects may have to change.
 func (s *store) set(r *resource, k key, o object) bool {
 	delete(s.confirmedMissing, lookup{r.id(), k})
-	before, stored := s.objects[r.id()][k]
-	if _, isStandalone := o.(standalone); !isStandalone {
-		s.objects[r.id()][k] = o
-	} else if stored {
-		delete(s.objects[r.id()], k)
+	objects := s.objects[r.id()]
+	before, wasStored := objects[k]
+	if _, isStandalone := o.(standalone); isStandalone {
+		delete(objects, k)
+	} else {
+		objects[k] = o
 	}
 	if r.id() == ingressClasses {
 		s.noteDefaultClass(k.name)
 	}
 
 	var oldClaim *claim.Claim
-	if r.kind != "" {
+	if r.hasClaims() {
 		oldClaim = s.index.Get(r.ref(k))
 	}
 	newClaim := s.derive(r, o)
@@ -170,36 +176,47 @@ func (s *store) set(r *resource, k key, o object) bool {
 		return false
 	}
 	if oldClaim != nil && newClaim != nil {
-		return !slices.Equal(oldClaim.Targets, newClaim.Targets) || !reflect.DeepEqual(before, s.objects[r.id()][k])
+		// Other claims can use the targets of this claim, and what the store keeps besides, which is nothing for a standalone object.
+		return !slices.Equal(oldClaim.Targets, newClaim.Targets) || !reflect.DeepEqual(before, objects[k])
 	}
-	return !stored || !reflect.DeepEqual(before, o)
+	return !wasStored || !reflect.DeepEqual(before, o)
 }
 
-// remove deletes an object. It reports whether the claims of other objects may have to change.
-func (s *store) remove(r *resource, k key) bool {
+// remove deletes an object and its claim. It does not update the claims of other objects.
+func (s *store) remove(r *resource, k key) {
 	delete(s.objects[r.id()], k)
-	if r.kind != "" {
+	if r.hasClaims() {
 		s.index.Delete(r.ref(k))
 	}
-	return len(r.affects) > 0
 }
 
-// derive updates the claim of an object in the index.
+// derive updates the claim of an object in the index, and returns it. It returns nil for an object without a claim.
 func (s *store) derive(r *resource, o object) *claim.Claim {
 	c := o.claim(s)
-	if c == nil || r.kind == "" {
+	if c == nil || !r.hasClaims() {
 		return nil
 	}
-	if old := s.index.Get(c.Ref); old != c && !reflect.DeepEqual(old, c) {
-		deselected := func(host string) bool { return s.filtered(old, host) == "" && s.filtered(c, host) != "" }
-		if old != nil && s.filtered != nil && slices.ContainsFunc(old.Hosts, deselected) {
-			s.index.Deselect(c.Ref)
-		}
-		s.index.Put(c)
+	old := s.index.Get(c.Ref)
+	if old == c || reflect.DeepEqual(old, c) {
+		return c
 	}
+	if s.becomesFilteredOut(old, c) {
+		s.index.Deselect(c.Ref)
+	}
+	s.index.Put(c)
 	return c
 }
 
+// becomesFilteredOut reports whether the filters of external-dns exclude a host of the changed claim that they included before.
+func (s *store) becomesFilteredOut(old, changed *claim.Claim) bool {
+	if old == nil || s.filtered == nil {
+		return false
+	}
+	isExcluded := func(c *claim.Claim, host string) bool { return s.filtered(c, host) != "" }
+	return slices.ContainsFunc(old.Hosts, func(host string) bool { return !isExcluded(old, host) && isExcluded(changed, host) })
+}
+
+// deriveAffected updates all claims that can depend on the objects of a resource.
 func (s *store) deriveAffected(r *resource) {
 	for _, id := range r.affects {
 		for _, o := range s.objects[id] {

@@ -16,30 +16,98 @@ import (
 
 // related contains objects that depend on each other in every possible way. "%[1]d" stands for a version of the object.
 var related = []struct{ id, object string }{
-	{ingressClasses, `{"metadata":{"name":"one","creationTimestamp":"2020-01-0%[1]dT00:00:00Z",
-		"annotations":{"ingressclass.kubernetes.io/is-default-class":"true"}}}`},
-	{ingressClasses, `{"metadata":{"name":"two","creationTimestamp":"2020-01-02T00:00:00Z",
-		"annotations":{"ingressclass.kubernetes.io/is-default-class":"true"}}}`},
-	{ingresses, `{"metadata":{"namespace":"a","name":"plain"},"spec":{"rules":[{"host":"p%[1]d.example.org"}]},
-		"status":{"loadBalancer":{"ingress":[{"ip":"10.0.0.%[1]d"}]}}}`},
-	{ingresses, `{"metadata":{"namespace":"a","name":"own"},"spec":{"ingressClassName":"c%[1]d","rules":[{"host":"own.example.org"}]}}`},
-	{services, `{"metadata":{"namespace":"a","name":"gw"},"spec":{"type":"LoadBalancer","selector":{"gw":"%[1]d"}},
-		"status":{"loadBalancer":{"ingress":[{"ip":"10.0.1.1"}]}}}`},
-	{istioGateways, `{"metadata":{"namespace":"a","name":"selects"},"spec":{"selector":{"gw":"1"},
-		"servers":[{"hosts":["*.istio.example.org"]}]}}`},
-	{istioGateways, `{"metadata":{"namespace":"a","name":"refers","annotations":{"external-dns.kubernetes.io/ingress":"plain"}},
-		"spec":{"servers":[{"hosts":["v%[1]d.istio.example.org"]}]}}`},
-	{istioVirtualServices, `{"metadata":{"namespace":"a","name":"v"},"spec":{"hosts":["v1.istio.example.org"],"gateways":["selects",
-		"refers"]}}`},
-	{gateways, `{"metadata":{"namespace":"a","name":"g"},"spec":{"gatewayClassName":"c%[1]d","allowedListeners":{"namespaces":{"from":"All"}},
-		"listeners":[{"name":"l","protocol":"HTTP"}]},"status":{"addresses":[{"value":"10.0.2.%[1]d"}]}}`},
-	{listenerSets, `{"metadata":{"namespace":"a","name":"s"},"spec":{"parentRef":{"name":"g"},"listeners":[{"name":"l",
-		"hostname":"s%[1]d.example.org","protocol":"HTTP"}]},"status":{"conditions":[{"type":"Accepted","status":"True"}],
-			"listeners":[{"name":"l","conditions":[{"type":"Accepted","status":"True"}]}]}}`},
-	{"httproutes." + gatewayGroup, `{"metadata":{"namespace":"a","name":"g"},"spec":{"hostnames":["r%[1]d.example.org"],
-		"parentRefs":[{"name":"g"}]},"status":{"parents":[{"parentRef":{"name":"g"},"conditions":[{"type":"Accepted","status":"True"}]}]}}`},
-	{"httproutes." + gatewayGroup, `{"metadata":{"namespace":"a","name":"s"},"spec":{"parentRefs":[{"kind":"ListenerSet","name":"s"}]},
-		"status":{"parents":[{"parentRef":{"kind":"ListenerSet","name":"s"},"conditions":[{"type":"Accepted","status":"True"}]}]}}`},
+	{ingressClasses, `{
+		"metadata": {
+			"name": "one",
+			"creationTimestamp": "2020-01-0%[1]dT00:00:00Z",
+			"annotations": {"ingressclass.kubernetes.io/is-default-class": "true"}
+		}
+	}`},
+	{ingressClasses, `{
+		"metadata": {
+			"name": "two",
+			"creationTimestamp": "2020-01-02T00:00:00Z",
+			"annotations": {"ingressclass.kubernetes.io/is-default-class": "true"}
+		}
+	}`},
+	{ingresses, `{
+		"metadata": {"namespace": "a", "name": "plain"},
+		"spec": {"rules": [{"host": "p%[1]d.example.org"}]},
+		"status": {
+			"loadBalancer": {"ingress": [{"ip": "10.0.0.%[1]d"}]}
+		}
+	}`},
+	{ingresses, `{
+		"metadata": {"namespace": "a", "name": "own"},
+		"spec": {"ingressClassName": "c%[1]d", "rules": [{"host": "own.example.org"}]}
+	}`},
+	{services, `{
+		"metadata": {"namespace": "a", "name": "gw"},
+		"spec": {"type": "LoadBalancer", "selector": {"gw": "%[1]d"}},
+		"status": {
+			"loadBalancer": {"ingress": [{"ip": "10.0.1.1"}]}
+		}
+	}`},
+	{istioGateways, `{
+		"metadata": {"namespace": "a", "name": "selects"},
+		"spec": {
+			"selector": {"gw": "1"},
+			"servers": [{"hosts": ["*.istio.example.org"]}]
+		}
+	}`},
+	{istioGateways, `{
+		"metadata": {"namespace": "a", "name": "refers", "annotations": {"external-dns.kubernetes.io/ingress": "plain"}},
+		"spec": {
+			"servers": [{"hosts": ["v%[1]d.istio.example.org"]}]
+		}
+	}`},
+	{istioVirtualServices, `{
+		"metadata": {"namespace": "a", "name": "v"},
+		"spec": {"hosts": ["v1.istio.example.org"], "gateways": ["selects", "refers"]}
+	}`},
+	{gateways, `{
+		"metadata": {"namespace": "a", "name": "g"},
+		"spec": {
+			"gatewayClassName": "c%[1]d",
+			"allowedListeners": {"namespaces": {"from": "All"}},
+			"listeners": [{"name": "l", "protocol": "HTTP"}]
+		},
+		"status": {"addresses": [{"value": "10.0.2.%[1]d"}]}
+	}`},
+	{listenerSets, `{
+		"metadata": {"namespace": "a", "name": "s"},
+		"spec": {
+			"parentRef": {"name": "g"},
+			"listeners": [{"name": "l", "hostname": "s%[1]d.example.org", "protocol": "HTTP"}]
+		},
+		"status": {
+			"conditions": [{"type": "Accepted", "status": "True"}],
+			"listeners": [
+				{"name": "l", "conditions": [{"type": "Accepted", "status": "True"}]}
+			]
+		}
+	}`},
+	{"httproutes." + gatewayGroup, `{
+		"metadata": {"namespace": "a", "name": "g"},
+		"spec": {"hostnames": ["r%[1]d.example.org"], "parentRefs": [{"name": "g"}]},
+		"status": {
+			"parents": [
+				{"parentRef": {"name": "g"}, "conditions": [{"type": "Accepted", "status": "True"}]}
+			]
+		}
+	}`},
+	{"httproutes." + gatewayGroup, `{
+		"metadata": {"namespace": "a", "name": "s"},
+		"spec": {"parentRefs": [{"kind": "ListenerSet", "name": "s"}]},
+		"status": {
+			"parents": [
+				{
+					"parentRef": {"kind": "ListenerSet", "name": "s"},
+					"conditions": [{"type": "Accepted", "status": "True"}]
+				}
+			]
+		}
+	}`},
 }
 
 func testReader() *reader { return newReader(Keep{}, "") }
@@ -52,7 +120,7 @@ func readJSON(r *resource, text string) (key, object, error) {
 func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(resources())
-		remaining := map[int]string{}
+		remaining := map[int]string{} // the JSON of the objects that should be in s, by index in related
 		for range rapid.IntRange(1, 60).Draw(t, "changes") {
 			i := rapid.IntRange(0, len(related)-1).Draw(t, "object")
 			r := s.byID[related[i].id]
@@ -65,24 +133,15 @@ func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 				t.Fatal(err)
 			}
 
+			const deletion, newList = 0, 1 // all other numbers add or update the object
 			switch rapid.IntRange(0, 5).Draw(t, "what") {
-			case 0:
+			case deletion:
 				s.delete(r, k)
 				delete(remaining, i)
-			case 1: // a list with this object and some of the others of its resource
-				replacement := map[key]object{k: o}
-				for j := range related {
-					if j == i || related[j].id != related[i].id {
-						continue
-					}
-					if text, ok := remaining[j]; ok && rapid.Bool().Draw(t, "kept") {
-						k, o, _ := readJSON(r, text)
-						replacement[k] = o
-					} else {
-						delete(remaining, j)
-					}
-				}
-				s.replace(r, replacement)
+			case newList:
+				listed := drawSurvivors(t, r, i, remaining)
+				listed[k] = o
+				s.replace(r, listed)
 				remaining[i] = text
 			default:
 				s.put(r, k, o)
@@ -102,6 +161,24 @@ func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 	})
 }
 
+// drawSurvivors draws which remaining objects of a resource are in a new list besides related[changed], and returns them. It deletes the
+// others from remaining.
+func drawSurvivors(t *rapid.T, r *resource, changed int, remaining map[int]string) map[key]object {
+	survivors := map[key]object{}
+	for i := range related {
+		if i == changed || related[i].id != r.id() {
+			continue
+		}
+		if text, exists := remaining[i]; exists && rapid.Bool().Draw(t, "kept") {
+			k, o, _ := readJSON(r, text) // the text has been read without an error before
+			survivors[k] = o
+		} else {
+			delete(remaining, i)
+		}
+	}
+	return survivors
+}
+
 // TestGatewayFollowsAnAnnotatedService checks that an Istio Gateway publishes the address of the load balancer even if the Service has a
 // target annotation.
 func TestGatewayFollowsAnAnnotatedService(t *testing.T) {
@@ -114,23 +191,27 @@ func TestGatewayFollowsAnAnnotatedService(t *testing.T) {
 		}
 		s.put(r, k, o)
 	}
-	service := func(status string) {
-		put(services, `{"metadata":{"namespace":"a","name":"gw","annotations":{"external-dns.kubernetes.io/target":"203.0.113.1"}},
-			"spec":{"type":"LoadBalancer","selector":{"gw":"1"}},"status":{`+status+`}}`)
+	const withoutAddress, withAddress = `{}`, `{"loadBalancer": {"ingress": [{"ip": "10.0.1.1"}]}}`
+	putService := func(status string) {
+		put(services, fmt.Sprintf(`{
+			"metadata": {"namespace": "a", "name": "gw", "annotations": {"external-dns.kubernetes.io/target": "203.0.113.1"}},
+			"spec": {"type": "LoadBalancer", "selector": {"gw": "1"}},
+			"status": %s
+		}`, status))
 	}
 
-	service("")
+	putService(withoutAddress)
 	put(istioGateways, `{"metadata":{"namespace":"a","name":"g"},"spec":{"selector":{"gw":"1"},"servers":[{"hosts":["g.example.org"]}]}}`)
 	published := func() []string {
 		return s.index.Get(claim.Ref{Kind: "gateway", Namespace: "a", Name: "g"}).TargetsOf("g.example.org")
 	}
 
-	service(`"loadBalancer":{"ingress":[{"ip":"10.0.1.1"}]}`)
+	putService(withAddress)
 	if got := published(); !slices.Equal(got, []string{"10.0.1.1"}) {
 		t.Errorf("%q is published after the load balancer got its address", got)
 	}
 
-	service("")
+	putService(withoutAddress)
 	if got := published(); len(got) > 0 {
 		t.Errorf("%q is published after the load balancer lost its address", got)
 	}
@@ -172,6 +253,7 @@ func TestLookupNeverRestoresADeletedObject(t *testing.T) {
 		}
 	}
 
+	// Two lookups overlap, and only the second one finds the object.
 	s.beginLookup(r, k)
 	s.beginLookup(r, k)
 	s.finishLookup(r, k, nil)

@@ -61,7 +61,8 @@ func New(cfg Config) (*Watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	// An optional kind that is not watched gets no state. With one, its names would be held: kept unchanged for lack of information.
+	// Optional kinds that are not configured are left out completely. If they were reported as Unlisted below, the names of their objects
+	// would be held: kept unchanged for lack of information.
 	known := slices.DeleteFunc(resources(), func(r *resource) bool {
 		return slices.Contains(claim.OptionalKinds(), r.kind) && !slices.Contains(cfg.Kinds, r.kind)
 	})
@@ -173,27 +174,37 @@ func (w *Watcher) discover(ctx context.Context) {
 	}
 
 	for _, r := range w.watched {
-		answer := served[r.group]
-		version, err := answer.version(r)
-		f := w.feeds[r.id()]
-		isServed := version != ""
-		switch {
-		case isServed && f == nil:
-			w.start(r, version)
-		case isServed: // its feed is running
-		case err != nil && f == nil:
-			w.store.report(r, Unreachable, err.Error())
-		case err != nil: // the feed detects the error itself
-		case f != nil: // the API server no longer serves the resource
-			f.stop()
-			delete(w.feeds, r.id())
-			w.store.replace(r, nil)
-			w.apiHealth.success(r.id()) // no client requests this resource any more
-			f.report(Absent, "")
-		default:
-			w.store.report(r, Absent, "")
-		}
+		w.updateFeed(r, served[r.group])
 	}
+}
+
+// updateFeed starts or stops the feed of a resource, according to what the API server serves of its group. The caller must hold mu.
+func (w *Watcher) updateFeed(r *resource, served group) {
+	version, err := served.version(r)
+	isServed := version != ""
+	if running := w.feeds[r.id()]; running != nil {
+		if !isServed && err == nil { // a running feed detects errors itself
+			w.removeFeed(running)
+		}
+		return
+	}
+	switch {
+	case isServed:
+		w.start(r, version)
+	case err != nil:
+		w.store.report(r, Unreachable, err.Error())
+	default:
+		w.store.report(r, Absent, "")
+	}
+}
+
+// removeFeed stops the feed of a resource that the API server no longer serves, and forgets its objects.
+func (w *Watcher) removeFeed(f *feed) {
+	f.stop()
+	delete(w.feeds, f.id())
+	w.store.replace(f.resource, nil)
+	w.apiHealth.success(f.id()) // clears the feed's failures, which would otherwise keep an outage from ending
+	f.report(Absent, "")
 }
 
 // recordDiscovery records whether the API server responded to the discovery requests.
@@ -229,7 +240,8 @@ type group struct {
 // version returns the first served version of a resource. If none is served, it returns "" and the error, if there was one.
 func (g group) version(r *resource) (string, error) {
 	if listwatch.Refused(g.err, http.StatusForbidden, http.StatusUnauthorized) {
-		return r.versions[0], nil // listing the objects returns an error with the missing permission
+		// Assume that the resource is served. Its feed then fails to list it, with an error that names the missing permission.
+		return r.versions[0], nil
 	}
 	for _, v := range r.versions {
 		if slices.Contains(g.resources[v], r.plural) {
@@ -260,6 +272,7 @@ func (w *Watcher) served(ctx context.Context) map[string]group {
 	return served
 }
 
+// servedGroup requests each version that the members of an API group can have, and stops at the first error.
 func (w *Watcher) servedGroup(ctx context.Context, members []*resource) group {
 	g := group{resources: map[string][]string{}}
 	for _, r := range members {
@@ -267,24 +280,32 @@ func (w *Watcher) servedGroup(ctx context.Context, members []*resource) group {
 			if _, requested := g.resources[v]; requested {
 				continue
 			}
-			var list struct {
-				Resources []struct {
-					Name string `json:"name"`
-				} `json:"resources"`
-			}
-			g.resources[v] = nil // marks the version as requested
-			err := w.api.Get(ctx, r.groupPath(v), &list)
-			if listwatch.Refused(err, http.StatusNotFound) {
-				continue
-			}
-			if err != nil {
-				g.err = err
+			g.resources[v], g.err = w.servedPlurals(ctx, r.groupPath(v))
+			if g.err != nil {
 				return g
-			}
-			for _, found := range list.Resources {
-				g.resources[v] = append(g.resources[v], found.Name)
 			}
 		}
 	}
 	return g
+}
+
+// servedPlurals requests the resources of one version of an API group. A version that does not exist has none.
+func (w *Watcher) servedPlurals(ctx context.Context, path string) ([]string, error) {
+	var list struct {
+		Resources []struct {
+			Name string `json:"name"`
+		} `json:"resources"`
+	}
+	err := w.api.Get(ctx, path, &list)
+	if listwatch.Refused(err, http.StatusNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var plurals []string
+	for _, found := range list.Resources {
+		plurals = append(plurals, found.Name)
+	}
+	return plurals, nil
 }

@@ -1,0 +1,44 @@
+package watch
+
+import (
+	"cmp"
+	"strings"
+	"unicode"
+)
+
+// isComparable reports whether external-dns compares a Route's host, which an annotation can contain in any form, with a listener's host.
+// external-dns ignores names that the Gateway API does not allow. A name with a trailing dot only matches listeners without a host.
+func isComparable(wanted, listener string) bool {
+	name, absolute := strings.CutSuffix(strings.TrimPrefix(wanted, "*."), ".")
+	if absolute && listener != "" {
+		return false
+	}
+	isInvalid := func(c rune) bool {
+		isOfHostName := unicode.IsLetter(c) || unicode.IsDigit(c) || c == '-' || c == '.'
+		return c > unicode.MaxASCII || !isOfHostName
+	}
+	return !strings.ContainsFunc(name, isInvalid)
+}
+
+// overlap returns the more specific of two host names if one covers the other. "" covers all names.
+func overlap(a, b string) (string, bool) {
+	if a == "" || b == "" {
+		return canonicalHost(cmp.Or(a, b))
+	}
+	a, isValidA := canonicalHost(a)
+	b, isValidB := canonicalHost(b)
+	switch {
+	case !isValidA || !isValidB:
+		return "", false
+	case a == b || covers(b, a):
+		return a, true
+	case covers(a, b):
+		return b, true
+	}
+	return "", false
+}
+
+// covers reports whether a wildcard covers the name.
+func covers(wildcard, name string) bool {
+	return strings.HasPrefix(wildcard, "*.") && strings.HasSuffix(name, wildcard[1:])
+}
