@@ -23,13 +23,13 @@ func (k Kinds) conceal(src string) string {
 	var b strings.Builder
 	for _, t := range lexer.Tokenize(src) {
 		text := strings.TrimSpace(t.Origin)
-		shows := c.shows(t)
+		mayShow := c.advance(t)
 		before, after, found := strings.Cut(src, text)
 		if !found {
 			continue // the lexer has changed this token's text; it is hidden as part of the gap before the next token
 		}
 		b.WriteString(hide(before))
-		if !shows {
+		if !mayShow {
 			text = hide(text)
 		}
 		b.WriteString(text)
@@ -51,17 +51,17 @@ type openKey struct {
 	valueType     reflect.Type // type of its value; nil if it is secret or unknown
 }
 
-// shows reports whether a token may be shown.
-func (c *concealer) shows(t *token.Token) bool {
+// advance updates the open brackets and keys for the next token, and reports whether the token may be shown.
+func (c *concealer) advance(t *token.Token) (mayShow bool) {
 	switch t.Type {
 	case token.MappingStartType, token.SequenceStartType:
 		c.depth++
 	case token.MappingEndType, token.SequenceEndType:
 		c.close(c.depth, allColumns)
 		c.depth--
-	case token.CollectEntryType:
+	case token.CollectEntryType: // a comma
 		c.close(c.depth, allColumns)
-	case token.SequenceEntryType:
+	case token.SequenceEntryType: // a dash
 		c.close(c.depth, t.Position.Column+1) // the key of a list can be in the same column as its dashes
 	case token.MappingValueType, token.MappingKeyType, token.LiteralType, token.FoldedType,
 		token.DocumentHeaderType, token.DocumentEndType:
@@ -102,17 +102,21 @@ func (c *concealer) valueType() reflect.Type {
 
 // open pushes a key onto c.keys, with the type of its value.
 func (c *concealer) open(t *token.Token) {
-	typeIfMisplaced := c.typeNearby(t.Value)
-	if c.depth == 0 {
-		c.close(0, t.Position.Column)
+	typeIfMisplaced := c.typeNearby(t.Value) // before close removes the keys among which it searches
+	isNestedByIndentation := c.depth == 0
+	if isNestedByIndentation {
+		c.close(c.depth, t.Position.Column)
 	}
-	valueType := c.valueType()
-	if t.Type != token.MergeKeyType {
-		outer := valueType
-		valueType = c.typeBelow(outer, t.Value)
-		if valueType == nil && outer != nil && c.depth == 0 {
-			valueType = typeIfMisplaced
-		}
+
+	mappingType := c.valueType()
+	if t.Type == token.MergeKeyType { // the value of "<<" has further keys of the same mapping
+		c.keys = append(c.keys, openKey{c.depth, t.Position.Column, mappingType})
+		return
+	}
+	valueType := c.typeBelow(mappingType, t.Value)
+	mayBeMisplaced := isNestedByIndentation && mappingType != nil // everything below a secret or unknown key stays hidden
+	if valueType == nil && mayBeMisplaced {
+		valueType = typeIfMisplaced
 	}
 	c.keys = append(c.keys, openKey{c.depth, t.Position.Column, valueType})
 }
@@ -120,7 +124,7 @@ func (c *concealer) open(t *token.Token) {
 // typeNearby returns the type of a non-secret setting with exactly this name in an enclosing mapping, or nil. This recognizes a key that is
 // indented wrongly.
 func (c *concealer) typeNearby(key string) reflect.Type {
-	if secret.Named(key) || key == "key" {
+	if mayNameSecret(key) {
 		return nil
 	}
 	for _, open := range slices.Backward(c.keys) { // the innermost mapping first
@@ -166,9 +170,9 @@ func (c *concealer) typeBelow(t reflect.Type, key string) reflect.Type {
 	switch {
 	case t == nil || setting.IsText(t) || secret.Named(key):
 		return nil
-	case t == reflect.TypeFor[Section]():
+	case t == reflect.TypeFor[Section](): // the key is a kind of backend
 		known := slices.Collect(maps.Keys(c.kinds))
-		kind := cmp.Or(harmless(key, known), key)
+		kind := cmp.Or(harmlessSetting(key, known), key)
 		if settings, err := c.kinds.New(kind); err == nil {
 			return reflect.TypeOf(settings)
 		}
@@ -177,7 +181,7 @@ func (c *concealer) typeBelow(t reflect.Type, key string) reflect.Type {
 	case t.Kind() == reflect.Struct:
 		fields := Fields(t)
 		names := fieldNames(fields)
-		key = harmless(key, names)
+		key = harmlessSetting(key, names)
 		if i := slices.Index(names, key); i >= 0 {
 			return fields[i].Type
 		}
@@ -185,25 +189,35 @@ func (c *concealer) typeBelow(t reflect.Type, key string) reflect.Type {
 	return nil
 }
 
-// harmless returns the known setting that a key names or misspells. It returns "" if the value may be a secret: the key also resembles the
-// name of a secret, or it resembles a setting like keyFile, so the value may be the file's content.
-func harmless(key string, known []string) string {
+// harmlessSetting returns the known setting that a key names or misspells. It returns "" if the value may be a secret: the key also
+// resembles the name of a secret, or it resembles a setting like keyFile, so the value may be the file's content.
+func harmlessSetting(key string, known []string) string {
 	if slices.Contains(known, key) {
 		return key
 	}
 	const maxEdits = 2
 	nearest := spelling.Nearest(key, known)
-	if strings.HasSuffix(nearest, "File") || spelling.Edits(strings.ToLower(key), strings.ToLower(nearest)) > maxEdits {
+	if strings.HasSuffix(nearest, "File") || editsIgnoringCase(key, nearest) > maxEdits || resemblesSecret(key, known) {
 		return ""
 	}
-	maxEditsOfSecret := len(key)/2 + 1 // generous, because hiding too much does no harm
+	return nearest
+}
+
+// resemblesSecret reports whether a key may be a misspelling of a secret among the known settings, or of a usual name of secrets.
+func resemblesSecret(key string, known []string) bool {
+	maxEdits := len(key)/2 + 1 // generous, because hiding too much does no harm
 	for _, name := range append(known, "password", "secret", "token", "key") {
-		isSecret := secret.Named(name) || name == "key"
-		if isSecret && spelling.Edits(strings.ToLower(key), strings.ToLower(name)) <= maxEditsOfSecret {
-			return ""
+		if mayNameSecret(name) && editsIgnoringCase(key, name) <= maxEdits {
+			return true
 		}
 	}
-	return nearest
+	return false
+}
+
+func mayNameSecret(name string) bool { return secret.Named(name) || name == "key" }
+
+func editsIgnoringCase(a, b string) int {
+	return spelling.Edits(strings.ToLower(a), strings.ToLower(b))
 }
 
 // takesText reports whether the values of type t, or the elements of a list or mapping of type t, are text and not structs.

@@ -15,7 +15,7 @@ func TestOnlyMisspellingsOfHarmlessSettingsAreShown(t *testing.T) {
 		"userpass":        "",
 		"pasword":         "",
 	} {
-		if got := harmless(key, known); got != want {
+		if got := harmlessSetting(key, known); got != want {
 			t.Errorf("%s is recognized as %q, want %q", key, got, want)
 		}
 	}

@@ -68,8 +68,10 @@ func (f *File) Policy() policy.Config {
 	if len(filters.Namespaces) == 0 && f.ExternalDNS.Namespace != "" {
 		filters.Namespaces = []string{f.ExternalDNS.Namespace}
 	}
-	if len(filters.Sources) == 0 { // the webhook also watches kinds that these kinds depend on, but they are not sources
-		for _, kind := range f.watchedKinds(claim.OptionalKinds()...) {
+	if len(filters.Sources) == 0 {
+		// By default, the sources are those of the configured kinds. A kind that is only watched because another kind depends on it, like
+		// the Services of Istio Gateways, is not a source.
+		for _, kind := range f.configuredKinds(claim.OptionalKinds()...) {
 			filters.Sources = append(filters.Sources, claim.Source(kind))
 		}
 	}
@@ -79,24 +81,25 @@ func (f *File) Policy() policy.Config {
 // WatchedKinds returns the kinds of objects to watch. claim.OptionalKinds require more permissions, so "all" only includes those of
 // OpenShift and Contour, and only if rules need them.
 func (f *File) WatchedKinds() []string {
+	const openShiftRoute, contourProxy = "route", "httpproxy"
 	if f.Policy().IncludesWithoutAddress() {
-		return f.watchedKinds("route", "httpproxy")
+		return f.configuredKinds(openShiftRoute, contourProxy)
 	}
 	byClass := func(r policy.Rule) bool { return len(r.Match.IngressClasses) > 0 }
 	if slices.ContainsFunc(f.Views, func(v View) bool { return slices.ContainsFunc(v.Rules, byClass) }) {
-		return f.watchedKinds("httpproxy")
+		return f.configuredKinds(contourProxy)
 	}
-	return f.watchedKinds()
+	return f.configuredKinds()
 }
 
-// watchedKinds returns the kinds to watch. optional lists the optional kinds that "all" includes.
-func (f *File) watchedKinds(optional ...string) []string {
+// configuredKinds returns the kinds in kubernetes.kinds, with "all" replaced by the usual kinds and optionalInAll.
+func (f *File) configuredKinds(optionalInAll ...string) []string {
 	kinds := f.Kubernetes.Watched()
 	if !slices.Contains(f.Kubernetes.Kinds, allKinds) {
 		return kinds
 	}
 	for _, kind := range claim.OptionalKinds() {
-		if slices.Contains(optional, kind) || slices.Contains(f.Kubernetes.Kinds, kind) {
+		if slices.Contains(optionalInAll, kind) || slices.Contains(f.Kubernetes.Kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -108,13 +111,18 @@ func (f *File) WatchesAllSources() bool {
 	watched := f.WatchedKinds()
 	isUnwatched := func(kind string) bool { return !slices.Contains(watched, kind) }
 	for _, source := range f.Filters.Sources {
-		kinds := slices.Concat(claim.Kinds(), claim.OptionalKinds())
-		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return claim.Source(kind) != source })
+		kinds := kindsOfSource(source)
 		if len(kinds) == 0 || slices.ContainsFunc(kinds, isUnwatched) {
 			return false
 		}
 	}
-	return len(f.Filters.Sources) > 0
+	return len(f.Filters.Sources) > 0 // without sources, it is unknown what external-dns reads
+}
+
+// kindsOfSource returns the kinds that a --source of external-dns reads, or none if the webhook cannot watch them.
+func kindsOfSource(source string) []string {
+	all := slices.Concat(claim.Kinds(), claim.OptionalKinds())
+	return slices.DeleteFunc(all, func(kind string) bool { return claim.Source(kind) != source })
 }
 
 // FindsZones reports whether DNSZone objects can add zones to a view.
@@ -132,21 +140,13 @@ func (f *File) ZoneViews() []zonesource.View {
 	return out
 }
 
-// Reads returns the labels and annotations that rules match, sorted, for example "label app".
+// Reads returns the labels, annotations and selectors that rules and filters use, sorted, for example "label app". The texts are only for
+// comparing two configurations: if they differ, the watched objects must be read again.
 func (f *File) Reads() []string {
 	var keys []string
 	for _, v := range f.Views {
 		for _, r := range v.Rules {
-			for k := range r.Match.Labels {
-				keys = append(keys, "label "+k)
-			}
-			for k := range r.Match.Annotations {
-				keys = append(keys, "annotation "+k)
-			}
-			selectors := []string{r.Match.LabelFilter, r.Match.AnnotationFilter, r.Match.GatewayLabelFilter}
-			if isAnySet(selectors) {
-				keys = append(keys, "filters "+strings.Join(selectors, "\n"))
-			}
+			keys = append(keys, readByMatch(r.Match)...)
 		}
 	}
 
@@ -156,6 +156,21 @@ func (f *File) Reads() []string {
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+// readByMatch returns the part of Reads for one rule.
+func readByMatch(m policy.Match) (keys []string) {
+	for k := range m.Labels {
+		keys = append(keys, "label "+k)
+	}
+	for k := range m.Annotations {
+		keys = append(keys, "annotation "+k)
+	}
+	selectors := []string{m.LabelFilter, m.AnnotationFilter, m.GatewayLabelFilter}
+	if isAnySet(selectors) {
+		keys = append(keys, "filters "+strings.Join(selectors, "\n"))
+	}
+	return keys
 }
 
 // isAnySet reports whether one of the values is not empty.
@@ -188,7 +203,7 @@ func Decode(name string, src []byte, kinds Kinds) (*File, error) {
 		if _, ok := tree.(ast.MapNode); !ok {
 			return nil, fmt.Errorf("%s: must be a mapping that begins with the key views", name)
 		}
-		ast.Walk(d, tree)
+		ast.Walk(d, tree) // collects the anchors
 		d.value("", tree, reflect.ValueOf(f).Elem())
 	}
 	if err := d.mistakes(name, src, f); err != nil {

@@ -30,13 +30,16 @@ type decoder struct {
 	meant    []string // fields whose names were probably misspelt, and which are therefore not reported as missing
 }
 
+// shortForm is a setting that can be written as one word instead of a mapping or list, such as "share: true".
+type shortForm interface{ SetWord(text string) error }
+
 // value decodes node, the value of the field at path, into dst.
 func (d *decoder) value(path string, node ast.Node, dst reflect.Value) {
 	node = d.resolveOrFail(path, node)
 	if node == nil || node.Type() == ast.NullType {
 		return // a key without a value, such as "rules:", is the same as no key
 	}
-	if withShortForm, has := dst.Addr().Interface().(interface{ SetWord(text string) error }); has && isScalar(node) {
+	if withShortForm, has := dst.Addr().Interface().(shortForm); has && isScalar(node) {
 		if err := withShortForm.SetWord(text(node)); err != nil {
 			d.fail(startOf(node), path, text(node), err.Error())
 		}
@@ -74,7 +77,8 @@ func (d *decoder) mapping(path string, node ast.Node, dst reflect.Value) {
 			d.meant = append(d.meant, join(path, spelling.Nearest(e.key, names)))
 			continue
 		}
-		fieldPath := d.storePosition(join(path, e.key), e)
+		fieldPath := join(path, e.key)
+		d.storePosition(fieldPath, e)
 		d.value(fieldPath, e.value, dst.FieldByIndex(fields[i].Index))
 	}
 }
@@ -88,7 +92,8 @@ func (d *decoder) dictionary(path string, node ast.Node, dst reflect.Value) {
 	for _, e := range d.entries(path, node) {
 		v := reflect.New(t.Elem()).Elem()
 		setting.Defaults(v.Addr().Interface())
-		fieldPath := d.storePosition(join(path, e.key), e)
+		fieldPath := join(path, e.key)
+		d.storePosition(fieldPath, e)
 		d.value(fieldPath, e.value, v)
 		dst.SetMapIndex(reflect.ValueOf(e.key).Convert(t.Key()), v)
 	}
@@ -98,7 +103,7 @@ func (d *decoder) sequence(path string, node ast.Node, dst reflect.Value) {
 	seq, ok := node.(*ast.SequenceNode)
 	if !ok {
 		value := ""
-		if takesText(dst.Type()) {
+		if takesText(dst.Type()) { // text in the place of structs is not shown, as in the excerpts of the file
 			value = text(node)
 		}
 		d.fail(node.GetToken().Position, path, value, "must be a list, like [a, b]")
@@ -127,13 +132,14 @@ func (d *decoder) sequence(path string, node ast.Node, dst reflect.Value) {
 func (d *decoder) section(path string, node ast.Node, dst *Section) {
 	entries := d.entries(path, node)
 	if len(entries) != 1 {
-		if _, isMap := node.(ast.MapNode); isMap {
+		if _, isMap := node.(ast.MapNode); isMap { // otherwise entries has reported the mistake
 			d.fail(startOf(node), path, "", "must have exactly one kind of backend: "+d.kinds.String())
 		}
 		return
 	}
 	e := entries[0]
-	fieldPath := d.storePosition(join(path, e.key), e)
+	fieldPath := join(path, e.key)
+	d.storePosition(fieldPath, e)
 	settings, err := d.kinds.New(e.key)
 	if err != nil {
 		d.fail(e.pos, fieldPath, "", err.Error())
@@ -159,35 +165,52 @@ func (d *decoder) entries(path string, node ast.Node) []entry {
 	}
 	var own, inherited []entry
 	for it := m.MapRange(); it.Next(); {
-		if !it.Key().IsMergeKey() {
-			e := entry{text(it.Key()), it.Key().GetToken().Position, it.Value()}
-			isOwnerID := e.key == "txtOwnerID" || e.key == "txtOwnerId" // the latter is the chart's spelling
-			if path == "externalDNS" && isOwnerID {
-				e.key = "txtOwnerID"
-				if slices.ContainsFunc(own, func(o entry) bool { return o.key == e.key }) {
-					d.fail(e.pos, join(path, e.key), "", "is also set as txtOwnerId; remove one of them")
-				}
-			}
-			own = append(own, e)
+		if it.Key().IsMergeKey() {
+			inherited = append(inherited, d.mergedEntries(path, it.Value())...)
 			continue
 		}
-		for _, parent := range d.parents(path, it.Value()) {
-			d.merges++
-			if d.merges == maxMerges { // reported only once
-				d.fail(startOf(it.Value()), path, "", "merges too much, or itself; write the keys out")
-			}
-			if d.merges < maxMerges {
-				inherited = append(inherited, d.entries(path, parent)...)
+		e := entry{text(it.Key()), it.Key().GetToken().Position, it.Value()}
+		if isOwnerID(path, e.key) {
+			e.key = "txtOwnerID"
+			if hasKey(own, e.key) {
+				d.fail(e.pos, join(path, e.key), "", "is also set as txtOwnerId; remove one of them")
 			}
 		}
+		own = append(own, e)
 	}
 
+	all := own
 	for _, e := range inherited {
-		if !slices.ContainsFunc(own, func(o entry) bool { return o.key == e.key }) {
-			own = append(own, e)
+		if !hasKey(all, e.key) {
+			all = append(all, e)
 		}
 	}
-	return own
+	return all
+}
+
+func hasKey(entries []entry, key string) bool {
+	return slices.ContainsFunc(entries, func(e entry) bool { return e.key == key })
+}
+
+// isOwnerID reports whether a key is externalDNS.txtOwnerID, which may also be written as in the chart: txtOwnerId.
+func isOwnerID(path, key string) bool {
+	isEitherSpelling := key == "txtOwnerID" || key == "txtOwnerId"
+	return path == "externalDNS" && isEitherSpelling
+}
+
+// mergedEntries returns the entries of the mappings in the value of a merge key. When the file reaches maxMerges, it reports one mistake,
+// and ignores all further merges.
+func (d *decoder) mergedEntries(path string, value ast.Node) (merged []entry) {
+	for _, parent := range d.parents(path, value) {
+		d.merges++
+		switch {
+		case d.merges < maxMerges:
+			merged = append(merged, d.entries(path, parent)...)
+		case d.merges == maxMerges:
+			d.fail(startOf(value), path, "", "merges too much, or itself; write the keys out")
+		}
+	}
+	return merged
 }
 
 // parents returns the mappings to which a merge key refers.
@@ -246,12 +269,11 @@ func (d *decoder) Visit(node ast.Node) ast.Visitor {
 }
 
 // storePosition stores the position of the field at path: where the value begins if it is a scalar, otherwise where the key begins.
-func (d *decoder) storePosition(path string, e entry) string {
+func (d *decoder) storePosition(path string, e entry) {
 	d.places[path] = e.pos
 	if s, ok := e.value.(ast.ScalarNode); ok && s.Type() != ast.NullType {
 		d.places[path] = startOf(s)
 	}
-	return path
 }
 
 func (d *decoder) fail(pos *token.Position, path, value, want string) {

@@ -18,19 +18,7 @@ func (f *File) Describe() string {
 		if v.DomainFilter != nil {
 			fmt.Fprintf(&b, "  it reads and changes %s\n", v.DomainFilter)
 		}
-
-		lacksCatchAll := true // an object may match none of the rules
-		rest := "everything"
-		for i, r := range v.Rules {
-			objects := describeMatch(r.Match)
-			fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, cmp.Or(objects, rest), f.describeOutcome(r), nameSuffix(r))
-			lacksCatchAll = objects != ""
-			rest = "everything else"
-		}
-		if lacksCatchAll {
-			fmt.Fprintf(&b, "  -  %s: keep the object's own targets\n", rest)
-		}
-
+		b.WriteString(f.describeRules(v.Rules))
 		if len(v.Addresses) > 0 {
 			fmt.Fprintf(&b, "  only these addresses are published: %s\n", strings.Join(v.Addresses, ", "))
 		}
@@ -45,6 +33,22 @@ func (f *File) Describe() string {
 	b.WriteString(accessRules(f.Names))
 	if f.DryRun {
 		b.WriteString("dry run: nothing is written\n")
+	}
+	return b.String()
+}
+
+// describeRules returns a line for each rule. Unless the last rule matches everything, another line describes the default.
+func (f *File) describeRules(rules []policy.Rule) string {
+	var b strings.Builder
+	unmatched := "everything" // the objects that no earlier rule has matched
+	for i, r := range rules {
+		objects := cmp.Or(describeMatch(r.Match), unmatched)
+		fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, objects, f.describeOutcome(r), nameSuffix(r))
+		unmatched = "everything else"
+	}
+	endsWithCatchAll := len(rules) > 0 && describeMatch(rules[len(rules)-1].Match) == ""
+	if !endsWithCatchAll {
+		fmt.Fprintf(&b, "  -  %s: keep the object's own targets\n", unmatched)
 	}
 	return b.String()
 }

@@ -76,7 +76,7 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 		{"an undefined merge", good + "rails: {<<: *strict}\n", []string{`rails: "*strict": a star at the beginning refers to an anchor`}},
 		{"yes instead of true", good + "dryRun: yes\n", []string{`config.yaml:2:9: dryRun: "yes": must be true or false`}},
 		{
-			"a number without unit", strings.TrimSuffix(good, "}]\n") + ", ttl: 300}]\n",
+			"a number without unit", "views: [{name: public, zones: [example.org], backend: {memory: {}}, ttl: 300}]\n",
 			[]string{`views[0].ttl: "300": must be a duration with its unit, like 30s or 5m`},
 		},
 		{"no number", good + "rails: {maxDeleteMin: many}\n", []string{`rails.maxDeleteMin: "many": must be a whole number`}},
@@ -105,7 +105,10 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 		},
 		{
 			"a view twice",
-			"views:\n- {name: a, zones: [a.org], backend: {memory: {}}}\n- {name: a, zones: [b.org], backend: {memory: {}}}\n",
+			`views:
+- {name: a, zones: [a.org], backend: {memory: {}}}
+- {name: a, zones: [b.org], backend: {memory: {}}}
+`,
 			[]string{`config.yaml:3:10: views[1].name: "a": views[0] has this name already; must be another one`},
 		},
 		{
@@ -114,8 +117,10 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 		},
 		{
 			"one zone of two views on one backend",
-			"views:\n- {name: a, zones: [example.org], backend: {shelf: {servers: [s]}}}\n- {name: b, zones: [x.org, sub.example.org], " +
-				"backend: {shelf: {servers: [s]}}}\n",
+			`views:
+- {name: a, zones: [example.org], backend: {shelf: {servers: [s]}}}
+- {name: b, zones: [x.org, sub.example.org], backend: {shelf: {servers: [s]}}}
+`,
 			[]string{
 				`config.yaml:3:28: views[1].zones[1]: "sub.example.org": overlaps example.org (views[0].zones[0]) on the same backend; use ` +
 					`another backend for one of the views, or one view for both`,
@@ -213,7 +218,10 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 		{"invalid YAML", "views: [\n", []string{": not valid YAML: "}},
 		{
 			"a wrong indentation",
-			"views:\n- name: a\n zones: [b]\n",
+			`views:
+- name: a
+ zones: [b]
+`,
 			[]string{":3:2: not valid YAML: value is not allowed in this context: the settings of one mapping must begin in the same column"},
 		},
 		{"a tab", "views:\n\t- name: a\n", []string{"cannot start any token: a line must be indented with spaces, not with tabs"}},
@@ -234,8 +242,15 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 		},
 		{
 			"several at once",
-			"views:\n- name: a\n  zones: [a b]\n  backend: {shelf: {servers: [s], timeout: soon}}\n  rules:\n  - {action: replace}\nrails: " +
-				"{maxDeleteShare: 2}\ncolour: red\n",
+			`views:
+- name: a
+  zones: [a b]
+  backend: {shelf: {servers: [s], timeout: soon}}
+  rules:
+  - {action: replace}
+rails: {maxDeleteShare: 2}
+colour: red
+`,
 			[]string{"views[0].zones[0]", "views[0].backend.shelf.timeout", "views[0].rules[0].action", "rails.maxDeleteShare", "colour"},
 		},
 	} {
@@ -300,6 +315,12 @@ func TestALongLineIsShownInPart(t *testing.T) {
 		}
 	}
 
+	checkOnlyFirstMistakesAreShown(t)
+	checkMarkInShortenedLine(t)
+}
+
+func checkOnlyFirstMistakesAreShown(t *testing.T) {
+	t.Helper()
 	_, err := decode("views: [{name: public, zones: [" + strings.Repeat("a b, ", 10_000) + "], backend: {memory: {}}}]\n")
 	shown := config.Explain(err)
 	showsCount := strings.HasSuffix(shown, "10000 mistakes, of which these are the first 50")
@@ -307,8 +328,11 @@ func TestALongLineIsShownInPart(t *testing.T) {
 	if len(shown) > 50_000 || !showsCount || !logsCount {
 		t.Errorf("%d bytes of ten thousand mistakes:\n%.1000s", len(shown), shown)
 	}
+}
 
-	_, err = decode("log: {format: " + strings.Repeat(" ", 500) + "loud}\n" + good)
+func checkMarkInShortenedLine(t *testing.T) {
+	t.Helper()
+	_, err := decode("log: {format: " + strings.Repeat(" ", 500) + "loud}\n" + good)
 	lines := strings.Split(config.Explain(err), "\n")
 	const sourceLine, markLine = 1, 2
 	const extraBytes = len("…") - 1 // the ellipsis has several bytes, but takes one column
@@ -319,7 +343,13 @@ func TestALongLineIsShownInPart(t *testing.T) {
 }
 
 func TestOnlyTheSecretIsLeftOut(t *testing.T) {
-	_, err := decode(inBackend("\n    shelf:\n      password: hush\n      colour: red\n      key:\n      servers: [s]\n"))
+	_, err := decode(inBackend(`
+    shelf:
+      password: hush
+      colour: red
+      key:
+      servers: [s]
+`))
 	want := `config.yaml:7:7: views[0].backend.shelf.colour: unknown setting; known are servers, timeout, retries, password, tls
      5 |     shelf:
      6 |       password: (redacted)
@@ -353,6 +383,7 @@ func TestWronglyIndentedSettingsAreShownWithoutSecrets(t *testing.T) {
 	}
 }
 
+// A misspelled match is decoded as empty, but the next rule must only be reported as unreachable if the first really has no match.
 func TestAnInvalidMatchDoesNotMatchEverything(t *testing.T) {
 	for rule, wantUnreached := range map[string]bool{
 		"{match: {ingressClass: [a]}, action: drop}":   false,

@@ -55,11 +55,14 @@ func TestAnyConfigurationSurvivesPrinting(t *testing.T) {
 	})
 }
 
-// reread prints a configuration, and decodes the result.
-func reread(t interface {
+// failer is a *testing.T or a *rapid.T.
+type failer interface {
 	Helper()
 	Fatalf(format string, args ...any)
-}, f *config.File) *config.File {
+}
+
+// reread prints a configuration, and decodes the result.
+func reread(t failer, f *config.File) *config.File {
 	t.Helper()
 	text, err := f.YAML()
 	if err != nil {
@@ -80,59 +83,45 @@ func word(t *rapid.T, label string) string {
 	).Draw(t, label)
 }
 
-func anyFile(t *rapid.T) *config.File {
-	flag := func(label string) *bool {
-		const allowNil = false
-		unset := rapid.Just[*bool](nil)
-		set := rapid.Ptr(rapid.Bool(), allowNil)
-		return rapid.OneOf(unset, set).Draw(t, label)
-	}
-	seconds := func(label string) time.Duration {
-		return time.Duration(rapid.IntRange(1, math.MaxInt32).Draw(t, label)) * time.Second
-	}
-	words := func(label string) []string {
-		var out []string
-		for i := range rapid.IntRange(0, 3).Draw(t, label) {
-			out = append(out, word(t, fmt.Sprint(label, i)))
-		}
-		return out
-	}
-	pairs := func(label string) map[string]string {
-		var out map[string]string
-		for i := range rapid.IntRange(0, 2).Draw(t, label) {
-			if out == nil {
-				out = map[string]string{}
-			}
-			out[word(t, fmt.Sprint("key", label, i))] = word(t, fmt.Sprint(label, i))
-		}
-		return out
-	}
+func anyOptionalBool(t *rapid.T, label string) *bool {
+	const allowNil = false
+	unset := rapid.Just[*bool](nil)
+	set := rapid.Ptr(rapid.Bool(), allowNil)
+	return rapid.OneOf(unset, set).Draw(t, label)
+}
 
+func anySeconds(t *rapid.T, label string) time.Duration {
+	return time.Duration(rapid.IntRange(1, math.MaxInt32).Draw(t, label)) * time.Second
+}
+
+func anyWords(t *rapid.T, label string) []string {
+	var out []string
+	for i := range rapid.IntRange(0, 3).Draw(t, label) {
+		out = append(out, word(t, fmt.Sprint(label, i)))
+	}
+	return out
+}
+
+func anyWordMap(t *rapid.T, label string) map[string]string {
+	var out map[string]string
+	for i := range rapid.IntRange(0, 2).Draw(t, label) {
+		if out == nil {
+			out = map[string]string{}
+		}
+		out[word(t, fmt.Sprint("key", label, i))] = word(t, fmt.Sprint(label, i))
+	}
+	return out
+}
+
+func anyFile(t *rapid.T) *config.File {
 	f := &config.File{Options: config.Defaults(), Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::1"}}}}
 	for i := range rapid.IntRange(1, 3).Draw(t, "views") {
-		v := config.View{
-			View: policy.View{Name: fmt.Sprintf("view-%d", i), Zones: []string{fmt.Sprintf("z%d.example.org", i)}, TTL: seconds("ttl")},
-		}
-		v.Backend = config.Section{Kind: "shelf", Settings: &shelf{
-			Servers: append(words("servers"), "s"), Timeout: seconds("timeout"), Retries: rapid.Int().Draw(t, "retries"),
-		}}
-		for j := range rapid.IntRange(0, 3).Draw(t, "rules") {
-			// Without a kind, the rule would match everything, and later rules would be invalid.
-			r := policy.Rule{Name: word(t, "rule"), Action: policy.Keep, Match: policy.Match{
-				Kinds: []string{fmt.Sprintf("kind%d", j)}, Namespaces: words("namespaces"), IngressClasses: words("classes"),
-				Labels: pairs("labels"), Annotations: pairs("annotations"), TargetCIDRs: []string{"10.0.0.0/8", "fd00::/8"},
-			}}
-			if rapid.Bool().Draw(t, "rewrite") {
-				r.Action = policy.Rewrite
-				r.Target = "hub"
-				r.TTL = seconds("rule ttl")
-			}
-			v.Rules = append(v.Rules, r)
-		}
-		f.Views = append(f.Views, v)
+		f.Views = append(f.Views, anyView(t, i))
 	}
 
-	f.Overrides = policy.Overrides{Target: flag("target"), View: flag("view"), TTL: flag("ttl override")}
+	f.Overrides = policy.Overrides{
+		Target: anyOptionalBool(t, "target"), View: anyOptionalBool(t, "view"), TTL: anyOptionalBool(t, "ttl override"),
+	}
 	f.DryRun = rapid.Bool().Draw(t, "dry run")
 	f.Kubernetes.Enabled = rapid.Bool().Draw(t, "kubernetes")
 	f.Kubernetes.Context = word(t, "context")
@@ -145,6 +134,35 @@ func anyFile(t *rapid.T) *config.File {
 	return f
 }
 
+// anyView generates the view at index i, which has a name and a zone of its own.
+func anyView(t *rapid.T, i int) config.View {
+	v := config.View{
+		View: policy.View{Name: fmt.Sprintf("view-%d", i), Zones: []string{fmt.Sprintf("z%d.example.org", i)}, TTL: anySeconds(t, "ttl")},
+	}
+	v.Backend = config.Section{Kind: "shelf", Settings: &shelf{
+		Servers: append(anyWords(t, "servers"), "s"), Timeout: anySeconds(t, "timeout"), Retries: rapid.Int().Draw(t, "retries"),
+	}}
+	for j := range rapid.IntRange(0, 3).Draw(t, "rules") {
+		v.Rules = append(v.Rules, anyRule(t, j))
+	}
+	return v
+}
+
+func anyRule(t *rapid.T, index int) policy.Rule {
+	// Without a kind, the rule would match everything, and later rules would be invalid.
+	r := policy.Rule{Name: word(t, "rule"), Action: policy.Keep, Match: policy.Match{
+		Kinds: []string{fmt.Sprintf("kind%d", index)}, Namespaces: anyWords(t, "namespaces"), IngressClasses: anyWords(t, "classes"),
+		Labels: anyWordMap(t, "labels"), Annotations: anyWordMap(t, "annotations"), TargetCIDRs: []string{"10.0.0.0/8", "fd00::/8"},
+	}}
+	if rapid.Bool().Draw(t, "rewrite") {
+		r.Action = policy.Rewrite
+		r.Target = "hub"
+		r.TTL = anySeconds(t, "rule ttl")
+	}
+	return r
+}
+
+// FuzzDecode checks that a file is either rejected with an explanation, or printed in a form that stays the same when it is read again.
 func FuzzDecode(f *testing.F) {
 	for _, seed := range []string{
 		"", "a", completeFile, good, inRule("{action: keep}"), inBackend("{shelf: {servers: [s], password: p}}"),

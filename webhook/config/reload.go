@@ -43,10 +43,10 @@ type Reloader struct {
 	Retry time.Duration
 	Log   *slog.Logger
 
-	seen    []byte // the content that was last read
-	refused error  // why the content in seen could not be applied; nil if it is active
-	forced  bool   // whether a signal has requested the last reload
-	metrics reloadMetrics
+	lastRead []byte // the content that was last read
+	refused  error  // why the content in lastRead could not be applied; nil if it is active
+	forced   bool   // whether a signal has requested the last reload; its retries are then forced, too
+	metrics  reloadMetrics
 
 	mu sync.Mutex // for changing refused, and for reading it outside Run
 }
@@ -107,7 +107,7 @@ func (r *Reloader) Run(ctx context.Context, hangup <-chan os.Signal) error {
 		return fmt.Errorf("follow %s: %w", r.Path, err)
 	}
 
-	r.seen = r.Applied
+	r.lastRead = r.Applied
 	quiet := time.NewTimer(quietTime) // the first check is for changes since the program has read the file
 	retries := time.NewTicker(cmp.Or(r.Retry, defaultRetry))
 	defer retries.Stop()
@@ -152,12 +152,15 @@ const (
 // reload reads the file, and applies it if it has changed or forced is true.
 func (r *Reloader) reload(ctx context.Context, forced bool) {
 	content, err := textfile.Read(r.Path)
-	if err == nil && bytes.Equal(content, r.seen) && !forced {
+	isUnchanged := err == nil && bytes.Equal(content, r.lastRead)
+	if isUnchanged && !forced {
 		return // another file in the directory has changed
 	}
 	r.forced = forced
-	err = r.use(ctx, content, err)
-	r.finish(ctx, content, err)
+	if err == nil {
+		err = r.activate(ctx, content)
+	}
+	r.recordResult(ctx, content, err)
 }
 
 // retry calls Apply again after an error, because a missing file or service may be available now.
@@ -166,29 +169,29 @@ func (r *Reloader) retry(ctx context.Context) {
 		return
 	}
 	content, err := textfile.Read(r.Path)
-	err = r.use(ctx, content, err)
-	if err == nil || err.Error() != r.refused.Error() { // the same error is reported only once
-		r.finish(ctx, content, err)
+	if err == nil {
+		err = r.activate(ctx, content)
+	}
+	isReportedAlready := err != nil && err.Error() == r.refused.Error()
+	if !isReportedAlready {
+		r.recordResult(ctx, content, err)
 	}
 }
 
-// errAlreadyActive is returned by use if the content is already active.
+// errAlreadyActive is returned by activate if the content is already active.
 var errAlreadyActive = errors.New("in use already")
 
-// use applies a content. readErr is the error from reading it.
-func (r *Reloader) use(ctx context.Context, content []byte, readErr error) error {
-	if readErr != nil {
-		return readErr
-	}
-	r.seen = content
+// activate calls Apply. Unless the reload is forced, it skips the active content, to which an invalid file may have been changed back.
+func (r *Reloader) activate(ctx context.Context, content []byte) error {
+	r.lastRead = content
 	if bytes.Equal(content, r.Applied) && !r.forced {
 		return errAlreadyActive
 	}
 	return r.Apply(ctx, content, r.forced)
 }
 
-// finish stores, logs and counts the result of use.
-func (r *Reloader) finish(ctx context.Context, content []byte, err error) {
+// recordResult stores, logs and counts the result of reading and activating a content.
+func (r *Reloader) recordResult(ctx context.Context, content []byte, err error) {
 	if errors.Is(err, errAlreadyActive) {
 		r.setRefused(nil)
 		r.metrics.success.Set(1)

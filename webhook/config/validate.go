@@ -36,7 +36,7 @@ func (f *File) Consistent() error {
 					"requires kubernetes.enabled, because external-dns does not report such objects")
 			}
 			if r.Shares() {
-				f.checkSharing(fmt.Sprintf("views[%d].rules[%d].share", i, j), &errs)
+				f.requireOwnerID(fmt.Sprintf("views[%d].rules[%d].share", i, j), &errs)
 			}
 		}
 	}
@@ -47,19 +47,22 @@ func (f *File) Consistent() error {
 		}
 	}
 	if on := f.Overrides.Share; on != nil && *on {
-		f.checkSharing("overrides.share", &errs)
+		f.requireOwnerID("overrides.share", &errs)
 	}
-	if f.Heartbeat { // without kubernetes.enabled, the webhook only warns, because doctor --no-kubernetes must accept the same file
-		f.checkSharing("heartbeat", &errs)
+	// A heartbeat needs kubernetes.enabled, too. That is not checked here, because doctor --no-kubernetes must accept the same file. The
+	// webhook only warns about it.
+	if f.Heartbeat {
+		f.requireOwnerID("heartbeat", &errs)
 	}
-	if f.Names.Fenced() && !f.Kubernetes.Enabled {
+	restrictsNamespaces := f.Names.Fenced()
+	if restrictsNamespaces && !f.Kubernetes.Enabled {
 		errs.Add("names", "", "requires kubernetes.enabled, because external-dns reports only one of the objects that request a name")
 	}
 	return errors.Join(errs...)
 }
 
-// checkSharing reports settings that are required if the given field makes clusters share names or write heartbeats.
-func (f *File) checkSharing(field string, errs *setting.Errors) {
+// requireOwnerID adds an error about the field unless this cluster has its own owner ID, which shared names and heartbeats need.
+func (f *File) requireOwnerID(field string, errs *setting.Errors) {
 	switch {
 	case f.ExternalDNS.Registry != "txt":
 		errs.Add(field, "",
@@ -100,7 +103,7 @@ func (v View) validate() error {
 
 // checkDisjoint reports zones that v and an earlier view both publish to the same backend, because each view would manage the other's
 // records.
-func (v View) checkDisjoint(earlier View, index int) error {
+func (v View) checkDisjoint(earlier View, earlierIndex int) error {
 	if !v.Backend.SharesZones(earlier.Backend) {
 		return nil
 	}
@@ -117,9 +120,9 @@ func (v View) checkDisjoint(earlier View, index int) error {
 	for i, zone := range v.Zones {
 		for j, other := range earlier.Zones {
 			if overlap(canonical(zone), canonical(other)) {
-				errs = append(errs, &setting.Error{Field: fmt.Sprintf("zones[%d]", i), Value: zone, Want: fmt.Sprintf(
-					"overlaps %s (views[%d].zones[%d]) on the same backend; "+
-						"use another backend for one of the views, or one view for both", other, index, j)})
+				want := fmt.Sprintf("overlaps %s (views[%d].zones[%d]) on the same backend; "+
+					"use another backend for one of the views, or one view for both", other, earlierIndex, j)
+				errs = append(errs, &setting.Error{Field: fmt.Sprintf("zones[%d]", i), Value: zone, Want: want})
 			}
 		}
 	}
