@@ -102,16 +102,19 @@ func (h *handler) adjust(ctx context.Context, in *body) ([]byte, error) {
 }
 
 func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
+	const arrayStart = 0
 	out := []byte("[")
-	err := h.options.AdjustParts(ctx, endpointParts(in), func(part []*endpoint.Endpoint) {
-		if len(out) == len("[") {
-			growth := in.count / 6 // an estimate: endpoints can become longer, for example by a TTL
-			out = slices.Grow(out, int(in.count+growth))
+	appendPart := func(part []*endpoint.Endpoint) {
+		if isEmpty := len(out) == len("["); isEmpty {
+			bytesRead := in.count
+			growth := bytesRead / 6 // an estimate: endpoints can become longer, for example by a TTL
+			out = slices.Grow(out, int(bytesRead+growth))
 		}
 		for _, e := range part {
-			out = appendEndpoint(comma(out, 0), e)
+			out = appendEndpoint(comma(out, arrayStart), e)
 		}
-	})
+	}
+	err := h.options.AdjustParts(ctx, endpointParts(in), appendPart)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +123,7 @@ func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
 
 func (h *handler) apply(ctx context.Context, in *body) ([]byte, error) {
 	if p, ok := h.provider.(PartApplier); ok {
-		in.limit *= partsFactor
+		in.limit *= partsFactor // the body may be larger, because it is never in memory as a whole
 		return nil, p.ApplyParts(ctx, parts(in))
 	}
 	text, err := in.all()
@@ -137,27 +140,20 @@ func (h *handler) apply(ctx context.Context, in *body) ([]byte, error) {
 // serve returns the HTTP handler of a call. The status is 503 for all errors that may be temporary, see docs/design/README.md.
 func (h *handler) serve(name string, do call) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		start := time.Now()
+		budgetStart := time.Now()
 		waited := h.wait(name, r)
+		workStart := budgetStart.Add(waited)
 		if h.options.BudgetAfterWait {
-			start = start.Add(waited)
-			waited = 0
+			budgetStart = workStart
 		}
 
-		answer, err := h.answer(r, w, start, do)
+		answer, err := h.answer(r, w, budgetStart.Add(h.options.Budget), do)
 		status := http.StatusOK
 		switch {
 		case err != nil:
 			status = statusOf(err)
-			level := slog.LevelWarn
-			if h.options.Told != nil && h.options.Told(err) {
-				level = slog.LevelDebug
-			}
-			h.log.Log(r.Context(), level, "call failed", "call", name, "status", status, "took", time.Since(start), "error", err)
-			if status == http.StatusUnauthorized {
-				w.Header().Set("WWW-Authenticate", `Basic realm="spokedns"`)
-			}
-			http.Error(w, secret.Clipped(err.Error(), maxErrorLength), status) // external-dns ignores the body
+			h.log.Log(r.Context(), h.levelOf(err), "call failed", "call", name, "status", status, "took", time.Since(budgetStart), "error", err)
+			writeError(w, status, err)
 		case answer == nil:
 			status = http.StatusNoContent
 			w.WriteHeader(status)
@@ -165,12 +161,29 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 			h.writeAnswer(w, r, name, answer)
 		}
 
-		took := time.Since(start) - waited
+		took := time.Since(workStart)
 		h.log.DebugContext(r.Context(), "call", "call", name, "status", status, "took", took, "in", r.ContentLength, "out", len(answer))
 		if h.options.Observe != nil {
 			h.options.Observe(name, status, took)
 		}
 	}
+}
+
+// levelOf returns the level at which a failed call is logged.
+func (h *handler) levelOf(err error) slog.Level {
+	isLoggedAlready := h.options.Told != nil && h.options.Told(err)
+	if isLoggedAlready {
+		return slog.LevelDebug
+	}
+	return slog.LevelWarn
+}
+
+// writeError sends the response to a failed call.
+func writeError(w http.ResponseWriter, status int, err error) {
+	if status == http.StatusUnauthorized {
+		w.Header().Set("WWW-Authenticate", `Basic realm="spokedns"`)
+	}
+	http.Error(w, secret.Clipped(err.Error(), maxErrorLength), status) // external-dns ignores the body
 }
 
 // writeAnswer sends the body of a successful call.
@@ -192,7 +205,8 @@ func (h *handler) writeAnswer(w http.ResponseWriter, r *http.Request, name strin
 
 // wait delays external-dns's request for the records until there is something to do. Other clients get the records at once.
 func (h *handler) wait(name string, r *http.Request) (waited time.Duration) {
-	if name != CallRecords || h.options.Wait == nil || r.Header.Get("Accept") != MediaType || !h.authorized(r) {
+	isFromExternalDNS := r.Header.Get("Accept") == MediaType
+	if name != CallRecords || h.options.Wait == nil || !isFromExternalDNS || !h.authorized(r) {
 		return 0
 	}
 	start := time.Now()
@@ -201,22 +215,22 @@ func (h *handler) wait(name string, r *http.Request) (waited time.Duration) {
 }
 
 // answer validates a request, and calls do with a timeout.
-func (h *handler) answer(r *http.Request, w http.ResponseWriter, start time.Time, do call) ([]byte, error) {
+func (h *handler) answer(r *http.Request, w http.ResponseWriter, deadline time.Time, do call) ([]byte, error) {
 	if !h.authorized(r) {
 		return nil, &statusError{http.StatusUnauthorized, errors.New("wrong or missing credentials")}
 	}
 	if err := checkMedia(r); err != nil {
 		return nil, err
 	}
-	in := newBody(w, r, h.options.MaxBody, start.Add(h.options.Budget))
-	ctx, cancel := context.WithDeadlineCause(r.Context(), start.Add(h.options.Budget),
+	in := newBody(w, r, h.options.MaxBody, deadline)
+	ctx, cancel := context.WithDeadlineCause(r.Context(), deadline,
 		fmt.Errorf("external-dns needs a response within %v: %w", h.options.Budget, context.DeadlineExceeded))
 	defer cancel()
-	return h.bounded(ctx, start, in, do)
+	return h.bounded(ctx, deadline, in, do)
 }
 
 // bounded calls do, and returns an error if do does not return soon after the end of ctx.
-func (h *handler) bounded(ctx context.Context, start time.Time, in *body, do call) ([]byte, error) {
+func (h *handler) bounded(ctx context.Context, deadline time.Time, in *body, do call) ([]byte, error) {
 	type result struct {
 		body []byte
 		err  error
@@ -232,9 +246,9 @@ func (h *handler) bounded(ctx context.Context, start time.Time, in *body, do cal
 			done <- res
 		}()
 		res.body, res.err = do(ctx, in)
-		_, _ = io.Copy(io.Discard, in) // reads the rest of the request, for the reason in body.Read
+		_, _ = io.Copy(io.Discard, in) // otherwise a client that is still sending would get a connection reset instead of the response
 	}()
-	end := time.NewTimer(time.Until(start.Add(h.options.Budget + grace)))
+	end := time.NewTimer(time.Until(deadline.Add(grace)))
 	defer end.Stop()
 	select {
 	case res := <-done:

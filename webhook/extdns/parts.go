@@ -34,7 +34,9 @@ func endpointParts(body io.Reader) iter.Seq2[[]*endpoint.Endpoint, error] {
 		r := partReader{body: body}
 		var part []*endpoint.Endpoint
 		err := r.endpoints(&part, func() bool { return yield(part, nil) })
-		err = r.expectEnd(err)
+		if err == nil {
+			err = r.expectEnd()
+		}
 		if err != nil && !errors.Is(err, errEnough) {
 			yield(nil, err)
 		}
@@ -49,10 +51,10 @@ var (
 // partReader decodes a body, and keeps only one window (a chunk of the body) in memory. Decoded strings share the memory of their window,
 // so each window is newly allocated.
 type partReader struct {
-	scanner
-	body io.Reader
-	err  error // the last error from reading body
-	part []*endpoint.Endpoint
+	scanner  // its text is the current window, and at is the position in it
+	body     io.Reader
+	err      error                // the last error from reading body
+	reusable []*endpoint.Endpoint // the endpoints that each part overwrites
 }
 
 // nextWindow replaces the text by a new window, which begins with the unread rest of the old one. It returns false at the end of the body.
@@ -61,18 +63,23 @@ func (r *partReader) nextWindow() bool {
 		return false
 	}
 	rest := r.text[r.at:]
-	var next []byte
-	if r.text == "" { // the first read, which may get all of a small body
-		next = r.fill(make([]byte, 0, smallBody))
-	}
-	if r.err == nil {
-		larger := make([]byte, 0, max(window, 2*len(rest))) // grows for a value that is longer than a window
-		larger = append(larger, rest...)
-		next = r.fill(append(larger, next...))
-	}
+	next := r.readWindow(rest)
 	r.text = unsafe.String(unsafe.SliceData(next), len(next))
 	r.at = 0
 	return len(next) > len(rest)
+}
+
+// readWindow returns rest, followed by the next bytes of the body.
+func (r *partReader) readWindow(rest string) []byte {
+	if isFirst := r.text == ""; isFirst {
+		beginning := r.fill(make([]byte, 0, smallBody))
+		if r.err != nil { // the body has ended already
+			return beginning
+		}
+		return r.fill(append(make([]byte, 0, window), beginning...))
+	}
+	size := max(window, 2*len(rest)) // grows for a value that is longer than a window
+	return r.fill(append(make([]byte, 0, size), rest...))
 }
 
 // fill appends from the body until the buffer is full, or the body ends.
@@ -85,8 +92,8 @@ func (r *partReader) fill(buffer []byte) []byte {
 	return buffer
 }
 
-// next returns the first byte of the next token, or 0 at the end.
-func (r *partReader) next() byte {
+// peek skips white space, and returns the first byte of the next token without consuming it, or 0 at the end.
+func (r *partReader) peek() byte {
 	r.space()
 	for r.at == len(r.text) {
 		if !r.nextWindow() {
@@ -99,7 +106,7 @@ func (r *partReader) next() byte {
 
 // expect reads the byte c, and returns an error if another byte follows.
 func (r *partReader) expect(c byte) error {
-	if r.next() != c {
+	if r.peek() != c {
 		return r.bodyError(errSyntax)
 	}
 	r.at++
@@ -116,20 +123,28 @@ func (r *partReader) bodyError(err error) error {
 
 // value decodes the next value with encoding/json.
 func (r *partReader) value(to any) error {
-	r.next()
-	size := valueSize(r.text[r.at:])
-	for size == 0 && len(r.text)-r.at < defaultMaxBody && r.nextWindow() {
-		size = valueSize(r.text[r.at:])
-	}
-	if size == 0 {
-		size = len(r.text) - r.at // encoding/json returns the error
-	}
+	size := r.bufferValue()
 	text := r.text[r.at : r.at+size]
 	r.at += size
 	if err := json.Unmarshal([]byte(text), to); err != nil {
 		return r.bodyError(err)
 	}
 	return nil
+}
+
+// bufferValue reads windows until the text contains all of the next value, and returns the value's size. For a value that is cut off or
+// too long, it returns the size of the unread text, which encoding/json then reports as invalid.
+func (r *partReader) bufferValue() int {
+	r.peek() // skips white space
+	for {
+		if size := valueSize(r.text[r.at:]); size > 0 {
+			return size
+		}
+		isTooLong := len(r.text)-r.at >= defaultMaxBody
+		if isTooLong || !r.nextWindow() {
+			return len(r.text) - r.at
+		}
+	}
 }
 
 // valueSize returns the length of the JSON value at the beginning of text, or 0 if text does not contain its end.
@@ -165,7 +180,7 @@ func (r *partReader) list(open, end byte, element func() error) error {
 	if err := r.expect(open); err != nil {
 		return err
 	}
-	if r.next() == end {
+	if r.peek() == end {
 		r.at++
 		return nil
 	}
@@ -173,14 +188,14 @@ func (r *partReader) list(open, end byte, element func() error) error {
 		if err := element(); err != nil {
 			return err
 		}
-		if r.next() != ',' {
+		if r.peek() != ',' {
 			return r.expect(end)
 		}
 		r.at++
 	}
 }
 
-// changes reads the complete body, which is one object.
+// changes reads the complete body, which is one object. Each part that it yields has endpoints in only one of its four lists.
 func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 	var part plan.Changes
 	lists := map[string]*[]*endpoint.Endpoint{
@@ -200,15 +215,15 @@ func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 		}
 		return r.endpoints(to, func() bool { return yield(&part, nil) })
 	})
-	return r.expectEnd(err)
-}
-
-// expectEnd is called with the error from reading the body's top-level value. It returns err, or a new error if anything follows the value.
-func (r *partReader) expectEnd(err error) error {
 	if err != nil {
 		return err
 	}
-	if r.next() != 0 || !errors.Is(r.err, io.EOF) {
+	return r.expectEnd()
+}
+
+// expectEnd returns an error unless the body ends here.
+func (r *partReader) expectEnd() error {
+	if r.peek() != 0 || !errors.Is(r.err, io.EOF) {
 		return r.bodyError(errSyntax)
 	}
 	return nil
@@ -216,42 +231,53 @@ func (r *partReader) expectEnd(err error) error {
 
 // endpoints reads an array of endpoints into to. It calls yieldPart after each part, and returns errEnough if yieldPart returns false.
 func (r *partReader) endpoints(to *[]*endpoint.Endpoint, yieldPart func() bool) error {
-	if r.next() != '[' {
-		return r.value(to) // null
+	if r.peek() != '[' {
+		return r.value(to) // encoding/json accepts null, and rejects everything else
 	}
-	defer func() { *to = nil }()
+	defer func() { *to = nil }() // the parts of the next array must not repeat these endpoints
 	err := r.list('[', ']', func() error {
 		if len(*to) == perPart {
 			if !yieldPart() {
 				return errEnough
 			}
 			*to = (*to)[:0]
-			r.values = r.values[:0]
+			r.values = r.values[:0] // the next part also reuses the memory of the targets
 		}
-		e := r.fresh(len(*to))
-		start := r.at
-		if !r.endpoint(e) { // the scanner does not support this JSON, or the window ends here
-			r.at = start
-			e = nil
-			if err := r.value(&e); err != nil {
-				return err
-			}
+		e, err := r.nextEndpoint(len(*to))
+		if err != nil {
+			return err
 		}
 		*to = append(*to, e)
 		return nil
 	})
-	if err == nil && !yieldPart() {
+	if err != nil {
+		return err
+	}
+	if !yieldPart() {
 		return errEnough
 	}
-	return err
+	return nil
 }
 
-// fresh returns an empty endpoint for position i of a part. All parts use the same endpoints.
-func (r *partReader) fresh(i int) *endpoint.Endpoint {
-	if i == len(r.part) {
-		r.part = append(r.part, new(endpoint.Endpoint))
+// nextEndpoint reads the endpoint for position i of a part. It tries the fast scanner first. If the scanner does not support the JSON, or
+// the window ends within the endpoint, it reads the endpoint again with encoding/json.
+func (r *partReader) nextEndpoint(i int) (*endpoint.Endpoint, error) {
+	start := r.at
+	if e := r.resetEndpoint(i); r.endpoint(e) {
+		return e, nil
 	}
-	e := r.part[i]
+	r.at = start
+	var e *endpoint.Endpoint
+	err := r.value(&e)
+	return e, err
+}
+
+// resetEndpoint returns an empty endpoint for position i of a part. All parts use the same endpoints.
+func (r *partReader) resetEndpoint(i int) *endpoint.Endpoint {
+	if i == len(r.reusable) {
+		r.reusable = append(r.reusable, new(endpoint.Endpoint))
+	}
+	e := r.reusable[i]
 	clear(e.Labels)
 	*e = endpoint.Endpoint{Labels: e.Labels} // the map is reused, because it is the largest allocation
 	return e

@@ -60,13 +60,14 @@ func post(body []byte) (status int, got *plan.Changes) {
 }
 
 // checkParts compares the combined parts with the result of encoding/json for the complete body.
-// space is the number of spaces after the opening brace, which shift the ends of the windows.
-func checkParts(t interface{ Fatalf(string, ...any) }, changes plan.Changes, space int) (body []byte) {
+// The handler reads the body in windows of a fixed size. padding is the number of spaces after the opening brace, which shifts the places
+// at which the windows end.
+func checkParts(t interface{ Fatalf(string, ...any) }, changes plan.Changes, padding int) (body []byte) {
 	body, err := json.Marshal(changes)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
-	body = append([]byte("{"+strings.Repeat(" ", space)), body[1:]...)
+	body = append([]byte("{"+strings.Repeat(" ", padding)), body[1:]...)
 	var whole plan.Changes
 	if err := json.Unmarshal(body, &whole); err != nil {
 		t.Fatalf("%v", err)
@@ -88,7 +89,8 @@ func checkParts(t interface{ Fatalf(string, ...any) }, changes plan.Changes, spa
 func TestPartsEqualStandardLibrary(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		eps := endpoints().Draw(t, "endpoints")
-		body := checkParts(t, plan.Changes{Create: eps, UpdateOld: eps, UpdateNew: eps, Delete: eps}, 0)
+		const noPadding = 0
+		body := checkParts(t, plan.Changes{Create: eps, UpdateOld: eps, UpdateNew: eps, Delete: eps}, noPadding)
 		body = body[:rapid.IntRange(0, len(body)-1).Draw(t, "cut")]
 		if status, _ := post(body); status != http.StatusBadRequest {
 			t.Fatalf("status %d for a cut body", status)
@@ -112,20 +114,34 @@ func TestLargeChangesAreDecodedInParts(t *testing.T) {
 }
 
 func TestOnlyMalformedChangesAreRejected(t *testing.T) {
+	const unusualButValid = `{"x":1,"Create":[{"dnsName":"a","new":[null]},null]}` // its decoded endpoints are checked, too
 	for body, want := range map[string]int{
 		`{}`:    204,
 		` { } `: 204,
-		`{"create":null,"updateOld":[],"x":{"y":["]}",1]}}`:    204,
-		`{"x":1,"Create":[{"dnsName":"a","new":[null]},null]}`: 204,
-		``: 400, `null`: 400, `[]`: 400, `{} x`: 400, `{"create"}`: 400, `{"create":[}`: 400, `{"create":[{}}`: 400, `{"create":[{},]}`: 400,
-		`{"create":[{} {}]}`: 400, `{"create":{}}`: 400, `{"x":}`: 400, `{"x":nul}`: 400, `{1:[]}`: 400, `{"create":["a"]}`: 400,
+		`{"create":null,"updateOld":[],"x":{"y":["]}",1]}}`: 204,
+		unusualButValid: 204,
+
+		``:                         400,
+		`null`:                     400,
+		`[]`:                       400,
+		`{} x`:                     400,
+		`{"create"}`:               400,
+		`{"create":[}`:             400,
+		`{"create":[{}}`:           400,
+		`{"create":[{},]}`:         400,
+		`{"create":[{} {}]}`:       400,
+		`{"create":{}}`:            400,
+		`{"x":}`:                   400,
+		`{"x":nul}`:                400,
+		`{1:[]}`:                   400,
+		`{"create":["a"]}`:         400,
 		`{"create":[{"dnsName":"a`: 400,
 	} {
 		status, got := post([]byte(body))
 		if status != want {
 			t.Errorf("%s: status %d, want %d", body, status, want)
 		}
-		if strings.Contains(body, `"Create"`) && !cmp.Equal(got.Create, []*endpoint.Endpoint{{DNSName: "a"}, nil}, sameEndpoints) {
+		if body == unusualButValid && !cmp.Equal(got.Create, []*endpoint.Endpoint{{DNSName: "a"}, nil}, sameEndpoints) {
 			t.Errorf("%s: got %v", body, got.Create)
 		}
 	}
@@ -136,10 +152,11 @@ func TestUnreadRequestGetsAResponse(t *testing.T) {
 	failing := &refusing{}
 	server := httptest.NewServer(handler(failing, extdns.Options{MaxBody: 1 << 20}))
 	defer server.Close()
-	for size, want := range map[int]string{7 << 20: "not now", 9 << 20: "9437184 bytes, more than the 8388608 allowed"} {
-		failing.reads = size > 8<<20 // the limit for a PartApplier is eight times MaxBody
+	const belowLimit, aboveLimit = 7 << 20, 9 << 20 // the limit for a PartApplier is eight times MaxBody
+	for size, want := range map[int]string{belowLimit: "not now", aboveLimit: "9437184 bytes, more than the 8388608 allowed"} {
+		failing.reads = size == aboveLimit // only reading the body finds that it is too large
 		spaces := bytes.NewReader(bytes.Repeat([]byte{' '}, size))
-		answer, err := http.Post(server.URL+"/records", extdns.MediaType, io.MultiReader(spaces))
+		answer, err := http.Post(server.URL+"/records", extdns.MediaType, io.MultiReader(spaces)) // MultiReader hides the length
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -165,7 +182,7 @@ type refusing struct {
 func (r *refusing) ApplyParts(_ context.Context, parts iter.Seq2[*plan.Changes, error]) error {
 	if r.reads {
 		for _, err := range parts {
-			return err
+			return err // the body has only spaces, so the first result is its error
 		}
 	}
 	return errors.New("not now")

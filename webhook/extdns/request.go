@@ -95,13 +95,7 @@ func (b *body) Read(p []byte) (int, error) {
 	b.count += int64(n)
 	isTooLarge := b.count > b.limit || b.size > b.limit
 	if isTooLarge && err == nil {
-		// The rest of the body must be read, because a client that is still sending gets a connection reset instead of the response.
-		var rest int64
-		rest, err = io.Copy(io.Discard, b.from)
-		if err == nil {
-			err = io.EOF
-		}
-		b.count += rest
+		err = b.discardRest()
 	}
 	if err != nil {
 		b.ended()
@@ -114,6 +108,17 @@ func (b *body) Read(p []byte) (int, error) {
 		return 0, fmt.Errorf("the request has %d bytes, more than the %d allowed: split the zones over several instances", b.count, b.limit)
 	}
 	return n, err
+}
+
+// discardRest reads and counts the rest of the body, and returns io.EOF if that succeeds. Without this, a client that is still sending
+// would get a connection reset instead of the response.
+func (b *body) discardRest() error {
+	n, err := io.Copy(io.Discard, b.from)
+	b.count += n
+	if err != nil {
+		return err
+	}
+	return io.EOF
 }
 
 // all reads the complete body.
