@@ -26,13 +26,18 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// IsRefusal reports whether a service has refused credentials. It excludes denials that come from what the chart's Job may lack: a file,
-// or a trusted CA. Some SDKs return only an error's text.
+// IsRefusal reports whether a service has refused credentials. They are tried in a Job of the chart, which may lack a file or a trusted CA
+// that the webhook has. Errors with these causes say nothing about the credentials.
 func IsRefusal(err error) bool {
-	return backend.KindOf(err) == backend.Denied && !errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "x509: ")
+	if backend.KindOf(err) != backend.Denied {
+		return false
+	}
+	lacksFile := errors.Is(err, fs.ErrNotExist)
+	lacksCA := strings.Contains(err.Error(), "x509: ") // some SDKs return only an error's text
+	return !lacksFile && !lacksCA
 }
 
-// TryCredentials reads the first zone of a view, or the list in which it finds its zones.
+// TryCredentials makes a read-only request with the credentials of a view. It returns errors.ErrUnsupported if they cannot be tried.
 func TryCredentials(ctx context.Context, v config.View) error {
 	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
 		firstZone := cmp.Or(v.CanonicalZones()...)
@@ -43,7 +48,11 @@ func TryCredentials(ctx context.Context, v config.View) error {
 	if !canReadZones || !hasCredentials(v.Backend.Settings) {
 		return errors.ErrUnsupported
 	}
+	return tryReading(ctx, v)
+}
 
+// tryReading reads the first zone of a view, or the list in which it finds its zones.
+func tryReading(ctx context.Context, v config.View) error {
 	log := slog.New(slog.DiscardHandler)
 	opened, err := new(Opener).OpenAll([]config.View{v}, nil, view.NewMetrics(prometheus.NewRegistry()), log)
 	if err != nil {
@@ -59,8 +68,8 @@ func TryCredentials(ctx context.Context, v config.View) error {
 	return err
 }
 
-// tryKey sends signed queries to each server. A refused transfer would prove nothing: the zone may not exist yet, or the server may not
-// allow the Job's address.
+// tryKey sends signed queries to each server, and returns the first refusal, or else the first error. It does not try a zone transfer,
+// which can also be refused because the zone does not exist yet, or because the server does not allow the Job's address.
 func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 	results := make([]error, len(c.Servers))
 	var all sync.WaitGroup
@@ -69,7 +78,8 @@ func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 		one.Servers = []string{address}
 		all.Go(func() {
 			err := sendSignedQuery(ctx, one, zone)
-			if _, answered := errors.AsType[*rfc2136.NotServed](err); !answered {
+			// A server that responds that it does not serve the zone has not refused the key.
+			if _, lacksZone := errors.AsType[*rfc2136.NotServed](err); !lacksZone {
 				results[i] = err
 			}
 		})
@@ -106,7 +116,7 @@ func hasCredentials(settings config.Settings) bool {
 		hasSecret := c.Auth.ClientSecret != "" || c.Auth.ClientSecretFile != "" || c.Auth.ClientCertificateFile != ""
 		return hasSecret && !strings.HasSuffix(c.Auth.Method, "Identity")
 	case *clouddns.Config:
-		key, _ := os.ReadFile(c.CredentialsFile)
+		key, _ := os.ReadFile(c.CredentialsFile) // an unreadable file counts as one without a key
 		return strings.Contains(string(key), `"private_key"`)
 	case *route53.Config:
 		hasSecret := c.SecretKey != "" || c.SecretFile != ""
@@ -126,10 +136,10 @@ func UsesServer(settings config.Settings, servers []string) bool {
 	}
 	return slices.ContainsFunc(addresses, func(address string) bool {
 		parsed, err := url.Parse(address)
-		if err != nil || parsed.Host == "" {
+		if err != nil || parsed.Host == "" { // host:port, not a URL
 			parsed = &url.URL{Host: address}
 		}
-		// With the dots, only whole labels match.
+		// With the dots, only whole labels match: the Service "own" is in own-0.own and own.dns.svc, but not in owner.
 		isInHostname := func(server string) bool { return strings.Contains("."+parsed.Hostname()+".", "."+server+".") }
 		return slices.ContainsFunc(servers, isInHostname)
 	})
