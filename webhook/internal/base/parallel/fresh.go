@@ -36,28 +36,47 @@ func (f *Fresh[T]) Get(compute func() T) (T, time.Time) {
 
 // refreshWhileUsed updates the value until no caller has requested it for a while.
 func (f *Fresh[T]) refreshWhileUsed(compute func() T) {
-	for inUse := true; inUse; {
+	defer f.forget()
+	for {
 		time.Sleep(refreshInterval)
-		f.mu.Lock()
-		inUse = time.Since(f.requested) < retention
-		f.mu.Unlock()
-
-		var value T // stays zero if the value is no longer in use, which frees its memory
-		start := time.Now()
-		if inUse {
-			// After a panic, the next Get calls compute itself, so that its caller gets the panic.
-			refresh := Caught(func() error {
-				value = compute()
-				return nil
-			})
-			if err := refresh(); err != nil {
-				inUse = false
-			}
+		if !f.isInUse() {
+			return
 		}
-		f.mu.Lock()
-		f.value = value
-		f.known = inUse
-		f.computedAt = start
-		f.mu.Unlock()
+		if panicked := f.refresh(compute); panicked != nil {
+			return // the next Get calls compute itself, so that its caller gets the panic
+		}
 	}
+}
+
+func (f *Fresh[T]) isInUse() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return time.Since(f.requested) < retention
+}
+
+// refresh replaces the value, without blocking Get while it is computed. It returns an error if compute panics.
+func (f *Fresh[T]) refresh(compute func() T) error {
+	start := time.Now()
+	var value T
+	computeSafely := Caught(func() error {
+		value = compute()
+		return nil
+	})
+	if err := computeSafely(); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.value = value
+	f.computedAt = start
+	return nil
+}
+
+// forget removes the value, which frees its memory.
+func (f *Fresh[T]) forget() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var zero T
+	f.value = zero
+	f.known = false
 }
