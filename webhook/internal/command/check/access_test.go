@@ -18,18 +18,26 @@ func TestOnlyARefusalFailsTheAccessCheck(t *testing.T) {
 	untrusted := httptest.NewTLSServer(fake)
 	defer untrusted.Close()
 
+	const configuration = `
+views:
+  - name: public
+    zones: [example.org]
+    backend:
+      gandi: {endpoint: %q, %s}
+`
+	const nothingReported = "own targets\nerror: <nil>" // the output ends with the description of the rules
+
 	// want is a part of the output, which is followed by "error: " and the error.
 	for _, c := range []struct{ mode, endpoint, token, want string }{
-		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "own targets\nerror: <nil>"},
-		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: right", want: "own targets\nerror: <nil>"},
+		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: nothingReported},
+		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: right", want: nothingReported},
 		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "error: view public: gandi"},
 		{mode: "warn", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "WARNING: view public: gandi"},
 		{mode: "fail", endpoint: fake.URL(), token: "personalAccessTokenFile: " + t.TempDir() + "/token", want: "were not checked"},
 		{mode: "fail", endpoint: untrusted.URL, token: "personalAccessToken: right", want: "were not checked"},
 	} {
 		t.Setenv("CHECK_ACCESS", c.mode)
-		output, err := checked(t,
-			fmt.Sprintf("views: [{name: public, zones: [example.org], backend: {gandi: {endpoint: %q, %s}}}]", c.endpoint, c.token))
+		output, err := checked(t, fmt.Sprintf(configuration, c.endpoint, c.token))
 		got := fmt.Sprint(output, "error: ", err)
 		wantError := strings.HasPrefix(c.want, "error")
 		if gotError := err != nil; gotError != wantError {

@@ -51,15 +51,17 @@ func checkFiles(f *config.File, stdout io.Writer) (absent []string, err error) {
 		return nil, backendkind.CheckSharing(f, backends)
 	}
 	absent, err = splitFileErrors(err)
-	if err != nil && os.Getenv("CHECK_ACCESS") == "warn" { // see Access
+	releaseMayReplaceFiles := os.Getenv("CHECK_ACCESS") == "warn" // set by the chart's Job
+	if err != nil && releaseMayReplaceFiles {
 		fmt.Fprintf(stdout, "WARNING: %v. This release may correct that. Run spokedns doctor afterwards.\n", err)
 		return absent, nil
 	}
 	return absent, err
 }
 
-// splitFileErrors selects the errors about existing files, and the paths of absent files.
-func splitFileErrors(err error) (absent []string, ofExistingFiles error) {
+// splitFileErrors divides the errors about files, and drops all others. If a file's directory is empty or missing, the file is only absent.
+// If the directory has files, the error is a mistake: the file is invalid, or has another name.
+func splitFileErrors(err error) (absent []string, mistakes error) {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
 		var found []error
 		for _, sub := range all.Unwrap() {
@@ -71,13 +73,14 @@ func splitFileErrors(err error) (absent []string, ofExistingFiles error) {
 	}
 	mistake, ok := errors.AsType[*setting.Error](err)
 	isAboutFile := ok && strings.HasSuffix(mistake.Field, "File") && mistake.Value != ""
-	switch {
-	case !isAboutFile:
+	if !isAboutFile {
 		return nil, nil
-	case hasFiles(filepath.Dir(mistake.Value)):
+	}
+	path := mistake.Value
+	if hasFiles(filepath.Dir(path)) {
 		return nil, mistake
 	}
-	return []string{mistake.Value}, nil
+	return []string{path}, nil
 }
 
 // describeAbsent formats the message about an absent file. mounts are the Secrets mounted by the chart, as NAME=DIRECTORY separated by
@@ -95,6 +98,6 @@ func describeAbsent(file, mounts string) string {
 // hasFiles reports whether a directory has files. If not, its Secret may be created later. The volume of an empty Secret only has names
 // that begin with two dots.
 func hasFiles(dir string) bool {
-	entries, _ := os.ReadDir(dir)
+	entries, _ := os.ReadDir(dir) // a missing directory has no files
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), "..") })
 }

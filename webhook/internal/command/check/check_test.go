@@ -102,8 +102,14 @@ func TestCheckAcceptsAViewThatDiscoversItsZones(t *testing.T) {
 
 // Probable mistakes only cause warnings, so that they do not block an upgrade.
 func TestCheckWarns(t *testing.T) {
-	output, err := checked(t, `views: [{name: public, zones: [example.org], backend: {memory: {}}, `+
-		`rules: [{match: {kinds: [services]}, action: drop}, {action: rewrite, target: hub}]}]
+	output, err := checked(t, `
+views:
+  - name: public
+    zones: [example.org]
+    backend: {memory: {}}
+    rules:
+      - {match: {kinds: [services]}, action: drop}
+      - {action: rewrite, target: hub}
 targets: {hub: {static: ["203.0.113.10:443"]}}
 `)
 	for _, want := range []string{
@@ -128,10 +134,28 @@ externalDNS: {txtOwnerID: blue}
 	}
 }
 
+// withSecretFile returns a configuration that reads the TSIG key externaldns from a file.
+func withSecretFile(path string) string {
+	return `
+views:
+  - name: public
+    zones: [example.org]
+    rules: [{action: keep}]
+    backend:
+      rfc2136:
+        servers: ['ns.example.org:53']
+        tsig:
+          name: externaldns
+          secretFile: ` + path + "\n"
+}
+
 // The check reads the files that the webhook needs. Files that may be created later are not an error.
 func TestCheckReadsFiles(t *testing.T) {
 	const key = "key \"externaldns\" {\n algorithm hmac-sha256;\n secret \"c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA==\";\n};\n"
-	for name, c := range map[string]struct{ file, text, want string }{
+	for name, c := range map[string]struct {
+		file, text string // the only file in the Secret's directory; without one, the directory is missing
+		want       string // a part of the error about the configured file, "key"; "": no error
+	}{
 		"right": {file: "key", text: key},
 		"another key": {
 			file: "key",
@@ -154,11 +178,7 @@ func TestCheckReadsFiles(t *testing.T) {
 		}
 
 		path := filepath.Join(dir, "key")
-		_, err := checked(
-			t,
-			"views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], "+
-				"tsig: {name: externaldns, secretFile: "+path+"}}}}]\n",
-		)
+		_, err := checked(t, withSecretFile(path))
 		isAsWanted := err == nil
 		if c.want != "" {
 			isAsWanted = err != nil && strings.Contains(err.Error(), c.want) && strings.Contains(err.Error(), path)
@@ -178,11 +198,7 @@ func TestCheckNamesAMissingSecret(t *testing.T) {
 		"/etc/tsig-old/key": "WARNING: Secret tsig-old does not exist:" + rest + "/etc/tsig-old/key",
 		"/etc/other/key":    "/etc/other/key was not checked, because it does not exist here",
 	} {
-		output, err := checked(
-			t,
-			"views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], "+
-				"tsig: {name: externaldns, secretFile: "+file+"}}}}]\n",
-		)
+		output, err := checked(t, withSecretFile(file))
 		if err != nil || !strings.Contains(output, want+"\n") {
 			t.Errorf("%v, want %q in\n%s", err, want, output)
 		}
