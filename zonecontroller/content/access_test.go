@@ -31,6 +31,7 @@ func claim(namespace, zoneName string, second int, children ...string) content.C
 	}}
 }
 
+// existing marks a zone as already being on the server.
 func existing(c content.Claim) content.Claim {
 	c.There = true
 	return c
@@ -44,7 +45,7 @@ func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 		server *v1alpha1.DNSServer
 		zone   content.Claim
 		others []content.Claim
-		want   string // the reason, and a part of the message
+		want   string // the reason, and a part of the message; empty if the zone is admitted
 	}{
 		"every name without rules": {
 			server: server(),
@@ -276,17 +277,21 @@ func TestAdmissionIgnoresOrderAndForbiddenZones(t *testing.T) {
 			if isForbidden && z.Namespace == s.Namespace {
 				t.Errorf("the server's own namespace is not allowed: %s", f)
 			}
-			if !isForbidden || z.There {
-				continue
-			}
-			without := slices.DeleteFunc(slices.Clone(all), func(o content.Claim) bool { return o.Name == z.Name })
-			for _, o := range without {
-				if diff := cmp.Diff(content.Admit(s, o, all), content.Admit(s, o, without)); diff != "" {
-					t.Errorf("%s, which is not allowed, changes the result for %s: %s", z.Name, o.Name, diff)
-				}
+			if isForbidden && !z.There {
+				checkAffectsNoOthers(t, s, z, all)
 			}
 		}
 	})
+}
+
+// checkAffectsNoOthers checks that all other zones get the same result with and without a forbidden zone.
+func checkAffectsNoOthers(t *rapid.T, s *v1alpha1.DNSServer, forbidden content.Claim, all []content.Claim) {
+	others := slices.DeleteFunc(slices.Clone(all), func(o content.Claim) bool { return o.Name == forbidden.Name })
+	for _, o := range others {
+		if diff := cmp.Diff(content.Admit(s, o, all), content.Admit(s, o, others)); diff != "" {
+			t.Errorf("%s, which is not allowed, changes the result for %s: %s", forbidden.Name, o.Name, diff)
+		}
+	}
 }
 
 // TestOneZonePerName checks that without rules, exactly one zone of each name is on the server, even if zones learn of
@@ -296,42 +301,53 @@ func TestOneZonePerName(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, all := server(), drawClaims(t)
 		for range rapid.IntRange(0, 10).Draw(t, "steps") {
-			known := slices.Clone(all)
-			i := rapid.IntRange(0, len(all)-1).Draw(t, "zone")
-			for j := range known {
-				if j != i && known[j].There { // zone i may not know yet that zone j exists
-					known[j].There = rapid.Bool().Draw(t, "is known")
-				}
-			}
-			if !all[i].There {
-				all[i].There = content.Admit(s, all[i], known) == nil
-			}
-		}
-		admitAll := func() map[string]string {
-			names := map[string]string{}
-			for i, z := range all {
-				if content.Admit(s, z, all) != nil {
-					continue
-				}
-				if names[z.Spec.ZoneName] != "" {
-					t.Errorf("%s and %s have %s", names[z.Spec.ZoneName], z.Name, z.Spec.ZoneName)
-				}
-				holdsName := func(o content.Claim) bool { return o.There && o.Spec.ZoneName == z.Spec.ZoneName }
-				if !z.There && slices.ContainsFunc(all, holdsName) {
-					t.Errorf("%s replaces the existing zone %s", z.Name, z.Spec.ZoneName)
-				}
-				names[z.Spec.ZoneName] = z.Name
-				all[i].There = true
-			}
-			return names
+			admitOneWithStaleClaims(t, s, all)
 		}
 
-		before, after := admitAll(), admitAll()
+		// From now on, all zones know of each other. A second round must change nothing.
+		before := admitAll(t, s, all)
+		after := admitAll(t, s, all)
 		isUnserved := func(z content.Claim) bool { return after[z.Spec.ZoneName] == "" }
 		if !maps.Equal(before, after) || slices.ContainsFunc(all, isUnserved) {
 			t.Errorf("first %v, then %v", before, after)
 		}
 	})
+}
+
+// admitOneWithStaleClaims marks a random zone as existing if it is admitted. That zone may not know yet that other zones exist.
+func admitOneWithStaleClaims(t *rapid.T, s *v1alpha1.DNSServer, all []content.Claim) {
+	chosen := rapid.IntRange(0, len(all)-1).Draw(t, "zone")
+	stale := slices.Clone(all)
+	for i := range stale {
+		if i != chosen && stale[i].There {
+			stale[i].There = rapid.Bool().Draw(t, "is known")
+		}
+	}
+	if !all[chosen].There && content.Admit(s, all[chosen], stale) == nil {
+		all[chosen] = existing(all[chosen])
+	}
+}
+
+// admitAll marks each admitted zone as existing, and returns the admitted object for each zone name. It reports an error if a name is
+// admitted twice, or if a new zone replaces an existing one.
+func admitAll(t *rapid.T, s *v1alpha1.DNSServer, all []content.Claim) map[string]string {
+	objectOf := map[string]string{}
+	for i, z := range all {
+		if content.Admit(s, z, all) != nil {
+			continue
+		}
+		zoneName := z.Spec.ZoneName
+		if other := objectOf[zoneName]; other != "" {
+			t.Errorf("%s and %s have %s", other, z.Name, zoneName)
+		}
+		holdsName := func(o content.Claim) bool { return o.There && o.Spec.ZoneName == zoneName }
+		if !z.There && slices.ContainsFunc(all, holdsName) {
+			t.Errorf("%s replaces the existing zone %s", z.Name, zoneName)
+		}
+		objectOf[zoneName] = z.Name
+		all[i] = existing(z)
+	}
+	return objectOf
 }
 
 func TestRecordNamesRestrictOtherNamespaces(t *testing.T) {

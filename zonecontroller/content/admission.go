@@ -15,7 +15,7 @@ import (
 // admission accepts entries (parsed DNSRecords) one by one. Each entry must be compatible with the entries accepted before it.
 type admission struct {
 	zone string
-	ttl  time.Duration
+	ttl  time.Duration        // the default for DNSRecords
 	own  map[backend.Key]bool // SOA, NS and glue
 	sets map[backend.Key]*rrset
 	// parts contains the accepted entries.
@@ -45,7 +45,7 @@ func newAdmission(own []backend.RRset, entries int) *admission {
 	}
 	for _, set := range own {
 		a.own[set.Key] = true
-		if set.Type == "NS" {
+		if set.Type == "NS" { // the NS records at the apex have the zone's name and default TTL
 			a.zone, a.ttl = set.Name, set.TTL
 		}
 	}
@@ -55,7 +55,7 @@ func newAdmission(own []backend.RRset, entries int) *admission {
 // admit accepts an entry, or returns why it is invalid.
 func (a *admission) admit(e *entry) *Fault {
 	for _, check := range []func(*entry) *Fault{
-		a.checkOwn, a.checkTolerated, a.checkCNAME, a.checkTargets, a.checkDelegated, a.checkDS, a.checkDelegation, a.checkSize,
+		a.checkOwn, a.checkTolerated, a.checkCNAME, a.checkTargets, a.checkBelowDelegation, a.checkDS, a.checkNewDelegation, a.checkSize,
 	} {
 		if f := check(e); f != nil {
 			return f
@@ -131,10 +131,14 @@ func (a *admission) hasOwnAddress(name string) bool {
 	return a.own[backend.Key{Name: name, Type: "A"}] || a.own[backend.Key{Name: name, Type: "AAAA"}]
 }
 
-// checkTolerated rejects published values whose namespace may no longer use the name, once an allowed object has the same RRset.
+// checkTolerated rejects a tolerated entry once an allowed object has the same RRset. An entry is tolerated if it is still published,
+// although its namespace may no longer use the name.
 func (a *admission) checkTolerated(e *entry) *Fault {
-	first := a.first[e.key.Name]
-	if e.precedence == tolerated && a.sets[e.key] != nil && first.precedence != tolerated {
+	if e.precedence != tolerated || a.sets[e.key] == nil {
+		return nil
+	}
+	// Allowed entries are admitted before tolerated ones, so the first entry shows who has the name.
+	if first := a.first[e.key.Name]; first.precedence != tolerated {
 		return fault(v1alpha1.ReasonNameNotAllowed, "spec.name", "spec.recordNames of the DNSZone give %s to %s", e.key.Name, first.id)
 	}
 	return nil
@@ -183,9 +187,9 @@ func (a *admission) checkTargets(e *entry) *Fault {
 	return nil
 }
 
-// checkDelegated rejects records below a delegation, because no server would answer them. Published addresses are exempt: they may be
-// the glue of edited NS records, which are admitted after them.
-func (a *admission) checkDelegated(e *entry) *Fault {
+// checkBelowDelegation rejects records below a delegation, because no server would answer them. Published addresses are exempt: they may
+// be the glue of edited NS records, which are admitted after them.
+func (a *admission) checkBelowDelegation(e *entry) *Fault {
 	if e.precedence == published && isAddressType(e.key.Type) {
 		return nil
 	}
@@ -214,8 +218,8 @@ func (a *admission) checkDS(e *entry) *Fault {
 	)
 }
 
-// checkDelegation rejects NS records that would delegate names of older records.
-func (a *admission) checkDelegation(e *entry) *Fault {
+// checkNewDelegation rejects NS records that would delegate names of older records.
+func (a *admission) checkNewDelegation(e *entry) *Fault {
 	if e.key.Type != "NS" {
 		return nil
 	}
@@ -264,23 +268,28 @@ func (a *admission) wanted() Wanted {
 		slices.Sort(set.values)
 		w.Sets = append(w.Sets, backend.RRset{Key: key, TTL: set.ttl, Values: set.values})
 		w.Of[key] = set.objects
-		a.noteDelegated(key, w.Delegated)
+		if a.isDelegated(key) {
+			w.Delegated[key] = true
+		}
 	}
 	for key := range a.own {
-		a.noteDelegated(key, w.Delegated)
+		if a.isDelegated(key) {
+			w.Delegated[key] = true
+		}
 	}
 	slices.SortFunc(w.Sets, func(a, b backend.RRset) int { return CompareKeys(a.Key, b.Key) })
 	return w
 }
 
-// noteDelegated adds an RRset at or below a delegation. DS records are not included, because the parent zone answers them
+// isDelegated reports whether an RRset is at or below a delegation. DS records do not count, because the parent zone answers them
 // authoritatively.
-func (a *admission) noteDelegated(key backend.Key, delegated map[backend.Key]bool) {
+func (a *admission) isDelegated(key backend.Key) bool {
 	for cut := range nameAndParents(key.Name, a.zone) {
 		if a.delegated[cut] != nil && key.Type != "DS" {
-			delegated[key] = true
+			return true
 		}
 	}
+	return false
 }
 
 // CompareKeys orders RRsets by name, then by type.

@@ -27,18 +27,33 @@ func (b Below) Hide(zone string, sets []backend.RRset) map[backend.Key]*v1alpha1
 	return hidden
 }
 
-// hiding returns the closest child zone that contains a name, or nil if there is none, or the parent zone delegates it.
+// hiding returns the closest child zone that contains a name. It returns nil if there is none, or if the parent zone has a delegation at
+// or above that child zone.
 func (b Below) hiding(name, zone string, delegations map[string][]string) *v1alpha1.DNSZone {
-	var child *v1alpha1.DNSZone
+	childName, found := b.closest(name, zone)
+	if !found || hasDelegationAtOrAbove(childName, zone, delegations) {
+		return nil
+	}
+	return b[childName]
+}
+
+// closest returns the name of the closest child zone that contains a name.
+func (b Below) closest(name, zone string) (childName string, found bool) {
 	for domain := range nameAndParents(name, zone) {
-		if child == nil {
-			child = b[domain]
-		}
-		if child != nil && delegations[domain] != nil {
-			return nil
+		if b[domain] != nil {
+			return domain, true
 		}
 	}
-	return child
+	return "", false
+}
+
+func hasDelegationAtOrAbove(name, zone string, delegations map[string][]string) bool {
+	for domain := range nameAndParents(name, zone) {
+		if delegations[domain] != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // Undelegated returns the zones directly below the parent zone that lack a correct delegation in it, sorted by name. If
@@ -47,12 +62,12 @@ func (b Below) Undelegated(zone string, sets []backend.RRset) []*v1alpha1.DNSZon
 	var all []*v1alpha1.DNSZone
 	delegations := referrals(sets)
 	for name, z := range b {
-		_, parent, _ := strings.Cut(name, ".")
-		hasZoneBetween := false
-		for above := range nameAndParents(parent, zone) {
-			hasZoneBetween = hasZoneBetween || b[above] != nil || delegations[above] != nil
+		_, above, _ := strings.Cut(name, ".")
+		_, isInOtherChild := b.closest(above, zone)
+		if isInOtherChild || hasDelegationAtOrAbove(above, zone, delegations) {
+			continue // the delegation belongs into the zone in between
 		}
-		if !hasZoneBetween && !slices.Equal(delegations[name], NameServers(z)) {
+		if !slices.Equal(delegations[name], NameServers(z)) {
 			all = append(all, z)
 		}
 	}
@@ -60,7 +75,7 @@ func (b Below) Undelegated(zone string, sets []backend.RRset) []*v1alpha1.DNSZon
 	return all
 }
 
-// NameServers returns the values of a DNSZone's own NS records.
+// NameServers returns the values of a DNSZone's own NS records. An invalid DNSZone has none.
 func NameServers(z *v1alpha1.DNSZone) []string {
 	sets, _ := Zone(z)
 	return referrals(sets)[z.Spec.ZoneName]

@@ -50,13 +50,16 @@ func Changes(wanted []backend.RRset, ours func(backend.Key) bool, live []backend
 	}
 	d.apex = apexOf(wanted, live)
 	d.ours = func(k backend.Key) bool { return d.isApex(k) || ours(k) }
-	d.owners = readOwners(live, func(k backend.Key) bool { return d.wanted[k] != nil || d.ours(k) })
+	isWantedOrOurs := func(k backend.Key) bool { return d.wanted[k] != nil || d.ours(k) }
+	d.owners = readOwners(live, isWantedOrOurs)
 
 	for i := range live {
 		d.keepOrDelete(&live[i])
 	}
 	for i := range wanted {
-		d.planWanted(&wanted[i])
+		if conflict := d.planWanted(&wanted[i]); conflict != nil {
+			d.conflicts[wanted[i].Key] = conflict
+		}
 	}
 	slices.SortStableFunc(d.changes, func(a, b backend.Change) int {
 		return cmp.Or(rank(a)-rank(b), CompareKeys(a.Key(), b.Key()))
@@ -69,7 +72,7 @@ type difference struct {
 	apex         string
 	wanted, live map[backend.Key]*backend.RRset
 	ours         func(backend.Key) bool
-	owners       *owners
+	owners       *owners                  // the RRsets that external-dns owns
 	kept         map[string][]backend.Key // by name: existing RRsets that are kept although they are not wanted
 	below        map[string][]backend.Key // the RRsets in kept, by their name and each parent name; computed when needed
 
@@ -100,46 +103,64 @@ func (d *difference) keepOrDelete(set *backend.RRset) {
 	d.changes = append(d.changes, backend.Change{Old: set})
 }
 
-func (d *difference) planWanted(set *backend.RRset) {
+// planWanted adds the change that a wanted RRset needs, or returns the conflict that prevents it.
+func (d *difference) planWanted(set *backend.RRset) error {
 	if set.Type == "SOA" {
-		return
+		return nil
 	}
-	existing := d.live[set.Key]
-	if !d.isApex(set.Key) {
-		if owned := d.owners.find(set.Key); owned != nil {
-			d.conflicts[set.Key] = owned
-			return
-		}
-		for _, other := range d.kept[set.Name] {
-			if other.Type == "CNAME" || set.Type == "CNAME" {
-				d.conflicts[set.Key] = fmt.Errorf(
-					"%s exists at this name, and a CNAME cannot have other records beside it (RFC 1034 §3.6.2): %w; delete it in "+
-						"DNS, or delete the DNSRecord",
-					other, ErrNotOurs,
-				)
-				return
-			}
-		}
+	if err := d.checkNameIsFree(set.Key); err != nil {
+		return err
 	}
-	switch {
-	case existing == nil:
-		if hiddenSet := d.hiddenByDelegation(set); hiddenSet != nil {
-			d.conflicts[set.Key] = fmt.Errorf(
-				"NS records at %s would delegate %s, which exists in DNS (RFC 1034 §4.2.1): %w; delete it in DNS, or delete the DNSRecord",
-				set.Name, hiddenSet, ErrNotOurs,
+	if existing := d.live[set.Key]; existing != nil {
+		return d.planUpdate(existing, set)
+	}
+	return d.planCreation(set)
+}
+
+// checkNameIsFree returns a conflict if external-dns owns an RRset, or if the RRset cannot exist beside one that is kept.
+func (d *difference) checkNameIsFree(key backend.Key) error {
+	if d.isApex(key) { // always ours
+		return nil
+	}
+	if owned := d.owners.find(key); owned != nil {
+		return owned
+	}
+	for _, other := range d.kept[key.Name] {
+		if other.Type == "CNAME" || key.Type == "CNAME" {
+			return fmt.Errorf(
+				"%s exists at this name, and a CNAME cannot have other records beside it (RFC 1034 §3.6.2): %w; delete it in "+
+					"DNS, or delete the DNSRecord",
+				other, ErrNotOurs,
 			)
-			return
 		}
-		d.changes = append(d.changes, backend.Change{New: set})
-	case existing.Same(set) && existing.TTL == set.TTL: // up to date
-	case existing.Same(set) || d.ours(set.Key):
-		d.changes = append(d.changes, backend.Change{Old: existing, New: set})
-	default:
-		d.conflicts[set.Key] = fmt.Errorf(
+	}
+	return nil
+}
+
+func (d *difference) planUpdate(existing, set *backend.RRset) error {
+	hasSameValues := existing.Same(set)
+	if hasSameValues && existing.TTL == set.TTL {
+		return nil
+	}
+	if !hasSameValues && !d.ours(set.Key) {
+		return fmt.Errorf(
 			"%s exists in DNS with %s: %w; delete it in DNS, or specify exactly these values in the DNSRecord to take it over",
 			set.Key, someOf(existing.Values), ErrNotOurs,
 		)
 	}
+	d.changes = append(d.changes, backend.Change{Old: existing, New: set})
+	return nil
+}
+
+func (d *difference) planCreation(set *backend.RRset) error {
+	if hidden := d.hiddenByDelegation(set); hidden != nil {
+		return fmt.Errorf(
+			"NS records at %s would delegate %s, which exists in DNS (RFC 1034 §4.2.1): %w; delete it in DNS, or delete the DNSRecord",
+			set.Name, hidden, ErrNotOurs,
+		)
+	}
+	d.changes = append(d.changes, backend.Change{New: set})
+	return nil
 }
 
 // hiddenByDelegation returns the first foreign RRset that new NS records would hide, or nil. Addresses of the new name servers
@@ -148,6 +169,22 @@ func (d *difference) hiddenByDelegation(set *backend.RRset) *backend.Key {
 	if set.Type != "NS" || d.ours(set.Key) {
 		return nil
 	}
+	var first *backend.Key
+	for _, k := range d.keptAtOrBelow(set.Name) {
+		glue := isAddressType(k.Type) && slices.Contains(set.Values, k.Name)
+		isDelegationDS := k.Type == "DS" && k.Name == set.Name
+		if glue || isDelegationDS {
+			continue
+		}
+		if first == nil || CompareKeys(k, *first) <= 0 {
+			first = &k
+		}
+	}
+	return first
+}
+
+// keptAtOrBelow returns the kept RRsets at and below a domain. The first call builds the index.
+func (d *difference) keptAtOrBelow(domain string) []backend.Key {
 	if d.below == nil {
 		d.below = map[string][]backend.Key{}
 		for name, keys := range d.kept {
@@ -156,19 +193,7 @@ func (d *difference) hiddenByDelegation(set *backend.RRset) *backend.Key {
 			}
 		}
 	}
-
-	var first *backend.Key
-	for _, k := range d.below[set.Name] {
-		glue := isAddressType(k.Type) && slices.Contains(set.Values, k.Name)
-		isDelegationDS := k.Type == "DS" && k.Name == set.Name
-		if glue || isDelegationDS {
-			continue
-		}
-		if first == nil || CompareKeys(*first, k) >= 0 {
-			first = &k
-		}
-	}
-	return first
+	return d.below[domain]
 }
 
 // rank is the position of a change in the order.

@@ -34,51 +34,73 @@ const (
 // Records returns the RRsets of a zone's DNSRecords, and the errors of the rejected DNSRecords. If the current version of an object is
 // rejected or not in recs, its published version is kept, unless the zone does not allow the object's namespace.
 func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted, map[types.NamespacedName]Fault) {
-	faults := map[types.NamespacedName]Fault{}
 	own, zoneFaults := Zone(z)
 	if len(zoneFaults) > 0 {
-		return Wanted{}, faults // there is no valid zone
+		return Wanted{}, map[types.NamespacedName]Fault{} // there is no valid zone
 	}
 
-	entries := h.entries(z, newAdmission(own, 0), recs, faults)
+	entries, faults := h.currentEntries(z, own, recs)
+	entries = h.appendPublished(z, entries)
 	// Repeat after an object falls back to its published version, because that can conflict with entries that are already accepted.
 	for {
 		slices.SortFunc(entries, compareEntries)
-		a := newAdmission(own, len(entries))
-		refused := map[types.NamespacedName]Fault{}
-		repeat := false
-		for i, e := range entries {
-			f := a.admit(e)
-			if f == nil {
-				continue
-			}
-			isUnpublished := e.precedence == edited || e.precedence == fresh
-			if last := h.publishedEntry(z, e.id); last != nil && isUnpublished {
-				entries[i] = last
-				faults[e.id] = *f
-				repeat = true
-			} else {
-				refused[e.id] = *f
-			}
+		accepted, conflicts := admitAll(own, entries)
+		reverted := h.revertToPublished(z, entries, conflicts)
+		if len(reverted) == 0 {
+			maps.Copy(conflicts, faults) // if both versions of an object are rejected, report the fault of the current one
+			return accepted.wanted(), conflicts
 		}
-		if !repeat {
-			maps.Copy(refused, faults)
-			return a.wanted(), refused
+		for _, id := range reverted {
+			faults[id] = conflicts[id]
 		}
 	}
 }
 
-// entries returns one entry for each object: its current version if that is valid by itself, and otherwise its published one.
-func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSRecord, faults map[types.NamespacedName]Fault) []*entry {
-	isMember, _ := Members(z) // an error is reported by Zone
+// admitAll adds the entries in order to the zone's own RRsets. Entries that are incompatible with earlier ones are returned as conflicts.
+func admitAll(own []backend.RRset, entries []*entry) (accepted *admission, conflicts map[types.NamespacedName]Fault) {
+	accepted = newAdmission(own, len(entries))
+	conflicts = map[types.NamespacedName]Fault{}
+	for _, e := range entries {
+		if f := accepted.admit(e); f != nil {
+			conflicts[e.id] = *f
+		}
+	}
+	return accepted, conflicts
+}
+
+// revertToPublished replaces each rejected, unpublished entry by the published version of its object, if there is one.
+func (h History) revertToPublished(
+	z *v1alpha1.DNSZone, entries []*entry, conflicts map[types.NamespacedName]Fault,
+) (reverted []types.NamespacedName) {
+	for i, e := range entries {
+		_, inConflict := conflicts[e.id]
+		isUnpublished := e.precedence == edited || e.precedence == fresh
+		if !inConflict || !isUnpublished {
+			continue
+		}
+		if last := h.publishedEntry(z, e.id); last != nil {
+			entries[i] = last
+			reverted = append(reverted, e.id)
+		}
+	}
+	return reverted
+}
+
+// currentEntries parses the current version of each DNSRecord of the zone. One that is invalid by itself, or in h.Refused, gets a fault
+// instead of an entry.
+func (h History) currentEntries(
+	z *v1alpha1.DNSZone, own []backend.RRset, recs []v1alpha1.DNSRecord,
+) ([]*entry, map[types.NamespacedName]Fault) {
+	parser := newAdmission(own, 0) // admits no entries; it only provides the zone's name and default TTL
+	isMember, _ := Members(z)      // an error is reported by Zone
 	entries := make([]*entry, 0, len(recs))
-	valid := make(map[types.NamespacedName]bool, len(recs))
+	faults := map[types.NamespacedName]Fault{}
 	for i := range recs {
 		r := &recs[i]
 		if r.DeletionTimestamp != nil || !isMember(r) {
 			continue
 		}
-		e, f := a.read(z, r)
+		e, f := parser.read(z, r)
 		if refusal, refused := h.Refused[idOf(r)]; refused {
 			f = &refusal
 		}
@@ -86,19 +108,32 @@ func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSR
 			faults[idOf(r)] = *f
 			continue
 		}
-		last := h.Published[e.id]
-		switch {
-		case last.Key == e.key && slices.Equal(last.Values, e.values):
-			e.precedence = published
-		case last.Name == e.key.Name:
-			e.precedence = edited
-		}
+		e.precedence = h.precedenceOf(e)
 		entries = append(entries, e)
-		valid[e.id] = true
 	}
+	return entries, faults
+}
 
+// precedenceOf compares the current version of an object with its published one.
+func (h History) precedenceOf(current *entry) precedence {
+	last := h.Published[current.id]
+	switch {
+	case last.Key == current.key && slices.Equal(last.Values, current.values):
+		return published
+	case last.Name == current.key.Name:
+		return edited
+	}
+	return fresh
+}
+
+// appendPublished appends the published version of each object that has no entry.
+func (h History) appendPublished(z *v1alpha1.DNSZone, entries []*entry) []*entry {
+	hasEntry := make(map[types.NamespacedName]bool, len(entries))
+	for _, e := range entries {
+		hasEntry[e.id] = true
+	}
 	for id := range h.Published {
-		if valid[id] {
+		if hasEntry[id] {
 			continue
 		}
 		if last := h.publishedEntry(z, id); last != nil {

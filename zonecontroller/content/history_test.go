@@ -1,7 +1,6 @@
 package content_test
 
 import (
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -16,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// published returns the history after the objects were published.
+// published returns the history after the objects were published. Wanted.Parts has the RRset of each accepted object.
 func published(records []v1alpha1.DNSRecord) content.History {
 	wanted, _ := content.Records(zone(), records)
 	return content.History{Published: wanted.Parts}
@@ -24,10 +23,11 @@ func published(records []v1alpha1.DNSRecord) content.History {
 
 func TestRefusedEditsKeepThePublishedVersion(t *testing.T) {
 	t.Parallel()
+	// The arguments of record are the object's name, its creation time in seconds, and the DNS name, type and values.
 	type records = []v1alpha1.DNSRecord
 	for name, tt := range map[string]struct {
 		before, after records
-		refused       []string
+		refused       []string // names of objects
 		want          []string
 	}{
 		"another type is refused": {
@@ -130,40 +130,54 @@ func TestEditsLoseNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		records := drawRecords(t)
 		history := published(records)
-		unchanged := map[types.NamespacedName]bool{}
-		edits := slices.Concat(drawRecords(t), records)[:len(records)] // one per record; old records fill up a short draw
-		for i, edit := range edits {
-			object := id(records[i].Name)
-			unchanged[object] = rapid.Bool().Draw(t, "unchanged")
-			if !unchanged[object] {
-				records[i].Spec = edit.Spec
-			}
-		}
+		unchanged := editSome(t, records)
 		wanted, faults := history.Records(zone(), records)
 		for object, part := range history.Published {
-			if part.Type == "DS" && !contained(wanted.Of, backend.Key{Name: part.Name, Type: "NS"}) {
-				continue // its delegation was renamed
+			hasDelegation := contained(wanted.Of, backend.Key{Name: part.Name, Type: "NS"})
+			if part.Type == "DS" && !hasDelegation {
+				continue // DS records cannot exist without the NS records, which an edit has removed
 			}
-			mustKeep := unchanged[object] || contained(faults, object)
+			isRefused := contained(faults, object)
+			mustKeep := unchanged[object] || isRefused
 			if diff := cmp.Diff(part, wanted.Parts[object]); diff != "" && mustKeep {
 				t.Errorf("%s: %v %s", object, faults[object], diff)
 			}
 		}
 
-		again, _ := content.History{Published: wanted.Parts}.Records(zone(), records)
-		for object := range maps.Keys(wanted.Parts) {
-			if !contained(again.Parts, object) && wanted.Parts[object].Type != "DS" {
+		// The next reconciliation keeps all objects. DS records, which depend on NS records, are exempt.
+		next, _ := content.History{Published: wanted.Parts}.Records(zone(), records)
+		for object, part := range wanted.Parts {
+			if part.Type != "DS" && !contained(next.Parts, object) {
 				t.Errorf("%s is lost in the next reconciliation", object)
 			}
 		}
 	})
 }
 
+// editSome gives some of the records a random spec, and returns the objects that it has skipped.
+func editSome(t *rapid.T, records []v1alpha1.DNSRecord) (unchanged map[types.NamespacedName]bool) {
+	unchanged = map[types.NamespacedName]bool{}
+	replacements := slices.Concat(drawRecords(t), records) // the draw alone may have too few records
+	for i := range records {
+		if rapid.Bool().Draw(t, "unchanged") {
+			unchanged[id(records[i].Name)] = true
+		} else {
+			records[i].Spec = replacements[i].Spec
+		}
+	}
+	return unchanged
+}
+
 func TestPairsOfChangesShareAUnit(t *testing.T) {
 	t.Parallel()
 	a, b, c, d := set("a", "A", 1), set("b", "A", 1), set("c", "A", 1), set("d", "A", 1)
 	changes := content.Units([]backend.Change{{Old: &a}, {Old: &b, New: &b}, {New: &c}, {New: &d}})
-	content.Together(changes, [][2]backend.Key{{a.Key, b.Key}, {b.Key, c.Key}, {c.Key, a.Key}, {d.Key, {Name: "unchanged"}}})
+	content.Together(changes, [][2]backend.Key{
+		{a.Key, b.Key},
+		{b.Key, c.Key},
+		{c.Key, a.Key},               // closes a cycle
+		{d.Key, {Name: "unchanged"}}, // the second RRset has no change
+	})
 	if units := backend.Units(changes); len(units) != 2 || len(units[0]) != 3 {
 		t.Errorf("the units are %v, want a, b and c together, and d alone", units)
 	}

@@ -29,10 +29,13 @@ func (o *owners) find(k backend.Key) *Owned {
 		return owned
 	}
 	if owned := o.byName[k.Name]; owned != nil && k.Type != "TXT" {
-		return &Owned{Key: k, Text: owned.Text, Owner: owned.Owner}
+		return owned.forKey(k)
 	}
 	return nil
 }
+
+// forKey returns the same ownership for a specific RRset.
+func (o *Owned) forKey(k backend.Key) *Owned { return &Owned{Key: k, Text: o.Text, Owner: o.Owner} }
 
 // ExternalDNS returns a function that looks up the owner of an RRset. That function returns nil unless external-dns owns the RRset, or the
 // RRset is an ownership record. live must contain all RRsets of the zone.
@@ -40,8 +43,8 @@ func ExternalDNS(live []backend.RRset) func(backend.Key) *Owned {
 	noneIsOurs := func(backend.Key) bool { return false }
 	o := readOwners(live, noneIsOurs)
 	return func(k backend.Key) *Owned {
-		if mark := o.byName[k.Name]; mark != nil && k.Type == "TXT" {
-			return &Owned{Key: k, Text: mark.Text, Owner: mark.Owner}
+		if ownership := o.byName[k.Name]; ownership != nil && k.Type == "TXT" { // k is the ownership record itself
+			return ownership.forKey(k)
 		}
 		return o.find(k)
 	}
@@ -50,6 +53,30 @@ func ExternalDNS(live []backend.RRset) func(backend.Key) *Owned {
 // readOwners reads the ownership records of a zone. It skips the TXT RRsets for which isOurs is true, which are not from external-dns.
 func readOwners(live []backend.RRset, isOurs func(backend.Key) bool) *owners {
 	o := &owners{byKey: map[backend.Key]*Owned{}, byName: map[string]*Owned{}}
+	ownershipRecords := findOwnershipRecords(live, isOurs)
+	if len(ownershipRecords) == 0 {
+		return o
+	}
+
+	existing := byKey(live)
+	for _, ownership := range ownershipRecords {
+		txtName := ownership.Text
+		o.byName[txtName] = &ownership
+		if plain, ok := withoutAffixes(txtName); ok {
+			o.mark(plain, &ownership)
+			if existing[plain] != nil {
+				continue // the first format fits, so the name has no prefix or suffix
+			}
+		}
+		for _, k := range withAffixes(txtName) {
+			o.mark(k, &ownership)
+		}
+	}
+	return o
+}
+
+// findOwnershipRecords returns the name (in Owned.Text) and the owner of each ownership record.
+func findOwnershipRecords(live []backend.RRset, isOurs func(backend.Key) bool) []Owned {
 	var ownershipRecords []Owned
 	for i := range live {
 		if live[i].Type != "TXT" {
@@ -62,30 +89,13 @@ func readOwners(live []backend.RRset, isOurs func(backend.Key) bool) *owners {
 			}
 		}
 	}
-	if len(ownershipRecords) == 0 {
-		return o
-	}
-
-	existing := byKey(live)
-	for _, ownership := range ownershipRecords {
-		o.byName[ownership.Text] = &ownership
-		plain, isPlain := withoutAffixes(ownership.Text)
-		if isPlain {
-			o.mark(plain, &ownership)
-		}
-		if isPlain && existing[plain] != nil {
-			continue
-		}
-		for _, k := range withAffixes(ownership.Text) {
-			o.mark(k, &ownership)
-		}
-	}
-	return o
+	return ownershipRecords
 }
 
+// mark sets the owner of an RRset, unless it already has one.
 func (o *owners) mark(k backend.Key, ownership *Owned) {
 	if o.byKey[k] == nil {
-		o.byKey[k] = &Owned{Key: k, Text: ownership.Text, Owner: ownership.Owner}
+		o.byKey[k] = ownership.forKey(k)
 	}
 }
 
@@ -101,15 +111,18 @@ func ownerOf(text string) (owner string, ok bool) {
 }
 
 // withoutAffixes parses a name such as "a-www.example.org".
-func withoutAffixes(name string) (backend.Key, bool) {
-	typ, rest, ok := strings.Cut(name, "-")
+func withoutAffixes(name string) (backend.Key, bool) { return cutType(name, "-") }
+
+// cutType parses a name that consists of a record type, the separator, and the record's name.
+func cutType(name, separator string) (backend.Key, bool) {
+	typ, rest, ok := strings.Cut(name, separator)
 	if !ok || rest == "" || !isType(typ) {
 		return backend.Key{}, false
 	}
 	return backend.Key{Name: rest, Type: strings.ToUpper(typ)}, true
 }
 
-// withAffixes returns the records that a name with a prefix or suffix can refer to.
+// withAffixes returns the records that a name with a prefix or suffix can refer to. The prefix is unknown, so it may end before any word.
 func withAffixes(name string) []backend.Key {
 	var keys []backend.Key
 	for i := range len(name) {
@@ -117,22 +130,24 @@ func withAffixes(name string) []backend.Key {
 		if !startsWord {
 			continue
 		}
-		typ, rest, _ := strings.Cut(name[i:], "-")
-		if rest != "" && isType(typ) { // edns.a-www.example.org, and with a suffix a-www-edns.example.org
-			k := backend.Key{Name: rest, Type: strings.ToUpper(typ)}
+		afterPrefix := name[i:]
+		if k, ok := cutType(afterPrefix, "-"); ok { // edns.a-www.example.org, and with a suffix a-www-edns.example.org
 			keys = append(keys, k)
-			label, zone, _ := strings.Cut(rest, ".")
-			// Each separator in the first label may be the start of a suffix.
-			for at := range len(label) {
-				if at > 0 && (label[at] == '-' || label[at] == '_') {
-					keys = append(keys, backend.Key{Name: label[:at] + "." + zone, Type: k.Type})
-				}
-			}
+			keys = appendWithoutSuffixes(keys, k)
 		}
+		if k, ok := cutType(afterPrefix, "."); ok { // edns-a.www.example.org
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
 
-		typ, rest, _ = strings.Cut(name[i:], ".")
-		if rest != "" && isType(typ) { // edns-a.www.example.org
-			keys = append(keys, backend.Key{Name: rest, Type: strings.ToUpper(typ)})
+// appendWithoutSuffixes appends k without each possible suffix of its first label: www-x-y.org results in www.org and www-x.org.
+func appendWithoutSuffixes(keys []backend.Key, k backend.Key) []backend.Key {
+	label, zone, _ := strings.Cut(k.Name, ".")
+	for i := 1; i < len(label); i++ {
+		if label[i] == '-' || label[i] == '_' {
+			keys = append(keys, backend.Key{Name: label[:i] + "." + zone, Type: k.Type})
 		}
 	}
 	return keys

@@ -71,21 +71,22 @@ func TestInvalidObjectsAffectNoOthers(t *testing.T) {
 		records := drawRecords(t)
 		wanted, faults := content.Records(zone(), records)
 		good := slices.DeleteFunc(slices.Clone(records), func(r v1alpha1.DNSRecord) bool { return contained(faults, id(r.Name)) })
-		without, rest := content.Records(zone(), good)
-		if len(rest) > 0 {
-			t.Errorf("without the invalid objects, others are invalid: %v", rest)
+		without, newFaults := content.Records(zone(), good)
+		if len(newFaults) > 0 {
+			t.Errorf("without the invalid objects, others are invalid: %v", newFaults)
 		}
 		if diff := cmp.Diff(wanted, without); diff != "" {
 			t.Errorf("invalid objects change the wanted RRsets (-with +without):\n%s", diff)
 		}
 
+		// Without the younger objects, the same older ones are refused.
 		cutoff := time.Unix(int64(rapid.IntRange(1, 4).Draw(t, "younger ones")), 0)
 		older := slices.DeleteFunc(records, func(r v1alpha1.DNSRecord) bool { return !r.CreationTimestamp.Time.Before(cutoff) })
 		_, faultsOfOlder := content.Records(zone(), older)
 		for _, r := range older {
 			wantRefused := contained(faultsOfOlder, id(r.Name))
 			if r.Spec.Type == "DS" && wantRefused {
-				continue // the NS records beside it may be younger
+				continue // a DS record needs NS records, which may be among the removed younger objects
 			}
 			if refused := contained(faults, id(r.Name)); refused != wantRefused {
 				t.Errorf("younger objects change the result for %s", r.Name)
@@ -99,18 +100,13 @@ func TestInvalidObjectsAffectNoOthers(t *testing.T) {
 func TestNamesOfObjectsDoNotMatter(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		records := drawRecords(t)
-		taken := map[string]bool{}
-		records = slices.DeleteFunc(records, func(r v1alpha1.DNSRecord) bool {
-			name, err := content.FQDN("example.org", r.Spec.Name)
-			twice := taken[name]
-			taken[name] = true
-			return err != nil || twice
-		})
+		records := firstPerValidName(drawRecords(t))
+		for i := range records {
+			records[i].CreationTimestamp = metav1.Time{}
+		}
 		renamed := slices.Clone(records)
-		for i, n := range rapid.Permutation(records).Draw(t, "names") {
-			records[i].CreationTimestamp, renamed[i].CreationTimestamp = metav1.Time{}, metav1.Time{}
-			renamed[i].Name = n.Name
+		for i, other := range rapid.Permutation(records).Draw(t, "names") {
+			renamed[i].Name = other.Name
 		}
 		wanted, _ := content.Records(zone(), records)
 		wanted2, _ := content.Records(zone(), renamed)
@@ -118,6 +114,20 @@ func TestNamesOfObjectsDoNotMatter(t *testing.T) {
 			t.Errorf("the wanted RRsets depend on the names of objects:\n%s", diff)
 		}
 	})
+}
+
+// firstPerValidName returns the first record for each valid DNS name.
+func firstPerValidName(records []v1alpha1.DNSRecord) []v1alpha1.DNSRecord {
+	kept := []v1alpha1.DNSRecord{}
+	taken := map[string]bool{}
+	for _, r := range records {
+		name, err := content.FQDN("example.org", r.Spec.Name)
+		if err == nil && !taken[name] {
+			kept = append(kept, r)
+		}
+		taken[name] = true
+	}
+	return kept
 }
 
 func contained[K comparable, V any](m map[K]V, k K) bool {
@@ -132,25 +142,26 @@ func TestWantedIsConsistent(t *testing.T) {
 		own, _ := content.Zone(zone())
 		wanted, _ := content.Records(zone(), drawRecords(t))
 		all := append(own, wanted.Sets...)
-		seen := map[string][]string{}
+		typesAt := map[string][]string{}
 		for _, s := range all {
 			if len(s.Values) == 0 || !slices.IsSorted(s.Values) || s.TTL <= 0 {
 				t.Errorf("%s: %q, %s", s.Key, s.Values, s.TTL)
 			}
-			if slices.Contains(seen[s.Name], s.Type) {
+			if slices.Contains(typesAt[s.Name], s.Type) {
 				t.Errorf("%s is there twice", s.Key)
 			}
-			seen[s.Name] = append(seen[s.Name], s.Type)
+			typesAt[s.Name] = append(typesAt[s.Name], s.Type)
 		}
 
-		for name, types := range seen {
+		for name, types := range typesAt {
 			if slices.Contains(types, "CNAME") && len(types) > 1 {
 				t.Errorf("%s has %q", name, types)
 			}
 			if slices.Contains(types, "DS") && !slices.Contains(types, "NS") {
 				t.Errorf("%s has %q", name, types)
 			}
-			if name == "a.b.child.example.org" && slices.Contains(seen["child.example.org"], "NS") {
+			// Of the generated names below child, only a.b.child is never glue.
+			if name == "a.b.child.example.org" && slices.Contains(typesAt["child.example.org"], "NS") {
 				t.Errorf("%s is below a delegation", name)
 			}
 		}

@@ -39,7 +39,9 @@ func Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted, map[types.
 // and CNAMEs before the MX and SRV records that point to them, so that the result does not depend on the names of the objects.
 func compareEntries(a, b *entry) int {
 	byAge := cmp.Or(a.created.Compare(b.created), trueFirst(a.answered, b.answered))
-	if a.precedence == published { // a restore from a backup changes the creation times
+	// Published entries are not ordered by age, because a restore from a backup changes the creation times. It is enough to check a,
+	// because byAge only matters if b has the same precedence.
+	if a.precedence == published {
 		byAge = 0
 	}
 	return cmp.Or(
@@ -85,6 +87,15 @@ func Answered(r *v1alpha1.DNSRecord) bool {
 	return r.Status.ObservedGeneration == r.Generation && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.Ready)
 }
 
+// answeredIn is like Answered, but for one zone. A DNSRecord without spec.zone has a status for each of its zones.
+func answeredIn(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) bool {
+	if ZoneOf(r).Name != "" {
+		return Answered(r)
+	}
+	status := In(idOf(z), r)
+	return status.Ready && status.ObservedGeneration == r.Generation
+}
+
 // entry is a DNSRecord that is valid by itself.
 type entry struct {
 	id      types.NamespacedName
@@ -110,11 +121,8 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 	}
 
 	typ := strings.ToUpper(r.Spec.Type)
-	e := &entry{id: idOf(r), created: r.CreationTimestamp.Time, key: backend.Key{Name: name, Type: typ}, ttl: a.ttl, answered: Answered(r)}
-	if ZoneOf(r).Name == "" { // a record without spec.zone has a status for each of its zones
-		in := In(idOf(z), r)
-		e.answered = in.Ready && in.ObservedGeneration == r.Generation
-	}
+	e := &entry{id: idOf(r), created: r.CreationTimestamp.Time, key: backend.Key{Name: name, Type: typ}, ttl: a.ttl}
+	e.answered = answeredIn(z, r)
 	if r.Spec.TTL != nil {
 		ttl, err := parseTTL(*r.Spec.TTL)
 		if err != nil {
@@ -123,15 +131,8 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 		e.ttl = ttl
 	}
 
-	if len(r.Spec.Values) == 0 {
-		return nil, invalidField("spec.values", errors.New("must have at least one value"))
-	}
-	for i, text := range r.Spec.Values {
-		value, _, err := Value(typ, text)
-		if err != nil {
-			return nil, invalidField(fmt.Sprintf("spec.values[%d]", i), err)
-		}
-		e.values = append(e.values, value)
+	if e.values, f = readValues(typ, r.Spec.Values); f != nil {
+		return nil, f
 	}
 	e.targets = targetsOf(typ, e.values)
 	slices.Sort(e.values)
@@ -169,6 +170,22 @@ func (a *admission) readName(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (string
 			r.Spec.Name, r.Namespace, idOf(z), want)
 	}
 	return name, nil
+}
+
+// readValues returns the canonical form of each value of a DNSRecord.
+func readValues(typ string, texts []string) ([]string, *Fault) {
+	if len(texts) == 0 {
+		return nil, invalidField("spec.values", errors.New("must have at least one value"))
+	}
+	var values []string
+	for i, text := range texts {
+		value, _, err := Value(typ, text)
+		if err != nil {
+			return nil, invalidField(fmt.Sprintf("spec.values[%d]", i), err)
+		}
+		values = append(values, value)
+	}
+	return values, nil
 }
 
 func invalidField(field string, err error) *Fault {

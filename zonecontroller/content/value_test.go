@@ -26,25 +26,32 @@ func FuzzValue(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again := once
-		if typ == "TXT" {
-			again = backend.QuoteText(once)
-		}
-		hasTarget := typ == "CNAME" || typ == "NS" || typ == "PTR" || typ == "MX" || typ == "SRV" || typ == "NAPTR"
-		if hasTarget {
-			again = once + "." // a name of one label needs a trailing dot
+		if hasTarget(typ) {
 			isMalformed := target != "." && !backend.InZone(target, target)
 			if target == "" || isMalformed {
 				t.Errorf("%s %q points to %q", typ, value, target)
 			}
-			if target == "." {
-				again = once
-			}
 		}
-		if twice, _, err := content.Value(typ, again); err != nil || twice != once {
+		if twice, _, err := content.Value(typ, asInput(typ, once, target)); err != nil || twice != once {
 			t.Errorf("%s %q has the canonical form %q, which changes again to %q (%v)", typ, value, once, twice, err)
 		}
 	})
+}
+
+// hasTarget reports whether the values of a type end with a name.
+func hasTarget(typ string) bool {
+	return typ == "CNAME" || typ == "NS" || typ == "PTR" || typ == "MX" || typ == "SRV" || typ == "NAPTR"
+}
+
+// asInput returns a canonical value as it must be written in a DNSRecord.
+func asInput(typ, canonical, target string) string {
+	switch {
+	case typ == "TXT":
+		return backend.QuoteText(canonical)
+	case hasTarget(typ) && target != ".":
+		return canonical + "." // a name of one label needs a trailing dot
+	}
+	return canonical
 }
 
 // FuzzFQDN checks that valid names are in the zone, and that their absolute form is the same name.
@@ -75,17 +82,18 @@ func FuzzFQDN(f *testing.F) {
 }
 
 func TestPTRValuesCanNameServiceInstances(t *testing.T) {
+	const rejected = ""
 	for value, want := range map[string]string{
 		`Front\032Desk._ipp._tcp.Example.org.`:      `front\032desk._ipp._tcp.example.org`,
 		`\065\046b.example.org`:                     `a\046b.example.org`,
-		`a\032b`:                                    "",
-		`a\300.example.org`:                         "",
-		`a\.b.example.org`:                          "",
-		`a.b\032c.example.org`:                      "",
-		strings.Repeat(`\032`, 64) + ".example.org": "",
+		`a\032b`:                                    rejected,
+		`a\300.example.org`:                         rejected,
+		`a\.b.example.org`:                          rejected,
+		`a.b\032c.example.org`:                      rejected,
+		strings.Repeat(`\032`, 64) + ".example.org": rejected,
 	} {
 		got, _, err := content.Value("PTR", value)
-		gotErr, wantErr := err != nil, want == ""
+		gotErr, wantErr := err != nil, want == rejected
 		if got != want || gotErr != wantErr {
 			t.Errorf("%s: got %q, %v; want %q", value, got, err, want)
 		}

@@ -15,79 +15,96 @@ import (
 // Zone returns the RRsets of a DNSZone itself: its SOA, with serial 0 if any serial is allowed (see SOA), its NS records,
 // and their glue. After an error, there are no RRsets.
 func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
-	var faults []Fault
-	addFault := func(field, format string, args ...any) {
-		faults = append(faults, *fault(v1alpha1.ReasonInvalid, field, format, args...))
-	}
+	var faults faultList
 	zone, err := backend.Name(z.Spec.ZoneName)
 	if err == nil {
 		err = checkSpelling(z.Spec.ZoneName, zone)
 	}
 	if err != nil {
-		addFault("spec.zoneName", "%v, for example example.org", err)
+		faults.add("spec.zoneName", "%v, for example example.org", err)
 		return nil, faults
 	}
 
-	ttlOf := func(field string, seconds *int64, fallback time.Duration) time.Duration {
-		if seconds == nil {
-			return fallback
-		}
-		ttl, err := parseTTL(*seconds)
-		if err != nil {
-			addFault(field, "%v", err)
-		}
-		return ttl
+	ttl, err := parseTTL(z.Spec.TTL)
+	if err != nil {
+		faults.add("spec.ttl", "%v", err)
 	}
-	ttl := ttlOf("spec.ttl", &z.Spec.TTL, 0)
-	soaTTL := ttlOf("spec.soa.ttl", z.Spec.SOA.TTL, ttl)
-	soa := backend.RRset{Key: backend.Key{Name: zone, Type: "SOA"}, TTL: soaTTL, Values: []string{soaValue(&z.Spec.SOA, addFault)}}
-	ns := backend.RRset{Key: backend.Key{Name: zone, Type: "NS"}, TTL: ttl}
-	sets := []backend.RRset{soa}
+	soaTTL := optionalTTL(z.Spec.SOA.TTL, ttl, "spec.soa.ttl", &faults)
+	soa := backend.RRset{Key: backend.Key{Name: zone, Type: "SOA"}, TTL: soaTTL, Values: []string{soaValue(&z.Spec.SOA, &faults)}}
+	ns, glue := nameServerSets(z.Spec.NameServers, zone, ttl, &faults)
 
-	for i, server := range z.Spec.NameServers {
-		field := fmt.Sprintf("spec.nameServers[%d]", i)
-		host, err := hostname(server.Hostname)
-		if err != nil {
-			addFault(field+".hostname", "%v", err)
-			continue
-		}
-		if slices.Contains(ns.Values, host) {
-			addFault(field+".hostname", "%q is given twice: must be specified once, with all its addresses", server.Hostname)
-			continue
-		}
-		ns.Values = append(ns.Values, host)
-
-		glue := glueOf(&server, field, addFault)
-		switch inside := backend.InZone(host, zone); {
-		case inside && len(glue) == 0:
-			addFault(
-				field,
-				"%q is in the zone: its addresses must be in ipv4Addresses or ipv6Addresses, otherwise resolvers cannot find it",
-				server.Hostname,
-			)
-		case !inside && len(glue) > 0:
-			addFault(field, "%q is outside the zone %s: must have no addresses, which belong into the zone of the name", server.Hostname, zone)
-		}
-		glueTTL := ttlOf(field+".ttl", server.TTL, ttl)
-		for _, set := range glue {
-			set.Name, set.TTL = host, glueTTL
-			sets = append(sets, set)
-		}
-	}
-
-	if len(z.Spec.NameServers) == 0 {
-		addFault("spec.nameServers", "must have at least one name server")
-	}
+	// The selectors in recordsFrom and the update keys result in no RRsets, but must be valid, too.
 	if _, err := Members(z); err != nil {
-		addFault("", "%v", err)
+		faults.add("", "%v", err) // the error names the field
 	}
 	_, keyFaults := UpdateKeys(z)
 	faults = append(faults, keyFaults...)
 	if len(faults) > 0 {
 		return nil, faults
 	}
-	slices.Sort(ns.Values)
+	sets := append([]backend.RRset{soa}, glue...)
 	return append(sets, ns), nil
+}
+
+// faultList collects the invalid fields of an object.
+type faultList []Fault
+
+func (l *faultList) add(field, format string, args ...any) {
+	*l = append(*l, *fault(v1alpha1.ReasonInvalid, field, format, args...))
+}
+
+// nameServerSets returns the NS records of a zone, and their glue.
+func nameServerSets(
+	servers []v1alpha1.NameServer, zone string, ttl time.Duration, faults *faultList,
+) (ns backend.RRset, glue []backend.RRset) {
+	if len(servers) == 0 {
+		faults.add("spec.nameServers", "must have at least one name server")
+	}
+	ns = backend.RRset{Key: backend.Key{Name: zone, Type: "NS"}, TTL: ttl}
+	for i, server := range servers {
+		field := fmt.Sprintf("spec.nameServers[%d]", i)
+		host, err := hostname(server.Hostname)
+		if err != nil {
+			faults.add(field+".hostname", "%v", err)
+			continue
+		}
+		if slices.Contains(ns.Values, host) {
+			faults.add(field+".hostname", "%q is given twice: must be specified once, with all its addresses", server.Hostname)
+			continue
+		}
+		ns.Values = append(ns.Values, host)
+
+		addresses := glueOf(&server, field, faults)
+		switch inside := backend.InZone(host, zone); {
+		case inside && len(addresses) == 0:
+			faults.add(
+				field,
+				"%q is in the zone: its addresses must be in ipv4Addresses or ipv6Addresses, otherwise resolvers cannot find it",
+				server.Hostname,
+			)
+		case !inside && len(addresses) > 0:
+			faults.add(field, "%q is outside the zone %s: must have no addresses, which belong into the zone of the name", server.Hostname, zone)
+		}
+		glueTTL := optionalTTL(server.TTL, ttl, field+".ttl", faults)
+		for _, set := range addresses {
+			set.Name, set.TTL = host, glueTTL
+			glue = append(glue, set)
+		}
+	}
+	slices.Sort(ns.Values)
+	return ns, glue
+}
+
+// optionalTTL returns the TTL in a field, or fallback if the field is not set.
+func optionalTTL(seconds *int64, fallback time.Duration, field string, faults *faultList) time.Duration {
+	if seconds == nil {
+		return fallback
+	}
+	ttl, err := parseTTL(*seconds)
+	if err != nil {
+		faults.add(field, "%v", err)
+	}
+	return ttl
 }
 
 func parseTTL(seconds int64) (time.Duration, error) {
@@ -113,7 +130,7 @@ func hostname(s string) (string, error) {
 }
 
 // glueOf returns the addresses of a name server. The caller must replace the placeholder name, and set the TTL.
-func glueOf(server *v1alpha1.NameServer, field string, addFault func(field, format string, args ...any)) []backend.RRset {
+func glueOf(server *v1alpha1.NameServer, field string, faults *faultList) []backend.RRset {
 	var sets []backend.RRset
 	for _, family := range []struct {
 		typ, field string
@@ -124,7 +141,7 @@ func glueOf(server *v1alpha1.NameServer, field string, addFault func(field, form
 		}
 		set, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: "x", Type: family.typ}, Values: family.addresses})
 		if err != nil {
-			addFault(field+"."+family.field, "%v", err)
+			faults.add(field+"."+family.field, "%v", err)
 			continue
 		}
 		sets = append(sets, set)
@@ -133,14 +150,14 @@ func glueOf(server *v1alpha1.NameServer, field string, addFault func(field, form
 }
 
 // soaValue returns the SOA as text, with serial 0 if none is specified.
-func soaValue(s *v1alpha1.SOA, addFault func(field, format string, args ...any)) string {
+func soaValue(s *v1alpha1.SOA, faults *faultList) string {
 	mname, err := hostname(s.PrimaryNS)
 	if err != nil {
-		addFault("spec.soa.primaryNS", "%v", err)
+		faults.add("spec.soa.primaryNS", "%v", err)
 	}
 	rname, err := mailbox(s.AdminEmail)
 	if err != nil {
-		addFault("spec.soa.adminEmail", "%v", err)
+		faults.add("spec.soa.adminEmail", "%v", err)
 	}
 
 	serial := int64(0)
@@ -156,7 +173,7 @@ func soaValue(s *v1alpha1.SOA, addFault func(field, format string, args ...any))
 		{"expire", s.Expire, math.MaxInt32}, {"negativeTTL", s.NegativeTTL, math.MaxInt32},
 	} {
 		if n.value < 0 || n.value > n.maxValue {
-			addFault("spec.soa."+n.field, "%d: must be a number from 0 to %d", n.value, n.maxValue)
+			faults.add("spec.soa."+n.field, "%d: must be a number from 0 to %d", n.value, n.maxValue)
 		}
 	}
 	return rfc2136.SOA{
@@ -168,13 +185,7 @@ func soaValue(s *v1alpha1.SOA, addFault func(field, format string, args ...any))
 // mailbox converts an e-mail address to a name (RFC 1035 §8): hostmaster.example.org, with escaped dots in the local part.
 // Values without an @ already have this format.
 func mailbox(email string) (string, error) {
-	local, domain, ok := strings.Cut(strings.ToLower(email), "@")
-	if !ok {
-		if i := firstDot(local); i > 0 {
-			local, domain = unescapedDots(local[:i]), local[i+1:]
-			ok = true
-		}
-	}
+	local, domain, ok := splitMailbox(strings.ToLower(email))
 	host, err := backend.Name(domain)
 	const maxLabelLength = 63
 	isValidLocal := local != "" && len(local) <= maxLabelLength && strings.Trim(local, localPartCharacters) == ""
@@ -183,6 +194,17 @@ func mailbox(email string) (string, error) {
 		return "", fmt.Errorf("%q is not an e-mail address: must be one like hostmaster@example.org", email)
 	}
 	return strings.ReplaceAll(local, ".", `\046`) + "." + host, nil // rfc2136.SOA escapes dots in this way
+}
+
+// splitMailbox splits both first.last@example.org and first\.last.example.org into first.last and example.org.
+func splitMailbox(email string) (local, domain string, ok bool) {
+	if strings.Contains(email, "@") {
+		return strings.Cut(email, "@")
+	}
+	if i := firstDot(email); i > 0 {
+		return unescapedDots(email[:i]), email[i+1:], true
+	}
+	return "", "", false
 }
 
 func unescapedDots(label string) string {
