@@ -169,39 +169,49 @@ func (c *Checkpoint) Save(ctx context.Context, zone Zone, records Records) error
 func (c *Checkpoint) distribute(records Records) {
 	placed := make(map[types.NamespacedName]bool, len(records))
 	for _, p := range c.parts {
-		for id, old := range p.records {
-			next, wanted := records[id]
-			wanted = wanted && !placed[id]
-			isUnchanged := old.Key == next.Key && old.TTL == next.TTL && slices.Equal(old.Values, next.Values)
-			if wanted && isUnchanged {
-				placed[id] = true
-				continue
-			}
-			delete(p.records, id)
-			p.size -= sizeOf(id, old)
-			p.changed = true
-			if wanted && p.add(id, next) {
-				placed[id] = true
-			}
-		}
+		p.update(records, placed)
 	}
 
-	i := 0
-	for id, next := range records {
+	// New records, and those that have outgrown their part, fill up the parts in order.
+	filling := 0
+	for id, set := range records {
 		if placed[id] {
 			continue
 		}
-		for !c.parts[i].add(id, next) {
-			i++
-			if i == len(c.parts) {
+		for !c.parts[filling].tryAdd(id, set) {
+			filling++
+			if filling == len(c.parts) {
 				c.parts = append(c.parts, &part{records: Records{}})
 			}
 		}
 	}
 }
 
-// add adds a record if the part has room for it. An empty part has room for any record.
-func (p *part) add(id types.NamespacedName, set backend.RRset) bool {
+// update replaces the part's records with their wanted versions, and marks those that stay in the part as placed.
+func (p *part) update(wanted Records, placed map[types.NamespacedName]bool) {
+	for id, old := range p.records {
+		next, isWanted := wanted[id]
+		isUnchanged := old.Key == next.Key && old.TTL == next.TTL && slices.Equal(old.Values, next.Values)
+		switch {
+		case !isWanted || placed[id]: // after an interrupted Save, an earlier part can have the record, too
+			p.remove(id)
+		case isUnchanged:
+			placed[id] = true
+		default:
+			p.remove(id)
+			placed[id] = p.tryAdd(id, next)
+		}
+	}
+}
+
+func (p *part) remove(id types.NamespacedName) {
+	p.size -= sizeOf(id, p.records[id])
+	delete(p.records, id)
+	p.changed = true
+}
+
+// tryAdd adds a record if the part has room for it. An empty part has room for any record.
+func (p *part) tryAdd(id types.NamespacedName, set backend.RRset) bool {
 	size := p.size + sizeOf(id, set)
 	if size > partSize && len(p.records) > 0 {
 		return false

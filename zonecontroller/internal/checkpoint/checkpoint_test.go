@@ -59,20 +59,16 @@ func TestSavedRecordsAreRead(t *testing.T) {
 		api := fake.NewClientBuilder().Build()
 		store, records := NewStore(api, "home"), Records{}
 		c, err := store.Open(ctx, dnsZone("first"))
+		if err != nil {
+			t.Fatal(err)
+		}
 		for range 4 {
-			// Delete an arbitrary third of the records.
-			maps.DeleteFunc(records, func(id types.NamespacedName, _ backend.RRset) bool { return len(id.Name)%3 == len(records)%3 })
-			for range rapid.IntRange(0, 6).Draw(t, "changes") {
-				id := types.NamespacedName{Namespace: "dns", Name: strings.Repeat("r", rapid.IntRange(1, 8).Draw(t, "object"))}
-				large := strings.Repeat("x", rapid.SampledFrom([]int{0, 20 << 10, 48 << 10}).Draw(t, "size"))
-				records[id] = text(string(rapid.SliceOf(rapid.Byte()).Draw(t, "value")), large)
+			changeRecords(t, records)
+			if err := c.Save(ctx, c.Zone(), records); err != nil {
+				t.Fatal(err)
 			}
-			if err == nil {
-				err = c.Save(ctx, c.Zone(), records)
-			}
-			if err == nil {
-				c, err = store.Open(ctx, dnsZone("second"))
-			}
+			// After a restore, the DNSZone has a new UID, but its first UID still identifies the ledger.
+			c, err = store.Open(ctx, dnsZone("second"))
 			if err != nil || c.Zone().Ledger != "first" || !cmp.Equal(records, c.Records()) {
 				t.Fatalf("another checkpoint is read than was saved: %v", err)
 			}
@@ -81,6 +77,17 @@ func TestSavedRecordsAreRead(t *testing.T) {
 			t.Errorf("after Drop: %v, %v", versions(t, api), err)
 		}
 	})
+}
+
+// changeRecords deletes an arbitrary third of the records, and then adds or replaces some. Large values cause several ConfigMaps.
+func changeRecords(t *rapid.T, records Records) {
+	maps.DeleteFunc(records, func(id types.NamespacedName, _ backend.RRset) bool { return len(id.Name)%3 == len(records)%3 })
+	for range rapid.IntRange(0, 6).Draw(t, "changes") {
+		name := strings.Repeat("r", rapid.IntRange(1, 8).Draw(t, "object"))
+		large := strings.Repeat("x", rapid.SampledFrom([]int{0, 20 << 10, 48 << 10}).Draw(t, "size"))
+		anyBytes := string(rapid.SliceOf(rapid.Byte()).Draw(t, "value"))
+		records[types.NamespacedName{Namespace: "dns", Name: name}] = text(anyBytes, large)
+	}
 }
 
 // versions returns the resourceVersion of each ConfigMap.

@@ -45,7 +45,7 @@ func (c *Checkpoint) encode(i int) (map[string]string, error) {
 // decode adds the next part from the data of its ConfigMap.
 func (c *Checkpoint) decode(data map[string]string) error {
 	const remedy = "restore the ConfigMap from a backup, or delete it"
-	if !c.Exists() {
+	if isFirstPart := len(c.parts) == 0; isFirstPart {
 		if err := json.Unmarshal([]byte(data[zoneKey]), &c.zone); err != nil {
 			return fmt.Errorf("%s is not what was written: %w; %s", zoneKey, err, remedy)
 		}
@@ -72,15 +72,31 @@ func parseRecord(line string) (id types.NamespacedName, set backend.RRset, ok bo
 	object, name, typ, seconds, values := fields[0], fields[1], fields[2], fields[3], fields[4]
 
 	id.Namespace, id.Name, ok = strings.Cut(object, "/")
-	ttl, err := strconv.ParseUint(seconds, 10, 31) // a TTL has 31 bits (RFC 2181 §8)
-	set = backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Duration(ttl) * time.Second}
-	for rest := values; rest != "" && err == nil; {
-		var quoted, value string
-		if quoted, err = strconv.QuotedPrefix(rest); err == nil {
-			value, err = strconv.Unquote(quoted)
-		}
-		set.Values = append(set.Values, value)
-		rest = strings.TrimPrefix(rest[len(quoted):], " ")
+	if !ok {
+		return id, set, false
 	}
-	return id, set, ok && err == nil && len(set.Values) > 0
+	ttl, err := strconv.ParseUint(seconds, 10, 31) // a TTL has 31 bits (RFC 2181 §8)
+	if err != nil {
+		return id, set, false
+	}
+	set = backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Duration(ttl) * time.Second}
+	set.Values, ok = parseValues(values)
+	return id, set, ok
+}
+
+// parseValues parses one or more quoted values, such as `"a" "b"`.
+func parseValues(text string) (values []string, ok bool) {
+	for text != "" {
+		quoted, err := strconv.QuotedPrefix(text)
+		if err != nil {
+			return nil, false
+		}
+		value, err := strconv.Unquote(quoted)
+		if err != nil {
+			return nil, false
+		}
+		values = append(values, value)
+		text = strings.TrimPrefix(text[len(quoted):], " ")
+	}
+	return values, len(values) > 0
 }
