@@ -1,4 +1,11 @@
 // Package reference decides whether an object has left a DNSZone because of a mistake in a selector, a label or a list of namespaces.
+//
+// For example, a DNSZone selects DNSServers by site=hub. There are two ways to lose a server by mistake:
+//
+//   - The selector is changed to site=hbu, which matches nothing. Unresolved and Explain report that.
+//   - The server's label is changed to site=hbu. Misspelled reports that.
+//
+// To tell them apart, the caller stores the IDs of the references that were last applied completely, and passes them as applied.
 package reference
 
 import (
@@ -17,7 +24,7 @@ import (
 type Reference struct {
 	field, value string
 	matches      func(metav1.Object) bool
-	candidates   func(metav1.Object) []string // the values that would match an object
+	candidates   func(metav1.Object) []string // what value is compared with: the object's namespace, labels or label keys
 }
 
 // List contains the references to one kind of objects.
@@ -50,7 +57,7 @@ func InSelector(field string, s metav1.LabelSelector) (list List) {
 	}
 	selector, err := metav1.LabelSelectorAsSelector(&s)
 	if err != nil {
-		return list
+		return list // an invalid selector gets no reference as a whole
 	}
 	matches := func(o metav1.Object) bool { return selector.Matches(labels.Set(o.GetLabels())) }
 	noCandidates := func(metav1.Object) []string { return nil }
@@ -85,14 +92,15 @@ func (l List) IDs() (ids []string) {
 	return slices.Compact(ids)
 }
 
-// Unresolved returns the references that match no object, and are not among the applied IDs. An older one is merely unused.
+// Unresolved returns the new references that match no object. An applied reference without a match is no mistake, but merely unused.
 func (l List) Unresolved(applied []string, objects []metav1.Object) List {
 	return slices.DeleteFunc(slices.Clone(l), func(r Reference) bool {
 		return slices.Contains(applied, r.id()) || slices.ContainsFunc(objects, r.matches)
 	})
 }
 
-// Explain describes the first of some unresolved references, with the closest value of an object that has left. It returns "" for none.
+// Explain describes the first reference in a result of Unresolved, and suggests the closest value of the object that has left the zone.
+// It returns "" for an empty list.
 func (l List) Explain(kind string, left metav1.Object) string {
 	if len(l) == 0 {
 		return ""
@@ -133,5 +141,6 @@ func IsTypo(text, meant string) bool {
 	return value == meantValue && isMisspelledWord(key, meantKey)
 }
 
-// isMisspelledWord extends spelling.IsTypo to words of three letters, which are common in labels. The prefix only makes both words longer.
+// isMisspelledWord extends spelling.IsTypo to words of three letters, which are common in labels. That function needs four characters, so
+// both words are padded with an arbitrary one.
 func isMisspelledWord(word, meant string) bool { return spelling.IsTypo("="+word, "="+meant) }
