@@ -23,7 +23,7 @@ controls {
 
 func TestKeysAreAddedAndRemoved(t *testing.T) {
 	next := keyfile.Key{Name: "next", Algorithm: "hmac-sha512", Secret: "bmV4dA=="}
-	both, err := keyfile.Controls(controlsFile).With(next, "RNDC.")
+	both, err := keyfile.Controls(controlsFile).With(next, "RNDC.") // beside the key rndc; case and a trailing dot are ignored
 	want := next.Statement() + strings.Replace(controlsFile, `{ "rndc";`, `{ "next"; "rndc";`, 1)
 	if err != nil || string(both) != want {
 		t.Fatalf("%v\n%s\nwant\n%s", err, both, want)
@@ -33,15 +33,17 @@ func TestKeysAreAddedAndRemoved(t *testing.T) {
 	}
 
 	alone, err := both.Without("rndc")
-	_, rest, _ := strings.Cut(controlsFile, "};")
-	withoutLineEnd := next.Statement()[:len(next.Statement())-1]
-	want = withoutLineEnd + strings.Replace(rest, `{ "rndc";`, `{ "next";`, 1)
+	// The key statement of rndc is removed together with the line break before it.
+	_, afterRNDCStatement, _ := strings.Cut(controlsFile, "};")
+	want = strings.TrimSuffix(next.Statement(), "\n") + strings.Replace(afterRNDCStatement, `{ "rndc";`, `{ "next";`, 1)
 	if err != nil || string(alone) != want {
 		t.Errorf("%v\n%s\nwant\n%s", err, alone, want)
 	}
 	if _, err := alone.With(next, "rndc"); err == nil || !strings.Contains(err.Error(), `no controls statement has the key "rndc"`) {
 		t.Errorf("beside a key that is not accepted: %v", err)
 	}
+
+	// Files with a syntax error are rejected.
 	for _, text := range []string{"controls {", "controls { }; }", "controls { inet * keys { a; }; }", `key "a`} {
 		if _, err := keyfile.Controls(text).With(next, "a"); err == nil {
 			t.Errorf("%s is accepted", text)

@@ -47,48 +47,82 @@ func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
 		return nil, err
 	}
 	t := &Turn{Data: maps.Clone(data), Used: key}
-	controls := Controls(data[entryControls])
-	age := ages.Now.Sub(ages.Since)
+	keyAge := ages.Now.Sub(ages.Since)
 
-	var newControls Controls
 	switch {
 	case data[entryNext] != nil:
-		next, parseErr := Parse(map[string][]byte{entryKey: data[entryNext]})
-		newControls, err = controls.With(next, key.Name)
-		if newControls == controls { // the file already has the next key
-			t.Await = next
-			t.Changes = true
-			for _, entry := range []string{entryName, entryAlgorithm, entrySecret, entryNext} {
-				delete(t.Data, entry)
-			}
-			t.Data[entryKey] = []byte(next.Statement())
-			t.Data[entryPrevious] = []byte(key.Statement())
-		}
-		err = errors.Join(parseErr, err)
+		err = t.promoteNext()
 	case data[entryPrevious] != nil:
-		if age < ages.Heard {
+		if mayStillBeUsed := keyAge < ages.Heard; mayStillBeUsed {
 			return nil, nil
 		}
-		previous, parseErr := Parse(map[string][]byte{entryKey: data[entryPrevious]})
-		newControls, err = controls.Without(previous.Name)
-		if newControls == controls { // the file no longer has the previous key
-			t.Await = previous
-			t.Refused = true
-			delete(t.Data, entryPrevious)
-		}
-		err = errors.Join(parseErr, err)
-	case age < ages.Longest:
-		return nil, nil
+		err = t.retirePrevious()
 	default:
-		next := successor(key, ages.Now)
-		newControls, err = controls.With(next, key.Name)
-		t.Data[entryNext] = []byte(next.Statement())
+		if keyAge < ages.Longest {
+			return nil, nil
+		}
+		err = t.addNext(successor(key, ages.Now))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", entryControls, err)
 	}
-	t.Data[entryControls] = []byte(newControls)
 	return t, nil
+}
+
+// addNext begins a rotation: it adds the next key to the Secret and to the servers' file.
+func (t *Turn) addNext(next Key) error {
+	withNext, err := Controls(t.Data[entryControls]).With(next, t.Used.Name)
+	if err != nil {
+		return err
+	}
+	t.Data[entryControls] = []byte(withNext)
+	t.Data[entryNext] = []byte(next.Statement())
+	return nil
+}
+
+// promoteNext makes the next key the current one. If the servers' file lacks the key, this step only adds it there.
+func (t *Turn) promoteNext() error {
+	controls := Controls(t.Data[entryControls])
+	next, parseErr := parseStatement(t.Data[entryNext])
+	withNext, editErr := controls.With(next, t.Used.Name)
+	if err := errors.Join(parseErr, editErr); err != nil {
+		return err
+	}
+	t.Data[entryControls] = []byte(withNext)
+	if withNext != controls {
+		return nil
+	}
+
+	t.Await, t.Changes = next, true
+	// The new key is stored as a statement, which must not be combined with separate entries for name, algorithm and secret.
+	for _, entry := range []string{entryName, entryAlgorithm, entrySecret, entryNext} {
+		delete(t.Data, entry)
+	}
+	t.Data[entryKey] = []byte(next.Statement())
+	t.Data[entryPrevious] = []byte(t.Used.Statement())
+	return nil
+}
+
+// retirePrevious removes the previous key from the Secret. If the servers' file still has the key, this step only removes it there.
+func (t *Turn) retirePrevious() error {
+	controls := Controls(t.Data[entryControls])
+	previous, parseErr := parseStatement(t.Data[entryPrevious])
+	withoutPrevious, editErr := controls.Without(previous.Name)
+	if err := errors.Join(parseErr, editErr); err != nil {
+		return err
+	}
+	t.Data[entryControls] = []byte(withoutPrevious)
+	if withoutPrevious != controls {
+		return nil
+	}
+
+	t.Await, t.Refused = previous, true
+	delete(t.Data, entryPrevious)
+	return nil
+}
+
+func parseStatement(statement []byte) (Key, error) {
+	return Parse(map[string][]byte{entryKey: statement})
 }
 
 // successor returns a new key. Its name is the current key's name with a new timestamp.

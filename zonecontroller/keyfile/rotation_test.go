@@ -8,11 +8,26 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
 )
 
+// awaitsNothing reports whether a step is due that changes the Secret at once.
+func awaitsNothing(turn *keyfile.Turn) bool { return turn != nil && turn.Await == (keyfile.Key{}) }
+
+// awaitsAcceptance reports whether a step is due that switches to a key when all servers accept it.
+func awaitsAcceptance(turn *keyfile.Turn, key string) bool {
+	return turn != nil && turn.Await.Name == key && turn.Changes && !turn.Refused
+}
+
+// awaitsRejection reports whether a step is due that waits until all servers reject a key.
+func awaitsRejection(turn *keyfile.Turn, key string) bool {
+	return turn != nil && turn.Await.Name == key && turn.Refused
+}
+
 // TestRotationReplacesTheKeyInSteps checks all steps of a rotation.
 func TestRotationReplacesTheKeyInSteps(t *testing.T) {
 	now := time.Date(2026, 12, 20, 18, 0, 0, 0, time.UTC)
-	ages := keyfile.Ages{Since: now, Now: now, Longest: time.Hour, Heard: time.Minute}
+	const maxKeyAge, untilClientsSwitch = time.Hour, time.Minute
+	ages := keyfile.Ages{Since: now, Now: now, Longest: maxKeyAge, Heard: untilClientsSwitch}
 	data := map[string][]byte{"name": []byte("rndc"), "secret": []byte("c2VjcmV0"), "control.conf": []byte(controlsFile)}
+	// step advances the clock, and applies the step of the rotation to the Secret's data. It returns nil if no step is due.
 	step := func(after time.Duration) *keyfile.Turn {
 		t.Helper()
 		ages.Now = ages.Now.Add(after)
@@ -30,13 +45,13 @@ func TestRotationReplacesTheKeyInSteps(t *testing.T) {
 	if turn := step(59 * time.Minute); turn != nil {
 		t.Fatalf("too early: %+v", turn)
 	}
-	if turn := step(time.Minute); turn == nil || turn.Await != (keyfile.Key{}) || data["next"] == nil || string(data["name"]) != "rndc" {
+	if turn := step(time.Minute); !awaitsNothing(turn) || data["next"] == nil || string(data["name"]) != "rndc" {
 		t.Fatalf("want the next key in the Secret: %+v", turn)
 	}
 
 	// It becomes the current key.
 	turn := step(time.Second)
-	if turn == nil || !turn.Changes || turn.Refused || turn.Await.Name != "rndc-20261220190000" || turn.Used.Name != "rndc" {
+	if !awaitsAcceptance(turn, "rndc-20261220190000") || turn.Used.Name != "rndc" {
 		t.Fatalf("want the next key to become the current one when servers accept it: %+v", turn)
 	}
 	if key, err := keyfile.Parse(data); err != nil || key != turn.Await || !strings.Contains(string(data["control.conf"]), `"rndc";`) {
@@ -44,14 +59,15 @@ func TestRotationReplacesTheKeyInSteps(t *testing.T) {
 	}
 
 	// The previous key is removed.
-	ages.Since = ages.Now
+	ages.Since = ages.Now // the current key has just been set
 	if turn := step(59 * time.Second); turn != nil {
 		t.Fatalf("too early to remove the previous key: %+v", turn)
 	}
-	if turn := step(time.Second); turn == nil || turn.Await != (keyfile.Key{}) || strings.Contains(string(data["control.conf"]), `"rndc"`) {
+	if turn := step(time.Second); !awaitsNothing(turn) || strings.Contains(string(data["control.conf"]), `"rndc"`) {
 		t.Fatalf("want the previous key removed from the servers: %+v", turn)
 	}
-	if turn := step(time.Second); turn == nil || turn.Await.Name != "rndc" || !turn.Refused || len(data) != 2 {
+	const remainingEntries = 2 // key and control.conf
+	if turn := step(time.Second); !awaitsRejection(turn, "rndc") || len(data) != remainingEntries {
 		t.Fatalf("want the previous key removed from the Secret when servers reject it: %+v", turn)
 	}
 
