@@ -3,6 +3,7 @@ package ledger_test
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -225,6 +226,8 @@ func TestConcurrentLeadersLoseNoRRsets(t *testing.T) {
 	if n := len(loaded(t, c).Keys(uid)); n != 400 {
 		t.Errorf("%d of 400 are stored", n)
 	}
+
+	// Leader a has not read what b has added. So its first attempt removes nothing, and only reads the current content.
 	err := a.Strike(t.Context(), uid, keys[:200])
 	var changed *ledger.Changed
 	if !errors.As(err, &changed) || changed.Zone != uid || len(changed.Shards) != shards {
@@ -254,17 +257,16 @@ func TestDeletedConfigMapsAreCreatedAgain(t *testing.T) {
 		t.Errorf("%d of 100 are known", n)
 	}
 
-	var removed []backend.Key
+	// Add has created only the ConfigMap of the last key. Strike reports each other one as changed, and creates it at the second attempt.
 	for _, k := range keys {
-		if err := l.Strike(t.Context(), uid, []backend.Key{k}); errors.As(err, new(*ledger.Changed)) {
-			err = l.Strike(t.Context(), uid, []backend.Key{k})
-			if err != nil {
-				t.Fatal(err)
-			}
+		if err := l.Strike(t.Context(), uid, []backend.Key{k}); !errors.As(err, new(*ledger.Changed)) {
+			continue
 		}
-		removed = append(removed, k)
+		if err := l.Strike(t.Context(), uid, []backend.Key{k}); err != nil {
+			t.Fatal(err)
+		}
 	}
-	if left := l.Keys(uid); len(left) != 0 || len(removed) != 100 {
+	if left := l.Keys(uid); len(left) != 0 {
 		t.Errorf("%d are left", len(left))
 	}
 }
@@ -296,74 +298,92 @@ func TestNoPublishedRRsetIsLost(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newCluster()
-		const works, isRefused, isLost = 0, 1, 2
-		faults := rapid.SliceOfN(rapid.SampledFrom([]int{works, works, works, works, isRefused, isLost}), 1, 40).Draw(rt, "faults")
-		writes := 0
-		c.fault = func() (refused, lost bool) {
-			f := faults[writes%len(faults)]
-			writes++
-			return f == isRefused, f == isLost
-		}
+		c.fault = drawFaults(rt)
 		leaders := []*ledger.Ledger{ledger.New(c, "dns"), ledger.New(c, "dns")}
 		someKeys := rapid.SliceOfN(rapid.SampledFrom(hosts(30)), 1, 6)
-		published := map[backend.Key]bool{} // successfully added, and not removed since
-		gone := map[backend.Key]bool{}      // successfully removed, and not added since
+		m := model{t: rt, published: map[backend.Key]bool{}, gone: map[backend.Key]bool{}}
 
 		for range rapid.IntRange(1, 30).Draw(rt, "steps") {
 			n := rapid.IntRange(0, 1).Draw(rt, "leader")
-			l := leaders[n]
 			switch rapid.IntRange(0, 5).Draw(rt, "step") {
 			case 0: // restart
 				leaders[n] = ledger.New(c, "dns")
-			case 1: // read
-				if err := l.Load(t.Context(), uid); err != nil {
-					rt.Fatal(err)
-				}
-			case 2, 3: // add
-				keys := someKeys.Draw(rt, "added")
-				fresh := rapid.Bool().Draw(rt, "fresh")
-				if fresh {
-					if err := l.Load(t.Context(), uid); err != nil {
-						rt.Fatal(err)
-					}
-				}
-				before := l.Keys(uid)
-				err := l.Add(t.Context(), uid, keys)
-				for _, k := range keys {
-					delete(gone, k)
-					// If the leader had read the RRset before, the other one may have removed it since.
-					if err == nil && (fresh || !slices.Contains(before, k)) {
-						published[k] = true
-					}
-				}
-			default: // remove
-				keys := someKeys.Draw(rt, "removed")
-				// A leader removes only what it has just read.
-				if err := l.Load(t.Context(), uid); err != nil {
-					rt.Fatal(err)
-				}
-				err := l.Strike(t.Context(), uid, keys)
-				for _, k := range keys {
-					delete(published, k)
-					if err == nil {
-						gone[k] = true
-					}
-				}
+			case 1:
+				m.load(t.Context(), leaders[n])
+			case 2, 3:
+				m.add(t.Context(), leaders[n], someKeys.Draw(rt, "added"))
+			default:
+				m.remove(t.Context(), leaders[n], someKeys.Draw(rt, "removed"))
 			}
-
-			next := loaded(t, c)
-			for k := range published {
-				if !next.Has(uid, k) {
-					rt.Fatalf("%s is published, but not in the ledger", k)
-				}
-			}
-			for k := range gone {
-				if next.Has(uid, k) {
-					rt.Fatalf("%s was removed, but is in the ledger", k)
-				}
-			}
+			m.check(loaded(t, c))
 		}
 	})
+}
+
+// drawFaults generates a repeating pattern of writes that work, are refused, or take effect but lose their response.
+func drawFaults(t *rapid.T) func() (refused, lost bool) {
+	const works, isRefused, isLost = 0, 1, 2
+	outcomes := rapid.SliceOfN(rapid.SampledFrom([]int{works, works, works, works, isRefused, isLost}), 1, 40).Draw(t, "faults")
+	writes := 0
+	return func() (refused, lost bool) {
+		outcome := outcomes[writes%len(outcomes)]
+		writes++
+		return outcome == isRefused, outcome == isLost
+	}
+}
+
+// model performs the operations of leaders, and tracks what must be stored. An RRset in neither map may or may not be stored.
+type model struct {
+	t         *rapid.T
+	published map[backend.Key]bool // successfully added, and not removed since
+	gone      map[backend.Key]bool // successfully removed, and not added since
+}
+
+func (m model) load(ctx context.Context, leader *ledger.Ledger) {
+	if err := leader.Load(ctx, uid); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func (m model) add(ctx context.Context, leader *ledger.Ledger, keys []backend.Key) {
+	loadsFirst := rapid.Bool().Draw(m.t, "fresh")
+	if loadsFirst {
+		m.load(ctx, leader)
+	}
+	known := leader.Keys(uid)
+	err := leader.Add(ctx, uid, keys)
+	for _, k := range keys {
+		delete(m.gone, k)
+		// Add skips an RRset that the leader already knows, although the other leader may have removed it since.
+		mayBeStale := !loadsFirst && slices.Contains(known, k)
+		if err == nil && !mayBeStale {
+			m.published[k] = true
+		}
+	}
+}
+
+func (m model) remove(ctx context.Context, leader *ledger.Ledger, keys []backend.Key) {
+	m.load(ctx, leader) // a leader removes only what it has just read
+	err := leader.Strike(ctx, uid, keys)
+	for _, k := range keys {
+		delete(m.published, k)
+		if err == nil {
+			m.gone[k] = true
+		}
+	}
+}
+
+func (m model) check(stored *ledger.Ledger) {
+	for k := range m.published {
+		if !stored.Has(uid, k) {
+			m.t.Fatalf("%s is published, but not in the ledger", k)
+		}
+	}
+	for k := range m.gone {
+		if stored.Has(uid, k) {
+			m.t.Fatalf("%s was removed, but is in the ledger", k)
+		}
+	}
 }
 
 func FuzzLoad(f *testing.F) {
