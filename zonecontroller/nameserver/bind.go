@@ -30,7 +30,8 @@ func (b *bind) status(ctx context.Context) (string, error) {
 // maxSteps is enough for the longest sequence of steps, even if each step is retried once.
 const maxSteps = 12
 
-// ensure inspects the zone and performs the next step, until the zone is as specified.
+// ensure inspects the zone and performs the next step, until the zone is as specified. For example, a new primary takes two steps: fill
+// transfers its initial content as a secondary zone, and promote changes that to a primary.
 func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (changed bool, err error) {
 	p, err := b.server.resolve(ctx, z)
 	if err != nil {
@@ -55,15 +56,12 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 			return changed, err
 		}
 		switch next {
-		case nothing:
+		case nothing: // the zone is as specified, but may not be signed yet
 			return changed, b.server.awaitKeys(ctx, z, func() error { return b.rndc.LoadKeys(ctx, b.zone(z.Zone)) })
 		case stuck:
-			return changed, b.stuck(z.Zone, current)
+			return changed, b.stuckError(z.Zone, current)
 		}
-		wantPrimary := b.server.cfg.Role == v1alpha1.Primary
-		changesRole := current.conf != nil && isPrimary(current.conf) != wantPrimary
-		isCreatedByThisCall := transfer.offered != nil
-		if changesRole && !isCreatedByThisCall {
+		if transfer.changesRole(current) {
 			if err := b.server.checkRoleChange(ctx, z); err != nil {
 				return changed, err
 			}
@@ -81,13 +79,24 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 	return changed, fmt.Errorf("%s: zone %s is being changed by another program or user at the same time", b.server.cfg.Name, z.Zone)
 }
 
-// stepError explains why a step has failed.
+// changesRole reports whether an existing zone must get another role. A new primary that is a secondary only to receive the content of
+// this transfer does not count.
+func (t *contentTransfer) changesRole(current bindZone) bool {
+	isCreatedByThisTransfer := t.offered != nil
+	if !current.exists() || isCreatedByThisTransfer {
+		return false
+	}
+	wantPrimary := t.server.cfg.Role == v1alpha1.Primary
+	return isPrimary(current.conf) != wantPrimary
+}
+
+// stepError explains why a step has failed. For an unknown DNSSEC policy, BIND only responds "not found".
 func (b *bind) stepError(failed step, z ZoneConfig, current bindZone, err error) error {
 	inForce, _ := clause.Find(current.conf, "dnssec-policy")
 	configuresPrimary := failed == promote || isPrimary(current.conf)
 	if rndc.Is(err, rndc.NotFound) && configuresPrimary && isNewPolicy(z.DNSSECPolicy, inForce.Value()) {
-		exists := failed != promote
-		return refusePolicy(b.server.cfg.Name, z, exists, inForce.Value(), err)
+		existsAsPrimary := failed != promote
+		return refusePolicy(b.server.cfg.Name, z, existsAsPrimary, inForce.Value(), err)
 	}
 	return b.withRemedy(z.Zone, err)
 }
@@ -123,13 +132,7 @@ func (b *bind) do(ctx context.Context, next step, transfer *contentTransfer, cur
 	case reopen:
 		return transfer.reopen(ctx, current.conf)
 	case restart:
-		journal := clause.Text("journal", strings.TrimSuffix(newFile(transfer.config.Zone, b.view), ".db")+".jnl")
-		b.server.cfg.Log.WarnContext(ctx,
-			"the server cannot read the journal of the zone; it continues with the zone's file, and the journal is kept there",
-			"server", b.server.cfg.Name, "zone", transfer.config.Zone, "file", fileOf(current.conf), "answer", current.loadError)
-		withJournal := append([]clause.Statement{journal}, current.conf...)
-		desired := transfer.desired(fileOf(current.conf))
-		return b.rndc.ModZone(ctx, zone, withExistingState(desired, withJournal, transfer.config))
+		return b.startNewJournal(ctx, transfer, current)
 	case add:
 		desired := transfer.desired(newFile(transfer.config.Zone, b.view))
 		return ignore(b.rndc.AddZone(ctx, zone, desired), rndc.Exists)
@@ -142,6 +145,18 @@ func (b *bind) do(ctx context.Context, next step, transfer *contentTransfer, cur
 	return fmt.Errorf("no way to %s", next)
 }
 
+// startNewJournal replaces the unreadable journal of a zone by configuring a new file name for it.
+func (b *bind) startNewJournal(ctx context.Context, transfer *contentTransfer, current bindZone) error {
+	journal := clause.Text("journal", strings.TrimSuffix(newFile(transfer.config.Zone, b.view), ".db")+".jnl")
+	b.server.cfg.Log.WarnContext(ctx,
+		"the server cannot read the journal of the zone; it continues with the zone's file, and the journal is kept there",
+		"server", b.server.cfg.Name, "zone", transfer.config.Zone, "file", fileOf(current.conf), "answer", current.loadError)
+	withJournal := append([]clause.Statement{journal}, current.conf...) // withExistingState keeps the first journal
+	desired := transfer.desired(fileOf(current.conf))
+	return b.rndc.ModZone(ctx, b.zone(transfer.config.Zone), withExistingState(desired, withJournal, transfer.config))
+}
+
+// ignore returns nil if err is one of these results of the control channel.
 func ignore(err error, results ...string) error {
 	if rndc.Is(err, results...) {
 		return nil
@@ -157,12 +172,17 @@ func (b *bind) configuration(ctx context.Context, zone string) ([]clause.Stateme
 	switch {
 	case rndc.Is(err, rndc.NotFound):
 		return nil, nil
-	case !rndc.Is(err, rndc.Failure):
-		return conf, err
+	case rndc.Is(err, rndc.Failure):
+		return b.configurationFromStatus(ctx, zone, err)
 	}
-	status, statusErr := b.rndc.ZoneStatus(ctx, b.zone(zone))
-	if statusErr != nil || !ours(status["files"], zone, b.view) {
-		return nil, err
+	return conf, err
+}
+
+// configurationFromStatus returns the type and file of one of our zones. If the status shows no such zone, it returns showErr.
+func (b *bind) configurationFromStatus(ctx context.Context, zone string, showErr error) ([]clause.Statement, error) {
+	status, err := b.rndc.ZoneStatus(ctx, b.zone(zone))
+	if err != nil || !ours(status["files"], zone, b.view) {
+		return nil, showErr
 	}
 	return []clause.Statement{clause.Of("type", status["type"]), clause.Text("file", status["files"])}, nil
 }
@@ -182,16 +202,23 @@ func (b *bind) inspect(ctx context.Context, zone string) (bindZone, error) {
 	if err := b.server.dnsError(soaErr); err != nil {
 		return state, err
 	}
+
+	// The remaining details are only needed to repair our zones on a primary server.
 	if b.server.cfg.Role != v1alpha1.Primary || !ours(fileOf(conf), zone, b.view) {
 		return state, nil
 	}
-	if !isPrimary(conf) {
-		if !state.serving {
-			state.fetched, err = b.hasFile(ctx, zone, fileOf(conf))
-		}
-		return state, err
+	if isPrimary(conf) {
+		return b.inspectPrimary(ctx, zone, state)
 	}
+	if !state.serving { // a secondary zone that has expired still has its content in the file
+		state.fetched, err = b.hasFile(ctx, zone, fileOf(conf))
+	}
+	return state, err
+}
 
+// inspectPrimary completes the state of a zone that is configured as a primary: whether the server still runs it as a secondary, and why
+// it is not loaded. To get that reason, it tells the server to load the zone again.
+func (b *bind) inspectPrimary(ctx context.Context, zone string, state bindZone) (bindZone, error) {
 	status, err := b.rndc.ZoneStatus(ctx, b.zone(zone))
 	state.unapplied = err == nil && status["type"] == "secondary"
 	if state.serving {
@@ -259,12 +286,12 @@ func (b *bind) delete(ctx context.Context, zone rndc.Zone, withFile bool) error 
 	if err := ignore(b.rndc.DelZone(ctx, zone, withFile), rndc.NotFound); err != nil {
 		return err
 	}
-	_, err := b.hasFile(ctx, zone.Name, newFile(zone.Name, b.view))
+	_, err := b.hasFile(ctx, zone.Name, newFile(zone.Name, b.view)) // the second command: hasFile tries to add a probe zone
 	return err
 }
 
-// stuck returns the error for one of our zones that is not served, and is kept unchanged.
-func (b *bind) stuck(zone string, current bindZone) error {
+// stuckError returns the error for one of our zones that is not served, and is kept unchanged.
+func (b *bind) stuckError(zone string, current bindZone) error {
 	if current.loadError == "" {
 		return fmt.Errorf(
 			"%s: zone %s is loaded and is not answered at %s: look for allow-query and match-clients in the server's configuration, and for its log",
@@ -338,15 +365,18 @@ func (b *bind) retransfer(ctx context.Context, zone string) error {
 
 func (b *bind) remove(ctx context.Context, zone string) error {
 	conf, err := b.configuration(ctx, zone)
-	if err == nil && !ours(fileOf(conf), zone, b.view) {
-		return nil
-	}
 	if err != nil {
 		return b.withRemedy(zone, err)
+	}
+	if !ours(fileOf(conf), zone, b.view) {
+		return nil
 	}
 	if err := b.server.checkIdentity(ctx, zone); err != nil {
 		return err
 	}
-	isUnread := isPrimary(conf) && !b.serves(ctx, zone) // its file may have the only copy of some records
-	return b.withRemedy(zone, b.delete(ctx, b.zone(zone), !isUnread))
+	files := deleteFiles
+	if isPrimary(conf) && !b.serves(ctx, zone) {
+		files = keepFiles // they may have the only copy of some records
+	}
+	return b.withRemedy(zone, b.delete(ctx, b.zone(zone), files))
 }

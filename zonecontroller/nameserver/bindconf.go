@@ -70,48 +70,71 @@ type peer struct {
 // resolve resolves the host names in a zone's settings. Unknown names are ignored for notifications and permissions,
 // because those servers may be created later.
 func (s *Server) resolve(ctx context.Context, z ZoneConfig) (p peers, err error) {
-	// optionalAddrs ignores unknown names, and stores the first other error in err.
-	optionalAddrs := func(hostport string) []netip.AddrPort {
-		if err != nil {
-			return nil
-		}
-		all, lookupErr := s.addrsOf(ctx, hostport)
-		if dnsErr, ok := errors.AsType[*net.DNSError](lookupErr); !ok || !dnsErr.IsNotFound {
-			err = lookupErr
-		}
-		return all
+	if p.primaries, err = s.resolvePrimaries(ctx, z.Primaries); err != nil {
+		return p, err
 	}
+	if p.alsoNotify, err = s.resolveAlsoNotify(ctx, z.AlsoNotify); err != nil {
+		return p, err
+	}
+	p.allowTransfer, err = s.resolveAllowTransfer(ctx, z.AllowTransfer)
+	return p, err
+}
 
-	for _, e := range z.Primaries {
-		primaryAddrs, err := s.addrsOf(ctx, e.Addr)
+func (s *Server) resolvePrimaries(ctx context.Context, endpoints []Endpoint) ([]peer, error) {
+	var primaries []peer
+	for _, e := range endpoints {
+		addrs, err := s.addrsOf(ctx, e.Addr)
 		if err != nil {
-			return p, err
+			return nil, err
 		}
-		for _, a := range primaryAddrs {
-			p.primaries = append(p.primaries, peer{a, e.Key.Name})
-		}
-	}
-	for _, n := range z.AlsoNotify {
-		for _, a := range optionalAddrs(n) {
-			p.alsoNotify = append(p.alsoNotify, peer{addr: a})
+		for _, a := range addrs {
+			primaries = append(primaries, peer{a, e.Key.Name})
 		}
 	}
-	for _, t := range z.AllowTransfer {
-		if prefix, parseErr := netip.ParsePrefix(t); parseErr == nil {
-			p.allowTransfer = append(p.allowTransfer, prefix.Masked())
+	return primaries, nil
+}
+
+func (s *Server) resolveAlsoNotify(ctx context.Context, hosts []string) ([]peer, error) {
+	var notified []peer
+	for _, host := range hosts {
+		addrs, err := s.optionalAddrsOf(ctx, host)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range addrs {
+			notified = append(notified, peer{addr: a})
+		}
+	}
+	slices.SortFunc(notified, func(a, b peer) int { return a.addr.Compare(b.addr) })
+	return slices.Compact(notified), nil
+}
+
+func (s *Server) resolveAllowTransfer(ctx context.Context, networksOrHosts []string) ([]netip.Prefix, error) {
+	var allowed []netip.Prefix
+	for _, text := range networksOrHosts {
+		if network, err := netip.ParsePrefix(text); err == nil {
+			allowed = append(allowed, network.Masked())
 			continue
 		}
-		for _, a := range optionalAddrs(t) {
-			p.allowTransfer = append(p.allowTransfer, netip.PrefixFrom(a.Addr(), a.Addr().BitLen()))
+		addrs, err := s.optionalAddrsOf(ctx, text)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range addrs {
+			allowed = append(allowed, netip.PrefixFrom(a.Addr(), a.Addr().BitLen()))
 		}
 	}
+	slices.SortFunc(allowed, func(a, b netip.Prefix) int { return cmp.Compare(a.String(), b.String()) })
+	return slices.Compact(allowed), nil
+}
 
-	byAddr := func(a, b peer) int { return cmp.Or(a.addr.Compare(b.addr), cmp.Compare(a.key, b.key)) }
-	slices.SortFunc(p.alsoNotify, byAddr)
-	slices.SortFunc(p.allowTransfer, func(a, b netip.Prefix) int { return cmp.Compare(a.String(), b.String()) })
-	p.alsoNotify = slices.Compact(p.alsoNotify)
-	p.allowTransfer = slices.Compact(p.allowTransfer)
-	return p, err
+// optionalAddrsOf is like addrsOf, but an unknown name is no error.
+func (s *Server) optionalAddrsOf(ctx context.Context, hostport string) ([]netip.AddrPort, error) {
+	addrs, err := s.addrsOf(ctx, hostport)
+	if dnsErr, ok := errors.AsType[*net.DNSError](err); ok && dnsErr.IsNotFound {
+		return nil, nil
+	}
+	return addrs, err
 }
 
 // addrsOf returns the addresses of a host. The default port is 53.
@@ -155,28 +178,13 @@ func fetchingZone(file string, from peer) []clause.Statement {
 // contain any server. Notifications are sent without the default delay of 5 seconds. Owner names are not checked, because an invalid name
 // would prevent named from loading the zone.
 func zoneStatements(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key, p peers) []clause.Statement {
-	transfer := []clause.Statement{}
-	if key.Name != "" {
-		transfer = append(transfer, clause.Of("key", key.Name))
-	}
-	if role == v1alpha1.Primary {
-		for _, name := range transferKeys(z) {
-			transfer = append(transfer, clause.Of("key", name))
-		}
-	}
-	for _, a := range p.allowTransfer {
-		transfer = append(transfer, clause.Of(a.String()))
-	}
-	if len(transfer) == 0 {
-		transfer = append(transfer, clause.Of("none"))
-	}
 	out := []clause.Statement{
 		clause.Text("file", file),
 		clause.Of("masterfile-format", "text"),
 		clause.Of("check-names", "ignore"),
 		clause.Of("notify", "explicit"),
 		clause.Of("notify-delay", "0"),
-		clause.Of("allow-transfer").With(transfer...),
+		transferPermissions(z, role, key, p),
 	}
 	if len(p.alsoNotify) > 0 {
 		out = append(out, clause.Of("also-notify").With(statements(p.alsoNotify)...))
@@ -193,6 +201,26 @@ func zoneStatements(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.K
 		out = append(out, signing(z.DNSSECPolicy)...)
 	}
 	return out
+}
+
+// transferPermissions returns the statement with the keys and networks that may transfer a zone.
+func transferPermissions(z ZoneConfig, role v1alpha1.Role, key keyfile.Key, p peers) clause.Statement {
+	allowed := []clause.Statement{}
+	if key.Name != "" {
+		allowed = append(allowed, clause.Of("key", key.Name))
+	}
+	if role == v1alpha1.Primary {
+		for _, name := range transferKeys(z) {
+			allowed = append(allowed, clause.Of("key", name))
+		}
+	}
+	for _, a := range p.allowTransfer {
+		allowed = append(allowed, clause.Of(a.String()))
+	}
+	if len(allowed) == 0 {
+		allowed = append(allowed, clause.Of("none"))
+	}
+	return clause.Of("allow-transfer").With(allowed...)
 }
 
 // insecurePolicy is the policy that removes signatures in the order that resolvers need. Without any policy, the

@@ -19,8 +19,8 @@ type contentTransfer struct {
 	*bind
 	config  ZoneConfig
 	content Content
-	desired func(file string) []clause.Statement
-	offered *seed.Offer
+	desired func(file string) []clause.Statement // returns the final configuration of the zone
+	offered *seed.Offer                          // nil until offer is called
 }
 
 func (t *contentTransfer) release() {
@@ -42,9 +42,10 @@ func (t *contentTransfer) offer(ctx context.Context) error {
 // fill creates the zone as a secondary of the seed, the controller's server for initial content, and waits until the transfer is complete.
 // Until then, BIND answers SERVFAIL.
 func (t *contentTransfer) fill(ctx context.Context) error {
-	// A server without the TSIG key would only report that in its log.
-	if _, err := t.server.dns.SOA(ctx, t.config.Zone); t.server.dnsError(err) != nil {
-		return t.server.dnsError(err)
+	// Test the TSIG key with a signed query first. During the transfer, a server without the key would only report that in its log.
+	_, queryErr := t.server.dns.SOA(ctx, t.config.Zone)
+	if err := t.server.dnsError(queryErr); err != nil {
+		return err
 	}
 	if err := t.offer(ctx); err != nil {
 		return err
@@ -57,25 +58,27 @@ func (t *contentTransfer) fill(ctx context.Context) error {
 	if err := ignore(t.rndc.AddZone(ctx, t.bind.zone(t.config.Zone), conf), rndc.Exists); err != nil {
 		return err
 	}
-
-	wait, cancel := context.WithTimeout(ctx, t.server.cfg.Timeout)
-	defer cancel()
-	select {
-	case <-t.offered.Fetched():
-		err = t.server.awaitZone(ctx, t.config.Zone, t.server.cfg.Timeout)
-	case <-wait.Done():
-		err = context.Cause(wait)
-	}
-	if err != nil {
+	if err := t.awaitTransfer(ctx); err != nil {
 		return &Unfetched{t.server.cfg.Name, t.config.Zone, []string{t.server.cfg.Seed.Address()}, err}
 	}
 	return nil
 }
 
+// awaitTransfer waits until the offered content was transferred, and then until the server serves it.
+func (t *contentTransfer) awaitTransfer(ctx context.Context) error {
+	wait, cancel := context.WithTimeout(ctx, t.server.cfg.Timeout)
+	defer cancel()
+	select {
+	case <-t.offered.Fetched():
+		return t.server.awaitZone(ctx, t.config.Zone, t.server.cfg.Timeout)
+	case <-wait.Done():
+		return context.Cause(wait)
+	}
+}
+
 // promote changes the zone to a primary with the transferred file. The server writes that file some time after it has
 // started to answer, and not at all if the zone is deleted before.
 func (t *contentTransfer) promote(ctx context.Context, conf []clause.Statement) error {
-	zone := t.bind.zone(t.config.Zone)
 	file := fileOf(conf)
 	if err := t.awaitFile(ctx, file); err != nil {
 		return err
@@ -84,6 +87,12 @@ func (t *contentTransfer) promote(ctx context.Context, conf []clause.Statement) 
 	if isFromEarlierAttempt { // the file may be the only copy of the content, so the zone must not be deleted
 		return t.reopen(ctx, conf)
 	}
+	return t.recreateAsPrimary(ctx, file)
+}
+
+// recreateAsPrimary deletes the secondary zone, and adds a primary zone with the same file. If the server refuses it, the file is removed.
+func (t *contentTransfer) recreateAsPrimary(ctx context.Context, file string) error {
+	zone := t.bind.zone(t.config.Zone)
 	if err := t.delete(ctx, zone, keepFiles); err != nil {
 		return err
 	}
@@ -93,11 +102,10 @@ func (t *contentTransfer) promote(ctx context.Context, conf []clause.Statement) 
 		return err
 	}
 	t.removeFile(ctx, zone, file)
-	isFileMissing := refused.Result == rndc.NotFound || refused.Result == rndc.FileNotFound
-	if !isFileMissing {
-		return fmt.Errorf("%s does not accept the content of zone %s; its log names the record: %w", t.server.cfg.Name, t.config.Zone, err)
+	if refused.Result == rndc.NotFound || refused.Result == rndc.FileNotFound {
+		return err // the content is not the reason
 	}
-	return err
+	return fmt.Errorf("%s does not accept the content of zone %s; its log names the record: %w", t.server.cfg.Name, t.config.Zone, err)
 }
 
 // reopen tells the server to create the zone again from its existing file. The configuration always contains the zone, so
@@ -110,6 +118,7 @@ func (t *contentTransfer) reopen(ctx context.Context, conf []clause.Statement) e
 	return t.rndc.Reconfig(ctx)
 }
 
+// awaitFile polls until the server has written the zone's file. Once the backoff is at its maximum, it also tells the server to write it.
 func (t *contentTransfer) awaitFile(ctx context.Context, file string) error {
 	ctx, cancel := context.WithTimeout(ctx, t.server.cfg.Timeout)
 	defer cancel()
@@ -143,7 +152,7 @@ func (b *bind) hasFile(ctx context.Context, zone, file string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return true, b.rndc.DelZone(ctx, probe, keepFiles)
+	return true, b.rndc.DelZone(ctx, probe, keepFiles) // the server has unexpectedly accepted the probe zone
 }
 
 // removeFile deletes a file that belongs to no zone, so that failed attempts do not fill the disk.

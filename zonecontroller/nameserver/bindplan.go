@@ -15,6 +15,8 @@ type bindZone struct {
 	unapplied bool   // the server still uses the previous configuration of a primary
 }
 
+func (z bindZone) exists() bool { return z.conf != nil }
+
 // step is the next action for a zone.
 type step string
 
@@ -35,8 +37,9 @@ const (
 // plan returns the next step. It only changes zones that we have created, and only discards the content of a primary if
 // the server reports that it is lost.
 func plan(current bindZone, z ZoneConfig, role v1alpha1.Role, view string, desired func(file string) []clause.Statement) step {
-	if current.conf == nil {
-		if role == v1alpha1.Primary {
+	wantPrimary := role == v1alpha1.Primary
+	if !current.exists() {
+		if wantPrimary {
 			return fill
 		}
 		return add
@@ -46,16 +49,16 @@ func plan(current bindZone, z ZoneConfig, role v1alpha1.Role, view string, desir
 		return keep
 	}
 	switch {
-	case role == v1alpha1.Primary && !isPrimary(current.conf):
-		if current.serving || current.fetched {
+	case wantPrimary && !isPrimary(current.conf):
+		if hasContent := current.serving || current.fetched; hasContent {
 			return promote
 		}
 		return discard
-	case role == v1alpha1.Primary && current.unapplied:
+	case wantPrimary && current.unapplied:
 		return reopen
-	case role == v1alpha1.Primary && !current.serving:
+	case wantPrimary && !current.serving:
 		return repairStep(current.loadError)
-	case role != v1alpha1.Primary && isPrimary(current.conf):
+	case !wantPrimary && isPrimary(current.conf):
 		return discard
 	}
 	if !clause.Same(current.conf, withExistingState(desired(file), current.conf, z)) {

@@ -46,20 +46,13 @@ const (
 // awaitKeys waits briefly until a primary has signed a zone, and calls remind (for BIND, rndc loadkeys) to retry the signing. BIND's first
 // attempt fails for a few of a thousand new zones, and BIND itself would only retry after ten minutes. A zone that stays unsigned is no
 // error here, because callers read its keys.
-func (s *Server) awaitKeys(ctx context.Context, z ZoneConfig, remind func() error) (err error) {
+func (s *Server) awaitKeys(ctx context.Context, z ZoneConfig, remind func() error) error {
 	if s.cfg.Role != v1alpha1.Primary || !Signs(z.DNSSECPolicy) {
 		return nil
 	}
-	answered := func() bool {
-		var ds []string
-		ds, err = s.dns.DS(ctx, z.Zone)
-		return len(ds) > 0 || err != nil
-	}
 	for range keyReminders {
-		gap, cancel := context.WithTimeout(ctx, keyReminderGap)
-		done := await(gap, answered)
-		cancel()
-		if done {
+		signed, err := s.pollKeys(ctx, z.Zone)
+		if signed || err != nil {
 			return s.dnsError(err)
 		}
 		if ctx.Err() != nil {
@@ -70,4 +63,16 @@ func (s *Server) awaitKeys(ctx context.Context, z ZoneConfig, remind func() erro
 		}
 	}
 	return nil
+}
+
+// pollKeys queries the keys of a zone until it has some, a query fails, or keyReminderGap has passed.
+func (s *Server) pollKeys(ctx context.Context, zone string) (signed bool, err error) {
+	gap, cancel := context.WithTimeout(ctx, keyReminderGap)
+	defer cancel()
+	var ds []string
+	await(gap, func() bool {
+		ds, err = s.dns.DS(ctx, zone) // the end of the gap does not interrupt a query
+		return len(ds) > 0 || err != nil
+	})
+	return len(ds) > 0, err
 }

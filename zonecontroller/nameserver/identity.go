@@ -61,7 +61,8 @@ func (s *Server) Controls(ctx context.Context, address Querier) (bool, error) {
 	return isSame, err
 }
 
-// showsMarker reports whether a new marker zone appears at an address.
+// showsMarker reports whether a new marker zone appears at an address. The marker has no content, so a query for it always fails. The kind
+// of error shows whether the server has the zone, see isEmptyZone.
 func (s *Server) showsMarker(ctx context.Context, control marker, address Querier) (bool, error) {
 	sum := sha256.Sum256([]byte(s.cfg.Name))
 	zone := fmt.Sprintf("spokedns-%x.invalid", sum[:8])
@@ -69,23 +70,26 @@ func (s *Server) showsMarker(ctx context.Context, control marker, address Querie
 		return false, err
 	}
 	// The test proves nothing if the address cannot be queried, or already responds as if it had the marker.
-	if _, err := address.SOA(ctx, zone); isEmptyZone(err) || s.dnsError(err) != nil {
-		return false, fmt.Errorf("identify the server: %w", err)
+	_, errBefore := address.SOA(ctx, zone)
+	if isEmptyZone(errBefore) || s.dnsError(errBefore) != nil {
+		return false, fmt.Errorf("identify the server: %w", errBefore)
 	}
+
 	if err := control.addMarker(ctx, zone); err != nil {
 		return false, err
 	}
-	_, queryErr := address.SOA(ctx, zone)
+	_, errWithMarker := address.SOA(ctx, zone)
 	if err := control.removeMarker(ctx, zone); err != nil {
 		return false, err
 	}
-	if isEmptyZone(queryErr) {
+	if isEmptyZone(errWithMarker) {
 		return true, nil
 	}
-	return false, s.dnsError(queryErr)
+	return false, s.dnsError(errWithMarker) // nil if the server has responded that it lacks the zone
 }
 
-// isEmptyZone reports whether an error is the response for a zone without content. Knot rejects the key if the zone has no ACL for it.
+// isEmptyZone reports whether an error is the response for a zone without content. That is SERVFAIL, except that Knot rejects our key
+// instead, because the marker zone has no ACL for it.
 func isEmptyZone(err error) bool {
 	if response, ok := errors.AsType[*rfc2136.NotServed](err); ok {
 		return response.Rcode == "SERVFAIL"
@@ -105,8 +109,11 @@ func (s *Server) checkIdentity(ctx context.Context, zone string) error {
 
 // checkRoleChange returns an error unless an existing zone may get the server's role. A primary must not become its own secondary.
 func (s *Server) checkRoleChange(ctx context.Context, z ZoneConfig) error {
-	if err := s.checkIdentity(ctx, z.Zone); err != nil || s.cfg.Role == v1alpha1.Primary {
+	if err := s.checkIdentity(ctx, z.Zone); err != nil {
 		return err
+	}
+	if s.cfg.Role == v1alpha1.Primary {
+		return nil
 	}
 	for _, primary := range z.Primaries {
 		if s.isAt(ctx, primary) {
@@ -117,7 +124,8 @@ func (s *Server) checkRoleChange(ctx context.Context, z ZoneConfig) error {
 	return nil
 }
 
-// isAt reports whether an endpoint is known to be this server. The controller may be unable to reach an address for transfers.
+// isAt reports whether an endpoint is known to be this server. Errors count as false, because the endpoint is meant for transfers between
+// servers, and the controller may be unable to reach it.
 func (s *Server) isAt(ctx context.Context, e Endpoint) bool {
 	other, err := New(Config{Address: e.Addr, TSIG: e.Key, Timeout: 2 * time.Second})
 	if err != nil {

@@ -26,16 +26,19 @@ func (k *knotd) status(ctx context.Context) (string, error) {
 
 // knotZone is the state of a zone on a Knot server.
 type knotZone struct {
-	section map[string][]string // nil: the zone does not exist
+	section map[string][]string // the items of its configuration; nil if the zone does not exist
 	state   State
 	lost    bool // the server reports that its file does not exist
 }
 
+func (current knotZone) exists() bool { return current.section != nil }
+
+// inspect reads the state of a zone. If a primary zone is not served, it tries to load the zone again.
 func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
 	var current knotZone
 	var err error
 	current.section, err = k.tool.Section(ctx, "zone["+zone+"]")
-	if err != nil || current.section == nil {
+	if err != nil || !current.exists() {
 		return current, err
 	}
 	current.state, err = k.server.State(ctx, zone)
@@ -45,10 +48,15 @@ func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
 	case err != nil:
 		return current, k.server.dnsError(err)
 	}
-	if current.state.Is == Serving || len(current.section["master"]) > 0 {
+	if current.state.Is == Serving || current.role() == v1alpha1.Secondary {
 		return current, nil
 	}
+	return k.reload(ctx, zone, current)
+}
 
+// reload loads a primary zone again, and returns its new state. Knot responds "not exists" both for a missing file and for a missing
+// DNSSEC key, so only an unsigned zone is known to be lost.
+func (k *knotd) reload(ctx context.Context, zone string, current knotZone) (knotZone, error) {
 	signed, err := k.signs(ctx, current)
 	if err != nil {
 		return current, err
@@ -93,6 +101,16 @@ func (current knotZone) ours() bool {
 	return len(current.section["comment"]) == 1 && strings.HasPrefix(current.section["comment"][0], knotMark)
 }
 
+// fileOrNew returns the name of the zone's file, or a new name if it has none.
+func (current knotZone) fileOrNew(zone string) string {
+	if files := current.section["file"]; len(files) == 1 {
+		return files[0]
+	}
+	const noView = ""
+	return newFile(zone, noView)
+}
+
+// ensure creates or updates a zone, and reports whether it has changed anything.
 func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (bool, error) {
 	p, err := k.server.resolve(ctx, z)
 	if err != nil {
@@ -102,27 +120,24 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 	if err != nil {
 		return false, err
 	}
-	if current.section != nil && !current.ours() {
+	if current.exists() && !current.ours() {
 		return false, notOurs(k.server.cfg.Name, z.Zone, current.state.Is == Serving)
 	}
 	if err := checkSupported(k.server.cfg, z); err != nil {
 		return false, err
 	}
-	if current.section != nil && current.role() != k.server.cfg.Role {
+	if current.exists() && current.role() != k.server.cfg.Role {
 		if err := k.server.checkRoleChange(ctx, z); err != nil {
 			return false, err
 		}
 	}
 
-	file := newFile(z.Zone, "")
-	if f := current.section["file"]; len(f) == 1 {
-		file = f[0]
-	}
+	// Knot would reject the whole zone because of one unknown update key, so such keys are only reported.
 	z.UpdateKeys, keys.Unknown, err = k.splitKeys(ctx, z.UpdateKeys)
 	if err != nil {
 		return false, err
 	}
-	desired := newKnotConf(file, z, k.server.cfg.Role, k.server.cfg.TSIG, p)
+	desired := newKnotConf(current.fileOrNew(z.Zone), z, k.server.cfg.Role, k.server.cfg.TSIG, p)
 	if err := k.checkStaysSigned(z, current); err != nil {
 		return false, err
 	}
@@ -130,7 +145,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 		return false, err
 	}
 
-	if k.server.cfg.Role == v1alpha1.Primary && current.empty(z.Zone) {
+	if k.server.cfg.Role == v1alpha1.Primary && current.needsContent(z.Zone) {
 		return true, k.fill(ctx, z, current, desired, content)
 	}
 	return k.configure(ctx, z, current, desired, keys)
@@ -142,14 +157,14 @@ func (k *knotd) configure(ctx context.Context, z ZoneConfig, current knotZone, d
 		return false, nil
 	}
 	if !desired.same(current.section) {
-		allowed, err := k.keysIn(ctx, current.section["acl"])
+		previousKeys, err := k.keysIn(ctx, current.section["acl"])
 		if err != nil {
 			return false, err
 		}
 		if err := k.change(ctx, current, desired); err != nil {
 			return true, err
 		}
-		keys.noteReplaced(allowed, z, k.server.cfg.TSIG)
+		keys.noteReplaced(previousKeys, z, k.server.cfg.TSIG)
 	}
 
 	if k.server.cfg.Role == v1alpha1.Secondary && current.state.Is != Serving {
@@ -184,15 +199,15 @@ func (k *knotd) checkPolicy(ctx context.Context, z ZoneConfig, current knotZone)
 	if err != nil || slices.Contains(known, z.DNSSECPolicy) {
 		return err
 	}
-	exists := current.section != nil
-	return refusePolicy(k.server.cfg.Name, z, exists, current.policy(), fmt.Errorf("the server has only the policies %q", known))
+	return refusePolicy(k.server.cfg.Name, z, current.exists(), current.policy(), fmt.Errorf("the server has only the policies %q", known))
 }
 
-// empty reports whether a primary needs its initial content: it does not exist, has lost its content, or an earlier
+// needsContent reports whether a primary needs its initial content: it does not exist, has lost its content, or an earlier
 // attempt was interrupted.
-func (current knotZone) empty(zone string) bool {
-	wasInterrupted := current.state.Is != Serving && slices.Contains(current.section["master"], knotSeed(knotID(zone)))
-	return current.section == nil || current.lost || wasInterrupted
+func (current knotZone) needsContent(zone string) bool {
+	hasSeedAsMaster := slices.Contains(current.section["master"], knotSeed(knotID(zone)))
+	wasInterrupted := current.state.Is != Serving && hasSeedAsMaster
+	return !current.exists() || current.lost || wasInterrupted
 }
 
 // fill transfers the zone from the seed, the controller's server for initial content, and then changes the zone to a primary.
@@ -207,18 +222,11 @@ func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desire
 		return err
 	}
 	// Files of an earlier zone with this name, in particular its journal, must not become part of the new one.
-	if err := k.purge(ctx, z.Zone, current.section != nil); err != nil {
+	if err := k.purge(ctx, z.Zone, current.exists()); err != nil {
 		return err
 	}
 
-	seeding := desired
-	seeding.items = append(slices.Clone(desired.items), [2]string{"master", knotSeed(desired.id)})
-	remote := "remote[" + knotSeed(desired.id) + "]"
-	seeding.other = append([][]string{
-		{"conf-set", remote},
-		{"conf-set", remote + ".address", knotAddr(from)},
-		{"conf-set", remote + ".key", k.server.cfg.TSIG.Name},
-	}, desired.other...)
+	seeding := desired.withSeed(from, k.server.cfg.TSIG.Name)
 	if err := k.change(ctx, current, seeding); err != nil {
 		return err
 	}
@@ -226,6 +234,7 @@ func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desire
 		return &Unfetched{k.server.cfg.Name, z.Zone, []string{k.server.cfg.Seed.Address()}, err}
 	}
 
+	// Replace the configuration that was just written with the final one, which has no master.
 	if current.section, err = k.tool.Section(ctx, desired.zone); err != nil {
 		return err
 	}
@@ -296,6 +305,6 @@ func (k *knotd) remove(ctx context.Context, zone string) error {
 	if err != nil {
 		return err
 	}
-	commands := append([][]string{{"conf-unset", "zone[" + zone + "]"}}, knotUnset(nil, "", remotes, acls)...)
+	commands := append([][]string{{"conf-unset", "zone[" + zone + "]"}}, knotUnsetSections(remotes, acls)...)
 	return k.tool.Change(ctx, commands)
 }

@@ -62,6 +62,18 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 	return c
 }
 
+// withSeed returns a copy of the configuration in which the zone is a secondary of the seed at an address.
+func (c knotConf) withSeed(addr netip.AddrPort, keyName string) knotConf {
+	c.items = append(slices.Clone(c.items), [2]string{"master", knotSeed(c.id)})
+	remote := "remote[" + knotSeed(c.id) + "]"
+	c.other = append([][]string{
+		{"conf-set", remote},
+		{"conf-set", remote + ".address", knotAddr(addr)},
+		{"conf-set", remote + ".key", keyName},
+	}, c.other...)
+	return c
+}
+
 // addItem adds an item to the zone, unless it has no values.
 func (c *knotConf) addItem(name, values string) {
 	if values != "" {
@@ -89,9 +101,9 @@ func (c *knotConf) addRemotes(kind string, all []peer) string {
 	return strings.Join(ids, " ")
 }
 
-// addACL allows actions to the keys or addresses in values, and returns the ACL's identifier.
-func (c *knotConf) addACL(kind, item string, values []string, actions ...string) string {
-	id := c.id + "-" + kind
+// addACL allows actions to the keys or addresses in values, and returns the ACL's identifier. item is "key" or "address".
+func (c *knotConf) addACL(idSuffix, item string, values []string, actions ...string) string {
+	id := c.id + "-" + idSuffix
 	c.set("acl[" + id + "]")
 	c.set("acl["+id+"]."+item, values...)
 	c.set("acl["+id+"].action", actions...)
@@ -153,9 +165,15 @@ func (c knotConf) same(section map[string][]string) bool {
 	return true
 }
 
-// commands returns the commands that replace the existing configuration.
+// commands returns the commands that replace the existing configuration: the zone's section, which is nil for a new zone, and the remotes
+// and ACLs with these identifiers.
 func (c knotConf) commands(section map[string][]string, remotes, acls []string) [][]string {
-	out := knotUnset(section, c.zone, remotes, acls)
+	var out [][]string
+	for _, item := range slices.Sorted(maps.Keys(section)) {
+		out = append(out, []string{"conf-unset", c.zone + "." + item})
+	}
+	out = append(out, knotUnsetSections(remotes, acls)...)
+
 	out = append(out, c.other...)
 	if section == nil {
 		out = append(out, []string{"conf-set", c.zone})
@@ -167,12 +185,9 @@ func (c knotConf) commands(section map[string][]string, remotes, acls []string) 
 	return out
 }
 
-// knotUnset returns the commands that remove a zone's items, and the sections to which they refer.
-func knotUnset(section map[string][]string, zone string, remotes, acls []string) [][]string {
+// knotUnsetSections returns the commands that remove remotes and ACLs.
+func knotUnsetSections(remotes, acls []string) [][]string {
 	var out [][]string
-	for _, item := range slices.Sorted(maps.Keys(section)) {
-		out = append(out, []string{"conf-unset", zone + "." + item})
-	}
 	for _, id := range acls {
 		out = append(out, []string{"conf-unset", "acl[" + id + "]"})
 	}
