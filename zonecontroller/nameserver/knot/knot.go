@@ -113,6 +113,7 @@ func (t *Tool) Change(ctx context.Context, commands [][]string) error {
 	return nil
 }
 
+// begin opens a transaction, and retries while another one is open.
 func (t *Tool) begin(ctx context.Context) error {
 	const pause = 20 * time.Millisecond
 	for waited := time.Duration(0); ; waited += pause {
@@ -127,12 +128,7 @@ func (t *Tool) begin(ctx context.Context) error {
 			)
 		}
 		if waited > abandonedAfter {
-			diff, err := t.Run(ctx, "conf-diff")
-			isEmptyOrOurs := strings.TrimSpace(diff) == "" || strings.Contains(diff, ownMark)
-			if err == nil && isEmptyOrOurs {
-				_, err = t.Run(ctx, "conf-abort")
-			}
-			if err != nil && !errors.As(err, new(*Error)) {
+			if err := t.abortAbandoned(ctx); err != nil {
 				return err
 			}
 		}
@@ -140,6 +136,20 @@ func (t *Tool) begin(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// abortAbandoned aborts the open transaction if it is empty or ours. It only fails if the server is unreachable. If the server refuses a
+// command, begin tries again.
+func (t *Tool) abortAbandoned(ctx context.Context) error {
+	diff, err := t.Run(ctx, "conf-diff")
+	isEmptyOrOurs := strings.TrimSpace(diff) == "" || strings.Contains(diff, ownMark)
+	if err == nil && isEmptyOrOurs {
+		_, err = t.Run(ctx, "conf-abort")
+	}
+	if isRefused := errors.As(err, new(*Error)); isRefused {
+		return nil
+	}
+	return err
 }
 
 // Says reports whether err is an error of knotc that contains the text.
