@@ -29,14 +29,7 @@ func Records(zone string, content []backend.RRset) ([]dns.RR, error) {
 			}
 			soaIndex = len(out)
 		}
-		values := set.Values
-		if data := set.Attrs[rfc2136.AttrData]; data != "" {
-			values = nil
-			for text := range strings.FieldsSeq(data) {
-				values = append(values, fmt.Sprintf(`\# %d %s`, hex.DecodedLen(len(text)), text)) // RFC 3597 §5
-			}
-		}
-		for _, v := range values {
+		for _, v := range zoneFileValues(set) {
 			rr, err := record(set, v)
 			if err != nil {
 				return nil, err
@@ -52,10 +45,25 @@ func Records(zone string, content []backend.RRset) ([]dns.RR, error) {
 	return slices.Insert(others, 0, soa), nil
 }
 
-func record(set backend.RRset, value string) (dns.RR, error) {
-	if set.Type == "TXT" && set.Attrs[rfc2136.AttrData] == "" {
-		value = backend.ASCIIStrings(value)
+// zoneFileValues returns the values of an RRset in the syntax of a zone file. If the values do not determine the records, as for TXT
+// records with several short strings, the RRset has the data of each record in hex, which is used instead.
+func zoneFileValues(set backend.RRset) (values []string) {
+	switch hexRecords := set.Attrs[rfc2136.AttrData]; {
+	case hexRecords != "":
+		for data := range strings.FieldsSeq(hexRecords) {
+			values = append(values, fmt.Sprintf(`\# %d %s`, hex.DecodedLen(len(data)), data)) // RFC 3597 §5
+		}
+	case set.Type == "TXT":
+		for _, text := range set.Values {
+			values = append(values, backend.ASCIIStrings(text))
+		}
+	default:
+		values = set.Values
 	}
+	return values
+}
+
+func record(set backend.RRset, value string) (dns.RR, error) {
 	if strings.ContainsAny(value, "\r\n") {
 		return nil, fmt.Errorf("%s: %q is more than one line", set.Key, value)
 	}

@@ -84,13 +84,13 @@ func (s *Server) respond(raw []byte, peer net.Addr, stream bool, send func([]byt
 		return refuse(err.Error())
 	}
 
-	soa := offer.records[:1]
+	soa := offer.records[:1] // a transfer begins and ends with it
 	switch typ := q.Question[0].Qtype; {
 	case typ == dns.TypeSOA, typ == dns.TypeIXFR && !stream:
 		// Over UDP, an incremental transfer gets only the SOA record, so that the client uses TCP.
-		return offer.send(&q, tsig, soa, send) == nil
+		return offer.reply(&q, tsig, soa, send) == nil
 	case stream && (typ == dns.TypeAXFR || typ == dns.TypeIXFR):
-		if err := offer.send(&q, tsig, slices.Concat(offer.records, soa), send); err != nil {
+		if err := offer.reply(&q, tsig, slices.Concat(offer.records, soa), send); err != nil {
 			s.log.Warn("seed: transfer broke", "peer", peer.String(), "zone", offer.zone, "err", err)
 			return false
 		}
@@ -108,26 +108,19 @@ func describe(q *dns.Msg) string {
 	return q.Question[0].Name + " " + dns.Type(q.Question[0].Qtype).String()
 }
 
-// send sends the records in as many messages as necessary. Each signature includes the previous one.
-func (o *Offer) send(q *dns.Msg, tsig *dns.TSIG, records []dns.RR, send func([]byte) error) error {
+// reply sends the records in as many messages as necessary. Each signature includes the previous one.
+func (o *Offer) reply(q *dns.Msg, tsig *dns.TSIG, records []dns.RR, send func([]byte) error) error {
 	mac := tsig.MAC
-	for sent := 0; sent < len(records); {
+	for isFirst := true; len(records) > 0; isFirst = false {
 		m := new(dns.Msg).SetReply(q)
 		m.Authoritative, m.Compress = true, true
-		if sent > 0 {
+		if !isFirst {
 			m.Question = nil
 		}
-		first := sent
-		for size := 0; sent < len(records); sent++ {
-			size += dns.Len(records[sent])
-			if size > maxMessageSize && sent > first {
-				break
-			}
-		}
-		m.Answer = records[first:sent]
+		m.Answer, records = cutMessage(records)
 
 		m.SetTsig(dns.Fqdn(o.key.Name), dns.Fqdn(o.key.Algorithm), fudge, time.Now().Unix())
-		timersOnly := first > 0 // for all messages but the first (RFC 8945 §5.3.1)
+		timersOnly := !isFirst // RFC 8945 §5.3.1
 		b, next, err := dns.TsigGenerate(m, o.key.Secret, mac, timersOnly)
 		if err != nil {
 			return err
@@ -138,4 +131,16 @@ func (o *Offer) send(q *dns.Msg, tsig *dns.TSIG, records []dns.RR, send func([]b
 		mac = next
 	}
 	return nil
+}
+
+// cutMessage splits off as many records as fit into one message, but at least one.
+func cutMessage(records []dns.RR) (message, rest []dns.RR) {
+	size := 0
+	for i, rr := range records {
+		size += dns.Len(rr)
+		if size > maxMessageSize && i > 0 {
+			return records[:i], records[i:]
+		}
+	}
+	return records, nil
 }
