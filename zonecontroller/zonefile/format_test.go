@@ -17,8 +17,9 @@ import (
 
 const smallZone = "$TTL 1h\n@ SOA ns1.example.net. root 7 2h 15m 2w 5m\n NS ns1.example.net.\n"
 
-// A file that is no zone in text form is described and not quoted, also if it is included. e2e/zones/zonefile has the files of BIND.
-func TestOtherFileFormatsAreRecognized(t *testing.T) {
+// packedZones returns smallZone as a gzip, ZIP and tar file.
+func packedZones(t *testing.T) (gzipFile, zipFile, tarFile string) {
+	t.Helper()
 	var gzipped, zipped, tarred bytes.Buffer
 	gzipWriter := gzip.NewWriter(&gzipped)
 	zipWriter := zip.NewWriter(&zipped)
@@ -31,26 +32,34 @@ func TestOtherFileFormatsAreRecognized(t *testing.T) {
 	if err := errors.Join(err, gzipWriter.Close(), zipWriter.Close(), tarWriter.Close()); err != nil {
 		t.Fatal(err)
 	}
-	wide := func(format string) (text string) {
-		for _, c := range smallZone {
-			text += fmt.Sprintf(format, c)
-		}
-		return text
-	}
+	return gzipped.String(), zipped.String(), tarred.String()
+}
 
+// wideZone returns smallZone with several bytes per character. For example, the format "%c\x00" results in UTF-16LE.
+func wideZone(format string) (text string) {
+	for _, c := range smallZone {
+		text += fmt.Sprintf(format, c)
+	}
+	return text
+}
+
+// If a file is not a zone in text form, the error names its format, and quotes none of its content. Each file is read both directly and
+// with $INCLUDE. BIND's own formats are tested in e2e/zones/zonefile.
+func TestOtherFileFormatsAreRecognized(t *testing.T) {
+	gzipped, zipped, tarred := packedZones(t)
 	for _, c := range []struct{ text, want string }{
-		{gzipped.String(), "compressed with gzip"},
-		{zipped.String(), "a ZIP archive"},
-		{tarred.String(), "a tar archive"},
+		{gzipped, "compressed with gzip"},
+		{zipped, "a ZIP archive"},
+		{tarred, "a tar archive"},
 		{"BZh91AY&SY\x01\x02", "compressed with bzip2"},
 		{"\xfd7zXZ\x00\x00\x04", "compressed with xz"},
 		{"\x28\xb5\x2f\xfd\x04\x58", "compressed with zstd"},
 		{"SQLite format 3\x00\x10\x00", "an SQLite database"},
 		{"\x7fELF\x02\x01\x01\x00\x00", "binary data"},
 		{strings.Repeat("\x00", 5000), "binary data"},
-		{wide("%c\x00"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
-		{wide("\x00%c"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
-		{"\xff\xfe\x00\x00" + wide("%c\x00\x00\x00"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
+		{wideZone("%c\x00"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
+		{wideZone("\x00%c"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
+		{"\xff\xfe\x00\x00" + wideZone("%c\x00\x00\x00"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
 		{"<!DOCTYPE html>\n<title>Sign in</title>\n", "HTML or XML"},
 		{"// zones\nzone \"example.org\" IN {\n\ttype primary;\n};\n", "a configuration file of BIND"},
 		{`key "k" { algorithm hmac-sha256; secret "c2VjcmV0"; };`, "a configuration file of BIND"},
@@ -69,14 +78,14 @@ func TestOtherFileFormatsAreRecognized(t *testing.T) {
 		}
 	}
 
-	_, err = zonefile.Read(zonefile.Source{Name: "db", Zone: "example.org", Text: smallZone + "; H\xf6ste\nwww A x\n"})
+	_, err := zonefile.Read(zonefile.Source{Name: "db", Zone: "example.org", Text: smallZone + "; H\xf6ste\nwww A x\n"})
 	if err == nil || !strings.HasPrefix(err.Error(), "db:5: ") {
 		t.Errorf("a mistake in a zone file in Latin-1: %v, want its line", err)
 	}
 }
 
 func TestWarningAboutJoinedStrings(t *testing.T) {
-	long := strings.Repeat("a", 254) // one byte less than a full string, after which a split is expected
+	long := strings.Repeat("a", 254) // a full string has 255 bytes; only a split before that gets a warning
 	for record, warns := range map[string]bool{
 		`web._http._tcp TXT "path=/" "u=guest"`:    true,
 		`www TXT two words`:                        true,

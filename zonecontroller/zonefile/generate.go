@@ -28,11 +28,11 @@ func parseRange(text string) (numberRange, error) {
 	return s, nil
 }
 
-// expandTemplate replaces each $ or ${offset,width,base} of a template by the number n. $$ is a dollar sign, and
-// escapes are kept. As in BIND, an offset without width and base also applies to the following $.
+// expandTemplate replaces each $ or ${offset,width,base} of a template by the number n. $$ is a dollar sign, and escapes are kept. As in
+// BIND, a plain $ inherits the previous offset, but not the width and base: for n = 1, "${10,3}-$" becomes "011-11".
 func expandTemplate(template string, n uint64) (string, error) {
 	var b strings.Builder
-	value := int64(n)
+	var m modifier
 	for rest := template; rest != ""; {
 		switch {
 		case rest[0] == '\\' && len(rest) > 1:
@@ -45,20 +45,11 @@ func expandTemplate(template string, n uint64) (string, error) {
 			b.WriteByte('$')
 			rest = rest[2:]
 		default:
-			form := ""
-			rest = rest[1:]
-			if strings.HasPrefix(rest, "{") {
-				modifier, after, closed := strings.Cut(rest[1:], "}")
-				offset, formatText, _ := strings.Cut(modifier, ",")
-				add, err := strconv.ParseInt(offset, 10, 32)
-				if err != nil || !closed {
-					return "", errModifier
-				}
-				value = int64(n) + add
-				form = formatText
-				rest = after
+			var err error
+			if m, rest, err = cutModifier(rest[1:], m.offset); err != nil {
+				return "", err
 			}
-			number, err := format(value, form)
+			number, err := format(int64(n)+m.offset, m.form)
 			if err != nil {
 				return "", err
 			}
@@ -66,6 +57,26 @@ func expandTemplate(template string, n uint64) (string, error) {
 		}
 	}
 	return b.String(), nil
+}
+
+// modifier is the {offset,width,base} after a $.
+type modifier struct {
+	offset int64
+	form   string // "width,base", both optional
+}
+
+// cutModifier parses the optional modifier at the start of a text.
+func cutModifier(text string, previousOffset int64) (m modifier, rest string, err error) {
+	if !strings.HasPrefix(text, "{") {
+		return modifier{offset: previousOffset}, text, nil
+	}
+	inBraces, rest, closed := strings.Cut(text[1:], "}")
+	offsetText, form, _ := strings.Cut(inBraces, ",")
+	offset, err := strconv.ParseInt(offsetText, 10, 32)
+	if err != nil || !closed {
+		return modifier{}, "", errModifier
+	}
+	return modifier{offset, form}, rest, nil
 }
 
 var errModifier = errors.New("must be $ or ${offset,width,base}, with the base d, o, x, X, n or N, for example ${0,3,d}")

@@ -72,18 +72,22 @@ func otherFormat(name, text string, records int, err error) error {
 // reader has the state of Read.
 type reader struct {
 	Source
-	zone string // with a trailing dot; empty if it is still unknown
-	size file.Size
+	zone string    // with a trailing dot; empty if it is still unknown
+	size file.Size // counts records and bytes, and fails if the zone is too large
 
 	defaultTTL, lastTTL *uint32 // TTL of $TTL, and of the previous record
 	records             []record
-	sets                map[setKey]group
-	group               int // number of the current group
-	groups              int // number of all groups
-	left                []Left
+	sets                map[setKey]group // the last group of each RRset
+	currentGroup        int              // number of the group that the next record of the file joins
+	groupCount          int
+	left                []Left // the skipped records
 	warnings            []string
-	targets             []relativeTarget
+	targets             []relativeTarget // names in values that may lack a final dot
 }
+
+func (r *reader) countRecords(n uint64) error { return r.size.Add(n, 0) }
+
+func (r *reader) countBytes(n int) error { return r.size.Add(0, uint64(n)) }
 
 type record struct {
 	dns.RR
@@ -99,6 +103,12 @@ type setKey struct {
 }
 
 // group is a run of consecutive records of one RRset. A group has the TTL of its first record, and an RRset has the TTL of its last group.
+// Here, www gets the TTL 30:
+//
+//	www  10 A 192.0.2.1
+//	mail 20 A 192.0.2.2
+//	www  30 A 192.0.2.3
+//	www  40 A 192.0.2.4
 type group struct {
 	number int
 	ttl    uint32
@@ -121,19 +131,11 @@ type fileError struct {
 // Error returns for example "example.org.db:12: …".
 func (e *fileError) Error() string { return fmt.Sprintf("%s:%d: %v", e.file, e.line, e.err) }
 
+// read reads one file, and adds the position to an error. depth is the number of files that include it.
 func (r *reader) read(p *position, text string, depth int) error {
-	s := scanner{rest: text, line: 1}
-	err := r.size.Add(0, uint64(len(text)))
-	for err == nil {
-		var e entry
-		e, err = s.next()
-		if err == nil && len(e.words) == 0 {
-			return nil
-		}
-		p.line = e.line
-		if err == nil {
-			err = r.entry(p, e, depth)
-		}
+	err := r.readEntries(p, text, depth)
+	if err == nil {
+		return nil
 	}
 	if errors.As(err, new(*fileError)) {
 		return err // the error is in an included file
@@ -141,10 +143,31 @@ func (r *reader) read(p *position, text string, depth int) error {
 	return &fileError{p.file, max(p.line, 1), err}
 }
 
-func (r *reader) entry(p *position, e entry, depth int) error {
+func (r *reader) readEntries(p *position, text string, depth int) error {
+	if err := r.countBytes(len(text)); err != nil {
+		return err
+	}
+	s := scanner{rest: text, line: 1}
+	for {
+		e, err := s.next()
+		if isAtEnd := err == nil && len(e.words) == 0; isAtEnd {
+			return nil
+		}
+		p.line = e.line
+		if err != nil {
+			return err
+		}
+		if err := r.readEntry(p, e, depth); err != nil {
+			return err
+		}
+	}
+}
+
+// readEntry reads a record or a directive.
+func (r *reader) readEntry(p *position, e entry, depth int) error {
 	directive, args := e.words[0].text, e.words[1:]
 	if e.indented || !strings.HasPrefix(directive, "$") {
-		return r.record(p, e)
+		return r.readRecord(p, e)
 	}
 	directive = strings.ToUpper(directive)
 	switch {
@@ -168,8 +191,8 @@ func (r *reader) entry(p *position, e entry, depth int) error {
 		clipped(e.words[0].text), len(args))
 }
 
-// setOrigin sets the current origin. Before the SOA record, a name in the zone without its trailing dot is absolute: BIND would not load
-// the zone otherwise.
+// setOrigin sets the current origin. Before the first record, "$ORIGIN example.org" in the zone example.org is read as if it had a
+// trailing dot. As a relative name, it would be example.org.example.org, and BIND would not load the zone.
 func (r *reader) setOrigin(p *position, name word) (err error) {
 	if len(r.records) == 0 && r.zone != "" && zonetext.LacksDot(name.text, r.zone) {
 		full := dns.CanonicalName(name.text)
@@ -206,9 +229,12 @@ func (r *reader) include(p *position, args []word, depth int) error {
 	return cmp.Or(otherFormat(inner.file, string(text), len(r.records)-before, err), err)
 }
 
-func (r *reader) beginGroup() {
-	r.groups++
-	r.group = r.groups
+func (r *reader) beginGroup() { r.currentGroup = r.newGroup() }
+
+// newGroup returns an unused group number.
+func (r *reader) newGroup() int {
+	r.groupCount++
+	return r.groupCount
 }
 
 // generate adds a record for each number of a range. Each is a group of its own. The current group continues
@@ -218,7 +244,8 @@ func (r *reader) generate(p *position, args []word) error {
 	if len(args) < minWords {
 		return errGenerate
 	}
-	numbers, err := parseRange(args[0].text)
+	rangeText, nameTemplate := args[0].text, args[1].text
+	numbers, err := parseRange(rangeText)
 	if err != nil {
 		return fmt.Errorf("$GENERATE %w", err)
 	}
@@ -230,13 +257,13 @@ func (r *reader) generate(p *position, args []word) error {
 		return errGenerate
 	}
 	records := (numbers.to-numbers.from)/numbers.step + 1
-	if err := r.size.Add(records, 0); err != nil {
-		return fmt.Errorf("$GENERATE %s: %w", clipped(args[0].text), err)
+	if err := r.countRecords(records); err != nil {
+		return fmt.Errorf("$GENERATE %s: %w", clipped(rangeText), err)
 	}
 
-	template := strings.ReplaceAll(values[0].text, `\"`, `"`)
+	valueTemplate := strings.ReplaceAll(values[0].text, `\"`, `"`)
 	for n := numbers.from; n <= numbers.to; n += numbers.step {
-		if err := r.generateRecord(p, args[1].text, h, template, n); err != nil {
+		if err := r.generateRecord(p, nameTemplate, h, valueTemplate, n); err != nil {
 			return fmt.Errorf("$GENERATE: %w", err)
 		}
 	}
@@ -247,7 +274,7 @@ func (r *reader) generate(p *position, args []word) error {
 func (r *reader) generateRecord(p *position, nameTemplate string, h head, valueTemplate string, n uint64) error {
 	name, nameErr := expandTemplate(nameTemplate, n)
 	value, valueErr := expandTemplate(valueTemplate, n)
-	sizeErr := r.size.Add(0, uint64(len(name)+len(value)))
+	sizeErr := r.countBytes(len(name) + len(value))
 	if err := cmp.Or(nameErr, valueErr, sizeErr); err != nil {
 		return err
 	}
@@ -255,8 +282,7 @@ func (r *reader) generateRecord(p *position, nameTemplate string, h head, valueT
 	if err != nil {
 		return err
 	}
-	r.groups++
-	return r.add(p, owner, h, value, r.groups)
+	return r.add(p, owner, h, value, r.newGroup())
 }
 
 var errGenerate = errors.New(
@@ -276,6 +302,7 @@ func (r *reader) replaceUnset() {
 		r.warn(&position{file: r.records[i].file, line: r.records[i].line}, "the SOA record has no mailbox: hostmaster@%s is used",
 			strings.TrimSuffix(r.zone, "."))
 	}
+	// The first name server of the zone replaces an unset server.
 	for _, rec := range r.records {
 		if ns, ok := rec.RR.(*dns.NS); ok && rec.Header().Name == r.zone && strings.EqualFold(soa.Ns, unset) {
 			soa.Ns = ns.Ns
@@ -305,8 +332,8 @@ func (r *reader) content() (Content, error) {
 			c.Left = append(c.Left, Left{key, fmt.Sprintf("%s:%d: it is outside the zone %s", rec.file, rec.line, zone)})
 			continue
 		}
-		if joined := zonetext.Joined(rec.RR); joined != "" {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s:%d: %s", rec.file, rec.line, joined))
+		if warning := zonetext.Joined(rec.RR); warning != "" { // joining the strings of a TXT record changes it
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s:%d: %s", rec.file, rec.line, warning))
 		}
 		if key, ok := rec.RR.(*dns.DNSKEY); ok {
 			c.Keys = append(c.Keys, key)

@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/zonefile"
 )
 
+// start is the SOA and NS records of a zone. It has three lines, so text after it begins at db:4.
 const start = "@ 1h IN SOA ns1 first\\.last 2026112101 2h 15m 2w 0\n  1d IN NS ns1\n  1d IN NS ns2.example.net.\n"
 
 // parse reads a zone file, which can include the others.
@@ -37,22 +38,25 @@ func normalized(sets []backend.RRset) []backend.RRset {
 	return sets
 }
 
+// TestRead checks that different notations result in the same SOA record, NS records and glue, those of ownRecords.
 func TestRead(t *testing.T) {
 	t.Parallel()
 	const glue = "ns1 5m A 192.0.2.53\n 1m AAAA 2001:db8::53\n"
+	const relativeToOrg = `$ORIGIN org.
+example 1h IN SOA ns1.example first\.last.example 2026112101 2h 15m 2w 0
+  1d IN NS ns1.example
+  1d IN NS ns2.example.net.
+ns1.example 5m A 192.0.2.53
+ 1m AAAA 2001:db8::53
+`
 	for name, c := range map[string]struct{ text, zone string }{
-		"the zone is given": {start + glue, "example.org"},
-		"by $ORIGIN":        {"$ORIGIN example.org.\n" + start + glue, ""},
-		"by the SOA record": {strings.Replace(start, "@", "Example.ORG.", 1) + glue, ""},
-		"by $ORIGIN for the one above": {
-			"$ORIGIN org.\n" + strings.NewReplacer(
-				"@", "example", "ns1\n", "ns1.example\n", "ns1 f", "ns1.example f", "last ", "last.example ",
-			).Replace(start) + strings.Replace(glue, "ns1", "ns1.example", 1),
-			"",
-		},
-		"in another file":          {start + "$INCLUDE glue\n", "example.org"},
-		"below another name":       {start + "$INCLUDE deep/glue ns1\n", "example.org"},
-		"no last line end, no TTL": {strings.Replace(start, "1h ", "3600 ", 1) + strings.TrimSpace(glue), "example.org"},
+		"the zone is given":            {start + glue, "example.org"},
+		"by $ORIGIN":                   {"$ORIGIN example.org.\n" + start + glue, ""},
+		"by the SOA record":            {strings.Replace(start, "@", "Example.ORG.", 1) + glue, ""},
+		"by $ORIGIN for the one above": {relativeToOrg, ""},
+		"in another file":              {start + "$INCLUDE glue\n", "example.org"},
+		"below another name":           {start + "$INCLUDE deep/glue ns1\n", "example.org"},
+		"no last line end, no TTL":     {strings.Replace(start, "1h ", "3600 ", 1) + strings.TrimSpace(glue), "example.org"},
 	} {
 		got, err := parse(c.text, c.zone, map[string]string{"glue": glue, "deep/glue": strings.Replace(glue, "ns1", "@", 1)})
 		if err != nil {
@@ -69,7 +73,12 @@ func TestRead(t *testing.T) {
 func TestExportsOfOtherProgramsAreRead(t *testing.T) {
 	t.Parallel()
 	const soa = "example.org. 3600 IN SOA ada.ns.example.net. dns.example.net. 7 3600 900 604800 300\n"
-	for name, c := range map[string]struct{ text, want, left, warnings string }{
+	for name, c := range map[string]struct {
+		text     string
+		want     string // the RRsets; only cases with warnings include the SOA record
+		left     string // the skipped records, with the reason
+		warnings string
+	}{
 		"of dnscontrol, without a server and a mailbox in the SOA record": {
 			text:     "$TTL 60\n@ SOA DEFAULT_NOT_SET. DEFAULT_NOT_SET. 7 3600 900 604800 300\n@ NS ns1.example.net.\n",
 			want:     "example.org NS 1m0s ns1.example.net; example.org SOA 1m0s ns1.example.net. hostmaster.example.org. 7 3600 900 604800 300",
@@ -96,8 +105,7 @@ func TestExportsOfOtherProgramsAreRead(t *testing.T) {
 			want: "www.example.org TXT 1m0s a;b",
 		},
 		"of Cloudflare, without a trailing dot, with automatic TTLs": {
-			text: strings.NewReplacer("example.org.", "example.org", "ada.ns.example.net.",
-				"ada.ns.cloudflare.com.").Replace(soa) +
+			text: "example.org 3600 IN SOA ada.ns.cloudflare.com. dns.example.net. 7 3600 900 604800 300\n" +
 				"www.example.org. 1 IN A 10.0.0.1 ; cf_tags=cf-proxied:true\napi.example.org. 2 IN A 10.0.0.1\n",
 			want: "api.example.org A 2s 10.0.0.1; www.example.org A 5m0s 10.0.0.1",
 		},
@@ -168,15 +176,16 @@ func TestInvalidFilesAreExplained(t *testing.T) {
 	} {
 		zone := "example.org"
 		whole := start + text
-		if text == "" {
+		if text == "" { // the case without an SOA record
 			zone = ""
 			whole = "; nothing\n"
 		}
 		_, err := parse(whole, zone, map[string]string{
 			"bad":    "\nwww x\n",
 			"itself": "$INCLUDE itself\n",
-			"a":      "; " + strings.Repeat("x", 6<<20) + "\n$INCLUDE b\n$INCLUDE b\n$INCLUDE b\n",
-			"b":      "; " + strings.Repeat("x", 6<<20),
+			// Together with the second copy of b, a exceeds 16 MiB.
+			"a": "; " + strings.Repeat("x", 6<<20) + "\n$INCLUDE b\n$INCLUDE b\n$INCLUDE b\n",
+			"b": "; " + strings.Repeat("x", 6<<20),
 		})
 		if err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 400 {
 			t.Errorf("%.60q: %v\nwant %q", text, err, want)
@@ -251,7 +260,12 @@ func FuzzRead(f *testing.F) {
 // TestEscapedNames checks that a name with escapes is equal to the one without, and that the last TTL applies.
 func TestEscapedNames(t *testing.T) {
 	t.Parallel()
-	got, err := parse(start+"ns1 A 192.0.2.53\n\\097 1h A 192.0.2.2\nwww A 192.0.2.1\na 60 A 192.0.2.2\n", "example.org", nil)
+	const records = `ns1 A 192.0.2.53
+\097 1h A 192.0.2.2
+www A 192.0.2.1
+a 60 A 192.0.2.2
+`
+	got, err := parse(start+records, "example.org", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -263,8 +277,10 @@ func TestEscapedNames(t *testing.T) {
 
 func TestCloudAliasesAreSkipped(t *testing.T) {
 	for _, line := range []string{"shop 60 AWS ALIAS A lb.example.net. Z123 false", "shop 60 AZURE ALIAS CNAME /subscriptions/1/profiles/a"} {
-		c, err := parse(start+line+"\n TXT AWS ALIAS\n", "example.org", nil)
-		if err != nil || len(c.Left) != 1 || c.Left[0].Key.String() != "shop.example.org ALIAS" || len(c.Sets) != 3 {
+		const lookalike = " TXT AWS ALIAS\n" // no alias, so it must be kept
+		const wantSets = 3                   // SOA, NS and TXT
+		c, err := parse(start+line+"\n"+lookalike, "example.org", nil)
+		if err != nil || len(c.Left) != 1 || c.Left[0].Key.String() != "shop.example.org ALIAS" || len(c.Sets) != wantSets {
 			t.Errorf("%s: %+v, %v", line, c, err)
 		}
 	}

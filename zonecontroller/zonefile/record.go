@@ -15,7 +15,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-func (r *reader) record(p *position, e entry) error {
+// readRecord reads an entry that is no directive. An indented entry has the owner name of the previous one.
+func (r *reader) readRecord(p *position, e entry) error {
 	words := e.words
 	if !e.indented {
 		owner, err := r.absolute(words[0], p)
@@ -34,17 +35,15 @@ func (r *reader) record(p *position, e entry) error {
 
 	h, values, err := readHead(words)
 	if err != nil && isCloudAlias(words) {
-		key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: "ALIAS"}
 		why := "only the cloud's DNS service can answer an alias: replace it with the addresses of its target, or below the apex with a CNAME"
-		r.left = append(r.left, Left{key, fmt.Sprintf("%s:%d: %s", p.file, p.line, why)})
+		r.noteSkipped(p, "ALIAS", why)
 		return nil
 	}
-	if unknown, ok := errors.AsType[*unknownType](err); ok && unknown.alone {
-		key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: unknown.text}
-		r.left = append(r.left, Left{key, fmt.Sprintf("%s:%d: %v that DNS servers hand out", p.file, p.line, err)})
+	if unknown, ok := errors.AsType[*unknownType](err); ok && unknown.isProprietary {
+		r.noteSkipped(p, unknown.text, clipped(unknown.text)+" is not a record type that DNS servers hand out")
 		return nil
 	}
-	if err := cmp.Or(err, r.size.Add(1, 0)); err != nil {
+	if err := cmp.Or(err, r.countRecords(1)); err != nil {
 		return err
 	}
 
@@ -52,7 +51,13 @@ func (r *reader) record(p *position, e entry) error {
 		r.noteTarget(p, target.text)
 	}
 	r.warnOfRoute53(p, e)
-	return r.add(p, p.owner, h, joinValues(h.typ, values), r.group)
+	return r.add(p, p.owner, h, joinValues(h.typ, values), r.currentGroup)
+}
+
+// noteSkipped reports that the current record is not imported.
+func (r *reader) noteSkipped(p *position, typ, why string) {
+	key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: typ}
+	r.left = append(r.left, Left{key, fmt.Sprintf("%s:%d: %s", p.file, p.line, why)})
 }
 
 // joinValues returns the words of a value as text. The quoted value of an SVCB parameter follows its key without a blank.
@@ -78,7 +83,7 @@ func (r *reader) absolute(name word, p *position) (string, error) {
 		return "", fmt.Errorf("%s is relative, and the file has no $ORIGIN before it: specify the zone's name with --zone", clipped(text))
 	case text == "@" && !name.quoted:
 		text = origin
-	case zonetext.EndsWithAt(text) && !name.quoted:
+	case zonetext.EndsWithAt(text) && !name.quoted: // "www.@" in exports of Azure and GoDaddy
 		text = strings.TrimSuffix(text, "@") + strings.TrimPrefix(origin, ".")
 		r.warn(p, "%s is read as %s", clipped(name.text), text)
 	case !dns.IsFqdn(text):
@@ -104,8 +109,8 @@ type head struct {
 
 // unknownType is the error for an unknown record type.
 type unknownType struct {
-	text  string
-	alone bool // no known type follows, so the word must be a type itself, for example ALIAS or WINS
+	text          string
+	isProprietary bool // no known type follows, so the word must be a type itself, for example ALIAS or WINS
 }
 
 func (e *unknownType) Error() string { return clipped(e.text) + " is not a record type" }
@@ -119,11 +124,11 @@ func readHead(words []word) (h head, values []word, err error) {
 		if strings.HasPrefix(text, "[AGE:") {
 			continue
 		}
-		class, isClass := dns.StringToClass[strings.Replace(text, "CLASS1", "IN", 1)]
 		if ttl, ok := parseTTL(text); ok && h.ttl == nil {
 			h.ttl = &ttl
 			continue
 		}
+		class, isClass := dns.StringToClass[strings.Replace(text, "CLASS1", "IN", 1)] // CLASS1 is the generic form of IN (RFC 3597 §5)
 		if isClass && !hasClass {
 			hasClass = true
 			if class != dns.ClassINET {
@@ -135,8 +140,8 @@ func readHead(words []word) (h head, values []word, err error) {
 		rest := words[i+1:]
 		typ, known := typeOf(text)
 		if !known {
-			alone := len(rest) > 0 && !slices.ContainsFunc(rest, word.isType)
-			return h, nil, &unknownType{w.text, alone}
+			isProprietary := len(rest) > 0 && !slices.ContainsFunc(rest, word.isType)
+			return h, nil, &unknownType{w.text, isProprietary}
 		}
 		h.typ = typ
 		if len(rest) == 0 {
@@ -165,15 +170,10 @@ func typeOf(text string) (typ uint16, known bool) {
 // record uses its MINIMUM field.
 func (r *reader) add(p *position, owner string, h head, value string, groupNumber int) error {
 	if h.typ == dns.TypeSOA {
-		if r.zone == "" {
-			r.zone = owner
+		if err := r.setOrCheckZone(owner); err != nil {
+			return err
 		}
-		if owner == r.zone+r.zone {
-			owner = r.zone // Cloudflare omits its trailing dot
-		}
-		if owner != r.zone {
-			return fmt.Errorf("the SOA record is at %s, and the zone is %s: must be the file of that zone", owner, r.zone)
-		}
+		owner = r.zone
 	}
 
 	rr, err := parseValue(h.typ, value, cmp.Or(p.origin, r.zone))
@@ -187,23 +187,49 @@ func (r *reader) add(p *position, owner string, h head, value string, groupNumbe
 	}
 
 	key := setKey{owner, h.typ}
-	set, exists := r.sets[key]
-	if exists && isSOA {
-		if first := r.records[slices.IndexFunc(r.records, record.isSOA)]; dns.IsDuplicate(first, rr) {
-			return nil // the last record of a zone transfer
-		}
-		return errors.New("the zone has an SOA record already: must have only one")
+	if _, exists := r.sets[key]; exists && isSOA {
+		return r.checkRepeatedSOA(soa)
 	}
-	isInEarlierGroup := set.number != groupNumber && set.number != r.group
-	if !exists || isInEarlierGroup {
-		set = group{groupNumber, *r.lastTTL}
-		r.sets[key] = set
-	}
-	if groupNumber == r.group && dns.IsSubDomain(r.zone, owner) {
-		r.lastTTL = &set.ttl
-	}
+	r.joinGroup(key, groupNumber)
 	r.records = append(r.records, record{rr, p.file, p.line})
 	return nil
+}
+
+// setOrCheckZone takes the zone's name from the owner of an SOA record. If the name is already known, the owner must match it.
+func (r *reader) setOrCheckZone(soaOwner string) error {
+	if r.zone == "" {
+		r.zone = soaOwner
+	}
+	lacksDot := soaOwner == r.zone+r.zone // Cloudflare omits the trailing dot, which results in example.org.example.org.
+	if soaOwner != r.zone && !lacksDot {
+		return fmt.Errorf("the SOA record is at %s, and the zone is %s: must be the file of that zone", soaOwner, r.zone)
+	}
+	return nil
+}
+
+// checkRepeatedSOA accepts a second SOA record only if it equals the first one, as at the end of a zone transfer.
+func (r *reader) checkRepeatedSOA(soa *dns.SOA) error {
+	first := r.records[slices.IndexFunc(r.records, record.isSOA)]
+	if !dns.IsDuplicate(first, soa) {
+		return errors.New("the zone has an SOA record already: must have only one")
+	}
+	return nil
+}
+
+// joinGroup determines the TTL of a record's RRset like BIND. Consecutive records with one name form a group. The RRset's first record in
+// a group sets the TTL, and the TTLs of its further records in that group are ignored. Each record of $GENERATE has its own groupNumber,
+// but does not override a TTL that the current group has set.
+func (r *reader) joinGroup(key setKey, groupNumber int) {
+	last, exists := r.sets[key]
+	hasEnded := last.number != groupNumber && last.number != r.currentGroup
+	if !exists || hasEnded {
+		last = group{number: groupNumber, ttl: *r.lastTTL}
+		r.sets[key] = last
+	}
+	isGenerated := groupNumber != r.currentGroup
+	if !isGenerated && dns.IsSubDomain(r.zone, key.name) {
+		r.lastTTL = &last.ttl // the next record inherits the group's TTL, not an ignored one
+	}
 }
 
 // parseValue returns a record without name and TTL.
@@ -252,9 +278,20 @@ func reason(err error) string {
 
 // parseTTL parses a number of seconds, or numbers with units. As in BIND, a value above the maximum TTL is 0.
 func parseTTL(text string) (uint32, bool) {
-	total, err := strconv.ParseUint(text, 10, 32)
-	needsUnits := err != nil
-	for rest := text; needsUnits && rest != ""; {
+	total, ok := parseSeconds(text)
+	const maxTTL = 1<<31 - 1 // RFC 2181
+	if total > maxTTL {
+		total = 0
+	}
+	return uint32(total), ok
+}
+
+// parseSeconds parses a time such as 5400 or 1h30m.
+func parseSeconds(text string) (total uint64, ok bool) {
+	if n, err := strconv.ParseUint(text, 10, 32); err == nil {
+		return n, true
+	}
+	for rest := text; rest != ""; {
 		i := strings.IndexAny(rest, "sSmMhHdDwW")
 		if i < 0 {
 			return 0, false
@@ -268,9 +305,5 @@ func parseTTL(text string) (uint32, bool) {
 		total += n * secondsOf[unit]
 		rest = rest[i+1:]
 	}
-	const maxTTL = 1<<31 - 1 // RFC 2181
-	if total > maxTTL {
-		total = 0
-	}
-	return uint32(total), text != ""
+	return total, text != ""
 }
