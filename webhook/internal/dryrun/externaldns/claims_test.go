@@ -55,17 +55,9 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 		if c == nil {
 			t.Fatalf("%s has no claim", resource)
 		}
-		claimed := map[string][]string{}
 		// Before v0.23, external-dns publishes the host of a listener in addition to those of the Route.
 		delete(found[resource], "*.example.org")
-		for _, host := range c.Hosts {
-			// external-dns may skip a name of a Route because of its spelling, or publish it for another Route of the same listener.
-			_, published := found[resource][host]
-			isCompared := published || ref.Kind != "httproute"
-			if targets := c.TargetsOf(host); len(targets) > 0 && isCompared {
-				claimed[host] = targets
-			}
-		}
+		claimed := claimedTargets(c, found[resource])
 		if diff := cmp.Diff(found[resource], claimed); diff != "" && len(found[resource])+len(claimed) > 0 {
 			text, _ := json.Marshal(o)
 			t.Errorf("%s\npublished by external-dns (-), claimed (+):\n%s", text, diff)
@@ -76,6 +68,21 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 	if names < len(generated) {
 		t.Errorf("the %d objects have only %d names, want at least one name per object", len(generated), names)
 	}
+}
+
+// claimedTargets returns the targets of a claim by host name. For a Route, it omits the names that are not published: external-dns may
+// skip such a name because of its spelling, or publish it for another Route of the same listener.
+func claimedTargets(c *claim.Claim, published map[string][]string) map[string][]string {
+	claimed := map[string][]string{}
+	for _, host := range c.Hosts {
+		if _, isPublished := published[host]; !isPublished && c.Kind == "httproute" {
+			continue
+		}
+		if targets := c.TargetsOf(host); len(targets) > 0 {
+			claimed[host] = targets
+		}
+	}
+	return claimed
 }
 
 // publishedFor returns the valid names that external-dns publishes, by object and with their targets.
@@ -185,42 +192,8 @@ func gateways() []any {
 // external-dns reports only one of several objects with the same name.
 func object(i int) *rapid.Generator[map[string]any] {
 	return rapid.Custom(func(t *rapid.T) map[string]any {
-		list := func(name, label string, more ...string) string { // returns a list with random white space, such as "a, b\n"
-			space := rapid.SampledFrom([]string{"", "", "", " ", "\n", "\r\n", "\t", "\u00a0"})
-			var text strings.Builder
-			for k := range rapid.IntRange(0, 3).Draw(t, name) {
-				item := fmt.Sprintf("%s%d.n%d.example.org", label, k, i)
-				spellings := []string{item, item, strings.ToUpper(item), item + ".", "*." + item, "ö" + item, "_" + item, ""}
-				item = rapid.SampledFrom(append(spellings, more...)).Draw(t, "item")
-				if k > 0 {
-					text.WriteByte(',')
-				}
-				text.WriteString(space.Draw(t, "before") + item + space.Draw(t, "after"))
-			}
-			return text.String() + space.Draw(t, "end")
-		}
-
-		host := func(label string) string { return fmt.Sprintf("%s.n%d.example.org", label, i) }
-		annotated := map[string]any{}
-		annotate := func(name string, value string) {
-			if rapid.Bool().Draw(t, name+" given") {
-				annotated[annotations.DefaultAnnotationPrefix+name] = value
-			}
-		}
-		annotate("hostname", list("hosts", "h"))
-		annotate("internal-hostname", list("internal hosts", "i"))
-		annotate("target", list("targets", "t", "192.0.2.1", "192.0.2.2", "2001:db8::1"))
-		if rapid.IntRange(0, 4).Draw(t, "has controller annotation") == 0 {
-			controllers := []string{"dns-controller", "dns-controller\n", "DNS-Controller", "", "other"}
-			annotate("controller", rapid.SampledFrom(controllers).Draw(t, "controller"))
-		}
-		sources := rapid.SampledFrom([]string{
-			"annotation-only", "defined-hosts-only", "Annotation-Only", "defined-hosts-only\n", " annotation-only", "", "both",
-		})
-		if rapid.IntRange(0, 2).Draw(t, "has hostname source") == 0 {
-			annotate("ingress-hostname-source", sources.Draw(t, "source"))
-			annotate("gateway-hostname-source", sources.Draw(t, "source"))
-		}
+		host := func(label string) string { return hostOfObject(i, label) }
+		annotated := drawAnnotations(t, i)
 
 		loadBalancerStatus := map[string]any{"loadBalancer": map[string]any{
 			"ingress": []any{map[string]any{"ip": "192.0.2.9", "hostname": "lb.example.net"}},
@@ -231,18 +204,6 @@ func object(i int) *rapid.Generator[map[string]any] {
 			if status != nil {
 				o["status"] = status
 			}
-		}
-		match := func(matcher string) []any {
-			return []any{map[string]any{"kind": "Rule", "match": rapid.SampledFrom([]string{
-				matcher + "(`" + host("a") + "`)",
-				matcher + " ( `" + host("a") + "` )",
-				matcher + "(`" + host("a") + "`, `" + host("b") + "`) && Path(`/x`)",
-				matcher + "(`" + host("a") + "`,\n`" + host("b") + "`)",
-				matcher + "(`" + host("a") + ", " + host("b") + "`)",
-				matcher + "(`" + host("a") + "` ,`*`) || " + matcher + "(\t`" + host("B") + "`\n)",
-				"Path(`/Host(`) && " + matcher + "(`" + host("a") + "`)",
-				"!" + matcher + "(`" + host("a") + "`) || " + matcher + "Regexp(`" + host("b") + "`)",
-			}).Draw(t, "match")}}
 		}
 
 		switch rapid.IntRange(0, 7).Draw(t, "kind") {
@@ -270,9 +231,9 @@ func object(i int) *rapid.Generator[map[string]any] {
 				"hosts": []any{host("virtual"), host("Virtual2")}, "gateways": []any{"mesh", "infra/mesh-edge"},
 			}, nil)
 		case 5:
-			setContent("traefik.io/v1alpha1", "IngressRoute", map[string]any{"routes": match("Host")}, nil)
+			setContent("traefik.io/v1alpha1", "IngressRoute", map[string]any{"routes": drawTraefikRoutes(t, i, "Host")}, nil)
 		case 6:
-			setContent("traefik.io/v1alpha1", "IngressRouteTCP", map[string]any{"routes": match("HostSNI")}, nil)
+			setContent("traefik.io/v1alpha1", "IngressRouteTCP", map[string]any{"routes": drawTraefikRoutes(t, i, "HostSNI")}, nil)
 		case 7:
 			setContent("externaldns.k8s.io/v1alpha1", "DNSEndpoint", map[string]any{"endpoints": []any{
 				map[string]any{
@@ -285,4 +246,66 @@ func object(i int) *rapid.Generator[map[string]any] {
 		}
 		return o
 	})
+}
+
+func hostOfObject(i int, label string) string { return fmt.Sprintf("%s.n%d.example.org", label, i) }
+
+// drawAnnotations draws the annotations of the i-th object. Each of them may be missing.
+func drawAnnotations(t *rapid.T, i int) map[string]any {
+	annotated := map[string]any{}
+	maybeAnnotate := func(name string, value string) {
+		if rapid.Bool().Draw(t, name+" given") {
+			annotated[annotations.DefaultAnnotationPrefix+name] = value
+		}
+	}
+	maybeAnnotate("hostname", drawList(t, i, "hosts", "h"))
+	maybeAnnotate("internal-hostname", drawList(t, i, "internal hosts", "i"))
+	maybeAnnotate("target", drawList(t, i, "targets", "t", "192.0.2.1", "192.0.2.2", "2001:db8::1"))
+	if rapid.IntRange(0, 4).Draw(t, "has controller annotation") == 0 {
+		controllers := []string{"dns-controller", "dns-controller\n", "DNS-Controller", "", "other"}
+		maybeAnnotate("controller", rapid.SampledFrom(controllers).Draw(t, "controller"))
+	}
+	sources := rapid.SampledFrom([]string{
+		"annotation-only", "defined-hosts-only", "Annotation-Only", "defined-hosts-only\n", " annotation-only", "", "both",
+	})
+	if rapid.IntRange(0, 2).Draw(t, "has hostname source") == 0 {
+		maybeAnnotate("ingress-hostname-source", sources.Draw(t, "source"))
+		maybeAnnotate("gateway-hostname-source", sources.Draw(t, "source"))
+	}
+	return annotated
+}
+
+// drawList draws a list of up to three items with random white space, such as "a, b\n". An item is a host name of the i-th object that
+// begins with hostPrefix, in any spelling, or one of otherItems.
+func drawList(t *rapid.T, i int, description, hostPrefix string, otherItems ...string) string {
+	space := rapid.SampledFrom([]string{"", "", "", " ", "\n", "\r\n", "\t", "\u00a0"})
+	var items []string
+	for k := range rapid.IntRange(0, 3).Draw(t, description) {
+		host := hostOfObject(i, fmt.Sprint(hostPrefix, k))
+		spellings := []string{host, host, strings.ToUpper(host), host + ".", "*." + host, "ö" + host, "_" + host, ""}
+		item := rapid.SampledFrom(append(spellings, otherItems...)).Draw(t, "item")
+		items = append(items, space.Draw(t, "before")+item+space.Draw(t, "after"))
+	}
+	return strings.Join(items, ",") + space.Draw(t, "end")
+}
+
+// drawTraefikRoutes draws spec.routes for the i-th object. matcher is Host or HostSNI.
+func drawTraefikRoutes(t *rapid.T, i int, matcher string) []any {
+	template := rapid.SampledFrom([]string{
+		"{matcher}(`{a}`)",
+		"{matcher} ( `{a}` )",
+		"{matcher}(`{a}`, `{b}`) && Path(`/x`)",
+		"{matcher}(`{a}`,\n`{b}`)",
+		"{matcher}(`{a}, {b}`)",
+		"{matcher}(`{a}` ,`*`) || {matcher}(\t`{B}`\n)",
+		"Path(`/Host(`) && {matcher}(`{a}`)",
+		"!{matcher}(`{a}`) || {matcher}Regexp(`{b}`)",
+	}).Draw(t, "match")
+	match := strings.NewReplacer(
+		"{matcher}", matcher,
+		"{a}", hostOfObject(i, "a"),
+		"{b}", hostOfObject(i, "b"),
+		"{B}", hostOfObject(i, "B"),
+	).Replace(template)
+	return []any{map[string]any{"kind": "Rule", "match": match}}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // withEditedObjects returns a cluster whose clients get objects after edit has changed them. In this way, the linked version of
-// external-dns behaves like other ones. Only responses that contain the marker are edited.
+// external-dns behaves like other releases. Only responses that contain the marker are edited.
 func withEditedObjects(cluster *rest.Config, marker string, edit func(*unstructured.Unstructured)) *rest.Config {
 	cluster = rest.CopyConfig(cluster)
 	cluster.Wrap(func(next http.RoundTripper) http.RoundTripper { return editingTransport{next, []byte(marker), edit} })
@@ -56,16 +56,25 @@ func (t editingTransport) RoundTrip(request *http.Request) (*http.Response, erro
 func (t editingTransport) toJSONIfMarked(response *http.Response) (converted bool, err error) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
-	converted = err == nil && bytes.Contains(body, t.marker)
-	if converted {
-		var object runtime.Object
-		if object, err = runtime.Decode(scheme.Codecs.UniversalDeserializer(), body); err == nil {
-			body, err = json.Marshal(object)
-		}
-		response.Header.Set("Content-Type", runtime.ContentTypeJSON)
+	if err != nil {
+		return false, err
 	}
-	response.Body = io.NopCloser(bytes.NewReader(body))
-	return converted, err
+	if !bytes.Contains(body, t.marker) {
+		response.Body = io.NopCloser(bytes.NewReader(body))
+		return false, nil
+	}
+
+	object, err := runtime.Decode(scheme.Codecs.UniversalDeserializer(), body)
+	if err != nil {
+		return false, err
+	}
+	asJSON, err := json.Marshal(object)
+	if err != nil {
+		return false, err
+	}
+	response.Header.Set("Content-Type", runtime.ContentTypeJSON)
+	response.Body = io.NopCloser(bytes.NewReader(asJSON))
+	return true, nil
 }
 
 // editedBody is a response with an object, a list, or the events of a watch.
@@ -79,7 +88,7 @@ type editedBody struct {
 // Read implements io.Reader.
 func (b *editedBody) Read(p []byte) (int, error) {
 	if len(b.unread) == 0 {
-		if err := b.next(); err != nil {
+		if err := b.loadNextValue(); err != nil {
 			return 0, err
 		}
 	}
@@ -88,7 +97,8 @@ func (b *editedBody) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func (b *editedBody) next() (err error) {
+// loadNextValue reads the next JSON value into unread, and edits its objects if it contains the marker.
+func (b *editedBody) loadNextValue() (err error) {
 	if err := b.values.Decode(&b.unread); err != nil {
 		return err
 	}

@@ -76,20 +76,28 @@ func (f *newerFlags) conflicts(sources []string) (all []string) {
 	return all
 }
 
-// filter removes the endpoints that the flags exclude.
+// filter removes the addresses and the endpoints that the flags exclude. It modifies its argument.
 func (f *newerFlags) filter(found []*endpoint.Endpoint) []*endpoint.Endpoint {
-	return slices.DeleteFunc(found, func(e *endpoint.Endpoint) bool {
-		namespace := ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
-		if f.namespaces != nil && namespace != "" && !slices.Contains(f.namespaces, namespace) {
-			return true
+	kept := found[:0]
+	for _, e := range found {
+		if f.excludesNamespaceOf(e) {
+			continue
 		}
 		hasAddresses := e.RecordType == endpoint.RecordTypeA || e.RecordType == endpoint.RecordTypeAAAA
-		if !f.targets.IsEnabled() || !hasAddresses {
-			return false
+		if f.targets.IsEnabled() && hasAddresses {
+			e.Targets = slices.DeleteFunc(e.Targets, func(target string) bool { return !f.targets.Match(target) })
+			if len(e.Targets) == 0 {
+				continue
+			}
 		}
-		e.Targets = slices.DeleteFunc(e.Targets, func(target string) bool { return !f.targets.Match(target) })
-		return len(e.Targets) == 0
-	})
+		kept = append(kept, e)
+	}
+	return kept
+}
+
+func (f *newerFlags) excludesNamespaceOf(e *endpoint.Endpoint) bool {
+	namespace := ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
+	return f.namespaces != nil && namespace != "" && !slices.Contains(f.namespaces, namespace)
 }
 
 // LegacyPrefixFlag is a flag with which external-dns also reads annotations with AlphaPrefix, since v0.23.
@@ -135,6 +143,7 @@ func otherAPIVersions(release string) (all []apiVersion) {
 }
 
 // adaptSource changes the configuration of one source so that it behaves as in a release. It returns the cluster that the source must read.
+// In older releases, some sources ignore --label-filter, and some of these also ignore the controller annotation.
 func adaptSource(release, name string, c *source.Config, cluster *rest.Config) *rest.Config {
 	switch name {
 	case types.CRD:
@@ -192,7 +201,7 @@ func adaptGatewayObject(release string, c *source.Config, u *unstructured.Unstru
 	case isRoute && !isBefore(release, 23):
 		selectHostsSince23(route{u, c})
 	case hasListeners && !isBefore(release, 24) && !annotations.IsControllerMatch(u):
-		delete(u.Object, "spec")
+		delete(u.Object, "spec") // it is annotated for another controller; without listeners, no Route is published through it
 	}
 }
 
@@ -211,14 +220,17 @@ func selectHostsSince23(r route) {
 		return
 	}
 	annotated := r.annotatedHosts()
-	templated, err := r.templateHosts()
-	switch {
-	case len(annotated) > 0 && !r.addsTemplate():
+	if len(annotated) > 0 && !r.addsTemplate() {
 		r.requestOnly(annotated)
-	case err != nil: // the source reports it
-	case len(annotated) > 0:
+		return
+	}
+	templated, err := r.templateHosts()
+	if err != nil {
+		return // the source evaluates the template again, and reports the error
+	}
+	if len(annotated) > 0 {
 		r.requestOnly(slices.Concat(annotated, templated))
-	case len(templated) > 0:
+	} else if len(templated) > 0 {
 		setAnnotation(r.Unstructured, annotations.GatewayHostnameSourceKey, definedHostsOnly)
 	}
 }

@@ -39,7 +39,8 @@ func isBefore(release string, minor uint) bool {
 	return err == nil && v.LessThan(version.MajorMinor(0, minor))
 }
 
-// Sidecar returns the container that serves --provider=webhook, or nil if the provider is not in this pod.
+// Sidecar returns the container that serves --provider=webhook, or nil if the provider is not in this pod. Among several
+// other containers, it prefers one with "webhook" in its name.
 func (r *Running) Sidecar() (found *corev1.Container) {
 	provider, _ := FlagValue(r.Flags, "provider")
 	isLocal := slices.Contains([]string{"localhost", "127.0.0.1", "::1", "0.0.0.0"}, r.WebhookURL().Hostname())
@@ -130,7 +131,8 @@ func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object st
 func RunningIn(pod *corev1.PodSpec) *Running {
 	for i, c := range pod.Containers {
 		flags := flagsOf(c)
-		if !HasFlag(flags, "source") || IsOn(flags, "webhook-server") {
+		isOnlyProvider := IsOn(flags, "webhook-server") // it serves another external-dns
+		if !HasFlag(flags, "source") || isOnlyProvider {
 			continue
 		}
 		r := &Running{Release: releaseOf(c.Image), Pod: pod, Container: &pod.Containers[i]}
@@ -139,38 +141,61 @@ func RunningIn(pod *corev1.PodSpec) *Running {
 				r.Renamed = append(r.Renamed, old)
 			}
 		}
-		if _, err := version.ParseGeneric(r.Release); err == nil {
-			prefix := Prefix
-			if r.Before(22) {
-				prefix = AlphaPrefix
-			}
-			flags = MergeFlags(flags, []string{"--annotation-prefix=" + prefix})
-		}
-		r.Flags, r.Unknown = splitKnown(flags)
+		r.Flags, r.Unknown = splitKnown(withDefaultPrefix(flags, r.Release))
 		return r
 	}
 	return nil
 }
 
+// withDefaultPrefix adds the default --annotation-prefix of a release, unless the flag is set, or the release is no version number.
+func withDefaultPrefix(flags []string, release string) []string {
+	if _, err := version.ParseGeneric(release); err != nil {
+		return flags
+	}
+	prefix := Prefix
+	if isBefore(release, 22) {
+		prefix = AlphaPrefix
+	}
+	return MergeFlags(flags, []string{"--annotation-prefix=" + prefix})
+}
+
 // flagsOf returns the arguments of a container, and the flags in its environment variables that the arguments do not contain. $(NAME)
 // remains if the value is in another object.
 func flagsOf(c corev1.Container) []string {
-	app := upstream.App(upstream.NewConfig())
-	env := map[string]string{}
-	var fromEnv []string
-	for _, e := range c.Env {
-		if e.ValueFrom != nil {
-			e.Value = "$(" + e.Name + ")"
-		}
-		env[e.Name] = e.Value
-		if name, ok := strings.CutPrefix(e.Name, "EXTERNAL_DNS_"); ok && e.Value != "" {
-			name = strings.ToLower(strings.ReplaceAll(name, "_", "-"))
-			f := app.GetFlag(name)
-			isSwitch := f != nil && f.Model().IsBoolFlag()
-			fromEnv = append(fromEnv, environmentFlags(name, e.Value, isSwitch)...)
-		}
-	}
+	return MergeFlags(expandedArgs(c), flagsInVariables(c.Env))
+}
 
+// valueOrReference returns the value of a variable, or $(NAME) if the value is in another object.
+func valueOrReference(e corev1.EnvVar) string {
+	if e.ValueFrom != nil {
+		return "$(" + e.Name + ")"
+	}
+	return e.Value
+}
+
+// flagsInVariables converts variables such as EXTERNAL_DNS_TXT_OWNER_ID=hub to flags such as --txt-owner-id=hub.
+func flagsInVariables(variables []corev1.EnvVar) (flags []string) {
+	app := upstream.App(upstream.NewConfig())
+	for _, e := range variables {
+		name, isFlag := strings.CutPrefix(e.Name, "EXTERNAL_DNS_")
+		value := valueOrReference(e)
+		if !isFlag || value == "" {
+			continue
+		}
+		name = strings.ToLower(strings.ReplaceAll(name, "_", "-"))
+		definition := app.GetFlag(name)
+		isSwitch := definition != nil && definition.Model().IsBoolFlag()
+		flags = append(flags, environmentFlags(name, value, isSwitch)...)
+	}
+	return flags
+}
+
+// expandedArgs returns the arguments of a container after the program, with the values of its variables in place of $(NAME).
+func expandedArgs(c corev1.Container) []string {
+	env := map[string]string{}
+	for _, e := range c.Env {
+		env[e.Name] = valueOrReference(e)
+	}
 	args := slices.Concat(c.Command, c.Args)
 	for len(args) > 0 && !strings.HasPrefix(args[0], "-") { // the program
 		args = args[1:]
@@ -181,7 +206,7 @@ func flagsOf(c corev1.Container) []string {
 		}
 		args[i] = arg
 	}
-	return MergeFlags(args, fromEnv)
+	return args
 }
 
 // environmentFlags converts an environment variable to flags, like external-dns: a switch is true or false, and a list has one value per
