@@ -40,14 +40,18 @@ func addressesIn(text string) (all []string) {
 // gatewayAddresses returns the addresses that the manifests specify for a Gateway.
 func (o *Objects) gatewayAddresses(u *unstructured.Unstructured) (all []string) {
 	for _, a := range elementsOf(u, "spec", "addresses") {
-		switch value := textOf(a, "value"); {
-		case a["type"] == "NamedAddress":
+		value := textOf(a, "value")
+		switch a["type"] {
+		case "NamedAddress":
 			reserved := o.fieldsOf("ComputeAddress", u.GetNamespace(), value)
 			all = append(all, addressesIn(textOf(reserved, "spec", "address"))...)
-		case a["type"] != "Hostname":
+		case "Hostname":
+			isExternal := strings.Contains(value, ".") && !strings.Contains(value, ".svc.") // for Istio, other names refer to a Service
+			if isExternal {
+				all = append(all, value)
+			}
+		default:
 			all = append(all, addressesIn(value)...)
-		case strings.Contains(value, ".") && !strings.Contains(value, ".svc."): // an external name; for Istio, other names refer to a Service
-			all = append(all, value)
 		}
 	}
 	if all != nil {
@@ -77,13 +81,8 @@ func (o *Objects) gatewayService(u *unstructured.Unstructured) (spec, annotation
 // AssumeAddresses gives an address to each object that would get one in a cluster. The function address maps a description, such as
 // "address of Gateway network/external", to an address. Objects behind the same load balancer have the same description.
 func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
-	defaultClass := "the default ingress class"
-	for _, u := range o.OfKind("IngressClass") {
-		if u.GetAnnotations()["ingressclass.kubernetes.io/is-default-class"] == "true" {
-			defaultClass = "ingress class " + u.GetName()
-		}
-	}
-	hasPods := len(o.OfKind("Node")) > 0 || len(o.OfKind("EndpointSlice")) > 0
+	defaultClass := o.describeDefaultIngressClass()
+	knowsPodsOrNodes := len(o.OfKind("Node")) > 0 || len(o.OfKind("EndpointSlice")) > 0
 	addressOf := func(subject string) string { return address("address of " + subject).String() }
 
 	for _, u := range o.all {
@@ -99,22 +98,29 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 		case "Gateway." + gatewayAPI:
 			assumed = setGatewayAddresses(u, addressOf(describeGateway(u)))
 		case "Route.route.openshift.io":
-			assumed = setDefault(u, []any{map[string]any{
-				"host": textOf(u.Object, "spec", "host"), "routerName": "default", "routerCanonicalHostname": addressOf("the default router"),
-				"conditions": []any{map[string]any{"type": "Admitted", "status": "True"}},
-			}}, "status", "ingress")
+			assumed = admitOpenShiftRoute(u, addressOf("the default router"))
 		case "RouteGroup.zalando.org":
 			assumed = setDefault(u, mappingsWith("ip", []string{addressOf("Skipper")}), "status", "loadBalancer", "routegroup")
 		case "TCPIngress.configuration.konghq.com":
 			assumed = setLoadBalancer(u, addressOf("Kong"))
 		case "Service":
-			assumed = o.assumeServiceAddresses(u, hasPods, addressOf)
+			assumed = o.assumeServiceAddresses(u, knowsPodsOrNodes, addressOf)
 		}
 		o.assumed[refOf(u)] = assumed
 		if assumed && !hasTarget { // external-dns would publish the annotation instead
 			o.WithAssumedAddress = append(o.WithAssumedAddress, refOf(u))
 		}
 	}
+}
+
+func (o *Objects) describeDefaultIngressClass() string {
+	description := "the default ingress class"
+	for _, u := range o.OfKind("IngressClass") {
+		if u.GetAnnotations()["ingressclass.kubernetes.io/is-default-class"] == "true" {
+			description = "ingress class " + u.GetName()
+		}
+	}
+	return description
 }
 
 // describeGateway describes a Gateway for AssumeAddresses. It includes the names in spec.addresses: another name means another address.
@@ -129,34 +135,49 @@ func describeGateway(u *unstructured.Unstructured) string {
 }
 
 // assumeServiceAddresses fills in the missing addresses of a Service, and reports whether the Service publishes one of them.
-func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods bool, addressOf func(string) string) (assumed bool) {
-	kind := textOf(u.Object, "spec", "type")
-	subject := refOf(u).String()
+func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, knowsPodsOrNodes bool, addressOf func(string) string) bool {
 	headless := textOf(u.Object, "spec", "clusterIP") == "None"
-	publishesPodsOrNodes := headless || kind == "NodePort"
-	if key := annotationKey(u, "hostname"); key != "" && !hasPods && publishesPodsOrNodes {
+	publishesPodsOrNodes := headless || textOf(u.Object, "spec", "type") == "NodePort"
+	if key := annotationKey(u, "hostname"); key != "" && !knowsPodsOrNodes && publishesPodsOrNodes {
 		return assumePodOrNodeAddress(u, key, headless, addressOf)
 	}
 
-	if kind != "ExternalName" && setDefault(u, addressOf(subject+" in the cluster"), "spec", "clusterIP") {
-		hostnameGetsClusterIP := kind == "ClusterIP" && annotated(u, "hostname")
-		assumed = annotated(u, "internal-hostname") || hostnameGetsClusterIP // only these annotations publish the cluster IP
+	publishesAssumedIP := assumeClusterIP(u, addressOf)
+	if !getsLoadBalancer(u) {
+		return publishesAssumedIP
 	}
+	hasAssumedLoadBalancer := setLoadBalancer(u, addressOf(o.describeLoadBalancer(u)))
+	return hasAssumedLoadBalancer || publishesAssumedIP
+}
 
+// assumeClusterIP fills in a missing cluster IP, and reports whether the Service publishes that assumed address.
+func assumeClusterIP(service *unstructured.Unstructured, addressOf func(string) string) bool {
+	serviceType := textOf(service.Object, "spec", "type")
+	if serviceType == "ExternalName" {
+		return false
+	}
+	address := addressOf(refOf(service).String() + " in the cluster")
+	if wasMissing := setDefault(service, address, "spec", "clusterIP"); !wasMissing {
+		return false
+	}
+	hostnameGetsClusterIP := serviceType == "ClusterIP" && annotated(service, "hostname")
+	return annotated(service, "internal-hostname") || hostnameGetsClusterIP
+}
+
+// describeLoadBalancer describes the load balancer of a Service for AssumeAddresses.
+func (o *Objects) describeLoadBalancer(service *unstructured.Unstructured) string {
+	// Of the Services that this package adds, only those for Istio have a selector.
+	_, isInManifests := o.files[identityOf(service)]
+	if !isInManifests && mappingOf(service.Object, "spec", "selector") != nil {
+		return "the Istio gateway with " + service.GetName()
+	}
 	// The Service of a Gateway shares that Gateway's load balancer, and therefore its description.
-	if name := u.GetLabels()[gatewayLabel]; name != "" {
-		if gateway := o.fieldsOf("Gateway", u.GetNamespace(), name); gateway != nil {
-			subject = describeGateway(&unstructured.Unstructured{Object: gateway})
+	if name := service.GetLabels()[gatewayLabel]; name != "" {
+		if gateway := o.fieldsOf("Gateway", service.GetNamespace(), name); gateway != nil {
+			return describeGateway(&unstructured.Unstructured{Object: gateway})
 		}
 	}
-	// Of the Services that this package adds, only those for Istio have a selector.
-	if _, isInManifests := o.files[identityOf(u)]; !isInManifests && mappingOf(u.Object, "spec", "selector") != nil {
-		subject = "the Istio gateway with " + u.GetName()
-	}
-	if getsLoadBalancer(u) && setLoadBalancer(u, addressOf(subject)) {
-		return true
-	}
-	return assumed
+	return refOf(service).String()
 }
 
 // assumePodOrNodeAddress adds a target annotation to a Service that has none, and reports whether it did. The annotation replaces the
@@ -186,6 +207,17 @@ func setLoadBalancer(u *unstructured.Unstructured, addresses ...string) bool {
 // setGatewayAddresses is setLoadBalancer for a Gateway.
 func setGatewayAddresses(u *unstructured.Unstructured, addresses ...string) bool {
 	return setDefault(u, mappingsWith("value", addresses), "status", "addresses")
+}
+
+// admitOpenShiftRoute is setLoadBalancer for a Route of OpenShift.
+func admitOpenShiftRoute(u *unstructured.Unstructured, routerAddress string) bool {
+	router := map[string]any{
+		"host":                    textOf(u.Object, "spec", "host"),
+		"routerName":              "default",
+		"routerCanonicalHostname": routerAddress,
+		"conditions":              []any{map[string]any{"type": "Admitted", "status": "True"}},
+	}
+	return setDefault(u, []any{router}, "status", "ingress")
 }
 
 func mappingsWith(key string, values []string) (all []any) {

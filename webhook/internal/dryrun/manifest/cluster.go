@@ -23,31 +23,42 @@ func (o *Objects) addClusterFields(before *Objects) {
 	o.addIngressGateways()
 	o.addEmissaryServices()
 	o.addGatewayServices()
-
-	newest := time.Unix(0, 0)
-	previous := map[identity]metav1.Time{}
-	for _, u := range slices.Concat(before.all, o.all) {
-		if timestamp := u.GetCreationTimestamp(); timestamp.After(newest) {
-			newest = timestamp.Time
-		}
+	o.setCreationTimes(before)
+	for _, u := range o.all {
+		setDefault(u, identityOf(u).String(), "metadata", "uid")
+		o.setStatus(u)
 	}
+}
+
+// setCreationTimes fills in missing creation times. Objects that existed before keep theirs. New objects are newer than all others, and a
+// second apart in the order of the files.
+func (o *Objects) setCreationTimes(before *Objects) {
+	newest := newestCreationTime(slices.Concat(before.all, o.all))
+	previous := map[identity]metav1.Time{}
 	for _, u := range before.all {
 		previous[identityOf(u)] = u.GetCreationTimestamp()
 	}
 
 	for i, u := range o.all {
-		id := identityOf(u)
-		if timestamp := u.GetCreationTimestamp(); timestamp.IsZero() {
-			timestamp, known := previous[id]
-			if !known {
-				// New objects are newer than all others, and a second apart in the order of the files.
-				timestamp = metav1.NewTime(newest.Add(time.Duration(i+1) * time.Second))
-			}
-			u.SetCreationTimestamp(timestamp)
+		if specified := u.GetCreationTimestamp(); !specified.IsZero() {
+			continue
 		}
-		setDefault(u, id.String(), "metadata", "uid")
-		o.setStatus(u)
+		created, existed := previous[identityOf(u)]
+		if !existed {
+			created = metav1.NewTime(newest.Add(time.Duration(i+1) * time.Second))
+		}
+		u.SetCreationTimestamp(created)
 	}
+}
+
+func newestCreationTime(objects []*unstructured.Unstructured) time.Time {
+	newest := time.Unix(0, 0)
+	for _, u := range objects {
+		if created := u.GetCreationTimestamp(); created.After(newest) {
+			newest = created.Time
+		}
+	}
+	return newest
 }
 
 // addNamespaces adds the missing namespaces of objects.
@@ -115,13 +126,7 @@ func newLoadBalancer() *unstructured.Unstructured {
 // a Gateway has an address, the manifests are from a cluster, and also contain the Service.
 func (o *Objects) addGatewayServices() {
 	for _, u := range o.OfKind("Gateway") {
-		service := newLoadBalancer()
-		_, annotations := o.gatewayService(u)
-		maps.DeleteFunc(annotations, func(key string, _ any) bool { return textOf(annotations, key) == "" })
-		service.Object["metadata"] = map[string]any{"annotations": annotations, "labels": map[string]any{gatewayLabel: u.GetName()}}
-		service.SetNamespace(u.GetNamespace())
-		service.SetName(u.GetName() + "-" + textOf(u.Object, "spec", "gatewayClassName"))
-
+		service := o.newServiceOfGateway(u)
 		requestsName := u.GroupVersionKind().Group == gatewayAPI && annotated(service, "hostname")
 		serviceExists := elementsOf(u, "status", "addresses") != nil || o.Find(refOf(service)) != nil
 		if !requestsName || serviceExists {
@@ -133,6 +138,17 @@ func (o *Objects) addGatewayServices() {
 		setLoadBalancer(service, o.gatewayAddresses(u)...)
 		o.add(service)
 	}
+}
+
+// newServiceOfGateway returns the Service that a controller would create for a Gateway, with the annotations that have a value.
+func (o *Objects) newServiceOfGateway(gateway *unstructured.Unstructured) *unstructured.Unstructured {
+	service := newLoadBalancer()
+	_, annotations := o.gatewayService(gateway)
+	maps.DeleteFunc(annotations, func(key string, _ any) bool { return textOf(annotations, key) == "" })
+	service.Object["metadata"] = map[string]any{"annotations": annotations, "labels": map[string]any{gatewayLabel: gateway.GetName()}}
+	service.SetNamespace(gateway.GetNamespace())
+	service.SetName(gateway.GetName() + "-" + textOf(gateway.Object, "spec", "gatewayClassName"))
+	return service
 }
 
 // setStatus sets the status that the controller of an object would set, as far as it follows from the manifests.

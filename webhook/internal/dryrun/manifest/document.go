@@ -171,12 +171,17 @@ func (r *reader) readValue(pos position, value any) {
 	default:
 		matters := affectsDNS(u) || mayBeMeantForDNS(pos, u)
 		if err := r.readObject(pos, u, matters); err != nil && matters {
-			if mistake, ok := errors.AsType[*typeMistake](err); ok {
-				pos.line = max(pos.line, r.textLine+mistake.lineIn(r.text))
-			}
-			r.addProblem(pos.file, pos.line, "%s", err)
+			r.addProblem(pos.file, r.lineOf(err, pos), "%s", err)
 		}
 	}
+}
+
+// lineOf returns the line of an error in the current document. Only a value of the wrong type has a line of its own.
+func (r *reader) lineOf(err error, pos position) int {
+	if mistake, ok := errors.AsType[*typeMistake](err); ok {
+		return max(pos.line, r.textLine+mistake.lineIn(r.text))
+	}
+	return pos.line
 }
 
 // readItems reads the objects of a list.
@@ -198,7 +203,7 @@ func isKustomization(group, file string) bool {
 	return group == kustomizeGroup
 }
 
-// mayBeMeantForDNS reports whether an object lacks a valid type, and may affect DNS. Such an object may be meant to be any object.
+// mayBeMeantForDNS reports whether an object lacks a valid type, and may affect DNS. Its intended kind is unknown.
 func mayBeMeantForDNS(pos position, u *unstructured.Unstructured) bool {
 	if u.GroupVersionKind().Kind != "" {
 		return false
@@ -231,20 +236,17 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 		r.addOther(pos, u, text)
 		return nil
 	}
+	return r.readDNSObject(pos, u, text)
+}
 
+// readDNSObject checks and adds an object that may affect DNS. text is its JSON.
+func (r *reader) readDNSObject(pos position, u *unstructured.Unstructured, text []byte) error {
 	names := strings.Join(dnsTexts(u.Object), " ")
 	if strings.Contains(refOf(u).String()+names, "{{") {
 		return fmt.Errorf("%s: %s", refOf(u), templateProblem)
 	}
 	variable := fluxVariable.FindString(names)
-	err = validate(r.scheme, gvk, text)
-	if err == nil && variable == "" {
-		err = checkHostNames(u)
-	}
-	if _, wrongType := errors.AsType[*typeMistake](err); wrongType && fluxVariable.Match(text) {
-		err = fmt.Errorf("%w. If that is a variable, use the manifests that Flux applies: flux build kustomization …", err)
-	}
-	if err != nil {
+	if err := r.checkFields(u, text, variable != ""); err != nil {
 		return fmt.Errorf("%s: %w", refOf(u), err)
 	}
 
@@ -253,6 +255,30 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 		return err
 	}
 
+	r.addWarningsAbout(pos, u, text)
+	if variable != "" {
+		r.addVariable(pos, u, variable)
+	}
+	return nil
+}
+
+// checkFields returns why an API server would reject an object. Host names are not checked if Flux has yet to fill in a variable.
+func (r *reader) checkFields(u *unstructured.Unstructured, text []byte, namesHaveVariable bool) error {
+	if err := validate(r.scheme, u.GroupVersionKind(), text); err != nil {
+		if _, wrongType := errors.AsType[*typeMistake](err); wrongType && fluxVariable.Match(text) {
+			return fmt.Errorf("%w. If that is a variable, use the manifests that Flux applies: flux build kustomization …", err)
+		}
+		return err
+	}
+	if namesHaveVariable {
+		return nil
+	}
+	return checkHostNames(u)
+}
+
+// addWarningsAbout warns about the unknown fields or kind of an object, and once about a duplicate key in its document.
+func (r *reader) addWarningsAbout(pos position, u *unstructured.Unstructured, text []byte) {
+	gvk := u.GroupVersionKind()
 	if r.duplicateKey != nil {
 		r.objects.Warnings = append(r.objects.Warnings, *r.duplicateKey)
 		r.duplicateKey = nil
@@ -261,10 +287,6 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 		added := r.addWarning(pos, refOf(u), warning)
 		added.Serious = isRejected(gvk, warning)
 	}
-	if variable != "" {
-		r.addVariable(pos, u, variable)
-	}
-	return nil
 }
 
 // addOnce adds an object that affects DNS. It returns an error if that conflicts with an earlier copy of the object.
@@ -293,15 +315,15 @@ func (r *reader) addOther(pos position, u *unstructured.Unstructured, text []byt
 		_ = r.addWarning(pos, refOf(u),
 			"what it installs is not planned: add its rendered manifests, too: helm template … | spokedns plan --file=-")
 	}
-	isListed := slices.Contains([]string{"namespace", "pod", "service", "endpointslice"}, strings.ToLower(gvk.Kind))
-	if isListed && validate(r.scheme, gvk, text) != nil {
+	isListedByClients := slices.Contains([]string{"namespace", "pod", "service", "endpointslice"}, strings.ToLower(gvk.Kind))
+	if isListedByClients && validate(r.scheme, gvk, text) != nil {
 		return
 	}
 	_, duplicate := r.positions[identityOf(u)]
 	switch {
 	case !duplicate:
 		r.addObject(u, pos)
-	case gvk.Kind == "Namespace":
+	case gvk.Kind == "Namespace": // it gets the labels of all its copies; for the same key, the first copy wins
 		first := r.objects.Find(refOf(u))
 		first.SetLabels(labels.Merge(u.GetLabels(), first.GetLabels()))
 	}

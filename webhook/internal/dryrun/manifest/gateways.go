@@ -29,28 +29,21 @@ func (r *reader) addMissingGateways() {
 			if _, exists := r.positions[parent]; exists {
 				continue
 			}
-			if _, existed := r.Previous.files[parent]; existed || slices.Contains(r.Previous.deleted, parent) {
+			if r.wasInEarlierManifests(parent) {
 				r.objects.deleted = append(r.objects.deleted, parent)
 				continue
 			}
 
 			pos := r.positions[identityOf(u)]
-			ref := Ref{parent.Kind, parent.namespace, parent.name}
-			if parent.Kind != "Gateway" {
+			ref := parent.ref()
+			if parent.Kind != "Gateway" { // a ListenerSet
 				r.addProblem(pos.file, pos.line, "%s: is published through %s, which is in no manifest: add the file that contains it", refOf(u), ref)
 				continue
 			}
 			if missing[parent] == nil {
 				missing[parent] = newGateway(parent)
 				r.objects.AssumedGateways = append(r.objects.AssumedGateways, ref)
-				what := "planned as if it accepts the object. Rules for gatewayClasses do not apply"
-				meant := r.similarGateway(parent, u)
-				if meant != nil {
-					what = fmt.Sprintf("did you mean %s? If not, add its manifest", refOf(meant))
-				}
-				r.objects.Warnings = append(r.objects.Warnings, Problem{
-					File: pos.file, Line: pos.line, Serious: meant != nil, What: fmt.Sprintf("%s: %s is in no manifest: %s", refOf(u), ref, what),
-				})
+				r.warnAboutMissingGateway(pos, u, parent)
 			}
 			addListeners(missing[parent], gk.Kind, elementsOf(u, "spec", "parentRefs"))
 		}
@@ -61,6 +54,25 @@ func (r *reader) addMissingGateways() {
 		r.objects.add(missing[id])
 	}
 }
+
+func (r *reader) wasInEarlierManifests(id identity) bool {
+	_, wasInPrevious := r.Previous.files[id]
+	return wasInPrevious || slices.Contains(r.Previous.deleted, id)
+}
+
+// warnAboutMissingGateway adds a warning, which is serious if the route probably means a Gateway that the manifests have.
+func (r *reader) warnAboutMissingGateway(pos position, route *unstructured.Unstructured, gateway identity) {
+	warning := Problem{File: pos.file, Line: pos.line}
+	advice := "planned as if it accepts the object. Rules for gatewayClasses do not apply"
+	if meant := r.similarGateway(gateway, route); meant != nil {
+		warning.Serious = true
+		advice = fmt.Sprintf("did you mean %s? If not, add its manifest", refOf(meant))
+	}
+	warning.What = fmt.Sprintf("%s: %s is in no manifest: %s", refOf(route), gateway.ref(), advice)
+	r.objects.Warnings = append(r.objects.Warnings, warning)
+}
+
+func (id identity) ref() Ref { return Ref{id.Kind, id.namespace, id.name} }
 
 // similarGateway returns the Gateway that a route probably means if its reference is misspelt or lacks the namespace, or nil.
 func (r *reader) similarGateway(parent identity, route *unstructured.Unstructured) *unstructured.Unstructured {
@@ -123,35 +135,47 @@ func addListeners(gateway *unstructured.Unstructured, routeKind string, refs []m
 }
 
 // parentsOf returns the Gateways through which an object is published.
-func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) (all []identity) {
+func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) []identity {
 	switch {
 	case strings.HasPrefix(gk.Group, "gateway.networking."):
-		refs := elementsOf(u, "spec", "parentRefs")
-		if ref := mappingOf(u.Object, "spec", "parentRef"); ref != nil { // a ListenerSet has a single parent
-			refs = append(refs, ref)
-		}
-		for _, ref := range refs {
-			parent := identity{
-				GroupKind: schema.GroupKind{Group: cmp.Or(textOf(ref, "group"), gatewayAPI), Kind: cmp.Or(textOf(ref, "kind"), "Gateway")},
-				namespace: cmp.Or(textOf(ref, "namespace"), u.GetNamespace()),
-				name:      textOf(ref, "name"),
-			}
-			if parent.Kind == "Gateway" || strings.HasSuffix(parent.Kind, "ListenerSet") { // a Route in a service mesh has other parents
-				all = append(all, parent)
-			}
-		}
+		return gatewayAPIParents(u)
 	case gk.Group == istioGateway().Group && gk.Kind == "VirtualService" && !annotated(u, "target"):
-		names, _, _ := unstructured.NestedStringSlice(u.Object, "spec", "gateways")
-		for _, name := range names {
-			if name == "mesh" { // all sidecars
-				continue
-			}
-			namespace, shortName, qualified := strings.Cut(name, "/")
-			if !qualified {
-				namespace, shortName = u.GetNamespace(), name
-			}
-			all = append(all, identity{istioGateway(), namespace, shortName})
+		return istioParents(u)
+	}
+	return nil
+}
+
+// gatewayAPIParents returns the Gateways and ListenerSets to which a Route or a ListenerSet refers.
+func gatewayAPIParents(u *unstructured.Unstructured) (all []identity) {
+	refs := elementsOf(u, "spec", "parentRefs")
+	if ref := mappingOf(u.Object, "spec", "parentRef"); ref != nil { // a ListenerSet has a single parent
+		refs = append(refs, ref)
+	}
+	for _, ref := range refs {
+		parent := identity{
+			GroupKind: schema.GroupKind{Group: cmp.Or(textOf(ref, "group"), gatewayAPI), Kind: cmp.Or(textOf(ref, "kind"), "Gateway")},
+			namespace: cmp.Or(textOf(ref, "namespace"), u.GetNamespace()),
+			name:      textOf(ref, "name"),
 		}
+		if parent.Kind == "Gateway" || strings.HasSuffix(parent.Kind, "ListenerSet") { // a Route in a service mesh has other parents
+			all = append(all, parent)
+		}
+	}
+	return all
+}
+
+// istioParents returns the Gateways to which a VirtualService refers.
+func istioParents(u *unstructured.Unstructured) (all []identity) {
+	names, _, _ := unstructured.NestedStringSlice(u.Object, "spec", "gateways")
+	for _, name := range names {
+		if name == "mesh" { // all sidecars
+			continue
+		}
+		namespace, shortName, qualified := strings.Cut(name, "/")
+		if !qualified {
+			namespace, shortName = u.GetNamespace(), name
+		}
+		all = append(all, identity{istioGateway(), namespace, shortName})
 	}
 	return all
 }
@@ -160,12 +184,16 @@ func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) (all []identit
 func (o *Objects) GatewayHostnames() map[string]Ref {
 	all := map[string]Ref{}
 	for _, u := range o.OfKind("Gateway", "ListenerSet") {
-		_, ofService := o.gatewayService(u)
-		key := annotationKey(u, "hostname")
-		if u.GroupVersionKind().Group == gatewayAPI && strings.Contains(key, "dns") && ofService[key] == nil {
-			for host := range strings.SplitSeq(u.GetAnnotations()[key], ",") {
-				all[strings.ToLower(strings.Trim(host, " .\n"))] = refOf(u)
-			}
+		key := annotationKey(u, "hostname") // with any prefix, so it may be meant for another program
+		isMeantForDNS := strings.Contains(key, "dns")
+		if u.GroupVersionKind().Group != gatewayAPI || !isMeantForDNS {
+			continue
+		}
+		if _, serviceAnnotations := o.gatewayService(u); serviceAnnotations[key] != nil {
+			continue // the Gateway's Service gets the annotation, too, and external-dns reads it there
+		}
+		for host := range strings.SplitSeq(u.GetAnnotations()[key], ",") {
+			all[strings.ToLower(strings.Trim(host, " .\n"))] = refOf(u)
 		}
 	}
 	return all

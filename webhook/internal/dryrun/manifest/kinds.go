@@ -138,36 +138,56 @@ func newScheme() *runtime.Scheme {
 // validate returns an error for objects that an API server would reject. A single invalid object would make the list that contains it
 // unreadable.
 func validate(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) error {
-	supported := false
-	var valid []string // values of apiVersion
+	if err := checkCaseOfKind(gvk); err != nil {
+		return err
+	}
+	if err := checkAPIVersion(scheme, gvk); err != nil {
+		return err
+	}
+	if !scheme.Recognizes(gvk) {
+		return nil // without a Go type, the fields cannot be checked
+	}
+
+	typed, err := scheme.New(gvk)
+	if err != nil {
+		return err
+	}
+	err = json.Unmarshal(text, typed)
+	if typeError, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return &typeMistake{pathOfMistake(typeError, text), describeType(typeError)}
+	}
+	return err
+}
+
+// checkCaseOfKind rejects a kind such as INGRESS, which differs from a known one only in upper and lower case.
+func checkCaseOfKind(gvk schema.GroupVersionKind) error {
 	for _, known := range knownGroups() {
 		for _, kind := range known.kinds {
 			if known.group == gvk.Group && kind != gvk.Kind && strings.EqualFold(kind, gvk.Kind) {
 				return fmt.Errorf("kind: %q: must be %s", gvk.Kind, kind)
 			}
 		}
-		if slices.Contains(known.kinds, gvk.Kind) {
-			if known.group == gvk.Group && slices.Contains(known.versions, gvk.Version) {
-				supported = true
-			}
-			valid = append(valid, schema.GroupVersion{Group: known.group, Version: known.versions[0]}.String())
-		}
 	}
-	switch {
-	case valid != nil && !supported && scheme.IsGroupRegistered(gvk.Group):
-		return fmt.Errorf("apiVersion: %q: must be %s", gvk.GroupVersion(), strings.Join(valid, " or "))
-	case !scheme.Recognizes(gvk):
+	return nil
+}
+
+// checkAPIVersion rejects a known kind with a wrong apiVersion, such as an Ingress of extensions/v1beta1.
+func checkAPIVersion(scheme *runtime.Scheme, gvk schema.GroupVersionKind) error {
+	var valid []string
+	for _, known := range knownGroups() {
+		if !slices.Contains(known.kinds, gvk.Kind) {
+			continue
+		}
+		if known.group == gvk.Group && slices.Contains(known.versions, gvk.Version) {
+			return nil
+		}
+		valid = append(valid, schema.GroupVersion{Group: known.group, Version: known.versions[0]}.String())
+	}
+	isKnownKind := len(valid) > 0
+	if !isKnownKind || !scheme.IsGroupRegistered(gvk.Group) { // an unknown group may have its own kind of that name
 		return nil
 	}
-
-	typed, err := scheme.New(gvk)
-	if err == nil {
-		err = json.Unmarshal(text, typed)
-	}
-	if typeError, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return &typeMistake{pathOfMistake(typeError, text), describeType(typeError)}
-	}
-	return err
+	return fmt.Errorf("apiVersion: %q: must be %s", gvk.GroupVersion(), strings.Join(valid, " or "))
 }
 
 // pathOfMistake returns the path of the value that has the wrong type in the JSON text of an object.
@@ -209,16 +229,26 @@ func (m *typeMistake) lineIn(text string) int {
 		line, _, _ = strings.Cut(" "+line, " #") // removes a comment, also at the start of the line
 		for _, match := range mappingKey.FindAllStringSubmatch(line, -1) {
 			key := match[1]
-			// If the key is the next one in the path, it is removed, together with the list indexes after it.
-			if below, found := strings.CutPrefix(rest+".", key+"."); found {
-				rest = strings.TrimSuffix(listIndex.ReplaceAllString(below, ""), ".")
-				if rest == "" {
-					return i
-				}
+			below, isNextKey := cutFirstKey(rest, key)
+			if !isNextKey {
+				continue
 			}
+			if below == "" {
+				return i
+			}
+			rest = below
 		}
 	}
 	return 0
+}
+
+// cutFirstKey removes a key and the list indexes after it from the beginning of a path: "rules.0.host" without "rules" is "host".
+func cutFirstKey(path, key string) (below string, found bool) {
+	below, found = strings.CutPrefix(path+".", key+".")
+	if !found {
+		return "", false
+	}
+	return strings.TrimSuffix(listIndex.ReplaceAllString(below, ""), "."), true
 }
 
 // describeType returns a text such as "is a list, but must be a mapping".

@@ -47,20 +47,28 @@ var (
 // mayAffectDNS is affectsDNS for a document that is no valid object. In a folder, a document without a kind is usually another file, such
 // as the values of a chart.
 func (r *reader) mayAffectDNS(pos position, text string) bool {
-	kinds := topLevelKind.FindAllStringSubmatch(text, -1)
-	if kinds == nil {
-		hadObjects := slices.ContainsFunc(r.previous().all, func(u *unstructured.Unstructured) bool {
-			return r.Previous.files[identityOf(u)] == pos.file && affectsDNS(u)
-		})
-		if pos.named || hadObjects {
-			return true
-		}
-		if !strings.Contains(text, "apiVersion") {
-			return false
-		}
-		kinds = anyKind.FindAllStringSubmatch(text, -1)
+	if kinds := topLevelKind.FindAllStringSubmatch(text, -1); kinds != nil {
+		return mayIncludeDNSKind(kinds)
 	}
-	return slices.ContainsFunc(kinds, func(match []string) bool {
+	isNamedByUser := pos.named // and not only found in a folder
+	if isNamedByUser || r.hadDNSObjects(pos.file) {
+		return true
+	}
+	looksLikeManifest := strings.Contains(text, "apiVersion")
+	return looksLikeManifest && mayIncludeDNSKind(anyKind.FindAllStringSubmatch(text, -1))
+}
+
+// hadDNSObjects reports whether a file had objects that affect DNS when the manifests were read last.
+func (r *reader) hadDNSObjects(file string) bool {
+	previous := r.previous()
+	return slices.ContainsFunc(previous.all, func(u *unstructured.Unstructured) bool {
+		return previous.files[identityOf(u)] == file && affectsDNS(u)
+	})
+}
+
+// mayIncludeDNSKind checks the matches of topLevelKind or anyKind. An unreadable kind or a list can stand for any kind.
+func mayIncludeDNSKind(matches [][]string) bool {
+	return slices.ContainsFunc(matches, func(match []string) bool {
 		kind := match[1]
 		return kind == "" || strings.HasSuffix(kind, "List") || isDNSKind(kind)
 	})

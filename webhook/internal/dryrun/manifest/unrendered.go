@@ -48,7 +48,7 @@ func (r *reader) checkKustomizations() {
 			continue
 		}
 		command := "kustomize build " + shell.Quote(filepath.Dir(k.file))
-		if len(r.objects.OfKind("Kustomization")) > 0 { // these are Flux's objects, and Flux adds namespaces and variables
+		if r.usesFlux() { // Flux adds namespaces and variables
 			command = "flux build kustomization NAME --path=FOLDER --kustomization-file=FILE --dry-run"
 		}
 		r.objects.Warnings = append(r.objects.Warnings, Problem{File: k.file, Serious: true, Unrendered: true, What: fmt.Sprintf(
@@ -66,59 +66,91 @@ func (r *reader) unappliedField(k kustomization) string {
 	}
 
 	included, complete := r.includedBy(k, map[string]bool{})
-	fields := []string{"helmCharts"}
-	below := r.dnsObjectsIn(filepath.Dir(k.file))
-	hasOtherNamespace := func(u *unstructured.Unstructured) bool {
-		return !clusterScoped(u.GetKind()) && u.GetNamespace() != k.Object["namespace"]
-	}
-	if slices.ContainsFunc(slices.Concat(included, below), hasOtherNamespace) {
-		fields = append(fields, "namespace")
-	}
-	if len(included) > 0 || k.GetKind() == "Component" {
-		fields = append(fields, "replacements", "vars", "transformers", "namePrefix", "nameSuffix", "commonAnnotations", "commonLabels", "labels")
-	}
-	if i := slices.IndexFunc(fields, func(field string) bool { return k.Object[field] != nil }); i >= 0 {
-		return fields[i]
+	inFolder := r.dnsObjectsIn(filepath.Dir(k.file))
+	for _, field := range k.fieldsThatAffectDNS(included, inFolder) {
+		if k.Object[field] != nil {
+			return field
+		}
 	}
 
-	omitted := func(u *unstructured.Unstructured) bool {
-		if slices.Contains(included, u) {
-			return false
-		}
-		// With Flux, a subfolder need not be listed, because a separate Kustomization object can apply it.
-		isBeside := filepath.Dir(r.objects.files[identityOf(u)]) == filepath.Dir(k.file)
-		return isBeside || len(r.objects.OfKind("Kustomization")) == 0
-	}
-	if !complete || slices.ContainsFunc(below, omitted) {
+	isOmitted := func(u *unstructured.Unstructured) bool { return !slices.Contains(included, u) && r.mustInclude(k, u) }
+	if !complete || slices.ContainsFunc(inFolder, isOmitted) {
 		return "the list of resources"
 	}
 	return ""
 }
 
+// fieldsThatAffectDNS returns the fields besides patches that would affect DNS if the kustomization had them. The arguments are the
+// objects that affect DNS in its resources, and in its folder.
+func (k kustomization) fieldsThatAffectDNS(included, inFolder []*unstructured.Unstructured) []string {
+	fields := []string{"helmCharts"}
+	hasOtherNamespace := func(u *unstructured.Unstructured) bool {
+		return !clusterScoped(u.GetKind()) && u.GetNamespace() != k.Object["namespace"]
+	}
+	if slices.ContainsFunc(slices.Concat(included, inFolder), hasOtherNamespace) {
+		fields = append(fields, "namespace")
+	}
+	if len(included) > 0 || k.GetKind() == "Component" { // a Component changes the objects of the kustomization that includes it
+		fields = append(fields, "replacements", "vars", "transformers", "namePrefix", "nameSuffix", "commonAnnotations", "commonLabels", "labels")
+	}
+	return fields
+}
+
+// mustInclude reports whether an object in the folder of a kustomization is only applied if the kustomization includes it. With Flux, a
+// subfolder need not be listed, because a separate Kustomization object can apply it.
+func (r *reader) mustInclude(k kustomization, u *unstructured.Unstructured) bool {
+	isInSameFolder := filepath.Dir(r.objects.files[identityOf(u)]) == filepath.Dir(k.file)
+	return isInSameFolder || !r.usesFlux()
+}
+
+// usesFlux reports whether the manifests have Flux's Kustomization objects. The files of kustomize are not among the objects.
+func (r *reader) usesFlux() bool { return len(r.objects.OfKind("Kustomization")) > 0 }
+
 // includedBy returns the objects that affect DNS in the resources of a kustomization. complete is false if a local resource was not read.
 func (r *reader) includedBy(k kustomization, visited map[string]bool) (all []*unstructured.Unstructured, complete bool) {
 	visited[k.file] = true
 	complete = true
+	for _, path := range k.resourcePaths() {
+		if nested, found := r.kustomizationIn(path); found {
+			if !visited[nested.file] {
+				more, _ := r.includedBy(nested, visited) // an incomplete nested kustomization gets its own warning
+				all = append(all, more...)
+			}
+			continue
+		}
+		if r.existsOutsideInput(path) {
+			complete = false
+		}
+		all = append(all, r.dnsObjectsIn(path)...)
+	}
+	return all, complete
+}
+
+// resourcePaths returns the files and folders that a kustomization includes.
+func (k kustomization) resourcePaths() (paths []string) {
 	for _, field := range []string{"resources", "bases", "components"} {
 		names, _, _ := unstructured.NestedStringSlice(k.Object, field)
 		for _, name := range names {
-			path := filepath.Join(filepath.Dir(k.file), name)
-			i := slices.IndexFunc(r.kustomizations, func(other kustomization) bool { return filepath.Dir(other.file) == path })
-			if i < 0 {
-				_, err := os.Stat(path)
-				isLocal := err == nil
-				wasRead := slices.ContainsFunc(r.Paths, func(given string) bool { return isWithin(path, given) })
-				if isLocal && !wasRead {
-					complete = false
-				}
-				all = append(all, r.dnsObjectsIn(path)...)
-			} else if !visited[r.kustomizations[i].file] {
-				more, _ := r.includedBy(r.kustomizations[i], visited) // an incomplete nested kustomization gets its own warning
-				all = append(all, more...)
-			}
+			paths = append(paths, filepath.Join(filepath.Dir(k.file), name))
 		}
 	}
-	return all, complete
+	return paths
+}
+
+func (r *reader) kustomizationIn(folder string) (_ kustomization, found bool) {
+	for _, k := range r.kustomizations {
+		if filepath.Dir(k.file) == folder {
+			return k, true
+		}
+	}
+	return kustomization{}, false
+}
+
+// existsOutsideInput reports whether a path is a local file or folder that was not read.
+func (r *reader) existsOutsideInput(path string) bool {
+	_, err := os.Stat(path)
+	wasRead := slices.ContainsFunc(r.Paths, func(given string) bool { return isWithin(path, given) })
+	return err == nil && !wasRead
 }
 
 // dnsObjectsIn returns the objects that affect DNS in a file or folder.
@@ -139,7 +171,8 @@ func (k kustomization) mayPatchDNS(patch any) bool {
 		isPattern := regexp.QuoteMeta(kind) != kind
 		return kind == "" || isPattern || isDNSKind(kind)
 	}
-	// The patch is either inline, or the name of a file.
+	// The patch is a string, or a mapping with either patch or path. The text is the name of a file if that can be read, and
+	// otherwise the patch itself.
 	text, _ := patch.(string)
 	text += textOf(fields, "patch") + textOf(fields, "path")
 	if content, err := textfile.Read(filepath.Join(filepath.Dir(k.file), text)); err == nil {
@@ -162,11 +195,10 @@ func installsChart(gk schema.GroupKind) bool {
 // UnrenderedChanges returns the objects that install charts and have other host names in their values than before. It returns nil if the
 // host names of other objects have changed too, because the manifests may then include the rendered charts.
 func (o *Objects) UnrenderedChanges(before *Objects) (changed []Ref) {
-	old, current := before.hostsByChart(), o.hostsByChart()
-	var otherObjects Ref // see hostsByChart
-	if old[otherObjects] != current[otherObjects] {
+	if before.hostsOutsideCharts() != o.hostsOutsideCharts() {
 		return nil
 	}
+	old, current := before.hostsByChart(), o.hostsByChart()
 	for _, u := range slices.Concat(o.all, before.all) {
 		if ref := refOf(u); old[ref] != current[ref] && !slices.Contains(changed, ref) {
 			changed = append(changed, ref)
@@ -175,21 +207,28 @@ func (o *Objects) UnrenderedChanges(before *Objects) (changed []Ref) {
 	return changed
 }
 
-// hostsByChart returns the host names in the values of each chart. The host names of all other objects are under the zero Ref.
+// hostsByChart returns the host names in the values of each chart.
 func (o *Objects) hostsByChart() map[Ref]string {
 	hosts := map[Ref]string{}
-	var others []string
 	for _, u := range o.all {
 		if installsChart(u.GroupVersionKind().GroupKind()) {
 			var values any
 			text := textOf(u.Object, "spec", "valuesContent") + textOf(u.Object, "spec", "source", "helm", "values")
 			_ = yaml.Unmarshal([]byte(text), &values) // invalid values have no host names
 			hosts[refOf(u)] = strings.Join(dnsTexts([]any{u.Object, values}), " ")
-		} else if affectsDNS(u) {
-			others = append(others, dnsTexts(u.Object)...)
 		}
 	}
-	slices.Sort(others)
-	hosts[Ref{}] = strings.Join(others, " ")
 	return hosts
+}
+
+// hostsOutsideCharts returns the host names of the objects that install no chart, as one text.
+func (o *Objects) hostsOutsideCharts() string {
+	var hosts []string
+	for _, u := range o.all {
+		if !installsChart(u.GroupVersionKind().GroupKind()) && affectsDNS(u) {
+			hosts = append(hosts, dnsTexts(u.Object)...)
+		}
+	}
+	slices.Sort(hosts)
+	return strings.Join(hosts, " ")
 }

@@ -44,17 +44,17 @@ func (s *state) successor(o *Objects) *state {
 		history:  make(map[identity]objectHistory, len(o.all)),
 		replaced: make(chan struct{}),
 	}
-	same := s.version > 0 // the first state is needed even without objects
+	isNeeded := s.version == 0 // the first state is needed even without objects
 	for _, u := range o.all {
 		id := identityOf(u)
 		old, known := s.history[id]
 		switch {
 		case !known:
 			next.history[id] = objectHistory{object: u, createdIn: next.version, changedIn: next.version}
-			same = false
+			isNeeded = true
 		case old.deleted || !sameJSON(old.object.Object, u.Object):
 			next.history[id] = objectHistory{object: u, createdIn: old.createdIn, changedIn: next.version}
-			same = false
+			isNeeded = true
 		default:
 			next.history[id] = old
 		}
@@ -67,11 +67,11 @@ func (s *state) successor(o *Objects) *state {
 		if !old.deleted {
 			old.deleted = true
 			old.changedIn = next.version
-			same = false
+			isNeeded = true
 		}
 		next.history[id] = old
 	}
-	if same {
+	if !isNeeded {
 		return nil
 	}
 	return next
@@ -145,12 +145,14 @@ func (s *state) writeChanges(version int, selected selection, write func(event s
 			cmp.Compare(a.object.GetName(), b.object.GetName()))
 	})
 	for _, history := range changed {
+		isSelected := !history.deleted && selected.matches(history.object)
+		clientMayKnowIt := history.createdIn <= version
 		switch {
-		case !history.deleted && selected.matches(history.object) && history.createdIn > version:
-			write("ADDED", selected.object(history))
-		case !history.deleted && selected.matches(history.object):
+		case isSelected && clientMayKnowIt:
 			write("MODIFIED", selected.object(history))
-		case history.createdIn <= version:
+		case isSelected:
+			write("ADDED", selected.object(history))
+		case clientMayKnowIt:
 			write("DELETED", selected.object(history))
 		}
 	}
@@ -160,7 +162,7 @@ func (s *state) writeChanges(version int, selected selection, write func(event s
 // from a list.
 func (s *Server) watch(ctx context.Context, selected selection, query url.Values) (io.ReadCloser, *apierrors.StatusError) {
 	sendInitial := query.Get("sendInitialEvents") == "true"
-	from := 0
+	from := 0 // the resource version that the client knows
 	if text := query.Get("resourceVersion"); !sendInitial && text != "" {
 		var err error
 		if from, err = strconv.Atoi(text); err != nil {
@@ -168,13 +170,7 @@ func (s *Server) watch(ctx context.Context, selected selection, query url.Values
 		}
 	}
 
-	var cancel context.CancelFunc
-	if seconds, err := strconv.Atoi(query.Get("timeoutSeconds")); err == nil && seconds > 0 {
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
-	} else {
-		ctx, cancel = context.WithCancel(ctx)
-	}
-
+	ctx, cancel := withRequestedTimeout(ctx, query)
 	reader, writer := io.Pipe()
 	stream := json.NewEncoder(writer)
 	write := func(event string, object map[string]any) {
@@ -189,14 +185,7 @@ func (s *Server) watch(ctx context.Context, selected selection, query url.Values
 			from = current.version
 			if sendInitial {
 				sendInitial = false
-				write("BOOKMARK", map[string]any{
-					"apiVersion": selected.GroupVersion().String(),
-					"kind":       selected.Kind,
-					"metadata": map[string]any{
-						"resourceVersion": strconv.Itoa(from),
-						"annotations":     map[string]any{metav1.InitialEventsAnnotationKey: "true"},
-					},
-				})
+				write("BOOKMARK", selected.endOfInitialEvents(from))
 			}
 			select {
 			case <-ctx.Done():
@@ -206,6 +195,25 @@ func (s *Server) watch(ctx context.Context, selected selection, query url.Values
 		}
 	}()
 	return watchBody{reader, cancel}, nil
+}
+
+func withRequestedTimeout(ctx context.Context, query url.Values) (context.Context, context.CancelFunc) {
+	if seconds, err := strconv.Atoi(query.Get("timeoutSeconds")); err == nil && seconds > 0 {
+		return context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
+	}
+	return context.WithCancel(ctx)
+}
+
+// endOfInitialEvents returns the bookmark by which a client knows that it has received all existing objects.
+func (s selection) endOfInitialEvents(version int) map[string]any {
+	return map[string]any{
+		"apiVersion": s.GroupVersion().String(),
+		"kind":       s.Kind,
+		"metadata": map[string]any{
+			"resourceVersion": strconv.Itoa(version),
+			"annotations":     map[string]any{metav1.InitialEventsAnnotationKey: "true"},
+		},
+	}
 }
 
 // watchBody is the body of the response to a watch. Closing it ends the watch.
