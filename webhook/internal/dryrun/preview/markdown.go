@@ -86,47 +86,55 @@ func (p *Plan) rows(all bool) (rows []row) {
 	return rows
 }
 
-// tables returns a table for each view, with about size bytes in total, and counts the names that do not fit.
-func (p *Plan) tables(all bool, size int) string {
+// tables returns a table for each view, with at most about bytesLeft in total, and counts the names that do not fit.
+func (p *Plan) tables(all bool, bytesLeft int) string {
 	tables := make([]string, len(p.Views))
 	omitted := map[Action]int{}
 	for _, r := range p.rows(all) {
-		v := &p.Views[r.view]
-		line := ""
-		if size > 0 {
-			isFirst := tables[r.view] == ""
-			line = v.line(r.Name, isFirst)
+		if bytesLeft <= 0 {
+			omitted[r.Action]++
+			continue
 		}
-		size -= len(line)
-		if size > 0 {
-			tables[r.view] += line
-		} else {
+		v := &p.Views[r.view]
+		text := v.line(r.Name)
+		if tables[r.view] == "" {
+			text = v.tableHeading() + text
+		}
+		bytesLeft -= len(text)
+		if bytesLeft > 0 {
+			tables[r.view] += text
+		} else { // this is the first row that does not fit
 			omitted[r.Action]++
 		}
 	}
+	return strings.Join(tables, "") + describeOmitted(omitted)
+}
 
+// describeOmitted returns a paragraph with the numbers of names that do not fit, or "" if all fit.
+func describeOmitted(omitted map[Action]int) string {
 	var counts []string
 	for _, a := range Actions() {
 		if omitted[a] > 0 {
 			counts = append(counts, fmt.Sprintf("%d × %s", omitted[a], a.text()))
 		}
 	}
-	if len(counts) > 0 {
-		tables = append(tables, "\nMore names do not fit into this comment: "+strings.Join(counts, ", ")+". `--output=text` lists all.\n")
+	if len(counts) == 0 {
+		return ""
 	}
-	return strings.Join(tables, "")
+	return "\nMore names do not fit into this comment: " + strings.Join(counts, ", ") + ". `--output=text` lists all.\n"
 }
 
-// line returns the row of a name. The first row is preceded by the heading of the table.
-func (v *View) line(n *Name, first bool) (text string) {
-	if first {
-		text = fmt.Sprintf("\n%s (%s)\n\n| | name | publishes | why |\n|---|---|---|---|\n", cell(v.Name), cell(strings.Join(v.Zones, ", ")))
-	}
+func (v *View) tableHeading() string {
+	return fmt.Sprintf("\n%s (%s)\n\n| | name | publishes | why |\n|---|---|---|---|\n", cell(v.Name), cell(strings.Join(v.Zones, ", ")))
+}
+
+// line returns the row of a name.
+func (v *View) line(n *Name) string {
 	action := n.Action.text()
 	if v.makesPublic(n) {
 		action += ", **public**"
 	}
-	return text + fmt.Sprintf("| %s | %s | %s | %s |\n", action, cell(n.Host), cell(n.change()), cell(n.reason()))
+	return fmt.Sprintf("| %s | %s | %s | %s |\n", action, cell(n.Host), cell(n.change()), cell(n.reason()))
 }
 
 // cell shortens and escapes text for a cell of a table. A zero-width space after @ and # prevents notifications and references to

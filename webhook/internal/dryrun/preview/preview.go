@@ -126,35 +126,7 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 	all = slices.Grow(all, len(names))
 	for _, n := range names {
 		old, current := oldHosts[n.Host], newHosts[n.Host]
-		name := Name{
-			Host:      n.Host,
-			Action:    actionOf(n.State),
-			Before:    old.records,
-			After:     current.records,
-			Why:       n.Why,
-			Decision:  n.Decision,
-			Owner:     n.Owner,
-			Ignored:   n.Doubts,
-			Parts:     n.Parts,
-			State:     n.State,
-			OldObject: old.object,
-			Object:    current.object,
-
-			DeletionBlocked: n.DeletionBlocked,
-		}
-		for _, d := range n.Denied {
-			name.Denied = append(name.Denied, d.Object.String())
-		}
-		if len(n.Denied) > 0 && name.Action == Keep {
-			name.Action = Refuse
-		}
-		for _, c := range n.Claims {
-			name.Claims = append(name.Claims, c.String())
-		}
-		for _, c := range n.Dropped {
-			name.Dropped = append(name.Dropped, c.String())
-		}
-
+		name := newName(n, old, current)
 		switch {
 		case !slices.EqualFunc(old.records, current.records, sameRecord):
 			name.Action = changeOf(old.records, current.records)
@@ -166,7 +138,7 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 		case !slices.Equal(old.ownership, current.ownership):
 			name.Action = ChangeOwnership
 			name.Why = strings.TrimSuffix("only external-dns's ownership record changes; "+n.Why, "; ")
-		case n.State == view.Foreign:
+		case n.State == view.Foreign: // no object requests it
 			others++
 			continue
 		}
@@ -176,6 +148,39 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 		return nil, others
 	}
 	return all, others
+}
+
+// newName returns a Name with the action that applies if its records do not change.
+func newName(n view.Name, old, current hostRecords) Name {
+	name := Name{
+		Host:      n.Host,
+		Action:    actionOf(n.State),
+		Before:    old.records,
+		After:     current.records,
+		Why:       n.Why,
+		Decision:  n.Decision,
+		Owner:     n.Owner,
+		Ignored:   n.Doubts,
+		Parts:     n.Parts,
+		State:     n.State,
+		OldObject: old.object,
+		Object:    current.object,
+
+		DeletionBlocked: n.DeletionBlocked,
+	}
+	for _, d := range n.Denied {
+		name.Denied = append(name.Denied, d.Object.String())
+	}
+	if len(n.Denied) > 0 && name.Action == Keep {
+		name.Action = Refuse
+	}
+	for _, c := range n.Claims {
+		name.Claims = append(name.Claims, c.String())
+	}
+	for _, c := range n.Dropped {
+		name.Dropped = append(name.Dropped, c.String())
+	}
+	return name
 }
 
 // Sort orders the names of each view by action and host.
@@ -196,22 +201,23 @@ type hostRecords struct {
 	object    string   // the object in the ownership records
 }
 
+// recordsByHost groups a zone by host name. A TXT record about a host, such as a-www or _shared.www, counts for that host.
 func recordsByHost(zone []backend.RRset) map[string]hostRecords {
 	names := make(map[string]hostRecords, len(zone))
 	for _, r := range zone {
-		if name, ok := share.HostOf(r.Name); ok {
+		if name, hasClusterRecords := share.HostOf(r.Name); hasClusterRecords {
 			host := names[name]
 			host.ownership = append(host.ownership, r.Values...)
 			names[name] = host
 			continue
 		}
-		if !ownership.Noted(r.Type, r.Values) {
+		if isOwnershipRecord := ownership.Noted(r.Type, r.Values); !isOwnershipRecord {
 			host := names[r.Name]
 			host.records = append(host.records, view.RecordOf(r))
 			names[r.Name] = host
 			continue
 		}
-		for name := range ownership.Records(r.Name) {
+		for name := range ownership.Records(r.Name) { // each host that the ownership record may be about
 			host := names[name]
 			host.ownership = append(host.ownership, r.Name+" "+strings.Join(r.Values, " "))
 			host.object = ownership.Labels(r.Values[0])[endpoint.ResourceLabelKey]

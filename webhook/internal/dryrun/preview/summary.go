@@ -48,28 +48,39 @@ func (n *Name) changesWithDeniedObject() bool { return len(n.Denied) > 0 && n.Ac
 func (n *Name) isExcluded() bool { return n.Action == Drop && n.Decision == Excluded }
 
 // Summary returns the numbers of names in one line.
-func (p *Plan) Summary() string {
-	var changes []string
-	for _, a := range Actions() {
-		if n := p.Count(a); a == ChangeOwnership && n > 0 {
-			changes = append(changes, fmt.Sprintf("%d with a new ownership record", n))
-		} else if a.Changes() && n > 0 {
-			changes = append(changes, fmt.Sprintf("%d to %s", n, a))
-		}
-	}
-	text := strings.Join(changes, ", ")
+func (p *Plan) Summary() string { return p.headline() + p.unchanged() + "." }
+
+// headline returns the beginning of the summary: whether the plan is complete, and what would change.
+func (p *Plan) headline() string {
+	changes := p.changeCounts()
 	switch {
 	case len(p.Errors) > 0:
-		text = strings.TrimSuffix("The plan is incomplete because of errors; "+text, "; ")
-	case text != "": // the changes are the summary
+		return strings.TrimSuffix("The plan is incomplete because of errors; "+changes, "; ")
+	case changes != "":
+		return changes
 	case p.InvalidBase:
-		text = "No change was found, but the files of --diff have errors"
+		return "No change was found, but the files of --diff have errors"
 	case p.Unpublished() > 0:
-		text = "No record would change"
-	default:
-		text = "Nothing to do"
+		return "No record would change"
 	}
-	return text + p.unchanged() + "."
+	return "Nothing to do"
+}
+
+// changeCounts returns a text such as "2 to create, 1 to delete", or "" if nothing would change.
+func (p *Plan) changeCounts() string {
+	var parts []string
+	for _, a := range Actions() {
+		n := p.Count(a)
+		if !a.Changes() || n == 0 {
+			continue
+		}
+		if a == ChangeOwnership {
+			parts = append(parts, fmt.Sprintf("%d with a new ownership record", n))
+		} else {
+			parts = append(parts, fmt.Sprintf("%d to %s", n, a))
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 // text returns the action as users read it. Most actions that change nothing use the word for the state of the name.

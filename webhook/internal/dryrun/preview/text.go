@@ -93,38 +93,51 @@ func (a Action) followsDecision() bool {
 
 // reason returns the reason for the action in one line.
 func (n *Name) reason() string {
-	var b strings.Builder
-	if n.Action.followsDecision() {
-		b.WriteString(n.Decision)
-		if n.Why != "" && n.Decision != "" {
-			b.WriteString("; ")
-		}
-		b.WriteString(n.Why)
-	} else {
-		b.WriteString(strings.TrimPrefix(n.Why, string(view.Held)+": "))
-	}
-	for _, ignored := range n.Ignored {
-		if !strings.Contains(b.String(), ignored) {
-			b.WriteString("; ignored: " + ignored)
+	text := n.mainReason()
+	for _, setting := range n.Ignored {
+		if !strings.Contains(text, setting) {
+			text += "; ignored: " + setting
 		}
 	}
-	separator := "; shared by "
-	for _, p := range n.Parts {
-		b.WriteString(separator + p.Cluster + " (" + values(p.Records) + ")")
-		separator = ", "
+	if clusters := n.sharingClusters(); len(clusters) > 0 {
+		text += "; shared by " + strings.Join(clusters, ", ")
 	}
-
-	// The objects are listed unless the text already names all of them.
-	words := strings.FieldsFunc(b.String(), func(r rune) bool { return strings.ContainsRune(" :,;", r) })
-	unnamed := func(object string) bool {
-		_, withoutKind, _ := strings.Cut(object, "/")
-		return !slices.Contains(words, object) && !slices.Contains(words, withoutKind)
-	}
-	if slices.ContainsFunc(n.Claims, unnamed) {
-		b.WriteString(", for " + strings.Join(n.Claims, ", "))
+	if objects := n.Claims; !mentionsAll(text, objects) {
+		text += ", for " + strings.Join(objects, ", ")
 	}
 	if n.Preexisting {
-		b.WriteString(" (as before this change)")
+		text += " (as before this change)"
 	}
-	return b.String()
+	return text
+}
+
+// mainReason returns what the rules have decided, or why something else happens.
+func (n *Name) mainReason() string {
+	if !n.Action.followsDecision() {
+		return strings.TrimPrefix(n.Why, string(view.Held)+": ") // the line already shows the action
+	}
+	if n.Decision != "" && n.Why != "" {
+		return n.Decision + "; " + n.Why
+	}
+	return cmp.Or(n.Decision, n.Why)
+}
+
+// sharingClusters describes each cluster that shares the name, such as "blue (203.0.113.1)".
+func (n *Name) sharingClusters() (clusters []string) {
+	for _, p := range n.Parts {
+		clusters = append(clusters, p.Cluster+" ("+values(p.Records)+")")
+	}
+	return clusters
+}
+
+// mentionsAll reports whether a text names each of the objects, as ingress/shop/www or as shop/www.
+func mentionsAll(text string, objects []string) bool {
+	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" :,;", r) })
+	for _, object := range objects {
+		_, withoutKind, _ := strings.Cut(object, "/")
+		if !slices.Contains(words, object) && !slices.Contains(words, withoutKind) {
+			return false
+		}
+	}
+	return true
 }

@@ -25,7 +25,7 @@ func (p *Plan) IgnoreAssumedChanges(realZones bool) {
 			}
 			if slices.EqualFunc(p.described(n.Before), p.described(n.After), sameRecord) {
 				n.Action = Keep
-				if len(n.Denied) > 0 {
+				if len(n.Denied) > 0 { // an object is not allowed to use the name
 					n.Action = Refuse
 				}
 			}
@@ -38,11 +38,9 @@ func (p *Plan) IgnoreAssumedChanges(realZones bool) {
 }
 
 // keepExistingAddresses replaces the unknown addresses of a name with those in DNS, unless the name now has another object, or the input
-// shows that the addresses in DNS belong to something else.
+// shows that the addresses in DNS belong to something else. It reports whether it has replaced them.
 func (p *Plan) keepExistingAddresses(n *Name) bool {
-	isOther := func(r view.Record) bool { return !isAddress(r) }
-	old := slices.DeleteFunc(slices.Clone(n.Before), isOther)
-	planned := slices.DeleteFunc(slices.Clone(n.After), isOther)
+	old, planned := addressRecords(n.Before), addressRecords(n.After)
 	hasOtherObject := n.OldObject != "" && n.OldObject != n.Object
 	if len(old) == 0 || len(planned) == 0 || hasOtherObject {
 		return false
@@ -51,7 +49,9 @@ func (p *Plan) keepExistingAddresses(n *Name) bool {
 		_, isPlaceholder := p.Placeholders.Lookup(value)
 		return !isPlaceholder
 	}
-	if hasValue(planned, isKnown) || hasValue(old, p.Placeholders.Has) {
+	plansKnownAddress := hasValue(planned, isKnown)
+	oldAddressIsInInput := hasValue(old, p.Placeholders.Has)
+	if plansKnownAddress || oldAddressIsInInput {
 		return false
 	}
 
@@ -65,6 +65,11 @@ func (p *Plan) keepExistingAddresses(n *Name) bool {
 	n.After = append(slices.DeleteFunc(n.After, isAddress), old...)
 	slices.SortFunc(n.After, view.Record.Compare)
 	return true
+}
+
+// addressRecords returns a copy of the A, AAAA and CNAME records.
+func addressRecords(records []view.Record) []view.Record {
+	return slices.DeleteFunc(slices.Clone(records), func(r view.Record) bool { return !isAddress(r) })
 }
 
 func hasValue(records []view.Record, matches func(value string) bool) bool {
@@ -126,27 +131,31 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 		v := &out.Views[i]
 		v.Names = slices.Clone(v.Names)
 		for j := range v.Names {
-			n := &v.Names[j]
-			for _, r := range n.After {
-				for _, value := range r.Values {
-					if unknown, isPlaceholder := p.Placeholders.Lookup(value); isPlaceholder {
-						n.Unknown = append(n.Unknown, unknown.Description)
-					}
-				}
-			}
-			if p.isDroppedForUnknownAddress(n) {
-				n.Why += ", if it is like the assumed " + p.Assumed
-			}
-			n.Before = replace(n.Before)
-			n.After = replace(n.After)
-			n.Why = p.Placeholders.Describe(n.Why)
-			n.Parts = slices.Clone(n.Parts)
-			for k := range n.Parts {
-				n.Parts[k].Records = replace(n.Parts[k].Records)
-			}
+			p.replacePlaceholders(&v.Names[j], replace)
 		}
 	}
 	return &out
+}
+
+// replacePlaceholders lists the unknown addresses of a name in n.Unknown, and replaces their placeholders in its records and its reason.
+func (p *Plan) replacePlaceholders(n *Name, replace func([]view.Record) []view.Record) {
+	for _, r := range n.After {
+		for _, value := range r.Values {
+			if unknown, isPlaceholder := p.Placeholders.Lookup(value); isPlaceholder {
+				n.Unknown = append(n.Unknown, unknown.Description)
+			}
+		}
+	}
+	if p.isDroppedForUnknownAddress(n) {
+		n.Why += ", if it is like the assumed " + p.Assumed
+	}
+	n.Before = replace(n.Before)
+	n.After = replace(n.After)
+	n.Why = p.Placeholders.Describe(n.Why)
+	n.Parts = slices.Clone(n.Parts) // the records of each cluster that shares the name
+	for k := range n.Parts {
+		n.Parts[k].Records = replace(n.Parts[k].Records)
+	}
 }
 
 // isDroppedForUnknownAddress reports whether a name is not published because of an unknown address.
