@@ -70,16 +70,25 @@ func prefer(all []*Release, matches func(*Release) bool) []*Release {
 }
 
 // find returns the workloads that run external-dns. If there are none, it returns the configurations that charts with companionOnly have.
-func find(file string, objects *manifest.Objects) (all []*Release) {
-	newRelease := func(u *unstructured.Unstructured) *Release {
-		return &Release{Ref: manifest.Ref{Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}, Objects: objects}
+func find(file string, objects *manifest.Objects) []*Release {
+	if all := findWorkloads(file, objects); len(all) > 0 {
+		return all
 	}
+	return findConfigurations(file, objects)
+}
+
+func newRelease(u *unstructured.Unstructured, objects *manifest.Objects) *Release {
+	return &Release{Ref: manifest.Ref{Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}, Objects: objects}
+}
+
+// findWorkloads returns a release for each workload that runs external-dns. It skips invalid workloads, which CheckWorkloads reports.
+func findWorkloads(file string, objects *manifest.Objects) (all []*Release) {
 	for _, u := range objects.OfKind("Deployment", "StatefulSet") {
 		var workload appsv1.Deployment // a StatefulSet has the same pod template
 		if runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &workload) != nil {
 			continue
 		}
-		r := newRelease(u)
+		r := newRelease(u, objects)
 		pod := &workload.Spec.Template.Spec
 		r.ExternalDNS = externaldns.RunningIn(pod)
 		if r.ExternalDNS != nil {
@@ -88,14 +97,17 @@ func find(file string, objects *manifest.Objects) (all []*Release) {
 			all = append(all, r)
 		}
 	}
-	if len(all) > 0 {
-		return all
-	}
+	return all
+}
 
+// findConfigurations returns a release without external-dns for each ConfigMap with a configuration of the webhook.
+func findConfigurations(file string, objects *manifest.Objects) (all []*Release) {
 	for _, u := range objects.OfKind("ConfigMap") {
-		if u.GetLabels()["app.kubernetes.io/name"] == "spokedns-webhook" && u.GetAnnotations()["helm.sh/hook"] == "" {
-			r := newRelease(u)
-			r.Webhook = r.configuration(file, r.Name, "config.yaml")
+		isOfWebhook := u.GetLabels()["app.kubernetes.io/name"] == "spokedns-webhook"
+		isOfHelmHook := u.GetAnnotations()["helm.sh/hook"] != ""
+		if isOfWebhook && !isOfHelmHook {
+			r := newRelease(u, objects)
+			r.Webhook = r.webhookFromConfigMap(file, r.Name, "config.yaml")
 			if r.Webhook != nil {
 				all = append(all, r)
 			}
@@ -111,17 +123,17 @@ func (r *Release) webhookIn(file string, pod *corev1.PodSpec) *commandline.Pod {
 		for _, e := range c.Env {
 			env[e.Name] = e.Value
 		}
-		config, given := externaldns.FlagValue(c.Args, "config")
+		configPath, given := externaldns.FlagValue(c.Args, "config")
 		if !given {
-			config = env["CONFIG"]
+			configPath = env["CONFIG"]
 		}
 		for _, mount := range c.VolumeMounts {
-			key, isMounted := PathInVolume(mount, config)
+			key, isMounted := PathInVolume(mount, configPath)
 			i := slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.ConfigMap != nil })
 			if !isMounted || i < 0 {
 				continue
 			}
-			if found := r.configuration(file, pod.Volumes[i].ConfigMap.Name, key); found != nil {
+			if found := r.webhookFromConfigMap(file, pod.Volumes[i].ConfigMap.Name, key); found != nil {
 				found.Args, found.Env = c.Args, env
 				return found
 			}
@@ -153,8 +165,8 @@ func PathInVolume(mount corev1.VolumeMount, file string) (_ string, isMounted bo
 	return path.Join(mount.SubPath, below), isMounted
 }
 
-// configuration returns a webhook with the configuration in a ConfigMap, or nil.
-func (r *Release) configuration(file, name, key string) *commandline.Pod {
+// webhookFromConfigMap returns a webhook with the configuration in a ConfigMap, or nil.
+func (r *Release) webhookFromConfigMap(file, name, key string) *commandline.Pod {
 	ref := manifest.Ref{Kind: "ConfigMap", Namespace: r.Namespace, Name: name}
 	u := r.Objects.Find(ref)
 	if u == nil {

@@ -19,18 +19,27 @@ var (
 func CheckWorkloads(name string, content []byte) error {
 	var errs []error
 	for _, d := range manifest.Documents(content) {
-		isWorkload := workloadKind.MatchString(d.Text)
-		hasFlags := externalDNSFlag.MatchString(d.Text)
-		problem := manifest.Problem{File: name, Line: d.Line, What: d.Invalid}
-		if d.Invalid == "" && isWorkload && hasFlags {
-			if err := json.Unmarshal(d.JSON, &appsv1.Deployment{}); err != nil {
-				problem.What = "the workload is invalid: " + err.Error()
-			}
-		}
-		mayRunExternalDNS := isWorkload || hasFlags
-		if problem.What != "" && mayRunExternalDNS {
-			errs = append(errs, problem)
+		if mistake := workloadMistake(d); mistake != "" {
+			errs = append(errs, manifest.Problem{File: name, Line: d.Line, What: mistake})
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// workloadMistake returns why a document that may run external-dns is invalid. It returns "" for valid and for unrelated documents.
+func workloadMistake(d manifest.Document) string {
+	isWorkload := workloadKind.MatchString(d.Text)
+	hasFlags := externalDNSFlag.MatchString(d.Text)
+	if !isWorkload && !hasFlags {
+		return ""
+	}
+	if syntaxError := d.Invalid; syntaxError != "" {
+		return syntaxError
+	}
+	if isWorkload && hasFlags {
+		if err := json.Unmarshal(d.JSON, &appsv1.Deployment{}); err != nil { // a StatefulSet has the same pod template
+			return "the workload is invalid: " + err.Error()
+		}
+	}
+	return ""
 }
