@@ -118,33 +118,40 @@ func cacheTime(ttl time.Duration) time.Duration {
 
 // Choose returns the addresses for the answer in the order of all, and at least one. published is the current answer.
 func Choose(all, published []string, stateOf func(string) State) []string {
-	isPublished := func(s string) bool { return slices.Contains(published, s) }
-	anyPublished := slices.ContainsFunc(all, isPublished)
-	isInUse := func(address string, state State) bool {
-		switch state {
+	isPublished := func(address string) bool { return slices.Contains(published, address) }
+	isFirstAnswer := !slices.ContainsFunc(all, isPublished)
+	isInUse := func(address string) bool {
+		switch stateOf(address) {
 		case Up:
 			return true
 		case Down:
 			return false
 		}
-		return !anyPublished || isPublished(address)
+		return isFirstAnswer || isPublished(address) // the other states change nothing in an existing answer
 	}
-	isRecovering := func(_ string, state State) bool { return state == Recovering }
-	isInAnswer := func(address string, _ State) bool { return isPublished(address) }
+	if inUse := addressesWhere(all, isInUse); len(inUse) > 0 {
+		return inUse
+	}
 
-	// The first of these conditions that any address meets selects the answer.
-	for _, usable := range []func(string, State) bool{isInUse, isRecovering, isInAnswer} {
-		var chosen []string
-		for _, s := range all {
-			if usable(s, stateOf(s)) {
-				chosen = append(chosen, s)
-			}
-		}
-		if len(chosen) > 0 {
-			return chosen
+	isRecovering := func(address string) bool { return stateOf(address) == Recovering }
+	if recovering := addressesWhere(all, isRecovering); len(recovering) > 0 {
+		return recovering
+	}
+
+	// No address is known to work, so the answer is kept unchanged.
+	if isFirstAnswer {
+		return all
+	}
+	return addressesWhere(all, isPublished)
+}
+
+func addressesWhere(all []string, matches func(address string) bool) (selected []string) {
+	for _, address := range all {
+		if matches(address) {
+			selected = append(selected, address)
 		}
 	}
-	return all
+	return selected
 }
 
 // Best returns the health of something that needs only one of its parts. Unchecked parts are only used if there are no others.

@@ -25,13 +25,15 @@ func TestGroupWithRandomResults(t *testing.T) {
 		now := time.Unix(1e9, 0)
 		published := slices.Clone(all)
 		healthy := map[string]bool{}
-		removedAt, answered := map[string]time.Time{}, map[string]bool{}
+		// A restart resets these two, because the group forgets its history, too.
+		removedAt := map[string]time.Time{}
+		hasEverResponded := map[string]bool{}
 		for range rapid.IntRange(1, 200).Draw(t, "rounds") {
 			seconds := rapid.SampledFrom([]int{1, 2, 2, 2, 30, 70, 600}).Draw(t, "seconds")
 			now = now.Add(time.Duration(seconds) * time.Second)
 			if rapid.IntRange(0, 50).Draw(t, "restarts") == 0 {
 				group = health.Group{Failures: group.Failures}
-				answered = map[string]bool{}
+				hasEverResponded = map[string]bool{}
 				removedAt = map[string]time.Time{}
 			}
 			if rapid.IntRange(0, 3).Draw(t, "changes") == 0 {
@@ -39,19 +41,14 @@ func TestGroupWithRandomResults(t *testing.T) {
 				healthy[one] = !healthy[one]
 			}
 
-			answers := map[netip.Addr]error{}
-			anyAnswer := false
+			group.Record(resultsOfCheck(all, healthy), now)
+			anyResponds := false
 			for _, address := range all {
-				addr := netip.MustParseAddr(address)
-				answers[addr] = errNoAnswer
 				if healthy[address] {
-					answers[addr] = nil
-					anyAnswer = true
-					answered[address] = true
+					anyResponds = true
+					hasEverResponded[address] = true
 				}
 			}
-
-			group.Record(answers, now)
 
 			state := func(address string) health.State {
 				s, _ := group.State(netip.MustParseAddr(address), ttl)
@@ -63,16 +60,17 @@ func TestGroupWithRandomResults(t *testing.T) {
 				t.Fatal("the name has lost its last address")
 			}
 
+			// If no address is up, the answer falls back to recovering ones, and may change at once.
 			isAnyUp := slices.ContainsFunc(next, func(a string) bool { return state(a) == health.Up })
 			for _, address := range all {
-				before := slices.Contains(published, address)
-				after := slices.Contains(next, address)
-				isRemoved := before && !after
-				isBack := !before && after && !removedAt[address].IsZero()
+				wasPublished := slices.Contains(published, address)
+				isPublished := slices.Contains(next, address)
+				isRemoved := wasPublished && !isPublished
+				isBack := !wasPublished && isPublished && !removedAt[address].IsZero()
 				switch {
-				case isRemoved && !anyAnswer && isAnyUp:
+				case isRemoved && !anyResponds && isAnyUp:
 					t.Fatalf("%s is removed, but no address responds", address)
-				case isRemoved && !answered[address]:
+				case isRemoved && !hasEverResponded[address]:
 					t.Fatalf("%s is removed, but has never responded", address)
 				case isRemoved:
 					removedAt[address] = now
@@ -86,6 +84,19 @@ func TestGroupWithRandomResults(t *testing.T) {
 			published = next
 		}
 	})
+}
+
+// resultsOfCheck returns the results of a check to which only the healthy addresses respond.
+func resultsOfCheck(all []string, healthy map[string]bool) map[netip.Addr]error {
+	results := map[netip.Addr]error{}
+	for _, address := range all {
+		var err error
+		if !healthy[address] {
+			err = errNoAnswer
+		}
+		results[netip.MustParseAddr(address)] = err
+	}
+	return results
 }
 
 func TestTracker(t *testing.T) {
