@@ -59,17 +59,20 @@ func (r *review) shareBeforeRestart(d *Candidate) (share float64) {
 		if beganAfterFirstRead {
 			continue
 		}
-		same := before.Zone == d.viewZone.Zone && before.Owner == d.owner && before.Namespace == ownership.Namespace(d.object)
-		if !same {
+		isAboutRecord := before.Zone == d.viewZone.Zone && before.Owner == d.owner && before.Namespace == ownership.Namespace(d.object)
+		if !isAboutRecord {
 			continue
 		}
-		mayBeItsView := before.View == d.View || r.Views.ByName[before.View] == nil
+		mayBeItsView := before.View == d.View || r.mayBeRenamed(before.View)
 		if mayBeItsView {
 			share = max(share, before.Share)
 		}
 	}
 	return share
 }
+
+// mayBeRenamed reports whether the configuration no longer has a view with this name.
+func (r *review) mayBeRenamed(view string) bool { return r.Views.ByName[view] == nil }
 
 // isNewlyReadable reports whether the webhook has read a zone for less than otherInstanceGrace. Until then, deletions blocked before its
 // restart stay blocked, because another external-dns may not have synchronized yet.
@@ -80,34 +83,16 @@ func (r *review) isNewlyReadable(zone zoneKey) bool {
 
 // updateBlocked stores which deletions are blocked now. Blocks are kept in zones that are unreadable, or have only just become readable.
 func (r *review) updateBlocked(candidates []*Candidate) {
+	readSince := r.currentReadSince()
 	next := map[blockedKey]Blocked{}
-	readSince := map[zoneKey]time.Time{}
-	reviewed := map[string]bool{}
-	for i := range r.Snapshot.Contents {
-		content := &r.Snapshot.Contents[i]
-		zone := zoneKey{content.View.Name, content.Zone}
-		readSince[zone] = r.Now
-		if !r.readSince[zone].IsZero() {
-			readSince[zone] = r.readSince[zone]
-		}
-		if !r.isNewlyReadable(zone) {
-			reviewed[content.Zone] = true
-		}
-	}
-
-	for key, before := range r.blocked {
-		zone := zoneKey{before.View, before.Zone}
-		current := !readSince[zone].IsZero() && !r.isNewlyReadable(zone)
-		renamed := r.Views.ByName[before.View] == nil && reviewed[before.Zone]
-		isSuperseded := current || renamed
-		if !r.complete || !isSuperseded {
-			next[key] = before
-		}
+	maps.Copy(next, r.blocked)
+	if r.complete { // only a review of all unrequested records shows that a block has ended
+		r.removeSuperseded(next, readSince)
 	}
 
 	for _, d := range candidates {
 		share := max(d.blockedShare, d.restoredShare)
-		if share == 0 {
+		if share == 0 { // the deletion is not blocked
 			continue
 		}
 		blocked := Blocked{
@@ -123,4 +108,38 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 	if r.complete {
 		r.readSince = readSince
 	}
+}
+
+// currentReadSince returns, for each zone that is readable now, since when it has been read without interruption.
+func (r *review) currentReadSince() map[zoneKey]time.Time {
+	readSince := map[zoneKey]time.Time{}
+	for i := range r.Snapshot.Contents {
+		content := &r.Snapshot.Contents[i]
+		zone := zoneKey{content.View.Name, content.Zone}
+		since := r.readSince[zone]
+		if since.IsZero() {
+			since = r.Now
+		}
+		readSince[zone] = since
+	}
+	return readSince
+}
+
+// removeSuperseded removes the blocks that this review replaces: those of zones that have been readable for some time. For the block of
+// a renamed view, the zone can be in any view.
+func (r *review) removeSuperseded(blocks map[blockedKey]Blocked, readSince map[zoneKey]time.Time) {
+	reviewedInAnyView := map[string]bool{} // by the name of the zone
+	for key := range readSince {
+		if !r.isNewlyReadable(key) {
+			reviewedInAnyView[key.zone] = true
+		}
+	}
+	maps.DeleteFunc(blocks, func(_ blockedKey, block Blocked) bool {
+		zone := zoneKey{block.View, block.Zone}
+		isReadable := !readSince[zone].IsZero()
+		if isReadable && !r.isNewlyReadable(zone) {
+			return true
+		}
+		return r.mayBeRenamed(block.View) && reviewedInAnyView[block.Zone]
+	})
 }

@@ -24,8 +24,9 @@ const publishedNames = 10
 
 func host(i int) string { return fmt.Sprintf("h%d.example.org", i) }
 
-// inputWith returns the input for a zone whose names were all published for ingress/shop/web.
-func inputWith(t *testing.T) (Input, *policy.Policy) {
+// publishedZone returns the input for a zone whose names were all published for ingress/shop/web, and rules that drop the
+// ingress class internal.
+func publishedZone(t *testing.T) (Input, *policy.Policy) {
 	t.Helper()
 	service, openErr := memory.New(memory.Config{Zones: []string{"example.org"}})
 	drop := policy.Rule{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}
@@ -47,18 +48,7 @@ func inputWith(t *testing.T) (Input, *policy.Policy) {
 		Views:    &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
 	}
 
-	labels := []string{"a", "b", "c", "d", "e"} // only the number of labels of each metric matters
-	gauge := func(labelCount int) *prometheus.GaugeVec {
-		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gauge"}, labels[:labelCount])
-	}
-	lister := zones.New(zones.Config{
-		Views: *in.Views, Registry: in.Registry, Log: slog.New(slog.DiscardHandler), Seen: func(*zones.Snapshot) {},
-		Metrics: &zones.Metrics{
-			Operations: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "counter"}, labels),
-			Duration:   prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "histogram"}, labels[:3]),
-			Records:    gauge(2), Zones: gauge(2), Degraded: gauge(2),
-		},
-	})
+	lister := newLister(in)
 	const renewZones = true
 	if in.Snapshot, err = lister.List(t.Context(), renewZones); err != nil {
 		t.Fatal(err)
@@ -67,17 +57,34 @@ func inputWith(t *testing.T) (Input, *policy.Policy) {
 	return in, rules
 }
 
+func newLister(in Input) *zones.Lister {
+	labels := []string{"a", "b", "c", "d", "e"} // only the number of labels of each metric matters
+	gauge := func(labelCount int) *prometheus.GaugeVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gauge"}, labels[:labelCount])
+	}
+	return zones.New(zones.Config{
+		Views: *in.Views, Registry: in.Registry, Log: slog.New(slog.DiscardHandler), Seen: func(*zones.Snapshot) {},
+		Metrics: &zones.Metrics{
+			Operations: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "counter"}, labels),
+			Duration:   prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "histogram"}, labels[:3]),
+			Records:    gauge(2), Zones: gauge(2), Degraded: gauge(2),
+		},
+	})
+}
+
+// external-dns stops requesting host(0), and in some cases more of the ten published names. The limit allows to delete half of them.
 func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 	ingress := func(class string, targets ...string) *claim.Claim {
 		ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "web"}
 		return &claim.Claim{Ref: ref, Hosts: []string{host(0)}, IngressClass: class, Targets: targets, Pending: targets == nil}
 	}
 	for name, c := range map[string]struct {
-		object           *claim.Claim
-		unwatched        bool
-		whyUnwatched     string
-		foreign, newZone bool
-		others           int // how many more names are not requested
+		object       *claim.Claim // nil if it is deleted
+		unwatched    bool         // Ingresses cannot be watched
+		whyUnwatched string       // the error; "" if the kind does not exist
+		foreign      bool         // the records did not exist when the webhook first read the zone
+		newZone      bool         // the zone joins its view at the start
+		others       int          // how many more names are not requested
 
 		cause       retention.Cause
 		delay       time.Duration
@@ -122,24 +129,28 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 				objects.Put(c.object)
 			}
 			objects.Watch("ingress", !c.unwatched, c.whyUnwatched)
-			in, rules := inputWith(t)
-			var requested []Key
+			in, rules := publishedZone(t)
 			if !c.foreign {
 				tracker.NoteExisting(in.Snapshot)
 			}
 			if c.newZone {
-				in.Zoning.Of[in.Zoning.Places[0]] = zones.Membership{Since: start}
+				onlyZone := in.Zoning.Places[0]
+				in.Zoning.Of[onlyZone] = zones.Membership{Since: start}
 			}
+
 			unrequested := 1 + c.others
+			var requested []Key
 			for i := unrequested; i < publishedNames; i++ {
 				requested = append(requested, Key{View: "public", Name: host(i), Type: "A"})
 			}
 
-			verdictAt := func(now time.Time) Verdict {
+			// synchronizeAt simulates an Adjust, and an Apply that attempts all deletions. It returns the verdict of one unrequested name.
+			synchronizeAt := func(now time.Time) Verdict {
 				in.Now = now
 				candidates, err := tracker.Unrequested(in, requested, time.Time{})
 				for _, d := range candidates {
-					d.SetFinding(rules.InParts(policy.Facts{Claims: objects.Snapshot()}).Review(&d.Record, nil))
+					evaluation := rules.InParts(policy.Facts{Claims: objects.Snapshot()})
+					d.SetFinding(evaluation.Review(&d.Record, nil))
 				}
 				tracker.ReviewUnrequested(in, candidates)
 				tracker.DeletedBy(attempts(candidates), in.Snapshot)
@@ -149,8 +160,8 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 				return tracker.Pending(now)[0]
 			}
 
-			first := verdictAt(start)
-			last := verdictAt(start.Add(2 * time.Hour))
+			first := synchronizeAt(start)
+			last := synchronizeAt(start.Add(2 * time.Hour))
 			delay := max(first.Until.Sub(start), 0) // 0 if the delay never ends
 			hasWantedActions := first.Action == c.first && last.Action == c.last
 			if first.Cause != c.cause || delay != c.delay || !hasWantedActions {

@@ -47,7 +47,9 @@ type recordState struct {
 }
 
 // origin returns the origin of the RRset with a type.
-func (s *recordState) origin(typ string) *origin { return &s.origins[indexInGroup(typ)] }
+func (s *recordState) origin(typ string) origin { return s.origins[indexInGroup(typ)] }
+
+func (s *recordState) setOrigin(typ string, o origin) { s.origins[indexInGroup(typ)] = o }
 
 // indexInGroup distinguishes the types of a typeGroup.
 func indexInGroup(typ string) int {

@@ -20,7 +20,9 @@ type Limit struct {
 
 // isLimited reports whether a deletion counts towards the limit, and can be blocked by it.
 func (d *pendingDeletion) isLimited() bool {
-	return !d.deleteAt.IsZero() && !d.isReplaced && !d.isReverted && d.newZone == ""
+	delayEnds := !d.deleteAt.IsZero()
+	zoneHasJustJoined := d.newZone != ""
+	return delayEnds && !d.isReplaced && !d.isReverted && !zoneHasJustJoined
 }
 
 // limitGroup identifies the deletions of a zone that count towards the limit together.
@@ -33,80 +35,101 @@ type limitGroup struct {
 // requests deletions if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only that namespace is
 // blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
 func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
-	limit := r.Limit
-	groups := map[limitGroup][]*Candidate{}
 	for _, d := range candidates {
-		if max(d.blockedShare, d.restoredShare) < limit.Share {
-			d.blockedShare, d.restoredShare = 0, 0 // the limit was raised to allow the deletion
-		}
-		otherMayRequest := d.finding.Cause == retention.NotSelected && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
-		if !otherMayRequest && d.isLimited() {
-			key := limitGroup{owner: d.owner, incomplete: d.finding.Cause == retention.ObjectIncomplete}
-			groups[key] = append(groups[key], d)
+		wasLimitRaised := max(d.blockedShare, d.restoredShare) < r.Limit.Share
+		if wasLimitRaised {
+			d.blockedShare, d.restoredShare = 0, 0 // lifts the block
 		}
 	}
 
 	content := r.Snapshot.At(zone, 0)
-	if limit.Share >= 1 || content == nil {
+	if r.Limit.Share >= 1 || content == nil {
 		return
 	}
-	for key, grouped := range groups {
-		r.limitDeletionsOf(key, grouped, content)
+	for group, members := range r.groupLimited(candidates) {
+		r.limitDeletionsOf(group, members, content)
 	}
 }
 
-// limitDeletionsOf blocks the deletions of one group that exceed the limit.
-func (r *review) limitDeletionsOf(key limitGroup, grouped []*Candidate, content *zones.Content) {
-	limit := r.Limit
-	deletions := map[string]int{}
-	filtered := 0
-	for _, d := range grouped {
-		deletions[ownership.Namespace(d.object)] += len(d.rrsets)
-		if d.finding.Cause == retention.NotSelected {
-			filtered += len(d.rrsets)
+// groupLimited returns the candidates that count towards the limit now. A record that was just filtered out does not count yet, because
+// another external-dns that shares the webhook may still request it.
+func (r *review) groupLimited(candidates []*Candidate) map[limitGroup][]*Candidate {
+	groups := map[limitGroup][]*Candidate{}
+	for _, d := range candidates {
+		wasJustFilteredOut := d.isFilteredOut() && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
+		if !wasJustFilteredOut && d.isLimited() {
+			group := limitGroup{owner: d.owner, incomplete: d.finding.Cause == retention.ObjectIncomplete}
+			groups[group] = append(groups[group], d)
 		}
 	}
-	if sumOf(deletions) <= limit.Always && filtered == 0 {
+	return groups
+}
+
+// isFilteredOut reports whether the object of the record exists, but external-dns does not report it.
+func (d *pendingDeletion) isFilteredOut() bool { return d.finding.Cause == retention.NotSelected }
+
+// limitDeletionsOf blocks the deletions of one group that exceed the limit.
+//
+// The limit is stricter for records that are filtered out. Limit.Always does not apply to them, and they are all blocked as soon as any
+// namespace is, or if an edited filter selects no object.
+func (r *review) limitDeletionsOf(group limitGroup, members []*Candidate, content *zones.Content) {
+	deletions, filteredOut := countRRsets(members)
+	if sumOf(deletions) <= r.Limit.Always && filteredOut == 0 {
 		return
 	}
 
-	existing, total := r.Snapshot.OwnedBy(content, key.owner, func(set *backend.RRset) bool {
-		return r.requests(GroupOf(content.View, set.Key))
-	})
-	if existing == nil { // without ownership records, total only counts the requested records
+	isRequested := func(set *backend.RRset) bool { return r.requests(GroupOf(content.View, set.Key)) }
+	recordsByNamespace, total := r.Snapshot.OwnedBy(content, group.owner, isRequested)
+	if recordsByNamespace == nil { // without ownership records, total only counts the requested records
 		total += sumOf(deletions)
 	}
-	blocked := limit.blocked(deletions, existing, total)
-	blockFiltered := len(blocked) > 0 || r.DanglingFilter != "" || float64(filtered) > limit.Share*float64(total)
+	blockedNamespaces := r.Limit.blocked(deletions, recordsByNamespace, total)
 
-	for _, d := range grouped {
-		if key.incomplete && r.verdict(d).IsDelayed() {
-			continue
+	filterSelectsNothing := r.DanglingFilter != ""
+	tooManyFilteredOut := float64(filteredOut) > r.Limit.Share*float64(total)
+	blocksFilteredOut := len(blockedNamespaces) > 0 || filterSelectsNothing || tooManyFilteredOut
+
+	for _, d := range members {
+		if group.incomplete && r.verdict(d).IsDelayed() {
+			continue // the delay still keeps the record, and its object may become complete again
 		}
-		isBlockedAsFiltered := d.finding.Cause == retention.NotSelected && blockFiltered
-		if isBlockedAsFiltered || slices.Contains(blocked, ownership.Namespace(d.object)) {
-			d.blockedShare = limit.Share
+		isBlockedAsFilteredOut := blocksFilteredOut && d.isFilteredOut()
+		if isBlockedAsFilteredOut || slices.Contains(blockedNamespaces, ownership.Namespace(d.object)) {
+			d.blockedShare = r.Limit.Share
 		}
 	}
+}
+
+// countRRsets returns how many RRsets the candidates have in each namespace, and how many of all these are filtered out.
+func countRRsets(candidates []*Candidate) (byNamespace map[string]int, filteredOut int) {
+	byNamespace = map[string]int{}
+	for _, d := range candidates {
+		byNamespace[ownership.Namespace(d.object)] += len(d.rrsets)
+		if d.isFilteredOut() {
+			filteredOut += len(d.rrsets)
+		}
+	}
+	return byNamespace, filteredOut
 }
 
 // blocked returns the namespaces whose deletions are blocked, those with most deletions first. deletions and records are counts by
 // namespace. total also counts the records of unknown namespaces.
 //
-// If one namespace is blocked, the other namespaces can be blocked with any number of deletions, because a source that has lost its
-// permissions deletes a few records of every namespace.
+// If the zone exceeds the limit, all namespaces are blocked, unless the excess is confined to some of them, and the others together stay
+// within Share. Always does not apply to these others, because a source that has lost its permissions deletes a few records of every
+// namespace.
 func (l Limit) blocked(deletions, records map[string]int, total int) (blocked []string) {
 	exceeds := func(deleted, existing int) bool {
 		return deleted > l.Always && float64(deleted) > l.Share*float64(existing)
 	}
-	otherDeletions, otherRecords := sumOf(deletions), sumOf(records)
-	if !exceeds(otherDeletions, total) {
+	if !exceeds(sumOf(deletions), total) {
 		return nil
 	}
 
 	all := slices.SortedFunc(maps.Keys(deletions), func(a, b string) int {
 		return cmp.Or(cmp.Compare(deletions[b], deletions[a]), strings.Compare(a, b))
 	})
+	otherDeletions, otherRecords := sumOf(deletions), sumOf(records) // of the namespaces that are not blocked
 	for _, namespace := range all {
 		if exceeds(deletions[namespace], records[namespace]) {
 			blocked = append(blocked, namespace)

@@ -41,16 +41,18 @@ func (t *Tracker) NoteExisting(s *zones.Snapshot) {
 		t.readZones[zone] = true
 		for j := range content.RRsets {
 			r := &content.RRsets[j]
-			if zones.OwnerOf(r) != "" {
+			if isOwnershipRecord(r) {
 				continue
 			}
 			state := t.states.add(GroupOf(content.View, r.Key))
-			if created := state.origin(r.Type); *created == originOther {
-				*created = originInitial
+			if state.origin(r.Type) == originOther { // the zero value: nothing is known about the record yet
+				state.setOrigin(r.Type, originInitial)
 			}
 		}
 	}
 }
+
+func isOwnershipRecord(set *backend.RRset) bool { return zones.OwnerOf(set) != "" }
 
 // NoteChanges stores the changes that were made. If a deleted record is created again, another program did that, unless external-dns
 // requests it.
@@ -58,52 +60,61 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for change := range made {
-		key := GroupOf(change.View, change.Key)
-		state := t.states.add(key)
-		created := state.origin(change.Key.Type)
-		if change.New != nil {
-			*created = originRequested
+		if change.New == nil {
+			t.noteDeletion(change)
 			continue
 		}
-		if *created == originOther {
-			t.removedAt[key] = t.pending[key].offeredAt
-		}
-		if *created == originRequested {
-			if len(t.deletedFor) == maxDeletedRecords {
-				clear(t.deletedFor)
-			}
-			t.deletedFor[KeyOf(change.View, change.Key)] = change.Object
-		}
-		*created = originOther
-		hasNoKnownOrigin := state.origins == [maxTypesInGroup]origin{}
-		if hasNoKnownOrigin && state.adjust != t.adjusts {
-			t.states.remove(key)
-		}
+		state := t.states.add(GroupOf(change.View, change.Key))
+		state.setOrigin(change.Key.Type, originRequested)
 	}
 }
+
+// noteDeletion forgets the origin of a deleted RRset, and stores what is needed to recognize it if it returns. The caller must hold mu.
+func (t *Tracker) noteDeletion(change Change) {
+	key := GroupOf(change.View, change.Key)
+	state := t.states.add(key)
+	switch state.origin(change.Key.Type) {
+	case originOther: // the other program may create it again: see noteIfReturned
+		t.removedAt[key] = t.pending[key].offeredAt
+	case originRequested: // a backup may restore it: see originOf
+		if len(t.deletedFor) == maxDeletedRecords {
+			clear(t.deletedFor)
+		}
+		t.deletedFor[KeyOf(change.View, change.Key)] = change.Object
+	}
+
+	state.setOrigin(change.Key.Type, originOther)
+	hasNoKnownOrigin := state.origins == [maxTypesInGroup]origin{}
+	if hasNoKnownOrigin && !t.isInLastAdjust(state) {
+		t.states.remove(key)
+	}
+}
+
+// isInLastAdjust reports whether the last Adjust has requested any RRset of a state. The caller must hold mu.
+func (t *Tracker) isInLastAdjust(state *recordState) bool { return state.adjust == t.adjusts }
 
 // noteRequested stores which records external-dns requests in an Adjust. The caller must hold mu.
 func (t *Tracker) noteRequested(requested []Key, began time.Time) {
 	t.adjusts++
 	for _, key := range requested {
 		state := t.states.add(key.group())
-		if state.adjust != t.adjusts {
+		if !t.isInLastAdjust(state) { // its types are still those of an earlier Adjust
 			state.types = 0
 		}
 		state.types |= typeBit(key.Type)
-		*state.origin(key.Type) = originRequested
+		state.setOrigin(key.Type, originRequested)
 		state.adjust = t.adjusts
 		state.began = began.UnixNano()
 	}
 }
 
 // requests reports whether external-dns requested a record in its last Adjust. The caller must hold mu.
-func (t *Tracker) requests(key Key) bool { return t.states.get(key).adjust == t.adjusts }
+func (t *Tracker) requests(key Key) bool { return t.isInLastAdjust(t.states.get(key)) }
 
 // requestsRRset is requests for a single type. The caller must hold mu.
 func (t *Tracker) requestsRRset(key Key) bool {
 	state := t.states.get(key.group())
-	return state.adjust == t.adjusts && state.types&typeBit(key.Type) != 0
+	return t.isInLastAdjust(state) && state.types&typeBit(key.Type) != 0
 }
 
 // originOf returns the origin of a record whose ownership record names object. If external-dns had deleted the record for the same object,
@@ -112,15 +123,15 @@ func (t *Tracker) originOf(v *zones.View, k backend.Key, object string) origin {
 	if deletedFor, deleted := t.deletedFor[KeyOf(v, k)]; deleted && object != "" && deletedFor == object {
 		return originRequested
 	}
-	return *t.states.get(GroupOf(v, k)).origin(k.Type)
+	return t.states.get(GroupOf(v, k)).origin(k.Type)
 }
 
 // returnTime is the time in which another external-dns has certainly created a deleted record again.
 const returnTime = 15 * time.Minute
 
-// hasReturned reports whether a record of unknown origin is back shortly after its deletion. It then does not come from a backup, but from
-// a program that still wants it.
-func (r *review) hasReturned(key Key) bool {
+// noteIfReturned reports whether an existing record of unknown origin was deleted within returnTime, and if so, begins that time again.
+// Such a record does not come from a backup, but from a program that still wants it.
+func (r *review) noteIfReturned(key Key) (hasReturned bool) {
 	_, removed := r.removedAt[key]
 	if removed {
 		r.removedAt[key] = r.Now
@@ -132,7 +143,7 @@ func (r *review) hasReturned(key Key) bool {
 func (t *Tracker) NoteReplaced(k Key) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	*t.states.add(k.group()).origin(k.Type) = originManual
+	t.states.add(k.group()).setOrigin(k.Type, originManual)
 }
 
 // IsRequested reports whether external-dns requested a record, or one that can replace it, in its last Adjust.
@@ -151,7 +162,7 @@ func (t *Tracker) IsForeign(k Key) bool { return t.hasOrigin(k, originOther) }
 func (t *Tracker) hasOrigin(k Key, o origin) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return *t.states.get(k.group()).origin(k.Type) == o
+	return t.states.get(k.group()).origin(k.Type) == o
 }
 
 // CheckOrigin returns an error for the deletion of a record that external-dns has not created, but that has its owner ID. isReplaced

@@ -27,12 +27,8 @@ type Change struct {
 func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) (all, undecided []*Candidate) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	byName := t.deletionsByName(changes)
-	for c := range changes {
-		if deleted := byName[c.Key.Name]; deleted != nil && c.New != nil {
-			byName[c.Key.Name] = slices.DeleteFunc(deleted, func(d *Candidate) bool { return d.IsReplacedBy(c.Key.Type, c.Key.SetID) })
-		}
-	}
+	byName := t.noteAttemptedDeletions(changes)
+	removeReplaced(byName, changes)
 
 	deletions := slices.Concat(slices.Collect(maps.Values(byName))...)
 	for _, d := range deletions {
@@ -41,44 +37,60 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 		}
 		all = append(all, d)
 		t.sawDeletion = true
-		before, known := t.pending[d.Key]
-		isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(d.viewZone.View, set.Key)) }
-		switch {
-		case !slices.ContainsFunc(d.rrsets, isUnrequested): // all its RRsets are still requested
-			d.Record.IsRevoked = true
-			undecided = append(undecided, d)
-		case known:
-			d.finding = before.finding
-		case t.requests(d.Key):
-			d.Record.Replacement = retention.ReplacementRequested
-			undecided = append(undecided, d)
-		default:
+		if hasFinding := t.fillFromLastAdjust(d); !hasFinding {
 			undecided = append(undecided, d)
 		}
 	}
 	return all, undecided
 }
 
-// deletionsByName returns the deletions among the changes of one zone, and stores that external-dns has attempted them.
-func (t *Tracker) deletionsByName(changes iter.Seq[Change]) map[string][]*Candidate {
+// noteAttemptedDeletions stores that external-dns has attempted the deletions among the changes of one zone, and returns them by name.
+func (t *Tracker) noteAttemptedDeletions(changes iter.Seq[Change]) map[string][]*Candidate {
 	byName := map[string][]*Candidate{}
 	for c := range changes {
 		if c.New != nil || c.Old == nil {
 			continue
 		}
 		key := GroupOf(c.View, c.Key)
-		i := slices.IndexFunc(byName[key.Name], func(d *Candidate) bool { return d.Key == key })
-		if i < 0 {
-			i = len(byName[key.Name])
-			byName[key.Name] = append(byName[key.Name], t.newCandidate(key, c.ViewZone, c.Owner, c.Object))
+		if i := slices.IndexFunc(byName[key.Name], func(d *Candidate) bool { return d.Key == key }); i >= 0 {
+			byName[key.Name][i].add(c.Old)
+		} else {
+			d := t.newCandidate(key, c.ViewZone, c.Owner, c.Object)
+			d.add(c.Old)
+			byName[key.Name] = append(byName[key.Name], d)
 		}
-		byName[key.Name][i].add(c.Old)
-		if before, known := t.pending[key]; known {
-			before.attempted = true
-			t.pending[key] = before
+		if pending, isPending := t.pending[key]; isPending {
+			pending.attempted = true
+			t.pending[key] = pending
 		}
 	}
 	return byName
+}
+
+// removeReplaced removes the deletions for which one of the changes writes a replacement, such as a CNAME for an A record.
+func removeReplaced(byName map[string][]*Candidate, changes iter.Seq[Change]) {
+	for c := range changes {
+		if deleted := byName[c.Key.Name]; deleted != nil && c.New != nil {
+			byName[c.Key.Name] = slices.DeleteFunc(deleted, func(d *Candidate) bool { return d.IsReplacedBy(c.Key.Type, c.Key.SetID) })
+		}
+	}
+}
+
+// fillFromLastAdjust adds to a deleted record what the last Adjust knew about it, and reports whether that includes a finding.
+func (t *Tracker) fillFromLastAdjust(d *Candidate) (hasFinding bool) {
+	isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(d.viewZone.View, set.Key)) }
+	if isStillRequested := !slices.ContainsFunc(d.rrsets, isUnrequested); isStillRequested {
+		d.Record.IsRevoked = true
+		return false
+	}
+	if pending, isPending := t.pending[d.Key]; isPending {
+		d.finding = pending.finding
+		return true
+	}
+	if t.requests(d.Key) { // with another type, such as a CNAME instead of an A record
+		d.Record.Replacement = retention.ReplacementRequested
+	}
+	return false
 }
 
 // hasReplacement reports whether a record that takes the place of a deleted one already exists, and stays.
@@ -89,7 +101,7 @@ func (t *Tracker) hasReplacement(d *Candidate, snapshot *zones.Snapshot) bool {
 		if isDeleted {
 			continue
 		}
-		if key.group() == d.Key {
+		if key.group() == d.Key { // such as the AAAA record beside a deleted A record
 			return true
 		}
 		if t.requestsRRset(key) && d.IsReplacedBy(key.Type, key.SetID) {
@@ -116,11 +128,11 @@ func (t *Tracker) CheckCreation(c Change) error {
 	return nil
 }
 
-// hasOnlyUnmanagedFamily reports whether the objects of a deleted A record only have IPv6 addresses now, or the reverse, and no other
-// record at the name explains why external-dns omits these. It then does not manage their type, so no replacement will ever be written.
+// hasOnlyUnmanagedFamily reports whether the replacement of a deleted record will never be written, because external-dns does not manage
+// its type. For example, the objects only have IPv6 addresses now, and external-dns deletes the A record, but creates no AAAA record.
 func (t *Tracker) hasOnlyUnmanagedFamily(d *Candidate, snapshot *zones.Snapshot) bool {
 	requests := func(typ string) bool { return t.requestsRRset(Key{d.View, d.Name, typ, d.SetID}) }
-	if d.excludesType(endpoint.RecordTypeA) { // the deleted record is a CNAME
+	if slices.Contains(d.types, endpoint.RecordTypeCNAME) {
 		return false
 	}
 	requestsBothOrNeither := requests(endpoint.RecordTypeA) == requests(endpoint.RecordTypeAAAA)
@@ -128,8 +140,8 @@ func (t *Tracker) hasOnlyUnmanagedFamily(d *Candidate, snapshot *zones.Snapshot)
 		return false
 	}
 	for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {
-		if !slices.Contains(d.types, existing.Type) && zones.OwnerOf(existing) == "" {
-			return false
+		if !slices.Contains(d.types, existing.Type) && !isOwnershipRecord(existing) {
+			return false // this other record at the name may be why external-dns omits the replacement
 		}
 	}
 	return true

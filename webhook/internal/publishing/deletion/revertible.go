@@ -64,7 +64,7 @@ func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], sna
 	}
 	hashes := map[uint32]bool{}
 	for c := range changes {
-		if c.New != nil && c.Old == nil && !hasGroup(snapshot, c) {
+		if c.New != nil && c.Old == nil && !joinsExistingRecord(snapshot, c) {
 			hashes[hashOf(GroupOf(c.View, c.Key))] = true
 		}
 	}
@@ -74,8 +74,8 @@ func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], sna
 	return len(hashes) > 0
 }
 
-// hasGroup reports whether a new record only joins or replaces an existing one.
-func hasGroup(snapshot *zones.Snapshot, c Change) bool {
+// joinsExistingRecord reports whether a new record only joins or replaces an existing one.
+func joinsExistingRecord(snapshot *zones.Snapshot, c Change) bool {
 	for _, existing := range snapshot.RRsets(c.View, c.Key.Name) {
 		if GroupOf(c.View, existing.Key) == GroupOf(c.View, c.Key) {
 			return true
@@ -102,7 +102,7 @@ func (r *Revertible) add(view, zone string, hashes map[uint32]bool) {
 	}
 	p := &r.Published[i]
 	maps.Copy(hashes, p.decode())
-	p.Hashes = nil // a copy that was returned may still be in use
+	p.Hashes = nil // the old bytes are not reused, because a result of Tracker.Revertible may share them
 	for _, hash := range slices.Sorted(maps.Keys(hashes)) {
 		p.Hashes = binary.BigEndian.AppendUint32(p.Hashes, hash)
 	}
@@ -132,41 +132,55 @@ func (p *Publication) decode() map[uint32]bool {
 // markReverted marks the candidates of a zone that an earlier configuration has published, and that the current one does not select.
 func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 	for _, p := range r.revertible.Published {
-		mayBeItsView := p.View == zone.View.Name || r.Views.ByName[p.View] == nil // it may have been renamed
-		if p.Zone != zone.Zone || !mayBeItsView || p.ChangedAt.Equal(r.revertible.ChangedAt) {
+		mayBeItsView := p.View == zone.View.Name || r.mayBeRenamed(p.View)
+		isOfCurrentConfiguration := p.ChangedAt.Equal(r.revertible.ChangedAt)
+		if p.Zone != zone.Zone || !mayBeItsView || isOfCurrentConfiguration {
 			continue
 		}
 		hashes := p.decode()
-		hasPublished := func(k Key) bool { return len(hashes) == 0 || hashes[hashOf(k)] }
+		coversWholeZone := len(hashes) == 0
+		hasPublished := func(k Key) bool { return coversWholeZone || hashes[hashOf(k)] }
 		for _, d := range candidates {
-			isUnselected := d.finding.Cause == retention.NotSelected && r.DanglingFilter == ""
-			isWithdrawn := d.finding.Cause == retention.ExcludedByRule || isUnselected
-			if isWithdrawn && hasPublished(d.Key) {
+			if r.isWithdrawn(d) && hasPublished(d.Key) {
 				d.isReverted = true
-				d.blockedShare, d.restoredShare = 0, 0
+				d.blockedShare, d.restoredShare = 0, 0 // lifts a block by the limit
 			}
 		}
 	}
 }
 
+// isWithdrawn reports whether a rule or a filter excludes a record. An edited filter that selects no object at all does not count.
+func (r *review) isWithdrawn(d *Candidate) bool {
+	if d.finding.Cause == retention.ExcludedByRule {
+		return true
+	}
+	filterSelectsNothing := r.DanglingFilter != ""
+	return d.isFilteredOut() && !filterSelectsNothing
+}
+
 // Reverted returns policy.Facts.Reverted: whether a change has published a record, and the configuration is exactly as before that change.
 func (t *Tracker) Reverted() func(view, name, typ, setID string) bool {
-	byView := sync.OnceValue(func() map[string]map[uint32]bool {
-		hashes := map[string]map[uint32]bool{}
-		current := t.Revertible()
-		for _, p := range current.Published {
-			if p.Previous == current.Configuration {
-				merged := p.decode()
-				maps.Copy(merged, hashes[p.View])
-				hashes[p.View] = merged
-			}
-		}
-		return hashes
-	})
+	byView := sync.OnceValue(t.revertedHashesByView)
 	return func(view, name, typ, setID string) bool {
 		hashes := byView()[view]
 		return hashes[hashOf(Key{view, name, typ, setID})]
 	}
+}
+
+// revertedHashesByView returns the hashes of the records that were published by changes which have been undone since.
+func (t *Tracker) revertedHashesByView() map[string]map[uint32]bool {
+	byView := map[string]map[uint32]bool{}
+	current := t.Revertible()
+	for _, p := range current.Published {
+		if isUndone := p.Previous == current.Configuration; !isUndone {
+			continue
+		}
+		if byView[p.View] == nil {
+			byView[p.View] = map[uint32]bool{}
+		}
+		maps.Copy(byView[p.View], p.decode())
+	}
+	return byView
 }
 
 // Revertible returns what must be stored for the next start.

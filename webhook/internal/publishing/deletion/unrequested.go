@@ -45,29 +45,46 @@ func (t *Tracker) ReviewUnrequested(in Input, candidates []*Candidate) (all []Re
 	return all, refusals
 }
 
-// respond decides whether a candidate is in the response to external-dns, and whether users get a notice.
+// respond decides whether a candidate is in the response to external-dns, and whether users get a notice. It stores both in the candidate.
 func (r *review) respond(d *Candidate) Reviewed {
 	out := Reviewed{Verdict: r.verdict(d), Label: d.object}
-	// external-dns should request these deletions, although they fail: the first one shows that its --policy allows deletions, and while
-	// zones are emptied, the error shows that this is not finished.
-	showsPolicy := out.isReportedAsBlocked() && !r.sawDeletion
-	showsUnfinished := d.newZone != "" && r.EmptiesZones()
-	switch {
-	case out.Action == Delete, showsPolicy && !out.IsDelayed():
+	isKept := r.offerOrKeep(d, out.Verdict)
+	if isKept {
+		out.Kept = d.remaining()
+	}
+
+	isBlocked := out.Action == Block // a Refusal reports all blocked deletions together
+	isKeptForLong := isKept && !out.IsRecent() && !isBlocked
+	out.Announce = isKeptForLong || out.IsLeftOver()
+	if out.Announce && !d.announced && !isBlocked {
+		out.First = true
+		d.announced = true
+	}
+	return out
+}
+
+// offerOrKeep decides whether a candidate is kept in the response. If it is left out, external-dns can request its deletion. If its delay
+// is over, too, the deletion counts as offered, and offerOrKeep stores since when.
+func (r *review) offerOrKeep(d *Candidate, v Verdict) (isKept bool) {
+	// Until external-dns has requested any deletion, blocked records are left out, to find out whether its --policy allows deletions.
+	testsPolicy := v.isReportedAsBlocked() && !r.sawDeletion
+	testsPolicyAfterDelay := testsPolicy && !v.IsDelayed()
+	if v.Action == Delete || testsPolicyAfterDelay {
 		if d.offeredAt.IsZero() {
 			d.offeredAt = r.Now
 		}
-	case showsPolicy, showsUnfinished, d.isReplaced: // the record is left out of the response, but does not count as offered
-	default:
-		d.offeredAt = time.Time{}
-		out.Kept = d.remaining()
-		out.Announce = !out.IsRecent() && out.Action != Block
+		return false
 	}
 
-	out.Announce = out.Announce || out.IsLeftOver()
-	out.First = out.Announce && !d.announced && out.Action != Block // a Refusal reports all blocked deletions together
-	d.announced = d.announced || out.First
-	return out
+	// While zones are emptied, the failed deletion in a zone that has just joined shows that the emptying is not finished.
+	zoneHasJustJoined := d.newZone != ""
+	showsUnfinished := zoneHasJustJoined && r.EmptiesZones()
+	if testsPolicy || showsUnfinished || d.isReplaced {
+		return false
+	}
+
+	d.offeredAt = time.Time{}
+	return true
 }
 
 // unrequested finds the existing records that external-dns owns and does not request.
@@ -78,7 +95,7 @@ func (r *review) unrequested() (candidates []*Candidate, _ error) {
 		err := parallel.InChunks(len(content.RRsets), func(chunk, from, to int) {
 			for i := from; i < to; i++ {
 				set := &content.RRsets[i]
-				if zones.OwnerOf(set) == "" && !r.requestsRRset(KeyOf(content.View, set.Key)) {
+				if !isOwnershipRecord(set) && !r.requestsRRset(KeyOf(content.View, set.Key)) {
 					chunks[chunk] = append(chunks[chunk], set)
 				}
 			}
@@ -97,16 +114,7 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 	byKey := map[Key]*Candidate{}
 	for _, set := range rrsets {
 		key := GroupOf(content.View, set.Key)
-		before := r.pending[key]
-		known := slices.Contains(before.types, set.Type)
-		state := r.states.get(key)
-		isFormerTypeOfGroup := state.adjust == r.adjusts && *state.origin(set.Type) == originRequested
-		wasInPreviousAdjust := state.adjust == r.adjusts-1
-		wasRequested := wasInPreviousAdjust || isFormerTypeOfGroup
-		if !known && r.Registry.OwnsAllRecords() && !wasRequested {
-			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of other records
-		}
-		if !known && content.LostLabels[set.Key] == nil && !r.isOwned(content.View, set) {
+		if !r.belongsToExternalDNS(content, set) {
 			continue
 		}
 		if zone, _ := r.Snapshot.Zoning.ZoneOf(content.View, set.Name); zone != content.Zone {
@@ -116,26 +124,59 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		d := byKey[key]
 		labels := r.Snapshot.Labels(content, set.Key)
 		if d == nil {
-			owner, object := before.owner, before.object
-			if labels != nil {
-				owner, object = labels[endpoint.OwnerLabelKey], labels[endpoint.ResourceLabelKey]
-			}
+			owner, object := r.ownerAndObject(key, labels)
 			d = r.newCandidate(key, content.ViewZone, owner, object)
 			byKey[key] = d
 			candidates = append(candidates, d)
 		}
 		d.add(set)
 
-		if d.owner == "" || labels[ownership.TakenOver] != "" {
-			continue
-		}
-		created := r.originOf(content.View, set.Key, d.object)
-		if err := created.deletionError(d.owner, d.object, r.Registry.Elsewhere(d.object)); err != nil {
-			d.Record.Foreign = err.Error()
-			d.Record.HasReturned = r.hasReturned(key)
+		isTakenOver := labels[ownership.TakenOver] != ""
+		if d.owner != "" && !isTakenOver {
+			r.markIfForeign(d, set)
 		}
 	}
 	return candidates
+}
+
+// belongsToExternalDNS reports whether external-dns owns an RRset that it does not request.
+func (r *review) belongsToExternalDNS(content *zones.Content, set *backend.RRset) bool {
+	key := GroupOf(content.View, set.Key)
+	if isAlreadyPending := slices.Contains(r.pending[key].types, set.Type); isAlreadyPending {
+		return true
+	}
+	if r.Registry.OwnsAllRecords() && !r.wasJustRequested(key, set.Type) {
+		return false // without ownership records, external-dns owns what it has requested; it may not manage the type of other records
+	}
+	hasLostOwnershipRecord := content.LostLabels[set.Key] != nil
+	return hasLostOwnershipRecord || r.isOwned(content.View, set)
+}
+
+// wasJustRequested reports whether the previous Adjust has requested a key, or the current one requests another type in place of typ.
+func (r *review) wasJustRequested(key Key, typ string) bool {
+	state := r.states.get(key)
+	wasInPreviousAdjust := state.adjust == r.adjusts-1
+	isFormerType := r.isInLastAdjust(state) && state.origin(typ) == originRequested
+	return wasInPreviousAdjust || isFormerType
+}
+
+// ownerAndObject reads the labels of an ownership record. Without labels, it returns what an earlier review has stored.
+func (r *review) ownerAndObject(key Key, labels endpoint.Labels) (owner, object string) {
+	if labels == nil {
+		before := r.pending[key]
+		return before.owner, before.object
+	}
+	return labels[endpoint.OwnerLabelKey], labels[endpoint.ResourceLabelKey]
+}
+
+// markIfForeign marks a candidate if its RRset has the owner ID of external-dns, but was created by a user or another program.
+func (r *review) markIfForeign(d *Candidate, set *backend.RRset) {
+	created := r.originOf(d.viewZone.View, set.Key, d.object)
+	isInOtherNamespace := r.Registry.Elsewhere(d.object)
+	if err := created.deletionError(d.owner, d.object, isInOtherNamespace); err != nil {
+		d.Record.Foreign = err.Error()
+		d.Record.HasReturned = r.noteIfReturned(d.Key)
+	}
 }
 
 // isOwned reports whether external-dns's registry treats a record as its own.
@@ -145,7 +186,8 @@ func (r *review) isOwned(v *zones.View, set *backend.RRset) bool {
 	case r.Registry.IgnoresZones():
 		return owner == r.Registry.Owner() || r.Wrote(v, set)
 	case owner != "":
-		return !r.Registry.Doubts(owner)
+		isOtherOwner := r.Registry.Doubts(owner)
+		return !isOtherOwner
 	}
 	noOwnershipTexts := func(string) []string { return nil }
 	return r.Registry.Owns(set.Name, set.Type, noOwnershipTexts)
