@@ -79,18 +79,23 @@ func (h *History) Note(view, host string, c Change) {
 		h.recent = map[uint64]*storedChange{}
 		h.changes = 0
 	}
-	// Replace the name's former number of changes by its new one. The former list is within the limit, so it is only counted.
-	h.changes -= h.recent[name].trimTo(maxChangesPerName)
-	h.changes += last.trimTo(maxChangesPerName)
+	h.changes -= h.recent[name].count() // before the list is trimmed, because last shares its elements
+	last.trimTo(maxChangesPerName)
+	h.changes += last.count()
 	h.recent[name] = last
 
 	if h.changes > maxRecentChanges {
-		for _, c := range h.recent {
-			c.trimTo(1)
-		}
-		h.changes = len(h.recent)
-		clear(h.common)
+		h.keepOnlyLastChanges()
 	}
+}
+
+// keepOnlyLastChanges frees memory by reducing each recent name to one change.
+func (h *History) keepOnlyLastChanges() {
+	for _, last := range h.recent {
+		last.trimTo(1)
+	}
+	h.changes = len(h.recent)
+	clear(h.common)
 }
 
 // commonFieldsOf returns the commonFields of a change. Changes with equal fields share one copy.
@@ -113,15 +118,22 @@ func (h *History) lastChange(name uint64) *storedChange {
 	return h.older[name]
 }
 
-// trimTo removes all but the last n changes of a name, and returns how many changes are left.
-func (c *storedChange) trimTo(n int) (kept int) {
+// count returns the number of changes in the list that begins with c, which may be nil.
+func (c *storedChange) count() (n int) {
 	for ; c != nil; c = c.earlier {
-		kept++
+		n++
+	}
+	return n
+}
+
+// trimTo removes all but the last n changes of a name.
+func (c *storedChange) trimTo(n int) {
+	for kept := 1; c != nil; kept++ {
 		if kept == n {
 			c.earlier = nil
 		}
+		c = c.earlier
 	}
-	return kept
 }
 
 // Of returns the changes of a name in a view, the last one first.
