@@ -44,6 +44,7 @@ func allKnown(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
 
 // hasUnknownTargets reports whether external-dns takes the targets of a host from somewhere else than the object.
 func hasUnknownTargets(c *claim.Claim, host string) bool {
+	// An object also lacks targets while it waits for its address, or if it only requests other records for the host, such as TXT.
 	return len(c.TargetsOf(host)) == 0 && !c.Pending && !c.OnlyBeside(host)
 }
 
@@ -64,48 +65,65 @@ func Predictable(claims claim.Facts) bool {
 			}
 		}
 	}
-	return claims != nil
+	areObjectsWatched := claims != nil
+	return areObjectsWatched
 }
 
 // outdated returns the host names that have just changed, and for which external-dns has other targets than the claims.
 func outdated(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) (hosts []string) {
-	found := map[string][]string{} // the targets from external-dns, by the host names that have just changed
-	for _, c := range changes {
-		if now.Sub(c.At) >= maxInformerLag {
-			continue
-		}
-		for _, host := range c.Hosts {
-			found[host] = nil
-		}
-		if changed := claims.ByRef(c.Ref); changed != nil {
-			for _, host := range changed.Hosts {
-				found[host] = nil
-			}
-		}
-	}
-	if len(found) == 0 {
+	changed := justChangedHosts(claims, changes, now)
+	if len(changed) == 0 {
 		return nil
 	}
 
+	foundTargets := map[string][]string{} // from external-dns, by host name
 	for e := range endpoints {
-		if targets, ok := found[e.Host]; ok {
-			found[e.Host] = append(targets, e.Targets...)
+		if changed[e.Host] {
+			foundTargets[e.Host] = append(foundTargets[e.Host], e.Targets...)
 		}
 	}
-
-	for host, targets := range found {
-		var requested []string
-		for _, c := range claims.ByHost(host) {
-			if c.Names(host) {
-				requested = append(requested, c.TargetsOf(host)...)
-			}
-		}
-		hasOthers := func(a, b []string) bool {
-			return slices.ContainsFunc(a, func(target string) bool { return !slices.Contains(b, target) })
-		}
-		if hasOthers(requested, targets) || hasOthers(targets, requested) {
+	for host := range changed {
+		found, requested := foundTargets[host], requestedTargets(claims, host)
+		if !containsAll(found, requested) || !containsAll(requested, found) {
 			hosts = append(hosts, host)
 		}
 	}
 	return hosts
+}
+
+// justChangedHosts returns the host names of the changes within maxInformerLag, and those that the changed objects have now.
+func justChangedHosts(claims claim.Facts, changes []claim.Change, now time.Time) map[string]bool {
+	hosts := map[string]bool{}
+	for _, change := range changes {
+		if now.Sub(change.At) >= maxInformerLag {
+			continue
+		}
+		for _, host := range change.Hosts {
+			hosts[host] = true
+		}
+		if current := claims.ByRef(change.Ref); current != nil {
+			for _, host := range current.Hosts {
+				hosts[host] = true
+			}
+		}
+	}
+	return hosts
+}
+
+func requestedTargets(claims claim.Facts, host string) (targets []string) {
+	for _, c := range claims.ByHost(host) {
+		if requestsHost := c.Names(host); requestsHost {
+			targets = append(targets, c.TargetsOf(host)...)
+		}
+	}
+	return targets
+}
+
+func containsAll(list, values []string) bool {
+	for _, value := range values {
+		if !slices.Contains(list, value) {
+			return false
+		}
+	}
+	return true
 }
