@@ -9,6 +9,18 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 )
 
+// clusterAboutToShare returns a cluster that has published www.example.org for itself, and whose rules now share the name. The name
+// becomes shared in its next call of maintain.
+func clusterAboutToShare(w *world) *cluster {
+	blue := &cluster{
+		world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
+		wants: map[string]string{"www.example.org": "203.0.113.1"}, unshared: true,
+	}
+	blue.synchronize()
+	blue.unshared = false
+	return blue
+}
+
 // The address of a name changes while the name becomes shared: the new one stays.
 func TestAnAddressChangeIsKeptWhileTheNameBecomesShared(t *testing.T) {
 	for _, maintainFirst := range []bool{true, false} {
@@ -16,14 +28,11 @@ func TestAnAddressChangeIsKeptWhileTheNameBecomesShared(t *testing.T) {
 	}
 }
 
+// moveAndShare lets two operations race: maintain, which shares the name, and a change of its address. The first one reads the zone, and
+// is overtaken by the second one just before it writes.
 func moveAndShare(t *testing.T, maintainFirst bool) {
 	w := newZone(t)
-	blue := &cluster{
-		world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
-		wants: map[string]string{"www.example.org": "203.0.113.1"}, unshared: true,
-	}
-	blue.synchronize()
-	blue.unshared = false
+	blue := clusterAboutToShare(w)
 
 	address := w.existing("www.example.org", "A")
 	moved := *address
@@ -56,17 +65,12 @@ func moveAndShare(t *testing.T, maintainFirst bool) {
 func TestARecordThatIsCreatedWhileTheNameBecomesSharedIsSharedToo(t *testing.T) {
 	const host = "www.example.org"
 	w := newZone(t)
-	blue := &cluster{
-		world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
-		wants: map[string]string{host: "203.0.113.1"}, unshared: true,
-	}
-	blue.synchronize()
-	blue.unshared = false
+	blue := clusterAboutToShare(w)
 
 	address := set(host, "AAAA", "2001:db8::1")
-	text := set(blue.registry.TextName(host, "AAAA"), "TXT", blue.registry.Text())
-	w.beforeWrite = func() {
-		creation := []backend.Change{{New: &address, Unit: host}, {New: &text, Unit: host}}
+	ownerTXT := set(blue.registry.TextName(host, "AAAA"), "TXT", blue.registry.Text())
+	w.beforeWrite = func() { // external-dns creates the record after maintain has read the zone
+		creation := []backend.Change{{New: &address, Unit: host}, {New: &ownerTXT, Unit: host}}
 		if err := w.zone(blue.registry).Apply(t.Context(), slog.New(slog.DiscardHandler), w, creation, blue.policies()); err != nil {
 			t.Error(err)
 		}
@@ -74,7 +78,9 @@ func TestARecordThatIsCreatedWhileTheNameBecomesSharedIsSharedToo(t *testing.T) 
 	blue.maintain()
 
 	z := w.zone(blue.registry)
-	if find(z.Names[host].Answer, address.Key) < 0 || z.ownerIn(text.Key) != Owner {
+	isInAnswer := find(z.Names[host].Answer, address.Key) >= 0
+	hasSharedOwner := z.ownerIn(ownerTXT.Key) == Owner
+	if !isInAnswer || !hasSharedOwner {
 		t.Errorf("the AAAA record is not shared:\n%s", w)
 	}
 }
@@ -95,19 +101,16 @@ func newZone(t *testing.T, records ...backend.RRset) *world {
 func TestExistingRecordsAreSharedCompletely(t *testing.T) {
 	const host = "www.example.org"
 	registry := registryOf("blue")
-	set := func(name, typ, value string) backend.RRset {
-		return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{value}}
-	}
 	address, mail := set(host, "A", "203.0.113.1"), set(host, "MX", "10 mx.example.org")
-	text := func(typ string) backend.RRset { return set(registry.TextName(host, typ), "TXT", registry.Text()) }
+	ownerTXT := func(typ string) backend.RRset { return set(registry.TextName(host, typ), "TXT", registry.Text()) }
 	for _, c := range []struct {
 		name     string
 		existing []backend.RRset
-		requests []backend.RRset // before the name is shared
+		requests []backend.RRset // what external-dns creates before the name is shared
 	}{
-		{name: "owned by the cluster", existing: []backend.RRset{address, text("A")}},
-		{name: "of several types", existing: []backend.RRset{address, mail, text("A"), text("MX")}},
-		{name: "written by hand, and taken over", existing: []backend.RRset{address}, requests: []backend.RRset{text("A")}},
+		{name: "owned by the cluster", existing: []backend.RRset{address, ownerTXT("A")}},
+		{name: "of several types", existing: []backend.RRset{address, mail, ownerTXT("A"), ownerTXT("MX")}},
+		{name: "written by hand, and taken over", existing: []backend.RRset{address}, requests: []backend.RRset{ownerTXT("A")}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newZone(t, c.existing...)

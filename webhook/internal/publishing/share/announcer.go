@@ -24,29 +24,42 @@ type Announcer struct {
 }
 
 // Due returns the change of the heartbeat, if one is due. z was listed at listedAt, and own.LastSeen is the current time. Unless isWanted
-// is set, the change removes the heartbeat: it would soon report a running cluster as silent.
+// is set, the change removes the heartbeat: if it stayed without being renewed, the running cluster would soon seem silent.
 func (a *Announcer) Due(z *Zone, listedAt time.Time, own Installation, isWanted bool) []backend.Change {
+	now := own.LastSeen
 	existing, exists := z.OwnInstallation()
-	isOfOther := exists && existing.Cluster != own.Cluster
-	wasInterrupted := listedAt.Sub(a.listedAt) > 2*ReadInterval
-	a.listedAt = listedAt
-	if !isOfOther {
+	isOfOtherCluster := exists && existing.Cluster != own.Cluster
+	if isOfOtherCluster {
+		a.noteOtherHeartbeat(existing.txt.Values[0], listedAt)
+	} else {
 		a.other = lastHeartbeat{}
-	} else if value := existing.txt.Values[0]; value != a.other.value || wasInterrupted {
-		a.other = lastHeartbeat{value: value, since: listedAt}
 	}
+	a.listedAt = listedAt
 
-	isCurrent := !isOfOther && existing.Version == own.Version && own.LastSeen.Sub(existing.LastSeen).Abs() < intervalOf(own.Owner)
-	otherMayRun := isOfOther && listedAt.Sub(a.other.since) < InstallationTimeout
-	switch {
-	case own.LastSeen.Before(a.retryAt), otherMayRun:
+	otherMayRun := isOfOtherCluster && listedAt.Sub(a.other.since) < InstallationTimeout
+	if now.Before(a.retryAt) || otherMayRun {
 		return nil
-	case isWanted && !isCurrent:
-		return []backend.Change{{Old: existing.txt, New: own.encode(z.name)}}
-	case !isWanted && exists:
+	}
+	if !isWanted {
+		if !exists {
+			return nil
+		}
 		return []backend.Change{{Old: existing.txt}}
 	}
-	return nil
+
+	isRecent := now.Sub(existing.LastSeen).Abs() < intervalOf(own.Owner)
+	if !isOfOtherCluster && existing.Version == own.Version && isRecent {
+		return nil
+	}
+	return []backend.Change{{Old: existing.txt, New: own.encode(z.name)}}
+}
+
+// noteOtherHeartbeat begins the wait for the other cluster again if its heartbeat has changed, or if listings were missed.
+func (a *Announcer) noteOtherHeartbeat(value string, listedAt time.Time) {
+	wasInterrupted := listedAt.Sub(a.listedAt) > 2*ReadInterval
+	if value != a.other.value || wasInterrupted {
+		a.other = lastHeartbeat{value: value, since: listedAt}
+	}
 }
 
 // Attempted delays the next change, so that a failure or another program cannot cause many writes. The wait for another cluster begins

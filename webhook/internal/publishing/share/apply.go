@@ -16,6 +16,8 @@ const batchAfterConflict = 100
 
 // Apply makes the changes that the cluster's external-dns requests. A change of a shared name changes this cluster's records in the
 // TXT record, and the answer that follows from the records of all clusters.
+//
+// A unit is all changes of one host. Units that conflict with the writes of other clusters are retried in batches, with a new listing.
 func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, changes []backend.Change, policies map[string]Policy) error {
 	isShared := func(c backend.Change) bool { return z.Names[c.Group()] != nil || policies[c.Group()].Share }
 	if !slices.ContainsFunc(changes, isShared) {
@@ -23,40 +25,54 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 	}
 
 	var failed []error
-	conflicts := map[string]conflict{} // the last conflict of each host
-	units := z.rotated(backend.Units(changes))
+	lastConflicts := map[string]conflict{} // by host
+	queue := z.rotated(backend.Units(changes))
+	batch := queue
 	current := z
-	size := len(units)
 	for {
-		retry, errs := current.apply(ctx, log, b, units[:size], policies)
-		failed = append(failed, errs...)
-		units = units[size:]
-		for _, c := range retry {
-			host := c.unit[0].Group()
-			if last, ok := conflicts[host]; ok && slices.Equal(last.txtValues, c.txtValues) {
-				failed = append(failed, errorFor(c.unit, c.err)) // no other cluster has caused this conflict: the TXT record is the same
-				continue
-			}
-			conflicts[host] = c
-			units = append(units, c.unit)
-		}
-		if len(units) == 0 {
+		conflicts, errs := current.applyBatch(ctx, log, b, batch, policies)
+		retry, permanent := noteConflicts(lastConflicts, conflicts)
+		failed = slices.Concat(failed, errs, permanent)
+		queue = append(queue[len(batch):], retry...)
+		if len(queue) == 0 {
 			return errors.Join(failed...)
 		}
 
 		listed, err := z.listAgain(ctx, b)
 		if err != nil {
-			failed = append(failed, errorFor(slices.Concat(units...), backend.Errors(err)[0]))
+			failed = append(failed, errorFor(slices.Concat(queue...), backend.Errors(err)[0]))
 			return errors.Join(failed...)
 		}
-		size = min(batchAfterConflict, len(units))
-		hosts := make(map[string]bool, size) // only this batch is parsed: other hosts will have changed again when their batch is written
-		for _, unit := range units[:size] {
-			hosts[unit[0].Group()] = true
-		}
-		current = parseZone(z.name, listed, z.registry, z, z.subzones, hosts).WithPresence(z.presence)
+		batch = queue[:min(batchAfterConflict, len(queue))]
+		current = z.parseForBatch(listed, batch)
 	}
 }
+
+// noteConflicts stores conflicts in last, and returns the units to retry. A unit fails instead if its TXT record is the same as at its
+// last conflict, because then no other cluster has caused the conflict.
+func noteConflicts(last map[string]conflict, conflicts []conflict) (retry [][]backend.Change, failed []error) {
+	for _, c := range conflicts {
+		host := hostOfUnit(c.unit)
+		if before, ok := last[host]; ok && slices.Equal(before.txtValues, c.txtValues) {
+			failed = append(failed, errorFor(c.unit, c.err))
+			continue
+		}
+		last[host] = c
+		retry = append(retry, c.unit)
+	}
+	return retry, failed
+}
+
+// parseForBatch parses a new listing only for the hosts of a batch. Other hosts will have changed again when their batch is written.
+func (z *Zone) parseForBatch(listed []backend.RRset, batch [][]backend.Change) *Zone {
+	hosts := make(map[string]bool, len(batch))
+	for _, unit := range batch {
+		hosts[hostOfUnit(unit)] = true
+	}
+	return parseZone(z.name, listed, z.registry, z, z.subzones, hosts).WithPresence(z.presence)
+}
+
+func hostOfUnit(unit []backend.Change) string { return unit[0].Group() }
 
 // listAgain lists the zone after a conflict. A cache may have the new TXT record of a name, but still its old answer.
 func (z *Zone) listAgain(ctx context.Context, b backend.Backend) ([]backend.RRset, error) {
@@ -75,8 +91,8 @@ type conflict struct {
 	err       *backend.Error
 }
 
-// apply makes the changes of some names, and returns the units that must be retried because of a conflict.
-func (z *Zone) apply(
+// applyBatch makes the changes of some names, and returns the units that must be retried because of a conflict.
+func (z *Zone) applyBatch(
 	ctx context.Context, log *slog.Logger, b backend.Backend, units [][]backend.Change, policies map[string]Policy,
 ) (retry []conflict, failed []error) {
 	var writes []backend.Change
@@ -102,16 +118,23 @@ func (z *Zone) apply(
 		return nil, failed
 	}
 
-	handled := map[string]bool{}
-	for _, e := range z.Send(ctx, log, b, writes) {
+	retry, errs := z.attributeErrors(z.Send(ctx, log, b, writes), shared)
+	return retry, append(failed, errs...)
+}
+
+// attributeErrors converts the errors about written records into one conflict or one error for each shared host. shared has the units of
+// these hosts by the written keys. Errors about other keys are passed on.
+func (z *Zone) attributeErrors(errs []*backend.Error, shared map[backend.Key][]backend.Change) (retry []conflict, failed []error) {
+	handled := map[string]bool{} // by host
+	for _, e := range errs {
 		var unsharedKeys []backend.Key
-		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
+		for _, key := range failedKeys(e) {
 			unit := shared[key]
 			if unit == nil {
 				unsharedKeys = append(unsharedKeys, key)
 				continue
 			}
-			host := unit[0].Group()
+			host := hostOfUnit(unit)
 			switch {
 			case handled[host]:
 				continue
@@ -161,58 +184,76 @@ func errorFor(unit []backend.Change, e *backend.Error) *backend.Error {
 
 // changesFor returns the changes to write for the requested changes of a host. If the host is not shared, they are the same slice.
 func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) ([]backend.Change, error) {
-	host := unit[0].Group()
-	policy, isDecided := policies[host]
-	n := z.Names[host]
-	var unshared []backend.RRset
-	if n == nil {
-		if !policy.Share {
-			return unit, nil
-		}
-		unshared = z.unshared(host)
-		if !addsRecord(unit, unshared) {
-			return ifUnchanged(unshared, unit), nil // HeartbeatMonitor.Due shares existing records
-		}
+	host := hostOfUnit(unit)
+	policy := policies[host]
+	if n := z.Names[host]; n != nil {
+		return z.sharedChangesFor(n, nil, unit, policies)
 	}
-	if err := z.CanPublish(host, policy); err != nil {
-		return nil, err
-	}
-	if n == nil {
-		n = z.newName(host)
+	if !policy.Share {
+		return unit, nil
 	}
 
-	own := n.recordsOf(z.registry.Owner())
-	records, err := withChanges(slices.Concat(own.Records, unshared), unit)
+	// The rules share the host, but it is not shared yet.
+	unshared := z.unshared(host)
+	if !addsRecord(unit, unshared) {
+		return ifUnchanged(unshared, unit), nil // HeartbeatMonitor.Due shares existing records
+	}
+	return z.sharedChangesFor(z.newName(host), unshared, unit, policies)
+}
+
+// sharedChangesFor is changesFor for a name that is shared, or becomes shared now. In the second case, unshared are the records that this
+// cluster has published there so far.
+func (z *Zone) sharedChangesFor(
+	n *Name, unshared []backend.RRset, unit []backend.Change, policies map[string]Policy,
+) ([]backend.Change, error) {
+	policy, isDecided := policies[n.Host]
+	if err := z.CanPublish(n.Host, policy); err != nil {
+		return nil, err
+	}
+	own, err := z.ownRecordsAfter(n, unshared, unit)
 	if err != nil {
 		return nil, err
 	}
-	if _, canCoexist := merge(host, nil, records); !canCoexist { // the changes were planned with an older listing
-		return nil, backend.ErrAlone
-	}
-	own.Records = sortedByKey(records)
 
-	if len(unshared) > 0 { // records that are published already are not treated like those of a cluster that joins
+	if len(unshared) > 0 { // these records are in the answer already, so withExclusion must not treat the cluster as one that joins
 		n.Clusters = n.replacing(ClusterRecords{Cluster: own.Cluster, Priority: policy.Priority, Records: unshared})
 	}
 	switch {
 	case policy.Share:
 		own = n.withExclusion(own, nil, policy)
 	case isDecided && n.hasReplacement(own, z.goneClusters()):
-		own.Excluded = true // stopSharing would do that seconds later. Until then, a new CNAME could displace the other clusters
+		// The rules no longer share the name. stopSharing would exclude the records seconds later, but until then, a new CNAME could
+		// displace the other clusters.
+		own.Excluded = true
 	}
 
 	clusters := n.replacing(own)
-	if len(own.Records) == 0 {
+	if leavesName := len(own.Records) == 0; leavesName {
 		if clusters, err = z.remaining(clusters); err != nil {
 			return nil, err
 		}
-		clusters = n.keepingOut(clusters, func(cluster string) bool { return z.presence != nil && z.presence[cluster] != Running })
+		isSilent := func(cluster string) bool { return !z.isRunning(cluster) }
+		clusters = n.keepingOut(clusters, isSilent)
 	}
 	written, err := z.replaceClusters(n, clusters)
-	if len(written) == 0 {
+	if err != nil || len(written) == 0 {
 		return nil, err
 	}
 	return ifUnchanged(unshared, written), nil
+}
+
+// ownRecordsAfter returns this cluster's shared and unshared records of a name, as they are after the changes of a unit.
+func (z *Zone) ownRecordsAfter(n *Name, unshared []backend.RRset, unit []backend.Change) (ClusterRecords, error) {
+	own := n.recordsOf(z.registry.Owner())
+	records, err := withChanges(slices.Concat(own.Records, unshared), unit)
+	if err != nil {
+		return ClusterRecords{}, err
+	}
+	if _, canCoexist := merge(n.Host, nil, records); !canCoexist { // the changes were planned with an older listing
+		return ClusterRecords{}, backend.ErrAlone
+	}
+	own.Records = sortedByKey(records)
+	return own, nil
 }
 
 // withChanges makes the changes of a unit in records, which it overwrites. It returns an error if a precondition is not met.
@@ -301,7 +342,8 @@ func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnsw
 	var changes []backend.Change
 	if oldTXT != nil || newTXT != nil {
 		// A changed TXT record is written first, and rejected if another cluster has changed it in the meantime.
-		changes = append(changes, backend.Change{Old: oldTXT, New: newTXT, Unit: host, Guard: newTXT == nil || newTXT.Same(oldTXT)})
+		isDeletedOrUnchanged := newTXT == nil || newTXT.Same(oldTXT)
+		changes = append(changes, backend.Change{Old: oldTXT, New: newTXT, Unit: host, Guard: isDeletedOrUnchanged})
 	}
 	for i := range newAnswer {
 		r := &newAnswer[i]
@@ -337,16 +379,26 @@ func (z *Zone) mayReplace(host string, existing *backend.RRset, oldAnswer []back
 		return false
 	}
 	return slices.ContainsFunc(oldAnswer, func(txt backend.RRset) bool {
-		if txt.Name == host || txt.SetID != existing.SetID {
+		isOwnershipRecord := txt.Name != host
+		if !isOwnershipRecord || !z.statesOwnerOf(txt.Key, host, existing) {
 			return false
 		}
-		describesRecord := existing.Name == txt.Name
-		if existing.Name == host {
-			describesAlias := existing.Attrs != nil && z.registry.Notes(txt.Name, host, "CNAME")
-			describesRecord = z.registry.Notes(txt.Name, host, existing.Type) || describesAlias
-		}
 		owner := z.ownerIn(txt.Key)
-		isOurs := owner == Owner || owner == z.registry.Owner()
-		return describesRecord && isOurs
+		return owner == Owner || owner == z.registry.Owner()
 	})
+}
+
+// statesOwnerOf reports whether an ownership record of a host says who owns r: it is the ownership record of r, or r itself.
+func (z *Zone) statesOwnerOf(ownershipRecord backend.Key, host string, r *backend.RRset) bool {
+	if ownershipRecord.SetID != r.SetID {
+		return false
+	}
+	if r.Name != host {
+		return r.Name == ownershipRecord.Name
+	}
+	isForType := func(typ string) bool { return z.registry.Notes(ownershipRecord.Name, host, typ) }
+	if mayBeAlias := r.Attrs != nil; mayBeAlias && isForType("CNAME") {
+		return true
+	}
+	return isForType(r.Type)
 }

@@ -64,31 +64,45 @@ func merge(host string, answer, records []backend.RRset) (merged []backend.RRset
 		if r.Type == "TXT" && r.Name != host { // an ownership record
 			r.Values = []string{"heritage=external-dns,external-dns/owner=" + Owner}
 		}
-		conflicts := func(o backend.RRset) bool {
-			involvesCNAME := o.Type == "CNAME" || r.Type == "CNAME"
-			return o.Name == r.Name && o.Type != r.Type && involvesCNAME
-		}
-		i := find(merged, r.Key)
-		switch {
-		case i < 0 && slices.ContainsFunc(merged, conflicts):
-			return nil, false
-		case i < 0:
-			merged = append(merged, r)
+		if i := find(merged, r.Key); i >= 0 {
+			if merged[i], ok = joinRecords(merged[i], r); !ok {
+				return nil, false
+			}
 			continue
-		case merged[i].Same(&r): // only the TTL can differ
-		case !canJoinValues(&r, &merged[i]):
+		}
+		if hasCNAMEConflict(merged, r.Key) {
 			return nil, false
-		default:
-			values := slices.Concat(merged[i].Values, r.Values)
-			slices.Sort(values)
-			merged[i].Values = slices.Compact(values)
 		}
-		isShortest := merged[i].TTL == 0 || r.TTL < merged[i].TTL
-		if r.TTL != 0 && isShortest {
-			merged[i].TTL = r.TTL
-		}
+		merged = append(merged, r)
 	}
 	return merged, true
+}
+
+// hasCNAMEConflict reports whether adding a record would put a CNAME and another type at one name.
+func hasCNAMEConflict(records []backend.RRset, added backend.Key) bool {
+	return slices.ContainsFunc(records, func(r backend.RRset) bool {
+		involvesCNAME := r.Type == "CNAME" || added.Type == "CNAME"
+		return r.Name == added.Name && r.Type != added.Type && involvesCNAME
+	})
+}
+
+// joinRecords returns one record for two with the same key. It has the values of both, and the shortest TTL that is set.
+func joinRecords(a, b backend.RRset) (joined backend.RRset, ok bool) {
+	joined = a
+	if !a.Same(&b) { // Same ignores the TTL
+		if !canJoinValues(&a, &b) {
+			return backend.RRset{}, false
+		}
+		values := slices.Concat(a.Values, b.Values)
+		slices.Sort(values)
+		joined.Values = slices.Compact(values)
+	}
+	if a.TTL == 0 {
+		joined.TTL = b.TTL
+	} else if b.TTL != 0 {
+		joined.TTL = min(a.TTL, b.TTL)
+	}
+	return joined, true
 }
 
 // canJoinValues reports whether two records with the same key can become one. A CNAME has only one value, and a provider's attributes,

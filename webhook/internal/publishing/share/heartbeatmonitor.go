@@ -31,14 +31,15 @@ type HeartbeatMonitor struct {
 // failureWindow is the time within which clusters count as having failed together. It includes the time to notice each other's failure.
 const failureWindow = 10 * time.Second
 
-// FailedRecently reports whether this cluster has just lost the ready pods of a host. Then the zone should be read again soon.
+// FailedRecently forgets the failures before failureWindow, and reports whether this cluster has lost the ready pods of a host since.
+// Then the zone should be read again soon.
 func (m *HeartbeatMonitor) FailedRecently(now time.Time) bool {
 	maps.DeleteFunc(m.failedHosts, func(_ string, failedAt time.Time) bool { return now.Sub(failedAt) > failureWindow })
 	return len(m.failedHosts) > 0
 }
 
 // WasJustSilent reports whether the heartbeat of this cluster's owner ID has expired, or had within the last Interval. No other cluster
-// with that ID was running then.
+// with that ID was running then. It remembers an expired heartbeat for the next calls.
 func (m *HeartbeatMonitor) WasJustSilent(z *Zone, now time.Time) bool {
 	if last := z.Heartbeat(z.registry.Owner()); !last.IsZero() && now.Sub(last) >= m.Timeout {
 		m.silentAt = now
@@ -75,7 +76,7 @@ func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Tim
 		return append(withdrawals, m.heartbeatChange(z, now)...)
 	}
 	if !m.FailedRecently(now) {
-		m.failedHosts = map[string]time.Time{}
+		m.failedHosts = map[string]time.Time{} // it may still be nil, and sharedNameChanges adds to it
 	}
 	changes := z.sharedNameChanges(m.lost, policies, m.failedHosts, now)
 	changes = slices.DeleteFunc(changes, func(c backend.Change) bool { return unwanted[c.Group()] })
@@ -84,9 +85,6 @@ func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Tim
 
 // withdrawals returns the changes that remove this cluster's records where they are neither wanted nor in the answer, and the hosts of such
 // records. Clients notice nothing, whereas the records could get into the answer while they wait for external-dns to delete them.
-//
-// If no other cluster of a name is known to run, the records are left to external-dns, whose deletion then removes the whole name. Until
-// then they are excluded, so that a cluster which returns and leaves the name does not put them into the answer.
 func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwanted map[string]bool) {
 	if m.IsUnwanted == nil {
 		return nil, nil
@@ -100,22 +98,34 @@ func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwan
 			continue
 		}
 		unwanted[host] = true
-		clusters, _ := z.remaining(n.without(own.Cluster))
-		if len(clusters) == 0 && own.Excluded {
-			continue
-		}
-		if len(clusters) == 0 {
-			own.Excluded = true
-			clusters = n.replacing(own)
-		}
-		written, _ := z.replaceClusters(n, clusters) // no error is possible: the records were read from such a TXT record
-		changes = append(changes, written...)
+		changes = append(changes, z.withdrawal(n, own)...)
 	}
 	return changes, unwanted
 }
 
-// check finds the clusters with shared records whose last heartbeat is too old. The running cluster with the lowest owner ID excludes their
-// records first. Each further cluster waits one Interval longer.
+// withdrawal returns the changes that remove this cluster's records from one name.
+//
+// If no other cluster of a name is known to run, the records are left to external-dns, whose deletion then removes the whole name. Until
+// then they are excluded, so that a cluster which returns and leaves the name does not put them into the answer.
+func (z *Zone) withdrawal(n *Name, own ClusterRecords) []backend.Change {
+	others, _ := z.remaining(n.without(own.Cluster)) // an error also means that no other cluster is known to run
+	if len(others) > 0 {
+		return z.rewriteClusters(n, others)
+	}
+	if own.Excluded {
+		return nil
+	}
+	own.Excluded = true
+	return z.rewriteClusters(n, n.replacing(own))
+}
+
+// rewriteClusters is replaceClusters for records that were read from a TXT record. They can always be encoded again.
+func (z *Zone) rewriteClusters(n *Name, clusters []ClusterRecords) []backend.Change {
+	changes, _ := z.replaceClusters(n, clusters)
+	return changes
+}
+
+// check reads the heartbeats, and sets lost to the clusters with shared records whose last heartbeat is too old.
 func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 	m.readHeartbeats(z, now)
 	m.checkedAt = now
@@ -123,36 +133,50 @@ func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 	m.needsCurrentListing = false
 
 	own := z.registry.Owner()
-	if last, ok := m.lastHeartbeats[own]; !ok || last.value == "" || now.Sub(last.since) > m.Timeout {
+	ownHeartbeat := m.lastHeartbeats[own]
+	ownAge := now.Sub(ownHeartbeat.since)
+	if ownHeartbeat.value == "" || ownAge > m.Timeout {
 		// This cluster cannot write its own heartbeat. The cause may also affect the other clusters.
-		for cluster, h := range m.lastHeartbeats {
-			if cluster != own {
-				m.lastHeartbeats[cluster] = lastHeartbeat{value: h.value, since: now}
-			}
-		}
+		m.restartTimeoutsOfOthers(own, now)
 		return
 	}
-	if m.IsCached && now.Sub(m.lastHeartbeats[own].since) > 2*m.Interval() {
+	if m.IsCached && ownAge > 2*m.Interval() {
 		return // the listing is too old to show that a heartbeat is missing
 	}
 
-	timeout := m.Timeout
-	for cluster, h := range m.lastHeartbeats {
-		if cluster < own && now.Sub(h.since) <= m.Timeout {
-			timeout += m.Interval()
-		}
-	}
+	timeout := m.staggeredTimeout(own, now)
 	for _, cluster := range slices.Sorted(maps.Keys(m.lastHeartbeats)) {
 		deadline := m.lastHeartbeats[cluster].since.Add(timeout)
 		switch {
 		case cluster == own || !now.After(deadline):
 			continue
-		case m.IsCached && m.lastHeartbeats[own].since.Before(deadline):
+		case m.IsCached && ownHeartbeat.since.Before(deadline): // the listing may be from before the deadline
 			m.needsCurrentListing = true
 		default:
 			m.lost = append(m.lost, cluster)
 		}
 	}
+}
+
+func (m *HeartbeatMonitor) restartTimeoutsOfOthers(own string, now time.Time) {
+	for cluster, h := range m.lastHeartbeats {
+		if cluster != own {
+			m.lastHeartbeats[cluster] = lastHeartbeat{value: h.value, since: now}
+		}
+	}
+}
+
+// staggeredTimeout returns how long this cluster waits for the heartbeat of another one. The running cluster with the lowest owner ID
+// waits for Timeout, and so excludes a lost cluster first. Each further cluster waits one Interval longer.
+func (m *HeartbeatMonitor) staggeredTimeout(own string, now time.Time) time.Duration {
+	timeout := m.Timeout
+	for cluster, h := range m.lastHeartbeats {
+		isRunning := now.Sub(h.since) <= m.Timeout
+		if cluster < own && isRunning {
+			timeout += m.Interval()
+		}
+	}
+	return timeout
 }
 
 // readHeartbeats updates lastHeartbeats from a listing of the zone.
@@ -212,18 +236,17 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 		}
 
 		_, policy.failedRecently = failed[host]
-		clusters := n.reviewed(z.registry.Owner(), lost, policy)
-		if clusters == nil {
+		clusters, changed := n.reviewed(z.registry.Owner(), lost, policy)
+		if !changed {
 			changes = append(changes, z.repairs(n)...)
 			continue
 		}
 		updated := Name{Clusters: clusters}
-		if !own.Excluded && updated.recordsOf(own.Cluster).Excluded {
+		hasJustFailed := !own.Excluded && updated.recordsOf(own.Cluster).Excluded
+		if hasJustFailed {
 			failed[host] = now
 		}
-		if written, err := z.replaceClusters(n, clusters); err == nil { // no error is possible: the records were read from such a TXT record
-			changes = append(changes, written...)
-		}
+		changes = append(changes, z.rewriteClusters(n, clusters)...)
 	}
 	changes = append(changes, z.beginSharing(lost, policies)...)
 	return append(changes, z.removeLeftovers(policies)...)
@@ -236,30 +259,41 @@ func (z *Zone) beginSharing(lost []string, policies map[string]Policy) (changes 
 		if !policy.Share || z.Names[host] != nil || z.CanPublish(host, policy) != nil {
 			continue
 		}
-		n := z.newName(host)
 		if unanswered := z.unanswered[host]; unanswered != nil && z.lacksOwnership(unanswered) {
 			changes = append(changes, z.repairs(unanswered)...)
-		} else if existing := n.Answer; len(existing) > 0 {
-			own := ClusterRecords{Cluster: z.registry.Owner(), Priority: policy.Priority, Records: existing}
-			n.Clusters = n.replacing(own)
-			clusters := n.replacing(n.withExclusion(own, lost, policy))
-			if written, err := z.replaceClusters(n, clusters); err == nil {
-				changes = append(changes, ifUnchanged(existing, written)...)
-			}
+		} else {
+			changes = append(changes, z.shareExistingRecords(host, lost, policy)...)
 		}
 	}
 	return changes
+}
+
+// shareExistingRecords returns the changes that make this cluster's existing records of a host a shared name.
+func (z *Zone) shareExistingRecords(host string, lost []string, policy Policy) []backend.Change {
+	n := z.newName(host)
+	existing := n.Answer
+	if len(existing) == 0 {
+		return nil
+	}
+	own := ClusterRecords{Cluster: z.registry.Owner(), Priority: policy.Priority, Records: existing}
+	n.Clusters = n.replacing(own) // they are in the answer already, so withExclusion must not treat the cluster as one that joins
+	own = n.withExclusion(own, lost, policy)
+	written, err := z.replaceClusters(n, n.replacing(own))
+	if err != nil {
+		return nil // a record with text that is not UTF-8 cannot be shared
+	}
+	return ifUnchanged(existing, written)
 }
 
 // removeLeftovers returns the changes that remove this cluster from the TXT records of names that are not shared any more.
 func (z *Zone) removeLeftovers(policies map[string]Policy) (changes []backend.Change) {
 	for _, host := range slices.Sorted(maps.Keys(z.unanswered)) {
 		n := z.unanswered[host]
-		if len(n.recordsOf(z.registry.Owner()).Records) == 0 || policies[host].Share {
+		if !n.hasRecordsOf(z.registry.Owner()) || policies[host].Share {
 			continue
 		}
 		// This cluster no longer shares the name, but was interrupted before it removed its records from the TXT record.
-		if rest, err := encodeClusters(host, z.newName(host).Clusters); err == nil {
+		if rest, err := encodeClusters(host, n.without(z.registry.Owner())); err == nil {
 			changes = append(changes, backend.Change{Old: n.txt, New: rest, Unit: host})
 		}
 	}
@@ -277,16 +311,15 @@ func (z *Zone) stopSharing(n *Name, lost []string) []backend.Change {
 		return z.repairs(n)
 	}
 	own.Excluded = true
-	written, _ := z.replaceClusters(n, n.replacing(own)) // no error is possible: the records were read from such a TXT record
-	return written
+	return z.rewriteClusters(n, n.replacing(own))
 }
 
 // lacksOwnership reports whether the existing records of a name are the answer of this and other clusters, and only its ownership records
 // are missing.
 func (z *Zone) lacksOwnership(n *Name) bool {
 	// The ownership record of a zone's apex can be in the parent zone. Then it is not part of the answer, and cannot be repaired.
-	inZone := slices.ContainsFunc(n.Answer, func(r backend.RRset) bool { return r.Name != n.Host })
-	if !inZone || len(n.recordsOf(z.registry.Owner()).Records) == 0 {
+	isOwnershipInZone := slices.ContainsFunc(n.Answer, func(r backend.RRset) bool { return r.Name != n.Host })
+	if !isOwnershipInZone || !n.hasRecordsOf(z.registry.Owner()) {
 		return false
 	}
 	isUnexpected := func(r backend.RRset) bool {
@@ -300,10 +333,8 @@ func (z *Zone) lacksOwnership(n *Name) bool {
 }
 
 // reviewed returns the records of all clusters, with lost clusters excluded, and with this cluster updated as its rules and pods require.
-// It returns nil if nothing has changed.
-func (n *Name) reviewed(own string, lost []string, policy Policy) []ClusterRecords {
-	clusters := slices.Clone(n.Clusters)
-	changed := false
+func (n *Name) reviewed(own string, lost []string, policy Policy) (clusters []ClusterRecords, changed bool) {
+	clusters = slices.Clone(n.Clusters)
 	anyRemains := slices.ContainsFunc(clusters, func(p ClusterRecords) bool {
 		isInUse := !p.Excluded && !slices.Contains(lost, p.Cluster)
 		return p.Cluster == own || isInUse
@@ -317,12 +348,9 @@ func (n *Name) reviewed(own string, lost []string, policy Policy) []ClusterRecor
 		} else if anyRemains { // otherwise the last answer is kept
 			p.Excluded = p.Excluded || slices.Contains(lost, p.Cluster)
 		}
-		changed = changed || p.Excluded != n.Clusters[i].Excluded || p.Priority != n.Clusters[i].Priority
 	}
-	if !changed {
-		return nil
-	}
-	return clusters
+	sameState := func(a, b ClusterRecords) bool { return a.Excluded == b.Excluded && a.Priority == b.Priority }
+	return clusters, !slices.EqualFunc(clusters, n.Clusters, sameState)
 }
 
 // repairs returns the changes that restore the answer of a name, or nil if the existing records already match the answer.
@@ -341,7 +369,20 @@ func (m *HeartbeatMonitor) heartbeatChange(z *Zone, now time.Time) []backend.Cha
 	if z.heartbeats.txt != nil {
 		existing = z.heartbeats.txt.Values
 	}
-	all := slices.Clone(z.heartbeats.newer)
+	values := m.heartbeatValues(z, now)
+	if slices.Equal(values, existing) {
+		return nil
+	}
+	change := backend.Change{Old: z.heartbeats.txt}
+	if len(values) > 0 {
+		change.New = &backend.RRset{Key: backend.Key{Name: heartbeatsLabel + "." + z.name, Type: "TXT"}, Values: values}
+	}
+	return []backend.Change{change}
+}
+
+// heartbeatValues returns the values that the TXT record with the heartbeats should have now, sorted.
+func (m *HeartbeatMonitor) heartbeatValues(z *Zone, now time.Time) []string {
+	all := slices.Clone(z.heartbeats.newer) // values in the format of a later version are kept
 	for cluster, h := range m.lastHeartbeats {
 		value := h.value
 		isDue := value == "" || m.needsCurrentListing || now.Sub(h.since) >= m.Interval()
@@ -353,14 +394,7 @@ func (m *HeartbeatMonitor) heartbeatChange(z *Zone, now time.Time) []backend.Cha
 		}
 	}
 	slices.Sort(all)
-	c := backend.Change{Old: z.heartbeats.txt}
-	switch {
-	case slices.Equal(all, existing):
-		return nil
-	case len(all) > 0:
-		c.New = &backend.RRset{Key: backend.Key{Name: heartbeatsLabel + "." + z.name, Type: "TXT"}, Values: all}
-	}
-	return []backend.Change{c}
+	return all
 }
 
 func byCluster(a, b ClusterRecords) int { return strings.Compare(a.Cluster, b.Cluster) }

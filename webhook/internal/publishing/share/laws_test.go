@@ -30,7 +30,7 @@ type world struct {
 	loseResponse bool   // the next write is applied, but returns an error
 }
 
-// Apply implements backend.Backend.
+// Apply implements backend.Backend. It panics if the write breaks an invariant of shared names.
 func (w *world) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	if hook := w.beforeWrite; hook != nil {
 		w.beforeWrite = nil
@@ -52,7 +52,7 @@ type cluster struct {
 	*world
 	registry ownership.Registry
 	monitor  HeartbeatMonitor
-	skew     time.Duration
+	skew     time.Duration // how far its clock is ahead
 	running  bool
 	ranAt    time.Time         // when its external-dns and webhook ran last
 	wants    map[string]string // address by host; "": none
@@ -121,7 +121,7 @@ func (w *world) checkNoGap(before []backend.RRset) {
 			stays := slices.ContainsFunc(after.Clusters, func(o ClusterRecords) bool {
 				return o.Cluster == p.Cluster && o.Excluded == p.Excluded && slices.EqualFunc(o.Records, p.Records, same)
 			})
-			if stays && after.InAnswer(p.Cluster) && !w.answers(zoneAfter, p) {
+			if stays && after.InAnswer(p.Cluster) && !hasAddressesOf(zoneAfter, p) {
 				panic(fmt.Sprintf("%s: the records of %s are missing from the answer after a write: %v", host, p.Cluster, w.listed()))
 			}
 		}
@@ -135,22 +135,17 @@ func (w *world) checkExcludedStayExcluded(before []backend.RRset) {
 	zoneAfter := w.zone(ownership.Registry{})
 	for host, n := range zoneBefore.Names {
 		after := zoneAfter.Names[host]
-		if after == nil || !n.distinct() || !after.distinct() {
+		if after == nil || !n.hasDistinctAddresses() || !after.hasDistinctAddresses() {
 			continue
 		}
-		answered := func(n *Name, c *cluster) bool {
-			owner := c.registry.Owner()
-			return len(n.recordsOf(owner).Records) > 0 && n.InAnswer(owner)
+		if !slices.ContainsFunc(w.clusters, func(c *cluster) bool { return c.keepsAnswering(n, after) }) {
+			continue
 		}
-		stays := slices.ContainsFunc(w.clusters, func(c *cluster) bool {
-			isActive := c.running && c.now.Sub(c.ranAt) < DefaultTimeout/2
-			return isActive && !c.unshared && answered(n, c) && len(after.recordsOf(c.registry.Owner()).Records) > 0
-		})
 		for _, c := range w.clusters {
 			owner := c.registry.Owner()
-			_, together := c.monitor.failedHosts[host]
-			returns := n.recordsOf(owner).Excluded && !answered(n, c) && answered(after, c)
-			if !stays || !returns || together {
+			hasReturned := n.recordsOf(owner).Excluded && !c.isInAnswer(n) && c.isInAnswer(after)
+			_, hasJustFailed := c.monitor.failedHosts[host] // clusters that fail together may all be in the answer
+			if !hasReturned || hasJustFailed {
 				continue
 			}
 			if !c.running || !c.ready() {
@@ -161,8 +156,20 @@ func (w *world) checkExcludedStayExcluded(before []backend.RRset) {
 	}
 }
 
-// distinct reports whether all clusters have different addresses for the name.
-func (n *Name) distinct() bool {
+func (c *cluster) isInAnswer(n *Name) bool {
+	owner := c.registry.Owner()
+	return n.hasRecordsOf(owner) && n.InAnswer(owner)
+}
+
+// keepsAnswering reports whether the cluster is active, was in the answer before a write, and still shares the name after it.
+func (c *cluster) keepsAnswering(before, after *Name) bool {
+	isActive := c.running && c.now.Sub(c.ranAt) < DefaultTimeout/2
+	return isActive && !c.unshared && c.isInAnswer(before) && after.hasRecordsOf(c.registry.Owner())
+}
+
+// hasDistinctAddresses reports whether all clusters have different addresses for the name. Only then does the answer show which of them
+// are in use.
+func (n *Name) hasDistinctAddresses() bool {
 	seen := map[string]bool{}
 	for _, p := range n.Clusters {
 		if i := find(p.Records, backend.Key{Name: n.Host, Type: "A"}); i >= 0 {
@@ -172,8 +179,8 @@ func (n *Name) distinct() bool {
 	return len(seen) == len(n.Clusters)
 }
 
-// answers reports whether the addresses of a cluster exist in the zone.
-func (w *world) answers(z *Zone, p ClusterRecords) bool {
+// hasAddressesOf reports whether the addresses of a cluster exist in the zone.
+func hasAddressesOf(z *Zone, p ClusterRecords) bool {
 	for _, r := range p.Records {
 		if r.Type != "A" {
 			continue
@@ -205,26 +212,7 @@ func (c *cluster) synchronize() (changes int) {
 	z := c.zone(c.registry)
 	var todo []backend.Change
 	for host, address := range c.wants {
-		existing := map[backend.Key]*backend.RRset{}
-		for i := range z.Own {
-			existing[z.Own[i].Key] = &z.Own[i]
-		}
-		record := backend.Key{Name: host, Type: "A"}
-		text := backend.Key{Name: c.registry.TextName(host, "A"), Type: "TXT"}
-		own := existing[text] != nil && ownership.OwnerOf("TXT", existing[text].Values) == c.registry.Owner()
-		requested := &backend.RRset{Key: record, TTL: time.Minute, Values: []string{address}}
-		switch old := existing[record]; {
-		case address == "" && own:
-			todo = append(todo, backend.Change{Old: old, Unit: host}, backend.Change{Old: existing[text], Unit: host})
-		case address != "" && old == nil && z.CanPublish(host, c.policies()[host]) != nil:
-			// The webhook does not let external-dns create the name.
-		case address != "" && old == nil:
-			values := []string{"heritage=external-dns,external-dns/owner=" + c.registry.Owner()}
-			todo = append(todo, backend.Change{New: requested, Unit: host},
-				backend.Change{New: &backend.RRset{Key: text, TTL: time.Minute, Values: values}, Unit: host})
-		case address != "" && own && old.Values[0] != address:
-			todo = append(todo, backend.Change{Old: old, New: requested, Unit: host})
-		}
+		todo = append(todo, c.planHost(z, host, address)...)
 	}
 	if len(todo) > 0 {
 		// A failed change is planned again in the next synchronization.
@@ -233,6 +221,33 @@ func (c *cluster) synchronize() (changes int) {
 	return len(todo)
 }
 
+// planHost returns the changes with which external-dns gives a host an address, or deletes its record if address is "".
+func (c *cluster) planHost(z *Zone, host, address string) []backend.Change {
+	existing := map[backend.Key]*backend.RRset{}
+	for i := range z.Own {
+		existing[z.Own[i].Key] = &z.Own[i]
+	}
+	record := set(host, "A", address)
+	ownerTXT := set(c.registry.TextName(host, "A"), "TXT", "heritage=external-dns,external-dns/owner="+c.registry.Owner())
+	oldRecord, oldOwnerTXT := existing[record.Key], existing[ownerTXT.Key]
+	isOwned := oldOwnerTXT != nil && ownership.OwnerOf("TXT", oldOwnerTXT.Values) == c.registry.Owner()
+
+	switch {
+	case address == "":
+		if isOwned {
+			return []backend.Change{{Old: oldRecord, Unit: host}, {Old: oldOwnerTXT, Unit: host}}
+		}
+	case oldRecord == nil:
+		if webhookAllows := z.CanPublish(host, c.policies()[host]) == nil; webhookAllows {
+			return []backend.Change{{New: &record, Unit: host}, {New: &ownerTXT, Unit: host}}
+		}
+	case isOwned && oldRecord.Values[0] != address:
+		return []backend.Change{{Old: oldRecord, New: &record, Unit: host}}
+	}
+	return nil
+}
+
+// maintain makes the changes that the webhook makes on its own, such as its heartbeat.
 func (c *cluster) maintain() {
 	const attempts = 2
 	for range attempts { // again if another cluster was faster
@@ -253,6 +268,7 @@ func (c *cluster) run() {
 	}
 }
 
+// newWorld returns random clusters, and a zone with two records that none of them owns.
 func newWorld(t *rapid.T) *world {
 	b, err := memory.New(memory.Config{Zones: []string{zoneName}})
 	if err != nil {
@@ -323,6 +339,7 @@ func TestSharedNamesConvergeToTheAddressesOfRunningClusters(t *testing.T) {
 			"time": func(t *rapid.T) { w.runFor(time.Duration(rapid.IntRange(1, 20).Draw(t, "minutes")) * time.Minute) },
 		})
 
+		// The disturbances end, and the clusters get time to converge.
 		w.beforeWrite, w.loseResponse = nil, false
 		for _, c := range w.clusters {
 			c.unshared = false

@@ -35,44 +35,59 @@ func (p Policy) podState(records []backend.RRset) health.State {
 
 // withExclusion returns this cluster's records with the Excluded and Priority that follow from its rules, its pods and the other clusters.
 // lost are the clusters without a heartbeat.
-//
-// A cluster without ready pods is excluded while another cluster is in use. If all are excluded, computeAnswer chooses the lowest priority.
-// So the cluster whose pods failed last gets a priority below all others, and its records stay in the answer. Clusters that fail together
-// share that priority, because the cause may be the same, or the probes may be wrong. The first cluster that has ready pods again is then
-// in use at once.
 func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) ClusterRecords {
-	before := n.recordsOf(own.Cluster)
+	wasInUse := !n.recordsOf(own.Cluster).Excluded
 	others := n.without(own.Cluster)
-	otherInUse := slices.ContainsFunc(others, func(p ClusterRecords) bool { return !p.Excluded && !slices.Contains(lost, p.Cluster) })
-	inUse := len(others) == 0
+	isAlone := len(others) == 0
+	isOtherInUse := slices.ContainsFunc(others, func(p ClusterRecords) bool { return !p.Excluded && !slices.Contains(lost, p.Cluster) })
+
+	var isInUse bool
 	switch policy.podState(own.Records) {
 	case health.Up:
-		inUse = true
+		isInUse = true
 	case health.Unknown:
-		inUse = inUse || !before.Excluded
-	case health.Recovering:
-		inUse = !before.Excluded || !otherInUse
-	}
-	own.Excluded = !inUse
-	if inUse || otherInUse {
-		own.Priority = policy.Priority
-		return own
+		isInUse = isAlone || wasInUse
+	case health.Recovering: // if no cluster is in use, the first one with ready pods returns without the usual delay
+		isInUse = wasInUse || !isOtherInUse
+	default: // no pod is ready
+		isInUse = isAlone
 	}
 
-	if !before.Excluded {
+	own.Excluded = !isInUse
+	if isInUse || isOtherInUse {
 		own.Priority = policy.Priority
-	}
-	lowest := slices.MinFunc(others, func(a, b ClusterRecords) int { return cmp.Compare(a.Priority, b.Priority) }).Priority
-	lowestLost := slices.ContainsFunc(others, func(p ClusterRecords) bool { return p.Priority == lowest && slices.Contains(lost, p.Cluster) })
-	switch {
-	case len(before.Records) == 0: // this cluster begins to share the name
-		own.Priority = max(own.Priority, lowest+1) // behind the clusters in the answer
-	case !before.Excluded || lowestLost:
-		own.Priority = min(own.Priority, lowest-1) // ahead of all others
-	case policy.failedRecently:
-		own.Priority = min(own.Priority, lowest) // together with the clusters in the answer
+	} else {
+		own.Priority = n.priorityWhileAllFail(own, lost, policy)
 	}
 	return own
+}
+
+// priorityWhileAllFail returns the priority of this cluster while it and all other clusters are excluded or lost.
+//
+// The answer is then made from the clusters with the lowest priority. So the cluster whose pods failed last gets a priority below all
+// others, and its records stay in the answer. Clusters that fail together share that priority, because the cause may be the same, or the
+// probes may be wrong.
+func (n *Name) priorityWhileAllFail(own ClusterRecords, lost []string, policy Policy) int {
+	others := n.without(own.Cluster)
+	lowest := slices.MinFunc(others, func(a, b ClusterRecords) int { return cmp.Compare(a.Priority, b.Priority) }).Priority
+	isLostWithLowest := func(p ClusterRecords) bool { return p.Priority == lowest && slices.Contains(lost, p.Cluster) }
+
+	before := n.recordsOf(own.Cluster)
+	beginsSharing := len(before.Records) == 0
+	hasJustFailed := !before.Excluded
+	priority := own.Priority
+	if hasJustFailed {
+		priority = policy.Priority
+	}
+	switch {
+	case beginsSharing:
+		return max(priority, lowest+1) // behind the clusters in the answer
+	case hasJustFailed || slices.ContainsFunc(others, isLostWithLowest):
+		return min(priority, lowest-1) // ahead of all others
+	case policy.failedRecently:
+		return min(priority, lowest) // together with the clusters in the answer
+	}
+	return priority
 }
 
 // hasReplacement reports whether another running cluster is in the answer once this cluster has stopped sharing the name.

@@ -45,6 +45,11 @@ func (z *Zone) WithPresence(presence map[string]Presence) *Zone {
 	return &known
 }
 
+// isRunning reports whether a cluster counts as running. All do if heartbeats are not monitored.
+func (z *Zone) isRunning(cluster string) bool {
+	return z.presence == nil || z.presence[cluster] == Running
+}
+
 // goneClusters returns the clusters whose presence is Gone.
 func (z *Zone) goneClusters() (gone []string) {
 	for cluster, presence := range z.presence {
@@ -59,14 +64,15 @@ func (z *Zone) goneClusters() (gone []string) {
 var errUndecided = errors.New("the deletion is postponed")
 
 // remaining returns the clusters that keep their records after this cluster has deleted its records: all clusters if any is running, and
-// nil if all are gone. An excluded cluster may lack ready pods, or may be gone. Only its heartbeats show the difference.
+// nil if all are gone. An excluded cluster may lack ready pods, or may be gone. Only its heartbeats show the difference. Until they
+// do, the error is errUndecided.
 func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 	var late []string
 	for _, p := range clusters {
 		presence := z.presence[p.Cluster]
 		seemsToRun := presence == Unknown && !p.Excluded
 		switch {
-		case z.presence == nil || presence == Running || seemsToRun:
+		case z.isRunning(p.Cluster) || seemsToRun:
 			return clusters, nil
 		case presence != Gone:
 			late = append(late, p.Cluster)
@@ -79,8 +85,10 @@ func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 	return nil, nil
 }
 
-// keepingOut returns the clusters that remain after another one has left the name, so that no silent cluster returns to the answer. That
-// could happen if all of them are excluded, so the silent ones then get a priority behind the others. Without others, it returns nil.
+// keepingOut adjusts the clusters that remain after another one has left the name, so that no silent cluster returns to the answer.
+//
+// That could only happen if all remaining clusters are excluded, because the answer is then made from those with the lowest priority.
+// So the silent clusters that are not in the answer now get a priority behind all others. If only such clusters remain, the result is nil.
 func (n *Name) keepingOut(clusters []ClusterRecords, isSilent func(cluster string) bool) []ClusterRecords {
 	if slices.ContainsFunc(clusters, func(p ClusterRecords) bool { return !p.Excluded }) {
 		return clusters

@@ -27,49 +27,60 @@ func (z *Zone) Heartbeat(cluster string) time.Time { return z.heartbeats.lastOf(
 // are all excluded, and have been silent for even longer.
 func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Removal, error) {
 	var all []Removal
-	own := z.registry.Owner()
 	for _, host := range z.hosts() {
 		n := z.Names[host]
-		gone := n.recordsOf(cluster)
-		if len(gone.Records) == 0 {
+		if !n.hasRecordsOf(cluster) {
 			continue
 		}
-		r := Removal{Host: host}
-		for _, record := range gone.Records {
-			if record.Name == host {
-				r.Records = append(r.Records, record)
-			}
-		}
-
-		rest := Name{Clusters: n.without(cluster)}
-		if requested(host) && len(n.recordsOf(own).Records) == 0 {
-			r.Taken = true
-			gone.Records = z.ownRecords(host, gone)
-			gone.Cluster = own
-			rest.Clusters = rest.replacing(gone)
-		}
-		if !requested(host) && !n.uses(own) { // this cluster's webhook has not withdrawn its unused records yet
-			rest.Clusters = rest.without(own)
-		}
-		rest.Clusters = n.keepingOut(rest.Clusters, func(other string) bool {
-			isWantedHere := other == own && requested(host)
-			last := z.Heartbeat(other)
-			return !isWantedHere && !last.IsZero() && last.Before(z.Heartbeat(cluster))
-		})
-
-		for _, p := range rest.Clusters {
-			isNewOwner := r.Taken && p.Cluster == own
-			if !isNewOwner {
-				r.Others = append(r.Others, p.Cluster)
-			}
-		}
-		var err error
-		if r.changes, err = z.replaceClusters(n, rest.Clusters); err != nil {
+		removal, err := z.removalOf(n, n.recordsOf(cluster), requested(host))
+		if err != nil {
 			return nil, err
 		}
-		all = append(all, r)
+		all = append(all, removal)
 	}
 	return all, nil
+}
+
+// removalOf is Remove for one name.
+func (z *Zone) removalOf(n *Name, removed ClusterRecords, isRequested bool) (Removal, error) {
+	own := z.registry.Owner()
+	r := Removal{Host: n.Host, Records: removed.withoutOwnership(n.Host), Taken: isRequested && !n.hasRecordsOf(own)}
+
+	after := Name{Clusters: n.without(removed.Cluster)}
+	if r.Taken {
+		after.Clusters = after.replacing(z.takenOver(n.Host, removed))
+	}
+	if !isRequested && !n.uses(own) { // this cluster may have unused records that its webhook has not withdrawn yet
+		after.Clusters = after.without(own)
+	}
+	isSilentForLonger := func(cluster string) bool {
+		if cluster == own && isRequested {
+			return false
+		}
+		last := z.Heartbeat(cluster)
+		return !last.IsZero() && last.Before(z.Heartbeat(removed.Cluster))
+	}
+	after.Clusters = n.keepingOut(after.Clusters, isSilentForLonger) // these clusters must not return to the answer
+
+	for _, p := range after.Clusters {
+		isNewOwner := r.Taken && p.Cluster == own
+		if !isNewOwner {
+			r.Others = append(r.Others, p.Cluster)
+		}
+	}
+	var err error
+	r.changes, err = z.replaceClusters(n, after.Clusters)
+	return r, err
+}
+
+// withoutOwnership returns the records at the host itself. All others are ownership records.
+func (p ClusterRecords) withoutOwnership(host string) (records []backend.RRset) {
+	for _, r := range p.Records {
+		if r.Name == host {
+			records = append(records, r)
+		}
+	}
+	return records
 }
 
 // Changes returns the changes that make these removals.
@@ -83,28 +94,39 @@ func Changes(removals []Removal) (changes []backend.Change) {
 // takenOverLabel lets a running webhook delete a record, although its external-dns has never requested it.
 const takenOverLabel = ",external-dns/" + ownership.TakenOver + "=true"
 
-// ownRecords returns the records of another cluster with ownership records of this cluster's external-dns.
-func (z *Zone) ownRecords(host string, former ClusterRecords) (records []backend.RRset) {
-	for _, r := range former.Records {
-		if r.Name != host {
+// takenOver returns the records of another cluster as those of this cluster, with ownership records of its external-dns.
+func (z *Zone) takenOver(host string, former ClusterRecords) ClusterRecords {
+	var records []backend.RRset
+	for _, r := range former.withoutOwnership(host) {
+		ownershipRecord := backend.RRset{
+			Key: backend.Key{Name: z.registry.TextName(host, r.Type), Type: "TXT", SetID: r.SetID},
+			TTL: r.TTL,
+		}
+		for _, value := range z.ownershipValuesFor(r, former) {
+			withoutLabel := strings.Replace(value, takenOverLabel, "", 1) // an earlier takeover may have added it
+			ownershipRecord.Values = append(ownershipRecord.Values, withoutLabel+takenOverLabel)
+		}
+		records = append(records, r, ownershipRecord)
+	}
+	own := former
+	own.Cluster = z.registry.Owner()
+	own.Records = sortedByKey(records)
+	return own
+}
+
+// ownershipValuesFor returns the values of this cluster's ownership record for a record of another cluster. They keep the object from
+// the former ownership record, if there is one: the object is the same if only the owner ID has changed.
+func (z *Zone) ownershipValuesFor(r backend.RRset, former ClusterRecords) []string {
+	for _, txt := range slices.Backward(former.Records) {
+		isItsOwnershipRecord := txt.Name != r.Name && txt.SetID == r.SetID && z.registry.Notes(txt.Name, r.Name, r.Type)
+		if !isItsOwnershipRecord || ownership.OwnerOf(txt.Type, txt.Values) != former.Cluster {
 			continue
 		}
-		text := backend.RRset{TTL: r.TTL, Values: []string{z.registry.Text()}}
-		text.Key = backend.Key{Name: z.registry.TextName(host, r.Type), Type: "TXT", SetID: r.SetID}
-		for _, t := range former.Records {
-			describesRecord := t.Name != host && t.SetID == r.SetID && z.registry.Notes(t.Name, host, r.Type)
-			if describesRecord && ownership.OwnerOf(t.Type, t.Values) == former.Cluster {
-				text.Values = slices.Clone(t.Values)
-				for i, value := range text.Values { // keep the object in the ownership record: it is the same if only the owner ID has changed
-					text.Values[i] = strings.Replace(value, "/owner="+former.Cluster, "/owner="+z.registry.Owner(), 1)
-				}
-			}
+		var values []string
+		for _, value := range txt.Values {
+			values = append(values, strings.Replace(value, "/owner="+former.Cluster, "/owner="+z.registry.Owner(), 1))
 		}
-		for i, value := range text.Values {
-			withoutLabel := strings.Replace(value, takenOverLabel, "", 1) // an earlier takeover may have added it
-			text.Values[i] = withoutLabel + takenOverLabel
-		}
-		records = append(records, r, text)
+		return values
 	}
-	return sortedByKey(records)
+	return []string{z.registry.Text()}
 }

@@ -25,14 +25,23 @@ func (z *Zone) Write(ctx context.Context, log *slog.Logger, b backend.Backend, c
 // Send makes changes, and logs the shared names whose answer includes records of other clusters.
 func (z *Zone) Send(ctx context.Context, log *slog.Logger, b backend.Backend, changes []backend.Change) []*backend.Error {
 	errs := backend.Errors(b.Apply(ctx, z.name, changes))
+	z.logSharedUpdates(ctx, log, changes, errs)
+	return errs
+}
+
+// failedKeys returns the keys of all changes that an error is about.
+func failedKeys(e *backend.Error) []backend.Key { return append([]backend.Key{e.Key}, e.Rest...) }
+
+// logSharedUpdates logs the names that were written without an error, and that other clusters share.
+func (z *Zone) logSharedUpdates(ctx context.Context, log *slog.Logger, changes []backend.Change, errs []*backend.Error) {
 	failed := map[backend.Key]bool{}
 	for _, e := range errs {
-		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
+		for _, key := range failedKeys(e) {
 			failed[key] = true
 		}
 	}
 
-	units := backend.Units(changes)
+	units := backend.Units(changes) // a unit is all changes of one host
 	logged := 0
 	for i, unit := range units {
 		const maxLogged = 100
@@ -43,33 +52,39 @@ func (z *Zone) Send(ctx context.Context, log *slog.Logger, b backend.Backend, ch
 		if slices.ContainsFunc(unit, func(c backend.Change) bool { return failed[c.Key()] }) {
 			continue
 		}
-		if others, answer := z.mergedFrom(unit); len(others) > 0 {
+		if others := z.otherClustersIn(unit); len(others) > 0 {
 			logged++
 			log.InfoContext(ctx, "a shared name was updated from the records of all clusters",
-				"zone", z.name, "name", unit[0].Group(), "clusters", others, "answer", answer)
+				"zone", z.name, "name", hostOfUnit(unit), "clusters", others, "answer", writtenAnswer(unit))
 		}
 	}
-	return errs
 }
 
-// mergedFrom returns the other clusters on whose records a unit (all changes of one name) is based, and the name's new records.
-func (z *Zone) mergedFrom(unit []backend.Change) (others []string, answer []string) {
+// otherClustersIn returns the other clusters in the _shared TXT record that a unit writes.
+func (z *Zone) otherClustersIn(unit []backend.Change) (others []string) {
 	for _, c := range unit {
-		host, ok := HostOf(c.Key().Name)
-		switch {
-		case c.New == nil:
+		host, isSharedTXT := HostOf(c.Key().Name)
+		if c.New == nil || !isSharedTXT || host != hostOfUnit(unit) {
 			continue
-		case ok && host == unit[0].Group():
-			clusters, _ := decodeClusters(host, c.New, z.registry, z.lookup(host).clusters())
-			for _, p := range clusters {
-				if p.Cluster != z.registry.Owner() {
-					others = append(others, p.Cluster)
-				}
+		}
+		alreadyDecoded := z.lookup(host).clusters()
+		clusters, _ := decodeClusters(host, c.New, z.registry, alreadyDecoded) // after an error, the name is just not logged
+		for _, p := range clusters {
+			if p.Cluster != z.registry.Owner() {
+				others = append(others, p.Cluster)
 			}
-		case c.New.Name == unit[0].Group():
+		}
+	}
+	return others
+}
+
+// writtenAnswer returns the types and values that a unit writes at its host, such as [A 203.0.113.1 203.0.113.2].
+func writtenAnswer(unit []backend.Change) (answer []string) {
+	for _, c := range unit {
+		if c.New != nil && c.New.Name == hostOfUnit(unit) {
 			answer = append(answer, c.New.Type)
 			answer = append(answer, c.New.Values...)
 		}
 	}
-	return others, answer
+	return answer
 }

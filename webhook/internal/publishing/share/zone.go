@@ -41,6 +41,8 @@ func (n *Name) recordsOf(cluster string) ClusterRecords {
 	return ClusterRecords{Cluster: cluster}
 }
 
+func (n *Name) hasRecordsOf(cluster string) bool { return len(n.recordsOf(cluster).Records) > 0 }
+
 // Zone is a zone from the point of view of one cluster.
 type Zone struct {
 	Own   []backend.RRset  // what the cluster's external-dns gets: all records that are not shared, and the cluster's own shared records
@@ -62,11 +64,14 @@ type Zone struct {
 func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones ...string) *Zone {
 	z := parseZone(name, listed, registry, last, subzones, nil)
 	hasSharedRecords := z.Shared() || len(z.installations) > 0
-	if z != last && hasSharedRecords {
-		z.Own = z.withoutOthers()
-		if last != nil && slices.EqualFunc(z.Own, last.Own, func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }) {
-			z.Own = last.Own
-		}
+	isSameListing := z == last
+	if isSameListing || !hasSharedRecords {
+		return z
+	}
+	z.Own = z.withoutOthers()
+	sameWithTTL := func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }
+	if last != nil && slices.EqualFunc(z.Own, last.Own, sameWithTTL) {
+		z.Own = last.Own
 	}
 	return z
 }
@@ -104,17 +109,28 @@ func sameSlice(a, b []backend.RRset) bool { return len(a) == len(b) && (len(a) =
 // an object has requested that TXT record.
 func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
 	host, isOfHost := HostOf(txt.Name)
-	inSubzone := func(zone string) bool { return backend.InZone(host, zone) }
-	switch {
-	case isOfHost && only != nil && !only[host]: // the caller does not need this host
-	case strings.HasPrefix(txt.Name, heartbeatsLabel+"._") && txt.Name != heartbeatsLabel+"."+z.name:
+	if isOfHost && only != nil && !only[host] { // the caller does not need this host
+		return
+	}
+
+	isOfHeartbeats := txt.Name == heartbeatsLabel+"."+z.name                                 // _clusters.ZONE
+	isOfInstallation := !isOfHeartbeats && strings.HasPrefix(txt.Name, heartbeatsLabel+"._") // _clusters._HASH.ZONE
+	if isOfInstallation {
 		if i, isValid := decodeInstallation(txt, z.name); isValid {
 			z.installations[i.Owner] = i
 		}
-	case z.ownerIn(backend.Key{Name: z.registry.TextName(txt.Name, txt.Type), Type: "TXT"}) != "": // an object has requested it
-	case txt.Name == heartbeatsLabel+"."+z.name && hasKind(txt, heartbeatKind):
+		return
+	}
+	if isRequestedByObject := z.ownerOf(txt.Name, txt.Type) != ""; isRequestedByObject {
+		return
+	}
+	if isOfHeartbeats && hasKind(txt, heartbeatKind) {
 		z.heartbeats = decodeHeartbeats(txt)
-	case isOfHost && hasKind(txt, recordsKind) && !slices.ContainsFunc(z.subzones, inSubzone):
+		return
+	}
+
+	containsHost := func(zone string) bool { return backend.InZone(host, zone) }
+	if isOfHost && hasKind(txt, recordsKind) && !slices.ContainsFunc(z.subzones, containsHost) {
 		n := z.readName(host, txt, last.lookup(host))
 		if z.isShared(n) {
 			z.Names[host] = n
@@ -141,11 +157,13 @@ func (z *Zone) readName(host string, txt *backend.RRset, before *Name) *Name {
 // isShared reports whether the name has an ownership record with the owner ID Owner. That ownership record can be part of the answer, or be
 // left over from an interrupted change of the record type.
 func (z *Zone) isShared(n *Name) bool {
-	isSharedOwnership := func(r backend.RRset) bool { return r.Name != n.Host && z.ownerIn(r.Key) == Owner }
-	hasSharedOwnership := func(typ string) bool {
-		return z.ownerIn(backend.Key{Name: z.registry.TextName(n.Host, typ), Type: "TXT"}) == Owner
+	for _, r := range n.Answer {
+		isOwnershipRecord := r.Name != n.Host
+		if isOwnershipRecord && z.ownerIn(r.Key) == Owner {
+			return true
+		}
 	}
-	return slices.ContainsFunc(n.Answer, isSharedOwnership) || slices.ContainsFunc(ownership.Types(), hasSharedOwnership)
+	return slices.ContainsFunc(ownership.Types(), func(typ string) bool { return z.ownerOf(n.Host, typ) == Owner })
 }
 
 // lookup returns the clusters' records of a host, whether they are published or not. z may be nil.
@@ -208,7 +226,7 @@ func (z *Zone) CanPublish(host string, policy Policy) error {
 		return nil
 	case n.Err != nil:
 		return fmt.Errorf("clusters share it in a form that this version cannot read: %w", n.Err)
-	case policy.Share || len(n.recordsOf(z.registry.Owner()).Records) > 0:
+	case policy.Share || n.hasRecordsOf(z.registry.Owner()):
 		return nil
 	}
 	clusters := make([]string, len(n.Clusters))
@@ -226,6 +244,11 @@ func (z *Zone) existing(key backend.Key) *backend.RRset {
 		}
 	}
 	return nil
+}
+
+// ownerOf returns the owner of a record without a set identifier, or "" if it has no ownership record.
+func (z *Zone) ownerOf(name, typ string) string {
+	return z.ownerIn(backend.Key{Name: z.registry.TextName(name, typ), Type: "TXT"})
 }
 
 // ownerIn returns the owner in an ownership record, or "" if the record does not exist.
