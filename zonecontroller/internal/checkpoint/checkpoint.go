@@ -189,7 +189,8 @@ func (c *Checkpoint) distribute(records Records) {
 
 // update replaces the part's records with their wanted versions, and marks those that stay in the part as placed.
 func (p *part) update(wanted Records, placed map[types.NamespacedName]bool) {
-	for id, old := range p.records {
+	// A changed record is removed and added again. A loop over the map itself could then visit it twice.
+	for id, old := range maps.Clone(p.records) {
 		next, isWanted := wanted[id]
 		isUnchanged := old.Key == next.Key && old.TTL == next.TTL && slices.Equal(old.Values, next.Values)
 		switch {

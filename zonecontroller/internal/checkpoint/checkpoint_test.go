@@ -124,6 +124,32 @@ func TestOneChangeIsOneWrite(t *testing.T) {
 	}
 }
 
+func TestChangedRecordsStayWhenOthersAreDeleted(t *testing.T) {
+	before, after := Records{}, Records{}
+	for i := range 8 {
+		id := types.NamespacedName{Namespace: "dns", Name: fmt.Sprint("r", i)}
+		before[id] = text("before")
+		if i%2 == 0 {
+			after[id] = text("after")
+		}
+	}
+
+	for range 200 { // each round has another order of map iteration
+		c, err := NewStore(nil, "home").Open(t.Context(), dnsZone("first"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, records := range []Records{before, after} {
+			if err := c.Save(t.Context(), c.Zone(), records); err != nil {
+				t.Fatal(err)
+			}
+			if got := c.Records(); !cmp.Equal(got, records) {
+				t.Fatalf("the checkpoint's %d records differ from the %d that were saved", len(got), len(records))
+			}
+		}
+	}
+}
+
 func FuzzDecode(f *testing.F) {
 	f.Add(`dns/www www.example.org TXT 60 "a" "b"` + "\n")
 	f.Add(`dns/www www.example.org TXT 60 "a`)
