@@ -128,6 +128,7 @@ func TestEveryClusterWritesTheSharedZones(t *testing.T) {
 
 func TestKeys(t *testing.T) {
 	keys := landscape().Keys()
+	const absent = ""
 	for key, want := range map[string]string{
 		"/live/cluster/openmcp/$": `{"host":"openmcp.cluster","port":-1,"priority":-1,"targetstrip":1,"group":"openmcp.cluster"}`,
 		"/live/cluster/openmcp/eu/$": `{"host":"eu.openmcp.cluster","port":-1,"priority":-1,"targetstrip":1,` +
@@ -138,8 +139,8 @@ func TestKeys(t *testing.T) {
 		"/live/arpa/in-addr/172/18/dns/ns/ns1":   `{"host":"192.0.2.53","ttl":300,"group":"ns.dns.18.172.in-addr.arpa"}`,
 		"/live/cluster/openmcp/workload01/dns/$": `{"host":"dns.workload01.openmcp.cluster","port":-1,"priority":-1,"targetstrip":1,` +
 			`"group":"dns.workload01.openmcp.cluster"}`,
-		"/live/cluster/openmcp/workload01/dns/ns": "",
-		"/live/cluster/$":                         "",
+		"/live/cluster/openmcp/workload01/dns/ns": absent,
+		"/live/cluster/$":                         absent,
 	} {
 		if got := keys[key]; got != want {
 			t.Errorf("%s is %s, want %s", key, got, want)
@@ -259,14 +260,9 @@ func TestLandscapeProperties(t *testing.T) {
 
 		coreDNSRole, clusterRoles := roles[0], roles[1:]
 		for i, role := range clusterRoles {
+			otherRoles := slices.Concat(clusterRoles[:i], clusterRoles[i+1:])
 			for _, g := range role.Grants {
-				for j, other := range clusterRoles {
-					for _, o := range other.Grants {
-						if i != j && strings.HasPrefix(o.Prefix, g.Prefix) {
-							t.Fatalf("%s may write %s of %s", role.Name, o.Prefix, other.Name)
-						}
-					}
-				}
+				checkNoAccess(t, role.Name, g, otherRoles)
 				if !strings.HasPrefix(g.Prefix, coreDNSRole.Grants[0].Prefix) || !strings.HasSuffix(g.Prefix, "/") {
 					t.Fatalf("%s is granted %s", role.Name, g.Prefix)
 				}
@@ -279,6 +275,17 @@ func TestLandscapeProperties(t *testing.T) {
 			t.Fatalf("the Corefile reads back as %d blocks for zones %v: %v\n%s", len(blocks), l.Zones, err, text)
 		}
 	})
+}
+
+// checkNoAccess checks that the grant of a user includes no prefix of the other roles.
+func checkNoAccess(t *rapid.T, user string, grant central.Grant, otherRoles []central.Role) {
+	for _, other := range otherRoles {
+		for _, theirs := range other.Grants {
+			if strings.HasPrefix(theirs.Prefix, grant.Prefix) {
+				t.Fatalf("%s may write %s of %s", user, theirs.Prefix, other.Name)
+			}
+		}
+	}
 }
 
 // FuzzServer checks that no valid setting adds a directive.

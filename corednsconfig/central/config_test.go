@@ -54,25 +54,34 @@ func TestDocumentation(t *testing.T) {
 }
 
 func TestParseInvalid(t *testing.T) {
-	good := "landscape:\n  zones: [example.org]\nserver:\n  etcd: {endpoints: ['http://127.0.0.1:2379']}\n"
+	const good = `landscape:
+  zones: [example.org]
+server:
+  etcd: {endpoints: ['http://127.0.0.1:2379']}
+`
 	c, err := central.Parse([]byte(good))
 	if err != nil || c.Landscape.Path != "/skydns" {
 		t.Fatalf("%+v, %v", c, err)
 	}
+
+	// Each function adds fields to one section of the good file.
+	withLandscape := func(fields string) string { return strings.Replace(good, "zones:", fields+"\n  zones:", 1) }
+	withServer := func(fields string) string { return strings.Replace(good, "etcd: {", fields+"\n  etcd: {", 1) }
+	withEtcd := func(fields string) string { return strings.Replace(good, "endpoints:", fields+", endpoints:", 1) }
 	for text, want := range map[string]string{
-		good + "  wildcard: true\n":                                                       `unknown field "wildcard"`,
-		strings.Replace(good, "example.org", "Example.org", 1):                            `landscape.zones[0] is "Example.org"`,
-		strings.Replace(good, "http://127.0.0.1:2379", "127.0.0.1", 1):                    `server.etcd.endpoints[0] is "127.0.0.1"`,
-		strings.Replace(good, "zones:", "nameServers: [here]\n  zones:", 1):               "here",
-		strings.Replace(good, "etcd: {", "maxTTL: 1ms\n  etcd: {", 1):                     `server.maxTTL is "1ms"`,
-		strings.Replace(good, "zones:", "clusters: [{name: c, zone: x}]\n  zones:", 1):    `unknown field "zone"`,
-		strings.Replace(good, "zones:", "clusters: [{name: c}, {name: c}]\n  zones:", 1):  "a name that no other cluster has",
-		strings.Replace(good, "endpoints:", "certFile: /a, keyFile: /b, endpoints:", 1):   "server.etcd.caFile",
-		strings.Replace(good, "etcd: {", "health: 'http://x'\n  etcd: {", 1):              `server.health is "http://x"`,
-		strings.Replace(good, "etcd: {", "staleFor: 300h\n  port: 99999\n  etcd: {", 1):   `server.port is "99999"`,
-		strings.Replace(good, "etcd: {", "upstreams: ['192.0.2.1:0:0']\n  etcd: {", 1):    "server.upstreams[0]",
-		strings.Replace(good, "etcd: {", "bind: [lo]\n  etcd: {", 1):                      `server.bind[0] is "lo"`,
-		strings.Replace(good, "endpoints:", "user: 'a b', passwordEnv: P, endpoints:", 1): `server.etcd.user is "a b"`,
+		good + "  wildcard: true\n":                                    `unknown field "wildcard"`,
+		strings.Replace(good, "example.org", "Example.org", 1):         `landscape.zones[0] is "Example.org"`,
+		strings.Replace(good, "http://127.0.0.1:2379", "127.0.0.1", 1): `server.etcd.endpoints[0] is "127.0.0.1"`,
+		withLandscape("nameServers: [here]"):                           "here",
+		withServer("maxTTL: 1ms"):                                      `server.maxTTL is "1ms"`,
+		withLandscape("clusters: [{name: c, zone: x}]"):                `unknown field "zone"`,
+		withLandscape("clusters: [{name: c}, {name: c}]"):              "a name that no other cluster has",
+		withEtcd("certFile: /a, keyFile: /b"):                          "server.etcd.caFile",
+		withServer("health: 'http://x'"):                               `server.health is "http://x"`,
+		withServer("staleFor: 300h\n  port: 99999"):                    `server.port is "99999"`,
+		withServer("upstreams: ['192.0.2.1:0:0']"):                     "server.upstreams[0]",
+		withServer("bind: [lo]"):                                       `server.bind[0] is "lo"`,
+		withEtcd("user: 'a b', passwordEnv: P"):                        `server.etcd.user is "a b"`,
 	} {
 		if _, err := central.Parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want an error with %q", text, err, want)

@@ -172,7 +172,11 @@ func isListenAddress(address string) bool {
 	return err == nil && portNumber > 0 && portNumber < 65536
 }
 
-func (e Etcd) validate() (errs fieldErrors) {
+func (e Etcd) validate() fieldErrors {
+	return slices.Concat(e.validateEndpoints(), e.validateCertificates(), e.validateCredentials())
+}
+
+func (e Etcd) validateEndpoints() (errs fieldErrors) {
 	if len(e.Endpoints) == 0 {
 		errs.add("etcd.endpoints", "", "at least one URL, for example https://etcd-0.etcd:2379")
 	}
@@ -190,7 +194,10 @@ func (e Etcd) validate() (errs fieldErrors) {
 			errs.add("etcd."+field, endpoint, "the same scheme as the first endpoint's")
 		}
 	}
+	return errs
+}
 
+func (e Etcd) validateCertificates() (errs fieldErrors) {
 	if isOnlyOneSet(e.CertFile, e.KeyFile) {
 		errs.add("etcd.keyFile", e.KeyFile, "set together with its certificate")
 	}
@@ -203,7 +210,10 @@ func (e Etcd) validate() (errs fieldErrors) {
 	if e.CAFile != "" && len(e.Endpoints) > 0 && !strings.HasPrefix(e.Endpoints[0], "https://") {
 		errs.add("etcd.caFile", e.CAFile, "used with https:// endpoints")
 	}
+	return errs
+}
 
+func (e Etcd) validateCredentials() (errs fieldErrors) {
 	password := secret.Shown("password", e.PasswordEnv) // the field may contain a password by mistake
 	if isOnlyOneSet(e.User, e.PasswordEnv) {
 		errs.add("etcd.passwordEnv", password, "set together with user")

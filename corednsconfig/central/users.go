@@ -23,17 +23,7 @@ func Apply(ctx context.Context, auth clientv3.Auth, l Landscape, passwords map[s
 		return nil, fmt.Errorf("central: %w", err)
 	}
 	a := applier{Auth: auth, ctx: ctx}
-	roles := l.Roles()
-	err := a.prune(l, roles)
-	for _, role := range roles {
-		if err == nil {
-			err = a.applyRole(role)
-		}
-		if err == nil {
-			err = a.applyUser(role.Name, passwords[role.Name], passwords != nil)
-		}
-	}
-	if err != nil {
+	if err := a.applyLandscape(l, passwords); err != nil {
 		return a.changed, fmt.Errorf("central: permissions in etcd: %w", err)
 	}
 	return a.changed, nil
@@ -69,6 +59,23 @@ type applier struct {
 
 func (a *applier) record(format string, args ...any) {
 	a.changed = append(a.changed, fmt.Sprintf(format, args...))
+}
+
+func (a *applier) applyLandscape(l Landscape, passwords map[string]string) error {
+	roles := l.Roles()
+	if err := a.prune(l, roles); err != nil {
+		return err
+	}
+	setPasswords := passwords != nil
+	for _, role := range roles {
+		if err := a.applyRole(role); err != nil {
+			return err
+		}
+		if err := a.applyUser(role.Name, passwords[role.Name], setPasswords); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // prune deletes the users and roles of clusters that are no longer in the landscape. It runs first, so that permissions
@@ -192,30 +199,37 @@ func (a *applier) addUser(name, password string) error {
 // change it.
 func (a *applier) applyPassword(name, password string) error {
 	_, err := a.Authenticate(a.ctx, name, password)
+	if isError(err, rpctypes.ErrAuthNotEnabled) {
+		return a.replaceUser(name, password) // the old password cannot be checked, so no change is reported
+	}
 	usesCertificate := err != nil && strings.Contains(err.Error(), "no password user") // the client does not define this error
-	authOff := isError(err, rpctypes.ErrAuthNotEnabled)
-	wrongPassword := isError(err, rpctypes.ErrAuthFailed)
-	isExpectedError := usesCertificate || authOff || wrongPassword
-	switch {
-	case err == nil && password != "":
-		return nil // it has this password
-	case usesCertificate && password == "":
-		return nil // it already authenticates with a certificate
-	case err != nil && !isExpectedError:
+	hasOtherPassword := isError(err, rpctypes.ErrAuthFailed)
+	if err != nil && !usesCertificate && !hasOtherPassword {
 		return fmt.Errorf("try the password of user %s: %w", name, err)
-	case wrongPassword && password != "":
-		if _, err := a.UserChangePassword(a.ctx, name, password); err != nil {
-			return fmt.Errorf("change the password of user %s: %w", name, err)
-		}
-		a.record("changed the password of user %s", name)
-		return nil
 	}
 
+	wantsCertificate := password == ""
+	if usesCertificate != wantsCertificate {
+		return a.switchMethod(name, password)
+	}
+	if hasOtherPassword {
+		return a.changePassword(name, password)
+	}
+	return nil
+}
+
+func (a *applier) changePassword(name, password string) error {
+	if _, err := a.UserChangePassword(a.ctx, name, password); err != nil {
+		return fmt.Errorf("change the password of user %s: %w", name, err)
+	}
+	a.record("changed the password of user %s", name)
+	return nil
+}
+
+// switchMethod changes a user from a certificate to a password, or the other way around.
+func (a *applier) switchMethod(name, password string) error {
 	if err := a.replaceUser(name, password); err != nil {
 		return err
-	}
-	if authOff {
-		return nil // the old password cannot be checked, so no change is reported
 	}
 	method := "a certificate"
 	if password != "" {
