@@ -29,6 +29,7 @@ func selectOnly(f *v1alpha1.DNSForwarding, names ...string) *v1alpha1.DNSForward
 	return f
 }
 
+// A simulated change takes a minute, so each row sees the next step. Ten percent of 21 clusters are rounded up to three.
 func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, numbered(21)...)
@@ -58,14 +59,14 @@ func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 		if s.ObservedGeneration != 1 {
 			t.Errorf("%+v", s)
 		}
-		if got := len(w.actions()); got != 21 {
+		if got := len(w.takeActions()); got != 21 {
 			t.Errorf("%d applies, want 21", got)
 		}
 
 		// After the rollout, neither the clusters nor the status are written.
 		version := w.get("landscape").ResourceVersion
 		time.Sleep(25 * time.Minute)
-		if actions := w.actions(); len(actions) > 0 || w.get("landscape").ResourceVersion != version {
+		if actions := w.takeActions(); len(actions) > 0 || w.get("landscape").ResourceVersion != version {
 			t.Errorf("unexpected writes after the rollout: %v", actions)
 		}
 	})
@@ -78,7 +79,7 @@ func TestLabeledCanaryIsFirstAndManagementClusterLast(t *testing.T) {
 		w.start(forwarding("landscape", zone))
 		time.Sleep(10 * time.Minute)
 		want := []string{"apply openmcp/x/z", "annotate openmcp/x/z openmcp.cluster", "apply clusterapi/x/a", "apply local"}
-		if diff := cmp.Diff(want, w.actions()); diff != "" {
+		if diff := cmp.Diff(want, w.takeActions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
 	})
@@ -96,14 +97,14 @@ func TestRolloutOrderIsTheSameAfterARestart(t *testing.T) {
 		}
 		w.start(forwarding("landscape", zone))
 		time.Sleep(20 * time.Minute)
-		w.actions() // forget the actions so far
+		w.takeActions() // forget the actions so far
 		want := []string{"apply kubeconfig/dns/z", "apply kubeconfig/dns/a", "apply kubeconfig/dns/b", "apply local"}
 		for _, added := range []v1alpha1.Zone{"a.example", "b.example"} {
 			w.restart()
 			time.Sleep(20 * time.Minute)
 			w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Zones = append(f.Spec.Rules[0].Zones, added) })
 			time.Sleep(20 * time.Minute)
-			if diff := cmp.Diff(want, w.actions()); diff != "" {
+			if diff := cmp.Diff(want, w.takeActions()); diff != "" {
 				t.Errorf("-want +got\n%s", diff)
 			}
 		}
@@ -167,7 +168,9 @@ func TestAWarningInTheStatus(t *testing.T) {
 		s := w.clusters["kubeconfig/dns/c001"]
 		s.behavior = "warn"
 		w.start(forwarding("landscape", zone))
-		for _, want := range []string{"; kubeconfig/dns/c001 has a warning: Corefile:9: autopath", ""} {
+		// The cause is removed at the end of the first round.
+		const warning, noWarning = "; kubeconfig/dns/c001 has a warning: Corefile:9: autopath", ""
+		for _, want := range []string{warning, noWarning} {
 			time.Sleep(15 * time.Minute)
 			w.wantStates("landscape", "c000=Ready c001=Ready")
 			status := w.get("landscape").Status
@@ -176,13 +179,11 @@ func TestAWarningInTheStatus(t *testing.T) {
 				t.Errorf("%+v, want the warning %q", c, want)
 			}
 			hasWarning := meta.IsStatusConditionTrue(status.Clusters[1].Conditions, v1alpha1.Warning)
-			wantWarning := want != ""
+			wantWarning := want != noWarning
 			if hasWarning != wantWarning {
 				t.Errorf("%+v, want the warning %q", status.Clusters[1].Conditions, want)
 			}
-			w.mu.Lock()
-			s.behavior = ""
-			w.mu.Unlock()
+			w.repair(s)
 		}
 	})
 }
@@ -205,13 +206,11 @@ func TestRollbackHaltsTheRolloutUntilRetry(t *testing.T) {
 		if len(events) != 1 || !strings.Contains(events[0], "landscape Warning Halted the roll-out of revision") {
 			t.Errorf("Events: %q", events)
 		}
-		if got := len(w.actions()); got != 2 {
+		if got := len(w.takeActions()); got != 2 {
 			t.Errorf("%d applies, want 2: the canary and the cluster that was rolled back", got)
 		}
 
-		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c001"].behavior = ""
-		w.mu.Unlock()
+		w.repair(w.clusters["kubeconfig/dns/c001"])
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Annotations = map[string]string{v1alpha1.RetryAnnotation: "now"}
 		})
@@ -266,9 +265,7 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 				w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams[0] = "10.9.9.9" })
 				time.Sleep(10 * time.Minute)
 				wantOthersReady(zone + ">10.9.9.9")
-				w.mu.Lock()
-				w.clusters["kubeconfig/dns/c000"].behavior = ""
-				w.mu.Unlock()
+				w.repair(w.clusters["kubeconfig/dns/c000"])
 				time.Sleep(30 * time.Minute)
 				w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")
 			})
@@ -288,12 +285,10 @@ func TestRolloutWaitsUntilTheCanaryResolves(t *testing.T) {
 		w.restart()
 		time.Sleep(time.Hour)
 		w.wantStates("landscape", "c000=Unresolved c001=Pending c002=Pending")
-		if actions := w.actions(); len(actions) != 1 {
+		if actions := w.takeActions(); len(actions) != 1 {
 			t.Errorf("%v, want one write however long it lasts", actions)
 		}
-		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c000"].behavior = ""
-		w.mu.Unlock()
+		w.repair(w.clusters["kubeconfig/dns/c000"])
 		time.Sleep(20 * time.Minute)
 		w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")
 	})
@@ -306,9 +301,7 @@ func TestAFailedTestOfClientsIsRepeated(t *testing.T) {
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
 		w.wantStates("landscape", "c000=Unresolved")
-		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c000"].behavior = ""
-		w.mu.Unlock()
+		w.repair(w.clusters["kubeconfig/dns/c000"])
 		time.Sleep(10 * time.Minute)
 		w.wantStates("landscape", "c000=Ready")
 	})
@@ -359,9 +352,11 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 		if s.Clusters[0].Diff != "-\n+openmcp.cluster>10.0.0.53\n" || s.Stage != v1alpha1.StagePlan {
 			t.Errorf("%s %q", s.Stage, s.Clusters[0].Diff)
 		}
-		if len(w.actions()) > 0 || w.contents() != "" {
+		if len(w.takeActions()) > 0 || w.contents() != "" {
 			t.Errorf("clusters were changed: %s", w.contents())
 		}
+
+		// In mode Apply, write permissions are requested at once.
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply })
 		time.Sleep(time.Second)
 		wantAccess(mayWrite)
@@ -369,7 +364,7 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		w.wantStates("landscape", "c000=Ready c001=Ready")
 		// Back in mode Plan, the applied rules are kept, and the diff compares the new rules with them.
-		w.actions() // forget the actions so far
+		w.takeActions() // forget the actions so far
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Spec.Mode = v1alpha1.Plan
 			f.Spec.Rules[0].Upstreams[0] = "10.9.9.9"
@@ -379,7 +374,7 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 		w.wantStates("landscape", "c000=Planned c001=Planned")
 
 		got := w.get("landscape").Status.Clusters[0].Diff
-		if got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.actions()) > 0 {
+		if got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.takeActions()) > 0 {
 			t.Errorf("%q", got)
 		}
 

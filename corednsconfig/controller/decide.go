@@ -51,6 +51,16 @@ func (c *Controller) wanted(cluster fleet.Cluster) bool {
 func (c *Controller) updateClusters(l fleet.Listing) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.addListed(l)
+	c.markMissing(l)
+	for _, fwd := range c.forwardings {
+		fwd.failedSource = fwd.failedSourceIn(l)
+		c.addNeverListed(fwd, l)
+	}
+}
+
+// addListed adds or updates the clusters of a listing.
+func (c *Controller) addListed(l fleet.Listing) {
 	for id, found := range l.Clusters {
 		s := c.clusters[id]
 		if s == nil {
@@ -59,15 +69,19 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 		}
 		s.Cluster = found
 		s.present = true
-		s.uncertain = false
+		s.sourceFailed = false
 	}
+}
 
+// markMissing updates the known clusters that a listing does not have. They are gone, unless their source could not be listed. A
+// cluster that is gone is forgotten when no status refers to it.
+func (c *Controller) markMissing(l fleet.Listing) {
 	for id, s := range c.clusters {
 		if _, exists := l.Clusters[id]; exists {
 			continue
 		}
-		_, s.uncertain = l.Failed[fleet.SourceOf(id)]
-		if s.uncertain {
+		_, s.sourceFailed = l.Failed[fleet.SourceOf(id)]
+		if s.sourceFailed {
 			continue
 		}
 		s.present = false
@@ -75,20 +89,25 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 			delete(c.clusters, id)
 		}
 	}
+}
 
-	for _, fwd := range c.forwardings {
-		fwd.unlisted = ""
-		for source := range l.Failed {
-			if fwd.selectsFrom(source) {
-				fwd.unlisted = max(fwd.unlisted, source) // the last one by name, so that the map's order does not matter
-			}
+// failedSourceIn returns a source of selected clusters that could not be listed, or "".
+func (fwd *forwarding) failedSourceIn(l fleet.Listing) (failed v1alpha1.Source) {
+	for source := range l.Failed {
+		if fwd.selectsFrom(source) {
+			failed = max(failed, source) // the last one by name, so that the map's order does not matter
 		}
-		for id := range fwd.clusters { // clusters from the status that this process has never listed
-			if c.clusters[id] == nil {
-				s := newClusterState(fleet.Cluster{ID: id, Source: fleet.SourceOf(id)})
-				_, s.uncertain = l.Failed[s.Source]
-				c.clusters[id] = s
-			}
+	}
+	return failed
+}
+
+// addNeverListed adds the clusters that this process only knows from the status of fwd.
+func (c *Controller) addNeverListed(fwd *forwarding, l fleet.Listing) {
+	for id := range fwd.clusters {
+		if c.clusters[id] == nil {
+			s := newClusterState(fleet.Cluster{ID: id, Source: fleet.SourceOf(id)})
+			_, s.sourceFailed = l.Failed[s.Source]
+			c.clusters[id] = s
 		}
 	}
 }
@@ -110,20 +129,13 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 	for i, fwd := range oldestFirst {
 		fwd.updateMembers(c.clusters, now)
 		fwd.resolveConflicts(oldestFirst[:i])
-		before := fwd.stage
-		for _, id := range fwd.startNext(c.clusters) {
-			c.forgetUnknownZones(id)
-		}
-		if fwd.stage == v1alpha1.StageHalted && before != v1alpha1.StageHalted {
-			message := "the roll-out of revision " + fwd.newest.Name + " is halted: " + fwd.whyRolledBack()
-			c.opts.Events.emit(fwd.object, rollout.Event{Reason: halted, Message: message}, "")
-		}
+		c.advanceRollout(fwd)
 	}
 
 	for _, fwd := range oldestFirst {
 		c.startNextRemovals(fwd, now)
 		if fwd.deleting() && !fwd.mayRemove(now) {
-			c.triggerReconcile() // until renameGrace has passed
+			c.triggerReconcile() // poll until the grace period for renames has passed
 		}
 	}
 	c.markOrphans(now)
@@ -132,7 +144,7 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 	for id, s := range c.clusters {
 		if !s.isUsable() {
 			s.markUnreachable(oldestFirst)
-		} else if j := s.job(oldestFirst); j != nil {
+		} else if j := s.ruleJob(oldestFirst); j != nil {
 			jobs[request{cluster: id}] = j
 		}
 	}
@@ -146,6 +158,19 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 	}
 	c.opts.Metrics.update(c)
 	return jobs
+}
+
+// advanceRollout assigns the newest rules to the next clusters, and creates an Event if the rollout has just halted.
+func (c *Controller) advanceRollout(fwd *forwarding) {
+	before := fwd.stage
+	hadEarlierRules := fwd.startNext(c.clusters)
+	for _, id := range hadEarlierRules {
+		c.forgetUnknownZones(id) // only the first rollout in a cluster keeps the zones that it finds there
+	}
+	if fwd.stage == v1alpha1.StageHalted && before != v1alpha1.StageHalted {
+		message := "the roll-out of revision " + fwd.newest.Name + " is halted: " + fwd.whyRolledBack()
+		c.opts.Events.emit(fwd.object, rollout.Event{Reason: halted, Message: message}, "")
+	}
 }
 
 // enqueue adds clusters whose job has changed to the queue.
@@ -190,12 +215,8 @@ func (c *Controller) markOrphans(now time.Time) {
 			timeout = after.Duration
 		}
 		for id, rec := range fwd.clusters {
-			s := c.clusters[id]
-			stuck := !s.isUsable() || c.hasFailedJob(id)
-			isWaiting := awaitsRemoval(rec) && s.isUsable() && !meta.IsStatusConditionFalse(rec.Conditions, v1alpha1.Reachable)
 			isOverdue := rec.LeavingSince != nil && now.Sub(rec.LeavingSince.Time) >= timeout
-			isOrphan := isOverdue && stuck && !isWaiting
-			if !isOrphan {
+			if !isOverdue || !c.isRemovalStuck(id, rec) {
 				continue
 			}
 
@@ -206,11 +227,23 @@ func (c *Controller) markOrphans(now time.Time) {
 				fwd.setCondition(rec, v1alpha1.Orphaned, metav1.ConditionTrue, "NotRemoved", text)
 				c.opts.Events.emit(fwd.object, rollout.Event{Reason: orphaned, Message: text}, id)
 			}
-			if !fwd.deleting() && s.isGone() {
+			if !fwd.deleting() && c.clusters[id].isGone() {
 				delete(fwd.clusters, id) // the cluster does not exist any more
 			}
 		}
 	}
+}
+
+// isRemovalStuck reports whether a leaving cluster cannot be used, or its jobs fail.
+func (c *Controller) isRemovalStuck(id string, rec *v1alpha1.ClusterStatus) bool {
+	if !c.clusters[id].isUsable() {
+		return true
+	}
+	isUnreachable := meta.IsStatusConditionFalse(rec.Conditions, v1alpha1.Reachable)
+	if awaitsRemoval(rec) && !isUnreachable {
+		return false // the removal has not been tried yet
+	}
+	return c.hasFailedJob(id)
 }
 
 // hasFailedJob reports whether a job of the cluster is being retried.
@@ -225,7 +258,7 @@ func (s *clusterState) isGone() bool {
 	if s == nil {
 		return true
 	}
-	return !s.present && !s.uncertain
+	return !s.present && !s.sourceFailed
 }
 
 // finished reports whether a DNSForwarding is being deleted, and all its forwarding rules are removed or orphaned.
@@ -238,100 +271,12 @@ func (fwd *forwarding) finished() bool {
 	return fwd.deleting()
 }
 
-// job returns the job for a cluster's forwarding rules, or nil.
-func (s *clusterState) job(oldestFirst []*forwarding) *job {
-	j := &job{cluster: s.Cluster, revisions: map[string]string{}, toPlan: map[string]plannedWish{}, stable: true}
-	var contributions []contribution
-	var contributors []*forwarding
-	var inactive []string // contributors whose state does not follow the results
-	keepUnknown := false
-	for _, fwd := range oldestFirst {
-		rec := fwd.clusters[s.ID]
-		switch {
-		case rec == nil || rec.Revision == "":
-			continue
-		case rec.LeavingSince != nil && !awaitsRemoval(rec):
-			j.withdrawn = append(j.withdrawn, fwd.name())
-		default:
-			contributions = append(contributions, fwd.assigned(rec))
-			contributors = append(contributors, fwd)
-			j.revisions[fwd.name()] = rec.Revision
-			keepUnknown = keepUnknown || keepsUnknownZones(rec)
-			if j.domain == "" {
-				j.domain = baseDomain(fwd.object, fwd.revisions[rec.Revision], s.Cluster)
-			}
-			if awaitsRemoval(rec) || fwd.lostZone(rec) {
-				inactive = append(inactive, fwd.name())
-				continue
-			}
-			j.addState(fwd, rec)
-		}
-	}
-
-	j.wish = mergedWish(contributions)
-	j.wish.Beside = keepUnknown && len(j.withdrawn) == 0
-	j.wishDigest = digest(j.wish)
-	planned := j.addPlans(oldestFirst, contributors, contributions)
-	if len(j.revisions)+len(j.withdrawn)+len(j.toPlan) == 0 {
-		return nil
-	}
-	j.digest = digest([]any{j.wishDigest, j.revisions, inactive, j.withdrawn, planned})
-	return j
-}
-
-// addState updates the job with the state of one contributor in the cluster.
-func (j *job) addState(fwd *forwarding, rec *v1alpha1.ClusterStatus) {
-	if rec.State != v1alpha1.StateReady && rec.State != v1alpha1.StateUnresolved {
-		j.stable = false
-	}
-	isReverted := rec.State == v1alpha1.StatePending && rec.Revision == fwd.newest.Name
-	if rec.State == v1alpha1.StateUnderWay || isReverted {
-		j.justStarted = true
-	}
-}
-
-// addPlans adds the rules to plan, and returns their digests by DNSForwarding. contributors and contributions have the same order.
-func (j *job) addPlans(oldestFirst, contributors []*forwarding, contributions []contribution) map[string]string {
-	planned := map[string]string{}
-	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
-		rec := fwd.clusters[j.cluster.ID]
-		if !fwd.needsPlan(rec) {
-			continue
-		}
-
-		newest := fwd.contribution(fwd.newest)
-		withNewest := slices.Clone(contributions)
-		if i := slices.Index(contributors, fwd); i >= 0 {
-			withNewest[i] = newest
-		} else {
-			withNewest = append(withNewest, newest)
-		}
-
-		w := mergedWish(withNewest)
-		w.Beside = fwd.planning() && rec.Revision == "" && keepsUnknownZones(rec) // the diff shows what mode Apply would write
-		planned[fwd.name()] = digest(w)
-		j.toPlan[fwd.name()] = plannedWish{wish: w, digest: planned[fwd.name()], revision: fwd.newest.Name}
-	}
-	return planned
-}
-
-// needsPlan reports whether the newest rules are to be planned for a cluster.
-func (fwd *forwarding) needsPlan(rec *v1alpha1.ClusterStatus) bool {
-	if rec == nil || rec.LeavingSince != nil {
-		return false
-	}
-	if fwd.problem != "" || fwd.deleting() || fwd.lostZone(rec) {
-		return false
-	}
-	return rec.Revision != fwd.newest.Name || fwd.planning()
-}
-
 // markUnreachable adds the reason to all statuses of a cluster that cannot be reached.
 func (s *clusterState) markUnreachable(oldestFirst []*forwarding) {
 	s.nextCheck = time.Time{} // check it as soon as it can be reached
 	reason, text := "Gone", "the cluster is no longer listed by its source"
 	switch {
-	case s.uncertain:
+	case s.sourceFailed:
 		reason, text = "SourceFailed", "the clusters of source "+string(s.Source)+" cannot be listed at the moment"
 	case s.Err != nil:
 		reason, text = string(s.Err.Reason), s.Err.Text

@@ -50,6 +50,7 @@ func TestEditsKeepAllProperties(t *testing.T) {
 	t.Logf("%d edits generated, %d rejected by the API server, %d run, %d broke a property", len(edits), rejected, run, broken)
 }
 
+// isRegression reports whether an edit runs even if it is not in the sample.
 func isRegression(edit edittest.Edit) bool {
 	regressions := []string{
 		"landscape misspell spec.clusterSelector.matchLabels",
@@ -74,7 +75,7 @@ func checkEdit(t *testing.T, setup edittest.Setup, edit edittest.Edit) {
 	w.expected = w.answers()
 	before := w.configuration()
 	if edit.Operation == edittest.Restore {
-		w.store.lose()
+		w.store.lose() // all objects vanish without their finalizers; the steps create them again
 	}
 	for _, step := range edit.Steps {
 		w.apply(step)
@@ -87,7 +88,8 @@ func checkEdit(t *testing.T, setup edittest.Setup, edit edittest.Edit) {
 		w.checkNothingLost("a reference to nothing")
 		w.checkMistakeIsNamed(edit)
 	}
-	w.apply(setup)
+
+	w.apply(setup) // reverts the edit
 	if edit.MeansTheSame() {
 		w.checkNothingLost("an edit that means the same")
 	}
@@ -100,8 +102,10 @@ func checkEdit(t *testing.T, setup edittest.Setup, edit edittest.Edit) {
 // refersToNothing reports whether the edit misspells a part of a selector that has selected clusters.
 func refersToNothing(edit edittest.Edit) bool {
 	isTypo := edit.Operation == edittest.Misspell || edit.Operation == edittest.MisspellKey
+	// Two values of the working setup decide nothing: no cluster is in the region "unused", and the clusters in "europe" get
+	// installs[0] before installs[2] is considered.
 	isUnused := strings.Contains(fmt.Sprint(edit.Old), "unused")
-	isShadowed := strings.HasSuffix(edit.Path, "installs[2].clusterSelector.matchExpressions[0].values[0]") // by installs[0]
+	isShadowed := strings.HasSuffix(edit.Path, "installs[2].clusterSelector.matchExpressions[0].values[0]")
 	return isTypo && strings.Contains(edit.Field, "clusterSelector") && !isUnused && !isShadowed
 }
 
@@ -145,28 +149,35 @@ func (w *editedFleet) apply(setup edittest.Setup) {
 	w.watch(rolloutTime)
 }
 
-// watch records lost answers. The first loss of a zone must affect only one cluster.
+// watch lets time pass, and records the lost answers every second.
 func (w *editedFleet) watch(duration time.Duration) {
 	for range duration / time.Second {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		missing := w.expected.Difference(w.answers())
-		firstLosses := map[string]int{}
-		for a := range missing {
-			firstLosses[a.zone]++
-		}
-		for a := range w.lost {
-			delete(firstLosses, a.zone)
-		}
-		for name, clusters := range firstLosses {
-			if clusters > 1 {
-				w.t.Errorf("damage is not gradual: %d clusters lose %s at once", clusters, name)
-			}
-		}
+		w.checkLossIsGradual(missing)
 		maps.Copy(w.lost, missing)
 	}
 }
 
+// checkLossIsGradual checks that the first loss of a zone affects only one cluster, the canary.
+func (w *editedFleet) checkLossIsGradual(missing sets.Set[answer]) {
+	lostEarlier := sets.New[string]()
+	for a := range w.lost {
+		lostEarlier.Insert(a.zone)
+	}
+	clustersByZone := map[string]int{}
+	for a := range missing {
+		clustersByZone[a.zone]++
+	}
+	for name, clusters := range clustersByZone {
+		if clusters > 1 && !lostEarlier.Has(name) {
+			w.t.Errorf("damage is not gradual: %d clusters lose %s at once", clusters, name)
+		}
+	}
+}
+
+// answers returns what works now: the zones that are forwarded to an upstream that serves them, and each running external-dns.
 func (w *editedFleet) answers() sets.Set[answer] {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -222,9 +233,11 @@ func (w *editedFleet) checkStatus() {
 	}
 }
 
+// checkMistakeIsNamed checks that the edited object's status has the path of the selector. Unless an operator was misspelled, the
+// status must also suggest the former value.
 func (w *editedFleet) checkMistakeIsNamed(edit edittest.Edit) {
-	field, _, _ := strings.Cut(edit.Path, ".match")
-	wanted := []string{field}
+	selectorPath, _, _ := strings.Cut(edit.Path, ".match") // up to .matchLabels or .matchExpressions
+	wanted := []string{selectorPath}
 	if old, isText := edit.Old.(string); isText && !strings.HasSuffix(edit.Field, "operator") {
 		wanted = append(wanted, old)
 	}

@@ -39,40 +39,48 @@ func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster)
 		w.log = append(w.log, what+" "+c.Name)
 	}
 	behavior := s.behavior
-	applyTime := s.applyTime
-	planTime := s.planTime
+	duration := s.durationOf(what)
 	w.mu.Unlock()
 	endCall := func() {
 		w.mu.Lock()
 		s.busy = false
 		w.mu.Unlock()
 	}
-	switch {
-	case behavior == "hang":
+
+	if slices.Contains([]string{"hang", "error", "forbidden", "panic"}, behavior) {
 		defer endCall()
-		_ = sleep.For(ctx, 10*time.Second)
-		return nil, nil, context.DeadlineExceeded
-	case behavior == "error":
-		defer endCall()
-		return nil, nil, errors.New("connection refused")
-	case behavior == "forbidden":
-		defer endCall()
-		return nil, nil, apierrors.NewForbidden(schema.GroupResource{Resource: "configmaps"}, "coredns", errors.New("no Role allows it"))
-	case behavior == "panic":
-		defer endCall()
-		panic("a fault of ours")
-	case what == "apply":
-		_ = sleep.For(ctx, applyTime)
-	case what == "plan":
-		_ = sleep.For(ctx, planTime)
-	default:
-		_ = sleep.For(ctx, callTime)
+		return nil, nil, simulateFailure(ctx, behavior)
 	}
+	_ = sleep.For(ctx, duration)
 	if err := ctx.Err(); err != nil {
 		endCall()
 		return nil, nil, err
 	}
 	return s, endCall, nil
+}
+
+func (s *spoke) durationOf(what string) time.Duration {
+	switch what {
+	case "apply":
+		return s.applyTime
+	case "plan":
+		return s.planTime
+	}
+	return callTime
+}
+
+func simulateFailure(ctx context.Context, behavior string) error {
+	switch behavior {
+	case "hang":
+		_ = sleep.For(ctx, 10*time.Second)
+		return context.DeadlineExceeded
+	case "error":
+		return errors.New("connection refused")
+	case "forbidden":
+		return apierrors.NewForbidden(schema.GroupResource{Resource: "configmaps"}, "coredns", errors.New("no Role allows it"))
+	default:
+		panic("a fault of ours")
+	}
 }
 
 // rulesOf returns "zone>upstream" for each zone.
@@ -94,9 +102,10 @@ func zoneOfRule(rule string) string {
 // merged returns the rules that a cluster has after Apply.
 func merged(existing []string, wish rollout.Wish) []string {
 	rules := rulesOf(wish)
+	keepsOtherZones := wish.Beside
 	for _, old := range existing {
 		hasSameZone := func(rule string) bool { return zoneOfRule(rule) == zoneOfRule(old) }
-		if wish.Beside && !slices.ContainsFunc(rules, hasSameZone) {
+		if keepsOtherZones && !slices.ContainsFunc(rules, hasSameZone) {
 			rules = append(rules, old)
 		}
 	}
@@ -119,27 +128,52 @@ func (w *fixture) forwarded(c rollout.Cluster) (names []string) {
 	return names
 }
 
-// The statuses of the conditions, in the order in which report lists them: + is True, - is False, and ? is Unknown.
-const (
-	whenUnsupported = "+-??????"
-	whenRefused     = "++-?????"
-	whenNotWritten  = "+++-??--"
-	whenInConflict  = "+++-??+-"
-	whenUnresolved  = "+++++---"
-	whenReady       = "++++++--"
-	whenRemoved     = "++?-+---"
-)
+// conditionValues has the conditions that are True or False. All others are Unknown.
+type conditionValues struct{ isTrue, isFalse string }
 
-// report returns a Report with one condition for each character of statuses.
-func report(statuses string, message string) rollout.Report {
-	statusOf := map[byte]metav1.ConditionStatus{
-		'+': metav1.ConditionTrue,
-		'-': metav1.ConditionFalse,
-		'?': metav1.ConditionUnknown,
+func whenUnsupported() conditionValues {
+	return conditionValues{isTrue: "Detected", isFalse: "Supported"}
+}
+
+func whenRefused() conditionValues {
+	return conditionValues{isTrue: "Detected Supported", isFalse: "Validated"}
+}
+
+func whenNotWritten() conditionValues {
+	return conditionValues{isTrue: "Detected Supported Validated", isFalse: "Applied Conflict Degraded"}
+}
+
+func whenInConflict() conditionValues {
+	return conditionValues{isTrue: "Detected Supported Validated Conflict", isFalse: "Applied Degraded"}
+}
+
+func whenUnresolved() conditionValues {
+	return conditionValues{isTrue: "Detected Supported Validated Applied Loaded", isFalse: "Resolving Conflict Degraded"}
+}
+
+func whenReady() conditionValues {
+	return conditionValues{isTrue: "Detected Supported Validated Applied Loaded Resolving", isFalse: "Conflict Degraded"}
+}
+
+func whenRemoved() conditionValues {
+	return conditionValues{isTrue: "Detected Supported Loaded", isFalse: "Applied Resolving Conflict Degraded"}
+}
+
+func (v conditionValues) statusOf(condition string) metav1.ConditionStatus {
+	switch {
+	case strings.Contains(v.isTrue, condition):
+		return metav1.ConditionTrue
+	case strings.Contains(v.isFalse, condition):
+		return metav1.ConditionFalse
 	}
+	return metav1.ConditionUnknown
+}
+
+// report returns a Report in which all conditions have the same message.
+func report(values conditionValues, message string) rollout.Report {
 	r := rollout.Report{Dialect: "corefile", Replicas: 2, LoadedReplicas: 2, RTT: 1500 * time.Microsecond}
-	for i, c := range []string{"Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded"} {
-		status := statusOf[statuses[i]]
+	for _, c := range []string{"Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded"} {
+		status := values.statusOf(c)
 		r.Conditions = append(r.Conditions, metav1.Condition{Type: c, Status: status, Reason: "Test", Message: message})
 	}
 	return r
@@ -162,11 +196,11 @@ func (w *fixture) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish
 	behavior, existing := w.snapshot(s)
 	switch behavior {
 	case "unsupported":
-		return rollout.Plan{Report: report(whenUnsupported, "no cluster DNS")}, nil
+		return rollout.Plan{Report: report(whenUnsupported(), "no cluster DNS")}, nil
 	case "refuse":
-		return rollout.Plan{Report: report(whenRefused, "Corefile:3: syntax")}, nil
+		return rollout.Plan{Report: report(whenRefused(), "Corefile:3: syntax")}, nil
 	}
-	p := rollout.Plan{Report: report(whenNotWritten, "")}
+	p := rollout.Plan{Report: report(whenNotWritten(), "")}
 	p.Forwarded = w.forwarded(c)
 	if !slices.Equal(existing, merged(existing, wish)) {
 		p.Drifted = true
@@ -190,7 +224,7 @@ func (w *fixture) checkRules(ctx context.Context, c rollout.Cluster, wish rollou
 	defer endCall()
 	behavior, existing := w.snapshot(s)
 	if !slices.Equal(existing, merged(existing, wish)) {
-		r := report(whenNotWritten, "not written")
+		r := report(whenNotWritten(), "not written")
 		r.Drifted = true
 		if behavior == "rollback" {
 			r.RolledBack = "names stopped resolving"
@@ -198,16 +232,16 @@ func (w *fixture) checkRules(ctx context.Context, c rollout.Cluster, wish rollou
 		return r, nil
 	}
 	if behavior == "unresolved" || !w.resolves(wish) {
-		return report(whenUnresolved, "upstreams do not answer"), nil
+		return report(whenUnresolved(), "upstreams do not answer"), nil
 	}
 	if s.clientsFailed.Load() {
 		return clientsFailing(), nil
 	}
-	return warned(report(whenReady, ""), behavior), nil
+	return warned(report(whenReady(), ""), behavior), nil
 }
 
 func clientsFailing() rollout.Report {
-	r := report(whenUnresolved, "clients get no responses")
+	r := report(whenUnresolved(), "clients get no responses")
 	meta.FindStatusCondition(r.Conditions, rollout.Resolving).Reason = rollout.ClientsFailing
 	return r
 }
@@ -235,30 +269,30 @@ func (w *fixture) applyRules(ctx context.Context, c rollout.Cluster, wish rollou
 	behavior, _ := w.snapshot(s)
 	switch behavior {
 	case "unsupported":
-		return report(whenUnsupported, "no cluster DNS"), nil
+		return report(whenUnsupported(), "no cluster DNS"), nil
 	case "refuse":
-		return report(whenRefused, "Corefile:3: syntax"), nil
+		return report(whenRefused(), "Corefile:3: syntax"), nil
 	case "late refuse":
-		return report(whenRefused, "the trial pod exits"), nil
+		return report(whenRefused(), "the trial pod exits"), nil
 	case "rollback":
-		r := report(whenNotWritten, "")
+		r := report(whenNotWritten(), "")
 		r.RolledBack, r.Changed = "names stopped resolving", true
 		return r, nil
 	case "conflict":
-		return report(whenInConflict, "eks"), nil
+		return report(whenInConflict(), "eks"), nil
 	}
 	w.mu.Lock()
 	changed := !slices.Equal(s.rules, merged(s.rules, wish))
 	s.rules = merged(s.rules, wish)
 	w.mu.Unlock()
 	if behavior == "unresolved" || !w.resolves(wish) {
-		return report(whenUnresolved, "upstreams do not answer"), nil
+		return report(whenUnresolved(), "upstreams do not answer"), nil
 	}
 	s.clientsFailed.Store(behavior == "clients fail")
 	if s.clientsFailed.Load() {
 		return clientsFailing(), nil
 	}
-	r := report(whenReady, "")
+	r := report(whenReady(), "")
 	r.Changed = changed
 	return warned(r, behavior), nil
 }
@@ -273,7 +307,7 @@ func (w *fixture) Remove(ctx context.Context, c rollout.Cluster) (rollout.Report
 	w.mu.Lock()
 	s.rules = nil
 	w.mu.Unlock()
-	gone := report(whenRemoved, "")
+	gone := report(whenRemoved(), "")
 	for i := range gone.Conditions {
 		if gone.Conditions[i].Type == rollout.Applied {
 			gone.Conditions[i].Reason = rollout.Removed

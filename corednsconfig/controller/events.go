@@ -38,7 +38,7 @@ func (e *Events) emit(f *v1alpha1.DNSForwarding, event rollout.Event, cluster st
 		return
 	}
 	key := string(f.UID) + "\n" + cluster + "\n" + string(event.Reason) + "\n" + event.Message
-	if !e.isNew(key, time.Now()) {
+	if !e.addIfNew(key, time.Now()) {
 		return
 	}
 
@@ -63,8 +63,8 @@ const (
 	orphaned rollout.EventReason = "Orphaned"
 )
 
-// isNew reports whether an Event was not created within the last hour, and remembers it.
-func (e *Events) isNew(key string, now time.Time) bool {
+// addIfNew remembers an Event for an hour. It returns false if the Event is already remembered.
+func (e *Events) addIfNew(key string, now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.emitted, func(_ string, at time.Time) bool { return now.Sub(at) >= repeatAfter })

@@ -95,6 +95,13 @@ func (w *fixture) addCluster(id string) *spoke {
 	return s
 }
 
+// repair lets all further calls for a cluster succeed.
+func (w *fixture) repair(s *spoke) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s.behavior = ""
+}
+
 func numbered(n int) []string {
 	var ids []string
 	for i := range n {
@@ -244,8 +251,8 @@ func (w *fixture) contents() string {
 	return strings.Join(out, " ")
 }
 
-// actions returns the changes to clusters since its last call.
-func (w *fixture) actions() []string {
+// takeActions returns the changes to clusters since its last call.
+func (w *fixture) takeActions() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	out := w.log

@@ -28,15 +28,15 @@ type forwarding struct {
 	revisions       map[string]v1alpha1.Revision
 	clusters        map[string]*v1alpha1.ClusterStatus
 	selector        labels.Selector
-	problem         string          // why the spec is invalid; then nothing is changed
-	unlisted        v1alpha1.Source // a source of selected clusters that could not be listed, or empty
+	specError       string          // why the spec is invalid; then nothing is changed
+	failedSource    v1alpha1.Source // a source of selected clusters that could not be listed, or empty
 	stage           v1alpha1.Stage
 	desiredInstalls map[string]desiredInstall    // for external-dns, by cluster
 	written         v1alpha1.DNSForwardingStatus // the last written status
 
-	previous                    *v1alpha1.DNSForwardingSpec // the spec at the last decision; nil after an edit before this process started
+	previousSpec                *v1alpha1.DNSForwardingSpec // the spec at the last decision; nil after an edit before this process started
 	unmatched                   []unmatched                 // the parts of spec.clusterSelector that match no cluster
-	deletionSeen                time.Time
+	deletionSeen                time.Time                   // when this process noticed that the object is being deleted
 	ruleRemoval, installRemoval removal
 }
 
@@ -44,9 +44,9 @@ type forwarding struct {
 type clusterState struct {
 	fleet.Cluster
 	present        bool              // in the last listing
-	uncertain      bool              // its source could not be listed
+	sourceFailed   bool              // its source could not be listed
 	checked        bool              // a job has ended, with or without an error
-	digest         string            // of the rules in the last successful job
+	rulesDigest    string            // of the rules in the last successful job
 	planDigests    map[string]string // digest of the last planned rules, by DNSForwarding
 	triedRevisions map[string]string // last revision that was planned or failed, by DNSForwarding
 	nextCheck      time.Time         // time of the next full check
@@ -62,7 +62,7 @@ func newForwarding(f *v1alpha1.DNSForwarding) *forwarding {
 		written: f.Status,
 	}
 	if f.Status.ObservedGeneration == f.Generation {
-		fwd.previous = &f.Spec
+		fwd.previousSpec = &f.Spec
 	}
 	for _, r := range f.Status.Revisions {
 		fwd.revisions[r.Name] = r
@@ -80,26 +80,30 @@ func newForwarding(f *v1alpha1.DNSForwarding) *forwarding {
 // read updates the forwarding after a change of the object.
 func (fwd *forwarding) read(f *v1alpha1.DNSForwarding) {
 	fwd.object = f
-	fwd.problem = ""
+	fwd.specError = ""
 	fwd.selector = labels.Everything()
 	if s := f.Spec.ClusterSelector; s != nil {
 		selector, err := metav1.LabelSelectorAsSelector(&s.LabelSelector)
 		if err != nil {
-			fwd.problem = "spec.clusterSelector: " + err.Error()
+			fwd.specError = "spec.clusterSelector: " + err.Error()
 		} else {
 			fwd.selector = selector
 		}
 	}
 
-	newest := revisionOf(f)
-	if newest.Name == fwd.newest.Name {
-		return
+	if newest := revisionOf(f); newest.Name != fwd.newest.Name {
+		fwd.setNewest(newest)
 	}
+}
+
+// setNewest makes a revision the target of the rollout. Clusters that do not have it become pending.
+func (fwd *forwarding) setNewest(newest v1alpha1.Revision) {
 	isFirstRead := fwd.newest.Name == ""
 	fwd.newest = newest
 	fwd.revisions[newest.Name] = newest
 	for _, rec := range fwd.clusters {
-		keepsStoredState := isFirstRead && rec.Revision == ""
+		// After a restart, a cluster without rules keeps the state from the status, such as Refused or Planned.
+		keepsStoredState := isFirstRead && !hasRevision(rec)
 		if rec.LeavingSince == nil && rec.Revision != newest.Name && !keepsStoredState {
 			rec.State = v1alpha1.StatePending
 			rec.RolledBack = ""
@@ -129,7 +133,7 @@ func (fwd *forwarding) records() []*v1alpha1.ClusterStatus {
 
 // selects reports whether the DNSForwarding selects a cluster.
 func (fwd *forwarding) selects(c fleet.Cluster) bool {
-	if fwd.deleting() || fwd.problem != "" {
+	if fwd.deleting() || fwd.specError != "" {
 		return false
 	}
 	return fwd.selectsFrom(c.Source) && fwd.selector.Matches(labels.Set(c.Labels))
@@ -161,27 +165,27 @@ func (fwd *forwarding) addSelected(clusters map[string]*clusterState) {
 			fwd.clusters[id] = &v1alpha1.ClusterStatus{Name: id, State: v1alpha1.StatePending}
 			delete(s.planDigests, fwd.name()) // the plan was part of the old status
 		} else if rec.LeavingSince != nil {
-			rec.LeavingSince = nil
-			rec.State = v1alpha1.StateUnderWay
-			if rec.Revision != fwd.newest.Name {
-				rec.State = v1alpha1.StatePending
-				delete(s.planDigests, fwd.name())
-			}
-			meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Orphaned)
-			s.digest = "" // the removed rules must be written again
+			fwd.cancelRemoval(rec, s)
 		}
 	}
+}
+
+// cancelRemoval returns a leaving cluster to the rollout. Unless it has the newest revision, it is planned again and waits for its step.
+func (fwd *forwarding) cancelRemoval(rec *v1alpha1.ClusterStatus, s *clusterState) {
+	rec.LeavingSince = nil
+	rec.State = v1alpha1.StateUnderWay
+	if rec.Revision != fwd.newest.Name {
+		rec.State = v1alpha1.StatePending
+		delete(s.planDigests, fwd.name())
+	}
+	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Orphaned)
+	s.rulesDigest = "" // the removed rules must be written again
 }
 
 // markDeselected marks clusters that are no longer selected as leaving, or forgets them if nothing was assigned to them.
 func (fwd *forwarding) markDeselected(clusters map[string]*clusterState, now time.Time) {
 	for id, rec := range fwd.clusters {
-		s := clusters[id]
-		sourceFailed := s != nil && s.uncertain
-		selectionUnknown := fwd.problem != "" || sourceFailed
-		frozen := selectionUnknown && !fwd.deleting()
-		selected := s.isListed() && fwd.selects(s.Cluster)
-		if !isMember(rec) || frozen || selected {
+		if !isMember(rec) || !fwd.isKnownToDeselect(clusters[id]) {
 			continue
 		}
 		if !hasAssignment(rec) {
@@ -194,6 +198,18 @@ func (fwd *forwarding) markDeselected(clusters map[string]*clusterState, now tim
 	}
 }
 
+// isKnownToDeselect reports whether a cluster is certainly not selected. An invalid spec or a failed listing deselects nothing.
+func (fwd *forwarding) isKnownToDeselect(s *clusterState) bool {
+	if fwd.deleting() {
+		return true
+	}
+	sourceFailed := s != nil && s.sourceFailed
+	if fwd.specError != "" || sourceFailed {
+		return false
+	}
+	return !s.isListed() || !fwd.selects(s.Cluster)
+}
+
 // resolveConflicts stops the rollout in clusters in which an older DNSForwarding has one of our zones. They keep our earlier rules,
 // except for the zones that the older one has written.
 func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
@@ -201,31 +217,33 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 		if rec.LeavingSince != nil {
 			continue
 		}
-		var selecting []*forwarding
-		for _, older := range olderOnes {
-			if theirs := older.clusters[id]; theirs != nil && theirs.LeavingSince == nil && !older.deleting() {
-				selecting = append(selecting, older)
-			}
+		zone, olderName := conflictingZone(fwd.newest, stayingIn(id, olderOnes))
+		switch {
+		case zone != "":
+			rec.State = v1alpha1.StateRefused
+			rec.Diff = ""
+			fwd.setCondition(rec, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
+				"zone "+zone+" is forwarded by DNSForwarding "+olderName+", which is older. Specify the zone in only one of the two")
+		case fwd.lostZone(rec): // the status has a conflict that has ended
+			fwd.forgetUnusedRevision(rec, olderOnes)
+			meta.RemoveStatusCondition(&rec.Conditions, rollout.Conflict)
+			rec.State = v1alpha1.StatePending
 		}
-
-		zone, by := conflictingZone(fwd.newest, selecting)
-		if zone == "" {
-			if fwd.lostZone(rec) {
-				fwd.forgetUnusedRevision(rec, olderOnes)
-				meta.RemoveStatusCondition(&rec.Conditions, rollout.Conflict)
-				rec.State = v1alpha1.StatePending
-			}
-			continue
-		}
-		rec.State = v1alpha1.StateRefused
-		rec.Diff = ""
-		fwd.setCondition(rec, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
-			"zone "+zone+" is forwarded by DNSForwarding "+by+", which is older. Specify the zone in only one of the two")
 	}
 }
 
-// forgetUnusedRevision is called at the end of a conflict. If leaving DNSForwardings have replaced all our zones in the cluster, our
-// rules return with a rollout, and not in all clusters at once.
+// stayingIn returns the DNSForwardings that have a cluster in their status, and are not leaving it.
+func stayingIn(id string, forwardings []*forwarding) (staying []*forwarding) {
+	for _, fwd := range forwardings {
+		if rec := fwd.clusters[id]; rec != nil && rec.LeavingSince == nil && !fwd.deleting() {
+			staying = append(staying, fwd)
+		}
+	}
+	return staying
+}
+
+// forgetUnusedRevision is called at the end of a conflict. If the cluster gets all our zones from older DNSForwardings that are
+// leaving, our revision is unassigned. Our rules then return step by step in a rollout, and not in all clusters at once.
 func (fwd *forwarding) forgetUnusedRevision(rec *v1alpha1.ClusterStatus, olderOnes []*forwarding) {
 	used := zonesOf(fwd.revisions[rec.Revision])
 	for _, older := range olderOnes {
@@ -258,7 +276,7 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 	case fwd.deleting():
 		fwd.stage = v1alpha1.StageRemoving
 		return nil
-	case fwd.problem != "":
+	case fwd.specError != "":
 		fwd.stage = v1alpha1.StageRefused
 		return nil
 	case fwd.planning():
@@ -281,19 +299,12 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 	stage, next := Next(outcomes, fwd.steps(members, clusters))
 	fwd.stage = stage
 	if stage == v1alpha1.StageDone && fwd.whyKept() != "" {
-		fwd.stage = v1alpha1.StageRefused
+		fwd.stage = v1alpha1.StageRefused // some clusters are kept unchanged, because a selector matches nothing
 	}
 
-	// Clusters of a lower rank go first, so the others wait until these have been checked.
-	unchecked := slices.IndexFunc(members, func(id string) bool { return fwd.awaitsCheck(fwd.clusters[id], clusters[id]) })
-	if unchecked >= 0 {
-		uncheckedRank := fwd.rank(members[unchecked], clusters)
-		next = slices.DeleteFunc(next, func(i int) bool { return fwd.rank(members[i], clusters) > uncheckedRank })
-	}
-
-	for _, i := range next {
+	for _, i := range fwd.withoutOvertaking(next, members, clusters) {
 		rec := fwd.clusters[members[i]]
-		if rec.Revision != "" {
+		if hasRevision(rec) {
 			replaced = append(replaced, rec.Name)
 		}
 		rec.Revision = fwd.newest.Name
@@ -302,6 +313,17 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 		rec.RolledBack = ""
 	}
 	return replaced
+}
+
+// withoutOvertaking removes the clusters from next that would overtake an unchecked one of a lower rank, for example a canary whose
+// API server responds slowly. next has indexes of members.
+func (fwd *forwarding) withoutOvertaking(next []int, members []string, clusters map[string]*clusterState) []int {
+	unchecked := slices.IndexFunc(members, func(id string) bool { return fwd.awaitsCheck(fwd.clusters[id], clusters[id]) })
+	if unchecked < 0 {
+		return next
+	}
+	uncheckedRank := fwd.rank(members[unchecked], clusters)
+	return slices.DeleteFunc(next, func(i int) bool { return fwd.rank(members[i], clusters) > uncheckedRank })
 }
 
 // steps returns the steps of a rollout to members. The management cluster is changed alone: corednsconfig needs its DNS to roll back
@@ -323,14 +345,17 @@ func (fwd *forwarding) members(clusters map[string]*clusterState) []string {
 	return fwd.inRolloutOrder(ids, clusters)
 }
 
-// isMember reports whether a cluster is neither leaving nor kept.
+// isMember reports whether a cluster takes part in rollouts: it is neither leaving, nor kept unchanged after a mistake in the selector.
 func isMember(rec *v1alpha1.ClusterStatus) bool {
-	return rec.LeavingSince == nil && keptBy(rec, byClusterSelector) == ""
+	return rec.LeavingSince == nil && keptMessage(rec, byClusterSelector) == ""
 }
+
+// hasRevision reports whether rules have been assigned to a cluster.
+func hasRevision(rec *v1alpha1.ClusterStatus) bool { return rec.Revision != "" }
 
 // hasAssignment reports whether rules or external-dns have been assigned to a cluster.
 func hasAssignment(rec *v1alpha1.ClusterStatus) bool {
-	return rec.Revision != "" || rec.ExternalDNS != nil
+	return hasRevision(rec) || rec.ExternalDNS != nil
 }
 
 // inRolloutOrder sorts clusters: those with CanaryLabel first, the management cluster last.

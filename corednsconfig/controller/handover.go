@@ -15,21 +15,16 @@ import (
 // awaitsSuccessor is a reason of the condition Warning.
 const awaitsSuccessor = "AwaitsSuccessor"
 
-// successorOf returns a DNSForwarding that specifies one of the leaving zones, and whose rollout has not reached the cluster. If the
-// rollouts of all such DNSForwardings have reached the cluster, the rules are replaced.
+// successorOf checks the successors of fwd in a cluster that it leaves. awaited is the name of the oldest one whose rollout has not
+// reached the cluster, or "". isReplaced reports that there are successors, and that all have reached it.
 func (c *Controller) successorOf(fwd *forwarding, rec *v1alpha1.ClusterStatus) (awaited string, isReplaced bool) {
+	leavingRules := fwd.revisions[rec.Revision]
 	for _, other := range c.byAge() {
-		theirs := other.clusters[rec.Name]
-		if theirs == nil || !other.applies() || !isMember(theirs) {
+		if !other.isSuccessor(rec.Name, leavingRules) {
 			continue
 		}
-		if other.lostZone(theirs) || theirs.State == v1alpha1.StateUnsupported {
-			continue
-		}
-		if shared, _ := conflictingZone(fwd.revisions[rec.Revision], []*forwarding{other}); shared == "" {
-			continue
-		}
-		if theirs.Revision != other.newest.Name {
+		hasReachedCluster := other.clusters[rec.Name].Revision == other.newest.Name
+		if !hasReachedCluster {
 			return other.name(), false
 		}
 		isReplaced = true
@@ -37,6 +32,20 @@ func (c *Controller) successorOf(fwd *forwarding, rec *v1alpha1.ClusterStatus) (
 	return "", isReplaced
 }
 
+// isSuccessor reports whether fwd can write its rules to a cluster, and they have a zone in common with the leaving rules.
+func (fwd *forwarding) isSuccessor(id string, leavingRules v1alpha1.Revision) bool {
+	rec := fwd.clusters[id]
+	if rec == nil || !fwd.applies() || !isMember(rec) {
+		return false
+	}
+	if fwd.lostZone(rec) || rec.State == v1alpha1.StateUnsupported {
+		return false
+	}
+	commonZone, _ := conflictingZone(leavingRules, []*forwarding{fwd})
+	return commonZone != ""
+}
+
+// setAwaitedSuccessor adds a warning while a removal waits for a successor, and removes it afterwards.
 func (fwd *forwarding) setAwaitedSuccessor(rec *v1alpha1.ClusterStatus, successor string) {
 	if successor != "" && awaitsRemoval(rec) {
 		fwd.setCondition(rec, v1alpha1.Warning, metav1.ConditionTrue, awaitsSuccessor, "the rules are kept until the rollout of DNSForwarding "+
@@ -49,10 +58,11 @@ func (fwd *forwarding) setAwaitedSuccessor(rec *v1alpha1.ClusterStatus, successo
 // handOverInstalls moves releases that fwd no longer specifies to the DNSForwardings that do, so that they are not drained.
 func (c *Controller) handOverInstalls(fwd *forwarding, oldestFirst []*forwarding) {
 	if !fwd.deleting() && !fwd.applies() {
-		return
+		return // in mode Plan or with an invalid spec, fwd keeps its releases
 	}
 	for id, rec := range fwd.clusters {
-		if rec.ExternalDNS == nil || fwd.desiredInstalls[id].specified || !c.clusters[id].isListed() {
+		hasObsoleteRelease := rec.ExternalDNS != nil && !fwd.desiredInstalls[id].specified
+		if !hasObsoleteRelease || !c.clusters[id].isListed() {
 			continue
 		}
 		for _, other := range oldestFirst {
@@ -81,6 +91,6 @@ func (c *Controller) continuesRelease(next desiredInstall, fwd *forwarding, rec 
 
 // ownerIDs returns the values that set the owner ID in our chart and in that of external-dns.
 func ownerIDs(w install.Wish) []any {
-	nested, _ := w.Values["externalDNS"].(map[string]any)
+	nested, _ := w.Values["externalDNS"].(map[string]any) // nil if the values have no such section
 	return []any{nested["txtOwnerId"], w.Values["txtOwnerId"]}
 }

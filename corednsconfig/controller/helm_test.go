@@ -122,8 +122,8 @@ func (h *helm) contents() string {
 	return strings.Join(out, "; ")
 }
 
-// actions returns the actions since its last call.
-func (h *helm) actions() string {
+// takeActions returns the actions since its last call.
+func (h *helm) takeActions() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	out := strings.Join(h.log, "; ")

@@ -93,12 +93,7 @@ func (c *Controller) addInstallJobs(oldestFirst []*forwarding, jobs map[request]
 		return
 	}
 	for _, fwd := range oldestFirst {
-		fwd.desiredInstalls = map[string]desiredInstall{}
-		for id, rec := range fwd.clusters {
-			if s := c.clusters[id]; s != nil && rec.LeavingSince == nil {
-				fwd.desiredInstalls[id] = c.desiredInstallOf(fwd, s.Cluster)
-			}
-		}
+		c.updateDesiredInstalls(fwd)
 		fwd.keepInstalls(c.clusters)
 	}
 	for _, fwd := range oldestFirst {
@@ -113,6 +108,16 @@ func (c *Controller) addInstallJobs(oldestFirst []*forwarding, jobs map[request]
 	for id, fwd := range holders {
 		if j := fwd.installJob(c.clusters[id]); j != nil {
 			jobs[request{cluster: id, externalDNS: true}] = j
+		}
+	}
+}
+
+// updateDesiredInstalls evaluates spec.externalDNS for each cluster that is not leaving.
+func (c *Controller) updateDesiredInstalls(fwd *forwarding) {
+	fwd.desiredInstalls = map[string]desiredInstall{}
+	for id, rec := range fwd.clusters {
+		if s := c.clusters[id]; s != nil && rec.LeavingSince == nil {
+			fwd.desiredInstalls[id] = c.desiredInstallOf(fwd, s.Cluster)
 		}
 	}
 }
@@ -138,18 +143,14 @@ func (c *Controller) holders(oldestFirst []*forwarding) map[string]*forwarding {
 	return out
 }
 
-// startNextInstalls starts the installation in the next clusters. A release with another name or namespace is removed first.
+// startNextInstalls starts the installation in the next clusters.
 func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forwarding) {
 	members := slices.DeleteFunc(fwd.members(c.clusters), func(id string) bool { return !fwd.desiredInstalls[id].specified })
 	var outcomes []Outcome
 	for _, id := range members {
-		outcomes = append(outcomes, c.installOutcome(fwd, id, holders[id]))
+		outcomes = append(outcomes, c.updateInstallCondition(fwd, id, holders[id]))
 	}
-	for id, rec := range fwd.clusters {
-		if rec.ExternalDNS == nil && rec.LeavingSince == nil && !fwd.desiredInstalls[id].specified {
-			fwd.forgetInstall(rec)
-		}
-	}
+	fwd.forgetCanceledInstalls()
 	if !fwd.applies() {
 		return
 	}
@@ -157,27 +158,46 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 	fwd.skipUnaffected(members, outcomes)
 	_, next := Next(outcomes, fwd.steps(members, c.clusters))
 	for _, i := range next {
-		id := members[i]
-		desired := fwd.desiredInstalls[id]
-		rec := fwd.clusters[id]
-		if rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, desired.wish) {
-			rec.ExternalDNS.Digest = "" // an empty digest starts the removal
-			continue
-		}
-		ready := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
-		rec.ExternalDNS = &v1alpha1.InstallStatus{
-			Namespace: desired.wish.Namespace, Release: desired.wish.Release, Digest: desired.digest, NamespaceReady: ready,
-		}
-		rec.InstallDiff = ""
-		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing), "it is the next in the rollout")
+		fwd.startInstall(members[i])
 	}
 }
+
+// forgetCanceledInstalls cleans up the statuses of clusters in which external-dns is neither installed nor specified.
+func (fwd *forwarding) forgetCanceledInstalls() {
+	for id, rec := range fwd.clusters {
+		if rec.ExternalDNS == nil && rec.LeavingSince == nil && !fwd.desiredInstalls[id].specified {
+			fwd.forgetInstall(rec)
+		}
+	}
+}
+
+// startInstall assigns the desired release to a cluster. If the cluster has one with another name or namespace, that one is
+// uninstalled first, and a later call assigns the new one.
+func (fwd *forwarding) startInstall(id string) {
+	desired := fwd.desiredInstalls[id]
+	rec := fwd.clusters[id]
+	if rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, desired.wish) {
+		startUninstall(rec.ExternalDNS)
+		return
+	}
+	ready := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
+	rec.ExternalDNS = &v1alpha1.InstallStatus{
+		Namespace: desired.wish.Namespace, Release: desired.wish.Release, Digest: desired.digest, NamespaceReady: ready,
+	}
+	rec.InstallDiff = ""
+	fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing), "it is the next in the rollout")
+}
+
+// startUninstall marks a release for removal. The status stores this as an empty digest.
+func startUninstall(release *v1alpha1.InstallStatus) { release.Digest = "" }
+
+func isUninstalling(release *v1alpha1.InstallStatus) bool { return release.Digest == "" }
 
 // forgetInstall removes external-dns from the status of a cluster, and a leaving cluster if it has nothing else.
 func (fwd *forwarding) forgetInstall(rec *v1alpha1.ClusterStatus) {
 	rec.ExternalDNS, rec.InstallDiff = nil, ""
 	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.ExternalDNSInstalled)
-	if rec.LeavingSince != nil && rec.Revision == "" {
+	if rec.LeavingSince != nil && !hasRevision(rec) {
 		delete(fwd.clusters, rec.Name)
 	}
 }
@@ -187,18 +207,20 @@ func samePlace(installed *v1alpha1.InstallStatus, w install.Wish) bool {
 	return installed.Namespace == w.Namespace && installed.Release == w.Release
 }
 
-// installOutcome converts the state of external-dns in a cluster for [Next].
-func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwarding) Outcome {
+// updateInstallCondition returns the progress of external-dns in a cluster, for [Next]. If the installation is refused or has to
+// wait, the reason is stored in the condition ExternalDNS.
+func (c *Controller) updateInstallCondition(fwd *forwarding, id string, holder *forwarding) Outcome {
 	rec := fwd.clusters[id]
 	s := c.clusters[id]
 	desired := fwd.desiredInstalls[id]
+	whyKept := keptMessage(rec, byInstallSelector)
 	switch {
 	case holder != fwd:
 		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
 			"DNSForwarding "+holder.name()+" installs external-dns in this cluster. Specify spec.externalDNS in only one of the two")
 		return Blocked
-	case keptBy(rec, byInstallSelector) != "":
-		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, keptBy(rec, byInstallSelector))
+	case whyKept != "":
+		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, whyKept)
 		return Blocked
 	case desired.err != nil:
 		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), desired.err.Error())
@@ -207,7 +229,7 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 		return assignedInstallOutcome(rec)
 	case !s.isUsable():
 		return Blocked
-	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == "" && !samePlace(rec.ExternalDNS, desired.wish):
+	case rec.ExternalDNS != nil && isUninstalling(rec.ExternalDNS) && !samePlace(rec.ExternalDNS, desired.wish):
 		// The release with the former name or namespace is being removed.
 		return c.startedOutcome(request{cluster: id, externalDNS: true})
 	}
@@ -235,7 +257,7 @@ func assignedInstallOutcome(rec *v1alpha1.ClusterStatus) Outcome {
 // installJob returns the job for external-dns in a cluster, or nil.
 func (fwd *forwarding) installJob(s *clusterState) *job {
 	desired := fwd.desiredInstalls[s.ID]
-	isRefused := fwd.problem != "" && !fwd.deleting()
+	isRefused := fwd.specError != "" && !fwd.deleting()
 	if !s.isUsable() || desired.err != nil || isRefused {
 		return nil
 	}
@@ -250,7 +272,8 @@ func (fwd *forwarding) installJob(s *clusterState) *job {
 		j.kind = installPlan
 	case installed == nil:
 		return nil // earlier clusters in the rollout come first
-	case installed.Digest == "": // the release is being removed
+	case isUninstalling(installed):
+		// A Wish without values removes the release.
 		j.install = install.Wish{Namespace: installed.Namespace, Release: installed.Release, DrainTimeout: drainTimeoutOf(fwd)}
 		j.installDigest = ""
 	case installed.Digest != desired.digest:
@@ -300,7 +323,8 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 		return c.retries.When(r)
 	}
 	set(metav1.ConditionFalse, string(report.State), report.Message)
-	return report.Again
+	untilNextStep := report.Again
+	return untilNextStep
 }
 
 // emitInstallEvents creates Events for the result of a job.
@@ -311,7 +335,7 @@ func (c *Controller) emitInstallEvents(fwd *forwarding, rec *v1alpha1.ClusterSta
 	if r.State == install.Failed {
 		c.opts.Events.emit(fwd.object, rollout.Event{Reason: installFailed, Message: r.Message}, rec.Name)
 	}
-	if r.Left {
+	if mayHaveLeftRecords := r.Left; mayHaveLeftRecords {
 		c.opts.Events.emit(fwd.object, rollout.Event{Reason: recordsLeft, Message: "records may be left in the DNS: " + r.Message}, rec.Name)
 	}
 }

@@ -54,7 +54,7 @@ func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 		w := newInstallFixture(t, numbered(3)...)
 		w.start(withExternalDNS(forwarding("landscape", zone), "<cluster.name>.x"))
 		time.Sleep(8 * time.Second)
-		if actions := w.helm.actions(); actions != "Installed c000" {
+		if actions := w.helm.takeActions(); actions != "Installed c000" {
 			t.Errorf("first: %s", actions)
 		}
 		w.wantInstalls("landscape", "c000=Installing c001=Pending c002=Pending")
@@ -76,17 +76,17 @@ func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 			t.Errorf("%q", w.recorder.all())
 		}
 
-		w.helm.actions() // forget the actions so far
+		w.helm.takeActions() // forget the actions so far
 		version := w.get("landscape").ResourceVersion
 		time.Sleep(30 * time.Minute)
-		if actions := w.helm.actions(); actions != "" || w.get("landscape").ResourceVersion != version {
+		if actions := w.helm.takeActions(); actions != "" || w.get("landscape").ResourceVersion != version {
 			t.Errorf("unexpected writes after the rollout: %s", actions)
 		}
 
 		// A restarted controller installs nothing again.
 		w.restart()
 		time.Sleep(time.Minute)
-		if actions := w.helm.actions(); actions != "" {
+		if actions := w.helm.takeActions(); actions != "" {
 			t.Errorf("after a restart: %s", actions)
 		}
 	})
@@ -98,7 +98,7 @@ func TestBadInstallStopsAtTheCanary(t *testing.T) {
 		w := newInstallFixture(t, numbered(3)...)
 		w.start(withExternalDNS(forwarding("landscape", zone), "good"))
 		time.Sleep(15 * time.Minute)
-		w.helm.actions() // forget the actions so far
+		w.helm.takeActions() // forget the actions so far
 		w.helm.setBehavior("c000", "fail")
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			withExternalDNS(f, "bad")
@@ -106,7 +106,7 @@ func TestBadInstallStopsAtTheCanary(t *testing.T) {
 		})
 		time.Sleep(20 * time.Minute)
 		w.wantInstalls("landscape", "c000=HelmFailed c001=Pending c002=Pending")
-		if actions := w.helm.actions(); actions != "" {
+		if actions := w.helm.takeActions(); actions != "" {
 			t.Errorf("elsewhere: %s", actions)
 		}
 		w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")
@@ -161,7 +161,7 @@ func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 				w.addCluster("kubeconfig/dns/other").Config = nil // it can be selected, but gets no release
 				w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 				time.Sleep(15 * time.Minute)
-				w.helm.actions() // forget the actions so far
+				w.helm.takeActions() // forget the actions so far
 				if change == nil {
 					w.delete("landscape")
 				} else {
@@ -170,7 +170,7 @@ func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				w.restart() // while draining
 				time.Sleep(5 * time.Minute)
-				actions := strings.Split(w.helm.actions(), "; ")
+				actions := strings.Split(w.helm.takeActions(), "; ")
 				slices.Sort(actions)
 				got := strings.Join(actions, "; ")
 				if got != "Drained c000; Drained c001; Uninstalled c000; Uninstalled c001" || w.helm.contents() != "" {
@@ -199,10 +199,10 @@ func TestNamespaceChangeDrainsAndReinstalls(t *testing.T) {
 		w := newInstallFixture(t, numbered(1)...)
 		w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 		time.Sleep(5 * time.Minute)
-		w.helm.actions() // forget the actions so far
+		w.helm.takeActions() // forget the actions so far
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS.Installs[0].Namespace = "dns" })
 		time.Sleep(5 * time.Minute)
-		actions := w.helm.actions()
+		actions := w.helm.takeActions()
 		if actions != "Drained c000; Uninstalled c000; Installed c000" || w.helm.contents() != "c000=dns/external-dns x" {
 			t.Errorf("%s: %s", actions, w.helm.contents())
 		}
@@ -224,7 +224,7 @@ func TestPlanModeInstallsNothing(t *testing.T) {
 			}
 		}
 		w.wantInstalls("landscape", "c000=Planned c001=Planned")
-		if actions := w.helm.actions(); actions != "" || meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ExternalDNSInstalled) {
+		if actions := w.helm.takeActions(); actions != "" || meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ExternalDNSInstalled) {
 			t.Errorf("%s: %+v", actions, s.Conditions)
 		}
 
@@ -236,13 +236,13 @@ func TestPlanModeInstallsNothing(t *testing.T) {
 		}
 
 		// Back in mode Plan, the release is kept even if it is no longer specified.
-		w.helm.actions() // forget the actions so far
+		w.helm.takeActions() // forget the actions so far
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Spec.Mode = v1alpha1.Plan
 			f.Spec.ExternalDNS = nil
 		})
 		time.Sleep(10 * time.Minute)
-		if actions := w.helm.actions(); actions != "" {
+		if actions := w.helm.takeActions(); actions != "" {
 			t.Error(actions)
 		}
 	})
@@ -280,7 +280,7 @@ func TestBadValuesTouchNothing(t *testing.T) {
 		w.wantInstalls("landscape", "c000=BadValues")
 		s := w.get("landscape").Status
 		c := meta.FindStatusCondition(s.Conditions, v1alpha1.ExternalDNSInstalled)
-		if c == nil || !strings.Contains(c.Message, "values.a: <cluster.nam> is no placeholder") || w.helm.actions() != "" {
+		if c == nil || !strings.Contains(c.Message, "values.a: <cluster.nam> is no placeholder") || w.helm.takeActions() != "" {
 			t.Errorf("%+v", s.Conditions)
 		}
 		w.wantStates("landscape", "c000=Ready")

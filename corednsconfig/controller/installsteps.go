@@ -12,30 +12,40 @@ import (
 // sameDecision is an upper limit for the time between conditions that one reconciliation sets.
 const sameDecision = 10 * time.Second
 
-// skipUnaffected marks the members whose condition ExternalDNS is older than the change that others wait for. A change of one install
-// does not affect the clusters of other installs, so these must not count as its canaries.
+// skipUnaffected keeps clusters that a change does not affect from counting as its canaries. For example, after an edit of
+// installs[1], the clusters of installs[0] are still Good, but prove nothing about the edit. They are recognized by a condition
+// ExternalDNS that is older than the change, and their outcomes become Skipped. outcomes[i] belongs to members[i].
 func (fwd *forwarding) skipUnaffected(members []string, outcomes []Outcome) {
-	transitionTimes := make([]time.Time, len(members))
-	var waitingSince []time.Time
-	for i, id := range members {
-		rec := fwd.clusters[id]
-		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled); c != nil {
-			transitionTimes[i] = c.LastTransitionTime.Time
-		}
-		if outcomes[i] == Waiting && rec.ExternalDNS != nil {
-			waitingSince = append(waitingSince, transitionTimes[i])
-		}
-	}
-	if len(waitingSince) == 0 {
+	changedAt, found := fwd.timeOfPendingChange(members, outcomes)
+	if !found {
 		return
 	}
-
-	firstWaiting := slices.MinFunc(waitingSince, time.Time.Compare)
-	changedAt := firstWaiting.Add(-sameDecision)
-	for i, outcome := range outcomes {
-		isWritten := outcome == Good || outcome == Unproven
-		if isWritten && transitionTimes[i].Before(changedAt) {
+	for i, id := range members {
+		isWritten := outcomes[i] == Good || outcomes[i] == Unproven
+		if isWritten && lastInstallTransition(fwd.clusters[id]).Before(changedAt) {
 			outcomes[i] = Skipped
 		}
 	}
+}
+
+// timeOfPendingChange returns a time shortly before the first installed release began to wait for a change, or false if none waits.
+func (fwd *forwarding) timeOfPendingChange(members []string, outcomes []Outcome) (time.Time, bool) {
+	var waitingSince []time.Time
+	for i, id := range members {
+		if rec := fwd.clusters[id]; outcomes[i] == Waiting && rec.ExternalDNS != nil {
+			waitingSince = append(waitingSince, lastInstallTransition(rec))
+		}
+	}
+	if len(waitingSince) == 0 {
+		return time.Time{}, false
+	}
+	return slices.MinFunc(waitingSince, time.Time.Compare).Add(-sameDecision), true
+}
+
+// lastInstallTransition returns when the condition ExternalDNS last changed its status, or zero if the cluster does not have it.
+func lastInstallTransition(rec *v1alpha1.ClusterStatus) time.Time {
+	if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled); c != nil {
+		return c.LastTransitionTime.Time
+	}
+	return time.Time{}
 }

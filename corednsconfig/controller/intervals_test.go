@@ -50,9 +50,7 @@ func TestACorrectedClusterIsConfiguredWithinAMinute(t *testing.T) {
 			cluster.behavior, cluster.applyTime = behavior, callTime
 			w.start(forwarding("landscape", zone))
 			time.Sleep(time.Hour + time.Minute)
-			w.mu.Lock()
-			cluster.behavior = ""
-			w.mu.Unlock()
+			w.repair(cluster)
 			time.Sleep(time.Minute)
 			if w.configured() != 1 {
 				t.Errorf("%s: a minute after the correction: %s", behavior, w.states("landscape"))

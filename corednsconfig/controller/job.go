@@ -110,7 +110,7 @@ func (c *Controller) Work(ctx context.Context) error {
 // work runs the job of one cluster, records the result, and returns the time until the next one.
 func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, error) {
 	start := time.Now()
-	j, again := c.dueJob(r, start)
+	j, again := c.takeDueJob(r, start)
 	if j == nil {
 		return reconcile.Result{RequeueAfter: again}, nil
 	}
@@ -126,9 +126,9 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 	return reconcile.Result{RequeueAfter: max(c.opts.Settle, again)}, nil
 }
 
-// dueJob returns the part of a cluster's job that is due now. If there is none, it returns the time until the next check,
-// or 0 to wait for another job.
-func (c *Controller) dueJob(r request, now time.Time) (*job, time.Duration) {
+// takeDueJob returns the part of a cluster's job that is due now. If there is none, it returns the time until the next check,
+// or 0 to wait for another job. The stored job no longer counts as changed afterwards.
+func (c *Controller) takeDueJob(r request, now time.Time) (*job, time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.clusters[r.cluster]
@@ -141,26 +141,32 @@ func (c *Controller) dueJob(r request, now time.Time) (*job, time.Duration) {
 		return &j, 0
 	}
 
-	due := !now.Before(s.nextCheck)
-	upToDate := len(j.revisions) > 0 && j.wishDigest == s.digest
-	if j.changed || due {
-		j.kind = j.neededKind(due, upToDate)
-	} else {
-		j.toPlan = nil
-		if j.stable && upToDate {
-			j.kind = quickCheck
-		}
+	fullCheckIsDue := !now.Before(s.nextCheck)
+	upToDate := len(j.revisions) > 0 && j.wishDigest == s.rulesDigest
+	switch {
+	case j.changed || fullCheckIsDue:
+		j.kind = j.neededKind(fullCheckIsDue, upToDate)
+	case j.stable && upToDate:
+		j.kind = quickCheck
 	}
-
-	j.toPlan = maps.Clone(j.toPlan)
-	if !due {
-		isAlreadyPlanned := func(name string, rules plannedWish) bool { return s.planDigests[name] == rules.digest }
-		maps.DeleteFunc(j.toPlan, isAlreadyPlanned)
-	}
+	j.toPlan = j.neededPlans(s, fullCheckIsDue)
 	if j.kind == noChange && len(j.toPlan) == 0 {
 		return nil, c.untilNextCheck(s, now)
 	}
 	return &j, 0
+}
+
+// neededPlans returns the rules to plan now: all at a full check, and after a change of the job those that have no plan yet.
+func (j *job) neededPlans(s *clusterState, fullCheckIsDue bool) map[string]plannedWish {
+	switch {
+	case fullCheckIsDue:
+		return maps.Clone(j.toPlan)
+	case j.changed:
+		unplanned := maps.Clone(j.toPlan)
+		maps.DeleteFunc(unplanned, func(name string, rules plannedWish) bool { return s.planDigests[name] == rules.digest })
+		return unplanned
+	}
+	return nil
 }
 
 // neededKind returns the kind of a job for forwarding rules that has changed or is due. upToDate reports whether the last successful job
@@ -237,8 +243,8 @@ func (j *job) target() rollout.Cluster {
 	return rollout.Cluster{Name: j.cluster.ID, Config: j.cluster.Config}
 }
 
-// change runs the job without its plans. The annotation is added last and removed first, so that it is only present while
-// the zones resolve.
+// change runs the job without its plans. The cluster's annotation with the base domain is added last and removed first, so that it is
+// only present while the zones resolve.
 func (j *job) change(ctx context.Context, e Engine, f Fleet) (*rollout.Report, error) {
 	if j.kind == noChange {
 		return nil, nil
@@ -248,7 +254,8 @@ func (j *job) change(ctx context.Context, e Engine, f Fleet) (*rollout.Report, e
 		domain = ""
 	}
 	cluster := j.cluster
-	if cluster.BaseDomain != "" && cluster.BaseDomain != domain {
+	hasObsoleteAnnotation := cluster.BaseDomain != "" && cluster.BaseDomain != domain
+	if hasObsoleteAnnotation {
 		if err := f.Annotate(ctx, cluster, ""); err != nil {
 			return nil, err
 		}
@@ -267,26 +274,31 @@ func (j *job) change(ctx context.Context, e Engine, f Fleet) (*rollout.Report, e
 	return report, err
 }
 
-// callEngine calls the engine. It returns no report if nothing has changed.
+// callEngine removes, checks or writes the rules. A check writes them if they need it, but never repeats a change that was rolled
+// back. A quick check that writes nothing returns no report.
 func (j *job) callEngine(ctx context.Context, e Engine) (*rollout.Report, error) {
-	var report rollout.Report
-	var err error
+	applyRules := func() (*rollout.Report, error) {
+		report, err := e.Apply(ctx, j.target(), j.wish)
+		return &report, err
+	}
 	switch j.kind {
 	case remove:
-		report, err = e.Remove(ctx, j.target())
+		report, err := e.Remove(ctx, j.target())
 		return &report, err
 	case quickCheck:
 		plan, err := e.Plan(ctx, j.target(), j.wish)
-		if err != nil || !plan.Drifted || plan.RolledBack != "" {
-			return nil, err
+		if err == nil && plan.Drifted && plan.RolledBack == "" {
+			return applyRules()
 		}
+		return nil, err
 	case fullCheck:
-		report, err = e.Check(ctx, j.target(), j.wish)
+		report, err := e.Check(ctx, j.target(), j.wish)
 		needsApply := report.Drifted || report.NeedsTrialPods()
-		if err != nil || !needsApply || report.RolledBack != "" {
-			return &report, err
+		if err == nil && needsApply && report.RolledBack == "" {
+			return applyRules()
 		}
+		return &report, err
+	default:
+		return applyRules()
 	}
-	report, err = e.Apply(ctx, j.target(), j.wish)
-	return &report, err
 }

@@ -14,8 +14,12 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
-// A cluster is kept unchanged if an edit deselects it, and also adds something to the selector that matches no cluster. The spec before
-// the edit distinguishes this from a label that is taken off the last cluster. The condition Kept stores the decision.
+// This file keeps a typing error in a selector from removing anything. If region=america is edited to region=amerika, which matches no
+// cluster, the deselected clusters are kept unchanged. Only unmatched parts that the edit has introduced count: if the label is taken
+// off the last cluster instead, the removal is deliberate.
+//
+// The spec before the edit is soon forgotten, so the message of the condition Kept stores the cause. The cluster is kept for as long as
+// the part that this message names matches nothing.
 
 // Reasons of the condition Kept.
 const (
@@ -26,8 +30,8 @@ const (
 // noMatch is the reason of the conditions Ready, Stalled and ExternalDNS, and of an Event, while a cluster is kept.
 const noMatch = "NoMatch"
 
-// keptBy returns the message of the condition Kept if it has this reason, or "".
-func keptBy(rec *v1alpha1.ClusterStatus, reason string) string {
+// keptMessage returns the message of the condition Kept if it has this reason, or "".
+func keptMessage(rec *v1alpha1.ClusterStatus, reason string) string {
 	if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Kept); c != nil && c.Reason == reason {
 		return c.Message
 	}
@@ -38,10 +42,10 @@ func keptBy(rec *v1alpha1.ClusterStatus, reason string) string {
 func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 	listed := listedClusters(clusters)
 	fwd.unmatched = unmatchedClusters(&fwd.object.Spec, listed)
-	added := introduced(unmatchedClusters(fwd.previous, listed), fwd.unmatched)
-	var former *v1alpha1.ClusterSelector
-	if fwd.previous != nil {
-		former = fwd.previous.ClusterSelector
+	added := introduced(unmatchedClusters(fwd.previousSpec, listed), fwd.unmatched)
+	var formerSelector *v1alpha1.ClusterSelector
+	if fwd.previousSpec != nil {
+		formerSelector = fwd.previousSpec.ClusterSelector
 	}
 
 	for id, rec := range fwd.clusters {
@@ -53,9 +57,10 @@ func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 		isDeselected := !fwd.deleting() && s.isListed() && !fwd.selects(s.Cluster)
 		var causes []unmatched
 		if isConfigured && isDeselected {
-			causes = namedBy(keptBy(rec, byClusterSelector), fwd.unmatched)
+			storedCauses := namedBy(keptMessage(rec, byClusterSelector), fwd.unmatched)
 			const hasAlternative = false // a DNSForwarding has only one spec.clusterSelector
-			causes = append(causes, possibleCauses(added, former, s.Cluster, hasAlternative)...)
+			newCauses := possibleCauses(added, formerSelector, s.Cluster, hasAlternative)
+			causes = slices.Concat(storedCauses, newCauses)
 		}
 		fwd.setKept(rec, byClusterSelector, causes, "Deselected clusters keep their rules and external-dns. "+
 			"To remove them on purpose, select only existing clusters, or delete the DNSForwarding")
@@ -66,41 +71,51 @@ func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 func (fwd *forwarding) keepInstalls(clusters map[string]*clusterState) {
 	selected := slices.DeleteFunc(listedClusters(clusters), func(c fleet.Cluster) bool { return !fwd.selects(c) })
 	all := unmatchedInstalls(&fwd.object.Spec, selected)
-	added := introduced(unmatchedInstalls(fwd.previous, selected), all)
+	added := introduced(unmatchedInstalls(fwd.previousSpec, selected), all)
 	for id, rec := range fwd.clusters {
-		if s := clusters[id]; !fwd.cannotDecide(s) && keptBy(rec, byClusterSelector) == "" {
+		s := clusters[id]
+		wholeClusterIsKept := keptMessage(rec, byClusterSelector) != ""
+		if !fwd.cannotDecide(s) && !wholeClusterIsKept {
 			causes := fwd.affectingRelease(rec, s, all, added)
 			fwd.setKept(rec, byInstallSelector, causes, "The installed external-dns is kept. "+
 				"To remove or change it on purpose, select only existing clusters, or delete this entry of installs")
 		}
 		if kept := meta.FindStatusCondition(rec.Conditions, v1alpha1.Kept); kept != nil && rec.ExternalDNS != nil {
+			// A specified release is not uninstalled, and one with an error is not upgraded.
 			fwd.desiredInstalls[id] = desiredInstall{specified: true, err: errors.New(kept.Message)}
 		}
 	}
 }
 
-// affectingRelease returns the unmatched parts that can explain why a cluster has lost its entry of installs.
+// affectingRelease returns the unmatched parts that can explain why a cluster has lost its entry of installs. all are the unmatched
+// parts of all entries, and added are those that the last edit has introduced.
 func (fwd *forwarding) affectingRelease(rec *v1alpha1.ClusterStatus, s *clusterState, all, added []unmatched) []unmatched {
 	desired := fwd.desiredInstalls[rec.Name]
-	if s == nil || rec.LeavingSince != nil || rec.ExternalDNS == nil || rec.ExternalDNS.Digest == desired.digest {
-		return nil
+	if s == nil || rec.LeavingSince != nil || rec.ExternalDNS == nil {
+		return nil // there is no release to keep
+	}
+	if rec.ExternalDNS.Digest == desired.digest {
+		return nil // the release would not change
 	}
 
 	index, selector := chosenInstall(&fwd.object.Spec, s.Cluster)
 	hasEntry := index >= 0
-	_, formerSelector := chosenInstall(fwd.previous, s.Cluster)
-	causes := namedBy(keptBy(rec, byInstallSelector), all)
-	causes = append(causes, possibleCauses(added, formerSelector, s.Cluster, hasEntry)...)
+	_, formerSelector := chosenInstall(fwd.previousSpec, s.Cluster)
+	storedMessage := keptMessage(rec, byInstallSelector)
+	storedCauses := namedBy(storedMessage, all)
+	newCauses := possibleCauses(added, formerSelector, s.Cluster, hasEntry)
+	causes := slices.Concat(storedCauses, newCauses)
 	if !hasEntry {
 		return causes
 	}
 
-	hasOtherEntry := fwd.previous != nil && !equality.Semantic.DeepEqual(selector, formerSelector)
-	if !hasOtherEntry && samePlace(rec.ExternalDNS, desired.wish) && keptBy(rec, byInstallSelector) == "" {
+	hasOtherEntry := fwd.previousSpec != nil && !equality.Semantic.DeepEqual(selector, formerSelector)
+	isAlreadyKept := storedMessage != ""
+	if !hasOtherEntry && samePlace(rec.ExternalDNS, desired.wish) && !isAlreadyKept {
 		return nil // an ordinary upgrade
 	}
 	// The first matching entry wins, so only a mistake in an earlier entry can have moved the cluster to this one.
-	return slices.DeleteFunc(causes, func(u unmatched) bool { return u.install >= index })
+	return slices.DeleteFunc(causes, func(u unmatched) bool { return u.installIndex >= index })
 }
 
 // chosenInstall returns the index and the selector of a cluster's install, or -1.
@@ -125,15 +140,16 @@ func namedBy(message string, all []unmatched) (named []unmatched) {
 	return named
 }
 
+// setKept sets the condition Kept with the first cause. Without causes, it removes the condition if it has this reason.
 func (fwd *forwarding) setKept(rec *v1alpha1.ClusterStatus, reason string, causes []unmatched, advice string) {
 	switch {
 	case len(causes) > 0:
 		sentence := causes[0].String()
-		if !strings.HasSuffix(sentence, "?") {
+		if !strings.HasSuffix(sentence, "?") { // it can end with "did you mean …?"
 			sentence += "."
 		}
 		fwd.setCondition(rec, v1alpha1.Kept, metav1.ConditionTrue, reason, sentence+" "+advice)
-	case keptBy(rec, reason) != "":
+	case keptMessage(rec, reason) != "":
 		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Kept)
 	}
 }
@@ -143,18 +159,18 @@ func (fwd *forwarding) cannotDecide(s *clusterState) bool {
 	if fwd.deleting() {
 		return false
 	}
-	hasUnknownLabels := s != nil && s.uncertain && !s.present
-	return fwd.problem != "" || hasUnknownLabels
+	hasUnknownLabels := s != nil && s.sourceFailed && !s.present
+	return fwd.specError != "" || hasUnknownLabels
 }
 
-// rememberSpec ends an edit when it has been evaluated for all clusters.
+// rememberSpec stores the spec for comparison with the next edit, unless the current edit cannot be evaluated for all clusters yet.
 func (fwd *forwarding) rememberSpec(clusters map[string]*clusterState) {
 	for id := range fwd.clusters {
 		if fwd.cannotDecide(clusters[id]) {
 			return
 		}
 	}
-	fwd.previous = &fwd.object.Spec
+	fwd.previousSpec = &fwd.object.Spec
 }
 
 // whyKept returns why the first kept cluster is kept, or "".

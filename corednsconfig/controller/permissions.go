@@ -12,9 +12,9 @@ import (
 
 // cachedPermissions are the permissions that were last computed for external-dns in one cluster.
 type cachedPermissions struct {
-	digest string
-	rights []install.Right
-	joined bool // includes the permissions for the previous specification
+	digest           string
+	rights           []install.Right
+	includesPrevious bool // includes the permissions for the previous specification
 }
 
 // Writes reports whether the controller changes a cluster, or still has to remove earlier changes. It is safe for concurrent use.
@@ -32,29 +32,34 @@ func (c *Controller) Writes(cluster fleet.Cluster) bool {
 	return false
 }
 
-// Rights returns the permissions that external-dns needs in a cluster, for fleet.Options. During a removal they are
-// unknown, because the values may be deleted already; then the fleet keeps the requested ones. Permissions in the
-// release's own namespace are added once that namespace exists. Rights is called while the fleet is listed, and is safe for
-// concurrent use.
+// Rights returns the permissions that external-dns needs in a cluster, for fleet.Options. If they are not known, the fleet keeps
+// those that it has requested before. Rights is called while the fleet is listed, and is safe for concurrent use.
 func (c *Controller) Rights(cluster fleet.Cluster) (rights []install.Right, known bool) {
 	if c.opts.Installer == nil {
 		return nil, true
 	}
 	desired, rec, known := c.knownInstall(cluster)
-	if !known || !desired.specified {
-		return nil, known
+	if !known {
+		return nil, false
+	}
+	if !desired.specified {
+		return nil, true
 	}
 	all, err := c.permissionsFor(cluster.ID, desired, rec)
 	if err != nil {
 		return nil, false // nothing is installed after this error
 	}
-	if rec.ExternalDNS == nil || !rec.ExternalDNS.NamespaceReady {
-		all = install.Whole(desired.wish, all) // without those in the release's namespace
+	// Permissions in the release's namespace can only be requested once it exists.
+	namespaceExists := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
+	if !namespaceExists {
+		outsideNamespace := install.Whole(desired.wish, all)
+		return outsideNamespace, true
 	}
 	return all, true
 }
 
-// knownInstall returns the desired external-dns of a cluster, if it is known, and a copy of its status.
+// knownInstall returns the desired external-dns of a cluster, and a copy of its status. It returns false if the values are
+// unknown: they are invalid, or the release is being removed or kept, so that the spec may no longer have them.
 func (c *Controller) knownInstall(cluster fleet.Cluster) (desiredInstall, v1alpha1.ClusterStatus, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,7 +71,7 @@ func (c *Controller) knownInstall(cluster fleet.Cluster) (desiredInstall, v1alph
 		desired := c.desiredInstallOf(fwd, cluster)
 		if rec.ExternalDNS != nil {
 			isKept := meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Kept)
-			isLeaving := rec.ExternalDNS.Digest == "" || rec.LeavingSince != nil || !desired.specified
+			isLeaving := isUninstalling(rec.ExternalDNS) || rec.LeavingSince != nil || !desired.specified
 			if isLeaving || isKept {
 				return desiredInstall{}, rec, false
 			}
@@ -87,7 +92,7 @@ func (c *Controller) permissionsFor(id string, desired desiredInstall, rec v1alp
 
 	isAssigned := rec.ExternalDNS != nil && rec.ExternalDNS.Digest == desired.digest
 	isInstalled := isAssigned && meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.ExternalDNSInstalled)
-	hasObsoleteRights := isInstalled && last.joined
+	hasObsoleteRights := isInstalled && last.includesPrevious
 	if exists && last.digest == desired.digest && !hasObsoleteRights {
 		return last.rights, nil
 	}
@@ -96,13 +101,13 @@ func (c *Controller) permissionsFor(id string, desired desiredInstall, rec v1alp
 	if err != nil {
 		return nil, err
 	}
-	join := exists && !isInstalled
-	if join {
+	keepPrevious := exists && !isInstalled
+	if keepPrevious {
 		rights = install.Join(last.rights, rights)
 	}
 
 	c.mu.Lock()
-	c.rights[id] = cachedPermissions{digest: desired.digest, rights: rights, joined: join}
+	c.rights[id] = cachedPermissions{digest: desired.digest, rights: rights, includesPrevious: keepPrevious}
 	c.mu.Unlock()
 	return rights, nil
 }

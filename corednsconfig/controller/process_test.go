@@ -3,6 +3,7 @@ package controller_test
 import (
 	"context"
 	"errors"
+	"math"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,7 +30,7 @@ func TestNoClusterIsChangedBeforeTheStatusIsWritten(t *testing.T) {
 		}
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
-		if actions := w.actions(); len(actions) > 0 {
+		if actions := w.takeActions(); len(actions) > 0 {
 			t.Errorf("%v", actions)
 		}
 
@@ -48,15 +49,21 @@ func TestRolloutResumesAfterARestart(t *testing.T) {
 				w := newFixture(t, numbered(12)...)
 				w.start(forwarding("landscape", zone))
 				time.Sleep(after)
-				started, configured := len(w.actions()), w.configured()
+				started, configured := len(w.takeActions()), w.configured()
 				w.restart()
 				time.Sleep(20 * time.Second)
-				// No cluster of the next step may start before the current step has finished.
-				startedAfter := len(w.actions())
+				startedAfter := len(w.takeActions())
 				const canaries, secondStep = 1, 2 // the second step is 10% of 12 clusters, rounded up
-				exceedsCanary := started <= canaries && startedAfter > canaries
-				exceedsPart := started <= canaries+secondStep && startedAfter > secondStep
-				if configured < started && (exceedsCanary || exceedsPart) {
+				// The new controller may repeat an interrupted step, but must not start more clusters than that step has.
+				wasInterrupted := configured < started
+				mayStart := math.MaxInt // the last step has no limit
+				switch {
+				case started <= canaries:
+					mayStart = canaries
+				case started <= canaries+secondStep:
+					mayStart = secondStep
+				}
+				if wasInterrupted && startedAfter > mayStart {
 					t.Errorf("%d were started before, of which %d had finished, and %d after", started, configured, startedAfter)
 				}
 				time.Sleep(20 * time.Minute)
@@ -75,10 +82,10 @@ func TestRolloutStaysHaltedAfterARestart(t *testing.T) {
 		w.clusters["kubeconfig/dns/c000"].Labels["dns.spokedns.io/canary"] = "true"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(10 * time.Minute)
-		w.actions() // forget the actions so far
+		w.takeActions() // forget the actions so far
 		w.restart()
 		time.Sleep(time.Hour)
-		if actions := w.actions(); len(actions) > 0 || w.get("landscape").Status.Stage != v1alpha1.StageHalted {
+		if actions := w.takeActions(); len(actions) > 0 || w.get("landscape").Status.Stage != v1alpha1.StageHalted {
 			t.Errorf("%v, at %s", actions, w.get("landscape").Status.Stage)
 		}
 	})
@@ -141,12 +148,12 @@ func TestDriftIsRepairedWithinMinutes(t *testing.T) {
 		w := newFixture(t, numbered(3)...)
 		w.start(forwarding("landscape", zone))
 		time.Sleep(9 * time.Minute)
-		w.actions() // forget the actions so far
+		w.takeActions() // forget the actions so far
 		w.mu.Lock()
 		w.clusters["kubeconfig/dns/c002"].rules = nil
 		w.mu.Unlock()
 		time.Sleep(61*time.Second + time.Minute + 5*time.Second) // a quick check, an Apply, and the controller's delays
-		if diff := cmp.Diff([]string{"apply kubeconfig/dns/c002"}, w.actions()); diff != "" {
+		if diff := cmp.Diff([]string{"apply kubeconfig/dns/c002"}, w.takeActions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
 		w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")

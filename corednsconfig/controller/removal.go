@@ -15,8 +15,10 @@ const renameGrace = 5 * time.Second
 // the first step again.
 type removal struct{ started []string }
 
-// next returns the clusters that are next. ids are the unfinished clusters in the order of the rollout.
-func (r *removal) next(ids []string, outcomeOf map[string]Outcome, steps Steps) (next []string) {
+// advance returns the clusters that are next, and records them as started. ids are the unfinished clusters in the order of the
+// rollout, and outcomeOf has their progress.
+func (r *removal) advance(ids []string, outcomeOf map[string]Outcome, steps Steps) (next []string) {
+	// Next derives the step from the number of started clusters, so it also needs the finished ones.
 	var outcomes []Outcome
 	for _, id := range r.started {
 		if _, unfinished := outcomeOf[id]; !unfinished {
@@ -52,25 +54,32 @@ func (c *Controller) startNextRemovals(fwd *forwarding, now time.Time) {
 			continue
 		}
 		successor, isReplaced := c.successorOf(fwd, rec)
-		needsNoStep := isReplaced || rec.Revision == "" || !c.clusters[id].isUsable()
+		// The steps limit the damage of a wrong removal. They are not needed if a successor has replaced the rules, there are
+		// no rules, or the cluster cannot be changed anyway.
+		needsNoStep := isReplaced || !hasRevision(rec) || !c.clusters[id].isUsable()
 		if awaitsRemoval(rec) && needsNoStep && fwd.mayRemove(now) {
 			startRemoval(rec, now)
 		}
 
-		switch {
-		case rec.Revision == "": // there are no rules to remove
-		case !awaitsRemoval(rec):
-			outcomes[id] = c.startedOutcome(request{cluster: id})
-		case successor != "":
-			outcomes[id] = Blocked
-		default:
-			outcomes[id] = Waiting
+		if hasRevision(rec) {
+			outcomes[id] = c.ruleRemovalOutcome(id, rec, successor)
 		}
 		fwd.setAwaitedSuccessor(rec, successor)
 	}
-	for _, id := range c.nextRemovals(fwd, &fwd.ruleRemoval, outcomes, now) {
+	for _, id := range c.advanceRemoval(fwd, &fwd.ruleRemoval, outcomes, now) {
 		startRemoval(fwd.clusters[id], now)
 	}
+}
+
+// ruleRemovalOutcome returns the progress of removing the rules from a leaving cluster.
+func (c *Controller) ruleRemovalOutcome(id string, rec *v1alpha1.ClusterStatus, awaitedSuccessor string) Outcome {
+	switch {
+	case !awaitsRemoval(rec):
+		return c.startedOutcome(request{cluster: id})
+	case awaitedSuccessor != "":
+		return Blocked
+	}
+	return Waiting
 }
 
 func startRemoval(rec *v1alpha1.ClusterStatus, now time.Time) {
@@ -87,25 +96,25 @@ func (c *Controller) startNextUninstalls(fwd *forwarding, now time.Time) {
 		}
 		s := c.clusters[id]
 		switch {
-		case rec.ExternalDNS.Digest == "": // the removal has started
+		case isUninstalling(rec.ExternalDNS):
 			outcomes[id] = c.startedOutcome(request{cluster: id, externalDNS: true})
-		case !s.isUsable() || s.uncertain:
+		case !s.isUsable() || s.sourceFailed:
 			outcomes[id] = Blocked
 		default:
 			outcomes[id] = Waiting
 		}
 	}
-	for _, id := range c.nextRemovals(fwd, &fwd.installRemoval, outcomes, now) {
-		fwd.clusters[id].ExternalDNS.Digest = "" // an empty digest starts the removal
+	for _, id := range c.advanceRemoval(fwd, &fwd.installRemoval, outcomes, now) {
+		startUninstall(fwd.clusters[id].ExternalDNS)
 	}
 }
 
-func (c *Controller) nextRemovals(fwd *forwarding, r *removal, outcomes map[string]Outcome, now time.Time) []string {
+func (c *Controller) advanceRemoval(fwd *forwarding, r *removal, outcomes map[string]Outcome, now time.Time) []string {
 	if !fwd.mayRemove(now) {
 		return nil
 	}
 	ids := fwd.inRolloutOrder(slices.Collect(maps.Keys(outcomes)), c.clusters)
-	return r.next(ids, outcomes, fwd.steps(ids, c.clusters))
+	return r.advance(ids, outcomes, fwd.steps(ids, c.clusters))
 }
 
 // startedOutcome returns the outcome of a started removal. A cluster in which it fails does not delay the others.
@@ -125,7 +134,9 @@ func (fwd *forwarding) mayRemove(now time.Time) bool {
 }
 
 // applies reports whether the spec is to be written to clusters.
-func (fwd *forwarding) applies() bool { return !fwd.deleting() && !fwd.planning() && fwd.problem == "" }
+func (fwd *forwarding) applies() bool {
+	return !fwd.deleting() && !fwd.planning() && fwd.specError == ""
+}
 
 // isUsable reports whether a cluster is listed, and has credentials.
 func (s *clusterState) isUsable() bool { return s.isListed() && s.Config != nil }

@@ -26,7 +26,7 @@ func TestDeletionRemovesTheAnnotationBeforeTheRules(t *testing.T) {
 		want := []string{
 			"apply openmcp/x/a", "annotate openmcp/x/a a.x.openmcp.cluster", "apply openmcp/x/b", "annotate openmcp/x/b b.x.openmcp.cluster",
 		}
-		if diff := cmp.Diff(want, w.actions()); diff != "" {
+		if diff := cmp.Diff(want, w.takeActions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
 
@@ -37,7 +37,7 @@ func TestDeletionRemovesTheAnnotationBeforeTheRules(t *testing.T) {
 			t.Errorf("%v, want it gone", err)
 		}
 
-		actions := w.actions()
+		actions := w.takeActions()
 		for _, id := range []string{"openmcp/x/a", "openmcp/x/b"} {
 			annotatedAt := slices.Index(actions, "annotate "+id)
 			removedAt := slices.Index(actions, "remove "+id)

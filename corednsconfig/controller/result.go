@@ -52,13 +52,13 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	}
 
 	if j.report != nil {
-		s.digest = j.wishDigest
+		s.rulesDigest = j.wishDigest
 	}
 	ready := c.recordRevisions(j, s)
 	c.recordPlans(j, s)
 	rulesRemain := c.recordWithdrawals(j, s)
 
-	again := min(c.opts.Resync, j.untilCorrectionIsNoticed())
+	again := j.shortenedIfRefused(c.opts.Resync)
 	switch {
 	case rulesRemain:
 		again = min(again, c.retries.When(r))
@@ -73,7 +73,7 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 
 // recordFailure adds the error of a job to the statuses, and returns the time until the next attempt.
 func (c *Controller) recordFailure(r request, j *job, s *clusterState) time.Duration {
-	s.nextCheck = time.Time{}
+	s.nextCheck = time.Time{} // the whole job is due at the next attempt
 	for _, fwd := range c.forwardings {
 		if rec := fwd.clusters[s.ID]; rec != nil && j.concerns(fwd.name()) {
 			fwd.setUnreachable(rec, reasonOf(j.err), j.err.Error())
@@ -108,7 +108,7 @@ func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 			fwd.setUnknownZones(rec, *j.report, j.wish)
 		}
 		if fwd.lostZone(rec) {
-			continue
+			continue // the state remains Refused while an older DNSForwarding has one of the zones
 		}
 		rec.State = stateOf(*j.report)
 		if rec.State == v1alpha1.StateUnresolved || rec.State == v1alpha1.StateRefused {
@@ -123,7 +123,7 @@ func (c *Controller) recordPlans(j *job, s *clusterState) {
 	for name, plan := range j.plans {
 		if fwd, rec := c.statusOf(name, s.ID); rec != nil && rec.LeavingSince == nil {
 			fwd.copyPlan(rec, plan)
-			if rec.Revision == "" {
+			if !hasRevision(rec) { // the first rollout keeps the zones that the plan has found in the cluster
 				fwd.setUnknownZones(rec, plan.Report, j.toPlan[name].wish)
 			}
 			s.planDigests[name] = j.toPlan[name].digest
@@ -144,32 +144,32 @@ func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain boo
 			continue
 		}
 		rec.Revision = ""
-		if rec.ExternalDNS == nil {
+		if rec.ExternalDNS == nil { // otherwise the status is needed until external-dns is uninstalled
 			delete(fwd.clusters, s.ID)
 		}
 	}
 	return rulesRemain
 }
 
-// untilCorrectionIsNoticed limits the delay before a refused job is repeated, so that a manual correction of the cluster is noticed.
-// Jobs that only read a few objects are cheap, and get the short limit correctionRetry. Jobs that were not refused have no limit.
-func (j *job) untilCorrectionIsNoticed() time.Duration {
+// shortenedIfRefused returns a shorter interval if the cluster has refused the rules, so that a manual correction is noticed soon.
+// Jobs that only read a few objects are cheap, and are repeated most often.
+func (j *job) shortenedIfRefused(interval time.Duration) time.Duration {
 	isRefused := false
 	for _, plan := range j.plans {
 		if !plan.Is(rollout.Supported) || isFalse(plan.Report, rollout.Validated) {
 			isRefused = true
 		}
 	}
+	isManagedByOtherInstance := j.report != nil && j.report.Condition(rollout.Validated).Reason == rollout.KeptElsewhere
 	switch {
-	case j.report != nil && j.report.Condition(rollout.Validated).Reason == rollout.KeptElsewhere:
-		return correctionRetry
+	case isManagedByOtherInstance:
+		return min(interval, correctionRetry)
 	case isRefused && len(j.revisions) == 0: // the job has no revision to apply
-		return correctionRetry
+		return min(interval, correctionRetry)
 	case isRefused:
-		return longestRetry
+		return min(interval, longestRetry)
 	}
-	const unlimited = time.Duration(math.MaxInt64)
-	return unlimited
+	return interval
 }
 
 func (c *Controller) statusOf(name, id string) (*forwarding, *v1alpha1.ClusterStatus) {

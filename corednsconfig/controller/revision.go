@@ -67,41 +67,63 @@ func (c contribution) isSuperseded(zone string, all []contribution) bool {
 
 // mergedWish merges all contributions. If several have the same zone, the first one that is not leaving is used.
 func mergedWish(contributions []contribution) rollout.Wish {
-	var w rollout.Wish
-	seenZones := map[string]bool{}
-	var attempts []string
+	forwards, zones := mergedForwards(contributions)
+	return rollout.Wish{
+		Forwards: forwards,
+		Probe:    probesIn(zones, contributions),
+		Attempt:  joinedAttempts(contributions),
+		Gate:     strictest(contributions),
+	}
+}
+
+// mergedForwards returns the rules of all contributions with each zone once, and the set of these zones.
+func mergedForwards(contributions []contribution) (forwards []corefile.Forward, zones map[string]bool) {
+	zones = map[string]bool{}
 	for _, c := range contributions {
 		for _, rule := range c.revision.Rules {
-			f := corefile.Forward{Log: rule.Log}
+			f := corefile.Forward{Log: rule.Log, Upstreams: upstreamsOf(rule)}
 			for _, zone := range rule.Zones {
-				if !seenZones[zone] && !c.isSuperseded(zone, contributions) {
-					seenZones[zone] = true
+				if !zones[zone] && !c.isSuperseded(zone, contributions) {
+					zones[zone] = true
 					f.Zones = append(f.Zones, zone)
 				}
 			}
-			for _, text := range rule.Upstreams {
-				if upstream, err := ParseUpstream(text); err == nil { // the CRD only allows valid ones
-					f.Upstreams = append(f.Upstreams, upstream)
-				}
-			}
 			if len(f.Zones) > 0 && len(f.Upstreams) > 0 {
-				w.Forwards = append(w.Forwards, f)
+				forwards = append(forwards, f)
 			}
 		}
-		attempts = append(attempts, c.revision.Attempt)
 	}
+	return forwards, zones
+}
 
+func upstreamsOf(rule v1alpha1.RevisionRule) (upstreams []netip.AddrPort) {
+	for _, text := range rule.Upstreams {
+		if upstream, err := ParseUpstream(text); err == nil { // the CRD only allows valid ones
+			upstreams = append(upstreams, upstream)
+		}
+	}
+	return upstreams
+}
+
+// probesIn returns the probes that are in one of the zones, without duplicates.
+func probesIn(zones map[string]bool, contributions []contribution) (probes []string) {
 	for _, c := range contributions {
 		for _, probe := range c.probes {
-			if !slices.Contains(w.Probe, string(probe)) && inAnyZone(string(probe), seenZones) {
-				w.Probe = append(w.Probe, string(probe))
+			if !slices.Contains(probes, string(probe)) && inAnyZone(string(probe), zones) {
+				probes = append(probes, string(probe))
 			}
 		}
 	}
+	return probes
+}
 
-	w.Attempt = strings.Trim(strings.Join(attempts, "\n"), "\n")
-	w.Gate = strictest(contributions)
-	return w
+// joinedAttempts combines the values of the retry annotations. The result is empty if none is set.
+func joinedAttempts(contributions []contribution) string {
+	var attempts []string
+	for _, c := range contributions {
+		attempts = append(attempts, c.revision.Attempt)
+	}
+	return strings.Trim(strings.Join(attempts, "\n"), "\n")
 }
 
 func inAnyZone(name string, zones map[string]bool) bool {

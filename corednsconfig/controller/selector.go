@@ -26,11 +26,11 @@ const maxTypingErrors = 2
 
 // unmatched is a selector, or a part of one, that matches no cluster.
 type unmatched struct {
-	what       string // the source, label or selector that matches nothing
-	field      string // its path in the spec
-	suggestion string // a hint for the end of the message
-	key        string // the key of the label; sourcesKey for a source; empty for the whole selector
-	install    int    // index in spec.externalDNS.installs
+	what         string // the source, label or selector that matches nothing
+	field        string // its path in the spec
+	suggestion   string // a hint for the end of the message
+	key          string // the key of the label; sourcesKey for a source; empty for the whole selector
+	installIndex int    // index in spec.externalDNS.installs
 }
 
 // subject is the beginning of the message. It does not depend on the position in a list.
@@ -53,7 +53,7 @@ func unmatchedInstalls(spec *v1alpha1.DNSForwardingSpec, clusters []fleet.Cluste
 	for i, install := range installsOf(spec) {
 		field := fmt.Sprintf("spec.externalDNS.installs[%d].clusterSelector", i)
 		for _, u := range unmatchedIn(field, install.ClusterSelector, clusters) {
-			u.install = i
+			u.installIndex = i
 			all = append(all, u)
 		}
 	}
@@ -77,47 +77,52 @@ func unmatchedIn(field string, s *v1alpha1.ClusterSelector, clusters []fleet.Clu
 		return nil // an invalid selector is reported elsewhere, and changes nothing
 	}
 
+	all = missingRequirements(field, s, clusters)
+	isSelected := func(c fleet.Cluster) bool {
+		hasSource := len(s.Sources) == 0 || slices.Contains(s.Sources, c.Source)
+		return hasSource && selector.Matches(labels.Set(c.Labels))
+	}
+	if !slices.ContainsFunc(clusters, isSelected) {
+		conditions := append(toStrings(s.Sources), selector.String())
+		all = append(all, unmatched{what: secret.Clipped(fmt.Sprint(conditions), maxQuote), field: field})
+	}
+	return all
+}
+
+// missingRequirements returns the sources and labels that a selector requires, and that no cluster has.
+func missingRequirements(field string, s *v1alpha1.ClusterSelector, clusters []fleet.Cluster) (all []unmatched) {
 	sources, keys, pairs := sets.New[string](), sets.New[string](), sets.New[string]()
-	selectsAny := false
 	for _, c := range clusters {
 		sources.Insert(string(c.Source))
 		for key, value := range c.Labels {
 			keys.Insert(key)
 			pairs.Insert(key + "=" + value)
 		}
-		hasSource := len(s.Sources) == 0 || slices.Contains(s.Sources, c.Source)
-		if !selectsAny && hasSource {
-			selectsAny = selector.Matches(labels.Set(c.Labels))
-		}
 	}
 
-	require := func(part, key, value string, existing sets.Set[string]) {
+	addIfMissing := func(part, key, value string, existing sets.Set[string]) {
 		if !existing.Has(value) {
 			suggestion := spelling.Suggest(value, sets.List(existing))
 			all = append(all, unmatched{what: value, key: key, field: field + part, suggestion: suggestion})
 		}
 	}
 	for _, source := range s.Sources {
-		require(".sources", sourcesKey, string(source), sources)
+		addIfMissing(".sources", sourcesKey, string(source), sources)
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.MatchLabels)) {
-		require(".matchLabels", key, key+"="+s.MatchLabels[key], pairs)
+		addIfMissing(".matchLabels", key, key+"="+s.MatchLabels[key], pairs)
 	}
 	for _, e := range s.MatchExpressions {
 		switch e.Operator {
 		case metav1.LabelSelectorOpExists:
-			require(".matchExpressions", e.Key, e.Key, keys)
+			addIfMissing(".matchExpressions", e.Key, e.Key, keys)
 		case metav1.LabelSelectorOpIn:
 			for _, value := range e.Values {
-				require(".matchExpressions", e.Key, e.Key+"="+value, pairs)
+				addIfMissing(".matchExpressions", e.Key, e.Key+"="+value, pairs)
 			}
 		}
 	}
 
-	if !selectsAny {
-		conditions := append(toStrings(s.Sources), selector.String())
-		all = append(all, unmatched{what: secret.Clipped(fmt.Sprint(conditions), maxQuote), field: field})
-	}
 	return all
 }
 
@@ -133,23 +138,32 @@ func introduced(before, after []unmatched) []unmatched {
 	return slices.DeleteFunc(slices.Clone(after), func(u unmatched) bool { return added[u.what] <= 0 })
 }
 
-// possibleCauses returns the added parts that can be the reason why former, a selector before the edit, no longer applies to a cluster.
-// They resemble one of its labels, or replace a value of former. If a whole selector matches nothing and the cluster has no alternative,
-// all parts count. Any other edit narrows the selection on purpose, for example to revert a selector that was too wide.
+// possibleCauses returns the mistakes that may have deselected a cluster. added are the unmatched parts that an edit has introduced,
+// and former is the selector before the edit. hasAlternative reports whether another selector selects the cluster now.
+//
+// Without a result, the edit narrows the selection on purpose, for example to revert a selector that was too wide.
 func possibleCauses(added []unmatched, former *v1alpha1.ClusterSelector, c fleet.Cluster, hasAlternative bool) (causes []unmatched) {
-	selectsNothing := false
+	// A part is suspicious if it looks like a misspelled label of the cluster, or replaces a value of the former selector.
 	for _, u := range added {
-		if u.key == "" {
-			selectsNothing = true
-		} else if u.resemblesLabelOf(c) || restricts(former, u.key) {
+		if u.isWholeSelector() {
+			continue
+		}
+		if u.resemblesLabelOf(c) || restricts(former, u.key) {
 			causes = append(causes, u)
 		}
 	}
-	if len(causes) == 0 && selectsNothing && !hasAlternative {
-		return added
+	if len(causes) > 0 {
+		return causes
 	}
-	return causes
+
+	selectsNothing := slices.ContainsFunc(added, unmatched.isWholeSelector)
+	if selectsNothing && !hasAlternative {
+		return added // any part can be the mistake
+	}
+	return nil
 }
+
+func (u unmatched) isWholeSelector() bool { return u.key == "" }
 
 func (u unmatched) resemblesLabelOf(c fleet.Cluster) bool {
 	for key, value := range c.Labels {

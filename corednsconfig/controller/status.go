@@ -67,14 +67,22 @@ func addToSummary(s *v1alpha1.Summary, rec *v1alpha1.ClusterStatus) {
 		return
 	}
 	s.Selected++
-	switch rec.State {
-	case v1alpha1.StateReady:
+	switch {
+	case rec.State == v1alpha1.StateReady:
 		s.Ready++
-	case v1alpha1.StatePending, v1alpha1.StateUnderWay, v1alpha1.StatePlanned:
-		s.Progressing++
-	default:
+	case isFailure(rec.State):
 		s.Failed++
+	default:
+		s.Progressing++
 	}
+}
+
+func isFailure(state v1alpha1.State) bool {
+	switch state {
+	case v1alpha1.StateReady, v1alpha1.StatePending, v1alpha1.StateUnderWay, v1alpha1.StatePlanned:
+		return false
+	}
+	return true
 }
 
 // setConditions sets the conditions of the DNSForwarding.
@@ -107,8 +115,8 @@ func (fwd *forwarding) newCondition(condition string, status metav1.ConditionSta
 func (fwd *forwarding) setAccepted(out *v1alpha1.DNSForwardingStatus) {
 	zoneConflict := fwd.firstConflict()
 	switch {
-	case fwd.problem != "":
-		fwd.setFalse(out, v1alpha1.Accepted, "BadSpec", fwd.problem)
+	case fwd.specError != "":
+		fwd.setFalse(out, v1alpha1.Accepted, "BadSpec", fwd.specError)
 	case zoneConflict != "":
 		fwd.setFalse(out, v1alpha1.Accepted, zoneTaken, zoneConflict)
 	default:
@@ -123,14 +131,15 @@ func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
 	switch {
 	case fwd.deleting():
 		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(len(fwd.clusters)))
-	case fwd.problem != "":
-		fwd.setFalse(out, v1alpha1.Ready, "BadSpec", fwd.problem)
+	case fwd.specError != "":
+		fwd.setFalse(out, v1alpha1.Ready, "BadSpec", fwd.specError)
 	case kept != "":
 		fwd.setFalse(out, v1alpha1.Ready, noMatch, kept)
 	case removing > 0 && out.Summary.Failed == 0 && !fwd.planning():
 		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(removing))
-	case out.Summary.Selected == 0 && fwd.unlisted != "":
-		fwd.setFalse(out, v1alpha1.Ready, "SourceFailed", "no cluster is known, and those of source "+string(fwd.unlisted)+" cannot be listed")
+	case out.Summary.Selected == 0 && fwd.failedSource != "":
+		fwd.setFalse(out, v1alpha1.Ready, "SourceFailed",
+			"no cluster is known, and those of source "+string(fwd.failedSource)+" cannot be listed")
 	case out.Summary.Selected == 0 && len(fwd.unmatched) > 0:
 		fwd.setTrue(out, v1alpha1.Ready, "NoClusters", "no cluster is selected: "+fwd.unmatched[0].String())
 	case out.Summary.Selected == 0:
@@ -142,7 +151,7 @@ func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
 
 func (fwd *forwarding) setStalled(out *v1alpha1.DNSForwardingStatus) {
 	kept := fwd.whyKept()
-	stalled := fwd.problem
+	stalled := fwd.specError
 	if fwd.stage == v1alpha1.StageHalted {
 		stalled = fwd.whyRolledBack()
 	}
@@ -222,9 +231,7 @@ func (fwd *forwarding) firstConflict() string {
 // firstFailure returns the first cluster with a problem.
 func (fwd *forwarding) firstFailure() string {
 	for _, rec := range fwd.records() {
-		var s v1alpha1.Summary
-		addToSummary(&s, rec)
-		if s.Failed > 0 {
+		if rec.LeavingSince == nil && isFailure(rec.State) {
 			return fmt.Sprintf("%s is %s: %s", rec.Name, rec.State, failureMessage(rec))
 		}
 	}
@@ -268,6 +275,24 @@ func failureMessage(rec *v1alpha1.ClusterStatus) string {
 // truncate shortens texts until the status is small enough: first diffs, then messages of good conditions, then all
 // messages.
 func truncate(s *v1alpha1.DNSForwardingStatus) {
+	dropExcessDiffs(s)
+	for _, step := range []shortening{
+		{maxBytes: maxMessage, dropHealthy: true},
+		{maxBytes: shortMessage},
+		{maxBytes: shortestMessage},
+		{maxBytes: shortestMessage, dropAll: true},
+	} {
+		if text, _ := json.Marshal(s); len(text) <= maxStatus { // texts, numbers and times cannot fail
+			return
+		}
+		for i := range s.Clusters {
+			step.applyTo(&s.Clusters[i])
+		}
+	}
+}
+
+// dropExcessDiffs keeps the diffs of the first clusters, up to maxDiffs.
+func dropExcessDiffs(s *v1alpha1.DNSForwardingStatus) {
 	room := maxDiffs
 	for i := range s.Clusters {
 		c := &s.Clusters[i]
@@ -276,26 +301,36 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 			c.Diff, c.InstallDiff = "", ""
 		}
 	}
+}
 
-	const shortMessage, shortestMessage, noMessage = 128, 16, 0 // bytes
-	for _, limit := range []int{maxMessage, shortMessage, shortestMessage, noMessage} {
-		if text, _ := json.Marshal(s); len(text) <= maxStatus { // texts, numbers and times cannot fail
-			return
-		}
-		for i := range s.Clusters {
-			for k := range s.Clusters[i].Conditions {
-				c := &s.Clusters[i].Conditions[k]
-				isDroppedFirst := limit == maxMessage && isHealthy(*c)
-				isDispensable := limit == noMessage || isDroppedFirst
-				if isDispensable && c.Type != v1alpha1.Kept { // the message of Kept is read again after a restart
-					c.Message = ""
-				} else {
-					c.Message = secret.Clipped(c.Message, max(limit, shortestMessage))
-				}
-			}
-			s.Clusters[i].RolledBack = secret.Clipped(s.Clusters[i].RolledBack, max(limit, shortMessage))
+const shortMessage, shortestMessage = 128, 16 // bytes
+
+// shortening is a step of truncate. It drops some messages of conditions, and clips the others.
+type shortening struct {
+	maxBytes             int
+	dropHealthy, dropAll bool
+}
+
+func (s shortening) applyTo(rec *v1alpha1.ClusterStatus) {
+	for i := range rec.Conditions {
+		c := &rec.Conditions[i]
+		if s.drops(*c) {
+			c.Message = ""
+		} else {
+			c.Message = secret.Clipped(c.Message, s.maxBytes)
 		}
 	}
+	rec.RolledBack = secret.Clipped(rec.RolledBack, max(s.maxBytes, shortMessage))
+}
+
+func (s shortening) drops(c metav1.Condition) bool {
+	if c.Type == v1alpha1.Kept {
+		return false // its message is read again after a restart
+	}
+	if s.dropAll {
+		return true
+	}
+	return s.dropHealthy && isHealthy(c)
 }
 
 func isHealthy(c metav1.Condition) bool {

@@ -34,7 +34,7 @@ type Steps struct {
 // All clusters of a step start at the same time. The next step starts when no cluster is under way, and most of them are
 // good. If nothing was written in a cluster, another one takes its place. A rollback in any cluster ends the rollout.
 func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
-	count := map[Outcome]int{}
+	count := outcomeCounts{}
 	for _, o := range outcomes {
 		count[o]++
 	}
@@ -47,11 +47,11 @@ func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
 
 	stages := []v1alpha1.Stage{v1alpha1.StageCanary, v1alpha1.StagePart, v1alpha1.StageRest}
 	limits := s.limits(len(outcomes))
-	started := count[UnderWay] + count[Good] + count[Unproven]
-	healthy := count[Good] > count[Unproven]
-	mayAdvance := count[UnderWay] == 0 && healthy
+	started := count.started()
+	mayAdvance := count[UnderWay] == 0 && count.mostAreGood()
 	step := currentStep(limits, started, mayAdvance)
-	if step > 0 && !healthy {
+	isPastCanaries := step > 0
+	if isPastCanaries && !count.mostAreGood() {
 		return stages[step], nil
 	}
 
@@ -63,32 +63,44 @@ func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
 	}
 
 	if s.LastAlone {
-		last := len(outcomes) - 1
-		if outcomes[last] == UnderWay {
-			return stages[step], nil
-		}
-		othersUnfinished := len(next) > 1 || count[UnderWay] > 0
-		othersUnhealthy := started > 0 && !healthy
-		if othersUnfinished || othersUnhealthy {
-			next = slices.DeleteFunc(next, func(i int) bool { return i == last })
-		}
+		next = withLastAlone(next, outcomes, count)
 	}
 	return stages[step], next
 }
 
-// currentStep returns the step that the started clusters have reached. If that step is full and the rollout may advance, the result is
-// the next step that has room.
-func currentStep(limits [3]int, started int, mayAdvance bool) int {
-	step := 0
-	for started > limits[step] {
-		step++
+// withLastAlone reduces next, so that the last cluster is never changed together with others, or after mostly bad results.
+func withLastAlone(next []int, outcomes []Outcome, count outcomeCounts) []int {
+	last := len(outcomes) - 1
+	if outcomes[last] == UnderWay {
+		return nil
 	}
-	if started == limits[step] && mayAdvance {
-		for step < len(limits)-1 && started >= limits[step] {
-			step++
+	othersUnfinished := len(next) > 1 || count[UnderWay] > 0
+	othersUnhealthy := count.started() > 0 && !count.mostAreGood()
+	if othersUnfinished || othersUnhealthy {
+		return slices.DeleteFunc(next, func(i int) bool { return i == last })
+	}
+	return next
+}
+
+// outcomeCounts has the number of clusters with each outcome.
+type outcomeCounts map[Outcome]int
+
+// started returns how many clusters take a place in a step.
+func (c outcomeCounts) started() int { return c[UnderWay] + c[Good] + c[Unproven] }
+
+func (c outcomeCounts) mostAreGood() bool { return c[Good] > c[Unproven] }
+
+// currentStep returns the first step that has room for another cluster, or the last one. A step that is exactly full remains the
+// current one until the rollout may advance.
+func currentStep(limits [3]int, started int, mayAdvance bool) int {
+	for step, limit := range limits {
+		hasRoom := started < limit
+		waitsForResults := started == limit && !mayAdvance
+		if hasRoom || waitsForResults {
+			return step
 		}
 	}
-	return step
+	return len(limits) - 1
 }
 
 // limits returns how many clusters have been started at the end of each step.

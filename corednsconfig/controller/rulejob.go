@@ -1,0 +1,117 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+)
+
+// ruleJob returns the job for a cluster's forwarding rules, or nil if there is nothing to write, remove or plan. The job merges the
+// rules of its contributors: the DNSForwardings that have assigned a revision to the cluster, and are not removing it yet.
+func (s *clusterState) ruleJob(oldestFirst []*forwarding) *job {
+	j := &job{cluster: s.Cluster, revisions: map[string]string{}, toPlan: map[string]plannedWish{}, stable: true}
+	var contributors []*forwarding
+	for _, fwd := range oldestFirst {
+		rec := fwd.clusters[s.ID]
+		if rec == nil || !hasRevision(rec) {
+			continue
+		}
+		removalHasStarted := rec.LeavingSince != nil && !awaitsRemoval(rec)
+		if removalHasStarted {
+			j.withdrawn = append(j.withdrawn, fwd.name())
+		} else {
+			contributors = append(contributors, fwd)
+		}
+	}
+
+	contributions := j.addRules(contributors)
+	inactive := j.addStates(contributors)
+	planDigests := j.addPlans(oldestFirst, contributors, contributions)
+	if len(j.revisions)+len(j.withdrawn)+len(j.toPlan) == 0 {
+		return nil
+	}
+	j.digest = digest([]any{j.wishDigest, j.revisions, inactive, j.withdrawn, planDigests})
+	return j
+}
+
+// addRules sets the merged rules and the base domain of the job, and returns the part of each contributor.
+func (j *job) addRules(contributors []*forwarding) (contributions []contribution) {
+	keepUnknown := false
+	for _, fwd := range contributors {
+		rec := fwd.clusters[j.cluster.ID]
+		contributions = append(contributions, fwd.assigned(rec))
+		j.revisions[fwd.name()] = rec.Revision
+		keepUnknown = keepUnknown || keepsUnknownZones(rec)
+		if j.domain == "" { // the oldest contributor that has one wins
+			j.domain = baseDomain(fwd.object, fwd.revisions[rec.Revision], j.cluster)
+		}
+	}
+	j.wish = mergedWish(contributions)
+	// Beside keeps all other zones that the cluster forwards, so it would also keep the withdrawn ones.
+	j.wish.Beside = keepUnknown && len(j.withdrawn) == 0
+	j.wishDigest = digest(j.wish)
+	return contributions
+}
+
+// addStates adds the states of the active contributors, and returns the names of the others. An inactive contributor waits for its
+// removal, or has lost a zone to an older one; the results of jobs do not change its state.
+func (j *job) addStates(contributors []*forwarding) (inactive []string) {
+	for _, fwd := range contributors {
+		rec := fwd.clusters[j.cluster.ID]
+		if awaitsRemoval(rec) || fwd.lostZone(rec) {
+			inactive = append(inactive, fwd.name())
+		} else {
+			j.addState(fwd, rec)
+		}
+	}
+	return inactive
+}
+
+// addState updates the job with the state of one contributor in the cluster.
+func (j *job) addState(fwd *forwarding, rec *v1alpha1.ClusterStatus) {
+	isWritten := rec.State == v1alpha1.StateReady || rec.State == v1alpha1.StateUnresolved
+	if !isWritten {
+		j.stable = false
+	}
+	// A pending cluster can have the newest revision, for example if an edit was reverted before it reached the cluster.
+	isReverted := rec.State == v1alpha1.StatePending && rec.Revision == fwd.newest.Name
+	if rec.State == v1alpha1.StateUnderWay || isReverted {
+		j.justStarted = true
+	}
+}
+
+// addPlans adds the rules to plan, and returns their digests by DNSForwarding. contributors and contributions have the same order.
+func (j *job) addPlans(oldestFirst, contributors []*forwarding, contributions []contribution) map[string]string {
+	planned := map[string]string{}
+	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
+		rec := fwd.clusters[j.cluster.ID]
+		if !fwd.needsPlan(rec) {
+			continue
+		}
+
+		newest := fwd.contribution(fwd.newest)
+		withNewest := slices.Clone(contributions)
+		if i := slices.Index(contributors, fwd); i >= 0 {
+			withNewest[i] = newest
+		} else {
+			withNewest = append(withNewest, newest)
+		}
+
+		w := mergedWish(withNewest)
+		w.Beside = fwd.planning() && !hasRevision(rec) && keepsUnknownZones(rec) // the diff shows what mode Apply would write
+		planned[fwd.name()] = digest(w)
+		j.toPlan[fwd.name()] = plannedWish{wish: w, digest: planned[fwd.name()], revision: fwd.newest.Name}
+	}
+	return planned
+}
+
+// needsPlan reports whether the newest rules are to be planned for a cluster.
+func (fwd *forwarding) needsPlan(rec *v1alpha1.ClusterStatus) bool {
+	if rec == nil || rec.LeavingSince != nil {
+		return false
+	}
+	if fwd.specError != "" || fwd.deleting() || fwd.lostZone(rec) {
+		return false
+	}
+	return rec.Revision != fwd.newest.Name || fwd.planning()
+}
