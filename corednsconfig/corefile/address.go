@@ -1,6 +1,7 @@
 package corefile
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -27,28 +28,18 @@ func (k Key) String() string { return fmt.Sprintf("%s://%s.:%d", k.Transport, k.
 func parseKey(text string, p Process) ([]Key, error) {
 	transport, rest := cutTransport(text)
 	if strings.Contains(rest, "{$") || strings.Contains(rest, "{%") {
+		// The address has a variable with an unknown value, so the port is unknown, too.
 		return []Key{{Zone: canonical(rest), Transport: transport}}, nil
 	}
 
-	port := defaultPort(transport, p)
-	colon := strings.LastIndex(rest, ":")
-	if colon == len(rest)-1 {
-		return nil, fmt.Errorf("address %q: must be a zone, optionally with a port, for example example.org:53", text)
+	name, port, err := cutPort(rest, defaultPort(transport, p))
+	if err != nil {
+		return nil, fmt.Errorf("address %q: %w", text, err)
 	}
-	if colon >= 0 {
-		if n, err := strconv.Atoi(rest[colon+1:]); err == nil {
-			if n < 0 || n > 65535 {
-				return nil, fmt.Errorf("address %q: port %d is not between 0 and 65535", text, n)
-			}
-			port = n
-			rest = rest[:colon]
-		}
+	if _, ok := dns.IsDomainName(name); !ok || len(name) > 255 {
+		return nil, fmt.Errorf("address %q: %q is not a domain name", text, name)
 	}
-
-	if _, ok := dns.IsDomainName(rest); !ok || len(rest) > 255 {
-		return nil, fmt.Errorf("address %q: %q is not a domain name", text, rest)
-	}
-	zones, err := reverseZones(rest)
+	zones, err := reverseZones(name)
 	if err != nil {
 		return nil, fmt.Errorf("address %q: %w", text, err)
 	}
@@ -72,6 +63,22 @@ func cutTransport(text string) (transport, rest string) {
 	return "dns", text
 }
 
+// cutPort splits the port off an address. If no number follows the last colon, the whole address is the name.
+func cutPort(address string, fallback int) (name string, port int, err error) {
+	if address == "" || strings.HasSuffix(address, ":") {
+		return "", 0, errors.New("must be a zone, optionally with a port, for example example.org:53")
+	}
+	if colon := strings.LastIndex(address, ":"); colon >= 0 {
+		if port, err := strconv.Atoi(address[colon+1:]); err == nil {
+			if port < 0 || port > 65535 {
+				return "", 0, fmt.Errorf("port %d is not between 0 and 65535", port)
+			}
+			return address[:colon], port, nil
+		}
+	}
+	return address, fallback, nil
+}
+
 func defaultPort(transport string, p Process) int {
 	switch transport {
 	case "dns":
@@ -91,7 +98,7 @@ func canonical(zone string) string {
 }
 
 // reverseZones returns the reverse zones of a CIDR, or otherwise the name itself. Like CoreDNS, it rounds up to whole
-// octets (RFC 1035 §3.5) or nibbles (RFC 3596 §2.5).
+// octets (RFC 1035 §3.5) or nibbles (RFC 3596 §2.5): 10.1.0.0/23 has the zones 0.1.10.in-addr.arpa and 1.1.10.in-addr.arpa.
 func reverseZones(name string) ([]string, error) {
 	_, network, _ := net.ParseCIDR(name)
 	if network == nil {
@@ -112,20 +119,24 @@ func reverseZones(name string) ([]string, error) {
 
 	zones := make([]string, 1<<(zoneBits-ones)) // one for each value of the bits that the rounding adds
 	for i := range zones {
-		ip := append(net.IP(nil), network.IP...)
-		if zoneBits > 0 {
-			// Increment the last octet or nibble.
-			lastBit := zoneBits - 1
-			hostBitsInByte := 7 - lastBit%8
-			ip[lastBit/8] |= byte(i << hostBitsInByte)
-		}
-		name, err := dns.ReverseAddr(ip.String())
+		reverseName, err := dns.ReverseAddr(nthSubnet(network.IP, zoneBits, i).String())
 		if err != nil {
 			return nil, err
 		}
-		labels := dns.SplitDomainName(name)
+		labels := dns.SplitDomainName(reverseName)
 		hostLabels := min((bits-zoneBits)/labelBits, len(labels))
 		zones[i] = strings.Join(labels[hostLabels:], ".")
 	}
 	return zones, nil
+}
+
+// nthSubnet returns the address of a subnet with this prefix length. Subnet 1 of 10.1.0.0 with 24 bits is 10.1.1.0.
+func nthSubnet(network net.IP, prefixBits, n int) net.IP {
+	ip := append(net.IP(nil), network...)
+	if prefixBits > 0 {
+		lastBit := prefixBits - 1
+		hostBitsInByte := 7 - lastBit%8
+		ip[lastBit/8] |= byte(n << hostBitsInByte)
+	}
+	return ip
 }

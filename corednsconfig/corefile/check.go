@@ -73,40 +73,53 @@ func unwritten() Block { return Block{Ours: true} }
 // then fails with "already defined" or "zone overlap listener capacity". Blocks with the plugin view may share an
 // address.
 func (c *checker) checkDuplicates() {
-	const allAddresses = ""
-	type listener struct {
-		Key
-		address string
-		block   Block
-	}
-	var listeners []listener
+	var taken []listener
 	for _, b := range c.file.blocks {
-		addresses := b.Bind
-		if len(addresses) == 0 {
-			addresses = []string{allAddresses}
-		}
-		for _, k := range b.Keys {
-			if k.Port == 0 { // the port is unknown
-				continue
-			}
-			for _, a := range addresses {
-				i := slices.IndexFunc(listeners, func(l listener) bool {
-					sharesAddress := l.address == a || l.address == allAddresses || a == allAddresses
-					return l.Key == k && sharesAddress
+		for _, l := range b.listeners() {
+			if i := slices.IndexFunc(taken, l.collidesWith); i >= 0 {
+				other := taken[i].block
+				c.faults = append(c.faults, &Fault{
+					File: b.File, Line: b.Line, Reason: Duplicate, Ours: b.mine() || other.mine(),
+					Text: fmt.Sprintf("%s is already served by the block at %s; CoreDNS does not start", l.key, position(other.File, other.Line)),
 				})
-				switch {
-				case i >= 0:
-					other := listeners[i].block
-					c.faults = append(c.faults, &Fault{
-						File: b.File, Line: b.Line, Reason: Duplicate, Ours: b.mine() || other.mine(),
-						Text: fmt.Sprintf("%s is already served by the block at %s; CoreDNS does not start", k, position(other.File, other.Line)),
-					})
-				case !slices.Contains(b.Plugins, "view"):
-					listeners = append(listeners, listener{k, a, b})
-				}
+			} else if !slices.Contains(b.Plugins, "view") {
+				taken = append(taken, l)
 			}
 		}
 	}
+}
+
+// listener is a zone that a block serves on one port and address.
+type listener struct {
+	key     Key
+	address string
+	block   Block
+}
+
+const (
+	allAddresses = "" // the address of a block without bind
+	unknownPort  = 0
+)
+
+func (b Block) listeners() (all []listener) {
+	addresses := b.Bind
+	if len(addresses) == 0 {
+		addresses = []string{allAddresses}
+	}
+	for _, k := range b.Keys {
+		if k.Port == unknownPort {
+			continue
+		}
+		for _, address := range addresses {
+			all = append(all, listener{key: k, address: address, block: b})
+		}
+	}
+	return all
+}
+
+func (l listener) collidesWith(other listener) bool {
+	sharesAddress := l.address == other.address || l.address == allAddresses || other.address == allAddresses
+	return l.key == other.key && sharesAddress
 }
 
 // checkOwnBlocks checks that every specified zone is in one of our blocks, and that these have the default block's port
@@ -114,62 +127,75 @@ func (c *checker) checkDuplicates() {
 func (c *checker) checkOwnBlocks() {
 	site, err := c.file.Site()
 	if err != nil {
-		site = c.rules.Site
-		if site.Port == 0 && len(c.want) > 0 {
+		site = c.rules.Site // the file has no usable default block
+		if site.Port == unknownPort && len(c.want) > 0 {
 			c.add(unwritten(), NoDefault, "%v", err)
 		}
 	}
 
-	served := map[string]bool{}
 	zones := zonesOf(c.want)
-	for _, b := range c.file.blocks {
-		c.checkBlock(b, site, zones, served)
+	if site.Port != unknownPort {
+		for _, b := range c.file.blocks {
+			if b.mine() {
+				c.checkOwnBlock(b, site)
+			} else {
+				c.checkUserBlock(b, site.Port, zones)
+			}
+		}
 	}
 	for _, zone := range zones {
-		if !served[zone] {
+		if c.isMissing(zone, site.Port) {
 			c.add(unwritten(), Missing, "zone %q is in no block of this file", zone)
 		}
 	}
 }
 
-// checkBlock checks a block that is ours or has one of the specified zones. It adds the zones that are not missing to served.
-func (c *checker) checkBlock(b Block, site Site, zones []string, served map[string]bool) {
-	specifiedZone := ""
-	onPort := false
-	for _, k := range b.Keys {
-		if k.Transport != "dns" {
-			continue
+// isMissing reports whether no block serves a zone on the port.
+func (c *checker) isMissing(zone string, port int) bool {
+	for _, b := range c.file.blocks {
+		if slices.Contains(b.Keys, Key{Zone: zone, Port: port, Transport: "dns"}) {
+			return false
 		}
-		onPort = onPort || k.Port == site.Port
-		if slices.Contains(zones, k.Zone) {
-			specifiedZone = k.Zone
-			served[k.Zone] = served[k.Zone] || k.Port == site.Port
+		hasWrongPort := port != unknownPort && !b.listensOn(port)
+		if b.mine() && hasWrongPort && b.has(zone) {
+			return false // checkOwnBlock reports the port instead
 		}
 	}
+	return true
+}
 
-	mine := b.mine()
-	isUnrelated := !mine && specifiedZone == ""
-	switch {
-	case isUnrelated || site.Port == 0:
+// listensOn reports whether the block serves plain DNS on the port.
+func (b Block) listensOn(port int) bool {
+	return slices.ContainsFunc(b.Keys, func(k Key) bool { return k.Transport == "dns" && k.Port == port })
+}
+
+// checkUserBlock adds one fault if a block that is not ours has specified zones. Users may serve them on another port.
+func (c *checker) checkUserBlock(b Block, port int, zones []string) {
+	if !b.listensOn(port) {
 		return
-	case !mine && onPort:
+	}
+	specifiedZone := ""
+	for _, k := range b.Keys {
+		if k.Transport == "dns" && slices.Contains(zones, k.Zone) {
+			specifiedZone = k.Zone
+		}
+	}
+	if specifiedZone != "" {
 		c.add(
 			b, UserZone,
 			"zone %q is served by a block that corednsconfig did not create: delete the block, or remove the zone from the DNSForwarding",
 			specifiedZone,
 		)
-		return
-	case !mine:
-		return // the user serves the zone on another port
-	case b.Altered:
+	}
+}
+
+// checkOwnBlock checks that a block of ours is unchanged, and listens where the default block does.
+func (c *checker) checkOwnBlock(b Block, site Site) {
+	if b.Altered {
 		c.add(b, Altered, "this block has corednsconfig's mark but was changed by another program or user")
 	}
-
-	if !onPort {
+	if !b.listensOn(site.Port) {
 		c.add(b, Port, "the block listens on port %d, the default block on %d: it would receive no queries", b.Keys[0].Port, site.Port)
-		for _, k := range b.Keys {
-			served[k.Zone] = true // already reported
-		}
 	}
 	if !sameSet(b.Bind, site.Bind) {
 		c.add(
@@ -197,15 +223,7 @@ func (c *checker) checkClusterNames() {
 		}
 	}
 
-	unwrittenZones := unwritten()
-	ours := c.file.mine()
-	for _, zone := range zonesOf(c.want) {
-		if !slices.ContainsFunc(ours, func(b Block) bool { return b.has(zone) }) {
-			unwrittenZones.Keys = append(unwrittenZones.Keys, Key{Zone: zone})
-		}
-	}
-
-	for _, b := range append(ours, unwrittenZones) {
+	for _, b := range c.ownAndUnwrittenBlocks() {
 		for _, k := range b.Keys {
 			for _, domain := range domains {
 				if relation := overlap(k.Zone, domain); relation != "" {
@@ -218,6 +236,18 @@ func (c *checker) checkClusterNames() {
 			}
 		}
 	}
+}
+
+// ownAndUnwrittenBlocks returns our blocks, and one without a position for the specified zones that they do not have.
+func (c *checker) ownAndUnwrittenBlocks() []Block {
+	unwrittenZones := unwritten()
+	ours := c.file.mine()
+	for _, zone := range zonesOf(c.want) {
+		if !slices.ContainsFunc(ours, func(b Block) bool { return b.has(zone) }) {
+			unwrittenZones.Keys = append(unwrittenZones.Keys, Key{Zone: zone})
+		}
+	}
+	return append(ours, unwrittenZones)
 }
 
 func (b Block) has(zone string) bool {

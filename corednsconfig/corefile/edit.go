@@ -163,8 +163,8 @@ func (f *File) prove(after []byte, blocks []rendered, site Site) error {
 	return nil
 }
 
-// othersWords returns the words outside our blocks, with a prefix for those that start a line. The first word after a
-// block of ours always has it.
+// othersWords returns the words outside our blocks. To make line breaks comparable, a word has the prefix "\n" if it starts a line
+// or follows a block of ours, and otherwise " ".
 func (f *File) othersWords() []string {
 	var all []string
 	mine := f.mine()
@@ -206,19 +206,22 @@ func (f *File) candidates(blocks []rendered) [][]byte {
 	body := bytes.TrimPrefix(f.src, []byte(byteOrderMark))
 	bom := f.src[:len(f.src)-len(body)]
 	ours := lines(blocks, eol)
-	atEnd := slices.Concat(f.src, []byte(eol+ours))
+	atStart := slices.Concat(bom, []byte(ours+eol), body)
+
+	// The result ends with a line end only if the file did, so that a removal can restore the file.
+	appended := eol + ours
 	if len(body) == 0 || body[len(body)-1] == '\n' {
-		atEnd = slices.Concat(f.src, []byte(ours+eol))
+		appended = ours + eol
 	}
-	return [][]byte{atEnd, slices.Concat(bom, []byte(ours+eol), body)}
+	atEnd := slices.Concat(f.src, []byte(appended))
+	return [][]byte{atEnd, atStart}
 }
 
-// replace replaces the first of the old blocks by the new ones, and removes the others. A block is removed with the
-// line end after it, or at the end of a file with the one before it, so that exactly the bytes that candidates added
-// are removed.
+// replace replaces the first of the old blocks by the new ones, and removes the others. A block is removed together with the one
+// line end that was added with it.
 func (f *File) replace(old []Block, blocks []rendered) []byte {
 	var out []byte
-	from := 0
+	from := 0 // the next byte of the file to copy
 	for i, b := range old {
 		eol := lineEnd(f.src[b.Start:])
 		out = append(out, f.src[from:b.Start]...)
@@ -228,9 +231,9 @@ func (f *File) replace(old []Block, blocks []rendered) []byte {
 		case i == 0 && len(blocks) > 0:
 			out = append(out, lines(blocks, eol)...)
 		case bytes.HasPrefix(rest, []byte(eol)):
-			from += len(eol)
+			from += len(eol) // remove the line end after the block
 		case len(rest) == 0:
-			out = bytes.TrimSuffix(out, []byte(eol))
+			out = bytes.TrimSuffix(out, []byte(eol)) // the block ends the file, so remove the line end before it
 		}
 	}
 	return append(out, f.src[from:]...)

@@ -76,7 +76,7 @@ func Parse(src []byte, p Process) (*File, error) {
 				b.Bind = append(b.Bind, d.args()...)
 			}
 		}
-		if s.whole() {
+		if s.hasBracesInOneFile() {
 			b.recognize(src, p)
 		}
 		f.blocks = append(f.blocks, b)
@@ -116,40 +116,26 @@ func (f *File) Imports() []ImportPattern { return slices.Clone(f.imports) }
 // The default block is the one for "." with plain DNS. If there are several, it is the one with the kubernetes plugin.
 // If there is none, it is the block with the kubernetes plugin.
 func (f *File) Site() (Site, error) {
-	best, rank := -1, 0
-	for i, b := range f.blocks {
-		if r := b.defaultRank(); r > rank && !b.mine() {
-			best, rank = i, r
-		}
-	}
-	if best < 0 {
+	b, found := f.defaultBlock()
+	if !found {
 		return Site{}, &Fault{
 			Reason: NoDefault,
 			Text:   "no block serves \".\" over plain DNS, and none has the kubernetes plugin, so there is no default block",
 		}
 	}
 
-	b := f.blocks[best]
-	site := Site{Bind: b.Bind}
-	for _, k := range b.Keys {
-		if k.Transport != "dns" {
-			continue
-		}
-		if site.Port == 0 || k.Zone == "" {
-			site.Port = k.Port
-		}
-	}
-	if site.Port == 0 {
+	site := Site{Bind: b.Bind, Port: b.plainPort()}
+	if site.Port == unknownPort {
 		return Site{}, &Fault{File: b.File, Line: b.Line, Reason: NoDefault, Text: "the port of the default block depends on an unknown variable"}
 	}
 
 	for _, d := range b.directives {
 		switch {
-		case d.name == "bind" && len(d.line().Inner) > 0:
+		case d.name == "bind" && d.hasOptions():
 			return Site{}, &Fault{File: b.File, Line: d.tokens[0].line, Reason: Bind,
 				Text: "the bind of the default block excludes addresses (except), which is not supported"}
-		case d.name == "prometheus" && len(d.line().Inner) == 0:
-			// If prometheus has options, such as TLS, only one block may have the plugin.
+		case d.name == "prometheus" && !d.hasOptions():
+			// With options, such as TLS, only one block may have the plugin, so our blocks would not get it.
 			site.Prometheus = "localhost:9153" // the plugin's default
 			if args := d.args(); len(args) > 0 {
 				site.Prometheus = args[0]
@@ -157,6 +143,32 @@ func (f *File) Site() (Site, error) {
 		}
 	}
 	return site, nil
+}
+
+// defaultBlock returns the first of the user's blocks with the highest rank.
+func (f *File) defaultBlock() (best Block, found bool) {
+	bestRank := 0
+	for _, b := range f.blocks {
+		if rank := b.defaultRank(); rank > bestRank && !b.mine() {
+			best, bestRank = b, rank
+		}
+	}
+	return best, bestRank > 0
+}
+
+// plainPort returns the block's port for plain DNS: that of ".", or otherwise the first known one.
+func (b Block) plainPort() int {
+	port := unknownPort
+	for _, k := range b.Keys {
+		if k.Transport != "dns" {
+			continue
+		}
+		isRoot := k.Zone == ""
+		if port == unknownPort || isRoot {
+			port = k.Port
+		}
+	}
+	return port
 }
 
 // defaultRank returns how well the block fits as default block; 0: not at all.
@@ -197,7 +209,7 @@ func (b Block) clusterDomains() []string {
 			continue
 		}
 		zones := d.args()
-		if len(zones) == 0 {
+		if len(zones) == 0 { // the plugin defaults to the zones of its block
 			for _, k := range b.Keys {
 				zones = append(zones, k.Zone)
 			}

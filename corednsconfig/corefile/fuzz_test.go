@@ -91,7 +91,7 @@ func FuzzEdit(f *testing.F) {
 			checkFaults(t, err)
 			return
 		}
-		if harmless(edited) {
+		if isSelfContained(edited) {
 			compare(t, edited, "Corefile", corefile.Process{})
 		}
 		if again := mustEdit(t, edited, one, site); !bytes.Equal(again, edited) {
@@ -137,26 +137,28 @@ func FuzzParse(f *testing.F) {
 		f.Add(src)
 	}
 	f.Fuzz(func(t *testing.T, src []byte) {
-		if harmless(src) {
+		if isSelfContained(src) {
 			compare(t, src, "Corefile", corefile.Process{})
 		}
 	})
 }
 
-// harmless reports whether CoreDNS's parser reads no files or variables of this machine for src.
-func harmless(src []byte) bool {
-	words := bytes.ReplaceAll(src, []byte("\r"), nil)
+// isSelfContained reports whether CoreDNS's parser reads no files or variables of this machine for src.
+func isSelfContained(src []byte) bool {
+	words := bytes.ReplaceAll(src, []byte("\r"), nil) // the lexer removes them even inside a word
 	mayHaveEscapedImport := bytes.Contains(src, []byte("\\")) && bytes.Contains(src, []byte("mport"))
 	hasVariable := bytes.Contains(words, []byte("{$")) || bytes.Contains(words, []byte("{%"))
 	return !mayHaveEscapedImport && !bytes.Contains(words, []byte("import")) && !hasVariable
 }
 
-// compare checks that Parse and CoreDNS's parser have the same result.
-func compare(t interface {
+// fataler is a *testing.T or a *rapid.T.
+type fataler interface {
 	Helper()
 	Fatalf(string, ...any)
-}, src []byte, path string, p corefile.Process,
-) {
+}
+
+// compare checks that Parse and CoreDNS's parser have the same result.
+func compare(t fataler, src []byte, path string, p corefile.Process) {
 	t.Helper()
 	blocks, coreDNSErr := caddyfile.Parse(path, bytes.NewReader(src), nil)
 	file, parseErr := corefile.Parse(src, p)

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// lostGeneralEffect returns a fault if a directive changes the answers of some zones without naming them, or nil.
+// lostGeneralEffect returns a fault if a directive changes the answers of some zones without naming them, or nil. lostZones are the
+// zones whose queries no longer reach its block.
 func (d directive) lostGeneralEffect(lostZones []string) *Fault {
 	zones := slices.DeleteFunc(slices.Clone(lostZones), func(zone string) bool { return !d.changesAnswersIn(zone) })
 	if len(zones) == 0 {
@@ -25,35 +26,42 @@ func (d directive) changesAnswersIn(zone string) bool {
 	switch d.name {
 	case "any", "dns64", "firewall", "header":
 		return true
-	case "acl", "dnssec", "rrl":
-		return meansAllZones(line.from(1).Words)
+	case "acl", "dnssec", "rrl": // PLUGIN [ZONE...]
+		return meansAllZones(line.skipWords(1).Words)
 	case "template":
-		var patterns []string
-		for _, option := range line.Inner {
-			if option.Words[0] == "match" {
-				patterns = append(patterns, option.Words[1:]...)
-			}
-		}
-		matches := len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool { return matchesHostsIn(pattern, zone) })
-		zones := line.from(3).Words // template CLASS TYPE [ZONE...]
-		return matches && meansAllZones(zones)
-	case "rewrite":
-		rules := append([]Line{line.from(1)}, line.Inner...)
+		return templateAppliesTo(line, zone)
+	case "rewrite": // a rule follows the name, or is in braces
+		rules := append([]Line{line.skipWords(1)}, line.Inner...)
 		return slices.ContainsFunc(rules, func(rule Line) bool { return rewritesIn(rule, zone) })
 	}
 	return false
+}
+
+// templateAppliesTo reports whether a template is for all zones, and its match options, if any, match hosts of this one.
+func templateAppliesTo(line Line, zone string) bool {
+	var patterns []string
+	for _, option := range line.Inner {
+		if option.Words[0] == "match" {
+			patterns = append(patterns, option.Words[1:]...)
+		}
+	}
+	matches := len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool { return matchesHostsIn(pattern, zone) })
+	zones := line.skipWords(3).Words // template CLASS TYPE [ZONE...]
+	return matches && meansAllZones(zones)
 }
 
 func meansAllZones(zones []string) bool { return len(zones) == 0 || slices.Contains(zones, ".") }
 
 // rewritesIn reports whether a rule of the plugin rewrite applies to a zone that it does not name.
 func rewritesIn(rule Line, zone string) bool {
-	subject := rewritten(rule).Words
+	subject := rewritten(rule).Words // what the rule matches: its first word after keywords such as stop, name and regex
 	switch {
 	case len(subject) == 0:
 		return false
-	case slices.Contains([]string{"type", "class", "edns0"}, subject[0]), slices.Contains(rule.Words, "prefix"):
-		return true
+	case slices.Contains([]string{"type", "class", "edns0"}, subject[0]):
+		return true // the rule does not depend on the name
+	case slices.Contains(rule.Words, "prefix"):
+		return true // names in any zone can have the prefix
 	case slices.Contains(rule.Words, "regex"):
 		return matchesHostsIn(subject[0], zone)
 	case slices.Contains(rule.Words, "suffix"), slices.Contains(rule.Words, "substring"):

@@ -17,8 +17,8 @@ type token struct {
 	line int
 	// start and end are the token's range of bytes in the file, including quotes.
 	start, end int
-	// copied reports whether the token was imported from a snippet.
-	copied bool
+	// fromSnippet reports whether the token was imported from a snippet.
+	fromSnippet bool
 }
 
 func (t token) lineBreaks() int { return strings.Count(t.text, "\n") }

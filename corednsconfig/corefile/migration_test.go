@@ -28,34 +28,17 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 	for i, old := range versions {
 		site := corefile.Site{Port: 53, Prometheus: ":9153", Version: version(t, old)}
 		edited := mustEdit(t, src, want, site)
-		later := versions[i+1:]
-		for j, next := range later {
-			isNext := j == 0
-			isLast := j == len(later)-1
-			if !isNext && !isLast {
-				continue // only to the next and the last version
-			}
+		for _, next := range firstAndLast(versions[i+1:]) {
 			pairs++
-			migrated, err := migration.Migrate(old, next, string(edited), migrateDeprecations)
-			if err != nil {
-				t.Fatalf("%s to %s: %v", old, next, err)
-			}
+			migrated := mustMigrate(t, old, next, edited)
 			if strings.Contains(migrated, "#") {
 				t.Fatalf("%s to %s: the migration has kept the comments, so this tests nothing", old, next)
 			}
+
+			// Our two blocks are recognized without their marks, so they are not added again beside the default block.
 			site.Version = version(t, next)
 			adopted := mustEdit(t, []byte(migrated), want, site)
-			file, err := corefile.Parse(adopted, corefile.Process{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			var ours, all []string
-			for _, b := range file.Blocks() {
-				all = append(all, b.Keys[0].String())
-				if b.Ours {
-					ours = append(ours, b.Keys[0].String())
-				}
-			}
+			ours, all := blockAddresses(t, adopted)
 			if !slices.Equal(ours, []string{"dns://b.example.:53", "dns://openmcp.test.:53"}) || len(all) != 3 {
 				t.Fatalf("%s to %s: our blocks are %v among %v\n%s", old, next, ours, all, adopted)
 			}
@@ -65,6 +48,8 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 					t.Fatalf("%s to %s: %v\n%s", old, next, fault, adopted)
 				}
 			}
+
+			// After their removal, the file has as many braces as one that was migrated without them.
 			bare := mustEdit(t, []byte(migrated), nil, site)
 			wantBraces := strings.Count(mustMigrate(t, old, next, src), "{")
 			if strings.Contains(string(bare), "openmcp") || strings.Count(string(bare), "{") != wantBraces {
@@ -73,6 +58,25 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 		}
 	}
 	t.Logf("%d pairs of releases", pairs)
+}
+
+func firstAndLast(versions []string) []string {
+	if len(versions) < 2 {
+		return versions
+	}
+	return []string{versions[0], versions[len(versions)-1]}
+}
+
+// blockAddresses returns the first address of each of our blocks, and of all blocks.
+func blockAddresses(t *testing.T, src []byte) (ours, all []string) {
+	t.Helper()
+	for _, b := range parse(t, string(src), corefile.Process{}).Blocks() {
+		all = append(all, b.Keys[0].String())
+		if b.Ours {
+			ours = append(ours, b.Keys[0].String())
+		}
+	}
+	return ours, all
 }
 
 // TestMigrationKnowsOurBlocks checks that corefile-migration knows all options of our blocks, because kubeadm upgrade

@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
+// plain has seven lines. When our block is added, its mark is in line 8, and its address in line 9.
 const plain = `.:53 {
     errors
     kubernetes cluster.local in-addr.arpa ip6.arpa
@@ -23,77 +24,125 @@ const plain = `.:53 {
 
 // TestFaultsOfOwnBlocks checks the faults that Check finds in our own blocks and in forwarding rules.
 func TestFaultsOfOwnBlocks(t *testing.T) {
-	want := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
+	forwards := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
 	site := newest(t)
 	other := site
 	other.Port = 8053
 	bound := site
 	bound.Bind = []string{"127.0.0.1"}
-	ours := string(mustEdit(t, []byte(plain), want, site))
+	ours := string(mustEdit(t, []byte(plain), forwards, site))
 
 	for name, c := range map[string]struct {
-		src     string
-		want    []corefile.Forward
-		domain  string
-		dns     []string
-		version string
-		reason  corefile.Reason
-		line    int
-		text    string
+		src      string
+		forwards []corefile.Forward
+		domain   string
+		dns      []string
+
+		// The expected fault. Its line is 0 if it is about a rule that is not in the file.
+		reason corefile.Reason
+		line   int
+		text   string
 	}{
-		"missing": {src: plain, want: want, reason: corefile.Missing, text: `zone "openmcp.test" is in no block`},
-		"wrong port": {src: string(mustEdit(t, []byte(plain), want, other)), want: want, reason: corefile.Port, line: 9,
-			text: "on port 8053, the default block on 53"},
-		"wrong bind": {src: string(mustEdit(t, []byte(plain), want, bound)), want: want, reason: corefile.Bind, line: 9,
-			text: "bound to [127.0.0.1], the default block to []"},
-		"bind missing": {src: strings.Replace(ours, "errors", "bind 10.0.0.10\n    errors", 1), want: want, reason: corefile.Bind,
-			line: 10, text: "bound to [], the default block to [10.0.0.10]"},
-		"user's zone": {src: plain + "OpenMCP.test. {\n    whoami\n}\n", want: want, reason: corefile.UserZone, line: 8,
-			text: "did not create"},
-		"altered": {src: strings.Replace(ours, "cache 30", "cache 60", 1), want: want, reason: corefile.Altered, line: 9,
-			text: "changed"},
-		"twice": {src: ours + ours[len(plain):], want: want, reason: corefile.Duplicate, line: 24,
-			text: "already served by the block at Corefile:9"},
-		"cluster domain": {src: ours, want: []corefile.Forward{forward("svc.cluster.local", "10.0.0.1")},
-			reason: corefile.ClusterDomain, text: "below the cluster's own domain"},
-		"cluster domain itself": {src: ours, want: []corefile.Forward{forward("Cluster.Local.", "10.0.0.1")}, reason: corefile.ClusterDomain,
-			text: "is the cluster's own domain"},
-		"above cluster domain": {src: ours, want: []corefile.Forward{forward("local", "10.0.0.1")}, reason: corefile.ClusterDomain,
-			text: "contains the cluster's own domain"},
-		"named cluster domain": {src: ours, want: want, domain: "test", reason: corefile.ClusterDomain, line: 9,
-			text: "below the cluster's own domain test"},
-		"reverse of cluster DNS": {src: plain, want: []corefile.Forward{forward("96.10.in-addr.arpa", "10.0.0.1")}, dns: []string{"10.96.0.10"},
-			reason: corefile.ClusterDomain, text: "reverse name"},
-		"loop": {src: ours, want: want, dns: []string{"10.96.0.10", "10.0.0.1"}, reason: corefile.Loop, line: 17,
-			text: "this cluster's own DNS"},
-		"loop in a rule": {src: plain, want: []corefile.Forward{forward("x.test", "127.0.0.1")}, reason: corefile.Loop,
-			text: "this CoreDNS itself"},
-		"no name": {src: plain, want: []corefile.Forward{forward("a b", "10.0.0.1")}, reason: corefile.Zone, text: "domain name"},
-		"root":    {src: plain, want: []corefile.Forward{forward(".", "10.0.0.1")}, reason: corefile.Zone, text: "domain name"},
-		"all reverse names": {src: plain, want: []corefile.Forward{forward("in-addr.arpa", "10.0.0.1")}, reason: corefile.Zone,
-			text: "reverse names"},
-		"specified twice": {src: plain, want: []corefile.Forward{want[0], forward("OPENMCP.test", "10.0.0.2")}, reason: corefile.Zone,
-			text: "specified twice"},
-		"no upstream": {src: plain, want: []corefile.Forward{forward("x.test")}, reason: corefile.Upstream, text: "no upstream"},
-		"no zone": {src: plain, want: []corefile.Forward{{Upstreams: upstreams("10.0.0.1")}}, reason: corefile.Zone,
-			text: "has no zone"},
-		"any address": {src: plain, want: []corefile.Forward{forward("x.test", "0.0.0.0")}, reason: corefile.Upstream,
-			text: "0.0.0.0"},
-		"address with interface": {src: plain, want: []corefile.Forward{forward("x.test", "fe80::1%eth0")}, reason: corefile.Upstream,
-			text: "interface"},
-		"no default block": {src: "corp.example:53 {\n    whoami\n}\n", want: want, reason: corefile.NoDefault,
-			text: "there is no default block"},
+		"missing": {
+			src: plain, forwards: forwards,
+			reason: corefile.Missing, text: `zone "openmcp.test" is in no block`,
+		},
+		"wrong port": {
+			src: string(mustEdit(t, []byte(plain), forwards, other)), forwards: forwards,
+			reason: corefile.Port, line: 9, text: "on port 8053, the default block on 53",
+		},
+		"wrong bind": {
+			src: string(mustEdit(t, []byte(plain), forwards, bound)), forwards: forwards,
+			reason: corefile.Bind, line: 9, text: "bound to [127.0.0.1], the default block to []",
+		},
+		"bind missing": {
+			src: strings.Replace(ours, "errors", "bind 10.0.0.10\n    errors", 1), forwards: forwards,
+			reason: corefile.Bind, line: 10, text: "bound to [], the default block to [10.0.0.10]",
+		},
+		"user's zone": {
+			src: plain + "OpenMCP.test. {\n    whoami\n}\n", forwards: forwards,
+			reason: corefile.UserZone, line: 8, text: "did not create",
+		},
+		"altered": {
+			src: strings.Replace(ours, "cache 30", "cache 60", 1), forwards: forwards,
+			reason: corefile.Altered, line: 9, text: "changed",
+		},
+		"twice": {
+			src: ours + ours[len(plain):], forwards: forwards,
+			reason: corefile.Duplicate, line: 24, text: "already served by the block at Corefile:9",
+		},
+		"cluster domain": {
+			src: ours, forwards: []corefile.Forward{forward("svc.cluster.local", "10.0.0.1")},
+			reason: corefile.ClusterDomain, text: "below the cluster's own domain",
+		},
+		"cluster domain itself": {
+			src: ours, forwards: []corefile.Forward{forward("Cluster.Local.", "10.0.0.1")},
+			reason: corefile.ClusterDomain, text: "is the cluster's own domain",
+		},
+		"above cluster domain": {
+			src: ours, forwards: []corefile.Forward{forward("local", "10.0.0.1")},
+			reason: corefile.ClusterDomain, text: "contains the cluster's own domain",
+		},
+		"named cluster domain": {
+			src: ours, forwards: forwards, domain: "test",
+			reason: corefile.ClusterDomain, line: 9, text: "below the cluster's own domain test",
+		},
+		"reverse of cluster DNS": {
+			src: plain, forwards: []corefile.Forward{forward("96.10.in-addr.arpa", "10.0.0.1")}, dns: []string{"10.96.0.10"},
+			reason: corefile.ClusterDomain, text: "reverse name",
+		},
+		"loop": {
+			src: ours, forwards: forwards, dns: []string{"10.96.0.10", "10.0.0.1"},
+			reason: corefile.Loop, line: 17, text: "this cluster's own DNS",
+		},
+		"loop in a rule": {
+			src: plain, forwards: []corefile.Forward{forward("x.test", "127.0.0.1")},
+			reason: corefile.Loop, text: "this CoreDNS itself",
+		},
+		"no name": {
+			src: plain, forwards: []corefile.Forward{forward("a b", "10.0.0.1")},
+			reason: corefile.Zone, text: "domain name",
+		},
+		"root": {
+			src: plain, forwards: []corefile.Forward{forward(".", "10.0.0.1")},
+			reason: corefile.Zone, text: "domain name",
+		},
+		"all reverse names": {
+			src: plain, forwards: []corefile.Forward{forward("in-addr.arpa", "10.0.0.1")},
+			reason: corefile.Zone, text: "reverse names",
+		},
+		"specified twice": {
+			src: plain, forwards: []corefile.Forward{forwards[0], forward("OPENMCP.test", "10.0.0.2")},
+			reason: corefile.Zone, text: "specified twice",
+		},
+		"no upstream": {
+			src: plain, forwards: []corefile.Forward{forward("x.test")},
+			reason: corefile.Upstream, text: "no upstream",
+		},
+		"no zone": {
+			src: plain, forwards: []corefile.Forward{{Upstreams: upstreams("10.0.0.1")}},
+			reason: corefile.Zone, text: "has no zone",
+		},
+		"any address": {
+			src: plain, forwards: []corefile.Forward{forward("x.test", "0.0.0.0")},
+			reason: corefile.Upstream, text: "0.0.0.0",
+		},
+		"address with interface": {
+			src: plain, forwards: []corefile.Forward{forward("x.test", "fe80::1%eth0")},
+			reason: corefile.Upstream, text: "interface",
+		},
+		"no default block": {
+			src: "corp.example:53 {\n    whoami\n}\n", forwards: forwards,
+			reason: corefile.NoDefault, text: "there is no default block",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			rules := corefile.Rules{Want: c.want, ClusterDomain: c.domain, Site: corefile.Site{Version: version(t, "1.15.0")}}
-			if c.version != "" {
-				rules.Site.Version = version(t, c.version)
-			}
+			rules := corefile.Rules{Want: c.forwards, ClusterDomain: c.domain, Site: corefile.Site{Version: version(t, "1.15.0")}}
 			for _, addr := range c.dns {
 				rules.ClusterDNS = append(rules.ClusterDNS, netip.MustParseAddr(addr))
 			}
 			err := corefile.Check([]byte(c.src), corefile.Process{}, rules)
-			wantOurs := c.want != nil
+			wantOurs := c.forwards != nil
 			found := slices.ContainsFunc(corefile.Faults(err), func(f *corefile.Fault) bool {
 				return f.Reason == c.reason && f.Line == c.line && f.Ours == wantOurs && strings.Contains(f.Text, c.text)
 			})
@@ -105,58 +154,58 @@ func TestFaultsOfOwnBlocks(t *testing.T) {
 }
 
 func TestEditErrors(t *testing.T) {
-	want := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
+	forwards := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
 	site := newest(t)
-	ours := string(mustEdit(t, []byte(plain), want, site))
+	ours := string(mustEdit(t, []byte(plain), forwards, site))
 	altered := strings.Replace(ours, "cache 30", "cache 60", 1)
 	for name, c := range map[string]struct {
-		src    string
-		want   []corefile.Forward
-		site   corefile.Site
-		reason corefile.Reason
-		line   int
+		src      string
+		forwards []corefile.Forward
+		site     corefile.Site
+		reason   corefile.Reason
+		line     int
 	}{
 		"a zone of the user's": {
-			src:    plain + "openmcp.test:53 {\n    forward . 10.9.9.9\n}\n",
-			want:   want,
-			site:   site,
-			reason: corefile.UserZone,
-			line:   8,
+			src:      plain + "openmcp.test:53 {\n    forward . 10.9.9.9\n}\n",
+			forwards: forwards,
+			site:     site,
+			reason:   corefile.UserZone,
+			line:     8,
 		},
 		"a zone of the user's without port": {
-			src:    "dns://OPENMCP.test. corp.example {\n    forward . 10.9.9.9\n}\n" + plain,
-			want:   want,
-			site:   site,
-			reason: corefile.UserZone,
-			line:   1,
+			src:      "dns://OPENMCP.test. corp.example {\n    forward . 10.9.9.9\n}\n" + plain,
+			forwards: forwards,
+			site:     site,
+			reason:   corefile.UserZone,
+			line:     1,
 		},
 		"the cluster's domain": {
-			src:    plain,
-			want:   []corefile.Forward{forward("cluster.local", "10.0.0.1")},
-			site:   site,
-			reason: corefile.ClusterDomain,
-			line:   1,
+			src:      plain,
+			forwards: []corefile.Forward{forward("cluster.local", "10.0.0.1")},
+			site:     site,
+			reason:   corefile.ClusterDomain,
+			line:     1,
 		},
 		"below the cluster's domain": {
-			src:    plain,
-			want:   []corefile.Forward{forward("x.cluster.local", "10.0.0.1")},
-			site:   site,
-			reason: corefile.ClusterDomain,
-			line:   1,
+			src:      plain,
+			forwards: []corefile.Forward{forward("x.cluster.local", "10.0.0.1")},
+			site:     site,
+			reason:   corefile.ClusterDomain,
+			line:     1,
 		},
 		"above the cluster's domain": {
-			src:    plain,
-			want:   []corefile.Forward{forward("local", "10.0.0.1")},
-			site:   site,
-			reason: corefile.ClusterDomain,
-			line:   1,
+			src:      plain,
+			forwards: []corefile.Forward{forward("local", "10.0.0.1")},
+			site:     site,
+			reason:   corefile.ClusterDomain,
+			line:     1,
 		},
 		"a malformed file": {
-			src:    plain + "corp.example {\n    whoami\n",
-			want:   want,
-			site:   site,
-			reason: corefile.Syntax,
-			line:   9,
+			src:      plain + "corp.example {\n    whoami\n",
+			forwards: forwards,
+			site:     site,
+			reason:   corefile.Syntax,
+			line:     9,
 		},
 		"a malformed file, no rules": {
 			src:    plain + "corp.example {\n    whoami\n",
@@ -166,22 +215,22 @@ func TestEditErrors(t *testing.T) {
 		},
 		"an altered block, no rules": {src: altered, site: site, reason: corefile.Altered, line: 9},
 		"an altered block, another zone": {
-			src:    altered,
-			want:   []corefile.Forward{forward("else.test", "10.0.0.1")},
-			site:   site,
-			reason: corefile.Altered,
-			line:   9,
+			src:      altered,
+			forwards: []corefile.Forward{forward("else.test", "10.0.0.1")},
+			site:     site,
+			reason:   corefile.Altered,
+			line:     9,
 		},
-		"no port": {src: plain, want: want, site: corefile.Site{}, reason: corefile.Port},
+		"no port": {src: plain, forwards: forwards, site: corefile.Site{}, reason: corefile.Port},
 		"an impossible bind": {
-			src:    plain,
-			want:   want,
-			site:   corefile.Site{Port: 53, Bind: []string{"a b"}},
-			reason: corefile.Bind,
+			src:      plain,
+			forwards: forwards,
+			site:     corefile.Site{Port: 53, Bind: []string{"a b"}},
+			reason:   corefile.Bind,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			out, err := corefile.Edit([]byte(c.src), c.want, c.site)
+			out, err := corefile.Edit([]byte(c.src), c.forwards, c.site)
 			faults := corefile.Faults(err)
 			if out != nil || len(faults) == 0 {
 				t.Fatalf("got %q and %v, want an error", out, err)
@@ -196,29 +245,29 @@ func TestEditErrors(t *testing.T) {
 // TestEditRepairsOurBlocks checks that changed blocks of ours are corrected, and removed if their zone is no longer
 // specified.
 func TestEditRepairsOurBlocks(t *testing.T) {
-	want := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
+	forwards := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
 	site := newest(t)
-	correct := string(mustEdit(t, []byte(plain), want, site))
+	correct := string(mustEdit(t, []byte(plain), forwards, site))
 	for name, broken := range map[string]string{
 		"changed":           strings.Replace(correct, "max_fails 2", "max_fails 5", 1),
 		"something added":   strings.Replace(correct, "    errors\n    cache", "    errors\n    log\n    cache", 1),
 		"another upstream":  strings.Replace(correct, "forward . 10.0.0.1", "forward . 10.0.0.9", 1),
 		"obsolete zone":     string(mustEdit(t, []byte(correct), []corefile.Forward{forward("old.test", "10.0.0.1")}, site)),
 		"no mark, changed":  withoutComments(strings.Replace(correct, "forward . 10.0.0.1", "forward . 10.0.0.9", 1)),
-		"another version's": string(mustEdit(t, []byte(plain), want, corefile.Site{Port: 53, Prometheus: ":9153"})),
+		"another version's": string(mustEdit(t, []byte(plain), forwards, corefile.Site{Port: 53, Prometheus: ":9153"})),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if broken == correct {
 				t.Fatal("the file of the test is not broken")
 			}
-			if diff := cmp.Diff(correct, string(mustEdit(t, []byte(broken), want, site))); diff != "" {
+			if diff := cmp.Diff(correct, string(mustEdit(t, []byte(broken), forwards, site))); diff != "" {
 				t.Error(diff)
 			}
 		})
 	}
 
 	indented := strings.ReplaceAll(strings.ReplaceAll(correct, "    ", "\t"), "forward . 10.0.0.1 {", "forward   .\t10.0.0.1 { # here")
-	if got := string(mustEdit(t, []byte(indented), want, site)); got != indented {
+	if got := string(mustEdit(t, []byte(indented), forwards, site)); got != indented {
 		t.Errorf("a correct block was written again:\n%s", cmp.Diff(indented, got))
 	}
 }
@@ -236,16 +285,16 @@ func withoutComments(src string) string {
 // TestBlocksOfEarlierReleases checks that blocks of earlier releases are recognized with and without their mark, and
 // are updated.
 func TestBlocksOfEarlierReleases(t *testing.T) {
-	want := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
+	forwards := []corefile.Forward{forward("openmcp.test", "10.0.0.1")}
 	for _, release := range []string{"1.15.0", "1.11.1", "1.9.3", "1.8.6"} {
 		site := corefile.Site{Port: 53, Version: version(t, release)}
-		current := string(mustEdit(t, []byte(plain), want, site))
+		current := string(mustEdit(t, []byte(plain), forwards, site))
 		_, ours, _ := strings.Cut(current[len(plain):], "\n") // without the mark
 		earlier := plain + strings.Replace(ours, "success 9984 30 1\n        denial 9984 5 1\n", "denial 9984 5\n", 1)
 		if strings.Contains(earlier, "success") {
 			t.Fatalf("%s: not what an earlier release wrote:\n%s", release, earlier)
 		}
-		if got := string(mustEdit(t, []byte(earlier), want, site)); got != current {
+		if got := string(mustEdit(t, []byte(earlier), forwards, site)); got != current {
 			t.Errorf("%s: the earlier block became\n%s\nwant\n%s", release, got, current)
 		}
 	}

@@ -23,13 +23,15 @@ type server struct {
 	directives []directive
 }
 
-// whole reports whether the block has braces and is completely in one file.
-func (s server) whole() bool {
-	return s.braces && !s.first.copied && !s.last.copied && s.first.file == s.last.file
+// hasBracesInOneFile reports whether the block has braces and is completely in one file.
+func (s server) hasBracesInOneFile() bool {
+	return s.braces && !s.first.fromSnippet && !s.last.fromSnippet && s.first.file == s.last.file
 }
 
 // args returns the words between the name of the directive and its opening brace.
 func (d directive) args() []string { return d.line().Words[1:] }
+
+func (d directive) hasOptions() bool { return len(d.line().Inner) > 0 }
 
 // line returns the directive with its options.
 func (d directive) line() Line {
@@ -53,7 +55,7 @@ type parser struct {
 	work     int  // number of tokens that were copied for them
 	servers  []server
 	block    server
-	broken   *Fault // CoreDNS accepts the file, but blocks cannot be added safely; see contents
+	broken   *Fault // CoreDNS accepts the file, but blocks cannot be added safely; see readContents
 }
 
 // Limits for recursive imports. The Corefile of a cluster has a few hundred tokens.
@@ -71,7 +73,7 @@ type snippet struct {
 func (p *parser) parse() error {
 	for len(p.rest) > 0 {
 		p.block = server{first: p.rest[0]}
-		if err := p.addresses(); err != nil {
+		if err := p.readAddresses(); err != nil {
 			return err
 		}
 		name, isSnippet := snippetName(p.block.keys)
@@ -79,9 +81,9 @@ func (p *parser) parse() error {
 		switch {
 		case len(p.rest) == 0: // a file can end after the addresses
 		case isSnippet:
-			err = p.snippet(name)
+			err = p.readSnippet(name)
 		default:
-			err = p.contents()
+			err = p.readContents()
 		}
 		if err != nil {
 			return err
@@ -93,8 +95,8 @@ func (p *parser) parse() error {
 	return nil
 }
 
-// addresses reads the addresses of a server block, up to the opening brace or the first directive.
-func (p *parser) addresses() error {
+// readAddresses reads the addresses of a server block, up to the opening brace or the first directive.
+func (p *parser) readAddresses() error {
 	afterComma := false
 	for len(p.rest) > 0 {
 		text := p.expand(p.rest[0].text)
@@ -140,7 +142,7 @@ func snippetName(keys []string) (string, bool) {
 	return strings.TrimSuffix(keys[0][1:], ")"), true
 }
 
-func (p *parser) snippet(name string) error {
+func (p *parser) readSnippet(name string) error {
 	opening := p.rest[0]
 	if first, declared := p.snippets[name]; declared {
 		return faultAt(opening, Syntax, "snippet %q is declared at %s already", name, position(first.name.file, first.name.line))
@@ -150,37 +152,50 @@ func (p *parser) snippet(name string) error {
 	}
 	p.read()
 
-	body := []token{}
+	body, closed := p.readToClosingBrace()
+	if !closed {
+		return faultAt(p.before, Syntax, "the braces of snippet %q are not closed", name)
+	}
+	if err := p.checkSelfImport(name, body); err != nil {
+		return err
+	}
+	p.snippets[name] = snippet{p.block.first, body}
+	p.block.keys = nil // so that it is not added as a server block
+	return nil
+}
+
+// readToClosingBrace returns the tokens between the opening brace that was just read and its closing brace.
+func (p *parser) readToClosingBrace() (body []token, closed bool) {
+	body = []token{}
 	depth := 1
 	for len(p.rest) > 0 {
 		t := p.read()
-		if t.text == "}" {
-			depth--
-			if depth == 0 {
-				break
-			}
-		}
-		if t.text == "{" {
+		switch t.text {
+		case "{":
 			depth++
+		case "}":
+			depth--
+		}
+		if depth == 0 {
+			return body, true
 		}
 		body = append(body, t)
 	}
-	if depth != 0 {
-		return faultAt(p.before, Syntax, "the braces of snippet %q are not closed", name)
-	}
+	return nil, false
+}
 
+func (p *parser) checkSelfImport(name string, body []token) error {
 	for i := range len(body) - 1 {
 		startsLine := i == 0 || body[i-1].file != body[i].file || body[i-1].line != body[i].line
 		if body[i].text == "import" && startsLine && p.expand(body[i+1].text) == name {
 			return faultAt(body[i], Import, "snippet %q imports itself", name)
 		}
 	}
-	p.snippets[name] = snippet{p.block.first, body}
-	p.block.keys = nil
 	return nil
 }
 
-func (p *parser) contents() error {
+// readContents reads the directives of a server block, and its braces.
+func (p *parser) readContents() error {
 	opening := p.rest[0]
 	braces := opening.text == "{" // braces are optional if the file has only one server block
 	if braces {
@@ -196,7 +211,7 @@ func (p *parser) contents() error {
 		case "import":
 			err = p.doImport(insideBlock)
 		default:
-			err = p.directive()
+			err = p.readDirective()
 		}
 		if err != nil {
 			return err
@@ -225,21 +240,21 @@ func (p *parser) contents() error {
 // isPartlyImported reports whether the parts of the block come from different places. opening is the token after its addresses.
 func (s server) isPartlyImported(opening token) bool {
 	if s.braces {
-		bracesAreApart := s.last.copied != opening.copied || s.last.file != opening.file
-		addressIsApart := s.first.copied != opening.copied
+		bracesAreApart := s.last.fromSnippet != opening.fromSnippet || s.last.file != opening.file
+		addressIsApart := s.first.fromSnippet != opening.fromSnippet
 		if bracesAreApart || addressIsApart {
 			return true
 		}
 	}
-	if !s.first.copied {
+	if !s.first.fromSnippet {
 		return false
 	}
-	isOutsideSnippet := func(d directive) bool { return !d.tokens[0].copied }
-	return !s.last.copied || slices.ContainsFunc(s.directives, isOutsideSnippet)
+	isOutsideSnippet := func(d directive) bool { return !d.tokens[0].fromSnippet }
+	return !s.last.fromSnippet || slices.ContainsFunc(s.directives, isOutsideSnippet)
 }
 
-// directive reads a directive up to the end of its line, or up to the brace that closes its options.
-func (p *parser) directive() error {
+// readDirective reads a directive up to the end of its line, or up to the brace that closes its options.
+func (p *parser) readDirective() error {
 	first := p.read()
 	d := directive{name: p.expand(first.text), tokens: []token{first}}
 	if d.name == "{" {
@@ -266,6 +281,7 @@ func (p *parser) directive() error {
 			continue
 		}
 		p.read()
+		// The token is expanded in place, so that line breaks in the value of a variable count for startsLine.
 		p.before.text = p.expand(p.before.text)
 		d.tokens = append(d.tokens, p.before)
 	}
@@ -278,38 +294,13 @@ func (p *parser) directive() error {
 
 // doImport replaces an import directive by the imported tokens.
 func (p *parser) doImport(topLevel bool) error {
-	// This condition differs from startsLine, as in CoreDNS. The results differ after a snippet.
-	hasArgument := func(i int) bool {
-		if i >= len(p.rest) {
-			return false
-		}
-		last, t := p.rest[i-1], p.rest[i]
-		return last.file == t.file && last.line+last.lineBreaks() == t.line
+	arg, pattern, err := p.importArgument()
+	if err != nil {
+		return err
 	}
-	if !hasArgument(1) {
-		return faultAt(p.rest[0], Import, "import needs a file, a pattern or the name of a snippet")
-	}
-	arg := p.rest[1]
-	pattern := p.expand(arg.text)
-	if pattern == "" {
-		return faultAt(arg, Import, "import of an empty path")
-	}
-	if hasArgument(2) {
-		return faultAt(
-			p.rest[2], Import, "import takes one argument, a path, a pattern or the name of a snippet; %q is not allowed", p.rest[2].text,
-		)
-	}
-
-	declared, isSnippet := p.snippets[pattern]
-	imported := slices.Clone(declared.body)
-	for i := range imported {
-		imported[i].copied = true
-	}
-	if !isSnippet {
-		var err error
-		if imported, err = p.files(arg, pattern, topLevel); err != nil {
-			return err
-		}
+	imported, err := p.importedTokens(arg, pattern, topLevel)
+	if err != nil {
+		return err
 	}
 
 	p.expanded++
@@ -319,6 +310,45 @@ func (p *parser) doImport(topLevel bool) error {
 	}
 	p.rest = slices.Concat(imported, p.rest[2:])
 	return nil
+}
+
+// importArgument returns the only argument of the current import directive, and its text with variables replaced.
+func (p *parser) importArgument() (token, string, error) {
+	// Like CoreDNS, this requires equal line numbers. startsLine also accepts a lower one, which tokens of a snippet can have.
+	hasArgument := func(i int) bool {
+		if i >= len(p.rest) {
+			return false
+		}
+		last, t := p.rest[i-1], p.rest[i]
+		return last.file == t.file && last.line+last.lineBreaks() == t.line
+	}
+	if !hasArgument(1) {
+		return token{}, "", faultAt(p.rest[0], Import, "import needs a file, a pattern or the name of a snippet")
+	}
+	arg := p.rest[1]
+	pattern := p.expand(arg.text)
+	if pattern == "" {
+		return token{}, "", faultAt(arg, Import, "import of an empty path")
+	}
+	if hasArgument(2) {
+		return token{}, "", faultAt(
+			p.rest[2], Import, "import takes one argument, a path, a pattern or the name of a snippet; %q is not allowed", p.rest[2].text,
+		)
+	}
+	return arg, pattern, nil
+}
+
+// importedTokens returns the snippet that the pattern names, or otherwise the matching files.
+func (p *parser) importedTokens(arg token, pattern string, topLevel bool) ([]token, error) {
+	declared, isSnippet := p.snippets[pattern]
+	if !isSnippet {
+		return p.files(arg, pattern, topLevel)
+	}
+	imported := slices.Clone(declared.body)
+	for i := range imported {
+		imported[i].fromSnippet = true
+	}
+	return imported, nil
 }
 
 // files returns the tokens of the files that match the pattern.

@@ -21,6 +21,7 @@ type layout struct {
 	b   strings.Builder
 }
 
+// pick draws one of the texts. Callers repeat a text to make it more likely.
 func (l *layout) pick(label string, from ...string) string {
 	return rapid.SampledFrom(from).Draw(l.T, label)
 }
@@ -77,11 +78,10 @@ func (l *layout) file() []byte {
 	}
 	blocks := rapid.IntRange(0, 4).Draw(l.T, "blocks")
 	for range blocks {
-		switch rapid.IntRange(0, 6).Draw(l.T, "kind") {
-		case 0:
+		if l.oneIn(7, "kind") {
 			l.b.WriteString(l.pick("import", "import custom/*.server", "import /etc/other"))
 			l.endLine()
-		default:
+		} else {
 			zones := l.pick(
 				"zones", ".", ".:53", "corp.example", "A.example. b.example", "a.example, b.example", "10.0.0.0/24", "tls://.", "{$ZONE}:53",
 				"dns://c.example:5353",
@@ -172,35 +172,9 @@ func TestParseAgreesWithCoreDNS(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		if err := os.Mkdir(filepath.Join(dir, "custom"), 0o755); err != nil {
-			rt.Fatal(err)
-		}
-		imports := map[string][]byte{}
-		put := func(name string, data []byte) {
-			path := filepath.Join(dir, name)
-			if err := os.WriteFile(path, data, 0o600); err != nil {
-				rt.Fatal(err)
-			}
-			imports[path] = data
-		}
-
-		put("custom/y", []byte("log y\n"))
-		overrides := rapid.SliceOfDistinct(
-			rapid.SampledFrom([]string{"custom/a.override", "custom/b.override", "custom/b-2.override", "custom/x"}), rapid.ID,
-		).Draw(rt, "overrides")
-		for _, name := range overrides {
-			l := &layout{T: rt, eol: "\n"}
-			l.directives(1)
-			put(name, []byte(strings.ReplaceAll(l.b.String(), "import custom/*.override", "import y")))
-		}
-		servers := rapid.SliceOfDistinct(
-			rapid.SampledFrom([]string{"custom/a.server", "custom/b.server"}), rapid.ID,
-		).Draw(rt, "servers")
-		for _, name := range servers {
-			file := (&layout{T: rt}).file()
-			put(name, bytes.ReplaceAll(file, []byte("import custom/*.server"), []byte("import *.override")))
-		}
+		imports := writeRandomImports(rt, dir)
 		src := (&layout{T: rt}).file()
+		// The import with an absolute path must refer to the test's directory, too.
 		src = bytes.ReplaceAll(src, []byte("/etc/other"), []byte(filepath.Join(dir, "custom", "x")))
 		path := filepath.Join(dir, "Corefile")
 		p := corefile.Process{Path: path, Imports: imports, Env: env}
@@ -211,4 +185,38 @@ func TestParseAgreesWithCoreDNS(t *testing.T) {
 		}
 		compare(rt, edited, path, p)
 	})
+}
+
+// writeRandomImports writes files to dir/custom for CoreDNS's parser, and returns them by path for Parse.
+func writeRandomImports(rt *rapid.T, dir string) map[string][]byte {
+	if err := os.Mkdir(filepath.Join(dir, "custom"), 0o755); err != nil {
+		rt.Fatal(err)
+	}
+	imports := map[string][]byte{}
+	put := func(name string, data []byte) {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, data, 0o600); err != nil {
+			rt.Fatal(err)
+		}
+		imports[path] = data
+	}
+
+	// Imports are relative to the importing file, so in custom/ the generated ones are replaced by imports of its neighbors.
+	put("custom/y", []byte("log y\n"))
+	overrides := rapid.SliceOfDistinct(
+		rapid.SampledFrom([]string{"custom/a.override", "custom/b.override", "custom/b-2.override", "custom/x"}), rapid.ID,
+	).Draw(rt, "overrides")
+	for _, name := range overrides {
+		l := &layout{T: rt, eol: "\n"}
+		l.directives(1)
+		put(name, []byte(strings.ReplaceAll(l.b.String(), "import custom/*.override", "import y")))
+	}
+	servers := rapid.SliceOfDistinct(
+		rapid.SampledFrom([]string{"custom/a.server", "custom/b.server"}), rapid.ID,
+	).Draw(rt, "servers")
+	for _, name := range servers {
+		file := (&layout{T: rt}).file()
+		put(name, bytes.ReplaceAll(file, []byte("import custom/*.server"), []byte("import *.override")))
+	}
+	return imports
 }

@@ -3,6 +3,7 @@ package corefile
 import (
 	"bytes"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,12 +13,24 @@ import (
 // TestEditsWithSideEffectsAreRejected checks that edits are rejected if they change other parts of the file,
 // or if our blocks are not parsed as written.
 func TestEditsWithSideEffectsAreRejected(t *testing.T) {
-	const src = "(s) {\n    errors\n}\n.:53 { # the default\n    import s\n    cache 30 {\n        success 1000\n    }\n" +
-		"    forward . 9.9.9.9\n}\nimport custom/*.server\n"
+	const src = `(s) {
+    errors
+}
+.:53 { # the default
+    import s
+    cache 30 {
+        success 1000
+    }
+    forward . 9.9.9.9
+}
+import custom/*.server
+`
 	site := Site{Port: 53, Version: Version{1, 15, 0}}
-	blocks := []rendered{
-		render(Forward{Zones: []string{"openmcp.test"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:53")}}, site),
+	blocksFor := func(zone string) []rendered {
+		rule := Forward{Zones: []string{zone}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:53")}}
+		return []rendered{render(rule, site)}
 	}
+	blocks := blocksFor("openmcp.test")
 	before, err := read([]byte(src), site)
 	if err != nil {
 		t.Fatal(err)
@@ -41,13 +54,10 @@ func TestEditsWithSideEffectsAreRejected(t *testing.T) {
 		"our block is swallowed": strings.Replace(
 			correct, "9.9.9.9\n}\nimport custom/*.server\n", "9.9.9.9\nimport custom/*.server\n", 1,
 		) + "}\n",
-		"our block changed": strings.Replace(correct, "max_fails 2", "max_fails 3", 1),
-		"our block twice":   correct + lines(blocks, "\n") + "\n",
-		"another block of ours": correct + lines(
-			[]rendered{render(Forward{Zones: []string{"x.test"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:53")}}, site)},
-			"\n",
-		),
-		"a user's block added": correct + "x.test {\n    whoami\n}\n",
+		"our block changed":     strings.Replace(correct, "max_fails 2", "max_fails 3", 1),
+		"our block twice":       correct + lines(blocks, "\n") + "\n",
+		"another block of ours": correct + lines(blocksFor("x.test"), "\n"),
+		"a user's block added":  correct + "x.test {\n    whoami\n}\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := before.prove([]byte(after), blocks, site); err == nil {
@@ -76,14 +86,25 @@ func FuzzLex(f *testing.F) {
 const oddWords = "\uFEFFa \"b c\" d#e f\r\n# g\n\"h\\\"i\\j\" k\rl \"m\nn\" o \"\" \xff \"open"
 
 func TestLexPositions(t *testing.T) {
-	var got []string
+	type word struct{ text, source string }
+	var got []word
 	for _, tok := range lex("", []byte(oddWords)) {
-		got = append(got, tok.text+"|"+oddWords[tok.start:tok.end])
+		got = append(got, word{text: tok.text, source: oddWords[tok.start:tok.end]})
 	}
-	want := []string{
-		"a|a", "b c|\"b c\"", "d|d", "f|f", "h\"i\\j|\"h\\\"i\\j\"", "kl|k\rl", "m\nn|\"m\nn\"", "o|o", "|\"\"", "\uFFFD|\xff", "open|\"open",
+	want := []word{
+		{"a", "a"}, // after a byte order mark
+		{"b c", `"b c"`},
+		{"d", "d"}, // # removes the rest of the word
+		{"f", "f"},
+		{`h"i\j`, `"h\"i\j"`}, // only quotes are unescaped
+		{"kl", "k\rl"},
+		{"m\nn", "\"m\nn\""},
+		{"o", "o"},
+		{"", `""`},
+		{"\uFFFD", "\xff"}, // invalid UTF-8
+		{"open", `"open`},
 	}
-	if strings.Join(got, "\x00") != strings.Join(want, "\x00") {
+	if !slices.Equal(got, want) {
 		t.Errorf("tokens are %q, want %q", got, want)
 	}
 }

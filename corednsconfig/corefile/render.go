@@ -24,7 +24,7 @@ func cacheOptions(v Version) []string {
 	if !v.AtLeast(Version{1, 2, 5}) {
 		return formerCacheOptions(v)
 	}
-	afterDenial := formerCacheOptions(v)[1:]
+	afterDenial := formerCacheOptions(v)[1:] // only the first option, denial, has changed since earlier releases
 	// The numbers are the capacity, the maximum TTL and the minimum TTL.
 	return append([]string{"success 9984 30 1", "denial 9984 5 1"}, afterDenial...)
 }
@@ -116,22 +116,49 @@ func upstreamText(upstreams []netip.AddrPort) string {
 // isRendered reports whether a block is exactly what render returns for any forwarding rule, site and version. This
 // recognizes our blocks after a migration that removes comments. Options that corefile-migration adds are ignored.
 func isRendered(keys []Key, lines []string) bool {
-	var f Forward
-	var site Site
-	for _, k := range keys {
-		f.Zones = append(f.Zones, k.Zone)
-		site.Port = k.Port
+	content := withoutMigrationLines(lines)
+	f, site := inferSettings(keys, content)
+	if len(f.Upstreams) == 0 {
+		return false
 	}
 
-	var content []string
+	// The version is unknown, so the block is rendered with each variant of the cache options that it contains.
+	sum := fingerprint(keys, content)
+	text := strings.Join(content, "\n")
+	return slices.ContainsFunc(everyCacheOptions(), func(cache []string) bool {
+		return strings.Contains(text, strings.Join(cache, "\n")) && renderWith(cache, f, site).sum == sum
+	})
+}
+
+// withoutMigrationLines returns the lines of a block without those that corefile-migration adds.
+func withoutMigrationLines(lines []string) (content []string) {
 	openPlugin := "" // the plugin whose options are being read
 	for _, line := range lines {
 		words := strings.Fields(line)
 		isAddedPlugin := openPlugin == "" && words[0] == "loop"
 		isAddedOption := openPlugin == "forward" && words[0] == "max_concurrent"
-		switch {
-		case isAddedPlugin, isAddedOption: // by corefile-migration
+		if isAddedPlugin || isAddedOption {
 			continue
+		}
+		content = append(content, line)
+		if words[len(words)-1] == "{" {
+			openPlugin = words[0]
+		} else if words[0] == "}" {
+			openPlugin = ""
+		}
+	}
+	return content
+}
+
+// inferSettings returns the rule and the site from which a block would have been rendered.
+func inferSettings(keys []Key, lines []string) (f Forward, site Site) {
+	for _, k := range keys {
+		f.Zones = append(f.Zones, k.Zone)
+		site.Port = k.Port
+	}
+	for _, line := range lines {
+		words := strings.Fields(line)
+		switch {
 		case line == "log":
 			f.Log = true
 		case words[0] == "bind":
@@ -145,22 +172,8 @@ func isRendered(keys []Key, lines []string) bool {
 				}
 			}
 		}
-		content = append(content, line)
-		if words[len(words)-1] == "{" {
-			openPlugin = words[0]
-		} else if words[0] == "}" {
-			openPlugin = ""
-		}
 	}
-	if len(f.Upstreams) == 0 {
-		return false
-	}
-
-	sum := fingerprint(keys, content)
-	text := strings.Join(content, "\n")
-	return slices.ContainsFunc(everyCacheOptions(), func(cache []string) bool {
-		return strings.Contains(text, strings.Join(cache, "\n")) && renderWith(cache, f, site).sum == sum
-	})
+	return f, site
 }
 
 // parseUpstream parses an address of a forward directive: an IP address with an optional port.

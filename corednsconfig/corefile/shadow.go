@@ -17,27 +17,34 @@ func Shadowed(src []byte, p Process, want []Forward) []*Fault {
 	}
 	var found []*Fault
 	for _, b := range f.blocks {
-		var lostZones []string // zones whose queries this block has received so far
-		for _, zone := range zonesOf(want) {
-			zone = canonical(zone)
-			isAbove := func(k Key) bool { return k.Zone != zone && within(zone, k.Zone) }
-			if !b.mine() && slices.ContainsFunc(b.Keys, isAbove) {
-				lostZones = append(lostZones, zone)
-			}
-		}
-
+		lostZones := b.lostZones(want)
 		for _, d := range b.directives {
-			if f := b.bypass(d, want); f != nil {
-				found = append(found, f)
+			if fault := b.bypass(d, want); fault != nil {
+				found = append(found, fault)
 			}
 			if named := d.lostNames(lostZones); len(named) > 0 {
 				found = append(found, named...)
-			} else if f := d.lostGeneralEffect(lostZones); f != nil {
-				found = append(found, f)
+			} else if fault := d.lostGeneralEffect(lostZones); fault != nil {
+				found = append(found, fault)
 			}
 		}
 	}
 	return found
+}
+
+// lostZones returns the wanted zones whose queries a user's block has received so far, because it serves a zone above them.
+func (b Block) lostZones(want []Forward) (lost []string) {
+	if b.mine() {
+		return nil
+	}
+	for _, zone := range zonesOf(want) {
+		zone = canonical(zone)
+		isAbove := func(k Key) bool { return k.Zone != zone && within(zone, k.Zone) }
+		if slices.ContainsFunc(b.Keys, isAbove) {
+			lost = append(lost, zone)
+		}
+	}
+	return lost
 }
 
 // lostNames returns a fault for each name of a directive that is in one of these zones, or above one.
@@ -91,16 +98,7 @@ func within(name, zone string) bool {
 // relatedZone returns the first zone that is related to a word of a directive, and how. The word can be a name, a zone, a
 // network or a regular expression.
 func relatedZone(plugin, word string, zones []string) (zone, relation string) {
-	names := []string{strings.ReplaceAll(strings.Trim(word, "^$"), `\.`, ".")}
-	switch plugin {
-	case "azure", "clouddns", "route53": // the word also has the service's name of the zone
-		names = strings.Split(word, ":")
-	default:
-		if networks, err := reverseZones(word); err == nil && networks[0] != word {
-			names = networks
-		}
-	}
-
+	names := namesIn(plugin, word)
 	for _, zone := range zones {
 		for _, name := range names {
 			name = canonical(name)
@@ -116,49 +114,64 @@ func relatedZone(plugin, word string, zones []string) (zone, relation string) {
 	return "", ""
 }
 
+// namesIn returns the domain names that an argument of a plugin can stand for.
+func namesIn(plugin, word string) []string {
+	if plugin == "azure" || plugin == "clouddns" || plugin == "route53" {
+		return strings.Split(word, ":") // for example example.org.:Z1Z2Z3, with the service's ID of the zone
+	}
+	zones, err := reverseZones(word) // returns the word itself unless it is a network
+	if isNetwork := err == nil && zones[0] != word; isNetwork {
+		return zones
+	}
+	// A regular expression is read as a name: ^a\.example$ becomes a.example.
+	return []string{strings.ReplaceAll(strings.Trim(word, "^$"), `\.`, ".")}
+}
+
 // subjects returns the words that select the names or zones of a directive, by line. Other words can be names too, for
 // example of an upstream or a file, or in an answer.
 func (d directive) subjects() []Line {
 	line := d.line()
-	first := line.from(1)
+	args := line.skipWords(1)
 	switch d.name {
-	case "forward", "grpc", "proxy":
-		first.Words = first.Words[:min(1, len(first.Words))]
+	case "forward", "grpc", "proxy": // forward ZONE UPSTREAM...
+		args.Words = args.Words[:min(1, len(args.Words))]
+		return []Line{args}
 	case "file", "sign": // file FILE [ZONE...]
-		return []Line{line.from(2)}
+		return []Line{line.skipWords(2)}
 	case "hosts": // hosts FILE [ZONE...]
-		all := []Line{line.from(2)}
+		all := []Line{line.skipWords(2)}
 		for _, option := range line.Inner {
-			if _, err := netip.ParseAddr(option.Words[0]); err == nil {
-				all = append(all, option.from(1))
+			if _, err := netip.ParseAddr(option.Words[0]); err == nil { // ADDRESS NAME...
+				all = append(all, option.skipWords(1))
 			}
 		}
 		return all
 	case "template": // template CLASS TYPE [ZONE...]
-		all := []Line{line.from(3)}
+		all := []Line{line.skipWords(3)}
 		for _, option := range line.Inner {
 			if option.Words[0] == "match" {
-				all = append(all, option.from(1))
+				all = append(all, option.skipWords(1))
 			}
 		}
 		return all
 	case "rewrite":
 		var all []Line
-		for _, rule := range append([]Line{first}, line.Inner...) {
+		for _, rule := range append([]Line{args}, line.Inner...) {
 			all = append(all, rewritten(rule))
 		}
 		return all
 	}
-	return []Line{first}
+	return []Line{args}
 }
 
-// from returns the line without its first n words.
-func (l Line) from(n int) Line {
+// skipWords returns the line without its first n words.
+func (l Line) skipWords(n int) Line {
 	l.Words = l.Words[min(n, len(l.Words)):]
 	return l
 }
 
-// rewritten returns the name that a rewrite rule matches, without its replacement.
+// rewritten returns the name that a rewrite rule matches, such as a.example in "stop name exact a.example b.example". A rule for
+// answers matches no queries, so its result is empty.
 func rewritten(rule Line) Line {
 	keywords := []string{"continue", "stop", "name", "cname", "ttl", "rcode", "exact", "prefix", "suffix", "substring", "regex"}
 	i := slices.IndexFunc(rule.Words, func(word string) bool { return !slices.Contains(keywords, word) })
