@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
@@ -35,24 +36,40 @@ func (n need) withoutTrials() bool {
 // AccessRequest for a namespace that does not exist is rejected.
 func rights(n need, namespaces ...string) []rbac.Right {
 	all := rbac.As[rbac.Right](dialect.ReadRights())
-	rules := rollout.ReadRules()
 	if n.Mode != string(v1alpha1.Plan) {
-		const withNodeCache = true
-		for _, kind := range []dialect.Kind{
-			dialect.Corefile, dialect.CustomConfigMap, dialect.OpenShift, dialect.StubDomains, dialect.HelmChartConfig,
-		} {
-			all = append(all, rbac.As[rbac.Right](dialect.WriteRights(kind, withNodeCache))...)
-		}
-		rules = rollout.Rules()
-		if n.withoutTrials() {
-			rules = slices.Concat(rollout.ReadRules(), rollout.WriteRules())
-		}
+		all = append(all, writeRightsOfAllDialects()...)
 	}
+	rules := n.rolloutRules()
 	for _, namespace := range namespaces {
 		all = append(all, rbac.Right{Namespace: namespace, Rules: rules})
 	}
+	return limitedTo(namespaces, rbac.Merge(all...))
+}
 
-	merged := rbac.Merge(all...)
+// writeRightsOfAllDialects returns the permissions to change the DNS configuration of any distribution.
+func writeRightsOfAllDialects() (all []rbac.Right) {
+	const withNodeCache = true
+	for _, kind := range []dialect.Kind{
+		dialect.Corefile, dialect.CustomConfigMap, dialect.OpenShift, dialect.StubDomains, dialect.HelmChartConfig,
+	} {
+		all = append(all, rbac.As[rbac.Right](dialect.WriteRights(kind, withNodeCache))...)
+	}
+	return all
+}
+
+// rolloutRules returns the rules for the namespace of the cluster's DNS.
+func (n need) rolloutRules() []rbacv1.PolicyRule {
+	switch {
+	case n.Mode == string(v1alpha1.Plan):
+		return rollout.ReadRules()
+	case n.withoutTrials():
+		return slices.Concat(rollout.ReadRules(), rollout.WriteRules())
+	}
+	return rollout.Rules()
+}
+
+// limitedTo returns the cluster-wide permissions, and then those in the namespaces. merged has at most one entry for each.
+func limitedTo(namespaces []string, merged []rbac.Right) []rbac.Right {
 	var out []rbac.Right
 	const clusterWide = ""
 	for _, namespace := range append([]string{clusterWide}, namespaces...) {

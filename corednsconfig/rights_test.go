@@ -19,7 +19,7 @@ func printed(t *testing.T, args ...string) (rules []rbacv1.PolicyRule, secrets [
 		t.Fatal(err)
 	}
 	for document := range strings.SplitSeq(out, "---\n") {
-		var role rbacv1.ClusterRole
+		var role rbacv1.ClusterRole // also decodes the kind and name of any other object
 		if err := yaml.Unmarshal([]byte(document), &role); err != nil {
 			t.Fatal(err)
 		}
@@ -31,28 +31,41 @@ func printed(t *testing.T, args ...string) (rules []rbacv1.PolicyRule, secrets [
 	return rules, secrets
 }
 
-// Values for the argument unnamed of allowed.
-const forAllObjects, forAnyObject = true, false
+// allowsAny reports whether rules allow a verb for at least one object of a resource.
+func allowsAny(rules []rbacv1.PolicyRule, verb, resource string) bool {
+	return slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool { return covers(r, verb, resource) })
+}
 
-// allowed reports whether rules allow a verb for a resource, and if unnamed is true, for all its objects.
-func allowed(rules []rbacv1.PolicyRule, verb, resource string, unnamed bool) bool {
-	return slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool {
-		coversNames := !unnamed || len(r.ResourceNames) == 0
-		return slices.Contains(r.Verbs, verb) && slices.Contains(r.Resources, resource) && coversNames
-	})
+// allowsAll reports whether rules allow a verb for all objects of a resource, whatever their names.
+func allowsAll(rules []rbacv1.PolicyRule, verb, resource string) bool {
+	return slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool { return covers(r, verb, resource) && len(r.ResourceNames) == 0 })
+}
+
+func covers(r rbacv1.PolicyRule, verb, resource string) bool {
+	return slices.Contains(r.Verbs, verb) && slices.Contains(r.Resources, resource)
 }
 
 // TestPlanPermissionsAreReadOnly checks that the permissions for the mode Plan are read-only, also those to install external-dns.
 func TestPlanPermissionsAreReadOnly(t *testing.T) {
 	forwarding := filepath.Join(t.TempDir(), "forwarding.yaml")
-	text := "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: a}\nspec:\n  externalDNS:\n    installs:\n" +
-		"      - {values: {image: {repository: r/w}, externalDNS: {txtOwnerId: a}, config: {views: [{name: a}]}}}\n"
+	const text = `apiVersion: dns.spokedns.io/v1alpha1
+kind: DNSForwarding
+metadata: {name: a}
+spec:
+  externalDNS:
+    installs:
+      - values:
+          image: {repository: r/w}
+          externalDNS: {txtOwnerId: a}
+          config:
+            views: [{name: a}]
+`
 	if err := os.WriteFile(forwarding, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"--mode=Plan"}, {"--mode=Plan", "--load-gate=Off"}, {"--mode=Plan", "--forwarding=" + forwarding}} {
 		rules, secrets := printed(t, args...)
-		if len(rules) == 0 || len(secrets) > 0 || !allowed(rules, "get", "secrets", forAnyObject) {
+		if len(rules) == 0 || len(secrets) > 0 || !allowsAny(rules, "get", "secrets") {
 			t.Errorf("%q: %d rules, Secrets %q", args, len(rules), secrets)
 		}
 		for _, rule := range rules {
@@ -68,15 +81,15 @@ func TestPlanPermissionsAreReadOnly(t *testing.T) {
 // TestWithoutTrialPods checks that changes are possible without trial pods, but not the use of other ServiceAccounts.
 func TestWithoutTrialPods(t *testing.T) {
 	all, secrets := printed(t)
-	if !allowed(all, "create", "pods", forAllObjects) || !allowed(all, "create", "secrets", forAllObjects) || len(secrets) > 0 {
+	if !allowsAll(all, "create", "pods") || !allowsAll(all, "create", "secrets") || len(secrets) > 0 {
 		t.Errorf("with trial pods: %q, Secrets %q", all, secrets)
 	}
 	rules, secrets := printed(t, "--load-gate=Off")
-	if !allowed(rules, "update", "configmaps", forAnyObject) || !allowed(rules, "update", "secrets", forAnyObject) {
+	if !allowsAny(rules, "update", "configmaps") || !allowsAny(rules, "update", "secrets") {
 		t.Errorf("nothing can be written: %q", rules)
 	}
 	for _, resource := range []string{"pods", "secrets", "serviceaccounts", "serviceaccounts/token", "configmaps"} {
-		if allowed(rules, "create", resource, forAllObjects) {
+		if allowsAll(rules, "create", resource) {
 			t.Errorf("%s can be created", resource)
 		}
 	}
