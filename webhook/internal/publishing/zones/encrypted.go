@@ -15,9 +15,9 @@ func decrypted(records, previous []backend.RRset, registry ownership.Registry) [
 	if !registry.HasKey() {
 		return records
 	}
-	known := map[string]string{}
+	known := map[string]string{} // the decrypted form of each stored value
 	for i := range previous {
-		if OwnerOf(&previous[i]) != "" {
+		if isOwnershipRecord(&previous[i]) {
 			readable := previous[i].Values[0]
 			known[ownership.Stored(readable)] = readable
 		}

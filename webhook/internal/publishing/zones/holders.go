@@ -15,6 +15,7 @@ func (s *Snapshot) HasOtherOwners() bool {
 	return s.hasOtherOwner() || slices.ContainsFunc(s.Contents, hasOtherCluster)
 }
 
+// findOtherOwner reports whether an ownership record has another owner ID than ours. hasOtherOwner caches the result.
 func (r *Records) findOtherOwner() bool {
 	for i := range r.contents {
 		for j := range r.contents[i].RRsets {
@@ -38,33 +39,45 @@ func (r *Records) ownerIn(text *backend.RRset) (owner string, found bool) {
 
 // Holders returns the clusters that have a name in a view. The caller sets IsOwn.
 func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
-	if zone := s.SharedAt(v, host); zone != nil {
-		for _, c := range zone.Names[host].Clusters {
-			record := exclusive.Record{Key: backend.Key{Name: host}, View: v.Name, IsShared: true}
-			holders = append(holders, exclusive.Holder{Record: record, Owner: c.Cluster, Text: zone.Names[host].TextName(), Exists: true})
-		}
-		return holders
+	zone := s.SharedAt(v, host)
+	if zone == nil {
+		return s.holdersInOwnershipRecords(v, host)
 	}
+	sharedName := zone.Names[host]
+	record := exclusive.Record{Key: backend.Key{Name: host}, View: v.Name, IsShared: true}
+	for _, c := range sharedName.Clusters {
+		holders = append(holders, exclusive.Holder{Record: record, Owner: c.Cluster, Text: sharedName.TextName(), Exists: true})
+	}
+	return holders
+}
 
-	add := func(typ string, text *backend.RRset) {
-		owner, found := s.ownerIn(text)
-		key := backend.Key{Name: host, Type: typ, SetID: text.SetID}
-		if found && !slices.ContainsFunc(holders, func(h exclusive.Holder) bool { return h.Key == key }) {
-			holders = append(holders, exclusive.Holder{
-				Record: exclusive.Record{Key: key, View: v.Name, IsShared: owner == share.Owner},
-				Owner:  owner, Namespace: NamespaceOf(text), Text: text.Name, Exists: s.Has(v, host, typ),
-			})
+// holdersInOwnershipRecords returns a holder for each type and set identifier for which a name has an ownership record.
+func (s *Snapshot) holdersInOwnershipRecords(v *View, host string) (holders []exclusive.Holder) {
+	add := func(typ string, ownershipRecord *backend.RRset) {
+		owner, found := s.ownerIn(ownershipRecord)
+		key := backend.Key{Name: host, Type: typ, SetID: ownershipRecord.SetID}
+		hasSameKey := func(h exclusive.Holder) bool { return h.Key == key }
+		if !found || slices.ContainsFunc(holders, hasSameKey) {
+			return
 		}
+		holders = append(holders, exclusive.Holder{
+			Record:    exclusive.Record{Key: key, View: v.Name, IsShared: owner == share.Owner},
+			Owner:     owner,
+			Namespace: NamespaceOf(ownershipRecord),
+			Text:      ownershipRecord.Name,
+			Exists:    s.Has(v, host, typ),
+		})
 	}
 	for _, record := range s.RRsets(v, host) {
-		if text := s.OwnershipRecord(v, record.Key); text != nil && text != record {
-			add(record.Type, text)
+		// An ownership record in the oldest format has the name of its host, so it is also found for itself.
+		if ownershipRecord := s.OwnershipRecord(v, record.Key); ownershipRecord != nil && ownershipRecord != record {
+			add(record.Type, ownershipRecord)
 		}
 	}
-	// An ownership record is written before its record, and a cached listing can lack the record.
+	// The loop above misses ownership records without their record. They are written first, and a cached listing can lack the record.
 	for _, typ := range exclusive.AddressTypes() {
-		for _, text := range s.RRsets(v, s.registry.TextName(host, typ)) {
-			add(typ, text)
+		for _, candidate := range s.RRsets(v, s.registry.TextName(host, typ)) {
+			add(typ, candidate)
 		}
 	}
 	return holders
@@ -76,7 +89,7 @@ func (s *Snapshot) NamesByOwner(content *Content) map[string]int {
 	maps.Copy(counts, s.ownedNames()[content.ViewZone])
 	for _, name := range content.Shared.Names {
 		for _, c := range name.Clusters {
-			if c.Cluster != s.registry.Owner() { // Records contains this cluster's part
+			if c.Cluster != s.registry.Owner() { // ownedNames has already counted the name for this cluster
 				counts[c.Cluster]++
 			}
 		}
@@ -84,7 +97,8 @@ func (s *Snapshot) NamesByOwner(content *Content) map[string]int {
 	return counts
 }
 
-// countOwnedNames counts the names of each zone by their owner IDs.
+// countOwnedNames counts the names of each zone by their owner IDs. A name with several records of one owner counts once.
+// ownedNames caches the result.
 func (r *Records) countOwnedNames() map[ViewZone]map[string]int {
 	counts := map[ViewZone]map[string]int{}
 	for i := range r.contents {
@@ -98,8 +112,9 @@ func (r *Records) countOwnedNames() map[ViewZone]map[string]int {
 	return counts
 }
 
+// ownerOfRecord returns the ID of a record's owner, or "" if it has none. Ownership records themselves have none.
 func (r *Records) ownerOfRecord(v *View, record *backend.RRset) string {
-	if OwnerOf(record) != "" {
+	if isOwnershipRecord(record) {
 		return ""
 	}
 	return OwnerOf(r.OwnershipRecord(v, record.Key))

@@ -9,15 +9,19 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// impliedOwnership returns ownership records in the current format for the zone's own name, if that name has one in the format without a
-// record type, and the current ones would be outside the zone. external-dns would otherwise try to create them in every synchronization.
+// impliedOwnership returns ownership records for the apex of a zone, which external-dns receives although they are not stored.
+//
+// The current format has the record type in the name. For the apex example.org that can be a-example.org, which is outside the zone. If
+// the apex has our ownership record in the older format without a type, external-dns would try to create the current one in every
+// synchronization. So it gets a copy of the older record under the current name.
 func impliedOwnership(registry ownership.Registry, zone string, records []backend.RRset) (implied []backend.RRset) {
-	if backend.InZone(registry.TextName(zone, endpoint.RecordTypeA), zone) {
+	canStoreCurrentFormat := backend.InZone(registry.TextName(zone, endpoint.RecordTypeA), zone)
+	if canStoreCurrentFormat {
 		return nil
 	}
 	var apex []*backend.RRset
 	untypedName := registry.UntypedTextName(zone)
-	untyped := map[string]backend.RRset{} // by set identifier
+	untyped := map[string]backend.RRset{} // our ownership records in the older format, by set identifier
 	for i := range records {
 		r := &records[i]
 		if r.Name == untypedName && OwnerOf(r) == registry.Owner() {
@@ -28,16 +32,25 @@ func impliedOwnership(registry ownership.Registry, zone string, records []backen
 	}
 
 	for _, r := range apex {
-		// For external-dns, that format does not cover AAAA records. But it creates an alias with both types.
-		isItsAlias := func(a *backend.RRset) bool { return a.Type == endpoint.RecordTypeA && slices.Equal(a.Values, r.Values) }
-		isCovered := r.Type != endpoint.RecordTypeAAAA || slices.ContainsFunc(apex, isItsAlias)
-		if text, found := untyped[r.SetID]; found && isCovered && IsAddressOrCNAME(r.Type) {
-			text.Name = registry.TextName(zone, r.Type)
-			text.Values = []string{firstOwnershipValue(&text)}
-			implied = append(implied, text)
+		copied, found := untyped[r.SetID]
+		if found && untypedFormatCovers(r, apex) {
+			copied.Name = registry.TextName(zone, r.Type)
+			copied.Values = []string{firstOwnershipValue(&copied)}
+			implied = append(implied, copied)
 		}
 	}
 	return implied
+}
+
+// untypedFormatCovers reports whether an ownership record without a type applies to r, which is one of the records in apex.
+func untypedFormatCovers(r *backend.RRset, apex []*backend.RRset) bool {
+	if r.Type != endpoint.RecordTypeAAAA {
+		return IsAddressOrCNAME(r.Type)
+	}
+	// For external-dns, the format does not cover AAAA records. The exception is an alias, which it creates as A and AAAA with one target.
+	return slices.ContainsFunc(apex, func(other *backend.RRset) bool {
+		return other.Type == endpoint.RecordTypeA && slices.Equal(other.Values, r.Values)
+	})
 }
 
 // ImpliesOwnership reports whether our ownership record in the format without a record type covers a record, or will once it exists.

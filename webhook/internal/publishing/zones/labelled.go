@@ -14,24 +14,26 @@ import (
 // ownership record. An endpoint is valid only until the next one is yielded. Labelled returns nil if only the registry can read the
 // ownership records (encrypted, with another prefix, or in the format before v0.12), or has to create one again.
 func (r *Records) Labelled() iter.Seq[*endpoint.Endpoint] {
-	owners, ok := r.owners()
+	owners, ok := r.owners() // the cached result of findOwners
 	if !ok {
 		return nil
 	}
 	return r.withLabelsOf(owners)
 }
 
-// withLabelsOf yields the records with the labels in these ownership records, which it omits. owners is nil, or the result of findOwners.
+// withLabelsOf yields the records as endpoints. owners is the result of findOwners: each record gets the labels of its ownership record,
+// and the ownership records themselves are omitted. If owners is nil, all records are yielded as they are.
 func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpoint] {
 	return func(yield func(*endpoint.Endpoint) bool) {
 		e := &endpoint.Endpoint{}
 		labels := endpoint.Labels{}
-		rest := owners
+		position := 0
 		for content, set := range r.each() {
 			var owner *backend.RRset
 			if owners != nil {
-				owner, rest = rest[0], rest[1:]
+				owner = owners[position]
 			}
+			position++
 			if owner == set { // set is an ownership record
 				continue
 			}
@@ -51,30 +53,21 @@ func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpo
 
 // firstOwnershipValue returns the TXT value that external-dns reads.
 func firstOwnershipValue(owner *backend.RRset) string {
-	i := slices.IndexFunc(owner.Values, func(v string) bool { return ownership.Of(v) != "" })
+	i := slices.IndexFunc(owner.Values, isOwnershipValue)
 	return owner.Values[i]
 }
 
 // findOwners returns the ownership record of every record, in the order of Records.each. The entry for an ownership record is that record
 // itself. ok is false if the ownership records must be left to the registry of external-dns; see Labelled.
 func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
-	if !r.registry.Written() || r.registry.HasKey() {
+	usesTXTRegistry, isEncrypting := r.registry.Written(), r.registry.HasKey()
+	if !usesTXTRegistry || isEncrypting {
 		return nil, false
 	}
 	owners = make([]*backend.RRset, 0, r.Len())
 	for content, set := range r.each() {
-		if OwnerOf(set) != "" {
-			if !r.isUnderstood(content.View, set) {
-				return nil, false
-			}
-			owners = append(owners, set)
-			continue
-		}
-		if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, resemblesOwnership) {
-			return nil, false // the registry may mistake this TXT record for an ownership record, and ignore the real ownership record
-		}
-		owner := r.ownershipRecordAt(content.View, r.registry.TextName(set.Name, set.Type), set.SetID)
-		if owner == nil && len(content.LostLabels[set.Key]) > 0 {
+		owner, ok := r.findOwner(content, set)
+		if !ok {
 			return nil, false
 		}
 		owners = append(owners, owner)
@@ -82,17 +75,34 @@ func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 	return owners, true
 }
 
+// findOwner is findOwners for one record. owner is nil if the record has no ownership record.
+func (r *Records) findOwner(content *Content, set *backend.RRset) (owner *backend.RRset, ok bool) {
+	if isOwnershipRecord(set) {
+		return set, r.isUnderstood(content.View, set)
+	}
+	if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, resemblesOwnership) {
+		return nil, false // the registry may mistake this TXT record for an ownership record, and ignore the real ownership record
+	}
+	owner = r.ConfiguredOwnershipRecord(content.View, set.Key)
+	if owner == nil && len(content.LostLabels[set.Key]) > 0 {
+		return nil, false // another program has deleted the ownership record, and the registry has to create it again
+	}
+	return owner, true
+}
+
+// resemblesOwnership reports whether a TXT value looks encrypted, or can be parsed as labels of external-dns.
 func resemblesOwnership(value string) bool {
 	return ownership.Sealed(value) || ownership.ReadLabels(endpoint.Labels{}, value)
 }
 
-// isUnderstood reports whether an ownership record describes an existing record, or a name without records.
+// isUnderstood reports whether it is certain what an ownership record describes. Read with the configured prefix or suffix, its name must
+// lead to an existing record. Or it is a leftover: it leads to a name without any records, and no other prefix or suffix explains it.
 func (r *Records) isUnderstood(v *View, owner *backend.RRset) bool {
 	matchesSettings, hasOtherRecords := false, false
-	for name, typ := range r.registry.NotedAt(owner.Name) {
+	for name, typ := range r.registry.NotedAt(owner.Name) { // such as www.example.org and A for a-www.example.org
 		matchesSettings = true
 		for _, set := range r.RRsets(v, name) {
-			if OwnerOf(set) != "" {
+			if isOwnershipRecord(set) {
 				continue
 			}
 			if set.Type == typ && set.SetID == owner.SetID {
@@ -109,7 +119,8 @@ func (r *Records) isUnderstood(v *View, owner *backend.RRset) bool {
 func (r *Records) fitsOtherAffix(v *View, owner *backend.RRset) bool {
 	for name, typ := range ownership.WithAnyAffix(owner.Name) {
 		for _, set := range r.RRsets(v, name) {
-			if set.Type == typ && set.SetID == owner.SetID && r.ownershipRecordAt(v, r.registry.TextName(name, typ), set.SetID) == nil {
+			wouldBeDescribed := set.Type == typ && set.SetID == owner.SetID
+			if wouldBeDescribed && r.ConfiguredOwnershipRecord(v, set.Key) == nil {
 				return true
 			}
 		}

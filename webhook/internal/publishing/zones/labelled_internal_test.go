@@ -72,6 +72,50 @@ func recordsWith(endpoints []*endpoint.Endpoint, registry ownership.Registry) *R
 	return recordsOf([]Content{content}, &Views{All: []*View{v}, ByName: map[string]*View{v.Name: v}}, registry)
 }
 
+// drawRecord returns a random record. Some names and TXT values resemble those of ownership records.
+func drawRecord(t *rapid.T) *endpoint.Endpoint {
+	hosts := []string{"www", "api", "*", "any", "a-www", "cname-api", "txt-a-www", "_owner-a.www"}
+	name := rapid.SampledFrom(hosts).Draw(t, "name") + ".example.org"
+	typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "TXT"}).Draw(t, "type")
+	text := rapid.SampledFrom([]string{"hello", "heritage=external-dns"}).Draw(t, "words")
+	targets := map[string]string{"A": "192.0.2.1", "AAAA": "2001:db8::1", "CNAME": "example.net", "TXT": text}
+	record := endpoint.NewEndpoint(name, typ, targets[typ])
+	if typ == "A" && rapid.IntRange(0, 9).Draw(t, "alias") == 0 {
+		record.WithProviderSpecific("alias", "true")
+	}
+	return record
+}
+
+// drawRecordWithOwnership returns a random record and its ownership record. Sometimes one of them is missing, or the name of the ownership
+// record does not follow from our flags.
+func drawRecordWithOwnership(t *rapid.T, ours, theirs ownership.Registry) []*endpoint.Endpoint {
+	record := drawRecord(t)
+	name, typ := record.DNSName, record.RecordType
+	owner := rapid.SampledFrom([]string{"us", "them"}).Draw(t, "owner")
+	text := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=%s,external-dns/resource=ingress/shop/%s"`, owner, name)
+	ownershipAt := func(textName string) *endpoint.Endpoint { return endpoint.NewEndpoint(textName, "TXT", text) }
+	switch rapid.IntRange(0, 9).Draw(t, "text") {
+	case 0:
+		return []*endpoint.Endpoint{record, ownershipAt(theirs.TextName(name, typ))}
+	case 1:
+		return []*endpoint.Endpoint{record, ownershipAt("txt-" + name)} // the format before v0.12
+	case 2:
+		return []*endpoint.Endpoint{record}
+	case 3:
+		return []*endpoint.Endpoint{ownershipAt(ours.TextName(name, typ))}
+	default:
+		return []*endpoint.Endpoint{record, ownershipAt(ours.TextName(name, typ))}
+	}
+}
+
+// fitsInto reports whether a record can be added to a zone. A name has one record of each type, and nothing beside a CNAME.
+func fitsInto(zone []*endpoint.Endpoint, e *endpoint.Endpoint) bool {
+	return !slices.ContainsFunc(zone, func(other *endpoint.Endpoint) bool {
+		typesConflict := e.RecordType == "CNAME" || other.RecordType == "CNAME" || other.RecordType == e.RecordType
+		return other.DNSName == e.DNSName && typesConflict
+	})
+}
+
 // TestLabelsMatchOwnershipRecords checks that external-dns's own registry reads the same from labels as from ownership records, whatever
 // their format.
 func TestLabelsMatchOwnershipRecords(t *testing.T) {
@@ -87,61 +131,25 @@ func TestLabelsMatchOwnershipRecords(t *testing.T) {
 	}
 	checked := 0
 	rapid.Check(t, func(t *rapid.T) {
-		c := rapid.SampledFrom(configs).Draw(t, "flags")
-		c.Registry, c.TXTOwnerID = "txt", "us"
-		ours := ownership.New(c)
-		others := rapid.SampledFrom(configs).Draw(t, "flags of another")
-		others.Registry, others.TXTOwnerID = "txt", "them"
+		ourFlags := rapid.SampledFrom(configs).Draw(t, "flags")
+		ourFlags.Registry, ourFlags.TXTOwnerID = "txt", "us"
+		theirFlags := rapid.SampledFrom(configs).Draw(t, "flags of another")
+		theirFlags.Registry, theirFlags.TXTOwnerID = "txt", "them"
+		ours, theirs := ownership.New(ourFlags), ownership.New(theirFlags)
 
 		var records []*endpoint.Endpoint
-		add := func(e *endpoint.Endpoint) {
-			alone := e.RecordType == "CNAME"
-			conflicts := func(o *endpoint.Endpoint) bool {
-				return o.DNSName == e.DNSName && (alone || o.RecordType == "CNAME" || o.RecordType == e.RecordType)
-			}
-			if !slices.ContainsFunc(records, conflicts) {
-				records = append(records, e)
-			}
-		}
-
 		for range rapid.IntRange(0, 6).Draw(t, "names") {
-			labels := []string{"www", "api", "*", "any", "a-www", "cname-api", "txt-a-www", "_owner-a.www"}
-			name := rapid.SampledFrom(labels).Draw(t, "name") + ".example.org"
-			typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "TXT"}).Draw(t, "type")
-			targets := map[string]string{
-				"A": "192.0.2.1", "AAAA": "2001:db8::1", "CNAME": "example.net",
-				"TXT": rapid.SampledFrom([]string{"hello", "heritage=external-dns"}).Draw(t, "words"),
-			}
-			record := endpoint.NewEndpoint(name, typ, targets[typ])
-			if typ == "A" && rapid.IntRange(0, 9).Draw(t, "alias") == 0 {
-				record.WithProviderSpecific("alias", "true")
-			}
-
-			owner := rapid.SampledFrom([]string{"us", "them"}).Draw(t, "owner")
-			text := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=%s,external-dns/resource=ingress/shop/%s"`, owner, name)
-			textName := ours.TextName(name, typ)
-			switch rapid.IntRange(0, 9).Draw(t, "text") {
-			case 0: // written with another's flags
-				textName = ownership.New(others).TextName(name, typ)
-			case 1:
-				textName = "txt-" + name // the format before v0.12
-			case 2: // no ownership record
-				textName = ""
-			case 3: // only an ownership record
-				record = nil
-			}
-			if record != nil {
-				add(record)
-			}
-			if textName != "" {
-				add(endpoint.NewEndpoint(textName, "TXT", text))
+			for _, e := range drawRecordWithOwnership(t, ours, theirs) {
+				if fitsInto(records, e) {
+					records = append(records, e)
+				}
 			}
 		}
 
 		zone := recordsWith(records, ours)
 		labelled := zone.Labelled()
 		if labelled == nil {
-			return
+			return // for such a zone, external-dns gets the ownership records themselves
 		}
 		checked++
 
@@ -150,10 +158,10 @@ func TestLabelsMatchOwnershipRecords(t *testing.T) {
 			labelledRecords = append(labelledRecords, e.DeepCopy())
 		}
 		old := rapid.SampledFrom([]string{"", "them"}).Draw(t, "migrated from")
-		want := read(t, c, old, zone.Endpoints())
-		got := read(t, c, old, labelledRecords)
+		want := read(t, ourFlags, old, zone.Endpoints())
+		got := read(t, ourFlags, old, labelledRecords)
 		if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(endpoint.Endpoint{})); diff != "" {
-			t.Fatalf("flags %+v, external-dns reads different endpoints (-ownership records +labels):\n%s\nof %v", c, diff, records)
+			t.Fatalf("flags %+v, external-dns reads different endpoints (-ownership records +labels):\n%s\nof %v", ourFlags, diff, records)
 		}
 	})
 	if checked == 0 {

@@ -37,6 +37,9 @@ type Content struct {
 	listed, selected []backend.RRset // before and after the domain filter of the view
 }
 
+// isSharing reports whether the zone has names that several clusters publish, or their heartbeats.
+func (content *Content) isSharing() bool { return content.Shared.Shared() }
+
 // Config contains the settings and dependencies of a Lister.
 type Config struct {
 	Views Views
@@ -141,28 +144,9 @@ func (z *Lister) Current(ctx context.Context) (*Snapshot, error) {
 // is for changes that the webhook makes without external-dns, which gets these zones only in its next synchronization. The error contains
 // the zones that still cannot be read.
 func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) bool) (*Snapshot, error) {
-	var more []Content
-	for zone, m := range s.Zoning.Of {
-		if m.IsUnreadable() && wanted(zone) {
-			more = append(more, s.Zoning.content(zone))
-		}
-	}
-
-	round := newRound()
-	if slices.ContainsFunc(s.Contents, func(content Content) bool { return !content.Failed && wanted(content.ViewZone) }) {
-		round.markRead()
-	}
-	errs := make([]error, len(more))
-	eachZone(more, func(i int) {
-		const brief = false
-		if err := z.listOne(ctx, round, &more[i], brief); err != nil {
-			more[i].Failed = true
-			errs[i] = fmt.Errorf("view %s: %w", more[i].View.Name, err)
-		}
-	})
-	more = slices.DeleteFunc(more, func(content Content) bool { return content.Failed })
+	more, err := z.listSkipped(ctx, s, wanted)
 	if len(more) == 0 {
-		return s, errors.Join(errs...)
+		return s, err
 	}
 
 	whole := &Snapshot{
@@ -174,12 +158,39 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 	}
 	added := whole.Contents[len(s.Contents):]
 	for i := range added {
-		if content := &added[i]; content.Shared.Shared() {
+		if content := &added[i]; content.isSharing() {
 			whole.Sharing = append(whole.Sharing, content)
 		}
 	}
 	whole.Records = recordsOf(whole.Contents, &z.Views, z.Registry)
-	return whole, errors.Join(errs...)
+	return whole, err
+}
+
+// listSkipped lists the wanted zones that a snapshot lacks because they were unreadable. It returns those that can be read now, and the
+// errors of the others.
+func (z *Lister) listSkipped(ctx context.Context, s *Snapshot, wanted func(ViewZone) bool) ([]Content, error) {
+	var skipped []Content
+	for zone, m := range s.Zoning.Of {
+		if m.IsUnreadable() && wanted(zone) {
+			skipped = append(skipped, s.Zoning.content(zone))
+		}
+	}
+
+	round := newRound()
+	isReadAndWanted := func(content Content) bool { return !content.Failed && wanted(content.ViewZone) }
+	if slices.ContainsFunc(s.Contents, isReadAndWanted) {
+		round.markRead() // changes in that zone must not wait long for a server that hangs
+	}
+	errs := make([]error, len(skipped))
+	eachZone(skipped, func(i int) {
+		const brief = false
+		if err := z.listOne(ctx, round, &skipped[i], brief); err != nil {
+			skipped[i].Failed = true
+			errs[i] = fmt.Errorf("view %s: %w", skipped[i].View.Name, err)
+		}
+	})
+	readable := slices.DeleteFunc(skipped, func(content Content) bool { return content.Failed })
+	return readable, errors.Join(errs...)
 }
 
 // The values for List's parameter renew.
@@ -198,9 +209,10 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 
 	next := &Snapshot{writes: z.writes.Load(), Zoning: z.zoning.Load(), ListedAt: time.Now()}
 	last := z.last.Load()
-	renew = renew || !z.activated
+	isFirst := !z.activated
+	renew = renew || isFirst
 	if renew {
-		found, err := z.find()
+		found, err := z.findZoning()
 		if err != nil {
 			return last, err
 		}
@@ -210,20 +222,21 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 		next.Contents = append(next.Contents, next.Zoning.content(zone))
 	}
 
-	waits, err := z.listAll(ctx, next, last, renew)
+	maySkip := renew // skipping a zone changes which zones its view has
+	whySkipped, err := z.listAll(ctx, next, last, maySkip)
 	if err != nil {
-		next = next.completed(last)
+		next = next.completeFrom(last)
 		if next != nil {
 			next.Records = recordsOf(next.Contents, &z.Views, z.Registry)
 		}
 		return next, err
 	}
 
-	next.skip(z.Views.All, waits)
+	next.skip(z.Views.All, whySkipped)
 	z.assemble(next, last)
 	z.rememberUnread(next, last)
 	if active := z.zoning.Load(); renew && active != next.Zoning {
-		next.Zoning.joined(active, z.beforeReload.Load(), !z.activated, time.Now())
+		next.Zoning.setJoinTimes(active, z.beforeReload.Load(), isFirst, time.Now())
 	}
 	z.Seen(next)
 	z.checkPrefixes(ctx, next, last)
@@ -235,75 +248,80 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	return next, nil
 }
 
-// listAll lists every zone. With mayWait, a zone that cannot be read is skipped instead of returning an error, as long as another zone can
+// listAll lists every zone. With maySkip, a zone that cannot be read is skipped instead of returning an error, as long as another zone can
 // be read.
-func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (waits map[ViewZone]string, err error) {
+func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, maySkip bool) (whySkipped map[ViewZone]string, err error) {
 	before := z.zoning.Load()
-	mayWait = mayWait && !z.Registry.IgnoresZones() // with such a registry, external-dns would delete all records of a skipped zone
+	maySkip = maySkip && !z.Registry.IgnoresZones() // with such a registry, external-dns would delete all records of a skipped zone
 	round := newRound()
 	attempts := make([]listAttempt, len(s.Contents))
 	errs := make([]error, len(s.Contents))
 	eachZone(s.Contents, func(i int) {
 		content := &s.Contents[i]
 		if previous := last.At(content.ViewZone, i); previous != nil && previous.hasParent == content.hasParent {
+			// These results are reused if the backend returns the same listing again.
 			content.Shared, content.RRsets = previous.Shared, previous.RRsets
 			content.listed, content.selected = previous.listed, previous.selected
 		}
-		attempts[i] = z.tryList(ctx, round, content, s.Zoning.Of[content.ViewZone], before.Of[content.ViewZone], mayWait)
+		attempts[i] = z.tryList(ctx, round, content, s.Zoning.Of[content.ViewZone], before.Of[content.ViewZone], maySkip)
 		if err := attempts[i].err; err != nil {
 			errs[i] = fmt.Errorf("view %s: %w", content.View.Name, err)
 		}
 	})
-	z.recordOutages(ctx, s, errs)
+	z.recordOutages(ctx, s, errs) // also clears errors that repeat an outage
 
 	anyRead := slices.ContainsFunc(s.Contents, func(content Content) bool { return !content.Failed })
-	maySkipFailed := mayWait && !z.Registry.Forgets() && anyRead
-	waits = map[ViewZone]string{}
+	forgetsOwners := z.Registry.Forgets() // external-dns would forget who owns the records of a skipped zone
+	maySkipFailed := maySkip && !forgetsOwners && anyRead
+	whySkipped = map[ViewZone]string{}
 	for i, content := range s.Contents {
 		attempt := attempts[i]
-		why := attempt.skipped
+		var why string
 		switch {
+		case attempt.skipped != "":
+			why = attempt.skipped
 		case attempt.stillDown != "" && anyRead:
 			why = attempt.stillDown
-		case attempt.stillDown != "":
+		case attempt.stillDown != "": // there is no zone to continue with
 			errs[i] = fmt.Errorf("view %s: zone %s: %s", content.View.Name, content.Zone, attempt.stillDown)
 		case attempt.err != nil && maySkipFailed && ctx.Err() == nil:
 			why = attempt.err.Error()
 			errs[i] = nil
 		}
 		if why != "" {
-			waits[content.ViewZone] = why
+			whySkipped[content.ViewZone] = why
 		}
 	}
-	return waits, errors.Join(errs...)
+	return whySkipped, errors.Join(errs...)
 }
 
 // listAttempt is why a zone was not read. At most one field is set.
 type listAttempt struct {
-	stillDown string // why a zone is not even tried
-	skipped   string // why a zone is skipped
-	err       error
+	stillDown string // it was not even tried, because the outage of its server continues
+	skipped   string // it is skipped whatever happens to other zones, see reasonToSkip
+	err       error  // any other failure
 }
 
-// tryList lists one zone for listAll, or marks it as failed. before is its membership in the last synchronization.
-func (z *Lister) tryList(ctx context.Context, round *round, content *Content, m, before Membership, mayWait bool) listAttempt {
-	waited := mayWait && before.Waits != ""
-	if waited && z.outages.knownError(content.ViewZone) != nil {
+// tryList lists one zone for listAll, or marks it as failed. m is its membership now, and before is that of the last synchronization.
+func (z *Lister) tryList(ctx context.Context, round *round, content *Content, m, before Membership, maySkip bool) listAttempt {
+	wasSkipped := maySkip && !before.isUpdated()
+	if wasSkipped && z.outages.knownError(content.ViewZone) != nil {
 		if _, why := z.outages.reasonFor(content.ViewZone); why != "" {
 			content.Failed = true
 			return listAttempt{stillDown: why}
 		}
 	}
 
-	isUnready := mayWait && m.Found != nil && m.Found.State == zonesource.Unready
-	mayStillHang := waited && !z.mayBeLate(content.ViewZone)
+	isUnready := maySkip && m.Found != nil && m.Found.State == zonesource.Unready
+	hasOwnTimeout := z.mayBeLate(content.ViewZone) // see listOne
+	mayStillHang := wasSkipped && !hasOwnTimeout
 	err := z.listOne(ctx, round, content, isUnready || mayStillHang)
 	if err == nil {
 		return listAttempt{}
 	}
 
 	content.Failed = true
-	if mayWait && ctx.Err() == nil {
+	if maySkip && ctx.Err() == nil {
 		if why := m.reasonToSkip(err); why != "" {
 			return listAttempt{skipped: why}
 		}
@@ -320,8 +338,10 @@ func eachZone(contents []Content, do func(i int)) {
 	InParallel(indexes, func(i int) *View { return contents[i].View }, do)
 }
 
-// listOne lists one zone of a round. With brief, it has only a few seconds for that, even if no other zone waits. The same applies during
-// an outage, when the listing can wait behind the retries of a write.
+// listOne lists one zone of a round. Two timeouts can end the listing:
+//   - A zone that may be late is given up after a while, as soon as another zone of the round has been read.
+//   - With brief, the zone has only a few seconds, even if no other zone waits. The same applies during an outage, when the listing can
+//     wait behind the retries of a write.
 func (z *Lister) listOne(ctx context.Context, round *round, content *Content, brief bool) error {
 	if z.mayBeLate(content.ViewZone) {
 		limited, cancel := round.withPatience(ctx, content.View, z.patienceWith(content.ViewZone))
@@ -338,7 +358,7 @@ func (z *Lister) listOne(ctx context.Context, round *round, content *Content, br
 	err := parallel.Caught(func() error {
 		listed, err := content.View.Backend.List(ctx, content.Zone)
 		if err == nil {
-			z.read(content, listed)
+			z.setRecords(content, listed)
 		}
 		return err
 	})()
@@ -354,7 +374,7 @@ func (z *Lister) listOne(ctx context.Context, round *round, content *Content, br
 
 	round.note(content.View, err)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = cmp.Or(z.outages.knownError(content.ViewZone), err)
+		err = cmp.Or(z.outages.knownError(content.ViewZone), err) // a known outage explains the timeout
 	}
 	z.Metrics.Operation(content.View, content.Zone, "list", time.Since(start), err)
 	return err
@@ -369,7 +389,6 @@ func (content *Content) Holds(name string) bool {
 // assemble sets the records that external-dns receives. If nothing has changed, they are the same object as before, so that callers can
 // compare pointers instead of records.
 func (z *Lister) assemble(next, last *Snapshot) {
-	changed := last == nil || len(last.Contents) != len(next.Contents)
 	if last == nil {
 		z.Metrics.Records.Reset() // the previous configuration may have had other zones
 	}
@@ -378,43 +397,53 @@ func (z *Lister) assemble(next, last *Snapshot) {
 		next.reuseIndex(last.Records)
 	}
 
+	anyChanged := last == nil || len(last.Contents) != len(next.Contents)
 	for i := range next.Contents {
 		content := &next.Contents[i]
 		before := last.At(content.ViewZone, i)
-		if before == nil {
-			before = z.unread[content.ViewZone]
-			changed = true
+		z.setLostLabels(next, content, cmp.Or(before, z.unread[content.ViewZone]))
+		if before == nil || !content.hasSameRecords(before) {
+			anyChanged = true
 			z.Metrics.Records.WithLabelValues(content.View.Name, content.Zone).Set(float64(len(content.RRsets)))
 		}
-		if before != nil && sameSlice(content.RRsets, before.RRsets) && slices.Equal(content.below, before.below) {
-			content.LostLabels = before.LostLabels
-		} else {
-			if before != nil {
-				next.findLostLabels(content, before)
-				isForeign := func(k backend.Key, _ endpoint.Labels) bool { return z.Foreign != nil && z.Foreign(content.View, k) }
-				maps.DeleteFunc(content.LostLabels, isForeign)
-			}
-			changed = true
-			z.Metrics.Records.WithLabelValues(content.View.Name, content.Zone).Set(float64(len(content.RRsets)))
-		}
-		if content.Shared.Shared() {
+		if content.isSharing() {
 			next.Sharing = append(next.Sharing, content)
 		}
 	}
-	if !changed {
+	if !anyChanged {
 		next.Records = last.Records
 	}
 }
 
-// rememberUnread keeps the last listings of zones that cannot be read now. When they can be read again, findLostLabels compares them with
+// setLostLabels sets the LostLabels of a zone in next. before is the zone's last successful listing, or nil if there was none.
+func (z *Lister) setLostLabels(next *Snapshot, content, before *Content) {
+	if before == nil {
+		return
+	}
+	if content.hasSameRecords(before) {
+		content.LostLabels = before.LostLabels
+		return
+	}
+	next.restoreLostLabels(content, before)
+	isForeign := func(k backend.Key, _ endpoint.Labels) bool { return z.Foreign != nil && z.Foreign(content.View, k) }
+	maps.DeleteFunc(content.LostLabels, isForeign)
+}
+
+// hasSameRecords reports whether a zone is known to be unchanged since an earlier listing.
+func (content *Content) hasSameRecords(before *Content) bool {
+	return sameSlice(content.RRsets, before.RRsets) && slices.Equal(content.below, before.below)
+}
+
+// rememberUnread keeps the last listings of zones that cannot be read now. When they can be read again, setLostLabels compares them with
 // the new ones.
 func (z *Lister) rememberUnread(next, last *Snapshot) {
 	unread := map[ViewZone]*Content{}
 	for zone, m := range next.Zoning.Of {
-		if m.Waits == "" {
+		if m.isUpdated() {
 			continue
 		}
-		if before := cmp.Or(last.At(zone, 0), z.unread[zone]); before != nil {
+		const unknownIndex = 0
+		if before := cmp.Or(last.At(zone, unknownIndex), z.unread[zone]); before != nil {
 			unread[zone] = before
 		}
 	}

@@ -29,7 +29,7 @@ type outages struct {
 type result struct {
 	unreachable []string // servers
 	time        time.Time
-	late        bool // since then, the other zones have stopped waiting for a listing
+	late        bool // a later listing was so slow that the other zones continued without it
 }
 
 // isTroubled reports whether the next request will probably get no response either.
@@ -49,12 +49,12 @@ func Stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
 
 // note records the result of a request for a zone, and logs outages that have started or ended.
 func (o *outages) note(ctx context.Context, log *slog.Logger, zone ViewZone, err error, now time.Time) {
-	o.begin(ctx, log, zone, err, now)
-	o.end(ctx, log, now)
+	o.noteResult(ctx, log, zone, err, now)
+	o.removeEnded(ctx, log, now)
 }
 
-// begin records which servers responded for a zone, and logs new outages.
-func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, err error, now time.Time) {
+// noteResult records which servers responded for a zone, and logs new outages.
+func (o *outages) noteResult(ctx context.Context, log *slog.Logger, zone ViewZone, err error, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.current == nil {
@@ -63,6 +63,7 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 	}
 
 	down := backend.UnreachableIn(err)
+	// A temporary error that blames no server does not show whether the servers respond, so the last result stays valid.
 	isInconclusive := err != nil && len(down) == 0 && backend.KindOf(err) == backend.Temporary
 	if isInconclusive {
 		last := o.results[zone]
@@ -76,10 +77,10 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 	}
 	for _, server := range slices.Sorted(maps.Keys(down)) {
 		previous, known := o.current[server]
-		// A server that restarts with an invalid certificate first does not respond at all.
+		// A server that restarts with an invalid certificate first does not respond at all. The certificate then replaces that reason.
 		hasNewReason := tlserror.Is(down[server]) && !tlserror.Is(previous.why)
 		if !known || hasNewReason {
-			o.current[server] = outage{cmp.Or(previous.since, now), down[server]}
+			o.current[server] = outage{since: cmp.Or(previous.since, now), why: down[server]}
 			log.WarnContext(ctx, "DNS server unreachable: its zones keep their records until it responds, and all other zones continue",
 				"server", server, "view", zone.View.Name, "error", down[server])
 		}
@@ -105,8 +106,8 @@ func (o *outages) noteListing(zone ViewZone, err error, now time.Time) {
 	o.unread[zone] = outage{since, err}
 }
 
-// end logs the outages that are over.
-func (o *outages) end(ctx context.Context, log *slog.Logger, now time.Time) {
+// removeEnded removes and logs the outages that are over.
+func (o *outages) removeEnded(ctx context.Context, log *slog.Logger, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.current) == 0 {
@@ -126,20 +127,21 @@ func (o *outages) end(ctx context.Context, log *slog.Logger, now time.Time) {
 	}
 }
 
-// recordOutages records the results of listing all zones. If several errors are about the same unreachable servers, it keeps only the
-// first.
+// recordOutages records the results of listing all zones; errs[i] belongs to s.Contents[i]. If several errors are about the same
+// unreachable servers, it sets all but the first to nil.
 func (z *Lister) recordOutages(ctx context.Context, s *Snapshot, errs []error) {
 	now := time.Now()
 	reported := map[string]bool{}
-	listings := s.Contents
 	z.outages.keepOnly(s.Zoning.has)
 	for i, err := range errs {
-		hasNoResult := err == nil || isCanceled(ctx)
-		if listings[i].Failed && hasNoResult {
-			continue // the zone was skipped, or its listing was interrupted
+		content := &s.Contents[i]
+		wasSkipped := content.Failed && err == nil
+		wasInterrupted := content.Failed && isCanceled(ctx)
+		if wasSkipped || wasInterrupted {
+			continue // nothing new is known about its servers
 		}
-		z.outages.noteListing(listings[i].ViewZone, err, now)
-		z.outages.begin(ctx, z.Log, listings[i].ViewZone, err, now)
+		z.outages.noteListing(content.ViewZone, err, now)
+		z.outages.noteResult(ctx, z.Log, content.ViewZone, err, now)
 		if backend.IsOutage(err) {
 			down := backend.UnreachableIn(err)
 			servers := strings.Join(slices.Sorted(maps.Keys(down)), " ")
@@ -149,7 +151,7 @@ func (z *Lister) recordOutages(ctx context.Context, s *Snapshot, errs []error) {
 			reported[servers] = true
 		}
 	}
-	z.outages.end(ctx, z.Log, now)
+	z.outages.removeEnded(ctx, z.Log, now)
 }
 
 // keepOnly removes the zones that the views no longer have.
@@ -178,36 +180,40 @@ func (o *outages) knownError(zone ViewZone) error {
 // unreadable is the prefix of a zone's state if its servers respond, but the zone cannot be listed.
 const unreadable = "unreadable since "
 
-// reasonFor returns since when and why a zone cannot be read, for messages.
+// reasonFor returns since when and why a zone cannot be read, such as "unreachable since …" and the error. Both are "" if it can be read.
 func (o *outages) reasonFor(zone ViewZone) (since, why string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if failure, found := o.unread[zone]; found {
 		return unreadable + Stamp(failure.since), failure.why.Error()
 	}
+	servers := slices.Sorted(maps.Keys(o.unreachableFor(zone)))
+	if len(servers) == 0 {
+		return "", ""
+	}
 	var reasons []string
-	first := outage{}
-	for _, server := range slices.Sorted(maps.Keys(o.unreachableFor(zone))) {
+	earliest := o.current[servers[0]]
+	for _, server := range servers {
 		current := o.current[server]
-		if first.why == nil || current.since.Before(first.since) {
-			first = current
+		if current.since.Before(earliest.since) {
+			earliest = current
 		}
 		reasons = append(reasons, current.why.Error())
 	}
-	if first.why == nil {
-		return "", ""
-	}
-	return first.String(), strings.Join(reasons, "; ")
+	return earliest.String(), strings.Join(reasons, "; ")
 }
 
 // unreachableFor returns the servers that did not respond to the last request for a zone. It adds the servers that have become unreachable
 // for another zone of the same view since that request.
 func (o *outages) unreachableFor(zone ViewZone) map[string]bool {
 	unreachable := map[string]bool{}
-	for other, last := range o.results {
-		for _, server := range last.unreachable {
-			isLaterInView := other.View == zone.View && o.current[server].since.After(o.results[zone].time)
-			if other == zone || isLaterInView {
+	lastRequest := o.results[zone]
+	for _, server := range lastRequest.unreachable {
+		unreachable[server] = true
+	}
+	for other, otherRequest := range o.results {
+		for _, server := range otherRequest.unreachable {
+			if other.View == zone.View && o.current[server].since.After(lastRequest.time) {
 				unreachable[server] = true
 			}
 		}

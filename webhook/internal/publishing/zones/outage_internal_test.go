@@ -18,6 +18,36 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// outageModel predicts the outages of the servers s1 and s2, which both serve the zones a and b.
+type outageModel struct {
+	down           map[string]map[string]bool // by zone and server
+	started, ended int                        // numbers of outages
+}
+
+func (m *outageModel) isServerDown(server string) bool {
+	return m.down["a"][server] || m.down["b"][server]
+}
+
+func (m *outageModel) isZoneDown(zone string) bool { return m.down[zone]["s1"] || m.down[zone]["s2"] }
+
+// note applies the answer to a request for a zone. The answers "s1", "s2" and "both" name the servers that are unreachable.
+func (m *outageModel) note(zone, answer string) {
+	if answer == "timed out" {
+		return // this says nothing about the servers
+	}
+	for _, server := range []string{"s1", "s2"} {
+		wasDown := m.isServerDown(server)
+		m.down[zone][server] = answer == server || answer == "both"
+		isDown := m.isServerDown(server)
+		switch {
+		case isDown && !wasDown:
+			m.started++
+		case wasDown && !isDown:
+			m.ended++
+		}
+	}
+}
+
 // TestOutagesAreLoggedOnce checks that each outage is logged once when it starts and once when it ends, for any sequence of requests, and
 // that the notes contain the servers that are currently unreachable.
 func TestOutagesAreLoggedOnce(t *testing.T) {
@@ -34,38 +64,26 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var log bytes.Buffer
 		var o outages
-		down := map[string]map[string]bool{}
-		started, over := 0, 0
-		isDown := func(server string) bool { return down["a"][server] || down["b"][server] }
+		model := outageModel{down: map[string]map[string]bool{"a": {}, "b": {}}}
 		for i := range rapid.IntRange(1, 20).Draw(t, "requests") {
 			zone := rapid.SampledFrom([]string{"a", "b"}).Draw(t, "zone")
 			answer := rapid.SampledFrom([]string{"success", "denied", "timed out", "s1", "s2", "both"}).Draw(t, "answer")
-			wasDown := map[string]bool{"s1": isDown("s1"), "s2": isDown("s2")}
-			if answer != "timed out" {
-				down[zone] = map[string]bool{"s1": answer == "s1" || answer == "both", "s2": answer == "s2" || answer == "both"}
-			}
-			for _, server := range []string{"s1", "s2"} {
-				if !wasDown[server] && isDown(server) {
-					started++
-				} else if wasDown[server] && !isDown(server) {
-					over++
-				}
-			}
+			viewZone := views[zone].In(zone)
+			model.note(zone, answer)
+			o.note(t.Context(), slog.New(slog.NewTextHandler(&log, nil)), viewZone, answers[answer], time.Unix(int64(i), 0))
 
-			o.note(t.Context(), slog.New(slog.NewTextHandler(&log, nil)), ViewZone{views[zone], zone}, answers[answer], time.Unix(int64(i), 0))
-			if got := strings.Count(log.String(), "server unreachable"); got != started {
-				t.Fatalf("%d outages are logged, want %d:\n%s", got, started, &log)
+			if got := strings.Count(log.String(), "server unreachable"); got != model.started {
+				t.Fatalf("%d outages are logged, want %d:\n%s", got, model.started, &log)
 			}
-			if got := strings.Count(log.String(), "answers again"); got != over {
-				t.Fatalf("%d ends are logged, want %d:\n%s", got, over, &log)
+			if got := strings.Count(log.String(), "answers again"); got != model.ended {
+				t.Fatalf("%d ends are logged, want %d:\n%s", got, model.ended, &log)
 			}
-			since, _ := o.reasonFor(ViewZone{views[zone], zone})
-			isZoneDown := down[zone]["s1"] || down[zone]["s2"]
+			since, _ := o.reasonFor(viewZone)
 			isReportedDown := since != ""
-			if isReportedDown != isZoneDown {
-				t.Fatalf("zone %s is %q while %v are down", zone, since, down[zone])
+			if isReportedDown != model.isZoneDown(zone) {
+				t.Fatalf("zone %s is %q while %v are down", zone, since, model.down[zone])
 			}
-			if got, want := len(o.notes()), started-over; got != want {
+			if got, want := len(o.notes()), model.started-model.ended; got != want {
 				t.Fatalf("%d notes about %d outages", got, want)
 			}
 		}
@@ -162,6 +180,7 @@ func (b *busyBackend) List(ctx context.Context, zone string) ([]backend.RRset, e
 
 // TestSynchronizationDoesNotWaitForKnownOutage checks a zone whose outage a write has found.
 func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
+	onlyFlaky := []string{"example.net"}
 	both := []string{"example.net", "example.org"}
 	for name, c := range map[string]struct {
 		zones     []string
@@ -170,15 +189,15 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 	}{
 		"the other zone continues":       {zones: both, stillDown: true, listed: 1},
 		"the outage is already over":     {zones: both, stillDown: false, listed: 2},
-		"the only zone is unreachable":   {zones: both[:1], stillDown: true, listed: 0},
-		"the only zone can be read, too": {zones: both[:1], stillDown: false, listed: 1},
+		"the only zone is unreachable":   {zones: onlyFlaky, stillDown: true, listed: 0},
+		"the only zone can be read, too": {zones: onlyFlaky, stillDown: false, listed: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			server := &busyBackend{}
 			z := lister(io.Discard, server, c.zones...)
-			check := func(when string, want int) {
+			expectListed := func(when string, want int) {
 				s, err := z.Begin(ctx)
 				var isAsWanted bool
 				if want == 0 {
@@ -194,14 +213,14 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 				}
 			}
 
-			check("before the outage", len(c.zones))
+			expectListed("before the outage", len(c.zones))
 			server.fails = true
 			_ = z.Answered(ctx, z.Views.All[0].In("example.net"), server.Probe(ctx, "example.net")) // reports a failed write
 			server.fails = c.stillDown
-			check("after the failed write", c.listed)
+			expectListed("after the failed write", c.listed)
 			server.fails = false
 			z.CheckServers(ctx)
-			check("after the outage", len(c.zones))
+			expectListed("after the outage", len(c.zones))
 		})
 	}
 }

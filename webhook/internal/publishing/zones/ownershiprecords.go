@@ -16,39 +16,46 @@ type viewKey struct {
 	backend.Key
 }
 
-// described returns the records that an ownership record may describe. external-dns may have had another prefix when it created the
-// ownership record, or another cluster may have created it. Then its name has several possible meanings: the first record that exists is
-// returned, or all of them if none exists.
+// anyType is the type in the key for an ownership record from before external-dns v0.12, which describes all records of its name.
+const anyType = ""
+
+// described returns the records that an ownership record may describe, such as the A record of www.example.org for a-www.example.org.
 func (r *Records) described(v *View, record *backend.RRset) (keys []backend.Key) {
-	for name, typ := range r.registry.NotedAt(record.Name) {
+	for name, typ := range r.registry.NotedAt(record.Name) { // with the configured prefix or suffix
 		keys = append(keys, backend.Key{Name: name, Type: typ, SetID: record.SetID})
 	}
 	if keys != nil {
 		return keys
 	}
+	if keys = r.describedWithAnyPrefix(v, record); keys != nil {
+		return keys
+	}
+	return []backend.Key{{Name: record.Name, Type: anyType, SetID: record.SetID}}
+}
+
+// describedWithAnyPrefix is for an ownership record that another cluster has created, or external-dns when it had another prefix. Its name
+// has several possible meanings: the first record that exists is returned, or all of them if none exists.
+func (r *Records) describedWithAnyPrefix(v *View, record *backend.RRset) (keys []backend.Key) {
 	for name, typ := range ownership.Records(record.Name) {
-		if typ == "" {
+		if typ == anyType {
 			continue
 		}
 		k := backend.Key{Name: name, Type: typ, SetID: record.SetID}
 		for _, set := range r.RRsets(v, name) {
-			if set.Key == k && OwnerOf(set) == "" {
+			if set.Key == k && !isOwnershipRecord(set) {
 				return []backend.Key{k}
 			}
 		}
 		keys = append(keys, k)
 	}
-	if keys == nil { // the format before external-dns v0.12, for all types
-		keys = []backend.Key{{Name: record.Name, SetID: record.SetID}}
-	}
 	return keys
 }
 
-// unresolvedOwnership returns the ownership records that cannot be found by their names, by the records that they describe.
+// unresolvedOwnership maps records to their ownership records, where these do not have the configured prefix or suffix.
 func (r *Records) unresolvedOwnership() map[viewKey]*backend.RRset {
 	unresolved := map[viewKey]*backend.RRset{}
 	for content, record := range r.each() {
-		if OwnerOf(record) == "" || r.isResolved(record.Name) {
+		if !isOwnershipRecord(record) || r.isResolved(record.Name) {
 			continue
 		}
 		for _, k := range r.described(content.View, record) {
@@ -63,7 +70,7 @@ func (r *Records) unresolvedOwnership() map[viewKey]*backend.RRset {
 // isResolved reports whether the name of an ownership record matches the configured prefix or suffix of external-dns.
 func (r *Records) isResolved(name string) bool {
 	for range r.registry.NotedAt(name) {
-		return true
+		return true // one record that it can describe is enough
 	}
 	return false
 }
@@ -90,16 +97,16 @@ func (r *Records) isAlias(v *View, k backend.Key) bool {
 }
 
 func (r *Records) ownershipRecordOfType(v *View, k backend.Key) *backend.RRset {
-	if r.registry.Written() {
+	if usesTXTRegistry := r.registry.Written(); usesTXTRegistry {
 		if record := r.ConfiguredOwnershipRecord(v, k); record != nil {
 			return record
 		}
 	}
-	unresolved := r.unresolved()
+	unresolved := r.unresolved() // the cached result of unresolvedOwnership
 	if record := unresolved[viewKey{v, k}]; record != nil {
 		return record
 	}
-	return unresolved[viewKey{v, backend.Key{Name: k.Name, SetID: k.SetID}}]
+	return unresolved[viewKey{v, backend.Key{Name: k.Name, Type: anyType, SetID: k.SetID}}]
 }
 
 // ConfiguredOwnershipRecord is like OwnershipRecord, but only finds a record with the configured prefix or suffix.
@@ -143,7 +150,7 @@ func (r *Records) OwnedBy(content *Content, owner string, requested func(*backen
 	requestedCount := 0
 	for i := range content.RRsets {
 		set := &content.RRsets[i]
-		if OwnerOf(set) != "" {
+		if isOwnershipRecord(set) {
 			continue
 		}
 		record := r.OwnershipRecord(content.View, set.Key)
@@ -162,41 +169,56 @@ func (r *Records) OwnedBy(content *Content, owner string, requested func(*backen
 	return byNamespace, total
 }
 
-// findLostLabels finds records of a zone whose ownership records were deleted since the last listing, and restores their labels.
-// external-dns could not change or delete these records any more. With the labels, it creates the ownership records again. If the
-// name of an ownership record has several possible meanings, it is ignored: it may have described another record, which is deleted, and
-// external-dns would then delete a record that it does not own. A record with new values is ignored, too: somebody has replaced ours.
-func (r *Records) findLostLabels(content, before *Content) {
+// restoreLostLabels sets content.LostLabels for the records whose ownership records another program has deleted. external-dns could not
+// change or delete these records any more. With the labels, it creates the ownership records again. before is the zone's last listing.
+func (r *Records) restoreLostLabels(content, before *Content) {
 	content.LostLabels = map[backend.Key]endpoint.Labels{}
 	formerSets := sync.OnceValue(before.byKey)
-	wasOurs := func(set *backend.RRset) bool {
+	hasFormerValues := func(set *backend.RRset) bool { // otherwise another program has replaced our record
 		former := formerSets()[set.Key]
 		return former != nil && former.Same(set)
 	}
 	restore := func(k backend.Key, labels endpoint.Labels) {
 		for listedIn, set := range r.RRsets(content.View, k.Name) {
-			coversType := set.Type == k.Type || k.Type == ""
-			matches := set.SetID == k.SetID && coversType && OwnerOf(set) == ""
-			if listedIn == content && matches && r.OwnershipRecord(content.View, set.Key) == nil && wasOurs(set) {
+			if listedIn != content || !keyCovers(k, set) {
+				continue
+			}
+			if r.OwnershipRecord(content.View, set.Key) == nil && hasFormerValues(set) {
 				content.LostLabels[set.Key] = labels
 			}
 		}
 	}
 
-	for k, labels := range before.LostLabels {
+	for k, labels := range before.LostLabels { // ownership records that were already missing
 		restore(k, labels)
 	}
-	for i := range before.RRsets {
-		old := &before.RRsets[i]
-		// This is fast for nearly all records, if the backend keeps those that have not changed.
-		unchanged := i < len(content.RRsets) && content.RRsets[i].Key == old.Key && sameSlice(content.RRsets[i].Values, old.Values)
-		if unchanged || OwnerOf(old) == "" || r.isAmbiguous(old.Name) || r.ownershipRecordAt(content.View, old.Name, old.SetID) != nil {
+	for i := range before.RRsets { // ownership records that were deleted since
+		former := &before.RRsets[i]
+		if content.hasAt(i, former) || !isOwnershipRecord(former) {
 			continue
 		}
-		for _, k := range r.described(content.View, old) {
-			restore(k, LabelsOf(old))
+		if r.isAmbiguous(former.Name) {
+			continue // it may have described another record, and external-dns would then delete a record that it does not own
+		}
+		if stillExists := r.ownershipRecordAt(content.View, former.Name, former.SetID) != nil; stillExists {
+			continue
+		}
+		for _, k := range r.described(content.View, former) {
+			restore(k, LabelsOf(former))
 		}
 	}
+}
+
+// keyCovers reports whether a key that an ownership record describes applies to a record with the same name.
+func keyCovers(k backend.Key, set *backend.RRset) bool {
+	coversType := set.Type == k.Type || k.Type == anyType
+	return set.SetID == k.SetID && coversType && !isOwnershipRecord(set)
+}
+
+// hasAt reports whether a record is still unchanged at index i. This fast test passes for nearly all records, if the backend keeps those
+// that have not changed.
+func (content *Content) hasAt(i int, former *backend.RRset) bool {
+	return i < len(content.RRsets) && content.RRsets[i].Key == former.Key && sameSlice(content.RRsets[i].Values, former.Values)
 }
 
 func (content *Content) byKey() map[backend.Key]*backend.RRset {
@@ -214,7 +236,7 @@ func (r *Records) isAmbiguous(name string) bool {
 	}
 	meanings := 0
 	for _, typ := range ownership.Records(name) {
-		if typ != "" {
+		if typ != anyType {
 			meanings++
 		}
 	}
@@ -238,6 +260,9 @@ func OwnerOf(r *backend.RRset) string {
 	}
 	return ownership.OwnerOf(r.Type, r.Values)
 }
+
+// isOwnershipRecord reports whether r is an ownership record that the webhook can read.
+func isOwnershipRecord(r *backend.RRset) bool { return OwnerOf(r) != "" }
 
 // IsOwnershipText reports whether an endpoint is an ownership record. Like external-dns, it checks only the first value.
 func IsOwnershipText(e *endpoint.Endpoint) bool {

@@ -6,6 +6,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -24,24 +25,31 @@ func (m misnamed) String() string {
 // findMisnamed finds the records of a zone whose ownership records do not have the names that the settings of external-dns produce.
 func (r *Records) findMisnamed(content *Content) (found misnamed) {
 	for i := range content.RRsets {
-		k := content.RRsets[i].Key
-		record := r.OwnershipRecord(content.View, k)
-		if record == nil || r.registry.Doubts(OwnerOf(record)) || OwnerOf(&content.RRsets[i]) != "" {
+		set := &content.RRsets[i]
+		ownershipRecord := r.OwnershipRecord(content.View, set.Key)
+		if ownershipRecord == nil || isOwnershipRecord(set) {
 			continue
 		}
-		if record.Name == r.registry.TextName(k.Name, k.Type) {
+		hasOtherOwner := r.registry.Doubts(OwnerOf(ownershipRecord))
+		if hasOtherOwner || r.externalDNSLooksAt(ownershipRecord.Name, set, content.Zone) {
 			continue
-		}
-		isOfOldApex := k.Name == content.Zone && record.Name == r.registry.UntypedTextName(k.Name)
-		isOfOldAlias := content.RRsets[i].Alias() && record.Name == r.registry.TextName(k.Name, endpoint.RecordTypeCNAME)
-		if isOfOldApex || isOfOldAlias {
-			continue // external-dns still reads these forms
 		}
 		found.records++
-		found.prefix = ownership.Prefix(record.Name, k.Name, k.Type)
-		found.example = max(found.example, record.Name) // the same example for any order of the listing
+		found.prefix = ownership.Prefix(ownershipRecord.Name, set.Name, set.Type)
+		found.example = max(found.example, ownershipRecord.Name) // the same example for any order of the listing
 	}
 	return found
+}
+
+// externalDNSLooksAt reports whether external-dns finds the ownership record of set under a name.
+func (r *Records) externalDNSLooksAt(name string, set *backend.RRset, zone string) bool {
+	if name == r.registry.TextName(set.Name, set.Type) {
+		return true
+	}
+	// external-dns still reads two forms that its older releases wrote.
+	isApexWithoutType := set.Name == zone && name == r.registry.UntypedTextName(set.Name)
+	isAliasAsCNAME := set.Alias() && name == r.registry.TextName(set.Name, endpoint.RecordTypeCNAME)
+	return isApexWithoutType || isAliasAsCNAME
 }
 
 // checkPrefixes logs a warning about misnamed ownership records when a zone is listed for the first time. It checks such a zone again until

@@ -23,14 +23,13 @@ type Records struct {
 	registry ownership.Registry
 	byName   atomic.Pointer[map[*View]*nameIndex] // nil: not built yet, see index
 	build    sync.Once                            // of byName
-	// unresolved are the ownership records whose names do not match the settings of external-dns, keyed by the records that they describe.
-	// The map is built at the first call.
-	unresolved func() map[viewKey]*backend.RRset
-	owners     func() ([]*backend.RRset, bool) // the result of findOwners
-	types      func() typeFilter
 
-	hasOtherOwner func() bool
-	ownedNames    func() map[ViewZone]map[string]int
+	// These functions compute their results at the first call, see recordsOf.
+	unresolved    func() map[viewKey]*backend.RRset  // ownership records with another prefix, by the records that they describe
+	owners        func() ([]*backend.RRset, bool)    // the ownership record of every record
+	types         func() typeFilter                  // which types a name may have
+	hasOtherOwner func() bool                        // an ownership record has another owner ID than ours
+	ownedNames    func() map[ViewZone]map[string]int // the number of names, by zone and owner ID
 }
 
 func recordsOf(contents []Content, views *Views, registry ownership.Registry) *Records {
@@ -46,7 +45,7 @@ func recordsOf(contents []Content, views *Views, registry ownership.Registry) *R
 // index returns the index of each view. It is built at the first call.
 func (r *Records) index() map[*View]*nameIndex {
 	r.build.Do(func() {
-		if r.byName.Load() == nil {
+		if r.byName.Load() == nil { // otherwise reuseIndex has set it
 			r.byName.Store(new(indexByName(r.contents)))
 		}
 	})
@@ -62,7 +61,7 @@ func (r *Records) reuseIndex(last *Records) {
 	}
 	index := map[*View]*nameIndex{}
 	for v, x := range *built {
-		index[v] = &nameIndex{r.contents, x.seed, x.slots, x.records}
+		index[v] = &nameIndex{contents: r.contents, seed: x.seed, slots: x.slots, records: x.records}
 	}
 	r.byName.Store(&index)
 }
@@ -109,9 +108,10 @@ func (r *Records) each() iter.Seq2[*Content, *backend.RRset] {
 func (r *Records) fill(e *endpoint.Endpoint, content *Content, set *backend.RRset) {
 	Fill(e, set, r.views.SetID(content.View, set.SetID))
 	e.Labels = content.LostLabels[set.Key]
-	if typeInOwnershipName(set.Type) || OwnerOf(set) != "" {
+	if typeInOwnershipName(set.Type) || isOwnershipRecord(set) {
 		return
 	}
+	// For other types, such as TXT, external-dns writes an ownership record, but does not recognize the type in its name afterwards.
 	if record := r.OwnershipRecord(content.View, set.Key); record != nil && record.Name == r.registry.TextName(set.Name, set.Type) {
 		e.Labels = LabelsOf(record)
 	}
@@ -142,7 +142,7 @@ func (r *Records) Published(view, host string) (found []*endpoint.Endpoint) {
 // Has reports whether a name has a record of a type, not counting ownership records.
 func (r *Records) Has(v *View, name, typ string) bool {
 	for _, set := range r.RRsets(v, name) {
-		if set.Type == typ && OwnerOf(set) == "" {
+		if set.Type == typ && !isOwnershipRecord(set) {
 			return true
 		}
 	}
@@ -173,7 +173,7 @@ func (r *Records) TextsOf(v *View, setID string) func(name string) []string {
 // ownershipRecordAt returns the ownership record at a name, for records with the set identifier, or nil if there is none.
 func (r *Records) ownershipRecordAt(v *View, name, setID string) *backend.RRset {
 	for _, set := range r.RRsets(v, name) {
-		if set.SetID == setID && OwnerOf(set) != "" {
+		if set.SetID == setID && isOwnershipRecord(set) {
 			return set
 		}
 	}
@@ -183,7 +183,7 @@ func (r *Records) ownershipRecordAt(v *View, name, setID string) *backend.RRset 
 // LabelsOf returns the labels in the ownership record of a record, or nil if there are none.
 func (r *Records) LabelsOf(view, name, typ string) endpoint.Labels {
 	for _, record := range r.RRsets(r.views.ByName[view], r.registry.TextName(name, typ)) {
-		if OwnerOf(record) != "" {
+		if isOwnershipRecord(record) {
 			if labels := LabelsOf(record); labels != nil {
 				return labels
 			}

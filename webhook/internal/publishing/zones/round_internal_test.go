@@ -19,6 +19,8 @@ import (
 const (
 	longTimeout = 30 * time.Second // of a delayedServer
 	budget      = 13 * time.Second // of a request of external-dns
+
+	onlyPublicZone = 1 // the number of zones in a synchronization that skips the internal view
 )
 
 // delayedServer needs some time for each answer. Like etcd and rfc2136, it reports every timeout as an outage, even that of its caller.
@@ -69,7 +71,8 @@ func newTwoViews(t *testing.T, internalZones int) *twoViews {
 		internal.Zones = append(internal.Zones, fmt.Sprintf("z%d.example", i))
 	}
 	c := lister(io.Discard, &z.public, "example.org").Config
-	c.Views.All = []*View{internal, c.Views.All[0]}
+	public := c.Views.All[0]
+	c.Views.All = []*View{internal, public}
 	c.Views.Names = []string{"internal", "public"}
 	c.Views.ByName["internal"] = internal
 	z.Lister = New(c)
@@ -104,13 +107,13 @@ func TestFrozenServerStopsNoOtherView(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			z := newTwoViews(t, frozenZones)
 			z.internal.freeze()
-			z.expectZones(t, budget, 1)
-			z.expectZones(t, time.Second, 1)
+			z.expectZones(t, budget, onlyPublicZone)
+			z.expectZones(t, time.Second, onlyPublicZone) // the frozen zones are known to be late now, so the wait is short
 			if z.reportsOutage() {
 				t.Errorf("before the backend's timeout, the notes are %q", z.Notes())
 			}
 
-			z.CheckServers(t.Context())
+			z.CheckServers(t.Context()) // a probe waits for the backend's timeout
 			if !z.reportsOutage() || len(z.Notes()) != 1 {
 				t.Errorf("after the backend's timeout, the notes are %q, want only the outage", z.Notes())
 			}
@@ -125,12 +128,13 @@ func TestFrozenServerStopsNoOtherView(t *testing.T) {
 	}
 }
 
+// A failover calls Whole to list the zones that the last synchronization has skipped.
 func TestFailoverDoesNotWaitForKnownOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		z := newTwoViews(t, 1)
 		z.internal.freeze()
 		z.CheckServers(t.Context())
-		z.expectZones(t, budget, 1)
+		z.expectZones(t, budget, onlyPublicZone)
 		ctx := within(t, time.Second)
 		_, err := z.Whole(ctx, z.Last(), func(ViewZone) bool { return true })
 		if !backend.IsOutage(err) || ctx.Err() != nil {
@@ -144,17 +148,18 @@ func TestSlowServerStaysInItsView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		z := newTwoViews(t, 1)
 		z.internal.setDelay(4 * time.Second) // the two answers of a listing exceed usualPatience, but not maxPatience
-		z.expectZones(t, budget, 1)
+		z.expectZones(t, budget, onlyPublicZone)
 		for range 3 {
-			z.CheckServers(t.Context())
+			z.CheckServers(t.Context()) // a probe measures how slow the server is, and listings then get more time
 			z.expectZones(t, budget, 2)
 		}
-		if n := z.internal.probes.Load(); n != 1 {
+		if n := z.internal.probes.Load(); n != 1 { // a long pause follows a slow probe
 			t.Errorf("the slow server got %d probes, want 1", n)
 		}
 	})
 }
 
+// A slow zone is not skipped if it is the only one that responds, or if the registry of external-dns needs all zones.
 func TestZoneIsOnlyLateIfOthersCanContinue(t *testing.T) {
 	for name, change := range map[string]func(*twoViews){
 		"no other zone is read": func(z *twoViews) { z.public.freeze() },

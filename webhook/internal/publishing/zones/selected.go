@@ -10,20 +10,29 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// read sets the records of a zone from a listing. They stay the same slices as long as the listing does.
-func (z *Lister) read(content *Content, listed []backend.RRset) {
+// setRecords derives the records that external-dns receives from a listing, in three steps. content has the results for the previous
+// listing, and a step keeps its result if its input is the same slice as then.
+func (z *Lister) setRecords(content *Content, listed []backend.RRset) {
+	// Apply the domain filter of the view.
 	if !sameSlice(content.listed, listed) {
 		content.selected = Selected(listed, content.View.Names, z.Registry)
 		content.listed = listed
 	}
+
+	// Remove what other clusters contribute to shared names.
 	before := content.Shared
 	content.Shared = share.ReadZone(content.Zone, content.selected, z.Registry, before, content.below...)
-	if before != nil && sameSlice(before.Own, content.Shared.Own) {
+	withoutOtherClusters := content.Shared.Own
+	if before != nil && sameSlice(before.Own, withoutOtherClusters) {
 		return
 	}
-	content.RRsets = decrypted(content.Shared.Own, content.RRsets, z.Registry)
-	if !content.hasParent && z.Registry.Written() {
-		content.RRsets = append(slices.Clip(content.RRsets), impliedOwnership(z.Registry, content.Zone, content.RRsets)...)
+
+	// Decrypt the ownership records, and add those for the apex that only a parent zone could store.
+	content.RRsets = decrypted(withoutOtherClusters, content.RRsets, z.Registry)
+	usesTXTRegistry := z.Registry.Written()
+	if !content.hasParent && usesTXTRegistry {
+		implied := impliedOwnership(z.Registry, content.Zone, content.RRsets)
+		content.RRsets = append(slices.Clip(content.RRsets), implied...)
 	}
 }
 
@@ -33,13 +42,20 @@ func Selected(listed []backend.RRset, names *endpoint.DomainFilter, registry own
 		if host, isShared := share.HostOf(r.Name); isShared {
 			return !names.Match(host)
 		}
-		// The ownership record of a selected name can be outside of the filter, like a-dev.example.org for dev.example.org. So can heartbeats.
-		mayBeOwnership := OwnerOf(&r) != "" || isEncrypted(&r)
-		isNeeded := !registry.OwnsAllRecords() && (mayBeOwnership || backend.Reserved(r.Name))
-		return !isNeeded && !names.Match(r.Name)
+		return !isNeededOutsideFilter(&r, registry) && !names.Match(r.Name)
 	}
 	if names == nil || !slices.ContainsFunc(listed, isHidden) {
 		return listed
 	}
 	return slices.DeleteFunc(slices.Clone(listed), isHidden)
+}
+
+// isNeededOutsideFilter reports whether a record is read whatever its name. The ownership record of a selected name can be outside of the
+// filter, like a-dev.example.org for dev.example.org. So can heartbeats, which have reserved names.
+func isNeededOutsideFilter(r *backend.RRset, registry ownership.Registry) bool {
+	if registry.OwnsAllRecords() {
+		return false // external-dns reads no ownership records, and would treat these records as its own
+	}
+	mayBeOwnership := isOwnershipRecord(r) || isEncrypted(r)
+	return mayBeOwnership || backend.Reserved(r.Name)
 }

@@ -34,9 +34,9 @@ func (s *Snapshot) skip(views []*View, why map[ViewZone]string) {
 	s.Contents = slices.DeleteFunc(s.Contents, func(content Content) bool { return why[content.ViewZone] != "" })
 }
 
-// completed takes the zones that could not be listed from the last snapshot. The result is sufficient to compare changes with, but not to
-// decide about records.
-func (s *Snapshot) completed(last *Snapshot) *Snapshot {
+// completeFrom takes the zones that could not be listed from the last snapshot, and returns s, or nil without a last snapshot. The result
+// is sufficient to compare changes with, but not to decide about records.
+func (s *Snapshot) completeFrom(last *Snapshot) *Snapshot {
 	if last == nil {
 		return nil
 	}

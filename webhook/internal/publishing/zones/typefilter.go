@@ -38,7 +38,7 @@ type typeFilter struct {
 func (r *Records) newTypeFilter() typeFilter {
 	f := typeFilter{maphash.MakeSeed(), make([]typeSet, r.Len()+1)} // at least one slot, even without records
 	for _, set := range r.each() {
-		if OwnerOf(set) == "" {
+		if !isOwnershipRecord(set) {
 			*f.slot(set.Name) |= typeSetOf(set.Type)
 		}
 	}

@@ -9,13 +9,12 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/idn"
-	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // RRsetOf converts an endpoint to an RRset in canonical form, with the set identifier id. It omits properties that the view cannot store.
 // If the endpoint is invalid, it returns the reason, and an RRset that has only the key, as far as that is valid.
 func (v *View) RRsetOf(e *endpoint.Endpoint, id string) (backend.RRset, error) {
-	name, err := idn.ASCII(e.DNSName)
+	name, nameErr := idn.ASCII(e.DNSName)
 	seconds := max(e.RecordTTL, 0)
 	seconds = min(seconds, endpoint.TTL(backend.MaxTTL/time.Second))
 	r := backend.RRset{
@@ -23,9 +22,10 @@ func (v *View) RRsetOf(e *endpoint.Endpoint, id string) (backend.RRset, error) {
 		TTL:   time.Duration(seconds) * time.Second,
 		Attrs: v.attrsOf(e.ProviderSpecific),
 	}
-	if err != nil {
-		return r, err
+	if nameErr != nil {
+		return r, nameErr
 	}
+	var err error
 	r.Values, err = valuesOf(e.RecordType, e.Targets)
 	if err != nil {
 		return r, err
@@ -110,20 +110,13 @@ func targetsOf(r *backend.RRset) endpoint.Targets {
 	if r.Type != endpoint.RecordTypeTXT {
 		return endpoint.Targets(r.Values)
 	}
-	if i := slices.IndexFunc(r.Values, func(v string) bool { return ownership.Of(v) != "" }); i > 0 {
-		reordered := *r
-		reordered.Values = slices.Concat(r.Values[i:i+1], r.Values[:i], r.Values[i+1:])
-		r = &reordered
+	values := r.Values
+	if i := slices.IndexFunc(values, isOwnershipValue); i > 0 {
+		values = slices.Concat(values[i:i+1], values[:i], values[i+1:])
 	}
-	for i, v := range r.Values {
-		if targetOf(v) == v {
-			continue
-		}
-		targets := slices.Clone(r.Values)
-		for j := i; j < len(targets); j++ {
-			targets[j] = targetOf(targets[j])
-		}
-		return targets
+	differsAsTarget := func(value string) bool { return targetOf(value) != value }
+	if slices.ContainsFunc(values, differsAsTarget) {
+		return converted(values, targetOf)
 	}
-	return endpoint.Targets(r.Values)
+	return endpoint.Targets(values)
 }

@@ -40,10 +40,16 @@ type Membership struct {
 	Since time.Time
 }
 
+// isUpdated reports whether the zone is in use now.
+func (m Membership) isUpdated() bool { return m.Waits == "" }
+
+// isConfigured reports whether the configuration lists the zone. Other zones are found through DNSZones, or at the DNS service.
+func (m Membership) isConfigured() bool { return m.Found == nil }
+
 // IsUnreadable reports whether the zone is only skipped because it could not be listed.
 func (m Membership) IsUnreadable() bool {
-	shouldBeReady := m.Found == nil || m.Found.State == zonesource.Ready
-	return m.Waits != "" && shouldBeReady
+	shouldBeReady := m.isConfigured() || m.Found.State == zonesource.Ready
+	return !m.isUpdated() && shouldBeReady
 }
 
 // hasObject reports whether a DNSZone adds the zone to its view.
@@ -70,7 +76,7 @@ func (m Membership) whyLeft() string {
 
 // Recently returns a message that the zone has joined its view only recently.
 func (m Membership) Recently(zone ViewZone) string {
-	if m.Found == nil {
+	if m.isConfigured() {
 		return fmt.Sprintf("zone %s of view %s can be read again only since %s", zone.Zone, zone.View.Name, Stamp(m.Since))
 	}
 	return fmt.Sprintf("zone %s has joined view %s only now, as it does after each start or outage", zone.Zone, zone.View.Name)
@@ -85,7 +91,7 @@ const (
 
 func (m Membership) state() string {
 	switch {
-	case m.Waits == "":
+	case m.isUpdated():
 		return zonePublished
 	case m.Found != nil && m.Found.State == zonesource.Refused:
 		return zoneRefused
@@ -118,7 +124,7 @@ func static(views []*View) *Zoning {
 func (z *Zoning) order(views []*View) {
 	z.inside = map[ViewZone][]string{}
 	for viewZone, m := range z.Of {
-		if m.Waits == "" {
+		if m.isUpdated() {
 			z.Places = append(z.Places, viewZone)
 		}
 		for rest := dnsname.Parent(viewZone.Zone); rest != ""; rest = dnsname.Parent(rest) {
@@ -141,11 +147,11 @@ func byViewAndName(views []*View) func(a, b ViewZone) int {
 	}
 }
 
-// with returns a Zoning in which found, by the name of the view, replaces the zones that were found before.
-func (z *Zoning) with(views []*View, found map[string][]zonesource.Zone) *Zoning {
+// withFound returns a Zoning in which found, by the name of the view, replaces the zones that were found before.
+func (z *Zoning) withFound(views []*View, found map[string][]zonesource.Zone) *Zoning {
 	next := &Zoning{Of: map[ViewZone]Membership{}}
 	for viewZone, m := range z.Of {
-		if m.Found == nil {
+		if m.isConfigured() {
 			next.Of[viewZone] = Membership{Since: m.Since} // without the reason to wait: the zone may be readable again
 		}
 	}
@@ -188,19 +194,23 @@ func (z *Zoning) has(viewZone ViewZone) bool {
 	return ok
 }
 
-// joined sets since when each zone belongs to its view. Only the goroutine that created z may call it.
-func (z *Zoning) joined(last *Zoning, beforeReload *joinTimes, isFirst bool, now time.Time) {
+// setJoinTimes sets Membership.Since of the updated zones. last is the previous zoning, and isFirst says that this is the first listing.
+// Only the goroutine that created z may call it.
+func (z *Zoning) setJoinTimes(last *Zoning, beforeReload *joinTimes, isFirst bool, now time.Time) {
 	for viewZone, m := range z.Of {
-		if m.Waits != "" {
+		if !m.isUpdated() {
 			continue
 		}
-		m.Since = now
-		if last.serves(viewZone) {
+		sinceBeforeReload, joinedBeforeReload := beforeReload.of(viewZone)
+		switch {
+		case last.isUpdated(viewZone):
 			m.Since = last.Of[viewZone].Since
-		} else if since, ok := beforeReload.of(viewZone); ok {
-			m.Since = since
-		} else if isFirst && !m.hasObject() {
-			m.Since = time.Time{}
+		case joinedBeforeReload:
+			m.Since = sinceBeforeReload
+		case isFirst && !m.hasObject():
+			m.Since = time.Time{} // since the start
+		default:
+			m.Since = now
 		}
 		z.Of[viewZone] = m
 	}
@@ -223,11 +233,11 @@ func (t *joinTimes) of(viewZone ViewZone) (since time.Time, ok bool) {
 // reports whether the DNS service of a view has changed. Succeed must be called before the first listing.
 func (z *Lister) Succeed(old *Lister, moved func(view string) bool) {
 	times := joinTimes{}
-	if unused := old.beforeReload.Load(); unused != nil {
-		maps.Copy(times, *unused)
+	if inherited := old.beforeReload.Load(); inherited != nil { // old is replaced before its own first listing
+		maps.Copy(times, *inherited)
 	} else {
 		for viewZone, m := range old.Zoning().Of {
-			if m.Found != nil && m.Waits == "" {
+			if !m.isConfigured() && m.isUpdated() {
 				times[zoneNames{viewZone.View.Name, viewZone.Zone}] = m.Since
 			}
 		}
@@ -238,10 +248,10 @@ func (z *Lister) Succeed(old *Lister, moved func(view string) bool) {
 	z.beforeReload.Store(&times)
 }
 
-// serves reports whether the zone is updated.
-func (z *Zoning) serves(viewZone ViewZone) bool {
+// isUpdated reports whether its view has the zone, and uses it now.
+func (z *Zoning) isUpdated(viewZone ViewZone) bool {
 	m, ok := z.Of[viewZone]
-	return ok && m.Waits == ""
+	return ok && m.isUpdated()
 }
 
 // ZoneOf is like ZoneAround, but returns no zone for a name that the domain filter of the view excludes.
@@ -265,18 +275,18 @@ func (z *Zoning) content(zone ViewZone) Content {
 func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
 	for rest := name; rest != ""; rest = dnsname.Parent(rest) {
 		if m, isZone := z.Of[ViewZone{v, rest}]; isZone {
-			return rest, m.Waits == ""
+			return rest, m.isUpdated()
 		}
 	}
 	return "", false
 }
 
-// find returns the current zones: those of the configuration, and those that Found returns.
-func (z *Lister) find() (*Zoning, error) {
+// findZoning returns the current zones: those of the configuration, and those that Found returns.
+func (z *Lister) findZoning() (*Zoning, error) {
 	base := z.zoning.Load()
 	if z.Found == nil {
 		if len(base.Places) < len(base.Of) { // some zones were skipped, and are tried again
-			base = base.with(z.Views.All, nil)
+			base = base.withFound(z.Views.All, nil)
 		}
 		return base, nil
 	}
@@ -284,7 +294,7 @@ func (z *Lister) find() (*Zoning, error) {
 	if err != nil {
 		return nil, fmt.Errorf("view: list of zones: %w", err)
 	}
-	return base.with(z.Views.All, found), nil
+	return base.withFound(z.Views.All, found), nil
 }
 
 // activate makes next the zoning that all requests use, and logs the differences. Its caller must hold listing.
@@ -295,19 +305,15 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 		return
 	}
 
-	for zone := range last.Of {
-		m, has := next.Of[zone]
-		if last.serves(zone) && !next.serves(zone) {
+	for zone, before := range last.Of {
+		if before.isUpdated() && !next.isUpdated(zone) {
 			z.Metrics.Records.DeleteLabelValues(zone.View.Name, zone.Zone)
-			if !has || m.Found != nil {
-				z.Log.InfoContext(ctx, "the view no longer has the zone; the zone's records are kept unchanged",
-					"view", zone.View.Name, "zone", zone.Zone, "reason", cmp.Or(m.Waits, last.Of[zone].whyLeft()))
-			}
+			z.logDeparture(ctx, zone, before, next)
 		}
 	}
 
 	for zone, m := range next.Of {
-		if m.Found == nil {
+		if m.isConfigured() {
 			z.logConfiguredZone(ctx, zone, m, last.Of[zone])
 		} else {
 			z.logFoundZone(ctx, zone, m, last, beforeReload)
@@ -316,31 +322,45 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 	z.Metrics.countZones(z.Views.All, next)
 }
 
+// logDeparture logs that a found zone is no longer updated.
+func (z *Lister) logDeparture(ctx context.Context, zone ViewZone, before Membership, next *Zoning) {
+	m, isStillKnown := next.Of[zone]
+	if isStillKnown && m.isConfigured() {
+		return // see logConfiguredZone
+	}
+	z.Log.InfoContext(ctx, "the view no longer has the zone; the zone's records are kept unchanged",
+		"view", zone.View.Name, "zone", zone.Zone, "reason", cmp.Or(m.Waits, before.whyLeft()))
+}
+
 // logConfiguredZone logs if a zone of the configuration has become unreadable, or readable again.
 func (z *Lister) logConfiguredZone(ctx context.Context, zone ViewZone, m, before Membership) {
 	switch {
-	case m.Waits != "" && before.Waits == "":
-		if since, _ := z.Trouble(zone); strings.HasPrefix(since, unreadable) { // unreachable servers are logged elsewhere
+	case !m.isUpdated() && before.isUpdated():
+		state, _ := z.Trouble(zone)               // "unreadable since …" or "unreachable since …"
+		if strings.HasPrefix(state, unreadable) { // unreachable servers are logged elsewhere
 			z.Log.WarnContext(ctx, "zone cannot be read: its records stay as they are, and the other zones continue", "view", zone.View.Name,
 				"zone", zone.Zone, "error", m.Waits)
 		}
-	case m.Waits == "" && before.Waits != "":
+	case m.isUpdated() && !before.isUpdated():
 		z.Log.InfoContext(ctx, "zone can be read again", "view", zone.View.Name, "zone", zone.Zone)
 	}
 }
 
 // logFoundZone logs if a zone that is not in the configuration has joined its view, or has a new reason not to be in use.
 func (z *Lister) logFoundZone(ctx context.Context, zone ViewZone, m Membership, last *Zoning, beforeReload *joinTimes) {
-	before, had := last.Of[zone]
-	switch {
-	case m.Waits == "" && !last.serves(zone):
-		if _, stayed := beforeReload.of(zone); !stayed {
+	if m.isUpdated() {
+		_, joinedBeforeReload := beforeReload.of(zone)
+		if !last.isUpdated(zone) && !joinedBeforeReload {
 			z.Log.InfoContext(ctx, "zone joined the view", "view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object)
 		}
-	case m.Waits == "":
 		return
+	}
+
+	before, wasKnown := last.Of[zone]
+	wasWaiting := wasKnown && !before.isUpdated()
 	// Waits is not compared, because it can contain an error whose text changes.
-	case !had || before.Waits == "" || m.Found.State != before.Found.State || m.Found.Why != before.Found.Why:
+	isAlreadyLogged := wasWaiting && m.Found.State == before.Found.State && m.Found.Why == before.Found.Why
+	if !isAlreadyLogged {
 		z.Log.WarnContext(ctx, "zone not in use: its existing records are kept unchanged, and no new ones are created",
 			"view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object, "reason", m.Waits)
 	}
@@ -359,14 +379,14 @@ func (z *Lister) Departed() func(ViewZone) error {
 		return none
 	}
 	return func(zone ViewZone) error {
-		if m, has := zoning.Of[zone]; has && m.Found == nil {
+		if m, has := zoning.Of[zone]; has && m.isConfigured() {
 			return nil
 		}
-		still := slices.ContainsFunc(found[zone.View.Name], func(f zonesource.Zone) bool {
+		isStillFound := slices.ContainsFunc(found[zone.View.Name], func(f zonesource.Zone) bool {
 			isMember := f.State == zonesource.Ready || f.State == zonesource.Unready
 			return f.Name == zone.Zone && isMember
 		})
-		if still {
+		if isStillFound {
 			return nil
 		}
 		return fmt.Errorf("zone %s has left view %s: %s", zone.Zone, zone.View.Name, zoning.Of[zone].whyLeft())

@@ -9,7 +9,7 @@ import (
 )
 
 // FuzzZoneOf compares ZoneOf with its definition: the longest zone of the view that contains the name. ok is false if that zone is not
-// updated.
+// updated. served and waiting are the zones that are updated and those that are not, separated by spaces.
 func FuzzZoneOf(f *testing.F) {
 	f.Add("www.sub.example.org", "example.org sub.example.org", "org")
 	f.Add("www.sub.example.org", "example.org", "sub.example.org")
@@ -23,25 +23,21 @@ func FuzzZoneOf(f *testing.F) {
 
 		v, other := &View{Name: "a"}, &View{Name: "b"}
 		var found []zonesource.Zone
-		waits := map[string]bool{}
-		for _, group := range []struct {
-			zones string
-			state zonesource.State
-		}{
-			{served, zonesource.Ready},
-			{waiting, zonesource.Leaving},
-		} {
-			for zone := range strings.FieldsSeq(group.zones) {
-				zone, err := backend.Name(zone)
-				if _, had := waits[zone]; err != nil || had {
+		waits := map[string]bool{} // has an entry for every zone
+		addZones := func(zones string, state zonesource.State) {
+			for text := range strings.FieldsSeq(zones) {
+				zone, err := backend.Name(text)
+				if _, isDuplicate := waits[zone]; err != nil || isDuplicate {
 					continue
 				}
-				waits[zone] = group.state == zonesource.Leaving
-				found = append(found, zonesource.Zone{Name: zone, State: group.state})
+				waits[zone] = state == zonesource.Leaving
+				found = append(found, zonesource.Zone{Name: zone, State: state})
 			}
 		}
+		addZones(served, zonesource.Ready)
+		addZones(waiting, zonesource.Leaving)
 		views := []*View{v, other}
-		z := static(views).with(views, map[string][]zonesource.Zone{"a": found})
+		z := static(views).withFound(views, map[string][]zonesource.Zone{"a": found})
 
 		want := ""
 		for zone := range waits {
@@ -57,7 +53,8 @@ func FuzzZoneOf(f *testing.F) {
 			t.Errorf("%s is in %q of a view without zones", name, got)
 		}
 
-		for _, at := range z.Places {
+		updatedZones := z.Places
+		for _, at := range updatedZones {
 			if waits[at.Zone] {
 				t.Errorf("%s is listed although it is not ready", at.Zone)
 			}
