@@ -10,7 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// assumedZones returns the zones that a run on copies assumes for views that find theirs, if it does not ask the services.
+// assumedZones guesses the zones of the views that usually find them at their DNS service. It is for a run on copies that must not contact
+// the services. The result is keyed by the name of the view.
 func (s *Server) assumedZones(f *config.File) map[string][]zonesource.Zone {
 	found := map[string][]zonesource.Zone{}
 	for i, v := range f.Views {
@@ -18,12 +19,9 @@ func (s *Server) assumedZones(f *config.File) map[string][]zonesource.Zone {
 			continue
 		}
 		names := s.probableZones(*v.DomainFilter)
-		if s.copies.Earlier != nil { // the planned change may delete the last name of a zone
-			earlier := s.copies.Earlier.ZoneCopy(i).Names()
-			isInEarlier := func(name string) bool {
-				return slices.ContainsFunc(earlier, func(zone string) bool { return backend.InZone(name, zone) })
-			}
-			names = append(slices.DeleteFunc(names, isInEarlier), earlier...)
+		// A plan compares two runs. If the planned change deletes the last name of a zone, only the earlier run can have guessed that zone.
+		if earlierRun := s.copies.Earlier; earlierRun != nil {
+			names = withEarlierZones(names, earlierRun.ZoneCopy(i).Names())
 		}
 		for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 			found[v.Name] = append(found[v.Name], zonesource.Zone{Name: name, State: zonesource.Ready})
@@ -32,10 +30,19 @@ func (s *Server) assumedZones(f *config.File) map[string][]zonesource.Zone {
 	return found
 }
 
+// withEarlierZones returns the zones of an earlier run, and the guessed zones that are not inside one of them. It modifies guessed.
+func withEarlierZones(guessed, earlier []string) []string {
+	isInEarlierZone := func(name string) bool {
+		return slices.ContainsFunc(earlier, func(zone string) bool { return backend.InZone(name, zone) })
+	}
+	return append(slices.DeleteFunc(guessed, isInEarlierZone), earlier...)
+}
+
 // probableZones returns the domains of a filter, or the second-level domains of the requested names that it selects.
 func (s *Server) probableZones(filter zonesource.DomainFilter) (names []string) {
-	listsZones := len(filter.Include) > 0 && !filter.ParentZones
-	if s.watcher == nil || listsZones {
+	domainsAreZones := len(filter.Include) > 0 && !filter.ParentZones
+	knowsRequestedNames := s.watcher != nil
+	if !knowsRequestedNames || domainsAreZones {
 		return filter.Domains()
 	}
 	selected := filter.Names()

@@ -29,7 +29,7 @@ const (
 // createPodEvent creates an Event on the webhook's own pod in the background, so that `kubectl describe pod` shows important log messages.
 // It does nothing unless POD_NAME and POD_NAMESPACE are set; POD_UID and the permission to create Events are also required.
 func (s *Server) createPodEvent(ctx context.Context, typ, reason, message string) {
-	if s.leadership.standby() == nil {
+	if s.leadership.mayWrite() {
 		s.createReplicaEvent(ctx, typ, reason, message)
 	}
 }

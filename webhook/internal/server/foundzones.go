@@ -20,13 +20,24 @@ type foundZones = func() (map[string][]zonesource.Zone, error)
 // foundZonesOf implements Found of view.Config. It returns nil if all zones are in the configuration.
 func (s *Server) foundZonesOf(ctx context.Context, f *config.File, backends []backendkind.Opened) (foundZones, error) {
 	ofObjects, err := s.zonesFromObjects(f)
-	if err != nil || !slices.ContainsFunc(f.Views, config.View.FindsZonesAtService) {
-		return ofObjects, err
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(f.Views, config.View.FindsZonesAtService) {
+		return ofObjects, nil
 	}
 	ofServices, err := s.zonesAtServices(ctx, f, backends)
-	if err != nil || ofObjects == nil {
-		return ofServices, err
+	if err != nil {
+		return nil, err
 	}
+	if ofObjects == nil { // no view uses DNSZones
+		return ofServices, nil
+	}
+	return zonesOfBoth(ofObjects, ofServices), nil
+}
+
+// zonesOfBoth merges the zones from DNSZones with those found at services.
+func zonesOfBoth(ofObjects, ofServices foundZones) foundZones {
 	return func() (map[string][]zonesource.Zone, error) {
 		all, err := ofObjects()
 		if err != nil {
@@ -35,7 +46,7 @@ func (s *Server) foundZonesOf(ctx context.Context, f *config.File, backends []ba
 		more, err := ofServices()
 		maps.Copy(all, more)
 		return all, err
-	}, nil
+	}
 }
 
 // zonesFromObjects returns the zones from DNSZones, or nil if no view uses them. The DNSZones are watched from the first configuration that
@@ -65,17 +76,19 @@ func (s *Server) zonesFromObjects(f *config.File) (foundZones, error) {
 
 // zonesAtServices returns the zones that views find at their services.
 func (s *Server) zonesAtServices(ctx context.Context, f *config.File, backends []backendkind.Opened) (foundZones, error) {
-	if s.copies != nil && s.copies.Empty {
+	isOnCopies := s.copies != nil     // as for the command plan
+	if isOnCopies && s.copies.Empty { // the services must not be contacted
 		return func() (map[string][]zonesource.Zone, error) { return s.assumedZones(f), nil }, nil
 	}
 
-	finder := zonefinder.New(findingViews(backends))
-	if s.copies != nil { // a plan must not omit a view
+	finder := zonefinder.New(viewsForFinder(backends))
+	if isOnCopies { // a plan must not omit a view, so it waits for all services, and fails if one of them does
 		finder.Await(ctx)
 		found, err := finder.Zones(ctx)
 		return func() (map[string][]zonesource.Zone, error) { return found, nil }, err
 	}
 
+	// The running webhook waits only briefly. The finder continues in the background, and later calls get its latest result.
 	ctx, cancel := context.WithTimeout(ctx, zoneListTimeout)
 	defer cancel()
 	finder.Await(ctx)
@@ -88,21 +101,25 @@ func (s *Server) zonesAtServices(ctx context.Context, f *config.File, backends [
 	}, nil
 }
 
-// findingViews returns the views that find their zones, after those that have fixed zones with the same kind of backend.
-func findingViews(backends []backendkind.Opened) []zonefinder.View {
+// viewsForFinder returns the views that find their zones at a service. They must not take a zone that is configured for another view with
+// the same kind of backend. So such views are included, too, and come first, which gives them precedence.
+func viewsForFinder(backends []backendkind.Opened) []zonefinder.View {
 	var fixed, finding []zonefinder.View
 	for _, b := range backends {
 		service, canFind := b.Backend.(backend.ZoneFinder)
+		if !canFind {
+			continue
+		}
 		v := zonefinder.View{Name: b.View.Name, Kind: b.View.Backend.Kind, Service: service}
 		zones := b.View.CanonicalZones()
 		findsAtSameKind := func(other backendkind.Opened) bool {
 			return other.View.FindsZonesAtService() && other.View.Backend.Kind == v.Kind
 		}
 		switch {
-		case canFind && b.View.FindsZonesAtService():
+		case b.View.FindsZonesAtService():
 			v.Selects = b.View.DomainFilter.Zones()
 			finding = append(finding, v)
-		case canFind && slices.ContainsFunc(backends, findsAtSameKind):
+		case slices.ContainsFunc(backends, findsAtSameKind):
 			v.IsFixed = true
 			v.Selects = func(zone string) bool { return slices.Contains(zones, zone) }
 			fixed = append(fixed, v)
@@ -113,7 +130,9 @@ func findingViews(backends []backendkind.Opened) []zonefinder.View {
 
 // othersCanContinue reports whether external-dns should synchronize while the zones of some views are unknown.
 func othersCanContinue(f *config.File, found map[string][]zonesource.Zone) bool {
-	if registry := ownership.New(f.ExternalDNS); registry.Forgets() || registry.IgnoresZones() {
+	registry := ownership.New(f.ExternalDNS)
+	needsAllZones := registry.Forgets() || registry.IgnoresZones() // --registry=dynamodb or crd
+	if needsAllZones {
 		return false // it would treat the records in those zones as deleted
 	}
 	isReady := func(z zonesource.Zone) bool { return z.State == zonesource.Ready }

@@ -20,8 +20,12 @@ func (s *Server) updateHealthChecks(f *config.File) error {
 	if err := s.targets.Use(s.background, s.withCurrentAddresses(f.Targets)); err != nil {
 		return err
 	}
+	return s.updateReadinessWatch(f)
+}
 
-	needed := f.Policy().Readies()
+// updateReadinessWatch starts or stops watching which Services have ready endpoints.
+func (s *Server) updateReadinessWatch(f *config.File) error {
+	needed := f.Policy().Readies() // a rule has ready: true
 	running := s.stopReadyServices != nil
 	switch {
 	case running && !needed:
@@ -44,7 +48,7 @@ func (s *Server) updateHealthChecks(f *config.File) error {
 // signalReadiness updates shared names at once, and starts a synchronization of external-dns.
 func (s *Server) signalReadiness() {
 	notify(s.readinessChanged)
-	s.watcher.Stir()
+	s.watcher.Stir() // wakes the waiting request of external-dns
 }
 
 // endpointHealth implements Ready of view.Config.
@@ -63,14 +67,19 @@ func (s *Server) endpointsUnknown() string {
 	return ""
 }
 
-// addressMoves implements Moves of view.Config.
+// addressMoves implements Moves of view.Config: it returns how a failover changes the records of a target.
 func (s *Server) addressMoves(target string) view.Moves {
-	if s.objectTargets.Has(target) {
+	if followsObject := s.objectTargets.Has(target); followsObject {
 		return s.objectMoves(target)
 	}
-	if !s.targets.Has(target) {
-		return s.sites.moves(target)
+	if hasHealthCheck := s.targets.Has(target); hasHealthCheck {
+		return s.movesToHealthyAddresses(target)
 	}
+	return s.sites.moves(target)
+}
+
+// movesToHealthyAddresses returns the Moves of a target with static addresses and a health check.
+func (s *Server) movesToHealthyAddresses(target string) view.Moves {
 	healthy := func(f family) view.Move {
 		return view.Move{Choose: func(existing []string, ttl time.Duration) []string {
 			return s.targets.Choose(target, f == ipv4, existing, ttl)

@@ -10,11 +10,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// keptFields is why the watcher keeps the fields of objects.
+// keptFields determines which fields of objects the watcher keeps in memory. It drops those that nothing reads.
 type keptFields struct {
-	file       *config.File
+	file       *config.File // nil before the first configuration
 	rules      *policy.Policy
-	formerKeys []string // see Policy.FormerKeys
+	formerKeys []string // of the labels and annotations that only earlier rules read; they show what an edit of the rules has changed
 
 	isInspected func(key string) bool // see KeepMetadata
 }
@@ -25,33 +25,47 @@ func (s *Server) KeepMetadata(isInspected func(key string) bool) { s.kept.isInsp
 // keepFields makes the watcher read all objects again if it lacks fields for these rules, or for earlier ones. The caller must hold mu.
 func (s *Server) keepFields(f *config.File, rules *policy.Policy, earlier ruleedit.Memory) {
 	before := s.kept
-	keys := rules.FormerKeys(earlier)
+	formerKeys := rules.FormerKeys(earlier)
 	s.kept.file = f
 	s.kept.rules = rules
-
-	lacksKey := slices.ContainsFunc(keys, func(key string) bool { return !slices.Contains(before.formerKeys, key) })
-	isOutdated := before.file == nil || lacksKey || readsOtherFields(before.file, f)
-	if s.watcher == nil || !isOutdated {
+	if s.watcher == nil || before.isSufficientFor(f, formerKeys) {
 		return
 	}
+	s.kept.formerKeys = formerKeys
+	s.watcher.SetKeep(s.kept.forWatcher())
+}
 
-	s.kept.formerKeys = keys
+// isSufficientFor reports whether the kept fields are those that a configuration needs, and include formerKeys.
+func (k keptFields) isSufficientFor(f *config.File, formerKeys []string) bool {
+	if k.file == nil {
+		return false
+	}
+	for _, key := range formerKeys {
+		if !slices.Contains(k.formerKeys, key) {
+			return false
+		}
+	}
+	return !readsOtherFields(k.file, f)
+}
+
+// forWatcher returns the settings with which the watcher keeps these fields. They refer to a copy of k, so they need no lock.
+func (k keptFields) forWatcher() watch.Keep {
 	isAlsoKept := func(key string) bool {
-		if slices.Contains(keys, key) {
+		if slices.Contains(k.formerKeys, key) {
 			return true
 		}
-		return before.isInspected != nil && before.isInspected(key)
+		return k.isInspected != nil && k.isInspected(key)
 	}
-	s.watcher.SetKeep(watch.Keep{
-		Label:          func(key string) bool { return rules.ReadsLabel(key) || isAlsoKept(key) },
-		Annotation:     func(key string) bool { return rules.ReadsAnnotation(key) || isAlsoKept(key) },
-		Services:       f.Policy().Readies(),
-		WithoutAddress: rules.IncludesWithoutAddress(),
-		Gateway:        rules.SelectedGateways(),
-		Gateways:       f.Policy().ReadsGateways(),
-		Filtered:       rules.FilteredBy,
-		Prefixes:       f.Filters.AnnotationPrefixes,
-	})
+	return watch.Keep{
+		Label:          func(key string) bool { return k.rules.ReadsLabel(key) || isAlsoKept(key) },
+		Annotation:     func(key string) bool { return k.rules.ReadsAnnotation(key) || isAlsoKept(key) },
+		Services:       k.file.Policy().Readies(), // for rules with ready: true
+		WithoutAddress: k.rules.IncludesWithoutAddress(),
+		Gateway:        k.rules.SelectedGateways(),
+		Gateways:       k.file.Policy().ReadsGateways(),
+		Filtered:       k.rules.FilteredBy,
+		Prefixes:       k.file.Filters.AnnotationPrefixes,
+	}
 }
 
 // readsOtherFields reports whether two configurations need different fields of the watched objects.

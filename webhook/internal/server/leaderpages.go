@@ -45,7 +45,7 @@ func (l *leadership) leaderPages(own http.Handler) http.Handler {
 
 // leaderAddress returns the address of the leader's web pages, or "" if it is unknown or this replica is the leader.
 func (l *leadership) leaderAddress() string {
-	isLeader := l.election == nil || l.standby() == nil // standby returns why this replica may not write
+	isLeader := l.election == nil || l.mayWrite()
 	if isLeader {
 		return ""
 	}

@@ -102,6 +102,9 @@ func (l *leadership) standby() error {
 	return l.standbyLocked()
 }
 
+// mayWrite reports whether this replica may write now.
+func (l *leadership) mayWrite() bool { return l.standby() == nil }
+
 // standbyLocked is standby for callers that hold mu.
 func (l *leadership) standbyLocked() error {
 	if l.stateUnread {
@@ -191,7 +194,7 @@ func (l *leadership) runTerm(ctx context.Context) {
 func (l *leadership) leaderMetric() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "spokedns_webhook_leader", Help: "1 on the leader.",
-	}, func() float64 { return oneIf(l.standby() == nil) })
+	}, func() float64 { return oneIf(l.mayWrite()) })
 }
 
 // setUpLeases prepares the election and the stored state, for each of which the settings can name a Lease in the pod's namespace.
@@ -211,7 +214,7 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 		return err
 	}
 	s.state.Lease = &statelease.Lease{Leases: leases, Name: stateLease}
-	if settings.Lease == "" {
+	if settings.Lease == "" { // no election: this replica writes as soon as it has read its state, see allowWrites
 		s.leadership.stateUnread = true
 		s.leadership.termStarted = make(chan struct{})
 		return nil
@@ -221,7 +224,7 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 	randomSuffix := rand.Text()[:8] // outside pods, several replicas can have the same host name
 	identity := cmp.Or(os.Getenv("POD_NAME"), host+"_"+randomSuffix)
 	if stateLease == settings.Lease {
-		s.state.Holder = identity
+		s.state.Holder = identity // the state is only written while this replica holds the Lease
 	}
 	s.leadership.useElection(election.Config{
 		Leases:   leases,
@@ -261,7 +264,7 @@ func (s *Server) joinElection(ctx context.Context) (leave func()) {
 func (s *Server) readZonesOnStandby(ctx context.Context) {
 	for ctx.Err() == nil {
 		var took time.Duration
-		if p := s.Current().Provider(); p != nil && s.leadership.standby() != nil {
+		if p := s.Current().Provider(); p != nil && !s.leadership.mayWrite() {
 			limited, cancel := context.WithTimeout(ctx, requestBudget)
 			_, took = p.CheckZones(limited)
 			cancel()

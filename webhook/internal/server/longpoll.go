@@ -36,7 +36,7 @@ const (
 type longPoll struct {
 	provider        func() *view.Provider // returns nil before the first configuration
 	changes         func() claim.Changes
-	events          func() uint64         // see watch.Watcher.Events
+	events          func() uint64         // counts all changes of watched objects, even those that change no claim
 	awaitLeadership func(context.Context) // returns when this replica may write
 	prepareResponse func(view.Labelled)
 	background      context.Context // ends with the program
@@ -63,40 +63,52 @@ func (l *longPoll) wait(request context.Context) {
 		start = time.Now() // external-dns's timeout is longer than standbyWait
 	}
 	defer func() {
-		if request.Err() != nil && l.background.Err() == nil {
+		hasDisconnected := request.Err() != nil
+		if hasDisconnected && l.background.Err() == nil {
 			l.shortenWait(time.Since(start))
 		}
 	}()
 
-	running, cancel := context.WithCancel(request)
+	ctx, cancel := context.WithCancel(request)
 	defer cancel()
 	stop := context.AfterFunc(l.background, cancel)
 	defer stop()
-	ctx, cancelWait := context.WithTimeout(running, maxWait)
-	defer cancelWait()
-	l.awaitLeadership(ctx)
+	l.waitForWork(ctx, start, maxWait)
+}
+
+// waitForWork returns when a synchronization has something to do, or after maxWait. If nothing has changed for a long time, the longer
+// idle wait replaces maxWait.
+func (l *longPoll) waitForWork(ctx context.Context, start time.Time, maxWait time.Duration) {
+	untilMaxWait, cancel := context.WithTimeout(ctx, maxWait)
+	defer cancel()
+	l.awaitLeadership(untilMaxWait)
 
 	p := l.provider()
 	changes := l.changes()
 	events := l.events()
 	if p != nil {
-		p.EndSynchronization()
+		p.EndSynchronization() // this request begins the next one
 	}
-	if p == nil || !p.Quiet(changes.Version) {
-		const changed = true // there is already something to do
-		l.noteEndOfWait(changed, events)
+	hasWork := p == nil || !p.Quiet(changes.Version)
+	if hasWork {
+		l.noteEndOfWait(hasWork, events)
 		return
 	}
 
-	const reservedListings = 3 // the wait leaves time for this many listings
-	isLate := func(listing time.Duration) bool { return time.Since(start) > requestBudget-reservedListings*listing }
-	if idleWait := l.idleWaitOf(p, events); idleWait > maxWait && ctx.Err() == nil {
-		ctx, cancelWait = context.WithDeadline(running, start.Add(idleWait))
-		defer cancelWait()
-		isLate = func(time.Duration) bool { return l.events() != events || !p.Settled() }
+	// For example, a held name or an address with a health check can change although no object or zone does.
+	mayChangeByItself := func() bool { return !p.Settled() }
+	var changed bool
+	if idleWait := l.idleWaitOf(p, events); idleWait > maxWait && untilMaxWait.Err() == nil {
+		untilIdleWait, cancel := context.WithDeadline(ctx, start.Add(idleWait))
+		defer cancel()
+		isNoLongerIdle := func(time.Duration) bool { return l.events() != events || mayChangeByItself() }
+		changed = l.awaitChange(untilIdleWait, p, changes, isNoLongerIdle)
+	} else {
+		const reservedListings = 3 // the wait leaves time for this many listings
+		isBudgetUsed := func(listing time.Duration) bool { return time.Since(start) > requestBudget-reservedListings*listing }
+		changed = l.awaitChange(untilMaxWait, p, changes, isBudgetUsed)
 	}
-	changed := l.awaitChange(ctx, p, changes, isLate)
-	l.noteEndOfWait(changed || !p.Settled(), events)
+	l.noteEndOfWait(changed || mayChangeByItself(), events)
 }
 
 // idleWaitOf returns how long the response may be delayed if nothing has changed for a long time, and 0 otherwise.
@@ -108,7 +120,7 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	}
 	perRecord := cmp.Or(l.perRecord, idleWaitPerRecord)
 	idleWait := min(l.idleWait, time.Duration(p.LastLabelled().Len())*perRecord)
-	if l.unchanged == idleRounds && idleWait > l.maxWait {
+	if l.unchanged == idleRounds && idleWait > l.maxWait { // the first long wait
 		l.log.Info("nothing changes, so external-dns synchronizes less often until an object or a zone changes", "every", idleWait)
 	}
 	return idleWait
@@ -118,19 +130,22 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 func (l *longPoll) noteEndOfWait(changed bool, events uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if changed || events != l.lastEvents {
+	switch {
+	case changed:
 		l.unchanged = 0
-	}
-	l.lastEvents = events
-	if !changed {
+	case events != l.lastEvents: // an object has changed before this wait, which is the first of a new series
+		l.unchanged = 1
+	default:
 		l.unchanged++
 	}
+	l.lastEvents = events
 }
 
-// awaitChange returns true when an object, a zone or the configuration has changed. It returns false when ctx ends or isLate returns true.
-// isLate is called with the duration of the last listing of the zones.
-func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, isLate func(time.Duration) bool) bool {
-	// A check can begin a millisecond before the deadline. It is canceled then, because a timeout would count as a failed listing.
+// awaitChange returns true when an object, a zone or the configuration has changed. It returns false when ctx ends or giveUp returns true.
+// giveUp is called with the duration of the last listing of the zones.
+func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, giveUp func(time.Duration) bool) bool {
+	// A check of the zones can begin a millisecond before the deadline of ctx, and a timeout would count as a failed listing. So checks get
+	// a context without that deadline, which is canceled instead.
 	checking, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	stop := context.AfterFunc(ctx, cancel)
@@ -145,25 +160,27 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 			return false
 		case <-changes.Next:
 			if !onlyUnreported(changes, l.changes()) {
-				time.Sleep(informerLag - time.Duration(records.Len())*readTimePerRecord)
+				readTime := time.Duration(records.Len()) * readTimePerRecord
+				time.Sleep(informerLag - readTime) // lets external-dns receive the change before it reads its sources
 			}
 			return true
 		case <-time.After(max(zoneCheckInterval, pollCostFactor*took)):
 		}
 
-		var moved bool
-		moved, took = p.CheckZones(checking)
-		zoneChanged := moved && ctx.Err() == nil
+		var changedOrFailed bool
+		changedOrFailed, took = p.CheckZones(checking)
+		zoneChanged := changedOrFailed && ctx.Err() == nil // a canceled check is no change
 		if zoneChanged || l.provider() != p || !p.Quiet(changes.Version) {
 			return true
 		}
-		if isLate(took) {
+		if giveUp(took) {
 			return false
 		}
 	}
 }
 
-// onlyUnreported reports whether the only change is one that external-dns does not have to receive.
+// onlyUnreported reports whether the only change is a new object without an address. external-dns reports no endpoint for such an
+// object, so it does not have to receive the change first.
 func onlyUnreported(before, now claim.Changes) bool {
 	hasOneNewChange := now.Version == before.Version+1 && len(now.Recent) > len(before.Recent)
 	return hasOneNewChange && now.Recent[len(now.Recent)-1].Unreported
@@ -183,10 +200,13 @@ func (l *longPoll) waitOnStandby(request context.Context) {
 func (l *longPoll) shortenWait(waited time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maxWait := waited / 2
-	if waited >= minTimeout && maxWait < max(l.maxWait, l.idleWait) {
-		l.maxWait = min(l.maxWait, maxWait)
-		l.idleWait = min(l.idleWait, maxWait)
+	if waited < minTimeout {
+		return // external-dns has exited for another reason
+	}
+	safeWait := waited / 2
+	if safeWait < max(l.maxWait, l.idleWait) {
+		l.maxWait = min(l.maxWait, safeWait)
+		l.idleWait = min(l.idleWait, safeWait)
 		l.log.Warn("external-dns timed out while the webhook held its request open; requests are answered earlier from now on. "+
 			"To avoid this, raise its --webhook-provider-read-timeout, or lower the webhook's --max-wait and --idle-wait",
 			"waited", waited, "maxWait", l.maxWait, "idleWait", l.idleWait)

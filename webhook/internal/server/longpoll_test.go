@@ -31,6 +31,24 @@ type syncedClaims struct{ *claim.Index }
 func (syncedClaims) Resolve(context.Context, []claim.Ref) error { return nil }
 func (syncedClaims) Synced() error                              { return nil }
 
+// runLikeController calls synchronize until ctx ends. Like the controller of external-dns, it checks once a second whether its interval
+// has passed since the last synchronization began.
+func runLikeController(ctx context.Context, synchronize func()) {
+	const interval = 900 * time.Millisecond
+	tick := time.NewTicker(time.Second)
+	var next time.Time
+	for ctx.Err() == nil {
+		if now := time.Now(); !now.Before(next) {
+			next = now.Add(interval)
+			synchronize()
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
 // external-dns receives each of many changes a little before or after the webhook. Each must be published within two seconds, and while
 // nothing changes there must be few synchronizations.
 func TestSynchronizationsBeginAfterChanges(t *testing.T) {
@@ -56,24 +74,13 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 
 		external := &externalDNS{addresses: map[string]string{}}
 		var synchronizations atomic.Int64
-		go func() { // like external-dns's controller
-			tick := time.NewTicker(time.Second)
-			var next time.Time
-			for ctx.Err() == nil {
-				if now := time.Now(); !now.Before(next) {
-					next = now.Add(900 * time.Millisecond)
-					synchronizations.Add(1)
-					poll.wait(ctx)
-					if err := external.synchronize(ctx, p); err != nil && ctx.Err() == nil {
-						t.Error(err)
-					}
-				}
-				select {
-				case <-tick.C:
-				case <-ctx.Done():
-				}
+		go runLikeController(ctx, func() {
+			synchronizations.Add(1)
+			poll.wait(ctx)
+			if err := external.synchronize(ctx, p); err != nil && ctx.Err() == nil {
+				t.Error(err)
 			}
-		}()
+		})
 
 		random := rand.New(rand.NewPCG(1, 2))
 		const changes = 2000
@@ -130,13 +137,11 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		var events atomic.Uint64
-		poll := standbyPoll(t, func(context.Context) {})
-		poll.provider = func() *view.Provider { return p }
-		poll.changes = claims.Changes
+		poll := leaderPoll(t, p, claims)
 		poll.events = events.Load
-		poll.prepareResponse = func(view.Labelled) {}
 		poll.idleWait = time.Minute
 
+		// expectWaitSeconds runs one synchronization for each number, which is how long the wait before it must take.
 		expectWaitSeconds := func(what string, seconds ...int) {
 			t.Helper()
 			for i, want := range seconds {
@@ -151,11 +156,12 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 			}
 		}
 
-		expectWaitSeconds("after the start", 0, 10, 10, 10, 10, 30)
+		const usual, idle = 10, 30 // maxWait, and idleWaitPerRecord for 20,000 records
+		expectWaitSeconds("after the start", 0, usual, usual, usual, usual, idle)
 		time.AfterFunc(14500*time.Millisecond, func() { events.Add(1) })
-		expectWaitSeconds("an event that changes no claim", 15, 10, 10, 10)
+		expectWaitSeconds("an event that changes no claim", 15, usual, usual, usual) // events are checked once a second
 		time.AfterFunc(20*time.Second, func() { add("new.example.org") })
-		expectWaitSeconds("a new object", 20, 10, 10, 10, 10)
+		expectWaitSeconds("a new object", 20, usual, usual, usual, usual)
 		poll.idleWait = 25 * time.Second
 		expectWaitSeconds("a lower limit", 25)
 
@@ -175,7 +181,8 @@ func TestWaitIsShortenedAfterTimeout(t *testing.T) {
 		{timeout: 15 * time.Second, wait: 10 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			poll := standbyPoll(t, func(ctx context.Context) { <-ctx.Done() })
+			neverLeads := func(ctx context.Context) { <-ctx.Done() } // so each wait takes as long as it may
+			poll := standbyPoll(t, neverLeads)
 			for range 3 {
 				request, cancel := context.WithTimeout(t.Context(), c.timeout)
 				poll.wait(request)
@@ -202,7 +209,7 @@ func TestStandbyRespondsWhenItLeads(t *testing.T) {
 		})
 		poll.standbyWait = 24 * time.Hour
 		request, cancel := context.WithTimeout(t.Context(), time.Minute)
-		poll.wait(request)
+		poll.wait(request) // external-dns exits after a minute on standby, which is no timeout
 		cancel()
 
 		time.AfterFunc(time.Hour, func() { close(leading) })
@@ -228,6 +235,16 @@ func standbyPoll(t *testing.T, awaitLeadership func(context.Context)) *longPoll 
 		log:             slog.New(slog.DiscardHandler),
 		maxWait:         10 * time.Second,
 	}
+}
+
+// leaderPoll returns the longPoll of a replica that may write. Its maxWait is 10 s.
+func leaderPoll(t *testing.T, p *view.Provider, claims *claim.Index) *longPoll {
+	leadsAtOnce := func(context.Context) {}
+	poll := standbyPoll(t, leadsAtOnce)
+	poll.provider = func() *view.Provider { return p }
+	poll.changes = claims.Changes
+	poll.prepareResponse = func(view.Labelled) {}
+	return poll
 }
 
 func publishedAddress(t *testing.T, zone *memory.Backend, host string) string {
@@ -306,10 +323,7 @@ func TestEndOfWaitIsNoOutage(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		poll := standbyPoll(t, func(context.Context) {})
-		poll.provider = func() *view.Provider { return p }
-		poll.changes = claims.Changes
-		poll.prepareResponse = func(view.Labelled) {}
+		poll := leaderPoll(t, p, claims)
 		// The waits end before, during and after the check of the zones that begins after about a second.
 		for poll.maxWait = time.Second; poll.maxWait < 1030*time.Millisecond; poll.maxWait += 3 * time.Millisecond {
 			if err := new(externalDNS).synchronize(t.Context(), p); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// AskNameServers adds an answer for each name server that lacks a name which its primary has.
+// AskNameServers adds an answer for each name server that lacks a name which its primary has. names has one host, once for each view.
 func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
 	const ofThisMachine = ""
 	resolver, err := delegation.NewResolver(ofThisMachine)
@@ -22,7 +22,8 @@ func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
 	for i := range names {
 		n := &names[i]
 		zone := s.server.zoneOf(n, names)
-		if zone.Primary == nil || n.State != view.Published {
+		canQueryPrimary := zone.Primary != nil
+		if !canQueryPrimary || n.State != view.Published {
 			continue
 		}
 		var published []backend.RRset
@@ -39,11 +40,12 @@ func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
 	running.Wait()
 }
 
-// zoneOf returns the zone of a name. all has the name in each view.
-func (s *Server) zoneOf(n *view.Name, all []view.Name) delegation.Zone {
-	hasZone := map[string]bool{}
-	for i := range all {
-		hasZone[all[i].View] = all[i].Zone == n.Zone
+// zoneOf returns the zone of a name, with its primary server, and those of other views that have the same zone. inAllViews has the same
+// host, once for each view.
+func (s *Server) zoneOf(n *view.Name, inAllViews []view.Name) delegation.Zone {
+	viewHasZone := map[string]bool{}
+	for i := range inAllViews {
+		viewHasZone[inAllViews[i].View] = inAllViews[i].Zone == n.Zone
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -53,7 +55,7 @@ func (s *Server) zoneOf(n *view.Name, all []view.Name) delegation.Zone {
 		if b.View.Name == n.View {
 			zone.Primary = primary
 			zone.IsPublic = b.IsForInternet()
-		} else if answersQueries && hasZone[b.View.Name] {
+		} else if answersQueries && viewHasZone[b.View.Name] {
 			zone.OtherViews = append(zone.OtherViews, primary)
 		}
 	}

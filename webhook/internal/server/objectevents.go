@@ -60,7 +60,7 @@ func (e *objectEvents) reportNotices(ctx context.Context, notices []view.Notice)
 
 // report creates the Events that are due, in the background.
 func (e *objectEvents) report(ctx context.Context, events []objectEvent) {
-	due := e.due(events, time.Now())
+	due := e.takeDue(events, time.Now())
 	if len(due) == 0 {
 		return
 	}
@@ -70,8 +70,7 @@ func (e *objectEvents) report(ctx context.Context, events []objectEvent) {
 		var errs []error
 		for _, event := range due {
 			if !e.isForbidden(event.object.Namespace) {
-				err := e.create(ctx, event)
-				errs = append(errs, e.noteForbidden(event.object.Namespace, err))
+				errs = append(errs, e.tryCreate(ctx, event))
 			}
 		}
 		if err := errors.Join(errs...); err != nil {
@@ -86,25 +85,26 @@ func (e *objectEvents) isForbidden(namespace string) bool {
 	return e.forbidden[namespace]
 }
 
-// noteForbidden stores whether err means that the permission to create Events in a namespace is missing. It returns such an error only
-// once, and all other errors unchanged.
-func (e *objectEvents) noteForbidden(namespace string, err error) error {
+// tryCreate creates an Event, and returns the error to log. If the permission is missing, it marks the namespace as forbidden. That error
+// is only returned for the first such namespace.
+func (e *objectEvents) tryCreate(ctx context.Context, event objectEvent) error {
+	err := e.create(ctx, event)
 	if !errors.Is(err, errEventsForbidden) {
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	first := len(e.forbidden) == 0
-	e.forbidden[namespace] = true
+	e.forbidden[event.object.Namespace] = true
 	if first {
 		return err
 	}
 	return nil
 }
 
-// due returns the Events to create now. The same Event is due again after eventRepeatInterval, even if calls without it were in between:
-// several external-dns can use the webhook in turn.
-func (e *objectEvents) due(events []objectEvent, now time.Time) []objectEvent {
+// takeDue returns the Events to create now, and records them as created. The same Event is only due again after eventRepeatInterval, even
+// if calls without it were in between: several instances of external-dns can use the webhook in turn.
+func (e *objectEvents) takeDue(events []objectEvent, now time.Time) []objectEvent {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.created, func(_ objectEvent, created time.Time) bool { return now.Sub(created) >= eventRepeatInterval })
@@ -121,7 +121,8 @@ func (e *objectEvents) due(events []objectEvent, now time.Time) []objectEvent {
 		case len(due) < maxEventsPerCall:
 			e.created[key] = now
 			due = append(due, event)
-		case event.reason == reasonDropped: // all other Events are reported in every synchronization
+		case event.reason == reasonDropped:
+			// This Event would be lost. Others beyond the limit need no queue, because every synchronization reports them again.
 			delayed = append(delayed, event)
 		}
 	}
@@ -131,7 +132,7 @@ func (e *objectEvents) due(events []objectEvent, now time.Time) []objectEvent {
 
 // refusalEvents returns the Events about names that an object is not allowed to use: one for each pair of objects, with all its names.
 func refusalEvents(refused []policy.Refusal) []objectEvent {
-	type pair struct{ claim, holder *claim.Claim }
+	type pair struct{ requester, holder *claim.Claim } // holder is nil unless another object owns the name
 	hosts := map[pair][]string{}
 	var pairs []pair
 	for _, r := range refused {
@@ -145,9 +146,9 @@ func refusalEvents(refused []policy.Refusal) []objectEvent {
 	var events []objectEvent
 	for _, p := range pairs {
 		names := listHosts(hosts[p])
-		refusal := objectEvent{object: p.claim.Ref, typ: eventWarning, reason: "NameRefused"}
+		refusal := objectEvent{object: p.requester.Ref, typ: eventWarning, reason: "NameRefused"}
 		if p.holder == nil {
-			refusal.message = fmt.Sprintf("Not published, because namespace %s is not allowed to use the name: %s", p.claim.Namespace, names)
+			refusal.message = fmt.Sprintf("Not published, because namespace %s is not allowed to use the name: %s", p.requester.Namespace, names)
 			events = append(events, refusal)
 			continue
 		}
@@ -157,7 +158,7 @@ func refusalEvents(refused []policy.Refusal) []objectEvent {
 			typ:    eventNormal,
 			reason: "NameDefended",
 			message: fmt.Sprintf("%s in namespace %s requested names of this object, which is not allowed: %s",
-				p.claim.Name, p.claim.Namespace, names),
+				p.requester.Name, p.requester.Namespace, names),
 		})
 	}
 
@@ -186,43 +187,15 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 		view.Unasked:   {typ: eventNormal, reason: "NameOutsideZones", message: "Not published, because it is in none of the zones"},
 	}
 
-	type key struct {
-		object claim.Ref
-		view   string
-		state  view.State
-	}
-	type group struct {
-		key
-		hosts    []string
-		firstWhy string
-		why      string
-	}
-
-	var groups []group
-	indexes := map[key]int{} // every name can have a notice in every synchronization, so this must be fast
-	for i := range notices {
-		n := &notices[i]
-		k := key{n.Object, n.View, n.State}
-		index, found := indexes[k]
-		if !found {
-			indexes[k] = len(groups)
-			groups = append(groups, group{key: k, hosts: []string{n.Host}, firstWhy: n.Why, why: n.Why})
-			continue
-		}
-		g := &groups[index]
-		if g.hosts[len(g.hosts)-1] != n.Host { // otherwise it is another record type of the same host
-			g.hosts = append(g.hosts, n.Host)
-		}
-		if n.Why != g.firstWhy {
-			g.why = "among other reasons, " + g.firstWhy
-		}
-	}
-
+	groups := groupNotices(notices)
 	events := make([]objectEvent, len(groups))
 	for i, g := range groups {
 		event := templates[g.state]
 		event.object = g.object
-		event.why = g.why
+		event.why = g.firstWhy
+		if g.hasOtherReasons {
+			event.why = "among other reasons, " + g.firstWhy
+		}
 		if g.view != "" {
 			event.message += " (view " + g.view + ")"
 		}
@@ -230,6 +203,44 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 		events[i] = event
 	}
 	return events
+}
+
+// noticeKey is what the notices in one Event have in common.
+type noticeKey struct {
+	object claim.Ref
+	view   string
+	state  view.State
+}
+
+// noticeGroup summarizes the notices with one key.
+type noticeGroup struct {
+	noticeKey
+	hosts           []string
+	firstWhy        string
+	hasOtherReasons bool
+}
+
+// groupNotices returns the groups in the order of their first notices.
+func groupNotices(notices []view.Notice) (groups []noticeGroup) {
+	indexes := map[noticeKey]int{} // every name can have a notice in every synchronization, so this must be fast
+	for i := range notices {
+		n := &notices[i]
+		key := noticeKey{n.Object, n.View, n.State}
+		index, found := indexes[key]
+		if !found {
+			indexes[key] = len(groups)
+			groups = append(groups, noticeGroup{noticeKey: key, hosts: []string{n.Host}, firstWhy: n.Why})
+			continue
+		}
+		g := &groups[index]
+		if g.hosts[len(g.hosts)-1] != n.Host { // otherwise it is another record type of the same host
+			g.hosts = append(g.hosts, n.Host)
+		}
+		if n.Why != g.firstWhy {
+			g.hasOtherReasons = true
+		}
+	}
+	return groups
 }
 
 // listHosts returns the first hosts as text, and the number of the remaining hosts.

@@ -166,13 +166,13 @@ func TestOnlyEventsAboutDroppedNamesAreDelayed(t *testing.T) {
 		dropped = append(dropped, view.Notice{Object: object, View: "public", Host: "www.example.org", State: view.Dropped})
 	}
 
-	events.due(noticeEvents(held), time.Now()) // returns all but 5 Events
-	if got := events.due(nil, time.Now()); len(got) > 0 {
+	events.takeDue(noticeEvents(held), time.Now()) // returns all but 5 Events
+	if got := events.takeDue(nil, time.Now()); len(got) > 0 {
 		t.Errorf("%d Events about names that are no longer held, want none", len(got))
 	}
 
-	events.due(noticeEvents(dropped), time.Now()) // returns all but 5 Events
-	if got := events.due(nil, time.Now()); len(got) != 5 {
+	events.takeDue(noticeEvents(dropped), time.Now()) // returns all but 5 Events
+	if got := events.takeDue(nil, time.Now()); len(got) != 5 {
 		t.Errorf("%d delayed Events about names that a rule excludes, want 5", len(got))
 	}
 }

@@ -27,8 +27,8 @@ func (s *Server) followObjectTargets(ctx context.Context) {
 			}
 		}
 		s.mu.Unlock()
-		s.sites.signal()
-		s.watcher.Stir() // only external-dns creates records, and changes their type
+		s.sites.signal() // starts a failover, which updates existing records
+		s.watcher.Stir() // starts a synchronization, because only external-dns creates records, and changes their type
 	}
 }
 
@@ -39,7 +39,7 @@ func (s *Server) reportObjectTargets(ctx context.Context) {
 	var reported []string
 	for sleep.For(ctx, interval) == nil {
 		var problems []string
-		if s.leadership.standby() == nil {
+		if s.leadership.mayWrite() {
 			problems, _ = s.objectTargets.Status() // an object that is still being read needs no Event
 		}
 		for _, problem := range problems {
@@ -60,7 +60,7 @@ func (s *Server) withCurrentAddresses(targets map[string]policy.Target) map[stri
 		}
 		target.Static = s.objectTargets.Addresses(name).Values
 		if len(target.Static) == 0 || familyOf(target.Static[0]) == hostName {
-			target.Check = nil
+			target.Check = nil // only addresses can be checked
 		}
 		targets[name] = target
 	}
@@ -89,19 +89,29 @@ func familyOf(value string) family {
 
 // objectMoves returns the Moves of a target that follows an object. They only change records whose values the object has had.
 func (s *Server) objectMoves(target string) view.Moves {
-	move := func(f family) view.Move {
-		otherFamily := func(value string) bool { return familyOf(value) != f }
-		current := slices.DeleteFunc(slices.Clone(s.objectTargets.Addresses(target).Values), otherFamily)
-		return view.Move{Choose: func(existing []string, ttl time.Duration) []string {
-			if len(current) == 0 || slices.ContainsFunc(existing, otherFamily) || !s.objectTargets.Had(target, existing) {
-				return nil
-			}
-			if !s.targets.Has(target) {
-				return current
-			}
-			remaining := slices.DeleteFunc(slices.Clone(existing), func(v string) bool { return !slices.Contains(current, v) })
-			return s.targets.Choose(target, f == ipv4, remaining, ttl)
-		}}
+	return view.Moves{V4: s.objectMove(target, ipv4), V6: s.objectMove(target, ipv6), Host: s.objectMove(target, hostName)}
+}
+
+// objectMove is objectMoves for one family.
+func (s *Server) objectMove(target string, f family) view.Move {
+	isOfOtherFamily := func(value string) bool { return familyOf(value) != f }
+	current := slices.DeleteFunc(slices.Clone(s.objectTargets.Addresses(target).Values), isOfOtherFamily)
+	isFormer := func(value string) bool { return !slices.Contains(current, value) }
+
+	// newValues returns what replaces the existing values of a record, or nil to keep the record unchanged.
+	newValues := func(existing []string, ttl time.Duration) []string {
+		if len(current) == 0 || slices.ContainsFunc(existing, isOfOtherFamily) {
+			return nil
+		}
+		if areFromObject := s.objectTargets.Had(target, existing); !areFromObject {
+			return nil
+		}
+		if hasHealthCheck := s.targets.Has(target); !hasHealthCheck {
+			return current
+		}
+		// The health check knows only the current addresses, and chooses nothing for a record that has others.
+		stillCurrent := slices.DeleteFunc(slices.Clone(existing), isFormer)
+		return s.targets.Choose(target, f == ipv4, stillCurrent, ttl)
 	}
-	return view.Moves{V4: move(ipv4), V6: move(ipv6), Host: move(hostName)}
+	return view.Move{Choose: newValues}
 }

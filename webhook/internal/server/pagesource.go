@@ -95,24 +95,38 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 	claims := s.watcher.Snapshot()
 	switch c := claims.ByRef(object); {
 	case c == nil:
-		if watched, why := claims.Watched(object.Kind); !watched {
-			if why == claim.NotWanted {
-				why += ". In the chart, add " + claim.Source(object.Kind) + " to webhook.externalDNS.sources"
-			}
-			why = cmp.Or(why, "the kind must be one of "+strings.Join(claim.Kinds(), ", "))
-			return nil, page.NotFound(fmt.Sprintf("%s: the webhook does not watch objects of this kind: %s", object, why))
-		}
-		return nil, page.NotFound(fmt.Sprintf("%s does not exist, or requests no host name", object))
+		return nil, errorForUnknownObject(object, claims)
 	case len(c.Hosts) > 0:
 		return c.Hosts, nil
-	case len(c.Unserved) > 0: // every new route begins like this, so the error is temporary
-		why := ""
-		if c.Unserved[0] != "" {
-			why = s.watcher.Attachment(object, c.Unserved[0]).Rejected
-		}
-		return nil, fmt.Errorf("%s requests names, but no Gateway accepts it: %s", object, cmp.Or(why, "check its Accepted condition"))
+	case len(c.Unserved) > 0:
+		// Every new route begins like this, so the error is temporary, unlike page.NotFound.
+		return nil, fmt.Errorf("%s requests names, but no Gateway accepts it: %s", object, s.whyUnserved(object, c.Unserved[0]))
 	default:
 		return nil, page.NotFound(object.String() + " requests no host name that external-dns reads, in its spec or annotations. " +
 			"`spokedns doctor` checks its annotations")
 	}
+}
+
+// errorForUnknownObject explains why claims does not have an object.
+func errorForUnknownObject(object claim.Ref, claims claim.Facts) error {
+	watched, why := claims.Watched(object.Kind)
+	if watched {
+		return page.NotFound(fmt.Sprintf("%s does not exist, or requests no host name", object))
+	}
+	switch why {
+	case claim.NotWanted:
+		why += ". In the chart, add " + claim.Source(object.Kind) + " to webhook.externalDNS.sources"
+	case "": // an unknown kind
+		why = "the kind must be one of " + strings.Join(claim.Kinds(), ", ")
+	}
+	return page.NotFound(fmt.Sprintf("%s: the webhook does not watch objects of this kind: %s", object, why))
+}
+
+// whyUnserved returns why no Gateway accepts a host of a route. host is "" if the route only has the host names of its listeners.
+func (s objectPageSource) whyUnserved(route claim.Ref, host string) string {
+	const generalAdvice = "check its Accepted condition"
+	if host == "" {
+		return generalAdvice
+	}
+	return cmp.Or(s.watcher.Attachment(route, host).Rejected, generalAdvice)
 }

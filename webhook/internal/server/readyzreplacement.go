@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
+// A new replica makes trials before it replaces the leader. In a trial, it reads from the DNS service of each view.
 const (
 	// trialTimeout limits how long a slow or unreachable service delays the readiness of a new replica.
 	trialTimeout = 15 * time.Second
@@ -57,7 +58,8 @@ func (c *replacementCheck) err() error {
 	}
 }
 
-// run repeats try until it succeeds, shows an outage, this replica is the leader, or ctx ends. It reports each lasting failure once.
+// run repeats try until it succeeds, shows an outage, this replica is the leader, or ctx ends. Then the check has passed.
+// It reports each lasting failure once.
 func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(leader string) error, report func(error)) {
 	defer c.passed.Store(true)
 	failures := 0
@@ -75,17 +77,20 @@ func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(
 		case err == nil:
 			return
 		case errors.Is(err, errServiceOutage) && failures == 0:
-			return
+			return // there is no reason to suspect this pod
 		case errors.Is(err, errServiceOutage), errors.Is(err, errProviderOutage):
+			// An earlier trial has failed, or a provider may hide rejected credentials. So the outage only counts if it lasts.
 			if time.Since(suspectedAt) >= outageConfirmation {
 				return
 			}
-		default:
+		default: // this pod is the cause
 			err = fmt.Errorf("this replica is not ready, so that it does not replace the leader: %w", err)
 			c.failure.Store(&err)
 			suspectedAt = time.Now()
 			failures++
-			if failures >= reportedFailure && !reported[err.Error()] && len(reported) < maxReports {
+			isLasting := failures >= reportedFailure
+			isNew := !reported[err.Error()]
+			if isLasting && isNew && len(reported) < maxReports {
 				reported[err.Error()] = true
 				report(err)
 			}
@@ -108,9 +113,8 @@ func (s *Server) startReplacementCheck(ctx context.Context) {
 		return nil
 	}
 	s.readyz.replacement.leaderAddress = s.leadership.leaderAddress
-	leads := func() bool { return s.leadership.standby() == nil }
 	try := func(leader string) error { return s.tryViews(ctx, leader) }
-	go s.readyz.replacement.run(ctx, leads, try, func(err error) {
+	go s.readyz.replacement.run(ctx, s.leadership.mayWrite, try, func(err error) {
 		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
 		s.createReplicaEvent(ctx, eventWarning, "ViewUnusable", err.Error())
 	})
@@ -128,22 +132,7 @@ func (s *Server) tryViews(ctx context.Context, leader string) error {
 	outages := make([]error, len(backends))
 	var all sync.WaitGroup
 	for i, b := range backends {
-		all.Go(func() {
-			err := readOneZone(ctx, b, found[b.View.Name])
-			if err == nil {
-				return
-			}
-			inLeader := viewsOfLeader(ctx, leader)[b.View.Name]
-			usesSidecar := backendkind.UsesSidecar(b.View.Backend.Settings)
-			switch {
-			case blocksReplacement(err, usesSidecar, inLeader):
-				errs[i] = fmt.Errorf("view %s: %w", b.View.Name, err)
-			case usesSidecar:
-				outages[i] = errProviderOutage
-			default:
-				outages[i] = errServiceOutage
-			}
-		})
+		all.Go(func() { errs[i], outages[i] = tryView(ctx, b, found[b.View.Name], leader) })
 	}
 	all.Wait()
 
@@ -151,9 +140,27 @@ func (s *Server) tryViews(ctx context.Context, leader string) error {
 		return err
 	}
 	if slices.Contains(outages, errProviderOutage) {
-		return errProviderOutage
+		return errProviderOutage // alone, because run can accept errServiceOutage at once
 	}
 	return errors.Join(outages...)
+}
+
+// tryView reads from the service of one view. A failure is either blocking, because this pod is its cause, or an outage.
+func tryView(ctx context.Context, b backendkind.Opened, found []zonesource.Zone, leader string) (blocking, outage error) {
+	err := readOneZone(ctx, b, found)
+	if err == nil {
+		return nil, nil
+	}
+	inLeader := viewsOfLeader(ctx, leader)[b.View.Name]
+	usesSidecar := backendkind.UsesSidecar(b.View.Backend.Settings) // a provider in this pod forwards the requests to the service
+	switch {
+	case blocksReplacement(err, usesSidecar, inLeader):
+		return fmt.Errorf("view %s: %w", b.View.Name, err), nil
+	case usesSidecar:
+		return nil, errProviderOutage
+	default:
+		return nil, errServiceOutage
+	}
 }
 
 // readOneZone reads the first zone of a view, or the list in which the view finds its zones. found are its zones from DNSZones.
@@ -183,10 +190,10 @@ func blocksReplacement(err error, usesSidecar bool, inLeader viewState) bool {
 	case usesSidecar && errors.Is(err, syscall.ECONNREFUSED): // the provider does not run
 		return true
 	case backend.KindOf(err) == backend.Denied:
-		return inLeader != viewFails
+		return inLeader != viewFails // if the leader fails, too, this replica is no worse
 	case errors.Is(err, context.DeadlineExceeded):
 		return false
-	default: // a provider responds to rejected credentials and to an outage with the same status
+	default: // a provider responds to rejected credentials and to an outage with the same status, so the state of the leader decides
 		return usesSidecar && inLeader == viewWorks
 	}
 }

@@ -62,21 +62,24 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	if err != nil {
 		return err
 	}
+	closeNewBackends := func() { backendkind.Close(backends, s.backends, s.log) } // keeps the reused ones
 	s.resumeBackends(backends, backendStates(s.backends))
 
 	f, rules, p, err := s.assemble(ctx, f, backends)
+	if err != nil {
+		closeNewBackends()
+		return err
+	}
 	previous := s.Configuration()
-	if err == nil && previous == nil {
+	if previous == nil { // the first configuration continues with the state from before the restart
 		s.restore(p, backends, s.restored)
 	}
-	if err == nil {
-		err = s.useTargets(f, targets)
-	}
-	if err != nil {
-		backendkind.Close(backends, s.backends, s.log)
+	if err := s.useTargets(f, targets); err != nil {
+		closeNewBackends()
 		return err
 	}
 
+	// Nothing can fail from here on.
 	edits := cmp.Or(s.Current().Provider(), p).Edits() // there is no current provider before the first configuration
 	s.keepFields(f, rules, edits.Rules)
 	s.logLevel.Set(f.Log.SlogLevel())
@@ -88,35 +91,43 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	return nil
 }
 
-// useTargets follows and checks the targets of a configuration. From then on, the addresses of targets are unknown to the rules of other
-// configurations, in which the same name may mean another target.
+// useTargets switches to the targets of a configuration. After an error, it returns to those of the previous one.
 func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
-	before := s.targetsFile.Swap(f)
-	err := errors.Join(
+	previous := s.targetsFile.Swap(f)
+	err := s.followTargets(f, sites)
+	if err == nil || previous == nil {
+		return err
+	}
+	previousSites, _ := s.sites.targetsOf(previous) // this configuration was valid when it was applied
+	s.targetsFile.Store(previous)
+	return errors.Join(err, s.followTargets(previous, previousSites))
+}
+
+// followTargets starts to read and check the addresses of a configuration's targets, and stops that for all other targets.
+func (s *Server) followTargets(f *config.File, sites map[string]siteTarget) error {
+	return errors.Join(
 		s.sites.update(s.background, sites),
 		s.objectTargets.Use(s.background, f.Targets),
 		s.updateHealthChecks(f),
 	)
-	if err != nil && before != nil {
-		sites, _ = s.sites.targetsOf(before) // this configuration was valid when it was applied
-		s.targetsFile.Store(nil)             // a failed rollback is not rolled back
-		return errors.Join(err, s.useTargets(before, sites))
-	}
-	return err
 }
 
-// ifTargetsOf returns a function that returns the result of read while the targets of f are in use, and otherwise the zero value.
+// ifTargetsOf wraps a function with which the rules of f read a target by its name. Calls with these rules can still run after a reload,
+// when the name may mean another target. The wrapper then returns the zero value, so that the target's addresses are unknown.
 func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) func(string) T {
-	return func(target string) (unknown T) {
-		before := s.targetsFile.Load()
+	return func(target string) T {
+		var unknown T
+		inUse := s.targetsFile.Load()
 		value := read(target)
-		if before == nil || before != s.targetsFile.Load() { // no targets are in use, or they were replaced during the read
+		wasReplacedMeanwhile := inUse != s.targetsFile.Load()
+		if inUse == nil || wasReplacedMeanwhile {
 			return unknown
 		}
-		if before == f || reflect.DeepEqual(before.Targets[target], f.Targets[target]) {
-			return value
+		isSameTarget := inUse == f || reflect.DeepEqual(inUse.Targets[target], f.Targets[target])
+		if !isSameTarget {
+			return unknown
 		}
-		return unknown
+		return value
 	}
 }
 

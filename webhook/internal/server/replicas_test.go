@@ -36,8 +36,8 @@ func (z *sharedZone) random(n int) int {
 	return z.source.IntN(n)
 }
 
-// sleep sleeps for a random time below limit.
-func (z *sharedZone) sleep(limit time.Duration) {
+// sleepUpTo sleeps for a random time below limit.
+func (z *sharedZone) sleepUpTo(limit time.Duration) {
 	time.Sleep(time.Duration(z.random(int(limit.Milliseconds()))) * time.Millisecond)
 }
 
@@ -67,6 +67,24 @@ func (z *sharedZone) change(host, address string) {
 	}
 }
 
+// changeRandomNames makes up to four pairs of changes: one to the sources of external-dns, which owns the names that begin with h, and one
+// by another program, directly in the zone. It records the addresses of that program in others.
+func (z *sharedZone) changeRandomNames(round int, external *externalDNS, others map[string]string) {
+	for range z.random(5) {
+		host := fmt.Sprintf("h%d.example.org", z.random(15))
+		address := fmt.Sprintf("10.0.%d.%d", round%250, z.random(250))
+		if z.random(3) == 0 {
+			external.remove(host)
+		} else {
+			external.set(host, address)
+		}
+		other := fmt.Sprintf("o%d.example.org", z.random(15))
+		others[other] = address
+		z.change(other, address)
+		z.sleepUpTo(3 * time.Second)
+	}
+}
+
 // podBackend is the slow connection of one pod to the zone.
 type podBackend struct {
 	*sharedZone
@@ -75,7 +93,7 @@ type podBackend struct {
 
 // Apply reports an error if the pod is killed during the call. The changes can have been made nevertheless.
 func (b podBackend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
-	b.sleep(300 * time.Millisecond)
+	b.sleepUpTo(300 * time.Millisecond)
 	if b.life.Err() != nil && b.random(2) == 0 {
 		return b.life.Err()
 	}
@@ -86,7 +104,7 @@ func (b podBackend) Apply(ctx context.Context, zone string, changes []backend.Ch
 		}
 	}
 	err := b.sharedZone.Apply(context.WithoutCancel(ctx), zone, changes)
-	b.sleep(300 * time.Millisecond)
+	b.sleepUpTo(300 * time.Millisecond)
 	return errors.Join(err, b.life.Err())
 }
 
@@ -98,8 +116,8 @@ type pod struct {
 }
 
 func (z *sharedZone) startPod(leases *leaseServer, name string, external *externalDNS) *pod {
-	life, kill := context.WithCancel(z.t.Context())
-	synchronizing, stop := context.WithCancel(life)
+	life, endLife := context.WithCancel(z.t.Context())
+	synchronizing, stopSynchronizing := context.WithCancel(life)
 	p := &pod{Server: &Server{metrics: view.NewMetrics(prometheus.NewRegistry())}, api: &leaseClient{leaseServer: leases}}
 	prepareTerm := func(context.Context) error {
 		provider, err := providerFor(podBackend{z, life}, func(c *view.Config) { c.Metrics = p.metrics })
@@ -129,14 +147,14 @@ func (z *sharedZone) startPod(leases *leaseServer, name string, external *extern
 	})
 
 	p.kill = func() {
-		p.api.disconnected.Store(true)
-		kill()
-		stop()
+		p.api.disconnected.Store(true) // a crashed pod does not release the Lease
+		endLife()
+		stopSynchronizing()
 	}
 	p.shutDown = func() {
-		stop()
+		stopSynchronizing()
 		synchronizations.Wait()
-		kill()
+		endLife()
 		candidate.Wait()
 	}
 	return p
@@ -149,9 +167,9 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 		zone := &sharedZone{Backend: memoryZone(t), t: t, source: rand.New(rand.NewPCG(3, 4))}
 		leases := &leaseServer{}
 		external := &externalDNS{addresses: map[string]string{}}
-		others := map[string]string{}
+		others := map[string]string{} // the addresses that another program has written, by host
 		steadyHost := func(i int) string { return fmt.Sprintf("h-steady%d.example.org", i) }
-		const steadyHosts = 20
+		const steadyHosts = 20 // they never change, so they must exist at every moment
 		for i := range steadyHosts {
 			external.set(steadyHost(i), "10.0.0.1")
 		}
@@ -160,24 +178,10 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		for round := range 1000 {
-			changeNames := func() {
-				for range zone.random(5) {
-					host := fmt.Sprintf("h%d.example.org", zone.random(15))
-					address := fmt.Sprintf("10.0.%d.%d", round%250, zone.random(250))
-					if zone.random(3) == 0 {
-						external.remove(host)
-					} else {
-						external.set(host, address)
-					}
-					other := fmt.Sprintf("o%d.example.org", zone.random(15))
-					others[other] = address
-					zone.change(other, address)
-					zone.sleep(3 * time.Second)
-				}
-			}
+			changeNames := func() { zone.changeRandomNames(round, external, others) }
 			changeNames()
 
-			leader := slices.IndexFunc(pods, func(p *pod) bool { return p.leadership.standby() == nil })
+			leader := slices.IndexFunc(pods, func(p *pod) bool { return p.leadership.mayWrite() })
 			if leader < 0 {
 				t.Fatalf("round %d: there is no leader", round)
 			}
@@ -192,7 +196,7 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 				pods[leader] = zone.startPod(leases, fmt.Sprintf("%s%d", podNames[leader], round), external)
 			default: // the leader loses the API server for a while
 				pods[leader].api.disconnected.Store(true)
-				zone.sleep(15 * time.Second)
+				zone.sleepUpTo(15 * time.Second)
 				changeNames()
 				pods[leader].api.disconnected.Store(false)
 			}
@@ -204,7 +208,7 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 				}
 			}
 
-			time.Sleep(20 * time.Second)
+			time.Sleep(20 * time.Second) // enough for an election and a synchronization
 			want := maps.Clone(others)
 			maps.Copy(want, external.addresses)
 			if got := zone.addresses(); !maps.Equal(got, want) {

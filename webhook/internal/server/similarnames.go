@@ -11,7 +11,7 @@ import (
 // maxSimilar is the number of similar names that similarNames describes.
 const maxSimilar = 3
 
-// similarNames describes the requested names that may be meant to be a host.
+// similarNames returns hints for a host that no object requests: each names an object that may have been meant to request it.
 func similarNames(host string, objects claim.Facts) (all []string) {
 	for other := range claim.Hosts(objects) {
 		var requested string
@@ -23,15 +23,20 @@ func similarNames(host string, objects claim.Facts) (all []string) {
 		default:
 			continue
 		}
-		requesters := objects.ByHost(other)
-		requester := requesters[0]
-		if i := slices.IndexFunc(requesters, func(c *claim.Claim) bool { return c.Names(other) }); i >= 0 {
-			requester = requesters[i]
-		}
-		all = append(all, requester.String()+" requests "+requested)
+		all = append(all, requesterOf(other, objects).String()+" requests "+requested)
 	}
 	slices.Sort(all)
 	return all[:min(len(all), maxSimilar)]
+}
+
+// requesterOf returns one of the objects that request a host. It prefers an object with the exact name to one with a wildcard.
+func requesterOf(host string, objects claim.Facts) *claim.Claim {
+	requesters := objects.ByHost(host)
+	hasExactName := func(c *claim.Claim) bool { return c.Names(host) }
+	if i := slices.IndexFunc(requesters, hasExactName); i >= 0 {
+		return requesters[i]
+	}
+	return requesters[0]
 }
 
 // isSimilar reports whether two names differ only in their domain, or by a typing error in the first label.

@@ -84,20 +84,25 @@ func TestConfigMapOfSite(t *testing.T) {
 	}
 }
 
-// apiServer starts an API server that never responds to watches. It responds to all other requests with list, unless that is empty.
+// neverResponds is the list of an apiServer that leaves all requests open.
+const neverResponds = ""
+
+// apiServer starts an API server that has a list of objects, in JSON. Its watches stay open without events.
 func apiServer(t *testing.T, list string) *rest.Config {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		if list != "" && r.URL.Query().Get("watch") == "" {
-			_, _ = io.WriteString(w, list)
-			return
-		}
-		if list != "" {
+		isWatch := r.URL.Query().Get("watch") != ""
+		switch {
+		case list == neverResponds:
+			<-r.Context().Done()
+		case isWatch:
 			w.WriteHeader(http.StatusOK)
 			w.(http.Flusher).Flush()
+			<-r.Context().Done()
+		default:
+			_, _ = io.WriteString(w, list)
 		}
-		<-r.Context().Done()
 	}))
 	t.Cleanup(s.Close)
 	return &rest.Config{Host: s.URL}
@@ -179,11 +184,12 @@ func TestFormerAddresses(t *testing.T) {
 // would start if the ConfigMap were known to be missing.
 func TestDetectionSettingsAreReloaded(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	s := newSites(apiServer(t, ""), slog.New(slog.DiscardHandler))
-	update := func(other, site *policy.Detect) (otherReader, siteReader *siteReader) {
+	s := newSites(apiServer(t, neverResponds), slog.New(slog.DiscardHandler))
+	// reload sets the detection of the target "site". The target "other" has the same ConfigMap, and never has detection.
+	reload := func(site *policy.Detect) (otherReader, siteReader *siteReader) {
 		t.Helper()
 		f := configurationWith(policy.WANIP{Detect: site})
-		f.Targets["other"] = policy.Target{WANIP: &policy.WANIP{Detect: other}}
+		f.Targets["other"] = policy.Target{WANIP: &policy.WANIP{}}
 		targets, err := s.targetsOf(f)
 		if err == nil {
 			err = s.update(t.Context(), targets)
@@ -199,17 +205,17 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 		return &policy.Detect{Sources: []string{"a=https://a." + domain, "b=https://b." + domain, "c=https://c." + domain}, Need: 3}
 	}
 
-	other, first := update(nil, detectWith("one.example"))
+	other, first := reload(detectWith("one.example"))
 	if other == first {
 		t.Error("a target without detection shares the reader of one with detection")
 	}
 
 	first.seen = []netip.Addr{netip.MustParseAddr("5.5.5.5")}
-	if otherAgain, firstAgain := update(nil, detectWith("one.example")); otherAgain != other || firstAgain != first {
+	if otherAgain, firstAgain := reload(detectWith("one.example")); otherAgain != other || firstAgain != first {
 		t.Error("a reader was replaced although its settings are the same")
 	}
 
-	_, second := update(nil, detectWith("two.example"))
+	_, second := reload(detectWith("two.example"))
 	if second == first {
 		t.Error("the reader was not replaced after its settings have changed")
 	}
@@ -221,7 +227,8 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 		t.Error("the addresses of two readers share their memory")
 	}
 
-	if _, last := update(nil, nil); last != other || len(s.readers) != 1 {
+	var noDetection *policy.Detect
+	if _, last := reload(noDetection); last != other || len(s.readers) != 1 {
 		t.Errorf("%d readers after detection was disabled, want only the one without", len(s.readers))
 	}
 }

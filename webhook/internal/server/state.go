@@ -88,7 +88,8 @@ func (s *Server) resume(before savedState) {
 func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before savedState) {
 	s.targets.Resume(before.Targets)
 	s.resumeBackends(backends, before.Backends)
-	if s.kept.rules != nil {
+	if hasConfiguration := s.kept.rules != nil; hasConfiguration {
+		// The watcher must also keep the labels and annotations that the restored, earlier rules read.
 		s.keepFields(s.kept.file, s.kept.rules, before.Edits.Rules)
 	}
 	if p != nil {
@@ -166,7 +167,7 @@ func (s *Server) saveState(ctx context.Context) {
 	if s.state.Lease == nil || p == nil {
 		return
 	}
-	if s.leadership.standby() != nil {
+	if !s.leadership.mayWrite() {
 		s.readStateOnStandby(ctx)
 		return
 	}
@@ -174,12 +175,17 @@ func (s *Server) saveState(ctx context.Context) {
 	s.mu.Lock()
 	current := savedState{Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits()}
 	s.mu.Unlock()
+	s.writeStateIfDue(ctx, current)
+}
 
+// writeStateIfDue writes a state, unless the Lease is known to have it, or a write has just failed.
+func (s *Server) writeStateIfDue(ctx context.Context, current savedState) {
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
 	text, err := json.Marshal(current)
 	unchanged := string(text) == s.state.text && time.Since(s.state.syncedAt) < leaseCheckInterval
-	if err != nil || unchanged || time.Since(s.state.failedAt) < saveRetryDelay {
+	hasJustFailed := time.Since(s.state.failedAt) < saveRetryDelay
+	if err != nil || unchanged || hasJustFailed {
 		return
 	}
 
@@ -195,7 +201,7 @@ func (s *Server) saveState(ctx context.Context) {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return // the API server has not failed, and a delay would prevent the last save before the program exits
 	}
-	if s.state.failedAt.IsZero() {
+	if isFirstFailure := s.state.failedAt.IsZero(); isFirstFailure {
 		s.log.WarnContext(ctx, "blocked deletions and unstable addresses could not be saved", "lease", s.state.Name, "error", err)
 	}
 	s.state.failedAt = time.Now()

@@ -38,6 +38,12 @@ func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces in
 	return s
 }
 
+// freshServer returns a Server as after a restart: it can only know blocked deletions from the Lease.
+func freshServer(t *testing.T, leases *leaseServer) *Server {
+	t.Helper()
+	return serverWithBlockedDeletions(t, leases, 0)
+}
+
 // expectStored requires that a Server reads the blocked deletions of that many namespaces when it starts or becomes the leader.
 func expectStored(t *testing.T, s *Server, want int) {
 	t.Helper()
@@ -55,7 +61,7 @@ func TestLargeStateFitsIntoTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leases := &leaseServer{}
 		serverWithBlockedDeletions(t, leases, 10_000).saveState(t.Context())
-		expectStored(t, serverWithBlockedDeletions(t, leases, 0), 10_000)
+		expectStored(t, freshServer(t, leases), 10_000)
 		for name, value := range leases.lease.Annotations {
 			if len(value) > 200<<10 {
 				t.Errorf("annotation %s has %d bytes, want at most 200 KiB", name, len(value))
@@ -79,7 +85,7 @@ func TestStateIsSavedAfterACanceledSave(t *testing.T) {
 		client.disconnected.Store(false)
 
 		s.saveState(t.Context())
-		expectStored(t, serverWithBlockedDeletions(t, leases, 0), 1)
+		expectStored(t, freshServer(t, leases), 1)
 	})
 }
 
@@ -91,12 +97,13 @@ func TestStateSurvivesDeletionOfLease(t *testing.T) {
 		leases.lease = nil
 		expectStored(t, s, 1) // the deletion has ended the term of the leader, which then starts another one
 		s.saveState(t.Context())
-		expectStored(t, serverWithBlockedDeletions(t, leases, 0), 1)
+		expectStored(t, freshServer(t, leases), 1)
 
+		// Without a new term, the Lease is restored, too, because an unchanged state is written once a minute.
 		leases.lease = nil
 		time.Sleep(time.Minute)
 		s.saveState(t.Context())
-		expectStored(t, serverWithBlockedDeletions(t, leases, 0), 1)
+		expectStored(t, freshServer(t, leases), 1)
 	})
 }
 
@@ -105,7 +112,8 @@ func TestStandbyKnowsStateOfDeletedLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leases := &leaseServer{}
 		serverWithBlockedDeletions(t, leases, 1).saveState(t.Context())
-		standby := serverWithBlockedDeletions(t, leases, 0)
+		standby := freshServer(t, leases)
+		// The election never runs, so the replica stays on standby, and needs no callbacks for its terms.
 		standby.leadership.useElection(election.Config{
 			Leases: &leaseClient{leaseServer: leases}, Name: "webhook", Identity: "standby", Log: standby.log,
 		}, nil, nil)
