@@ -45,9 +45,11 @@ func (r *Resolver) Internet(ctx context.Context) (*Internet, error) {
 		in.roots = append(in.roots, r.Server(ctx, ns.Ns, addressesIn(response.Extra)))
 	}
 
+	// A real root server answers with authority, and offers no recursion.
 	response, err = anyOf(in.roots).query(ctx, question(".", dns.TypeSOA), checkAuthority)
 	offersRecursion := err == nil && response.RecursionAvailable
-	if isResponse(err) || offersRecursion {
+	respondsWithoutAuthority := isResponse(err)
+	if respondsWithoutAuthority || offersRecursion {
 		return nil, ErrRedirected
 	}
 	if err != nil {
@@ -73,11 +75,12 @@ type cut struct {
 
 func (c cut) String() string { return cmp.Or(canonical(c.zone), ".") }
 
-// referral returns the NS records in a response from this zone. Like resolvers, it ignores glue for names outside this zone.
+// referral returns the zone and the servers in the NS records of a response from zone c. Like resolvers, it ignores glue for names
+// outside of c.
 func (c cut) referral(response *dns.Msg) (child cut) {
 	records := response.Answer
 	if len(records) == 0 {
-		records = response.Ns
+		records = response.Ns // a server that only delegates the zone has them in the authority section
 	}
 	for _, ns := range recordsOf[*dns.NS](records) {
 		child.zone = dns.CanonicalName(ns.Hdr.Name)
@@ -86,7 +89,9 @@ func (c cut) referral(response *dns.Msg) (child cut) {
 			s = ServerIn(ns.Ns, addressesIn(response.Extra))
 		}
 		s.hasGlue = len(s.addresses) > 0
-		if !s.hasGlue && !response.Authoritative && dns.IsSubDomain(child.zone, ns.Ns) {
+		// If example.org is delegated to ns.example.org, only glue can give the address of that server.
+		needsGlue := !response.Authoritative && dns.IsSubDomain(child.zone, ns.Ns)
+		if needsGlue && !s.hasGlue {
 			s.problem = errNoGlue
 		}
 		child.servers = append(child.servers, s)
@@ -149,7 +154,7 @@ func (in *Internet) Server(ctx context.Context, name string, known []backend.RRs
 	if earlier, found := in.servers[s.Name]; found {
 		return earlier
 	}
-	// This entry ends cycles of delegations.
+	// The lookup can need this very server, if delegations form a cycle. It then finds this entry, which also stays beyond maxLookups.
 	in.servers[s.Name] = Server{Name: s.Name, problem: errors.New("its address depends on too many other name servers")}
 	if len(in.servers) <= maxLookups {
 		in.servers[s.Name] = in.lookUp(ctx, s.Name)
@@ -157,6 +162,7 @@ func (in *Internet) Server(ctx context.Context, name string, known []backend.RRs
 	return in.servers[s.Name]
 }
 
+// lookUp resolves the A and AAAA records of a name server, starting at the root.
 func (in *Internet) lookUp(ctx context.Context, name string) Server {
 	at, response, err := in.follow(ctx, name, dns.TypeA)
 	if err != nil {

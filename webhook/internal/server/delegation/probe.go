@@ -38,31 +38,37 @@ type Probe struct {
 // Probe queries all addresses of all name servers of a zone. Resolvers use both the glue and the addresses in the zone's own records.
 func (in *Internet) Probe(ctx context.Context, zone string, d *Delegation, records []backend.RRset) (all []Probe) {
 	for _, s := range d.Servers {
-		if s.problem != nil {
-			all = append(all, Probe{Server: s, State: stateWithoutAddress(s.problem), Err: s.problem})
-			continue
-		}
-		own := ServerIn(s.Name, records)
-		for _, one := range s.Each() {
-			isOutdated := s.hasGlue && len(own.addresses) > 0 && !own.has(one.addresses[0])
-			all = append(all, Probe{Server: one, isOutdatedGlue: isOutdated})
-		}
-		for _, one := range own.Each() {
-			if !s.has(one.addresses[0]) {
-				all = append(all, Probe{Server: one})
-			}
-		}
+		all = append(all, probesFor(s, records)...)
 	}
 
 	var running sync.WaitGroup
 	for i := range all {
-		if all[i].Err == nil {
-			running.Go(func() { in.probe(ctx, zone, d, &all[i]) })
+		if canBeQueried := all[i].Err == nil; canBeQueried {
+			running.Go(func() { in.runProbe(ctx, zone, d, &all[i]) })
 		}
 	}
 	running.Wait()
 	slices.SortStableFunc(all, func(a, b Probe) int { return strings.Compare(a.Server.Name, b.Server.Name) })
 	return all
+}
+
+// probesFor returns a Probe without a result for each address that the delegation or the zone's own records have for a name server. If
+// resolvers get no address for it, there is a single Probe, which has already failed.
+func probesFor(delegated Server, records []backend.RRset) (probes []Probe) {
+	if delegated.problem != nil {
+		return []Probe{{Server: delegated, State: stateWithoutAddress(delegated.problem), Err: delegated.problem}}
+	}
+	inZone := ServerIn(delegated.Name, records)
+	canCompareGlue := delegated.hasGlue && len(inZone.addresses) > 0
+	for _, s := range delegated.Each() { // s has a single address
+		probes = append(probes, Probe{Server: s, isOutdatedGlue: canCompareGlue && !inZone.has(s.addresses[0])})
+	}
+	for _, s := range inZone.Each() {
+		if !delegated.has(s.addresses[0]) {
+			probes = append(probes, Probe{Server: s})
+		}
+	}
+	return probes
 }
 
 // LeadsTo reports whether resolvers get the zone from the address of a probe without knowing the zone's own records.
@@ -80,7 +86,8 @@ func stateWithoutAddress(problem error) State {
 	return Unreachable
 }
 
-func (in *Internet) probe(ctx context.Context, zone string, d *Delegation, p *Probe) {
+// runProbe queries the address of p for the zone's DNSSEC keys, which also shows whether it serves the zone. It stores the result in p.
+func (in *Internet) runProbe(ctx context.Context, zone string, d *Delegation, p *Probe) {
 	address := p.Server.addresses[0].Addr()
 	if privateip.Is(address) {
 		p.State = Dead

@@ -40,12 +40,8 @@ func (r *Resolver) Outdated(ctx context.Context, z Zone, published []backend.RRs
 	for _, set := range z.recordsAt(ctx, z.Primary, z.Name, "NS") {
 		for _, name := range set.Values {
 			running.Go(func() {
-				known := z.recordsAt(ctx, z.Primary, canonical(name), "A", "AAAA")
-				for _, s := range r.Server(ctx, name, known).Each() {
-					isOfInternalView := z.IsPublic && len(known) == 0 && privateip.Is(s.addresses[0].Addr())
-					if !isOfInternalView {
-						running.Go(func() { check(s) })
-					}
+				for _, s := range r.serversToCheck(ctx, z, name) {
+					running.Go(func() { check(s) })
 				}
 			})
 		}
@@ -54,7 +50,19 @@ func (r *Resolver) Outdated(ctx context.Context, z Zone, published []backend.RRs
 	return reasons
 }
 
-// recordsAt returns the records of a name from the first primary that has any.
+// serversToCheck returns a Server for each address of a name server. The addresses come from the zone, or otherwise from the resolver. For
+// a public zone, a private address from the resolver is omitted, because it belongs to an internal view.
+func (r *Resolver) serversToCheck(ctx context.Context, z Zone, nameServer string) []Server {
+	inZone := z.recordsAt(ctx, z.Primary, canonical(nameServer), "A", "AAAA")
+	servers := r.Server(ctx, nameServer, inZone).Each()
+	areFromResolver := len(inZone) == 0
+	if z.IsPublic && areFromResolver {
+		return slices.DeleteFunc(servers, func(s Server) bool { return privateip.Is(s.addresses[0].Addr()) })
+	}
+	return servers
+}
+
+// recordsAt returns the records of a name. If the backend has several primary servers, they come from the first that has any.
 func (z Zone) recordsAt(ctx context.Context, primary backend.Asker, name string, types ...string) []backend.RRset {
 	for _, answer := range primary.Ask(ctx, z.Name, name, types) {
 		if len(answer.RRsets) > 0 {
@@ -68,10 +76,11 @@ func (z Zone) recordsAt(ctx context.Context, primary backend.Asker, name string,
 type version struct {
 	primary   string // from the SOA record; "" if the version is unknown
 	serial    uint32
-	addresses string
+	addresses string // of the checked name server, from the A records in this copy; "" if its name is outside the zone
 }
 
-func (z Zone) versionAt(ctx context.Context, primary backend.Asker, nameServer string) (v version) {
+// primaryVersion returns the version of the zone on a primary, to be compared with the version that nameServer serves.
+func (z Zone) primaryVersion(ctx context.Context, primary backend.Asker, nameServer string) (v version) {
 	const primaryField, serialField = 0, 2 // positions in the value of a SOA record
 	for _, set := range z.recordsAt(ctx, primary, z.Name, "SOA") {
 		if fields := strings.Fields(set.Values[0]); len(fields) > serialField {
@@ -86,7 +95,8 @@ func (z Zone) versionAt(ctx context.Context, primary backend.Asker, nameServer s
 	return v
 }
 
-func (z Zone) versionOf(ctx context.Context, s Server) (v version, _ error) {
+// servedVersion returns the version of the zone from which a name server answers this computer.
+func (z Zone) servedVersion(ctx context.Context, s Server) (v version, _ error) {
 	response, err := s.query(ctx, question(z.Name, dns.TypeSOA), checkAuthority)
 	if err != nil {
 		return v, err
@@ -109,19 +119,22 @@ func (z Zone) versionOf(ctx context.Context, s Server) (v version, _ error) {
 // whyOutdated returns "" unless it is known that the server lacks one of the records.
 func (z Zone) whyOutdated(ctx context.Context, s Server, published []backend.RRset) string {
 	const advice = "; check the zone transfers to this name server"
-	served, err := z.versionOf(ctx, s)
+	served, err := z.servedVersion(ctx, s)
 	if errors.Is(err, errZoneFailed) {
 		return err.Error() + advice
 	}
 	if err != nil {
-		return ""
+		return "" // the server's copy cannot be seen from here
 	}
 
-	current := z.versionAt(ctx, z.Primary, s.Name)
-	isCopyOf := func(other backend.Asker) bool { return z.versionAt(ctx, other, s.Name) == served }
-	isSameView := served.primary == current.primary && served.addresses == current.addresses
-	if !isSameView || served == current || slices.ContainsFunc(z.OtherViews, isCopyOf) {
+	current := z.primaryVersion(ctx, z.Primary, s.Name)
+	if served == current {
 		return ""
+	}
+	differsOnlyInSerial := served.primary == current.primary && served.addresses == current.addresses
+	hasServedVersion := func(otherView backend.Asker) bool { return z.primaryVersion(ctx, otherView, s.Name) == served }
+	if !differsOnlyInSerial || slices.ContainsFunc(z.OtherViews, hasServedVersion) {
+		return "" // the server answers this computer from another view
 	}
 
 	isBehind := int32(served.serial-current.serial) < 0 // serials wrap around (RFC 1982)
@@ -134,9 +147,17 @@ func (z Zone) whyOutdated(ctx context.Context, s Server, published []backend.RRs
 	return ""
 }
 
-// lacks reports whether an answer lacks a record set. Other values only count if the server's serial is behind, because some providers
-// answer with addresses of their own. Only addresses and CNAMEs are compared; for other types, the serial decides.
+// lacks reports whether a server's answer lacks a record set. isBehind says that the server's serial is older than the primary's.
 func lacks(answer []dns.RR, set backend.RRset, isBehind bool) bool {
+	if len(answer) == 0 {
+		return true
+	}
+	if !isBehind {
+		return false // other values prove nothing, because some providers answer with addresses of their own
+	}
+	if isComparable := slices.Contains([]string{"A", "AAAA", "CNAME"}, set.Type); !isComparable {
+		return true // the older serial alone decides
+	}
 	var values []string
 	for _, rr := range answer {
 		if dns.TypeToString[rr.Header().Rrtype] == set.Type {
@@ -144,8 +165,5 @@ func lacks(answer []dns.RR, set backend.RRset, isBehind bool) bool {
 		}
 	}
 	slices.Sort(values)
-	isComparable := slices.Contains([]string{"A", "AAAA", "CNAME"}, set.Type)
-	isEqual := isComparable && slices.Equal(values, slices.Sorted(slices.Values(set.Values)))
-	isOutdated := isBehind && !isEqual
-	return len(answer) == 0 || isOutdated
+	return !slices.Equal(values, slices.Sorted(slices.Values(set.Values)))
 }
