@@ -44,7 +44,7 @@ func (s *State) checkZones() (all []Result) {
 			r.Message = "nothing is published in it: " + z.Waits
 			r.Fix = "see " + runbook("SpokednsZonesWait")
 		case s.cannotList() || s.lastListing().IsZero():
-			continue
+			continue // no problem of this zone is known, but nothing shows that it is read either
 		}
 		all = append(all, r)
 	}
@@ -59,8 +59,10 @@ func (s *State) hasUnexplainedWait() bool {
 	return s.Counts[view.Waiting] > 0 && !isStopped
 }
 
+// checkNames returns lines about blocked deletions and about names with problems. One last line counts the names in all other states.
 func (s *State) checkNames() (all []Result) {
-	for _, why := range s.Health.Stopped {
+	blockedDeletions := s.Health.Stopped
+	for _, why := range blockedDeletions {
 		all = append(all, Result{Status: Failed, Check: "names", Message: why, Fix: "see " + runbook("SpokednsDeletionsRefused")})
 	}
 	var counts []string
@@ -95,35 +97,43 @@ func (s *State) examplesOf(state view.State) []Result {
 	return linesAbout(names, fmt.Sprintf(" (%d in this state)", count))
 }
 
-func (s *State) checkDoubtful() []Result { return linesAbout(s.Doubtful, "") }
+func (s *State) checkDoubtful() []Result {
+	const noCount = ""
+	return linesAbout(s.Doubtful, noCount)
+}
 
 // maxReasons is the largest number of lines for one group of names.
 const maxReasons = 8
 
-// linesAbout returns a line for each of the first names whose reasons differ. Only a failed name is the installation's fault.
-func linesAbout(names []view.Name, count string) (all []Result) {
-	var reasons []string
+// linesAbout returns one line for each distinct reason, with the first name that has it. countNote follows the state in each message.
+func linesAbout(names []view.Name, countNote string) (all []Result) {
+	var seen []string
 	for _, n := range names {
-		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), n.State.Text()+": ")
-		reason := withoutNames(why, &n)
-		if slices.Contains(reasons, reason) || len(all) == maxReasons {
+		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), n.State.Text()+": ") // the message already has the state
+		generalWhy := withoutNames(why, &n)                                       // the same for "a.org is paused" and "b.org is paused"
+		if slices.Contains(seen, generalWhy) || len(all) == maxReasons {
 			continue
 		}
-		reasons = append(reasons, reason)
-
-		line := Result{
-			Status: Warning, View: n.View, Zone: n.Zone, Check: "names", Message: n.Host + ": " + n.State.Text() + count + ": " + why,
-			Fix: "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
-		}
-		if strings.Contains(n.Host, "/") { // explain would take it for an object
-			line.Fix = "correct the name in its object"
-		}
-		if n.State == view.Failed {
-			line.Status = Failed
-		}
-		all = append(all, line)
+		seen = append(seen, generalWhy)
+		message := n.Host + ": " + n.State.Text() + countNote + ": " + why
+		all = append(all, resultForName(&n, message))
 	}
 	return all
+}
+
+// resultForName returns the line for a name with a problem. Only a failed name is the installation's fault, so others get a warning.
+func resultForName(n *view.Name, message string) Result {
+	line := Result{
+		Status: Warning, View: n.View, Zone: n.Zone, Check: "names", Message: message,
+		Fix: "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
+	}
+	if strings.Contains(n.Host, "/") { // explain would take it for an object
+		line.Fix = "correct the name in its object"
+	}
+	if n.State == view.Failed {
+		line.Status = Failed
+	}
+	return line
 }
 
 // withoutNames returns a reason without the names of the host and of its objects.
@@ -137,9 +147,9 @@ func withoutNames(why string, n *view.Name) string {
 // checkWarnings returns the webhook's warnings, except those that other checks contain.
 func (s *State) checkWarnings(others []Result) (all []Result) {
 	for _, text := range s.Warnings {
-		isItsZone := func(z view.ZoneHealth) bool { return z.Error != "" && strings.Contains(text, z.Error) }
+		hasSameError := func(z view.ZoneHealth) bool { return z.Error != "" && strings.Contains(text, z.Error) }
 		containsIt := func(r Result) bool { return strings.Contains(r.Message, text) }
-		if !slices.ContainsFunc(s.Zones, isItsZone) && !slices.ContainsFunc(others, containsIt) {
+		if !slices.ContainsFunc(s.Zones, hasSameError) && !slices.ContainsFunc(others, containsIt) {
 			all = append(all, Result{Status: Warning, Check: "webhook", Message: text})
 		}
 	}

@@ -40,14 +40,17 @@ func (s *State) lastListing() time.Time {
 	return time.Time{}
 }
 
+// cannotList reports whether the last request for the records has failed, and no listing has succeeded since.
 func (s *State) cannotList() bool {
 	call := s.lastCall(extdns.CallRecords)
 	return hasFailed(call) && call.At.After(s.lastListing())
 }
 
-// isFailing reports whether the last synchronization has failed. A failed change is the last one until another name changes.
+// isFailing reports whether the last synchronization has failed.
 func (s *State) isFailing() bool {
 	apply, adjust := s.lastCall(extdns.CallApply), s.lastCall(extdns.CallAdjust)
+	// external-dns only calls apply if it has changes, so the last call can be old. Its failure counts if it belongs to the last
+	// synchronization, in which it follows adjust, or if names are still in the state Failed.
 	isCurrent := apply.At.After(adjust.At) || s.Counts[view.Failed] > 0
 	cannotApply := hasFailed(apply) && isCurrent
 	return s.cannotList() || hasFailed(adjust) || cannotApply
