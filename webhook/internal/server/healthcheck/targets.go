@@ -80,7 +80,8 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 	}
 
 	for name, target := range t.byName {
-		if targets[name].Check == nil || added[name] != nil {
+		isRemoved, isReplaced := targets[name].Check == nil, added[name] != nil
+		if isRemoved || isReplaced {
 			target.stop()
 			delete(t.byName, name)
 		}
@@ -115,16 +116,24 @@ func (t *Targets) newTarget(name string, settings policy.Target) (*checkedTarget
 	return target, nil
 }
 
-// newGroup returns the group for a new or changed target, with the known state of its addresses. This is taken from the previous target
-// with this name, or from another target with one of its addresses.
-func (t *Targets) newGroup(name string, target *checkedTarget) health.Group {
-	previous := t.byName[name]
-	hasAddress := func(a netip.Addr) bool { return slices.Contains(target.addresses, a) }
-	for _, other := range slices.Sorted(maps.Keys(t.byName)) {
-		if previous == nil && slices.ContainsFunc(t.byName[other].addresses, hasAddress) {
-			previous = t.byName[other]
+// predecessorOf returns the running target with a name, or otherwise the first that has one of the addresses, as after a renaming. It
+// returns nil if there is none.
+func (t *Targets) predecessorOf(name string, addresses []netip.Addr) *checkedTarget {
+	if sameName := t.byName[name]; sameName != nil {
+		return sameName
+	}
+	isInCommon := func(a netip.Addr) bool { return slices.Contains(addresses, a) }
+	for _, otherName := range slices.Sorted(maps.Keys(t.byName)) {
+		if other := t.byName[otherName]; slices.ContainsFunc(other.addresses, isInCommon) {
+			return other
 		}
 	}
+	return nil
+}
+
+// newGroup returns the known health of the addresses of a new or changed target: from its predecessor, or from before the restart.
+func (t *Targets) newGroup(name string, target *checkedTarget) health.Group {
+	previous := t.predecessorOf(name, target.addresses)
 	if previous == nil {
 		group := health.Group{Failures: target.Check.Failures}
 		if trackers := t.saved[name]; len(trackers) > 0 {
