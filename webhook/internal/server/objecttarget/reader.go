@@ -83,84 +83,111 @@ func (o *object) values() []string {
 	return slices.Compact(addresses)
 }
 
-// run watches the object until ctx ends. It selects the object by name, so that a Role with only this resource name is sufficient.
+// run watches the object until ctx ends.
 func (r *reader) run(ctx context.Context) {
-	path := "/api/v1/namespaces/" + r.ref.Namespace + "/services"
-	if r.ref.Kind == "gateway" {
-		path = "/apis/gateway.networking.k8s.io/v1/namespaces/" + r.ref.Namespace + "/gateways"
+	failed := func(err error, brief bool) {
+		if !brief {
+			r.noteUnreadable(ctx, err)
+		}
 	}
-	query := func() url.Values { return url.Values{"fieldSelector": {"metadata.name=" + r.ref.Name}} }
-	listwatch.Follow(ctx, listwatch.Following{
-		List: func(ctx context.Context) (string, error) {
-			var found *object
-			version, err := r.api.List(ctx, path, query(), func(read listwatch.Decode) error {
-				found = &object{}
-				return read(found)
-			})
-			if err == nil {
-				r.store(ctx, found)
-			}
-			return version, err
-		},
-		Watch: func(ctx context.Context, version string, opened func()) (string, error) {
-			connected := func() {
-				opened()
-				r.report(ctx, "")
-			}
-			return r.api.Watch(ctx, path, query(), version, connected, func(kind string, read listwatch.Decode) {
-				changed := &object{}
-				if kind == "DELETED" {
-					r.store(ctx, nil)
-				} else if err := read(changed); err != nil {
-					r.report(ctx, "cannot be read: "+err.Error())
-				} else {
-					r.store(ctx, changed)
-				}
-			})
-		},
-		Failed: func(err error, brief bool) {
-			if !brief {
-				r.report(ctx, "cannot be read: "+err.Error())
-			}
-		},
+	listwatch.Follow(ctx, listwatch.Following{List: r.list, Watch: r.watch, Failed: failed})
+}
+
+// collection returns the path at which the API server lists the object.
+func (r *reader) collection() string {
+	if r.ref.Kind == "gateway" {
+		return "/apis/gateway.networking.k8s.io/v1/namespaces/" + r.ref.Namespace + "/gateways"
+	}
+	return "/api/v1/namespaces/" + r.ref.Namespace + "/services"
+}
+
+// query selects the object by name, so that a Role with only this resource name is sufficient.
+func (r *reader) query() url.Values {
+	return url.Values{"fieldSelector": {"metadata.name=" + r.ref.Name}}
+}
+
+// list implements List of listwatch.Following.
+func (r *reader) list(ctx context.Context) (string, error) {
+	var found *object
+	version, err := r.api.List(ctx, r.collection(), r.query(), func(read listwatch.Decode) error {
+		found = &object{}
+		return read(found)
+	})
+	if err == nil {
+		r.store(ctx, found)
+	}
+	return version, err
+}
+
+// watch implements Watch of listwatch.Following.
+func (r *reader) watch(ctx context.Context, version string, opened func()) (string, error) {
+	connected := func() {
+		opened()
+		r.noteReadable(ctx)
+	}
+	return r.api.Watch(ctx, r.collection(), r.query(), version, connected, func(eventType string, read listwatch.Decode) {
+		if eventType == "DELETED" {
+			r.store(ctx, nil)
+			return
+		}
+		changed := &object{}
+		if err := read(changed); err != nil {
+			r.noteUnreadable(ctx, err)
+			return
+		}
+		r.store(ctx, changed)
 	})
 }
 
 // store stores the addresses of the object, which is nil if it does not exist. If it has no address, the previous addresses are kept.
 func (r *reader) store(ctx context.Context, o *object) {
 	var values []string
-	missing := "does not exist"
 	if o != nil {
 		values = o.values()
-		missing = "has no address"
 	}
 
+	changed := false
 	r.mu.Lock()
-	changed := len(values) > 0 && !slices.Equal(values, r.current.Values)
-	r.missing = missing
-	if len(values) > 0 {
-		r.current.Values = values
+	switch {
+	case o == nil:
+		r.missing = "does not exist"
+	case len(values) == 0:
+		r.missing = "has no address"
+	default:
 		r.missing = ""
-		r.seen = slices.DeleteFunc(r.seen, func(v string) bool { return slices.Contains(values, v) })
-		r.seen = append(r.seen, values...)
-		if excess := len(r.seen) - maxSeen; excess > 0 {
-			r.seen = r.seen[excess:]
-		}
+		changed = !slices.Equal(values, r.current.Values)
+		r.current.Values = values
+		r.remember(values)
 	}
 	r.mu.Unlock()
 
-	r.report(ctx, "")
+	r.noteReadable(ctx)
 	if changed {
 		r.log.InfoContext(ctx, "the object of a target has new addresses", "object", r.ref.String(), "addresses", values)
 		r.onChange()
 	}
 }
 
-// report stores why the object cannot be read, or "" if it can, and logs a new problem.
-func (r *reader) report(ctx context.Context, problem string) {
+// remember makes values the latest entries of seen. The caller must hold mu.
+func (r *reader) remember(values []string) {
+	r.seen = slices.DeleteFunc(r.seen, func(v string) bool { return slices.Contains(values, v) })
+	r.seen = append(r.seen, values...)
+	if excess := len(r.seen) - maxSeen; excess > 0 {
+		r.seen = r.seen[excess:]
+	}
+}
+
+func (r *reader) noteReadable(ctx context.Context) { r.updateProblem(ctx, "") }
+
+func (r *reader) noteUnreadable(ctx context.Context, err error) {
+	r.updateProblem(ctx, "cannot be read: "+err.Error())
+}
+
+// updateProblem stores why the object cannot be read, or otherwise why it has no address. It logs a new problem.
+func (r *reader) updateProblem(ctx context.Context, whyUnreadable string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	problem = cmp.Or(problem, r.missing)
+	problem := cmp.Or(whyUnreadable, r.missing)
 	if problem != "" {
 		problem = r.ref.String() + " " + problem
 	}
