@@ -70,12 +70,11 @@ func (s *Services) Run(ctx context.Context) {
 	listwatch.Follow(ctx, listwatch.Following{List: s.list, Watch: s.watch, Failed: s.failed})
 }
 
-// State returns the health of the healthiest Service behind a host of an object. Objects without Services are always Up. A Service without
-// EndpointSlices is Up after a while, because otherwise a cluster that other clusters have excluded would stay excluded forever.
+// State returns the health of the healthiest Service behind a host of an object. Objects without Services are always Up.
 func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.State {
 	refs := c.ServicesOf(host)
 	if c.NoBackend {
-		return health.Unchecked
+		return health.Unchecked // such as a redirect, which says nothing about the Services of other objects with this host
 	}
 	if len(refs) == 0 {
 		return health.Up
@@ -92,13 +91,10 @@ func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.
 
 	now := time.Now()
 	states := make([]health.State, len(refs))
-	var withoutSlices health.Tracker
-	const isUp = true
-	withoutSlices.Record(isUp, s.knownSince)
 	for i, ref := range refs {
 		svc := s.services[key{ref.Namespace, ref.Name}]
 		if svc == nil {
-			states[i] = withoutSlices.State(now, s.knownSince, ttl)
+			states[i] = s.stateWithoutSlices(now, ttl)
 			continue
 		}
 		states[i] = svc.State(now, s.knownSince, ttl)
@@ -109,9 +105,20 @@ func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.
 	return health.Best(states)
 }
 
+// stateWithoutSlices returns the health of a Service for which no EndpointSlice was ever seen. It counts as ready since the EndpointSlices
+// are known, so it is Up after a while. Otherwise, a cluster that other clusters have excluded would stay excluded forever.
+func (s *Services) stateWithoutSlices(now time.Time, ttl time.Duration) health.State {
+	var alwaysReady health.Tracker
+	const isUp = true
+	alwaysReady.Record(isUp, s.knownSince)
+	return alwaysReady.State(now, s.knownSince, ttl)
+}
+
 // treatsAllAsReady reports whether all Services count as ready, because the permission to read EndpointSlices has always been missing.
 func (s *Services) treatsAllAsReady() bool {
-	return s.slices == nil && !s.deniedSince.IsZero() && time.Since(s.deniedSince) >= deniedGrace
+	wereNeverListed := s.slices == nil
+	isDenied := !s.deniedSince.IsZero()
+	return wereNeverListed && isDenied && time.Since(s.deniedSince) >= deniedGrace
 }
 
 // Unknown returns why the health of Services is unknown, and the consequences; "" if it is known.
@@ -130,7 +137,8 @@ func (s *Services) Unknown() string {
 
 // scheduleNotification calls onChange at the time at which a recovered Service is in use again.
 func (s *Services) scheduleNotification(svc *service, now, inUseAt time.Time) {
-	if !svc.notifyAt.After(now) || inUseAt.Before(svc.notifyAt) {
+	isScheduled := svc.notifyAt.After(now)
+	if !isScheduled || inUseAt.Before(svc.notifyAt) {
 		svc.notifyAt = inUseAt
 		time.AfterFunc(inUseAt.Sub(now), s.onChange)
 	}
@@ -167,42 +175,51 @@ func (s *Services) list(ctx context.Context) (string, error) {
 func (s *Services) watch(ctx context.Context, version string, opened func()) (string, error) {
 	onOpen := func() {
 		opened()
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.knownSince.IsZero() {
-			s.updateAll()
-		}
-		areMostUnused := len(s.services) > 2*len(s.slices)+maxUnused // each Service in use has at least one EndpointSlice
-		if areMostUnused {
-			maps.DeleteFunc(s.services, func(_ key, svc *service) bool { return svc.slices == 0 })
-		}
+		s.watchOpened()
 	}
-
 	return s.api.Watch(ctx, collection, nil, version, onOpen, func(kind string, read listwatch.Decode) {
 		k, slice, err := decodeSlice(read)
 		if err != nil {
 			s.log.WarnContext(ctx, "unreadable change of an EndpointSlice", "object", k.namespace+"/"+k.name, "error", err)
 			return
 		}
-
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		old, existed := s.slices[k]
-		if existed {
-			s.addToCounts(old, -1)
-		}
-		if kind == "DELETED" {
-			delete(s.slices, k)
-		} else {
-			s.slices[k] = slice
-			s.addToCounts(slice, 1)
-		}
-		oldChanged := existed && s.updateHealth(old.service)
-		newChanged := s.updateHealth(slice.service)
-		if oldChanged || newChanged {
-			s.onChange()
-		}
+		s.applyEvent(kind, k, slice)
 	})
+}
+
+// watchOpened makes the health known again after an interruption. It also forgets Services without EndpointSlices if there are too many.
+func (s *Services) watchOpened() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.knownSince.IsZero() {
+		s.updateAll()
+	}
+	maxInUse := len(s.slices) // each Service in use has at least one EndpointSlice
+	areMostUnused := len(s.services) > 2*maxInUse+maxUnused
+	if areMostUnused {
+		maps.DeleteFunc(s.services, func(_ key, svc *service) bool { return svc.slices == 0 })
+	}
+}
+
+// applyEvent stores a change of an EndpointSlice. This affects two Services if the EndpointSlice has moved from one to the other.
+func (s *Services) applyEvent(kind string, k key, slice endpointSlice) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old, existed := s.slices[k]
+	if existed {
+		s.addToCounts(old, -1)
+	}
+	if kind == "DELETED" {
+		delete(s.slices, k)
+	} else {
+		s.slices[k] = slice
+		s.addToCounts(slice, 1)
+	}
+	oldChanged := existed && s.updateHealth(old.service)
+	newChanged := s.updateHealth(slice.service)
+	if oldChanged || newChanged {
+		s.onChange()
+	}
 }
 
 // addToCounts adds n to the numbers of EndpointSlices of a Service.
@@ -253,7 +270,7 @@ func (s *Services) failed(err error, brief bool) {
 		s.deniedSince = time.Time{}
 	} else if s.deniedSince.IsZero() {
 		s.deniedSince = time.Now()
-		time.AfterFunc(deniedGrace, s.onChange)
+		time.AfterFunc(deniedGrace, s.onChange) // then treatsAllAsReady can become true
 	}
 	s.knownSince = time.Time{}
 	if s.err == nil {
