@@ -29,6 +29,7 @@ func (s *service) FindZones(_ context.Context, selects func(string) bool) (found
 	return found, s.err
 }
 
+// viewOf returns a view that selects the zones in the included domains, or all zones if there are none.
 func viewOf(name string, s *service, include ...string) View {
 	return View{Name: name, Service: s, Selects: zonesource.DomainFilter{Include: include}.Zones()}
 }
@@ -75,15 +76,17 @@ func TestZonesFollowTheServiceButNotItsFailures(t *testing.T) {
 	})
 }
 
+// The view "second" selects all zones, but "fixed" has c.org, and "first" has a.org. The zone a.org is already refused while the service
+// of "first" fails, because that view may have it.
 func TestAZoneHasOneView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{zones: []string{"a.org", "b.org", "c.org"}}
 		fixed := viewOf("fixed", s, "c.org")
-		first := &service{zones: s.zones, err: errors.New("denied")}
 		fixed.IsFixed = true
-		f := New([]View{fixed, viewOf("first", first, "a.org"), viewOf("second", s)})
+		serviceOfFirst := &service{zones: s.zones, err: errors.New("denied")}
+		f := New([]View{fixed, viewOf("first", serviceOfFirst, "a.org"), viewOf("second", s)})
 		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", withError)
-		first.err = nil
+		serviceOfFirst.err = nil
 		expect(t, f, "first", "a.org ready", withoutError)
 		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", withoutError)
 	})
