@@ -36,7 +36,7 @@ func (t *customTarget) plan(want []corefile.Forward) (targetChange, error) {
 		return targetChange{}, inFile(err, t.file)
 	}
 	if len(bytes.TrimSpace(next)) == 0 {
-		next = nil
+		next = nil // removes our key
 	}
 
 	var change targetChange
@@ -61,42 +61,48 @@ func (t *customTarget) completeEdit(e *Edit, cm *corev1.ConfigMap) (err error) {
 	if cm != nil {
 		e.ResourceVersion = cm.ResourceVersion
 	}
+	removesKey := e.After == nil
 	switch {
 	case cm != nil && !appliedByUs(cm, "f:data", "f:"+t.source.Key):
 		// Another program has also written our key, for example by restoring a backup. An apply would fail or not remove it.
 		e.How = Update
 		e.Object, err = withKey(cm, t.source.Key, e.After)
 		return err
-	case e.After == nil && onlyOurKey(cm):
+	case removesKey && onlyOurKey(cm):
 		e.How = Delete
+		return nil
+	case removesKey:
+		// An apply removes everything that we have applied before and now omit.
+		e.How = Apply
+		e.Object = e.Ref.emptyObject()
 		return nil
 	}
 
 	e.How = Apply
 	e.Object = e.Ref.emptyObject()
-	if e.After == nil {
-		return nil
-	}
-	if cm == nil || cm.Annotations[createdAnnotation] != "" {
-		e.Object = e.Ref.newObject() // without the annotation, the apply would remove it
+	isCreatedByUs := cm == nil || cm.Annotations[createdAnnotation] != ""
+	if isCreatedByUs { // every apply must repeat the annotation to keep it
+		e.Object.SetAnnotations(map[string]string{createdAnnotation: "true"})
 	}
 	return unstructured.SetNestedField(e.Object.Object, string(e.After), "data", t.source.Key)
 }
 
-// candidate returns the unchanged Corefile with its future imports.
-func (t *customTarget) candidate(key []byte, want []corefile.Forward) (*Candidate, findings, error) {
+// candidate returns the unchanged Corefile with its future imports, and checks it. ourText is nil if our key is removed.
+func (t *customTarget) candidate(ourText []byte, want []corefile.Forward) (*Candidate, findings, error) {
 	s := &t.dialect.Cluster
 	c := &Candidate{Corefile: s.Corefile, Process: s.Process, Site: s.Site}
-	text := s.Corefile
 	c.Process.Imports = maps.Clone(s.Process.Imports)
+
+	textToCheck := s.Corefile
+	importsAreUnknown := s.Process.Imports == nil // some of them do not come from ConfigMaps
 	switch {
-	case s.Process.Imports == nil: // the check ignores imports, so it needs our text in the Corefile itself
-		text = bytes.Join([][]byte{s.Corefile, key}, []byte("\n"))
-	case key == nil:
+	case importsAreUnknown: // the check then ignores all imports, so it needs our text in the Corefile itself
+		textToCheck = bytes.Join([][]byte{s.Corefile, ourText}, []byte("\n"))
+	case ourText == nil:
 		delete(c.Process.Imports, t.file)
 	default:
-		c.Process.Imports[t.file] = key
+		c.Process.Imports[t.file] = ourText
 	}
-	found, err := t.dialect.checkCorefile(text, c.Process, want, s.Site)
+	found, err := t.dialect.checkCorefile(textToCheck, c.Process, want, s.Site)
 	return c, found, err
 }

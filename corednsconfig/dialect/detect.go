@@ -29,7 +29,7 @@ func Detect(f Facts) (*Dialect, error) {
 	if f.HasEKSAutoMode {
 		d.warnings = append(d.warnings, "the rules only apply to other nodes, because "+autoModeAdvice)
 	}
-	d.findNodeLocal()
+	d.setNodeLocal()
 	if err := d.rejectCloudDNS(); err != nil {
 		return nil, err
 	}
@@ -50,10 +50,10 @@ func Detect(f Facts) (*Dialect, error) {
 		d.DNSIPs = unique(d.DNSIPs, d.NodeLocal.Addresses)
 	}
 
-	if err := d.choose(); err != nil {
+	if err := d.chooseClusterTarget(); err != nil {
 		return nil, err
 	}
-	d.chooseNodeLocal()
+	d.addNodeLocalTarget()
 	return d, nil
 }
 
@@ -68,8 +68,8 @@ func unique[T comparable](lists ...[]T) []T {
 	return all
 }
 
-// choose selects the objects that configure the cluster DNS.
-func (d *Dialect) choose() error {
+// chooseClusterTarget adds the object that configures the cluster DNS to d.targets, and sets d.Kind and d.ClusterDomain.
+func (d *Dialect) chooseClusterTarget() error {
 	if proc, _ := dnsProcess(d.Cluster.Template); proc.isKubeDNS() {
 		return d.chooseStubDomains(proc)
 	}
@@ -143,33 +143,50 @@ func (d *Dialect) chooseOpenShift(operator *unstructured.Unstructured) error {
 	return nil
 }
 
-// findCustom finds a top-level import with a wildcard for which a whole ConfigMap is mounted. There, we can add our own
-// key.
+// findCustom finds a ConfigMap to which we can add our own key, because the Corefile imports its keys with a wildcard.
 func (d *Dialect) findCustom() (*customTarget, bool) {
-	proc, _ := dnsProcess(d.Cluster.Template)
 	imports := d.Cluster.file.Imports()
 	for _, p := range imports {
-		if !p.TopLevel || p.File != "" {
+		isInCorefileItself := p.File == "" // and not in an imported file
+		if !p.TopLevel || !isInCorefileItself {
 			continue
 		}
-		dir, glob := path.Split(p.Pattern)
-		if strings.Count(glob, "*") != 1 || strings.ContainsAny(dir, "*?[") {
+		file, ok := ownFileFor(p.Pattern)
+		if !ok || importedElsewhere(imports, p, file) {
 			continue
 		}
-		key := strings.Replace(glob, "*", ownKey, 1)
-		name := path.Join(dir, key)
-		if matched, err := path.Match(glob, key); err != nil || !matched || importedElsewhere(imports, p, name) {
-			continue
-		}
-		for _, m := range proc.mounts() {
-			found, ok := m.key(name)
-			mountsOurKey := ok && found == key && m.isWhole()
-			if mountsOurKey && m.configMap != d.Cluster.Source.Name {
-				return &customTarget{dialect: d, source: Source{d.Cluster.Namespace, m.configMap, key}, file: name}, true
-			}
+		if source, ok := d.customSourceOf(file); ok {
+			return &customTarget{dialect: d, source: source, file: file}, true
 		}
 	}
 	return nil, false
+}
+
+// ownFileFor returns the path under which a pattern would import our file: /custom/spokedns.server for /custom/*.server.
+// It returns false unless the pattern has exactly one *, in its last element.
+func ownFileFor(pattern string) (string, bool) {
+	dir, glob := path.Split(pattern)
+	if strings.Count(glob, "*") != 1 || strings.ContainsAny(dir, "*?[") {
+		return "", false
+	}
+	name := strings.Replace(glob, "*", ownKey, 1)
+	matched, err := path.Match(glob, name) // not for a glob such as [ab]*.server
+	return path.Join(dir, name), err == nil && matched
+}
+
+// customSourceOf returns the ConfigMap and the new key that would appear as this file in the pods. The ConfigMap must be mounted
+// with all its keys, and must not be that of the Corefile.
+func (d *Dialect) customSourceOf(file string) (Source, bool) {
+	proc, _ := dnsProcess(d.Cluster.Template)
+	for _, m := range proc.mounts() {
+		if !m.isWhole() || m.configMap == d.Cluster.Source.Name {
+			continue
+		}
+		if key, ok := m.key(file); ok && key == path.Base(file) {
+			return Source{Namespace: d.Cluster.Namespace, Name: m.configMap, Key: key}, true
+		}
+	}
+	return Source{}, false
 }
 
 // ownKey replaces the wildcard of the import in the name of our key.

@@ -64,13 +64,22 @@ func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
 		return p, nil
 	}
 
-	e := Edit{Ref: t.ref(), Key: valuesKey, How: Update}
+	e, err := t.editFor(before, after, want)
+	p.edits = []Edit{e}
+	return p, err
+}
+
+// editFor returns the edit that changes the values from before to after. It creates, deletes or updates the HelmChartConfig.
+func (t *helmTarget) editFor(before, after string, want []corefile.Forward) (Edit, error) {
+	e := Edit{Ref: t.ref(), Key: valuesKey}
 	if before != "" {
 		e.Before = []byte(before)
 	}
 	if after != "" {
 		e.After = []byte(after)
 	}
+
+	existing := t.dialect.facts.HelmChartConfig
 	switch {
 	case existing == nil:
 		e.How = Apply
@@ -78,63 +87,65 @@ func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
 	case after == "" && onlyWrittenByUs(existing):
 		e.How = Delete
 		e.ResourceVersion = existing.GetResourceVersion()
+		return e, nil
 	default:
+		e.How = Update
 		e.ResourceVersion = existing.GetResourceVersion()
 		e.Object = existing.DeepCopy()
-		if len(want) == 0 {
+		if len(want) == 0 { // the object is left to its other writers
 			unstructured.RemoveNestedField(e.Object.Object, "metadata", "annotations", createdAnnotation)
 		}
 	}
-	if e.Object != nil {
-		err = unstructured.SetNestedField(e.Object.Object, after, "spec", "valuesContent")
-	}
-	p.edits = []Edit{e}
-	return p, err
+	return e, unstructured.SetNestedField(e.Object.Object, after, "spec", "valuesContent")
 }
 
-// values adds our section to the text, or replaces it. copied reports whether the chart's own servers had to be copied
-// into it.
+// values adds our section to the text, replaces it, or removes it if want is empty. copied reports whether this call has copied the
+// chart's default servers into it.
 func (t *helmTarget) values(before string, want []corefile.Forward) (after string, copied bool, err error) {
-	old, found, err := findSection(before)
+	oldSection, found, err := findSection(before)
 	if err != nil {
 		return "", false, err
 	}
 	userText := before
 	if found {
-		userText = before[:old.start] + before[old.end:]
+		userText = before[:oldSection.start] + before[oldSection.end:]
 	}
 	if len(want) == 0 {
 		return userText, false, nil
 	}
 
-	theirServers, userValues, err := userServers(userText)
+	user, err := parseUserValues(userText)
 	if err != nil {
 		return "", false, err
 	}
-	servers, err := t.ownServers(want, theirServers)
+	ourServers, err := t.ownServers(want, user.servers)
 	if err != nil {
 		return "", false, err
 	}
 
-	chart := old.chart
-	if theirServers != nil {
-		chart = ""
-		after, err = insertServers(userText, servers)
-	} else {
-		copied = !old.hasChart
-		if copied {
-			chart, err = t.copyOfChartServers()
+	// If the users have a list of servers, ours are added to it.
+	if user.servers != nil {
+		if after, err = insertServers(userText, ourServers); err != nil {
+			return "", false, err
 		}
-		after = appendSection(userText, "servers:\n"+servers+valuesChart+"\n"+chart)
+		const noDefaultServers = ""
+		return after, false, verifyValues(after, user, ourServers, noDefaultServers)
 	}
-	if err != nil {
-		return "", false, err
+
+	// Otherwise, our list replaces the chart's, so it must repeat the default servers. They are copied once, and users may edit the copy.
+	defaultServers := oldSection.defaultServers
+	if !oldSection.hasDefaultServers {
+		if defaultServers, err = t.copyOfChartServers(); err != nil {
+			return "", false, err
+		}
+		copied = true
 	}
-	return after, copied, proveValues(after, userValues, theirServers, servers, chart)
+	after = appendSection(userText, "servers:\n"+ourServers+defaultsMarker+"\n"+defaultServers)
+	return after, copied, verifyValues(after, user, ourServers, defaultServers)
 }
 
 // ownServers returns our server blocks as values, or an error if users have already configured one of the zones.
-func (t *helmTarget) ownServers(want []corefile.Forward, users []any) (string, error) {
+func (t *helmTarget) ownServers(want []corefile.Forward, userServers []any) (string, error) {
 	text, err := corefile.Edit(nil, want, t.dialect.Cluster.Site)
 	if err != nil {
 		return "", err
@@ -144,7 +155,7 @@ func (t *helmTarget) ownServers(want []corefile.Forward, users []any) (string, e
 		return "", err
 	}
 
-	usersZones := zonesOfServers(users)
+	usersZones := zonesOfServers(userServers)
 	for _, s := range ours {
 		for _, z := range s.Zones {
 			if usersZones[z.Zone] {
@@ -159,7 +170,8 @@ func (t *helmTarget) ownServers(want []corefile.Forward, users []any) (string, e
 	return marshalServers(ours)
 }
 
-// zonesOfServers returns the zones of servers in values, in lower case and without a trailing dot.
+// zonesOfServers returns the zones of servers in values, in lower case and without a trailing dot. A server has the form
+// {zones: [{zone: example.org}]}. Other forms are no error here, and match none of our zones.
 func zonesOfServers(servers []any) map[string]bool {
 	names := map[string]bool{}
 	for _, item := range servers {
@@ -204,39 +216,36 @@ func (t *helmTarget) copyOfChartServers() (string, error) {
 	return marshalServers(servers)
 }
 
-// userServers returns the servers in the users' values, or nil, and all of these values.
-func userServers(userText string) ([]any, map[string]any, error) {
+// userValues are the values outside our section.
+type userValues struct {
+	all     map[string]any
+	servers []any // nil if the users have no list of servers
+}
+
+func parseUserValues(userText string) (userValues, error) {
 	all := map[string]any{}
 	if err := yamltext.Unmarshal([]byte(userText), &all); err != nil {
-		return nil, nil, &corefile.Fault{Reason: corefile.Syntax, Text: "must be a YAML mapping: " + err.Error()}
+		return userValues{}, &corefile.Fault{Reason: corefile.Syntax, Text: "must be a YAML mapping: " + err.Error()}
 	}
 	value, ok := all["servers"]
 	if !ok {
-		return nil, all, nil
+		return userValues{all: all}, nil
 	}
-	list, ok := value.([]any)
-	if !ok || len(list) == 0 {
-		return nil, nil, &corefile.Fault{Reason: corefile.Syntax, Text: "servers: must be a list with at least one server"}
+	servers, ok := value.([]any)
+	if !ok || len(servers) == 0 {
+		return userValues{}, &corefile.Fault{Reason: corefile.Syntax, Text: "servers: must be a list with at least one server"}
 	}
-	return list, all, nil
+	return userValues{all: all, servers: servers}, nil
 }
 
 // insertServers adds our section before the first server in the users' list.
-func insertServers(userText, text string) (string, error) {
-	offset := 0
-	for l := range strings.SplitAfterSeq(userText, "\n") {
-		offset += len(l)
-		withoutComment, _, _ := strings.Cut(l, "#")
-		isTopLevelKey := strings.HasPrefix(l, "servers:") && strings.TrimSpace(withoutComment) == "servers:"
-		if !isTopLevelKey {
-			continue
-		}
-		for item := range strings.SplitAfterSeq(userText[offset:], "\n") {
-			trimmed := strings.TrimLeft(item, " ")
-			if strings.HasPrefix(trimmed, "-") {
-				indent := item[:len(item)-len(trimmed)]
-				return userText[:offset] + indented(valuesBegin+"\n"+text+valuesEnd+"\n", indent) + userText[offset:], nil
-			}
+func insertServers(userText, ourServers string) (string, error) {
+	head, list := cutAfterServersKey(userText)
+	for line := range strings.Lines(list) {
+		trimmed := strings.TrimLeft(line, " ")
+		if strings.HasPrefix(trimmed, "-") { // the first server shows how the list is indented
+			indent := strings.TrimSuffix(line, trimmed)
+			return head + indented(beginMarker+"\n"+ourServers+endMarker+"\n", indent) + list, nil
 		}
 	}
 	return "", &corefile.Fault{
@@ -245,37 +254,52 @@ func insertServers(userText, text string) (string, error) {
 	}
 }
 
-func appendSection(userText, body string) string {
-	begin := valuesBegin
-	if userText != "" && !strings.HasSuffix(userText, "\n") {
-		userText += "\n"
-		begin += newlineAdded
+// cutAfterServersKey splits the text after the top-level line "servers:". Without such a line, rest is empty.
+func cutAfterServersKey(text string) (head, rest string) {
+	offset := 0
+	for line := range strings.Lines(text) {
+		offset += len(line)
+		withoutComment, _, _ := strings.Cut(line, "#")
+		if strings.HasPrefix(line, "servers:") && strings.TrimSpace(withoutComment) == "servers:" {
+			break
+		}
 	}
-	return userText + begin + "\n" + body + valuesEnd + "\n"
+	return text[:offset], text[offset:]
 }
 
-// proveValues parses the new text. It must contain our servers, those of the chart and of the users, and all other values
+func appendSection(userText, body string) string {
+	begin := beginMarker
+	if userText != "" && !strings.HasSuffix(userText, "\n") {
+		userText += "\n"
+		begin += newlineAdded // so that the newline is removed with the section
+	}
+	return userText + begin + "\n" + body + endMarker + "\n"
+}
+
+// verifyValues parses the new text. It must contain our servers, those of the chart and of the users, and all other values
 // unchanged.
-func proveValues(after string, values map[string]any, users []any, ours, chart string) error {
+func verifyValues(after string, user userValues, ourServers, defaultServers string) error {
 	var intended []any
-	for _, text := range []string{ours, chart} {
+	for _, text := range []string{ourServers, defaultServers} {
 		var servers []any
 		if err := yamltext.Unmarshal([]byte(text), &servers); err != nil {
 			return &corefile.Fault{Reason: corefile.Altered, Ours: true, Text: "the chart's servers in our section: " + err.Error()}
 		}
 		intended = append(intended, servers...)
 	}
+	intended = append(intended, user.servers...)
 
 	var got map[string]any
 	if err := yamltext.Unmarshal([]byte(after), &got); err != nil {
 		return unproven(err.Error())
 	}
-	if !reflect.DeepEqual(got["servers"], any(append(intended, users...))) {
+	if !reflect.DeepEqual(got["servers"], intended) {
 		return unproven("the servers are not the ones intended")
 	}
 
+	// Each compared key is deleted from got, so that only new keys remain.
 	delete(got, "servers")
-	for key, value := range values {
+	for key, value := range user.all {
 		if key != "servers" && !reflect.DeepEqual(got[key], value) {
 			return unproven("the value of " + key + " would change")
 		}

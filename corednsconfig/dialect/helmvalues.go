@@ -33,9 +33,9 @@ type chartPlugin struct {
 
 // Marker lines around our section in the values, and before the chart's servers in it.
 const (
-	valuesBegin = "# spokedns: begin. What is up to the end is written by spokedns; changes are lost."
-	valuesChart = "# spokedns: the servers as the chart had them, because a list in values replaces the chart's. Yours to change."
-	valuesEnd   = "# spokedns: end."
+	beginMarker    = "# spokedns: begin. What is up to the end is written by spokedns; changes are lost."
+	defaultsMarker = "# spokedns: the servers as the chart had them, because a list in values replaces the chart's. Yours to change."
+	endMarker      = "# spokedns: end."
 	// newlineAdded is part of the first marker line if the users' text did not end with a newline.
 	newlineAdded = " (joined)"
 )
@@ -47,37 +47,49 @@ func chartServers(text []byte, useTCP bool) ([]chartServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines := blocksOf(text)
-	blocks := file.Blocks()
-	if len(blocks) != len(lines) {
-		return nil, fmt.Errorf("%d server blocks were parsed, but the text contains %d", len(blocks), len(lines))
+	// The same blocks in two forms: the parsed ones have zones and ports, the written ones have the words of the plugins.
+	written := blocksOf(text)
+	parsed := file.Blocks()
+	if len(parsed) != len(written) {
+		return nil, fmt.Errorf("%d server blocks were parsed, but the text contains %d", len(parsed), len(written))
 	}
 
 	var servers []chartServer
-	for i, block := range lines {
-		name := strings.Join(block.Words, " ")
-		var server chartServer
-		for _, key := range blocks[i].Keys {
-			if server.Port != 0 && server.Port != key.Port {
-				return nil, fmt.Errorf("the addresses %s have several ports, values have one", name)
-			}
-			server.Port = key.Port
-			zone := chartZone{Zone: cmp.Or(key.Zone, "."), UseTCP: useTCP && key.Transport == "dns"}
-			if key.Transport != "dns" {
-				zone.Scheme = key.Transport + "://"
-			}
-			server.Zones = append(server.Zones, zone)
-		}
-		for _, line := range block.Inner {
-			plugin, err := newChartPlugin(line)
-			if err != nil {
-				return nil, fmt.Errorf("%w in block %s cannot be converted to values", err, name)
-			}
-			server.Plugins = append(server.Plugins, plugin)
+	for i, block := range written {
+		server, err := newChartServer(block, parsed[i].Keys, useTCP)
+		if err != nil {
+			return nil, err
 		}
 		servers = append(servers, server)
 	}
 	return servers, nil
+}
+
+// newChartServer converts one server block to values. keys are its parsed addresses, such as tls://example.org:853.
+func newChartServer(block corefile.Line, keys []corefile.Key, useTCP bool) (chartServer, error) {
+	name := strings.Join(block.Words, " ")
+	var server chartServer
+	for _, key := range keys {
+		if server.Port != 0 && server.Port != key.Port {
+			return chartServer{}, fmt.Errorf("the addresses %s have several ports, values have one", name)
+		}
+		server.Port = key.Port
+		zone := chartZone{Zone: cmp.Or(key.Zone, ".")}
+		if key.Transport == "dns" {
+			zone.UseTCP = useTCP
+		} else {
+			zone.Scheme = key.Transport + "://"
+		}
+		server.Zones = append(server.Zones, zone)
+	}
+	for _, line := range block.Inner {
+		plugin, err := newChartPlugin(line)
+		if err != nil {
+			return chartServer{}, fmt.Errorf("%w in block %s cannot be converted to values", err, name)
+		}
+		server.Plugins = append(server.Plugins, plugin)
+	}
+	return server, nil
 }
 
 // newChartPlugin converts a plugin of a server block to values, and checks that the chart will render the same words.
@@ -86,7 +98,7 @@ func newChartPlugin(line corefile.Line) (chartPlugin, error) {
 		line.Words = unique(line.Words) // because the chart adds the cluster's domain to the parameters each time
 	}
 	if len(line.Inner) == 0 {
-		line.Inner = nil
+		line.Inner = nil // the chart omits empty braces
 	}
 	p := chartPlugin{
 		Name: line.Words[0], Parameters: corefile.Quote(line.Words[1:]...), ConfigBlock: strings.Join(render(line.Inner, ""), "\n"),
@@ -108,6 +120,7 @@ func (p chartPlugin) rendered() string {
 	return fmt.Sprintf("%s %s {\n%s\n}", p.Name, p.Parameters, p.ConfigBlock)
 }
 
+// render formats lines and their nested blocks in a canonical way.
 func render(lines []corefile.Line, indent string) []string {
 	var text []string
 	for _, l := range lines {
@@ -125,37 +138,42 @@ func render(lines []corefile.Line, indent string) []string {
 
 // section is our part of the values, from the offset start up to, but not including, end.
 type section struct {
-	start, end int
-	chart      string // the text after valuesChart
-	hasChart   bool
+	start, end        int
+	defaultServers    string // the text after defaultsMarker
+	hasDefaultServers bool
 }
 
 // findSection finds our section by its marker lines. It returns an error if they are not a pair.
 func findSection(values string) (section, bool, error) {
-	begins, ends := strings.Count(values, valuesBegin), strings.Count(values, valuesEnd)
+	begins, ends := strings.Count(values, beginMarker), strings.Count(values, endMarker)
 	if begins == 0 && ends == 0 {
 		return section{}, false, nil
 	}
-	start, end := strings.Index(values, valuesBegin), strings.Index(values, valuesEnd)
+	start, end := strings.Index(values, beginMarker), strings.Index(values, endMarker)
 	if begins != 1 || ends != 1 || end < start {
 		line := 1 + strings.Count(values[:max(start, end, 0)], "\n")
 		return section{}, false, &corefile.Fault{Reason: corefile.Altered, Ours: true, Line: line,
 			Text: "the lines that mark corednsconfig's part are not one pair: delete them and the part between them"}
 	}
 
-	s := section{end: end + len(valuesEnd)}
+	s := section{start: sectionStart(values, start), end: end + len(endMarker)}
 	if strings.HasPrefix(values[s.end:], "\n") {
 		s.end++
 	}
-	s.start = strings.LastIndexByte(values[:start], '\n') + 1 // the start of the marker's line
-	if strings.HasPrefix(values[start+len(valuesBegin):], newlineAdded) && s.start > 0 {
-		s.start-- // the newline before the section is ours, too
-	}
-	if offset := strings.Index(values[start:end], valuesChart); offset >= 0 {
-		s.hasChart = true
-		s.chart = strings.TrimPrefix(values[start+offset+len(valuesChart):end], "\n")
+	if _, servers, found := strings.Cut(values[start:end], defaultsMarker); found {
+		s.hasDefaultServers = true
+		s.defaultServers = strings.TrimPrefix(servers, "\n")
 	}
 	return s, true, nil
+}
+
+// sectionStart returns the offset of the line with beginMarker, or of the newline before that line if we have added it.
+func sectionStart(values string, markerOffset int) int {
+	lineStart := strings.LastIndexByte(values[:markerOffset], '\n') + 1
+	if lineStart > 0 && strings.HasPrefix(values[markerOffset:], beginMarker+newlineAdded) {
+		return lineStart - 1
+	}
+	return lineStart
 }
 
 func marshalServers(servers []chartServer) (string, error) {

@@ -33,30 +33,51 @@ func (c *firstPage) List(ctx context.Context, l client.ObjectList, opts ...clien
 	return err
 }
 
+// revisionLabel has the same value on all pods of a DaemonSet.
+const revisionLabel = "controller-revision-hash"
+
+// TestANodeCacheIsFoundByItsProgram checks that a cache without the usual label is found among many other pods, without reading most
+// of them.
 func TestANodeCacheIsFoundByItsProgram(t *testing.T) {
-	const revision, others = "controller-revision-hash", 400
-	for _, selector := range []map[string]string{{"app.kubernetes.io/name": "cache"}, {"k8s-app": "dns-cache"}, {revision: "cache"}} {
+	const otherPods = 400
+	for _, selector := range []map[string]string{{"app.kubernetes.io/name": "cache"}, {"k8s-app": "dns-cache"}, {revisionLabel: "cache"}} {
 		c := &firstPage{Client: cluster(t, "kubeadm-nodelocal")}
-		for _, p := range mustDetect(t, c).NodeLocal.Pods {
-			p.Labels = map[string]string{revision: "cache", "topology.kubernetes.io/zone": p.Name}
-			maps.Copy(p.Labels, selector)
-			if err := c.Update(t.Context(), &p); err != nil {
-				t.Fatal(err)
-			}
-		}
-		for i := range others {
-			daemonSet := fmt.Sprint("agent", i%2)
-			other := metav1.ObjectMeta{Namespace: "kube-system", Name: fmt.Sprint(daemonSet, "-", i), Labels: map[string]string{revision: daemonSet}}
-			if err := c.Create(t.Context(), &corev1.Pod{ObjectMeta: other}); err != nil {
-				t.Fatal(err)
-			}
-		}
+		relabelNodeCache(t, c, selector)
+		createPodsOfTwoDaemonSets(t, c, otherPods)
+
 		d := mustDetect(t, c)
 		if d.NodeLocal == nil || !maps.Equal(d.NodeLocal.Selector, selector) {
 			t.Fatalf("%v: the cache is %+v", selector, d.NodeLocal)
 		}
-		if change := mustPlan(t, d, openmcp()); len(change.Edits) != 2 || c.read > others/2 {
+		const wantEdits = 2 // of the cluster DNS and of the cache
+		if change := mustPlan(t, d, openmcp()); len(change.Edits) != wantEdits || c.read > otherPods/2 {
 			t.Errorf("%v: %d pods were read for these edits:\n%s", selector, c.read, show(change))
+		}
+	}
+}
+
+// relabelNodeCache replaces the labels of the cache's pods. Each pod also gets a label of its own, which a selector must not use.
+func relabelNodeCache(t *testing.T, c client.Client, shared map[string]string) {
+	t.Helper()
+	for _, p := range mustDetect(t, c).NodeLocal.Pods {
+		p.Labels = map[string]string{revisionLabel: "cache", "topology.kubernetes.io/zone": p.Name}
+		maps.Copy(p.Labels, shared)
+		if err := c.Update(t.Context(), &p); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// createPodsOfTwoDaemonSets creates pods whose names are listed before those of the cache.
+func createPodsOfTwoDaemonSets(t *testing.T, c client.Client, count int) {
+	t.Helper()
+	for i := range count {
+		daemonSet := fmt.Sprint("agent", i%2)
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+			Namespace: "kube-system", Name: fmt.Sprint(daemonSet, "-", i), Labels: map[string]string{revisionLabel: daemonSet},
+		}}
+		if err := c.Create(t.Context(), pod); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -25,33 +25,44 @@ func (r *reader) nodeCachePods() []corev1.Pod {
 	return nil
 }
 
-// findNodeCache returns one pod of the cache, or nil. Each request after the first asks for the DaemonSets that have not been seen yet,
-// so that the number of requests does not grow with the number of nodes.
+// findNodeCache returns one pod of the cache, or nil.
+//
+// Paging through all pods would need more requests with every node. But the pods of a DaemonSet have the same revision hash, and one
+// of them is enough. So the search only reads first pages, and each request excludes the revisions that it has already seen.
 func (r *reader) findNodeCache() *corev1.Pod {
-	const noRevision = "none" // a selector needs at least one value
-	seen := []string{noRevision}
-	unseen := labels.Everything()
-	for {
-		var list corev1.PodList
-		r.list(&list, "pods", client.InNamespace(systemNamespace), client.MatchingLabelsSelector{Selector: unseen}, client.Limit(searchPage))
-		if i := slices.IndexFunc(list.Items, runsNodeCache); i >= 0 {
-			return &list.Items[i]
+	seenRevisions := []string{noRevision}
+	selector := labels.Everything()
+	for isFirstRequest := true; ; isFirstRequest = false {
+		var page corev1.PodList
+		r.list(&page, "pods", client.InNamespace(systemNamespace), client.MatchingLabelsSelector{Selector: selector}, client.Limit(searchPage))
+		if i := slices.IndexFunc(page.Items, runsNodeCache); i >= 0 {
+			return &page.Items[i]
 		}
-
-		known := len(seen)
-		for _, p := range list.Items {
-			revision := cmp.Or(p.Labels[appsv1.DefaultDaemonSetUniqueLabelKey], noRevision)
-			seen = unique(seen, []string{revision})
-		}
-		isRepeated := len(seen) == known && !unseen.Empty()
-		if list.Continue == "" || isRepeated {
+		if page.Continue == "" { // there are no more pods
 			return nil
 		}
-		unseen, r.err = otherRevisions(seen)
-		if r.err != nil {
+
+		countBefore := len(seenRevisions)
+		seenRevisions = unique(seenRevisions, revisionsOf(page.Items))
+		wouldRepeatRequest := !isFirstRequest && len(seenRevisions) == countBefore
+		if wouldRepeatRequest {
+			return nil
+		}
+		if selector, r.err = otherRevisions(seenRevisions); r.err != nil {
 			return nil
 		}
 	}
+}
+
+// noRevision stands for the hash of a pod without one. It is always excluded, because a selector needs at least one value.
+const noRevision = "none"
+
+func revisionsOf(pods []corev1.Pod) []string {
+	var hashes []string
+	for _, p := range pods {
+		hashes = append(hashes, cmp.Or(p.Labels[appsv1.DefaultDaemonSetUniqueLabelKey], noRevision))
+	}
+	return hashes
 }
 
 // otherRevisions selects the pods of DaemonSets, except those with one of these revision hashes.

@@ -12,9 +12,9 @@ import (
 // metadataServer serves DNS on the nodes of GKE clusters with Cloud DNS.
 const metadataServer = "169.254.169.254"
 
-// findNodeLocal finds the cache on the nodes. If its configuration cannot be read, this is only a warning: the cluster DNS
+// setNodeLocal sets d.NodeLocal if the nodes have a cache. If its configuration cannot be read, this is only a warning: the cluster DNS
 // can be configured nevertheless, and the verification shows whether names resolve.
-func (d *Dialect) findNodeLocal() {
+func (d *Dialect) setNodeLocal() {
 	pods := running(d.facts.NodeLocalPods)
 	if len(pods) == 0 {
 		return
@@ -48,83 +48,97 @@ func (d *Dialect) rejectCloudDNS() error {
 	return nil
 }
 
-// chooseNodeLocal adds the cache on the nodes to the targets if it does not forward our zones to the cluster DNS.
-func (d *Dialect) chooseNodeLocal() {
-	if d.NodeLocal == nil || d.nodeLocalHasZones() {
+// addNodeLocalTarget adds the cache on the nodes to the targets, unless it gets our zones without an edit of its own.
+func (d *Dialect) addNodeLocalTarget() {
+	if d.NodeLocal == nil {
 		return
 	}
-	t := &corefileTarget{dialect: d, server: d.NodeLocal, how: Update, local: true}
-	cm := d.facts.configMap(d.NodeLocal.Source.Namespace, d.NodeLocal.Source.Name)
-	ref := configMapRef(cm)
-	const itsOwner = "its owner must configure it"
-	report := func(why, advice string) {
-		t.how = Report
-		d.warnings = append(
-			d.warnings,
-			ref.String()+" is "+why+", and the cache on the nodes does not forward the zones to the cluster DNS: "+advice,
-		)
+	// The cache may read the ConfigMap that we write for the cluster DNS.
+	for _, t := range d.targets {
+		if stubs, ok := t.(*stubTarget); ok && d.nodeLocalReadsStubDomains(stubs.source) {
+			return
+		}
+		if custom, ok := t.(*customTarget); ok && d.nodeLocalImports(custom.source) {
+			warning := "the cache on the nodes imports " + custom.source.Key + " too; its owner must check whether the port is right"
+			d.warnings = append(d.warnings, warning)
+			return
+		}
+	}
+	if d.nodeLocalUsesClusterDNS() {
+		return
 	}
 
+	how := Update
+	if reasons := d.reasonsNotToWriteNodeLocal(); len(reasons) > 0 {
+		how = Report
+		d.warnings = append(d.warnings, reasons...)
+	}
+	d.targets = append(d.targets, &corefileTarget{dialect: d, server: d.NodeLocal, how: how, isNodeLocal: true})
+}
+
+// reasonsNotToWriteNodeLocal returns why a change to the cache's ConfigMap would be reverted or rejected, with advice for users.
+func (d *Dialect) reasonsNotToWriteNodeLocal() []string {
+	cm := d.facts.configMap(d.NodeLocal.Source.Namespace, d.NodeLocal.Source.Name)
+	ref := configMapRef(cm)
+	var reasons []string
+	add := func(why, advice string) {
+		reasons = append(reasons, ref.String()+" is "+why+", and the cache on the nodes does not forward the zones to the cluster DNS: "+advice)
+	}
+
+	const askItsOwner = "its owner must configure it"
 	for _, o := range reconcilers(ref, cm) {
-		// The addon manager's label is part of the upstream manifest, so other clusters have it, too.
+		// The addon manager's label is part of the upstream manifest, so clusters without an addon manager have it, too.
 		if !strings.Contains(o.Evidence, addonModeLabel) {
-			report("restored by "+o.Name, itsOwner)
+			add("restored by "+o.Name, askItsOwner)
 			break
 		}
 	}
 	if mark := d.facts.gkeMark(d.NodeLocal.Pods[0]); mark != "" {
-		report("restored by GKE ("+mark+")", "add them manually to "+Source{systemNamespace, stubConfigMap, stubDomainsKey}.String())
+		add("restored by GKE ("+mark+")", "add them manually to "+Source{systemNamespace, stubConfigMap, stubDomainsKey}.String())
 	}
 	if cm.Immutable != nil && *cm.Immutable {
-		report("immutable", itsOwner)
+		add("immutable", askItsOwner)
 	}
-	d.targets = append(d.targets, t)
+	return reasons
 }
 
-// nodeLocalHasZones reports whether the cache on the nodes resolves the zones without an edit of its own.
-func (d *Dialect) nodeLocalHasZones() bool {
+// nodeLocalReadsStubDomains reports whether the cache generates server blocks from these stub domains.
+func (d *Dialect) nodeLocalReadsStubDomains(stubs Source) bool {
 	proc, _ := dnsProcess(d.NodeLocal.Template)
-	for _, t := range d.targets {
-		switch t := t.(type) {
-		case *stubTarget:
-			// The cache generates server blocks from the stub domains.
-			dir := "/etc/kube-dns"
-			if given, ok := proc.flag("kubednscmpath"); ok {
-				dir = given
-			}
-			hasStubDomains := func(m mount) bool { return m.mountPath == path.Clean(dir) && m.configMap == t.source.Name }
-			if slices.ContainsFunc(proc.mounts(), hasStubDomains) {
-				return true
-			}
-		case *customTarget:
-			if d.nodeLocalImports(proc, t) {
-				d.warnings = append(d.warnings, "the cache on the nodes imports "+t.source.Key+" too; its owner must check whether the port is right")
-				return true
-			}
-		}
+	dir := "/etc/kube-dns"
+	if given, ok := proc.flag("kubednscmpath"); ok {
+		dir = given
 	}
-	return d.nodeLocalUsesClusterDNS()
+	return slices.ContainsFunc(proc.mounts(), func(m mount) bool { return m.mountPath == path.Clean(dir) && m.configMap == stubs.Name })
 }
 
 // nodeLocalImports reports whether the cache imports our key, or a file that another container of the pod generates from
 // the ConfigMap.
-func (d *Dialect) nodeLocalImports(proc process, t *customTarget) bool {
-	mounted := hasVolume(d.NodeLocal.Template, t.source.Name)
+func (d *Dialect) nodeLocalImports(ours Source) bool {
+	if !hasVolume(d.NodeLocal.Template, ours.Name) {
+		return false
+	}
+	proc, _ := dnsProcess(d.NodeLocal.Template)
 	for _, p := range d.NodeLocal.file.Imports() {
-		if !p.TopLevel || !mounted {
+		if !p.TopLevel {
 			continue
 		}
-		if !proc.fromConfigMap(path.Dir(p.Pattern)) {
+		importsGeneratedFiles := !proc.fromConfigMap(path.Dir(p.Pattern))
+		if importsGeneratedFiles || proc.mountsKeyAt(ours, p.Pattern) {
 			return true
 		}
-		for _, m := range proc.mounts() {
-			if m.configMap != t.source.Name || m.subPath != "" {
-				continue
-			}
-			name := path.Join(m.mountPath, t.source.Key)
-			if matched, err := path.Match(p.Pattern, name); err == nil && matched {
-				return true
-			}
+	}
+	return false
+}
+
+// mountsKeyAt reports whether the key of a ConfigMap appears in the container at a path that matches the pattern.
+func (p process) mountsKeyAt(source Source, pattern string) bool {
+	for _, m := range p.mounts() {
+		if m.configMap != source.Name || m.subPath != "" {
+			continue
+		}
+		if matched, err := path.Match(pattern, path.Join(m.mountPath, source.Key)); err == nil && matched {
+			return true
 		}
 	}
 	return false

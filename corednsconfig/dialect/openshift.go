@@ -35,20 +35,35 @@ func (t *openshiftTarget) serves(zone string) bool { return t.dialect.Cluster.se
 
 func (t *openshiftTarget) forwarded() (zones []string) {
 	servers, _ := t.servers() // plan reports the error
-	for _, server := range servers {
-		server, _ := server.(map[string]any)
-		if name, _, _ := unstructured.NestedString(server, "name"); strings.HasPrefix(name, serverPrefix) {
-			list, _, _ := unstructured.NestedStringSlice(server, "zones")
-			zones = append(zones, list...)
+	for _, item := range servers {
+		if server := parseListedServer(item); server.isOurs() {
+			zones = append(zones, server.zones...)
 		}
 	}
 	return zones
 }
 
+// listedServer is an item of spec.servers.
+type listedServer struct {
+	name   string
+	zones  []string
+	fields map[string]any // the whole item
+}
+
+// parseListedServer reads an item of spec.servers. Fields that are missing or have another type remain empty.
+func parseListedServer(item any) listedServer {
+	fields, _ := item.(map[string]any)
+	name, _, _ := unstructured.NestedString(fields, "name")
+	zones, _, _ := unstructured.NestedStringSlice(fields, "zones")
+	return listedServer{name: name, zones: zones, fields: fields}
+}
+
+func (s listedServer) isOurs() bool { return strings.HasPrefix(s.name, serverPrefix) }
+
 func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 	var change targetChange
 	want, change.warnings = withoutLog(want, t.ref())
-	settled, err := corefile.Settle(want)
+	normalized, err := corefile.Settle(want)
 	if err != nil {
 		return targetChange{}, err
 	}
@@ -66,29 +81,37 @@ func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 	change.warnings = append(change.warnings, found.warnings...)
 	change.owners = owners(t.ref(), t.dns, "f:spec", "f:servers")
 
-	next, err := mergeServers(existing, settled)
+	next, err := mergeServers(existing, normalized)
 	if err != nil {
 		return targetChange{}, inFile(err, t.ref().String()+" spec.servers")
 	}
+	if change.edits, err = t.editsFor(existing, next); err != nil {
+		return targetChange{}, err
+	}
+	return change, nil
+}
+
+// editsFor returns the edit that replaces the list of servers, or none if the lists are equal.
+func (t *openshiftTarget) editsFor(existing, next []any) ([]Edit, error) {
+	var err error
 	e := Edit{Ref: t.ref(), Key: "spec.servers", ResourceVersion: t.dns.GetResourceVersion(), How: Update}
 	if e.Before, err = asYAML(existing); err != nil {
-		return targetChange{}, err
+		return nil, err
 	}
 	if e.After, err = asYAML(next); err != nil {
-		return targetChange{}, err
+		return nil, err
 	}
 	if bytes.Equal(e.Before, e.After) {
-		return change, nil
+		return nil, nil
 	}
 
 	e.Object = t.dns.DeepCopy()
 	if len(next) == 0 {
 		unstructured.RemoveNestedField(e.Object.Object, "spec", "servers")
 	} else if err = unstructured.SetNestedSlice(e.Object.Object, next, "spec", "servers"); err != nil {
-		return targetChange{}, err
+		return nil, err
 	}
-	change.edits = []Edit{e}
-	return change, nil
+	return []Edit{e}, nil
 }
 
 func (t *openshiftTarget) servers() ([]any, error) {
@@ -101,41 +124,49 @@ func (t *openshiftTarget) servers() ([]any, error) {
 
 // mergeServers replaces our servers in the list. An unchanged server keeps the fields that the API server has added.
 func mergeServers(existing []any, want []corefile.Forward) ([]any, error) {
-	var next []any
-	ours := map[string]map[string]any{}
-	userServerOf := map[string]string{}
-	for _, s := range existing {
-		server, _ := s.(map[string]any)
-		name, _, _ := unstructured.NestedString(server, "name")
-		if strings.HasPrefix(name, serverPrefix) {
-			ours[name] = server
-			continue
-		}
-		next = append(next, s)
-		zones, _, _ := unstructured.NestedStringSlice(server, "zones")
-		for _, zone := range zones {
-			userServerOf[strings.ToLower(strings.TrimSuffix(zone, "."))] = name
+	var userServers []any
+	oursByName := map[string]map[string]any{}
+	for _, item := range existing {
+		if server := parseListedServer(item); server.isOurs() {
+			oursByName[server.name] = server.fields
+		} else {
+			userServers = append(userServers, item)
 		}
 	}
+	if err := checkZonesAreFree(userServers, want); err != nil {
+		return nil, err
+	}
 
+	next := userServers
 	for _, f := range want {
-		for _, zone := range f.Zones {
-			if name, taken := userServerOf[zone]; taken {
-				return nil, &corefile.Fault{Reason: corefile.UserZone, Ours: true,
-					Text: fmt.Sprintf(
-						"zone %q is already served by server %q, which corednsconfig did not create: delete the server, or remove the "+
-							"zone from the DNSForwarding",
-						zone, name,
-					)}
-			}
-		}
 		server := openshiftServer(f)
-		if old, ok := ours[server["name"].(string)]; ok && hasSettings(old, server) {
+		if old, ok := oursByName[server["name"].(string)]; ok && hasSettings(old, server) {
 			server = old
 		}
 		next = append(next, server)
 	}
 	return next, nil
+}
+
+// checkZonesAreFree returns an error if a server of the users has one of the zones in want.
+func checkZonesAreFree(userServers []any, want []corefile.Forward) error {
+	serverByZone := map[string]string{}
+	for _, item := range userServers {
+		server := parseListedServer(item)
+		for _, zone := range server.zones {
+			serverByZone[strings.ToLower(strings.TrimSuffix(zone, "."))] = server.name
+		}
+	}
+	for _, f := range want {
+		for _, zone := range f.Zones {
+			if name, taken := serverByZone[zone]; taken {
+				text := fmt.Sprintf("zone %q is already served by server %q, which corednsconfig did not create: delete the server, or remove the "+
+					"zone from the DNSForwarding", zone, name)
+				return &corefile.Fault{Reason: corefile.UserZone, Ours: true, Text: text}
+			}
+		}
+	}
+	return nil
 }
 
 func openshiftServer(f corefile.Forward) map[string]any {
@@ -167,33 +198,38 @@ func hasSettings(server, wanted map[string]any) bool {
 	return policy == "Sequential"
 }
 
-// candidate returns an approximation of the operator's future Corefile: the existing one without the blocks of our
-// servers, and with our own blocks.
+// candidate returns an approximation of the operator's future Corefile, and checks it: the blocks that the operator has rendered
+// for our existing servers are replaced by blocks for want.
 func (t *openshiftTarget) candidate(servers []any, want []corefile.Forward) (*Candidate, findings, error) {
 	s := &t.dialect.Cluster
-	isOurZone := map[string]bool{}
-	for _, server := range servers {
-		server, _ := server.(map[string]any)
-		name, _, _ := unstructured.NestedString(server, "name")
-		list, _, _ := unstructured.NestedStringSlice(server, "zones")
-		for _, zone := range list {
-			isOurZone[zone] = strings.HasPrefix(name, serverPrefix)
-		}
-	}
-
-	text := s.Corefile
-	// From the end, so that a removal does not move the blocks that are still to be removed.
-	for _, b := range slices.Backward(s.file.Blocks()) {
-		if len(b.Keys) > 0 && isOurZone[b.Keys[0].Zone] && b.End > 0 {
-			text = slices.Concat(text[:b.Start], text[b.End:])
-		}
-	}
-	text, err := corefile.Edit(text, want, s.Site)
+	text, err := corefile.Edit(t.corefileWithoutOurs(servers), want, s.Site)
 	if err != nil {
 		return nil, findings{}, err
 	}
 	found, err := t.dialect.checkCorefile(text, s.Process, want, s.Site)
 	return &Candidate{Corefile: text, Process: s.Process, Site: s.Site, Derived: true}, found, err
+}
+
+// corefileWithoutOurs returns the existing Corefile without the blocks for our servers in the list.
+func (t *openshiftTarget) corefileWithoutOurs(servers []any) []byte {
+	isOurZone := map[string]bool{}
+	for _, item := range servers {
+		server := parseListedServer(item)
+		for _, zone := range server.zones {
+			isOurZone[zone] = server.isOurs()
+		}
+	}
+
+	text := t.dialect.Cluster.Corefile
+	// From the end, so that a removal does not move the blocks that are still to be removed.
+	for _, b := range slices.Backward(t.dialect.Cluster.file.Blocks()) {
+		isOurs := len(b.Keys) > 0 && isOurZone[b.Keys[0].Zone]
+		hasPosition := b.End > 0 // an imported block, for example, has none
+		if isOurs && hasPosition {
+			text = slices.Concat(text[:b.Start], text[b.End:])
+		}
+	}
+	return text
 }
 
 // asYAML returns a list as YAML for a diff, or nil if it is empty.

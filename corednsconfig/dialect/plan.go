@@ -1,16 +1,11 @@
 package dialect
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
-
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
@@ -27,14 +22,14 @@ type target interface {
 
 // targetChange is the change to one target.
 type targetChange struct {
-	edits     []Edit
-	candidate *Candidate
-	local     bool // for the node-local cache
-	owners    []Owner
+	edits       []Edit
+	candidate   *Candidate
+	isNodeLocal bool // the target is the cache on the nodes, and not the cluster DNS
+	owners      []Owner
 	findings
 }
 
-// findings are the warnings and doubts of a [Change].
+// findings are the messages of a [Change]. Doubts are errors in the existing text that do not prevent the change.
 type findings struct{ warnings, doubts []string }
 
 // Plan returns the edits after which the cluster forwards exactly the zones in want. Without any, all our changes are
@@ -54,7 +49,7 @@ func (d *Dialect) Plan(want []corefile.Forward) (Change, error) {
 		c.Foreign = append(c.Foreign, p.owners...)
 		c.Warnings = append(c.Warnings, p.warnings...)
 		c.Doubts = append(c.Doubts, p.doubts...)
-		if p.local {
+		if p.isNodeLocal {
 			c.NodeLocal = p.candidate
 		} else {
 			c.Cluster = p.candidate
@@ -69,12 +64,12 @@ func (d *Dialect) Plan(want []corefile.Forward) (Change, error) {
 // Pending returns the zones in want that the pods' configuration does not contain yet, for example because an operator or
 // chart must render it first. Repeat Read and Detect before the next call.
 func (d *Dialect) Pending(want []corefile.Forward) []string {
-	settled, err := corefile.Settle(want)
-	if err != nil {
-		settled = want
+	normalized, err := corefile.Settle(want)
+	if err != nil { // Plan reports invalid rules
+		normalized = want
 	}
 	var pending []string
-	for _, f := range settled {
+	for _, f := range normalized {
 		for _, zone := range f.Zones {
 			if slices.ContainsFunc(d.targets, func(t target) bool { return !t.serves(zone) }) {
 				pending = append(pending, zone)
@@ -101,10 +96,12 @@ func ourZones(text []byte, site corefile.Site) (zones []string) {
 		return nil
 	}
 	for _, b := range f.Blocks() {
+		wasWrittenByUs := b.Ours || b.Altered // an altered block has our mark, but was edited since
+		if !wasWrittenByUs {
+			continue
+		}
 		for _, k := range b.Keys {
-			if b.Ours || b.Altered {
-				zones = append(zones, k.Zone)
-			}
+			zones = append(zones, k.Zone)
 		}
 	}
 	return zones
@@ -127,35 +124,43 @@ func upstreamText(u netip.AddrPort) string {
 
 // checkCorefile checks a future Corefile. Errors in the text of others never prevent the removal of our blocks.
 func (d *Dialect) checkCorefile(text []byte, p corefile.Process, want []corefile.Forward, site corefile.Site) (findings, error) {
-	rules := corefile.Rules{
-		Want: want, Site: site, ClusterDNS: slices.Clone(d.DNSIPs), ClusterDomain: d.ClusterDomain,
-	}
-	for _, pod := range d.Cluster.Pods {
-		for _, ip := range pod.Status.PodIPs {
-			if a, err := netip.ParseAddr(ip.IP); err == nil && !pod.Spec.HostNetwork {
-				rules.ClusterDNS = append(rules.ClusterDNS, a)
-			}
-		}
+	rules := corefile.Rules{Want: want, Site: site, ClusterDNS: d.loopAddresses(), ClusterDomain: d.ClusterDomain}
+	err := corefile.Check(text, p, rules)
+	faults := corefile.Faults(err)
+	if err != nil && len(faults) == 0 { // the check itself has failed
+		return findings{}, err
 	}
 
-	faults := corefile.Check(text, p, rules)
-	if faults != nil && len(corefile.Faults(faults)) == 0 {
-		return findings{}, faults
-	}
-
+	onlyRemoves := len(want) == 0
 	var result findings
 	var errs []error
-	for _, f := range corefile.Faults(faults) {
-		if len(want) == 0 {
+	for _, f := range faults {
+		if onlyRemoves {
 			result.doubts = append(result.doubts, f.Error())
-			continue
+		} else {
+			errs = append(errs, f)
 		}
-		errs = append(errs, f)
 	}
 	for _, f := range corefile.Shadowed(text, p, want) {
 		result.warnings = append(result.warnings, f.Error())
 	}
 	return result, errors.Join(errs...)
+}
+
+// loopAddresses returns the addresses of the cluster's own DNS and of its pods. Forwarding to one of them would be a loop.
+func (d *Dialect) loopAddresses() []netip.Addr {
+	all := slices.Clone(d.DNSIPs)
+	for _, pod := range d.Cluster.Pods {
+		if pod.Spec.HostNetwork { // its addresses belong to the node
+			continue
+		}
+		for _, ip := range pod.Status.PodIPs {
+			if address, err := netip.ParseAddr(ip.IP); err == nil {
+				all = append(all, address)
+			}
+		}
+	}
+	return all
 }
 
 // withoutLog returns forwarding rules without query logs, for objects that have no setting for them.
@@ -183,151 +188,4 @@ func inFile(err error, name string) error {
 		named[i] = &f
 	}
 	return errors.Join(named...)
-}
-
-func configMapRef(cm *corev1.ConfigMap) Ref {
-	return Source{Namespace: cm.Namespace, Name: cm.Name}.ref()
-}
-
-func (s Source) ref() Ref {
-	return Ref{GroupVersionKind: corev1.SchemeGroupVersion.WithKind("ConfigMap"), Namespace: s.Namespace, Name: s.Name}
-}
-
-// String returns, for example, "ConfigMap kube-system/coredns key Corefile".
-func (s Source) String() string { return s.ref().String() + " key " + s.Key }
-
-// textOf returns the text under a key of a ConfigMap, or nil.
-func textOf(cm *corev1.ConfigMap, key string) []byte {
-	if cm == nil {
-		return nil
-	}
-	if text, ok := cm.Data[key]; ok {
-		return []byte(text)
-	}
-	return nil
-}
-
-// sameText compares two results of textOf. A missing text differs from an empty one.
-func sameText(a, b []byte) bool {
-	if a == nil || b == nil {
-		return a == nil && b == nil
-	}
-	return bytes.Equal(a, b)
-}
-
-// onlyOurKey reports whether we created the ConfigMap, and it contains nothing but our key.
-func onlyOurKey(cm *corev1.ConfigMap) bool {
-	return onlyWrittenByUs(cm) && len(cm.Data) == 1 && len(cm.BinaryData) == 0
-}
-
-// withKey returns the whole ConfigMap with another text for the key. If text is nil, the key is removed.
-func withKey(cm *corev1.ConfigMap, key string, text []byte) (*unstructured.Unstructured, error) {
-	next := cm.DeepCopy()
-	next.TypeMeta.SetGroupVersionKind(configMapRef(cm).GroupVersionKind)
-	if text == nil {
-		delete(next.Data, key)
-	} else {
-		if next.Data == nil {
-			next.Data = map[string]string{}
-		}
-		next.Data[key] = string(text)
-	}
-	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(next)
-	return &unstructured.Unstructured{Object: object}, err
-}
-
-// emptyObject returns an object that only has a name, for server-side apply.
-func (r Ref) emptyObject() *unstructured.Unstructured {
-	u := &unstructured.Unstructured{}
-	u.SetGroupVersionKind(r.GroupVersionKind)
-	u.SetNamespace(r.Namespace)
-	u.SetName(r.Name)
-	return u
-}
-
-// newObject is like emptyObject, for an object that does not exist yet.
-func (r Ref) newObject() *unstructured.Unstructured {
-	u := r.emptyObject()
-	u.SetAnnotations(map[string]string{createdAnnotation: "true"})
-	return u
-}
-
-// corefileTarget is a Corefile to which our server blocks are added: that of the cluster DNS, or of the node-local cache.
-type corefileTarget struct {
-	dialect *Dialect
-	server  *Server
-	how     How // Update or Report
-	local   bool
-}
-
-func (t *corefileTarget) serves(zone string) bool { return t.server.servesZone(zone) }
-
-func (t *corefileTarget) forwarded() []string { return ourZones(t.server.Corefile, t.server.Site) }
-
-func (t *corefileTarget) rights() []Right {
-	if t.how == Report {
-		return nil
-	}
-	return []Right{updateConfigMaps(t.server.Source.Namespace, t.server.Source.Name)}
-}
-
-func (t *corefileTarget) plan(want []corefile.Forward) (targetChange, error) {
-	s := t.server
-	next, err := corefile.Edit(s.Corefile, want, s.Site)
-	if err != nil {
-		return targetChange{}, t.withFileName(err)
-	}
-
-	p := targetChange{local: t.local, candidate: &Candidate{Corefile: next, Process: s.Process, Site: s.Site, Derived: t.local}}
-	expanded := next
-	site := s.Site
-	if t.local {
-		expanded = t.dialect.expandVariables(next)
-		site = corefile.Site{Port: s.Site.Port}
-		p.candidate.Corefile = expanded
-	}
-
-	places := corefile.PlacesOf(s.Corefile, next)
-	if p.findings, err = t.dialect.checkCorefile(expanded, s.Process, want, site); err != nil {
-		return targetChange{}, t.withFileName(places.Faults(err))
-	}
-	for _, messages := range [][]string{p.warnings, p.doubts} {
-		for i := range messages {
-			messages[i] = places.Text(messages[i])
-		}
-	}
-
-	cm := t.dialect.facts.configMap(s.Source.Namespace, s.Source.Name)
-	p.owners = owners(s.Source.ref(), cm, "f:data", "f:"+s.Source.Key)
-	if bytes.Equal(next, s.Corefile) {
-		return p, nil
-	}
-
-	e := Edit{Ref: s.Source.ref(), Key: s.Source.Key, Before: s.Corefile, After: next, ResourceVersion: cm.ResourceVersion, How: t.how}
-	if t.how == Update {
-		if e.Object, err = withKey(cm, s.Source.Key, next); err != nil {
-			return targetChange{}, err
-		}
-	}
-	if !s.Reload.Watched {
-		p.warnings = append(
-			p.warnings,
-			s.Source.String()+": the pods do not load changes automatically (no reload plugin, or mounted by subPath); restart them",
-		)
-	}
-	if t.dialect.Kind == EKSAddon && !t.local {
-		if e, err = addonEdit(e); err != nil {
-			return targetChange{}, err
-		}
-		p.warnings = append(p.warnings, addonWarning(e))
-	}
-	p.edits = []Edit{e}
-	return p, nil
-}
-
-func (t *corefileTarget) withFileName(err error) error {
-	if t.local {
-		return inFile(err, t.server.Source.String())
-	}
-	return err
 }

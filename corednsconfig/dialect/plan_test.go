@@ -49,7 +49,7 @@ func contents(t *testing.T, c client.Client) map[string]string {
 		u.SetResourceVersion("")
 		u.SetManagedFields(nil)
 		u.SetUID("")
-		u.SetCreationTimestamp(u.GetCreationTimestamp())
+		u.SetCreationTimestamp(u.GetCreationTimestamp()) // removes the field if it is null
 		u.SetGeneration(0)
 		text, err := u.MarshalJSON()
 		if err != nil {
@@ -91,35 +91,37 @@ func TestPlanIsIdempotentAndReversible(t *testing.T) {
 	for _, name := range supported(t) {
 		t.Run(name, func(t *testing.T) {
 			c := cluster(t, name)
-			render(t, c)
+			regenerateCorefile(t, c)
 			before := contents(t, c)
-			for _, key := range []string{"one", "three", "logged", "other", "one"} {
-				change := mustPlan(t, mustDetect(t, c), forwards[key])
+			// Each step replaces the forwarding rules of the previous one.
+			for _, step := range []string{"one", "three", "logged", "other", "one"} {
+				change := mustPlan(t, mustDetect(t, c), forwards[step])
 				if len(change.Edits) == 0 {
-					t.Fatalf("%s: no edits", key)
+					t.Fatalf("%s: no edits", step)
 				}
 				checkEdits(t, change)
-				mentioned := strings.Contains(fmt.Sprint(change.Warnings), "not logged")
-				logsOrWarns := mentioned || logs(change)
-				if want := key == "logged"; logsOrWarns != want {
-					t.Errorf("%s: warnings %q, and\n%s", key, change.Warnings, show(change))
+				wantsLog := step == "logged"
+				if handlesQueryLog(change) != wantsLog {
+					t.Errorf("%s: warnings %q, and\n%s", step, change.Warnings, show(change))
 				}
 				if !change.Writable() && name == "eks-addon" {
-					continue
+					continue // the add-on is configured outside the cluster
 				}
+
 				write(t, c, change)
-				render(t, c)
+				regenerateCorefile(t, c)
 				d := mustDetect(t, c)
-				if again := mustPlan(t, d, forwards[key]); wroteSomething(again) {
-					t.Fatalf("%s: a second plan has edits:\n%s", key, show(again))
+				if again := mustPlan(t, d, forwards[step]); hasWritableEdit(again) {
+					t.Fatalf("%s: a second plan has edits:\n%s", step, show(again))
 				}
-				if pending := d.Pending(forwards[key]); len(pending) > 0 && name != "gardener-nodelocal-old" {
-					t.Errorf("%s: still pending: %v", key, pending)
+				mayStayPending := name == "gardener-nodelocal-old" // the edit for its node-local cache is only reported
+				if pending := d.Pending(forwards[step]); len(pending) > 0 && !mayStayPending {
+					t.Errorf("%s: still pending: %v", step, pending)
 				}
 			}
 
 			write(t, c, mustPlan(t, mustDetect(t, c), nil))
-			render(t, c)
+			regenerateCorefile(t, c)
 			if diff := cmp.Diff(before, contents(t, c)); diff != "" {
 				t.Errorf("the objects were not restored: -before +after\n%s", diff)
 			}
@@ -139,22 +141,27 @@ func TestForwarded(t *testing.T) {
 		}
 		change := mustPlan(t, d, []corefile.Forward{forward("b.example", "a.example")})
 		write(t, c, change)
-		render(t, c)
-		if got := mustDetect(t, c).Forwarded(); wroteSomething(change) && !slices.Equal(got, []string{"a.example", "b.example"}) {
+		regenerateCorefile(t, c)
+		if got := mustDetect(t, c).Forwarded(); hasWritableEdit(change) && !slices.Equal(got, []string{"a.example", "b.example"}) {
 			t.Errorf("%s: %q, want the zones that were written", name, got)
 		}
 	}
 }
 
-// logs reports whether an edit adds more query logs.
-func logs(c dialect.Change) bool {
-	plugins := regexp.MustCompile(`(?m)^ *(- name: )?log$`)
+// handlesQueryLog reports whether the change enables query logs, or warns that the distribution has no setting for them.
+func handlesQueryLog(c dialect.Change) bool {
+	return strings.Contains(fmt.Sprint(c.Warnings), "not logged") || addsQueryLog(c)
+}
+
+// addsQueryLog reports whether an edit adds more query logs.
+func addsQueryLog(c dialect.Change) bool {
+	plugins := regexp.MustCompile(`(?m)^ *(- name: )?log$`) // in a Corefile, or in the values of a chart
 	return slices.ContainsFunc(c.Edits, func(e dialect.Edit) bool {
 		return len(plugins.FindAll(e.After, -1)) > len(plugins.FindAll(e.Before, -1))
 	})
 }
 
-func wroteSomething(c dialect.Change) bool {
+func hasWritableEdit(c dialect.Change) bool {
 	return slices.ContainsFunc(c.Edits, func(e dialect.Edit) bool { return e.How != dialect.Report })
 }
 

@@ -138,26 +138,30 @@ func (m mount) isWhole() bool { return m.subPath == "" && m.items == nil }
 func (p process) mounts() []mount {
 	var all []mount
 	for _, volumeMount := range p.container.VolumeMounts {
-		mountPath := path.Clean(volumeMount.MountPath)
-		subPath := volumeMount.SubPath
-		if volumeMount.SubPathExpr != "" {
+		if volumeMount.SubPathExpr != "" { // the mounted path depends on variables
 			continue
 		}
 		for _, v := range p.volumes {
-			if v.Name != volumeMount.Name {
-				continue
+			if v.Name == volumeMount.Name {
+				all = append(all, mountsOfVolume(v, path.Clean(volumeMount.MountPath), volumeMount.SubPath)...)
 			}
-			if v.ConfigMap != nil {
-				all = append(all, mount{v.ConfigMap.Name, v.ConfigMap.Items, mountPath, subPath})
-			}
-			if v.Projected == nil || isToken(v.Projected) {
-				continue
-			}
-			for _, source := range v.Projected.Sources {
-				if source.ConfigMap != nil {
-					all = append(all, mount{source.ConfigMap.Name, source.ConfigMap.Items, mountPath, subPath})
-				}
-			}
+		}
+	}
+	return all
+}
+
+// mountsOfVolume returns a mount for each ConfigMap in a volume. A projected volume can have several.
+func mountsOfVolume(v corev1.Volume, mountPath, subPath string) []mount {
+	var all []mount
+	if cm := v.ConfigMap; cm != nil {
+		all = append(all, mount{configMap: cm.Name, items: cm.Items, mountPath: mountPath, subPath: subPath})
+	}
+	if v.Projected == nil || isToken(v.Projected) {
+		return all
+	}
+	for _, source := range v.Projected.Sources {
+		if cm := source.ConfigMap; cm != nil {
+			all = append(all, mount{configMap: cm.Name, items: cm.Items, mountPath: mountPath, subPath: subPath})
 		}
 	}
 	return all
@@ -179,10 +183,12 @@ func (m mount) key(file string) (string, bool) {
 	if !within(file, m.mountPath) {
 		return "", false
 	}
+	// With mountPath /etc/coredns and subPath deep, the file /etc/coredns/Corefile is deep/Corefile in the volume.
 	inVolume := path.Join("/", m.subPath, strings.TrimPrefix(file, m.mountPath))
 	relative := strings.TrimPrefix(inVolume, "/")
 	if m.items == nil {
-		return relative, relative != "" && !strings.Contains(relative, "/")
+		isFileName := relative != "" && !strings.Contains(relative, "/")
+		return relative, isFileName
 	}
 	for _, item := range m.items {
 		if path.Clean(item.Path) == relative {
@@ -226,7 +232,7 @@ func within(file, dir string) bool {
 }
 
 // mountedConfigMaps returns the ConfigMaps that are mounted into the DNS container of a pod, and that of stub domains if
-// any container mounts it. GKE's own Corefile is not needed.
+// any container mounts it.
 func mountedConfigMaps(p corev1.Pod) []string {
 	proc, ok := dnsProcess(p.Spec)
 	if !ok {
@@ -236,7 +242,8 @@ func mountedConfigMaps(p corev1.Pod) []string {
 	if hasVolume(p.Spec, stubConfigMap) {
 		names = append(names, stubConfigMap)
 	}
-	if isGKEImage(proc.container.Image) && !runsNodeCache(p) {
+	isClusterDNSOfGKE := isGKEImage(proc.container.Image) && !runsNodeCache(p)
+	if isClusterDNSOfGKE { // it is configured by stub domains, so its Corefile is not needed
 		return names
 	}
 	for _, m := range proc.mounts() {

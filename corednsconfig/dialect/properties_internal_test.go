@@ -62,52 +62,57 @@ func stubText(t *rapid.T) []byte {
 func TestStubDomainProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		src := stubText(t)
-		text, record := src, managedStubs{}
+		text, managed := src, managedStubs{}
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			want := drawForwards(t, "want")
-			next, nextRecord, _, err := mergeStubs(text, record, want)
+			next, nextManaged, _, err := mergeStubs(text, managed, want)
 			if err != nil {
 				t.Fatalf("%q: %v", text, err)
 			}
-			again, againRecord, _, err := mergeStubs(next, nextRecord, want)
-			if err != nil || !bytes.Equal(again, next) || !reflect.DeepEqual(againRecord, nextRecord) {
+			again, againManaged, _, err := mergeStubs(next, nextManaged, want)
+			if err != nil || !bytes.Equal(again, next) || !reflect.DeepEqual(againManaged, nextManaged) {
 				t.Fatalf("the second call changes the text: %q then %q, %v", next, again, err)
 			}
-			got := map[string][]string{}
-			if len(bytes.TrimSpace(next)) > 0 {
-				if err := json.Unmarshal(next, &got); err != nil {
-					t.Fatalf("%q: %v", next, err)
-				}
-			}
-			for _, f := range want {
-				for _, z := range f.Zones {
-					if !slices.Equal(got[z], []string{upstreamText(f.Upstreams[0])}) {
-						t.Fatalf("%s: %v in %q", z, got[z], next)
-					}
-				}
-			}
-			text, record = next, nextRecord
+			checkHasStubs(t, next, want)
+			text, managed = next, nextManaged
 		}
 
-		back, _, _, err := mergeStubs(text, record, nil)
+		back, _, _, err := mergeStubs(text, managed, nil)
 		if err != nil || !reflect.DeepEqual(back, src) { // nil differs from empty
 			t.Fatalf("%q became %q (%v)", src, back, err)
 		}
 	})
 }
 
+// checkHasStubs checks that the JSON text has each zone with its upstream.
+func checkHasStubs(t *rapid.T, text []byte, want []corefile.Forward) {
+	got := map[string][]string{}
+	if len(bytes.TrimSpace(text)) > 0 {
+		if err := json.Unmarshal(text, &got); err != nil {
+			t.Fatalf("%q: %v", text, err)
+		}
+	}
+	for _, f := range want {
+		for _, z := range f.Zones {
+			if !slices.Equal(got[z], []string{upstreamText(f.Upstreams[0])}) {
+				t.Fatalf("%s: %v in %q", z, got[z], text)
+			}
+		}
+	}
+}
+
 // TestStubDomainChangedByOthers checks that a changed entry is corrected while it is specified, and otherwise kept.
 func TestStubDomainChangedByOthers(t *testing.T) {
 	want := []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:53")}}}
-	text, record, _, err := mergeStubs([]byte("{}"), managedStubs{}, want)
+	text, managed, _, err := mergeStubs([]byte("{}"), managedStubs{}, want)
 	if err != nil {
 		t.Fatal(err)
 	}
 	changed := bytes.ReplaceAll(text, []byte("10.0.0.1"), []byte("10.6.6.6"))
-	if next, _, _, err := mergeStubs(changed, record, want); err != nil || !bytes.Equal(next, text) {
+	if next, _, _, err := mergeStubs(changed, managed, want); err != nil || !bytes.Equal(next, text) {
 		t.Errorf("specified: got %q, %v", next, err)
 	}
-	next, _, warnings, err := mergeStubs(changed, record, nil)
+	next, _, warnings, err := mergeStubs(changed, managed, nil)
 	if err != nil || !bytes.Equal(next, changed) || len(warnings) != 1 {
 		t.Errorf("not specified: got %q, warnings %q, %v", next, warnings, err)
 	}
@@ -133,7 +138,8 @@ const stockCorefile = `.:53 {
 }
 `
 
-func chart(t fataler, values string) (*Dialect, *helmTarget) {
+// stockHelmTarget returns the target for a chart that has rendered stockCorefile.
+func stockHelmTarget(t fataler) *helmTarget {
 	f, err := corefile.Parse([]byte(stockCorefile), corefile.Process{})
 	if err != nil {
 		t.Fatalf("%v", err)
@@ -146,23 +152,40 @@ func chart(t fataler, values string) (*Dialect, *helmTarget) {
 		Cluster: Server{Corefile: []byte(stockCorefile), Site: site, Source: Source{"kube-system", "rke2", "Corefile"}},
 		facts:   plainFacts(),
 	}
-	return d, &helmTarget{dialect: d, namespace: "kube-system", name: "rke2-coredns"}
+	return &helmTarget{dialect: d, namespace: "kube-system", name: "rke2-coredns"}
 }
 
 type fataler interface{ Fatalf(string, ...any) }
 
 // valuesText generates values as users write them.
 func valuesText(t *rapid.T) string {
+	const serverList = `
+- zones: [{zone: mine.example}]
+  port: 53
+  plugins:
+  - name: errors
+`
+	const indentedServerList = `
+  # below
+
+    - zones: [{zone: mine.example}]
+      port: 53
+      plugins:
+      - name: errors
+`
 	parts := rapid.Permutation([]string{
-		"# a comment\n", "autoscaler:\n  min: 2 # two\n", "text: |\n  servers:\n  - not one\n\n", "\n", "flow: {servers: [1, 2]}\n",
+		"# a comment\n",
+		"autoscaler:\n  min: 2 # two\n",
+		"text: |\n  servers:\n  - not one\n\n", // only looks like the list of servers
+		"\n",
+		"flow: {servers: [1, 2]}\n",
 		"\"quoted\": 'x'\n",
-		"servers:  # mine\n- zones: [{zone: mine.example}]\n  port: 53\n  plugins:\n  - name: errors\n",
+		"servers:  # mine" + serverList,
 	}).Draw(t, "order")
 	parts = parts[:rapid.IntRange(0, len(parts)).Draw(t, "parts")]
 	text := strings.Join(parts, "")
 	if rapid.Bool().Draw(t, "indented") {
-		text = strings.ReplaceAll(text, "\n- zones: [{zone: mine.example}]\n  port: 53\n  plugins:\n  - name: errors\n",
-			"\n  # below\n\n    - zones: [{zone: mine.example}]\n      port: 53\n      plugins:\n      - name: errors\n")
+		text = strings.ReplaceAll(text, serverList, indentedServerList)
 	}
 	if rapid.Bool().Draw(t, "no line end") {
 		text = strings.TrimSuffix(text, "\n")
@@ -174,7 +197,7 @@ func valuesText(t *rapid.T) string {
 func TestValuesProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		src := valuesText(t)
-		_, target := chart(t, src)
+		target := stockHelmTarget(t)
 		text := src
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			want := drawForwards(t, "want")
@@ -197,7 +220,7 @@ func TestValuesProperties(t *testing.T) {
 
 // TestUsersChangeCopiedServers checks that the users' changes to the copied servers of the chart are kept.
 func TestUsersChangeCopiedServers(t *testing.T) {
-	_, target := chart(t, "")
+	target := stockHelmTarget(t)
 	want := []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:53")}}}
 	text, copied, err := target.values("", want)
 	if err != nil || !copied {
@@ -240,13 +263,14 @@ func TestChartServersRoundTrip(t *testing.T) {
 				rendered = append(rendered, render(corefile.Lines([]byte(p.rendered())), "")...)
 			}
 		}
-		if text != stockCorefile && !slices.Equal(words, rendered) {
+		losesDuplicateDomain := text == stockCorefile // its kubernetes plugin has cluster.local twice
+		if !losesDuplicateDomain && !slices.Equal(words, rendered) {
 			t.Errorf("%v became %v", words, rendered)
 		}
 	}
-	for _, text := range []string{"a.example:53 b.example:54 {\n errors\n}\n"} {
-		if _, err := chartServers([]byte(text), useTCP); err == nil {
-			t.Errorf("%q: no error", text)
-		}
+
+	const twoPorts = "a.example:53 b.example:54 {\n errors\n}\n" // a server in values has only one
+	if _, err := chartServers([]byte(twoPorts), useTCP); err == nil {
+		t.Errorf("%q: no error", twoPorts)
 	}
 }

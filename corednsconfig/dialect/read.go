@@ -25,8 +25,8 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	rd := &reader{ctx: ctx, Reader: r}
 	var f Facts
 	f.Services = rd.services(systemNamespace)
-	// There are no permissions in a missing namespace, so the namespace itself is read first.
-	if f.Service() == nil && rd.get(&corev1.Namespace{}, "", openshiftNamespace, corev1.GroupName, "namespaces") {
+	// Without OpenShift, we have no role in its namespace. Listing Services there would be forbidden, so the namespace is checked first.
+	if f.Service() == nil && rd.namespaceExists(openshiftNamespace) {
 		f.Services = append(f.Services, rd.services(openshiftNamespace)...)
 	}
 	f.HasEKSAutoMode = rd.hasEKSAutoMode()
@@ -38,22 +38,13 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	f.Pods = rd.pods(service.Namespace, service.Spec.Selector)
 	f.NodeLocalPods = rd.nodeCachePods()
 	const ofClusterDNS, ofNodeCache = false, true
-	rd.configMaps(&f, f.Pods, ofClusterDNS)
-	rd.configMaps(&f, f.NodeLocalPods, ofNodeCache)
+	rd.addConfigMaps(&f, f.Pods, ofClusterDNS)
+	rd.addConfigMaps(&f, f.NodeLocalPods, ofNodeCache)
 
 	if service.Namespace == openshiftNamespace {
 		f.DNSOperator = rd.object(dnsKind(), "", "default", "dnses")
 	}
-	for _, m := range f.ConfigMaps {
-		release := m.Annotations[helmReleaseAnnotation]
-		if release == "" || f.HelmChart != nil {
-			continue
-		}
-		f.HelmChart = rd.object(helmChartKind(), m.Namespace, release, "helmcharts")
-		if f.HelmChart != nil {
-			f.HelmChartConfig = rd.object(helmChartConfigKind(), m.Namespace, release, "helmchartconfigs")
-		}
-	}
+	f.HelmChart, f.HelmChartConfig = rd.helmObjects(f.ConfigMaps)
 	return f, rd.err
 }
 
@@ -100,13 +91,32 @@ func (f *Forbidden) Error() string {
 
 func (f *Forbidden) Unwrap() error { return f.Err }
 
-// reader reads objects until the first error.
+// reader reads objects until the first error. It stores that error in err, and later calls do nothing.
 type reader struct {
 	client.Reader
 	ctx context.Context
 	err error
 }
 
+func (r *reader) namespaceExists(name string) bool {
+	return r.get(&corev1.Namespace{}, "", name, corev1.GroupName, "namespaces")
+}
+
+// helmObjects returns the first HelmChart that has installed one of the ConfigMaps, and its HelmChartConfig. Both can be nil.
+func (r *reader) helmObjects(configMaps []corev1.ConfigMap) (helmChart, config *unstructured.Unstructured) {
+	for _, m := range configMaps {
+		release := m.Annotations[helmReleaseAnnotation]
+		if release == "" {
+			continue
+		}
+		if helmChart = r.object(helmChartKind(), m.Namespace, release, "helmcharts"); helmChart != nil {
+			return helmChart, r.object(helmChartConfigKind(), m.Namespace, release, "helmchartconfigs")
+		}
+	}
+	return nil, nil
+}
+
+// services returns the Services that may be the cluster's DNS.
 func (r *reader) services(namespace string) []corev1.Service {
 	var list corev1.ServiceList
 	r.list(&list, "services", client.InNamespace(namespace))
@@ -136,9 +146,9 @@ func (r *reader) pods(namespace string, selector map[string]string) []corev1.Pod
 	}
 }
 
-// configMaps reads the ConfigMaps that the pods mount. Some distributions add a hash to the name of the node-local cache's
+// addConfigMaps adds the ConfigMaps that the pods mount to f. Some distributions add a hash to the name of the node-local cache's
 // ConfigMap, so that no role can contain it. Such a ConfigMap is listed as hidden, and not an error.
-func (r *reader) configMaps(f *Facts, pods []corev1.Pod, nodeLocal bool) {
+func (r *reader) addConfigMaps(f *Facts, pods []corev1.Pod, nodeLocal bool) {
 	seen := map[string]bool{}
 	for _, p := range pods {
 		for _, name := range mountedConfigMaps(p) {
@@ -169,6 +179,7 @@ func (r *reader) object(kind schema.GroupVersionKind, namespace, name, resource 
 	return &u
 }
 
+// get reads an object into o, and reports whether it was found. group and resource name the permission in errors.
 func (r *reader) get(o client.Object, namespace, name, group, resource string) bool {
 	if r.err != nil {
 		return false

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// render generates the Corefile from other objects, like the operator of OpenShift and the chart of RKE2.
-func render(t *testing.T, c client.Client) {
+// regenerateCorefile generates the Corefile from other objects, like the operator of OpenShift and the chart of RKE2.
+func regenerateCorefile(t *testing.T, c client.Client) {
 	t.Helper()
 	renderOpenShift(t, c)
 	renderRKE2(t, c)
@@ -90,7 +90,13 @@ func renderOpenShift(t *testing.T, c client.Client) {
 	}
 }
 
-// chartServers is the chart's template. The chart adds the cluster's domain to the parameters of the kubernetes plugin.
+// chartServers is the chart's template. For each server, it renders:
+//
+//	ZONE ZONE:PORT {
+//	    PLUGIN PARAMETERS {
+//	        CONFIG BLOCK
+//	    }
+//	}
 const chartServers = `{{range .}}{{range $i, $z := .zones}}{{if $i}} {{end}}{{with $z.scheme}}{{.}}{{end}}{{$z.zone}}{{end}}:{{.port}} {
 {{- range .plugins}}
     {{.name}} {{with .parameters}}{{.}}{{end}}{{with .configBlock}} {
@@ -107,31 +113,44 @@ func renderRKE2(t *testing.T, c client.Client) {
 		return
 	}
 	kind.Kind = "HelmChartConfig"
-	servers := stockServers(t)
-	if config := object(t, c, kind, "kube-system", "rke2-coredns"); config != nil {
-		values, _, err := unstructured.NestedString(config.Object, "spec", "valuesContent")
-		if err != nil {
-			t.Fatal(err)
-		}
-		var given struct{ Servers []any }
-		if err := yaml.Unmarshal([]byte(values), &given); err != nil {
-			t.Fatalf("%v in\n%s", err, values)
-		}
-		if given.Servers != nil {
-			servers = given.Servers
-		}
-	}
-	for _, s := range servers {
-		for _, p := range s.(map[string]any)["plugins"].([]any) {
-			if p := p.(map[string]any); p["name"] == "kubernetes" {
-				p["parameters"] = " cluster.local  " + p["parameters"].(string)
-			}
-		}
-	}
+	servers := effectiveServers(t, object(t, c, kind, "kube-system", "rke2-coredns"))
+	addClusterDomain(servers)
 	m := configMap(t, c, "kube-system", "rke2-coredns-rke2-coredns")
 	m.Data["Corefile"] = execute(t, chartServers, servers)
 	if err := c.Update(context.Background(), m, client.FieldOwner("helm")); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// effectiveServers returns the servers of a HelmChartConfig, or the chart's defaults if config is nil or has none.
+func effectiveServers(t *testing.T, config *unstructured.Unstructured) []any {
+	t.Helper()
+	if config == nil {
+		return stockServers(t)
+	}
+	values, _, err := unstructured.NestedString(config.Object, "spec", "valuesContent")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var given struct{ Servers []any }
+	if err := yaml.Unmarshal([]byte(values), &given); err != nil {
+		t.Fatalf("%v in\n%s", err, values)
+	}
+	if given.Servers == nil {
+		return stockServers(t)
+	}
+	return given.Servers
+}
+
+// addClusterDomain adds the cluster's domain to the parameters of the kubernetes plugin, as the chart does.
+func addClusterDomain(servers []any) {
+	for _, server := range servers {
+		plugins := server.(map[string]any)["plugins"].([]any)
+		for _, item := range plugins {
+			if plugin := item.(map[string]any); plugin["name"] == "kubernetes" {
+				plugin["parameters"] = " cluster.local  " + plugin["parameters"].(string)
+			}
+		}
 	}
 }
 

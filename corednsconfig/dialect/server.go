@@ -31,11 +31,11 @@ func running(pods []corev1.Pod) []corev1.Pod {
 // serverOf finds the Corefile that the pods read. It must be the same for all of them.
 func serverOf(f Facts, pods []corev1.Pod) (*Server, error) {
 	var server *Server
-	var first process
+	var firstProcess process
 	for _, pod := range pods {
 		proc, ok := dnsProcess(pod.Spec)
-		// The cache on the nodes can have thousands of identical pods.
-		if ok && server != nil && proc.sameConfiguration(first) {
+		// The cache on the nodes can have thousands of identical pods. Their Corefile is only parsed for the first one.
+		if ok && server != nil && proc.sameConfiguration(firstProcess) {
 			server.Pods = append(server.Pods, pod)
 			continue
 		}
@@ -46,7 +46,7 @@ func serverOf(f Facts, pods []corev1.Pod) (*Server, error) {
 		}
 		if server == nil {
 			server = next
-			first = proc
+			firstProcess = proc
 			continue
 		}
 		if next.Source != server.Source {
@@ -78,63 +78,71 @@ func serverOfPod(f Facts, pod corev1.Pod) (*Server, error) {
 		file:      &corefile.File{},
 	}
 	isClusterDNSOfGKE := !runsNodeCache(pod) && f.gkeMark(pod) != ""
-	if proc.isKubeDNS() || isClusterDNSOfGKE {
+	if proc.isKubeDNS() || isClusterDNSOfGKE { // both are configured by stub domains, and not by a Corefile
 		return s, nil
 	}
-	if err := s.followCorefile(f, proc); err != nil {
+	if err := s.loadCorefile(f, proc); err != nil {
 		return nil, err
 	}
-	return s, s.readCorefile(f, proc)
+	return s, s.parseCorefile(f, proc)
 }
 
-// followCorefile finds the ConfigMap with the Corefile by the arguments and mounts of the process.
-func (s *Server) followCorefile(f Facts, proc process) error {
+// loadCorefile finds the ConfigMap with the Corefile by the arguments and mounts of the process, and stores its text in s.
+func (s *Server) loadCorefile(f Facts, proc process) error {
 	file, err := proc.corefilePath()
 	if err != nil {
 		return unsupported(UnknownServer, "pod %s/%s: %v", s.Namespace, s.Pods[0].Name, err)
 	}
 
-	mounts := proc.mounts()
-	// The innermost mount hides the others.
-	slices.SortStableFunc(mounts, func(a, b mount) int { return cmp.Compare(len(b.mountPath), len(a.mountPath)) })
-	for _, m := range mounts {
-		key, ok := m.key(file)
-		if !ok {
-			continue
-		}
-		s.Source = Source{s.Namespace, m.configMap, key}
-		s.Reload.Watched = m.subPath == ""
-
-		cm := f.configMap(s.Namespace, m.configMap)
-		if slices.Contains(f.Hidden, s.Namespace+"/"+m.configMap) {
-			return unsupported(UnknownServer, "the permission to get ConfigMap %s/%s is missing", s.Namespace, m.configMap)
-		}
-		if cm == nil {
-			return unsupported(
-				UnknownServer, "pod %s reads %s from ConfigMap %s/%s, which does not exist", s.Pods[0].Name, file,
-				s.Namespace, m.configMap,
-			)
-		}
-		text, ok := cm.Data[key]
-		if !ok {
-			return unsupported(
-				BadCorefile, "ConfigMap %s/%s has no text under key %q, which pod %s reads", s.Namespace, m.configMap, key,
-				s.Pods[0].Name,
-			)
-		}
-		s.Corefile = []byte(text)
-		s.Process = corefile.Process{Path: file}
-		return nil
+	m, key, ok := proc.mountOf(file)
+	if !ok {
+		return unsupported(UnknownServer, "pod %s/%s reads %s, which does not come from a ConfigMap", s.Namespace, s.Pods[0].Name, file)
 	}
-	return unsupported(UnknownServer, "pod %s/%s reads %s, which does not come from a ConfigMap", s.Namespace, s.Pods[0].Name, file)
+	s.Source = Source{s.Namespace, m.configMap, key}
+	s.Reload.Watched = m.subPath == "" // the kubelet never updates a file that is mounted by subPath
+
+	cm := f.configMap(s.Namespace, m.configMap)
+	if slices.Contains(f.Hidden, s.Namespace+"/"+m.configMap) {
+		return unsupported(UnknownServer, "the permission to get ConfigMap %s/%s is missing", s.Namespace, m.configMap)
+	}
+	if cm == nil {
+		return unsupported(
+			UnknownServer, "pod %s reads %s from ConfigMap %s/%s, which does not exist", s.Pods[0].Name, file,
+			s.Namespace, m.configMap,
+		)
+	}
+	text, ok := cm.Data[key]
+	if !ok {
+		return unsupported(
+			BadCorefile, "ConfigMap %s/%s has no text under key %q, which pod %s reads", s.Namespace, m.configMap, key,
+			s.Pods[0].Name,
+		)
+	}
+	s.Corefile = []byte(text)
+	s.Process = corefile.Process{Path: file}
+	return nil
 }
 
-// readCorefile sets the fields that depend on the content of the Corefile.
-func (s *Server) readCorefile(f Facts, proc process) error {
+// mountOf returns the mount and the key of the ConfigMap that provide a file.
+func (p process) mountOf(file string) (mount, string, bool) {
+	mounts := p.mounts()
+	// The innermost mount hides the others, so the longest path comes first.
+	slices.SortStableFunc(mounts, func(a, b mount) int { return cmp.Compare(len(b.mountPath), len(a.mountPath)) })
+	for _, m := range mounts {
+		if key, ok := m.key(file); ok {
+			return m, key, true
+		}
+	}
+	return mount{}, "", false
+}
+
+// parseCorefile sets the fields that depend on the content of the Corefile.
+func (s *Server) parseCorefile(f Facts, proc process) error {
 	var err error
 	if s.Process.Port, err = proc.port(); err != nil {
 		return unsupported(UnknownServer, "pod %s/%s: %v", s.Namespace, s.Pods[0].Name, err)
 	}
+	// The node-local cache uses the text as a template, and runs the Corefile that it generates at the path of -conf.
 	if generated, ok := proc.flag("conf"); ok && proc.isNodeCache() {
 		s.Process.Path = generated
 	}
@@ -156,7 +164,7 @@ func (s *Server) readCorefile(f Facts, proc process) error {
 		}
 	}
 	s.MetricsPort = metricsPort(s.Site.Prometheus)
-	s.readReload(proc.isNodeCache())
+	s.setReload(proc.isNodeCache())
 	return nil
 }
 
@@ -175,20 +183,31 @@ func (p process) imports(f Facts, namespace string, src []byte, corefileProcess 
 	for _, m := range p.mounts() {
 		maps.Copy(files, m.files(f.configMap(namespace, m.configMap)))
 	}
-	// The second pass also finds the imports in imported files.
-	for _, known := range []map[string][]byte{nil, files} {
-		corefileProcess.Imports = known
-		file, err := corefile.Parse(src, corefileProcess)
-		if err != nil {
-			return nil, err
-		}
-		for _, pattern := range file.Imports() {
-			if !p.fromConfigMap(path.Dir(pattern.Pattern)) {
-				return nil, nil
-			}
-		}
+
+	// Parsed without any files, the Corefile shows only its own imports.
+	corefileProcess.Imports = nil
+	if ok, err := p.importsOnlyConfigMaps(src, corefileProcess); !ok {
+		return nil, err
+	}
+	// Parsed with the files, it also shows the imports in imported files.
+	corefileProcess.Imports = files
+	if ok, err := p.importsOnlyConfigMaps(src, corefileProcess); !ok {
+		return nil, err
 	}
 	return files, nil
+}
+
+func (p process) importsOnlyConfigMaps(src []byte, corefileProcess corefile.Process) (bool, error) {
+	file, err := corefile.Parse(src, corefileProcess)
+	if err != nil {
+		return false, err
+	}
+	for _, pattern := range file.Imports() {
+		if !p.fromConfigMap(path.Dir(pattern.Pattern)) {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // env returns the environment variables of the container, or nil if the files use others. A variable that is missing here
@@ -246,18 +265,26 @@ const (
 	nodeCachePeriod = 10 * time.Second
 )
 
-func (s *Server) readReload(nodeCache bool) {
-	var found *corefile.Line
-	for _, src := range s.allFiles() {
-		for _, l := range corefile.Lines(src) {
-			// In an imported file, the line can be outside a server block.
-			for _, l := range append(l.Inner, l) {
-				if l.Words[0] == "reload" {
-					found = &l
-				}
-			}
+// lastReloadLine returns the last line "reload [INTERVAL [JITTER]]" in the files, or nil.
+func lastReloadLine(files [][]byte) *corefile.Line {
+	var lines []corefile.Line
+	for _, src := range files {
+		for _, topLevel := range corefile.Lines(src) {
+			lines = append(lines, topLevel.Inner...)
+			lines = append(lines, topLevel) // in an imported file, a plugin can be outside a server block
 		}
 	}
+	for i, line := range slices.Backward(lines) {
+		if line.Words[0] == "reload" {
+			return &lines[i]
+		}
+	}
+	return nil
+}
+
+// setReload sets how often the pods check for changes. Without the reload plugin, they never do.
+func (s *Server) setReload(nodeCache bool) {
+	found := lastReloadLine(s.allFiles())
 	if found == nil {
 		s.Reload = Reload{}
 		return

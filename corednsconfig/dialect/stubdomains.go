@@ -53,14 +53,14 @@ func (t *stubTarget) serves(zone string) bool {
 }
 
 func (t *stubTarget) forwarded() []string {
-	record, _ := readManagedStubs(t.configMap()) // plan reports the error
-	return slices.Collect(maps.Keys(record.Zones))
+	managed, _ := readManagedStubs(t.configMap()) // plan reports the error
+	return slices.Collect(maps.Keys(managed.Zones))
 }
 
 func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 	change := targetChange{}
 	want, change.warnings = withoutLog(want, t.source.ref())
-	settled, err := t.validate(want)
+	normalized, err := t.normalize(want)
 	if err != nil {
 		return change, err
 	}
@@ -71,7 +71,7 @@ func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 	}
 
 	cm := t.configMap()
-	record, err := readManagedStubs(cm)
+	managed, err := readManagedStubs(cm)
 	if err != nil {
 		return change, inFile(err, t.source.ref().String()+" annotation "+stubAnnotation)
 	}
@@ -79,7 +79,7 @@ func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if cm != nil {
 		change.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
 	}
-	next, nextRecord, warnings, err := mergeStubs(before, record, settled)
+	next, nextManaged, warnings, err := mergeStubs(before, managed, normalized)
 	if err != nil {
 		return change, inFile(err, t.source.String())
 	}
@@ -87,18 +87,18 @@ func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 	change.doubts = t.doubts(before)
 
 	e := Edit{Ref: t.source.ref(), Key: t.source.Key, Before: before, After: next}
-	if err := t.completeEdit(&e, cm, nextRecord); err != nil {
+	if err := t.completeEdit(&e, cm, nextManaged); err != nil {
 		return change, err
 	}
-	if e.How != "" {
+	if needsWrite := e.How != ""; needsWrite {
 		change.edits = []Edit{e}
 	}
 	return change, nil
 }
 
-// validate rejects forwarding rules that are invalid in every cluster. kube-dns has no Corefile, so they are checked with
-// a minimal one.
-func (t *stubTarget) validate(want []corefile.Forward) ([]corefile.Forward, error) {
+// normalize returns the forwarding rules in canonical form, or an error if they are invalid. The checks for all clusters need a
+// Corefile. kube-dns has none, so they get a minimal one.
+func (t *stubTarget) normalize(want []corefile.Forward) ([]corefile.Forward, error) {
 	site := corefile.Site{Port: 53}
 	text, err := corefile.Edit([]byte(".:53 {\n    errors\n}\n"), want, site)
 	if err != nil {
@@ -107,15 +107,15 @@ func (t *stubTarget) validate(want []corefile.Forward) ([]corefile.Forward, erro
 	if _, err = t.dialect.checkCorefile(text, corefile.Process{}, want, site); err != nil {
 		return nil, err
 	}
-	settled, err := corefile.Settle(want)
-	for _, f := range settled {
+	normalized, err := corefile.Settle(want)
+	for _, f := range normalized {
 		for _, zone := range f.Zones {
 			if problem := invalidStub(zone, nil); problem != "" {
 				err = errors.Join(err, &corefile.Fault{File: t.source.String(), Reason: corefile.Zone, Ours: true, Text: problem})
 			}
 		}
 	}
-	return settled, err
+	return normalized, err
 }
 
 // doubts returns invalid entries of others, for which kube-dns would also ignore ours.
@@ -143,7 +143,7 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 		return nil, managed, nil, err
 	}
 
-	nextManaged = managed.next(m, want)
+	nextManaged = managed.afterWriting(m, want)
 	m, err = m.withSpecified(managed, nextManaged)
 	if err != nil {
 		return nil, managed, nil, err
@@ -153,38 +153,54 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 		return nil, managed, nil, err
 	}
 
-	next = m.text
 	removesAllOurs := len(nextManaged.Zones) == 0 && len(managed.Zones) > 0
 	if removesAllOurs && len(m.entries) == 0 {
-		switch {
-		case managed.Absent:
-			next = nil
-		case managed.Original != nil:
-			next = []byte(*managed.Original)
-		}
+		return managed.originalText(m.text), nextManaged, warnings, nil
 	}
-	return next, nextManaged, warnings, nil
+	return m.text, nextManaged, warnings, nil
 }
 
-// next returns the content of stubAnnotation after want is written to m.
-func (managed managedStubs) next(m stubMap, want []corefile.Forward) managedStubs {
-	nextManaged := managedStubs{Zones: map[string][]string{}, Original: managed.Original, Absent: managed.Absent}
-	if len(managed.Zones) == 0 {
-		nextManaged.Original = nil
-		nextManaged.Absent = m.text == nil
-		if m.text != nil && m.open == noBraces {
-			nextManaged.Original = new(string(m.text))
-		}
+// originalText returns the value of the key before our first entry, or nil if there was no key. emptyObject is the text that is left
+// after the removal of all entries.
+func (managed managedStubs) originalText(emptyObject []byte) []byte {
+	switch {
+	case managed.Absent:
+		return nil
+	case managed.Original != nil:
+		return []byte(*managed.Original)
 	}
+	return emptyObject // the users have written its braces
+}
+
+// afterWriting returns the content of stubAnnotation after want is written to m.
+func (managed managedStubs) afterWriting(m stubMap, want []corefile.Forward) managedStubs {
+	zones := serversByZone(want)
+	if len(managed.Zones) > 0 {
+		return managedStubs{Zones: zones, Original: managed.Original, Absent: managed.Absent}
+	}
+
+	// These are our first entries. Record what their removal has to restore.
+	switch {
+	case m.text == nil:
+		return managedStubs{Zones: zones, Absent: true}
+	case m.open == noBraces: // the text is blank
+		return managedStubs{Zones: zones, Original: new(string(m.text))}
+	}
+	return managedStubs{Zones: zones}
+}
+
+func serversByZone(want []corefile.Forward) map[string][]string {
+	byZone := map[string][]string{}
 	for _, f := range want {
+		var servers []string
+		for _, u := range f.Upstreams {
+			servers = append(servers, upstreamText(u))
+		}
 		for _, zone := range f.Zones {
-			nextManaged.Zones[zone] = nil
-			for _, u := range f.Upstreams {
-				nextManaged.Zones[zone] = append(nextManaged.Zones[zone], upstreamText(u))
-			}
+			byZone[zone] = servers
 		}
 	}
-	return nextManaged
+	return byZone
 }
 
 // withSpecified adds or updates the entries of nextManaged. It returns an error if users have other servers for one of the zones.
@@ -256,10 +272,10 @@ func readManagedStubs(cm *corev1.ConfigMap) (managedStubs, error) {
 }
 
 // completeEdit specifies how the text and the annotation are written. How remains empty if nothing changes.
-func (t *stubTarget) completeEdit(e *Edit, cm *corev1.ConfigMap, record managedStubs) error {
+func (t *stubTarget) completeEdit(e *Edit, cm *corev1.ConfigMap, managed managedStubs) error {
 	annotation := ""
-	if len(record.Zones) > 0 {
-		content, err := json.Marshal(record)
+	if len(managed.Zones) > 0 {
+		content, err := json.Marshal(managed)
 		if err != nil {
 			return err
 		}
@@ -287,7 +303,7 @@ func (t *stubTarget) completeEdit(e *Edit, cm *corev1.ConfigMap, record managedS
 
 	next := cm.DeepCopy()
 	metav1.SetMetaDataAnnotation(&next.ObjectMeta, stubAnnotation, annotation)
-	if annotation == "" {
+	if annotation == "" { // we have no entries left, and leave the ConfigMap to its other writers
 		delete(next.Annotations, stubAnnotation)
 		delete(next.Annotations, createdAnnotation)
 	}

@@ -49,19 +49,10 @@ func parseStubs(text []byte) (stubMap, error) {
 
 	// From Go 1.27, More returns true at the end of the text.
 	for d.More() && !m.endsAt(d.InputOffset()) {
-		start := int(d.InputOffset())
-		// Skip white space and commas.
-		start += len(text[start:]) - len(bytes.TrimLeft(text[start:], ", \t\r\n"))
-		key, err := d.Token()
-		zone, ok := key.(string)
-		if err != nil || !ok {
-			return m, m.fault(d.InputOffset(), "must be a zone in quotes", err)
+		s, err := m.decodeEntry(d)
+		if err != nil {
+			return m, err
 		}
-		s := stub{zone: strings.ToLower(strings.TrimSuffix(zone, ".")), key: zone, start: start}
-		if err := d.Decode(&s.servers); err != nil {
-			return m, m.fault(d.InputOffset(), fmt.Sprintf("zone %q: must be a list of addresses in quotes", zone), err)
-		}
-		s.end = int(d.InputOffset())
 		m.entries = append(m.entries, s)
 	}
 
@@ -74,10 +65,28 @@ func parseStubs(text []byte) (stubMap, error) {
 	return m, nil
 }
 
+// decodeEntry reads the next zone and its servers from a decoder of m.text.
+func (m stubMap) decodeEntry(d *json.Decoder) (stub, error) {
+	rest := bytes.TrimLeft(m.text[d.InputOffset():], ", \t\r\n") // without the separator before the entry
+	start := len(m.text) - len(rest)
+	key, err := d.Token()
+	zone, ok := key.(string)
+	if err != nil || !ok {
+		return stub{}, m.fault(d.InputOffset(), "must be a zone in quotes", err)
+	}
+	s := stub{zone: strings.ToLower(strings.TrimSuffix(zone, ".")), key: zone, start: start}
+	if err := d.Decode(&s.servers); err != nil {
+		return stub{}, m.fault(d.InputOffset(), fmt.Sprintf("zone %q: must be a list of addresses in quotes", zone), err)
+	}
+	s.end = int(d.InputOffset())
+	return s, nil
+}
+
 func (m stubMap) endsAt(offset int64) bool {
 	return len(bytes.TrimSpace(m.text[offset:])) == 0
 }
 
+// fault returns a syntax error with the line of the offset, or with the last line if the text ends too early.
 func (m stubMap) fault(offset int64, text string, err error) error {
 	if err != nil {
 		text += ": " + err.Error()
@@ -95,16 +104,18 @@ func (m stubMap) without(zone string) (stubMap, error) {
 	if i < 0 {
 		return m, nil
 	}
-	from, to := m.open, m.entries[i].end
-	last := i == len(m.entries)-1
-	if i > 0 {
-		from = m.entries[i-1].end
-		if !last {
-			from = m.afterNextComma(from)
-		}
-	}
-	if !last {
-		to = m.afterNextComma(to)
+	isFirst, isLast := i == 0, i == len(m.entries)-1
+	end := m.entries[i].end
+	var from, to int
+	switch {
+	case isFirst && isLast: // there is no comma
+		from, to = m.open, end
+	case isFirst: // with the comma after it
+		from, to = m.open, m.afterNextComma(end)
+	case isLast: // with the comma before it
+		from, to = m.entries[i-1].end, end
+	default: // the comma before it is kept
+		from, to = m.afterNextComma(m.entries[i-1].end), m.afterNextComma(end)
 	}
 	return parseStubs(slices.Concat(m.text[:from], m.text[to:]))
 }
