@@ -40,10 +40,10 @@ type Layout struct {
 // Lint checks the keys, in any order but without duplicates. Findings are sorted by decreasing severity.
 func Lint(l Layout, keys []Key) []Finding {
 	r := linter{
-		Layout: l, parents: make(map[string]struct{}, len(keys)), names: make(map[string]*name, len(keys)), zones: map[string]*zone{},
+		Layout: l, parents: make(map[string]struct{}, len(keys)), names: make(map[string]*nameKeys, len(keys)), zones: map[string]*zoneKeys{},
 	}
 	for _, origin := range l.Zones {
-		r.zones[origin] = &zone{}
+		r.zones[origin] = &zoneKeys{}
 	}
 	for _, k := range keys {
 		r.addParents(k.Name)
@@ -64,21 +64,21 @@ func Lint(l Layout, keys []Key) []Finding {
 // linter is the state of one call of Lint.
 type linter struct {
 	Layout
-	parents   map[string]struct{} // paths below which there are keys
-	names     map[string]*name    // names with records
-	ungrouped []ungrouped         // records without a group
-	zones     map[string]*zone
+	parents   map[string]struct{}  // paths below which there are keys
+	names     map[string]*nameKeys // names with records
+	ungrouped []ungrouped          // records without a group
+	zones     map[string]*zoneKeys
 	findings  []Finding
 }
 
-// name has a key for each kind of record of a DNS name: any record, an alias, an address. It is "" if there is none.
-type name struct{ key, alias, address string }
+// nameKeys has a key for each kind of record of a DNS name: the first record, an alias, an address. It is "" if there is none.
+type nameKeys struct{ first, alias, address string }
 
 // ungrouped is a record without a group. CoreDNS also returns it in answers for the names above its own.
 type ungrouped struct{ name, key string }
 
-// zone records which of its own keys a zone has.
-type zone struct {
+// zoneKeys records which of its own keys a zone has.
+type zoneKeys struct {
 	keys       bool // any keys
 	grouped    bool // a placeholder with a group at the zone's name
 	apex       bool // a key below dns/apex
@@ -114,13 +114,15 @@ func (r *linter) checkKey(k Key) {
 		r.addFinding(k.Name, Malformed, err.Error())
 	}
 
+	// The path org/example/www/$a-01 has the name www.example.org. The webhook appends the element with "$" to identify a record.
 	labels := strings.Split(rest, "/")
 	slices.Reverse(labels)
 	fromWebhook := strings.HasPrefix(labels[0], "$") && len(labels) > 1
 	if fromWebhook {
 		labels = labels[1:]
 	}
-	if !r.checkPath(k.Name, labels) || err != nil {
+	canBeQueried := r.checkPath(k.Name, labels)
+	if !canBeQueried || err != nil {
 		return
 	}
 
@@ -133,10 +135,11 @@ func (r *linter) checkKey(k Key) {
 	if k.Leased {
 		r.addFinding(k.Name, Leased, "")
 	}
-	if _, hidden := r.parents[k.Name]; hidden && !dnsname.Reverse(name) {
+	// CoreDNS prefers the keys below a path to the path itself, except for PTR records.
+	if _, hasKeysBelow := r.parents[k.Name]; hasKeysBelow && !dnsname.Reverse(name) {
 		r.addFinding(k.Name, Hidden, "")
 	}
-	r.checkValue(k.Name, name, zone, s, fromWebhook)
+	r.checkEntry(newEntry(k.Name, name, zone, s, fromWebhook))
 }
 
 // checkPath checks the labels of a key, and reports whether clients can query its name.
@@ -167,103 +170,140 @@ func (r *linter) checkPath(key string, labels []string) bool {
 	return valid
 }
 
-// checkValue checks the value of a key. pathName is the name in the key's path, without the identifier that the webhook
-// appends.
-func (r *linter) checkValue(key, pathName, origin string, s service, fromWebhook bool) {
-	owner := pathName
-	if !fromWebhook {
-		owner = strip(pathName, s.TargetStrip)
-	}
-	addr, addrErr := netip.ParseAddr(s.Host)
-	isAddress := addrErr == nil && addr.Zone() == ""
-	isAliasToItself := s.Port == noService && !isAddress && s.Host == owner
-	isApexPlaceholder := fromWebhook && owner == "apex.dns."+origin && s.Host == origin
-	placeholder := isAliasToItself || isApexPlaceholder
+// entry is a key with a valid path and value.
+type entry struct {
+	service
+	key      string
+	pathName string // the name in the key's path, without the identifier that the webhook appends
+	owner    string // the name that the record belongs to
+	origin   string // the name of its zone
 
-	r.checkZoneKey(key, pathName, origin, s, isAddress)
-	if pathName == origin && fromWebhook && s.Group != "" {
-		r.zones[origin].grouped = true
-	}
-	if dnsname.InZone(pathName, "apex.dns."+origin) {
-		owner = origin
-	}
+	fromWebhook bool
+	isAddress   bool // Host is an IP address
+	// A placeholder is in no answer. It keeps CoreDNS from answering for its name with the records below it.
+	isPlaceholder bool
+	// The key is in dns/apex, where CoreDNS looks for the addresses of the zone's own name.
+	isForApex bool
+}
 
-	if s.Host == "" && s.Text == "" {
-		r.addFinding(key, Empty, "")
+func newEntry(key, pathName, origin string, s service, fromWebhook bool) entry {
+	e := entry{service: s, key: key, pathName: pathName, owner: pathName, origin: origin, fromWebhook: fromWebhook}
+	if !fromWebhook { // other writers count the labels of their identifier in targetstrip
+		e.owner = strip(pathName, s.TargetStrip)
+	}
+	address, err := netip.ParseAddr(s.Host)
+	e.isAddress = err == nil && address.Zone() == ""
+
+	// CoreDNS omits an alias to the queried name itself.
+	isAliasToItself := s.Port == noService && !e.isAddress && s.Host == e.owner
+	isApexAliasToItself := fromWebhook && pathName == "apex.dns."+origin && s.Host == origin
+	e.isPlaceholder = isAliasToItself || isApexAliasToItself
+
+	e.isForApex = dnsname.InZone(pathName, "apex.dns."+origin)
+	if e.isForApex {
+		e.owner = origin
+	}
+	return e
+}
+
+// isNameServer reports whether the key is in dns/ns, where CoreDNS looks for the zone's name servers.
+func (e entry) isNameServer() bool { return dnsname.InZone(e.pathName, "ns.dns."+e.origin) }
+
+func (e entry) hasHostName() bool { return e.Host != "" && !e.isAddress }
+
+// isAlias reports whether the entry is a CNAME record, and not another record with a host name.
+func (e entry) isAlias() bool {
+	isServiceOrMail := e.Port > 0 || e.Mail
+	isPointer := dnsname.Reverse(e.owner)
+	if !e.hasHostName() || isServiceOrMail || isPointer {
+		return false
+	}
+	return !dnsname.InZone(e.owner, "dns."+e.origin) // keys below dns describe the zone itself
+}
+
+// checkEntry checks the value of a key, and adds it to its zone and name.
+func (r *linter) checkEntry(e entry) {
+	r.addToZone(e)
+	if e.hasHostName() && e.isNameServer() {
+		r.addFinding(e.key, NameServer, "its host is "+e.Host)
+	}
+	if e.Host == "" && e.Text == "" {
+		r.addFinding(e.key, Empty, "")
 		return
 	}
-	r.checkHostWithText(key, owner, s, isAddress)
-	if s.TTL == 0 && !placeholder && s.Priority != noService {
-		r.addFinding(key, NoTTL, "")
+
+	r.checkHostWithText(e)
+	hasPriorityOfWebhook := e.Priority == noService // the webhook sets it in addresses and aliases
+	if e.TTL == 0 && !e.isPlaceholder && !hasPriorityOfWebhook {
+		r.addFinding(e.key, NoTTL, "")
 	}
-	if !isAddress {
-		r.checkHostName(key, pathName, s.Host, placeholder)
+	if e.hasHostName() {
+		r.checkHostName(e)
 	}
-	if !placeholder {
-		r.add(owner, origin, key, s, isAddress)
+	if !e.isPlaceholder {
+		r.addToName(e)
+		r.checkAliasBesideAddress(r.names[e.owner])
 	}
 }
 
-// checkZoneKey records which of its own keys a zone has, and checks the host of a name server.
-func (r *linter) checkZoneKey(key, pathName, origin string, s service, isAddress bool) {
-	z := r.zones[origin]
+// addToZone records which of its own keys a zone has.
+func (r *linter) addToZone(e entry) {
+	z := r.zones[e.origin]
 	z.keys = true
 	switch {
-	case dnsname.InZone(pathName, "apex.dns."+origin):
+	case e.isForApex:
 		z.apex = true
-	case dnsname.InZone(pathName, "ns.dns."+origin):
+	case e.isNameServer():
 		z.nameServer = true
-		if s.Host != "" && !isAddress {
-			r.addFinding(key, NameServer, "its host is "+s.Host)
-		}
+	case e.pathName == e.origin && e.fromWebhook && e.Group != "":
+		z.grouped = true
 	}
 }
 
-// checkHostWithText reports a value with both a host and a text, of which CoreDNS returns only one.
-func (r *linter) checkHostWithText(key, owner string, s service, isAddress bool) {
-	if s.Host == "" || s.Text == "" {
+// checkHostWithText reports a value with both a host and a text, of which CoreDNS returns only one. A PTR record may have both.
+func (r *linter) checkHostWithText(e entry) {
+	if e.Host == "" || e.Text == "" {
 		return
 	}
-	if isAddress {
-		r.addFinding(key, HostAndText, "")
-	} else if !dnsname.Reverse(owner) {
-		r.addFinding(key, NameAndText, "its host is "+s.Host)
+	if e.isAddress {
+		r.addFinding(e.key, HostAndText, "")
+	} else if !dnsname.Reverse(e.owner) {
+		r.addFinding(e.key, NameAndText, "its host is "+e.Host)
 	}
 }
 
-// checkHostName checks a host that is not an address.
-func (r *linter) checkHostName(key, pathName, host string, placeholder bool) {
-	if host == "" {
-		return
+// checkHostName reports an invalid host name, and a PTR record that is not at the exact path of its address.
+func (r *linter) checkHostName(e entry) {
+	if !isName(e.Host) {
+		r.addFinding(e.key, Host, "its host is "+e.Host)
 	}
-	if !isName(host) {
-		r.addFinding(key, Host, "its host is "+host)
-	}
-	if !placeholder && belowAddress(pathName) {
-		r.addFinding(key, Pointer, "")
+	if !e.isPlaceholder && belowAddress(e.pathName) {
+		r.addFinding(e.key, Pointer, "")
 	}
 }
 
-// add records a key for the checks that compare several keys.
-func (r *linter) add(owner, origin, key string, s service, isAddress bool) {
-	n := r.names[owner]
+// addToName records a key for the checks that compare several keys.
+func (r *linter) addToName(e entry) {
+	n := r.names[e.owner]
 	if n == nil {
-		n = &name{key: key}
-		r.names[owner] = n
+		n = &nameKeys{first: e.key}
+		r.names[e.owner] = n
 	}
-	isPlainHost := s.Host != "" && s.Port <= 0 && !s.Mail
 	switch {
-	case isAddress:
-		n.address = key
-	case isPlainHost && !dnsname.Reverse(owner) && !dnsname.InZone(owner, "dns."+origin):
-		n.alias = key
+	case e.isAddress:
+		n.address = e.key
+	case e.isAlias():
+		n.alias = e.key
 	}
+	if e.Group == "" && e.owner != e.origin {
+		r.ungrouped = append(r.ungrouped, ungrouped{name: e.owner, key: e.key})
+	}
+}
+
+func (r *linter) checkAliasBesideAddress(n *nameKeys) {
 	if n.alias != "" && n.address != "" {
 		r.addFinding(n.alias, AliasBeside, "beside "+n.address)
 		n.alias = "" // report it only once
-	}
-	if s.Group == "" && owner != origin {
-		r.ungrouped = append(r.ungrouped, ungrouped{owner, key})
 	}
 }
 
@@ -275,7 +315,7 @@ func (r *linter) checkNames() {
 		for ancestor := dnsname.Parent(f.name); ancestor != origin && dnsname.InZone(ancestor, origin); ancestor = dnsname.Parent(ancestor) {
 			if n := r.names[ancestor]; n != nil && !reported[ancestor] {
 				reported[ancestor] = true
-				r.addFinding(n.key, Below, ancestor+" is answered with "+f.key+", among others")
+				r.addFinding(n.first, Below, ancestor+" is answered with "+f.key+", among others")
 			}
 		}
 	}
