@@ -83,6 +83,7 @@ func options(c client.Client) fleet.Options {
 	}
 }
 
+// all and none select the clusters to which List requests access.
 func all(fleet.Cluster) bool  { return true }
 func none(fleet.Cluster) bool { return false }
 
@@ -171,11 +172,13 @@ func TestAccess(t *testing.T) {
 	ctx := t.Context()
 	c := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, object(mcp(), "landscape", "m", nil))
 	f := fleet.New(options(c))
-	expect := func(wanted func(fleet.Cluster) bool, want string, texts ...string) {
+	// listAndExpect lists the clusters, which also writes or deletes the AccessRequest. want is the host of the cluster, or the reason
+	// why it is unusable; texts are parts of that error.
+	listAndExpect := func(wanted func(fleet.Cluster) bool, want string, texts ...string) {
 		t.Helper()
-		got := f.List(ctx, wanted)
-		m := got.Clusters["openmcp/landscape/m"]
-		if got := summarize(got)[1]; got != "openmcp/landscape/m "+want { // the local cluster is listed first
+		listing := f.List(ctx, wanted)
+		m := listing.Clusters["openmcp/landscape/m"]
+		if got := summarize(listing)[1]; got != "openmcp/landscape/m "+want { // the local cluster is listed first
 			t.Fatalf("%s (%v), want %s", got, m.Err, want)
 		}
 		for _, s := range texts {
@@ -203,12 +206,15 @@ func TestAccess(t *testing.T) {
 		}
 	}
 
-	expect(all, "AccessPending", "landscape/m.spokedns-corednsconfig", "waiting for Granted")
+	// The first listing creates the request.
+	listAndExpect(all, "AccessPending", "landscape/m.spokedns-corednsconfig", "waiting for Granted")
+	wantRule := map[string]any{
+		"apiGroups": []any{""}, "resources": []any{"configmaps"}, "resourceNames": []any{"coredns"}, "verbs": []any{"get", "update"},
+	}
+	wantPermission := map[string]any{"namespace": "kube-system", "rules": []any{wantRule}}
 	want := map[string]any{
 		"clusterRef": map[string]any{"name": "m", "namespace": "landscape"},
-		"token": map[string]any{"permissions": []any{map[string]any{"namespace": "kube-system", "rules": []any{map[string]any{
-			"apiGroups": []any{""}, "resources": []any{"configmaps"}, "resourceNames": []any{"coredns"}, "verbs": []any{"get", "update"},
-		}}}}},
+		"token":      map[string]any{"permissions": []any{wantPermission}},
 	}
 	if diff := cmp.Diff(want, request().Object["spec"]); diff != "" {
 		t.Errorf("spec (-want +got)\n%s", diff)
@@ -217,53 +223,59 @@ func TestAccess(t *testing.T) {
 		t.Errorf("owners %v, want the Cluster", owners)
 	}
 
+	// The second listing does not write it again.
 	version := request().GetResourceVersion()
-	expect(all, "AccessPending")
+	listAndExpect(all, "AccessPending")
 	if got := request().GetResourceVersion(); got != version {
 		t.Errorf("the unchanged request was written again: resource version %s after %s", got, version)
 	}
 
+	// The cluster is usable once the request is granted and its Secret exists.
 	setStatus(map[string]any{"phase": "Granted", "secretRef": map[string]any{"name": "m.access"}})
-	expect(all, "NoKubeconfig", "landscape/m.access")
+	listAndExpect(all, "NoKubeconfig", "landscape/m.access")
 	if err := c.Create(ctx, secret("landscape", "m.access", "kubeconfig", kubeconfig("https://m", "", "token: abc"), nil)); err != nil {
 		t.Fatal(err)
 	}
-	expect(all, "https://m")
+	listAndExpect(all, "https://m")
 
-	setStatus(
-		map[string]any{"phase": "Granted", "observedGeneration": request().GetGeneration() - 1, "secretRef": map[string]any{"name": "m.access"}},
-	)
-	expect(all, "AccessPending", "earlier permissions")
+	// Only a grant for the current generation of the request counts.
+	grantGeneration := func(generation int64) {
+		t.Helper()
+		setStatus(map[string]any{"phase": "Granted", "observedGeneration": generation, "secretRef": map[string]any{"name": "m.access"}})
+	}
+	grantGeneration(request().GetGeneration() - 1)
+	listAndExpect(all, "AccessPending", "earlier permissions")
+	grantGeneration(request().GetGeneration())
+	listAndExpect(all, "https://m")
 
-	setStatus(
-		map[string]any{"phase": "Granted", "observedGeneration": request().GetGeneration(), "secretRef": map[string]any{"name": "m.access"}},
-	)
-	expect(all, "https://m")
+	// A denial is reported with its message.
 	setStatus(map[string]any{"phase": "Denied", "conditions": []any{map[string]any{"status": "False", "message": "no such profile"}}})
-	expect(all, "AccessDenied", "no such profile")
+	listAndExpect(all, "AccessDenied", "no such profile")
 
 	// The request is updated when more permissions are needed.
 	more := options(c)
 	more.Rights = append(more.Rights, fleet.Right{Rules: []rbacv1.PolicyRule{{Verbs: []string{"get"}, NonResourceURLs: []string{"/version"}}}})
 	f = fleet.New(more)
-	expect(all, "AccessDenied")
+	listAndExpect(all, "AccessDenied")
 	if permissions, _, _ := unstructured.NestedSlice(request().Object, "spec", "token", "permissions"); len(permissions) != 2 {
 		t.Errorf("permissions %v, want both", permissions)
 	}
 
-	expect(none, "NotRequested")
+	// The request is deleted when the cluster is no longer selected.
+	listAndExpect(none, "NotRequested")
 	u := &unstructured.Unstructured{}
 	u.SetGroupVersionKind(access())
 	if err := c.Get(ctx, client.ObjectKey{Namespace: "landscape", Name: "m.spokedns-corednsconfig"}, u); !apierrors.IsNotFound(err) {
 		t.Errorf("the AccessRequest was not deleted: %v", err)
 	}
 
+	// Another program's request with the same name is neither changed nor deleted.
 	foreign := object(access(), "landscape", "m.spokedns-corednsconfig", map[string]any{"clusterRef": map[string]any{"name": "other"}})
 	if err := c.Create(ctx, foreign); err != nil {
 		t.Fatal(err)
 	}
-	expect(all, "AccessDenied", "another program manages it")
-	expect(none, "NotRequested")
+	listAndExpect(all, "AccessDenied", "another program manages it")
+	listAndExpect(none, "NotRequested")
 	if ref, _, _ := unstructured.NestedString(request().Object, "spec", "clusterRef", "name"); ref != "other" {
 		t.Error("the AccessRequest of another program was changed")
 	}

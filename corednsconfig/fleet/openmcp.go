@@ -11,7 +11,6 @@ import (
 	"slices"
 	"sync"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -44,94 +43,132 @@ func (f *Fleet) openMCP(ctx context.Context, wanted func(Cluster) bool) ([]Clust
 	}
 	return inParallel(objects, func(u *unstructured.Unstructured) Cluster {
 		c := f.fromObject(v1alpha1.OpenMCP, u)
-		purposes, _, _ := unstructured.NestedStringSlice(u.Object, "spec", "purposes")
-		for _, purpose := range purposes {
-			label := v1alpha1.PurposeLabelPrefix + purpose
-			if problems := validation.IsQualifiedName(label); len(problems) == 0 {
-				c.Labels[label] = "true"
-			}
-		}
-
-		annotations := u.GetAnnotations()
-		operationValue, ok := annotations[dnsOperation]
-		if !ok {
-			operationValue = annotations[operation]
-		}
-		if operationValue == "ignore" {
+		addPurposeLabels(c.Labels, u)
+		if isIgnored(u.GetAnnotations()) {
 			return c.withConfig(nil, &Unusable{Ignored, fmt.Sprintf("annotation %s or %s says ignore", dnsOperation, operation)})
 		}
 		return f.syncAccess(ctx, c, wanted(c))
 	}), nil
 }
 
+// addPurposeLabels adds a label for each purpose of a Cluster object, unless its name would be invalid.
+func addPurposeLabels(labels map[string]string, u *unstructured.Unstructured) {
+	purposes, _, _ := unstructured.NestedStringSlice(u.Object, "spec", "purposes")
+	for _, purpose := range purposes {
+		label := v1alpha1.PurposeLabelPrefix + purpose
+		if problems := validation.IsQualifiedName(label); len(problems) == 0 {
+			labels[label] = "true"
+		}
+	}
+}
+
+func isIgnored(annotations map[string]string) bool {
+	if value, ok := annotations[dnsOperation]; ok {
+		return value == "ignore"
+	}
+	return annotations[operation] == "ignore"
+}
+
 // syncAccess creates, updates or deletes the cluster's AccessRequest, and returns the cluster with its kubeconfig if access
 // has been granted.
 func (f *Fleet) syncAccess(ctx context.Context, c Cluster, wanted bool) Cluster {
-	request := &unstructured.Unstructured{}
-	request.SetGroupVersionKind(c.object.gvk.GroupVersion().WithKind("AccessRequest"))
-	key := client.ObjectKey{Namespace: c.Namespace, Name: c.Name + requestSuffix}
-	fail := func(reason Reason, err error) Cluster {
-		return c.withConfig(nil, &Unusable{reason, fmt.Sprintf("AccessRequest %s: %s", key, firstLine(err))})
-	}
-	err := f.opts.Client.Get(ctx, key, request)
-	missing := apierrors.IsNotFound(err)
-	if err != nil && !missing {
-		return fail(AccessPending, err)
+	existing, err := f.readRequest(ctx, c)
+	if err != nil {
+		return c.withRequestError(AccessPending, err)
 	}
 
 	if !wanted {
-		if !missing && request.GetLabels()[managedBy] == manager && request.GetDeletionTimestamp() == nil {
-			if err := f.opts.Client.Delete(ctx, request); client.IgnoreNotFound(err) != nil {
-				return fail(NotRequested, err)
-			}
+		if err := f.deleteRequestIfOurs(ctx, existing); err != nil {
+			return c.withRequestError(NotRequested, err)
 		}
 		return c.withConfig(nil, &Unusable{NotRequested, "no DNSForwarding selects the cluster, so no access to it was requested"})
 	}
-	if !missing && request.GetLabels()[managedBy] != manager {
-		return fail(
-			AccessDenied,
-			fmt.Errorf("it exists without the label %s=%s, so another program manages it, and it is not changed", managedBy, manager),
-		)
+	if existing != nil && !isOurRequest(existing) {
+		err := fmt.Errorf("it exists without the label %s=%s, so another program manages it, and it is not changed", managedBy, manager)
+		return c.withRequestError(AccessDenied, err)
 	}
 
-	rights, known := f.opts.Rights, true
-	if f.opts.More != nil {
-		var more []Right
-		more, known = f.opts.More(c)
-		rights = slices.Concat(rights, more)
-	}
-	desired, digest, err := f.desiredRequest(c, rights)
+	request, err := f.ensureRequest(ctx, c, existing)
 	if err != nil {
-		return fail(AccessPending, err)
+		return c.withRequestError(AccessPending, err)
 	}
-	isOutdated := known && request.GetAnnotations()[digestAnnotation] != digest
-	if missing || isOutdated {
-		configuration := client.ApplyConfigurationFromUnstructured(desired)
-		if err := f.opts.Client.Apply(ctx, configuration, client.FieldOwner(manager), client.ForceOwnership); err != nil {
-			return fail(AccessPending, err)
-		}
-		request = desired
-	}
-	return f.granted(ctx, c, request, fail)
+	return f.withGrantedAccess(ctx, c, request)
 }
 
-// granted returns the cluster with the kubeconfig of a granted AccessRequest.
-func (f *Fleet) granted(ctx context.Context, c Cluster, request *unstructured.Unstructured, fail func(Reason, error) Cluster) Cluster {
+func (c Cluster) requestKey() client.ObjectKey {
+	return client.ObjectKey{Namespace: c.Namespace, Name: c.Name + requestSuffix}
+}
+
+// withRequestError returns the cluster as unusable because of its AccessRequest.
+func (c Cluster) withRequestError(reason Reason, err error) Cluster {
+	return c.withConfig(nil, &Unusable{reason, fmt.Sprintf("AccessRequest %s: %s", c.requestKey(), firstLine(err))})
+}
+
+func isOurRequest(request *unstructured.Unstructured) bool {
+	return request.GetLabels()[managedBy] == manager
+}
+
+// readRequest returns the cluster's AccessRequest, or nil if there is none.
+func (f *Fleet) readRequest(ctx context.Context, c Cluster) (*unstructured.Unstructured, error) {
+	request := &unstructured.Unstructured{}
+	request.SetGroupVersionKind(c.object.gvk.GroupVersion().WithKind("AccessRequest"))
+	if err := f.opts.Client.Get(ctx, c.requestKey(), request); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return request, nil
+}
+
+func (f *Fleet) deleteRequestIfOurs(ctx context.Context, request *unstructured.Unstructured) error {
+	if request == nil || !isOurRequest(request) || request.GetDeletionTimestamp() != nil {
+		return nil
+	}
+	return client.IgnoreNotFound(f.opts.Client.Delete(ctx, request))
+}
+
+// ensureRequest creates the AccessRequest if existing is nil, or updates its permissions. It returns the current request.
+func (f *Fleet) ensureRequest(ctx context.Context, c Cluster, existing *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	rights, areComplete := f.rightsFor(c)
+	desired, digest, err := f.desiredRequest(c, rights)
+	if err != nil {
+		return nil, err
+	}
+	if existing != nil {
+		isUpToDate := existing.GetAnnotations()[digestAnnotation] == digest
+		if isUpToDate || !areComplete { // an incomplete list would withdraw permissions
+			return existing, nil
+		}
+	}
+	err = f.opts.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(desired), client.FieldOwner(manager), client.ForceOwnership)
+	return desired, err
+}
+
+// rightsFor returns the permissions that all clusters need, and the additional ones of this cluster, which can be unknown.
+func (f *Fleet) rightsFor(c Cluster) (rights []Right, areComplete bool) {
+	if f.opts.More == nil {
+		return f.opts.Rights, true
+	}
+	additional, known := f.opts.More(c)
+	return slices.Concat(f.opts.Rights, additional), known
+}
+
+// withGrantedAccess returns the cluster with the kubeconfig of its AccessRequest, or with the reason why there is none.
+func (f *Fleet) withGrantedAccess(ctx context.Context, c Cluster, request *unstructured.Unstructured) Cluster {
 	phase, _, _ := unstructured.NestedString(request.Object, "status", "phase")
 	observed, hasObserved, _ := unstructured.NestedInt64(request.Object, "status", "observedGeneration")
 	switch {
 	case phase == phaseGranted && hasObserved && observed != request.GetGeneration():
-		return fail(AccessPending, errors.New("phase Granted, but for earlier permissions; waiting until the current ones are granted"))
+		err := errors.New("phase Granted, but for earlier permissions; waiting until the current ones are granted")
+		return c.withRequestError(AccessPending, err)
 	case phase == phaseDenied:
-		return fail(AccessDenied, errors.New("phase Denied: "+conditionMessage(request)))
+		return c.withRequestError(AccessDenied, errors.New("phase Denied: "+conditionMessage(request)))
 	case phase != phaseGranted:
-		return fail(AccessPending, fmt.Errorf("phase %q, waiting for Granted", phase))
+		return c.withRequestError(AccessPending, fmt.Errorf("phase %q, waiting for Granted", phase))
 	}
 
 	name, _, _ := unstructured.NestedString(request.Object, "status", "secretRef", "name")
 	namespace, _, _ := unstructured.NestedString(request.Object, "status", "secretRef", "namespace")
 	if name == "" {
-		return fail(AccessPending, errors.New("phase Granted, but status.secretRef.name is empty"))
+		return c.withRequestError(AccessPending, errors.New("phase Granted, but status.secretRef.name is empty"))
 	}
 	namespace = cmp.Or(namespace, request.GetNamespace())
 	return c.withConfig(f.readKubeconfig(ctx, namespace, name, "kubeconfig"))
