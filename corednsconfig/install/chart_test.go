@@ -45,6 +45,7 @@ func wish(t testing.TB, change func(values map[string]any)) install.Wish {
 	return install.Wish{Namespace: "external-dns", Release: "edge", Values: values}
 }
 
+// set returns a change that sets the value at a path such as "externalDNS.policy".
 func set(path string, v any) func(map[string]any) {
 	return func(values map[string]any) {
 		keys := strings.Split(path, ".")
@@ -113,19 +114,14 @@ func TestDigest(t *testing.T) {
 		t.Errorf("%s and %s", digest, again)
 	}
 
-	other := map[string]install.Wish{
-		"values": wish(t, set("externalDNS.policy", "sync")), "namespace": wish(t, nil), "release": wish(t, nil),
-		"secrets": wish(t, nil),
-	}
-	for name, w := range other {
-		switch name {
-		case "namespace":
-			w.Namespace = "x"
-		case "release":
-			w.Release = "x"
-		case "secrets":
-			w.Secrets = []v1alpha1.SecretCopy{{Source: "a", Target: "b"}}
-		}
+	for name, change := range map[string]func(*install.Wish){
+		"values":    func(w *install.Wish) { set("externalDNS.policy", "sync")(w.Values) },
+		"namespace": func(w *install.Wish) { w.Namespace = "x" },
+		"release":   func(w *install.Wish) { w.Release = "x" },
+		"secrets":   func(w *install.Wish) { w.Secrets = []v1alpha1.SecretCopy{{Source: "a", Target: "b"}} },
+	} {
+		w := wish(t, nil)
+		change(&w)
 		if c.Digest(w) == digest {
 			t.Errorf("the digest is the same with another %s", name)
 		}
@@ -149,18 +145,23 @@ func TestRights(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	type permission struct{ namespace, group, resource, verb string }
 	granted := map[permission]bool{}
 	for _, r := range all {
 		for _, rule := range r.Rules {
-			for _, verb := range rule.Verbs {
-				for _, resource := range rule.Resources {
-					granted[permission{r.Namespace, rule.APIGroups[0], resource, verb}] = true
-					checkPermissionIsLimited(t, w, r, rule, verb, resource)
-				}
+			for _, p := range permissionsOf(r.Namespace, rule) {
+				granted[p] = true
+				checkPermissionIsLimited(t, w, rule, p)
 			}
 		}
 	}
+	expectGranted := func(want permission) {
+		t.Helper()
+		if !granted[want] {
+			t.Errorf("missing permission: %+v", want)
+		}
+	}
+
+	// To create the release's ClusterRole, the engine needs the permissions that it grants.
 	objects, err := chart(t).Render(t.Context(), w)
 	if err != nil {
 		t.Fatal(err)
@@ -169,55 +170,69 @@ func TestRights(t *testing.T) {
 		if u.GetKind() != "ClusterRole" {
 			continue
 		}
-		for _, want := range []permission{
-			{group: "gateway.networking.k8s.io", resource: "httproutes", verb: "watch"},
-			{resource: "services", verb: "list"},
-			{group: "networking.k8s.io", resource: "ingresses", verb: "list"},
-		} {
-			if !granted[want] {
-				t.Errorf("missing permission: %+v", want)
-			}
-		}
+		expectGranted(permission{group: "gateway.networking.k8s.io", resource: "httproutes", verb: "watch"})
+		expectGranted(permission{resource: "services", verb: "list"})
+		expectGranted(permission{group: "networking.k8s.io", resource: "ingresses", verb: "list"})
 	}
-	for _, want := range []permission{
-		{namespace: "wan", group: "rbac.authorization.k8s.io", resource: "roles", verb: "patch"},
-		{namespace: "wan", resource: "configmaps", verb: "get"},
-		{namespace: "external-dns", resource: "pods/proxy", verb: "get"},
-		{resource: "namespaces", verb: "create"},
-	} {
-		if !granted[want] {
-			t.Errorf("missing permission: %+v", want)
-		}
-	}
-	for _, r := range install.Whole(w, all) {
+
+	// The target wanIP needs a Role in its own namespace.
+	expectGranted(permission{namespace: "wan", group: "rbac.authorization.k8s.io", resource: "roles", verb: "patch"})
+	expectGranted(permission{namespace: "wan", resource: "configmaps", verb: "get"})
+	// Every release needs these.
+	expectGranted(permission{namespace: "external-dns", resource: "pods/proxy", verb: "get"})
+	expectGranted(permission{resource: "namespaces", verb: "create"})
+
+	beforeNamespaceExists := install.Whole(w, all)
+	for _, r := range beforeNamespaceExists {
 		if r.Namespace == w.Namespace {
 			t.Errorf("permission in a namespace that does not exist yet: %v", r)
 		}
 	}
 	if joined := install.Join(all, all); len(joined) != len(all) {
-		t.Errorf("%d and %d", len(joined), len(all))
+		t.Errorf("%d permissions after joining them with themselves, want %d", len(joined), len(all))
 	}
 }
 
-// checkPermissionIsLimited checks one verb and resource of a rule of r.
-func checkPermissionIsLimited(t *testing.T, w install.Wish, r install.Right, rule rbacv1.PolicyRule, verb, resource string) {
+// permission is one verb for one resource. Without a namespace, it applies to the whole cluster.
+type permission struct{ namespace, group, resource, verb string }
+
+func permissionsOf(namespace string, rule rbacv1.PolicyRule) []permission {
+	var all []permission
+	for _, verb := range rule.Verbs {
+		for _, resource := range rule.Resources {
+			all = append(all, permission{namespace, rule.APIGroups[0], resource, verb})
+		}
+	}
+	return all
+}
+
+// checkPermissionIsLimited checks that a permission of the rule writes only named objects, and has no unexpected wildcard.
+func checkPermissionIsLimited(t *testing.T, w install.Wish, rule rbacv1.PolicyRule, p permission) {
 	t.Helper()
-	writes := slices.Contains(
-		[]string{"create", "update", "patch", "delete", "deletecollection", "bind", "escalate", "impersonate", "*"},
-		verb,
-	)
-	ownLeases := resource == "leases" && r.Namespace == w.Namespace
-	helmSecrets := r.Namespace == w.Namespace && resource == "secrets"
-	// An API server cannot restrict the creation of an object to a name.
-	creates := verb == "create" && (resource == "events" || ownLeases)
-	if writes && len(rule.ResourceNames) == 0 && !helmSecrets && !creates {
-		t.Errorf("%q: %s %s without a name", r.Namespace, verb, resource)
+	writeVerbs := []string{"create", "update", "patch", "delete", "deletecollection", "bind", "escalate", "impersonate", "*"}
+	writesAnyName := slices.Contains(writeVerbs, p.verb) && len(rule.ResourceNames) == 0
+	if writesAnyName && !mayOmitNames(p, w.Namespace) {
+		t.Errorf("%q: %s %s without a name", p.namespace, p.verb, p.resource)
 	}
-	isWildcard := resource == "*" || slices.Contains(rule.APIGroups, "*")
-	listsOwnNamespace := r.Namespace == w.Namespace && verb == "list"
+	isWildcard := p.resource == "*" || slices.Contains(rule.APIGroups, "*")
+	listsOwnNamespace := p.namespace == w.Namespace && p.verb == "list"
 	if isWildcard && !listsOwnNamespace {
-		t.Errorf("%q: %s %s", r.Namespace, verb, resource)
+		t.Errorf("%q: %s %s", p.namespace, p.verb, p.resource)
 	}
+}
+
+// mayOmitNames reports whether a write permission cannot be limited to names. Helm stores releases in numbered Secrets, and an API
+// server cannot restrict a plain create to a name.
+func mayOmitNames(p permission, releaseNamespace string) bool {
+	switch p.resource {
+	case "secrets":
+		return p.namespace == releaseNamespace
+	case "leases":
+		return p.verb == "create" && p.namespace == releaseNamespace
+	case "events":
+		return p.verb == "create"
+	}
+	return false
 }
 
 func TestChoose(t *testing.T) {

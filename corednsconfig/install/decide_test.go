@@ -172,10 +172,9 @@ func TestDecideTakesNoUnsafeStep(t *testing.T) {
 			t.Fatalf("a specified release is drained: %s", why)
 		}
 
-		recordsDone := f.Keeps || f.DrainingFor >= drainTimeout || f.Drained
-		skipsDrain := !f.Drains && !f.Keeps
-		mustStay := wanted != "" || !recordsDone || skipsDrain
-		if step == install.Uninstall && f.Status != install.Leaving && mustStay {
+		resumesUninstall := f.Status == install.Leaving
+		mayUninstall := wanted == "" && needsNoMoreDraining(f)
+		if step == install.Uninstall && !resumesUninstall && !mayUninstall {
 			t.Fatalf("uninstalled too early: %s", why)
 		}
 
@@ -187,6 +186,15 @@ func TestDecideTakesNoUnsafeStep(t *testing.T) {
 			t.Fatalf("installed over an existing release: %s", why)
 		}
 	})
+}
+
+func needsNoMoreDraining(f install.Found) bool {
+	if f.Keeps { // this release never withdraws its records
+		return true
+	}
+	hasStarted := f.Drains
+	hasEnded := f.Drained || f.DrainingFor >= drainTimeout
+	return hasStarted && hasEnded
 }
 
 // FuzzDecide checks that from every state, the steps end with the specified release, without a release, or with a
@@ -215,29 +223,42 @@ func FuzzDecide(f *testing.F) {
 		for range maxSteps {
 			step, _ := install.Decide(wanted, state, drainTimeout)
 			steps = append(steps, string(step))
-			switch step {
-			case install.DoNothing, install.Refuse:
-				refusesWrongly := step == install.Refuse && (state.Ours || state.Status == install.Absent)
-				stopsEarly := step == install.DoNothing && wanted != "" && state.Digest != wanted
-				if refusesWrongly || stopsEarly {
+			if step == install.DoNothing || step == install.Refuse {
+				if !mayEndWith(step, state, wanted) {
 					t.Fatalf("%+v: %s", state, strings.Join(steps, " → "))
 				}
 				return
-			case install.Install, install.Upgrade, install.Repair, install.Retry:
-				state = install.Found{Status: install.Stands, Ours: true, Digest: wanted, Good: state.Good}
-			case install.Rollback:
-				state.Status, state.Age = install.Stands, 0
-			case install.Release:
-				state.Status = install.Broken
-			case install.Drain:
-				state.Status, state.Drains = install.Stands, true
-			case install.Uninstall:
-				state = install.Found{}
-			case install.Wait:
-				state.Age += drainTimeout
-				state.DrainingFor += drainTimeout
 			}
+			state = stateAfter(step, state, wanted)
 		}
 		t.Fatalf("the steps do not end: %s", strings.Join(steps, " → "))
 	})
+}
+
+// mayEndWith reports whether Refuse or DoNothing is a valid last step in this state.
+func mayEndWith(step install.Step, state install.Found, wanted string) bool {
+	if step == install.Refuse {
+		return state.Status != install.Absent && !state.Ours
+	}
+	return wanted == "" || state.Digest == wanted
+}
+
+// stateAfter returns the state of a release after the step has succeeded.
+func stateAfter(step install.Step, state install.Found, wanted string) install.Found {
+	switch step {
+	case install.Install, install.Upgrade, install.Repair, install.Retry:
+		state = install.Found{Status: install.Stands, Ours: true, Digest: wanted, Good: state.Good}
+	case install.Rollback:
+		state.Status, state.Age = install.Stands, 0
+	case install.Release: // marks an interrupted installation as failed
+		state.Status = install.Broken
+	case install.Drain:
+		state.Status, state.Drains = install.Stands, true
+	case install.Uninstall:
+		state = install.Found{}
+	case install.Wait:
+		state.Age += drainTimeout
+		state.DrainingFor += drainTimeout
+	}
+	return state
 }

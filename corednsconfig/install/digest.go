@@ -10,9 +10,9 @@ import (
 // Digest returns a hash of a specification; see [Chart.Digest].
 func (e *Engine) Digest(w Wish) string { return e.opts.Chart.Digest(w) }
 
-// wantedDigest returns the digest for [Decide].
+// wantedDigest returns the digest for [Decide], which is empty if there should be no release.
 func (e *Engine) wantedDigest(w Wish) string {
-	if w.Values == nil {
+	if !w.wantsRelease() {
 		return ""
 	}
 	return e.Digest(w)
@@ -24,22 +24,27 @@ func (e *Engine) Rights(ctx context.Context, w Wish) ([]Right, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := Rights(w, resources)
+	toInstall, err := Rights(w, resources)
 	if err != nil {
 		return nil, err
 	}
-
 	chart, err := e.opts.Chart.load()
-	if err != nil || keepsRecords(chart, w.Values) {
-		return all, err
+	if err != nil {
+		return toInstall, err
 	}
+	if keepsRecords(chart, w.Values) { // such a release is uninstalled without a drain
+		return toInstall, nil
+	}
+
+	// The drain is an upgrade with other values, so its objects can need other permissions.
 	draining := w
 	draining.Values = withDrain(w.Values)
-	if resources, err = e.opts.Chart.Render(ctx, draining); err != nil {
+	resources, err = e.opts.Chart.Render(ctx, draining)
+	if err != nil {
 		return nil, err
 	}
-	whileDraining, err := Rights(w, resources)
-	return Join(all, whileDraining), err
+	toDrain, err := Rights(w, resources)
+	return Join(toInstall, toDrain), err
 }
 
 // Digest returns a hash of a specification and the chart. It does not depend on the order of the values. Secrets are

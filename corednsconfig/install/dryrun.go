@@ -31,8 +31,10 @@ type postRenderer func(rendered *bytes.Buffer) (*bytes.Buffer, error)
 func (t postRenderer) Run(rendered *bytes.Buffer) (*bytes.Buffer, error) { return t(rendered) }
 
 // validateObjects returns a postRenderer that sends every object to the API server as a dry run, so that no release is
-// written in part. If we may not grant optional permissions of external-dns, they are omitted. Before a drain, errors are
-// ignored, because the timeout of the drain also applies to its failures.
+// written in part. If we may not grant optional permissions of external-dns, they are omitted.
+//
+// The upgrade that starts a drain ignores rejections. Helm must record that attempt even if it fails, because it starts the timeout
+// after which the release is uninstalled.
 func (r *helmRelease) validateObjects(ctx context.Context, drains bool) postRenderer {
 	return func(rendered *bytes.Buffer) (*bytes.Buffer, error) {
 		resources, err := parseManifest(rendered.String(), r.wish.Namespace)
@@ -40,12 +42,8 @@ func (r *helmRelease) validateObjects(ctx context.Context, drains bool) postRend
 			return nil, err
 		}
 		var out bytes.Buffer
-		for _, u := range resources {
-			err := r.dryRunError(ctx, u)
-			if reduced := withoutEvents(u); apierrors.IsForbidden(err) && reduced != nil {
-				u = reduced
-				err = r.dryRunError(ctx, reduced)
-			}
+		for _, specified := range resources {
+			u, err := r.versionToWrite(ctx, specified)
 			if err != nil && !drains {
 				return nil, &rejection{u.GetKind() + " " + u.GetName(), err}
 			}
@@ -57,6 +55,16 @@ func (r *helmRelease) validateObjects(ctx context.Context, drains bool) postRend
 		}
 		return &out, nil
 	}
+}
+
+// versionToWrite returns the object, and the error of its dry run. A forbidden role is tried again without its optional permissions,
+// and returned in that form.
+func (r *helmRelease) versionToWrite(ctx context.Context, u *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	err := r.dryRunError(ctx, u)
+	if reduced := withoutEvents(u); apierrors.IsForbidden(err) && reduced != nil {
+		return reduced, r.dryRunError(ctx, reduced)
+	}
+	return u, err
 }
 
 // dryRun returns the object as it would be if Helm wrote it now.
@@ -74,11 +82,15 @@ func (r *helmRelease) dryRun(ctx context.Context, u *unstructured.Unstructured) 
 // dryRunError returns the error with which the API server rejects an object.
 func (r *helmRelease) dryRunError(ctx context.Context, u *unstructured.Unstructured) error {
 	_, err := r.dryRun(ctx, u)
-	binding := u.GetKind() == "RoleBinding" || u.GetKind() == "ClusterRoleBinding"
+
+	// A dry run does not create roles, so their bindings can fail. The role has a dry run of its own.
+	isBinding := u.GetKind() == "RoleBinding" || u.GetKind() == "ClusterRoleBinding"
 	isAboutRole := apierrors.IsNotFound(err) || isEscalation(err)
-	awaitsRole := binding && isAboutRole
-	if awaitsRole || apierrors.IsBadRequest(err) {
-		return nil // the role of a binding is created later and checked itself; and some admission webhooks do not support dry runs
+	if isBinding && isAboutRole {
+		return nil
+	}
+	if apierrors.IsBadRequest(err) { // some admission webhooks do not support dry runs
+		return nil
 	}
 	return err
 }

@@ -55,6 +55,7 @@ type managedRelease interface {
 	Upgrade(ctx context.Context, digest string) error
 	Drain(ctx context.Context) error
 	Rollback(ctx context.Context, revision int) error
+	// Release marks an interrupted installation as failed, so that it can be repeated.
 	Release(ctx context.Context) error
 	Uninstall(ctx context.Context) error
 
@@ -95,16 +96,15 @@ func (e *Engine) Step(ctx context.Context, c Cluster, w Wish) (Report, error) {
 // step is Step without the connection to the cluster.
 func (e *Engine) step(ctx context.Context, release managedRelease, w Wish) (Report, error) {
 	exists, reason, err := release.Namespace(ctx)
+	isBeingDeleted := !exists && reason != ""
 	switch {
 	case err != nil:
 		return Report{}, err
-	case !exists && reason != "": // the namespace is being deleted
-		r := Report{State: Removing, Message: reason, Again: pollInterval}
-		if w.Values != nil {
-			r.State = Installing
-		}
-		return r, nil
-	case !exists && w.Values == nil:
+	case isBeingDeleted && w.wantsRelease(): // it is created again once it is gone
+		return Report{State: Installing, Message: reason, Again: pollInterval}, nil
+	case isBeingDeleted:
+		return Report{State: Removing, Message: reason, Again: pollInterval}, nil
+	case !exists && !w.wantsRelease():
 		return Report{State: Gone, Message: "there is no namespace " + w.Namespace}, nil
 	case !exists:
 		if err := release.CreateNamespace(ctx); err != nil {
@@ -119,50 +119,50 @@ func (e *Engine) step(ctx context.Context, release managedRelease, w Wish) (Repo
 }
 
 func (e *Engine) stepInNamespace(ctx context.Context, release managedRelease, w Wish) (Report, error) {
-	wanted := e.wantedDigest(w)
-	if w.Values != nil {
+	wantedDigest := e.wantedDigest(w)
+	if w.wantsRelease() {
 		if reason, why, err := release.Copy(ctx, w.Secrets); err != nil || reason != "" {
 			return failed(reason, why), err
 		}
 	}
-	found, whyNotDrained, err := inspect(ctx, release, wanted)
+	found, whyNotDrained, err := inspect(ctx, release, wantedDigest)
 	if err != nil {
 		return Report{}, err
 	}
 
-	step, why := Decide(wanted, found, w.DrainTimeout)
-	if err := runStep(ctx, release, step, wanted, found); err != nil {
+	step, why := Decide(wantedDigest, found, w.DrainTimeout)
+	if err := runStep(ctx, release, step, wantedDigest, found); err != nil {
 		return helmFailed(err)
 	}
 
-	awaitsDrain := wanted == "" && found.Drains && !found.Drained
+	awaitsDrain := !w.wantsRelease() && found.Drains && !found.Drained
 	if awaitsDrain && whyNotDrained != "" {
 		why += ": " + whyNotDrained
 	}
-	mayHaveRecords := found.Keeps || !found.Drained
+	mayHaveRecords := found.Keeps || !found.Drained // by the settings of external-dns, or after a timeout
 	report := Report{Message: why, Did: visibleStep(step), Left: step == Uninstall && mayHaveRecords}
-	return e.resultOf(ctx, release, w, report, step, found)
+	return e.finishStep(ctx, release, w, report, step, found)
 }
 
-// inspect returns the state of a release, including Drifted and Drained. wanted is the digest for [Decide].
-func inspect(ctx context.Context, release managedRelease, wanted string) (found Found, whyNotDrained string, err error) {
+// inspect returns the state of a release, including Drifted and Drained.
+func inspect(ctx context.Context, release managedRelease, wantedDigest string) (found Found, whyNotDrained string, err error) {
 	found, err = release.Find(ctx)
 	if err != nil {
 		return Found{}, "", err
 	}
-	if found.Status != Stands {
+	if isDeployed := found.Status == Stands; !isDeployed {
 		return found, "", nil
 	}
 
 	switch {
 	case found.Drains:
 		drained, why, err := release.Drained(ctx)
-		if err != nil { // the release is uninstalled after the timeout
+		if err != nil { // this must not block the removal, which continues after the drain timeout
 			why = "external-dns's metrics cannot be read: " + err.Error()
 		}
 		found.Drained = drained && err == nil
 		whyNotDrained = why
-	case found.Ours && found.Digest == wanted:
+	case found.Ours && found.Digest == wantedDigest:
 		changedObject, err := release.Drifted(ctx)
 		if err != nil {
 			return Found{}, "", err
@@ -190,26 +190,32 @@ func runStep(ctx context.Context, release managedRelease, step Step, digest stri
 	return nil
 }
 
-// resultOf returns the report after a step.
-func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r Report, step Step, found Found) (Report, error) {
+// finishStep completes the report of a step. After a removal, it also deletes the copied Secrets and the namespace.
+func (e *Engine) finishStep(ctx context.Context, release managedRelease, w Wish, r Report, step Step, found Found) (Report, error) {
 	withdrawsRecords := step == Drain || step == Wait
+	endsInterruptedAction := step == Rollback || step == Release
 	switch {
 	case step == Refuse:
 		return failed(ForeignRelease, r.Message), nil
-	case step == Wait && found.Status == Pending:
+	case step == Wait && found.Status == Pending: // another Helm action is still running
 		r = failed(Busy, r.Message)
 		r.Again = retryInterval
 		return r, nil
-	case step == Rollback || step == Release:
+	case endsInterruptedAction:
 		return r.inProgress(Installing), nil
-	case w.Values == nil && withdrawsRecords:
+	case !w.wantsRelease() && withdrawsRecords:
 		return r.inProgress(Draining), nil
-	case w.Values == nil:
+	case !w.wantsRelease():
 		return e.cleanUp(ctx, release, r)
 	case step != DoNothing:
 		return r.inProgress(Installing), nil
 	}
+	return confirmInstalled(ctx, release, w, r, found.Age)
+}
 
+// confirmInstalled checks the pods of a release that is as specified, and whose last action has the given age. Once they are available,
+// it deletes the copies of Secrets that are no longer specified.
+func confirmInstalled(ctx context.Context, release managedRelease, w Wish, r Report, age time.Duration) (Report, error) {
 	up, why, err := release.Up(ctx)
 	switch {
 	case err != nil:
@@ -217,7 +223,7 @@ func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r
 	case up:
 		r.State = Installed
 		return r, release.DeleteOtherCopies(ctx, w.Secrets)
-	case found.Age >= startTimeout:
+	case age >= startTimeout:
 		r = failed(Unhealthy, why)
 		r.Again = retryInterval
 		return r, nil
@@ -228,7 +234,7 @@ func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r
 
 // cleanUp removes the copied Secrets and the namespace after the release was uninstalled.
 func (e *Engine) cleanUp(ctx context.Context, release managedRelease, r Report) (Report, error) {
-	if err := release.DeleteOtherCopies(ctx, nil); err != nil {
+	if err := release.DeleteOtherCopies(ctx, nil); err != nil { // none is kept
 		return Report{}, err
 	}
 	whyKept, err := release.RemoveNamespace(ctx)

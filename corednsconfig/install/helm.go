@@ -50,7 +50,7 @@ type helmRelease struct {
 // clusters would need much memory.
 func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (*helmRelease, error) {
 	var resources []*unstructured.Unstructured
-	if w.Values != nil {
+	if w.wantsRelease() {
 		var err error
 		if resources, err = e.opts.Chart.Render(ctx, w); err != nil {
 			return nil, err

@@ -36,6 +36,9 @@ type Wish struct {
 	DrainTimeout time.Duration
 }
 
+// wantsRelease reports whether the release should exist.
+func (w Wish) wantsRelease() bool { return w.Values != nil }
+
 // WishOf returns the desired release for a cluster that the install selects. If its values are invalid, the Wish has none.
 func WishOf(install v1alpha1.Install, place Place, drainTimeout time.Duration) (Wish, error) {
 	var raw []byte

@@ -47,9 +47,9 @@ func (r *helmRelease) RemoveNamespace(ctx context.Context) (whyKept string, err 
 	if ns.Labels[managedBy] != manager {
 		return "corednsconfig did not create it", nil
 	}
-	others, err := r.foreignObject(ctx)
-	if others != "" || err != nil {
-		return others, err
+	whyKept, err = r.whyNamespaceIsInUse(ctx)
+	if whyKept != "" || err != nil {
+		return whyKept, err
 	}
 	err = r.kube.CoreV1().Namespaces().Delete(
 		ctx, ns.Name,
@@ -58,10 +58,8 @@ func (r *helmRelease) RemoveNamespace(ctx context.Context) (whyKept string, err 
 	return "", client.IgnoreNotFound(err)
 }
 
-// foreignObject returns an object in the namespace that neither belongs to the release nor exists in every namespace.
-// Roles and Leases are ignored: they have no effect by themselves, and some of them contain our own permissions and the
-// webhook's state.
-func (r *helmRelease) foreignObject(ctx context.Context) (string, error) {
+// whyNamespaceIsInUse returns a message such as "Pod x is in it", or "" if all objects in the namespace may be deleted with it.
+func (r *helmRelease) whyNamespaceIsInUse(ctx context.Context) (string, error) {
 	lists, err := r.getter.discoveryClient.ServerPreferredNamespacedResources()
 	if err != nil { // an API service that does not respond must not block the removal
 		return "its content cannot be listed: " + err.Error(), nil //nolint:nilerr // the namespace is kept
@@ -80,7 +78,7 @@ func (r *helmRelease) foreignObject(ctx context.Context) (string, error) {
 				return "", fmt.Errorf("list %s: %w", resource.Name, err)
 			}
 			for i := range found.Items {
-				if !r.expectedObject(&found.Items[i]) {
+				if !isDisposable(&found.Items[i]) {
 					return fmt.Sprintf("%s %s is in it", found.Items[i].GetKind(), found.Items[i].GetName()), nil
 				}
 			}
@@ -89,8 +87,9 @@ func (r *helmRelease) foreignObject(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// expectedObject reports whether an object belongs to the release, to another object, or exists in every namespace.
-func (r *helmRelease) expectedObject(u *unstructured.Unstructured) bool {
+// isDisposable reports whether an object is being deleted, belongs to another object, or exists in every namespace. Roles and Leases
+// also count: they have no effect by themselves, and some of them contain our own permissions and the webhook's state.
+func isDisposable(u *unstructured.Unstructured) bool {
 	kind, name := u.GetKind(), u.GetName()
 	switch {
 	case u.GetDeletionTimestamp() != nil || len(u.GetOwnerReferences()) > 0:
@@ -166,22 +165,28 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 			r.wish.Namespace, target,
 		), nil
 	}
+	return "", "", r.updateCopy(ctx, existing, desired)
+}
+
+// updateCopy gives an existing copy the desired type and data.
+func (r *helmRelease) updateCopy(ctx context.Context, existing, desired *corev1.Secret) error {
+	secrets := r.kube.CoreV1().Secrets(r.wish.Namespace)
 	if existing.Type == desired.Type && maps.EqualFunc(existing.Data, desired.Data, bytes.Equal) {
-		return "", "", nil
+		return nil
 	}
 
 	isImmutable := existing.Immutable != nil && *existing.Immutable
-	if existing.Type != desired.Type || isImmutable { // type and data cannot be updated
+	if existing.Type != desired.Type || isImmutable { // an update would be rejected
 		options := metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &existing.UID}}
-		if err := secrets.Delete(ctx, target, options); client.IgnoreNotFound(err) != nil {
-			return "", "", err
+		if err := secrets.Delete(ctx, desired.Name, options); client.IgnoreNotFound(err) != nil {
+			return err
 		}
-		_, err = secrets.Create(ctx, desired, metav1.CreateOptions{})
-		return "", "", err
+		_, err := secrets.Create(ctx, desired, metav1.CreateOptions{})
+		return err
 	}
 	existing.Data = desired.Data
-	_, err = secrets.Update(ctx, existing, metav1.UpdateOptions{})
-	return "", "", err
+	_, err := secrets.Update(ctx, existing, metav1.UpdateOptions{})
+	return err
 }
 
 func (r *helmRelease) DeleteOtherCopies(ctx context.Context, secrets []v1alpha1.SecretCopy) error {

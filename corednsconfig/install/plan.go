@@ -20,9 +20,9 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (string, error) {
 		return "", err
 	}
 
-	exists, why, err := release.Namespace(ctx)
-	if err != nil || why != "" {
-		return why, err
+	exists, deletionNotice, err := release.Namespace(ctx)
+	if err != nil || deletionNotice != "" { // there is no step while the namespace is being deleted
+		return deletionNotice, err
 	}
 	var f Found
 	if exists {
@@ -53,7 +53,7 @@ func describePlan(w Wish, namespaceExists bool, step Step, why string, oldValues
 		fmt.Fprintf(&out, "= Secret %s as %s/%s\n", s.Source, w.Namespace, s.Target)
 	}
 	fmt.Fprintf(&out, "%s release %s/%s: %s\n", verb(step), w.Namespace, w.Release, why)
-	if w.Values == nil || step == Refuse {
+	if !w.wantsRelease() || step == Refuse {
 		return out.String()
 	}
 

@@ -123,26 +123,34 @@ func (s Source) download() ([]byte, error) {
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 	}
 	defer transport.CloseIdleConnections()
-	username, password, err := s.credentials(transport.TLSClientConfig)
+	username, password, err := s.loadCredentials(transport.TLSClientConfig)
 	if err != nil {
 		return nil, err
 	}
 
 	if image, ok := strings.CutPrefix(s.Chart, registry.OCIScheme+"://"); ok {
-		client, err := registry.NewClient(
-			registry.ClientOptHTTPClient(&http.Client{Transport: transport, Timeout: fetchTimeout}),
-			registry.ClientOptBasicAuth(username, password), registry.ClientOptCredentialsFile(filepath.Join(s.Credentials, ".dockerconfigjson")),
-		)
-		if err != nil {
-			return nil, err
-		}
-		pulled, err := client.Pull(image + ":" + s.Version)
-		if err != nil {
-			return nil, err
-		}
-		return pulled.Chart.Data, nil
+		return s.pullFromRegistry(image, transport, username, password)
 	}
+	return s.downloadOverHTTPS(transport, username, password)
+}
 
+func (s Source) pullFromRegistry(image string, transport *http.Transport, username, password string) ([]byte, error) {
+	client, err := registry.NewClient(
+		registry.ClientOptHTTPClient(&http.Client{Transport: transport, Timeout: fetchTimeout}),
+		registry.ClientOptBasicAuth(username, password), registry.ClientOptCredentialsFile(filepath.Join(s.Credentials, ".dockerconfigjson")),
+	)
+	if err != nil {
+		return nil, err
+	}
+	pulled, err := client.Pull(image + ":" + s.Version)
+	if err != nil {
+		return nil, err
+	}
+	return pulled.Chart.Data, nil
+}
+
+// downloadOverHTTPS returns the archive at the URL in s.Chart, or at the URL that the index of s.Repository lists for it.
+func (s Source) downloadOverHTTPS(transport *http.Transport, username, password string) ([]byte, error) {
 	credentialsURL := cmp.Or(s.Repository, s.Chart)
 	httpGetter, err := download.NewHTTPGetter( // it sends the credentials only to the server of this URL
 		download.WithURL(credentialsURL), download.WithBasicAuth(username, password),
@@ -158,7 +166,7 @@ func (s Source) download() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if address, err = s.find(index.Bytes()); err != nil {
+		if address, err = s.archiveURL(index.Bytes()); err != nil {
 			return nil, err
 		}
 	}
@@ -169,8 +177,8 @@ func (s Source) download() ([]byte, error) {
 	return data.Bytes(), nil
 }
 
-// find returns the address of the chart's archive from the index of its repository.
-func (s Source) find(index []byte) (string, error) {
+// archiveURL returns the address of the chart's archive from the index of its repository.
+func (s Source) archiveURL(index []byte) (string, error) {
 	var all repo.IndexFile
 	if err := yaml.Unmarshal(index, &all); err != nil {
 		return "", fmt.Errorf("the index of %s: %w", s.Repository, err)
@@ -183,8 +191,8 @@ func (s Source) find(index []byte) (string, error) {
 	return "", fmt.Errorf("%s has no version %s of it", s.Repository, s.Version)
 }
 
-// credentials reads the current credentials of the server, and adds the CA certificate to the TLS configuration.
-func (s Source) credentials(tlsConfig *tls.Config) (username, password string, err error) {
+// loadCredentials reads the current credentials of the server, and adds the CA certificate to the TLS configuration.
+func (s Source) loadCredentials(tlsConfig *tls.Config) (username, password string, err error) {
 	if s.Credentials == "" {
 		return "", "", nil
 	}
