@@ -56,7 +56,7 @@ func (s *apiServer) setFaults(faults map[fault]bool) {
 	defer s.mu.Unlock()
 	s.faults = faults
 	for r, cancel := range s.watches {
-		if s.refusal(r.URL.Path) != 0 || r.Context().Err() != nil {
+		if s.refusal(r.URL.Path) != notRefused || r.Context().Err() != nil {
 			cancel()
 			delete(s.watches, r)
 		}
@@ -74,38 +74,49 @@ func resourceOf(kind string) (group, plural string) {
 	apiVersion, name := apiKind(kind)
 	group = "/api/v1"
 	plural = strings.ToLower(name) + "s"
-	if name, _, found := strings.Cut(apiVersion, "/"); found {
-		group = "/apis/" + name + "/"
+	if groupName, _, found := strings.Cut(apiVersion, "/"); found {
+		group = "/apis/" + groupName + "/"
 	}
 	irregularPlurals := strings.NewReplacer("sss", "sses", "proxys", "proxies") // as in ingresses and httpproxies
 	return group, irregularPlurals.Replace(plural)
 }
 
-// refusal returns the status with which a fault makes a request fail, or 0.
-func (s *apiServer) refusal(requestPath string) (code int) {
+// notRefused is the result of refusal if no fault affects a request.
+const notRefused = 0
+
+// refusal returns the status with which a fault makes a request fail.
+func (s *apiServer) refusal(requestPath string) int {
+	var isForbidden, lacksCRD bool
 	for f := range s.faults {
-		if f.Kind == apiDown {
+		switch {
+		case f.Kind == apiDown:
 			return http.StatusServiceUnavailable
-		}
-		if f.Kind != forbidden && f.Kind != crdMissing {
-			continue
-		}
-		group, plural := resourceOf(f.Subject)
-		parts := strings.Split(requestPath, "/")
-		isCollection := parts[len(parts)-1] == plural
-		// For namespaces, only the collection is refused.
-		isObject := !isCollection && plural != "namespaces" && parts[len(parts)-2] == plural
-		isOfKind := isCollection || isObject
-		if !isOfKind || !strings.HasPrefix(requestPath, group) {
-			continue
-		}
-		if f.Kind == forbidden {
-			code = http.StatusForbidden
-		} else if code != http.StatusForbidden {
-			code = http.StatusNotFound
+		case f.Kind == forbidden && isPathOfKind(requestPath, f.Subject):
+			isForbidden = true
+		case f.Kind == crdMissing && isPathOfKind(requestPath, f.Subject):
+			lacksCRD = true
 		}
 	}
-	return code
+	if isForbidden {
+		return http.StatusForbidden
+	}
+	if lacksCRD {
+		return http.StatusNotFound
+	}
+	return notRefused
+}
+
+// isPathOfKind reports whether a path is that of a kind's collection (…/ingresses) or of one object (…/ingresses/www). For namespaces,
+// only the collection counts.
+func isPathOfKind(requestPath, kind string) bool {
+	group, plural := resourceOf(kind)
+	if !strings.HasPrefix(requestPath, group) {
+		return false
+	}
+	parts := strings.Split(requestPath, "/")
+	isCollection := parts[len(parts)-1] == plural
+	isObject := plural != "namespaces" && parts[len(parts)-2] == plural
+	return isCollection || isObject
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -117,7 +128,7 @@ func (s *apiServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch {
 	case code == http.StatusServiceUnavailable:
 		return nil, errors.New("connection refused")
-	case code != 0:
+	case code != notRefused:
 		return failure(r, code), nil
 	case strings.Contains(r.URL.Path, "/leases"):
 		return s.lease(r), nil
@@ -179,7 +190,7 @@ func (s *apiServer) lease(r *http.Request) *http.Response {
 	case lease.ResourceVersion != stored.ResourceVersion:
 		return failure(r, http.StatusConflict)
 	default:
-		version, _ := strconv.Atoi(stored.ResourceVersion)
+		version, _ := strconv.Atoi(stored.ResourceVersion) // 0 for a new Lease
 		lease.APIVersion, lease.Kind = "coordination.k8s.io/v1", "Lease"
 		lease.ResourceVersion = strconv.Itoa(version + 1)
 		s.leases[lease.Name] = lease

@@ -62,8 +62,15 @@ func (r *editRun) wantAnswer(t *testing.T, when string, at name, want ...string)
 	}
 }
 
+func (r *editRun) wantNoAnswer(t *testing.T, when string, at name) {
+	t.Helper()
+	r.wantAnswer(t, when, at)
+}
+
 func hubAddresses() []string { return []string{"2001:db8::10", "203.0.113.10"} }
 
+// No Ingress has the class traefik or haproxy. The edited rule thus selects nothing, and the webhook holds the names that it had
+// published. A change of the object, or an explicit drop rule, still removes them.
 func TestHeldNamesCanBeRemovedOnPurpose(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
 		other := name{publicServer, "without-address.example.org"}
@@ -73,18 +80,20 @@ func TestHeldNamesCanBeRemovedOnPurpose(t *testing.T) {
 
 		r.change(www, func(o *object) { o.Class = "nginx-internal" })
 		r.settle(ctx)
-		r.wantAnswer(t, "its Ingress has become internal", name{publicServer, www})
+		r.wantNoAnswer(t, "its Ingress has become internal", name{publicServer, www})
 		r.wantAnswer(t, "another Ingress has become internal", other, hubAddresses()...)
 
 		drop := policy.Rule{Match: policy.Match{Hosts: []string{other.host, "not-allowed.example.org"}}, Action: policy.Drop}
 		r.commit(ctx, withClasses("haproxy"), withFirstRule(publicViewIndex, drop))
-		r.wantAnswer(t, "with a drop rule", other)
+		r.wantNoAnswer(t, "with a drop rule", other)
 		if notes := r.webhook.Current().Provider().Notes(); len(notes) > 0 {
 			t.Errorf("nothing is held, but the notes are %q", notes)
 		}
 	})
 }
 
+// The webhook restarts with two misspelled rules ("ngnix" and "dsn") while it may not read Ingresses. When it can read them again, it
+// must report both mistakes, and change no record.
 func TestANewLeaderHoldsNamesThatItCannotReadAtFirst(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
 		denied := &fault{forbidden, "ingress"}
@@ -105,23 +114,27 @@ func TestANewLeaderHoldsNamesThatItCannotReadAtFirst(t *testing.T) {
 	})
 }
 
+// The pattern nginx* also matches the class nginx-internal, so the edit publishes more names. Their hashes must be in the Lease with
+// the webhook's state by the time that the first record is added.
 func TestPublishedNamesAreStoredBeforeTheyAreWritten(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
-		var atFirstWrite string
+		var leasesAtFirstWrite string
 		r.network.changed = func(_ int, before, after records) {
 			r.api.mu.Lock()
 			defer r.api.mu.Unlock()
-			if atFirstWrite == "" && len(after) > len(before) {
-				atFirstWrite = fmt.Sprint(r.api.leases)
+			if leasesAtFirstWrite == "" && len(after) > len(before) {
+				leasesAtFirstWrite = fmt.Sprint(r.api.leases)
 			}
 		}
 		r.commit(ctx, withClasses("nginx*"))
-		if !strings.Contains(atFirstWrite, `"hashes"`) {
-			t.Errorf("the Lease is %s", atFirstWrite)
+		if !strings.Contains(leasesAtFirstWrite, `"hashes"`) {
+			t.Errorf("the Lease is %s", leasesAtFirstWrite)
 		}
 	})
 }
 
+// The pattern nginx* makes many internal names public by mistake. The deletion limit must let the correction remove them, but still
+// block the deletion of names that were published before the mistake.
 func TestTheLimitOnlySparesWhatAnEditHasPublished(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
 		const host = "app1.example.org"
@@ -130,7 +143,7 @@ func TestTheLimitOnlySparesWhatAnEditHasPublished(t *testing.T) {
 		r.wantAnswer(t, "the rule is too wide", name{publicServer, host}, hubAddresses()...)
 
 		r.commit(ctx, withFirstRule(internalViewIndex, policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Drop}))
-		r.wantAnswer(t, "the rule is corrected", name{publicServer, host})
+		r.wantNoAnswer(t, "the rule is corrected", name{publicServer, host})
 		r.wantAnswer(t, "the same commit drops most internal names", name{internalServer, host}, "10.1.0.1")
 	})
 }
@@ -144,11 +157,13 @@ func TestAMisspelledNamespaceRemovesNothing(t *testing.T) {
 	})
 }
 
+// While an object has the annotation webhook-pause, the webhook neither follows new addresses nor repairs manual changes. Only a rule
+// that excludes the name still takes effect.
 func TestAPausedNameKeepsManualChanges(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
 		const host = "mail.example.org"
 		public, internal := name{publicServer, host}, name{internalServer, host}
-		site := r.world.addresses["site"]
+		formerSiteAddresses := r.world.addresses["site"]
 		r.change(host, func(o *object) {
 			o.Annotations = map[string]string{string(newerPrefix) + "webhook-pause": "incident 17"}
 		})
@@ -160,11 +175,11 @@ func TestAPausedNameKeepsManualChanges(t *testing.T) {
 		r.change(host, func(o *object) { o.Addresses = []string{"10.1.0.2"} })
 		r.settle(ctx)
 		r.wantAnswer(t, "the object has a new address", internal, "10.9.9.9")
-		r.wantAnswer(t, "the site has a new address", public, site...)
+		r.wantAnswer(t, "the site has a new address", public, formerSiteAddresses...)
 		r.wantAnswer(t, "it is not paused", name{publicServer, "vpn.example.org"}, "93.184.216.99", "v=spf1 -all")
 
 		r.change(host, func(o *object) { o.Addresses = nil })
-		r.commit(ctx)
+		r.commit(ctx) // a restart without an edit
 		r.wantAnswer(t, "the object has no address", internal, "10.9.9.9")
 		for _, n := range r.webhook.Current().Provider().Explain(host) {
 			if n.State != view.Held || !strings.Contains(n.Why, `webhook-pause "incident 17"`) {
@@ -172,14 +187,15 @@ func TestAPausedNameKeepsManualChanges(t *testing.T) {
 			}
 		}
 
+		// The object loses the label dns=public, by which the public view selects it.
 		r.change(host, func(o *object) { o.Addresses, o.Labels = []string{"10.1.0.2"}, map[string]string{"managed": "dns"} })
 		r.settle(ctx)
-		r.wantAnswer(t, "the public view excludes it", public)
+		r.wantNoAnswer(t, "the public view excludes it", public)
 		r.wantAnswer(t, "the public view excludes it", internal, "10.9.9.9")
 
 		r.network.servers[internalServer].Remove(parentZone, manual.Key)
 		r.settle(ctx)
-		r.wantAnswer(t, "the record is deleted by hand", internal)
+		r.wantNoAnswer(t, "the record is deleted by hand", internal)
 		manual.Type, manual.Values = "CNAME", []string{"status.example.net"}
 		r.network.servers[internalServer].Put(parentZone, manual)
 		r.settle(ctx)

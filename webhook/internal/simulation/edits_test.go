@@ -22,10 +22,16 @@ const (
 	revertRestores property = "a revert restores everything"
 )
 
-// sampledEdits matches the edits that run without EDITS=all.
-var sampledEdits = regexp.MustCompile(`^view public (misspell rules.2..match.ingress|misspell key rules.5|remove rules.2..match.ingr)|` +
-	`^settings all (misspell externalDNSFilters.ingressClasses.0|remove names$)`)
+// sampledEdits matches the edits that run without EDITS=all. The dots around a number match the brackets of an index, as in rules[2].
+var sampledEdits = regexp.MustCompile(strings.Join([]string{
+	`^view public misspell rules.2..match.ingress`,
+	`^view public misspell key rules.5`,
+	`^view public remove rules.2..match.ingr`,
+	`^settings all misspell externalDNSFilters.ingressClasses.0`,
+	`^settings all remove names$`,
+}, "|"))
 
+// Each subtest makes one generated edit, such as a misspelling, in a working configuration, and then reverts it.
 func TestEditsKeepAllProperties(t *testing.T) {
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64))
 	generated, rejected := 0, 0
@@ -53,7 +59,8 @@ func TestEditsKeepAllProperties(t *testing.T) {
 	}
 }
 
-// isEditOfFile reports whether an edit is possible in one file, which is restored as a whole, and whose settings have no name.
+// isEditOfFile reports whether an edit makes sense for a configuration file. The generator treats views, targets and the other settings
+// as separate objects. But a file cannot be restored in parts, and the other settings are no named object that could change as a whole.
 func isEditOfFile(e edittest.Edit) bool {
 	changesSettingsAsAWhole := e.Object.Kind == settingsKind && e.Field == ""
 	return e.Operation != edittest.Restore && !changesSettingsAsAWhole
@@ -69,6 +76,7 @@ func validFiles(e edittest.Edit) (files []*config.File) {
 	return files
 }
 
+// checkEdit applies the files of an edit in turn, checks their effect, and reverts to the original configuration.
 func checkEdit(ctx context.Context, t *testing.T, r *editRun, e edittest.Edit, files []*config.File, how delivery) {
 	t.Helper()
 	original := r.file
@@ -81,12 +89,13 @@ func checkEdit(ctx context.Context, t *testing.T, r *editRun, e edittest.Edit, f
 	}
 
 	changes := r.takeChanges()
+	wasDelivered := r.file != original
 	switch {
 	case len(changes) > 0 && e.MeansTheSame():
 		t.Errorf("%s: %s", sameMeaning, changes[0])
 	case len(changes) > 0 && refersToNothing(e):
 		t.Errorf("%s: %s", removesNothing, changes[0])
-	case refersToNothing(e) && r.file != original:
+	case refersToNothing(e) && wasDelivered:
 		checkReport(t, r, e)
 	}
 	checkStates(t, r)
@@ -95,7 +104,12 @@ func checkEdit(ctx context.Context, t *testing.T, r *editRun, e edittest.Edit, f
 		t.Fatal(err)
 	}
 	r.settle(ctx)
-	after := r.zones()
+	checkZonesRestored(t, e, before, r.zones())
+}
+
+// checkZonesRestored compares the lines of the zones before an edit with those after its revert.
+func checkZonesRestored(t *testing.T, e edittest.Edit, before, after []string) {
+	t.Helper()
 	if e.Field == "externalDNS.txtOwnerID" { // another owner ID is another cluster, which stays listed until takeover removes it
 		isListOfClusters := func(line string) bool { return strings.Contains(line, " _shared.") }
 		before, after = slices.DeleteFunc(before, isListOfClusters), slices.DeleteFunc(after, isListOfClusters)
@@ -123,8 +137,8 @@ func checkReport(t *testing.T, r *editRun, e edittest.Edit) {
 		return
 	}
 	notes := strings.Join(r.webhook.Current().Provider().Notes(), "\n")
-	field := strings.TrimSuffix(strings.TrimPrefix(e.Field, "rules[]."), "[]")
-	correct, _ := e.Old.(string)
+	field := strings.TrimSuffix(strings.TrimPrefix(e.Field, "rules[]."), "[]") // rules[].match.hosts[] becomes match.hosts
+	correct, _ := e.Old.(string)                                               // if the old value is no string, any suggestion matches
 	isReported := regexp.MustCompile(field + `: .*did you mean "[^"]*` + regexp.QuoteMeta(correct)).MatchString(notes)
 	wantReport := correct != unusedGateway
 	if isReported != wantReport {

@@ -13,6 +13,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// The predicates in this file look at a run of a history, which is a list of moments: one for each step. A moment has its step (Put,
+// Reload, …), the resulting objects and faults, and settled states, which say what a new webhook would publish in empty zones:
+//
+//   - actual is the settled state for the objects as they are.
+//   - wanted is the settled state if no address, Gateway, class or status were missing.
+//
+// r.now is the index of the current moment. The moments from r.lastProcessed to r.now are called recent.
+
 // exception is a situation in which properties are not meant to hold for a name.
 type exception struct {
 	name       string // as in docs/design/simulation.md
@@ -73,14 +81,9 @@ func exceptions() []exception {
 	}
 }
 
-// exception returns the name of an exception that applies now, or "". The caller must hold mu.
-func (r *run) exception(p property, at name) string {
-	for _, e := range exceptions() {
-		if slices.Contains(e.properties, p) && e.applies(r, at) {
-			return e.name
-		}
-	}
-	return ""
+// hasException reports whether an exception lifts a property for a name now. The caller must hold mu.
+func (r *run) hasException(p property, at name) bool {
+	return slices.ContainsFunc(exceptions(), func(e exception) bool { return slices.Contains(e.properties, p) && e.applies(r, at) })
 }
 
 // withoutDroppedAddress limits an exception to the choice between objects that the view publishes.
@@ -93,7 +96,7 @@ func withoutDroppedAddress(applies func(*run, name) bool) func(*run, name) bool 
 
 // isOnlyOfDroppedObjects reports whether objects of a name have had an address, and the view has always dropped them.
 func (r *run) isOnlyOfDroppedObjects(at name, address string) (found bool) {
-	for _, m := range r.moments[:r.now+1] {
+	for _, m := range r.momentsSoFar() {
 		for _, o := range m.requesting(at.host) {
 			if !slices.Contains(o.Addresses, address) {
 				continue
@@ -117,7 +120,7 @@ func (m moment) requesting(host string) []object {
 // lacksAddress reports whether an object has no address, or not that of all its Gateways.
 func (m moment) lacksAddress(o object, host string) bool {
 	isLost := func(ref reference) bool {
-		hasNoListener := ref.gateway == "outer" && host == parentZone
+		hasNoListener := ref.gateway == "outer" && host == parentZone // its HTTP listeners only serve the names below the zone
 		isRejected := m.lost(o.Name+"/"+ref.gateway) || !slices.Contains(m.inStatus(o), ref)
 		return m.lost(ref.gateway) || m.lacks(ref.gateway) || isRejected || hasNoListener
 	}
@@ -126,8 +129,8 @@ func (m moment) lacksAddress(o object, host string) bool {
 
 // lately reports whether something is true of a moment whose effects may last until now: it is recent, or has ended within this time.
 func (r *run) lately(within time.Duration, is func(moment) bool) bool {
-	first := r.seen
-	for first > 0 && r.moments[r.seen].start-r.moments[first].start < within {
+	first := r.lastProcessed
+	for first > 0 && r.moments[r.lastProcessed].start-r.moments[first].start < within {
 		first--
 	}
 	return slices.ContainsFunc(r.moments[first:r.now+1], is)
@@ -149,7 +152,7 @@ func (r *run) isHeld(at name) bool { return r.moments[r.now].holds(at) }
 
 // isHeldAfterEdit reports whether a name is held because a reloaded rule selects no object. TestEditsKeepAllProperties checks that hold.
 func (r *run) isHeldAfterEdit(at name) bool {
-	wasReloaded := slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Reload != nil })
+	wasReloaded := slices.ContainsFunc(r.momentsSoFar(), func(m moment) bool { return m.Reload != nil })
 	return wasReloaded && r.isExplainedAs(at, func(n view.Name) bool { return strings.Contains(n.Why, "selects no object") })
 }
 
@@ -169,20 +172,26 @@ func (r *run) hasLastAddressOfTarget(at name) bool {
 	values := r.recordsAt(at, r.elapsed()).values()
 	state := now.actual.states[at]
 	for target, settings := range now.config.Targets {
-		kind, source := settings.Follows()
-		if source == nil || !strings.Contains(state.Decision+state.Why, " "+target) {
+		kind, followed := settings.Follows() // nil unless the target has the addresses of a Service or Gateway
+		isUsedByName := strings.Contains(state.Decision+state.Why, " "+target)
+		if followed == nil || !isUsedByName {
 			continue
 		}
-		hadAddress := func(m moment) bool { return slices.Contains(values, m.addresses[source.Name][0]) }
-		denied := fault{forbidden, strings.Replace(kind, "gateway", "parent", 1)} // in faults, "gateway" is the kind of Istio
-		isUnknown := func(m moment) bool {
-			return m.lacks(source.Name) || m.lost(source.Name) || m.faults[denied] || m.has(apiDown)
-		}
-		if r.inRecentMoment(isUnknown) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
+		isUnknown := func(m moment) bool { return m.hidesAddressOf(kind, followed.Name) }
+		hadPublishedAddress := func(m moment) bool { return slices.Contains(values, m.addresses[followed.Name][0]) }
+		if r.inRecentMoment(isUnknown) && slices.ContainsFunc(r.momentsSoFar(), hadPublishedAddress) {
 			return true
 		}
 	}
 	return false
+}
+
+// hidesAddressOf reports whether a fault keeps the webhook from knowing the address of a target's Service or Gateway.
+func (m moment) hidesAddressOf(kind, objectName string) bool {
+	if kind == "gateway" {
+		kind = "parent" // in faults, "gateway" is the kind of Istio
+	}
+	return m.lacks(objectName) || m.lost(objectName) || m.faults[fault{forbidden, kind}] || m.has(apiDown)
 }
 
 // isUntraceable reports whether nothing connects a record with its object: the name comes from a template, external-dns does not report the
@@ -207,7 +216,7 @@ func (r *run) isUntraceable(at name) bool {
 // the new address of its object at once, and external-dns may only report the other objects.
 func (r *run) isJustRefused(at name) bool {
 	hasRefusedObject := func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) }
-	return r.seen < r.now && r.inRecentMoment(hasRefusedObject)
+	return r.lastProcessed < r.now && r.inRecentMoment(hasRefusedObject)
 }
 
 // hasJustMovedWhileRefused reports whether an object that the DNS service refuses has got other addresses. The name only gets them if no
@@ -271,7 +280,7 @@ func (r *run) mayBeUnmanaged(at name) bool {
 	forgets := func(m moment) bool {
 		return m.Restart || m.Reload != nil || m.Restore != nil || m.has(apiDown, serverDown)
 	}
-	return r.Installation.NoRegistry && r.isKeptByPolicy(at) && slices.ContainsFunc(r.moments[:r.now+1], forgets)
+	return r.Installation.NoRegistry && r.isKeptByPolicy(at) && slices.ContainsFunc(r.momentsSoFar(), forgets)
 }
 
 func (r *run) isBlocked(at name) bool {
@@ -283,7 +292,7 @@ func (r *run) isKeptByPolicy(at name) bool {
 	if r.Installation.deletes() {
 		return false
 	}
-	actual := r.network.servers[at.server].records().at(at.host)
+	actual := r.recordsInZone(at)
 	want := r.moments[r.now].actual.records[at]
 	needsDeletion := slices.ContainsFunc(actual, func(existing backend.RRset) bool {
 		return !slices.ContainsFunc(want, func(wanted backend.RRset) bool { return wanted.Key == existing.Key })
@@ -313,56 +322,70 @@ func (r *run) isIncompleteAt(m moment, at name) bool {
 // followsTarget reports whether a kept name has the address of a target, which is the case if none of its values belongs to an object.
 func (r *run) followsTarget(at name) bool {
 	timeline := r.timelines[at]
-	existed := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
-	reloaded := slices.ContainsFunc(r.unprocessedMoments(), func(m moment) bool { return m.Reload != nil })
-	unsettled := func(m moment) bool {
-		if !m.actual.records[at].hasAddress() {
-			return true
-		}
-		return !reloaded && m.actual.states[at].Decision != r.moments[r.now].actual.states[at].Decision
-	}
-	if !existed {
+	existedBeforeLastChange := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
+	if !existedBeforeLastChange {
 		return false
 	}
-	isKept := slices.ContainsFunc(r.recent(), unsettled) || r.isIncomplete(at)
-	if !isKept {
-		return false
-	}
+	isKept := r.awaitsDeletionOrSynchronization(at) || r.isIncomplete(at)
+	return isKept && !r.hasAddressOfAnyObject(at)
+}
 
+// awaitsDeletionOrSynchronization reports whether a name has recently had no settled address, or another decision by the same rules.
+func (r *run) awaitsDeletionOrSynchronization(at name) bool {
+	if r.inRecentMoment(func(m moment) bool { return !m.actual.records[at].hasAddress() }) {
+		return true
+	}
+	decision := r.moments[r.now].actual.states[at].Decision
+	return !r.wasJustReloaded() && r.inRecentMoment(func(m moment) bool { return m.actual.states[at].Decision != decision })
+}
+
+func (r *run) wasJustReloaded() bool {
+	return slices.ContainsFunc(r.unprocessedMoments(), func(m moment) bool { return m.Reload != nil })
+}
+
+// hasAddressOfAnyObject reports whether a name has a value that is an object's own address somewhere in the history.
+func (r *run) hasAddressOfAnyObject(at name) bool {
 	values := r.recordsAt(at, r.elapsed()).values()
 	isPublished := func(address string) bool { return slices.Contains(values, address) }
 	hasPublishedAddress := func(o object) bool { return slices.ContainsFunc(o.Addresses, isPublished) }
-	return !slices.ContainsFunc(r.moments, func(m moment) bool { return slices.ContainsFunc(m.objects, hasPublishedAddress) })
+	return slices.ContainsFunc(r.moments, func(m moment) bool { return slices.ContainsFunc(m.objects, hasPublishedAddress) })
 }
 
 // hasJustMovedWithTarget reports whether the last change of a name only replaced the addresses of a target by its new ones, before the
 // first synchronization after a reload.
 func (r *run) hasJustMovedWithTarget(at name) bool {
 	timeline := r.timelines[at]
-	isReloaded := slices.ContainsFunc(r.unprocessedMoments(), func(m moment) bool { return m.Reload != nil })
-	if !isReloaded || len(timeline) < 2 {
+	if !r.wasJustReloaded() || len(timeline) < 2 {
 		return false
 	}
-	isFrom := func(source string, c change) bool {
-		isOther := func(value string) bool {
-			return !r.inRecentMoment(func(m moment) bool { return slices.Contains(m.addresses[source], value) })
-		}
-		return c.records.hasAddress() && !slices.ContainsFunc(c.records.values(), isOther)
-	}
-	return slices.ContainsFunc(infrastructure(world{config: r.moments[r.now].config}), func(source string) bool {
-		return isFrom(source, timeline[len(timeline)-2]) && isFrom(source, timeline[len(timeline)-1])
+	before, after := timeline[len(timeline)-2].records, timeline[len(timeline)-1].records
+	sourcesOfTargets := infrastructure(world{config: r.moments[r.now].config})
+	return slices.ContainsFunc(sourcesOfTargets, func(source string) bool {
+		return r.areRecentAddressesOf(source, before) && r.areRecentAddressesOf(source, after)
 	})
+}
+
+// areRecentAddressesOf reports whether records consist of addresses that a Gateway, a load balancer or the site has recently had.
+func (r *run) areRecentAddressesOf(source string, published records) bool {
+	for _, value := range published.values() {
+		if !r.inRecentMoment(func(m moment) bool { return slices.Contains(m.addresses[source], value) }) {
+			return false
+		}
+	}
+	return published.hasAddress()
 }
 
 // lostForLong reports whether an address has been lost for longer than rails.keepAddresses.
 func (r *run) lostForLong(at name) bool {
 	isLost := func(m moment) bool { return m.actual != m.wanted && !m.actual.records[at].hasAddress() }
-	first := slices.IndexFunc(r.recent(), isLost)
-	if first < 0 {
+	indexInRecent := slices.IndexFunc(r.recentMoments(), isLost)
+	if indexInRecent < 0 {
 		return false
 	}
-	first += r.seen
-	mayContinueLoss := func(m moment) bool { return isLost(m) || !m.wasSeen }
+
+	// Go back to the start of the loss. If the address returned too briefly to be processed, an earlier loss may still count.
+	first := r.lastProcessed + indexInRecent
+	mayContinueLoss := func(m moment) bool { return isLost(m) || !m.wasProcessed }
 	for first > 0 && mayContinueLoss(r.moments[first-1]) && slices.ContainsFunc(r.moments[:first], isLost) {
 		first--
 	}
@@ -378,18 +401,20 @@ func (r *run) mayBeJustFiltered(at name) bool {
 		return false
 	}
 	for i := 1; i <= r.now; i++ {
-		m := r.moments[i]
-		changed := func(o object) bool {
-			same := maps.Equal(o.Labels, m.Put.Labels) && maps.Equal(o.Annotations, m.Put.Annotations) && o.Class == m.Put.Class
-			return o.Name == m.Put.Name && !same
-		}
-		recently := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reactionTime()+recoveryTime
-		staysDecided := len(m.requesting(at.host)) > 1 || in.FiltersUnknown
-		if recently && staysDecided && slices.ContainsFunc(r.moments[i-1].requesting(at.host), changed) {
+		m, before := r.moments[i], r.moments[i-1]
+		isRecentPut := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reactionTime()+recoveryTime
+		mayStayPublished := len(m.requesting(at.host)) > 1 || in.FiltersUnknown
+		if isRecentPut && mayStayPublished && slices.ContainsFunc(before.requesting(at.host), m.Put.changesFilteredFieldsOf) {
 			return true
 		}
 	}
 	return false
+}
+
+// changesFilteredFieldsOf reports whether o is a new version of an object, with other labels, other annotations or another class.
+func (o object) changesFilteredFieldsOf(old object) bool {
+	hasSameFields := maps.Equal(old.Labels, o.Labels) && maps.Equal(old.Annotations, o.Annotations) && old.Class == o.Class
+	return old.Name == o.Name && !hasSameFields
 }
 
 // contests reports whether several namespaces request an exclusive name: it belongs to the one that has published it first.
@@ -418,7 +443,7 @@ func (r *run) hasYoungerOwner(at name) bool {
 		return len(m.faults) > 0 || m.Reload != nil || !slices.Equal(then.Denied, now.Denied) || then.Object != now.Object
 	}
 	hasPod := slices.Contains(r.Installation.Sources, "pod") // its age is unknown
-	return r.isContested(at) && (hasPod || slices.ContainsFunc(r.moments[:r.now+1], differs))
+	return r.isContested(at) && (hasPod || slices.ContainsFunc(r.momentsSoFar(), differs))
 }
 
 // hasForeignRecord reports whether another program has a record at a name, beside which external-dns does not create a wanted one.
@@ -435,14 +460,14 @@ func (r *run) hasForeignRecord(at name) bool {
 // from the record of another external-dns with the same owner ID, and says so.
 func (r *run) isRestoredWithoutObject(at name) bool {
 	isRestored := func(m moment) bool { return m.Restore != nil && m.Restore.Server == at.server }
-	return slices.ContainsFunc(r.moments[:r.now+1], isRestored) && r.isExplainedAs(at, func(n view.Name) bool {
+	return slices.ContainsFunc(r.momentsSoFar(), isRestored) && r.isExplainedAs(at, func(n view.Name) bool {
 		return strings.Contains(n.Why, "with the same owner ID")
 	})
 }
 
 // isRestoredAgain reports whether a second restore has brought back a record, as another external-dns would.
 func (r *run) isRestoredAgain(at name) bool {
-	restores := slices.DeleteFunc(slices.Clone(r.moments[:r.now+1]), func(m moment) bool { return m.Restore == nil })
+	restores := slices.DeleteFunc(slices.Clone(r.momentsSoFar()), func(m moment) bool { return m.Restore == nil })
 	return len(restores) > 1 && r.isRestoredWithoutObject(at)
 }
 
@@ -477,32 +502,46 @@ func (r *run) hasLostExcludedAddress(at name) bool {
 // hasRouterWithoutTarget reports whether a router has lost its annotation target, and is therefore decided like one that never had it.
 func (r *run) hasRouterWithoutTarget(at name) bool {
 	return r.inRecentMoment(func(m moment) bool {
-		all := m.requesting(at.host)
-		hasLost := slices.ContainsFunc(all, func(o object) bool { return isRouter(o.Kind) && m.lost(o.Name) })
+		isRouterWithoutTarget := func(o object) bool { return isRouter(o.Kind) && m.lost(o.Name) }
+		if !slices.ContainsFunc(m.requesting(at.host), isRouterWithoutTarget) {
+			return false
+		}
 		isByAddress := r.file(m.config).Policy().IncludesWithoutAddress() && r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite)
-		hadOtherObject := slices.ContainsFunc(r.moments[:r.now+1], func(earlier moment) bool {
-			return slices.ContainsFunc(earlier.requesting(at.host), func(o object) bool {
-				return !slices.ContainsFunc(all, func(now object) bool { return reflect.DeepEqual(now, o) && m.lost(o.Name) })
-			})
-		})
-		hasChanged := slices.ContainsFunc(r.Steps, func(s step) bool { return s.Put != nil || s.Delete != "" || s.Reload != nil })
-		mayHaveLostOtherObject := hadOtherObject && (hasChanged || m.has(crdMissing))
-		return hasLost && (isByAddress || mayHaveLostOtherObject)
+		return isByAddress || r.mayHaveLostOtherObject(m, at.host)
 	})
+}
+
+// mayHaveLostOtherObject reports whether a host may have been published for another object than those that have lost their address at m.
+func (r *run) mayHaveLostOtherObject(m moment, host string) bool {
+	hasEdits := slices.ContainsFunc(r.Steps, func(s step) bool { return s.Put != nil || s.Delete != "" || s.Reload != nil })
+	if !hasEdits && !m.has(crdMissing) {
+		return false
+	}
+	current := m.requesting(host)
+	for _, earlier := range r.momentsSoFar() {
+		for _, old := range earlier.requesting(host) {
+			isUnchanged := slices.ContainsFunc(current, func(o object) bool { return reflect.DeepEqual(o, old) })
+			if !isUnchanged || !m.lost(old.Name) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // hasAddressOfChangedService reports whether a step has changed both an object of Istio and the address of its Service, and the name has
 // got that address. These are two objects, and the webhook can read either one first.
 func (r *run) hasAddressOfChangedService(at name) bool {
 	values := r.recordsAt(at, r.elapsed()).values()
-	for i := r.seen + 1; i <= r.now; i++ {
+	for i := r.lastProcessed + 1; i <= r.now; i++ {
 		changed := r.moments[i].Put
 		before := r.moments[i-1]
 		if changed == nil || !isIstio(changed.Kind) {
 			continue
 		}
+		wasSettled := func(address string) bool { return before.hasSettledValue(at, address) }
 		wasPublished := func(o object) bool {
-			return o.Name == changed.Name && slices.ContainsFunc(o.Addresses, func(address string) bool { return before.allows(at, address) })
+			return o.Name == changed.Name && slices.ContainsFunc(o.Addresses, wasSettled)
 		}
 		isNew := func(value string) bool { return slices.Contains(changed.Addresses, value) }
 		if slices.ContainsFunc(before.requesting(at.host), wasPublished) && slices.ContainsFunc(values, isNew) {
@@ -521,25 +560,28 @@ func (r *run) isDroppedBeforeItsSuccessor(at name) bool {
 		seemsBehind := r.Installation.FiltersUnknown && len(m.Put.setIDs()) > 0 // external-dns may not read the annotation's prefix
 		return m.has(externalDNSLags) || seemsBehind
 	}
-	return len(r.moments[r.now].wanted.states[at].Dropped) > 0 && slices.ContainsFunc(r.recent(), unread)
+	return len(r.moments[r.now].wanted.states[at].Dropped) > 0 && slices.ContainsFunc(r.recentMoments(), unread)
 }
 
 // isRecovering reports whether the addresses of a name depend on health. A recovered address only returns after a delay.
 func (r *run) isRecovering(at name) bool {
 	disturbed := false
-	for _, m := range r.moments[:r.now+1] {
+	for _, m := range r.momentsSoFar() {
 		disturbed = disturbed || m.has(addressDown) || m.Move != nil || m.Reload != nil
 		checked := slices.ContainsFunc(m.wanted.records[at].values(), func(v string) bool { return slices.Contains(checkedAddresses(), v) })
 		if checked && disturbed {
 			return true
 		}
-		choosesByReadiness := r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1
+		choosesByReadiness := r.checksReadiness(m) && len(m.requesting(at.host)) > 1
 		if choosesByReadiness {
 			return true
 		}
 	}
 	return false
 }
+
+// checksReadiness reports whether a rule of a moment depends on ready endpoints.
+func (r *run) checksReadiness(m moment) bool { return r.file(m.config).Policy().Readies() }
 
 // hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays.
 func (r *run) hasAliasConflict(at name) bool {
@@ -597,32 +639,36 @@ func (r *run) hasUnreadableObjects(at name) bool {
 // restartedWhileBehind reports whether the webhook has started during a fault that still lasts, and so lacks a part of a name's history:
 // external-dns has not read a change of its objects, or the default class of one of them is missing.
 func (r *run) restartedWhileBehind(at name) bool {
-	read := r.moments[0]
-	for i, m := range r.moments[:r.now+1] {
+	needsDefaultClass := func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Kind == "ingress" && o.Class == "" })
+	}
+	lastRead := r.moments[0] // by external-dns
+	for i, m := range r.momentsSoFar() {
 		if !m.has(externalDNSLags, apiDown) {
-			read = m
+			lastRead = m
 		}
-		lasts := func(kinds ...faultKind) bool {
-			lastProcessed := max(i, r.seen)
-			for _, later := range r.moments[i : lastProcessed+1] {
-				if !later.has(kinds...) {
-					return false
-				}
-			}
+		if !m.Restart {
+			continue
+		}
+		if r.faultLastsSince(i, externalDNSLags, apiDown) && !m.hasSameObjects(lastRead, at.host) {
 			return true
 		}
-		hasNoClass := func(m moment) bool {
-			return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Kind == "ingress" && o.Class == "" })
-		}
-		isUnread := lasts(externalDNSLags, apiDown) && !m.hasSameObjects(read, at.host)
-		if m.Restart && isUnread {
-			return true
-		}
-		if m.Restart && lasts(classMissing) && r.inRecentMoment(hasNoClass) {
+		if r.faultLastsSince(i, classMissing) && r.inRecentMoment(needsDefaultClass) {
 			return true
 		}
 	}
 	return false
+}
+
+// faultLastsSince reports whether the moment first, and all later ones that are processed, have a fault of one of the kinds.
+func (r *run) faultLastsSince(first int, kinds ...faultKind) bool {
+	last := max(first, r.lastProcessed)
+	for _, m := range r.moments[first : last+1] {
+		if !m.has(kinds...) {
+			return false
+		}
+	}
+	return true
 }
 
 // hasSameObjects reports whether the objects of a host and their addresses are the same at two moments.
@@ -646,9 +692,10 @@ func (r *run) reloadedWithFormerObjects(at name) bool {
 // reloadedWhileBehind reports whether a reload happened while external-dns had not read a change of the objects of a name.
 func (r *run) reloadedWhileBehind(at name) bool { return r.reloadedDuring(at, externalDNSLags) }
 
+// reloadedDuring reports whether a recent reload happened while a fault of this kind hid a change of the objects of a name.
 func (r *run) reloadedDuring(at name, kind faultKind) bool {
-	known := r.moments[r.seen]
-	for _, m := range r.recent() {
+	known := r.moments[r.lastProcessed]
+	for _, m := range r.recentMoments() {
 		if !m.has(kind) {
 			known = m
 		}
@@ -664,7 +711,7 @@ func (r *run) reloadedDuring(at name, kind faultKind) bool {
 func (r *run) hasUnreadyObjects(at name) bool {
 	return r.lately(time.Minute, func(m moment) bool {
 		all := m.requesting(at.host)
-		return r.file(m.config).Policy().Readies() && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return o.Unready })
+		return r.checksReadiness(m) && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return o.Unready })
 	})
 }
 
@@ -679,7 +726,8 @@ func (r *run) emptiesZones(at name) bool {
 
 // isLeftInParentZone reports whether a name is an ownership record of the child zone's name, and the parent zone has rejected updates.
 func (r *run) isLeftInParentZone(at name) bool {
-	isOfChildZone := zoneOf(at.server, at.host) == parentZone && r.registry.Notes(at.host, childZone, "")
+	const anyType = ""
+	isOfChildZone := zoneOf(at.server, at.host) == parentZone && r.registry.Notes(at.host, childZone, anyType)
 	parentRejects := func(m moment) bool { return m.faults[fault{updatesRejected, "zone " + parentZone}] }
-	return isOfChildZone && slices.ContainsFunc(r.moments[:r.now+1], parentRejects)
+	return isOfChildZone && slices.ContainsFunc(r.momentsSoFar(), parentRejects)
 }

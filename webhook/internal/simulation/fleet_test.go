@@ -22,12 +22,12 @@ type fleet struct {
 	hosts   []string
 	started time.Time
 
-	mu        sync.Mutex
-	step      int
-	stored    map[name]storedName
-	signs     map[sign]time.Time // since when each server has had records of each cluster
-	changedAt time.Time          // when a name was last changed
-	failures  []violation
+	mu           sync.Mutex
+	step         int
+	stored       map[name]storedName
+	presentSince map[presence]time.Time // since when each server has had records of each cluster
+	changedAt    time.Time              // when a name was last changed
+	failures     []violation
 }
 
 // simulateFleet runs a history of several clusters, and returns the violations of properties.
@@ -40,7 +40,7 @@ func simulateFleet(t *testing.T, h *fleetHistory, log *slog.Logger) (found []vio
 
 		f := &fleet{fleetHistory: h, log: log, zones: newNetwork(installation{}), hosts: h.hosts()}
 		f.stored = map[name]storedName{}
-		f.signs = map[sign]time.Time{}
+		f.presentSince = map[presence]time.Time{}
 		for _, settings := range h.Spokes {
 			f.spokes = append(f.spokes, f.newSpoke(ctx, settings))
 		}
@@ -92,7 +92,7 @@ func (f *fleet) networkOf(w writer) *network {
 		defer f.mu.Unlock()
 		for _, host := range f.hosts {
 			at := name{server, host}
-			before, after := f.stored[at], f.read(at, zone)
+			before, after := f.stored[at], f.readAndCheck(at, zone)
 			if !before.equal(after) {
 				w.log.Info("ZONE", "server", server, "host", host, "has", after)
 				f.checkChange(nameChange{w, at, before, after})
@@ -100,7 +100,7 @@ func (f *fleet) networkOf(w writer) *network {
 				f.changedAt = time.Now()
 			}
 		}
-		f.noteSigns(server)
+		f.notePresence(server)
 	})
 }
 

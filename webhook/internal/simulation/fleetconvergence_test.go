@@ -23,33 +23,43 @@ func (f *fleet) checkConvergence(ctx context.Context) {
 	start := time.Now()
 	for {
 		f.wait(fleetInterval)
-		for _, s := range f.spokes {
-			for _, cache := range s.caches {
-				if cache != nil && time.Since(start) > spokeReactionTime {
-					cache.expire()
-				}
-			}
+		if time.Since(start) > spokeReactionTime {
+			f.expireCaches()
 		}
-		if f.isDone(start) {
+		if done := f.checkProgress(start); done {
 			return
 		}
 	}
 }
 
-// isDone reports whether the clusters have converged, or a property is violated.
-func (f *fleet) isDone(start time.Time) bool {
+func (f *fleet) expireCaches() {
+	for _, s := range f.spokes {
+		for _, cache := range s.caches {
+			if cache != nil {
+				cache.expire()
+			}
+		}
+	}
+}
+
+// checkProgress records violations if the clusters have not converged within convergenceTime after start. done is true once they have
+// converged, or any property is violated.
+func (f *fleet) checkProgress(start time.Time) (done bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	isLate := time.Since(start) > convergenceTime
-	isFinal := true
+	allFinal := true
 	for server := range fleetServers {
 		for _, host := range f.hosts {
 			at := name{server, host}
 			why := f.whyNotFinal(at)
-			if why != "" && isLate {
+			if why == "" {
+				continue
+			}
+			allFinal = false
+			if isLate {
 				f.violated(converges, at, "%s: it has %v", why, f.stored[at])
 			}
-			isFinal = isFinal && why == ""
 		}
 	}
 
@@ -57,45 +67,55 @@ func (f *fleet) isDone(start time.Time) bool {
 	if isLate && !isQuiet {
 		f.failures = append(f.failures, violation{converges, "the names still change"})
 	}
-	hasConverged := isFinal && isQuiet
+	hasConverged := allFinal && isQuiet
 	return hasConverged || len(f.failures) > 0
 }
 
 // whyNotFinal returns what a running cluster still has to change at a name, or "".
 func (f *fleet) whyNotFinal(at name) string {
-	n := f.stored[at]
-	var sharers []request // in the order of their owner IDs
-	wantedAlone := false
-	byOwnerID := slices.SortedFunc(slices.Values(f.spokes), func(a, b *spoke) int { return cmp.Compare(a.Name, b.Name) })
-	for _, s := range byOwnerID {
-		r := s.requestIn(s.state(), at)
-		if s.state().stopped {
-			continue
+	stored := f.stored[at]
+	involved := f.involvedIn(at)
+	var sharers []request
+	for _, s := range involved {
+		requested := s.requestIn(s.state(), at)
+		if !slices.Equal(stored.parts[s.Name].Values, requested.values) {
+			return fmt.Sprintf("should have %v for %s", requested.values, s.Name)
 		}
-		isRightlyAbsent := !n.has(s.Name) && (!r.exists() || f.isTaken(at, s, r.shares()))
-		if isRightlyAbsent {
-			continue
-		}
-		switch {
-		case !slices.Equal(n.parts[s.Name].Values, r.values):
-			return fmt.Sprintf("should have %v for %s", r.values, s.Name)
-		case r.shares():
-			sharers = append(sharers, r)
-		default:
-			wantedAlone = true
+		if requested.shares() {
+			sharers = append(sharers, requested)
 		}
 	}
 
-	switch {
-	case sharers != nil && (!n.shared || !slices.Equal(n.answer, sharedAnswer(sharers))):
-		return fmt.Sprintf("should be shared with the answer %v", sharedAnswer(sharers))
-	case sharers == nil && wantedAlone && n.shared:
-		return "should not be shared"
+	if len(sharers) == 0 {
+		if len(involved) > 0 && stored.shared {
+			return "should not be shared"
+		}
+		return ""
+	}
+	if want := sharedAnswer(sharers); !stored.shared || !slices.Equal(stored.answer, want) {
+		return fmt.Sprintf("should be shared with the answer %v", want)
 	}
 	return ""
 }
 
-// sharedAnswer returns the answer that docs/shared-names.md promises for these requests.
+// involvedIn returns the running clusters that have records at a name, or should get some, in the order of their owner IDs.
+func (f *fleet) involvedIn(at name) (involved []*spoke) {
+	for _, s := range f.spokes {
+		if s.state().stopped {
+			continue
+		}
+		requested := s.requestIn(s.state(), at)
+		shouldPublish := requested.exists() && !f.isTaken(at, s, requested.shares())
+		if f.stored[at].has(s.Name) || shouldPublish {
+			involved = append(involved, s)
+		}
+	}
+	slices.SortFunc(involved, func(a, b *spoke) int { return cmp.Compare(a.Name, b.Name) })
+	return involved
+}
+
+// sharedAnswer returns the answer that docs/shared-names.md promises for these requests: all addresses with the lowest priority
+// number, or only the first of those requests if it is a CNAME.
 func sharedAnswer(sharers []request) (answer []string) {
 	first := slices.MinFunc(sharers, func(a, b request) int { return cmp.Compare(a.share.Priority, b.share.Priority) })
 	if recordType(first.values[0]) == "CNAME" {

@@ -11,9 +11,11 @@ func withWWW(name string, share sharing) spokeSettings {
 	return spokeSettings{Name: name, Share: share, Apps: []app{{Host: www}}}
 }
 
+// returningHistories returns regression cases in which a shared name must not return to a cluster that no longer requests it. They
+// contain no expected records, because simulateFleet checks the same properties in every history.
 func returningHistories() map[string]*fleetHistory {
 	both := []spokeSettings{withWWW(blue, "true"), withWWW(green, "true")}
-	away := fleetStep{In: green, Stop: true, Delete: www, Wait: untilLost}
+	greenLeaves := fleetStep{In: green, Stop: true, Delete: www, Wait: untilLost}
 	return map[string]*fleetHistory{
 		"the second priority has deleted its object, too": {
 			Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")},
@@ -37,17 +39,17 @@ func returningHistories() map[string]*fleetHistory {
 			Steps:  []fleetStep{{In: green, Delete: www, Wait: 25 * time.Second}, {In: blue, Put: &app{Host: www, Address: "CNAME"}}},
 		},
 		"a cluster starts again without its object": {Spokes: both, Steps: []fleetStep{
-			away,
+			greenLeaves,
 			{In: blue, Delete: www},
 			{In: green, Start: true, Pause: true, Wait: time.Minute},
 		}},
 		"a cluster starts again without its object, just before the other one drops the name": {Spokes: both, Steps: []fleetStep{
-			away,
+			greenLeaves,
 			{In: green, Start: true, Wait: time.Second},
 			{In: blue, Put: &app{Host: www, Class: onlyPublic}, Wait: time.Minute},
 		}},
 		"a cluster is rebuilt without its object": {Settings: fleetSettings{Heartbeat: true}, Spokes: both, Steps: []fleetStep{
-			away,
+			greenLeaves,
 			{In: green, Rebuild: true, Start: true},
 			{In: blue, Delete: www, Wait: untilLost},
 		}},
@@ -57,7 +59,7 @@ func returningHistories() map[string]*fleetHistory {
 		}},
 		"a stopped cluster remains with one that has stopped sharing": {
 			Spokes: []spokeSettings{withWWW(blue, "true"), withWWW(green, "true"), withWWW(red, "true")},
-			Steps:  []fleetStep{{In: red, Share: "false"}, away, {In: blue, Delete: www}},
+			Steps:  []fleetStep{{In: red, Share: "false"}, greenLeaves, {In: blue, Delete: www}},
 		},
 		"the cluster that takes over has unused records without an object": {
 			Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")},
@@ -69,11 +71,12 @@ func returningHistories() map[string]*fleetHistory {
 		},
 		"a stopped cluster remains after a takeover": {
 			Spokes: []spokeSettings{withWWW(blue, "true"), withWWW(green, "true"), {Name: red}},
-			Steps:  []fleetStep{away, {In: blue, Stop: true, Wait: untilLost}, {In: red, TakeOver: &takeOver{From: blue}}},
+			Steps:  []fleetStep{greenLeaves, {In: blue, Stop: true, Wait: untilLost}, {In: red, TakeOver: &takeOver{From: blue}}},
 		},
 	}
 }
 
+// ownerHistories returns regression cases in which a cluster could take or damage the name of another one.
 func ownerHistories() map[string]*fleetHistory {
 	exclusive := fleetSettings{Exclusive: true, Heartbeat: true}
 	public := &app{Host: www, Class: bothViews}

@@ -22,74 +22,117 @@ type nameChange struct {
 
 // checkChange checks a write. The caller must hold mu.
 func (f *fleet) checkChange(c nameChange) {
-	check := func(p property, holds bool, what string) {
-		if !holds {
-			f.violated(p, c.at, "%s: %s has changed %v to %v", what, c.by.Name, c.before, c.after)
-		}
+	report := func(p property, what string) {
+		f.violated(p, c.at, "%s: %s has changed %v to %v", what, c.by.Name, c.before, c.after)
 	}
 	for _, s := range f.spokes {
-		check(othersUnchanged, c.respects(s), "has other records of "+s.Name)
-		check(neverReturns, !c.returnsTo(s), "has returned to "+s.Name)
-		check(noGap, !c.interrupts(s), "is still requested by "+s.Name)
+		if !c.respects(s) {
+			report(othersUnchanged, "has other records of "+s.Name)
+		}
+		if c.returnsTo(s) {
+			report(neverReturns, "has returned to "+s.Name)
+		}
+		if c.interrupts(s) {
+			report(noGap, "is still requested by "+s.Name)
+		}
 	}
 
+	c.noteRelease()
+	if f.takesNameOfOther(c) {
+		report(othersUnchanged, "belongs to another cluster")
+	}
+}
+
+// noteRelease stores the time if the writer has deleted its own records of the name.
+func (c nameChange) noteRelease() {
 	if c.before.has(c.by.Name) && !c.after.has(c.by.Name) {
 		c.by.releasedAt[c.at.host] = time.Now()
 	}
-	isNew := !c.before.has(c.by.Name) && c.after.has(c.by.Name)
-	if isNew && c.by.takesFrom == "" {
-		shares := c.by.ever(c.by.recent(), c.at, request.shares)
-		isUnnoticed := c.before.parts == nil && (f.mayMissOthers(c.by.spoke) || f.reliesOnHost(c.by.spoke, c.at))
-		check(othersUnchanged, isUnnoticed || !f.isTaken(c.at, c.by.spoke, shares), "belongs to another cluster")
+}
+
+// takesNameOfOther reports whether a webhook begins to publish a name, although it must know that another cluster has it.
+func (f *fleet) takesNameOfOther(c nameChange) bool {
+	s := c.by.spoke
+	beginsToPublish := !c.before.has(s.Name) && c.after.has(s.Name)
+	isTakeover := c.by.takesFrom != ""
+	if !beginsToPublish || isTakeover {
+		return false
 	}
+	mayBeUnaware := f.mayMissOthers(s) || f.reliesOnHost(s, c.at)
+	if mayBeUnaware && !c.before.hasOwner() {
+		return false
+	}
+	wantsToShare := s.ever(s.recentStates(), c.at, request.shares)
+	return f.isTaken(c.at, s, wantsToShare)
 }
 
 // respects reports whether the writer has left the records of a cluster as they were, or was allowed to change them.
 func (c nameChange) respects(s *spoke) bool {
-	before, after := c.before.parts[s.Name], c.after.parts[s.Name]
 	hasRecords := c.before.has(s.Name) || c.after.has(s.Name)
-	switch {
-	case s == c.by.spoke, !hasRecords:
-		return true
-	case c.by.takesFrom == s.Name:
-		heartbeats := strings.Join(c.by.hasRead[c.at.server].valuesOf("_clusters."+parentZone, "TXT"), " ")
-		return s.mayBeSilent() || !c.before.shared || !strings.Contains(heartbeats, s.Name)
-	case !c.before.shared:
-		return false
-	case reflect.DeepEqual(before, after):
+	if s == c.by.spoke || !hasRecords {
 		return true
 	}
+	if c.by.takesFrom == s.Name {
+		return c.mayTakeOverFrom(s)
+	}
+	if !c.before.shared { // only its owner may change such a name
+		return false
+	}
+	isUnchanged := reflect.DeepEqual(c.before.parts[s.Name], c.after.parts[s.Name])
+	return isUnchanged || c.leavesOutSilent(s)
+}
+
+// mayTakeOverFrom reports whether the command takeover may change the records of a cluster. It must not if the name is shared, the
+// cluster works, and the command has read its heartbeat.
+func (c nameChange) mayTakeOverFrom(s *spoke) bool {
+	heartbeats := c.by.hasRead[c.at.server].valuesOf("_clusters."+parentZone, "TXT")
+	hasReadHeartbeat := strings.Contains(strings.Join(heartbeats, " "), s.Name)
+	mustRefuse := c.before.shared && !s.mayBeSilent() && hasReadHeartbeat
+	return !mustRefuse
+}
+
+// leavesOutSilent reports whether the write only takes a cluster without heartbeats out of a shared name. Its records are either deleted,
+// or marked as Away, which keeps them stored but out of the answer.
+func (c nameChange) leavesOutSilent(s *spoke) bool {
+	before, after := c.before.parts[s.Name], c.after.parts[s.Name]
+	if !before.Away && !s.mayBeSilent() {
+		return false
+	}
+	isDeleted := after.Values == nil
 	isMarkedAway := after.Away && slices.Equal(before.Values, after.Values)
-	isLeftOut := after.Values == nil || isMarkedAway
-	return isLeftOut && (before.Away || s.mayBeSilent())
+	return isDeleted || isMarkedAway
 }
 
 // returnsTo reports whether clients begin to get the records of a cluster whose object is gone.
 func (c nameChange) returnsTo(s *spoke) bool {
-	isNew := func(value string) bool {
+	joinsAnswer := func(value string) bool {
 		return slices.Contains(c.after.answer, value) && !slices.Contains(c.before.answer, value)
 	}
-	if !slices.ContainsFunc(c.after.parts[s.Name].Values, isNew) {
+	if !slices.ContainsFunc(c.after.parts[s.Name].Values, joinsAnswer) {
 		return false
 	}
+	// A rebuilt cluster deletes nothing while the zone has its predecessor's heartbeat, so its stored records can get into the answer.
 	mayBeFromBeforeRebuild := s.hasFormerHeartbeat(c.at.server) && !c.before.parts[s.Name].Away
 	if mayBeFromBeforeRebuild {
 		return false
 	}
+	return !s.ever(c.statesTakenAsCurrent(s), c.at, request.exists)
+}
 
-	// Other clusters have to rely on what a silent one has stored, until they miss its heartbeats.
-	states := s.within(spokeReactionTime)
-	if s != c.by.spoke && s.mayBeSilent() {
-		states = s.recent()
-		if c.before.parts[s.Name].Away {
-			states = s.within(spokeReactionTime + leaveOutAfter/2)
-		}
+// statesTakenAsCurrent returns the states of a cluster on which the writer may base its change.
+func (c nameChange) statesTakenAsCurrent(s *spoke) []spokeState {
+	if s == c.by.spoke || !s.mayBeSilent() {
+		return s.statesWithin(spokeReactionTime)
 	}
-	return !s.ever(states, c.at, request.exists)
+	// Other clusters have to rely on what a silent one has stored, until they miss its heartbeats.
+	if isMissed := c.before.parts[s.Name].Away; isMissed {
+		return s.statesWithin(spokeReactionTime + leaveOutAfter/2)
+	}
+	return s.recentStates()
 }
 
 // interrupts reports whether a name is deleted although a working cluster had it, and still requests it.
 func (c nameChange) interrupts(s *spoke) bool {
 	isDeleted := c.before.has(s.Name) && c.after.answer == nil
-	return isDeleted && c.by.takesFrom != s.Name && !s.mayBeSilent() && s.always(s.recent(), c.at, request.exists)
+	return isDeleted && c.by.takesFrom != s.Name && !s.mayBeSilent() && s.always(s.recentStates(), c.at, request.exists)
 }

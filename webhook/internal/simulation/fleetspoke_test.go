@@ -52,11 +52,7 @@ func (s *spoke) enter(ctx context.Context, next spokeState) {
 	s.states = append(s.states, next)
 	s.statesMu.Unlock()
 
-	faults := map[fault]bool{}
-	for _, server := range next.unreachable {
-		faults[fault{serverDown, strconv.Itoa(server)}] = true
-	}
-	s.network.faults.Store(&faults)
+	s.setUnreachable(next.unreachable)
 	if s.webhook == nil || !slices.Equal(last.apps, next.apps) {
 		s.setWorld(s.world())
 	}
@@ -72,10 +68,19 @@ func (s *spoke) enter(ctx context.Context, next spokeState) {
 
 	switch {
 	case next.paused:
-		s.pause()
+		s.pauseExternalDNS()
 	case !next.stopped && s.stopExternalDNS == nil:
 		s.startExternalDNS(ctx)
 	}
+}
+
+// setUnreachable disconnects the cluster from these DNS servers, and connects it to all others.
+func (s *spoke) setUnreachable(unreachable []int) {
+	faults := map[fault]bool{}
+	for _, server := range unreachable {
+		faults[fault{serverDown, strconv.Itoa(server)}] = true
+	}
+	s.network.faults.Store(&faults)
 }
 
 func (s *spoke) startExternalDNS(ctx context.Context) {
@@ -90,7 +95,7 @@ func (s *spoke) startExternalDNS(ctx context.Context) {
 	}
 }
 
-func (s *spoke) pause() {
+func (s *spoke) pauseExternalDNS() {
 	if s.stopExternalDNS != nil {
 		s.stopExternalDNS()
 		s.stopExternalDNS = nil
@@ -99,7 +104,7 @@ func (s *spoke) pause() {
 
 func (s *spoke) stop() {
 	if s.webhook != nil {
-		s.pause()
+		s.pauseExternalDNS()
 		s.webhook.stop()
 		synctest.Wait()
 		s.webhook = nil
@@ -109,10 +114,11 @@ func (s *spoke) stop() {
 // spokeReactionTime is the time in which a working cluster has certainly completed a synchronization that began after a change.
 const spokeReactionTime = fleetInterval + 10*time.Second
 
-// recent returns the states that the cluster's records may still follow: the last one that it has certainly processed, and all later ones.
-func (s *spoke) recent() []spokeState {
+// recentStates returns the states that the cluster's records may still follow: the last one that it has certainly processed, and all
+// later ones. A state is processed once the cluster has worked without interruption for spokeReactionTime from its beginning.
+func (s *spoke) recentStates() []spokeState {
 	all := s.allStates()
-	worksUntil := time.Now()
+	worksUntil := time.Now() // the next interruption after the state at hand, or now
 	for i, state := range slices.Backward(all) {
 		if !state.works() {
 			worksUntil = state.since
@@ -123,8 +129,8 @@ func (s *spoke) recent() []spokeState {
 	return all
 }
 
-// within returns the states that the cluster has had in the last period.
-func (s *spoke) within(period time.Duration) []spokeState {
+// statesWithin returns the states that the cluster has had in the last period.
+func (s *spoke) statesWithin(period time.Duration) []spokeState {
 	all := s.allStates()
 	for len(all) > 1 && time.Since(all[1].since) > period { // a state ends when the next one begins
 		all = all[1:]
@@ -149,5 +155,5 @@ func (s *spoke) always(states []spokeState, at name, condition func(request) boo
 
 // mayBeSilent reports whether other clusters may lack the cluster's heartbeats, because it has not worked all the time.
 func (s *spoke) mayBeSilent() bool {
-	return slices.ContainsFunc(s.recent(), spokeState.isSilent)
+	return slices.ContainsFunc(s.recentStates(), spokeState.isSilent)
 }

@@ -25,11 +25,12 @@ type storedName struct {
 type part struct {
 	Values   []string // sorted
 	Priority int
-	Away     bool
+	Away     bool // the values are stored, but left out of the answer
 }
 
 func (n storedName) equal(other storedName) bool { return reflect.DeepEqual(n, other) }
 func (n storedName) has(owner string) bool       { return n.parts[owner].Values != nil }
+func (n storedName) hasOwner() bool              { return n.parts != nil }
 func (n storedName) owners() []string            { return slices.Sorted(maps.Keys(n.parts)) }
 
 func (n storedName) String() string {
@@ -46,32 +47,15 @@ func (all records) valuesOf(name, typ string) []string {
 	return nil
 }
 
-// read returns what a zone has for a name, and checks that its ownership is complete. The caller must hold mu.
-func (f *fleet) read(at name, zone records) (n storedName) {
-	var owners []string
-	for _, typ := range []string{"A", "AAAA", "CNAME"} {
-		values := zone.valuesOf(at.host, typ)
-		texts := zone.valuesOf(f.spokes[0].registry.TextName(at.host, typ), "TXT")
-		wantTexts := 0
-		if len(values) > 0 {
-			wantTexts = 1
-		}
-		if len(texts) != wantTexts {
-			f.violated(ownershipIntact, at, "has the %s records %v with the ownership records %v", typ, values, texts)
-		}
-		for _, text := range texts {
-			key := []byte(f.spokes[0].Installation.EncryptionKey)
-			labels := must(endpoint.NewLabelsFromString(text, key))
-			owners = append(owners, labels[endpoint.OwnerLabelKey])
-		}
-		n.answer = append(n.answer, values...)
-	}
-	slices.Sort(n.answer)
+// readAndCheck returns what a zone has for a name, and checks that its ownership is complete. The caller must hold mu.
+func (f *fleet) readAndCheck(at name, zone records) storedName {
+	answer, owners := f.readAnswer(at, zone)
+	n := storedName{answer: answer}
 
+	// A shared name has a TXT record with one entry for each cluster, and its ownership records name share.Owner instead of a cluster.
 	entriesName := strings.Replace("_shared."+at.host, ".*", "-any", 1) // a wildcard has _shared-any
 	entries := zone.valuesOf(entriesName, "TXT")
 	n.shared = entries != nil
-	owners = slices.Compact(owners)
 	hasSharedOwner := slices.Contains(owners, share.Owner)
 	lacksSharedOwner := n.shared && !hasSharedOwner
 	lacksEntries := hasSharedOwner && !n.shared
@@ -84,6 +68,29 @@ func (f *fleet) read(at name, zone records) (n storedName) {
 		n.parts = map[string]part{owners[0]: {Values: n.answer}}
 	}
 	return n
+}
+
+// readAnswer returns the values of a name and their owner IDs, and checks that each RRset has exactly one ownership value.
+func (f *fleet) readAnswer(at name, zone records) (answer, owners []string) {
+	for _, typ := range []string{"A", "AAAA", "CNAME"} {
+		values := zone.valuesOf(at.host, typ)
+		ownershipValues := zone.valuesOf(f.spokes[0].registry.TextName(at.host, typ), "TXT")
+		wantOwnershipValues := 0
+		if len(values) > 0 {
+			wantOwnershipValues = 1
+		}
+		if len(ownershipValues) != wantOwnershipValues {
+			f.violated(ownershipIntact, at, "has the %s records %v with the ownership records %v", typ, values, ownershipValues)
+		}
+		for _, text := range ownershipValues {
+			key := []byte(f.spokes[0].Installation.EncryptionKey)
+			labels := must(endpoint.NewLabelsFromString(text, key))
+			owners = append(owners, labels[endpoint.OwnerLabelKey])
+		}
+		answer = append(answer, values...)
+	}
+	slices.Sort(answer)
+	return answer, slices.Compact(owners)
 }
 
 // readParts decodes the TXT values of a shared name. Like every release, it rejects fields that the first format did not have.

@@ -38,27 +38,42 @@ func (f *fleet) takeOver(ctx context.Context, t *testing.T, s *spoke, how takeOv
 		writeFile(dirs[server], "db."+parentZone, zoneText(before[server]))
 	}
 
+	err := s.runTakeover(ctx, t, how, dirs)
+	after := f.applyZoneFiles(ctx, writer{spoke: s, takesFrom: how.From, hasRead: before}, dirs)
+	mustRefuse := hasHeartbeat && !how.Stopped
+	f.checkTakeover(s, how, after, mustRefuse, err)
+}
+
+// runTakeover runs the command on the zone files in dirs. The first directory also gets its configuration.
+func (s *spoke) runTakeover(ctx context.Context, t *testing.T, how takeOver, dirs [fleetServers]string) error {
+	t.Helper()
 	args := []string{
-		"--config=" + writeFile(dirs[0], "views.yaml", s.takeoverConfiguration(dirs)), "--kubeconfig=" + s.kubeconfig(t, dirs[0]),
-		"--from-owner=" + how.From, fmt.Sprint("--delete-unrequested=", how.DeleteUnrequested),
-		fmt.Sprint("--stopped=", how.Stopped), "--yes", "--",
+		"--config=" + writeFile(dirs[0], "views.yaml", s.takeoverConfiguration(dirs)),
+		"--kubeconfig=" + s.kubeconfig(t, dirs[0]),
+		"--from-owner=" + how.From,
+		fmt.Sprint("--delete-unrequested=", how.DeleteUnrequested),
+		fmt.Sprint("--stopped=", how.Stopped),
+		"--yes",
+		"--", // the flags of external-dns follow
 	}
 	var output strings.Builder
 	err := takeover.Run(ctx, "test", append(args, s.flags()...), strings.NewReader(""), &output, &output)
 	s.log.Info("TAKEOVER", "output", output.String(), "error", err)
+	return err
+}
 
-	n := f.networkOf(writer{spoke: s, takesFrom: how.From, hasRead: before})
-	var after [fleetServers]records
+// applyZoneFiles makes the changes of the zone files in the DNS servers, and returns the records of the files.
+func (f *fleet) applyZoneFiles(ctx context.Context, w writer, dirs [fleetServers]string) (after [fleetServers]records) {
+	n := f.networkOf(w)
 	for server, dir := range dirs {
 		files := must(zonefile.New(zonefile.Config{Directory: dir}))
 		after[server] = must(files.List(ctx, parentZone))
 		mustSucceed(files.Close())
-		if err := n.servers[server].Apply(ctx, parentZone, differences(before[server], after[server])); err != nil {
-			s.log.Info("a webhook has changed the names during the takeover", "error", err)
+		if err := n.servers[server].Apply(ctx, parentZone, differences(w.hasRead[server], after[server])); err != nil {
+			w.log.Info("a webhook has changed the names during the takeover", "error", err)
 		}
 	}
-	mustRefuse := hasHeartbeat && !how.Stopped
-	f.checkTakeover(s, how, after, mustRefuse, err)
+	return after
 }
 
 // checkTakeover checks that the command has refused a cluster that may be running, or has left it only the names that it should.
@@ -69,9 +84,10 @@ func (f *fleet) checkTakeover(s *spoke, how takeOver, zones [fleetServers]record
 		f.failures = append(f.failures, violation{takesOver, fmt.Sprintf("step %d ignores the heartbeat of %s", f.step, how.From)})
 	}
 	if err != nil {
-		hasRun := slices.ContainsFunc(f.spoke(how.From).within(untilLost), func(state spokeState) bool { return !state.stopped })
-		mayRefuse := hasRun || mustRefuse
-		if !mayRefuse || !strings.Contains(err.Error(), "running") {
+		ranRecently := slices.ContainsFunc(f.spoke(how.From).statesWithin(untilLost), func(state spokeState) bool { return !state.stopped })
+		mayRefuse := ranRecently || mustRefuse
+		isRefusal := strings.Contains(err.Error(), "running")
+		if !mayRefuse || !isRefusal {
 			f.failures = append(f.failures, violation{takesOver, fmt.Sprintf("step %d fails: %v", f.step, err)})
 		}
 		return
@@ -80,7 +96,7 @@ func (f *fleet) checkTakeover(s *spoke, how takeOver, zones [fleetServers]record
 	for server, zone := range zones {
 		for _, host := range f.hosts {
 			at := name{server, host}
-			n := f.read(at, zone)
+			n := f.readAndCheck(at, zone)
 			mustBeRemoved := n.shared || how.DeleteUnrequested || s.requestIn(s.state(), at).exists()
 			if n.has(how.From) && mustBeRemoved {
 				f.violated(takesOver, at, "still has %v", n)

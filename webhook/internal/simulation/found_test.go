@@ -9,6 +9,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// The histories in this file contain no expected records. simulate runs each one, and checks the properties that must hold in every
+// history, for example that a wanted name never vanishes. docs/design/simulation.md lists them.
+
 const (
 	www    = "www.example.org"
 	shop   = "shop.example.org"
@@ -26,6 +29,9 @@ func withRules(rules ...policy.Rule) *history {
 	}
 }
 
+// withoutRules returns a history whose view publishes each name with the addresses of its objects.
+func withoutRules() *history { return withRules() }
+
 func toHub() policy.Rule { return policy.Rule{Action: policy.Rewrite, Target: "hub"} }
 
 func toHubEvenWithoutAddress() policy.Rule {
@@ -40,6 +46,10 @@ func ingress(name, host string, addresses ...string) object {
 	return object{Name: name, Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: []string{host}, Addresses: addresses}
 }
 
+// wwwWithoutAddress returns an Ingress for www that has no address.
+func wwwWithoutAddress(name string) object { return ingress(name, www) }
+
+// ofKind turns an Ingress into an object of another kind with the same hosts and addresses.
 func (o object) ofKind(kind string) object {
 	o.Kind, o.Class = kind, ""
 	return o
@@ -55,6 +65,7 @@ func (o object) annotated(name, value string) object {
 	return o
 }
 
+// excluded marks an object as one that the Exclusion of its history keeps out of DNS.
 func (o object) excluded() object {
 	o.Excluded, o.Labels = true, map[string]string{excludedLabel: "true"}
 	return o
@@ -81,18 +92,20 @@ func (h *history) withObjects(objects ...object) *history {
 	return h
 }
 
-// then adds steps. The default for Wait is ten seconds.
+const defaultStepWait = 10 * time.Second
+
+// then adds steps. Those without a Wait get defaultStepWait.
 func (h *history) then(steps ...step) *history {
 	for _, s := range steps {
 		if s.Wait == 0 {
-			s.Wait = 10 * time.Second
+			s.Wait = defaultStepWait
 		}
 		h.Steps = append(h.Steps, s)
 	}
 	return h
 }
 
-// reloads adds a step that reloads a changed configuration. A wait of 0 selects the default of ten seconds.
+// reloads adds a step that reloads a changed configuration, and then waits.
 func (h *history) reloads(wait time.Duration, change func(*configuration)) *history {
 	c := clone(&h.Config)
 	change(c)
@@ -100,6 +113,8 @@ func (h *history) reloads(wait time.Duration, change func(*configuration)) *hist
 }
 
 func begin(kind faultKind, subject string) step { return step{Begin: &fault{kind, subject}} }
+
+func beginExternalDNSLag() step { return step{Begin: &fault{Kind: externalDNSLags}} }
 
 func swapViews(c *configuration) { c.Views[0].Name, c.Views[1].Name = c.Views[1].Name, c.Views[0].Name }
 
@@ -124,17 +139,17 @@ func viewHistories() map[string]*history {
 		return step{Foreign: &foreignRecord{Host: host, Type: typ, Value: value}}
 	}
 	return map[string]*history{
-		"a name for one view stays out of the other during an outage": withRules().
+		"a name for one view stays out of the other during an outage": withoutRules().
 			withView("internal").
 			withObjects(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")).
 			then(begin(serverDown, "1")),
 
-		"a name leaves a view when its set identifier names another view": withRules().
+		"a name leaves a view when its set identifier names another view": withoutRules().
 			withView("internal").
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")), Wait: time.Minute}),
 
-		"a new address stays out of the view that its record leaves": withRules().
+		"a new address stays out of the view that its record leaves": withoutRules().
 			withView("internal").
 			where(func(h *history) { h.Installation.Sources = []string{"crd"} }).
 			withObjects(ingress("o1", www, "10.1.0.1").ofKind("crd")).
@@ -144,23 +159,23 @@ func viewHistories() map[string]*history {
 			withView("internal").
 			where(highLatency).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1")), Wait: 2 * time.Second}).
-			reloads(0, swapViews),
+			reloads(defaultStepWait, swapViews),
 
 		"a name is deleted after views were swapped": withRules(dropInternal()).
 			withView("internal").
 			withObjects(ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")).
 			then(step{Delete: "o1"}).
-			reloads(0, swapViews),
+			reloads(defaultStepWait, swapViews),
 
-		"a reload can add evenWithoutAddress while a label filter is set": withRules().
+		"a reload can add evenWithoutAddress while a label filter is set": withoutRules().
 			where(func(h *history) { h.Installation.LabelFilter = "tier!=back" }).
-			withObjects(ingress("o1", www)).
-			reloads(0, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHubEvenWithoutAddress()} }),
+			withObjects(wwwWithoutAddress("o1")).
+			reloads(defaultStepWait, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHubEvenWithoutAddress()} }),
 
 		"a renamed target is still checked": withRules(toHub()).
 			where(hubFollows("pair", &policy.Check{TCP: 80, Every: time.Second, Failures: 1})).
 			withObjects(ingress("o1", www, "10.1.0.1")).
-			reloads(0, func(c *configuration) { swapTargets(c, "hub", "edge") }).
+			reloads(defaultStepWait, func(c *configuration) { swapTargets(c, "hub", "edge") }).
 			then(step{Begin: &fault{addressDown, "203.0.113.41"}, Wait: time.Minute}),
 
 		"an address stays if no CNAME can replace it": withRules(toHub()).
@@ -168,19 +183,19 @@ func viewHistories() map[string]*history {
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "TXT", "site-verification=1"), step{Move: &move{"edge", []string{"edge.example.net"}}}),
 
-		"an address stays if external-dns cannot create its replacement": withRules().
+		"an address stays if external-dns cannot create its replacement": withoutRules().
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Put: new(ingress("o1", www, "lb1.example.net"))}),
 
-		"an address stays if another program has the record of its new family": withRules().
+		"an address stays if another program has the record of its new family": withoutRules().
 			withObjects(ingress("o1", www, "2001:db8:1::1")).
 			then(foreign(www, "A", "198.18.0.1"), step{Put: new(ingress("o1", www, "198.51.100.1"))}),
 
-		"a record is deleted beside that of another program": withRules().
+		"a record is deleted beside that of another program": withoutRules().
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Delete: "o1"}),
 
-		"a record that replaces a deleted one is not deleted": withRules().
+		"a record that replaces a deleted one is not deleted": withoutRules().
 			where(func(h *history) {
 				h.Installation.SlowInterval = true
 				h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, LeaveOutAfter: time.Minute}
@@ -188,23 +203,23 @@ func viewHistories() map[string]*history {
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(step{Delete: "o1", Wait: 20 * time.Second}, foreign(www, "A", "198.18.0.1")),
 
-		"a held name does not adopt a record that external-dns has not seen": withRules().
+		"a held name does not adopt a record that external-dns has not seen": withoutRules().
 			where(highLatency).
 			withObjects(ingress("o1", www, "10.1.0.1").annotated("webhook-view", "lab")).
 			then(step{Restart: true, Wait: 1100 * time.Millisecond},
 				step{Restart: true, Foreign: &foreignRecord{Host: www, Type: "A", Value: "198.18.0.1"}}),
 
-		"an ownership record in the parent zone stays with its record": withRules().
+		"an ownership record in the parent zone stays with its record": withoutRules().
 			withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(begin(updatesRejected, "zone "+childZone), step{Delete: "o1", Wait: time.Minute}),
 
-		"no record is created without its ownership record in the parent zone": withRules().
+		"no record is created without its ownership record in the parent zone": withoutRules().
 			then(begin(updatesRejected, "zone "+parentZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
 
-		"no ownership record is left in the parent zone": withRules().
+		"no ownership record is left in the parent zone": withoutRules().
 			then(begin(updatesRejected, "zone "+childZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
 
-		"the name of a child zone can get a set identifier": withRules().
+		"the name of a child zone can get a set identifier": withoutRules().
 			where(func(h *history) { h.Installation.SetIDs = true }).
 			withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("set-identifier", "blue"))}),
@@ -217,7 +232,7 @@ func viewHistories() map[string]*history {
 			withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(step{Wait: 25 * time.Second}, step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("ttl", "20")), Wait: time.Millisecond}),
 
-		"a failed update is not forgotten when another name changes": withRules().
+		"a failed update is not forgotten when another name changes": withoutRules().
 			where(func(h *history) { h.Installation.SlowInterval = true }).
 			withObjects(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
 			then(begin(updatesRejected, www), step{Put: new(ingress("o1", www, "198.51.100.1")), Wait: 50 * time.Second},
@@ -236,16 +251,16 @@ func objectHistories() map[string]*history {
 	return map[string]*history{
 		"the address of a deleted object is not attributed to another object": withRules(dropInternal()).
 			withObjects(public, internal).
-			then(begin(externalDNSLags, ""), step{Delete: "o2"}),
+			then(beginExternalDNSLag(), step{Delete: "o2"}),
 
 		"the former address of an object does not get its new class": withRules(dropInternal()).
 			withObjects(internal).
-			then(begin(externalDNSLags, ""), step{Put: new(ingress("o2", www, "198.51.100.2"))}),
+			then(beginExternalDNSLag(), step{Put: new(ingress("o2", www, "198.51.100.2"))}),
 
 		"an object that the filters exclude now does not get its new class": withRules(dropInternal()).
 			where(func(h *history) { h.Installation.LabelFilter = "!" + excludedLabel }).
 			withObjects(internal).
-			then(begin(externalDNSLags, ""), step{Put: &object{
+			then(beginExternalDNSLag(), step{Put: &object{
 				Name: "o2", Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: internal.Hosts, Addresses: internal.Addresses,
 				Labels: map[string]string{excludedLabel: "true"},
 			}}),
@@ -254,66 +269,66 @@ func objectHistories() map[string]*history {
 			Action: policy.Drop}).
 			withSources("crd").
 			withObjects(public.ofKind("crd"), internal.ofKind("crd")).
-			then(begin(externalDNSLags, ""), begin(crdMissing, "crd")),
+			then(beginExternalDNSLag(), begin(crdMissing, "crd")),
 
 		"all objects of a new CRD are read before one is published": withRules(toHub()).
 			withSources("traefik-proxy").
-			withObjects(ingress("o2", www).ofKind("ingressroute")).
+			withObjects(wwwWithoutAddress("o2").ofKind("ingressroute")).
 			then(step{Wait: 6 * time.Second}, step{Begin: &fault{crdMissing, "ingressroute"}, Wait: 6 * time.Second},
 				step{Put: new(public.ofKind("ingressroute").annotated("webhook-target", "keep")), Wait: time.Millisecond}),
 
-		"a name stays until external-dns notices the address again": withRules().
+		"a name stays until external-dns notices the address again": withoutRules().
 			withObjects(public).
 			where(func(h *history) {
 				h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, KeepAddresses: time.Hour, LeaveOutAfter: time.Minute}
 			}).
-			then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
+			then(begin(addressLost, "o1"), beginExternalDNSLag(), step{End: &fault{addressLost, "o1"}}),
 
 		"a name stays under a rule by address while the address is lost": withRules(byAddress, policy.Rule{Action: policy.Drop}).
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(begin(addressLost, "o1")),
 
-		"an object that cannot be read does not change the kind that is published": withRules().
+		"an object that cannot be read does not change the kind that is published": withoutRules().
 			withSources("ingress", "service").
 			withObjects(public, internal.ofKind("service")).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
 
-		"an older object that a filter excludes does not contribute its address": withRules().
+		"an older object that a filter excludes does not contribute its address": withoutRules().
 			withSources("ingress", "crd").
 			where(exclude(byLabelFilter)).
 			withObjects(internal.excluded(), public.ofKind("crd")),
 
 		"a dropped object without an address does not keep a name": withRules(toHubEvenWithoutAddress()).
 			where(exclude(byLabelRule)).
-			withObjects(public, ingress("o2", www).excluded()).
+			withObjects(public, wwwWithoutAddress("o2").excluded()).
 			then(step{Delete: "o1"}),
 
-		"a dropped object does not hide the address of a pod": withRules().
+		"a dropped object does not hide the address of a pod": withoutRules().
 			withSources("ingress", "pod").
 			where(exclude(byLabelRule)).
 			withObjects(public.ofKind("pod"), internal.excluded()),
 
-		"a dropped address does not drop the TXT record of another object": withRules().
+		"a dropped address does not drop the TXT record of another object": withoutRules().
 			withSources("ingress", "crd").
 			where(exclude(byAddressRule)).
 			withObjects(object{Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Text: "v=spf1 -all"},
 				ingress("o2", www, "10.66.0.2").excluded()),
 
 		"a new object does not match by the address that another object has published": withRules(byAddress).
-			withObjects(public, ingress("o2", www)),
+			withObjects(public, wwwWithoutAddress("o2")),
 
 		"a dropped address does not drop a router": withRules(toHubEvenWithoutAddress()).
 			withSources("ingress", "traefik-proxy").
 			where(exclude(byAddressRule)).
-			withObjects(ingress("o1", www).ofKind("ingressroute"), ingress("o2", www, "10.66.0.2").excluded()),
+			withObjects(wwwWithoutAddress("o1").ofKind("ingressroute"), ingress("o2", www, "10.66.0.2").excluded()),
 
-		"a Route has no address of a Gateway that a filter excludes": withRules().
+		"a Route has no address of a Gateway that a filter excludes": withoutRules().
 			withSources("gateway-httproute").
 			withObjects(route).
 			where(func(h *history) { h.Installation.GatewayName = "outer" }).
 			then(begin(addressLost, "outer")),
 
-		"a Service of a type that a filter excludes has no names": withRules().
+		"a Service of a type that a filter excludes has no names": withoutRules().
 			withSources("service").
 			withObjects(public.ofKind("service")).
 			where(func(h *history) { h.Installation.ServiceTypes = []string{"ClusterIP"} }),
@@ -332,17 +347,17 @@ func objectHistories() map[string]*history {
 			withObjects(internal.ofClass("")).
 			then(begin(classMissing, "")),
 
-		"properties that external-dns has removed cause no updates": withRules().
+		"properties that external-dns has removed cause no updates": withoutRules().
 			withObjects(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.
 				annotated("aws-weight", "5")),
 
 		"a refused object does not hasten a deletion beside the record of another program": withRules(toHubEvenWithoutAddress()).
 			where(exclude(byRefusal)).
-			withObjects(ingress("o1", www),
+			withObjects(wwwWithoutAddress("o1"),
 				object{Name: "o2", Kind: "ingress", Namespace: excludedNamespace, Class: "nginx", Hosts: []string{www}}.excluded()).
 			then(step{Delete: "o1", Foreign: &foreignRecord{Host: www, Type: "AAAA", Value: "2001:db8:f::1"}}),
 
-		"the set identifier of a refused object is not published for another object with its address": withRules().
+		"the set identifier of a refused object is not published for another object with its address": withoutRules().
 			withSources("ingress", "crd").
 			where(exclude(byRefusal)).
 			where(ownsApex).
@@ -351,12 +366,12 @@ func objectHistories() map[string]*history {
 					annotated("set-identifier", "blue").excluded()).
 			then(step{}),
 
-		"a dropped router does not drop a router of another kind": withRules().
+		"a dropped router does not drop a router of another kind": withoutRules().
 			withSources("traefik-proxy").
 			where(exclude(byAddressRule)).
 			withObjects(ingress("o1", www, "10.66.0.1").ofKind("ingressrouteudp").excluded(), ingress("o2", www, "10.2.0.2").ofKind("ingressroute")),
 
-		"a dropped DNSEndpoint adds no properties to a rewritten record": withRules().
+		"a dropped DNSEndpoint adds no properties to a rewritten record": withoutRules().
 			withSources("crd", "traefik-proxy").
 			where(exclude(byAddressRule)).
 			where(func(h *history) {
@@ -367,12 +382,12 @@ func objectHistories() map[string]*history {
 				Annotations: map[string]string{prefix + "webhook-colour": "green", prefix + "webhook-target": "hub"},
 			}, ingress("o2", www, "10.66.0.2").ofKind("crd").excluded(), ingress("o3", www, "2001:db8:1::3").ofKind("ingressroute")),
 
-		"a held name keeps a record whose set identifier the server does not store": withRules().
+		"a held name keeps a record whose set identifier the server does not store": withoutRules().
 			where(deletesSoon).
 			withObjects(public.annotated("set-identifier", "blue")).
-			then(begin(externalDNSLags, ""), step{Put: new(ingress("o1", www, "10.1.0.2")), Wait: time.Minute}),
+			then(beginExternalDNSLag(), step{Put: new(ingress("o1", www, "10.1.0.2")), Wait: time.Minute}),
 
-		"the record of a former set identifier is not kept like a filtered one": withRules().
+		"the record of a former set identifier is not kept like a filtered one": withoutRules().
 			where(func(h *history) { h.Installation.SetIDs = true }).
 			withObjects(public.annotated("set-identifier", "blue")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.2").annotated("set-identifier", "green")), Wait: 25 * time.Second}),
@@ -382,18 +397,18 @@ func objectHistories() map[string]*history {
 			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "10.1.1.2").ofKind("virtualservice"),
 				ingress("o3", www, "10.1.0.3")),
 
-		"an address that is lost while the watch is interrupted is kept": withRules().
+		"an address that is lost while the watch is interrupted is kept": withoutRules().
 			where(deletesSoon).
 			withObjects(public).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, step{Begin: &fault{addressLost, "o1"}, Wait: time.Minute}),
 
-		"a filtered object does not keep the record of a pod": withRules().
+		"a filtered object does not keep the record of a pod": withoutRules().
 			withSources("ingress", "pod").
 			where(exclude(byLabelFilter)).
 			withObjects(public.excluded(), ingress("o2", www).ofKind("pod")).
 			then(step{Delete: "o2", Wait: time.Minute}),
 
-		"a dropped object does not shorten the delay for the record of a pod": withRules().
+		"a dropped object does not shorten the delay for the record of a pod": withoutRules().
 			withSources("crd", "pod").
 			where(exclude(byLabelRule)).
 			withObjects(public.ofKind("crd").excluded(), ingress("o2", www).ofKind("pod")).
@@ -406,16 +421,16 @@ func objectHistories() map[string]*history {
 			withObjects(public, ingress("o2", www).ofKind("pod")).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
 
-		"the first pod is not delayed by idleWait": withRules().
+		"the first pod is not delayed by idleWait": withoutRules().
 			withSources("ingress", "pod").
 			where(longIdleWait).
 			withObjects(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).ofKind("pod"))}),
 
-		"a new object is not delayed by idleWait after external-dns was behind": withRules().
+		"a new object is not delayed by idleWait after external-dns was behind": withoutRules().
 			where(longIdleWait).
 			withObjects(public).
-			then(begin(externalDNSLags, ""), step{Put: new(ingress("o2", shop, "10.1.0.2")), Wait: 40 * time.Second}),
+			then(beginExternalDNSLag(), step{Put: new(ingress("o2", shop, "10.1.0.2")), Wait: 40 * time.Second}),
 	}
 }
 
@@ -423,7 +438,7 @@ func objectHistories() map[string]*history {
 func exposureHistories() map[string]*history {
 	onlyPublic := func(c *configuration) { c.Views[0].Addresses = policy.Addresses{"public"} }
 	public := func(h *history) { onlyPublic(&h.Config) }
-	route := ingress("o1", www).ofKind("httproute")
+	route := wwwWithoutAddress("o1").ofKind("httproute")
 	route.Gateways = []string{"inner", "outer"}
 	loseAddress := func(subject string) step { return step{Begin: &fault{addressLost, subject}, Wait: time.Minute} }
 	return map[string]*history{
@@ -450,7 +465,7 @@ func exposureHistories() map[string]*history {
 			withObjects(route).
 			then(loseAddress("o1/inner")),
 
-		"a name stays while only a Gateway that external-dns does not read accepts the route": withRules().
+		"a name stays while only a Gateway that external-dns does not read accepts the route": withoutRules().
 			where(func(h *history) {
 				h.Installation.GatewayName = "outer"
 				h.Config.Rails = &config.Rails{
@@ -461,7 +476,7 @@ func exposureHistories() map[string]*history {
 			withObjects(route).
 			then(loseAddress("o1/outer")),
 
-		"a name stays if only external-dns has read that its public Gateway rejects the route": withRules().
+		"a name stays if only external-dns has read that its public Gateway rejects the route": withoutRules().
 			where(public).
 			where(func(h *history) {
 				h.Installation.Latency = 900 * time.Millisecond
@@ -471,7 +486,7 @@ func exposureHistories() map[string]*history {
 			withObjects(route).
 			then(step{Wait: 50 * time.Second}, step{Begin: &fault{addressLost, "o1/outer"}, Wait: time.Millisecond}),
 
-		"a name stays while its public Gateway rejects a route that cannot be read": withRules().
+		"a name stays while its public Gateway rejects a route that cannot be read": withoutRules().
 			where(public).
 			withSources("gateway-httproute").
 			withObjects(route).
@@ -486,27 +501,27 @@ func exposureHistories() map[string]*history {
 			withObjects(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{parentZone}, Gateways: route.Gateways}).
 			then(loseAddress("o1/inner")),
 
-		"a name stays while its public Gateway has no address": withRules().
+		"a name stays while its public Gateway has no address": withoutRules().
 			where(public).
 			withSources("gateway-httproute").
 			withObjects(route).
 			then(loseAddress("outer")),
 
-		"a name stays while its public object has no address": withRules().
+		"a name stays while its public object has no address": withoutRules().
 			where(public).
 			withObjects(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).
 			then(loseAddress("o1")),
 
-		"a name stays while its public router has no target": withRules().
+		"a name stays while its public router has no target": withoutRules().
 			where(public).
 			withSources("traefik-proxy").
 			withObjects(ingress("o1", www, "198.51.100.1").ofKind("ingressroute"), ingress("o2", www, "10.1.0.2").ofKind("ingressroute")).
 			then(loseAddress("o1")),
 
-		"a kept private address is removed when the view becomes public": withRules().
+		"a kept private address is removed when the view becomes public": withoutRules().
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(loseAddress("o1")).
-			reloads(0, onlyPublic),
+			reloads(defaultStepWait, onlyPublic),
 	}
 }
 

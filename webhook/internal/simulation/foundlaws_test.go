@@ -7,6 +7,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// TestRegressionHistoriesKeepAllProperties runs the histories in this file. They contain no expected records: each name says what
+// must be true, and the properties in docs/design/simulation.md check it.
+
 func routeOn(gateways ...string) object {
 	return object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: gateways}
 }
@@ -32,8 +35,9 @@ func onlyPublishing(m policy.Match) *history {
 	return withRules(toHub, policy.Rule{Action: policy.Drop}).withSources("gateway-httproute")
 }
 
-// unknownHistories returns regression cases in which something is missing, or a replacement is not written.
-func unknownHistories() map[string]*history {
+// missingGatewayHistories combines each way in which a rule can match the Gateway outer with each way in which a route can lose it:
+// the Gateway is deleted, loses its address, or rejects the route.
+func missingGatewayHistories() map[string]*history {
 	all := map[string]*history{}
 	for field, m := range map[string]policy.Match{
 		"gateways":           {Gateways: []string{"infra/outer"}},
@@ -49,14 +53,19 @@ func unknownHistories() map[string]*history {
 				withSources("gateway-httproute").withObjects(route).then(missing)
 		}
 	}
+	return all
+}
 
+// unknownHistories returns regression cases in which something is missing, or a replacement is not written.
+func unknownHistories() map[string]*history {
 	public := ingress("o1", www, "198.51.100.1")
 	weighted := public.annotated("set-identifier", "blue")
 	weighted.Annotations[prefix+"webhook-weight"] = refusedWeight
-	nodePort := ingress("o2", www).ofKind("service")
+	nodePort := wwwWithoutAddress("o2").ofKind("service")
 	nodePort.NodePort = true
+	all := missingGatewayHistories()
 	maps.Copy(all, map[string]*history{
-		"a record stays if its weighted form is refused": withRules().
+		"a record stays if its weighted form is refused": withoutRules().
 			where(func(h *history) { h.Installation.SetIDs = true }).
 			where(deletesSoon).
 			withObjects(public).
@@ -66,10 +75,10 @@ func unknownHistories() map[string]*history {
 			withObjects(routeOn("outer")).
 			then(begin(statusLags, ""), forAMinute(step{Put: new(routeOn("outer").onListener("HTTP"))})),
 
-		"a name stays if only external-dns has missed that its allowed address is back": withRules().
+		"a name stays if only external-dns has missed that its allowed address is back": withoutRules().
 			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
 			withObjects(public, ingress("o2", www, "10.1.0.2")).
-			then(begin(addressLost, "o2"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o2"}}),
+			then(begin(addressLost, "o2"), beginExternalDNSLag(), step{End: &fault{addressLost, "o2"}}),
 
 		"a name stays while its Gateway cannot be read": withRules(toHubEvenWithoutAddress()).
 			withSources("gateway-httproute").
@@ -91,28 +100,28 @@ func unknownHistories() map[string]*history {
 			withObjects(ingress("o1", www, "lb1.example.net")).
 			then(forAMinute(step{}), step{Put: &public}),
 
-		"the address of a deleted Service is not taken for that of a node": withRules().
+		"the address of a deleted Service is not taken for that of a node": withoutRules().
 			withSources("service").
 			withObjects(public.ofKind("service").annotated("webhook-target", "hub"), nodePort).
-			then(begin(externalDNSLags, ""), step{Delete: "o1"}),
+			then(beginExternalDNSLag(), step{Delete: "o1"}),
 
-		"the address of a node is not taken for that of a Service that has lost its own": withRules().
+		"the address of a node is not taken for that of a Service that has lost its own": withoutRules().
 			withSources("service").
 			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"public"} }).
 			withObjects(public.ofKind("service"), nodePort).
 			then(begin(addressLost, "o1")),
 
 		"an object with an unknown class is not published for one without an address": withRules(dropInternal(), toHub()).
-			withObjects(public.ofClass(""), ingress("o2", www)).
+			withObjects(public.ofClass(""), wwwWithoutAddress("o2")).
 			then(begin(classMissing, "")),
 
-		"a route without its Gateway is not dropped for the address of another object": withRules().
+		"a route without its Gateway is not dropped for the address of another object": withoutRules().
 			withSources("gateway-httproute", "ingress").
 			where(func(h *history) { h.Exclusion = byAddressRule }).
 			withObjects(routeOn("inner"), ingress("o2", www, "10.66.0.2").excluded()).
-			then(begin(externalDNSLags, ""), begin(objectMissing, "inner")),
+			then(beginExternalDNSLag(), begin(objectMissing, "inner")),
 
-		"a name stays with the namespace to which it has moved": withRules().
+		"a name stays with the namespace to which it has moved": withoutRules().
 			where(func(h *history) { h.Config.Names.Exclusive = true }).
 			withObjects(public).
 			then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
@@ -147,7 +156,7 @@ func excludedHistories() map[string]*history {
 		"a router without an address keeps a name that an outdated route leaves": withRules(innerToHub, toHubEvenWithoutAddress()).
 			withView("internal").
 			withSources("gateway-httproute", "traefik-proxy").
-			withObjects(ingress("o2", www).ofKind("ingressroute")).
+			withObjects(wwwWithoutAddress("o2").ofKind("ingressroute")).
 			where(func(h *history) {
 				h.Installation.Latency = 900 * time.Millisecond
 				h.Installation.MaxWait = 10 * time.Second
@@ -155,7 +164,7 @@ func excludedHistories() map[string]*history {
 			then(step{Wait: 50 * time.Second}, step{Put: new(routeOn("inner")), Wait: 12 * time.Second},
 				step{Put: new(routeOn().annotated("set-identifier", "internal"))}),
 
-		"an object that cannot be read keeps the address of its annotation for scout": withRules().
+		"an object that cannot be read keeps the address of its annotation for scout": withoutRules().
 			withObjects(internal).
 			where(func(h *history) {
 				h.Config.Overrides.Scout = new(true)
@@ -163,43 +172,43 @@ func excludedHistories() map[string]*history {
 			}).
 			then(forAMinute(begin(forbidden, "ingress"))),
 
-		"a DNSEndpoint that cannot be read stays in the view of its annotation": withRules().
+		"a DNSEndpoint that cannot be read stays in the view of its annotation": withoutRules().
 			withView("internal").
 			withSources("crd").
 			withObjects(public.ofKind("crd").annotated("webhook-view", "internal")).
 			then(forAMinute(begin(forbidden, "crd"))),
 
-		"an object that cannot be read keeps the address of its annotation for the hub operator": withRules().
+		"an object that cannot be read keeps the address of its annotation for the hub operator": withoutRules().
 			withObjects(public).
 			where(func(h *history) {
 				h.Objects[0].Annotations = map[string]string{"hub-dns-operator.io/target-hostname": "hub.example.net"}
 			}).
 			then(forAMinute(begin(forbidden, "ingress"))),
 
-		"the default target of a dropped Service with a host name is not published for another one": withRules().
+		"the default target of a dropped Service with a host name is not published for another one": withoutRules().
 			where(forcesDefault).
 			withSources("service").
-			withObjects(ingress("o1", www).ofKind("service"), ingress("o2", www, "lb.example.net").ofKind("service").excluded()),
+			withObjects(wwwWithoutAddress("o1").ofKind("service"), ingress("o2", www, "lb.example.net").ofKind("service").excluded()),
 
 		"a name becomes internal while external-dns is behind": withRules(dropInternal(), toHub()).
 			withObjects(public).
-			then(begin(externalDNSLags, ""), becomesInternal),
+			then(beginExternalDNSLag(), becomesInternal),
 
 		"a refused name becomes internal": withRules(dropInternal(), toHub()).
 			withObjects(public).
-			reloads(0, func(c *configuration) { c.Names.Allow = []policy.Grant{{Hosts: []string{shop}}} }).
+			reloads(defaultStepWait, func(c *configuration) { c.Names.Allow = []policy.Grant{{Hosts: []string{shop}}} }).
 			then(becomesInternal),
 
 		"a restored name is internal by now": withRules(dropInternal()).
 			withObjects(public).
 			then(becomesInternal, step{Restart: true}, step{Restore: &restore{Age: 2}, Wait: 2 * time.Minute}),
 
-		"a name with a record that upsert-only keeps is not called published": withRules().
+		"a name with a record that upsert-only keeps is not called published": withoutRules().
 			where(func(h *history) { h.Installation.Policy = "upsert-only" }).
 			withObjects(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")).
 			reloads(time.Minute, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHub()} }),
 
-		"a name with a record that create-only keeps is not called published": withRules().
+		"a name with a record that create-only keeps is not called published": withoutRules().
 			where(func(h *history) {
 				h.Installation.Policy = "create-only"
 				h.Installation.MaxWait = 10 * time.Second
@@ -207,7 +216,7 @@ func excludedHistories() map[string]*history {
 			withObjects(public).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")), Wait: 6 * time.Second}),
 
-		"a name from a template stays if its address returns during a synchronization": withRules().
+		"a name from a template stays if its address returns during a synchronization": withoutRules().
 			withObjects(public).
 			where(deletesSoon).
 			where(func(h *history) {
@@ -216,7 +225,7 @@ func excludedHistories() map[string]*history {
 				h.Config.Rails.DeleteAfter = 0
 				h.Config.Rails.MaxDeleteShare = 0.5
 			}).
-			then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
+			then(begin(addressLost, "o1"), beginExternalDNSLag(), step{End: &fault{addressLost, "o1"}}),
 
 		"a missing Gateway of Istio does not match a rule for one of its listeners": withRules(toHub()).
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.Gateways = []string{"*/*/" + officeListener} }).
@@ -224,7 +233,7 @@ func excludedHistories() map[string]*history {
 			withObjects(public.ofKind("virtualservice"), ingress("o2", www, "2001:db8:1::2")).
 			then(forAMinute(begin(crdMissing, "virtualservice"))),
 
-		"an object that cannot be read is still preferred": withRules().
+		"an object that cannot be read is still preferred": withoutRules().
 			withSources("crd", "service").
 			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
 			where(func(h *history) {
@@ -243,7 +252,7 @@ func excludedHistories() map[string]*history {
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.AnnotationFilter = "team!=red" }).
 			then(forAMinute(begin(forbidden, "service"))),
 
-		"a name from a template stays if its address is lost while the watch is interrupted": withRules().
+		"a name from a template stays if its address is lost while the watch is interrupted": withoutRules().
 			withObjects(public).
 			where(deletesSoon).
 			where(func(h *history) {
@@ -254,7 +263,7 @@ func excludedHistories() map[string]*history {
 			}).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, begin(addressLost, "o1")),
 
-		"a name from a template follows its object without waiting for maxWait": withRules().
+		"a name from a template follows its object without waiting for maxWait": withoutRules().
 			withObjects(public).
 			where(func(h *history) {
 				h.Installation.Template = true
@@ -264,7 +273,7 @@ func excludedHistories() map[string]*history {
 			reloads(2*time.Second, func(*configuration) {}).
 			then(step{Delete: "o1", Wait: 12 * time.Second}),
 
-		"a name with the address of another program is not called published": withRules().
+		"a name with the address of another program is not called published": withoutRules().
 			withObjects(public).
 			where(func(h *history) { h.Installation.MaxWait = 10 * time.Second }).
 			then(step{Foreign: &foreignRecord{Host: www, Type: "AAAA", Value: "2001:db8:f::1"}},
@@ -272,59 +281,59 @@ func excludedHistories() map[string]*history {
 
 		"the default target of a deleted object is not published for another one": withRules(dropInternal()).
 			where(forcesDefault).
-			withObjects(internal, ingress("o2", www)).
-			then(begin(externalDNSLags, ""), step{Delete: "o1"}),
+			withObjects(internal, wwwWithoutAddress("o2")).
+			then(beginExternalDNSLag(), step{Delete: "o1"}),
 
 		"a dropped object does not hide one without an address that names its view": withRules(toHubEvenWithoutAddress()).
 			withView("internal").
 			where(func(h *history) { h.Exclusion = byLabelRule }).
-			withObjects(public.excluded(), ingress("o2", www).annotated("set-identifier", "public")),
+			withObjects(public.excluded(), wwwWithoutAddress("o2").annotated("set-identifier", "public")),
 
-		"an object that its address excludes gets no default target while it cannot be read": withRules().
+		"an object that its address excludes gets no default target while it cannot be read": withoutRules().
 			where(forcesDefault).
 			where(func(h *history) { h.Exclusion = byAddressRule }).
 			withObjects(ingress("o1", www, "10.66.0.1").excluded()).
 			then(forAMinute(begin(forbidden, "ingress"))),
 
-		"an object gets no default target for an excluded address that it gets while it cannot be read": withRules().
+		"an object gets no default target for an excluded address that it gets while it cannot be read": withoutRules().
 			where(forcesDefault).
 			where(func(h *history) { h.Exclusion = byAddressRule }).
-			withObjects(ingress("o1", www)).
+			withObjects(wwwWithoutAddress("o1")).
 			then(forAMinute(begin(forbidden, "ingress")), step{Put: new(ingress("o1", www, "10.66.0.1").excluded()), Wait: time.Minute}),
 
 		"an object that is dropped as it gets another host leaves its name to the next one": withRules(dropInternal()).
 			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "lb2.example.net")).
-			then(begin(externalDNSLags, ""), step{Put: &renamed, Wait: time.Minute}),
+			then(beginExternalDNSLag(), step{Put: &renamed, Wait: time.Minute}),
 
 		"the node address of a deleted Service does not exclude another one": withRules(policy.Rule{
 			Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Drop,
 		}).
 			withSources("service").
-			withObjects(ingress("o1", www, "10.2.0.2").ofKind("service"), ingress("o2", www).ofKind("service")).
+			withObjects(ingress("o1", www, "10.2.0.2").ofKind("service"), wwwWithoutAddress("o2").ofKind("service")).
 			where(func(h *history) { h.Objects[1].NodePort = true }).
-			then(begin(externalDNSLags, ""), step{Delete: "o2", Wait: time.Minute}),
+			then(beginExternalDNSLag(), step{Delete: "o2", Wait: time.Minute}),
 
-		"a record that somebody adds after a restore is not taken for ours": withRules().
+		"a record that somebody adds after a restore is not taken for ours": withoutRules().
 			then(step{Put: &public}, step{Restore: &restore{Age: 1}, Wait: time.Millisecond},
 				step{Foreign: &foreignRecord{Host: www, Type: "A", Value: "198.18.0.1"}}),
 
-		"a record that one view keeps does not give a name back to its former namespace": withRules().
+		"a record that one view keeps does not give a name back to its former namespace": withoutRules().
 			withView("internal", toHubEvenWithoutAddress()).
-			withObjects(public, ingress("o2", www)).
+			withObjects(public, wwwWithoutAddress("o2")).
 			where(func(h *history) {
 				h.Config.Names.Exclusive = true
 				h.Objects[1].Namespace = "b"
 			}).
-			then(step{Delete: "o1", Wait: time.Minute}, step{Put: new(ingress("o1", www))}),
+			then(step{Delete: "o1", Wait: time.Minute}, step{Put: new(wwwWithoutAddress("o1"))}),
 
-		"a CNAME stays beside a forbidden address until external-dns reports an allowed one": withRules().
+		"a CNAME stays beside a forbidden address until external-dns reports an allowed one": withoutRules().
 			where(func(h *history) { h.Config.Views[0].Addresses = []string{"private"} }).
 			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "198.51.100.1")).
-			then(begin(externalDNSLags, ""), step{Put: new(ingress("o3", www, "10.2.0.4"))}),
+			then(beginExternalDNSLag(), step{Put: new(ingress("o3", www, "10.2.0.4"))}),
 
-		"an address that the webhook has missed is not taken for that of a node": withRules().
+		"an address that the webhook has missed is not taken for that of a node": withoutRules().
 			withSources("service").
-			withObjects(ingress("o1", www).ofKind("service"), ingress("o2", www).ofKind("service")).
+			withObjects(wwwWithoutAddress("o1").ofKind("service"), wwwWithoutAddress("o2").ofKind("service")).
 			where(func(h *history) { h.Objects[1].NodePort = true }).
 			then(step{Begin: &fault{apiDown, ""}, Wait: 25 * time.Second},
 				step{Put: new(ingress("o1", www, "10.1.0.200").ofKind("service").annotated("webhook-target", "10.5.0.99")), Wait: time.Millisecond}),
@@ -332,14 +341,14 @@ func excludedHistories() map[string]*history {
 		"a held name keeps the address of its target, although a dropped object has the same": withRules(dropInternal(), toHub()).
 			where(func(h *history) { h.Installation.NoRegistry = true }).
 			withObjects(public, ingress("o2", www, "203.0.113.10").ofClass("nginx-internal")).
-			then(begin(externalDNSLags, ""), step{Put: new(ingress("o1", www, "10.1.0.7"))}),
+			then(beginExternalDNSLag(), step{Put: new(ingress("o1", www, "10.1.0.7"))}),
 
-		"a dropped object does not replace the default target": withRules().
+		"a dropped object does not replace the default target": withoutRules().
 			where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 
-		"the default target of a dropped object is not published for one without an address": withRules().
+		"the default target of a dropped object is not published for one without an address": withoutRules().
 			where(forcesDefault).
-			withObjects(ingress("o1", www), ingress("o2", www, "10.1.0.2").excluded()),
+			withObjects(wwwWithoutAddress("o1"), ingress("o2", www, "10.1.0.2").excluded()),
 	}
 }

@@ -14,13 +14,14 @@ import (
 )
 
 // generate returns the history of a seed. The numbers for maybe and chance are percentages, and repeating a value makes it more likely.
+// g.exposure is a second stream of random numbers: drawing from it leaves the rest of a seed's history unchanged.
 func generate(seed uint64) *history {
 	g := &generator{
 		Rand:     rand.New(rand.NewPCG(seed, 0)),
 		history:  &history{},
 		exposure: &generator{Rand: rand.New(rand.NewPCG(seed, 1))},
 	}
-	g.installation()
+	g.drawInstallation()
 	g.Exclusion = maybe(g, 20, byLabelFilter, byRefusal, byLabelRule, byAddressRule)
 	g.Config = g.configuration()
 
@@ -38,13 +39,13 @@ func generate(seed uint64) *history {
 		&zonesource.DomainFilter{Include: []string{childZone, www}, Exclude: []string{"app." + childZone}},
 		&zonesource.DomainFilter{RegexInclude: `org$`, RegexExclude: `^shop\.`})
 	if g.chance(10) {
-		g.pause()
+		g.insertPause()
 	}
 	return g.history
 }
 
-// pause inserts a step that pauses the names of an object. The next change of that object ends the pause.
-func (g *generator) pause() {
+// insertPause inserts a step that pauses the names of an object. The next change of that object ends the pause.
+func (g *generator) insertPause() {
 	i := g.IntN(len(g.Steps) + 1)
 	existing := g.worlds()[i].objects
 	if len(existing) == 0 {
@@ -58,12 +59,15 @@ func (g *generator) pause() {
 // addresses returns a few addresses, or a host name. Most belong only to the object with this number.
 func (g *generator) addresses(n int) []string {
 	v4 := fmt.Sprintf(pick(g, "10.1.0.%d", "10.1.1.%d", "10.2.0.%d", "198.51.100.%d"), n)
-	both := []string{v4}
+	single := []string{v4}
+	maybeWithPublic := []string{v4}
 	if g.exposure.chance(50) {
-		both = append(both, fmt.Sprintf("198.51.100.%d", 50+n))
+		maybeWithPublic = append(maybeWithPublic, fmt.Sprintf("198.51.100.%d", 50+n))
 	}
-	return pick(g, []string{v4}, []string{v4}, []string{v4}, both, []string{"10.1.0.200"},
-		[]string{v4, fmt.Sprintf("2001:db8:1::%d", n)}, []string{fmt.Sprintf("lb%d.example.net", n)})
+	sameForAllObjects := []string{"10.1.0.200"}
+	dualStack := []string{v4, fmt.Sprintf("2001:db8:1::%d", n)}
+	hostName := []string{fmt.Sprintf("lb%d.example.net", n)}
+	return pick(g, single, single, single, maybeWithPublic, sameForAllObjects, dualStack, hostName)
 }
 
 func (g *generator) object() *object {
@@ -126,7 +130,7 @@ func (g *generator) exclude(o *object) {
 
 // change changes one thing about an object.
 func (g *generator) change(o *object) {
-	n, _ := strconv.Atoi(strings.TrimPrefix(o.Name, "o"))
+	n, _ := strconv.Atoi(strings.TrimPrefix(o.Name, "o")) // generated objects are named o1, o2, …
 	prefix := string(cmp.Or(g.Installation.Prefix, pick(g, newerPrefix, olderPrefix)))
 	if g.chance(15) {
 		prefix = string(pick(g, newerPrefix, olderPrefix))
@@ -142,52 +146,72 @@ func (g *generator) change(o *object) {
 			o.Addresses = maybe(g, 90, g.addresses(n))
 		}
 	}
+	newHosts := func() { o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...) }
+	refusedReplacement := func() {
+		setRefusedWeight := annotate("webhook-weight", refusedWeight)
+		setRefusedWeight()
+		replaceRecord := pick(g, annotate("set-identifier", "blue", "green"), newAddress)
+		replaceRecord()
+	}
+	hostnameAnnotations := func() {
+		for _, prefix := range some(g, pick(g, 1, 2), string(newerPrefix), string(olderPrefix), prefix) {
+			o.Annotations[prefix+"hostname"] = pick(g, g.hosts...) + maybe(g, 25, ".")
+		}
+	}
+
+	// Each of these groups is only as likely as one of the other changes.
+	viewOrTarget := pick(g,
+		annotate("webhook-view", viewNames()...),
+		annotate("webhook-target", "keep", "hub", pick(g.exposure, "198.51.100.99", "10.5.0.99")),
+	)
+	otherOverride := pick(g,
+		annotate("ttl", "20"),
+		annotate("webhook-ttl", "15"),
+		annotate("webhook-prefer", g.kinds...),
+		annotate("webhook-share", "true"),
+		annotate("controller", "another"),
+		func() { o.Annotations["bindy.firestoned.io/ip"] = "198.51.100.98" },
+	)
+	providerProperty := pick(g, annotate("cloudflare-proxied", "true"), annotate("aws-weight", "5"), annotate("webhook-colour", "green"))
 
 	apply := pick(g,
 		newAddress, newAddress, newAddress,
-		func() { o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...) },
-		func() { o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...) },
-		func() {
-			switch o.Kind {
-			case "ingress":
-				o.Class = pick(g, "nginx", "nginx-internal", "nginx-internal", "", "ngnix")
-			case "httproute":
-				o.Listener = pick(g, "", "HTTP", officeListener)
-			case "crd":
-				o.Text = pick(g, "", "v=spf1 -all", "owner="+o.Name)
-				if g.Installation.ForceDefault {
-					o.Text = "" // external-dns would turn the record into an address
-				}
-			}
-		},
+		newHosts, newHosts,
+		func() { g.changeFieldOfKind(o) },
 		func() { o.Labels["tier"] = pick(g, "front", "back") },
 		func() { o.Annotations["team"] = pick(g, "red", "blue") },
 		func() { o.Unready = !o.Unready },
 		func() { clear(o.Annotations) },
-		func() {
-			annotate("webhook-weight", refusedWeight)()
-			pick(g, annotate("set-identifier", "blue", "green"), newAddress)()
-		},
+		refusedReplacement,
 		annotate("set-identifier", "internal", "internal", "public", "blue"),
-		func() {
-			for _, prefix := range some(g, pick(g, 1, 2), string(newerPrefix), string(olderPrefix), prefix) {
-				o.Annotations[prefix+"hostname"] = pick(g, g.hosts...) + maybe(g, 25, ".")
-			}
-		},
-		pick(g, annotate("webhook-view", viewNames()...),
-			annotate("webhook-target", "keep", "hub", pick(g.exposure, "198.51.100.99", "10.5.0.99"))),
-		pick(g, annotate("ttl", "20"), annotate("webhook-ttl", "15"), annotate("webhook-prefer", g.kinds...), annotate("webhook-share", "true"),
-			annotate("controller", "another"), func() { o.Annotations["bindy.firestoned.io/ip"] = "198.51.100.98" }),
-		pick(g, annotate("cloudflare-proxied", "true"), annotate("aws-weight", "5"), annotate("webhook-colour", "green")),
+		hostnameAnnotations,
+		viewOrTarget,
+		otherOverride,
+		providerProperty,
 	)
 	apply()
+}
+
+// changeFieldOfKind changes the class of an Ingress, the listener of an HTTPRoute, or the TXT record of a DNSEndpoint.
+func (g *generator) changeFieldOfKind(o *object) {
+	switch o.Kind {
+	case "ingress":
+		o.Class = pick(g, "nginx", "nginx-internal", "nginx-internal", "", "ngnix")
+	case "httproute":
+		o.Listener = pick(g, "", "HTTP", officeListener)
+	case "crd":
+		o.Text = pick(g, "", "v=spf1 -all", "owner="+o.Name)
+		if g.Installation.ForceDefault {
+			o.Text = "" // external-dns would turn the record into an address
+		}
+	}
 }
 
 // step returns an event that can happen in a world.
 func (g *generator) step(w world) step {
 	s := step{Wait: time.Duration(pick(g, 0, 1, 2, 6, 6, 12, 12, 25, 50)) * time.Second}
 	deleted := g.deleted(w)
-	// Each kind of event has a range of n, whose width is its weight. Faults have the rest.
+	// The first three cases follow up on earlier steps. Each other kind of event has a range of n, whose width is its weight.
 	const totalWeight = 108
 	n := g.IntN(totalWeight)
 	switch {
@@ -221,7 +245,7 @@ func (g *generator) step(w world) step {
 	case n < 69:
 		s.Restart = true
 	case n < 73:
-		s.Put = g.moved(pick(g, w.objects...))
+		s.Put = g.inOtherNamespace(pick(g, w.objects...))
 	case n < 77 && len(g.Steps) > 0:
 		s.Restore = &restore{Server: pick(g, w.config.Views...).Server, Age: 1 + g.IntN(len(g.Steps))}
 	default:
@@ -255,8 +279,8 @@ func (g *generator) reattached(route object) *object {
 	return o
 }
 
-// moved returns an object in the other namespace. It replaces the original, or is a copy with a new name.
-func (g *generator) moved(original object) *object {
+// inOtherNamespace returns an object in the other namespace. It replaces the original, or is a copy with a new name.
+func (g *generator) inOtherNamespace(original object) *object {
 	o := clone(&original)
 	o.Namespace = map[string]string{"a": "b", "b": "a"}[o.Namespace]
 	if g.chance(40) {
@@ -292,6 +316,7 @@ func initialAddresses() map[string][]string {
 	}
 }
 
+// move returns new addresses for a Gateway, a load balancer or the site.
 func (g *generator) move(w world) *move {
 	name := pick(g, append(infrastructure(w), "outer")...)
 	addressesByName := map[string][][]string{
@@ -304,6 +329,7 @@ func (g *generator) move(w world) *move {
 	return &move{Name: name, Addresses: pick(g, addressesByName[name]...)}
 }
 
+// fault returns a fault that can affect the servers, the targets or one of the objects of a world.
 func (g *generator) fault(w world) *fault {
 	server := fault{serverDown, strconv.Itoa(pick(g, w.config.Views...).Server)}
 	o := pick(g, w.objects...)

@@ -48,8 +48,26 @@ func namespaces() []string { return []string{"a", "b"} }
 
 func viewNames() []string { return []string{"public", "internal", "lab"} }
 
-func (g *generator) installation() {
-	common := []string{"ingress", "ingress", "ingress", "ingress", "httproute", "httproute", "ingressroute", "service", "crd", "crd", "pod"}
+// drawInstallation sets the settings that last for the whole history, and the kinds and hosts of its objects.
+func (g *generator) drawInstallation() {
+	in := g.settingsWithoutSources()
+	g.kinds, in.Sources = g.kindsAndSources()
+	if slices.Contains(g.kinds, "pod") {
+		in.ForceDefault = false // see the limits in docs/several-objects.md
+	}
+	if slices.Contains(in.Sources, "crd") {
+		in.AnnotationFilter = "" // with it, the linked release of external-dns finds no DNSEndpoints
+	}
+
+	hosts := []string{"www.example.org", "shop.example.org", childZone, "app." + childZone, "*.apps.example.org"}
+	if in.TXTPrefix == "_owner-%{record_type}." {
+		hosts = append(hosts, parentZone) // with other prefixes, its ownership record would be outside the zone
+	}
+	g.Installation = in
+	g.hosts = some(g, pick(g, 1, 2, 2, 3), hosts...)
+}
+
+func (g *generator) settingsWithoutSources() installation {
 	in := installation{
 		Prefix:              maybe(g, 25, newerPrefix, olderPrefix, customPrefix),
 		Namespace:           maybe(g, 4, "a"),
@@ -84,7 +102,12 @@ func (g *generator) installation() {
 	if in.TXTPrefix == "" {
 		in.TXTSuffix = maybe(g, 20, "-txt")
 	}
+	return in
+}
 
+// kindsAndSources returns kinds of objects, and the --source flags of external-dns. Now and then, a kind is left without its source.
+func (g *generator) kindsAndSources() (kinds, sources []string) {
+	common := []string{"ingress", "ingress", "ingress", "ingress", "httproute", "httproute", "ingressroute", "service", "crd", "crd", "pod"}
 	for range pick(g, 1, 1, 2, 2, 3) {
 		kind := pick(g, common...)
 		if g.chance(15) {
@@ -94,27 +117,15 @@ func (g *generator) installation() {
 		if kind == "pod" {
 			source = kind
 		}
-		g.kinds = append(g.kinds, kind)
-		if slices.Contains(in.Sources, source) {
+		kinds = append(kinds, kind)
+		if slices.Contains(sources, source) {
 			continue
 		}
-		if len(in.Sources) == 0 || g.chance(93) {
-			in.Sources = append(in.Sources, source)
+		if len(sources) == 0 || g.chance(93) {
+			sources = append(sources, source)
 		}
 	}
-	if slices.Contains(g.kinds, "pod") {
-		in.ForceDefault = false // see the limits in docs/several-objects.md
-	}
-	if slices.Contains(in.Sources, "crd") {
-		in.AnnotationFilter = "" // with it, the linked release of external-dns finds no DNSEndpoints
-	}
-
-	hosts := []string{"www.example.org", "shop.example.org", childZone, "app." + childZone, "*.apps.example.org"}
-	if in.TXTPrefix == "_owner-%{record_type}." {
-		hosts = append(hosts, parentZone) // with other prefixes, its ownership record would be outside the zone
-	}
-	g.Installation = in
-	g.hosts = some(g, pick(g, 1, 2, 2, 3), hosts...)
+	return kinds, sources
 }
 
 // checkedAddresses are the addresses that only targets with a health check have: two static ones, and two of the Service pair.
@@ -158,6 +169,7 @@ func (g *generator) match() (m policy.Match) {
 		addCondition()
 	}
 
+	// Sometimes, a match by Gateway or by a filter replaces these conditions.
 	e := g.exposure
 	if slices.ContainsFunc(g.kinds, hasGateways) && e.chance(35) {
 		m = policy.Match{Gateways: []string{pick(e, "infra/outer", "infra/inner", "*/outer/tls", "*/inner/http", "*/*/office", "a/*")}}
@@ -214,8 +226,9 @@ func (g *generator) addView(c *configuration) {
 
 	for _, name := range viewNames() {
 		isTaken := slices.ContainsFunc(c.Views, func(other viewSettings) bool { return other.Name == name })
-		if !isTaken && v.Name == "" {
+		if !isTaken {
 			v.Name = name
+			break
 		}
 	}
 	for slices.ContainsFunc(c.Views, func(other viewSettings) bool { return other.Server == v.Server }) {

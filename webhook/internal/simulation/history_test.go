@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -255,6 +256,10 @@ func (w world) has(kinds ...faultKind) bool {
 		}
 	}
 	return false
+}
+
+func (w world) isServerDown(server int) bool {
+	return w.faults[fault{serverDown, strconv.Itoa(server)}]
 }
 
 // withOnlyFaults returns the world with only the faults of these kinds.

@@ -10,6 +10,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// The checks in this file compare a run with the settled states of its moments. A settled state is what a new webhook would publish in
+// empty zones: m.actual for the objects as they are, m.wanted if no address or Gateway were missing, and m.unrestricted if
+// names.allow were not set either.
+
 // wants reports whether a name must keep its address at a moment: the settled state has one, or the DNS service refuses its only object.
 func (m moment) wants(at name) bool {
 	requesters := m.requesting(at.host)
@@ -21,8 +25,8 @@ func (m moment) wants(at name) bool {
 
 func (o object) hasAddressOrGateway() bool { return len(o.Addresses) > 0 || len(o.Gateways) > 0 }
 
-// isOfFormerSibling reports whether the refused object of a name has a set identifier, and has never had those of the existing records.
-// The object's record would then exist beside these records, and not replace them.
+// isOfFormerSibling reports whether the existing records of a name are those of another object than its only one, which is refused.
+// For example, they have the set identifier blue, and the object has only ever had green. Its record would not have replaced them.
 func (r *run) isOfFormerSibling(m moment, at name, existing records) bool {
 	requesters := m.requesting(at.host)
 	if len(requesters) != 1 || m.wanted.records[at].hasAddress() || len(requesters[0].setIDs()) == 0 {
@@ -31,11 +35,12 @@ func (r *run) isOfFormerSibling(m moment, at name, existing records) bool {
 	mayBeItsOwn := func(record backend.RRset) bool {
 		hasSetID := func(o object) bool { return o.Name == requesters[0].Name && slices.Contains(o.setIDs(), record.SetID) }
 		hadSetID := func(earlier moment) bool { return slices.ContainsFunc(earlier.objects, hasSetID) }
-		return record.SetID == "" || slices.ContainsFunc(r.moments[:r.now+1], hadSetID)
+		return record.SetID == "" || slices.ContainsFunc(r.momentsSoFar(), hadSetID)
 	}
 	return !slices.ContainsFunc(existing, mayBeItsOwn)
 }
 
+// isAddressRefusal reports whether the reason of a refusal begins with the type of an address or CNAME, as in "A: …".
 func isAddressRefusal(why string) bool {
 	typ, _, _ := strings.Cut(why, ":")
 	return zones.IsAddressOrCNAME(typ)
@@ -70,19 +75,34 @@ func (r *run) hasRuleByAddress(m moment, at name, actions ...policy.Action) bool
 func (r *run) checkExcluded(at name, explained view.Name) {
 	m := r.moments[r.now]
 	requesters := m.requesting(at.host)
-	isDropped := len(requesters) == 1 && strings.HasPrefix(m.unrestricted.states[at].Decision, "drop by")
-	if !isDropped || !strings.HasSuffix(explained.Object, "/"+requesters[0].Namespace+"/"+requesters[0].Name) {
+	if len(requesters) != 1 {
+		return
+	}
+	isDropped := strings.HasPrefix(m.unrestricted.states[at].Decision, "drop by")
+	isRecordOfRequester := strings.HasSuffix(explained.Object, "/"+requesters[0].Namespace+"/"+requesters[0].Name)
+	if !isDropped || !isRecordOfRequester {
 		return
 	}
 
-	canWrite := !m.has(serverDown, updatesRejected, apiDown, forbidden) && r.elapsed()-m.start > r.reactionTime()+r.recoveryAt(r.now)
-	// Only external-dns shows which addresses it publishes and, without externalDNSFilters, which set identifiers it reads.
-	isBySetID := strings.Contains(m.unrestricted.states[at].Why, "set identifier") && len(r.file(m.config).Filters.AnnotationPrefixes) == 0
-	needsReport := m.has(externalDNSLags) && (isBySetID || r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite, policy.Drop))
-	actual := r.network.servers[at.server].records().at(at.host)
-	if canWrite && !needsReport && actual.hasAddress() {
-		r.violated(excludedWins, at, "still has %v (%s: %s)", actual, explained.State, explained.Why)
+	isHindered := m.has(serverDown, updatesRejected, apiDown, forbidden)
+	hasHadTime := r.elapsed()-m.start > r.reactionTime()+r.recoveryAt(r.now)
+	if isHindered || !hasHadTime || r.mustWaitForExternalDNS(m, at) {
+		return
 	}
+	if published := r.recordsInZone(at); published.hasAddress() {
+		r.violated(excludedWins, at, "still has %v (%s: %s)", published, explained.State, explained.Why)
+	}
+}
+
+// mustWaitForExternalDNS reports whether external-dns is behind, and the webhook cannot decide about a name without it. Only
+// external-dns shows which addresses it publishes and, without externalDNSFilters, which set identifiers it reads.
+func (r *run) mustWaitForExternalDNS(m moment, at name) bool {
+	if !m.has(externalDNSLags) {
+		return false
+	}
+	knowsPrefixes := len(r.file(m.config).Filters.AnnotationPrefixes) > 0
+	needsSetID := strings.Contains(m.unrestricted.states[at].Why, "set identifier") && !knowsPrefixes
+	return needsSetID || r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite, policy.Drop)
 }
 
 // checkNamespace checks that an exclusive name is not denied to an object for which alone it was published, and that has not changed since.
@@ -92,23 +112,30 @@ func (r *run) checkNamespace(at name, explained view.Name) {
 		return
 	}
 	for _, denied := range explained.Denied {
-		isDenied := func(o object) bool { return o.Name == denied.Object.Name }
-		for i := r.now; i > 0; i-- { // back to the last event that may have given the name to another object
-			m, before := r.moments[i], r.moments[i-1]
-			isChanged := m.Put != nil && isDenied(*m.Put)
-			hasOtherEvent := m.Reload != nil || m.Restore != nil || m.Foreign != nil || m.Move != nil
-			hasFaults := len(m.faults)+len(before.faults) > 0
-			if isChanged || hasOtherEvent || hasFaults {
-				break
-			}
-
-			requesters := before.requesting(at.host)
-			wasPublished := before.wasSeen && before.wanted.records[at].hasAddress() && r.recordsAt(at, m.start).hasAddress()
-			wasAlone := len(requesters) == 1 && isDenied(requesters[0])
-			hasLasted := m.start-before.start > longestDeleteAfter+r.reactionTime()
-			if wasAlone && wasPublished && hasLasted {
+		// Go back step by step, until an event may have given the name to another object.
+		for i := r.now; i > 0 && !r.mayTakeNameFrom(denied.Object.Name, i); i-- {
+			if r.wasSoleOwnerBefore(denied.Object.Name, at, i) {
 				r.violated(keepsNamespace, at, "is denied to %s: %s", denied.Object, denied.Why)
 			}
 		}
 	}
+}
+
+// mayTakeNameFrom reports whether step i is a valid reason for an object to lose its name.
+func (r *run) mayTakeNameFrom(objectName string, i int) bool {
+	m, before := r.moments[i], r.moments[i-1]
+	changesObject := m.Put != nil && m.Put.Name == objectName
+	hasOtherEvent := m.Reload != nil || m.Restore != nil || m.Foreign != nil || m.Move != nil
+	hasFaults := len(m.faults)+len(before.faults) > 0
+	return changesObject || hasOtherEvent || hasFaults
+}
+
+// wasSoleOwnerBefore reports whether a name was published for only this object before step i, for longer than any deletion takes.
+func (r *run) wasSoleOwnerBefore(objectName string, at name, i int) bool {
+	m, before := r.moments[i], r.moments[i-1]
+	requesters := before.requesting(at.host)
+	wasAlone := len(requesters) == 1 && requesters[0].Name == objectName
+	wasPublished := before.wasProcessed && before.wanted.records[at].hasAddress() && r.recordsAt(at, m.start).hasAddress()
+	hasLasted := m.start-before.start > longestDeleteAfter+r.reactionTime()
+	return wasAlone && wasPublished && hasLasted
 }

@@ -140,18 +140,19 @@ func (s *dnsServer) Apply(ctx context.Context, zone string, changes []backend.Ch
 		return err
 	}
 	var errs []error
-	changes = slices.DeleteFunc(slices.Clone(changes), func(c backend.Change) bool {
-		rejected := s.network.has(updatesRejected, c.Unit) || s.network.has(updatesRejected, "zone "+zone)
-		if rejected {
+	accepted := make([]backend.Change, 0, len(changes))
+	for _, c := range changes {
+		if s.network.has(updatesRejected, c.Unit) || s.network.has(updatesRejected, "zone "+zone) {
 			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: "simulation", Zone: zone, Key: c.Key(), Err: errors.New("refused")})
+		} else {
+			accepted = append(accepted, c)
 		}
-		return rejected
-	})
+	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.records()
-	errs = append(errs, s.Backend.Apply(ctx, zone, changes))
+	errs = append(errs, s.Backend.Apply(ctx, zone, accepted))
 	if s.network.changed != nil {
 		s.network.changed(s.number, before, s.records())
 	}
@@ -218,7 +219,7 @@ func (s *dnsServer) records() (all records) {
 // records are the RRsets of all zones of a server.
 type records []backend.RRset
 
-// at returns the records that clients get for a host, without those of other programs.
+// at returns the records that clients get for a host, without ownership records and those of other programs.
 func (all records) at(host string) records {
 	return slices.DeleteFunc(slices.Clone(all), func(r backend.RRset) bool {
 		return r.Name != host || ownership.Noted(r.Type, r.Values) || isForeign(r.Values[0])

@@ -28,6 +28,7 @@ const (
 	nodeAddress    = "10.1.0.250"
 	officeListener = "office" // each Gateway has this second listener for HTTP
 	templateLabel  = "template"
+	clusterScoped  = "" // the namespace of objects that have none
 )
 
 func isRoute(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "gateway-") }
@@ -111,26 +112,35 @@ type manifests struct {
 	all              []*unstructured.Unstructured
 }
 
-// forExternalDNS returns objects as external-dns reads them. The linked release lacks --enable-legacy-annotation-prefix, with which later
-// releases copy each annotation from the older prefix to the newer prefix, unless the object already has both.
+// forExternalDNS returns objects as external-dns reads them.
 func (h *history) forExternalDNS(objects []*unstructured.Unstructured) (read []*unstructured.Unstructured) {
+	onlyForWebhook := []string{"EndpointSlice", "IngressClass", "DNSZone", "ConfigMap"}
 	for _, u := range objects {
-		if kind := u.GetKind(); slices.Contains([]string{"EndpointSlice", "IngressClass", "DNSZone", "ConfigMap"}, kind) {
+		if slices.Contains(onlyForWebhook, u.GetKind()) {
 			continue
 		}
-		annotations := u.GetAnnotations()
-		for key, value := range u.GetAnnotations() {
-			name, older := strings.CutPrefix(key, string(olderPrefix))
-			newerKey := string(newerPrefix) + name
-			if older && h.Installation.Prefix == bothPrefixes && annotations[newerKey] == "" {
-				annotations[newerKey] = value
-				u = u.DeepCopy()
-				u.SetAnnotations(annotations)
-			}
+		if h.Installation.Prefix == bothPrefixes {
+			u = withNewerAnnotations(u)
 		}
 		read = append(read, u)
 	}
 	return read
+}
+
+// withNewerAnnotations copies each annotation from the older prefix to the newer prefix, unless the object has both. Later releases of
+// external-dns do so with --enable-legacy-annotation-prefix, which the linked release lacks. The original object is not changed.
+func withNewerAnnotations(u *unstructured.Unstructured) *unstructured.Unstructured {
+	annotations := u.GetAnnotations()
+	for key, value := range maps.Clone(annotations) {
+		name, hasOlderPrefix := strings.CutPrefix(key, string(olderPrefix))
+		newerKey := string(newerPrefix) + name
+		if hasOlderPrefix && annotations[newerKey] == "" {
+			annotations[newerKey] = value
+			u = u.DeepCopy()
+			u.SetAnnotations(annotations)
+		}
+	}
+	return u
 }
 
 // manifests returns the Kubernetes objects of a world.
@@ -145,15 +155,23 @@ func (h *history) manifests(w world) []*unstructured.Unstructured {
 		if !w.faults[fault{crdMissing, o.Kind}] {
 			m.addObject(o)
 		}
-		if !checksReadiness {
-			continue
+		if checksReadiness {
+			m.addEndpointSlice(o)
 		}
-		slice := m.add("endpointslice", o.Namespace, o.Name, nil, nil)
-		slice.SetLabels(map[string]string{"kubernetes.io/service-name": o.Name})
-		slice.Object["addressType"] = "IPv4"
-		slice.Object["endpoints"] = list{fields{"conditions": fields{"ready": !o.Unready}}}
 	}
 	return m.all
+}
+
+func (m *manifests) addEndpointSlice(o object) {
+	slice := m.addBare("endpointslice", o.Namespace, o.Name)
+	slice.SetLabels(map[string]string{"kubernetes.io/service-name": o.Name})
+	slice.Object["addressType"] = "IPv4"
+	slice.Object["endpoints"] = list{fields{"conditions": fields{"ready": !o.Unready}}}
+}
+
+// addBare adds an object without spec and status.
+func (m *manifests) addBare(kind, namespace, name string) *unstructured.Unstructured {
+	return m.add(kind, namespace, name, nil, nil)
 }
 
 func (m *manifests) add(kind, namespace, name string, spec, status fields) *unstructured.Unstructured {
@@ -183,21 +201,21 @@ func (m *manifests) current(name string, addresses []string) []string {
 
 func (m *manifests) addInfrastructure() {
 	for _, name := range namespaces() {
-		m.add("namespace", "", name, nil, nil).SetLabels(map[string]string{"tenant": name})
+		m.addBare("namespace", clusterScoped, name).SetLabels(map[string]string{"tenant": name})
 	}
-	m.add("namespace", "", excludedNamespace, nil, nil)
+	m.addBare("namespace", clusterScoped, excludedNamespace)
 	if m.identity != "" {
-		m.add("namespace", "", "kube-system", nil, nil).SetUID(types.UID(m.identity))
+		m.addBare("namespace", clusterScoped, "kube-system").SetUID(types.UID(m.identity))
 	}
 
 	if slices.ContainsFunc(m.objects, func(o object) bool { return o.NodePort }) {
-		m.add("node", "", "n1", nil, fields{"addresses": list{fields{"type": "InternalIP", "address": nodeAddress}}})
+		m.add("node", clusterScoped, "n1", nil, fields{"addresses": list{fields{"type": "InternalIP", "address": nodeAddress}}})
 	}
 	if !m.lacks("nginx") {
-		m.add("ingressclass", "", "nginx", nil, nil)
+		m.addBare("ingressclass", clusterScoped, "nginx")
 	}
 	if !m.has(classMissing) {
-		m.add("ingressclass", "", "nginx-internal", nil, nil).SetAnnotations(
+		m.addBare("ingressclass", clusterScoped, "nginx-internal").SetAnnotations(
 			map[string]string{"ingressclass.kubernetes.io/is-default-class": "true"})
 	}
 	if slices.ContainsFunc(m.config.Views, func(v viewSettings) bool { return v.ZonesFrom != nil }) {
@@ -274,11 +292,12 @@ func (m *manifests) addObject(o object) {
 		o.Hosts = nil
 	}
 
-	spec, status := m.specOf(o, m.current(o.Name, o.Addresses), func(name string, values []string) {
+	annotate := func(name string, values []string) {
 		if len(values) > 0 {
 			annotations[m.prefix+name] = strings.Join(values, ",")
 		}
-	})
+	}
+	spec, status := m.specOf(o, m.current(o.Name, o.Addresses), annotate)
 	if o.Class != "" && o.Kind != "ingress" {
 		annotations["kubernetes.io/ingress.class"] = o.Class
 	}
@@ -327,6 +346,8 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 		status["currentStatus"] = "valid"
 		return fields{"routes": list{fields{"services": list{fields{"name": o.Name}}}}}, status
 	}
+
+	// The remaining kind is Service.
 	annotate("hostname", o.Hosts)
 	if o.NodePort {
 		return fields{"type": "NodePort"}, nil
@@ -358,7 +379,7 @@ func (m *manifests) specOfGatewayRoute(o object, annotate func(name string, valu
 func specOfTraefikRouter(o object, addresses []string, annotate func(name string, values []string)) fields {
 	annotate("target", addresses)
 	matcher := map[string]string{"ingressroute": "Host", "ingressroutetcp": "HostSNI"}[o.Kind]
-	if matcher == "" {
+	if matcher == "" { // a UDP router cannot match hosts
 		annotate("hostname", o.Hosts)
 		return fields{}
 	}

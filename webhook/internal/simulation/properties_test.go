@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +13,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
+
+// The checks in this file compare a run with the settled states of its moments, of which there is one for each step. A settled state is
+// what a new webhook would publish in empty zones: m.actual for the objects as they are, and m.wanted if no address, Gateway, class or
+// status were missing.
 
 // property is something that must be true in every history, apart from the exceptions. docs/design/simulation.md describes each one.
 type property string
@@ -38,44 +41,68 @@ const (
 
 // violated reports the violation of a property for a name, unless an exception applies. The caller must hold mu.
 func (r *run) violated(p property, at name, format string, args ...any) {
-	if r.exception(p, at) == "" {
+	if !r.hasException(p, at) {
 		r.fail(p, "after step %d, at %v, %s on server %d %s", r.now, r.elapsed().Round(time.Second), at.host, at.server,
 			fmt.Sprintf(format, args...))
 	}
 }
 
-// recent returns the moments that the webhook or external-dns may still treat as current.
-func (r *run) recent() []moment { return r.moments[r.seen : r.now+1] }
+// recordsInZone returns the webhook's records that a name has on its DNS server now.
+func (r *run) recordsInZone(at name) records {
+	return r.network.servers[at.server].records().at(at.host)
+}
+
+// momentsSoFar returns all moments up to and including the current one.
+func (r *run) momentsSoFar() []moment { return r.moments[:r.now+1] }
+
+// recentMoments returns the moments that the webhook or external-dns may still treat as current.
+func (r *run) recentMoments() []moment { return r.moments[r.lastProcessed : r.now+1] }
 
 // unprocessedMoments returns the moments after the last one that the webhook and external-dns have certainly processed.
-func (r *run) unprocessedMoments() []moment { return r.recent()[1:] }
+func (r *run) unprocessedMoments() []moment { return r.recentMoments()[1:] }
 
-// allows reports whether a name has a value in a settled state of the moment.
-func (m moment) allows(at name, value string) bool {
+// hasSettledValue reports whether a name has a value in a settled state of the moment.
+func (m moment) hasSettledValue(at name, value string) bool {
 	return slices.Contains(m.actual.records[at].values(), value) || slices.Contains(m.wanted.records[at].values(), value)
 }
 
 // checkChange checks a change of a name by the webhook. The caller must hold mu.
 func (r *run) checkChange(at name, before, after records) {
-	unwanted := func(m moment) bool { return !m.wants(at) || r.isOfFormerSibling(m, at, before) }
-	allowed := func(value string) bool { return r.moments[r.now].config.allows(at.server, value) }
-	hadAllowed := before.hasAddress() && slices.ContainsFunc(before.values(), allowed)
-	if hadAllowed && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
-		r.violated(noGap, at, "has lost its records %v", before)
+	if before.hasAddress() && !after.hasAddress() {
+		r.checkRemoval(at, before)
+	}
+	for _, value := range after.values() {
+		if !slices.Contains(before.values(), value) {
+			r.checkNewValue(at, value)
+		}
+	}
+}
+
+// checkRemoval checks that a name has lost its address for a reason: its view forbids all its values, or it was recently not wanted.
+func (r *run) checkRemoval(at name, removed records) {
+	isAllowed := func(value string) bool { return r.moments[r.now].config.allows(at.server, value) }
+	isUnwanted := func(m moment) bool { return !m.wants(at) || r.isOfFormerSibling(m, at, removed) }
+	if slices.ContainsFunc(removed.values(), isAllowed) && !slices.ContainsFunc(r.recentMoments(), isUnwanted) {
+		r.violated(noGap, at, "has lost its records %v", removed)
+	}
+}
+
+// checkNewValue checks that a new value of a name is from a settled state, and that the setting addresses of its view allows it.
+func (r *run) checkNewValue(at name, value string) {
+	if !slices.ContainsFunc(r.momentsSoFar(), func(m moment) bool { return m.hasSettledValue(at, value) }) {
+		r.violated(noLeak, at, "has %s, which it has in no settled state so far", value)
 	}
 
-	for _, value := range after.values() {
-		allows := func(m moment) bool { return m.allows(at, value) }
-		if !slices.Contains(before.values(), value) && !slices.ContainsFunc(r.moments[:r.now+1], allows) {
-			r.violated(noLeak, at, "has %s, which it has in no settled state so far", value)
-		}
-		// A write that began before a reload can end after it.
-		current := r.moments[r.now]
-		begunBefore := current.Reload != nil && r.elapsed()-current.start < time.Second && r.moments[r.now-1].config.allows(at.server, value)
-		if !slices.Contains(before.values(), value) && !allowed(value) && !begunBefore {
-			r.fail(inAddresses, "after step %d, %s on server %d has got %s", r.now, at.host, at.server, value) // without exceptions
-		}
+	current := r.moments[r.now]
+	if current.config.allows(at.server, value) {
+		return
 	}
+	// A write that began before a reload can end after it.
+	mayPrecedeReload := current.Reload != nil && r.elapsed()-current.start < time.Second
+	if mayPrecedeReload && r.moments[r.now-1].config.allows(at.server, value) {
+		return
+	}
+	r.fail(inAddresses, "after step %d, %s on server %d has got %s", r.now, at.host, at.server, value) // without exceptions
 }
 
 // allows reports whether the view on a server allows a value. It only supports the values that occur in histories.
@@ -99,7 +126,7 @@ func (c configuration) allows(server int, value string) bool {
 
 // outsideAddresses returns a value of the webhook's records at a name that its view does not allow now, or "".
 func (r *run) outsideAddresses(at name) string {
-	for _, value := range r.network.servers[at.server].records().at(at.host).values() {
+	for _, value := range r.recordsInZone(at).values() {
 		if !r.moments[r.now].config.allows(at.server, value) {
 			return value
 		}
@@ -120,7 +147,7 @@ func (r *run) checkAfterStep() {
 	current := r.moments[r.now]
 	for _, at := range namesIn(current.config, r.hosts) {
 		explained := leader.explain(current.config, at.server, at.host)
-		if standby || current.faults[fault{serverDown, strconv.Itoa(at.server)}] || r.wasJustRestored(at.server) {
+		if standby || current.isServerDown(at.server) || r.wasJustRestored(at.server) {
 			continue
 		}
 		r.checkExcluded(at, explained)
@@ -140,11 +167,17 @@ func (r *run) checkOwnership(server int, all records) {
 	if r.Installation.NoRegistry {
 		return
 	}
-	described := map[backend.Key]bool{}
+	r.checkOwnershipRecords(server, all)
+	r.checkForeignRecords(server, all)
+}
+
+// checkOwnershipRecords checks that each record of the webhook has its ownership record, and the reverse.
+func (r *run) checkOwnershipRecords(server int, all records) {
+	expected := map[backend.Key]bool{}
 	for _, host := range r.hosts {
 		for _, record := range all.at(host) {
 			key := backend.Key{Name: r.registry.TextName(host, record.Type), Type: "TXT", SetID: record.SetID}
-			described[key] = true
+			expected[key] = true
 			if !slices.ContainsFunc(all, func(other backend.RRset) bool { return other.Key == key }) {
 				r.violated(ownershipIntact, name{server, host}, "has no ownership record for %v", records{record})
 			}
@@ -152,11 +185,15 @@ func (r *run) checkOwnership(server int, all records) {
 	}
 
 	for _, record := range all {
-		if ownership.Noted(record.Type, record.Values) && !described[record.Key] {
+		isOwnershipRecord := ownership.Noted(record.Type, record.Values)
+		if isOwnershipRecord && !expected[record.Key] {
 			r.violated(ownershipIntact, name{server, record.Name}, "is an ownership record without its record")
 		}
 	}
+}
 
+// checkForeignRecords checks that the records of other programs are unchanged.
+func (r *run) checkForeignRecords(server int, all records) {
 	for _, f := range r.foreign {
 		isUnchanged := func(record backend.RRset) bool {
 			return record.Key == backend.Key{Name: f.Host, Type: f.Type} && slices.Equal(record.Values, []string{f.Value})
@@ -169,44 +206,58 @@ func (r *run) checkOwnership(server int, all records) {
 
 // checkPublished checks a name that explain reports as published.
 func (r *run) checkPublished(at name, explained view.Name) {
-	actual := r.network.servers[at.server].records().at(at.host)
+	inZone := r.recordsInZone(at)
+	r.checkShownValues(at, explained, inZone)
+	r.checkSettledValues(at, inZone)
+	r.checkDeadAddresses(at, inZone)
+}
+
+// checkShownValues checks that explain shows the values that are in the zone.
+func (r *run) checkShownValues(at name, explained view.Name, inZone records) {
 	var shown records
 	for _, record := range explained.Records {
 		shown = append(shown, backend.RRset{Key: backend.Key{Name: at.host, Type: record.Type}, Values: record.Values})
 	}
 	// explain shows the last listing, which follows a change within a synchronization.
-	listed := r.elapsed()-r.changedAt > r.reactionTime() && r.seen == r.now
-	if listed && !slices.Equal(shown.at(at.host).values(), actual.values()) {
-		r.violated(truthful, at, "is reported as published with %v, but has %v", shown.values(), actual)
+	isListingCurrent := r.elapsed()-r.changedAt > r.reactionTime() && r.lastProcessed == r.now
+	if isListingCurrent && !slices.Equal(shown.at(at.host).values(), inZone.values()) {
+		r.violated(truthful, at, "is reported as published with %v, but has %v", shown.values(), inZone)
 	}
+}
 
-	outdated := func(value string) bool {
-		return !slices.ContainsFunc(r.recent(), func(m moment) bool { return m.allows(at, value) })
+// checkSettledValues checks that each value in the zone is from a recent settled state. Once all steps are processed and nothing is
+// missing, the values must be exactly those of the current one.
+func (r *run) checkSettledValues(at name, inZone records) {
+	isOutdated := func(value string) bool {
+		return !slices.ContainsFunc(r.recentMoments(), func(m moment) bool { return m.hasSettledValue(at, value) })
 	}
 	current := r.moments[r.now]
-	mayBeIncomplete := r.seen < r.now || current.actual != current.wanted
-	complete := mayBeIncomplete || slices.Equal(current.actual.records[at].values(), actual.values())
-	if !complete || slices.ContainsFunc(actual.values(), outdated) {
-		r.violated(truthful, at, "is reported as published, but has %v instead of %v", actual, r.moments[r.now].actual.records[at])
+	want := current.actual.records[at]
+	mustBeExact := r.lastProcessed >= r.now && current.actual == current.wanted
+	differs := mustBeExact && !slices.Equal(want.values(), inZone.values())
+	if differs || slices.ContainsFunc(inZone.values(), isOutdated) {
+		r.violated(truthful, at, "is reported as published, but has %v instead of %v", inZone, want)
 	}
-	r.checkDeadAddresses(at, actual)
 }
 
 // detectionTime is the time in which the health checks of all generated targets notice a failure.
 const detectionTime = 8 * time.Second
 
 // checkDeadAddresses checks that a name has no address that has passed its health check, and has since failed for long enough.
-func (r *run) checkDeadAddresses(at name, actual records) {
+func (r *run) checkDeadAddresses(at name, inZone records) {
 	for i := 1; i <= r.now; i++ {
 		m := r.moments[i]
-		if m.Begin == nil || m.Begin.Kind != addressDown || !slices.Contains(actual.values(), m.Begin.Subject) {
+		if m.Begin == nil || m.Begin.Kind != addressDown || !slices.Contains(inZone.values(), m.Begin.Subject) {
 			continue
 		}
 		disturbed := func(later moment) bool {
 			return len(later.faults) != 1 || !later.faults[*m.Begin] || later.Restart || later.Reload != nil || later.Move != nil
 		}
-		passed := !slices.ContainsFunc(r.moments[:i], func(earlier moment) bool { return len(earlier.faults) > 0 })
-		if passed && !slices.ContainsFunc(r.moments[i:r.now+1], disturbed) && r.elapsed()-m.start > detectionTime+r.reactionTime() {
+		hadEarlierFault := slices.ContainsFunc(r.moments[:i], func(earlier moment) bool { return len(earlier.faults) > 0 })
+		if hadEarlierFault || slices.ContainsFunc(r.moments[i:r.now+1], disturbed) {
+			continue // the address may never have passed its check, or the failure is not the only event since then
+		}
+		if r.elapsed()-m.start > detectionTime+r.reactionTime() {
 			r.violated(deadRemoved, at, "still has %s", m.Begin.Subject)
 		}
 	}
@@ -237,34 +288,7 @@ func (r *run) checkFinalState() {
 	pause := r.Installation.interval()
 	for !r.hasFailed() {
 		r.wait(pause)
-
-		r.mu.Lock()
-		differing := 0
-		waited := r.elapsed() - start
-		final := r.moments[r.now]
-		for _, at := range namesIn(final.config, r.hosts) {
-			actual := r.network.servers[at.server].records().at(at.host)
-			want := final.actual.records[at]
-			if outside := r.outsideAddresses(at); outside != "" && r.exception(inAddresses, at) == "" {
-				differing++
-				if waited > 2*r.reactionTime()+recoveryTime+newZoneDelay {
-					r.violated(inAddresses, at, "still has %s", outside)
-				}
-			}
-			if actual.String() == want.String() || r.exception(noMemory, at) != "" {
-				continue
-			}
-			differing++
-			isMissingForTooLong := len(actual) == 0 && waited > r.timeToAppear(at)
-			if waited > longestDelay || isMissingForTooLong {
-				explained := r.replicas[0].explain(final.config, at.server, at.host)
-				r.violated(noMemory, at, "has %v instead of %v (%s: %s)", actual, want, explained.State, cmp.Or(explained.Why, explained.Decision))
-			}
-		}
-		done := differing == 0 && r.seen == r.now
-		r.mu.Unlock()
-
-		if done {
+		if done := r.checkProgress(start); done {
 			r.checkAfterStep()
 			return
 		}
@@ -273,4 +297,45 @@ func (r *run) checkFinalState() {
 		longerPause := min(thirdOfWait, time.Minute)
 		pause = max(pause, longerPause)
 	}
+}
+
+// checkProgress checks all names during the wait that began at start. done is true if all steps are processed, and all names are final.
+func (r *run) checkProgress(start time.Duration) (done bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	waited := r.elapsed() - start
+	done = r.lastProcessed == r.now
+	for _, at := range namesIn(r.moments[r.now].config, r.hosts) {
+		isAllowed := r.checkFinalAddresses(at, waited)
+		isSettled := r.checkFinalRecords(at, waited)
+		done = done && isAllowed && isSettled
+	}
+	return done
+}
+
+// checkFinalAddresses reports whether a name has only addresses that its view allows. Others are a violation once their time is up.
+func (r *run) checkFinalAddresses(at name, waited time.Duration) bool {
+	outside := r.outsideAddresses(at)
+	if outside == "" || r.hasException(inAddresses, at) {
+		return true
+	}
+	if waited > 2*r.reactionTime()+recoveryTime+newZoneDelay {
+		r.violated(inAddresses, at, "still has %s", outside)
+	}
+	return false
+}
+
+// checkFinalRecords reports whether a name has the records of the settled state. A difference is a violation once its time is up.
+func (r *run) checkFinalRecords(at name, waited time.Duration) bool {
+	final := r.moments[r.now]
+	got, want := r.recordsInZone(at), final.actual.records[at]
+	if got.String() == want.String() || r.hasException(noMemory, at) {
+		return true
+	}
+	isMissingForTooLong := len(got) == 0 && waited > r.timeToAppear(at)
+	if waited > longestDelay || isMissingForTooLong {
+		explained := r.replicas[0].explain(final.config, at.server, at.host)
+		r.violated(noMemory, at, "has %v instead of %v (%s: %s)", got, want, explained.State, cmp.Or(explained.Why, explained.Decision))
+	}
+	return false
 }

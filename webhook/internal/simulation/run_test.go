@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strconv"
 	"sync"
 	"testing/synctest"
 	"time"
@@ -14,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 )
 
-// moment is the period between a step and the next step.
+// moment is the period between a step and the next step. Its settled states say what a new webhook would publish in empty zones.
 type moment struct {
 	world
 	step
@@ -24,9 +23,9 @@ type moment struct {
 	// unrestricted is like wanted, but without names.allow.
 	unrestricted *settled
 
-	backups [servers]backup // the zones before the step
-	seen    int             // run.seen at the start
-	wasSeen bool            // the webhook and external-dns have processed the step before the next one
+	backups              [servers]backup // the zones before the step
+	lastProcessedAtStart int             // run.lastProcessed when the moment began
+	wasProcessed         bool            // the webhook and external-dns have processed the step before the next one
 }
 
 // change contains the new records of a name, and the time at which they were written.
@@ -40,18 +39,18 @@ type run struct {
 	*cluster
 	hosts    []string
 	moments  []moment // at the start, after each step, and after all faults have ended
-	twin     bool     // the run is only compared with another one
+	isTwin   bool     // the run is only compared with another one
 	network  *network
 	started  time.Time
 	duration time.Duration // is set at the end
 
-	mu        sync.Mutex
-	replicas  []*replica
-	now       int // index of the current moment
-	seen      int // index of the last moment that the webhook and external-dns have certainly processed
-	foreign   []foreignRecord
-	timelines map[name][]change
-	changedAt time.Duration // when a zone was last changed
+	mu            sync.Mutex
+	replicas      []*replica
+	now           int // index of the current moment
+	lastProcessed int // index of the last moment that the webhook and external-dns have certainly processed
+	foreign       []foreignRecord
+	timelines     map[name][]change
+	changedAt     time.Duration // when a zone was last changed
 }
 
 func (r *run) elapsed() time.Duration { return time.Since(r.started) }
@@ -122,7 +121,7 @@ func (r *run) executeStep(ctx context.Context, i int) {
 	r.mu.Lock()
 	r.now = i
 	m.start = r.elapsed()
-	m.seen = r.seen
+	m.lastProcessedAtStart = r.lastProcessed
 	for server := range m.backups {
 		m.backups[server] = r.network.servers[server].backup()
 	}
@@ -138,11 +137,8 @@ func (r *run) executeStep(ctx context.Context, i int) {
 	if m.Restart {
 		r.restart(ctx, r.file(m.config))
 	}
-	if m.Foreign != nil && r.network.servers[m.Foreign.Server].add(*m.Foreign) {
-		r.mu.Lock()
-		r.foreign = append(r.foreign, *m.Foreign)
-		r.changedAt = r.elapsed()
-		r.mu.Unlock()
+	if m.Foreign != nil {
+		r.addForeign(*m.Foreign)
 	}
 	if m.Restore != nil {
 		backedUp := max(1, i-m.Restore.Age) // the backups of moment 0 may lack the first publication
@@ -150,9 +146,20 @@ func (r *run) executeStep(ctx context.Context, i int) {
 	}
 
 	r.wait(m.Wait)
-	if !r.twin {
+	if !r.isTwin {
 		r.checkAfterStep()
 	}
+}
+
+// addForeign adds the record of another program, if its server accepts it.
+func (r *run) addForeign(record foreignRecord) {
+	if added := r.network.servers[record.Server].add(record); !added {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.foreign = append(r.foreign, record)
+	r.changedAt = r.elapsed()
 }
 
 // restore replaces the zones of a server by a backup.
@@ -193,13 +200,19 @@ func (r *run) wait(d time.Duration) {
 	if !beat.Equal(time.Now().Truncate(wanip.Heartbeat)) {
 		r.setWorld(r.moments[r.now].world) // ipcontroller confirms the site's address
 	}
+	r.advanceLastProcessed()
+}
 
+// advanceLastProcessed moves lastProcessed to the latest moment to which the webhook and external-dns have had the time to react.
+func (r *run) advanceLastProcessed() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i := r.now; i > r.seen; i-- { // finds the latest processed moment; setting r.seen ends the loop
-		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reactionTime()+r.recoveryAt(i) {
-			r.seen = i
-			r.moments[i].wasSeen = i == r.now
+	for i := r.now; i > r.lastProcessed; i-- {
+		hasHadTime := r.elapsed()-r.moments[i].start >= r.reactionTime()+r.recoveryAt(i)
+		if r.undisturbedSince(i) && hasHadTime {
+			r.lastProcessed = i
+			r.moments[i].wasProcessed = i == r.now
+			return
 		}
 	}
 }
@@ -207,7 +220,7 @@ func (r *run) wait(d time.Duration) {
 // undisturbedSince reports whether the webhook and external-dns have been able to read all objects, and to synchronize, since a moment.
 func (r *run) undisturbedSince(i int) bool {
 	return !slices.ContainsFunc(r.moments[i:r.now+1], func(m moment) bool {
-		responds := func(v viewSettings) bool { return !m.faults[fault{serverDown, strconv.Itoa(v.Server)}] }
+		responds := func(v viewSettings) bool { return !m.isServerDown(v.Server) }
 		return m.has(externalDNSLags, apiDown, forbidden) || !slices.ContainsFunc(m.config.Views, responds)
 	})
 }
@@ -237,7 +250,7 @@ func (r *run) noteChange(server int, before, after records) {
 		}
 		r.log.Info("ZONE", "server", server, "host", host, "records", current)
 		r.timelines[at] = append(r.timelines[at], change{r.elapsed(), current})
-		if !r.twin {
+		if !r.isTwin {
 			r.checkChange(at, old, current)
 		}
 	}

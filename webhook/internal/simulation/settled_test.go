@@ -78,6 +78,7 @@ const longestTTL = 20 * time.Second
 // maxSynchronizations is how many synchronizations a new webhook may need.
 const maxSynchronizations = 5
 
+// settle returns the settled state of a world. Unless that is known, it runs a new webhook on empty zones.
 func (s *settler) settle(ctx context.Context, w world) *settled {
 	if len(w.faults) == 0 {
 		w.faults = nil // DeepEqual distinguishes nil from an empty map
@@ -89,6 +90,7 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	s.setWorld(w)
 	f := s.file(w.config)
 	n := newNetwork(s.Installation)
+	// This webhook responds at once, needs no election, and has no stored state.
 	f.Server.MaxWait = 0
 	f.Server.Lease = ""
 	f.Server.StateLease = ""
@@ -96,24 +98,11 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	defer webhook.stop()
 	s.connect(func() http.Handler { return webhook.handler }, 0)
 	time.Sleep(4 * time.Second) // until then, the webhook expects external-dns to lack objects
-	if f.Policy().Readies() {
+	if checksReadiness := f.Policy().Readies(); checksReadiness {
 		time.Sleep(longestTTL + time.Second) // until then, an address may have failed just before the start
 	}
 
-	for count := 1; ; count++ {
-		synctest.Wait()
-		changes, err := s.externalDNS.Synchronize(ctx)
-		if err == nil && !changes.HasChanges() {
-			break
-		}
-		if count == maxSynchronizations && slices.ContainsFunc(s.hosts, func(host string) bool { return s.mixesSetIDs(w, host) }) {
-			break
-		}
-		if count == maxSynchronizations {
-			s.fail(settles, "external-dns still requests changes: %v, error: %v; objects: %s", changes, err, compact(w.objects))
-			break
-		}
-	}
+	s.synchronizeUntilSettled(ctx, w)
 	must(s.client.Records(ctx)) // until the next synchronization, explain expects more changes
 
 	state := &settled{world: w, records: map[name]records{}, states: map[name]view.Name{}}
@@ -126,30 +115,34 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	return state
 }
 
+// synchronizeUntilSettled runs external-dns until it requests no changes. Needing more than maxSynchronizations is a violation.
+func (s *settler) synchronizeUntilSettled(ctx context.Context, w world) {
+	for count := 1; ; count++ {
+		synctest.Wait()
+		changes, err := s.externalDNS.Synchronize(ctx)
+		if err == nil && !changes.HasChanges() {
+			return
+		}
+		if count < maxSynchronizations {
+			continue
+		}
+		// The DNS service keeps rejecting a host that is requested both with and without a set identifier.
+		cannotSettle := slices.ContainsFunc(s.hosts, func(host string) bool { return s.mixesSetIDs(w, host) })
+		if !cannotSettle {
+			s.fail(settles, "external-dns still requests changes: %v, error: %v; objects: %s", changes, err, compact(w.objects))
+		}
+		return
+	}
+}
+
 // checkAgreement compares the host names for which external-dns has reported addresses with those that the webhook expects.
 func (s *settler) checkAgreement(w world, webhook *replica) {
 	if s.Installation.FiltersUnknown {
 		return
 	}
-	var reported, expected []string
-	for _, e := range s.client.reported {
-		if e.RecordType != "TXT" {
-			reported = append(reported, e.DNSName)
-		}
-	}
+	reported, expected := s.reportedHosts(), webhook.expectedHosts()
 
-	rules := must(policy.New(webhook.Configuration().Policy()))
-	for c := range claim.All(webhook.Watcher().Snapshot()) {
-		for _, host := range c.Hosts {
-			if len(c.TargetsOf(host)) > 0 && rules.FilteredBy(c, host) == "" {
-				expected = append(expected, host)
-			}
-		}
-	}
-
-	slices.Sort(reported)
-	slices.Sort(expected)
-	reported, expected = slices.Compact(reported), slices.Compact(expected)
+	// The webhook need not expect a host if it cannot know the name or the addresses of its object.
 	isUnknown := func(o object) bool { return o.Templated || s.hasUnknownAddresses(o) }
 	reported = slices.DeleteFunc(reported, func(host string) bool {
 		return !slices.Contains(expected, host) && slices.ContainsFunc(moment{world: w}.requesting(host), isUnknown)
@@ -157,6 +150,31 @@ func (s *settler) checkAgreement(w world, webhook *replica) {
 	if !slices.Equal(reported, expected) {
 		s.fail(agreement, "external-dns finds %v, and the webhook %v", reported, expected)
 	}
+}
+
+// reportedHosts returns the sorted hosts for which external-dns has last reported addresses.
+func (s *settler) reportedHosts() (hosts []string) {
+	for _, e := range s.client.reported {
+		if e.RecordType != "TXT" {
+			hosts = append(hosts, e.DNSName)
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}
+
+// expectedHosts returns the sorted hosts of the watched objects that have addresses, and pass the filters of external-dns.
+func (r *replica) expectedHosts() (hosts []string) {
+	rules := must(policy.New(r.Configuration().Policy()))
+	for c := range claim.All(r.Watcher().Snapshot()) {
+		for _, host := range c.Hosts {
+			if len(c.TargetsOf(host)) > 0 && rules.FilteredBy(c, host) == "" {
+				hosts = append(hosts, host)
+			}
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
 }
 
 // hasUnknownAddresses reports whether an object has the address of a pod or node, or the default targets, which the webhook does not know.

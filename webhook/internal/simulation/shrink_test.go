@@ -22,8 +22,8 @@ func shrink[T any, H anyHistory[T]](h H, fails func(H) bool) H {
 		needed := 0 // how many parts at the start cannot be removed
 		for {
 			smaller := H(clone(h))
-			skip := needed
-			if !removePart(reflect.ValueOf(smaller).Elem(), "", &skip) {
+			remover := partRemover{toSkip: needed}
+			if !remover.removeFrom(reflect.ValueOf(smaller).Elem(), noShrinkTag) {
 				break
 			}
 			if smaller.valid() && fails(smaller) {
@@ -46,53 +46,82 @@ func clone[T any](v *T) *T {
 	return copied
 }
 
-// removePart skips as many parts of v as skip says, and removes the next one. It reports whether there was one. A part is an element of a
-// list or map, or a field with a value. tag is the field's shrink tag: "never" keeps the field, and "whole" only removes all of it.
-func removePart(v reflect.Value, tag string, skip *int) bool {
-	if v.IsZero() || tag == "never" {
+// partRemover walks through the parts of a value, skips some, and removes the next one. A part is an element of a list or map, or a field
+// with a value. The remove methods report whether they have removed a part.
+type partRemover struct{ toSkip int }
+
+// The values of the struct tag shrink.
+const (
+	noShrinkTag = ""
+	shrinkNever = "never" // the field is kept
+	shrinkWhole = "whole" // the field is only removed as a whole
+)
+
+// countPart counts one part, and reports whether it is the one to remove.
+func (p *partRemover) countPart() (isChosen bool) {
+	p.toSkip--
+	return p.toSkip < 0
+}
+
+func (p *partRemover) removeFrom(v reflect.Value, tag string) bool {
+	if v.IsZero() || tag == shrinkNever {
 		return false
 	}
-	// chosen counts one part, and reports whether it is the one to remove.
-	chosen := func() bool {
-		*skip--
-		return *skip < 0
+	switch v.Kind() {
+	case reflect.Struct:
+		return p.removeFromStruct(v)
+	case reflect.Slice:
+		return p.removeFromSlice(v)
+	case reflect.Map:
+		return p.removeFromMap(v)
 	}
 
-	switch {
-	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			field := v.NumField() - 1 - i // the steps first, because that saves the most time
-			if removePart(v.Field(field), v.Type().Field(field).Tag.Get("shrink"), skip) {
-				return true
-			}
-		}
-	case v.Kind() == reflect.Slice:
-		for i := range v.Len() {
-			if chosen() {
-				v.Set(reflect.AppendSlice(v.Slice(0, i), v.Slice(i+1, v.Len())))
-				if v.Len() == 0 {
-					v.SetZero() // an empty list can mean something other than nil
-				}
-				return true
-			}
-		}
-		for i := range v.Len() {
-			if v.Index(i).Kind() == reflect.Struct && removePart(v.Index(i), "", skip) {
-				return true
-			}
-		}
-	case v.Kind() == reflect.Map:
-		for _, key := range sortedKeys(v) {
-			if chosen() {
-				v.SetMapIndex(key, reflect.Value{}) // deletes the key
-				return true
-			}
-		}
-	case chosen():
+	if isChosen := p.countPart(); isChosen {
 		v.SetZero()
 		return true
-	case v.Kind() == reflect.Pointer && tag != "whole" && v.Elem().Kind() == reflect.Struct:
-		return removePart(v.Elem(), "", skip)
+	}
+	pointsToStruct := v.Kind() == reflect.Pointer && v.Elem().Kind() == reflect.Struct
+	if pointsToStruct && tag != shrinkWhole {
+		return p.removeFrom(v.Elem(), noShrinkTag)
+	}
+	return false
+}
+
+// removeFromStruct begins with the last field. In a history, that is the steps, whose removal saves the most time.
+func (p *partRemover) removeFromStruct(v reflect.Value) bool {
+	for i := v.NumField() - 1; i >= 0; i-- {
+		if p.removeFrom(v.Field(i), v.Type().Field(i).Tag.Get("shrink")) {
+			return true
+		}
+	}
+	return false
+}
+
+// removeFromSlice counts whole elements first, and then the parts inside them.
+func (p *partRemover) removeFromSlice(v reflect.Value) bool {
+	for i := range v.Len() {
+		if isChosen := p.countPart(); isChosen {
+			v.Set(reflect.AppendSlice(v.Slice(0, i), v.Slice(i+1, v.Len())))
+			if v.Len() == 0 {
+				v.SetZero() // an empty list can mean something other than nil
+			}
+			return true
+		}
+	}
+	for i := range v.Len() {
+		if v.Index(i).Kind() == reflect.Struct && p.removeFrom(v.Index(i), noShrinkTag) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *partRemover) removeFromMap(v reflect.Value) bool {
+	for _, key := range sortedKeys(v) {
+		if isChosen := p.countPart(); isChosen {
+			v.SetMapIndex(key, reflect.Value{}) // deletes the key
+			return true
+		}
 	}
 	return false
 }

@@ -66,7 +66,7 @@ func runSeeds[T any, H anyHistory[T]](
 		h = shrink(h, func(smaller H) bool {
 			found := simulate(t, smaller, silent)
 			if len(found) > 0 && found[0].property == first.property {
-				first = found[0]
+				first = found[0] // the report needs the message of the smallest history
 				return true
 			}
 			return false
@@ -87,20 +87,7 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 		defer cancel()
 
 		s := &settler{cluster: newCluster(ctx, h, log), hosts: h.hosts()}
-		r := &run{cluster: s.cluster, hosts: s.hosts}
-		start := step{Wait: 3 * time.Second}
-		endOfFaults := step{}
-		steps := slices.Concat([]step{start}, h.Steps, []step{endOfFaults})
-		for i, w := range h.worlds() {
-			unrestricted := w.withOnlyFaults(crdMissing)
-			unrestricted.config.Names.Allow = nil
-			r.moments = append(r.moments, moment{
-				world: w, step: steps[i],
-				wanted:       s.settle(ctx, w.withOnlyFaults(crdMissing)),
-				actual:       s.settle(ctx, w.withOnlyFaults(crdMissing, addressLost, objectMissing, statusLags)),
-				unrestricted: s.settle(ctx, unrestricted),
-			})
-		}
+		r := &run{cluster: s.cluster, hosts: s.hosts, moments: s.settleMoments(ctx)}
 
 		r.checkUnknown()
 		if isShort := len(h.Steps) <= 2; isShort {
@@ -113,4 +100,24 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 		found = s.failures
 	})
 	return found
+}
+
+// settleMoments returns the moments of the history: its start, each step, and the end of all faults. For each one, it computes what a new
+// webhook would publish: with the faults that make objects incomplete (actual), without them (wanted), and also without names.allow.
+func (s *settler) settleMoments(ctx context.Context) (moments []moment) {
+	start := step{Wait: 3 * time.Second}
+	endOfFaults := step{}
+	steps := slices.Concat([]step{start}, s.Steps, []step{endOfFaults})
+	for i, w := range s.worlds() {
+		unrestricted := w.withOnlyFaults(crdMissing)
+		unrestricted.config.Names.Allow = nil
+		moments = append(moments, moment{
+			world:        w,
+			step:         steps[i],
+			wanted:       s.settle(ctx, w.withOnlyFaults(crdMissing)),
+			actual:       s.settle(ctx, w.withOnlyFaults(crdMissing, addressLost, objectMissing, statusLags)),
+			unrestricted: s.settle(ctx, unrestricted),
+		})
+	}
+	return moments
 }

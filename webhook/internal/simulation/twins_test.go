@@ -4,63 +4,92 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// checkTwins repeats a run without its excluded objects, and without a DNS server's outage, and compares the results.
+// checkTwins compares a run with its twins. A twin repeats the run without something that must have no effect.
 func (r *run) checkTwins(ctx context.Context) {
-	hasExcluded := func(m moment) bool { return slices.ContainsFunc(m.objects, func(o object) bool { return o.Excluded }) }
-	if slices.ContainsFunc(r.moments, hasExcluded) {
-		r.compare(ctx, noEffect, "the excluded objects", r.excludesOn, func(w *world) {
-			w.objects = slices.DeleteFunc(slices.Clone(w.objects), func(o object) bool { return o.Excluded })
-		})
-	}
+	r.checkTwinWithoutExcluded(ctx)
+	r.checkTwinWithoutOutage(ctx)
+}
 
+// twinCheck describes how a twin differs from its run, and where both must have the same records.
+type twinCheck struct {
+	property       property
+	without        string       // what the twin lacks, for messages
+	remove         func(*world) // removes that from a world
+	comparesServer func(server int) bool
+}
+
+func (r *run) checkTwinWithoutExcluded(ctx context.Context) {
+	isExcluded := func(o object) bool { return o.Excluded }
+	if !slices.ContainsFunc(r.moments, func(m moment) bool { return slices.ContainsFunc(m.objects, isExcluded) }) {
+		return
+	}
+	r.compareWithTwin(ctx, twinCheck{
+		property:       noEffect,
+		without:        "the excluded objects",
+		remove:         func(w *world) { w.objects = slices.DeleteFunc(slices.Clone(w.objects), isExcluded) },
+		comparesServer: r.excludesOn,
+	})
+}
+
+// checkTwinWithoutOutage checks that the first outage of a DNS server does not affect the views on the other servers.
+func (r *run) checkTwinWithoutOutage(ctx context.Context) {
 	i := slices.IndexFunc(r.moments, func(m moment) bool { return m.has(serverDown) && len(m.config.Views) > 1 && m.Begin != nil })
 	if i < 0 || r.moments[i].Begin.Kind != serverDown {
 		return
 	}
 	outage := *r.moments[i].Begin
 	alwaysUp := func(server int) bool {
-		return !slices.ContainsFunc(r.moments, func(m moment) bool { return m.faults[fault{serverDown, strconv.Itoa(server)}] })
+		return !slices.ContainsFunc(r.moments, func(m moment) bool { return m.isServerDown(server) })
 	}
-	r.compare(ctx, independence, "the outage", alwaysUp, func(w *world) {
+	removeOutage := func(w *world) {
 		w.faults = maps.Clone(w.faults)
 		delete(w.faults, outage)
-	})
+	}
+	r.compareWithTwin(ctx, twinCheck{property: independence, without: "the outage", remove: removeOutage, comparesServer: alwaysUp})
 }
 
-// compare repeats a run with changed worlds. The names on the concerned servers may only differ for as long as a synchronization takes.
-func (r *run) compare(ctx context.Context, p property, without string, concerned func(server int) bool, change func(*world)) {
-	twin := &run{cluster: r.cluster, hosts: r.hosts, moments: slices.Clone(r.moments), twin: true}
+// compareWithTwin runs a twin, and compares each name that one of the two runs has changed.
+func (r *run) compareWithTwin(ctx context.Context, check twinCheck) {
+	twin := &run{cluster: r.cluster, hosts: r.hosts, moments: slices.Clone(r.moments), isTwin: true}
 	for i := range twin.moments {
-		change(&twin.moments[i].world)
+		check.remove(&twin.moments[i].world)
 	}
-	twin.execute(ctx, func() {
+	lastAsLongAsRun := func() {
 		for twin.elapsed() < r.duration {
 			twin.wait(min(time.Minute, r.duration-twin.elapsed()))
 		}
-	})
+	}
+	twin.execute(ctx, lastAsLongAsRun)
 
 	changedNames := slices.Concat(slices.Collect(maps.Keys(r.timelines)), slices.Collect(maps.Keys(twin.timelines)))
 	for _, at := range changedNames {
-		var since time.Duration // the last time at which the runs were equal, or allowed to differ
-		for now := time.Second; now < r.duration && concerned(at.server) && !r.hasFailed(); now += time.Second {
-			with := r.recordsAt(at, now).String()
-			other := twin.recordsAt(at, now).String()
-			if with == other || r.isDisturbed(at.server, now) || r.followsBriefState(at, now, with, other) || !r.hasView(at.server, now) {
-				since = now
-			}
-			if p == independence && r.hasJustRestarted(now) { // the new process waits for the server again
-				since = now
-			}
-			if now-since > r.reactionTime()+r.Installation.MaxWait && !r.hadException(p, at, since, now) {
-				r.fail(p, "from %v to %v, %s on server %d has %s, but without %s %s", since, now, at.host, at.server, with, without, other)
-			}
+		if check.comparesServer(at.server) {
+			r.compareTimelines(twin, at, check)
+		}
+	}
+}
+
+// compareTimelines compares the records of a name second by second. They may only differ for as long as a synchronization takes.
+func (r *run) compareTimelines(twin *run, at name, check twinCheck) {
+	tolerance := r.reactionTime() + r.Installation.MaxWait
+	var lastAgreed time.Duration // the last time at which the runs were equal, or allowed to differ
+	for now := time.Second; now < r.duration && !r.hasFailed(); now += time.Second {
+		inRun := r.recordsAt(at, now).String()
+		inTwin := twin.recordsAt(at, now).String()
+		switch {
+		case inRun == inTwin, r.isDisturbed(at.server, now), r.followsBriefState(at, now, inRun, inTwin), !r.hasView(at.server, now):
+			lastAgreed = now
+		case check.property == independence && r.hasJustRestarted(now): // the new process waits for the server again
+			lastAgreed = now
+		case now-lastAgreed > tolerance && !r.hadException(check.property, at, lastAgreed, now):
+			r.fail(check.property, "from %v to %v, %s on server %d has %s, but without %s %s",
+				lastAgreed, now, at.host, at.server, inRun, check.without, inTwin)
 		}
 	}
 }
@@ -71,7 +100,7 @@ func (r *run) hasJustRestarted(when time.Duration) bool {
 
 // followsBriefState reports whether one of two runs keeps the records of a state that was too brief for both to see it, and the name has
 // had no settled address since. Which run sees such a state only depends on when it synchronizes.
-func (r *run) followsBriefState(at name, when time.Duration, either ...string) bool {
+func (r *run) followsBriefState(at name, when time.Duration, inRun, inTwin string) bool {
 	last := -1 // the last moment with an address
 	for i, m := range r.moments {
 		if m.start <= when && m.actual.records[at].hasAddress() {
@@ -86,13 +115,22 @@ func (r *run) followsBriefState(at name, when time.Duration, either ...string) b
 		return false
 	}
 
-	brief := r.moments[last].actual.records[at].String()
+	lastRecords := r.moments[last].actual.records[at].String()
+	if inRun != lastRecords && inTwin != lastRecords {
+		return false
+	}
+	return r.hadRecordsBriefly(at, last) || r.isBrieflyWithoutObject(at, last+1)
+}
+
+// hadRecordsBriefly reports whether the settled records that a name had until the end of the moment last were caused by a step, and
+// lasted less than reactionTime.
+func (r *run) hadRecordsBriefly(at name, last int) bool {
+	settledAt := func(i int) string { return r.moments[i].actual.records[at].String() }
 	first := last
-	for first > 0 && r.moments[first-1].actual.records[at].String() == brief {
+	for first > 0 && settledAt(first-1) == settledAt(last) {
 		first--
 	}
-	wasBrief := first > 0 && r.moments[last+1].start-r.moments[first].start < r.reactionTime()
-	return (wasBrief || r.isBrieflyWithoutObject(at, last+1)) && slices.Contains(either, brief)
+	return first > 0 && r.moments[last+1].start-r.moments[first].start < r.reactionTime()
 }
 
 // isBrieflyWithoutObject reports whether a name has no object from a moment on, and gets one before each run must have noticed that.
@@ -104,12 +142,12 @@ func (r *run) isBrieflyWithoutObject(at name, from int) bool {
 // hadException reports whether an exception applied when a difference began. The run must have ended.
 func (r *run) hadException(p property, at name, from, to time.Duration) bool {
 	// Exceptions apply to the current moment, so the run is set back to each moment in turn.
-	now, seen := r.now, r.seen
-	defer func() { r.now, r.seen = now, seen }()
+	now, lastProcessed := r.now, r.lastProcessed
+	defer func() { r.now, r.lastProcessed = now, lastProcessed }()
 	for i, m := range r.moments {
 		hasEnded := i+1 < len(r.moments) && r.moments[i+1].start < from
-		r.now, r.seen = i, m.seen
-		if !hasEnded && m.start <= to && r.exception(p, at) != "" {
+		r.now, r.lastProcessed = i, m.lastProcessedAtStart
+		if !hasEnded && m.start <= to && r.hasException(p, at) {
 			return true
 		}
 	}
@@ -139,7 +177,7 @@ func (r *run) recordsAt(at name, when time.Duration) (then records) {
 // isDisturbed reports whether a fault stops the changes of a server. Two runs then differ if only one made a change before the fault.
 func (r *run) isDisturbed(server int, when time.Duration) bool {
 	for i, m := range r.moments[:len(r.moments)-1] {
-		stopsChanges := m.has(apiDown, forbidden, externalDNSLags, updatesRejected) || m.faults[fault{serverDown, strconv.Itoa(server)}]
+		stopsChanges := m.has(apiDown, forbidden, externalDNSLags, updatesRejected) || m.isServerDown(server)
 		if stopsChanges && m.start <= when && when < r.moments[i+1].start+recoveryTime {
 			return true
 		}
@@ -161,35 +199,44 @@ func (s *settler) checkAddressOnly(ctx context.Context, w world) {
 	}
 	w.objects = []object{o}
 	w.faults = nil
-	with := s.settle(ctx, w)
+	withAddress := s.settle(ctx, w)
 
 	w.faults = map[fault]bool{}
 	for _, subject := range o.Gateways {
 		w.faults[fault{addressLost, subject}] = true
 	}
 	w.faults[fault{addressLost, o.Name}] = !isRoute(o.Kind) // for a route, this fault would mean that its Gateways reject it
-	without := s.settle(ctx, w)
+	withoutAddress := s.settle(ctx, w)
 
 	for _, v := range s.file(w.config).Views {
-		dependsOnAddress := func(r policy.Rule) bool {
-			_, followed := w.config.Targets[r.Target].Follows()
-			followsLostAddress := followed != nil && w.lost(followed.Name)
-			return len(r.Match.TargetCIDRs) > 0 || r.KeepIPv6 || followsLostAddress
+		if !slices.ContainsFunc(v.Rules, w.dependsOnAddress) {
+			s.compareWithoutAddress(v.View, o, withAddress, withoutAddress)
 		}
-		if slices.ContainsFunc(v.Rules, dependsOnAddress) {
+	}
+}
+
+// dependsOnAddress reports whether a rule is meant to have another result when an address is lost.
+func (w world) dependsOnAddress(rule policy.Rule) bool {
+	_, followed := w.config.Targets[rule.Target].Follows()
+	followsLostAddress := followed != nil && w.lost(followed.Name)
+	return len(rule.Match.TargetCIDRs) > 0 || rule.KeepIPv6 || followsLostAddress
+}
+
+// compareWithoutAddress checks that the names of a view have the same records in both states. Without an address, a name may also be
+// absent, unless its rule has evenWithoutAddress.
+func (s *settler) compareWithoutAddress(v policy.View, o object, withAddress, withoutAddress *settled) {
+	for at, explained := range withAddress.states {
+		if explained.View != v.Name {
 			continue
 		}
-		for at, explained := range with.states {
-			if explained.View != v.Name {
-				continue
-			}
-			// Rule counts from 1.
-			included := explained.State == view.Published && explained.Rule > 0 && v.Rules[explained.Rule-1].EvenWithoutAddress
-			a, b := with.records[at], without.records[at]
-			mustBeEqual := included || len(b) > 0
-			if mustBeEqual && a.String() != b.String() {
-				s.fail(addressOnly, "%s on server %d has %v, but %v while %s has no address", at.host, at.server, a, b, o.Name)
-			}
+		isPublishedByRule := explained.State == view.Published && explained.Rule > 0 // Rule counts from 1
+		mustExist := isPublishedByRule && v.Rules[explained.Rule-1].EvenWithoutAddress
+		want, got := withAddress.records[at], withoutAddress.records[at]
+		if len(got) == 0 && !mustExist {
+			continue
+		}
+		if got.String() != want.String() {
+			s.fail(addressOnly, "%s on server %d has %v, but %v while %s has no address", at.host, at.server, want, got, o.Name)
 		}
 	}
 }
