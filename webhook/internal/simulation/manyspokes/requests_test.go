@@ -34,6 +34,8 @@ type result struct {
 	Ready, NewName, Repair            time.Duration // the slowest of each
 }
 
+// The spokes run with the chart's hub-and-spoke example for each cloud. Their requests are compared with those of the peer, which is
+// external-dns with its own provider for that cloud.
 func TestSpokesWithTheExamples(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
 	clouds := map[string]func(*testing.T, bool) *cloud{
@@ -41,7 +43,7 @@ func TestSpokesWithTheExamples(t *testing.T) {
 	}
 	for name, newCloud := range clouds {
 		t.Run(name, func(t *testing.T) {
-			example, _, _ := strings.Cut(name, "-")
+			example, _, _ := strings.Cut(name, "-") // aws-strict uses the example for aws
 			var r result
 			w := newWorkload()
 			c := newCloud(t, withRateLimit)
@@ -74,37 +76,37 @@ func simulate(t *testing.T, example string, c *cloud, w workload) (r result) {
 	var all []*spoke
 	all, r.Ready = start(ctx, t, example, n, w)
 
-	requests := c.requests()
-	throttled := n.throttled.Load()
+	requestsBefore := c.requests()
+	throttledBefore := n.throttled.Load()
 	var events sync.WaitGroup
-	newNames := make([]time.Duration, len(w.changes))
-	repairs := make([]time.Duration, len(all))
+	timesToPublish := make([]time.Duration, len(w.changes))
+	timesToRepair := make([]time.Duration, len(all))
 	for i, change := range w.changes {
 		events.Go(func() {
 			time.Sleep(change.at)
 			s := all[cmp.Or(change.old, change.new).spoke]
-			if change.old != nil {
+			if isOfExistingName := change.old != nil; isOfExistingName { // only new names are timed
 				s.apply(change)
 				return
 			}
-			newNames[i] = n.timeToArrive(*change.new, func() { s.apply(change) })
+			timesToPublish[i] = n.timeToArrive(*change.new, func() { s.apply(change) })
 		})
 	}
 	for i, existing := range w.existing {
 		events.Go(func() {
 			// The deletions are spread evenly over the first half of the period.
 			time.Sleep(*period / 2 * time.Duration(i) / time.Duration(len(all)))
-			repairs[i] = n.timeToArrive(existing[0], func() { c.remove(private, existing[0].host()) })
+			timesToRepair[i] = n.timeToArrive(existing[0], func() { c.remove(private, existing[0].host()) })
 		})
 	}
 
 	time.Sleep(*period)
-	r.Requests = c.requests() - requests
-	r.Throttled = int(n.throttled.Load() - throttled)
+	r.Requests = c.requests() - requestsBefore
+	r.Throttled = int(n.throttled.Load() - throttledBefore)
 	time.Sleep(2 * time.Minute) // for the last deletions
 	events.Wait()
-	r.NewName = slices.Max(newNames)
-	r.Repair = slices.Max(repairs)
+	r.NewName = slices.Max(timesToPublish)
+	r.Repair = slices.Max(timesToRepair)
 	w.requireHosts(t, c)
 	return r
 }

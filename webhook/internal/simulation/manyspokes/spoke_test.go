@@ -54,18 +54,22 @@ func valuesOf(example string, spoke int) (*config.File, time.Duration) {
 	c["kubernetes"] = fields{"kinds": sources}
 	c["server"] = fields{"idleWait": "5m"}
 	if byName, isMap := c["views"].(fields); isMap {
-		var views []fields
-		for _, name := range slices.Sorted(maps.Keys(byName)) {
-			view, _ := byName[name].(fields)
-			view["name"] = name
-			views = append(views, view)
-		}
-		c["views"] = views
+		c["views"] = viewList(byName)
 	}
 
 	f := must(config.Decode(path, must(json.Marshal(c)), backendkind.All()))
 	interval := must(time.ParseDuration(values.Webhook.ExternalDNS.Interval))
 	return f, interval
+}
+
+// viewList converts views by name, which the chart accepts, to the list that the webhook reads.
+func viewList(byName fields) (views []fields) {
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		view := byName[name].(fields)
+		view["name"] = name
+		views = append(views, view)
+	}
+	return views
 }
 
 // spoke is a cluster with a webhook and external-dns.
@@ -126,18 +130,24 @@ func (s *spoke) run(ctx context.Context, example string, network server.Network,
 	ticks := time.Tick(time.Second)
 	for ctx.Err() == nil {
 		next := time.Now().Add(interval)
-		if err := s.protocol.synchronize(ctx, e); err == nil && !isReady && s.hasBothViews() {
+		err := s.protocol.synchronize(ctx, e)
+		if err == nil && !isReady && s.hasBothViews() {
 			if _, err := webhook.Ready(ctx); err == nil {
 				isReady = true
 				close(s.ready)
 			}
 		}
-		for time.Until(next) > time.Second {
-			<-ticks
-		}
-		_ = sleep.For(ctx, time.Until(next)) // the loop checks ctx
-		<-ticks
+		awaitTickAfter(ctx, ticks, next)
 	}
+}
+
+// awaitTickAfter waits until a time, and then for one of the ticks, which come once a second.
+func awaitTickAfter(ctx context.Context, ticks <-chan time.Time, due time.Time) {
+	for time.Until(due) > time.Second {
+		<-ticks // discards the earlier ticks
+	}
+	_ = sleep.For(ctx, time.Until(due)) // the caller checks ctx
+	<-ticks
 }
 
 // hasBothViews reports whether external-dns has received records from the public and the private zone.

@@ -56,7 +56,7 @@ func (i ingress) object() *unstructured.Unstructured {
 // change creates, changes or deletes an Ingress.
 type change struct {
 	at       time.Duration
-	old, new *ingress
+	old, new *ingress // old is nil for a creation, and new for a deletion
 }
 
 // workload is the objects of all spokes, and their changes.
@@ -66,7 +66,7 @@ type workload struct {
 }
 
 // newWorkload returns changes at random times. Half of them are new names, a quarter new addresses, and a quarter deletions. The first
-// Ingress of a spoke is never changed.
+// Ingress of a spoke is never changed. The sizes come from the flags -spokes, -names, -changes and -period.
 func newWorkload() workload {
 	w := workload{existing: make([][]ingress, *spokes)}
 	for n := range *names {
@@ -74,25 +74,28 @@ func newWorkload() workload {
 		w.existing[spoke] = append(w.existing[spoke], ingress{spoke: spoke, number: n / *spokes, address: "10.0.0.1"})
 	}
 
+	// Each change of an existing Ingress takes it from the spoke's next group, so that none is changed twice.
+	const groupSize = 5 // one of them is public
+	usedGroups := make([]int, *spokes)
+	takeExisting := func(spoke, n int) *ingress {
+		changeable := w.existing[spoke][1:]
+		group := changeable[groupSize*usedGroups[spoke]:]
+		usedGroups[spoke]++
+		return &group[n%groupSize]
+	}
+
 	random := rand.New(rand.NewPCG(1, 1))
-	changed := make([]int, *spokes)
 	for n := range *changes {
 		spoke := random.IntN(*spokes)
 		c := change{at: time.Duration(random.Int64N(int64(*period)))}
-		isNewName := n%2 == 0
-		isNewAddress := n%4 == 1
-		if isNewName {
+		switch n % 4 {
+		case 0, 2: // a new name
 			c.new = &ingress{spoke: spoke, number: *names + n, address: "10.0.0.1"}
-		} else {
-			// Each change takes its Ingress from the next group, so that none is changed twice.
-			const groupSize = 5 // one of them is public
-			changeable := w.existing[spoke][1:]
-			group := changeable[groupSize*changed[spoke]:]
-			c.old = &group[n%groupSize]
-			changed[spoke]++
-		}
-		if isNewAddress {
+		case 1: // a new address
+			c.old = takeExisting(spoke, n)
 			c.new = &ingress{spoke: spoke, number: c.old.number, address: "10.0.0.2"}
+		case 3: // a deletion
+			c.old = takeExisting(spoke, n)
 		}
 		w.changes = append(w.changes, c)
 	}
