@@ -11,22 +11,22 @@ import (
 	"sigs.k8s.io/external-dns/registry/mapper"
 )
 
-// Records yields the name and type of all records to which an ownership record with the name text may belong. text consists of
-// external-dns's prefix, which ends with the type, and the record's name. Before v0.12 the prefix had no type, and typ is then "". The
-// caller must check which of the records exists.
-func Records(text string) iter.Seq2[string, string] {
+// Records yields the name and type of all records to which an ownership record may belong. Its name, txtName, consists of
+// external-dns's prefix, which ends with the type, and the record's name: owner-a-www.example.org yields www.example.org and A.
+// Before v0.12 the prefix had no type, so txtName itself comes first, with the type "". The caller must check which record exists.
+func Records(txtName string) iter.Seq2[string, string] {
 	return func(yield func(name, typ string) bool) {
-		if !yield(text, "") {
+		if !yield(txtName, "") {
 			return
 		}
 		wordStart := 0
-		for i := range len(text) {
-			if c := text[i]; c != '-' && c != '.' && c != '_' {
+		for i := range len(txtName) {
+			if c := txtName[i]; c != '-' && c != '.' && c != '_' {
 				continue
 			}
-			typ := typeOf(text[wordStart:i])
+			typ := typeOf(txtName[wordStart:i])
 			wordStart = i + 1
-			if typ != "" && !yield(text[wordStart:], typ) {
+			if typ != "" && !yield(txtName[wordStart:], typ) {
 				return
 			}
 		}
@@ -35,14 +35,21 @@ func Records(text string) iter.Seq2[string, string] {
 
 // WithAnyAffix yields more records to which an ownership record with this name could belong, if external-dns had a --txt-suffix or another
 // --txt-wildcard-replacement. Most of them do not exist.
-func WithAnyAffix(text string) iter.Seq2[string, string] {
+func WithAnyAffix(txtName string) iter.Seq2[string, string] {
 	return func(yield func(name, typ string) bool) {
-		first, rest, _ := strings.Cut(text, ".")
-		for name, typ := range Records(text) {
-			if _, parent, _ := strings.Cut(name, "."); typ != "" && !yield("*."+parent, typ) {
+		// The first label may replace a *: a-any.example.org can belong to *.example.org.
+		for name, typ := range Records(txtName) {
+			if typ == "" {
+				continue
+			}
+			_, parent, _ := strings.Cut(name, ".")
+			if !yield("*."+parent, typ) {
 				return
 			}
 		}
+
+		// With a suffix, the type and the host's label can be anywhere in the first label: a-www-owner or www-owner-a.
+		first, rest, _ := strings.Cut(txtName, ".")
 		words := strings.FieldsFunc(first, func(c rune) bool { return c == '-' || c == '_' })
 		for _, word := range words {
 			typ := typeOf(word)
@@ -61,7 +68,8 @@ func WithAnyAffix(text string) iter.Seq2[string, string] {
 	}
 }
 
-// labelsIn yields all parts of a label that begin and end at a hyphen, an underscore or the end of the label.
+// labelsIn yields all parts of a label that begin and end at a hyphen, an underscore or the end of the label. For a-www, they are
+// a, a-www and www.
 func labelsIn(label string) iter.Seq[string] {
 	separates := func(i int) bool { return label[i] == '-' || label[i] == '_' }
 	return func(yield func(string) bool) {
@@ -99,9 +107,9 @@ func Types() []string {
 	}
 }
 
-// Prefix returns the --txt-prefix that makes text the name of the ownership record for this name and type.
-func Prefix(text, name, typ string) string {
-	before := strings.TrimSuffix(text, name)
+// Prefix returns the --txt-prefix that makes txtName the name of the ownership record for this name and type.
+func Prefix(txtName, name, typ string) string {
+	before := strings.TrimSuffix(txtName, name)
 	typ = strings.ToLower(typ)
 	if prefix, ok := strings.CutSuffix(before, typ+"-"); ok {
 		return prefix
@@ -118,6 +126,7 @@ func (r Registry) TextName(name, typ string) string {
 	if r.kind != "txt" {
 		return r.names.ToTXTName(name, typ)
 	}
+	// The prepared affixes give the same result as external-dns's ToTXTName.
 	all := r.affixes.Value()
 	i := slices.IndexFunc(all[:], func(a affix) bool { return a.typ == typ })
 	if i < 0 {
@@ -139,42 +148,49 @@ func (r Registry) UntypedTextName(name string) string {
 	return r.untyped.before + label + r.untyped.after + name[len(label):]
 }
 
-// Notes reports whether text can be the name of the ownership record for a host's record with a type, or with any type if typ is "".
+// Notes reports whether txtName can be the name of the ownership record for a host's record with a type, or with any type if typ is "".
 // Clusters with a common zone can have different prefixes and suffixes. Notes recognizes every affix that is separated from the host by a
 // hyphen, a dot or an underscore.
-func (r Registry) Notes(text, host, typ string) bool {
+func (r Registry) Notes(txtName, host, typ string) bool {
 	if typ == "" {
-		return slices.ContainsFunc(Types(), func(typ string) bool { return r.Notes(text, host, typ) })
+		return slices.ContainsFunc(Types(), func(typ string) bool { return r.Notes(txtName, host, typ) })
 	}
-	if r.TextName(host, typ) == text {
+	if r.TextName(host, typ) == txtName {
 		return true
 	}
 
-	first, rest, _ := strings.Cut(host, ".")
-	label, hasSameParent := strings.CutSuffix(text, "."+rest)
-	if !hasSameParent {
-		return false
-	}
-	typ = strings.ToLower(typ)
-	const separators = "-._"
-	namesType := func(affix string) bool {
-		words := strings.FieldsFunc(affix, func(c rune) bool { return strings.ContainsRune(separators, c) })
-		return slices.ContainsFunc(words, func(word string) bool { return strings.HasSuffix(word, typ) })
-	}
-	if first == "*" && namesType(label) { // the * is replaced by a word
+	label, parent, _ := strings.Cut(host, ".")
+	affixed, hasSameParent := strings.CutSuffix(txtName, "."+parent)
+	return hasSameParent && isLabelWithAffix(affixed, label, strings.ToLower(typ))
+}
+
+// separators are the characters between the words in the name of an ownership record.
+const separators = "-._"
+
+// isLabelWithAffix reports whether affixed is the first label of a host, with an affix that names a lower-case record type.
+func isLabelWithAffix(affixed, label, typ string) bool {
+	if label == "*" && namesType(affixed, typ) { // any word can replace the *
 		return true
 	}
-
-	// For the A record of www, the three forms are "owner-a-www", "a-www-owner" and "www-a-owner".
-	if prefix, ok := strings.CutSuffix(label, first); ok && prefix != "" {
+	// A prefix, as in owner-a-www.
+	if prefix, ok := strings.CutSuffix(affixed, label); ok && prefix != "" {
 		endsWithSeparator := strings.ContainsAny(prefix[len(prefix)-1:], separators)
-		return endsWithSeparator && namesType(prefix)
+		return endsWithSeparator && namesType(prefix, typ)
 	}
-	if suffix, ok := strings.CutPrefix(label, typ+"-"+first); ok {
+	// A suffix without the type, as in a-www-owner. It is not empty, because a-www is handled above.
+	if suffix, ok := strings.CutPrefix(affixed, typ+"-"+label); ok {
 		return strings.ContainsAny(suffix[:1], separators)
 	}
-	suffix, ok := strings.CutPrefix(label, first+"-")
-	return ok && !strings.Contains(suffix, ".") && namesType(suffix)
+	// A suffix with the type, as in www-a-owner.
+	suffix, ok := strings.CutPrefix(affixed, label+"-")
+	return ok && !strings.Contains(suffix, ".") && namesType(suffix, typ)
+}
+
+// namesType reports whether a word of text ends with a record type. The type need not be a word of its own, because
+// --txt-prefix=extdns results in names such as extdnsa-www.
+func namesType(text, typ string) bool {
+	words := strings.FieldsFunc(text, func(c rune) bool { return strings.ContainsRune(separators, c) })
+	return slices.ContainsFunc(words, func(word string) bool { return strings.HasSuffix(word, typ) })
 }
 
 // HasUnderscoreNames reports whether the names of ownership records contain an underscore, as in _owner-a.www, so that no host can have the
@@ -182,13 +198,13 @@ func (r Registry) Notes(text, host, typ string) bool {
 func (r Registry) HasUnderscoreNames() bool { return r.underscore }
 
 // NotedAt yields the name and type of all records whose ownership record has this name. It is the inverse of TextName.
-func (r Registry) NotedAt(text string) iter.Seq2[string, string] {
+func (r Registry) NotedAt(txtName string) iter.Seq2[string, string] {
 	return func(yield func(name, typ string) bool) {
 		if r.kind != "txt" {
 			return
 		}
 		for _, a := range r.affixes.Value() {
-			name, ok := a.cut(text)
+			name, ok := a.cut(txtName)
 			if !ok {
 				continue
 			}
@@ -209,6 +225,7 @@ type affix struct{ typ, before, after string }
 // affixes contains the affix of each of Types. It is an array, so that registries can be compared.
 type affixes [15]affix
 
+// affixesOf lets external-dns name the ownership records of a marker, and returns what it has added around the marker.
 func affixesOf(names mapper.AffixNameMapper) (all affixes) {
 	const marker = "\x00" // a first label that no affix contains
 	for i, typ := range Types() {
@@ -219,18 +236,22 @@ func affixesOf(names mapper.AffixNameMapper) (all affixes) {
 }
 
 // cut removes the affix from the name of an ownership record.
-func (a affix) cut(text string) (name string, ok bool) {
-	name, ok = strings.CutPrefix(text, a.before)
-	if !ok || a.after == "" {
-		return name, ok && name != ""
+func (a affix) cut(txtName string) (name string, ok bool) {
+	name, ok = strings.CutPrefix(txtName, a.before)
+	if !ok {
+		return name, false
 	}
-	// The suffix begins in the first label, and can continue with further labels.
+	if a.after == "" {
+		return name, name != ""
+	}
+
+	// The suffix begins in the first label, and can continue with further labels: -txt.owner turns www.org into www-txt.owner.org.
 	first, _, _ := strings.Cut(name, ".")
 	suffixInFirstLabel, _, _ := strings.Cut(a.after, ".")
-	label, ok := strings.CutSuffix(first, suffixInFirstLabel)
+	label, beginsSuffix := strings.CutSuffix(first, suffixInFirstLabel)
 	rest, hasWholeSuffix := strings.CutPrefix(name[len(label):], a.after)
 	endsLabel := rest == "" || rest[0] == '.'
-	isMatch := ok && hasWholeSuffix && label != "" && endsLabel
+	isMatch := beginsSuffix && hasWholeSuffix && label != "" && endsLabel
 	return label + rest, isMatch
 }
 
@@ -289,7 +310,7 @@ func Labels(text string) endpoint.Labels {
 }
 
 // ReadLabels adds the labels in an ownership record to a map. So the caller can reuse the map: 100,000 new maps would need more time than
-// the rest of the response to external-dns.
+// the rest of the response to external-dns. ok is true if the value has heritage=external-dns, and no other heritage.
 func ReadLabels(labels endpoint.Labels, text string) (ok bool) {
 	const heritage = "external-dns"
 	for token := range strings.SplitSeq(Inner(text), ",") {
