@@ -62,7 +62,7 @@ func breakAtDots(host string) template.HTML {
 	const fitsOnPhone = 24
 	labels := strings.SplitAfter(template.HTMLEscapeString(host), ".")
 	for i, label := range labels {
-		if strings.Contains(label, "-") && len(label) <= fitsOnPhone {
+		if strings.Contains(label, "-") && len(label) <= fitsOnPhone { // browsers would also break after a hyphen
 			labels[i] = `<span class="whole">` + label + "</span>"
 		}
 	}
@@ -191,27 +191,27 @@ func (o One) Mood() string {
 	return worst
 }
 
-// brief lists the first four values of a name's records in one line.
+// brief lists the first four values of a name's records in one line: "A 10.0.0.1, 10.0.0.2, AAAA fd00::1".
 func brief(records []view.Record) string {
 	const maxValues = 4
-	var out []string
-	n := 0
+	var listed []string
+	omitted := 0
 	for _, r := range records {
-		for i, v := range r.Values {
-			n++
-			if n > maxValues {
-				continue
+		for i, value := range r.Values {
+			switch {
+			case len(listed) == maxValues:
+				omitted++
+			case i == 0:
+				listed = append(listed, r.Type+" "+value)
+			default:
+				listed = append(listed, value)
 			}
-			if i == 0 {
-				v = r.Type + " " + v
-			}
-			out = append(out, v)
 		}
 	}
-	if n > maxValues {
-		out = append(out, fmt.Sprintf("and %d more", n-maxValues))
+	if omitted > 0 {
+		listed = append(listed, fmt.Sprintf("and %d more", omitted))
 	}
-	return strings.Join(out, ", ")
+	return strings.Join(listed, ", ")
 }
 
 // describeCall describes a call of external-dns.

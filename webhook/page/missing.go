@@ -1,7 +1,6 @@
 package page
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,8 +50,12 @@ func (e Explanation) Denied(object claim.Ref) (reasons []string) {
 
 // Excluded returns the reasons if the rules exclude the name from all views, which is permanent.
 func (e Explanation) Excluded() (reasons []string) {
+	mayBeOutdated := e.Standby != "" || e.Unread != "" // another replica is the leader, or the objects cannot be read
+	if mayBeOutdated {
+		return nil
+	}
 	for _, n := range e.Views {
-		if n.State != view.Dropped || e.Standby != "" || e.Unread != "" {
+		if n.State != view.Dropped {
 			return nil
 		}
 		reasons = append(reasons, reason(n))
@@ -62,14 +65,19 @@ func (e Explanation) Excluded() (reasons []string) {
 
 // reason returns why a view does not publish a name.
 func reason(n view.Name) string {
-	if rule, excluded := strings.CutPrefix(n.Decision, string(policy.Drop)); excluded && n.State == view.Dropped {
-		return "view " + n.View + ": excluded" + rule
-	}
+	inView := "view " + n.View + ": "
+	byRule, isDropDecision := strings.CutPrefix(n.Decision, string(policy.Drop))
 	state := n.State.Text()
-	if n.Why == "" || strings.HasPrefix(n.Why, state) {
-		return "view " + n.View + ": " + cmp.Or(n.Why, state)
+	switch {
+	case n.State == view.Dropped && isDropDecision: // "drop by rule 1" becomes "excluded by rule 1"
+		return inView + "excluded" + byRule
+	case n.Why == "":
+		return inView + state
+	case strings.HasPrefix(n.Why, state): // the state is not repeated
+		return inView + n.Why
+	default:
+		return inView + state + ": " + n.Why
 	}
-	return "view " + n.View + ": " + state + ": " + n.Why
 }
 
 // mismatch describes how the response of a DNS server differs from the records of a name. It returns "" if they are equal.
@@ -81,17 +89,24 @@ func mismatch(records []view.Record, a view.Answer) string {
 		return "does not answer it"
 	}
 	for _, r := range records {
-		values := map[string]bool{}
-		for _, answered := range a.Records {
-			if answered.Type == r.Type {
-				for _, v := range answered.Values {
-					values[v] = true
-				}
-			}
-		}
-		if len(values) != len(r.Values) || slices.ContainsFunc(r.Values, func(v string) bool { return !values[v] }) {
+		if !hasExactValues(a, r) {
 			return fmt.Sprintf("does not answer %s %s yet", r.Type, strings.Join(r.Values, " "))
 		}
 	}
 	return ""
+}
+
+// hasExactValues reports whether a response has the values of a record, and no others of that type.
+func hasExactValues(a view.Answer, want view.Record) bool {
+	answered := map[string]bool{}
+	for _, r := range a.Records {
+		if r.Type != want.Type {
+			continue
+		}
+		for _, value := range r.Values {
+			answered[value] = true
+		}
+	}
+	isMissing := func(value string) bool { return !answered[value] }
+	return len(answered) == len(want.Values) && !slices.ContainsFunc(want.Values, isMissing)
 }
