@@ -190,35 +190,58 @@ func TestAssignIsSafe(t *testing.T) {
 			t.Fatalf("the order of objects matters: %s", diff)
 		}
 
-		zonesOf := func(v zonesource.View) (zones []string) {
-			zones = slices.Clone(v.Zones)
-			for _, z := range got[v.Name] {
-				if z.State != zonesource.Refused {
-					zones = append(zones, z.Name)
-				}
-			}
-			return zones
-		}
-		overlap := func(a, b string) bool { return backend.InZone(a, b) || backend.InZone(b, a) }
-		for i, v := range views {
-			for j, w := range views {
-				for _, a := range zonesOf(v) {
-					for _, b := range zonesOf(w) {
-						if i != j && v.Backend == w.Backend && overlap(a, b) {
-							t.Fatalf("views %s and %s have %s and %s on one backend", v.Name, w.Name, a, b)
-						}
-					}
-				}
-			}
-			for _, z := range got[v.Name] {
-				conflicts := slices.ContainsFunc(views, func(w zonesource.View) bool {
-					sharesBackend := w.Name != v.Name && w.Backend == v.Backend
-					return sharesBackend && slices.ContainsFunc(zonesOf(w), func(o string) bool { return overlap(o, z.Name) })
-				})
-				if _, err := backend.Name(z.Name); err == nil && z.State == zonesource.Refused && !conflicts {
-					t.Fatalf("%s is refused in view %s without a conflict: %s", z.Name, v.Name, z.Why)
-				}
-			}
+		for _, v := range views {
+			requireNoOverlap(t, v, views, got)
+			requireReasonsForRefusals(t, v, views, got)
 		}
 	})
+}
+
+// zonesByView is a result of Assign.
+type zonesByView map[string][]zonesource.Zone
+
+// usedBy returns the configured zones of a view, and the assigned ones that are not refused.
+func (assigned zonesByView) usedBy(v zonesource.View) []string {
+	zones := slices.Clone(v.Zones)
+	for _, z := range assigned[v.Name] {
+		if z.State != zonesource.Refused {
+			zones = append(zones, z.Name)
+		}
+	}
+	return zones
+}
+
+// findOverlap looks for a zone that overlaps a zone of v, in the other views with the same backend.
+func (assigned zonesByView) findOverlap(zone string, v zonesource.View, views []zonesource.View) (otherView, otherZone string, found bool) {
+	for _, other := range views {
+		if other.Name == v.Name || other.Backend != v.Backend {
+			continue
+		}
+		for _, used := range assigned.usedBy(other) {
+			if backend.InZone(zone, used) || backend.InZone(used, zone) {
+				return other.Name, used, true
+			}
+		}
+	}
+	return "", "", false
+}
+
+func requireNoOverlap(t *rapid.T, v zonesource.View, views []zonesource.View, assigned zonesByView) {
+	for _, zone := range assigned.usedBy(v) {
+		if otherView, otherZone, found := assigned.findOverlap(zone, v, views); found {
+			t.Fatalf("views %s and %s have %s and %s on one backend", v.Name, otherView, zone, otherZone)
+		}
+	}
+}
+
+// requireReasonsForRefusals fails unless each refused zone of v has an invalid name or an overlap.
+func requireReasonsForRefusals(t *rapid.T, v zonesource.View, views []zonesource.View, assigned zonesByView) {
+	for _, z := range assigned[v.Name] {
+		_, err := backend.Name(z.Name)
+		hasValidName := err == nil
+		_, _, overlaps := assigned.findOverlap(z.Name, v, views)
+		if z.State == zonesource.Refused && hasValidName && !overlaps {
+			t.Fatalf("%s is refused in view %s without a conflict: %s", z.Name, v.Name, z.Why)
+		}
+	}
 }
