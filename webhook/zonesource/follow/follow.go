@@ -29,7 +29,7 @@ type Source struct {
 	mu      sync.Mutex
 	zones   map[key]zonesource.Object
 	objects []zonesource.Object // the values of zones; nil after a change
-	unknown error               // why zones may be out of date
+	readErr error               // why zones may be out of date; nil while they are current
 }
 
 type key struct{ namespace, name string }
@@ -40,7 +40,7 @@ func New(cfg *rest.Config, log *slog.Logger) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Source{api: api, log: log, unknown: errors.New("DNSZones have not been read yet")}, nil
+	return &Source{api: api, log: log, readErr: errors.New("DNSZones have not been read yet")}, nil
 }
 
 // Objects returns the current DNSZones. The caller must not modify the slice. It returns an error if they have not been read yet, if the
@@ -48,8 +48,8 @@ func New(cfg *rest.Config, log *slog.Logger) (*Source, error) {
 func (s *Source) Objects() ([]zonesource.Object, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.unknown != nil {
-		return nil, s.unknown
+	if s.readErr != nil {
+		return nil, s.readErr
 	}
 	if s.objects == nil {
 		s.objects = slices.Collect(maps.Values(s.zones))
@@ -78,7 +78,7 @@ func (s *Source) list(ctx context.Context) (string, error) {
 	defer s.mu.Unlock()
 	s.zones = zones
 	s.objects = nil
-	s.unknown = nil
+	s.readErr = nil
 	s.log.Info("reading DNSZones", "objects", len(zones))
 	return version, nil
 }
@@ -88,7 +88,7 @@ func (s *Source) watch(ctx context.Context, version string, opened func()) (stri
 		opened()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.unknown = nil
+		s.readErr = nil
 	}
 	return s.api.Watch(ctx, collection, nil, version, connected, func(event string, read listwatch.Decode) {
 		k, o, err := readObject(read)
@@ -107,7 +107,8 @@ func (s *Source) watch(ctx context.Context, version string, opened func()) (stri
 	})
 }
 
-// failed stores and logs why the DNSZones cannot be watched.
+// failed stores and logs why the DNSZones cannot be watched. brief is true if the last successful watch ended less than
+// listwatch.Patience ago. The cached DNSZones then stay valid, unless their CRD is gone.
 func (s *Source) failed(err error, brief bool) {
 	switch {
 	case listwatch.Refused(err, http.StatusNotFound):
@@ -124,10 +125,10 @@ func (s *Source) failed(err error, brief bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.unknown == nil || s.unknown.Error() != err.Error() {
+	if s.readErr == nil || s.readErr.Error() != err.Error() {
 		s.log.Warn("the list of zones cannot be read; nothing is published until it can", "reason", err)
 	}
-	s.unknown = err
+	s.readErr = err
 }
 
 // readObject decodes a DNSZone.
