@@ -33,7 +33,7 @@ func (c exportCommand) Run(ctx context.Context, s process.Streams) error {
 	if c.Server != "" {
 		sets, err = c.transfer(ctx, zone, s.Log)
 	} else {
-		zone, sets, err = c.declared(ctx, s)
+		zone, sets, err = c.readFromCluster(ctx, s)
 	}
 	if err != nil {
 		return fmt.Errorf("export: %w", err)
@@ -41,8 +41,8 @@ func (c exportCommand) Run(ctx context.Context, s process.Streams) error {
 	return zonefile.Write(s.Stdout, zone, sets)
 }
 
-// declared returns the RRsets that the objects in a cluster specify.
-func (c exportCommand) declared(ctx context.Context, s process.Streams) (string, []backend.RRset, error) {
+// readFromCluster returns the name of the zone in DNS, and the RRsets that the objects in a cluster specify.
+func (c exportCommand) readFromCluster(ctx context.Context, s process.Streams) (string, []backend.RRset, error) {
 	api, err := connect(c.Kubernetes)
 	if errors.Is(err, program.ErrNoCluster) {
 		err = errors.New("--server or --kubeconfig: one of them must be set, because it specifies where the zone is")
@@ -59,26 +59,37 @@ func (c exportCommand) declared(ctx context.Context, s process.Streams) (string,
 		return "", nil, err
 	}
 
-	own, faults := content.Zone(z)
-	if len(faults) > 0 {
-		return "", nil, fmt.Errorf("DNSZone %s/%s: %w", z.Namespace, z.Name, faults[0])
+	zoneSets, err := soaAndNameServers(z)
+	if err != nil {
+		return "", nil, err
 	}
-	for i := range own {
-		if own[i].Type == "SOA" {
-			value, err := content.SOA(own[i].Values[0], "", uint32(z.Status.Serial))
-			if err != nil {
-				return "", nil, err
-			}
-			own[i].Values = []string{value}
-		}
-	}
-
-	wanted, invalid := content.Records(z, records.Items)
-	for id, f := range invalid {
-		s.Log.Warn("skipped", "DNSRecord", id.String(), "because", f.Error())
+	valid, invalid := content.Records(z, records.Items)
+	for id, fault := range invalid {
+		s.Log.Warn("skipped", "DNSRecord", id.String(), "because", fault.Error())
 	}
 	name, err := backend.Name(z.Spec.ZoneName)
-	return name, append(own, wanted.Sets...), err
+	return name, append(zoneSets, valid.Sets...), err
+}
+
+// soaAndNameServers returns the RRsets that a DNSZone itself specifies. The serial is at least the one that its servers have reached.
+func soaAndNameServers(z *v1alpha1.DNSZone) ([]backend.RRset, error) {
+	sets, faults := content.Zone(z)
+	if len(faults) > 0 {
+		return nil, fmt.Errorf("DNSZone %s/%s: %w", z.Namespace, z.Name, faults[0])
+	}
+	const noSOAFromServer = ""
+	lowestSerial := uint32(z.Status.Serial)
+	for i, set := range sets {
+		if set.Type != "SOA" {
+			continue
+		}
+		soa, err := content.SOA(set.Values[0], noSOAFromServer, lowestSerial)
+		if err != nil {
+			return nil, err
+		}
+		sets[i].Values = []string{soa}
+	}
+	return sets, nil
 }
 
 // find returns the DNSZone with the given name.

@@ -33,7 +33,7 @@ func (c importCommand) Run(ctx context.Context, s process.Streams) error {
 	if err != nil {
 		return err
 	}
-	z, recs, left, err := zonefile.Objects(zone, sets, zonefile.Options{Namespace: c.Namespace, Selector: c.Selector})
+	dnsZone, dnsRecords, unsupported, err := zonefile.Objects(zone, sets, zonefile.Options{Namespace: c.Namespace, Selector: c.Selector})
 	if err != nil {
 		return fmt.Errorf("import: %w", err)
 	}
@@ -41,10 +41,10 @@ func (c importCommand) Run(ctx context.Context, s process.Streams) error {
 	if c.File != "" {
 		consequence = "skipped; the record is missing if the zone is created from these objects"
 	}
-	for _, l := range left {
-		s.Log.Warn(consequence, "record", l.Key.String(), "because", l.Why)
+	for _, skipped := range unsupported {
+		s.Log.Warn(consequence, "record", skipped.Key.String(), "because", skipped.Why)
 	}
-	return zonefile.WriteObjects(s.Stdout, z, recs)
+	return zonefile.WriteObjects(s.Stdout, dnsZone, dnsRecords)
 }
 
 // read reads the zone from a server or a file.
@@ -77,29 +77,34 @@ func (c importCommand) readFile(zone string, log *slog.Logger) (string, []backen
 	if err != nil {
 		return "", nil, err
 	}
-	read, err := zonefile.Read(zonefile.Source{Name: c.File, Text: string(text), Zone: zone, Include: c.readIncluded})
+	parsed, err := zonefile.Read(zonefile.Source{Name: c.File, Text: string(text), Zone: zone, Include: c.readIncluded})
 	if err != nil {
 		return "", nil, err
 	}
 
-	warnOfJournal(log, c.File, read)
-	for _, warning := range read.Warnings {
+	warnOfJournal(log, c.File, parsed)
+	for _, warning := range parsed.Warnings {
 		log.Warn(warning)
 	}
-	for _, l := range read.Left {
-		log.Warn("a record is skipped", "record", l.Key.String(), "because", l.Why)
+	for _, skipped := range parsed.Left {
+		log.Warn("a record is skipped", "record", skipped.Key.String(), "because", skipped.Why)
 	}
+	if isSigned := len(parsed.Keys) > 0; isSigned {
+		warnSigned(log, parsed.Zone, dsValues(parsed.Keys))
+	}
+	return parsed.Zone, parsed.Sets, nil
+}
 
-	var ds []string
-	for _, key := range read.Keys {
-		if d := key.ToDS(dns.SHA256); d != nil && key.Flags&dns.SEP != 0 {
-			ds = append(ds, strings.TrimPrefix(d.String(), d.Hdr.String()))
+// dsValues returns the values of the DS records for the key-signing keys among keys.
+func dsValues(keys []*dns.DNSKEY) (values []string) {
+	for _, key := range keys {
+		isKeySigningKey := key.Flags&dns.SEP != 0
+		if ds := key.ToDS(dns.SHA256); ds != nil && isKeySigningKey {
+			withoutHeader := strings.TrimPrefix(ds.String(), ds.Hdr.String())
+			values = append(values, withoutHeader)
 		}
 	}
-	if len(read.Keys) > 0 {
-		warnSigned(log, read.Zone, ds)
-	}
-	return read.Zone, read.Sets, nil
+	return values
 }
 
 // readIncluded reads the file of an $INCLUDE directive.

@@ -59,8 +59,9 @@ func lastSerial(path string) (uint32, error) {
 		First, Last struct{ Serial, Offset uint32 }
 	}
 	err = binary.Read(f, binary.BigEndian, &header)
+	isTooShort := errors.Is(err, io.ErrUnexpectedEOF) // header then stays empty, which is reported as a wrong format
 	switch {
-	case err != nil && !errors.Is(err, io.ErrUnexpectedEOF):
+	case err != nil && !isTooShort:
 		return 0, err
 	case !strings.HasPrefix(string(header.Format[:]), zonetext.JournalMagic):
 		return 0, errors.New("it does not have the format of BIND's journals")

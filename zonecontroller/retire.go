@@ -81,6 +81,7 @@ func (r retireCommand) retire(ctx context.Context, api client.Client, s process.
 	}
 
 	s.Log.Info("the controller can be uninstalled; published records are kept", "zones", len(zones.Items), "servers", len(servers.Items))
+	// From now on, the Lease is only needed until the replicas are stopped.
 	_, err = r.takeLease(ctx, api, shutdownTimeout)
 	return err
 }
@@ -93,6 +94,7 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 		if client.IgnoreNotFound(err) != nil {
 			return 0, fmt.Errorf("read Lease %s/%s: %w", r.Namespace, r.Lease, err)
 		}
+		exists := err == nil
 
 		previousDuration := durationOfOtherHolder(l.Spec)
 		now := metav1.NowMicro()
@@ -100,7 +102,7 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 		l.Spec.LeaseDurationSeconds = new(int32(duration / time.Second))
 		l.Spec.AcquireTime = &now
 		l.Spec.RenewTime = &now
-		if err == nil {
+		if exists {
 			err = api.Update(ctx, l)
 		} else {
 			err = api.Create(ctx, l)
@@ -110,7 +112,9 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 			return previousDuration, nil
 		case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause): // in this namespace, no Lease can be created any more
 			return shutdownTimeout, nil
-		case !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err): // after a conflict, try again
+		case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
+			continue // a replica has written the Lease in the meantime
+		default:
 			return 0, fmt.Errorf("take Lease %s/%s: %w", r.Namespace, r.Lease, err)
 		}
 	}
