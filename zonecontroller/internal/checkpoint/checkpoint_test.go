@@ -124,13 +124,14 @@ func TestOneChangeIsOneWrite(t *testing.T) {
 	}
 }
 
-func TestChangedRecordsStayWhenOthersAreDeleted(t *testing.T) {
-	before, after := Records{}, Records{}
+func TestChangedRecordsStayAfterOthersWereDeleted(t *testing.T) {
+	all, remaining, changed := Records{}, Records{}, Records{}
 	for i := range 8 {
 		id := types.NamespacedName{Namespace: "dns", Name: fmt.Sprint("r", i)}
-		before[id] = text("before")
+		all[id] = text("before")
 		if i%2 == 0 {
-			after[id] = text("after")
+			remaining[id] = text("before")
+			changed[id] = text("after")
 		}
 	}
 
@@ -139,7 +140,7 @@ func TestChangedRecordsStayWhenOthersAreDeleted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, records := range []Records{before, after} {
+		for _, records := range []Records{all, remaining, changed} {
 			if err := c.Save(t.Context(), c.Zone(), records); err != nil {
 				t.Fatal(err)
 			}
