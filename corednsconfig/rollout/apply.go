@@ -32,43 +32,64 @@ func (e *Engine) Apply(ctx context.Context, c Cluster, w Wish) (Report, error) {
 	})
 }
 
+// apply carries out the planned change.
 func (r *rollout) apply(ctx context.Context) error {
 	r.report.setApplied(r.change, r.state, r.wish)
 	if len(r.change.Edits) == 0 {
-		if r.state.Phase == trying {
-			r.cluster.log.Info("continuing an interrupted rollout")
-			return r.verify(ctx, r.dns, assumedHealthy())
-		}
-		if err := r.observe(ctx); err != nil || !r.report.NeedsTrialPods() {
-			return err
-		}
-		return r.checkClients(ctx)
+		return r.checkExistingRules(ctx)
 	}
-	if !r.change.Writable() || r.state.Rejected.appliesTo(r.wish) || r.state.GivenWay.appliesTo(r.wish) {
-		return r.observe(ctx)
+	wasRolledBack := r.state.Rejected.appliesTo(r.wish)
+	wasRevertedTooOften := r.state.GivenWay.appliesTo(r.wish)
+	if !r.change.Writable() || wasRolledBack || wasRevertedTooOften {
+		return r.observe(ctx) // only reports the current state
 	}
-	if err := r.detectReverts(ctx); err != nil {
+	if err := r.handleEarlierRevert(ctx); err != nil {
 		return err
 	}
 
 	before, err := r.baseline(ctx)
-	var noHistory health
-	isBroken := errors.Is(err, errReported) && len(notAnswering(noHistory, before)) > 0
-	if isBroken && r.state.unfinished(r.change.Edits) {
-		err = r.rollBack(ctx, assumedHealthy(), "the cluster's own names do not resolve, and there is no earlier check that succeeded")
-		r.report.RolledBack = ""
-		r.report.setApplied(r.change, r.state, r.wish) // the desired rules may have changed since
-		return err
+	isDNSBroken := errors.Is(err, errReported) && len(notAnswering(health{}, before)) > 0
+	if isDNSBroken && r.state.hasUnverifiedWrite(r.change.Edits) {
+		return r.rollBackInterruptedChange(ctx)
 	}
 	if err != nil {
 		return err
 	}
 
-	tested, err := r.loadGate(ctx)
+	tested, err := r.runLoadTest(ctx)
 	if err != nil {
 		return err
 	}
+	return r.writeAndVerify(ctx, before, tested)
+}
 
+// checkExistingRules is the part of Apply for rules that are already written.
+func (r *rollout) checkExistingRules(ctx context.Context) error {
+	if isUnverified := r.state.Phase == trying; isUnverified {
+		r.cluster.log.Info("continuing an interrupted rollout")
+		return r.verify(ctx, r.dns, assumedHealthy())
+	}
+	if err := r.observe(ctx); err != nil {
+		return err
+	}
+	if r.report.NeedsTrialPods() {
+		return r.checkClients(ctx)
+	}
+	return nil
+}
+
+// rollBackInterruptedChange undoes an earlier change that was never verified, and may have broken cluster DNS. The cluster would not
+// recover otherwise, because nothing new is written while its names do not resolve.
+func (r *rollout) rollBackInterruptedChange(ctx context.Context) error {
+	err := r.rollBack(ctx, assumedHealthy(), "the cluster's own names do not resolve, and there is no earlier check that succeeded")
+	// The report is about the desired rules, which may have changed since. If they have not, setApplied sets RolledBack again.
+	r.report.RolledBack = ""
+	r.report.setApplied(r.change, r.state, r.wish)
+	return err
+}
+
+// writeAndVerify writes the change, and compares the replicas with their state before it.
+func (r *rollout) writeAndVerify(ctx context.Context, before round, tested bool) error {
 	old := r.dns
 	if err := r.write(ctx, tested, rejections(before)); err != nil {
 		return err
@@ -76,7 +97,7 @@ func (r *rollout) apply(ctx context.Context) error {
 	r.report.Drifted = false
 	r.report.setTrue(Applied, "Written", "the configuration is written")
 	r.notify(EventWritten, "forwards %s", describe(r.wish.Forwards))
-	healthBefore := noHistory.add(before)
+	healthBefore := health{}.add(before)
 	return r.verify(ctx, old, healthBefore)
 }
 
@@ -95,7 +116,7 @@ func describe(forwards []corefile.Forward) string {
 // baseline checks the replicas before a change. If the cluster's names do not resolve, nothing is written, because later
 // failures could not be attributed to the change.
 func (r *rollout) baseline(ctx context.Context) (round, error) {
-	all := servers(r.dns, r.dns, r.change, sinceWritten(time.Now()))
+	all := currentServers(r.dns, r.change, sinceWritten(time.Now()))
 	var seen round
 	for try := range failureLimit {
 		if try > 0 {
@@ -115,6 +136,11 @@ func (r *rollout) baseline(ctx context.Context) (round, error) {
 	if missing := seen.forbidden(); missing != nil {
 		return seen, fmt.Errorf("nothing is written, because cluster DNS cannot be checked: %w", missing)
 	}
+	r.reportBrokenBaseline(seen)
+	return seen, errReported
+}
+
+func (r *rollout) reportBrokenBaseline(seen round) {
 	why := "no replica could be queried"
 	for _, replica := range seen.Replicas {
 		why = cmp.Or(replica.names.Why, why)
@@ -125,5 +151,4 @@ func (r *rollout) baseline(ctx context.Context) (round, error) {
 	r.report.setTrue(Degraded, "ClusterDNSBroken", "the cluster's own names do not resolve, before anything was written: %s", why)
 	r.report.setFalse(Applied, "ClusterDNSBroken", "nothing is written while the cluster's own names do not resolve: %s", why)
 	r.notify(EventRefused, "the cluster's own names do not resolve before the change: %s", why)
-	return seen, errReported
 }

@@ -25,7 +25,7 @@ func (e *Engine) Check(ctx context.Context, c Cluster, w Wish) (Report, error) {
 
 // observe checks the replicas once, and reports what they have loaded and which zones resolve.
 func (r *rollout) observe(ctx context.Context) error {
-	all := servers(r.dns, r.dns, r.change, sinceLoaded(r.state))
+	all := currentServers(r.dns, r.change, sinceLoaded(r.state))
 	seen, err := poll(ctx, r.cluster, all)
 	if err == nil {
 		err = seen.forbidden()
@@ -64,20 +64,30 @@ func (r *rollout) reportResolving(ctx context.Context, seen round) error {
 	case len(got.failed) > 0:
 		r.report.setFalse(Resolving, "UpstreamsFailing", "%s", strings.Join(got.failed, "; "))
 	default:
-		r.report.RTT = got.rtt
-		r.report.setTrue(Resolving, "Resolving", "%d answers, the last after %s", got.queried, got.rtt.Round(10*time.Microsecond))
-		if c := r.report.Condition(Loaded); c.Reason == unobservable && got.allQueried {
-			r.report.LoadedReplicas = r.report.Replicas
-			r.report.setRunning("Answering", "the replicas have no metrics, and answer the forwarded zones")
-		}
-		r.replicaAnswers = got.byReplica
-		wereCompared := r.state.ComparedAnswers != "" && r.wish.Gate != GateOff
-		r.report.HasNewAnswers = wereCompared && r.state.ComparedAnswers != digestOf(got.byReplica)
-		r.reportClients()
+		r.reportAnswers(got)
 	}
 	return ctx.Err()
 }
 
+// reportAnswers reports that the forwarded zones resolve on the replicas, and remembers their answers.
+func (r *rollout) reportAnswers(got resolution) {
+	r.report.RTT = got.rtt
+	r.report.setTrue(Resolving, "Resolving", "%d answers, the last after %s", got.queried, got.rtt.Round(10*time.Microsecond))
+	if r.report.Condition(Loaded).Reason == unobservable && got.allQueried {
+		r.report.LoadedReplicas = r.report.Replicas
+		r.report.setRunning("Answering", "the replicas have no metrics, and answer the forwarded zones")
+	}
+
+	// Apply compares the replicas' answers with those of the upstreams, and stores their digest. Other answers need a new comparison.
+	r.replicaAnswers = got.byReplica
+	comparedDigest := r.state.ComparedAnswers
+	wereCompared := comparedDigest != "" && r.wish.Gate != GateOff
+	r.report.HasNewAnswers = wereCompared && comparedDigest != digestOf(got.byReplica)
+
+	r.reportClients() // sets Resolving to False if the last test from a client's point of view has failed
+}
+
+// resolution is the result of querying the replicas for one or more names.
 type resolution struct {
 	queried    int
 	failed     []string // one message per name
@@ -88,6 +98,15 @@ type resolution struct {
 
 // complete reports whether every replica resolves every name.
 func (r resolution) complete() bool { return r.allQueried && len(r.failed) == 0 }
+
+// addAnswers merges the answers into r. If a name was queried twice, the first answer is kept.
+func (r *resolution) addAnswers(byReplica map[string]answers) {
+	for replica, added := range byReplica {
+		merged := maps.Clone(added)
+		maps.Copy(merged, r.byReplica[replica])
+		r.byReplica[replica] = merged
+	}
+}
 
 // maxParallelQuestions is how many names are queried in a cluster at the same time. An upstream that does not respond
 // takes seconds for each.
@@ -108,10 +127,7 @@ func resolve(ctx context.Context, a *access, seen round, all []question) resolut
 
 	out := resolution{allQueried: len(seen.Replicas) > 0, byReplica: map[string]answers{}}
 	for _, got := range results {
-		for replica, byName := range got.byReplica {
-			maps.Copy(byName, out.byReplica[replica]) // add this replica's answers to earlier questions
-			out.byReplica[replica] = byName
-		}
+		out.addAnswers(got.byReplica)
 		out.queried += got.queried
 		out.failed = append(out.failed, got.failed...)
 		out.allQueried = out.allQueried && got.allQueried
@@ -129,7 +145,7 @@ func queryReplicas(ctx context.Context, a *access, seen round, q question) resol
 			continue
 		}
 		p, err := query(ctx, a.port(&r.pod, dnsPort(r.server.Site)), q)
-		if err != nil && !unresponsive(err) {
+		if err != nil && !unresponsive(err) { // the connection to the cluster has failed, not the replica
 			out.allQueried = false
 			continue
 		}

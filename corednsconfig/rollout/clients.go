@@ -25,7 +25,7 @@ const ClientsFailing = "ClientsFailing"
 type trialFindings struct {
 	Unanswered        string `json:"unanswered,omitempty"` // what the addresses that clients use did not answer
 	UnusableUpstreams string `json:"unusableUpstreams,omitempty"`
-	OtherAnswers      string `json:"otherAnswers,omitempty"`
+	OtherAnswers      string `json:"otherAnswers,omitempty"`    // names that the cluster answers unlike their upstreams
 	ComparedAnswers   string `json:"comparedAnswers,omitempty"` // the digest of the replicas' answers at that time
 }
 
@@ -41,13 +41,27 @@ func (r Report) NeedsTrialPods() bool { return r.FailedInPod() || r.HasNewAnswer
 // checkClients queries every address that clients use and every upstream, stores the failures, and updates the condition Resolving.
 // If no pod can run, the result remains unknown. Failures never lead to a rollback, because the replicas respond.
 func (r *rollout) checkClients(ctx context.Context) error {
-	replicasResolve := r.report.Is(Resolving) || r.report.FailedInPod()
+	replicasResolve := r.report.Is(Resolving) || r.report.FailedInPod() // trial pods only run after the replicas have answered
 	if r.wish.Gate == GateOff || !replicasResolve {
 		return nil
 	}
 
-	callerCtx := ctx
-	ctx, cancel := context.WithTimeout(callerCtx, r.opts.Trial)
+	found, err := r.runTrials(ctx)
+	if err != nil {
+		return err
+	}
+	r.report.HasNewAnswers = false
+	if found == r.state.trialFindings {
+		return nil
+	}
+	r.state.trialFindings = found
+	r.reportClients()
+	return r.state.save(ctx, r.cluster)
+}
+
+// runTrials queries the clients' addresses and the upstreams at the same time, and compares their answers. It only fails if ctx ends.
+func (r *rollout) runTrials(ctx context.Context) (trialFindings, error) {
+	clientsCtx, cancel := context.WithTimeout(ctx, r.opts.Trial)
 	defer cancel()
 	addrs := r.dns.Cluster.Addresses
 	if r.dns.NodeLocal != nil {
@@ -58,20 +72,12 @@ func (r *rollout) checkClients(ctx context.Context) error {
 	answersByAddress := make([]answers, len(addrs))
 	var trials sync.WaitGroup
 	for i, addr := range addrs {
-		trials.Go(func() {
-			result, err := r.tryInPod(ctx, r.clientTrial(addr))
-			if err != nil {
-				r.cluster.log.Info("the path from clients to cluster DNS was not checked", "address", addr, "err", err)
-				return
-			}
-			problems[i] = clientProblem(addr, result)
-			answersByAddress[i] = result.Answers
-		})
+		trials.Go(func() { problems[i], answersByAddress[i] = r.queryAsClient(clientsCtx, addr) })
 	}
-	unusable, byUpstream := r.queryUpstreams(callerCtx)
+	unusable, byUpstream := r.queryUpstreams(ctx) // each upstream has its own timeout
 	trials.Wait()
-	if err := callerCtx.Err(); err != nil {
-		return err
+	if err := ctx.Err(); err != nil {
+		return trialFindings{}, err
 	}
 
 	byServer := map[string]answers{}
@@ -80,23 +86,29 @@ func (r *rollout) checkClients(ctx context.Context) error {
 		byServer[addr.String()] = answersByAddress[i]
 	}
 	found := trialFindings{
-		Unanswered: joinProblems(problems), UnusableUpstreams: unusable,
-		OtherAnswers: r.otherAnswers(byServer, byUpstream), ComparedAnswers: digestOf(r.replicaAnswers),
+		Unanswered:        joinProblems(problems),
+		UnusableUpstreams: unusable,
+		OtherAnswers:      r.otherAnswers(byServer, byUpstream),
+		ComparedAnswers:   digestOf(r.replicaAnswers),
 	}
 	if !r.knowsAnswersOfUpstreams(byUpstream) {
 		found = found.withComparisonOf(r.state.trialFindings)
 	}
-
-	r.report.HasNewAnswers = false
-	if found == r.state.trialFindings {
-		return nil
-	}
-	r.state.trialFindings = found
-	r.reportClients()
-	return r.state.save(callerCtx, r.cluster)
+	return found, nil
 }
 
-// withComparisonOf returns the findings of an incomplete comparison: what an earlier one has found stays until the answers change.
+// queryAsClient queries one address from a trial pod. If the pod cannot run, there is neither a problem nor an answer.
+func (r *rollout) queryAsClient(ctx context.Context, addr netip.Addr) (problem string, _ answers) {
+	result, err := r.tryInPod(ctx, r.clientTrial(addr))
+	if err != nil {
+		r.cluster.log.Info("the path from clients to cluster DNS was not checked", "address", addr, "err", err)
+		return "", nil
+	}
+	return clientProblem(addr, result), result.Answers
+}
+
+// withComparisonOf keeps an earlier finding in OtherAnswers, as long as the replicas give the same answers. It is for comparisons that
+// lack the answer of an upstream, and so cannot show that the problem is gone.
 func (f trialFindings) withComparisonOf(earlier trialFindings) trialFindings {
 	if f.ComparedAnswers == earlier.ComparedAnswers {
 		f.OtherAnswers = cmp.Or(f.OtherAnswers, earlier.OtherAnswers)
@@ -108,14 +120,16 @@ func joinProblems(problems []string) string {
 	return strings.Join(slices.DeleteFunc(problems, func(p string) bool { return p == "" }), "; ")
 }
 
+// reportClients updates the condition Resolving from the stored findings.
 func (r *rollout) reportClients() {
+	usesTrialPods := r.wish.Gate != GateOff
 	switch {
-	case r.state.Unanswered != "" && r.wish.Gate != GateOff:
+	case r.state.Unanswered != "" && usesTrialPods:
 		r.report.setFalse(Resolving, ClientsFailing, "the replicas respond, but their clients get no responses: %s", r.state.Unanswered)
-	case r.state.UnusableUpstreams != "" && r.wish.Gate != GateOff:
+	case r.state.UnusableUpstreams != "" && usesTrialPods:
 		r.report.setFalse(Resolving, UpstreamUnusable,
 			"the zones resolve, but not at every upstream: %s. Repair it, or correct spec.rules[].upstreams", r.state.UnusableUpstreams)
-	case r.state.OtherAnswers != "" && r.wish.Gate != GateOff:
+	case r.state.OtherAnswers != "" && usesTrialPods:
 		r.report.setFalse(Resolving, OtherAnswer, "another server answers the zones: %s. If this lasts, a replica has not loaded the rules, "+
 			"or a DNS cache on the nodes or another server block takes the queries", r.state.OtherAnswers)
 	case r.report.FailedInPod():
@@ -140,7 +154,7 @@ func (r *rollout) forwardingBlock(zone string, to fmt.Stringer) []byte {
 // clientProblem returns which names a client cannot resolve at the address, or "".
 func clientProblem(addr netip.Addr, result trialResult) string {
 	switch {
-	case !result.Loaded:
+	case !result.Loaded: // the trial CoreDNS has exited, so the address was not tested
 		return ""
 	case !result.Cluster.OK:
 		return fmt.Sprintf("%s does not answer the cluster's own names: %s", addr, result.Cluster.Why)

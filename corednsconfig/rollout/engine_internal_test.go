@@ -79,10 +79,10 @@ func TestApplyAndRemove(t *testing.T) {
 }
 
 func TestRollback(t *testing.T) {
-	edited := strings.Replace(initialCorefile, "    errors\n", "    errors\n    log\n", 1)
+	edited := addLog(initialCorefile)
 	for name, c := range map[string]struct {
-		rejects, breaks func(string) bool
-		meanwhile       func(string) string
+		rejects, breaks func(corefile string) bool   // whether CoreDNS rejects it, and whether it breaks the cluster's names
+		meanwhile       func(corefile string) string // another program's edit during the rollout
 		neverLoads      bool
 		left            string // the Corefile after the rollback
 		reason          string
@@ -199,49 +199,58 @@ func TestUnrelatedDNSFailuresCauseNoWrites(t *testing.T) {
 func TestApplyRecoversFromACrashAtAnyWrite(t *testing.T) {
 	for _, harmful := range []bool{false, true} {
 		for killedAt := 1; killedAt <= 6; killedAt++ {
-			for _, lost := range []bool{false, true} { // whether the call fails with errInterrupted or with the context's error
-				synctest.Test(t, func(t *testing.T) {
-					spoke := newFakeCluster(t)
-					if harmful {
-						spoke.breaks = hasOurZone
-					}
-					ctx, kill := context.WithCancel(t.Context())
-					spoke.beforeWrite = func(i int) error {
-						if i < killedAt {
-							return nil
-						}
-						kill()
-						if lost || i > killedAt {
-							return errInterrupted()
-						}
-						return nil
-					}
-					dead := spoke.engine(Options{})
-					_, _ = dead.Apply(ctx, spoke.cluster(), spoke.wish()) // only what it leaves in the cluster matters
-					kill()
-					spoke.beforeWrite = nil
-					time.Sleep(time.Minute)
-					e := spoke.engine(Options{})
-					r, err := e.Apply(t.Context(), spoke.cluster(), spoke.wish())
-					if err != nil {
-						t.Fatal(err)
-					}
-					if wantWritten := !harmful; hasOurZone(spoke.corefile()) != wantWritten {
-						t.Errorf("harmful %t, killed at call %d (lost %t): %+v\n%s", harmful, killedAt, lost, r.Conditions, spoke.corefile())
-					}
-
-					if !harmful {
-						expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True", Resolving: "True", Degraded: "False"})
-					}
-					if _, err := e.Remove(t.Context(), spoke.cluster()); err != nil {
-						t.Fatal(err)
-					}
-					if spoke.corefile() != initialCorefile {
-						t.Errorf("harmful %t, killed at call %d (lost %t): want the original, got\n%s", harmful, killedAt, lost, spoke.corefile())
-					}
-				})
+			for _, lost := range []bool{false, true} {
+				synctest.Test(t, func(t *testing.T) { checkRecoveryFromCrash(t, harmful, killedAt, lost) })
 			}
 		}
+	}
+}
+
+// applyUntilKilled runs an Apply whose context ends at mutating call number killedAt. That call fails like a lost connection if lost
+// is set, and otherwise with the context's error.
+func applyUntilKilled(t *testing.T, spoke *fakeCluster, killedAt int, lost bool) {
+	ctx, kill := context.WithCancel(t.Context())
+	defer kill()
+	spoke.beforeWrite = func(call int) error {
+		if call < killedAt {
+			return nil
+		}
+		kill()
+		if call == killedAt && !lost {
+			return nil // the fake cluster then returns the context's error
+		}
+		return errInterrupted() // also stops later calls that ignore the context, such as a rollback
+	}
+	_, _ = spoke.engine(Options{}).Apply(ctx, spoke.cluster(), spoke.wish()) // only what it leaves in the cluster matters
+	spoke.beforeWrite = nil
+}
+
+// checkRecoveryFromCrash checks that the next Apply completes the change, or rolls it back if it is harmful to cluster DNS.
+func checkRecoveryFromCrash(t *testing.T, harmful bool, killedAt int, lost bool) {
+	spoke := newFakeCluster(t)
+	if harmful {
+		spoke.breaks = hasOurZone
+	}
+	applyUntilKilled(t, spoke, killedAt, lost)
+
+	time.Sleep(time.Minute)
+	e := spoke.engine(Options{})
+	r, err := e.Apply(t.Context(), spoke.cluster(), spoke.wish())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if wantWritten := !harmful; hasOurZone(spoke.corefile()) != wantWritten {
+		t.Errorf("harmful %t, killed at call %d (lost %t): %+v\n%s", harmful, killedAt, lost, r.Conditions, spoke.corefile())
+	}
+
+	if !harmful {
+		expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True", Resolving: "True", Degraded: "False"})
+	}
+	if _, err := e.Remove(t.Context(), spoke.cluster()); err != nil {
+		t.Fatal(err)
+	}
+	if spoke.corefile() != initialCorefile {
+		t.Errorf("harmful %t, killed at call %d (lost %t): want the original, got\n%s", harmful, killedAt, lost, spoke.corefile())
 	}
 }
 
@@ -275,7 +284,7 @@ func TestReplicasWithoutMetricsAreVerifiedByQueries(t *testing.T) {
 		spoke := newFakeCluster(t)
 		bare := strings.Replace(initialCorefile, "    prometheus :9153\n", "", 1)
 		spoke.edit(bare)
-		spoke.loaded, spoke.read, spoke.seen = bare, bare, bare
+		spoke.loaded, spoke.read, spoke.seen = bare, bare, bare // CoreDNS already runs it
 		e := spoke.engine(Options{})
 		r, err := e.Apply(t.Context(), spoke.cluster(), spoke.wish())
 		if err != nil {
@@ -300,7 +309,7 @@ func TestInterruptedRolloutIsVerifiedAnHourLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spoke := newFakeCluster(t)
 		ctx, cancel := context.WithCancel(t.Context())
-		interrupted := spoke.engine(Options{Notify: func(string, Event) { cancel() }})
+		interrupted := spoke.engine(Options{Notify: func(string, Event) { cancel() }}) // the first event follows the write
 		if _, err := interrupted.Apply(ctx, spoke.cluster(), spoke.wish()); err == nil {
 			t.Fatal("Apply was not interrupted")
 		}
@@ -313,13 +322,14 @@ func TestInterruptedRolloutIsVerifiedAnHourLater(t *testing.T) {
 	})
 }
 
-// This also holds if the next Apply has other rules. Nothing new is written while cluster DNS is broken, so it would never recover.
+// The change is rolled back even if the next Apply has other rules. The cluster would not recover otherwise, because nothing new is
+// written while its DNS is broken.
 func TestInterruptedHarmfulChangeIsRolledBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spoke := newFakeCluster(t)
-		spoke.breaks = func(text string) bool { return strings.Contains(text, "192.0.2.1 ") }
+		spoke.breaks = func(text string) bool { return strings.Contains(text, "192.0.2.1 ") } // the upstream of spoke.wish
 		ctx, cancel := context.WithCancel(t.Context())
-		interrupted := spoke.engine(Options{Notify: func(string, Event) { cancel() }})
+		interrupted := spoke.engine(Options{Notify: func(string, Event) { cancel() }}) // the first event follows the write
 		if _, err := interrupted.Apply(ctx, spoke.cluster(), spoke.wish()); err == nil {
 			t.Fatal("Apply was not interrupted")
 		}
@@ -409,6 +419,7 @@ func TestPlanKeepsOtherForwardedZones(t *testing.T) {
 func TestEveryCallReportsWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spoke := newFakeCluster(t)
+		// The autopath plugin, which ends up in line 6, causes a warning.
 		spoke.edit(strings.Replace(initialCorefile, "in-addr.arpa", "{\npods verified\n}\nautopath @kubernetes", 1))
 		e := spoke.engine(Options{})
 		plan, err1 := e.Plan(t.Context(), spoke.cluster(), spoke.wish())
@@ -444,12 +455,13 @@ func TestPlanWarnsOfRemovedZonesWithoutTheSecret(t *testing.T) {
 			}
 		}
 
-		check("other.example", "")
+		const noWarning = ""
+		check("other.example", noWarning)
 		stored := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: SecretName}}
 		if err := spoke.api.Delete(t.Context(), stored); err != nil {
 			t.Fatal(err)
 		}
 		check("other.example", "zone openmcp.cluster is removed as shown only if no DNSForwarding specifies it")
-		check("OpenMCP.cluster.", "")
+		check("OpenMCP.cluster.", noWarning)
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"regexp"
 	"strings"
 	"time"
@@ -70,10 +69,12 @@ func hasLineNumber(output string) bool { return regexp.MustCompile(`:[0-9]+ - `)
 // compareTrials compares the candidate with the current configuration, so that existing problems do not lead to a rejection. If proven is
 // true, the rules have worked in this cluster before, so unresponsive upstreams are an outage and not a mistake. For sameProgram, see gate.
 func compareTrials(before, after trialResult, proven, sameProgram bool) (verdict, string) {
+	neitherLoads := !after.Loaded && !before.Loaded
+	currentIsInvalid := neitherLoads && sameProgram && hasLineNumber(before.Output) // another build might only lack a plugin
 	switch {
-	case !after.Loaded && !before.Loaded && sameProgram && hasLineNumber(before.Output):
+	case currentIsInvalid:
 		return failed, "CoreDNS does not load the cluster's current configuration, and would load no change to it: " + before.Output
-	case !after.Loaded && !before.Loaded:
+	case neitherLoads:
 		return inconclusive, "neither the new nor the current configuration loads in the trial CoreDNS: " + cmp.Or(before.Output, after.Output)
 	case !after.Loaded:
 		return failed, "CoreDNS does not load it: " + after.Output
@@ -91,20 +92,21 @@ func compareTrials(before, after trialResult, proven, sameProgram bool) (verdict
 	return passed, "CoreDNS loads it, and answers the cluster's own names and the forwarded zones"
 }
 
-// loadGate runs the load test. tested reports whether a CoreDNS has loaded the change.
-func (r *rollout) loadGate(ctx context.Context) (tested bool, err error) {
+// runLoadTest tries the change in a separate CoreDNS. tested reports whether a CoreDNS has loaded the change.
+func (r *rollout) runLoadTest(ctx context.Context) (tested bool, err error) {
 	if r.wish.Gate == GateOff {
 		return false, nil
 	}
 	why := "there is nothing to test, because another program creates this configuration"
-	if r.change.Cluster != nil && r.dns.Cluster.Corefile != nil {
+	hasCandidate := r.change.Cluster != nil
+	if hasCandidate && r.dns.Cluster.Corefile != nil {
 		tested, why, err = r.tryGates(ctx)
 		if tested || err != nil {
 			return tested, err
 		}
 	}
 
-	needsRestart := r.change.Cluster != nil && !r.dns.Cluster.Reload.Watched
+	needsRestart := hasCandidate && !r.dns.Cluster.Reload.Watched
 	if r.wish.Gate == GateRequire || needsRestart {
 		// Pods that do not load changes automatically would read an untested configuration at their next restart.
 		r.report.setFalse(Validated, "Untested", "%s", why)
@@ -139,17 +141,9 @@ func (r *rollout) tryGates(ctx context.Context) (tested bool, whyInconclusive st
 	r.deleteLeftovers(ctx)
 	var reasons []string
 	for _, g := range r.gates() {
-		limited, cancel := context.WithTimeout(ctx, r.opts.Trial)
-		resultBefore, resultAfter, err := g.try(limited, before, after)
-		cancel()
-		if ctx.Err() != nil {
-			return false, "", ctx.Err()
-		}
-
-		resultAfter.Output = corefile.PlacesOf(before.Corefile, after.Corefile).Text(resultAfter.Output)
-		verdict, text := inconclusive, fmt.Sprint(err)
-		if err == nil {
-			verdict, text = compareTrials(resultBefore, resultAfter, proven, g.sameProgram)
+		verdict, text, err := r.runGate(ctx, g, before, after, proven)
+		if err != nil {
+			return false, "", err
 		}
 		r.cluster.log.Info("load gate", "gate", g.name, "verdict", string(verdict), "because", text)
 
@@ -167,6 +161,24 @@ func (r *rollout) tryGates(ctx context.Context) (tested bool, whyInconclusive st
 		}
 	}
 	return false, strings.Join(reasons, "; "), nil
+}
+
+// runGate runs both trials, and returns the verdict with its reason. It only fails if ctx ends. For proven, see compareTrials.
+func (r *rollout) runGate(ctx context.Context, g gate, current, candidate trial, proven bool) (verdict, string, error) {
+	limited, cancel := context.WithTimeout(ctx, r.opts.Trial)
+	before, after, cannotRun := g.try(limited, current, candidate)
+	cancel()
+	if ctx.Err() != nil {
+		return "", "", ctx.Err()
+	}
+
+	// CoreDNS reports line numbers of the candidate, but users only have the current Corefile.
+	after.Output = corefile.PlacesOf(current.Corefile, candidate.Corefile).Text(after.Output)
+	if cannotRun != nil {
+		return inconclusive, cannotRun.Error(), nil
+	}
+	result, why := compareTrials(before, after, proven, g.sameProgram)
+	return result, why, nil
 }
 
 // examineTrial queries a trial CoreDNS until it responds correctly, or a timeout ends. ended reports whether the process
@@ -195,7 +207,7 @@ func examineTrial(ctx context.Context, t trial, dial dialer, ended func(context.
 		return result // it runs, but does not respond at the port of cluster DNS
 	}
 
-	result.Negative, _ = query(ctx, dial, noSuchService(t.Domain))
+	result.Negative, _ = query(ctx, dial, noSuchService(t.Domain)) // the result includes the error
 	result.Forwarded, result.Answers = queryAll(ctx, dial, t.Forwarded)
 	return result
 }
@@ -207,7 +219,7 @@ func queryAll(ctx context.Context, dial dialer, all []question) (probe, answers)
 	queries.SetLimit(maxParallelQuestions)
 	for i, q := range all {
 		queries.Go(func() error {
-			results[i], _ = query(ctx, dial, q)
+			results[i], _ = query(ctx, dial, q) // the result includes the error
 			if !results[i].OK {
 				return errors.New(results[i].Why)
 			}

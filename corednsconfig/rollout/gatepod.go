@@ -101,37 +101,48 @@ func trialPod(
 func trialVolumes(
 	originals []corev1.Volume, c *corev1.Container, copies map[string]*corev1.ConfigMap,
 ) (volumes []corev1.Volume, mounted []*corev1.ConfigMap) {
-	useCopy := func(ref *corev1.LocalObjectReference, items *[]corev1.KeyToPath, optional **bool) {
-		files := copies[ref.Name]
-		if files == nil {
-			return
-		}
-		if !slices.Contains(mounted, files) {
-			mounted = append(mounted, files)
-		}
-		ref.Name = files.Name
-		*optional = nil // the kubelet does not wait for optional ConfigMaps
-		*items = slices.DeleteFunc(*items, func(item corev1.KeyToPath) bool { return files.BinaryData[item.Key] == nil })
-	}
-
 	for _, v := range originals {
 		if !slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name }) {
 			continue
 		}
 		v = *v.DeepCopy()
-		if v.ConfigMap != nil {
-			useCopy(&v.ConfigMap.LocalObjectReference, &v.ConfigMap.Items, &v.ConfigMap.Optional)
-		}
-		if v.Projected != nil {
-			for _, source := range v.Projected.Sources {
-				if source.ConfigMap != nil {
-					useCopy(&source.ConfigMap.LocalObjectReference, &source.ConfigMap.Items, &source.ConfigMap.Optional)
-				}
+		for _, files := range redirectToCopies(&v, copies) {
+			if !slices.Contains(mounted, files) {
+				mounted = append(mounted, files)
 			}
 		}
 		volumes = append(volumes, v)
 	}
 	return volumes, mounted
+}
+
+// redirectToCopies replaces the volume's ConfigMaps by their copies, if they have one. The copies are never optional, because the
+// kubelet would not wait for them.
+func redirectToCopies(v *corev1.Volume, copies map[string]*corev1.ConfigMap) (used []*corev1.ConfigMap) {
+	if ref := v.ConfigMap; ref != nil && copies[ref.Name] != nil {
+		files := copies[ref.Name]
+		ref.Name = files.Name
+		ref.Items = dropMissingKeys(ref.Items, files)
+		ref.Optional = nil
+		used = append(used, files)
+	}
+	if v.Projected == nil {
+		return used
+	}
+	for _, source := range v.Projected.Sources {
+		if ref := source.ConfigMap; ref != nil && copies[ref.Name] != nil {
+			files := copies[ref.Name]
+			ref.Name = files.Name
+			ref.Items = dropMissingKeys(ref.Items, files)
+			ref.Optional = nil
+			used = append(used, files)
+		}
+	}
+	return used
+}
+
+func dropMissingKeys(items []corev1.KeyToPath, files *corev1.ConfigMap) []corev1.KeyToPath {
+	return slices.DeleteFunc(items, func(item corev1.KeyToPath) bool { return files.BinaryData[item.Key] == nil })
 }
 
 // trialConfigMaps returns copies of the ConfigMaps that the trial changes, by the names of the originals.
@@ -140,16 +151,8 @@ func trialConfigMaps(s dialect.Server, originals []corev1.ConfigMap, t trial, me
 	put := func(name, key string, text []byte) {
 		c := copies[name]
 		if c == nil {
-			c = &corev1.ConfigMap{ObjectMeta: meta, BinaryData: map[string][]byte{}}
+			c = &corev1.ConfigMap{ObjectMeta: meta, BinaryData: filesOfConfigMap(originals, s.Namespace, name)}
 			c.Name = fmt.Sprintf("%s-%d", meta.Name, len(copies))
-			for _, cm := range originals {
-				if cm.Namespace == s.Namespace && cm.Name == name {
-					maps.Copy(c.BinaryData, cm.BinaryData)
-					for key, text := range cm.Data {
-						c.BinaryData[key] = []byte(text)
-					}
-				}
-			}
 			copies[name] = c
 		}
 		if text == nil {
@@ -168,11 +171,25 @@ func trialConfigMaps(s dialect.Server, originals []corev1.ConfigMap, t trial, me
 	return copies
 }
 
+// filesOfConfigMap returns the text and binary files of one ConfigMap in a new map, which is empty if the ConfigMap does not exist.
+func filesOfConfigMap(all []corev1.ConfigMap, namespace, name string) map[string][]byte {
+	files := map[string][]byte{}
+	for _, cm := range all {
+		if cm.Namespace == namespace && cm.Name == name {
+			maps.Copy(files, cm.BinaryData)
+			for key, text := range cm.Data {
+				files[key] = []byte(text)
+			}
+		}
+	}
+	return files
+}
+
 // deleteLeftovers deletes the pods of interrupted trials.
 func (r *rollout) deleteLeftovers(ctx context.Context) {
 	var pods corev1.PodList
 	if err := r.cluster.List(ctx, &pods, client.InNamespace(r.dns.Cluster.Namespace), client.MatchingLabels{trialLabel: "true"}); err != nil {
-		return
+		return // the next load test tries again
 	}
 	for _, p := range pods.Items {
 		if time.Since(p.CreationTimestamp.Time) > r.trialLifetime() {

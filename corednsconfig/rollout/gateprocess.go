@@ -38,13 +38,17 @@ func (r *rollout) tryLocally(ctx context.Context, t trial) (trialResult, error) 
 	}
 	text, err := standalone(dir, t, port)
 	if err != nil {
-		return trialResult{Output: err.Error()}, nil
+		return trialResult{Output: err.Error()}, nil // counts as a configuration that does not load
 	}
 	file := filepath.Join(dir, "standalone")
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return trialResult{}, err
 	}
+	return r.examineLocalCoreDNS(ctx, t, dir, file, port)
+}
 
+// examineLocalCoreDNS starts CoreDNS in dir with the configuration in file, queries it at the port, and stops it.
+func (r *rollout) examineLocalCoreDNS(ctx context.Context, t trial, dir, file string, port int) (trialResult, error) {
 	output, err := os.Create(filepath.Join(dir, "output"))
 	if err != nil {
 		return trialResult{}, err
@@ -98,21 +102,10 @@ func freePort(ctx context.Context) (int, error) {
 // answers instead of the kubernetes plugin, and no plugins that open other ports. The trial's files are written to dir,
 // which must exist.
 func standalone(dir string, t trial, port int) ([]byte, error) {
-	path := cmp.Or(t.Process.Path, "/etc/coredns/Corefile")
-	files := map[string][]byte{}
-	maps.Copy(files, t.Process.Imports)
-	files[path] = t.Corefile
-	for name, content := range files {
-		at := filepath.Join(dir, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(at), 0o700); err != nil {
-			return nil, err
-		}
-		if err := os.WriteFile(at, resolvePaths(dir, content, t.Process.Env), 0o600); err != nil {
-			return nil, err
-		}
+	main, err := writeTrialFiles(dir, t)
+	if err != nil {
+		return nil, err
 	}
-
-	main := filepath.Join(dir, filepath.FromSlash(path))
 	text, err := os.ReadFile(main)
 	if err != nil {
 		return nil, err
@@ -138,6 +131,24 @@ func standalone(dir string, t trial, port int) ([]byte, error) {
 	return []byte(b.String()), nil
 }
 
+// writeTrialFiles writes the Corefile and the files that it imports below dir, and returns the path of the Corefile.
+func writeTrialFiles(dir string, t trial) (string, error) {
+	path := cmp.Or(t.Process.Path, "/etc/coredns/Corefile")
+	files := map[string][]byte{}
+	maps.Copy(files, t.Process.Imports)
+	files[path] = t.Corefile
+	for name, content := range files {
+		at := filepath.Join(dir, filepath.FromSlash(name))
+		if err := os.MkdirAll(filepath.Dir(at), 0o700); err != nil {
+			return "", err
+		}
+		if err := os.WriteFile(at, resolvePaths(dir, content, t.Process.Env), 0o600); err != nil {
+			return "", err
+		}
+	}
+	return filepath.Join(dir, filepath.FromSlash(path)), nil
+}
+
 // resolvePaths replaces known variables, and moves absolute imports to dir.
 func resolvePaths(dir string, content []byte, env map[string]string) []byte {
 	for name, value := range env {
@@ -148,7 +159,8 @@ func resolvePaths(dir string, content []byte, env map[string]string) []byte {
 	return absoluteImport.ReplaceAll(content, []byte("${1}"+dir+"/"))
 }
 
-// standaloneKeys returns the addresses of a block that belong to cluster DNS, with our port. Others are omitted.
+// standaloneKeys returns the addresses of a block that belong to cluster DNS, with our port. Others are omitted. For example, with
+// clusterPort 53 and port 1053, "dns://.:53" becomes ".:1053", and "tls://.:853" and "other.example:54" are omitted.
 func standaloneKeys(keys []string, t trial, clusterPort, port int) []string {
 	var out []string
 	for _, key := range keys {
@@ -167,18 +179,30 @@ func standaloneKeys(keys []string, t trial, clusterPort, port int) []string {
 	return out
 }
 
+// fixedClusterAnswers replaces the kubernetes plugin. Its arguments are the cluster's domain, and a pattern for the only name that exists.
+const fixedClusterAnswers = `    template IN A %[1]s {
+        match ^%[2]s$
+        answer "{{ .Name }} 5 IN A 192.0.2.1"
+        fallthrough
+    }
+    template IN ANY %[1]s {
+        rcode NXDOMAIN
+    }
+`
+
 func writeDirective(b *strings.Builder, name string, tokens []caddyfile.Token, t trial) {
 	switch name {
 	case "bind", "health", "ready", "prometheus", "reload", "pprof", "trace", "dnstap", "loop", "autopath", "k8s_external", "tls":
-		return // omitted outside the cluster
+		// omitted outside the cluster
 	case "kubernetes":
-		fmt.Fprintf(b, "    template IN A %s {\n        match ^%s$\n        answer \"{{ .Name }} 5 IN A 192.0.2.1\"\n       "+
-			" fallthrough\n    }\n",
-			dns.Fqdn(t.Domain), regexp.QuoteMeta(kubernetesService(t.Domain).Name))
-		fmt.Fprintf(b, "    template IN ANY %s {\n        rcode NXDOMAIN\n    }\n", dns.Fqdn(t.Domain))
-		return
+		fmt.Fprintf(b, fixedClusterAnswers, dns.Fqdn(t.Domain), regexp.QuoteMeta(kubernetesService(t.Domain).Name))
+	default:
+		writeTokens(b, tokens)
 	}
+}
 
+// writeTokens writes the tokens with their original line breaks.
+func writeTokens(b *strings.Builder, tokens []caddyfile.Token) {
 	const noLine = -1 // so that the first token begins a line
 	line, file := noLine, ""
 	for _, token := range tokens {

@@ -8,6 +8,7 @@ import (
 	"github.com/miekg/dns"
 )
 
+// answerFrom returns the answer for the name "a." in a response with these records.
 func answerFrom(t *testing.T, lines string) string {
 	t.Helper()
 	var reply dns.Msg
@@ -56,6 +57,8 @@ func TestOnlyAnotherAnswerChangesTheDigest(t *testing.T) {
 	}
 }
 
+// Apply compares the replicas' answers with those of the upstreams, in trial pods. Check asks for that again only after the answers
+// have changed, which the test causes by probing another name.
 func TestACheckAsksForANewComparisonOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spoke := newFakeCluster(t)
@@ -79,6 +82,7 @@ func TestACheckAsksForANewComparisonOnce(t *testing.T) {
 	})
 }
 
+// An earlier finding is kept as long as the digest of the replicas' answers is the same.
 func TestAnIncompleteComparisonClearsNoFinding(t *testing.T) {
 	earlier := trialFindings{OtherAnswers: "a. has 203.0.113.1", ComparedAnswers: "same"}
 	for digest, want := range map[string]string{"same": earlier.OtherAnswers, "changed": ""} {

@@ -29,8 +29,13 @@ type replica struct {
 	connectErr error // why the pod could not be queried
 }
 
+// isClusterDNS reports whether the replica belongs to the cluster DNS, and not to its node-local cache.
+func (r replica) isClusterDNS() bool { return r.server.domain != "" }
+
+func (r replica) isRunning() bool { return !r.Started.IsZero() }
+
 // queryable reports whether the replica runs and should resolve the cluster's own names.
-func (r replica) queryable() bool { return r.server.domain != "" && !r.Started.IsZero() }
+func (r replica) queryable() bool { return r.isClusterDNS() && r.isRunning() }
 
 // round is the result of polling all replicas once.
 type round struct {
@@ -51,7 +56,7 @@ func (seen round) forbidden() error {
 	var missing error
 	for _, r := range seen.Replicas {
 		switch {
-		case r.names.OK || r.names.Why != "":
+		case r.names.OK || r.names.hasFailed():
 			return nil
 		case apierrors.IsForbidden(r.connectErr):
 			missing = r.connectErr
@@ -92,7 +97,7 @@ func poll(ctx context.Context, a *access, all []server) (round, error) {
 // examine reads the metrics of a replica, and queries a name. Missing results are not errors; the verification handles
 // them.
 func (r *replica) examine(ctx context.Context, a *access) {
-	if r.Started.IsZero() {
+	if !r.isRunning() {
 		return
 	}
 	if port := metricsPort(r.server.Server); port != 0 {
@@ -144,6 +149,11 @@ func servers(d, old *dialect.Dialect, change dialect.Change, since expectation) 
 		all = append(all, server{Server: *d.NodeLocal, expect: since.forCandidate(change.NodeLocal, *d.NodeLocal, *before)})
 	}
 	return all
+}
+
+// currentServers is like servers, for callers that have no earlier configuration to compare with.
+func currentServers(d *dialect.Dialect, change dialect.Change, since expectation) []server {
+	return servers(d, d, change, since)
 }
 
 // metricsPort returns the port with a pod's metrics, or 0. Port-forwarding also reaches loopback addresses.

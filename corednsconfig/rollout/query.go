@@ -56,6 +56,8 @@ type probe struct {
 	Answer string // see answerIn
 }
 
+func (p probe) hasFailed() bool { return p.Why != "" }
+
 type dialer func(ctx context.Context) (net.Conn, error)
 
 // query sends a query to a DNS server, over TCP. The RTT does not include the time for the connection. If there is no

@@ -16,20 +16,25 @@ func TestEveryZoneAndUpstreamIsQueried(t *testing.T) {
 		{Zones: []string{"a.example"}, Upstreams: []netip.AddrPort{first}},
 		{Zones: []string{"db.a.example", "b.example"}, Upstreams: []netip.AddrPort{first, second}},
 	}
-	r := &rollout{wish: Wish{Forwards: rules, Probe: []string{"ns.db.a.example"}}, state: &state{Good: rules[1:]}}
-	changed, proven := r.gateQuestions()
+	verifiedRules := rules[1:] // so only a.example is new
+	r := &rollout{wish: Wish{Forwards: rules, Probe: []string{"ns.db.a.example"}}, state: &state{Good: verifiedRules}}
+	loadTestQueries, proven := r.gateQuestions()
 
-	for want, queries := range map[string][]question{
-		"ns.db.a.example. a.example. b.example.": r.questions(),
-		"ns.db.a.example. b.example.":            r.questionsByUpstream()[second],
-		"a.example.":                             changed,
+	// The probe name stands for its zone db.a.example. The other zones are queried by their own names.
+	for _, c := range []struct {
+		queries []question
+		want    string
+	}{
+		{queries: r.questions(), want: "ns.db.a.example. a.example. b.example."},
+		{queries: r.questionsByUpstream()[second], want: "ns.db.a.example. b.example."},
+		{queries: loadTestQueries, want: "a.example."},
 	} {
 		var names []string
-		for _, q := range queries {
+		for _, q := range c.queries {
 			names = append(names, q.Name)
 		}
-		if strings.Join(names, " ") != want {
-			t.Errorf("%v, want %s", names, want)
+		if strings.Join(names, " ") != c.want {
+			t.Errorf("%v, want %s", names, c.want)
 		}
 	}
 	if proven {
@@ -48,6 +53,8 @@ func TestApplyBesideKeepsOtherZonesWithoutQueryingThem(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{Resolving: "False/UpstreamsFailing"})
+
+		// With Beside, the failing zone is kept although the wish omits it. Resolving shows that it is no longer queried.
 		wish = spoke.wish()
 		wish.Beside = true
 		if r, err = e.Apply(t.Context(), spoke.cluster(), wish); err != nil {

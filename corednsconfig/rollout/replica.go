@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
-// expectation describes how a replica that has loaded the candidate differs from others.
+// expectation describes how a replica that has loaded the candidate, which is the new configuration, differs from others.
 type expectation struct {
 	// Hash that such a replica reports; empty: unknown.
 	Hash string
@@ -29,21 +29,26 @@ type expectation struct {
 	Reloads time.Duration
 }
 
-// follows reports whether a time is after the candidate was written. Kubernetes' times have whole seconds.
-func (e expectation) follows(t time.Time) bool { return !t.Before(e.Written.Truncate(time.Second)) }
+// isAfterWrite reports whether a time is after the candidate was written. Kubernetes' times have whole seconds.
+func (e expectation) isAfterWrite(t time.Time) bool {
+	return !t.Before(e.Written.Truncate(time.Second))
+}
 
 // mustHaveRead reports whether a process that has never reloaded must have read the candidate at its start: otherwise it
 // would have reloaded by now.
 func (e expectation) mustHaveRead(s sample) bool {
-	return e.Reloads > 0 && s.Metrics.Hash == "" && s.At.After(e.Written.Add(staleMount+e.Reloads))
+	neverReloaded := s.Metrics.Hash == ""
+	reloadDeadline := e.Written.Add(staleMount + e.Reloads)
+	return e.Reloads > 0 && neverReloaded && s.At.After(reloadDeadline)
 }
 
 // startedWithCandidate reports whether a process has read the candidate at its start.
 func (e expectation) startedWithCandidate(s sample) bool {
-	if !e.follows(s.Started) {
+	if !e.isAfterWrite(s.Started) {
 		return false
 	}
-	return e.follows(s.Created) || s.Started.After(e.MountsFresh) || e.mustHaveRead(s)
+	isNewPod := e.isAfterWrite(s.Created)
+	return isNewPod || s.Started.After(e.MountsFresh) || e.mustHaveRead(s)
 }
 
 // staleMount is how long a restarted container may see an old file, because the kubelet updates the mounts of an existing
@@ -63,6 +68,7 @@ func sinceLoaded(s *state) expectation {
 	return sinceWritten(s.Written)
 }
 
+// forCandidate completes the expectation with the candidate's hash and zones. old is the server before the change.
 func (e expectation) forCandidate(candidate *dialect.Candidate, now, old dialect.Server) expectation {
 	e.Hash = predictHash(candidate)
 	if now.Reload.Watched {
@@ -137,6 +143,7 @@ type sample struct {
 // process identifies the process that serves DNS. Its counters start at zero.
 func (s sample) process() string { return fmt.Sprintf("%s/%d", s.Pod, s.Restarts) }
 
+// rejections returns the numbers of rejected reloads, by process.
 func rejections(seen round) map[string]float64 {
 	counts := map[string]float64{}
 	for _, r := range seen.Replicas {
@@ -159,11 +166,12 @@ const (
 // progress is the state of one replica according to all its samples.
 type progress struct {
 	State replicaState
-	// failed is the number of rejected reloads of other configurations.
-	failed  float64
-	counted bool // failed has been initialized
-	last    sample
-	hits    int // samples in a row that show the candidate
+	// earlierRejections is the number of rejected reloads of other configurations. Any further ones are due to the candidate.
+	earlierRejections      float64
+	knowsEarlierRejections bool
+
+	last sample
+	hits int // samples in a row that show the candidate
 }
 
 const requiredHits = 2
@@ -173,20 +181,16 @@ const requiredHits = 2
 func (p progress) add(s sample, want expectation) progress {
 	seenBefore := p.last.Pod != ""
 	restartedSinceLastSample := seenBefore && s.Restarts > p.last.Restarts
-	newPodRestarted := s.Restarts > 0 && want.follows(s.Created)
+	newPodRestarted := s.Restarts > 0 && want.isAfterWrite(s.Created)
 	if seenBefore && s.process() != p.last.process() {
-		p = progress{counted: true, State: p.State} // its counter started at zero
-		if p.State == loaded {
-			p.State = waiting
-		}
+		p = p.forNewProcess()
 	}
 	p.last = s
 
+	// A pod that was already crashing before the write says nothing about the candidate.
 	candidateIsSuspect := restartedSinceLastSample || newPodRestarted || p.State == rejected
 	if s.Crashing && candidateIsSuspect {
-		p.State = rejected
-		p.hits = 0
-		return p
+		return p.withShownState(rejected)
 	}
 	reported := s.Metrics
 	if reported == nil {
@@ -194,12 +198,25 @@ func (p progress) add(s sample, want expectation) progress {
 		return p
 	}
 	hasOtherHash := want.Hash != "" && reported.Hash != want.Hash
-	if !p.counted || hasOtherHash {
-		p.failed = reported.Failed
-		p.counted = true
+	if !p.knowsEarlierRejections || hasOtherHash {
+		p.earlierRejections = reported.Failed
+		p.knowsEarlierRejections = true
 	}
+	hasNewRejections := reported.Failed > p.earlierRejections
+	return p.withShownState(stateInSample(s, want, hasNewRejections))
+}
 
-	shown := stateInSample(s, want, reported.Failed > p.failed)
+// forNewProcess returns the progress after a restart. The new process counts its rejections from zero, and has to show the candidate again.
+func (p progress) forNewProcess() progress {
+	next := progress{State: p.State, knowsEarlierRejections: true}
+	if next.State == loaded {
+		next.State = waiting
+	}
+	return next
+}
+
+// withShownState adopts the state of one sample: loaded only after requiredHits samples in a row, and any other state at once.
+func (p progress) withShownState(shown replicaState) progress {
 	if shown != loaded {
 		p.State = shown
 		p.hits = 0
@@ -221,8 +238,10 @@ func stateInSample(s sample, want expectation, failing bool) replicaState {
 	if reported == nil {
 		return unseen
 	}
-	sameHash := want.Hash != "" && reported.Hash == want.Hash
-	mayBeCandidate := sameHash || want.Hash == ""
+	isHashPredicted := want.Hash != ""
+	hasReloaded := reported.Hash != "" // CoreDNS reports no hash before its first reload
+	sameHash := isHashPredicted && reported.Hash == want.Hash
+	mayBeCandidate := sameHash || !isHashPredicted
 	switch {
 	case failing && mayBeCandidate:
 		return rejected
@@ -230,11 +249,15 @@ func stateInSample(s sample, want expectation, failing bool) replicaState {
 		return waiting
 	case sameHash:
 		return loaded
-	case want.Hash != "" && reported.Hash != "":
+	case isHashPredicted && hasReloaded: // it has read another file
 		return waiting
+	}
+
+	// The zones match, but one of the two hashes is unknown.
+	switch {
 	case want.ZonesDiffer || want.startedWithCandidate(s):
 		return loaded
-	case want.Hash == "":
+	case !isHashPredicted:
 		return unseen
 	}
 	return waiting

@@ -7,10 +7,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// Each case adds the samples of one replica in order, and checks its final state. The written configuration has the hash "new".
+// CoreDNS reports an empty hash until its first reload.
 func TestProgress(t *testing.T) {
 	written := time.Unix(10_000, 0)
-	old, fresh := written.Add(-time.Hour), written.Add(10*time.Second)
-	late := written.Add(3 * time.Minute)
+	longBefore, soonAfter := written.Add(-time.Hour), written.Add(10*time.Second)
+	longAfter := written.Add(3 * time.Minute) // the kubelet has updated the mounted file, and CoreDNS had time to reload it
 	const zone = "openmcp.cluster."
 	zones := func(names ...string) map[string]bool {
 		set := map[string]bool{".": true}
@@ -20,19 +22,32 @@ func TestProgress(t *testing.T) {
 		return set
 	}
 	running := func(hash string, rejectedReloads float64, z map[string]bool) sample {
-		return sample{Pod: "1", Created: old, Started: old, Metrics: &metrics{Hash: hash, Failed: rejectedReloads, Zones: z}}
+		return sample{Pod: "1", Created: longBefore, Started: longBefore, Metrics: &metrics{Hash: hash, Failed: rejectedReloads, Zones: z}}
 	}
-	with := func(s sample, f func(*sample)) sample {
-		f(&s)
+	inNewPod := func(created time.Time) sample {
+		s := running("", 0, zones(zone))
+		s.Pod, s.Created, s.Started = "2", created, soonAfter
+		return s
+	}
+	restartedAt := func(started time.Time) sample {
+		s := running("", 0, zones(zone))
+		s.Restarts, s.Started = 1, started
+		return s
+	}
+	longAfterRestart := func(hash string) sample {
+		s := restartedAt(soonAfter)
+		s.At = longAfter
+		s.Metrics.Hash = hash
 		return s
 	}
 
+	// The changes that were written.
 	newZone := expectation{Hash: "new", Zones: []string{".", zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
 	newUpstreams := newZone
-	newUpstreams.ZonesDiffer, newUpstreams.Reloads = false, 45*time.Second
+	newUpstreams.ZonesDiffer = false
+	newUpstreams.Reloads = 45 * time.Second
 	sameSecond := newUpstreams
-	sameSecond.Written = written.Add(400 * time.Millisecond)
-	restarted := func(s *sample) { s.Restarts, s.Started, s.At = 1, fresh, written.Add(3*time.Minute) }
+	sameSecond.Written = written.Add(400 * time.Millisecond) // Kubernetes' times have whole seconds
 	removal := expectation{
 		Hash: "new", Zones: []string{"."}, Gone: []string{zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount),
 	}
@@ -111,20 +126,22 @@ func TestProgress(t *testing.T) {
 		},
 		"no metrics": {
 			expect:  newZone,
-			samples: []sample{{Pod: "1", Started: old}, {Pod: "1", Started: old}},
+			samples: []sample{{Pod: "1", Started: longBefore}, {Pod: "1", Started: longBefore}},
 			state:   unseen,
 		},
 		"missing metrics keep the state": {
-			expect:  newZone,
-			samples: []sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: old}},
-			state:   loaded,
+			expect: newZone,
+			samples: []sample{
+				running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: longBefore},
+			},
+			state: loaded,
 		},
 		"a new pod has read nothing else": {
 			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", fresh, fresh }),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", fresh, fresh }),
+				inNewPod(soonAfter),
+				inNewPod(soonAfter),
 			},
 			state: loaded,
 		},
@@ -132,8 +149,8 @@ func TestProgress(t *testing.T) {
 			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, fresh }),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, fresh }),
+				restartedAt(soonAfter),
+				restartedAt(soonAfter),
 			},
 			state: waiting,
 		},
@@ -141,8 +158,8 @@ func TestProgress(t *testing.T) {
 			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), restarted),
-				with(running("", 0, zones(zone)), restarted),
+				longAfterRestart(""),
+				longAfterRestart(""),
 			},
 			state: loaded,
 		},
@@ -150,8 +167,8 @@ func TestProgress(t *testing.T) {
 			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("x", 0, zones(zone)), restarted),
-				with(running("x", 0, zones(zone)), restarted),
+				longAfterRestart("x"),
+				longAfterRestart("x"),
 			},
 			state: waiting,
 		},
@@ -159,8 +176,8 @@ func TestProgress(t *testing.T) {
 			expect: sameSecond,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", written, fresh }),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", written, fresh }),
+				inNewPod(written),
+				inNewPod(written),
 			},
 			state: loaded,
 		},
@@ -168,8 +185,8 @@ func TestProgress(t *testing.T) {
 			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, late }),
-				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, late }),
+				restartedAt(longAfter),
+				restartedAt(longAfter),
 			},
 			state: loaded,
 		},
@@ -183,7 +200,7 @@ func TestProgress(t *testing.T) {
 		},
 		"a new pod crashes after the write": {
 			expect:  newZone,
-			samples: []sample{{Pod: "2", Created: fresh, Restarts: 1, Crashing: true}},
+			samples: []sample{{Pod: "2", Created: soonAfter, Restarts: 1, Crashing: true}},
 			state:   rejected,
 		},
 		"crashed before the write": {

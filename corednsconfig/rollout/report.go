@@ -83,7 +83,7 @@ func (r *Report) setApplied(change dialect.Change, s *state, w Wish) {
 	if s.Rejected.appliesTo(w) {
 		r.RolledBack = s.Rejected.Why
 	}
-	if s.GivenWay.appliesTo(w) {
+	if wasRevertedTooOften := s.GivenWay.appliesTo(w); wasRevertedTooOften {
 		r.setTrue(Conflict, "GivenWay", "%s", s.GivenWay.Why)
 	} else {
 		r.setFalse(Conflict, "None", "no other program reverts the configuration")
@@ -103,18 +103,23 @@ func (r *Report) setApplied(change dialect.Change, s *state, w Wish) {
 	default:
 		r.setFalse(Applied, "Differs", "%d changes are pending", len(change.Edits))
 	}
+	r.setValidatedFromPlan(change.Doubts, s, w.Gate)
+}
 
-	untried := ""
+// setValidatedFromPlan sets Validated after the static check, which may have doubts about other content of the configuration.
+func (r *Report) setValidatedFromPlan(doubts []string, s *state, gate GateMode) {
+	wasWrittenUntested := s.Phase != idle && !s.Tested
 	switch {
-	case r.Drifted && w.Gate != GateOff && len(change.Doubts) == 0:
+	case gate == GateOff:
+		r.setValidated(doubts,
+			"; the load gate is off: it is not tested before the change, and the addresses that clients use are not checked afterwards")
+	case r.Drifted && len(doubts) == 0:
 		r.setUnknown(Validated, "Untried", "not tested yet: only the cluster's CoreDNS can show whether it loads this")
-		return
-	case w.Gate == GateOff:
-		untried = "; the load gate is off: it is not tested before the change, and the addresses that clients use are not checked afterwards"
-	case !r.Drifted && s.Phase != idle && !s.Tested:
-		untried = "; it was not tested before the change"
+	case !r.Drifted && wasWrittenUntested:
+		r.setValidated(doubts, "; it was not tested before the change")
+	default:
+		r.setValidated(doubts, "")
 	}
-	r.setValidated(change.Doubts, untried)
 }
 
 // setValidated sets Validated for a change that no CoreDNS has loaded. whyUntested is added to the message.
@@ -133,7 +138,7 @@ func (r *Report) setValidated(doubts []string, whyUntested string) {
 func (r *Report) setDegraded(seen round) {
 	var problems []string
 	for _, replica := range seen.Replicas {
-		if replica.names.Why != "" {
+		if replica.names.hasFailed() {
 			problems = append(problems, fmt.Sprintf("pod %s: %s", replica.pod.Name, replica.names.Why))
 		}
 	}
@@ -164,6 +169,7 @@ func (r *Report) setLoaded(seen round) {
 		if got != loaded {
 			missing = append(missing, name)
 		}
+		// CoreDNS reports the hash of the last file that it has read, even if it rejected the file.
 		if got == waiting && expect.Hash != "" && replica.Metrics.Hash == expect.Hash {
 			refusingPod = name
 		}
@@ -210,6 +216,7 @@ func (r *Report) setProgress(v verification, seen round, watched bool, result ou
 	}
 }
 
+// ownersOf names the program that manages the changed objects. It prefers one that is known to revert changes.
 func ownersOf(c dialect.Change) string {
 	for _, o := range c.Foreign {
 		if o.Reverts {

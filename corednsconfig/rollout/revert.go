@@ -15,22 +15,22 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
-// detectReverts detects that another program has reverted our change. After several times, the change is no longer
-// written.
-func (r *rollout) detectReverts(ctx context.Context) error {
+// handleEarlierRevert counts a revert if another program has undone our verified rules. After too many reverts it returns errReported,
+// so that the rules are not written again.
+func (r *rollout) handleEarlierRevert(ctx context.Context) error {
 	wasVerified := r.state.Phase == settled && sameForwards(r.state.Good, r.wish.Forwards)
 	if !wasVerified || !r.state.reverted(r.change.Edits) {
 		return nil
 	}
-	if r.state.GivenWay != nil {
-		return nil // the conflict is known, and this is a new attempt
+	if r.state.stoppedAfterReverts() {
+		return nil // the conflict was already reported, and the user has requested a new attempt
 	}
 
 	by := reverterOf(ctx, r.cluster, r.change)
 	if err := r.countRevert(ctx, by); err != nil {
 		return err
 	}
-	if r.state.GivenWay != nil { // this revert was one too many
+	if r.state.stoppedAfterReverts() { // this revert was one too many
 		if err := r.observe(ctx); err != nil {
 			return err
 		}
@@ -39,6 +39,9 @@ func (r *rollout) detectReverts(ctx context.Context) error {
 	r.notify(EventRepaired, "%s reverted the configuration; writing it again", by)
 	return nil
 }
+
+// stoppedAfterReverts reports whether we have given way to a program that keeps reverting our rules.
+func (s *state) stoppedAfterReverts() bool { return s.GivenWay != nil }
 
 // countRevert stores the revert, and the conflict after too many of them.
 func (r *rollout) countRevert(ctx context.Context, by string) error {
@@ -59,23 +62,29 @@ func (r *rollout) countRevert(ctx context.Context, by string) error {
 	return nil
 }
 
-// checkStillWritten returns an error if the change was reverted during its rollout. Other changes of the same objects only
-// change what is expected of the replicas.
-func (r *rollout) checkStillWritten(ctx context.Context) error {
+// handleConcurrentEdits plans the change again if another program has edited our texts during the rollout. If our rules are still
+// there, the rollout continues, and the replicas have to load the edited text. Otherwise it ends with an error.
+func (r *rollout) handleConcurrentEdits(ctx context.Context) error {
 	if stillWritten(ctx, r.cluster, r.state.Entries) {
 		return nil
 	}
 	if err := r.detect(ctx); err != nil {
 		r.cluster.log.Warn("cannot read the configuration", "err", err)
+		return nil // the next round of the verification tries again
+	}
+	change, err := r.opts.Planner(r.dns, r.wish.Forwards)
+	if err != nil {
+		return r.abortAfterRevert(ctx) // an edit that makes planning impossible counts as a revert, too
+	}
+	r.change = change
+	if rulesAreIntact := len(change.Edits) == 0; rulesAreIntact {
 		return nil
 	}
-	if change, err := r.opts.Planner(r.dns, r.wish.Forwards); err == nil {
-		r.change = change
-		if len(change.Edits) == 0 {
-			return nil
-		}
-	}
+	return r.abortAfterRevert(ctx)
+}
 
+// abortAfterRevert reports and counts a revert during the rollout. It always returns an error.
+func (r *rollout) abortAfterRevert(ctx context.Context) error {
 	by := reverterOf(ctx, r.cluster, r.change)
 	r.report.Drifted = true
 	r.report.setFalse(Applied, "Undone", "%s reverted the configuration before the replicas had loaded it", by)

@@ -48,9 +48,9 @@ func (r *rollout) rollBack(ctx context.Context, history health, why string) erro
 // failure, the other replicas are restarted, too: until the kubelet updates their mounts, CoreDNS could still load the
 // rejected file.
 func (r *rollout) awaitRecovery(ctx context.Context, history health, detected time.Time) error {
-	all := servers(r.dns, r.dns, dialect.Change{}, sinceWritten(detected))
+	all := currentServers(r.dns, dialect.Change{}, sinceWritten(detected))
 	deadline := detected.Add(recoveryTimeout)
-	_, _, broken := history.broken()
+	_, _, wasBroken := history.broken()
 	var stale []string // pods that may still have the rejected file
 	for first := true; ; first = false {
 		seen, err := poll(ctx, r.cluster, all)
@@ -58,24 +58,14 @@ func (r *rollout) awaitRecovery(ctx context.Context, history health, detected ti
 			return err
 		}
 		failing := notAnswering(history, seen)
-		hasFailed := broken || len(failing) > 0
+		hasFailed := wasBroken || len(failing) > 0
 		if first && hasFailed {
 			stale = clusterDNSPods(seen)
 		}
 
 		healthy := len(failing) == 0 && seen.answered()
-		if healthy && r.report.Restored == 0 {
-			r.report.Restored = seen.At.Sub(detected)
-			r.report.setFalse(Degraded, "Recovered", "the cluster's own names resolve again, %s after the rollback",
-				r.report.Restored.Round(time.Millisecond))
-		}
 		late := seen.At.After(deadline)
-		if late && r.report.Restored == 0 {
-			r.report.setTrue(
-				Degraded, "ClusterDNSBroken",
-				"the last working configuration is restored, but the cluster's own names still do not resolve",
-			)
-		}
+		r.reportRecovery(seen.At.Sub(detected), healthy, late)
 		recovered := healthy && len(stale) == 0
 		if late || recovered {
 			return nil
@@ -90,11 +80,26 @@ func (r *rollout) awaitRecovery(ctx context.Context, history health, detected ti
 	}
 }
 
+// reportRecovery sets Degraded when the cluster's names resolve again for the first time, or have not done so by the deadline.
+func (r *rollout) reportRecovery(elapsed time.Duration, healthy, late bool) {
+	if isReported := r.report.Restored != 0; isReported {
+		return
+	}
+	switch {
+	case healthy:
+		r.report.Restored = elapsed
+		r.report.setFalse(Degraded, "Recovered", "the cluster's own names resolve again, %s after the rollback", elapsed.Round(time.Millisecond))
+	case late:
+		r.report.setTrue(Degraded, "ClusterDNSBroken",
+			"the last working configuration is restored, but the cluster's own names still do not resolve")
+	}
+}
+
 // clusterDNSPods returns the names of the replicas that serve the cluster's own names.
 func clusterDNSPods(seen round) []string {
 	var names []string
 	for _, r := range seen.Replicas {
-		if r.server.domain != "" {
+		if r.isClusterDNS() {
 			names = append(names, r.pod.Name)
 		}
 	}
@@ -104,21 +109,22 @@ func clusterDNSPods(seen round) []string {
 // nextToRestart returns all failing replicas among the stale ones, or a single one while all replicas respond.
 func nextToRestart(seen round, stale, failing []string) []string {
 	next := slices.DeleteFunc(slices.Clone(stale), func(name string) bool { return !slices.Contains(failing, name) })
-	unhealthy := slices.ContainsFunc(seen.Replicas, func(r replica) bool { return r.server.domain != "" && !r.names.OK })
+	unhealthy := slices.ContainsFunc(seen.Replicas, func(r replica) bool { return r.isClusterDNS() && !r.names.OK })
 	if len(next) == 0 && len(stale) > 0 && !unhealthy {
 		return []string{stale[0]}
 	}
 	return next
 }
 
-// notAnswering returns the replicas that have resolved the cluster's names before, and do not now.
+// notAnswering returns the replicas that fail to resolve the cluster's names. A replica that cannot be reached only counts if it
+// has resolved them before.
 func notAnswering(history health, seen round) []string {
 	var all []string
 	for _, r := range seen.Replicas {
 		if !r.queryable() || r.names.OK {
 			continue
 		}
-		if history.good[r.pod.Name] || r.names.Why != "" {
+		if history.good[r.pod.Name] || r.names.hasFailed() {
 			all = append(all, r.pod.Name)
 		}
 	}
@@ -128,7 +134,8 @@ func notAnswering(history health, seen round) []string {
 // restart deletes replicas, so that their controller creates new ones, which read the restored file.
 func restart(ctx context.Context, a *access, seen round, names []string) {
 	for _, r := range seen.Replicas {
-		if !slices.Contains(names, r.pod.Name) || len(r.pod.OwnerReferences) == 0 {
+		hasController := len(r.pod.OwnerReferences) > 0
+		if !slices.Contains(names, r.pod.Name) || !hasController {
 			continue
 		}
 		a.log.Warn("restarting a replica", "pod", r.pod.Name)
@@ -155,6 +162,7 @@ func (r *rollout) restore(ctx context.Context) error {
 		return nil
 	}
 
+	// For the remaining texts, plan a change back to the last good rules.
 	if err := r.detect(ctx); err != nil {
 		return err
 	}
@@ -182,11 +190,11 @@ func restoreExactly(ctx context.Context, a *access, e entry) (bool, error) {
 
 	current := textOf(cm, e.Key)
 	switch {
-	case e.Before != nil && sameText(current, e.Before):
+	case e.Before != nil && sameText(current, e.Before): // already restored
 		return true, nil
-	case !sameText(current, e.After):
+	case !sameText(current, e.After): // edited by another program
 		return false, nil
-	case e.Before == nil:
+	case e.Before == nil: // we have added the key
 		delete(cm.Data, e.Key)
 	case cm.Data == nil:
 		cm.Data = map[string]string{e.Key: string(e.Before)}

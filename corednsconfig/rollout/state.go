@@ -134,18 +134,13 @@ func (s *state) revertedBy() []string {
 	return names
 }
 
-// begin stores the next change. If the same configuration is written again after an interruption, the previous text is
-// kept.
+// begin records the change that is about to be written.
 func (s *state) begin(now time.Time, w Wish, edits []dialect.Edit, tested bool, rejections map[string]float64) {
-	again := s.Phase == trying && sameForwards(s.Wish, w.Forwards)
+	repeatsInterruptedWrite := s.Phase == trying && sameForwards(s.Wish, w.Forwards)
 	for _, edit := range edits {
-		i := slices.IndexFunc(s.Entries, func(e entry) bool { return e.isFor(edit) })
-		if i < 0 {
-			i = len(s.Entries)
-			s.Entries = append(s.Entries, entry{Object: edit.Ref.String(), Key: edit.Key, Original: edit.Before, Before: edit.Before})
-		}
-		e := &s.Entries[i]
-		replacesOwnText := again && sameText(e.After, edit.Before)
+		e := s.findOrAddEntry(edit)
+		// A rollback restores e.Before, so that must not become our own text from the interrupted write.
+		replacesOwnText := repeatsInterruptedWrite && sameText(e.After, edit.Before)
 		if !replacesOwnText {
 			e.Before = edit.Before
 		}
@@ -164,6 +159,14 @@ func (s *state) begin(now time.Time, w Wish, edits []dialect.Edit, tested bool, 
 	s.Rejections = rejections
 }
 
+func (s *state) findOrAddEntry(edit dialect.Edit) *entry {
+	if i := slices.IndexFunc(s.Entries, func(e entry) bool { return e.isFor(edit) }); i >= 0 {
+		return &s.Entries[i]
+	}
+	s.Entries = append(s.Entries, entry{Object: edit.Ref.String(), Key: edit.Key, Original: edit.Before, Before: edit.Before})
+	return &s.Entries[len(s.Entries)-1]
+}
+
 func (s *state) markVerified(now time.Time) {
 	s.Phase = settled
 	s.Good = s.Wish
@@ -173,7 +176,7 @@ func (s *state) markVerified(now time.Time) {
 func (s *state) markRolledBack(now time.Time, why string) {
 	s.Rejected = &rejectedWish{Wish: s.Wish, Attempt: s.Attempt, Why: why, At: now}
 	s.Wish = s.Good
-	s.Tested = len(s.Good) > 0
+	s.Tested = len(s.Good) > 0 // the replicas have run the good rules before
 	s.Phase = settled
 	if len(s.Good) == 0 {
 		s.Phase = idle
@@ -191,16 +194,23 @@ func (s *state) managedElsewhere(platform string) string {
 	return "the forwarding rules there are managed by corednsconfig in another cluster, whose namespace kube-system has the UID " + s.Platform
 }
 
-// unfinished reports whether the cluster still has the text of an unverified write, according to the current plan.
-func (s *state) unfinished(edits []dialect.Edit) bool {
-	return s.Phase == trying && slices.ContainsFunc(s.Entries, func(e entry) bool {
+// hasUnverifiedWrite reports whether the cluster still has the text of a write that was never verified. edits are those of the current
+// plan, so their Before is what the cluster has now.
+func (s *state) hasUnverifiedWrite(edits []dialect.Edit) bool {
+	if s.Phase != trying {
+		return false
+	}
+	for _, e := range s.Entries {
 		if sameText(e.Before, e.After) {
-			return false
+			continue // the write did not change this text
 		}
 		i := slices.IndexFunc(edits, e.isFor)
-		needsNoEdit := i < 0
-		return needsNoEdit || sameText(edits[i].Before, e.After)
-	})
+		isAsDesired := i < 0
+		if isAsDesired || sameText(edits[i].Before, e.After) {
+			return true
+		}
+	}
+	return false
 }
 
 // reverted reports whether our text was changed or removed, according to the current plan.
@@ -220,12 +230,12 @@ func readState(ctx context.Context, a *access, namespace string) (*state, error)
 	if apierrors.IsNotFound(err) {
 		labels := map[string]string{managedBy: dialect.FieldOwner}
 		secret = corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: SecretName, Labels: labels}}
-		err = nil
+		return &state{Secret: secret}, nil
 	}
-	var s *state
-	if err == nil {
-		s, err = decodeState(secret.Data)
+	if err != nil {
+		return nil, secretError(a, namespace, err)
 	}
+	s, err := decodeState(secret.Data)
 	if err != nil {
 		return nil, secretError(a, namespace, err)
 	}
@@ -256,7 +266,8 @@ func (s *state) delete(ctx context.Context, a *access) error {
 		return nil
 	}
 	err := a.Delete(ctx, &s.Secret)
-	if apierrors.IsForbidden(err) { // a user created it, because we may not create Secrets
+	if apierrors.IsForbidden(err) {
+		// With restricted permissions, a user creates the Secret, and we may only update it. Empty it instead.
 		*s = state{Secret: s.Secret}
 		return s.save(ctx, a)
 	}

@@ -57,34 +57,43 @@ func (v verification) step(seen round, l limits) (verification, outcome, string)
 		return next, mustRollBack, fmt.Sprintf("pod %s does not load it", summary.rejectedBy)
 	}
 
-	counts := next.Counts
-	allLoaded := len(seen.Replicas) > 0 && counts[waiting] == 0 && counts[unseen] == 0
-	noneLoaded := counts[waiting] > 0 && counts[loaded] == 0
-	isRendered := len(l.Pending) == 0
-	// When an interrupted rollout is continued long after the write, the replicas have to show the candidate once more.
-	late := seen.At.Sub(v.Written) >= l.Converge && !summary.confirming
-	switch {
-	case allLoaded && isRendered:
-		if next.LoadedAt.IsZero() {
-			next.LoadedAt = seen.At
-		}
-		if len(next.Health.failed) == 0 {
-			next.HealthyRounds = v.HealthyRounds + 1
-		}
-		if next.HealthyRounds >= healthyRounds {
-			return next, finished, ""
-		}
-	case !l.Watched && seen.At.Sub(v.Written) >= failureWindow:
-		return next, stopWaiting, "the pods do not load changes automatically: restart them to apply it"
-	case late && noneLoaded && !l.Tested && isRendered:
-		return next, mustRollBack, fmt.Sprintf("no replica loaded it within %s, and it was not tested before", l.Converge)
-	case late && !isRendered:
-		return next, stopWaiting, "it is not rendered for the pods yet: " + strings.Join(l.Pending, ", ")
-	case late:
-		slices.Sort(summary.missing)
-		return next, stopWaiting, fmt.Sprintf("not seen on %s within %s", strings.Join(summary.missing, ", "), l.Converge)
+	allLoaded := len(seen.Replicas) > 0 && next.Counts[waiting] == 0 && next.Counts[unseen] == 0
+	if !allLoaded || len(l.Pending) > 0 {
+		result, why := next.outcomeWhileLoading(seen.At, summary, l)
+		return next, result, why
+	}
+
+	if next.LoadedAt.IsZero() {
+		next.LoadedAt = seen.At
+	}
+	if len(next.Health.failed) == 0 {
+		next.HealthyRounds = v.HealthyRounds + 1 // after any other round, the count is zero again
+	}
+	if next.HealthyRounds >= healthyRounds {
+		return next, finished, ""
 	}
 	return next, keepWaiting, ""
+}
+
+// outcomeWhileLoading decides whether to wait longer for a candidate that has not reached all replicas.
+func (v verification) outcomeWhileLoading(now time.Time, summary roundSummary, l limits) (result outcome, why string) {
+	elapsed := now.Sub(v.Written)
+	noneLoaded := v.Counts[waiting] > 0 && v.Counts[loaded] == 0
+	switch {
+	case !l.Watched && elapsed >= failureWindow:
+		return stopWaiting, "the pods do not load changes automatically: restart them to apply it"
+	case elapsed < l.Converge:
+		return keepWaiting, ""
+	case summary.confirming:
+		// An interrupted rollout may be continued after the timeout. Its replicas still need a second round to confirm the candidate.
+		return keepWaiting, ""
+	case len(l.Pending) > 0:
+		return stopWaiting, "it is not rendered for the pods yet: " + strings.Join(l.Pending, ", ")
+	case noneLoaded && !l.Tested:
+		return mustRollBack, fmt.Sprintf("no replica loaded it within %s, and it was not tested before", l.Converge)
+	}
+	slices.Sort(summary.missing)
+	return stopWaiting, fmt.Sprintf("not seen on %s within %s", strings.Join(summary.missing, ", "), l.Converge)
 }
 
 // roundSummary describes the replicas that have not loaded the candidate.
@@ -104,12 +113,7 @@ func (v verification) withRound(seen round) (verification, roundSummary) {
 
 	var summary roundSummary
 	for _, r := range seen.Replicas {
-		current, known := v.Replicas[r.pod.Name]
-		if n, counted := v.Rejections[r.process()]; !known && counted {
-			current.failed = n
-			current.counted = true
-		}
-		current = current.add(r.sample, r.server.expect)
+		current := v.progressOf(r).add(r.sample, r.server.expect)
 		next.Replicas[r.pod.Name] = current
 		next.Counts[current.State]++
 
@@ -124,6 +128,15 @@ func (v verification) withRound(seen round) (verification, roundSummary) {
 		}
 	}
 	return next, summary
+}
+
+// progressOf returns a replica's progress so far. In its first round, that is only its number of rejected reloads before the write.
+func (v verification) progressOf(r replica) progress {
+	if p, ok := v.Replicas[r.pod.Name]; ok {
+		return p
+	}
+	count, ok := v.Rejections[r.process()]
+	return progress{earlierRejections: count, knowsEarlierRejections: ok}
 }
 
 // undecided reports whether there are no failures, but some replicas do not show what they have loaded.
@@ -170,7 +183,7 @@ func (h health) add(seen round) health {
 	record := func(name string, p probe) {
 		if p.OK {
 			next.good[name] = true
-		} else if p.Why != "" && h.good[name] {
+		} else if p.hasFailed() && h.good[name] {
 			next.failed[name] = append(next.failed[name], failure{seen.At, p.Why})
 		}
 	}

@@ -15,58 +15,69 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, healthBefore
 	removal := len(r.wish.Forwards) == 0
 	for {
 		if !removal {
-			if err := r.checkStillWritten(ctx); err != nil {
+			if err := r.handleConcurrentEdits(ctx); err != nil {
 				return err
 			}
 		}
 
-		all := servers(r.dns, old, r.change, sinceWritten(v.Written))
-		r.report.Hash = all[0].expect.Hash // the first server is the cluster DNS
-		seen, err := poll(ctx, r.cluster, all)
-		if ctx.Err() != nil {
-			return r.interrupted(ctx)
-		}
+		seen, err := r.pollForChange(ctx, old, v.Written)
 		if err != nil {
-			r.cluster.log.Warn("cannot check the replicas", "err", err)
-			seen = round{At: time.Now()}
+			return err
 		}
-
 		pending := r.pendingZones(ctx)
-		watched := r.dns.Cluster.Reload.Watched
+		reloadsAutomatically := r.dns.Cluster.Reload.Watched
 		var result outcome
 		var why string
 		v, result, why = v.step(seen, limits{
-			Converge: r.opts.Converge, Tested: r.state.Tested, Watched: watched, Pending: pending,
+			Converge: r.opts.Converge, Tested: r.state.Tested, Watched: reloadsAutomatically, Pending: pending,
 		})
 		if result == mustRollBack && removal {
 			result = stopWaiting
 		}
-		r.report.setProgress(v, seen, watched, result, why)
+		r.report.setProgress(v, seen, reloadsAutomatically, result, why)
 
-		undecided := v.undecided() && !removal && len(pending) == 0
+		// If replicas do not show what they have loaded, their answers for the forwarded zones can stand in for the metrics.
+		needsAnswers := v.undecided() && !removal && len(pending) == 0
 		switch {
-		case result == finished, result == stopWaiting && undecided: // further rounds would not show more
+		case result == finished:
+			return r.finish(ctx, v, seen)
+		case result == stopWaiting && needsAnswers: // nothing has failed, and further rounds would not show more
 			return r.finish(ctx, v, seen)
 		case result == mustRollBack:
 			return r.rollBack(ctx, v.Health, why)
 		case result == stopWaiting:
 			return r.reportResolving(ctx, seen)
-		case undecided && resolve(ctx, r.cluster, seen, r.questions()).complete():
-			// The metrics do not show that the change is loaded, but the answers do.
+		case needsAnswers && resolve(ctx, r.cluster, seen, r.questions()).complete():
 			v.LoadedAt = seen.At
 			return r.finish(ctx, v, seen)
 		}
 		if sleep.For(ctx, roundEvery) != nil {
-			return r.interrupted(ctx)
+			return r.reportInterruption(ctx)
 		}
 	}
 }
 
-func (r *rollout) interrupted(ctx context.Context) error {
+// pollForChange polls the replicas once. It only fails if ctx ends. After other errors, the round has no replicas.
+func (r *rollout) pollForChange(ctx context.Context, old *dialect.Dialect, written time.Time) (round, error) {
+	all := servers(r.dns, old, r.change, sinceWritten(written))
+	r.report.Hash = all[0].expect.Hash // the first server is the cluster DNS
+	seen, err := poll(ctx, r.cluster, all)
+	if ctx.Err() != nil {
+		return round{}, r.reportInterruption(ctx)
+	}
+	if err != nil {
+		r.cluster.log.Warn("cannot check the replicas", "err", err)
+		seen = round{At: time.Now()}
+	}
+	return seen, nil
+}
+
+func (r *rollout) reportInterruption(ctx context.Context) error {
 	r.report.setUnknown(Loaded, "Interrupted", "the rollout was interrupted; the next one continues it")
 	return ctx.Err()
 }
 
+// finish stores the rules as the last good ones, and checks that their zones resolve. A removal is only reported.
 func (r *rollout) finish(ctx context.Context, v verification, seen round) error {
 	if !v.LoadedAt.IsZero() {
 		r.report.Converged = v.LoadedAt.Sub(v.Written)
@@ -90,7 +101,7 @@ func (r *rollout) finish(ctx context.Context, v verification, seen round) error 
 
 // pendingZones returns the zones that another program, such as an operator, has not rendered yet.
 func (r *rollout) pendingZones(ctx context.Context) []string {
-	if r.change.Cluster != nil {
+	if isRenderedByUs := r.change.Cluster != nil; isRenderedByUs {
 		return nil
 	}
 	if err := r.detect(ctx); err != nil {

@@ -30,15 +30,15 @@ func retry(ctx context.Context, write func(again bool) error) (err error) {
 			backoff *= 2
 		}
 		err = write(try > 0)
-		if !outdated(err) {
+		if !isRetryable(err) {
 			return err
 		}
 	}
 	return fmt.Errorf("%d times in a row: %w", maxAttempts, err)
 }
 
-// outdated reports whether other programs wrote at the same time, or the pods are temporarily missing.
-func outdated(err error) bool {
+// isRetryable reports whether other programs wrote at the same time, or the pods are temporarily missing.
+func isRetryable(err error) bool {
 	var unsupported *dialect.Unsupported
 	isVersionConflict := apierrors.IsConflict(err) && !fieldConflict(err)
 	return isVersionConflict || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err) || errors.As(err, &unsupported)
@@ -48,17 +48,12 @@ func outdated(err error) bool {
 func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]float64) error {
 	err := retry(ctx, func(again bool) (err error) {
 		if again {
-			site := r.dns.Cluster.Site
-			if err = r.detect(ctx); err != nil {
+			testedSite := r.dns.Cluster.Site
+			if err = r.planAgain(ctx); err != nil {
 				return err
 			}
-			if r.state, err = readState(ctx, r.cluster, r.dns.Cluster.Namespace); err != nil {
-				return err
-			}
-			if err = r.plan(); err != nil {
-				return err
-			}
-			tested = tested && reflect.DeepEqual(site, r.dns.Cluster.Site) // the test says nothing about another site
+			// The load test only holds for the CoreDNS setup that it ran with: the same version, port, and so on.
+			tested = tested && reflect.DeepEqual(testedSite, r.dns.Cluster.Site)
 		}
 		if len(r.change.Edits) == 0 {
 			return nil
@@ -84,6 +79,17 @@ func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]
 	return err
 }
 
+// planAgain reads the configuration and the stored state again, and replaces r.change.
+func (r *rollout) planAgain(ctx context.Context) (err error) {
+	if err = r.detect(ctx); err != nil {
+		return err
+	}
+	if r.state, err = readState(ctx, r.cluster, r.dns.Cluster.Namespace); err != nil {
+		return err
+	}
+	return r.plan()
+}
+
 func (r *rollout) send(ctx context.Context, edits []dialect.Edit) error {
 	for _, edit := range edits {
 		if err := edit.Write(ctx, r.cluster); err != nil {
@@ -100,7 +106,7 @@ func fieldConflict(err error) bool {
 }
 
 func reasonOf(err error) string {
-	if outdated(err) {
+	if isRetryable(err) {
 		return "Busy"
 	}
 	if r := apierrors.ReasonForError(err); r != metav1.StatusReasonUnknown {
