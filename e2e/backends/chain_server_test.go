@@ -46,7 +46,7 @@ func TestChainToExternalDNSServerOfPowerDNS(t *testing.T) {
 	if _, err := s.WebhookServer(t.Context(), stack.WebhookServerConfig{Args: args}); err != nil {
 		t.Fatal(err)
 	}
-	c := &chained{T: t, Backend: openChain(t, chain.Config{Provider: "pdns"}), bind: &dnsServer{p.Addr, p.Key, nil}}
+	c := &chained{T: t, Backend: openChain(t, chain.Config{Provider: "pdns"}), bind: &dnsServer{addr: p.Addr, key: p.Key}}
 	if got, err := c.Zones(t.Context()); err != nil || !slices.Equal(got, zones) {
 		t.Errorf("zones %q, %v; want %q", got, err, zones)
 	}
@@ -66,7 +66,7 @@ func TestChainToExternalDNSServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := openChain(t, chain.Config{URL: stack.WebhookServerURL, Types: []string{"A", "AAAA", "CNAME", "NS", "PTR", "TXT"}})
-	c := &chained{Backend: b, bind: &dnsServer{n.Addr, n.Key, nil}}
+	bind := &dnsServer{addr: n.Addr, key: n.Key}
 	for name, test := range map[string]func(*chained){
 		"records can be changed":         (*chained).recordLifecycle,
 		"A and CNAME replace each other": (*chained).swaps,
@@ -76,12 +76,10 @@ func TestChainToExternalDNSServer(t *testing.T) {
 		"zones must be configured":       (*chained).noZones,
 	} {
 		t.Run(name, func(t *testing.T) {
-			mine := *c
-			mine.T = t
-			test(&mine)
+			test(&chained{T: t, Backend: b, bind: bind})
 		})
 	}
-	t.Run("the whole path", func(t *testing.T) { wholePath(t, c.bind, s) })
+	t.Run("the whole path", func(t *testing.T) { wholePath(t, bind, s) })
 }
 
 // applyAndVerify changes the zone to want. It checks that the records are listed and resolve, and that repeating the changes succeeds.
@@ -99,11 +97,19 @@ func (c *chained) applyAndVerify(zone string, want ...backend.RRset) {
 	}
 	for _, change := range changes {
 		if change.New == nil {
-			want = append(want, backend.RRset{Key: change.Key()})
+			want = append(want, backend.RRset{Key: change.Key()}) // no values: it must no longer resolve
 		}
 	}
 	c.bind.verify(c.T, want)
 }
+
+func (c *chained) deleteAllAndVerify(zone string) {
+	c.Helper()
+	c.applyAndVerify(zone)
+}
+
+// unitOfName puts a host and its ownership record, whose name has the prefix "a-", into the same unit of changes.
+func unitOfName(name string) string { return strings.TrimPrefix(name, "a-") }
 
 // difference returns the changes that turn the zone into want.
 func (c *chained) difference(zone string, want []backend.RRset) []backend.Change {
@@ -117,12 +123,12 @@ func (c *chained) difference(zone string, want []backend.RRset) []backend.Change
 		old := have[r.Key]
 		hasOtherTTL := old != nil && r.TTL != 0 && old.TTL != r.TTL
 		if old == nil || !old.Same(&r) || hasOtherTTL {
-			changes = append(changes, backend.Change{Old: old, New: &r, Unit: strings.TrimPrefix(r.Name, "a-")})
+			changes = append(changes, backend.Change{Old: old, New: &r, Unit: unitOfName(r.Name)})
 		}
 		delete(have, r.Key)
 	}
 	for _, old := range have {
-		changes = append(changes, backend.Change{Old: old, Unit: strings.TrimPrefix(old.Name, "a-")})
+		changes = append(changes, backend.Change{Old: old, Unit: unitOfName(old.Name)})
 	}
 	return changes
 }
@@ -164,7 +170,7 @@ func (c *chained) recordLifecycle() {
 		set("alias.life.example", "CNAME", time.Hour, "lb2.example.net"),
 		set("sub.life.example", "NS", time.Hour, "ns1.example.net"),
 		set("text.life.example", "TXT", time.Minute, "other words"))
-	c.applyAndVerify(zone)
+	c.deleteAllAndVerify(zone)
 }
 
 func (c *chained) swaps() {
@@ -176,7 +182,7 @@ func (c *chained) swaps() {
 		c.applyAndVerify(zone, address, text)
 		c.applyAndVerify(zone, alias, text)
 	}
-	c.applyAndVerify(zone)
+	c.deleteAllAndVerify(zone)
 }
 
 // BIND refuses an A record whose name has an underscore (check-names). That fails the whole update, in which the provider sends 50 records.
@@ -200,7 +206,7 @@ func (c *chained) oneBadRecord() {
 		}
 		want = append(want, set("later.bad.example", "A", time.Minute, "192.0.2.2"))
 	}
-	c.applyAndVerify(zone)
+	c.deleteAllAndVerify(zone)
 }
 
 // Without the chain's conflict check, the provider would add our values to the existing RRset.
@@ -225,15 +231,16 @@ func (c *chained) unmanagedRecords() {
 // The provider's limits must match docs/backends/chain.md, and must not affect other records.
 func (c *chained) providerLimits() {
 	const zone = "weak.example"
-	all := openChain(c.T, chain.Config{URL: stack.WebhookServerURL})
+	allTypes := openChain(c.T, chain.Config{URL: stack.WebhookServerURL}) // unlike c, it also accepts MX
 	long := set("long.weak.example", "TXT", time.Minute, strings.Repeat("a", 300))
 	quotes := set("quotes.weak.example", "TXT", time.Minute, `say "hi"`)
 	mail := set("mail.weak.example", "MX", time.Minute, "10 mx.example.net")
 	fine := set("fine.weak.example", "A", time.Minute, "192.0.2.1")
 
+	// All four records reach the server, but the provider reads only one back as it was written.
 	var reported []string
 	changes := []backend.Change{{New: &long}, {New: &quotes}, {New: &mail}, {New: &fine}}
-	for _, e := range backend.Errors(all.Apply(c.Context(), zone, changes)) {
+	for _, e := range backend.Errors(allTypes.Apply(c.Context(), zone, changes)) {
 		reported = append(reported, e.Key.Name)
 	}
 	if want := []string{long.Name, quotes.Name, mail.Name}; !slices.Equal(reported, want) {
@@ -241,8 +248,10 @@ func (c *chained) providerLimits() {
 	}
 	c.bind.verify(c.T, []backend.RRset{long, quotes, mail, fine})
 
+	// The long text is listed in two parts, the quotes are escaped, and the MX record is missing.
 	want := []backend.RRset{
-		fine, set(long.Name, "TXT", time.Minute, strings.Repeat("a", 255), strings.Repeat("a", 45)),
+		fine,
+		set(long.Name, "TXT", time.Minute, strings.Repeat("a", 255), strings.Repeat("a", 45)),
 		set(quotes.Name, "TXT", time.Minute, `say \"hi\"`),
 	}
 	byName := cmpopts.SortSlices(func(a, b backend.RRset) bool { return a.Name < b.Name })
@@ -281,7 +290,8 @@ func wholePath(t *testing.T, bind *dnsServer, s *stack.Stack) {
 }
 
 // nearConfig configures a webhook that rewrites addresses to the hub's and publishes them through another webhook.
-func nearConfig(url string, view, settings string) string {
+// viewSetting and chainSetting are one more line of YAML each.
+func nearConfig(url, viewSetting, chainSetting string) string {
 	return fmt.Sprintf(`
 views:
 - name: near
@@ -293,7 +303,7 @@ views:
       %s
 targets: {hub: {static: ['203.0.113.10']}}
 rails: {maxDeleteShare: 1}
-`, view, url, settings)
+`, viewSetting, url, chainSetting)
 }
 
 // checkNameLifecycle creates, updates and deletes names in path.example with the real external-dns. After each step, external-dns must plan
@@ -303,11 +313,15 @@ func checkNameLifecycle(t *testing.T, s *stack.Stack, addr string, near *stack.W
 	host := func(name, typ string, targets ...string) *endpoint.Endpoint {
 		return endpoint.NewEndpoint(name+".path.example", typ, targets...)
 	}
-	answers := func(name, typ string, values ...string) {
+	awaitAnswer := func(name, typ string, values ...string) {
 		t.Helper()
 		if err := stack.EventuallyAnswers(t.Context(), addr, name+".path.example", typ, values...); err != nil {
 			t.Fatal(err)
 		}
+	}
+	awaitDeleted := func(name, typ string) {
+		t.Helper()
+		awaitAnswer(name, typ)
 	}
 
 	source.Serve(host("shop", "A", "10.1.0.10"), host("kept", "A", "10.1.0.11"), host("kept", "AAAA", "fd00::1"),
@@ -319,22 +333,22 @@ func checkNameLifecycle(t *testing.T, s *stack.Stack, addr string, near *stack.W
 	if err != nil {
 		t.Fatal(err)
 	}
-	answers("shop", "A", "203.0.113.10")
-	answers("kept", "A", "10.1.0.11")
-	answers("kept", "AAAA", "fd00::1")
-	answers("kept.alias", "CNAME", "lb.example.net")
-	answers("kept.ttl", "A", "10.1.0.12")
+	awaitAnswer("shop", "A", "203.0.113.10")
+	awaitAnswer("kept", "A", "10.1.0.11")
+	awaitAnswer("kept", "AAAA", "fd00::1")
+	awaitAnswer("kept.alias", "CNAME", "lb.example.net")
+	awaitAnswer("kept.ttl", "A", "10.1.0.12")
 	staysSettled(t, dns)
 
 	source.Serve(host("shop", "A", "10.1.0.10"), host("kept", "A", "10.1.0.99"), host("kept.alias", "A", "10.1.0.13"))
-	answers("kept", "A", "10.1.0.99")
-	answers("kept", "AAAA")
-	answers("kept.alias", "A", "10.1.0.13")
-	answers("kept.ttl", "A")
+	awaitAnswer("kept", "A", "10.1.0.99")
+	awaitDeleted("kept", "AAAA")
+	awaitAnswer("kept.alias", "A", "10.1.0.13")
+	awaitDeleted("kept.ttl", "A")
 	staysSettled(t, dns)
 
-	source.Serve()
-	answers("shop", "A")
+	source.Serve() // no endpoints
+	awaitDeleted("shop", "A")
 	staysSettled(t, dns)
 	select {
 	case <-dns.Done():
@@ -385,8 +399,9 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	const zonesFromPeer = "" // the view has no zones setting
 	near, err := s.Webhook(t.Context(), stack.WebhookConfig{Name: "near", Program: program, Unready: true, Args: []string{"--no-kubernetes"},
-		ConfigYAML: nearConfig(fmt.Sprintf("http://127.0.0.1:%d", port), "", "timeout: 5s")})
+		ConfigYAML: nearConfig(fmt.Sprintf("http://127.0.0.1:%d", port), zonesFromPeer, "timeout: 5s")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -404,6 +419,7 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 	source := stack.NewConnector(t)
 	checkNameLifecycle(t, s, n.Addr, near)
 
+	// The external-dns of checkNameLifecycle is still running, so the next one has another owner ID.
 	source.Serve(endpoint.NewEndpoint("late.path.example", "A", "10.1.0.10"))
 	config := source.ExternalDNS()
 	config.Owner = "other"
@@ -416,6 +432,7 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// While the peer is down, the name "late" is replaced by "later". external-dns gets errors, and keeps trying.
 	before, err := dns.Loops(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -432,6 +449,7 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// After the peer has restarted, "later" is created and "late" is deleted.
 	if _, err := s.Webhook(t.Context(), peerConfig); err != nil {
 		t.Fatal(err)
 	}

@@ -53,8 +53,14 @@ func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 	}
 
 	return &cloud{
-		section: fmt.Sprintf("azuredns:\n  subscriptions: [%s]\n  resourceGroups: [dns]\n"+
-			"  type: %s\n  endpoint: %s\n  authority: %s\n  tls: {caFile: %q}\n  auth: %s",
+		section: fmt.Sprintf(`azuredns:
+  subscriptions: [%s]
+  resourceGroups: [dns]
+  type: %s
+  endpoint: %s
+  authority: %s
+  tls: {caFile: %q}
+  auth: %s`,
 			subscription, kind, server.URL, server.URL, ca, auth),
 		env:     []string{"AZURE_TENANT_ID=" + azurednstest.Tenant, "AZURE_CLIENT_ID=" + azurednstest.ClientID},
 		records: func() []backend.RRset { return fake.Records(zone) },
@@ -94,7 +100,10 @@ func google(t *testing.T) *cloud {
 	}
 
 	return &cloud{
-		section: fmt.Sprintf("clouddns:\n  projects: [%s]\n  endpoint: %s\n  credentialsFile: %q",
+		section: fmt.Sprintf(`clouddns:
+  projects: [%s]
+  endpoint: %s
+  credentialsFile: %q`,
 			project, fake.URL(), stack.TempFile(t, "key.json", fake.KeyFile(project))),
 		records: func() []backend.RRset {
 			var all []backend.RRset
@@ -128,7 +137,11 @@ func aws(t *testing.T) *cloud {
 	}
 
 	return &cloud{
-		section: fmt.Sprintf("route53:\n  region: eu-central-1\n  endpoint: %s\n  stsEndpoint: %s\n  webIdentity: {role: %q, tokenFile: %q}",
+		section: fmt.Sprintf(`route53:
+  region: eu-central-1
+  endpoint: %s
+  stsEndpoint: %s
+  webIdentity: {role: %q, tokenFile: %q}`,
 			server.URL, server.URL, role, stack.TempFile(t, "token", []byte(token))),
 		env: []string{
 			"AWS_CONFIG_FILE=" + stack.TempFile(t, "config", nil),
@@ -157,25 +170,27 @@ func gandi(t *testing.T) *cloud {
 	t.Cleanup(func() { _ = fake.Close() })
 	injector := &faultInjector{Handler: fake}
 	server := injector.serve(t, (*httptest.Server).Start)
-	errorResponse := func(status int, object string) (int, string) {
-		return status, fmt.Sprintf(`{"code": %d, "object": %q, "message": "no", "cause": %q}`, status, object, http.StatusText(status))
+	errorResponse := func(status int, object string) string {
+		return fmt.Sprintf(`{"code": %d, "object": %q, "message": "no", "cause": %q}`, status, object, http.StatusText(status))
 	}
-	tooMany, limited := errorResponse(http.StatusTooManyRequests, "HTTPTooManyRequests")
-	forbidden, refused := errorResponse(http.StatusForbidden, "HTTPForbidden")
+	throttledBody := errorResponse(http.StatusTooManyRequests, "HTTPTooManyRequests")
+	forbiddenBody := errorResponse(http.StatusForbidden, "HTTPForbidden")
 
 	return &cloud{
-		section: fmt.Sprintf("gandi:\n  endpoint: %s\n  personalAccessTokenFile: %q",
+		section: fmt.Sprintf(`gandi:
+  endpoint: %s
+  personalAccessTokenFile: %q`,
 			server.URL, stack.TempFile(t, "token", []byte(ganditest.Token))),
 		records: func() []backend.RRset {
 			var all []backend.RRset
 			for _, r := range fake.Records(cloudZone) {
-				name := strings.TrimPrefix(r.Name+"."+cloudZone, "@.")
+				name := strings.TrimPrefix(r.Name+"."+cloudZone, "@.") // Gandi's names are relative, and "@" is the apex
 				all = append(all, stack.CanonicalRRsets(t, name, r.Type, r.Values)...)
 			}
 			return all
 		},
-		throttle:     injector.toggle("/v5/", allRequests, tooMany, limited),
-		refuseWrites: injector.toggle("/v5/", onlyWrites, forbidden, refused),
+		throttle:     injector.toggle("/v5/", allRequests, http.StatusTooManyRequests, throttledBody),
+		refuseWrites: injector.toggle("/v5/", onlyWrites, http.StatusForbidden, forbiddenBody),
 		deny:         fake.Expire,
 	}
 }

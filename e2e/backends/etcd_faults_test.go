@@ -68,7 +68,7 @@ func TestEtcdZoneIsReadAgainAfterCompaction(t *testing.T) {
 func TestEtcdCrashLeavesOnlyCompleteUnits(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{})
 	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}, Timeout: time.Second})
-	requireZone(t, b, etcdZone)
+	requireEmptyEtcdZone(t, b)
 	changes, want := etcdHosts(5000)
 	client, err := e.Client()
 	if err != nil {
@@ -127,7 +127,7 @@ func TestEtcdDataLossIsDetected(t *testing.T) {
 		_, err := b.List(ctx, etcdZone)
 		return err
 	})
-	requireZone(t, b, etcdZone)
+	requireEmptyEtcdZone(t, b)
 	write(t, b, changes...)
 	requireZone(t, b, etcdZone, want...)
 }
@@ -170,13 +170,13 @@ func TestEtcdNeedsValidCredentialsAndARoleForTheZone(t *testing.T) {
 		t.Errorf("list with the wrong password: %v, want denied", err)
 	}
 	writeFile(t, file, "right\n")
-	requireZone(t, b, etcdZone)
+	requireEmptyEtcdZone(t, b)
 	deep := recordSet("a.b."+etcdZone, "A", 60, "192.0.2.2")
 	apex := recordSet(etcdZone, "A", 60, "192.0.2.3")
 	write(t, b, backend.Change{New: &set}, backend.Change{New: &deep}, backend.Change{New: &apex})
 	requireZone(t, b, etcdZone, set, deep, apex)
 	write(t, b, backend.Change{Old: &set}, backend.Change{Old: &deep}, backend.Change{Old: &apex})
-	requireZone(t, b, etcdZone)
+	requireEmptyEtcdZone(t, b)
 }
 
 func TestEtcdRejectedClientCertificateIsNamed(t *testing.T) {
@@ -216,16 +216,17 @@ func TestEtcdOverTLS(t *testing.T) {
 	etcdLab{etcd: e, coredns: c}.verify(t, etcdZone, []backend.RRset{set})
 
 	other := right
-	other.ServerName = "etcd.internal"
+	other.ServerName = "etcd.internal" // also in the server's certificate
 	requireZone(t, openEtcd(t, cfg(other)), etcdZone, set)
 
 	wrong := right
 	wrong.ServerName = "somebody.else"
-	unknown := clienttls.Files{CertFile: e.CertFile, KeyFile: e.KeyFile}
+	withoutCA := clienttls.Files{CertFile: e.CertFile, KeyFile: e.KeyFile}
+	withoutClientCertificate := clienttls.Files{CAFile: e.CAFile}
 	for mention, tls := range map[string]clienttls.Files{
 		"somebody.else":     wrong,
-		"unknown authority": unknown,
-		"no answer":         {CAFile: e.CAFile},
+		"unknown authority": withoutCA,
+		"no answer":         withoutClientCertificate,
 	} {
 		_, err := openEtcd(t, cfg(tls)).List(t.Context(), etcdZone)
 		if !isTemporaryWith(err, e.Endpoint) || !strings.Contains(err.Error(), mention) {
@@ -253,6 +254,7 @@ func TestEtcdStaysReadableWhenFull(t *testing.T) {
 	}
 }
 
+// etcdHosts returns the changes that create n hosts with an ownership record each, and the resulting RRsets.
 func etcdHosts(n int) (changes []backend.Change, sets []backend.RRset) {
 	for i := range n {
 		name := fmt.Sprintf("host-%d.%s", i, etcdZone)
@@ -267,6 +269,11 @@ func etcdHosts(n int) (changes []backend.Change, sets []backend.RRset) {
 // isTemporaryWith reports whether err is a temporary error that contains the text.
 func isTemporaryWith(err error, text string) bool {
 	return err != nil && backend.KindOf(err) == backend.Temporary && strings.Contains(err.Error(), text)
+}
+
+func requireEmptyEtcdZone(t *testing.T, b backend.Backend) {
+	t.Helper()
+	requireZone(t, b, etcdZone)
 }
 
 func requireUnreachable(t *testing.T, b backend.Backend, endpoint string) {

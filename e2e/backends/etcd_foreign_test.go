@@ -40,7 +40,7 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	textTXT := recordSet(text, "TXT", 300, owner)
 	aliasCNAME := recordSet(alias, "CNAME", 60, "lb.example.net")
 	sharedA := recordSet(shared, "A", 60, "192.0.2.3")
-	sharedTXT := recordSet(shared, "TXT", 0, owner)
+	sharedTXT := recordSet(shared, "TXT", 0, owner) // listed without a TTL while it shares its key with the address
 	below := recordSet("below.www."+zone, "A", 60, "192.0.2.4")
 	requireZone(t, b, zone, wwwA, textTXT, aliasCNAME, sharedA, sharedTXT, below)
 
@@ -60,7 +60,7 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	sharedTXT.TTL = time.Minute // it has a key of its own now, and is answered
 	want := []backend.RRset{wwwNew, textTXT, sharedNew, sharedTXT, below}
 	requireZone(t, b, zone, want...)
-	lab.verify(t, zone, append(want, recordSet(alias, "CNAME", 0)))
+	lab.verify(t, zone, append(want, noRecords(alias, "CNAME")))
 	for key, value := range lab.keys(t, zone) {
 		hasOurFormat := strings.Contains(key, "/$") && strings.Contains(value, `"group":`)
 		if !hasOurFormat {
@@ -69,6 +69,11 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	}
 
 	// Migrating back must work: upstream's provider finds the same names and values.
+	expectUpstreamFinds(t, upstream, want)
+}
+
+func expectUpstreamFinds(t *testing.T, upstream provider.Provider, want []backend.RRset) {
+	t.Helper()
 	records, err := upstream.Records(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -167,11 +172,13 @@ func TestEtcdLeavesMalformedKeysAlone(t *testing.T) {
 		}
 	}
 
+	// A repaired key is listed.
 	lab.put(t, lab.dir(zone)+"/broken/x", `{"host":"192.0.2.6"}`)
 	requireZone(t, b, zone, fine, ours, beside, recordSet("x.broken."+zone, "A", 300, "192.0.2.6"))
 }
 
-// The keys follow the examples in CoreDNS's documentation.
+// The keys follow the examples in CoreDNS's documentation. A key has the labels of its name in reverse order, and targetstrip is the
+// number of its last segments that are not part of the name.
 func TestEtcdReadsKeysMadeByHand(t *testing.T) {
 	lab := newEtcdLab(t)
 	zone := lab.zone()
@@ -208,7 +215,7 @@ func TestEtcdReadsKeysMadeByHand(t *testing.T) {
 	if err := b.Apply(t.Context(), zone, []backend.Change{{Old: &apex, New: &changed}, {Old: &byHand}}); err != nil {
 		t.Fatal(err)
 	}
-	lab.verify(t, zone, []backend.RRset{changed, recordSet("note."+zone, "TXT", 0)})
+	lab.verify(t, zone, []backend.RRset{changed, noRecords("note."+zone, "TXT")})
 }
 
 func upstreamProvider(t *testing.T, lab etcdLab, zone string) provider.Provider {
@@ -230,6 +237,11 @@ func publish(t *testing.T, p provider.Provider, c *plan.Changes) {
 
 func recordSet(name, typ string, ttl int, values ...string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Duration(ttl) * time.Second, Values: values}
+}
+
+// noRecords is the expectation that a name has no records of this type.
+func noRecords(name, typ string) backend.RRset {
+	return backend.RRset{Key: backend.Key{Name: name, Type: typ}}
 }
 
 func requireZone(t *testing.T, b backend.Backend, zone string, want ...backend.RRset) {

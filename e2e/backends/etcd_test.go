@@ -74,21 +74,13 @@ func TestEtcdConformance(t *testing.T) {
 func (l etcdLab) verify(t *testing.T, zone string, want []backend.RRset) {
 	t.Helper()
 	for _, set := range want {
-		values := slices.Clone(set.Values)
+		values := set.Values
 		switch set.Type {
 		case "CNAME":
 			l.verifyAlias(t, zone, set)
 			continue
 		case "SRV":
-			const weight = 1 // index of the field
-			for i, v := range values {
-				fields := strings.Fields(v)
-				if fields[weight] == "0" {
-					fields[weight] = "1"
-				}
-				values[i] = strings.Join(fields, " ")
-			}
-			slices.Sort(values)
+			values = withWeightsOfAtLeastOne(values)
 		}
 		got, err := stack.Query(t.Context(), l.coredns.Addr, set.Name, set.Type)
 		if err != nil {
@@ -97,6 +89,21 @@ func (l etcdLab) verify(t *testing.T, zone string, want []backend.RRset) {
 			t.Errorf("CoreDNS answers %s with %.300q, want %.300q", set.Key, got, values)
 		}
 	}
+}
+
+// withWeightsOfAtLeastOne returns SRV values ("priority weight port target") as CoreDNS answers them, sorted.
+func withWeightsOfAtLeastOne(values []string) []string {
+	const weight = 1 // index of the field
+	var answered []string
+	for _, v := range values {
+		fields := strings.Fields(v)
+		if fields[weight] == "0" {
+			fields[weight] = "1"
+		}
+		answered = append(answered, strings.Join(fields, " "))
+	}
+	slices.Sort(answered)
+	return answered
 }
 
 func (l etcdLab) verifyAlias(t *testing.T, zone string, set backend.RRset) {
@@ -113,6 +120,7 @@ func (l etcdLab) verifyAlias(t *testing.T, zone string, set backend.RRset) {
 	followed = slices.Compact(followed)
 	pointsIntoZone := len(set.Values) == 1 && backend.InZone(set.Values[0], zone)
 	if pointsIntoZone && len(followed) == 0 {
+		// CoreDNS may omit the CNAME only if its target has no address.
 		for _, typ := range []string{"A", "AAAA"} {
 			if found := digAll(t, l.coredns.Addr, set.Values[0], typ); len(found) > 0 {
 				t.Errorf("CoreDNS does not follow %s to %s, which has %v", set.Key, set.Values[0], found)
@@ -136,7 +144,7 @@ func digAll(t *testing.T, addr, name, typ string) []dns.RR {
 	return in.Answer
 }
 
-// This must be true whether the name itself has addresses, only a TXT record, or no records.
+// A name must not be answered with the records below it, whether the name itself has addresses, only a TXT record, or no records.
 func TestEtcdAnswersExcludeRecordsOfSubdomains(t *testing.T) {
 	lab := newEtcdLab(t)
 	zone := lab.zone()
@@ -161,16 +169,16 @@ func TestEtcdAnswersExcludeRecordsOfSubdomains(t *testing.T) {
 	}
 
 	unanswered := []backend.RRset{
-		recordSet("note."+zone, "AAAA", 0),
-		recordSet("two.one."+zone, "A", 0),
-		recordSet("one."+zone, "A", 0),
-		recordSet("shop."+zone, "A", 0),
-		recordSet("shop."+zone, "SRV", 0),
-		recordSet("foo."+zone, "SRV", 0),
-		recordSet("foo."+zone, "TXT", 0),
-		recordSet(zone, "A", 0),
-		recordSet(zone, "TXT", 0),
-		recordSet(zone, "MX", 0),
+		noRecords("note."+zone, "AAAA"),
+		noRecords("two.one."+zone, "A"),
+		noRecords("one."+zone, "A"),
+		noRecords("shop."+zone, "A"),
+		noRecords("shop."+zone, "SRV"),
+		noRecords("foo."+zone, "SRV"),
+		noRecords("foo."+zone, "TXT"),
+		noRecords(zone, "A"),
+		noRecords(zone, "TXT"),
+		noRecords(zone, "MX"),
 	}
 	lab.verify(t, zone, append(existing, unanswered...))
 
@@ -218,9 +226,9 @@ func TestEtcdAnswersReverseNamesAndLongTexts(t *testing.T) {
 	if err := b.Apply(t.Context(), reverse, []backend.Change{{Old: &other}}); err != nil {
 		t.Fatal(err)
 	}
-	lab.verify(t, reverse, []backend.RRset{recordSet("1."+reverse, "PTR", 0), owner})
+	lab.verify(t, reverse, []backend.RRset{noRecords("1."+reverse, "PTR"), owner})
 
-	// Upstream's provider puts a PTR record where CoreDNS does not find it.
+	// Upstream's provider puts a PTR record where CoreDNS does not find it. Requesting it again unchanged moves it to the right key.
 	lab.put(t, lab.dir(reverse)+"/7/0badcafe", `{"host":"old.example.net","ttl":60,"targetstrip":1}`)
 	lost := recordSet("7."+reverse, "PTR", 60, "old.example.net")
 	requireZone(t, b, reverse, owner, lost)

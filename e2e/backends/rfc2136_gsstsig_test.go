@@ -49,8 +49,11 @@ func TestRFC2136GSSTSIGUserIsRefused(t *testing.T) {
 	t.Parallel()
 	k := startKerberos(t, stack.KerberosConfig{})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
-	admin(t, k, "addprinc -pw secret -pwexpire yesterday old", "addprinc -pw secret -expire yesterday gone",
-		"addprinc -pw secret -allow_tix locked", "addprinc -pw secret nobody")
+	admin(t, k,
+		"addprinc -pw secret -pwexpire yesterday old",
+		"addprinc -pw secret -expire yesterday gone",
+		"addprinc -pw secret -allow_tix locked",
+		"addprinc -pw secret nobody")
 	closedPort, err := stack.FreePort()
 	if err != nil {
 		t.Fatal(err)
@@ -186,22 +189,22 @@ func TestRFC2136GSSTSIGKeytabMustMatchTheRealm(t *testing.T) {
 	k := startKerberos(t, stack.KerberosConfig{})
 	other := startKerberos(t, stack.KerberosConfig{Realm: "OTHER.ORG"})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
-	user := userOf(k)
-	user.Password = ""
-	for _, realm := range []*stack.Kerberos{k, other} {
+	withKeytabOf := func(realm *stack.Kerberos) rfc2136.GSSTSIG {
 		path, err := realm.Keys(t.Context(), realm.User)
 		if err != nil {
 			t.Fatal(err)
 		}
+		user := userOf(k)
+		user.Password = ""
 		user.KeytabFile = path
-		if realm == k {
-			mustApply(t, s.open(t, rfc2136.Config{GSSTSIG: user}), creations(10, "192.0.2.1")...)
-			continue
-		}
-		_, err = rfc2136.New(rfc2136.Config{Servers: []string{s.addr}, GSSTSIG: user})
-		if err == nil || !strings.Contains(err.Error(), "must have a key of svc-dns@EXAMPLE.ORG: it has those of svc-dns@OTHER.ORG") {
-			t.Errorf("a keytab of another realm: %v", err)
-		}
+		return user
+	}
+
+	mustApply(t, s.open(t, rfc2136.Config{GSSTSIG: withKeytabOf(k)}), creations(10, "192.0.2.1")...)
+
+	_, err := rfc2136.New(rfc2136.Config{Servers: []string{s.addr}, GSSTSIG: withKeytabOf(other)})
+	if err == nil || !strings.Contains(err.Error(), "must have a key of svc-dns@EXAMPLE.ORG: it has those of svc-dns@OTHER.ORG") {
+		t.Errorf("a keytab of another realm: %v", err)
 	}
 }
 
@@ -248,6 +251,7 @@ func TestRFC2136GSSTSIGSurvivesAServerRestart(t *testing.T) {
 	}
 }
 
+// No KDC is configured, so the backend has to find it by its SRV record.
 // The test replaces the process's default resolver, so it must not run in parallel.
 func TestRFC2136GSSTSIGFindsTheKDC(t *testing.T) {
 	const zone = "example.org"

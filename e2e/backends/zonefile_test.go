@@ -37,14 +37,17 @@ www	A	192.0.2.1 ; the shop
 		t.Fatal(err)
 	}
 
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
-	config := fmt.Sprintf(
-		"views: [{name: internal, zones: [example.org], backend: {file: {directory: %q}}, rules: [{action: keep}]}]\n"+
-			"kubernetes: {enabled: false}\nrails: {deleteAfter: 0s}\n", zones)
-	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, ConfigYAML: config})
+	config := fmt.Sprintf(`
+views:
+- name: internal
+  zones: [example.org]
+  backend:
+    file: {directory: %q}
+  rules: [{action: keep}]
+kubernetes: {enabled: false}
+rails: {deleteAfter: 0s}
+`, zones)
+	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: stack.WebhookProgram(t), ConfigYAML: config})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +62,7 @@ www	A	192.0.2.1 ; the shop
 	record := func(name, typ string, values ...string) *endpoint.Endpoint {
 		return endpoint.NewEndpointWithTTL(name+".example.org", typ, 60, values...)
 	}
-	answers := (&dnsServer{addr: coredns.Addr}).verify
+	server := &dnsServer{addr: coredns.Addr}
 	theirs := []backend.RRset{recordSet("www.example.org", "TXT", 3600, "theirs"), recordSet("ns1.example.org", "A", 3600, "127.0.0.1")}
 
 	old := []*endpoint.Endpoint{endpoint.NewEndpointWithTTL("www.example.org", "A", 3600, "192.0.2.1")}
@@ -77,7 +80,7 @@ www	A	192.0.2.1 ; the shop
 	if err := client.ApplyChanges(t.Context(), changes); err != nil {
 		t.Fatal(err)
 	}
-	answers(t, append(theirs,
+	server.verify(t, append(theirs,
 		recordSet("www.example.org", "A", 60, "192.0.2.8", "192.0.2.9"),
 		recordSet("alias.example.org", "CNAME", 60, "www.example.org"),
 		recordSet("any.apps.example.org", "AAAA", 60, "2001:db8::1"),
@@ -90,5 +93,5 @@ www	A	192.0.2.1 ; the shop
 	if err := client.ApplyChanges(t.Context(), deletion); err != nil {
 		t.Fatal(err)
 	}
-	answers(t, append(theirs, recordSet("alias.example.org", "CNAME", 0)))
+	server.verify(t, append(theirs, noRecords("alias.example.org", "CNAME")))
 }
