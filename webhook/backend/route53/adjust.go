@@ -16,15 +16,15 @@ import (
 // alias of a name in the zone gets the types that this name has in sets, or had when the zone was last listed, because Route 53 rejects an
 // alias of a missing record. Every alias gets the default TTL, as in List, because Route 53 stores no TTL for it.
 func (b *Backend) Adjust(_ context.Context, zone string, sets []backend.RRset) ([]backend.RRset, error) {
-	inSets := make(map[backend.Key]bool, len(sets))
+	isRequested := make(map[backend.Key]bool, len(sets))
 	for i := range sets {
-		inSets[sets[i].Key] = true
+		isRequested[sets[i].Key] = true
 	}
-	types := b.typesOf(zone, sets)
+	typesAt := b.newTypeLookup(zone, sets)
 	var errs []error
 	out := make([]backend.RRset, 0, len(sets))
 	for _, r := range sets {
-		formed, err := b.adjust(zone, r, inSets, types)
+		formed, err := b.adjust(zone, r, isRequested, typesAt)
 		if err != nil {
 			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: "route53: adjust", Zone: zone, Key: r.Key, Err: err})
 			continue
@@ -35,20 +35,22 @@ func (b *Backend) Adjust(_ context.Context, zone string, sets []backend.RRset) (
 }
 
 // adjust is Adjust for one RRset.
-func (b *Backend) adjust(zone string, r backend.RRset, inSets map[backend.Key]bool, types func(string) []string) ([]backend.RRset, error) {
+func (b *Backend) adjust(zone string, r backend.RRset, isRequested map[backend.Key]bool, typesAt typeLookup) ([]backend.RRset, error) {
 	if err := checkOnlyZone(r, b.account.Found(zone).id); err != nil {
 		return nil, err
 	}
-	aliases, err := b.aliases(zone, r, types)
+	becomesAlias, err := b.becomesAlias(zone, r)
 	if err != nil {
 		return nil, err
 	}
-	if aliases == nil {
+	if !becomesAlias {
 		formed, err := b.forms.withCanonicalAttrs(zone, r)
 		return []backend.RRset{formed}, err
 	}
+
+	aliases := aliasesFor(zone, r, typesAt)
 	for i, a := range aliases {
-		if inSets[a.Key] {
+		if isRequested[a.Key] {
 			return nil, errors.New("a CNAME that would become an alias, but " + a.Key.String() +
 				" is requested as well; publish only one of them, or set property alias=false")
 		}
@@ -59,39 +61,43 @@ func (b *Backend) adjust(zone string, r backend.RRset, inSets map[backend.Key]bo
 	return aliases, nil
 }
 
-// aliases returns the aliases that replace a CNAME, nil if it is kept.
-func (b *Backend) aliases(zone string, r backend.RRset, typesOf func(name string) []string) ([]backend.RRset, error) {
-	alias, err := b.becomesAlias(zone, r)
-	if !alias || err != nil {
-		return nil, err
-	}
-
-	types := []string{"A", "AAAA"}
-	target := r.Values[0]
-	if _, where := impliedZone(zone, r.Name, target); where == inZone {
-		if targetTypes := typesOf(target); len(targetTypes) > 0 {
-			types = targetTypes
-		}
-	}
-	if endpoint := strings.TrimPrefix(target, r.Name+"."); zoneIn(bucketZones, endpoint) != "" {
-		types = types[:1] // only A, because a website has no IPv6 address
-		target = endpoint
-	}
-	if onlyType := r.Attrs[attrAlias]; isAliasType(onlyType) {
+// aliasesFor returns the aliases that replace a CNAME, one for each address type.
+func aliasesFor(zone string, cname backend.RRset, typesAt typeLookup) []backend.RRset {
+	target, types := aliasTargetAndTypes(zone, cname, typesAt)
+	if onlyType := cname.Attrs[attrAlias]; isAddressType(onlyType) { // alias=A or alias=AAAA
 		types = []string{onlyType}
 	}
 
-	var out []backend.RRset
+	var aliases []backend.RRset
 	for _, typ := range types {
-		a := r
-		a.Type = typ
-		a.Values = []string{target}
-		a.Attrs = map[string]string{}
-		maps.Copy(a.Attrs, r.Attrs)
-		a.Attrs[attrAlias] = yes
-		out = append(out, a)
+		alias := cname
+		alias.Type = typ
+		alias.Values = []string{target}
+		alias.Attrs = map[string]string{}
+		maps.Copy(alias.Attrs, cname.Attrs)
+		alias.Attrs[attrAlias] = yes
+		aliases = append(aliases, alias)
 	}
-	return out, nil
+	return aliases
+}
+
+// aliasTargetAndTypes returns the name to which the aliases for a CNAME point, and the address types of that name.
+func aliasTargetAndTypes(zone string, cname backend.RRset, typesAt typeLookup) (target string, types []string) {
+	target = cname.Values[0]
+	types = []string{"A", "AAAA"}
+	if _, where := impliedZone(zone, cname.Name, target); where == inZone {
+		if knownTypes := typesAt(target); len(knownTypes) > 0 {
+			types = knownTypes
+		}
+	}
+
+	// The CNAME of a website in S3 points to its own name and an endpoint: www.example.org.s3-website-eu-west-1.amazonaws.com.
+	// The alias points to the endpoint alone.
+	endpoint := strings.TrimPrefix(target, cname.Name+".")
+	if isWebsite := zoneIn(bucketZones, endpoint) != ""; isWebsite {
+		return endpoint, types[:1] // only A, because a website has no IPv6 address
+	}
+	return target, types
 }
 
 // becomesAlias reports whether the RRset is a CNAME that becomes an alias.
@@ -100,7 +106,7 @@ func (b *Backend) becomesAlias(zone string, r backend.RRset) (bool, error) {
 		return false, nil
 	}
 	given, isSet := r.Attrs[attrAlias]
-	if isAliasType(given) {
+	if isAddressType(given) { // alias=A or alias=AAAA
 		return true, nil
 	}
 	if isSet {
@@ -109,11 +115,11 @@ func (b *Backend) becomesAlias(zone string, r backend.RRset) (bool, error) {
 	return isAWSResource(r.Name, r.Values[0]) && !b.forms.PreferCNAME, nil
 }
 
-// isAliasType reports whether a value of the property alias requests an alias of only one type.
-func isAliasType(value string) bool { return isAddressType(value) }
+// typeLookup returns which of the types A and AAAA a name has.
+type typeLookup func(name string) []string
 
-// typesOf returns a function that returns which of the types A and AAAA a name has in sets. If it has neither, the last listing counts.
-func (b *Backend) typesOf(zone string, sets []backend.RRset) func(name string) []string {
+// newTypeLookup returns a lookup that uses sets. For a name without addresses in sets, it uses the last listing of the zone.
+func (b *Backend) newTypeLookup(zone string, sets []backend.RRset) typeLookup {
 	requested := sync.OnceValue(func() addressTypes { return b.addressTypesIn(zone, sets) })
 	listed := sync.OnceValue(func() addressTypes { return b.addressTypesIn(zone, hosted.Listed(b.driver, zone)) })
 	return func(name string) []string {

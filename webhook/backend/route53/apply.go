@@ -31,9 +31,10 @@ type writer struct {
 	account *account
 }
 
-// Form implements batchwrite.Service.
+// Form implements batchwrite.Service. It returns the change as Route 53 will store it.
 func (w writer) Form(c backend.Change) (backend.Change, error) {
 	if c.Old != nil {
+		// Invalid attributes are left as they are: List returns such record sets, too, so that they can be deleted.
 		if old, err := w.account.forms.withCanonicalAttrs(w.Name, *c.Old); err == nil {
 			c.Old = &old
 		}
@@ -50,7 +51,7 @@ func (w writer) Form(c backend.Change) (backend.Change, error) {
 // Encode implements batchwrite.Service.
 func (w writer) Encode(r *backend.RRset) *types.ResourceRecordSet { return toService(w.ID, r) }
 
-// At implements batchwrite.Service.
+// At implements batchwrite.Service. It lists the zone from a name on, and stops at the first record set of another name.
 func (w writer) At(ctx context.Context, name string, _ []string, _ []record) (all []record, err error) {
 	err = w.account.eachRecordSet(ctx, w.ID, wireName(name), func(raw *types.ResourceRecordSet) bool {
 		r := w.account.toRecord(w.ID, raw)
@@ -94,28 +95,32 @@ func (w writer) Cost(e edit) (c batchwrite.Cost) {
 	return c
 }
 
-// Send implements batchwrite.Service. An RRset that is too large to be replaced in one request is deleted first, and restored if the new
-// one cannot be created.
+// Send implements batchwrite.Service.
 func (w writer) Send(ctx context.Context, edits []edit) error {
-	before, after := edits[0].Before, edits[0].After
-	replacesOneRRset := len(edits) == 1 && before != nil && after != nil
-	if !replacesOneRRset || w.Cost(edits[0]).Fits(room()) {
-		return w.request(ctx, edits)
+	first := edits[0]
+	replacesOneRRset := len(edits) == 1 && first.Before != nil && first.After != nil
+	if replacesOneRRset && !w.Cost(first).Fits(room()) {
+		return w.replaceInTwoRequests(ctx, first.Before, first.After)
 	}
+	return w.sendBatch(ctx, edits)
+}
 
-	if err := w.request(ctx, []edit{{Before: before}}); err != nil {
+// replaceInTwoRequests deletes an RRset and then creates the new one. If that fails, it restores the deleted RRset.
+func (w writer) replaceInTwoRequests(ctx context.Context, before, after *record) error {
+	if err := w.sendBatch(ctx, []edit{{Before: before}}); err != nil {
 		return err
 	}
-	err := w.request(ctx, []edit{{After: after}})
+	err := w.sendBatch(ctx, []edit{{After: after}})
 	if err != nil {
-		if undoErr := w.request(context.WithoutCancel(ctx), []edit{{After: before}}); undoErr != nil {
+		if undoErr := w.sendBatch(context.WithoutCancel(ctx), []edit{{After: before}}); undoErr != nil {
 			return fmt.Errorf("%w; and the earlier records could not be restored: %w", err, undoErr)
 		}
 	}
 	return err
 }
 
-func (w writer) request(ctx context.Context, edits []edit) error {
+// sendBatch sends one change batch that deletes the old record sets of all edits, and then creates the new ones.
+func (w writer) sendBatch(ctx context.Context, edits []edit) error {
 	batch := &types.ChangeBatch{}
 	add := func(action types.ChangeAction, r *record) {
 		if r != nil {
@@ -141,34 +146,37 @@ func (w writer) request(ctx context.Context, edits []edit) error {
 	return err
 }
 
-// Refusal implements batchwrite.Service. The messages of Route 53 contain the names of record sets, the target of an alias, or a value.
+// Refusal implements batchwrite.Service. It explains why a batch failed.
 func (w writer) Refusal(err error, edits []edit) batchwrite.Refusal {
 	r := batchwrite.Refusal{Reason: reasonOf(err), Kind: kindOf(err), Err: readable(err)}
-	if r.Reason == batchwrite.Closed {
-		w.account.Forget()
+	if isZoneGone := r.Reason == batchwrite.Closed; isZoneGone {
+		w.account.Forget() // the next search for a zone lists the zones again
 	}
-	if r.Reason != batchwrite.Stale {
-		return r
-	}
-	text := refusalText(err)
-	for _, e := range edits {
-		if mentionsEdit(text, e) {
-			r.Named = append(r.Named, e.Key())
-		}
+	if isInvalidBatch := r.Reason == batchwrite.Stale; isInvalidBatch {
+		r.Named = mentionedKeys(refusalText(err), edits)
 	}
 	return r
+}
+
+// mentionedKeys returns the keys of the edits that a message of Route 53 is about.
+func mentionedKeys(text string, edits []edit) (keys []backend.Key) {
+	for _, e := range edits {
+		if mentionsEdit(text, e) {
+			keys = append(keys, e.Key())
+		}
+	}
+	return keys
 }
 
 // reasonOf returns why a batch was not made.
 func reasonOf(err error) batchwrite.Reason {
 	var api smithy.APIError
-	var outer, inner *smithy.OperationError
 	switch kind := kindOf(err); {
 	case isGone(err):
 		return batchwrite.Closed
 	case !errors.As(err, &api):
 		return batchwrite.Failed
-	case errors.As(err, &outer) && errors.As(outer.Err, &inner): // an error of STS
+	case isFromSTS(err):
 		return batchwrite.Failed
 	case api.ErrorCode() == "InvalidChangeBatch": // only its messages, if there are any, contain the reason
 		return batchwrite.Stale
@@ -178,6 +186,12 @@ func reasonOf(err error) batchwrite.Reason {
 		return batchwrite.Forbidden
 	}
 	return batchwrite.Failed
+}
+
+// isFromSTS reports whether the request for credentials failed. The SDK wraps the error of that operation in the error of ours.
+func isFromSTS(err error) bool {
+	var outer, inner *smithy.OperationError
+	return errors.As(err, &outer) && errors.As(outer.Err, &inner)
 }
 
 // mentionsEdit reports whether a message contains the name of an edit, the target of its new alias, or one of its new values.

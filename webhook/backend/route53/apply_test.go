@@ -41,7 +41,7 @@ func (o *observed) count(what string) int {
 	return o.seen[what]
 }
 
-// start returns a fake with zone.example and a backend for it.
+// start returns a fake with zone.example, a backend for it, the ID of the zone, and the observer of the backend's requests.
 func start(t *testing.T, o route53test.Options, change ...func(*route53.Config)) (*route53test.Server, *route53.Backend, string,
 	*observed) {
 	t.Helper()
@@ -109,29 +109,42 @@ func asUpdates(t *testing.T, b backend.Backend, wanted []backend.Change) []backe
 
 func divideRoundingUp(n, by int) int { return (n + by - 1) / by }
 
+// fewestRequests returns the smallest number of batches that the limits of Route 53 allow for the changes.
+func fewestRequests(changes []backend.Change) int {
+	records, characters := 0, 0
+	for _, c := range changes {
+		for _, r := range []*backend.RRset{c.Old, c.New} {
+			if r != nil {
+				records += len(r.Values)
+				characters += charactersSent(r)
+			}
+		}
+	}
+	const maxRecords, maxCharacters = 1000, 32000
+	return max(divideRoundingUp(records, maxRecords), divideRoundingUp(characters, maxCharacters))
+}
+
+func charactersSent(r *backend.RRset) (n int) {
+	for _, v := range r.Values {
+		if r.Type == "TXT" {
+			v = `"\"` + strings.Trim(v, `"`) + `\""` // the quotes of an ownership record are escaped, and enclosed in new ones
+		}
+		n += len(v)
+	}
+	return n
+}
+
+func totalRequests(s *route53test.Server) (total int) {
+	for _, n := range s.Counts() {
+		total += n
+	}
+	return total
+}
+
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	const names = 10_000
 	s, b, _, _ := start(t, route53test.Options{})
-	fewestRequests := func(changes []backend.Change) int { // the fewest requests that the limits allow
-		records, characters := 0, 0
-		for _, c := range changes {
-			for _, r := range []*backend.RRset{c.Old, c.New} {
-				if r == nil {
-					continue
-				}
-				records += len(r.Values)
-				for _, v := range r.Values {
-					if r.Type == "TXT" {
-						v = `"\"` + strings.Trim(v, `"`) + `\""` // as it is sent
-					}
-					characters += len(v)
-				}
-			}
-		}
-		const maxRecords, maxCharacters = 1000, 32000
-		return max(divideRoundingUp(records, maxRecords), divideRoundingUp(characters, maxCharacters))
-	}
 	applyAndCount := func(what string, changes []backend.Change) {
 		t.Helper()
 		s.Reset()
@@ -176,16 +189,21 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 // The backend finds the rejected records even if the error does not name them.
 func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 	t.Parallel()
+	aliasOfMissingName := func(name string) backend.RRset {
+		return set(name, "A", "", attrs("alias", "true"), "nothing.zone.example")
+	}
+	withUnknownHealthCheck := func(name string) backend.RRset {
+		return set(name, "A", "blue", attrs("weight", "1", "health-check-id", "none"), "192.0.2.1")
+	}
 	for _, c := range []struct {
 		name        string
-		options     route53test.Options
-		bad         []string // attributes
-		target      string
+		options     route53test.Options // with Terse, the fake's errors do not name the records
+		invalid     func(name string) backend.RRset
 		maxRequests int
 	}{
-		{"named", route53test.Options{}, []string{"alias", "true"}, "nothing.zone.example", 12},
-		{"not named", route53test.Options{Terse: true}, []string{"alias", "true"}, "nothing.zone.example", 80},
-		{"by another error", route53test.Options{}, []string{"weight", "1", "health-check-id", "none"}, "192.0.2.1", 80},
+		{name: "named", invalid: aliasOfMissingName, maxRequests: 12},
+		{name: "not named", options: route53test.Options{Terse: true}, invalid: aliasOfMissingName, maxRequests: 80},
+		{name: "by another error", invalid: withUnknownHealthCheck, maxRequests: 80},
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			t.Parallel()
@@ -193,14 +211,13 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 			list(t, b)
 			changes := hosts(300, "192.0.2.1")
 			var want []backend.Key
-			for _, i := range []int{3, 150, 151} { // each host has two changes: its address and its ownership record
-				a := set(changes[2*i].New.Name, "A", "", attrs(c.bad...), c.target)
-				if c.bad[0] == "weight" {
-					a.SetID = "blue"
-				}
-				changes[2*i].New = &a
-				want = append(want, a.Key, changes[2*i+1].Key())
+			for _, i := range []int{3, 150, 151} { // these hosts are rejected, each with both of its changes
+				address, ownership := &changes[2*i], &changes[2*i+1]
+				invalid := c.invalid(address.New.Name)
+				address.New = &invalid
+				want = append(want, invalid.Key, ownership.Key())
 			}
+
 			s.Reset()
 			err := b.Apply(t.Context(), "zone.example", changes)
 			var got []backend.Key
@@ -217,10 +234,7 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 				t.Errorf("refused: -want +got:\n%s", diff)
 			}
 
-			total := 0
-			for _, n := range s.Counts() {
-				total += n
-			}
+			total := totalRequests(s)
 			t.Logf("requests: %v", s.Counts())
 			if total > c.maxRequests {
 				t.Errorf("%d requests, want at most %d", total, c.maxRequests)
@@ -232,7 +246,7 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 	}
 }
 
-// If a policy does not allow a change, the whole batch is rejected.
+// If an IAM policy forbids one change, Route 53 rejects the whole batch. The backend still makes the permitted changes.
 func TestPermissionsForSomeNames(t *testing.T) {
 	t.Parallel()
 	s, b, _, _ := start(t, route53test.Options{})
@@ -248,6 +262,7 @@ func TestPermissionsForSomeNames(t *testing.T) {
 		t.Errorf("%d record sets exist, want %d", len(got), 2*99)
 	}
 
+	// If everything is forbidden, the backend soon stops searching for permitted changes.
 	s.Deny("ChangeResourceRecordSets")
 	s.Reset()
 	err = b.Apply(t.Context(), "zone.example", hosts(2000, "192.0.2.1"))
@@ -271,7 +286,7 @@ func TestLostResponses(t *testing.T) {
 				changes := hosts(100, "192.0.2.1")
 				s.Inject(route53test.Lost("ChangeResourceRecordSets"))
 				err := b.Apply(t.Context(), "zone.example", changes)
-				if attempts == 1 {
+				if attempts == 1 { // the backend does not retry, so its caller has to
 					if errs := backend.Errors(err); len(errs) != len(changes) || errs[0].Kind != backend.Temporary {
 						t.Fatalf("got %d errors %.300v, want a temporary one for each change", len(errs), err)
 					}
@@ -295,8 +310,11 @@ func TestFailedRequests(t *testing.T) {
 	t.Parallel()
 	s, b, _, seen := start(t, route53test.Options{}, func(c *route53.Config) { c.Attempts = 3 })
 	list(t, b)
-	s.Inject(route53test.Fault{Operation: "ChangeResourceRecordSets", After: 2, Times: 2, Status: http.StatusServiceUnavailable,
-		Code: "ServiceUnavailable"})
+	unavailable := route53test.Fault{Operation: "ChangeResourceRecordSets", Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable"}
+
+	// Faults that end before the third attempt are only visible to the observer.
+	unavailable.After, unavailable.Times = 2, 2
+	s.Inject(unavailable)
 	s.Inject(route53test.Busy(1))
 	s.Inject(route53test.Throttled("ListResourceRecordSets", 2))
 	if err := b.Apply(t.Context(), "zone.example", hosts(1000, "192.0.2.1")); err != nil {
@@ -306,15 +324,20 @@ func TestFailedRequests(t *testing.T) {
 		t.Errorf("%d record sets", len(got))
 	}
 
-	for what, want := range map[string]int{"ChangeResourceRecordSets failed": 2, "ChangeResourceRecordSets throttled": 1,
-		"ListResourceRecordSets throttled": 2, "ListHostedZones ok": 1} {
+	for what, want := range map[string]int{
+		"ChangeResourceRecordSets failed":    2,
+		"ChangeResourceRecordSets throttled": 1, // Busy counts as throttling
+		"ListResourceRecordSets throttled":   2,
+		"ListHostedZones ok":                 1,
+	} {
 		if got := seen.count(what); got != want {
 			t.Errorf("the observer saw %q %d times, want %d", what, got, want)
 		}
 	}
 
-	s.Inject(route53test.Fault{Operation: "ChangeResourceRecordSets", After: 1, Times: 3, Status: http.StatusServiceUnavailable,
-		Code: "ServiceUnavailable"})
+	// The second batch fails in all three attempts. Only its RRsets are reported.
+	unavailable.After, unavailable.Times = 1, 3
+	s.Inject(unavailable)
 	err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, hosts(1000, "192.0.2.2")))
 	failed := backend.Errors(err)
 	isOneBatch := len(failed) != 0 && len(failed) <= 1000
@@ -362,9 +385,11 @@ func TestManyChangesByOthers(t *testing.T) {
 				t.Fatal(err)
 			}
 			update := asUpdates(t, b, hosts(200, "192.0.2.2"))
-			for i := range 50 { // another client changes 50 records, half of them to our new value
-				s.Put(id, route53test.RecordSet{Name: fmt.Sprintf("host%05d.zone.example", i*4), Type: "A", TTL: aws.Int64(300),
-					Values: []string{fmt.Sprintf("192.0.2.%d", 2+i%2)}})
+			// Another client changes every fourth host: 25 to our new address, which is no conflict, and 25 to another one.
+			addresses := []string{"192.0.2.2", "192.0.2.3"}
+			for i := range 50 {
+				name := fmt.Sprintf("host%05d.zone.example", i*4)
+				s.Put(id, route53test.RecordSet{Name: name, Type: "A", TTL: aws.Int64(300), Values: []string{addresses[i%2]}})
 			}
 			err := b.Apply(t.Context(), "zone.example", update)
 			conflicts := 0
@@ -380,10 +405,7 @@ func TestManyChangesByOthers(t *testing.T) {
 				t.Errorf("%d conflicts, want 25: %.300v", conflicts, err)
 			}
 
-			total := 0
-			for _, n := range s.Counts() {
-				total += n
-			}
+			total := totalRequests(s)
 			t.Logf("requests: %v", s.Counts())
 			if total > 60 {
 				t.Errorf("%d requests", total)

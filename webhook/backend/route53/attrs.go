@@ -1,6 +1,7 @@
 package route53
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -169,12 +170,38 @@ func parseDegrees(s string, limit float64) (string, bool) {
 	return out, isInRange && len(decimals) <= 2
 }
 
-// routing writes the canonical properties of the routing policy to out. It returns an error if they contradict each other or the set
-// identifier.
-func routing(r backend.RRset, out map[string]string) (chosen string, err error) {
+// noPolicy is the routing policy of a simple record set.
+const noPolicy = ""
+
+// addRoutingAttrs adds the canonical properties of the RRset's routing policy to out, and returns the name of the policy. It returns an
+// error if the properties contradict each other or the RRset.
+func addRoutingAttrs(r backend.RRset, out map[string]string) (policyName string, err error) {
+	policyName, err = addPolicyProperties(r.Attrs, out)
+	if err != nil {
+		return "", err
+	}
+	switch policyName {
+	case "geolocation":
+		if err := validateGeolocation(out); err != nil {
+			return "", err
+		}
+	case "geoproximity":
+		if err := validateGeoproximity(out); err != nil {
+			return "", err
+		}
+		out[attrNearBias] = cmp.Or(out[attrNearBias], "0")
+	}
+	if err := checkPolicyFits(r, policyName); err != nil {
+		return "", err
+	}
+	return policyName, nil
+}
+
+// addPolicyProperties adds the routing properties in attrs to out, in canonical form. They must all belong to one policy, which it returns.
+func addPolicyProperties(attrs, out map[string]string) (chosen string, err error) {
 	for _, p := range policies() {
 		for _, property := range p.properties {
-			given, ok := r.Attrs[property.name]
+			given, ok := attrs[property.name]
 			if !ok {
 				continue
 			}
@@ -182,59 +209,61 @@ func routing(r backend.RRset, out map[string]string) (chosen string, err error) 
 			if err != nil {
 				return "", err
 			}
-			if value == "" {
+			if value == "" { // as if it were unset, for example multi-value-answer=false
 				continue
 			}
-			if chosen != "" && chosen != p.name {
+			if chosen != noPolicy && chosen != p.name {
 				return "", invalidProperty(property.name, given, "the only routing policy, but the properties also specify "+chosen)
 			}
 			chosen = p.name
 			out[property.name] = value
 		}
 	}
-
-	if err := validateLocation(out, chosen); err != nil {
-		return "", err
-	}
-	switch {
-	case chosen != "" && r.SetID == "":
-		return "", fmt.Errorf("routing policy %s without a %s: "+
-			"set the annotation set-identifier to a value that no other record set of the name has", chosen, setIdentifierName)
-	case chosen == "" && r.SetID != "":
-		return "", fmt.Errorf("%s %q without a routing policy: set one, for example %s", setIdentifierName, r.SetID, attrWeight)
-	case chosen != "" && r.Type == "NS":
-		return "", fmt.Errorf("NS records cannot have routing policy %s", chosen)
-	case chosen == "multivalue answer" && r.Type == "CNAME":
-		return "", invalidProperty(attrMultiValue, yes, "unset for a CNAME, because one answer of many cannot be a CNAME")
-	}
 	return chosen, nil
 }
 
-// validateLocation checks the properties of a location (API reference, GeoLocation and GeoProximityLocation).
-func validateLocation(out map[string]string, chosen string) error {
-	switch chosen {
-	case "geolocation":
-		country, continent, subdivision := out[attrCountry], out[attrContinent], out[attrSubdivision]
-		switch {
-		case continent != "" && (country != "" || subdivision != ""):
-			return invalidProperty(attrContinent, continent, "either a continent or a country, not both")
-		case subdivision != "" && country != "US" && country != "UA":
-			return invalidProperty(attrSubdivision, subdivision, "used with "+attrCountry+"=US or another country that has subdivisions")
+// checkPolicyFits checks a routing policy against the set identifier and the type of an RRset.
+func checkPolicyFits(r backend.RRset, policyName string) error {
+	hasPolicy := policyName != noPolicy
+	switch {
+	case hasPolicy && r.SetID == "":
+		return fmt.Errorf("routing policy %s without a %s: "+
+			"set the annotation set-identifier to a value that no other record set of the name has", policyName, setIdentifierName)
+	case !hasPolicy && r.SetID != "":
+		return fmt.Errorf("%s %q without a routing policy: set one, for example %s", setIdentifierName, r.SetID, attrWeight)
+	case hasPolicy && r.Type == "NS":
+		return fmt.Errorf("NS records cannot have routing policy %s", policyName)
+	case policyName == "multivalue answer" && r.Type == "CNAME":
+		return invalidProperty(attrMultiValue, yes, "unset for a CNAME, because one answer of many cannot be a CNAME")
+	}
+	return nil
+}
+
+// validateGeolocation checks the combination of continent, country and subdivision (API reference, GeoLocation).
+func validateGeolocation(attrs map[string]string) error {
+	country, continent, subdivision := attrs[attrCountry], attrs[attrContinent], attrs[attrSubdivision]
+	isInCountry := country != "" || subdivision != ""
+	countryHasSubdivisions := country == "US" || country == "UA"
+	switch {
+	case continent != "" && isInCountry:
+		return invalidProperty(attrContinent, continent, "either a continent or a country, not both")
+	case subdivision != "" && !countryHasSubdivisions:
+		return invalidProperty(attrSubdivision, subdivision, "used with "+attrCountry+"=US or another country that has subdivisions")
+	}
+	return nil
+}
+
+// validateGeoproximity checks that the location is specified in exactly one way (API reference, GeoProximityLocation).
+func validateGeoproximity(attrs map[string]string) error {
+	var given []string
+	for _, name := range []string{attrNearRegion, attrNearPoint, attrNearGroup} {
+		if attrs[name] != "" {
+			given = append(given, name)
 		}
-	case "geoproximity":
-		var given []string
-		for _, name := range []string{attrNearRegion, attrNearPoint, attrNearGroup} {
-			if out[name] != "" {
-				given = append(given, name)
-			}
-		}
-		if len(given) != 1 {
-			return fmt.Errorf("routing policy geoproximity with %d properties %v: must have exactly one of %s, %s and %s",
-				len(given), given, attrNearRegion, attrNearPoint, attrNearGroup)
-		}
-		if out[attrNearBias] == "" {
-			out[attrNearBias] = "0"
-		}
+	}
+	if len(given) != 1 {
+		return fmt.Errorf("routing policy geoproximity with %d properties %v: must have exactly one of %s, %s and %s",
+			len(given), given, attrNearRegion, attrNearPoint, attrNearGroup)
 	}
 	return nil
 }

@@ -18,27 +18,31 @@ func TestTheCacheAgreesWithTheService(t *testing.T) {
 	s.AddZone(route53test.Zone{Name: "zone.example"})
 	c := settings(s)
 	c.Cache = time.Hour
-	hostedtest.Run(t, open(t, c), open(t, settings(s)), "zone.example")
+	cached, uncached := open(t, c), open(t, settings(s))
+	hostedtest.Run(t, cached, uncached, "zone.example")
 }
 
+// Another client adds records after the zone was cached. Refresh reads only the given names, with one request for the names that fit into
+// one page.
 func TestRefreshReadsRanges(t *testing.T) {
 	t.Parallel()
+	addedLabels := []string{"*", "a", "b-1", "b", "_owner-a.b", "c", "z"} // in the order in which Route 53 lists them
 	for _, c := range []struct {
 		labels   string // of the names to refresh
 		page     int    // record sets in a page
 		found    int    // record sets listed afterwards; each existing name has two
 		requests int
 	}{
-		{labels: "_owner-cname.b _owner-a.b _owner-aaaa.b", page: 3, found: 2, requests: 1},
+		{labels: "_owner-cname.b _owner-a.b _owner-aaaa.b", page: 3, found: 2, requests: 1}, // only the second name exists
 		{labels: "a z", page: 3, found: 4, requests: 2},
 		{labels: "a b-1", page: 3, found: 4, requests: 2}, // the first page ends within the second name
 		{labels: "a b-1 b missing z", page: 300, found: 8, requests: 1},
-		{labels: "a", page: 1, found: 2, requests: 4},
-		{labels: "* a", page: 300, found: 4, requests: 2},
+		{labels: "a", page: 1, found: 2, requests: 4},     // the page is too small, so three more are read: A, TXT and the next name
+		{labels: "* a", page: 300, found: 4, requests: 2}, // * is escaped, so its page is not used for other names
 	} {
 		s, b, id, _ := start(t, route53test.Options{PageSize: c.page}, func(c *route53.Config) { c.Cache = time.Hour })
-		list(t, b)
-		for _, label := range []string{"*", "a", "b-1", "b", "_owner-a.b", "c", "z"} {
+		list(t, b) // caches the empty zone
+		for _, label := range addedLabels {
 			s.Put(id, raw(label, "A", "203.0.113.1"))
 			s.Put(id, raw(label, "TXT", `"theirs"`))
 		}
@@ -46,7 +50,7 @@ func TestRefreshReadsRanges(t *testing.T) {
 		for label := range strings.FieldsSeq(c.labels) {
 			keys = append(keys, backend.Key{Name: label + ".zone.example", Type: "TXT"})
 		}
-		s.Reset()
+		s.Reset() // resets the request counts
 		err := b.Refresh(t.Context(), "zone.example", keys)
 		got := list(t, b)
 		n := s.Counts()["ListResourceRecordSets"]

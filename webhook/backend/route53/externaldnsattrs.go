@@ -1,7 +1,6 @@
 package route53
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,7 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// external-dns's own provider reads the annotation aws-weight as aws/weight, and so on.
+// Each property has two names. Our own name is webhook/aws-weight, for example. The name in the provider, which is the AWS provider that is
+// built into external-dns, is aws/weight.
 const (
 	ownPrefix      = "webhook/aws-"
 	providerPrefix = "aws/"
@@ -18,7 +18,7 @@ const (
 	attrOnlyZone = providerPrefix + "hosted-zone-id"
 )
 
-// providerAttributes returns the names that external-dns's own provider has for the properties.
+// providerAttributes returns the names that the provider has for the properties.
 func providerAttributes() []string {
 	names := []string{attrOnlyZone}
 	for _, own := range attributes() {
@@ -30,7 +30,6 @@ func providerAttributes() []string {
 }
 
 // withOwnAttributes returns the RRset with our names for the properties of external-dns's provider. Our own properties take precedence.
-// A routing policy without a set identifier is ignored, because it must not stop the updates of a simple record.
 func withOwnAttributes(r backend.RRset) backend.RRset {
 	given := r.Attrs
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(given)), isOfProvider) {
@@ -39,42 +38,58 @@ func withOwnAttributes(r backend.RRset) backend.RRset {
 
 	r.Attrs = maps.Clone(given)
 	maps.DeleteFunc(r.Attrs, func(name, _ string) bool { return isOfProvider(name) })
-	ownPolicy := ""
-	for name := range r.Attrs {
-		ownPolicy = cmp.Or(ownPolicy, policyOf(name))
-	}
+	ownPolicy := policyIn(r.Attrs)
 
 	for name, value := range given {
 		if !isOfProvider(name) {
 			continue
 		}
-		own := ownPrefix + strings.TrimPrefix(name, providerPrefix)
-		_, hasOwnValue := given[own]
-		policyName := policyOf(own)
-		contradictsOwn := ownPolicy != "" && policyName != ownPolicy
-		isIgnored := policyName != "" && (r.SetID == "" || contradictsOwn)
-		switch {
-		case hasOwnValue, isIgnored:
+		ownName := ownPrefix + strings.TrimPrefix(name, providerPrefix)
+		if _, hasOwnValue := given[ownName]; hasOwnValue {
 			continue
-		case own == attrMultiValue: // external-dns does not read its value
-			r.Attrs[own] = yes
-		default:
-			r.Attrs[own] = value
 		}
+		if ignoresProviderPolicy(policyOf(ownName), ownPolicy, r.SetID) {
+			continue
+		}
+		if ownName == attrMultiValue {
+			value = yes // for the provider, any value turns it on
+		}
+		r.Attrs[ownName] = value
 	}
 	return r
 }
 
+// ignoresProviderPolicy reports whether a property of the provider is ignored because of the routing policy to which it belongs.
+func ignoresProviderPolicy(providerPolicy, ownPolicy, setID string) bool {
+	if providerPolicy == noPolicy {
+		return false // for example a health check
+	}
+	if setID == "" {
+		return true // the policy would be invalid, and that must not stop the updates of a simple record
+	}
+	return ownPolicy != noPolicy && providerPolicy != ownPolicy
+}
+
+// policyIn returns the routing policy that the properties specify, or noPolicy.
+func policyIn(attrs map[string]string) string {
+	for name := range attrs {
+		if policyName := policyOf(name); policyName != noPolicy {
+			return policyName
+		}
+	}
+	return noPolicy
+}
+
 func isOfProvider(attribute string) bool { return strings.HasPrefix(attribute, providerPrefix) }
 
-// policyOf returns the routing policy to which a property belongs, or "".
+// policyOf returns the routing policy to which a property belongs, or noPolicy.
 func policyOf(attribute string) string {
 	for _, p := range policies() {
 		if slices.ContainsFunc(p.properties, func(prop property) bool { return prop.name == attribute }) {
 			return p.name
 		}
 	}
-	return ""
+	return noPolicy
 }
 
 // checkOnlyZone returns an error if a record is meant for another hosted zone. id is "" if the zone has not been read.

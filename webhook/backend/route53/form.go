@@ -3,6 +3,7 @@ package route53
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,14 +27,14 @@ func (f forms) form(zone string, r backend.RRset) (backend.RRset, error) {
 
 // withCanonicalAttrs returns the RRset with canonical attributes. An alias gets the default TTL, because Route 53 stores none for it.
 func (f forms) withCanonicalAttrs(zone string, r backend.RRset) (backend.RRset, error) {
-	if len(r.Attrs) == 0 && r.SetID == "" && r.Type != "CNAME" {
+	if len(r.Attrs) == 0 && r.SetID == "" && r.Type != "CNAME" { // a CNAME without attributes may still get alias=false
 		r.Attrs = nil
 		return r, nil
 	}
 
 	r = withOwnAttributes(r)
 	out := map[string]string{}
-	routingPolicy, err := routing(r, out)
+	routingPolicy, err := addRoutingAttrs(r, out)
 	if err != nil {
 		return r, err
 	}
@@ -44,7 +45,7 @@ func (f forms) withCanonicalAttrs(zone string, r backend.RRset) (backend.RRset, 
 		}
 		out[attrHealthCheck] = id
 	}
-	r, err = f.aliasAttrs(zone, r, routingPolicy, out)
+	r, err = f.addAliasAttrs(zone, r, routingPolicy, out)
 	if err != nil {
 		return r, err
 	}
@@ -56,55 +57,61 @@ func (f forms) withCanonicalAttrs(zone string, r backend.RRset) (backend.RRset, 
 	return r, nil
 }
 
-// aliasAttrs writes the attributes that concern aliases to out, and returns the RRset with the TTL and values that follow from them.
-func (f forms) aliasAttrs(zone string, r backend.RRset, routingPolicy string, out map[string]string) (backend.RRset, error) {
-	alias, hasProperty, err := aliasOf(r)
+// addAliasAttrs writes the attributes that concern aliases to out, and returns the RRset with the TTL and values that follow from them.
+func (f forms) addAliasAttrs(zone string, r backend.RRset, routingPolicy string, out map[string]string) (backend.RRset, error) {
+	isAlias, err := shouldBeAlias(r)
 	if err != nil {
 		return r, err
 	}
+	isCNAMEOfOneTarget := r.Type == "CNAME" && len(r.Values) == 1
 	switch {
 	case f.staysCNAME(zone, r):
 		out[attrAlias] = no
-	case alias && r.Type == "CNAME":
+	case isAlias && r.Type == "CNAME":
 		return r, invalidProperty(attrAlias, r.Attrs[attrAlias],
 			"used with type A or AAAA, because in Route 53 a CNAME cannot be an alias of an address")
-	case alias && routingPolicy == "multivalue answer":
+	case isAlias && routingPolicy == "multivalue answer":
 		return r, invalidProperty(attrMultiValue, yes, "unset for an alias, because one answer of many cannot be an alias")
-	case alias:
+	case isAlias:
 		out[attrAlias] = yes
-		return f.targetAttrs(zone, r, out)
-	case r.Type == "CNAME" && len(r.Values) == 1 && isAWSResource(r.Name, r.Values[0]):
+		return f.addTargetAttrs(zone, r, out)
+	case isCNAMEOfOneTarget && isAWSResource(r.Name, r.Values[0]):
 		out[attrAlias] = no // otherwise Adjust would convert it into an alias
-	case hasProperty && isAddressType(r.Type):
-		return addresses(r)
+	case isAddressType(r.Type) && hasAliasProperty(r): // it is no alias despite the property, so its values must be addresses
+		return withCanonicalAddresses(r)
 	}
 	return r, nil
 }
 
-// aliasOf reports whether the RRset should be an alias, and whether the property is set. IP addresses never become an alias: an annotation
-// applies to all records of an object, which can include addresses.
-func aliasOf(r backend.RRset) (alias, hasProperty bool, err error) {
-	given, ok := r.Attrs[attrAlias]
+// shouldBeAlias reports whether the property alias requests an alias, and applies to the RRset.
+func shouldBeAlias(r backend.RRset) (bool, error) {
 	canBeAlias := isAddressType(r.Type) || r.Type == "CNAME"
-	if !ok || !canBeAlias {
-		return false, false, nil
+	if !hasAliasProperty(r) || !canBeAlias {
+		return false, nil
 	}
-	alias, err = parseBool(attrAlias, given)
-	if r.Type == "CNAME" || !alias || err != nil {
-		return alias, true, err
+	isRequested, err := parseBool(attrAlias, r.Attrs[attrAlias])
+	if err != nil || !isRequested {
+		return false, err
 	}
-	for _, v := range r.Values {
-		if _, parseErr := netip.ParseAddr(v); parseErr == nil {
-			return false, true, nil
-		}
-	}
-	return true, true, nil
+	// An annotation applies to all records of an object, which can include IP addresses. These never become an alias.
+	hasIPAddresses := isAddressType(r.Type) && slices.ContainsFunc(r.Values, isIPAddress)
+	return !hasIPAddresses, nil
+}
+
+func hasAliasProperty(r backend.RRset) bool {
+	_, ok := r.Attrs[attrAlias]
+	return ok
+}
+
+func isIPAddress(value string) bool {
+	_, err := netip.ParseAddr(value)
+	return err == nil
 }
 
 func isAddressType(typ string) bool { return typ == "A" || typ == "AAAA" }
 
-// addresses makes the values of an A or AAAA RRset canonical. The RRset must not be an alias.
-func addresses(r backend.RRset) (backend.RRset, error) {
+// withCanonicalAddresses makes the values of an A or AAAA RRset canonical. The RRset must not be an alias.
+func withCanonicalAddresses(r backend.RRset) (backend.RRset, error) {
 	plain := r
 	plain.Attrs = nil // with the property alias, the values would be read as names
 	plain, err := backend.Canonical(plain)
@@ -115,8 +122,8 @@ func addresses(r backend.RRset) (backend.RRset, error) {
 	return plain, nil
 }
 
-// targetAttrs sets the attributes of an alias: the hosted zone of its target, and whether the target's health is evaluated.
-func (f forms) targetAttrs(zone string, r backend.RRset, out map[string]string) (backend.RRset, error) {
+// addTargetAttrs sets the attributes of an alias: the hosted zone of its target, and whether the target's health is evaluated.
+func (f forms) addTargetAttrs(zone string, r backend.RRset, out map[string]string) (backend.RRset, error) {
 	if len(r.Values) != 1 {
 		return r, fmt.Errorf("an alias has one target, not %d", len(r.Values))
 	}
@@ -138,24 +145,29 @@ func (f forms) targetAttrs(zone string, r backend.RRset, out map[string]string) 
 				"alias of %s in a private zone, where Route 53 does not support aliases of CloudFront distributions: use a CNAME", target)
 		}
 	}
+	return r, addTargetZone(zone, r, out)
+}
 
+// addTargetZone checks where the target of an alias is. It adds the target's hosted zone to out if the target's name does not imply it.
+func addTargetZone(zone string, r backend.RRset, out map[string]string) error {
+	target := r.Values[0]
 	given := strings.ToUpper(zoneID(strings.TrimSpace(r.Attrs[attrTargetZone])))
 	implied, where := impliedZone(zone, r.Name, target)
 	switch {
 	case given != "" && !isZoneID(given):
-		return r, invalidProperty(attrTargetZone, given, "the ID of the hosted zone that holds "+target)
+		return invalidProperty(attrTargetZone, given, "the ID of the hosted zone that holds "+target)
 	case where == inService && given != "" && given != implied:
-		return r, invalidProperty(attrTargetZone, given, implied+", the hosted zone that holds "+target+", or empty")
+		return invalidProperty(attrTargetZone, given, implied+", the hosted zone that holds "+target+", or empty")
 	case where == elsewhere && given == "":
-		return r, fmt.Errorf("alias of %s, which is neither in zone %s nor a resource of AWS whose hosted zone is known: "+
+		return fmt.Errorf("alias of %s, which is neither in zone %s nor a resource of AWS whose hosted zone is known: "+
 			"set property %s to the ID of its hosted zone", target, zone, attrTargetZone)
 	case where == elsewhere:
 		out[attrTargetZone] = given
 	}
 	if target == r.Name && where == inZone {
-		return r, fmt.Errorf("an alias of itself")
+		return fmt.Errorf("an alias of itself")
 	}
-	return r, nil
+	return nil
 }
 
 // place is where the target of an alias is.
@@ -179,9 +191,10 @@ func impliedZone(zone, name, target string) (id string, where place) {
 	return "", elsewhere
 }
 
-// awsZone returns the ID of the hosted zone of an AWS service that contains target, or "". A website in S3 only responds to the name of its
-// bucket, and its alias points to the endpoint of all buckets, so the record must have the name of the bucket.
+// awsZone returns the ID of the hosted zone of an AWS service that contains target, or "". name is the name of the record.
 func awsZone(name, target string) string {
+	// A website in S3 only responds to the name of its bucket. So the target must be an endpoint of S3, alone or after the record's own name:
+	// www.example.org.s3-website-eu-west-1.amazonaws.com.
 	if id := zoneIn(bucketZones, strings.TrimPrefix(target, name+".")); id != "" {
 		return id
 	}

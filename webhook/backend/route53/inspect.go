@@ -24,15 +24,22 @@ func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, er
 	if h.Private {
 		return h, nil
 	}
-	err = b.account.eachRecordSet(ctx, z, fromStart, func(set *types.ResourceRecordSet) bool { // the apex is listed first
-		if set.Type == types.RRTypeNs {
-			for _, r := range set.ResourceRecords {
-				h.NameServers = append(h.NameServers, aws.ToString(r.Value))
-			}
-		}
-		return set.Type != types.RRTypeNs // stops after the first NS record set
-	})
+	h.NameServers, err = b.account.nameServers(ctx, z)
 	return h, readable(err)
+}
+
+// nameServers returns the values of the zone's first NS record set. It is that of the apex, because the apex is listed first.
+func (a *account) nameServers(ctx context.Context, z hostedZone) (servers []string, err error) {
+	err = a.eachRecordSet(ctx, z, fromStart, func(set *types.ResourceRecordSet) (wantsMore bool) {
+		if set.Type != types.RRTypeNs {
+			return true
+		}
+		for _, r := range set.ResourceRecords {
+			servers = append(servers, aws.ToString(r.Value))
+		}
+		return false
+	})
+	return servers, err
 }
 
 // identity returns the ARN that STS reports, which needs no permission. Without an answer from STS, it returns the configured key and
@@ -53,10 +60,14 @@ func (a *account) identity(ctx context.Context) string {
 	if a.config.STSEndpoint != "" {
 		options.BaseEndpoint = &a.config.STSEndpoint
 	}
-	if o.BaseEndpoint == nil || options.BaseEndpoint != nil { // credentials for a custom endpoint are not sent to AWS
-		if caller, err := sts.New(options).GetCallerIdentity(ctx, nil); err == nil && caller.Arn != nil {
-			return *caller.Arn
-		}
+	hasCustomRoute53 := o.BaseEndpoint != nil
+	hasCustomSTS := options.BaseEndpoint != nil
+	if hasCustomRoute53 && !hasCustomSTS {
+		return configured // credentials for a custom endpoint are not sent to AWS
 	}
-	return configured
+	caller, err := sts.New(options).GetCallerIdentity(ctx, nil)
+	if err != nil || caller.Arn == nil {
+		return configured
+	}
+	return *caller.Arn
 }

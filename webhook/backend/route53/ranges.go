@@ -15,7 +15,8 @@ import (
 
 var _ hosted.RangeReader[*types.ResourceRecordSet] = writer{}
 
-// AtEach implements hosted.RangeReader. Each page begins at the first name that the earlier ones have not covered.
+// AtEach implements hosted.RangeReader. It calls found with the records of each name. One page of the zone's listing often covers several
+// names, so each page begins at the first name that the earlier ones have not covered.
 func (w writer) AtEach(ctx context.Context, names []string, found func(name string, records []record)) error {
 	names = slices.SortedFunc(slices.Values(names), func(a, b string) int {
 		return strings.Compare(sortKey(wireName(a)), sortKey(wireName(b)))
@@ -25,25 +26,32 @@ func (w writer) AtEach(ctx context.Context, names []string, found func(name stri
 		if err != nil {
 			return w.Failure(ctx, err)
 		}
-		byName := map[string][]record{}
-		for _, raw := range page.ResourceRecordSets { // a copy, so that a cached record does not keep the whole page in memory
-			r := w.account.toRecord(w.ID, &raw)
-			byName[r.Name] = append(byName[r.Name], r)
-		}
-
-		n := countCovered(page, names)
-		if n == 0 { // the page is not enough even for the first name, so that name is read on its own
-			n = 1
-			if byName[names[0]], err = w.At(ctx, names[0], nil, nil); err != nil {
+		byName := w.groupByName(page)
+		covered := countCovered(page, names)
+		if covered == 0 { // the page is not enough even for the first name, so that name is read on its own
+			records, err := w.At(ctx, names[0], nil, nil)
+			if err != nil {
 				return err
 			}
+			found(names[0], records)
+			names = names[1:]
+			continue
 		}
-		for _, name := range names[:n] {
+		for _, name := range names[:covered] {
 			found(name, byName[name])
 		}
-		names = names[n:]
+		names = names[covered:]
 	}
 	return nil
+}
+
+func (w writer) groupByName(page *service.ListResourceRecordSetsOutput) map[string][]record {
+	byName := map[string][]record{}
+	for _, raw := range page.ResourceRecordSets {
+		r := w.account.toRecord(w.ID, &raw) // raw is a copy, so that a cached record does not keep the whole page in memory
+		byName[r.Name] = append(byName[r.Name], r)
+	}
+	return byName
 }
 
 // pageFrom reads the page that begins at a name.
@@ -68,32 +76,42 @@ func isComplete(page *service.ListResourceRecordSetsOutput) bool {
 	return page.MaxItems != nil && !lacksNextName
 }
 
-// countCovered returns how many of the sorted names have all their records in a page that begins at the first one. It is 0 if the page does
-// not have the expected order, because a missing name could then be on another page.
+// countCovered returns how many of the sorted names have all their records in a page that begins at names[0].
 func countCovered(page *service.ListResourceRecordSetsOutput, names []string) int {
-	sortKeys := []string{sortKey(wireName(names[0]))}
-	for _, raw := range page.ResourceRecordSets {
-		sortKeys = append(sortKeys, sortKey(aws.ToString(raw.Name)))
+	pageKeys := sortKeysOf(page, names[0])
+	if !slices.IsSorted(pageKeys) {
+		return 0 // with an unexpected order, a name that is missing here could be on another page
 	}
-	if page.IsTruncated {
-		sortKeys = append(sortKeys, sortKey(*page.NextRecordName))
-	}
-	if !slices.IsSorted(sortKeys) {
-		return 0
-	}
+	start, end := pageKeys[0], pageKeys[len(pageKeys)-1]
 
-	end := sortKeys[len(sortKeys)-1]
 	for i, name := range names {
-		at := sortKey(wireName(name))
-		hasEscapes := strings.Contains(at+sortKeys[0]+end, `\`) // in any of the three; the order of escape sequences is not relied on
-		reachesNextPage := page.IsTruncated && at >= end
-		isOrderUncertain := i > 0 && hasEscapes
-		if reachesNextPage || isOrderUncertain {
+		key := sortKey(wireName(name))
+		if reachesNextPage := page.IsTruncated && key >= end; reachesNextPage {
+			return i
+		}
+		// We do not rely on how Route 53 sorts escape sequences. This does not affect the first name, at which the page was requested.
+		isOrderUncertain := hasEscape(start) || hasEscape(key) || hasEscape(end)
+		if i > 0 && isOrderUncertain {
 			return i
 		}
 	}
 	return len(names)
 }
+
+// sortKeysOf returns the sort keys of the name at which a page was requested, of its record sets, and of the next page's first name.
+func sortKeysOf(page *service.ListResourceRecordSetsOutput, startName string) []string {
+	keys := []string{sortKey(wireName(startName))}
+	for _, raw := range page.ResourceRecordSets {
+		keys = append(keys, sortKey(aws.ToString(raw.Name)))
+	}
+	if page.IsTruncated {
+		keys = append(keys, sortKey(*page.NextRecordName))
+	}
+	return keys
+}
+
+// hasEscape reports whether a sort key has an escape sequence, such as \052 for *.
+func hasEscape(key string) bool { return strings.Contains(key, `\`) }
 
 // sortKey returns the text by which Route 53 sorts a name: its labels in reverse order, each with a dot (API reference,
 // ListResourceRecordSets).

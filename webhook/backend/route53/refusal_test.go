@@ -16,6 +16,26 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
+const refusedAddress = "192.0.2.66"
+
+// refusingProxy counts requests and forwards them to target. It rejects a batch that contains refusedAddress, with reason as the message.
+func refusingProxy(target *url.URL, reason string, requests *atomic.Int32) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if !bytes.Contains(body, []byte(refusedAddress)) {
+			httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "text/xml")
+		w.WriteHeader(http.StatusBadRequest)
+		fmt.Fprintf(w, "<ErrorResponse><Error><Code>InvalidChangeBatch</Code><Message>[%s]</Message></Error></ErrorResponse>", reason)
+	})
+}
+
+// One of 50 new hosts is refused, with a message that contains either its name or its address. The backend finds the host by that message.
+// The zone has 1000 hosts already, so that listing it would take more requests than the test allows.
 func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 	t.Parallel()
 	for _, reason := range []string{
@@ -32,25 +52,16 @@ func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 		}
 
 		var requests atomic.Int32
-		front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			requests.Add(1)
-			body, _ := io.ReadAll(r.Body)
-			r.Body = io.NopCloser(bytes.NewReader(body))
-			if !bytes.Contains(body, []byte("192.0.2.66")) {
-				httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
-				return
-			}
-			w.Header().Set("Content-Type", "text/xml")
-			w.WriteHeader(http.StatusBadRequest)
-			fmt.Fprintf(w, "<ErrorResponse><Error><Code>InvalidChangeBatch</Code><Message>[%s]</Message></Error></ErrorResponse>", reason)
-		}))
+		front := httptest.NewServer(refusingProxy(target, reason, &requests))
 		t.Cleanup(front.Close)
 
 		c := settings(s)
 		c.Endpoint = front.URL
 		b := open(t, c)
-		changes := hosts(1050, "192.0.2.1")[2000:]       // the 50 new hosts, with two changes each
-		changes[2*7].New.Values = []string{"192.0.2.66"} // the address of host01007
+		const changesPerHost = 2                                  // the address and its ownership record
+		changes := hosts(1050, "192.0.2.1")[1000*changesPerHost:] // host01000 to host01049
+		addressOfHost1007 := changes[7*changesPerHost].New
+		addressOfHost1007.Values = []string{refusedAddress}
 		list(t, b)
 		requests.Store(0)
 		err = b.Apply(t.Context(), "zone.example", changes)
@@ -58,7 +69,7 @@ func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 		if n := requests.Load(); n != 4 || !isRejected {
 			t.Errorf("%d requests, want 4, and the error: %v", n, err)
 		}
-		if n := len(list(t, b)); n != 2*1049 {
+		if n := len(list(t, b)); n != 1049*changesPerHost {
 			t.Errorf("the zone has %d record sets, want those of all other names", n)
 		}
 	}

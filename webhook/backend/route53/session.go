@@ -24,10 +24,10 @@ import (
 )
 
 // newClient returns a client, which fetches credentials when they are first needed. It reads AWS's shared configuration files, but does no
-// network I/O. through can be nil.
-func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observe apicall.Observer) (*service.Client, error) {
-	podSTS := &lateSTS{}
-	base, err := c.loadAWSConfig(podSTS, through)
+// network I/O. transport can be nil.
+func newClient(c Config, budget *rate.Limiter, transport http.RoundTripper, observe apicall.Observer) (*service.Client, error) {
+	podSTS := &lateSTS{} // filled in below: the configuration refers to this client, and the client is made from the configuration
+	base, err := c.loadAWSConfig(podSTS, transport)
 	if err != nil {
 		return nil, err
 	}
@@ -41,6 +41,19 @@ func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observ
 		})
 	}
 	podSTS.Client = newSTS(base)
+	base = c.withRoles(base, newSTS)
+
+	return service.NewFromConfig(base, func(o *service.Options) {
+		if c.Endpoint != "" {
+			o.BaseEndpoint = &c.Endpoint
+		}
+		o.APIOptions = append(o.APIOptions, observed(observe, budget))
+	}), nil
+}
+
+// withRoles returns base with the credentials of the last configured role. Each role is assumed with the credentials before it: first the
+// role of the web identity, then the other roles in their order.
+func (c Config) withRoles(base aws.Config, newSTS func(aws.Config) *sts.Client) aws.Config {
 	if w := c.WebIdentity; w.Role != "" {
 		setSessionName := func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = c.SessionName }
 		provider := stscreds.NewWebIdentityRoleProvider(newSTS(base), w.Role, stscreds.IdentityTokenFile(w.TokenFile), setSessionName)
@@ -55,17 +68,11 @@ func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observ
 		})
 		base.Credentials = aws.NewCredentialsCache(provider)
 	}
-
-	return service.NewFromConfig(base, func(o *service.Options) {
-		if c.Endpoint != "" {
-			o.BaseEndpoint = &c.Endpoint
-		}
-		o.APIOptions = append(o.APIOptions, observed(observe, budget))
-	}), nil
+	return base
 }
 
-// loadAWSConfig combines the settings with the environment and the shared configuration files. through can be nil.
-func (c Config) loadAWSConfig(podSTS *lateSTS, through http.RoundTripper) (aws.Config, error) {
+// loadAWSConfig combines the settings with the environment and the shared configuration files. transport can be nil.
+func (c Config) loadAWSConfig(podSTS *lateSTS, transport http.RoundTripper) (aws.Config, error) {
 	options := []func(*config.LoadOptions) error{
 		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
 			o.Client = podSTS
@@ -77,8 +84,8 @@ func (c Config) loadAWSConfig(podSTS *lateSTS, through http.RoundTripper) (aws.C
 		config.WithRegion(c.Region),
 		config.WithSharedConfigProfile(c.Profile),
 	}
-	if through != nil {
-		options = append(options, config.WithHTTPClient(&http.Client{Transport: through, Timeout: c.Timeout}))
+	if transport != nil {
+		options = append(options, config.WithHTTPClient(&http.Client{Transport: transport, Timeout: c.Timeout}))
 	}
 	if c.AccessKeyID != "" {
 		options = append(options, config.WithCredentialsProvider(accessKey{c}))
@@ -107,8 +114,8 @@ func (c Config) files() []string {
 // errConfiguration is an error about the environment, or files that it names.
 var errConfiguration = errors.New("read the configuration for AWS")
 
-// lateSTS is the client for a web identity from the environment. It is set late, because it needs the configuration that refers to it.
-// The SDK's own client ignores AWS_ENDPOINT_URL.
+// lateSTS is a placeholder for the STS client that gets credentials for a web identity in the environment, such as that of a pod.
+// It replaces the SDK's own client, which ignores AWS_ENDPOINT_URL.
 type lateSTS struct{ *sts.Client }
 
 // accessKey provides the configured access key.

@@ -79,7 +79,8 @@ func escaped(name string) string {
 // recordsByName contains record sets by name. A name that only has subdomains has none.
 type recordsByName map[string][]route53test.RecordSet
 
-func answersOf(sets []route53test.RecordSet) recordsByName {
+// indexByName groups record sets by name, and adds all parent domains as names.
+func indexByName(sets []route53test.RecordSet) recordsByName {
 	byName := recordsByName{}
 	for _, s := range sets {
 		byName[s.Name] = append(byName[s.Name], s)
@@ -98,21 +99,24 @@ func answersOf(sets []route53test.RecordSet) recordsByName {
 func (byName recordsByName) find(name, typ, id string) (route53test.RecordSet, bool) {
 	source := name
 	if _, exists := byName[name]; !exists {
-		for !exists {
-			var hasParent bool
-			_, name, hasParent = strings.Cut(name, ".")
-			if !hasParent {
-				break
-			}
-			_, exists = byName[name]
-		}
-		source = `\052.` + name // \052 is *
+		source = `\052.` + byName.closestEncloser(name) // \052 is *
 	}
 	i := slices.IndexFunc(byName[source], func(s route53test.RecordSet) bool { return s.Type == typ && s.SetIdentifier == id })
 	if i < 0 {
 		return route53test.RecordSet{}, false
 	}
 	return byName[source][i], true
+}
+
+// closestEncloser returns the nearest parent domain that exists, or "".
+func (byName recordsByName) closestEncloser(name string) string {
+	for name != "" {
+		_, name, _ = strings.Cut(name, ".")
+		if _, exists := byName[name]; exists {
+			return name
+		}
+	}
+	return ""
 }
 
 // hasWantedTTL reports whether the record set has this TTL, or any TTL if want is 0.
@@ -123,10 +127,10 @@ func hasWantedTTL(s route53test.RecordSet, want time.Duration) bool {
 	return want == 0 || time.Duration(*s.TTL)*time.Second == want
 }
 
-// verify checks that the fake has exactly the values of each RRset.
+// verify checks that the fake has exactly the values of each RRset. An RRset without values must not exist.
 func verify(t *testing.T, sets []route53test.RecordSet, want []backend.RRset) {
 	t.Helper()
-	byName := answersOf(sets)
+	byName := indexByName(sets)
 	for _, w := range want {
 		s, ok := byName.find(escaped(w.Name), w.Type, w.SetID)
 		if len(w.Values) == 0 {
@@ -135,17 +139,7 @@ func verify(t *testing.T, sets []route53test.RecordSet, want []backend.RRset) {
 			}
 			continue
 		}
-		got := slices.Clone(s.Values)
-		for i, v := range got {
-			switch w.Type {
-			case "TXT":
-				got[i] = unquoted(t, v)
-			case "CNAME", "NS", "PTR", "MX", "SRV", "NAPTR":
-				if !strings.HasSuffix(v, " .") { // the root keeps its dot
-					got[i] = strings.TrimSuffix(v, ".")
-				}
-			}
-		}
+		got := plainValues(t, w.Type, s.Values)
 		if s.AliasTarget != nil {
 			got = []string{strings.TrimSuffix(s.AliasTarget.DNSName, ".")}
 		} else if !hasWantedTTL(s, w.TTL) {
@@ -156,4 +150,21 @@ func verify(t *testing.T, sets []route53test.RecordSet, want []backend.RRset) {
 			t.Errorf("%s is %.200q, want %.200q", w.Key, got, w.Values)
 		}
 	}
+}
+
+// plainValues converts values from the format of Route 53 into that of an RRset.
+func plainValues(t *testing.T, typ string, values []string) []string {
+	t.Helper()
+	plain := slices.Clone(values)
+	for i, v := range plain {
+		switch typ {
+		case "TXT":
+			plain[i] = unquoted(t, v)
+		case "CNAME", "NS", "PTR", "MX", "SRV", "NAPTR":
+			if !strings.HasSuffix(v, " .") { // the root keeps its dot
+				plain[i] = strings.TrimSuffix(v, ".")
+			}
+		}
+	}
+	return plain
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
+// raw returns a record set in zone.example. The name and the values are in the format of Route 53, with octal escapes: \052 is *.
 func raw(name, typ string, values ...string) route53test.RecordSet {
 	return route53test.RecordSet{Name: name + ".zone.example", Type: typ, TTL: aws.Int64(300), Values: values}
 }
@@ -74,7 +75,7 @@ func TestRecordsOfOtherClients(t *testing.T) {
 		got := list(t, b)
 		if diff := cmp.Diff(map[backend.Key]backend.RRset{c.want.Key: c.want}, got); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", c.want.Key, diff)
-			s.Remove(id, c.put.Name, c.put.Type, c.put.SetIdentifier)
+			s.Remove(id, c.put.Name, c.put.Type, c.put.SetIdentifier) // the next case needs an empty zone
 			continue
 		}
 		again, err := b.Adjust(t.Context(), "zone.example", []backend.RRset{c.want})
@@ -153,6 +154,7 @@ func TestUnsupportedRecordsAreKept(t *testing.T) {
 		t.Errorf("listed: %v", got)
 	}
 
+	// Each of these new RRsets collides with an unsupported record.
 	changes := []backend.Change{}
 	for _, r := range []backend.RRset{
 		set("caa.zone.example", "CNAME", "", nil, "x.example.net"),
@@ -234,12 +236,13 @@ func TestAliasesAndTheirTargetsAreInOneBatch(t *testing.T) {
 	}
 }
 
-// Units that do not fit into one request are written in parts.
+// A unit is a group of changes that belong together. Units that do not fit into one request are written in parts.
 func TestLargeUnits(t *testing.T) {
 	t.Parallel()
 	s, b, id, _ := start(t, route53test.Options{})
 	list(t, b)
-	large := func(fill string) []backend.Change {
+	// largeUnit creates t0 to t3, with about 47,000 characters in all. A request can have 32,000.
+	largeUnit := func(fill string) []backend.Change {
 		var out []backend.Change
 		for i := range 4 {
 			r := set(fmt.Sprintf("t%d.zone.example", i), "TXT", "", nil, strings.Repeat(fill, 3900), strings.Repeat(fill, 3901),
@@ -248,10 +251,10 @@ func TestLargeUnits(t *testing.T) {
 		}
 		return out
 	}
-	if err := b.Apply(t.Context(), "zone.example", large("a")); err != nil {
+	if err := b.Apply(t.Context(), "zone.example", largeUnit("a")); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, large("b"))); err != nil {
+	if err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, largeUnit("b"))); err != nil {
 		t.Fatal(err)
 	}
 	for key, r := range list(t, b) {
@@ -260,21 +263,24 @@ func TestLargeUnits(t *testing.T) {
 		}
 	}
 
+	// Another client changes t2. An update of t0 and t1 to "c" is not affected.
 	s.Put(id, raw("t2", "TXT", `"somebody else"`))
-	err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, large("c"))[:2]) // only t0 and t1
-	if err != nil {
+	updateT0AndT1 := asUpdates(t, b, largeUnit("c"))[:2]
+	if err := b.Apply(t.Context(), "zone.example", updateT0AndT1); err != nil {
 		t.Error(err)
 	}
-	old := large("b")
-	update := large("c")
-	for i := range update {
-		update[i].Old = old[i].New
+
+	// An update of t1 to t3 from "b" to "c" finds t1 already updated, and t2 in conflict.
+	fromBToC := largeUnit("c")
+	for i, createB := range largeUnit("b") {
+		fromBToC[i].Old = createB.New
 	}
-	err = b.Apply(t.Context(), "zone.example", update[1:]) // t1 is already updated, and t2 is in conflict
+	err := b.Apply(t.Context(), "zone.example", fromBToC[1:])
 	if n := len(backend.Errors(err)); backend.KindOf(err) != backend.Conflict || n == 0 {
 		t.Errorf("a part of a large unit is in conflict: %v", err)
 	}
 
+	// A single RRset cannot be written in parts.
 	tooLarge := set("too.zone.example", "TXT", "", nil, strings.Repeat("a", 3900), strings.Repeat("b", 3900), strings.Repeat("c", 3900),
 		strings.Repeat("d", 3900), strings.Repeat("e", 3900))
 	err = b.Apply(t.Context(), "zone.example", []backend.Change{{New: &tooLarge}})
@@ -283,7 +289,7 @@ func TestLargeUnits(t *testing.T) {
 	}
 }
 
-// The zone is equal to the last listing, but not to what the backend has written since.
+// Another client reverts our update, so that the zone equals the last listing again. The backend must not skip the repeated update.
 func TestChangeUndoneByOthers(t *testing.T) {
 	t.Parallel()
 	s, b, id, _ := start(t, route53test.Options{})
@@ -293,22 +299,23 @@ func TestChangeUndoneByOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	one := before[backend.Key{Name: "www.zone.example", Type: "A"}]
-	two := one
-	two.Values = []string{"192.0.2.2"}
-	update := []backend.Change{{Old: &one, New: &two}}
+	original := before[backend.Key{Name: "www.zone.example", Type: "A"}]
+	updated := original
+	updated.Values = []string{"192.0.2.2"}
+	update := []backend.Change{{Old: &original, New: &updated}}
 	if err := b.Apply(t.Context(), "zone.example", update); err != nil {
 		t.Fatal(err)
 	}
-	s.Put(id, raw("www", "A", "192.0.2.1"))
+
+	s.Put(id, raw("www", "A", "192.0.2.1")) // reverts the update
 	again, err := b.List(t.Context(), "zone.example")
-	if err != nil || &again[0] != &first[0] {
+	if err != nil || &again[0] != &first[0] { // List reports an unchanged zone by returning the same slice
 		t.Errorf("the zone is as it was, but another slice is returned (%v)", err)
 	}
 	if err := b.Apply(t.Context(), "zone.example", update); err != nil {
 		t.Fatal(err)
 	}
-	if got := list(t, b)[one.Key]; got.Values[0] != "192.0.2.2" {
+	if got := list(t, b)[original.Key]; got.Values[0] != "192.0.2.2" {
 		t.Errorf("www is %v, the second update was not made", got.Values)
 	}
 }
@@ -368,7 +375,7 @@ func TestBackendsShareTheRateLimitOfAnAccount(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	const zones, listings, pages = 2, 3, 2
+	const zones, listings, pages = 2, 3, 2 // one page for SOA, and one for NS
 	if n := seen.count("ListResourceRecordSets throttled"); n > 0 || seen.count("ListResourceRecordSets ok") != zones*listings*pages {
 		t.Errorf("%d requests were throttled: %v", n, seen.seen)
 	}

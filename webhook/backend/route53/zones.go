@@ -27,14 +27,14 @@ type hostedZone struct {
 }
 
 func (z hostedZone) String() string {
-	text := z.id + " (" + typePublic
+	details := typePublic
 	if z.private {
-		text = z.id + " (" + typePrivate
+		details = typePrivate
 	}
 	if z.comment != "" {
-		text += fmt.Sprintf(", %q", z.comment)
+		details += fmt.Sprintf(", %q", z.comment)
 	}
-	return text + ")"
+	return z.id + " (" + details + ")"
 }
 
 // isPrivate reports whether a zone is known to be private, from the settings or from an earlier Find.
@@ -44,12 +44,7 @@ func (a *account) isPrivate(name string) bool {
 
 // FindZones implements backend.ZoneFinder.
 func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool) (found []backend.HostedZone, _ error) {
-	zones, err := b.account.List(ctx, onlyList)
-	zones = slices.DeleteFunc(slices.Clone(zones), func(z hostedZone) bool { return !selects(z.name) })
-	if err == nil && len(b.account.config.ZoneTags) > 0 {
-		b.account.selected.Store(new(idsOf(zones)))
-		zones, err = b.account.tagged(ctx, zones)
-	}
+	zones, err := b.account.selectZones(ctx, selects)
 	if err != nil {
 		return nil, &backend.Error{Kind: kindOf(err), Op: "route53: find zones", Err: readable(err)}
 	}
@@ -59,16 +54,30 @@ func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool)
 	return found, nil
 }
 
+// selectZones returns the zones that have a selected name and all tags of the settings.
+func (a *account) selectZones(ctx context.Context, selects func(name string) bool) ([]hostedZone, error) {
+	all, err := a.List(ctx, onlyList)
+	if err != nil {
+		return nil, err
+	}
+	zones := slices.DeleteFunc(slices.Clone(all), func(z hostedZone) bool { return !selects(z.name) })
+	if len(a.config.ZoneTags) == 0 {
+		return zones, nil
+	}
+	a.selected.Store(new(idsOf(zones))) // see idsForTagLookup
+	return a.tagged(ctx, zones)
+}
+
 // choose returns the only hosted zone of a name that the settings allow.
 func (a *account) choose(ctx context.Context, name string, list func(id string) ([]hostedZone, error)) (hostedZone, error) {
 	all, err := list(onlyList)
 	if err != nil {
 		return hostedZone{}, fmt.Errorf("find the zone: %w", readable(err))
 	}
-	missing := &backend.Error{Kind: backend.Rejected, Err: errors.New("there is no such hosted zone" + a.filters())}
+	missing := &backend.Error{Kind: backend.Rejected, Err: errors.New("there is no such hosted zone" + a.describeFilters())}
 	found := slices.DeleteFunc(slices.Clone(all), func(z hostedZone) bool { return z.name != name })
 	if len(found) == 0 {
-		return hostedZone{}, &hosted.NotListed{Err: missing}
+		return hostedZone{}, &hosted.NotListed{Err: missing} // a newer list could contain it
 	}
 	if len(a.config.ZoneTags) > 0 {
 		if found, err = a.tagged(ctx, found); err != nil {
@@ -82,20 +91,23 @@ func (a *account) choose(ctx context.Context, name string, list func(id string) 
 	case 1:
 		return found[0], nil
 	}
+	return hostedZone{}, ambiguousZoneError(found)
+}
 
+func ambiguousZoneError(found []hostedZone) error {
 	texts := make([]string, len(found))
 	for i, z := range found {
 		texts[i] = z.String()
 	}
 	slices.Sort(texts)
-	return hostedZone{}, &backend.Error{Kind: backend.Rejected, Err: fmt.Errorf(
+	return &backend.Error{Kind: backend.Rejected, Err: fmt.Errorf(
 		"there are %d hosted zones of this name: %s; choose one by zoneIDs, zoneType, zoneTags or vpc, and use a view for each. "+
 			"If you need neither, exclude the name in domainFilter",
 		len(found), strings.Join(texts, ", "))}
 }
 
-// filters describes the settings that exclude hosted zones.
-func (a *account) filters() string {
+// describeFilters describes the settings that exclude hosted zones.
+func (a *account) describeFilters() string {
 	var parts []string
 	if len(a.config.ZoneIDs) > 0 {
 		parts = append(parts, "zoneIDs "+strings.Join(a.config.ZoneIDs, ", "))
@@ -222,15 +234,7 @@ func appendZone(all []hostedZone, z *types.HostedZone) []hostedZone {
 
 // tagged returns the zones that have all tags of the settings.
 func (a *account) tagged(ctx context.Context, zones []hostedZone) ([]hostedZone, error) {
-	ids := idsOf(zones)
-	if selected := a.selected.Load(); selected != nil && len(ids) > 0 {
-		isUnselected := func(id string) bool { return !slices.Contains(*selected, id) }
-		areAllSelected := !slices.ContainsFunc(ids, isUnselected)
-		if areAllSelected {
-			ids = *selected // their tags are already cached
-		}
-	}
-
+	ids := a.idsForTagLookup(zones)
 	type tagsByID = map[string]map[string]string
 	tags, err := a.tags.Get(ctx, strings.Join(ids, " "), func(ctx context.Context, _ tagsByID) (tagsByID, error) {
 		return a.listTags(ctx, ids)
@@ -240,6 +244,22 @@ func (a *account) tagged(ctx context.Context, zones []hostedZone) ([]hostedZone,
 	}
 	lacksTags := func(z hostedZone) bool { return !hasTags(tags[z.id], a.config.ZoneTags) }
 	return slices.DeleteFunc(slices.Clone(zones), lacksTags), nil
+}
+
+// idsForTagLookup returns the IDs whose tags are read to get those of zones. Tags are cached by the whole list of IDs. So if the last list
+// of selectZones includes all zones, that list is used again, and its tags come from the cache.
+func (a *account) idsForTagLookup(zones []hostedZone) []string {
+	ids := idsOf(zones)
+	selected := a.selected.Load()
+	if selected == nil || len(ids) == 0 {
+		return ids
+	}
+	for _, id := range ids {
+		if !slices.Contains(*selected, id) {
+			return ids
+		}
+	}
+	return *selected
 }
 
 // hasTags reports whether tags contains each required "key" or "key=value".
