@@ -48,14 +48,28 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 		return changeInfo{}, s.invalid([]string{"Number of characters limit of 32000 exceeded."})
 	}
 
-	var messages []string
-	touched := map[string]bool{}
 	draft := *z
 	draft.sets = z.sets.Clone()
+	if failure := s.changeDraft(&draft, c); failure != nil {
+		return changeInfo{}, failure
+	}
+
+	z.sets = draft.sets
+	s.lastID++
+	id := fmt.Sprintf("C%013d", s.lastID)
+	s.changes[id] = time.Now()
+	return s.info(id), nil
+}
+
+// changeDraft makes the changes in a copy of the zone. Errors with a code of their own end it at once. All others are collected for one
+// InvalidChangeBatch.
+func (s *Server) changeDraft(draft *zone, c changeRequest) *refusal {
+	var messages []string
+	touched := map[string]bool{}
 	for _, change := range c.ChangeBatch.Changes {
 		r := change.ResourceRecordSet
 		if r == nil {
-			return changeInfo{}, refused(http.StatusBadRequest, "InvalidInput", "a change has no ResourceRecordSet")
+			return refused(http.StatusBadRequest, "InvalidInput", "a change has no ResourceRecordSet")
 		}
 		name, err := canonicalName(r.Name)
 		if err != nil {
@@ -64,35 +78,32 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 		}
 		r.Name = name
 		if s.denied[name] || s.denied[strings.TrimSuffix(name, ".")] {
-			return changeInfo{}, refused(http.StatusForbidden, "AccessDenied",
-				"User is not authorized to perform: route53:ChangeResourceRecordSets on resource: arn:aws:route53:::hostedzone/"+z.id+
+			return refused(http.StatusForbidden, "AccessDenied",
+				"User is not authorized to perform: route53:ChangeResourceRecordSets on resource: arn:aws:route53:::hostedzone/"+draft.id+
 					" because no identity-based policy allows the action")
 		}
 		touched[name] = true
-		switch err := s.changeOne(&draft, change.Action, *r); {
+		switch err := s.changeOne(draft, change.Action, *r); {
 		case errors.Is(err, errNoHealthCheck):
-			return changeInfo{}, refused(http.StatusNotFound, "NoSuchHealthCheck", "No health check exists with the specified ID: "+r.HealthCheckID)
+			return refused(http.StatusNotFound, "NoSuchHealthCheck", "No health check exists with the specified ID: "+r.HealthCheckID)
 		case errors.Is(err, errAction):
-			return changeInfo{}, refused(http.StatusBadRequest, "InvalidInput", err.Error())
+			return refused(http.StatusBadRequest, "InvalidInput", err.Error())
 		case err != nil:
 			messages = append(messages, err.Error())
 		}
 	}
+	if len(messages) > 0 {
+		return s.invalid(messages)
+	}
 
-	if len(messages) == 0 {
-		for _, name := range slices.Sorted(maps.Keys(touched)) {
-			messages = append(messages, draft.refuseGroup(name)...)
-		}
+	// Each change is valid by itself. The resulting record sets of each name must also fit together.
+	for _, name := range slices.Sorted(maps.Keys(touched)) {
+		messages = append(messages, draft.refuseGroup(name)...)
 	}
 	if len(messages) > 0 {
-		return changeInfo{}, s.invalid(messages)
+		return s.invalid(messages)
 	}
-
-	z.sets = draft.sets
-	s.lastID++
-	id := fmt.Sprintf("C%013d", s.lastID)
-	s.changes[id] = time.Now()
-	return s.info(id), nil
+	return nil
 }
 
 var errAction = errf("Action is CREATE, DELETE or UPSERT")
@@ -124,11 +135,15 @@ func (s *Server) changeOne(draft *zone, action string, r RecordSet) error {
 		if existing != nil {
 			return errf("Tried to create resource record set %s but it already exists", which)
 		}
-	case "UPSERT": // it has no precondition
-	default:
-		return errAction
+		return s.putIfValid(draft, r)
+	case "UPSERT":
+		return s.putIfValid(draft, r)
 	}
+	return errAction
+}
 
+// putIfValid adds or replaces a record set, or returns why it is invalid.
+func (s *Server) putIfValid(draft *zone, r RecordSet) error {
 	if err := errors.Join(s.refuse(draft, r), s.refuseRouting(r)); err != nil {
 		return err
 	}

@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// Each refuse function returns why Route 53 would reject its input, or nil. Comments such as "ResourceRecordSet, Type" name the source of a
+// rule: a data type and its field in the API reference.
+
 // refuseAlias checks the target of an alias (AliasTarget; Developer Guide, Choosing between alias and non-alias records).
 func (s *Server) refuseAlias(z *zone, r RecordSet) error {
 	if r.TTL != nil || len(r.Values) > 0 { // ResourceRecordSet, TTL and ResourceRecords: omit them
@@ -21,26 +24,32 @@ func (s *Server) refuseAlias(z *zone, r RecordSet) error {
 	if err != nil {
 		return errf("FATAL problem: DomainLabelEmpty (%v) encountered with '%s'", err, r.AliasTarget.DNSName)
 	}
-
-	suffixes, known := awsZones()[r.AliasTarget.HostedZoneID]
-	within := func(suffix string) bool {
-		return target == suffix+"." || strings.HasSuffix(target, "."+suffix+".")
+	if isSameZone := r.AliasTarget.HostedZoneID == z.id; !isSameZone {
+		return s.refuseAliasToOtherZone(z, r, target)
 	}
+	if !inZone(target, z.name) {
+		return errOutside(target, z.id)
+	}
+	return nil
+}
+
+// refuseAliasToOtherZone checks an alias whose target is in another hosted zone, which must be that of an AWS service.
+func (s *Server) refuseAliasToOtherZone(z *zone, r RecordSet, target string) error {
+	domains, isOfService := awsZones()[r.AliasTarget.HostedZoneID]
+	isOfAccount := s.zones.Get(r.AliasTarget.HostedZoneID) != nil
+	isCloudFront := slices.Contains(domains, "cloudfront.net")
+	containsTarget := func(domain string) bool { return inZone(target, domain+".") }
 	switch {
-	case r.AliasTarget.HostedZoneID == z.id:
-		if !inZone(target, z.name) {
-			return errOutside(target, r.AliasTarget.HostedZoneID)
-		}
-	case !known && s.zones.Get(r.AliasTarget.HostedZoneID) != nil: // AliasTarget, HostedZoneId: not in a different hosted zone
+	case !isOfService && isOfAccount: // AliasTarget, HostedZoneId: not in a different hosted zone
 		return errf("Tried to create an alias that targets %s, type %s in zone %s, but the alias target is in another hosted zone", target,
 			r.Type, r.AliasTarget.HostedZoneID)
-	case !known:
+	case !isOfService:
 		return errf("The specified hosted zone id '%s' for alias target is invalid", r.AliasTarget.HostedZoneID)
-	case !slices.ContainsFunc(suffixes, within):
+	case !slices.ContainsFunc(domains, containsTarget):
 		return errOutside(target, r.AliasTarget.HostedZoneID)
-	case z.spec.Private && slices.Contains(suffixes, "cloudfront.net"): // AliasTarget, HostedZoneId
+	case z.spec.Private && isCloudFront: // AliasTarget, HostedZoneId
 		return errf("alias records for CloudFront cannot be created in a private zone")
-	case slices.Contains(suffixes, "cloudfront.net") && r.AliasTarget.EvaluateTargetHealth: // AliasTarget, EvaluateTargetHealth
+	case isCloudFront && r.AliasTarget.EvaluateTargetHealth: // AliasTarget, EvaluateTargetHealth
 		return errf("EvaluateTargetHealth cannot be true when the alias target is a CloudFront distribution")
 	case strings.HasPrefix(target, "s3-website") && r.Type != "A": // ResourceRecordSet, Type: Amazon S3 buckets: A
 		return errf("an alias for an S3 bucket has type A")
@@ -228,33 +237,41 @@ func (z *zone) refuseGroup(name string) []string {
 // refuseSiblings checks the record sets with the same name and type.
 func (z *zone) refuseSiblings(group []RecordSet) []string {
 	var out []string
+	// The errors of policy are ignored here, because refuseRouting has reported them for the changed record sets.
 	firstPolicy, _, _ := policy(group[0])
-	places := map[string]bool{}
+	isTaken := map[string]bool{}
 	for _, r := range group {
-		name, place, _ := policy(r)
+		policyName, place, _ := policy(r)
 		hasOtherTTL := r.TTL != nil && group[0].TTL != nil && *r.TTL != *group[0].TTL
 		switch {
-		case name != firstPolicy: // ResourceRecordSet, each policy: policies cannot be mixed
+		case policyName != firstPolicy: // ResourceRecordSet, each policy: policies cannot be mixed
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because a non-%s RRSet with the "+
-				"same name and type already exists.", r.Name, r.Type, r.SetIdentifier, name))
-		case place != "" && places[place]: // one record set for each region, location, PRIMARY and SECONDARY
+				"same name and type already exists.", r.Name, r.Type, r.SetIdentifier, policyName))
+		case place != "" && isTaken[place]: // one record set for each region, location, PRIMARY and SECONDARY
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because the same %s (%s) is taken",
-				r.Name, r.Type, r.SetIdentifier, name, place))
-		case name == "weighted" && hasOtherTTL: // ResourceRecordSet, TTL: the same for a group
+				r.Name, r.Type, r.SetIdentifier, policyName, place))
+		case policyName == "weighted" && hasOtherTTL: // ResourceRecordSet, TTL: the same for a group
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because its TTL is not that of the "+
 				"other weighted RRSets", r.Name, r.Type, r.SetIdentifier))
-		case name == "weighted" && len(group) > 100: // ResourceRecordSet, Weight
+		case policyName == "weighted" && len(group) > 100: // ResourceRecordSet, Weight
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s: more than 100 weighted RRSets", r.Name, r.Type))
 		}
-		places[place] = true
+		isTaken[place] = true
 
-		if a := r.AliasTarget; a != nil && a.HostedZoneID == z.id {
-			target, _ := canonicalName(a.DNSName)
-			if !slices.ContainsFunc(z.named(target), func(t RecordSet) bool { return t.Type == r.Type }) {
-				out = append(out, fmt.Sprintf("Tried to create an alias that targets %s, type %s in zone %s, but that target was not found", target,
-					r.Type, z.id))
-			}
+		if target, isMissing := z.missingAliasTarget(r); isMissing {
+			out = append(out, fmt.Sprintf("Tried to create an alias that targets %s, type %s in zone %s, but that target was not found", target,
+				r.Type, z.id))
 		}
 	}
 	return out
+}
+
+// missingAliasTarget reports whether r is an alias of a name in this zone that has no record set of the same type.
+func (z *zone) missingAliasTarget(r RecordSet) (target string, isMissing bool) {
+	if r.AliasTarget == nil || r.AliasTarget.HostedZoneID != z.id {
+		return "", false
+	}
+	target, _ = canonicalName(r.AliasTarget.DNSName) // refuseAlias reports an invalid name
+	hasSameType := func(other RecordSet) bool { return other.Type == r.Type }
+	return target, !slices.ContainsFunc(z.named(target), hasSameType)
 }

@@ -58,12 +58,12 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 		operation = r.Form.Get("Action")
 	}
 	q := request{operation: operation, zone: r.PathValue("zone"), id: r.PathValue("id"), http: r, body: body}
-	fault := s.Meet(q.operation, "")
+	fault := s.Meet(q.operation, "") // counts the request, and returns the injected fault or the zero value
 	isThrottled := !isSTS && s.isLimitExceeded()
 
 	isZoneBusy := false
 	if fault.Delay > 0 {
-		isZoneBusy = !s.wait(q, fault.Delay)
+		isZoneBusy = s.delay(q, fault.Delay)
 	}
 
 	var out any
@@ -75,44 +75,58 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 	case isThrottled:
 		failure = refused(http.StatusBadRequest, "Throttling", "Rate exceeded")
 	default:
-		fails := fault.Cut || fault.Status != 0
-		if !fails || fault.Done {
-			out, failure = s.execute(q)
-		}
-		if fault.Cut {
-			panic(http.ErrAbortHandler) // closes the connection
-		}
-		if fault.Status != 0 {
-			failure = refused(fault.Status, fault.Code, "injected")
-		}
+		out, failure = s.executeWithFault(q, fault)
 	}
 	respond(w, operation, out, failure)
 }
 
-// wait delays a request. A change makes its zone busy for that time. ok is false if the zone was busy already (ChangeResourceRecordSets,
-// PriorRequestNotComplete).
-func (s *Server) wait(q request, d time.Duration) (ok bool) {
-	if q.operation != "ChangeResourceRecordSets" {
-		time.Sleep(d)
-		return true
+// executeWithFault executes a request unless the fault prevents it. The fault can also replace the response.
+func (s *Server) executeWithFault(q request, fault Fault) (out any, failure *refusal) {
+	fails := fault.Cut || fault.Status != 0
+	takesEffectAnyway := fault.Done
+	if !fails || takesEffectAnyway {
+		out, failure = s.execute(q)
 	}
-	s.mu.Lock()
-	z := s.zones.Get(q.zone)
-	if z != nil && z.busy {
-		s.mu.Unlock()
-		return false
+	if fault.Cut {
+		panic(http.ErrAbortHandler) // closes the connection
 	}
-	if z != nil {
-		z.busy = true
+	if fault.Status != 0 {
+		failure = refused(fault.Status, fault.Code, "injected")
 	}
-	s.mu.Unlock()
+	return out, failure
+}
+
+// delay delays a request. A change makes its zone busy for that time. If the zone was busy already, delay returns at once
+// (ChangeResourceRecordSets, PriorRequestNotComplete).
+func (s *Server) delay(q request, d time.Duration) (wasZoneBusy bool) {
+	if q.operation == "ChangeResourceRecordSets" {
+		release, ok := s.occupyZone(q.zone)
+		if !ok {
+			return true
+		}
+		defer release()
+	}
 	time.Sleep(d)
-	if z != nil {
-		s.mu.Lock()
-		z.busy = false
-		s.mu.Unlock()
+	return false
+}
+
+// occupyZone makes a zone busy until release is called. It fails if the zone is busy already.
+func (s *Server) occupyZone(id string) (release func(), ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	z := s.zones.Get(id)
+	if z == nil {
+		return func() {}, true // execute reports the missing zone
 	}
-	return true
+	if z.busy {
+		return nil, false
+	}
+	z.busy = true
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		z.busy = false
+	}, true
 }
 
 // execute authorizes and executes a request.
@@ -144,7 +158,11 @@ func (s *Server) execute(q request) (any, *refusal) {
 			return nil, refused(http.StatusNotFound, "NoSuchHostedZone", "No hosted zone found with ID: "+q.zone)
 		}
 	}
+	return s.dispatch(q, z)
+}
 
+// dispatch executes an authorized request to Route 53. z is nil if the path has no zone. mu is locked.
+func (s *Server) dispatch(q request, z *zone) (any, *refusal) {
 	query := q.http.URL.Query()
 	switch q.operation {
 	case "ListHostedZones":

@@ -30,11 +30,12 @@ func (s *Server) caller(q request, service string) (string, *refusal) {
 		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
 		params[name] = value
 	}
-	scope := strings.Split(params["Credential"], "/")
-	if len(scope) != 5 || scope[4] != "aws4_request" {
+	credential := strings.Split(params["Credential"], "/")
+	if len(credential) != 5 || credential[4] != "aws4_request" {
 		return fail(http.StatusBadRequest, "IncompleteSignature", "Credential must have the form id/date/region/service/aws4_request")
 	}
-	keyID, signedService := scope[0], scope[3]
+	keyID, scope := credential[0], credential[1:]
+	signedService := credential[3]
 
 	k := s.keys[keyID]
 	switch {
@@ -56,8 +57,31 @@ func (s *Server) caller(q request, service string) (string, *refusal) {
 	return k.principal, nil
 }
 
-// sign returns the valid signature of a request.
+// sign returns the valid signature of a request. scope consists of the date, the region, the service and "aws4_request".
 func sign(q request, secret string, scope, headers []string) string {
+	digest := sha256.Sum256([]byte(canonicalRequest(q, headers)))
+	stringToSign := strings.Join([]string{
+		"AWS4-HMAC-SHA256",
+		q.http.Header.Get("X-Amz-Date"),
+		strings.Join(scope, "/"),
+		hex.EncodeToString(digest[:]),
+	}, "\n")
+
+	signingKey := []byte("AWS4" + secret)
+	for _, part := range scope {
+		signingKey = hmacSHA256(signingKey, part)
+	}
+	return hex.EncodeToString(hmacSHA256(signingKey, stringToSign))
+}
+
+func hmacSHA256(secret []byte, text string) []byte {
+	h := hmac.New(sha256.New, secret)
+	h.Write([]byte(text))
+	return h.Sum(nil)
+}
+
+// canonicalRequest returns the text that a signature covers: the method, path, query, signed headers, their names, and a hash of the body.
+func canonicalRequest(q request, headers []string) string {
 	var canonical strings.Builder
 	path := q.http.URL.EscapedPath()
 	query := strings.ReplaceAll(q.http.URL.Query().Encode(), "+", "%20")
@@ -74,17 +98,5 @@ func sign(q request, secret string, scope, headers []string) string {
 	}
 	body := sha256.Sum256(q.body)
 	canonical.WriteString("\n" + strings.Join(headers, ";") + "\n" + hex.EncodeToString(body[:]))
-
-	signedScope := scope[1:] // without the ID of the key
-	digest := sha256.Sum256([]byte(canonical.String()))
-	text := "AWS4-HMAC-SHA256\n" + q.http.Header.Get("X-Amz-Date") + "\n" + strings.Join(signedScope, "/") + "\n" +
-		hex.EncodeToString(digest[:])
-		// Each HMAC is the key of the next one.
-	mac := []byte("AWS4" + secret)
-	for _, part := range append(signedScope, text) {
-		h := hmac.New(sha256.New, mac)
-		h.Write([]byte(part))
-		mac = h.Sum(nil)
-	}
-	return hex.EncodeToString(mac)
+	return canonical.String()
 }
