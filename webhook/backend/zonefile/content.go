@@ -41,6 +41,9 @@ type record struct {
 	text   string      // empty if $GENERATE created the record
 }
 
+// isGenerated reports whether $GENERATE created the record.
+func (r record) isGenerated() bool { return r.text == "" }
+
 // writtenName returns the name at the start of the record's text, or "" if the text has none.
 func (r record) writtenName() string {
 	if end := strings.IndexAny(r.text, " \t"); end >= 0 {
@@ -61,54 +64,79 @@ func (z *zone) parse(file []byte) (*content, error) {
 	}
 
 	c := &content{file: file}
-	rest := strings.NewReader(text) // the parser reads single bytes up to the end of each record, so its position is known
-	parser := dns.NewZoneParser(rest, dns.Fqdn(z.name), z.path)
-	parser.SetDefaultTTL(0)
-	offset := 0
-	names := nameChecker{zone: z}
-	var mistake error
-	var soaNames []string // names with SOA records
-
-	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
-		r := record{RR: rr}
-		end := len(text) - rest.Len()
-		r.before, r.text = splitText(text[offset:end])
-		offset = end
-		if mistake == nil {
-			mistake = names.check(r)
-		}
-		r.key = z.keyOf(rr.Header())
-		if soa, ok := rr.(*dns.SOA); ok {
-			soaNames = append(soaNames, r.key.Name)
-			c.serial = soa.Serial
-			if soa.Hdr.Ttl == 0 { // without $TTL, the SOA's minimum field is the default TTL
-				soa.Hdr.Ttl = soa.Minttl
-				parser.SetDefaultTTL(soa.Minttl)
-			}
-		}
+	scanner := z.newScanner(text)
+	for r, ok := scanner.next(); ok; r, ok = scanner.next() {
 		if r.key.Type == "RRSIG" {
 			return nil, fmt.Errorf("%w: %s is signed, and a change would break that; let the server sign", errContent, z.path)
 		}
-		if r.text == "" { // created by $GENERATE
-			if err := size.Add(1, uint64(dns.Len(rr))); err != nil {
+		if r.isGenerated() { // the length of the text does not include it
+			if err := size.Add(1, uint64(dns.Len(r.RR))); err != nil {
 				return nil, fmt.Errorf("%w: %s: %w", errContent, z.path, err)
 			}
 		}
 		c.records = append(c.records, r)
 	}
-
-	if err := parser.Err(); err != nil {
+	if err := scanner.parser.Err(); err != nil {
 		return nil, z.explain(err, text)
 	}
-	if !slices.Equal(soaNames, []string{z.name}) {
-		if mistake != nil {
-			return nil, mistake
-		}
-		return nil, fmt.Errorf("%w: %s has %d SOA records, and not just that of %s; %s", errContent, z.path, len(soaNames), z.name, minimalZone)
+
+	serial, err := z.serialOf(c.records)
+	if err != nil {
+		return nil, cmp.Or(z.firstNameMistake(c.records), err) // a mistake in a name is the better explanation
 	}
-	c.trailer = text[offset:]
+	c.serial = serial
+	c.trailer = text[scanner.offset:]
 	c.Content = z.sets(c.records)
 	return c, nil
+}
+
+// recordScanner reads the records of a zone file, each with its text.
+type recordScanner struct {
+	zone   *zone
+	text   string
+	unread *strings.Reader // the input of parser
+	parser *dns.ZoneParser
+	offset int // where the previous record ends in text
+}
+
+func (z *zone) newScanner(text string) *recordScanner {
+	unread := strings.NewReader(text)
+	parser := dns.NewZoneParser(unread, dns.Fqdn(z.name), z.path)
+	parser.SetDefaultTTL(0) // until $TTL or the SOA record sets one
+	return &recordScanner{zone: z, text: text, unread: unread, parser: parser}
+}
+
+// next returns the next record, or false at the end of the text or at a syntax error.
+func (s *recordScanner) next() (record, bool) {
+	rr, ok := s.parser.Next()
+	if !ok {
+		return record{}, false
+	}
+	if soa, isSOA := rr.(*dns.SOA); isSOA && soa.Hdr.Ttl == 0 { // without $TTL, the SOA's minimum field is the default TTL
+		soa.Hdr.Ttl = soa.Minttl
+		s.parser.SetDefaultTTL(soa.Minttl)
+	}
+
+	end := len(s.text) - s.unread.Len() // the parser does not read beyond the end of a record
+	before, text := splitText(s.text[s.offset:end])
+	s.offset = end
+	return record{RR: rr, key: s.zone.keyOf(rr.Header()), before: before, text: text}, true
+}
+
+// serialOf returns the serial of the zone's SOA record, which must be the only SOA record.
+func (z *zone) serialOf(records []record) (uint32, error) {
+	var serial uint32
+	var soaNames []string
+	for _, r := range records {
+		if soa, ok := r.RR.(*dns.SOA); ok {
+			soaNames = append(soaNames, r.key.Name)
+			serial = soa.Serial
+		}
+	}
+	if !slices.Equal(soaNames, []string{z.name}) {
+		return 0, fmt.Errorf("%w: %s has %d SOA records, and not just that of %s; %s", errContent, z.path, len(soaNames), z.name, minimalZone)
+	}
+	return serial, nil
 }
 
 // keyOf returns the key of a record, or the zero key if the record cannot be queried in the zone.
@@ -138,44 +166,53 @@ func splitText(text string) (before, record string) {
 
 // sets groups records into RRsets. RRsets that this backend could not write are marked as Foreign, and are never changed.
 func (z *zone) sets(records []record) *batchwrite.Content[raw] {
-	sets := make(map[backend.Key]*entry, len(records))
-	var keys []backend.Key
+	entries := groupByKey(records)
+	c := batchwrite.NewContent[raw](len(entries))
+	for _, e := range entries {
+		set, err := backend.Canonical(*e.Set)
+		if err == nil {
+			err = z.limits.Check(z.name, set)
+		}
+		if whyUnwritable := cmp.Or(e.Foreign, err); whyUnwritable != nil {
+			c.Add(entry{Key: e.Key, Foreign: whyUnwritable})
+		} else {
+			c.Add(entry{Key: e.Key, Set: &set})
+		}
+	}
+	return c
+}
+
+// groupByKey returns one entry for each name and type, in the order of the file. Each has the lowest TTL of its records.
+func groupByKey(records []record) []*entry {
+	byKey := make(map[backend.Key]*entry, len(records))
+	var entries []*entry
 	for _, r := range records {
 		if r.key == (backend.Key{}) {
 			continue
 		}
 		ttl := time.Duration(r.Header().Ttl) * time.Second
-		if sets[r.key] == nil {
-			sets[r.key] = &entry{Key: r.key, Set: &backend.RRset{Key: r.key, TTL: ttl}}
-			keys = append(keys, r.key)
+		e := byKey[r.key]
+		if e == nil {
+			e = &entry{Key: r.key, Set: &backend.RRset{Key: r.key, TTL: ttl}}
+			byKey[r.key] = e
+			entries = append(entries, e)
 		}
-		value := strings.TrimPrefix(r.String(), r.Header().String())
-		if r.key.Type == "TXT" {
-			value = backend.Text(value)
-		}
-		e := sets[r.key]
 		e.Set.TTL = min(e.Set.TTL, ttl)
-		e.Set.Values = append(e.Set.Values, value)
-		if r.text == "" {
+		e.Set.Values = append(e.Set.Values, r.value())
+		if r.isGenerated() {
 			e.Foreign = errors.New("$GENERATE creates it; not changed")
 		}
 	}
+	return entries
+}
 
-	c := batchwrite.NewContent[raw](len(keys))
-	for _, key := range keys {
-		e := *sets[key]
-		set, err := backend.Canonical(*e.Set)
-		if err == nil {
-			err = z.limits.Check(z.name, set)
-		}
-		e.Foreign = cmp.Or(e.Foreign, err)
-		e.Set = &set
-		if e.Foreign != nil {
-			e.Set = nil
-		}
-		c.Add(e)
+// value returns the data of the record as the value of an RRset.
+func (r record) value() string {
+	data := strings.TrimPrefix(r.String(), r.Header().String())
+	if r.key.Type == "TXT" {
+		return backend.Text(data)
 	}
-	return c
+	return data
 }
 
 // find returns the RRset with the key, or nil if there is none that this backend can change.

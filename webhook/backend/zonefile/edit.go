@@ -15,9 +15,15 @@ import (
 
 var (
 	ttlDirective = regexp.MustCompile(`(?im)^\$TTL\s`)
-	ttlOfRecord  = regexp.MustCompile(`(?i)^\S*\s+(IN\s+)?\d`)
-	// soaSerial matches the third field after the type. Line breaks and comments are permitted between fields.
-	soaSerial = regexp.MustCompile(`(?i)[\s(]SOA(?:(?:[\s()]|;.*\n)+[^\s();]+){2}(?:[\s()]|;.*\n)+(\d+)`)
+	// ttlOfRecord matches a record with a TTL of its own: "www 60 A …" or "www IN 60 A …".
+	ttlOfRecord = regexp.MustCompile(`(?i)^\S*\s+(IN\s+)?\d`)
+	// soaSerial captures the third field after the type: the 7 in "@ SOA ns1 hostmaster ( 7 …".
+	soaSerial = regexp.MustCompile(`(?i)[\s(]SOA(?:` + gapPattern + fieldPattern + `){2}` + gapPattern + `(\d+)`)
+)
+
+const (
+	fieldPattern = `[^\s();]+`
+	gapPattern   = `(?:[\s()]|;.*\n)+` // between two fields: spaces, line breaks, parentheses and comments
 )
 
 // errUnfit reports that the changed text does not have the intended meaning.
@@ -34,23 +40,23 @@ func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, er
 	changed := map[backend.Key]bool{{Name: z.name, Type: "SOA"}: true}
 	for _, e := range edits {
 		changed[e.Key()] = true
-		if !next.shows(e) {
+		if !next.hasResultOf(e) {
 			return nil, errUnfit
 		}
 	}
 
-	others := func(c *content) []record {
+	unedited := func(c *content) []record {
 		return slices.DeleteFunc(slices.Clone(c.records), func(r record) bool { return changed[r.key] })
 	}
 	same := func(a, b record) bool { return a.Header().Ttl == b.Header().Ttl && dns.IsDuplicate(a.RR, b.RR) }
-	if next.serial != serial || !slices.EqualFunc(others(c), others(next), same) {
+	if next.serial != serial || !slices.EqualFunc(unedited(c), unedited(next), same) {
 		return nil, errUnfit
 	}
 	return next, nil
 }
 
-// shows reports whether the content has the result of an edit.
-func (c *content) shows(e edit) bool {
+// hasResultOf reports whether the content has the result of an edit.
+func (c *content) hasResultOf(e edit) bool {
 	got := c.find(e.Key())
 	if e.After == nil {
 		return got == nil
@@ -60,9 +66,10 @@ func (c *content) shows(e edit) bool {
 
 // render returns the text with the edits. A changed RRset is written in place of its first old record, and a new RRset at the end.
 func (c *content) render(edits []edit, serial uint32) string {
-	wanted := make(map[backend.Key]string, len(edits))
+	// unwritten has the new lines of each edited RRset. They are "" for a deletion, and once they have been written.
+	unwritten := make(map[backend.Key]string, len(edits))
 	for _, e := range edits {
-		wanted[e.Key()] = recordLines(e.After)
+		unwritten[e.Key()] = recordLines(e.After)
 	}
 	var b strings.Builder
 	hasDefaultTTL := false // a $TTL was seen
@@ -70,29 +77,24 @@ func (c *content) render(edits []edit, serial uint32) string {
 	for _, r := range c.records {
 		b.WriteString(r.before)
 		hasDefaultTTL = hasDefaultTTL || ttlDirective.MatchString(r.before)
-		text, changed := wanted[r.key]
-		switch {
-		case changed:
-			wanted[r.key] = "" // the new RRset is written only once
-		case followsChange && r.text != "":
-			text = r.explicitText(hasDefaultTTL)
-		default:
-			text = r.text
+		text := r.text
+		if newLines, isEdited := unwritten[r.key]; isEdited {
+			text = newLines
+			unwritten[r.key] = ""
+			followsChange = true
+		} else if followsChange && !r.isGenerated() {
+			text = r.explicitText(hasDefaultTTL) // it may have inherited its name or TTL from the record that is gone
+			followsChange = false
 		}
 		if r.key.Type == "SOA" {
 			text = withSerial(text, serial)
 		}
 		b.WriteString(text)
-		if changed {
-			followsChange = true
-		} else if r.text != "" {
-			followsChange = false
-		}
 	}
 
 	b.WriteString(c.trailer)
 	for _, e := range edits {
-		b.WriteString(wanted[e.Key()])
+		b.WriteString(unwritten[e.Key()]) // only new RRsets are left
 	}
 	return b.String()
 }
@@ -132,7 +134,9 @@ func recordData(typ, v string) string {
 	switch {
 	case typ == "TXT":
 		return backend.Strings(v)
-	case typ == "A" || typ == "AAAA" || strings.HasSuffix(v, " ."):
+	case typ == "A" || typ == "AAAA":
+		return v
+	case strings.HasSuffix(v, " ."): // the host name is the root, as in the MX value "0 ."
 		return v
 	}
 	return v + "." // the value ends with a host name

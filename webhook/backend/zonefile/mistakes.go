@@ -15,39 +15,49 @@ import (
 // maxQuoted is how many bytes of a word an error contains.
 const maxQuoted = 100
 
-// nameChecker finds names that a DNS server reads differently than their author intended. Such a mistake is only reported to explain why a
-// file has no SOA record of its zone. A file with that record is read as the server reads it.
-type nameChecker struct {
-	*zone
-	line       int    // the number of lines that were checked
-	origin     string // the current $ORIGIN if it seems to lack its trailing dot
-	originLine int
+// firstNameMistake finds a name that a DNS server reads differently than its author intended. Such a mistake is only reported to explain
+// why a file has no SOA record of its zone. A file with that record is read as the server reads it.
+func (z *zone) firstNameMistake(records []record) error {
+	var current originDirective
+	lineNumber := 1
+	for _, r := range records {
+		for line := range strings.Lines(r.before) {
+			if name, ok := parseOrigin(line); ok {
+				current = originDirective{name: name, line: lineNumber, lacksDot: zonetext.LacksDot(name, z.name)}
+			}
+			lineNumber++
+		}
+
+		// In the zone example.org, "$ORIGIN example.org" without a dot means example.org.example.org.
+		doubled := current.name + "." + z.name
+		if current.lacksDot && dns.IsSubDomain(dns.Fqdn(doubled), r.Header().Name) {
+			return fmt.Errorf("%w: %s:%d: $ORIGIN %s has no trailing dot, so it means %s: add the dot",
+				errContent, z.path, current.line, current.name, doubled)
+		}
+		if name := r.writtenName(); zonetext.EndsWithAt(name) {
+			return fmt.Errorf("%w: %s:%d: %s: @ only means the origin if it is the whole name: remove the .@",
+				errContent, z.path, lineNumber, secret.Clipped(name, maxQuoted))
+		}
+		lineNumber += strings.Count(r.text, "\n")
+	}
+	return nil
 }
 
-// check must be called for each record of the file, in order.
-func (c *nameChecker) check(r record) error {
-	for line := range strings.Lines(r.before) {
-		c.line++
-		line, _, _ = strings.Cut(line, ";")
-		if words := strings.Fields(line); len(words) > 1 && strings.EqualFold(words[0], "$ORIGIN") {
-			c.origin = ""
-			c.originLine = c.line
-			if zonetext.LacksDot(words[1], c.name) {
-				c.origin = words[1]
-			}
-		}
-	}
+// originDirective is a line with $ORIGIN.
+type originDirective struct {
+	name     string
+	line     int
+	lacksDot bool // the trailing dot seems to be forgotten
+}
 
-	if doubled := c.origin + "." + c.name; c.origin != "" && dns.IsSubDomain(dns.Fqdn(doubled), r.Header().Name) {
-		return fmt.Errorf("%w: %s:%d: $ORIGIN %s has no trailing dot, so it means %s: add the dot",
-			errContent, c.path, c.originLine, c.origin, doubled)
+// parseOrigin returns the name in a line such as "$ORIGIN example.org. ; comment".
+func parseOrigin(line string) (name string, ok bool) {
+	line, _, _ = strings.Cut(line, ";")
+	words := strings.Fields(line)
+	if len(words) < 2 || !strings.EqualFold(words[0], "$ORIGIN") {
+		return "", false
 	}
-	if name := r.writtenName(); zonetext.EndsWithAt(name) {
-		return fmt.Errorf("%w: %s:%d: %s: @ only means the origin if it is the whole name: remove the .@",
-			errContent, c.path, c.line+1, secret.Clipped(name, maxQuoted))
-	}
-	c.line += strings.Count(r.text, "\n")
-	return nil
+	return words[1], true
 }
 
 // badAddress matches the parser's error about the value of an A or AAAA record.

@@ -27,39 +27,23 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 		all.Go(func() {
 			for i := range changesEach {
 				change := []backend.Change{{New: set(fmt.Sprintf("w%d-%d.example.org", w, i), "A", "192.0.2.1")}}
-				for { // external-dns retries, too
-					err := b.Apply(t.Context(), "example.org", change)
-					if err == nil {
-						break
-					}
-					if backend.KindOf(err) != backend.Temporary {
-						t.Error(err)
-						return
-					}
+				err := b.Apply(t.Context(), "example.org", change)
+				for err != nil && backend.KindOf(err) == backend.Temporary { // external-dns retries, too
+					err = b.Apply(t.Context(), "example.org", change)
+				}
+				if err != nil {
+					t.Error(err)
+					return
 				}
 			}
 		})
 	}
 
 	all.Go(func() {
-		for i := range changesEach { // an editor that detects changes by others
-			for {
-				old, err := os.ReadFile(path)
-				if err != nil {
-					t.Error(err)
-					return
-				}
-				mine := filepath.Join(directory, "mine")
-				if err := os.WriteFile(mine, fmt.Appendf(old, "; note %d\n", i), 0o600); err != nil {
-					t.Error(err)
-					return
-				}
-				if now, err := os.ReadFile(path); err == nil && string(now) == string(old) {
-					if err := os.Rename(mine, path); err != nil {
-						t.Error(err)
-					}
-					break
-				}
+		for i := range changesEach {
+			if err := appendLikeAnEditor(path, fmt.Sprintf("; note %d\n", i)); err != nil {
+				t.Error(err)
+				return
 			}
 		}
 	})
@@ -74,6 +58,23 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 	}
 }
 
+// appendLikeAnEditor replaces a file by a copy with one more line. It takes no lock, but starts again if the file has changed meanwhile.
+func appendLikeAnEditor(path, line string) error {
+	draft := filepath.Join(filepath.Dir(path), "mine")
+	for {
+		old, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(draft, append(old, line...), 0o600); err != nil {
+			return err
+		}
+		if now, err := os.ReadFile(path); err == nil && string(now) == string(old) {
+			return os.Rename(draft, path)
+		}
+	}
+}
+
 // A file that another program is writing is not read before it is complete.
 func TestAPartlyWrittenFileIsNotParsed(t *testing.T) {
 	t.Parallel()
@@ -82,7 +83,7 @@ func TestAPartlyWrittenFileIsNotParsed(t *testing.T) {
 		path := filepath.Join(directory, "db.example.org")
 		save(t, path, smallest+"a 60 A 192.0.2.1\n")
 		go func() {
-			time.Sleep(10 * time.Millisecond)
+			time.Sleep(10 * time.Millisecond) // within the 20 ms for which List waits for further changes
 			save(t, path, smallest+"a 60 A 192.0.2.1\nb 60 A 192.0.2.2\n")
 		}()
 		if sets, err := open(t, directory).List(t.Context(), "example.org"); err != nil || len(sets) != 2 {
