@@ -32,31 +32,51 @@ type changes struct {
 	next    chan struct{} // nil if no caller waits
 }
 
-// record adds the change of a claim from old to current; either may be nil. It ignores an unchanged claim. It also ignores a new object
-// without an address: external-dns creates no record for it, and a synchronization now would delay the synchronization for its address,
-// which usually follows within a moment. A new object with hosts in WithoutAddress is recorded, because rules may publish these hosts.
+// record adds the change of a claim, unless it is irrelevant for DNS. old is nil for a new object, and current is nil for a deleted one.
 func (c *changes) record(old, current *Claim) {
-	mayBePublished := func(host string) bool { return !current.Awaits(host) || current.LacksAddress(host) }
-	if old == nil && !slices.ContainsFunc(current.Hosts, mayBePublished) {
-		return
-	}
-	var before []string
-	if old != nil {
-		before = old.Hosts
-	}
-	affectsRecords := mayHaveRecords(old) || mayHaveRecords(current)
-	if !affectsRecords || reflect.DeepEqual(old, current) {
+	if !isRelevantChange(old, current) {
 		return
 	}
 	if len(c.recent) == 2*keptChanges { // discard the older half; the rest is copied, because callers may still read the old slice
 		c.recent = slices.Clone(c.recent[keptChanges:])
 	}
-	unreported := old == nil && slices.Equal(current.Hosts, current.WithoutAddress) && len(current.Others) == 0
-	c.recent = append(c.recent, Change{Ref: cmp.Or(current, old).Ref, Hosts: before, At: time.Now(), Unreported: unreported})
+	change := Change{Ref: cmp.Or(current, old).Ref, At: time.Now()}
+	if isNew := old == nil; isNew {
+		hasNoAddress := slices.Equal(current.Hosts, current.WithoutAddress)
+		hasOtherRecords := len(current.Others) > 0 // such as TXT or MX
+		change.Unreported = hasNoAddress && !hasOtherRecords
+	} else {
+		change.Hosts = old.Hosts
+	}
+	c.recent = append(c.recent, change)
 	c.signal()
 }
 
-// mayHaveRecords reports whether an object has a host, or an address for the host that a template of external-dns may give it.
+// isRelevantChange reports whether a change is worth a synchronization of external-dns.
+func isRelevantChange(old, current *Claim) bool {
+	if isNew := old == nil; isNew {
+		// A new object usually gets its address within a moment. A synchronization before that would create no record, and would delay the
+		// synchronization for the address.
+		return hasPublishableHost(current)
+	}
+	affectsRecords := mayHaveRecords(old) || mayHaveRecords(current)
+	return affectsRecords && !reflect.DeepEqual(old, current)
+}
+
+// hasPublishableHost reports whether one of the object's hosts may be published already.
+func hasPublishableHost(c *Claim) bool {
+	for _, host := range c.Hosts {
+		if awaitsAddress := c.Awaits(host); !awaitsAddress {
+			return true
+		}
+		if c.LacksAddress(host) {
+			return true // a controller serves the host, so rules may publish it without an address of the object
+		}
+	}
+	return false
+}
+
+// mayHaveRecords reports whether an object has a host or an address. An address is enough: a template of external-dns may add a host.
 func mayHaveRecords(c *Claim) bool { return c != nil && len(c.Hosts)+len(c.Targets) > 0 }
 
 func (c *changes) signal() {

@@ -7,7 +7,10 @@ import (
 	"time"
 )
 
-// formerRetention is how long the index remembers a change. A watch of external-dns that receives nothing is replaced within this time.
+// external-dns watches the same objects as the index, but can lag behind, and then sends what an earlier version of an object requested.
+// To recognize this, the index remembers for a while what each change has removed.
+
+// formerRetention is how long the index remembers a change. If a watch of external-dns stalls, it is replaced within this time.
 const formerRetention = 10 * time.Minute
 
 // Report is a record value, or the object in a "resource" label, that external-dns sends for a host name.
@@ -18,17 +21,23 @@ type Report struct {
 
 // Causes reports whether external-dns sends r once it has read the version of the object that the claim describes.
 func (c *Claim) Causes(r Report) bool {
-	if c == nil || !c.MergedWith(r.Kind) || !c.Names(r.Host) || !slices.Contains(c.SetIDsOf(r.Host), r.SetID) {
+	if c == nil {
 		return false
 	}
-	if ref, isRef := ParseRef(r.Value); isRef && ref == c.Ref {
-		return !c.Awaits(r.Host) && !c.LacksAddress(r.Host)
+	requestsRecord := c.MergedWith(r.Kind) && c.Names(r.Host) && slices.Contains(c.SetIDsOf(r.Host), r.SetID)
+	if !requestsRecord {
+		return false
 	}
-	return slices.Contains(c.TargetsOf(r.Host), r.Value) ||
-		slices.ContainsFunc(c.Others[r.Host], func(record string) bool { return valueOf(record) == r.Value })
+	if ref, isLabel := ParseRef(r.Value); isLabel && ref == c.Ref {
+		// Without an address, external-dns sends no endpoint that could have the object's label.
+		hasNoAddress := c.Awaits(r.Host) || c.LacksAddress(r.Host)
+		return !hasNoAddress
+	}
+	hasValue := func(record string) bool { return valueOf(record) == r.Value }
+	return slices.Contains(c.TargetsOf(r.Host), r.Value) || slices.ContainsFunc(c.Others[r.Host], hasValue)
 }
 
-// valueOf returns the value of an element of Claim.Others.
+// valueOf returns the value of an element of Claim.Others: "v=spf1 -all" for "TXT v=spf1 -all".
 func valueOf(record string) string {
 	_, value, _ := strings.Cut(record, " ")
 	return value
@@ -52,8 +61,11 @@ func (c *Claim) reports(yield func(Report) bool) {
 	}
 }
 
-// former contains the reports that claims have stopped causing, and events of objects, each with the time. It stores only their hashes,
-// because all objects of a cluster can change at once. At worst, a hash collision keeps a name unchanged for a while.
+// former remembers when something happened. Its keys have three types: a Report that a claim has stopped causing, an event, and an
+// abandonedHost.
+//
+// It stores only the hashes of the keys, because all objects of a cluster can change at once. At worst, a hash collision keeps a name
+// unchanged for a while.
 type former struct {
 	*table[uint64, int64]           // the time in Unix nanoseconds, by hash
 	nextExpiry            time.Time // when expire has to check the entries again; zero if there are no entries
@@ -73,8 +85,8 @@ const (
 	lostTargets                    // the object no longer has targets of its own
 )
 
-// leftWithUnknownAddresses is an entry of former for a host that a Service with the addresses of nodes or pods has given up.
-type leftWithUnknownAddresses string
+// abandonedHost is a host that a Service has given up, and whose addresses the claim did not contain: those of nodes or pods.
+type abandonedHost string
 
 func remember[T comparable](f *former, key T, now time.Time) {
 	f.set(maphash.Comparable(f.seed, key), now.UnixNano())
@@ -85,28 +97,40 @@ func remember[T comparable](f *former, key T, now time.Time) {
 
 // record adds the change of a claim. current is nil if it was deleted.
 func (f *former) record(old, current *Claim, now time.Time) {
-	withoutAddress := func(host string) bool { return len(old.TargetsOf(host)) == 0 && !old.OnlyBeside(host) }
-	if old.Pending || len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
+	f.recordEvents(old, current, now)
+	f.recordAbandonedHosts(old, current, now)
+	for r := range old.reports {
+		if !current.Causes(r) {
+			remember(f, r, now)
+		}
+	}
+}
+
+func (f *former) recordEvents(old, current *Claim, now time.Time) {
+	hadUnacceptedHosts := len(old.Unserved) > 0
+	if old.Pending || hadUnacceptedHosts || slices.ContainsFunc(old.Hosts, old.hasUnknownAddress) {
 		remember(f, event{old.Ref, wasIncomplete}, now)
 	}
 	hasTargets := current != nil && len(current.Targets) > 0
 	if len(old.Targets) > 0 && !hasTargets {
 		remember(f, event{old.Ref, lostTargets}, now)
 	}
+}
 
+func (f *former) recordAbandonedHosts(old, current *Claim, now time.Time) {
 	isGivenUp := func(host string) bool { return current == nil || !current.Names(host) }
 	for _, host := range old.Hosts {
-		hadUnknownAddresses := old.Kind == "service" && withoutAddress(host) && !old.Awaits(host)
-		if hadUnknownAddresses && isGivenUp(host) {
-			remember(f, leftWithUnknownAddresses(host), now)
+		// A Service that neither has an address nor waits for one publishes those of nodes or pods.
+		usedNodesOrPods := old.Kind == "service" && old.hasUnknownAddress(host) && !old.Awaits(host)
+		if usedNodesOrPods && isGivenUp(host) {
+			remember(f, abandonedHost(host), now)
 		}
 	}
+}
 
-	for r := range old.reports {
-		if !current.Causes(r) {
-			remember(f, r, now)
-		}
-	}
+// hasUnknownAddress reports whether a host needs an address, but the claim has none. A host with only records such as TXT needs none.
+func (c *Claim) hasUnknownAddress(host string) bool {
+	return len(c.TargetsOf(host)) == 0 && !c.OnlyBeside(host)
 }
 
 // Deselect stores that the filters of external-dns begin to exclude an object with its next change.
@@ -148,39 +172,43 @@ func Formerly(f Facts, r Report) bool { return !CausedUntil(f, r).IsZero() }
 
 // Deselected reports whether Deselect was called for an object in the last minutes before a Snapshot.
 func Deselected(f Facts, object Ref) bool {
-	return !formerUntil(f, event{object, wasDeselected}).IsZero()
+	return !rememberedAt(f, event{object, wasDeselected}).IsZero()
 }
 
 // LostTargets reports whether an object has stopped having targets of its own in the last minutes before a Snapshot.
 func LostTargets(f Facts, object Ref) bool {
-	return !formerUntil(f, event{object, lostTargets}).IsZero()
+	return !rememberedAt(f, event{object, lostTargets}).IsZero()
 }
 
 // LostUnknownAddresses reports whether a Service with the addresses of nodes or pods has given up a host in the last minutes before a
 // Snapshot. Formerly does not know these addresses.
 func LostUnknownAddresses(f Facts, host string) bool {
-	return !formerUntil(f, leftWithUnknownAddresses(host)).IsZero()
+	return !rememberedAt(f, abandonedHost(host)).IsZero()
 }
 
 // CausedUntil returns when a claim stopped causing r, or the zero time if that was not in the last minutes before a Snapshot.
 func CausedUntil(f Facts, r Report) time.Time {
 	r.Kind = mergedAs(r.Kind)
-	return formerUntil(f, r)
+	return rememberedAt(f, r)
 }
 
 // IncompleteUntil returns until when an object had no address for a host, or no Gateway had accepted it. It returns the zero time if
 // that was not in the last minutes before a Snapshot.
 func IncompleteUntil(f Facts, object Ref) time.Time {
-	return formerUntil(f, event{object, wasIncomplete})
+	return rememberedAt(f, event{object, wasIncomplete})
 }
 
-func formerUntil[T comparable](f Facts, key T) time.Time {
-	if s, ok := f.(*snapshot); ok && s.former != nil {
-		if at := s.former.get(maphash.Comparable(s.former.seed, key)); at != 0 {
-			return time.Unix(0, at)
-		}
+// rememberedAt returns the time that remember has stored for a key, or the zero time.
+func rememberedAt[T comparable](f Facts, key T) time.Time {
+	s, isFromIndex := f.(*snapshot)
+	if !isFromIndex || s.former == nil {
+		return time.Time{} // these facts have no history
 	}
-	return time.Time{}
+	nanoseconds := s.former.get(maphash.Comparable(s.former.seed, key))
+	if nanoseconds == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, nanoseconds)
 }
 
 // AnyChangedRecently reports whether Formerly can be true.

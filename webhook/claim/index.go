@@ -54,27 +54,52 @@ func (x *Index) Put(c *Claim) {
 	}
 	x.changes.record(old, c)
 	x.byRef.set(c.Ref, c)
+	x.link(c)
+}
+
+// link adds a claim to the tables by host, and to the pending claims if it lacks an address.
+func (x *Index) link(c *Claim) {
 	if c.Pending || len(c.WithoutAddress) > 0 {
 		x.pending.set(c.Ref, c)
 	}
-	for names, key := range x.entries(c) {
-		if names == x.wildcards {
+	for hostTable, key := range x.slots(c) {
+		if hostTable == x.wildcards {
 			x.wildcardCount++
 		}
-		names.set(key, withClaim(names.get(key), c))
+		hostTable.set(key, withClaim(hostTable.get(key), c))
 	}
 }
 
-// entries yields the table and key of each host that a claim requests.
-func (x *Index) entries(c *Claim) iter.Seq2[*table[string, []*Claim], string] {
+// unlink reverts link.
+func (x *Index) unlink(c *Claim) {
+	if c.Pending || len(c.WithoutAddress) > 0 {
+		x.pending.remove(c.Ref)
+	}
+	for hostTable, key := range x.slots(c) {
+		if hostTable == x.wildcards {
+			x.wildcardCount--
+		}
+		if rest := withoutClaim(hostTable.get(key), c.Ref); len(rest) > 0 {
+			hostTable.set(key, rest)
+		} else {
+			hostTable.remove(key)
+		}
+	}
+}
+
+// slots yields the table and the key for each host that a claim requests, including those that no Gateway serves.
+func (x *Index) slots(c *Claim) iter.Seq2[*table[string, []*Claim], string] {
 	return func(yield func(*table[string, []*Claim], string) bool) {
 		for _, hosts := range [2][]string{c.Hosts, c.Unserved} {
 			for _, host := range hosts {
-				names := x.byHost
+				hostTable, key := x.byHost, host
 				if parent, ok := strings.CutPrefix(host, "*."); ok {
-					names, host = x.wildcards, parent
+					hostTable, key = x.wildcards, parent
 				}
-				if host != "" && !yield(names, host) {
+				if key == "" {
+					continue // in Unserved, it stands for a Route without host names
+				}
+				if !yield(hostTable, key) {
 					return
 				}
 			}
@@ -148,10 +173,11 @@ func (x *Index) Watch(kind string, complete bool, reason string) {
 	x.changes.signal()
 }
 
-// lastKnown returns the claims of the last moment at which objects of a kind were watched, or nil.
+// lastKnown returns the claims of the last moment at which a kind was readable, or nil if it had no objects then. It must be called before
+// the kind's new state is stored.
 func (x *Index) lastKnown(kind string) Facts {
-	if !x.watched[kind].complete {
-		return x.watched[kind].lastKnown
+	if previous := x.watched[kind]; !previous.complete {
+		return previous.lastKnown // it was not readable before, either
 	}
 	for _, c := range x.byRef.all {
 		if c.Kind == kind {
@@ -185,23 +211,6 @@ func (x *Index) Snapshot() Facts {
 		}
 	}
 	return x.cached
-}
-
-// unlink removes a claim from the tables by host.
-func (x *Index) unlink(c *Claim) {
-	if c.Pending || len(c.WithoutAddress) > 0 {
-		x.pending.remove(c.Ref)
-	}
-	for names, key := range x.entries(c) {
-		if names == x.wildcards {
-			x.wildcardCount--
-		}
-		if rest := withoutClaim(names.get(key), c.Ref); len(rest) > 0 {
-			names.set(key, rest)
-		} else {
-			names.remove(key)
-		}
-	}
 }
 
 // withClaim returns a new slice that also contains c, sorted by Ref. Snapshots may still use the old slice.
@@ -301,30 +310,32 @@ func (s *snapshot) Watched(kind string) (bool, string) {
 
 // ByHost also finds wildcards of all parents: *.example.org answers queries for a.b.example.org (RFC 4592 §2.2).
 func (s *snapshot) ByHost(host string) []*Claim {
-	name, isWildcard := strings.CutPrefix(host, "*.")
 	claims := s.hosts.get(host)
 	if !s.hasWildcards {
 		return claims
 	}
+	name, isWildcard := strings.CutPrefix(host, "*.")
 	if isWildcard {
 		claims = s.wildcards.get(name)
 	}
+	return s.withWildcardsAbove(name, claims)
+}
 
-	isCopy := false
-	for {
-		_, parent, ok := strings.Cut(name, ".")
-		if !ok {
-			return claims
-		}
-		name = parent
-		for _, c := range s.wildcards.get(name) {
-			if !isCopy {
+// withWildcardsAbove returns the sorted claims together with those of the wildcards in all parent domains of a name.
+func (s *snapshot) withWildcardsAbove(name string, claims []*Claim) []*Claim {
+	isShared := true // the slice belongs to a table, and is only copied if there is a wildcard
+	_, parent, hasParent := strings.Cut(name, ".")
+	for hasParent {
+		for _, c := range s.wildcards.get(parent) {
+			if isShared {
 				claims = slices.Clone(claims)
-				isCopy = true
+				isShared = false
 			}
 			if i, found := slices.BinarySearchFunc(claims, c.Ref, byRef); !found {
 				claims = slices.Insert(claims, i, c)
 			}
 		}
+		_, parent, hasParent = strings.Cut(parent, ".")
 	}
+	return claims
 }
