@@ -14,6 +14,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
@@ -371,6 +373,28 @@ func TestWriteConflictsAreRetriedUpToALimit(t *testing.T) {
 			expectConditions(t, r, map[string]string{Applied: want})
 		})
 	}
+}
+
+func TestUnreadableStateAfterAWriteConflictIsReturnedAsError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		spoke := newFakeCluster(t)
+		spoke.beforeWrite = func(int) error { return apierrors.NewConflict(corev1.Resource("secrets"), SecretName, nil) }
+		spoke.api = interceptor.NewClient(spoke.api, interceptor.Funcs{
+			Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+				isAfterConflict := spoke.writes > 0
+				if key.Name == SecretName && isAfterConflict {
+					return apierrors.NewServiceUnavailable("the API server is shutting down")
+				}
+				return c.Get(ctx, key, o, opts...)
+			},
+		})
+
+		r, err := spoke.engine(Options{}).Apply(t.Context(), spoke.cluster(), spoke.wish())
+		if !apierrors.IsServiceUnavailable(err) {
+			t.Errorf("got %v, want the error of the API server", err)
+		}
+		expectConditions(t, r, map[string]string{Applied: "False/ServiceUnavailable"})
+	})
 }
 
 // Cluster DNS could not be queried, so it must not be reported as broken.

@@ -80,13 +80,15 @@ func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]
 }
 
 // planAgain reads the configuration and the stored state again, and replaces r.change.
-func (r *rollout) planAgain(ctx context.Context) (err error) {
-	if err = r.detect(ctx); err != nil {
+func (r *rollout) planAgain(ctx context.Context) error {
+	if err := r.detect(ctx); err != nil {
 		return err
 	}
-	if r.state, err = readState(ctx, r.cluster, r.dns.Cluster.Namespace); err != nil {
+	stored, err := readState(ctx, r.cluster, r.dns.Cluster.Namespace)
+	if err != nil {
 		return err
 	}
+	r.state = stored
 	return r.plan()
 }
 
