@@ -29,7 +29,25 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 		return nil, err
 	}
 
-	// Each level lists only the rules that it adds to the levels before it.
+	permissions, err := permissionsByLevel(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	text, err := yaml.Marshal(permissions)
+	if err != nil {
+		return nil, err
+	}
+	// The header describes the three levels: plan, write and trial.
+	const header = "# What \"corednsconfig rights\" prints: to plan, besides to write, besides to try it in a pod before.\n"
+	dir := filepath.Join(root, "charts", "corednsconfig")
+	return map[string]string{
+		filepath.Join(dir, "crds", "dnsforwardings.yaml"): string(crd),
+		filepath.Join(dir, "files", "rights.yaml"):        header + string(text),
+	}, nil
+}
+
+// permissionsByLevel returns corednsconfig's rules for three levels of access. Each lists only what it adds to the levels before it.
+func permissionsByLevel(ctx context.Context, root string) (map[string]Permissions, error) {
 	permissions := map[string]Permissions{}
 	seen := map[string]bool{}
 	for _, level := range []struct{ name, flag string }{
@@ -56,18 +74,7 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 		}
 		permissions[level.name] = added
 	}
-
-	text, err := yaml.Marshal(permissions)
-	if err != nil {
-		return nil, err
-	}
-	// The header describes the three levels: plan, write and trial.
-	const header = "# What \"corednsconfig rights\" prints: to plan, besides to write, besides to try it in a pod before.\n"
-	dir := filepath.Join(root, "charts", "corednsconfig")
-	return map[string]string{
-		filepath.Join(dir, "crds", "dnsforwardings.yaml"): string(crd),
-		filepath.Join(dir, "files", "rights.yaml"):        header + string(text),
-	}, nil
+	return permissions, nil
 }
 
 // printedRoles runs a program's command "rights" and decodes all objects as roles. Objects of other kinds have no rules.
@@ -112,6 +119,7 @@ func Zones(ctx context.Context, root string) (map[string]string, error) {
 		out[filepath.Join(dir, "crds", strings.TrimPrefix(filepath.Base(path), "dns.spokedns.io_"))] = string(definition)
 	}
 
+	// The namespaces "own" and "keys" are placeholders, by which the printed Roles are told apart.
 	roles, err := printedRoles(ctx, root, "zonecontroller", "--namespace=own", "--server-namespace=keys")
 	if err != nil {
 		return nil, err
