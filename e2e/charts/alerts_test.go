@@ -97,7 +97,7 @@ func TestCriticalAlertsAreTestedWithRealMetrics(t *testing.T) {
 	var tested []string
 	err := filepath.WalkDir("..", func(file string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(file, "_test.go") {
-			tested = append(tested, submatches(`alerttest\.Watch\(t, "[\w-]+", "(\w+)"`, text(t, file))...)
+			tested = append(tested, submatches(`alerttest\.Watch\(t, "[\w-]+", "(\w+)"`, readFile(t, file))...)
 		}
 		return err
 	})

@@ -66,8 +66,8 @@ func (s server) on(t *testing.T) server {
 	return s
 }
 
-// namespace makes a namespace that admits restricted pods only.
-func (s server) namespace(name string) {
+// ensureNamespace creates a namespace that admits restricted pods only.
+func (s server) ensureNamespace(name string) {
 	s.Helper()
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
 		"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/enforce-version": "latest",
@@ -78,8 +78,8 @@ func (s server) namespace(name string) {
 	}
 }
 
-// account creates a ServiceAccount, without which the server admits no pod that uses it.
-func (s server) account(namespace, name string) {
+// ensureAccount creates a ServiceAccount, without which the server admits no pod that uses it.
+func (s server) ensureAccount(namespace, name string) {
 	s.Helper()
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	_, err := s.client.CoreV1().ServiceAccounts(namespace).Create(s.Context(), account, metav1.CreateOptions{})
@@ -110,7 +110,7 @@ func (s server) resource(u *unstructured.Unstructured) dynamic.ResourceInterface
 func (s server) applyThirdPartyCRDs() {
 	s.Helper()
 	inModule := func(path string, elements ...string) string {
-		return filepath.Join(append([]string{module(s.T, "tools/crds", path)}, elements...)...)
+		return filepath.Join(append([]string{moduleDir(s.T, "tools/crds", path)}, elements...)...)
 	}
 	operator := inModule("github.com/prometheus-operator/prometheus-operator", "example", "prometheus-operator-crd")
 	if err := s.api.ApplyCRDs(s.Context(),
@@ -129,10 +129,10 @@ func (s server) acceptsObjects(r release) {
 	s.Helper()
 	for _, u := range r.objects {
 		if u.GetNamespace() != "" {
-			s.namespace(u.GetNamespace())
+			s.ensureNamespace(u.GetNamespace())
 		}
 		if account, _, _ := unstructured.NestedString(u.Object, "spec", "serviceAccountName"); account != "" {
-			s.account(u.GetNamespace(), account)
+			s.ensureAccount(u.GetNamespace(), account)
 		}
 		resource := s.resource(u)
 		dry := []string{metav1.DryRunAll}
@@ -173,11 +173,11 @@ func pods(r release) (out []*corev1.Pod) {
 func (s server) admitsPods(r release) {
 	s.Helper()
 	for _, pod := range pods(r) {
-		s.namespace(pod.Namespace)
+		s.ensureNamespace(pod.Namespace)
 		if pod.Spec.ServiceAccountName == "" {
 			pod.Spec.ServiceAccountName = "default"
 		}
-		s.account(pod.Namespace, pod.Spec.ServiceAccountName)
+		s.ensureAccount(pod.Namespace, pod.Spec.ServiceAccountName)
 		create := func(pod *corev1.Pod) error {
 			_, err := s.client.CoreV1().Pods(pod.Namespace).Create(s.Context(), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 			return err
@@ -199,7 +199,7 @@ func (s server) admitsPods(r release) {
 func TestAPIServerAcceptsCharts(t *testing.T) {
 	s := startServer(t)
 	s.applyThirdPartyCRDs()
-	s.namespace(namespace)
+	s.ensureNamespace(namespace)
 	t.Run("every release", func(t *testing.T) { s.on(t).acceptsEveryRelease(t) })
 	t.Run("unknown fields", func(t *testing.T) { s.on(t).refusesUnknownFields(t) })
 	t.Run("documented values", func(t *testing.T) { s.on(t).acceptsDocumentedValues(t) })
@@ -246,15 +246,15 @@ func (s server) refusesUnknownFields(t *testing.T) {
 	}
 }
 
-// install applies a release's service accounts and RBAC objects.
-func (s server) install(r release) {
+// applyRBAC applies a release's service accounts and RBAC objects.
+func (s server) applyRBAC(r release) {
 	s.Helper()
 	for _, u := range r.objects {
 		if !slices.Contains([]string{"ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"}, u.GetKind()) {
 			continue
 		}
 		if u.GetNamespace() != "" {
-			s.namespace(u.GetNamespace())
+			s.ensureNamespace(u.GetNamespace())
 		}
 		if _, err := s.resource(u).Apply(s.Context(), u.GetName(), u, metav1.ApplyOptions{FieldManager: "helm", Force: true}); err != nil {
 			s.Fatal(err)
@@ -275,7 +275,7 @@ func (s server) kubeconfig(account string) string {
 // Each program runs with only the permissions of its release's service account.
 func TestChartPermissionsSuffice(t *testing.T) {
 	s := startServer(t)
-	s.namespace(namespace)
+	s.ensureNamespace(namespace)
 	t.Run("webhook and external-dns", func(t *testing.T) { s.on(t).runsWebhookAndExternalDNS(t) })
 	t.Run("ipcontroller", func(t *testing.T) { s.on(t).runsIPController(t) })
 	t.Run("corednsconfig", func(t *testing.T) { s.on(t).runsCorednsconfig(t) })
@@ -284,33 +284,17 @@ func TestChartPermissionsSuffice(t *testing.T) {
 
 // The test checks that the release's service account can read everything that both programs need.
 func (s server) runsWebhookAndExternalDNS(t *testing.T) {
-	var crds []string
-	for _, find := range []func() (string, error){
-		func() (string, error) { return stack.GatewayAPICRDs("experimental") }, stack.DNSEndpointCRD, stack.IstioCRDs, stack.TraefikCRDs,
-	} {
-		path, err := find()
-		if err != nil {
-			t.Fatal(err)
-		}
-		crds = append(crds, path)
-	}
-	if err := s.api.ApplyCRDs(t.Context(), crds...); err != nil {
-		t.Fatal(err)
-	}
-
+	s.applySourceCRDs()
 	externalDNS, err := stack.Tool("external-dns-v0.24")
 	if err != nil {
 		t.Fatal(err)
 	}
-	webhook, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
+	webhook := stack.WebhookProgram(t)
 
 	for _, source := range []string{
 		"service", "ingress", "node", "pod", "crd", "gateway-httproute", "gateway-grpcroute", "gateway-tlsroute",
 		"gateway-tcproute", "gateway-udproute", "istio-gateway", "istio-virtualservice", "traefik-proxy",
-		// After the colon is the only type of Service that is read.
+		// These cases restrict the source "service" to one type of Service.
 		"service:LoadBalancer", "service:ClusterIP", "service:NodePort",
 	} {
 		t.Run(source, func(t *testing.T) {
@@ -321,16 +305,11 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 				set += ",externalDNS.serviceTypes={" + serviceType + "}"
 			}
 			r := render(t, chartDir(t, "webhook"), "testdata/webhook/etcd.yaml", "--set", set)
-			s.install(r)
+			s.applyRBAC(r)
 			kubeconfig := s.kubeconfig("edge-webhook")
 
 			pod := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec
-			args := slices.DeleteFunc(slices.Clone(pod.Containers[0].Args), func(a string) bool {
-				return strings.HasPrefix(a, "--webhook-") || strings.HasPrefix(a, "--metrics-")
-			})
-			providerFlag := slices.Index(args, "--provider=webhook")
-			args[providerFlag] = "--provider=inmemory"
-			args = append(args, "--kubeconfig="+kubeconfig, "--once", "--metrics-address=127.0.0.1:0", "--inmemory-zone=example.org")
+			args := argsForOneRunWithoutWebhook(pod.Containers[0].Args, kubeconfig)
 			log, err := exec.CommandContext(t.Context(), externalDNS, args...).CombinedOutput()
 			if err != nil || bytes.Contains(log, []byte("forbidden")) {
 				t.Errorf("external-dns: %v\n%s", err, log)
@@ -356,6 +335,35 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 	}
 }
 
+// applySourceCRDs applies the CRDs of the kinds that external-dns's sources read.
+func (s server) applySourceCRDs() {
+	s.Helper()
+	gatewayAPICRDs := func() (string, error) { return stack.GatewayAPICRDs("experimental") }
+	var crds []string
+	for _, find := range []func() (string, error){
+		gatewayAPICRDs, stack.DNSEndpointCRD, stack.IstioCRDs, stack.TraefikCRDs,
+	} {
+		path, err := find()
+		if err != nil {
+			s.Fatal(err)
+		}
+		crds = append(crds, path)
+	}
+	if err := s.api.ApplyCRDs(s.Context(), crds...); err != nil {
+		s.Fatal(err)
+	}
+}
+
+// argsForOneRunWithoutWebhook changes the chart's arguments of external-dns, so that it synchronizes once, to a zone in its own memory.
+func argsForOneRunWithoutWebhook(chartArgs []string, kubeconfig string) []string {
+	args := slices.DeleteFunc(slices.Clone(chartArgs), func(a string) bool {
+		return strings.HasPrefix(a, "--webhook-") || strings.HasPrefix(a, "--metrics-")
+	})
+	providerFlag := slices.Index(args, "--provider=webhook")
+	args[providerFlag] = "--provider=inmemory"
+	return append(args, "--kubeconfig="+kubeconfig, "--once", "--metrics-address=127.0.0.1:0", "--inmemory-zone=example.org")
+}
+
 // expectReadPermissionsInUse checks that the webhook's log names each resource that it may read.
 func expectReadPermissionsInUse(t *testing.T, r release, output string) {
 	t.Helper()
@@ -364,7 +372,7 @@ func expectReadPermissionsInUse(t *testing.T, r release, output string) {
 			continue
 		}
 		for _, permission := range flattenRules(role.Rules) {
-			// A permission is "verb resource.group name". The core group is empty.
+			// For example, "list ingresses.networking.k8s.io *", or "list services. *" in the core group.
 			verb, rest, _ := strings.Cut(permission, " ")
 			if verb == "create" {
 				continue

@@ -30,117 +30,159 @@ import (
 // This runs etcd, corednsconfig and CoreDNS with the rendered flags and Corefile, authenticated only by certificates. The test replaces
 // only paths, host names and ports.
 func TestTheCentralDNSWorksAsRendered(t *testing.T) {
+	const zoneFiles = `[{"zone":"static.openmcp.cluster","contents":"$TTL 60\n@ SOA ns hostmaster 1 7200 1800 86400 30\nwww A 192.0.2.80\n"}]`
 	r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml",
 		"--set", "etcd.replicas=1", "--set", "landscape.nameServers={192.0.2.53}", "--set", "landscape.clusters[0].name=workload01",
 		"--set", "setup.passwordsSecret=passwords",
-		"--set-json",
-		`server.zoneFiles=[{"zone":"static.openmcp.cluster","contents":"$TTL 60\n@ SOA ns hostmaster 1 7200 1800 86400 30\nwww A 192.0.2.80\n"}]`)
-	processes := stack.ForTest(t)
-	dir := t.TempDir()
-	tls := newCertificates(t, dir)
+		"--set-json", "server.zoneFiles="+zoneFiles)
+	c := newLocalCentralDNS(t, r)
+	c.writeConfigFiles()
+	c.startEtcd()
+
+	// The cluster's user first has a password. Once that is removed from the Secret, the Job switches the user to a certificate.
+	const passwordFile = "etcd-passwords/skydns.cluster.workload01"
+	c.writeFile(passwordFile, "secret")
+	c.runSetupJobAndExpect("turned authentication on")
+	if err := os.Remove(filepath.Join(c.dir, passwordFile)); err != nil {
+		t.Fatal(err)
+	}
+	c.runSetupJobAndExpect("replaced user skydns.cluster.workload01, which now authenticates with a certificate")
+
+	c.start("coredns", listens(c.readyPort), "-conf", filepath.Join(c.dir, "Corefile"))
+	c.expectNameServer("openmcp.cluster.", "ns1.ns.dns.openmcp.cluster.")
+	c.expectNameServer("workload01.openmcp.cluster.", "ns1.ns.dns.workload01.openmcp.cluster.")
+
+	reply, err := dns.Exchange(new(dns.Msg).SetQuestion("www.static.openmcp.cluster.", dns.TypeA), "127.0.0.1"+c.dnsPort)
+	hasAddress := err == nil && len(reply.Answer) == 1 && strings.HasSuffix(reply.Answer[0].String(), "\t192.0.2.80")
+	if !hasAddress {
+		t.Errorf("from the zone file: %v, %v", err, reply)
+	}
+}
+
+// localCentralDNS runs the containers of a release as local processes.
+type localCentralDNS struct {
+	*testing.T
+	release   release
+	processes *stack.Stack
+	dir       string            // takes the place of all volumes
+	toLocal   *strings.Replacer // replaces the pods' paths, host names and ports
+
+	etcdMetricsPort, dnsPort, readyPort string // as ":PORT"
+}
+
+func newLocalCentralDNS(t *testing.T, r release) *localCentralDNS {
+	t.Helper()
+	c := &localCentralDNS{T: t, release: r, processes: stack.ForTest(t), dir: t.TempDir()}
+	tls := newCertificates(t, c.dir)
 	tls.issue("etcd-tls", "etcd")
 	tls.issue("etcd-client", "skydns.coredns")
 	tls.issue("etcd-root", "root")
 
 	ports := freePorts(t, 8)
-	clientPort, peerPort, etcdMetricsPort := ports[0], ports[1], ports[2]
-	dnsPort, wildcardPort, metricsPort, healthPort, readyPort := ports[3], ports[4], ports[5], ports[6], ports[7]
-	local := strings.NewReplacer(
-		"/etc/etcd-tls", dir+"/etcd-tls", "/etc/etcd-client", dir+"/etcd-client", "/etc/etcd-root", dir+"/etcd-root",
-		"/etc/etcd-passwords", dir+"/etcd-passwords",
-		"/etc/coredns", dir, "/etc/spokedns", dir, "/var/lib/etcd", dir,
-		"edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc", "127.0.0.1", "0.0.0.0", "127.0.0.1",
-		":2379", clientPort, ":2380", peerPort, ":2381", etcdMetricsPort,
-		":1053", dnsPort, ":5301", wildcardPort, ":9153", metricsPort, ":8080", healthPort, ":8181", readyPort,
+	c.etcdMetricsPort, c.dnsPort, c.readyPort = ports[0], ports[1], ports[2]
+	c.toLocal = strings.NewReplacer(
+		"/etc/etcd-tls", c.dir+"/etcd-tls",
+		"/etc/etcd-client", c.dir+"/etcd-client",
+		"/etc/etcd-root", c.dir+"/etcd-root",
+		"/etc/etcd-passwords", c.dir+"/etcd-passwords",
+		"/etc/coredns", c.dir,
+		"/etc/spokedns", c.dir,
+		"/var/lib/etcd", c.dir,
+		"edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc", "127.0.0.1",
+		"0.0.0.0", "127.0.0.1",
+		":2381", c.etcdMetricsPort,
+		":1053", c.dnsPort,
+		":8181", c.readyPort,
+		":2379", ports[3], // etcd's clients
+		":2380", ports[4], // etcd's peers
+		":5301", ports[5], // CoreDNS's wildcards
+		":9153", ports[6], // CoreDNS's metrics
+		":8080", ports[7], // CoreDNS's health
 	)
-	localArgs := func(args []string) (out []string) {
-		for _, a := range args {
-			out = append(out, local.Replace(strings.ReplaceAll(a, "$(POD_NAME)", "edge-central-dns-etcd-0")))
-		}
-		return out
-	}
-	write := func(name, text string) {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	start := func(name, tool string, ready func(context.Context) error, args []string) {
-		program, err := stack.Tool(tool)
-		if err == nil {
-			_, err = processes.Start(t.Context(), name, ready, exec.Command(program, args...))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	return c
+}
 
-	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-central-dns").Data
-	write("central.yaml", local.Replace(config["central.yaml"]))
-	corefile := local.Replace(config["Corefile"])
-	write("Corefile", strings.ReplaceAll(corefile, "    errors\n    prometheus", "    bind 127.0.0.1\n    errors\n    prometheus"))
+// writeConfigFiles writes the files that the pods mount from the ConfigMap.
+func (c *localCentralDNS) writeConfigFiles() {
+	config := get[corev1.ConfigMap](c.release, "ConfigMap", "edge-central-dns").Data
+	c.writeFile("central.yaml", c.toLocal.Replace(config["central.yaml"]))
 
-	configVolume := get[appsv1.Deployment](r, "Deployment", "edge-central-dns").Spec.Template.Spec.Volumes[0]
+	const firstPlugins = "    errors\n    prometheus"
+	corefile := c.toLocal.Replace(config["Corefile"])
+	onLoopback := strings.ReplaceAll(corefile, firstPlugins, "    bind 127.0.0.1\n"+firstPlugins)
+	c.writeFile("Corefile", onLoopback)
+
+	configVolume := get[appsv1.Deployment](c.release, "Deployment", "edge-central-dns").Spec.Template.Spec.Volumes[0]
 	zoneFiles := configVolume.ConfigMap.Items[1:] // the first item is the Corefile
 	for _, item := range zoneFiles {
-		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(item.Path)), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		write(item.Path, config[item.Key])
+		c.writeFile(item.Path, config[item.Key])
 	}
+}
 
-	etcd := get[appsv1.StatefulSet](r, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec.Containers[0]
-	start("etcd", "etcd", listens(etcdMetricsPort), localArgs(etcd.Args))
+func (c *localCentralDNS) writeFile(name, content string) {
+	c.Helper()
+	path := filepath.Join(c.dir, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		c.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		c.Fatal(err)
+	}
+}
 
-	job := get[batchv1.Job](r, "Job", "edge-central-dns-setup").Spec.Template.Spec.Containers[0]
-	setup := func(want string) {
-		t.Helper()
-		cmd := exec.CommandContext(t.Context(), "go", append([]string{"run", "./corednsconfig"}, localArgs(job.Args)...)...)
-		cmd.Dir = stack.Root()
-		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
-			t.Fatalf("%v, want %q:\n%s", err, want, out)
+func (c *localCentralDNS) localArgs(args []string) (local []string) {
+	for _, arg := range args {
+		arg = strings.ReplaceAll(arg, "$(POD_NAME)", "edge-central-dns-etcd-0")
+		local = append(local, c.toLocal.Replace(arg))
+	}
+	return local
+}
+
+func (c *localCentralDNS) startEtcd() {
+	etcd := get[appsv1.StatefulSet](c.release, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec.Containers[0]
+	c.start("etcd", listens(c.etcdMetricsPort), c.localArgs(etcd.Args)...)
+}
+
+func (c *localCentralDNS) start(tool string, ready func(context.Context) error, args ...string) {
+	c.Helper()
+	program, err := stack.Tool(tool)
+	if err != nil {
+		c.Fatal(err)
+	}
+	if _, err := c.processes.Start(c.Context(), tool, ready, exec.Command(program, args...)); err != nil {
+		c.Fatal(err)
+	}
+}
+
+func (c *localCentralDNS) runSetupJobAndExpect(message string) {
+	c.Helper()
+	job := get[batchv1.Job](c.release, "Job", "edge-central-dns-setup").Spec.Template.Spec.Containers[0]
+	cmd := exec.CommandContext(c.Context(), "go", append([]string{"run", "./corednsconfig"}, c.localArgs(job.Args)...)...)
+	cmd.Dir = stack.Root()
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), message) {
+		c.Fatalf("%v, want %q:\n%s", err, message, out)
+	}
+}
+
+func (c *localCentralDNS) expectNameServer(name, want string) {
+	c.Helper()
+	q := new(dns.Msg).SetQuestion(name, dns.TypeNS)
+	var reply *dns.Msg
+	err := stack.Eventually(c.Context(), time.Minute, func(context.Context) (err error) {
+		reply, err = dns.Exchange(q, "127.0.0.1"+c.dnsPort)
+		return err
+	})
+	if err != nil {
+		c.Fatal(err)
+	}
+	var got []string
+	for _, rr := range reply.Answer {
+		if ns, ok := rr.(*dns.NS); ok {
+			got = append(got, ns.Ns)
 		}
 	}
-	password := filepath.Join("etcd-passwords", "skydns.cluster.workload01")
-	if err := os.Mkdir(filepath.Join(dir, filepath.Dir(password)), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	write(password, "secret")
-	setup("turned authentication on")
-	if err := os.Remove(filepath.Join(dir, password)); err != nil {
-		t.Fatal(err)
-	}
-	setup("replaced user skydns.cluster.workload01, which now authenticates with a certificate")
-
-	start("coredns", "coredns", listens(readyPort), []string{"-conf", filepath.Join(dir, "Corefile")})
-
-	for name, want := range map[string]string{
-		"openmcp.cluster.":            "ns1.ns.dns.openmcp.cluster.",
-		"workload01.openmcp.cluster.": "ns1.ns.dns.workload01.openmcp.cluster.",
-	} {
-		q := new(dns.Msg).SetQuestion(name, dns.TypeNS)
-		var reply *dns.Msg
-		err := stack.Eventually(t.Context(), time.Minute, func(context.Context) (err error) {
-			reply, err = dns.Exchange(q, "127.0.0.1"+dnsPort)
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got []string
-		for _, rr := range reply.Answer {
-			if ns, ok := rr.(*dns.NS); ok {
-				got = append(got, ns.Ns)
-			}
-		}
-		if diff := cmp.Diff([]string{want}, got); diff != "" {
-			t.Errorf("%s NS: %s\n%v", name, diff, reply)
-		}
-	}
-
-	reply, err := dns.Exchange(new(dns.Msg).SetQuestion("www.static.openmcp.cluster.", dns.TypeA), "127.0.0.1"+dnsPort)
-	hasAddress := err == nil && len(reply.Answer) == 1 && strings.HasSuffix(reply.Answer[0].String(), "\t192.0.2.80")
-	if !hasAddress {
-		t.Errorf("from the zone file: %v, %v", err, reply)
+	if diff := cmp.Diff([]string{want}, got); diff != "" {
+		c.Errorf("%s NS: %s\n%v", name, diff, reply)
 	}
 }
 

@@ -29,6 +29,8 @@ type etcdMembers struct {
 	running                              [3]*stack.Part
 }
 
+// An init container copies corednsconfig from the setup image into etcd's pods. If the user has chosen that image's tag, it may be an
+// older version, so the pods have the init container only with rejoin=Always.
 func TestEtcdDoesNotDependOnAnImageThatMayBeOlder(t *testing.T) {
 	for values, wantInitContainer := range map[string]bool{
 		"etcd.rejoin=Auto": true, "etcd.rejoin=Never": false, "setup.image.tag=0.1.0": false, "setup.image.tag=mine,etcd.rejoin=Always": true,
@@ -47,15 +49,19 @@ func TestACentralEtcdMemberJoinsAgainWithoutItsData(t *testing.T) {
 		m.start(i)
 	}
 	m.awaitReady()
+
+	// Store a key, and turn authentication on.
 	root := m.client(0)
 	m.eventually(func(ctx context.Context) error {
 		if _, err := root.Put(ctx, "key", "value"); err != nil {
 			return err
 		}
-		_, err := central.Enable(ctx, root, "")
+		const noRootPassword = ""
+		_, err := central.Enable(ctx, root, noRootPassword)
 		return err
 	})
 
+	// One member loses its data. The serializable read is answered from its own copy.
 	m.wipe(2)
 	m.start(2)
 	m.awaitReady()
@@ -102,16 +108,26 @@ func newEtcdMembers(t *testing.T) *etcdMembers {
 	return m
 }
 
+// localArgs replaces the paths, host names and ports of a member's pod by local ones.
 func (m *etcdMembers) localArgs(member int, args []string) (local []string) {
 	etcd, err := stack.Tool("etcd-v3.6")
 	m.must(err)
 	pairs := []string{
-		"/etc/", m.Dir + "/", "/opt/spokedns", m.Dir, "/var/lib/etcd", m.volume(member), "/usr/local/bin/etcd", etcd,
-		"0.0.0.0", "127.0.0.1", ":2379", m.clientPorts[member], ":2380", m.peerPorts[member], ":2381", m.metricsPorts[member],
+		"/etc/", m.Dir + "/",
+		"/opt/spokedns", m.Dir,
+		"/var/lib/etcd", m.volume(member),
+		"/usr/local/bin/etcd", etcd,
+		"0.0.0.0", "127.0.0.1",
+		":2379", m.clientPorts[member],
+		":2380", m.peerPorts[member],
+		":2381", m.metricsPorts[member],
 	}
 	for i, port := range m.peerPorts {
 		host := fmt.Sprintf("edge-central-dns-etcd-%d.edge-central-dns-etcd-members.dns.svc", i)
-		pairs = append(pairs, host+":2380", "127.0.0.1"+port, host, "127.0.0.1")
+		pairs = append(pairs,
+			host+":2380", "127.0.0.1"+port,
+			host, "127.0.0.1",
+		)
 	}
 	for _, arg := range args {
 		arg = strings.ReplaceAll(arg, "$(POD_NAME)", fmt.Sprint("edge-central-dns-etcd-", member))

@@ -21,10 +21,7 @@ import (
 // An invalid configuration fails the upgrade before the release is changed. helm and the webhook are real; the test only simulates the
 // Job's pod.
 func (s server) refusesAWrongConfiguration(t *testing.T) {
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := stack.WebhookProgram(t)
 	stopJobs := s.runJobs(program)
 	defer stopJobs()
 
@@ -92,18 +89,21 @@ func (s server) refusesAWrongLandscape(t *testing.T) {
 	}
 	stopJobs := s.runJobs(program)
 	defer stopJobs()
-	for set, hook := range map[string]string{`[{"name":"a"},{"name":"a"}]`: "pre-install", `[{"name":"a"}]`: "post-install"} {
+	for clusters, failingHook := range map[string]string{
+		`[{"name":"a"},{"name":"a"}]`: "pre-install",
+		`[{"name":"a"}]`:              "post-install", // a valid landscape is installed, and then its setup fails, because no etcd runs
+	} {
 		_, err := helm(t, "install", "edge", chartDir(t, "central-dns"),
-			"--values", "testdata/central-dns/least.yaml", "--set-json", "landscape.clusters="+set,
+			"--values", "testdata/central-dns/least.yaml", "--set-json", "landscape.clusters="+clusters,
 			"--namespace", namespace, "--kubeconfig", s.api.Kubeconfig, "--timeout", "1m")
-		if err == nil || !strings.Contains(err.Error(), hook) { // a valid landscape fails later, because no etcd runs
-			t.Errorf("%s: %v, want %s to fail", set, err, hook)
+		if err == nil || !strings.Contains(err.Error(), failingHook) {
+			t.Errorf("%s: %v, want %s to fail", clusters, err, failingHook)
 		}
 		_, err = s.client.AppsV1().Deployments(namespace).Get(t.Context(), "edge-central-dns", metav1.GetOptions{})
 		installed := err == nil
-		wantInstalled := hook == "post-install"
+		wantInstalled := failingHook == "post-install"
 		if installed != wantInstalled {
-			t.Errorf("%s: installed %v (%v)", set, installed, err)
+			t.Errorf("%s: installed %v (%v)", clusters, installed, err)
 		}
 		if _, err := helm(t, "uninstall", "edge", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
 			t.Error(err)
@@ -139,21 +139,27 @@ func (s server) completeJobs(ctx context.Context, program string) {
 		out, err := s.runJob(ctx, &job, program)
 		s.Logf("Job %s: %v\n%s", job.Name, err, out)
 
-		now := metav1.Now()
-		job.Status.StartTime = &now
-		conditions := []batchv1.JobConditionType{batchv1.JobFailureTarget, batchv1.JobFailed}
-		if err == nil {
-			conditions = []batchv1.JobConditionType{batchv1.JobSuccessCriteriaMet, batchv1.JobComplete}
-			job.Status.CompletionTime = &now
-			job.Status.Succeeded = 1
-		}
-		for _, condition := range conditions {
-			job.Status.Conditions = append(job.Status.Conditions,
-				batchv1.JobCondition{Type: condition, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: out})
-		}
+		succeeded := err == nil
+		setFinalStatus(&job, succeeded, out)
 		if _, err := s.client.BatchV1().Jobs(namespace).UpdateStatus(ctx, &job, metav1.UpdateOptions{}); err != nil && ctx.Err() == nil {
 			s.Error(err)
 		}
+	}
+}
+
+// setFinalStatus marks a Job as ended. Its output becomes the message of the conditions, where the tests read it.
+func setFinalStatus(job *batchv1.Job, succeeded bool, output string) {
+	now := metav1.Now()
+	job.Status.StartTime = &now
+	conditions := []batchv1.JobConditionType{batchv1.JobFailureTarget, batchv1.JobFailed}
+	if succeeded {
+		conditions = []batchv1.JobConditionType{batchv1.JobSuccessCriteriaMet, batchv1.JobComplete}
+		job.Status.CompletionTime = &now
+		job.Status.Succeeded = 1
+	}
+	for _, condition := range conditions {
+		job.Status.Conditions = append(job.Status.Conditions,
+			batchv1.JobCondition{Type: condition, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: output})
 	}
 }
 

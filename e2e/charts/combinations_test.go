@@ -55,6 +55,7 @@ func listeningPorts(c corev1.Container) []string {
 	for _, e := range c.Env {
 		settings = append(settings, e.Name+"="+e.Value)
 	}
+	// For example, --listen=127.0.0.1:8887 or SERVER_PORT=8889.
 	ports := submatches(`(?im)(?:listen|addr|address|port)=(?:[0-9.]*:)?(\d+)$`, strings.Join(settings, "\n"))
 	if slices.Contains(c.Args, "--webhook-server") {
 		ports = append(ports, "8888") // fixed in external-dns
@@ -82,7 +83,9 @@ func expectDistinctPorts(t *testing.T, pod *corev1.Pod) {
 	}
 }
 
-// portOf returns the number of a pod's port, or 0 if the pod does not have it.
+const noSuchPort = 0
+
+// portOf returns the number of a port that a pod declares or probes, or noSuchPort.
 func portOf(pod *corev1.Pod, port intstr.IntOrString) int32 {
 	for _, c := range containersOf(pod) {
 		for _, p := range c.Ports {
@@ -96,7 +99,7 @@ func portOf(pod *corev1.Pod, port intstr.IntOrString) int32 {
 			}
 		}
 	}
-	return 0
+	return noSuchPort
 }
 
 // selects reports whether a selector, which can be absent, matches the labels.
@@ -120,7 +123,7 @@ func expectIngressToExistingPorts(r release, pod *corev1.Pod) {
 	for _, policy := range policiesOf(r, pod, networkingv1.PolicyTypeIngress) {
 		for _, rule := range policy.Spec.Ingress {
 			for _, port := range rule.Ports {
-				if portOf(pod, *port.Port) == 0 {
+				if portOf(pod, *port.Port) == noSuchPort {
 					r.t.Errorf("NetworkPolicy %s allows port %s, which %s does not have", policy.Name, port.Port, pod.Name)
 				}
 			}
@@ -130,36 +133,49 @@ func expectIngressToExistingPorts(r release, pod *corev1.Pod) {
 
 // expectConnection checks that the NetworkPolicies of both pods allow a TCP connection.
 func expectConnection(r release, from, to *corev1.Pod, port int32) {
-	allows := func(ports []networkingv1.NetworkPolicyPort, peers []networkingv1.NetworkPolicyPeer, other *corev1.Pod) bool {
-		hasPort := slices.ContainsFunc(ports, func(p networkingv1.NetworkPolicyPort) bool {
-			return *p.Protocol == corev1.ProtocolTCP && portOf(to, *p.Port) == port
-		})
-		hasPeer := slices.ContainsFunc(peers, func(p networkingv1.NetworkPolicyPeer) bool {
-			inNamespace := selects(p.NamespaceSelector, labels.Set{corev1.LabelMetadataName: namespace})
-			return p.IPBlock == nil && inNamespace && selects(p.PodSelector, other.Labels)
-		})
-		allowsPeer := hasPeer || len(peers) == 0
-		return port != 0 && hasPort && allowsPeer
-	}
-
 	for _, policy := range policiesOf(r, from, networkingv1.PolicyTypeEgress) {
-		matches := func(rule networkingv1.NetworkPolicyEgressRule) bool { return allows(rule.Ports, rule.To, to) }
+		matches := func(rule networkingv1.NetworkPolicyEgressRule) bool {
+			return allowsTCPPort(rule.Ports, to, port) && allowsPeer(rule.To, to)
+		}
 		if !slices.ContainsFunc(policy.Spec.Egress, matches) {
 			r.t.Errorf("%s has no egress to port %d of %s", from.Name, port, to.Name)
 		}
 	}
 	for _, policy := range policiesOf(r, to, networkingv1.PolicyTypeIngress) {
-		matches := func(rule networkingv1.NetworkPolicyIngressRule) bool { return allows(rule.Ports, rule.From, from) }
+		matches := func(rule networkingv1.NetworkPolicyIngressRule) bool {
+			return allowsTCPPort(rule.Ports, to, port) && allowsPeer(rule.From, from)
+		}
 		if !slices.ContainsFunc(policy.Spec.Ingress, matches) {
 			r.t.Errorf("port %d of %s has no ingress from %s", port, to.Name, from.Name)
 		}
 	}
 }
 
+// allowsTCPPort reports whether a rule's ports include a port of the server, by name or by number.
+func allowsTCPPort(allowed []networkingv1.NetworkPolicyPort, server *corev1.Pod, port int32) bool {
+	if port == noSuchPort {
+		return false
+	}
+	return slices.ContainsFunc(allowed, func(p networkingv1.NetworkPolicyPort) bool {
+		return *p.Protocol == corev1.ProtocolTCP && portOf(server, *p.Port) == port
+	})
+}
+
+// allowsPeer reports whether a rule's peers include the pod. A rule without peers allows all.
+func allowsPeer(allowed []networkingv1.NetworkPolicyPeer, pod *corev1.Pod) bool {
+	if len(allowed) == 0 {
+		return true
+	}
+	return slices.ContainsFunc(allowed, func(p networkingv1.NetworkPolicyPeer) bool {
+		inNamespace := selects(p.NamespaceSelector, labels.Set{corev1.LabelMetadataName: namespace})
+		return p.IPBlock == nil && inNamespace && selects(p.PodSelector, pod.Labels)
+	})
+}
+
 // expectConnectionsOfWebhook checks the connections to the leader, and to the release's Services that the configuration names.
 func expectConnectionsOfWebhook(r release, webhook *corev1.Pod) {
 	const statusPort = 8080
-	expectConnection(r, webhook, webhook, statusPort)
+	expectConnection(r, webhook, webhook, statusPort) // from another replica to the leader
 	expectConnection(r, get[corev1.Pod](r, "Pod", "edge-webhook-test"), webhook, statusPort)
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	for _, service := range all[corev1.Service](r, "Service") {
@@ -203,10 +219,12 @@ func expectPermissionsForSources(r release, webhook *corev1.Pod) {
 	}
 }
 
-// These examples together have all charts.
+// For GitOps, a release must always render the same, and have no rollback hooks. For OpenShift, the documented values must remove fixed
+// user IDs and allow its DNS. The three examples together have all charts.
 func TestReleasesSuitGitOpsAndOpenShift(t *testing.T) {
-	page := text(t, stack.Root(), "docs", "install.md")
-	openShift := valuesFile(t, submatches("(?s)## OpenShift.*?```yaml(.*?)```", page)[0])
+	page := readFile(t, stack.Root(), "docs", "install.md")
+	documentedValues := submatches("(?s)## OpenShift.*?```yaml(.*?)```", page)[0]
+	openShift := valuesFile(t, documentedValues)
 	dir := chartDir(t, "spokedns")
 	for _, example := range []string{"nothing-yet", "changing-address", "landscape-center"} {
 		values := exampleFile(example) + "," + overlayFile("production") + "," + openShift

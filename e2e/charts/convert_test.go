@@ -37,61 +37,47 @@ type migration struct {
 	starts      int // how often external-dns was started, for unique process names
 }
 
-// Ingresses and their names are numbered.
+// Ingress number 7 is called n7, and has the host n7.example.org.
 const (
 	migratedNames = 200
-	publicNames   = 133               // how many of the migrated names the public view has
-	internalNames = 134               // how many the internal view has
-	addedName     = migratedNames + 1 // the number of a new name for both views
+	publicNames   = 133 // how many of the migrated names the public view has
+	internalNames = 134 // how many the internal view has
+
+	// The numbers of three names that are in both views.
+	changedName = 0
+	deletedName = 3
+	addedName   = migratedNames + 1
 )
 
 // The test runs the commands that convert prints, and then goes back as docs/guides/two-releases.md says.
 func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 	m := startTwoReleases(t)
-	before := m.answers()
-
-	finished := make(chan struct{})
-	var queries sync.WaitGroup
-	stopQueries := sync.OnceFunc(func() {
-		close(finished)
-		queries.Wait()
-	})
+	stopQueries := m.watchForChangedAnswers()
 	defer stopQueries()
-	queries.Go(func() {
-		isLastRound := false
-		for !isLastRound && !t.Failed() {
-			select {
-			case <-finished:
-				isLastRound = true
-			case <-time.After(200 * time.Millisecond):
-			}
-			if diff := cmp.Diff(before, m.answers()); diff != "" {
-				t.Errorf("answers have changed:\n%s", diff)
-			}
-		}
-	})
 
+	// Migrate. No existing answer may change, and the new release must publish a new name.
 	values, steps := m.run("convert", "--like=deployment/external-dns-public", "--like=deployment/external-dns-internal", "-n", namespace,
 		"--kubeconfig="+m.api.Kubeconfig)
-	m.follow(steps, valuesFile(t, values))
-	m.expectToFollow(addedName, "10.2.0.1")
+	m.followSteps(steps, valuesFile(t, values))
+	m.applyIngressAndAwait(addedName, "10.2.0.1")
 	stopQueries()
 
-	m.expectToFollow(0, "10.2.0.2")
+	// The new release owns the old names: it can change and delete them.
+	m.applyIngressAndAwait(changedName, "10.2.0.2")
 	if now := m.answers(); now["public 0"] != "[10.2.0.2] 10m0s" || now["internal 0"] != "[10.2.0.2] 1m0s" {
 		t.Errorf("the TTLs have changed: %s, %s", now["public 0"], now["internal 0"])
 	}
-	m.must(m.client.NetworkingV1().Ingresses(namespace).Delete(t.Context(), "n3", metav1.DeleteOptions{}))
-	m.await(3)                      // until n3 has no address
-	m.expectToFollow(3, "10.2.0.4") // the former owner's ownership record would prevent this
+	m.deleteIngressAndAwait(deletedName)
+	m.applyIngressAndAwait(deletedName, "10.2.0.4") // fails if the former owner's ownership record was left behind
 
+	// Go back. Since the takeover, all names belong to the public instance, so the internal one needs its owner ID and prefix.
 	m.externalDNS.Stop()
 	m.webhook.Stop()
 	ownerFlag := slices.Index(m.flags["internal"], "--txt-owner-id=internal")
 	m.flags["internal"][ownerFlag] = "--txt-owner-id=public"
 	m.startExternalDNS(m.api.Kubeconfig, m.flags["public"]...)
 	m.startExternalDNS(m.api.Kubeconfig, append(m.flags["internal"], "--txt-prefix=public-%{record_type}.")...)
-	m.expectToFollow(addedName, "10.2.0.3")
+	m.applyIngressAndAwait(addedName, "10.2.0.3")
 }
 
 func TestTakeoverIgnoresTheFilterOfTheOtherInstance(t *testing.T) {
@@ -102,7 +88,7 @@ func TestTakeoverIgnoresTheFilterOfTheOtherInstance(t *testing.T) {
 		config += fmt.Sprintf("- {name: %s, zones: [example.org], backend: {rfc2136: {servers: [%q], tsig: {name: %s, secret: %q}}}}\n",
 			view, named.Addr, named.Key.Name, named.Key.Secret)
 	}
-	out, _ := m.run("takeover", "--config="+valuesFile(t, config), "--like=deployment/external-dns-public", "-n", namespace,
+	out, _ := m.run("takeover", "--config="+yamlFile(t, config), "--like=deployment/external-dns-public", "-n", namespace,
 		"--from-owner=internal", "--kubeconfig="+m.api.Kubeconfig)
 	if !strings.Contains(out, "134 names belong to owner public now") {
 		t.Errorf("want all internal names:\n%s", out)
@@ -115,28 +101,16 @@ func startTwoReleases(t *testing.T) *migration {
 		server: startServer(t), stack: stack.ForTest(t), credentials: t.TempDir(),
 		servers: map[string]*stack.Named{}, old: map[string]*stack.Part{}, flags: map[string][]string{},
 	}
-	m.namespace(namespace)
+	m.ensureNamespace(namespace)
 	for i := range migratedNames {
 		m.applyIngress(i, fmt.Sprint("10.1.0.", i+1))
 	}
 
 	example, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "examples", "two-releases.yaml"))
 	m.must(err)
-	m.program, err = stack.Program(t.Context(), "webhook")
-	m.must(err)
+	m.program = stack.WebhookProgram(t)
 	for _, d := range all[appsv1.Deployment](parsed(t, string(example)), "Deployment") {
-		view := strings.TrimPrefix(d.Name, "external-dns-")
-		c := &d.Spec.Template.Spec.Containers[0]
-		named, err := m.stack.Named(t.Context(), stack.NamedConfig{Name: view, Zones: []string{"example.org"}})
-		m.must(err)
-		host, port, _ := strings.Cut(named.Addr, ":")
-		c.Args = slices.DeleteFunc(c.Args, regexp.MustCompile("-(host|port|keyname)=").MatchString)
-		c.Args = append(c.Args, "--rfc2136-host="+host, "--rfc2136-port="+port, "--rfc2136-tsig-keyname="+named.Key.Name, "--interval=2s")
-		m.must(m.api.Apply(t.Context(), d))
-		m.must(os.CopyFS(m.credentials, fstest.MapFS{"tsig-" + view + "/secret": {Data: []byte(named.Key.Secret)}}))
-		m.servers[view] = named
-		m.flags[view] = append(c.Args, "--rfc2136-tsig-secret="+named.Key.Secret)
-		m.old[view] = m.startExternalDNS(m.api.Kubeconfig, m.flags[view]...)
+		m.startOldInstance(d)
 	}
 
 	m.must(stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
@@ -153,6 +127,26 @@ func startTwoReleases(t *testing.T) *migration {
 	return m
 }
 
+// startOldInstance starts the external-dns of a Deployment, and a BIND for it.
+func (m *migration) startOldInstance(d *appsv1.Deployment) {
+	m.Helper()
+	view := strings.TrimPrefix(d.Name, "external-dns-")
+	c := &d.Spec.Template.Spec.Containers[0]
+	named, err := m.stack.Named(m.Context(), stack.NamedConfig{Name: view, Zones: []string{"example.org"}})
+	m.must(err)
+
+	// The Deployment, which convert reads, must name this BIND in place of the example's.
+	host, port, _ := strings.Cut(named.Addr, ":")
+	c.Args = slices.DeleteFunc(c.Args, regexp.MustCompile("-(host|port|keyname)=").MatchString)
+	c.Args = append(c.Args, "--rfc2136-host="+host, "--rfc2136-port="+port, "--rfc2136-tsig-keyname="+named.Key.Name, "--interval=2s")
+	m.must(m.api.Apply(m.Context(), d))
+	m.must(os.CopyFS(m.credentials, fstest.MapFS{"tsig-" + view + "/secret": {Data: []byte(named.Key.Secret)}}))
+
+	m.servers[view] = named
+	m.flags[view] = append(c.Args, "--rfc2136-tsig-secret="+named.Key.Secret)
+	m.old[view] = m.startExternalDNS(m.api.Kubeconfig, m.flags[view]...)
+}
+
 func (m *migration) must(err error) {
 	m.Helper()
 	if err != nil {
@@ -160,14 +154,15 @@ func (m *migration) must(err error) {
 	}
 }
 
-// applyIngress applies an Ingress for both views, the internal one or the public one, by the remainder of i/3.
+// applyIngress applies Ingress number i. Every third one is in both views: the public instance selects the class "public", and the
+// internal one excludes the label "public-only".
 func (m *migration) applyIngress(i int, address string) {
 	m.Helper()
 	label, class := "all", "public"
 	switch i % 3 {
-	case 1:
+	case 1: // only in the internal view
 		class = "internal"
-	case 2:
+	case 2: // only in the public view
 		label = "public-only"
 	}
 	m.must(m.api.ApplyYAML(m.Context(), fmt.Sprintf(`apiVersion: networking.k8s.io/v1
@@ -177,10 +172,17 @@ spec: {ingressClassName: %s, rules: [{host: n%[1]d.example.org}]}`,
 		i, label, address, class)))
 }
 
-func (m *migration) expectToFollow(i int, address string) {
+func (m *migration) applyIngressAndAwait(i int, address string) {
 	m.Helper()
 	m.applyIngress(i, address)
 	m.await(i, address)
+}
+
+func (m *migration) deleteIngressAndAwait(i int) {
+	m.Helper()
+	m.must(m.client.NetworkingV1().Ingresses(namespace).Delete(m.Context(), fmt.Sprint("n", i), metav1.DeleteOptions{}))
+	var noAddresses []string
+	m.await(i, noAddresses...)
 }
 
 func (m *migration) await(i int, addresses ...string) {
@@ -190,7 +192,32 @@ func (m *migration) await(i int, addresses ...string) {
 	}
 }
 
-// answers returns the addresses and the TTL of the names that exist, by view and number.
+// watchForChangedAnswers queries all migrated names in the background, and fails the test if an answer changes. stop waits for one
+// last round of queries.
+func (m *migration) watchForChangedAnswers() (stop func()) {
+	before := m.answers()
+	finished := make(chan struct{})
+	var queries sync.WaitGroup
+	queries.Go(func() {
+		isLastRound := false
+		for !isLastRound && !m.Failed() {
+			select {
+			case <-finished:
+				isLastRound = true
+			case <-time.After(200 * time.Millisecond):
+			}
+			if diff := cmp.Diff(before, m.answers()); diff != "" {
+				m.Errorf("answers have changed:\n%s", diff)
+			}
+		}
+	})
+	return sync.OnceFunc(func() {
+		close(finished)
+		queries.Wait()
+	})
+}
+
+// answers returns the addresses and the TTL of the names that exist, by view and number: "public 0" → "[10.1.0.1] 10m0s".
 func (m *migration) answers() map[string]string {
 	found := map[string]string{}
 	for view, named := range m.servers {
@@ -205,30 +232,40 @@ func (m *migration) answers() map[string]string {
 	return found
 }
 
-// follow runs the commands among the steps. plan fails if it finds a change.
-func (m *migration) follow(steps, values string) {
-	outputByCommand := map[string]string{"plan": "Nothing to do", "takeover": "134 names belong to owner public now"}
+// followSteps simulates the three kinds of commands that convert prints:
+//
+//	helm upgrade --install … --values my-values.yaml --wait OPTIONS
+//	kubectl … scale deployment/external-dns-VIEW --replicas=0
+//	kubectl … exec … -- /spokedns COMMAND FLAGS
+func (m *migration) followSteps(steps, values string) {
 	chart := chartDir(m.T, "spokedns")
 	for line := range strings.Lines(steps) {
-		_, inPod, _ := strings.Cut(line, "-- /spokedns ")
-		_, options, installs := strings.Cut(line, "--values my-values.yaml --wait")
+		_, helmOptions, installs := strings.Cut(line, "--values my-values.yaml --wait")
+		_, podCommand, runsInPod := strings.Cut(line, "-- /spokedns ")
 		switch {
 		case installs:
-			m.startRelease(render(m.T, chart, values, strings.Fields(options)...))
+			m.startRelease(render(m.T, chart, values, strings.Fields(helmOptions)...))
 		case strings.Contains(line, "--replicas=0"):
 			view := regexp.MustCompile("public|internal").FindString(line)
 			m.old[view].Stop()
-		case inPod != "":
-			args := strings.Fields(inPod)
-			command := args[0]
-			// The first flag refers to the pod. Local files take its place.
-			args = slices.Replace(args, 1, 2, "--config="+m.webhook.ConfigFile, "--kubeconfig="+m.kubeconfig("edge-webhook"))
-			out, _ := m.run(args...)
-			want := outputByCommand[command]
-			if !strings.Contains(out, want) || strings.Contains(out, "WARNING") {
-				m.Fatalf("%s: want %q without a warning:\n%s", line, want, out)
-			}
+		case runsInPod:
+			m.runPodCommand(podCommand)
 		}
+	}
+}
+
+// runPodCommand runs a command locally that is meant for the webhook's pod, and checks its output.
+func (m *migration) runPodCommand(line string) {
+	args := strings.Fields(line)
+	command := args[0]
+	// The first flag refers to the pod. Local files take its place.
+	args = slices.Replace(args, 1, 2, "--config="+m.webhook.ConfigFile, "--kubeconfig="+m.kubeconfig("edge-webhook"))
+	out, _ := m.run(args...)
+
+	outputByCommand := map[string]string{"plan": "Nothing to do", "takeover": "134 names belong to owner public now"}
+	want := outputByCommand[command]
+	if !strings.Contains(out, want) || strings.Contains(out, "WARNING") {
+		m.Fatalf("%s: want %q without a warning:\n%s", line, want, out)
 	}
 }
 
@@ -246,7 +283,7 @@ func (m *migration) run(args ...string) (stdout, stderr string) {
 }
 
 func (m *migration) startRelease(r release) {
-	m.install(r)
+	m.applyRBAC(r)
 	if m.webhook != nil {
 		m.externalDNS.Stop()
 		m.webhook.Stop()

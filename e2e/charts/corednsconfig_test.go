@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -108,9 +107,9 @@ func TestPermissionsDependOnTheMode(t *testing.T) {
 func TestTheStateSecretSurvivesUpgrades(t *testing.T) {
 	s := startServer(t)
 	secrets := s.client.CoreV1().Secrets("kube-system")
-	s.namespace("kube-system")
+	s.ensureNamespace("kube-system")
 	setState := func(secret *corev1.Secret) { secret.Data = map[string][]byte{"state.json": []byte("{}")} }
-	run := func(args ...string) {
+	helmKeepsState := func(args ...string) {
 		t.Helper()
 		args = append(args, chartDir(t, "corednsconfig"), "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
 			"--values", "testdata/corednsconfig/least.yaml", "--no-hooks")
@@ -122,38 +121,40 @@ func TestTheStateSecretSurvivesUpgrades(t *testing.T) {
 		}
 	}
 
-	own := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "spokedns-corednsconfig"}}
-	setState(own)
-	if _, err := secrets.Create(t.Context(), own, metav1.CreateOptions{}); err != nil {
+	// First case: the program has created the Secret. Without the load gate it may not create Secrets, but the chart must not replace it.
+	byProgram := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "spokedns-corednsconfig"}}
+	setState(byProgram)
+	if _, err := secrets.Create(t.Context(), byProgram, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	run("install", "edge", "--create-namespace")
-	run("upgrade", "edge", "--set", "local.loadGate=Off") // the program has already created the Secret
+	helmKeepsState("install", "edge", "--create-namespace")
+	helmKeepsState("upgrade", "edge", "--set", "local.loadGate=Off")
 
-	if err := secrets.Delete(t.Context(), own.Name, metav1.DeleteOptions{}); err != nil {
+	// Second case: the chart creates the Secret, and the program fills it.
+	if err := secrets.Delete(t.Context(), byProgram.Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := helm(t, "install", "other", chartDir(t, "corednsconfig"), "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
 		"--values", "testdata/corednsconfig/least.yaml", "--no-hooks", "--set", "local.loadGate=Off"); err != nil {
 		t.Fatal(err)
 	}
-	made, err := secrets.Get(t.Context(), own.Name, metav1.GetOptions{})
+	byChart, err := secrets.Get(t.Context(), byProgram.Name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	setState(made)
-	if _, err := secrets.Update(t.Context(), made, metav1.UpdateOptions{FieldManager: "spokedns-corednsconfig"}); err != nil {
+	setState(byChart)
+	if _, err := secrets.Update(t.Context(), byChart, metav1.UpdateOptions{FieldManager: "spokedns-corednsconfig"}); err != nil {
 		t.Fatal(err)
 	}
-	run("upgrade", "other", "--set", "local.loadGate=Off,replicas=3")
-	run("upgrade", "other")
+	helmKeepsState("upgrade", "other", "--set", "local.loadGate=Off,replicas=3")
+	helmKeepsState("upgrade", "other")
 }
 
 // corednsconfig runs with the release's flags and service account. It must become the leader, discover clusters from every source and list
 // them in the DNSForwarding's status, without a denied request.
 func (s server) runsCorednsconfig(t *testing.T) {
 	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/full.yaml", "--set", "discover=1s")
-	s.install(r)
+	s.applyRBAC(r)
 	program, err := stack.Program(t.Context(), "corednsconfig")
 	if err != nil {
 		t.Fatal(err)
@@ -174,18 +175,7 @@ func (s server) runsCorednsconfig(t *testing.T) {
 	if err := s.api.Apply(t.Context(), r.objects[i]); err != nil {
 		t.Fatal(err)
 	}
-	kind := schema.GroupVersionResource{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsforwardings"}
-	reported := false
-	deadline := time.Now().Add(time.Minute)
-	for !reported && time.Now().Before(deadline) {
-		u, err := s.api.Dynamic.Resource(kind).Get(t.Context(), "landscape", metav1.GetOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		clusters, _, _ := unstructured.NestedSlice(u.Object, "status", "clusters")
-		reported = len(clusters) > 0
-		time.Sleep(200 * time.Millisecond)
-	}
+	reported := s.awaitClustersInStatus()
 
 	log, err := os.ReadFile(process.Log)
 	if err != nil {
@@ -213,32 +203,49 @@ func (s server) runsCorednsconfig(t *testing.T) {
 	}
 }
 
+// awaitClustersInStatus reports whether the status of the DNSForwarding lists a cluster within a minute.
+func (s server) awaitClustersInStatus() bool {
+	s.Helper()
+	kind := schema.GroupVersionResource{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsforwardings"}
+	reported := false
+	deadline := time.Now().Add(time.Minute)
+	for !reported && time.Now().Before(deadline) {
+		u, err := s.api.Dynamic.Resource(kind).Get(s.Context(), "landscape", metav1.GetOptions{})
+		if err != nil {
+			s.Fatal(err)
+		}
+		clusters, _, _ := unstructured.NestedSlice(u.Object, "status", "clusters")
+		reported = len(clusters) > 0
+		time.Sleep(200 * time.Millisecond)
+	}
+	return reported
+}
+
 // The chart accepts the values that "corednsconfig rights" prints for a DNSForwarding, and grants exactly those permissions.
 func TestTheChartGrantsThePermissionsToInstall(t *testing.T) {
 	program, err := stack.Program(t.Context(), "corednsconfig")
 	if err != nil {
 		t.Fatal(err)
 	}
-	printed := func(flags ...string) string {
+	page := readFile(t, stack.Root(), "docs", "landscape.md")
+	_, section, _ := strings.Cut(page, "## external-dns in every cluster")
+	_, firstBlock, _ := strings.Cut(section, "```yaml\n")
+	forwarding, _, _ := strings.Cut(firstBlock, "```")
+	runRights := func(flags ...string) string {
 		t.Helper()
-		page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "landscape.md"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, rest, _ := strings.Cut(string(page), "## external-dns in every cluster")
-		_, rest, _ = strings.Cut(rest, "```yaml\n")
-		example, _, _ := strings.Cut(rest, "```")
-		out, err := exec.CommandContext(t.Context(), program,
-			append([]string{"rights", "--forwarding=" + valuesFile(t, example)}, flags...)...).Output()
+		args := append([]string{"rights", "--forwarding=" + yamlFile(t, forwarding)}, flags...)
+		out, err := exec.CommandContext(t.Context(), program, args...).Output()
 		if err != nil {
 			t.Fatal(err)
 		}
 		return string(out)
 	}
 
-	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--values", valuesFile(t, printed("--chart-values")))
+	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--values", valuesFile(t, runRights("--chart-values")))
+
+	// Without --chart-values, the command prints RBAC objects. The chart must have the same Role for the namespace of external-dns.
 	printedRoles := release{t: t}
-	for _, u := range parsed(t, printed()).objects {
+	for _, u := range parsed(t, runRights()).objects {
 		if u.GetKind() == "Role" && u.GetNamespace() == "external-dns" {
 			printedRoles.objects = append(printedRoles.objects, u)
 		}

@@ -79,43 +79,19 @@ func dashboards(t *testing.T) map[string]grafana {
 
 func TestDashboardsQueryExistingSeries(t *testing.T) {
 	known := knownSeries(t)
-	variables := strings.NewReplacer("$__rate_interval", "5m", "$__range", "6h", "$namespace", "dns", "$job", "x")
-	legend := regexp.MustCompile(`\{\{\s*(\w+)\s*\}\}`)
-	withoutJob := regexp.MustCompile(`ALERTS|etcd_`) // alerts have no job label, and etcd's job is not the selected one
-
 	queries := 0
 	for chart, g := range dashboards(t) {
 		for _, p := range g.Panels {
-			for _, q := range p.Targets {
-				queries++
-				resultLabels, err := known.check(variables.Replace(q.Expr))
-				if err != nil {
-					t.Errorf("%s, %s: %s: %v", chart, p.Title, q.Expr, err)
-					continue
-				}
-				if !strings.Contains(q.Expr, "$namespace") {
-					t.Errorf("%s, %s: %s selects every namespace", chart, p.Title, q.Expr)
-				}
-				if !strings.Contains(q.Expr, "$job") && !withoutJob.MatchString(q.Expr) {
-					t.Errorf("%s, %s: %s selects every release", chart, p.Title, q.Expr)
-				}
-				for _, m := range legend.FindAllStringSubmatch(q.LegendFormat, -1) {
-					if !slices.Contains(resultLabels, m[1]) {
-						t.Errorf("%s, %s: the legend names %s; there is only %q", chart, p.Title, m[1], resultLabels)
-					}
-				}
-				if q.LegendFormat == "" {
-					t.Errorf("%s, %s: %s has no legend", chart, p.Title, q.Expr)
-				}
-			}
+			queries += len(p.Targets)
+			checkPanelQueries(t, known, chart, p)
 		}
 
 		for _, v := range g.Templating.List {
-			metric := regexp.MustCompile(`^label_values\((\w+)`).FindStringSubmatch(v.Definition)
 			if v.Type != "query" {
 				continue
 			}
-			if _, err := known.labelsOf(metric[1]); err != nil {
+			metric := submatches(`^label_values\((\w+)`, v.Definition)[0]
+			if _, err := known.labelsOf(metric); err != nil {
 				t.Errorf("%s, variable %s: %v", chart, v.Name, err)
 			}
 		}
@@ -124,6 +100,40 @@ func TestDashboardsQueryExistingSeries(t *testing.T) {
 	const minQueries = 70
 	if queries < minQueries {
 		t.Errorf("only %d queries", queries)
+	}
+}
+
+// checkPanelQueries checks that a panel's queries use known series and labels, and select only the chosen release.
+func checkPanelQueries(t *testing.T, known series, chart string, p grafanaPanel) {
+	t.Helper()
+	variables := strings.NewReplacer(
+		"$__rate_interval", "5m",
+		"$__range", "6h",
+		"$namespace", "dns",
+		"$job", "x",
+	)
+	withoutJob := regexp.MustCompile(`ALERTS|etcd_`) // alerts have no job label, and etcd's job is not the selected one
+
+	for _, q := range p.Targets {
+		resultLabels, err := known.check(variables.Replace(q.Expr))
+		if err != nil {
+			t.Errorf("%s, %s: %s: %v", chart, p.Title, q.Expr, err)
+			continue
+		}
+		if !strings.Contains(q.Expr, "$namespace") {
+			t.Errorf("%s, %s: %s selects every namespace", chart, p.Title, q.Expr)
+		}
+		if !strings.Contains(q.Expr, "$job") && !withoutJob.MatchString(q.Expr) {
+			t.Errorf("%s, %s: %s selects every release", chart, p.Title, q.Expr)
+		}
+		for _, label := range submatches(`\{\{\s*(\w+)\s*\}\}`, q.LegendFormat) { // such as {{view}}
+			if !slices.Contains(resultLabels, label) {
+				t.Errorf("%s, %s: the legend names %s; there is only %q", chart, p.Title, label, resultLabels)
+			}
+		}
+		if q.LegendFormat == "" {
+			t.Errorf("%s, %s: %s has no legend", chart, p.Title, q.Expr)
+		}
 	}
 }
 
@@ -185,20 +195,8 @@ func checkGrafanaPanel(t *testing.T, chart string, p grafanaPanel) {
 		t.Errorf("%s, %s: %+v", chart, p.Title, p)
 	}
 
-	steps := p.FieldConfig.Defaults.Thresholds.Steps
-	for i, s := range steps {
-		var isValid bool
-		switch i {
-		case 0:
-			isValid = s.Value == nil
-		case 1:
-			isValid = s.Value != nil
-		default:
-			isValid = s.Value != nil && *s.Value >= *steps[i-1].Value
-		}
-		if !isValid {
-			t.Errorf("%s, %s: the thresholds must start with null and ascend", chart, p.Title)
-		}
+	if !hasValidThresholds(p) {
+		t.Errorf("%s, %s: the thresholds must start with null and ascend", chart, p.Title)
 	}
 
 	refs := map[string]bool{}
@@ -212,6 +210,22 @@ func checkGrafanaPanel(t *testing.T, chart string, p grafanaPanel) {
 	if p.Datasource.UID != "${datasource}" || len(refs) == 0 {
 		t.Errorf("%s, %s: data source %q, %d queries", chart, p.Title, p.Datasource.UID, len(refs))
 	}
+}
+
+// hasValidThresholds reports whether a panel has no thresholds, or null followed by ascending numbers.
+func hasValidThresholds(p grafanaPanel) bool {
+	steps := p.FieldConfig.Defaults.Thresholds.Steps
+	if len(steps) == 0 {
+		return true
+	}
+	var numbers []float64
+	for _, step := range steps[1:] {
+		if step.Value == nil {
+			return false
+		}
+		numbers = append(numbers, *step.Value)
+	}
+	return steps[0].Value == nil && slices.IsSorted(numbers)
 }
 
 // A large cluster without changes is synchronized only after --idle-wait, and Prometheus sees that with its next scrape.

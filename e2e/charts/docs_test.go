@@ -9,13 +9,18 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
 // snippet is a values file that a page shows.
-type snippet struct{ page, chart, text string }
+type snippet struct {
+	page  string
+	chart string // its name, which a variant can follow: "webhook", or "webhook companion"
+	text  string
+}
 
 // snippets are the blocks of the pages that begin with "yaml chart NAME".
 func snippets(t *testing.T) (out []snippet) {
@@ -58,10 +63,7 @@ func upstreamChart(t *testing.T) string {
 
 // Every values file in the docs must render. The API server must accept the objects, and the webhook its configuration.
 func (s server) acceptsDocumentedValues(t *testing.T) {
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := stack.WebhookProgram(t)
 	shown := map[string]int{}
 	for _, sn := range snippets(t) {
 		shown[sn.chart]++
@@ -91,27 +93,20 @@ func (s server) acceptsDocumentedValues(t *testing.T) {
 // Newer versions of external-dns do not start without a policy, and have another default annotation prefix.
 func TestDocumentedExternalDNSCommandsHaveRequiredFlags(t *testing.T) {
 	shown := 0
-	for _, pages := range []string{"*.md", "docs/*.md", "docs/*/*.md", "charts/*/*.md"} {
-		paths, err := filepath.Glob(filepath.Join(stack.Root(), pages))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, path := range paths {
-			text, err := os.ReadFile(path)
-			if err != nil {
-				t.Fatal(err)
+	for _, path := range manualPages(t, "*.md", "docs/*.md", "docs/*/*.md", "charts/*/*.md") {
+		withJoinedLines := strings.ReplaceAll(readFile(t, path), "\\\n", " ")
+		for line := range strings.Lines(withJoinedLines) {
+			flags, isCommand := strings.CutPrefix(strings.TrimSpace(line), "external-dns --")
+			hasSeveralFlags := strings.Contains(flags, " --") // with only one, the command is not complete
+			if !isCommand || !hasSeveralFlags {
+				continue
 			}
-			for line := range strings.Lines(strings.ReplaceAll(string(text), "\\\n", " ")) {
-				flags, isCommand := strings.CutPrefix(strings.TrimSpace(line), "external-dns --")
-				if !isCommand || !strings.Contains(flags, " --") { // not a complete command
-					continue
-				}
-				shown++
-				lacksPolicy := !strings.Contains(flags, "--policy=")
-				lacksPrefix := !strings.Contains(flags, "--annotation-prefix=") && !strings.Contains(flags, "webhook-server")
-				if lacksPolicy || lacksPrefix {
-					t.Errorf("%s shows a command without --policy or --annotation-prefix: external-dns --%s", path, flags)
-				}
+			shown++
+			isOnlyAProvider := strings.Contains(flags, "webhook-server") // it reads no annotations
+			lacksPrefix := !strings.Contains(flags, "--annotation-prefix=") && !isOnlyAProvider
+			lacksPolicy := !strings.Contains(flags, "--policy=")
+			if lacksPolicy || lacksPrefix {
+				t.Errorf("%s shows a command without --policy or --annotation-prefix: external-dns --%s", path, flags)
 			}
 		}
 	}
@@ -163,8 +158,8 @@ func TestTheCompanionMatchesTheUpstreamChart(t *testing.T) {
 		"--txt-prefix=":               "txtPrefix: ",
 		"--txt-wildcard-replacement=": "txtWildcardReplacement: ",
 	} {
-		inFlags := after(args, flag)
-		inConfig := after(config, key)
+		inFlags := wordAfter(args, flag)
+		inConfig := wordAfter(config, key)
 		if inFlags == "" || inFlags != inConfig {
 			t.Errorf("external-dns has %s%s, the webhook %s%s", flag, inFlags, key, inConfig)
 		}
@@ -181,8 +176,8 @@ func rendered(t *testing.T, name, dir, values string) string {
 	return out
 }
 
-// after returns the word that follows the marker in a text.
-func after(text, marker string) string {
+// wordAfter returns the word that follows the marker in a text.
+func wordAfter(text, marker string) string {
 	_, rest, _ := strings.Cut(text, marker)
 	if words := strings.Fields(rest); len(words) > 0 {
 		return words[0]
@@ -190,18 +185,11 @@ func after(text, marker string) string {
 	return ""
 }
 
+// policySelector returns the labels by which a release's NetworkPolicy selects pods, if it has one.
 func policySelector(r release) map[string]string {
-	for _, u := range r.objects {
-		if u.GetKind() == "NetworkPolicy" {
-			labels := map[string]string{}
-			spec, _ := u.Object["spec"].(map[string]any)
-			selector, _ := spec["podSelector"].(map[string]any)
-			match, _ := selector["matchLabels"].(map[string]any)
-			for k, v := range match {
-				labels[k], _ = v.(string)
-			}
-			return labels
-		}
+	policies := all[networkingv1.NetworkPolicy](r, "NetworkPolicy")
+	if len(policies) == 0 {
+		return nil
 	}
-	return nil
+	return policies[0].Spec.PodSelector.MatchLabels
 }

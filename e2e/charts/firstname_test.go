@@ -72,7 +72,7 @@ func isIngressOfTheNotes(ingress *networkingv1.Ingress) bool {
 // fakeRunningPod creates a pod whose status has the node's address.
 func (s server) fakeRunningPod(namespace, name, node string) {
 	s.Helper()
-	s.account(namespace, "default")
+	s.ensureAccount(namespace, "default")
 	pod, err := s.client.CoreV1().Pods(namespace).Create(s.Context(), &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "named", Image: "named"}}},
 	}, metav1.CreateOptions{})

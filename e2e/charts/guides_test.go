@@ -24,10 +24,7 @@ func exampleFile(name string) string {
 
 // Each variant in the guides is rendered, and planned as the whole release.
 func TestTheGuidesLeadToAFirstName(t *testing.T) {
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := stack.WebhookProgram(t)
 	route, err := os.ReadFile(exampleFile("home-lab/route"))
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +49,7 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 			r := parsed(t, text)
 			config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 
-			cmd := exec.CommandContext(t.Context(), program, "plan", "--like="+valuesFile(t, text), "--file=-")
+			cmd := exec.CommandContext(t.Context(), program, "plan", "--like="+yamlFile(t, text), "--file=-")
 			cmd.Stdin = strings.NewReader(objectsFor(r, config) + "---\n" + string(route))
 			out, _ := cmd.CombinedOutput() // the exit status is checked below
 			planned := func(line string) bool {
@@ -62,9 +59,10 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 				t.Errorf("want %v:\n%s", want, out)
 			}
 
+			// The home lab has a second provider for its LAN, which the webhook reaches by URL.
 			if strings.HasPrefix(values, home) {
 				lan := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-lan")
-				port := after(config, "url: http://127.0.0.1:")
+				port := wordAfter(config, "url: http://127.0.0.1:")
 				if !slices.Contains(lan.Env, corev1.EnvVar{Name: "SERVER_PORT", Value: port}) {
 					t.Errorf("the second provider listens on another port: %v\n%s", lan.Env, config)
 				}
@@ -73,16 +71,49 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 	}
 }
 
+// config.views can be a map by name, in which a second values file can change or remove single views.
 func TestViewsByNameRenderLikeAList(t *testing.T) {
-	const (
-		common = "image: {repository: r/w}\nexternalDNS: {txtOwnerId: a}\nnetworkPolicy: {egress: {enabled: true}}\nproviders: {civo: {}}\n"
-		a      = "zonesFrom: {selector: {}}, backend: {route53: {}}, rules: [{action: keep, ready: true}]"
-		b      = "backend: {chain: {provider: civo, timeout: 1m}}, ttl: 2000000"
-	)
+	const common = `
+image: {repository: r/w}
+externalDNS: {txtOwnerId: a}
+networkPolicy: {egress: {enabled: true}}
+providers: {civo: {}}`
+	base := valuesFile(t, common+`
+config:
+  views:
+    b:
+      zones: [old.org]
+      backend: {chain: {provider: civo, timeout: 1m}}
+      ttl: 2000000
+    a:
+      zonesFrom: {selector: {}}
+      backend: {route53: {}}
+      rules: [{action: keep, ready: true}]
+    c:
+      zonesFrom: {selector: {}}
+      backend: {route53: {}}
+      rules: [{action: keep, ready: true}]
+`)
+	overlay := valuesFile(t, `
+config:
+  views:
+    b: {zones: [new.org]}
+    c: null
+`)
+	equivalentList := valuesFile(t, common+`
+config:
+  views:
+    - name: a
+      zonesFrom: {selector: {}}
+      backend: {route53: {}}
+      rules: [{action: keep, ready: true}]
+    - name: b
+      zones: [new.org]
+      backend: {chain: {provider: civo, timeout: 1m}}
+      ttl: 2000000
+`)
 	dir := chartDir(t, "webhook")
-	list := render(t, dir, valuesFile(t, common+"config: {views: [{name: a, "+a+"}, {name: b, zones: [new.org], "+b+"}]}"))
-	base := valuesFile(t, common+"config: {views: {b: {zones: [old.org], "+b+"}, a: {"+a+"}, c: {"+a+"}}}")
-	overlay := valuesFile(t, "config: {views: {b: {zones: [new.org]}, c: null}}")
+	list := render(t, dir, equivalentList)
 	byName := render(t, dir, base+","+overlay)
 	if diff := cmp.Diff(list.objects, byName.objects); diff != "" {
 		t.Error(diff)

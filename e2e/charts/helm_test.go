@@ -173,6 +173,12 @@ func valuesFile(t *testing.T, text string) string {
 	return path
 }
 
+// yamlFile writes manifests or a configuration to a file.
+func yamlFile(t *testing.T, text string) string {
+	t.Helper()
+	return stack.TempFile(t, "input.yaml", []byte(text))
+}
+
 // cases returns the values files for testing a chart: those in testdata, and each example, alone and with each overlay. Several files are
 // separated by commas, as for helm.
 func cases(t *testing.T, chart string) []string {

@@ -1,7 +1,6 @@
 package charts_test
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -25,7 +24,7 @@ func TestHelmInstalls(t *testing.T) {
 	s := startServer(t)
 	t.Run("missing CRDs are reported", func(t *testing.T) { s.on(t).reportsMissingCRDs(t) })
 	t.Run("uninstalling leaves nothing behind", func(t *testing.T) { s.on(t).uninstallsCleanly(t) })
-	s.namespace(namespace)
+	s.ensureNamespace(namespace)
 	t.Run("the documented commands update CRDs", func(t *testing.T) { s.on(t).updatesCRDs(t) })
 	t.Run("immutable fields do not fail an upgrade", func(t *testing.T) { s.on(t).upgradesDespiteImmutableFields(t) })
 	t.Run("an upgrade keeps the annotation prefix", func(t *testing.T) { s.on(t).keepsAnnotations(t) })
@@ -39,7 +38,7 @@ func TestHelmInstalls(t *testing.T) {
 // helm installs, upgrades, rolls back and uninstalls each chart. Only the CRDs may remain. Hooks are disabled, because no controller would
 // run their Jobs.
 func (s server) uninstallsCleanly(t *testing.T) {
-	s.namespace("wan")
+	s.ensureNamespace("wan")
 	for _, chart := range chartNames(t) {
 		t.Run(chart, func(t *testing.T) {
 			s := s.on(t)
@@ -79,11 +78,9 @@ func (s server) uninstallsCleanly(t *testing.T) {
 
 // Helm never updates CRDs, so the documented commands must replace the installed ones.
 func (s server) updatesCRDs(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "upgrading.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := regexp.MustCompile(`(?m)^    (kubectl apply .* charts/(\w+)/crds)\b`).FindAllStringSubmatch(string(page), -1)
+	page := readFile(t, stack.Root(), "docs", "upgrading.md")
+	// For example: kubectl apply --server-side --force-conflicts --filename charts/zonecontroller/crds
+	lines := regexp.MustCompile(`(?m)^    (kubectl apply .* charts/(\w+)/crds)\b`).FindAllStringSubmatch(page, -1)
 	const chartsWithCRDs = 2
 	if len(lines) != chartsWithCRDs {
 		t.Fatalf("docs/upgrading.md shows %d lines that update CRDs: %q", len(lines), lines)
@@ -95,64 +92,73 @@ func (s server) updatesCRDs(t *testing.T) {
 		Resource: "customresourcedefinitions",
 	})
 	for _, line := range lines {
-		command, name := line[1], line[2]
-		older := filepath.Join(t.TempDir(), name)
-		if err := os.CopyFS(older, os.DirFS(filepath.Join(stack.Root(), "charts", name))); err != nil {
+		command, chart := line[1], line[2]
+		olderChart, crdNames := copyChartWithOlderCRDs(t, chart)
+		for _, crd := range crdNames {
+			deleteCRDAndWait(t, crds, crd) // so that helm installs the older one
+		}
+		if err := s.helmWithoutHooks("install", "edge", olderChart, "--values", "testdata/"+chart+"/least.yaml"); err != nil {
 			t.Fatal(err)
 		}
-		files, err := filepath.Glob(filepath.Join(older, "crds", "*.yaml"))
-		if err != nil || len(files) == 0 {
-			t.Fatalf("%s: %v, %v", name, files, err)
-		}
-		// The older CRDs are recognized by their column Age, which the test renames to Older.
-		ageColumn := func(crd string) string {
-			t.Helper()
-			u, err := crds.Get(t.Context(), crd, metav1.GetOptions{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			text, err := u.MarshalJSON()
-			if err != nil {
-				t.Fatal(err)
-			}
-			return regexp.MustCompile(`"name":"(Age|Older)"`).FindString(string(text))
-		}
-
-		var installed []string
-		for _, file := range files {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			crd := regexp.MustCompile(`(?m)^  name: (.*)$`).FindStringSubmatch(string(text))[1]
-			installed = append(installed, crd)
-			if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte("name: Age"), []byte("name: Older")), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			deleteCRDAndWait(t, crds, crd)
-		}
-		if _, err := helm(
-			t, "install", "edge", older, "--values", "testdata/"+name+"/least.yaml", "--no-hooks",
-			"--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
-		); err != nil {
-			t.Fatal(err)
-		}
-		for _, crd := range installed {
-			if got := ageColumn(crd); got != `"name":"Older"` {
+		for _, crd := range crdNames {
+			if got := ageColumn(t, crds, crd); got != `"name":"Older"` {
 				t.Fatalf("helm installed no older %s: %s", crd, got)
 			}
 		}
 
-		s.on(t).runShell([]string{"cd " + stack.Root(), command})
-		for _, crd := range installed {
-			if got := ageColumn(crd); got != `"name":"Age"` {
+		s.runShell([]string{"cd " + stack.Root(), command})
+		for _, crd := range crdNames {
+			if got := ageColumn(t, crds, crd); got != `"name":"Age"` {
 				t.Errorf("%s: %s is still the older one: %s", command, crd, got)
 			}
 		}
-		if _, err := helm(t, "uninstall", "edge", "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
+		if err := s.helmWithoutHooks("uninstall", "edge"); err != nil {
 			t.Error(err)
 		}
 	}
+}
+
+// helmWithoutHooks runs helm against the server.
+func (s server) helmWithoutHooks(args ...string) error {
+	s.Helper()
+	_, err := helm(s.T, append(args, "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig)...)
+	return err
+}
+
+// copyChartWithOlderCRDs simulates an older version of a chart: in the CRDs of the copy, the column Age is called Older.
+func copyChartWithOlderCRDs(t *testing.T, chart string) (dir string, crdNames []string) {
+	t.Helper()
+	dir = filepath.Join(t.TempDir(), chart)
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(stack.Root(), "charts", chart))); err != nil {
+		t.Fatal(err)
+	}
+	files, err := filepath.Glob(filepath.Join(dir, "crds", "*.yaml"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%s: %v, %v", chart, files, err)
+	}
+	for _, file := range files {
+		current := readFile(t, file)
+		crdNames = append(crdNames, submatches(`(?m)^  name: (.*)$`, current)[0])
+		older := strings.ReplaceAll(current, "name: Age", "name: Older")
+		if err := os.WriteFile(file, []byte(older), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir, crdNames
+}
+
+// ageColumn returns the piece of an installed CRD's JSON that shows whether it is the current or the older one.
+func ageColumn(t *testing.T, crds dynamic.ResourceInterface, crd string) string {
+	t.Helper()
+	u, err := crds.Get(t.Context(), crd, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	encoded, err := u.MarshalJSON()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return regexp.MustCompile(`"name":"(Age|Older)"`).FindString(string(encoded))
 }
 
 func deleteCRDAndWait(t *testing.T, crds dynamic.ResourceInterface, crd string) {
@@ -181,22 +187,22 @@ func (s server) upgradesDespiteImmutableFields(t *testing.T) {
 	} {
 		dir := chartDir(t, chart)
 		for _, value := range values {
-			if _, err := helm(
-				t, "upgrade", "--install", "edge", dir, "--values", "testdata/"+chart+"/least.yaml", "--set", value,
-				"--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
-			); err != nil {
+			err := s.helmWithoutHooks("upgrade", "--install", "edge", dir, "--values", "testdata/"+chart+"/least.yaml", "--set", value)
+			if err != nil {
 				t.Error(err)
 			}
 		}
-		if _, err := helm(t, "uninstall", "edge", "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
+		if err := s.helmWithoutHooks("uninstall", "edge"); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
-// An upgrade publishes no object that was meant for another external-dns, and loses none.
+// An upgrade keeps the annotation prefixes that the installed external-dns reads. With more, it would publish objects that are meant for
+// another external-dns; with fewer, it would lose names. The steps change one release, in this order.
 func (s server) keepsAnnotations(t *testing.T) {
 	chart := chartDir(t, "webhook")
+	const defaults = "" // sets no value
 	older := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}
 	both := []string{"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix"}
 	for _, c := range []struct {
@@ -206,16 +212,13 @@ func (s server) keepsAnnotations(t *testing.T) {
 		{"install", "externalDNS.image.tag=v0.21.0", older},
 		{"upgrade", "externalDNS.image.tag=v0.24.0", older},
 		{"upgrade", "drain=true", older},
-		{"upgrade", "", older},
+		{"upgrade", defaults, older},
 		{"upgrade", "externalDNS.sources={istio-gateway}", both}, // with one prefix, external-dns would not find the Ingress of a Gateway
 		{"upgrade", "externalDNS.annotationPrefix=dns.example.org/", []string{"--annotation-prefix=dns.example.org/"}},
-		{"upgrade", "", both},
-		{"upgrade", "", both},
+		{"upgrade", defaults, both},
+		{"upgrade", defaults, both},
 	} {
-		if _, err := helm(
-			t, c.verb, "edge", chart, "--values", "testdata/webhook/least.yaml", "--set", c.set, "--no-hooks",
-			"--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
-		); err != nil {
+		if err := s.helmWithoutHooks(c.verb, "edge", chart, "--values", "testdata/webhook/least.yaml", "--set", c.set); err != nil {
 			t.Fatal(err)
 		}
 
@@ -230,7 +233,7 @@ func (s server) keepsAnnotations(t *testing.T) {
 			t.Errorf("%s with %q reads %q, want %q", c.verb, c.set, args, c.want)
 		}
 	}
-	if _, err := helm(t, "uninstall", "edge", "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
+	if err := s.helmWithoutHooks("uninstall", "edge"); err != nil {
 		t.Error(err)
 	}
 }

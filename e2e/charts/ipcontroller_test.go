@@ -64,7 +64,7 @@ func TestIPControllerReplicasHaveAntiAffinity(t *testing.T) {
 // ConfigMap.
 func (s server) runsIPController(t *testing.T) {
 	r := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/full.yaml", "--set", "router=")
-	s.install(r)
+	s.applyRBAC(r)
 	const ipv4, ipv6 = "193.0.14.129", "2001:7fd::1"
 	if err := s.api.ApplyYAML(t.Context(), fmt.Sprintf(`
 apiVersion: v1

@@ -2,7 +2,7 @@ package charts_test
 
 import (
 	"encoding/json"
-	"maps"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,7 +32,7 @@ func (s server) awaitOpenAPI(kinds ...string) openapi {
 		if err := json.Unmarshal(text, &out); err != nil {
 			s.Fatal(err)
 		}
-		isMissing := func(kind string) bool { return len(out.files(kind)) == 0 }
+		isMissing := func(kind string) bool { return len(out.schemaFiles(kind)) == 0 }
 		if !slices.ContainsFunc(kinds, isMissing) {
 			return out
 		}
@@ -43,29 +43,55 @@ func (s server) awaitOpenAPI(kinds ...string) openapi {
 	}
 }
 
-// files are the JSON schemas of a kind, by the name kubeconform looks for.
-func (o openapi) files(kind string) map[string]any {
-	out := map[string]any{}
+// schemaFiles returns the JSON schemas of a kind, by the file name that kubeconform looks for.
+func (o openapi) schemaFiles(kind string) map[string]any {
+	files := map[string]any{}
 	for name, definition := range o.Definitions {
-		groups, _ := definition["x-kubernetes-group-version-kind"].([]any)
-		for _, g := range groups {
-			g, _ := g.(map[string]any)
-			if g["kind"] != kind || len(groups) > 1 { // types in several groups are not resources
-				continue
-			}
-			group, _ := g["group"].(string)
-			version, _ := g["version"].(string)
-			needed := map[string]any{}
-			o.collect(name, needed)
-			suffix := "-" + version
-			if group != "" {
-				short, _, _ := strings.Cut(group, ".")
-				suffix = "-" + short + suffix
-			}
-			out[strings.ToLower(kind)+suffix+".json"] = map[string]any{"$ref": "#/definitions/" + name, "definitions": needed}
+		gvk, isResource := resourceKindOf(definition)
+		if !isResource || gvk["kind"] != kind {
+			continue
+		}
+		needed := map[string]any{}
+		o.collect(name, needed)
+		files[schemaFileName(gvk)] = map[string]any{"$ref": "#/definitions/" + name, "definitions": needed}
+	}
+	return files
+}
+
+// resourceKindOf returns the group, version and kind of a definition. A resource has exactly one such entry; PodSpec, for example, has
+// none, and DeleteOptions has many.
+func resourceKindOf(definition map[string]any) (gvk map[string]any, isResource bool) {
+	entries, hasEntries := definition["x-kubernetes-group-version-kind"].([]any)
+	if !hasEntries || len(entries) != 1 {
+		return nil, false
+	}
+	gvk, isResource = entries[0].(map[string]any)
+	return gvk, isResource
+}
+
+// schemaFileName returns a name such as service-v1.json or ingress-networking-v1.json.
+func schemaFileName(gvk map[string]any) string {
+	kind := strings.ToLower(fmt.Sprint(gvk["kind"]))
+	group, hasGroup := gvk["group"].(string)
+	if !hasGroup || group == "" {
+		return fmt.Sprintf("%s-%s.json", kind, gvk["version"])
+	}
+	shortGroup, _, _ := strings.Cut(group, ".")
+	return fmt.Sprintf("%s-%s-%s.json", kind, shortGroup, gvk["version"])
+}
+
+// writeSchemaFiles writes the JSON schemas of a kind to dir.
+func (o openapi) writeSchemaFiles(t *testing.T, dir, kind string) {
+	t.Helper()
+	for name, schema := range o.schemaFiles(kind) {
+		encoded, err := json.Marshal(schema)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, name), encoded, 0o600); err != nil {
+			t.Fatal(err)
 		}
 	}
-	return out
 }
 
 // collect adds a definition and those it refers to.
@@ -118,30 +144,21 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
+	schemaDir := t.TempDir()
 	known := s.awaitOpenAPI("ServiceMonitor", "PrometheusRule", "Certificate", "ExternalSecret", "DNSForwarding", "DNSServer", "DNSZone")
 
 	written := map[string]bool{}
-	conforms := func(t *testing.T, r release, manifest string) (string, error) {
-		files := map[string]any{}
+	writeSchemasFor := func(r release) {
 		for _, u := range r.objects {
 			if !written[u.GetKind()] {
-				maps.Copy(files, known.files(u.GetKind()))
+				known.writeSchemaFiles(r.t, schemaDir, u.GetKind())
 				written[u.GetKind()] = true
 			}
 		}
-		for name, schema := range files {
-			text, err := json.Marshal(schema)
-			if err == nil {
-				err = os.WriteFile(filepath.Join(dir, name), text, 0o600)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-
+	}
+	runKubeconform := func(t *testing.T, manifest string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), program, "-strict", "-summary",
-			"-schema-location", filepath.Join(dir, "{{.ResourceKind}}{{.KindSuffix}}.json"))
+			"-schema-location", filepath.Join(schemaDir, "{{.ResourceKind}}{{.KindSuffix}}.json"))
 		cmd.Stdin = strings.NewReader(manifest)
 		out, err := cmd.CombinedOutput()
 		return string(out), err
@@ -152,7 +169,8 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		out, err := conforms(t, parsed(t, text), text)
+		writeSchemasFor(parsed(t, text))
+		out, err := runKubeconform(t, text)
 		if err != nil || !strings.Contains(out, "Invalid: 0, Errors: 0, Skipped: 0") {
 			t.Errorf("%v\n%s", err, out)
 		}
@@ -163,13 +181,14 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	writeSchemasFor(parsed(t, text))
 	for from, to := range map[string]string{
 		"readOnlyRootFilesystem: true": "readOnlyRootFileSystem: true",
 		"\n    - port: webhook":        "\n    - prot: webhook", // of the ServiceMonitor
 		"replicas: 2":                  "replicas: two",
 	} {
 		wrong := strings.Replace(text, from, to, 1)
-		if out, err := conforms(t, parsed(t, text), wrong); wrong == text || err == nil {
+		if out, err := runKubeconform(t, wrong); wrong == text || err == nil {
 			t.Errorf("with %s instead of %s kubeconform reports no error:\n%s", to, from, out)
 		}
 	}

@@ -17,10 +17,7 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := stack.WebhookProgram(t)
 	s := startServer(t)
 	version := version(t)
 
@@ -45,7 +42,7 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 			if got := pod.InitContainers[0].Image; got != want.image {
 				t.Errorf("image %s, want %s", got, want.image)
 			}
-			if got := after(config, "dryRun: "); got != want.dryRun {
+			if got := wordAfter(config, "dryRun: "); got != want.dryRun {
 				t.Errorf("dryRun %q, want %q", got, want.dryRun)
 			}
 			if overlay != "base" {

@@ -18,7 +18,7 @@ func TestLinkedFilesAndHeadingsExist(t *testing.T) {
 			t.Fatalf("no page matches %s: %v", pattern, err)
 		}
 		for _, page := range pages {
-			for _, link := range submatches(`\]\(([^):]+)\)`, text(t, page)) { // a link with a colon leads to another site
+			for _, link := range submatches(`\]\(([^):]+)\)`, readFile(t, page)) { // a link with a colon leads to another site
 				path, anchor, _ := strings.Cut(link, "#")
 				if path == "" { // a link within the page
 					path = filepath.Base(page)
@@ -26,7 +26,7 @@ func TestLinkedFilesAndHeadingsExist(t *testing.T) {
 				path = filepath.Join(filepath.Dir(page), path)
 				if _, err := os.Stat(path); err != nil {
 					t.Errorf("%s: %v", page, err)
-				} else if anchor != "" && !slices.Contains(anchorsOf(text(t, path)), anchor) {
+				} else if anchor != "" && !slices.Contains(anchorsOf(readFile(t, path)), anchor) {
 					t.Errorf("%s: %s has no heading for #%s", page, path, anchor)
 				}
 			}

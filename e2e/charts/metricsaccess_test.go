@@ -39,18 +39,31 @@ func TestExamplesRestrictAccessToMetrics(t *testing.T) {
 		}
 	}
 
+	// The same applies to the values that the documentation shows for our charts.
 	for _, sn := range snippets(t) {
-		if chart, _, _ := strings.Cut(sn.chart, " "); chart != "external-dns" {
-			if names := openPolicies(render(t, chartDir(t, chart), valuesFile(t, sn.text))); len(names) > 0 {
-				t.Errorf("%s, %s: every pod may reach %q", sn.page, sn.chart, names)
-			}
+		chart, _, _ := strings.Cut(sn.chart, " ") // without a variant, as in "webhook companion"
+		if chart == "external-dns" {
+			continue
+		}
+		if names := openPolicies(render(t, chartDir(t, chart), valuesFile(t, sn.text))); len(names) > 0 {
+			t.Errorf("%s, %s: every pod may reach %q", sn.page, sn.chart, names)
 		}
 	}
 
-	everything := `{"install":{"ipcontroller":true,"corednsconfig":true,"zonecontroller":true,"centralDNS":true},` +
-		`"ipcontroller":{"image":{"repository":"r/i"}},"corednsconfig":{"image":{"repository":"r/c"}},` +
-		`"zonecontroller":{"image":{"repository":"r/z"}},` +
-		`"centralDNS":{"landscape":{"zones":["a.example"]},"setup":{"image":{"repository":"r/c"}}}}`
+	// The production overlay restricts access to all programs.
+	const everything = `
+install: {ipcontroller: true, corednsconfig: true, zonecontroller: true, centralDNS: true}
+ipcontroller:
+  image: {repository: r/i}
+corednsconfig:
+  image: {repository: r/c}
+zonecontroller:
+  image: {repository: r/z}
+centralDNS:
+  landscape: {zones: [a.example]}
+  setup:
+    image: {repository: r/c}
+`
 	production := filepath.Join(stack.Root(), "charts", "spokedns", "values-production.yaml")
 	r := render(t, umbrella, examples[0]+","+valuesFile(t, everything)+","+production)
 	if names := openPolicies(r); len(names) > 0 {

@@ -71,7 +71,7 @@ func generatedKeys(r release) release {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		r.t.Fatalf("%v: %s", err, out)
 	}
-	return parsed(r.t, text(r.t, cmd.Dir, "tsig.yaml")+"---\n"+text(r.t, cmd.Dir, "control.yaml"))
+	return parsed(r.t, readFile(r.t, cmd.Dir, "tsig.yaml")+"---\n"+readFile(r.t, cmd.Dir, "control.yaml"))
 }
 
 // Every version of BIND accepts the configuration with the generated keys, and zonecontroller can parse the keys.
@@ -84,33 +84,49 @@ func TestBINDAcceptsTheConfiguration(t *testing.T) {
 		for _, values := range []string{"least", "full"} {
 			r := render(t, chartDir(t, "nameserver"), "testdata/nameserver/"+values+".yaml",
 				"--set", "tsig.existingSecret=", "--set", "control.existingSecret=")
-			name := all[corev1.ConfigMap](r, "ConfigMap")[0].Name
-			dir := t.TempDir()
-			files := map[string]string{
-				"named.conf": get[corev1.ConfigMap](r, "ConfigMap", name).Data["named.conf"],
-				"more":       `key "company" { algorithm hmac-sha256; secret "cHJvYmU="; };`,
-			}
-			for keyName, entry := range map[string]string{"tsig": "key", "control": "control.conf"} {
-				secret := get[corev1.Secret](generatedKeys(r), "Secret", name+"-"+keyName)
-				if key, err := keyfile.Parse(map[string][]byte{"key": []byte(secret.StringData["key"])}); err != nil || key.Name != keyName {
-					t.Errorf("key %q, %v; want %s", key.Name, err, keyName)
-				}
-				files[keyName] = secret.StringData[entry]
-			}
-
-			localPaths := strings.NewReplacer("/etc/nameserver/control/control.conf", dir+"/control", "/etc/nameserver/tsig/key", dir+"/tsig",
-				"/etc/nameserver/more/key", dir+"/more", "/var/cache/bind", dir)
-			for file, text := range files {
-				if err := os.WriteFile(filepath.Join(dir, file), []byte(localPaths.Replace(text)), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			out, err := exec.CommandContext(t.Context(), program, filepath.Join(dir, "named.conf")).CombinedOutput()
+			out, err := exec.CommandContext(t.Context(), program, writeNamedConf(t, r)).CombinedOutput()
 			if err != nil || len(out) > 0 {
 				t.Errorf("%s: %v\n%s", values, err, out)
 			}
 		}
 	})
+}
+
+// writeNamedConf writes a release's named.conf and the key files that it includes, and returns its path.
+func writeNamedConf(t *testing.T, r release) string {
+	t.Helper()
+	config := all[corev1.ConfigMap](r, "ConfigMap")[0]
+	files := map[string]string{
+		"named.conf": config.Data["named.conf"],
+		"tsig":       generateAndCheckKey(r, config.Name, "tsig")["key"],
+		"control":    generateAndCheckKey(r, config.Name, "control")["control.conf"],
+		"more":       `key "company" { algorithm hmac-sha256; secret "cHJvYmU="; };`, // a user's own key, which full.yaml includes
+	}
+
+	dir := t.TempDir()
+	localPaths := strings.NewReplacer(
+		"/etc/nameserver/control/control.conf", dir+"/control",
+		"/etc/nameserver/tsig/key", dir+"/tsig",
+		"/etc/nameserver/more/key", dir+"/more",
+		"/var/cache/bind", dir,
+	)
+	for file, content := range files {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(localPaths.Replace(content)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return filepath.Join(dir, "named.conf")
+}
+
+// generateAndCheckKey returns the data of a key's Secret, and checks that zonecontroller can parse it.
+func generateAndCheckKey(r release, secretPrefix, keyName string) map[string]string {
+	r.t.Helper()
+	data := get[corev1.Secret](generatedKeys(r), "Secret", secretPrefix+"-"+keyName).StringData
+	key, err := keyfile.Parse(map[string][]byte{"key": []byte(data["key"])})
+	if err != nil || key.Name != keyName {
+		r.t.Errorf("key %q, %v; want %s", key.Name, err, keyName)
+	}
+	return data
 }
 
 // The name of a classless reverse zone (RFC 2317) has a slash, which is invalid in the names of files and objects.
@@ -179,7 +195,10 @@ func TestTheNameServerProbeWaitsForAllZones(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		probe := strings.NewReplacer("rndc -c", rndc+" -c", "/etc/nameserver/config/rndc.conf", conf).Replace(script)
+		probe := strings.NewReplacer(
+			"rndc -c", rndc+" -c",
+			"/etc/nameserver/config/rndc.conf", conf,
+		).Replace(script)
 		if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 			return exec.CommandContext(ctx, "sh", "-c", probe).Run()
 		}); err != nil {

@@ -29,7 +29,7 @@ func (s valuesSchema) has(path string) bool {
 func umbrellaSchema(t *testing.T) valuesSchema {
 	t.Helper()
 	read := func(chart string) (s valuesSchema) {
-		if err := json.Unmarshal([]byte(text(t, stack.Root(), "charts", chart, "values.schema.json")), &s); err != nil {
+		if err := json.Unmarshal([]byte(readFile(t, stack.Root(), "charts", chart, "values.schema.json")), &s); err != nil {
 			t.Fatal(err)
 		}
 		return s
@@ -59,11 +59,12 @@ func pathsIn(document map[string]any) (paths []string) {
 	return paths
 }
 
-// shownPaths returns the paths with a dot in a page's text, and the paths in its YAML blocks that begin like values.
+// shownPaths returns everything in a page that could be the path of a value, from its prose and from its YAML blocks.
 func shownPaths(t *testing.T, page string) []string {
 	t.Helper()
 	// For example, `webhook.replicas` or `webhook.replicas: 2`.
 	paths := submatches("`(\\w+(?:\\.\\w+)+)[`:]", page)
+	// A block of values is recognized by its first key.
 	for _, block := range submatches("(?s)```yaml[^\n]*\n((?:install|webhook|image|config|secrets|providers):.*?)```", page) {
 		var document map[string]any
 		if err := yaml.Unmarshal([]byte(block), &document); err != nil {
@@ -86,27 +87,35 @@ func manualPages(t *testing.T, patterns ...string) (pages []string) {
 	return pages
 }
 
+// Pages must write values as the umbrella chart spokedns takes them, unless they install a single chart.
 func TestPagesGiveValuesForChartSpokedns(t *testing.T) {
 	umbrella := umbrellaSchema(t)
-	reference := text(t, stack.Root(), "docs", "configuration.md")
+	reference := readFile(t, stack.Root(), "docs", "configuration.md")
 	installsSingleChart := regexp.MustCompile(`helm install \S+ charts/(webhook|\w+controller|corednsconfig|central-dns)`)
 	fileName := regexp.MustCompile(`\.(yaml|md|go)$`)
 	for _, page := range manualPages(t, "README.md", "docs/*.md", "docs/backends/*.md", "docs/guides/*.md", "docs/runbooks/*.md") {
-		if installsSingleChart.MatchString(text(t, page)) {
+		if installsSingleChart.MatchString(readFile(t, page)) {
 			continue
 		}
-		for _, path := range shownPaths(t, text(t, page)) {
+		for _, path := range shownPaths(t, readFile(t, page)) {
 			isSetting := strings.Contains(reference, "| `"+path+"` |")
 			if umbrella.has(path) || isSetting || fileName.MatchString(path) {
 				continue
 			}
-			for key, chart := range umbrella.Properties {
-				if chart.has(path) {
-					t.Errorf("%s: %s: must begin with its chart, such as %s.%[2]s", page, path, key)
-				} else if strings.HasPrefix(path, key+".") {
-					t.Errorf("%s: %s: chart spokedns has no such value", page, path)
-				}
-			}
+			reportIfMeantAsValue(t, umbrella, page, path)
+		}
+	}
+}
+
+// reportIfMeantAsValue takes a path that chart spokedns does not have. It is a mistake if it lacks its subchart (image.tag), or if it
+// begins with one (webhook.imag.tag). Other paths, such as example.org, are not meant as values.
+func reportIfMeantAsValue(t *testing.T, umbrella valuesSchema, page, path string) {
+	t.Helper()
+	for key, chart := range umbrella.Properties {
+		if chart.has(path) {
+			t.Errorf("%s: %s: must begin with its chart, such as %s.%[2]s", page, path, key)
+		} else if strings.HasPrefix(path, key+".") {
+			t.Errorf("%s: %s: chart spokedns has no such value", page, path)
 		}
 	}
 }
@@ -114,7 +123,7 @@ func TestPagesGiveValuesForChartSpokedns(t *testing.T) {
 func TestEachGuideEndsWithDoctor(t *testing.T) {
 	ending := regexp.MustCompile(`\n    spokedns doctor.*\n$`)
 	for _, page := range manualPages(t, "docs/guides/*.md") {
-		if !ending.MatchString(text(t, page)) {
+		if !ending.MatchString(readFile(t, page)) {
 			t.Errorf("%s does not end with spokedns doctor", page)
 		}
 	}

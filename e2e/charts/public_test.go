@@ -35,7 +35,7 @@ func declaredPublic() map[string][]string {
 	}
 }
 
-// The public view of each example has what its rules list, and nothing else, with its own sources and with all.
+// The public view of each example has what its rules list, and nothing else, with the example's sources and with all sources.
 func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 	umbrella := chartDir(t, "spokedns")
 	examples, err := filepath.Glob(filepath.Join(stack.Root(), "charts", "spokedns", "examples", "*.yaml"))
@@ -48,26 +48,26 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 			continue
 		}
 		for label, args := range map[string][]string{
-			"own sources": nil, "all sources": {"--set", "webhook.externalDNS.sources={" + strings.Join(everySource(), ",") + "}"},
+			"own sources": nil,
+			"all sources": {"--set", "webhook.externalDNS.sources={" + strings.Join(everySource(), ",") + "}"},
 		} {
 			t.Run(name+"/"+label, func(t *testing.T) {
 				r := render(t, umbrella, example, args...)
 				config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 				sources := sourcesOf(r)
 				views := plannedNames(r, config, sources)
-				if name != "landscape-cluster" {
+				if name == "landscape-cluster" {
+					checkOnlyInternal(t, views)
+				} else {
 					checkPublic(t, views["public"], sources)
-				} else if _, found := views["public"]; found || !slices.Contains(views["internal"], "internal-route") {
-					t.Errorf("want no public view, and routes in the internal one: %q", views)
 				}
 
-				internal, found := views["internal"]
+				internal, hasInternal := views["internal"]
 				isInCloud := slices.Contains([]string{"aws", "azure", "google"}, strings.TrimPrefix(name, "hub-and-spoke-"))
-				if isInCloud && !found {
+				if isInCloud && !hasInternal {
 					t.Error("no internal view")
 				}
-				hasAllSources := args != nil
-				if found && hasAllSources {
+				if hasInternal && label == "all sources" {
 					checkInternal(t, internal)
 				}
 			})
@@ -95,7 +95,9 @@ func TestKustomizePublishesOnlyWhatIsDeclaredPublic(t *testing.T) {
 			r := parsed(t, string(out))
 			config := get[corev1.ConfigMap](r, "ConfigMap", "spokedns-webhook").Data["config.yaml"]
 			checkPublic(t, plannedNames(r, config, sourcesOf(r))["public"], sourcesOf(r))
-			if filepath.Base(at) == "base" { // its configuration names the sources, so the chart has to render it again
+
+			// Now with all sources. The configuration of the base names its sources, so the chart has to render it again.
+			if filepath.Base(at) == "base" {
 				r = render(t, chartDir(t, "webhook"), filepath.Join(dir, "values.yaml"),
 					"--set", "externalDNS.sources={"+strings.Join(everySource(), ",")+"}")
 				config = get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
@@ -115,6 +117,15 @@ func checkPublic(t *testing.T, got, sources []string) {
 	slices.Sort(want)
 	if diff := cmp.Diff(want, got); diff != "" || len(want) == 0 {
 		t.Errorf("the public view with sources %q (-want +got):\n%s", sources, diff)
+	}
+}
+
+// checkOnlyInternal checks the views of a cluster that publishes nothing to the Internet.
+func checkOnlyInternal(t *testing.T, views map[string][]string) {
+	t.Helper()
+	_, hasPublic := views["public"]
+	if hasPublic || !slices.Contains(views["internal"], "internal-route") {
+		t.Errorf("want no public view, and routes in the internal one: %q", views)
 	}
 }
 
@@ -155,22 +166,19 @@ func sourcesOf(r release) (sources []string) {
 	return sources
 }
 
-// plannedNames runs --check and plan, and returns the sorted first labels of the names that have records, by view. The plan has empty
-// zones, so it uses no network.
-func plannedNames(r release, config string, sources []string) map[string][]string {
+// checkAndPlan runs --check and plan, and returns the plan as JSON. The plan has empty zones, so it uses no network.
+func checkAndPlan(r release, config string, sources []string) []byte {
 	t := r.t
 	t.Helper()
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := "--config=" + valuesFile(t, config)
-	out, err := exec.CommandContext(t.Context(), program, "--check", file).CombinedOutput()
+	program := stack.WebhookProgram(t)
+	configFlag := "--config=" + yamlFile(t, config)
+	out, err := exec.CommandContext(t.Context(), program, "--check", configFlag).CombinedOutput()
 	if err != nil || strings.Contains(string(out), ".rules[") {
 		t.Errorf("--check: %v, want no warning about rules:\n%s", err, out)
 	}
 
-	args := []string{"plan", file, "--file=-", "--empty-zones", "--output=json", "--namespace=" + namespace, "--"}
+	// After "--" come the flags of the release's external-dns, with the given sources in place of its own.
+	args := []string{"plan", configFlag, "--file=-", "--empty-zones", "--output=json", "--namespace=" + namespace, "--"}
 	args = append(args, "--managed-record-types=TXT") // in addition to the chart's
 	isSource := func(arg string) bool { return strings.HasPrefix(arg, "--source=") }
 	args = append(args, slices.DeleteFunc(flagsOfExternalDNS(r), isSource)...)
@@ -185,7 +193,14 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != exitChangesPlanned {
 		t.Fatalf("plan: %v, want exit status 2:\n%s%s", err, out, &stderr)
 	}
+	return out
+}
 
+// plannedNames returns the sorted first labels of the names that get records, by view: "shop" for shop.example.org.
+func plannedNames(r release, config string, sources []string) map[string][]string {
+	t := r.t
+	t.Helper()
+	out := checkAndPlan(r, config, sources)
 	var plan struct {
 		Views []struct {
 			Name   string
@@ -219,7 +234,8 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 	return views
 }
 
-// objectsFor returns the objects with names in the zone of the configuration's first view, the site's address and the release's DNSZones.
+// objectsFor returns the manifests for a plan: the test objects, the ConfigMap with the site's address, and the release's DNSZones.
+// The hosts of the test objects are moved to the zone of the configuration's first view.
 func objectsFor(r release, config string) string {
 	r.t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", "public", "objects.yaml"))

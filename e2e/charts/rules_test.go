@@ -16,10 +16,13 @@ import (
 )
 
 // alertCase has samples for which an alert fires, and samples for which it is silent, one per minute in promtool's notation. The chart's
-// common labels replace %s in the series. Empty samples are skipped.
+// common labels replace %s in the series.
 //
 // "7x120" stays at 7 for 120 minutes. "0+60x120" starts at 0 and grows by 60 each minute, like the time in seconds.
 type alertCase struct{ alert, series, fires, silent string }
+
+// untested takes the place of the samples if a case checks only that the alert fires, or only that it is silent.
+const untested = ""
 
 func TestAlertsFireWhenTheyShould(t *testing.T) {
 	for chart, c := range map[string]struct {
@@ -28,7 +31,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}{
 		"webhook": {`namespace="dns"`, []alertCase{
 			{"SpokednsNotSynced", `spokedns_last_success_timestamp_seconds{operation="list", %s}`, "0x120", "0+60x120"},
-			{"SpokednsNotSynced", `spokedns_build_info{%s}`, "1x120", ""}, // nothing was ever read
+			{"SpokednsNotSynced", `spokedns_build_info{%s}`, "1x120", untested}, // nothing was ever read
 			{"SpokednsSoftErrors", `external_dns_controller_consecutive_soft_errors{%s}`, "3x120", "0x120"},
 			{"SpokednsErrors", `spokedns_errors_total{view="v", zone="z", operation="list", kind="denied", %s}`, "0+1x120", "7x120"},
 			{"SpokednsDegraded", `spokedns_degraded{view="v", server="s", %s}`, "1x120", "0x120"},
@@ -36,7 +39,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsThrottled", `spokedns_api_requests_total{view="v", backend="b", result="throttled", %s}`, "0+60x120", "0+1x120"},
 			{"SpokednsDenied", `spokedns_api_requests_total{view="v", backend="b", result="denied", %s}`, "0+1x120", "7x120"},
 			{"SpokednsDenied", `spokedns_errors_total{view="v", backend="b", kind="denied", %s}`, "0+1x120", "7x120"},
-			{"SpokednsDenied", `spokedns_errors_total{view="v", backend="b", kind="temporary", %s}`, "", "0+1x120"},
+			{"SpokednsDenied", `spokedns_errors_total{view="v", backend="b", kind="temporary", %s}`, untested, "0+1x120"},
 			{"SpokednsTargetAddressUnknown", `spokedns_target_address_known{target="hub", object="o", %s}`, "0x120", "1x120"},
 			{"SpokednsChangesRepeat", `spokedns_repeated_changes_total{view="v", zone="z", %s}`, "0+1x120", "7x120"},
 			{"SpokednsNamesWait", `spokedns_decisions{view="v", action="hold", %s}`, "3x120", "0x120"},
@@ -58,7 +61,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 		"ipcontroller": {`namespace="dns", job="site"`, []alertCase{
 			{"SpokednsWANAddressUnknown", `spokedns_wan_ip_known{family="ipv4", %s}`, "0x120", "1x120"},
 			{"SpokednsWANLeaderAbsent", `spokedns_wan_ip_leader{%s}`, "0x120", "1x120"},
-			{"SpokednsWANLeaderAbsent", `spokedns_wan_ip_known{family="ipv4", %s}`, "1x120", ""}, // no replica runs
+			{"SpokednsWANLeaderAbsent", `spokedns_wan_ip_known{family="ipv4", %s}`, "1x120", untested}, // no replica runs
 			{"SpokednsWANAmbiguous", `spokedns_wan_ip_status{family="ipv4", status="Ambiguous", %s}`, "1x120", "0x120"},
 			{"SpokednsWANSourceDisagrees", `spokedns_wan_ip_source_healthy{family="ipv4", source="a", %s}`, "0x120", "1x120"},
 			{"SpokednsWANAddressFlaps", `spokedns_wan_ip_changes_total{family="ipv4", %s}`, "0+1x120", "7x120"},
@@ -67,7 +70,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 		}},
 		"corednsconfig": {`namespace="dns", job="forwarding"`, []alertCase{
 			{"SpokednsForwardingLeaderAbsent", `spokedns_corednsconfig_leader{%s}`, "0x120", "1x120"},
-			{"SpokednsForwardingLeaderAbsent", `spokedns_build_info{%s}`, "1x120", ""}, // no replica exports the leader metric
+			{"SpokednsForwardingLeaderAbsent", `spokedns_build_info{%s}`, "1x120", untested}, // no replica exports the leader metric
 			{"SpokednsForwardingRolledBack", `spokedns_corednsconfig_rollback_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsForwardingUndone", `spokedns_corednsconfig_drift_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsForwardingNotResolving", `spokedns_corednsconfig_last_success{cluster="c", %s}`, "0x120", "0+60x120"},
@@ -76,12 +79,12 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 				"1e6x120", "2e6x120",
 			},
 			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="HelmFailed", %s}`, "1x120", "0x120"},
-			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="Installing", %s}`, "", "1x120"},
+			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="Installing", %s}`, untested, "1x120"},
 			{"SpokednsForwardingHeldUp", `spokedns_corednsconfig_clusters{state="Unresolved", %s}`, "1x120", "0x120"},
 		}},
 		"zonecontroller": {`namespace="dns", job="zones"`, []alertCase{
 			{"SpokednsZoneLeaderAbsent", `spokedns_zone_leader{%s}`, "0x120", "1x120"},
-			{"SpokednsZoneLeaderAbsent", `spokedns_build_info{%s}`, "1x120", ""}, // no replica exports the leader metric
+			{"SpokednsZoneLeaderAbsent", `spokedns_build_info{%s}`, "1x120", untested}, // no replica exports the leader metric
 			{"SpokednsZoneNotServed", `spokedns_zone_servers{state="Failed", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneSlow", `spokedns_zone_servers{state="Provisioned", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneRecordsNotReady", `spokedns_zone_records{ready="false", %s}`, "1x120", "0x120"},
@@ -89,7 +92,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsZoneServerAway", `spokedns_zone_polls_total{answer="unreachable", %s}`, "0+1x120", "7x120"},
 			{"SpokednsZoneLost", `spokedns_zone_heals_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsZoneDegraded", `spokedns_zone_degraded{reason="PrimariesDiffer", %s}`, "1x120", "0x120"},
-			{"SpokednsZoneDegraded", `spokedns_zone_degraded{reason="ServersFailing", %s}`, "", "1x120"}, // has alerts of its own
+			{"SpokednsZoneDegraded", `spokedns_zone_degraded{reason="ServersFailing", %s}`, untested, "1x120"}, // has alerts of its own
 			{"SpokednsZoneOrphaned", `spokedns_zone_orphaned_total{%s}`, "0+1x120", "7x120"},
 		}},
 		"central-dns": {`namespace="dns"`, []alertCase{
@@ -136,24 +139,15 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 	}
 	dir := t.TempDir()
 
+	oneAlert := []any{map[string]any{"labels": "{}", "value": 1}}
+	noAlert := []any{}
 	var cases []any
 	for _, tc := range table {
-		firingAlertsByValues := map[string]int{tc.fires: 1, tc.silent: 0}
-		for values, count := range firingAlertsByValues {
-			if values == "" {
-				continue
-			}
-			samples := []any{}
-			if count > 0 {
-				samples = append(samples, map[string]any{"labels": "{}", "value": count})
-			}
-			cases = append(cases, map[string]any{
-				"interval":     "1m",
-				"input_series": []any{map[string]any{"series": tc.series, "values": values}},
-				"promql_expr_test": []any{map[string]any{
-					"expr": fmt.Sprintf(`count(ALERTS{alertname=%q, alertstate="firing"})`, tc.alert), "eval_time": "2h", "exp_samples": samples,
-				}},
-			})
+		if tc.fires != untested {
+			cases = append(cases, tc.ruleTest(tc.fires, oneAlert))
+		}
+		if tc.silent != untested {
+			cases = append(cases, tc.ruleTest(tc.silent, noAlert))
 		}
 	}
 
@@ -176,4 +170,15 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(args[:2], " "), err, out)
 		}
 	}
+}
+
+// ruleTest returns a test for promtool that counts the firing alerts after two hours of these samples.
+func (c alertCase) ruleTest(samples string, wantCount []any) map[string]any {
+	input := map[string]any{"series": c.series, "values": samples}
+	check := map[string]any{
+		"expr":        fmt.Sprintf(`count(ALERTS{alertname=%q, alertstate="firing"})`, c.alert),
+		"eval_time":   "2h",
+		"exp_samples": wantCount,
+	}
+	return map[string]any{"interval": "1m", "input_series": []any{input}, "promql_expr_test": []any{check}}
 }

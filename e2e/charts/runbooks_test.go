@@ -24,7 +24,7 @@ func runbooks(t *testing.T) map[string]string {
 	}
 	out := map[string]string{}
 	for _, path := range paths {
-		out[strings.TrimSuffix(filepath.Base(path), ".md")] = text(t, path)
+		out[strings.TrimSuffix(filepath.Base(path), ".md")] = readFile(t, path)
 	}
 	return out
 }
@@ -59,27 +59,7 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 		if name == "README" {
 			continue
 		}
-		wanted := []string{"Meaning", "What users notice", "Diagnosis", "Causes and fixes", "When to silence"}
-		if diff := cmp.Diff(wanted, submatches(`(?m)^## (.+)$`, page)); diff != "" || !strings.HasPrefix(page, "# "+name+"\n") {
-			t.Errorf("%s: headings: %s", name, diff)
-		}
-
-		_, diagnosis, _ := strings.Cut(page, "## Diagnosis")
-		diagnosis, causes, _ := strings.Cut(diagnosis, "## Causes and fixes")
-		blocks := strings.Split(diagnosis, "\n    $ ")[1:] // without the text before the first prompt
-		for i, block := range blocks {
-			command, output, _ := strings.Cut(block, "\n")
-			if !strings.HasPrefix(output, "    ") {
-				t.Errorf("%s: command %d, %s, has no output to expect", name, i+1, command)
-			}
-		}
-		if n := strings.Count(diagnosis, "\n    $ "); n < 2 {
-			t.Errorf("%s: %d commands, want two", name, n)
-		}
-		const headerRows = 1
-		if n := strings.Count(causes, "\n| ") - headerRows; n < 2 {
-			t.Errorf("%s: %d causes", name, n)
-		}
+		checkRunbookSections(t, name, page)
 		if !strings.Contains(pages["README"], "]("+name+".md)") {
 			t.Errorf("the list of runbooks does not have %s", name)
 		}
@@ -89,6 +69,32 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 	slices.Sort(got)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("alerts -, pages +:\n%s", diff)
+	}
+}
+
+// checkRunbookSections requires the usual headings, two commands with their output, and a table with two causes.
+func checkRunbookSections(t *testing.T, name, page string) {
+	t.Helper()
+	wanted := []string{"Meaning", "What users notice", "Diagnosis", "Causes and fixes", "When to silence"}
+	if diff := cmp.Diff(wanted, submatches(`(?m)^## (.+)$`, page)); diff != "" || !strings.HasPrefix(page, "# "+name+"\n") {
+		t.Errorf("%s: headings: %s", name, diff)
+	}
+
+	_, diagnosis, _ := strings.Cut(page, "## Diagnosis")
+	diagnosis, causes, _ := strings.Cut(diagnosis, "## Causes and fixes")
+	blocks := strings.Split(diagnosis, "\n    $ ")[1:] // without the text before the first prompt
+	for i, block := range blocks {
+		command, output, _ := strings.Cut(block, "\n")
+		if !strings.HasPrefix(output, "    ") {
+			t.Errorf("%s: command %d, %s, has no output to expect", name, i+1, command)
+		}
+	}
+	if n := strings.Count(diagnosis, "\n    $ "); n < 2 {
+		t.Errorf("%s: %d commands, want two", name, n)
+	}
+	const headerRows = 1
+	if n := strings.Count(causes, "\n| ") - headerRows; n < 2 {
+		t.Errorf("%s: %d causes", name, n)
 	}
 }
 
@@ -132,7 +138,7 @@ func settings(t *testing.T) map[string]bool {
 		}
 	}
 	for _, chart := range chartNames(t) {
-		values, err := chartdoc.Parse([]byte(text(t, stack.Root(), "charts", chart, "values.yaml")))
+		values, err := chartdoc.Parse([]byte(readFile(t, stack.Root(), "charts", chart, "values.yaml")))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -140,7 +146,7 @@ func settings(t *testing.T) map[string]bool {
 			add(v.Path)
 		}
 	}
-	for _, key := range submatches("(?m)^\\| `([^`]+)` \\|", text(t, stack.Root(), "docs", "configuration.md")) {
+	for _, key := range submatches("(?m)^\\| `([^`]+)` \\|", readFile(t, stack.Root(), "docs", "configuration.md")) {
 		add(key)
 		add("config." + key)
 	}
@@ -152,7 +158,7 @@ func TestRunbooksQuoteExistingLogMessages(t *testing.T) {
 	for _, program := range []string{"webhook", "ipcontroller", "corednsconfig", "zonecontroller", "program"} {
 		err := filepath.WalkDir(filepath.Join(stack.Root(), program), func(path string, _ os.DirEntry, err error) error {
 			if err == nil && strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
-				code.WriteString(text(t, path))
+				code.WriteString(readFile(t, path))
 			}
 			return err
 		})
@@ -214,24 +220,17 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 
 	checked := 0
 	for name, page := range runbooks(t) {
-		commands := append(submatches(`(?m)^    \$ (.+)$`, page),
-			submatches("`((?:kubectl|helm|webhook|corednsconfig|zonecontroller) [^`]+)`", page)...)
-		for _, line := range commands {
-			for command := range strings.SplitSeq(line, " | ") {
-				words := strings.Fields(command)
-				if programs[words[0]] == "" {
-					continue
-				}
-				known := helpForRunbookCommand(words, helpOf)
-				outerCommand, _, hasInnerCommand := strings.Cut(command, " -- ")
-				for _, flag := range submatches(`(?:^|\s)(--[a-z][a-z-]+|-[a-zA-Z]\b)`, " "+strings.Join(words, " ")) {
-					if hasInnerCommand && !strings.Contains(outerCommand, flag) {
-						continue // of the program that runs inside
-					}
-					checked++
-					if !regexp.MustCompile(`(?m)(^|[\s,\[])` + regexp.QuoteMeta(flag) + `\b`).MatchString(known) {
-						t.Errorf("%s: %s has no flag %s: %s", name, words[0], flag, command)
-					}
+		for _, command := range runbookCommands(page) {
+			words := strings.Fields(command)
+			program := words[0]
+			if _, isChecked := programs[program]; !isChecked { // such as grep
+				continue
+			}
+			usage := helpForRunbookCommand(words, helpOf)
+			for _, flag := range outerFlags(command) {
+				checked++
+				if !mentionsFlag(usage, flag) {
+					t.Errorf("%s: %s has no flag %s: %s", name, program, flag, command)
 				}
 			}
 		}
@@ -242,6 +241,28 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 	}
 }
 
+// runbookCommands returns the commands of a page. Each part of a pipeline is a command.
+func runbookCommands(page string) (commands []string) {
+	afterPrompts := submatches(`(?m)^    \$ (.+)$`, page)
+	inProse := submatches("`((?:kubectl|helm|webhook|corednsconfig|zonecontroller) [^`]+)`", page)
+	for _, pipeline := range slices.Concat(afterPrompts, inProse) {
+		commands = append(commands, strings.Split(pipeline, " | ")...)
+	}
+	return commands
+}
+
+// outerFlags returns the flags of a command, without those of a program that it runs: only -i for "kubectl exec -i pod -- ls -l".
+func outerFlags(command string) []string {
+	outerCommand, _, _ := strings.Cut(command, " -- ")
+	flags := submatches(`(?:^|\s)(--[a-z][a-z-]+|-[a-zA-Z]\b)`, command)
+	return slices.DeleteFunc(flags, func(flag string) bool { return !strings.Contains(outerCommand, flag) })
+}
+
+// mentionsFlag reports whether a help text has the flag as a word, as in "-n, --namespace" or "[--all]".
+func mentionsFlag(help, flag string) bool {
+	return regexp.MustCompile(`(?m)(^|[\s,\[])` + regexp.QuoteMeta(flag) + `\b`).MatchString(help)
+}
+
 // helpForRunbookCommand returns the help that lists the flags of a command.
 func helpForRunbookCommand(words []string, helpOf func(program string, args ...string) string) string {
 	program := words[0]
@@ -250,7 +271,7 @@ func helpForRunbookCommand(words []string, helpOf func(program string, args ...s
 	case "kubectl":
 		options := helpOf("kubectl", "options")
 		help := helpOf("kubectl", sub[0], "--help")
-		if sub[0] == "rollout" || sub[0] == "auth" {
+		if sub[0] == "rollout" || sub[0] == "auth" { // these have subcommands of their own
 			help = helpOf("kubectl", sub[0], sub[1], "--help")
 		}
 		return options + help

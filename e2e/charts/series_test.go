@@ -31,39 +31,71 @@ func knownSeries(t *testing.T) series {
 		"process_resident_memory_bytes": nil,                                     // from client_golang
 	}
 
-	row := regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| \\w+ \\|([^|]*)\\|")
-	for _, m := range row.FindAllStringSubmatch(text(t, stack.Root(), "docs", "metrics.md"), -1) {
-		name, labelList := m[1], m[2]
-		known[name] = append(known[name], words(labelList)...)
-	}
+	known.addOurs(t)
+	known.addExternalDNS(t)
+	known.addCoreDNS(t)
+	known.addCertManager(t)
+	known.addEtcd(t)
 
-	row = regexp.MustCompile(`(?m)^\| (\w+) +\| \w+ +\| (\w*) +\|([^|]*)\|`)
-	externalDNSMetrics := text(t, module(t, "", "sigs.k8s.io/external-dns"), "docs", "monitoring", "metrics.md")
-	for _, m := range row.FindAllStringSubmatch(externalDNSMetrics, -1) {
+	const least = 100 // fewer means that a page is no longer parsed correctly
+	if len(known) < least {
+		t.Fatalf("only %d series are known", len(known))
+	}
+	return known
+}
+
+// addOurs reads the rows "| `name` | type | labels |" of docs/metrics.md.
+func (s series) addOurs(t *testing.T) {
+	t.Helper()
+	pattern := regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| \\w+ \\|([^|]*)\\|")
+	for _, m := range pattern.FindAllStringSubmatch(readFile(t, stack.Root(), "docs", "metrics.md"), -1) {
+		name, labelList := m[1], m[2]
+		s[name] = append(s[name], words(labelList)...)
+	}
+}
+
+// addExternalDNS reads the rows "| name | type | subsystem | labels |" of external-dns's manual.
+func (s series) addExternalDNS(t *testing.T) {
+	t.Helper()
+	pattern := regexp.MustCompile(`(?m)^\| (\w+) +\| \w+ +\| (\w*) +\|([^|]*)\|`)
+	externalDNSMetrics := readFile(t, moduleDir(t, alreadyDownloaded, "sigs.k8s.io/external-dns"), "docs", "monitoring", "metrics.md")
+	for _, m := range pattern.FindAllStringSubmatch(externalDNSMetrics, -1) {
 		name, subsystem, labelList := m[1], m[2], m[3]
 		if subsystem != "" {
 			name = subsystem + "_" + name
 		}
-		known["external_dns_"+name] = words(labelList)
+		s["external_dns_"+name] = words(labelList)
 	}
+}
 
-	row = regexp.MustCompile("`(coredns_\\w+)\\{([^}]*)\\}`")
-	coredns := module(t, ".", "github.com/coredns/coredns")
+// addCoreDNS reads the items "`name{labels}`" of the plugins' manuals.
+func (s series) addCoreDNS(t *testing.T) {
+	t.Helper()
+	pattern := regexp.MustCompile("`(coredns_\\w+)\\{([^}]*)\\}`")
+	coredns := moduleDir(t, ".", "github.com/coredns/coredns")
 	for _, plugin := range []string{"metrics", "cache", "reload"} {
-		for _, m := range row.FindAllStringSubmatch(text(t, coredns, "plugin", plugin, "README.md"), -1) {
+		for _, m := range pattern.FindAllStringSubmatch(readFile(t, coredns, "plugin", plugin, "README.md"), -1) {
 			name, labelList := m[1], m[2]
-			known[name] = words(labelList)
+			s[name] = words(labelList)
 		}
 	}
+}
 
-	row = regexp.MustCompile(`NewDesc\("(certmanager_\w+)", "[^"]*", \[\]string\{([^}]*)\}`)
-	certManager := module(t, "tools/crds", "github.com/cert-manager/cert-manager")
-	collector := text(t, certManager, "internal", "collectors", "certificate_collector.go")
-	for _, m := range row.FindAllStringSubmatch(collector, -1) {
+// addCertManager reads the calls NewDesc("name", "help", []string{labels}) in cert-manager's source.
+func (s series) addCertManager(t *testing.T) {
+	t.Helper()
+	pattern := regexp.MustCompile(`NewDesc\("(certmanager_\w+)", "[^"]*", \[\]string\{([^}]*)\}`)
+	certManager := moduleDir(t, "tools/crds", "github.com/cert-manager/cert-manager")
+	collector := readFile(t, certManager, "internal", "collectors", "certificate_collector.go")
+	for _, m := range pattern.FindAllStringSubmatch(collector, -1) {
 		name, labelList := m[1], m[2]
-		known[name] = words(labelList)
+		s[name] = words(labelList)
 	}
+}
 
+// addEtcd starts an etcd and scrapes its metrics.
+func (s series) addEtcd(t *testing.T) {
+	t.Helper()
 	etcd, err := stack.ForTest(t).Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -74,21 +106,15 @@ func knownSeries(t *testing.T) series {
 	}
 	for name, family := range scraped {
 		if strings.HasPrefix(name, "etcd_") {
-			known[name] = nil
+			s[name] = nil
 			for _, l := range family.GetMetric()[0].GetLabel() {
-				known[name] = append(known[name], l.GetName())
+				s[name] = append(s[name], l.GetName())
 			}
 		}
 	}
-
-	const least = 100 // fewer means that a page is no longer parsed correctly
-	if len(known) < least {
-		t.Fatalf("only %d series are known", len(known))
-	}
-	return known
 }
 
-func text(t *testing.T, elements ...string) string {
+func readFile(t *testing.T, elements ...string) string {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(elements...))
 	if err != nil {
@@ -100,12 +126,15 @@ func text(t *testing.T, elements ...string) string {
 // words are the names in a list of labels.
 func words(list string) []string { return regexp.MustCompile(`[a-z_]+`).FindAllString(list, -1) }
 
-// module returns the source directory of a module that e2e or one of its tools requires. requiredIn is the directory of the go.mod,
-// relative to e2e. If requiredIn is empty, the module is not downloaded.
-func module(t *testing.T, requiredIn, path string) string {
+// alreadyDownloaded tells moduleDir that the tests import a module, so that it needs no download.
+const alreadyDownloaded = ""
+
+// moduleDir returns the source directory of a module that e2e or one of its tools requires. requiredIn is the directory of the go.mod,
+// relative to e2e, or alreadyDownloaded.
+func moduleDir(t *testing.T, requiredIn, path string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", path)
-	if requiredIn == "" {
+	if requiredIn == alreadyDownloaded {
 		cmd = exec.CommandContext(t.Context(), "go", "list", "-m", "-json", path)
 	}
 	cmd.Dir = filepath.Join(stack.Root(), "e2e", requiredIn)
@@ -120,20 +149,21 @@ func module(t *testing.T, requiredIn, path string) string {
 
 // labelsOf are the labels of a series, as a Prometheus that finds its targets by ServiceMonitors stores it.
 func (s series) labelsOf(name string) ([]string, error) {
-	found, ok := s[name]
+	targetLabels := []string{"namespace", "job", "instance", "pod", "container", "service", "endpoint"}
+	if own, ok := s[name]; ok {
+		return slices.Concat(own, targetLabels), nil
+	}
+
 	// The series of a histogram are known under its base name.
-	for _, suffix := range []string{"_bucket", "_sum", "_count"} {
-		if base, cut := strings.CutSuffix(name, suffix); cut && !ok {
-			found, ok = s[base]
-			if suffix == "_bucket" {
-				found = append(slices.Clone(found), "le")
-			}
+	if own, ok := s[strings.TrimSuffix(name, "_bucket")]; ok {
+		return slices.Concat(own, []string{"le"}, targetLabels), nil
+	}
+	for _, suffix := range []string{"_sum", "_count"} {
+		if own, ok := s[strings.TrimSuffix(name, suffix)]; ok {
+			return slices.Concat(own, targetLabels), nil
 		}
 	}
-	if !ok {
-		return nil, fmt.Errorf("nothing serves %s", name)
-	}
-	return append(slices.Clone(found), "namespace", "job", "instance", "pod", "container", "service", "endpoint"), nil
+	return nil, fmt.Errorf("nothing serves %s", name)
 }
 
 // check parses a PromQL expression, verifies that its series and labels exist, and returns the labels of the result.
@@ -142,32 +172,32 @@ func (s series) check(expr string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.labels(node)
+	return s.resultLabels(node)
 }
 
-func (s series) labels(node parser.Expr) ([]string, error) {
+func (s series) resultLabels(node parser.Expr) ([]string, error) {
 	switch n := node.(type) {
 	case *parser.VectorSelector:
-		return s.selected(n)
+		return s.selectorLabels(n)
 	case *parser.MatrixSelector:
-		return s.labels(n.VectorSelector)
+		return s.resultLabels(n.VectorSelector)
 	case *parser.SubqueryExpr:
-		return s.labels(n.Expr)
+		return s.resultLabels(n.Expr)
 	case *parser.ParenExpr:
-		return s.labels(n.Expr)
+		return s.resultLabels(n.Expr)
 	case *parser.UnaryExpr:
-		return s.labels(n.Expr)
+		return s.resultLabels(n.Expr)
 	case *parser.Call:
-		return s.called(n)
+		return s.callLabels(n)
 	case *parser.AggregateExpr:
-		return s.aggregated(n)
+		return s.aggregateLabels(n)
 	case *parser.BinaryExpr:
-		return s.combined(n)
+		return s.binaryLabels(n)
 	}
 	return nil, nil // a number or string literal
 }
 
-func (s series) selected(n *parser.VectorSelector) ([]string, error) {
+func (s series) selectorLabels(n *parser.VectorSelector) ([]string, error) {
 	known, err := s.labelsOf(n.Name)
 	if err != nil {
 		return nil, err
@@ -183,9 +213,9 @@ func (s series) selected(n *parser.VectorSelector) ([]string, error) {
 	return known, nil
 }
 
-func (s series) called(n *parser.Call) (out []string, err error) {
+func (s series) callLabels(n *parser.Call) (out []string, err error) {
 	for _, arg := range n.Args {
-		argLabels, err := s.labels(arg)
+		argLabels, err := s.resultLabels(arg)
 		if err != nil {
 			return nil, err
 		}
@@ -203,8 +233,8 @@ func (s series) called(n *parser.Call) (out []string, err error) {
 	return out, nil
 }
 
-func (s series) aggregated(n *parser.AggregateExpr) ([]string, error) {
-	available, err := s.labels(n.Expr)
+func (s series) aggregateLabels(n *parser.AggregateExpr) ([]string, error) {
+	available, err := s.resultLabels(n.Expr)
 	if err != nil {
 		return nil, err
 	}
@@ -219,12 +249,12 @@ func (s series) aggregated(n *parser.AggregateExpr) ([]string, error) {
 	return n.Grouping, nil
 }
 
-func (s series) combined(n *parser.BinaryExpr) ([]string, error) {
-	left, err := s.labels(n.LHS)
+func (s series) binaryLabels(n *parser.BinaryExpr) ([]string, error) {
+	left, err := s.resultLabels(n.LHS)
 	if err != nil {
 		return nil, err
 	}
-	right, err := s.labels(n.RHS)
+	right, err := s.resultLabels(n.RHS)
 	if err != nil {
 		return nil, err
 	}

@@ -14,11 +14,24 @@ import (
 
 func TestEachSwitchInstallsOnlyItsSubchart(t *testing.T) {
 	dir := chartDir(t, "spokedns")
-	required := `"webhook":{"image":{"repository":"r/w"},"externalDNS":{"txtOwnerId":"a"},"config":{"views":[{"name":"a"}]}},` +
-		`"ipcontroller":{"image":{"repository":"r/i"}},"corednsconfig":{"image":{"repository":"r/c"}},` +
-		`"zonecontroller":{"image":{"repository":"r/z"}},` +
-		`"centralDNS":{"landscape":{"zones":["a.example"]},"setup":{"image":{"repository":"r/c"}}}`
-	for values, want := range map[string][]string{
+	const required = `
+webhook:
+  image: {repository: r/w}
+  externalDNS: {txtOwnerId: a}
+  config:
+    views: [{name: a}]
+ipcontroller:
+  image: {repository: r/i}
+corednsconfig:
+  image: {repository: r/c}
+zonecontroller:
+  image: {repository: r/z}
+centralDNS:
+  landscape: {zones: [a.example]}
+  setup:
+    image: {repository: r/c}
+`
+	for switches, want := range map[string][]string{
 		`{}`:                                         {"edge-webhook"},
 		`{"webhook":false}`:                          nil,
 		`{"webhook":false,"ipcontroller":true}`:      {"edge-ipcontroller"},
@@ -30,14 +43,14 @@ func TestEachSwitchInstallsOnlyItsSubchart(t *testing.T) {
 		`{"webhook":false,"internalDNS":true}`:       {"edge-internal-dns"},
 	} {
 		var got []string
-		for _, u := range render(t, dir, valuesFile(t, "{"+required+`,"install":`+values+"}")).objects {
+		for _, u := range render(t, dir, valuesFile(t, required+"install: "+switches)).objects {
 			if u.GetKind() == "Deployment" || u.GetKind() == "StatefulSet" {
 				got = append(got, u.GetName())
 			}
 		}
 		slices.Sort(got)
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("%s: %s", values, diff)
+			t.Errorf("%s: %s", switches, diff)
 		}
 	}
 }
@@ -45,19 +58,15 @@ func TestEachSwitchInstallsOnlyItsSubchart(t *testing.T) {
 // The development overlay enables the dry run, and the production overlay enables monitoring.
 func TestOverlaysSetDryRunAndMonitoring(t *testing.T) {
 	dir := chartDir(t, "spokedns")
-	overlay := func(name string) release {
-		at := func(elements ...string) string {
-			return filepath.Join(append([]string{stack.Root(), "charts", "spokedns"}, elements...)...)
-		}
-		return render(t, dir, at("examples", "changing-address.yaml")+","+at("values-"+name+".yaml"))
+	development := render(t, dir, exampleFile("changing-address")+","+overlayFile("development"))
+	production := render(t, dir, exampleFile("changing-address")+","+overlayFile("production"))
+	developmentConfig := get[corev1.ConfigMap](development, "ConfigMap", "edge-webhook").Data["config.yaml"]
+	if wordAfter(developmentConfig, "dryRun: ") != "true" {
+		t.Errorf("development writes:\n%s", developmentConfig)
 	}
-
-	development, production := overlay("development"), overlay("production")
-	if config := get[corev1.ConfigMap](development, "ConfigMap", "edge-webhook").Data["config.yaml"]; after(config, "dryRun: ") != "true" {
-		t.Errorf("development writes:\n%s", config)
-	}
-	if config := get[corev1.ConfigMap](production, "ConfigMap", "edge-webhook").Data["config.yaml"]; after(config, "dryRun: ") != "" {
-		t.Errorf("production does not write:\n%s", config)
+	productionConfig := get[corev1.ConfigMap](production, "ConfigMap", "edge-webhook").Data["config.yaml"]
+	if wordAfter(productionConfig, "dryRun: ") != "" {
+		t.Errorf("production does not write:\n%s", productionConfig)
 	}
 
 	for overlay, r := range map[string]release{"production": production, "development": development} {

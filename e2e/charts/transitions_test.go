@@ -27,7 +27,7 @@ func (s server) changesValues(t *testing.T) {
 				tried = append(tried, values)
 				for _, u := range render(t, dir, values).objects {
 					if u.GetNamespace() != "" {
-						s.namespace(u.GetNamespace())
+						s.ensureNamespace(u.GetNamespace())
 					}
 				}
 			}

@@ -18,10 +18,7 @@ import (
 
 // The real webhook accepts every configuration that the charts render.
 func TestTheWebhookAcceptsItsConfiguration(t *testing.T) {
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := stack.WebhookProgram(t)
 	checked := 0
 	everyCase(t, func(t *testing.T, _, dir, values string) {
 		for _, cm := range all[corev1.ConfigMap](render(t, dir, values), "ConfigMap") {
@@ -242,7 +239,8 @@ func TestCompanionHasNoPod(t *testing.T) {
 	}
 }
 
-// egress is what a pod may reach: ports, and networks where a rule names them.
+// egress lists what a pod may reach: "443" is that port anywhere, and "80 of X" is that port of the network or the pods X.
+// A port that is allowed for both UDP and TCP is listed twice.
 func egress(r release) []string {
 	var out []string
 	for _, rule := range all[networkingv1.NetworkPolicy](r, "NetworkPolicy")[0].Spec.Egress {
@@ -262,66 +260,108 @@ func egress(r release) []string {
 	return out
 }
 
-// toNameServers is the egress of backend rfc2136 to the pods of chart nameserver, with UDP and TCP.
-const toNameServers = " 5353 of spokedns-nameserver 5353 of spokedns-nameserver"
+// Parts of the list that egress returns, joined with commas.
+const (
+	toClusterDNS     = "53, 53"
+	toAPIServer      = "443, 6443"
+	toOtherReplicas  = "8080 of spokedns-webhook"
+	toNameServers    = "5353 of spokedns-nameserver, 5353 of spokedns-nameserver" // for backend rfc2136
+	toCloudAPI       = "443"
+	toAzureMetadata  = "80 of 169.254.169.254/32"
+	toGoogleMetadata = "988 of 169.254.169.252/32, 80 of 169.254.169.254/32"
+	toAWSMetadata    = "80 of 169.254.169.254/32, 80 of 169.254.170.23/32, 80 of fd00:ec2::23/128, 80 of fd00:ec2::254/128"
+)
 
 // With egress on, the pod reaches what its backends need and nothing else.
 func TestEgressFollowsTheBackends(t *testing.T) {
-	// Each list begins with DNS (53, UDP and TCP) and the API server (443, 6443). 8080 is the port of the other replicas.
-	for values, want := range map[string]string{
-		"full":      "53 53 6443 8080 of spokedns-webhook 443 2379 8889 3128",
-		"companion": "53 53 443 6443 443 80 of 169.254.169.254/32 80 of 169.254.170.23/32 80 of fd00:ec2::23/128 80 of fd00:ec2::254/128",
-		"detect":    "53 53 443 6443 8080 of spokedns-webhook 5353" + toNameServers + " 443 853 19302 3478",
-		"providers": "53 53 443 6443 8080 of spokedns-webhook 8081 443",
+	// These ports follow from the values files.
+	const (
+		toCustomAPIServer  = "6443"
+		toEtcd             = "2379"
+		toChainedWebhook   = "8889"
+		toProxy            = "3128"
+		toCustomDNSServer  = "5353"
+		toAddressProviders = "443, 853, 19302, 3478"
+		toPowerDNS         = "8081"
+		toUniFi            = "443"
+	)
+	for values, want := range map[string][]string{
+		"full":      {toClusterDNS, toCustomAPIServer, toOtherReplicas, toCloudAPI, toEtcd, toChainedWebhook, toProxy},
+		"companion": {toClusterDNS, toAPIServer, toCloudAPI, toAWSMetadata},
+		"detect":    {toClusterDNS, toAPIServer, toOtherReplicas, toCustomDNSServer, toNameServers, toAddressProviders},
+		"providers": {toClusterDNS, toAPIServer, toOtherReplicas, toPowerDNS, toUniFi},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/"+values+".yaml")
-		got := strings.Join(egress(r), " ")
-		if diff := cmp.Diff(want, got); diff != "" {
+		got := strings.Join(egress(r), ", ")
+		if diff := cmp.Diff(strings.Join(want, ", "), got); diff != "" {
 			t.Errorf("%s: %s", values, diff)
 		}
 	}
 }
 
-// A backend with explicit credentials gets no access to the cloud's metadata service. GSS-TSIG gets access to the KDCs' ports.
+// A backend with explicit credentials gets no access to the cloud's metadata service. GSS-TSIG gets access to the KDCs' ports,
+// which are 88 by default.
 func TestEgressDependsOnTheCredentials(t *testing.T) {
-	const (
-		azure  = "443 80 of 169.254.169.254/32"
-		google = "443 988 of 169.254.169.252/32 80 of 169.254.169.254/32"
-		aws    = "443 80 of 169.254.169.254/32 80 of 169.254.170.23/32 80 of fd00:ec2::23/128 80 of fd00:ec2::254/128"
-	)
-	for _, c := range []struct{ backend, more, want string }{
-		{`{"azuredns":{}}`, "", azure},
-		{`{"azuredns":{}}`, `identity.azure.clientId="22222222-2222-2222-2222-222222222222"`, "443"},
-		{`{"azuredns":{"auth":{"managedIdentityClientID":"x"}}}`, `identity.azure.clientId="22222222-2222-2222-2222-222222222222"`, azure},
-		{`{"azuredns":{"auth":{"clientSecretFile":"/etc/azure/secret"}}}`, "", "443"},
-		{`{"azuredns":{"auth":{"method":"workloadIdentity"}}}`, "", "443"},
-		{`{"azuredns":{"auth":{"method":"managedIdentity"}}}`, `webhook.env=[{"name":"AZURE_CLIENT_SECRET","value":"x"}]`, azure},
-		{`{"clouddns":{}}`, `identity.google.serviceAccount="dns@example-1234.iam.gserviceaccount.com"`, google},
-		{`{"clouddns":{"credentialsFile":"/etc/google/key.json"}}`, "", "443"},
-		{`{"clouddns":null}`, `webhook.env=[{"name":"GOOGLE_APPLICATION_CREDENTIALS","value":"/etc/google/key.json"}]`, "443"},
-		{`{"route53":{"roles":["arn:aws:iam::111122223333:role/dns"]}}`, "", aws},
-		{`{"route53":{}}`, `identity.aws.roleArn="arn:aws:iam::111122223333:role/dns"`, "443"},
-		{`{"route53":{"accessKeyID":"x","secretKeyFile":"/etc/aws/key"}}`, "", "443"},
-		{`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true}}}`, "", "53 88" + toNameServers},
+	for _, c := range []struct {
+		backend, extraValue string
+		want                []string
+	}{
+		{backend: `{"azuredns":{}}`, want: []string{toCloudAPI, toAzureMetadata}},
 		{
-			`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true,"kdcs":["dc1","dc2:750","2001:db8::1","[2001:db8::1]:89"]}}}`,
-			"",
-			"53 88 750 89" + toNameServers,
+			backend:    `{"azuredns":{}}`,
+			extraValue: `identity.azure.clientId="22222222-2222-2222-2222-222222222222"`,
+			want:       []string{toCloudAPI},
 		},
-		{`{"rfc2136":{"servers":["ns1:53"]}}`, "", "53" + toNameServers},
+		{
+			backend:    `{"azuredns":{"auth":{"managedIdentityClientID":"x"}}}`,
+			extraValue: `identity.azure.clientId="22222222-2222-2222-2222-222222222222"`,
+			want:       []string{toCloudAPI, toAzureMetadata},
+		},
+		{backend: `{"azuredns":{"auth":{"clientSecretFile":"/etc/azure/secret"}}}`, want: []string{toCloudAPI}},
+		{backend: `{"azuredns":{"auth":{"method":"workloadIdentity"}}}`, want: []string{toCloudAPI}},
+		{
+			backend:    `{"azuredns":{"auth":{"method":"managedIdentity"}}}`,
+			extraValue: `webhook.env=[{"name":"AZURE_CLIENT_SECRET","value":"x"}]`,
+			want:       []string{toCloudAPI, toAzureMetadata},
+		},
+		{
+			backend:    `{"clouddns":{}}`,
+			extraValue: `identity.google.serviceAccount="dns@example-1234.iam.gserviceaccount.com"`,
+			want:       []string{toCloudAPI, toGoogleMetadata},
+		},
+		{backend: `{"clouddns":{"credentialsFile":"/etc/google/key.json"}}`, want: []string{toCloudAPI}},
+		{
+			backend:    `{"clouddns":null}`,
+			extraValue: `webhook.env=[{"name":"GOOGLE_APPLICATION_CREDENTIALS","value":"/etc/google/key.json"}]`,
+			want:       []string{toCloudAPI},
+		},
+		{backend: `{"route53":{"roles":["arn:aws:iam::111122223333:role/dns"]}}`, want: []string{toCloudAPI, toAWSMetadata}},
+		{
+			backend:    `{"route53":{}}`,
+			extraValue: `identity.aws.roleArn="arn:aws:iam::111122223333:role/dns"`,
+			want:       []string{toCloudAPI},
+		},
+		{backend: `{"route53":{"accessKeyID":"x","secretKeyFile":"/etc/aws/key"}}`, want: []string{toCloudAPI}},
+		{backend: `{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true}}}`, want: []string{"53", "88", toNameServers}},
+		{
+			backend: `{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true,"kdcs":["dc1","dc2:750","2001:db8::1","[2001:db8::1]:89"]}}}`,
+			want:    []string{"53", "88", "750", "89", toNameServers},
+		},
+		{backend: `{"rfc2136":{"servers":["ns1:53"]}}`, want: []string{"53", toNameServers}},
 	} {
 		args := []string{
 			"--set", "networkPolicy.egress.enabled=true",
 			"--set-json", `config.views=[{"name":"public","zones":["example.org"],"backend":` + c.backend + `,"rules":[{"action":"keep"}]}]`,
 		}
-		if c.more != "" {
-			args = append(args, "--set-json", c.more)
+		if c.extraValue != "" {
+			args = append(args, "--set-json", c.extraValue)
 		}
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", args...)
-		got := strings.Join(egress(r), " ")
-		const always = "53 53 443 6443 8080 of spokedns-webhook " // DNS, the API server and the other replicas
-		if want := always + c.want; got != want {
-			t.Errorf("%s %s: the pod reaches %s, want %s", c.backend, c.more, got, want)
+		got := strings.Join(egress(r), ", ")
+		always := []string{toClusterDNS, toAPIServer, toOtherReplicas}
+		want := strings.Join(slices.Concat(always, c.want), ", ")
+		if got != want {
+			t.Errorf("%s %s: the pod reaches %s, want %s", c.backend, c.extraValue, got, want)
 		}
 	}
 }

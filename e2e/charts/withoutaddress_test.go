@@ -28,10 +28,7 @@ type watched struct {
 // checkedConfig returns the configuration of a release, which must pass --check.
 func checkedConfig(r release) (w watched) {
 	r.t.Helper()
-	program, err := stack.Program(r.t.Context(), "webhook")
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	program := stack.WebhookProgram(r.t)
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	checkWebhookConfig(r.t, program, config)
 	if err := yaml.Unmarshal([]byte(config), &w); err != nil {

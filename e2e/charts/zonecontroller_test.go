@@ -47,7 +47,7 @@ func TestKeysAreReadableOnlyInServerNamespaces(t *testing.T) {
 // must be documented.
 func (s server) runsZonecontroller(t *testing.T) {
 	r := render(t, chartDir(t, "zonecontroller"), "testdata/zonecontroller/least.yaml")
-	s.install(r)
+	s.applyRBAC(r)
 	program, err := stack.Program(t.Context(), "zonecontroller")
 	if err != nil {
 		t.Fatal(err)
