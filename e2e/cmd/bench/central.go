@@ -26,7 +26,7 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	defer ours.Close()
-	if err := apply(ctx, ours, centralZone, nil, hosts(centralZone, b.nameCount, firstGeneration)); err != nil {
+	if err := createRecords(ctx, ours, centralZone, hosts(centralZone, b.nameCount, firstGeneration)); err != nil {
 		return nil, err
 	}
 	hub, spoke, err := b.startCentralDNS(ctx, store)

@@ -142,8 +142,8 @@ func (c *cluster) setAddress(ctx context.Context, k int, address string) error {
 }
 
 // awaitSample waits until DNS answers a sample of the hosts with their addresses.
-func (c *cluster) awaitSample(ctx context.Context, addr string) error {
-	return c.sample(func(k int) error { return awaitAddress(ctx, addr, c.host(k), c.addresses[k]) })
+func (c *cluster) awaitSample(ctx context.Context, nameServer string) error {
+	return c.sample(func(k int) error { return awaitAddress(ctx, nameServer, c.host(k), c.addresses[k]) })
 }
 
 // sample checks about a hundred Ingresses, including the first and the last.
@@ -170,7 +170,7 @@ func (c *cluster) newIngress(ctx context.Context) (int, error) {
 // latency gives one Ingress after the other a new address, and measures the time until DNS answers it. It pauses for a random time
 // in between, at most maxPause, so that the changes are spread over the intervals of the programs.
 func (c *cluster) latency(
-	ctx context.Context, addr string, times int, maxPause time.Duration, next func(context.Context) (int, error),
+	ctx context.Context, nameServer string, times int, maxPause time.Duration, next func(context.Context) (int, error),
 ) (samples, error) {
 	var all samples
 	for range times {
@@ -183,7 +183,7 @@ func (c *cluster) latency(
 			return nil, err
 		}
 		change := func() error { return c.setAddress(ctx, k, address) }
-		await := func() error { return awaitAddress(ctx, addr, c.host(k), address) }
+		await := func() error { return awaitAddress(ctx, nameServer, c.host(k), address) }
 		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
@@ -192,14 +192,14 @@ func (c *cluster) latency(
 }
 
 // awaitAddress waits until the server answers the name with only this address.
-func awaitAddress(ctx context.Context, addr, name, address string) error {
+func awaitAddress(ctx context.Context, nameServer, name, address string) error {
 	return poll(ctx, func(ctx context.Context) error {
-		got, err := stack.Query(ctx, addr, name, "A")
+		got, err := stack.Query(ctx, nameServer, name, "A")
 		if err != nil {
 			return err
 		}
 		if len(got) != 1 || got[0] != address {
-			return fmt.Errorf("%s answers %s with %v, must be %s", addr, name, got, address)
+			return fmt.Errorf("%s answers %s with %v, must be %s", nameServer, name, got, address)
 		}
 		return nil
 	})

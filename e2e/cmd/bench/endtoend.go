@@ -10,6 +10,7 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -43,7 +44,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	small, err := b.measureWebhook(ctx, c, few)
+	withFew, err := b.measureWebhook(ctx, c, few)
 	if err != nil {
 		return nil, err
 	}
@@ -51,11 +52,12 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, many); err != nil {
 		return nil, err
 	}
-	first, err := b.firstSync(ctx, c)
+	firstSync, err := b.firstSync(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	large, err := b.measureWebhook(ctx, c, many)
+	firstSync.section = mainFigures
+	withMany, err := b.measureWebhook(ctx, c, many)
 	if err != nil {
 		return nil, err
 	}
@@ -65,27 +67,26 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	}
 
 	changed := row{
-		work:   fmt.Sprintf("an Ingress's address changes → DNS answers it, %d names", few),
-		peers:  []cell{timeCell("", peer)},
-		limits: []cell{timeCell("a watch and one update", limit)},
-		ours:   []cell{timeCell("", small.changed)},
-		notes:  []string{timeCell(fmt.Sprintf("%d names", many), large.changed).String()},
+		section: mainFigures,
+		work:    fmt.Sprintf("an Ingress's address changes → DNS answers it, %d names", few),
+		peers:   []cell{timeCell("", peer)},
+		limits:  []cell{timeCell("a watch and one update", limit)},
+		ours:    []cell{timeCell("", withFew.changed)},
+		notes:   []string{timeCell(fmt.Sprintf("%d names", many), withMany.changed).String()},
 	}
-	changed.targetWithin(40*time.Millisecond, timeCell("", large.changed))
+	changed.targetWithin(40*time.Millisecond, timeCell("", withMany.changed))
 
 	added := row{
-		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", many),
-		limits: []cell{timeCell("external-dns's own part", externalDNSTimes)},
-		ours:   []cell{timeCell("", large.added)},
-		notes:  []string{timeCell(fmt.Sprintf("%d names", few), small.added).String()},
+		section: mainFigures,
+		work:    fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", many),
+		limits:  []cell{timeCell("external-dns's own part", externalDNSTimes)},
+		ours:    []cell{timeCell("", withMany.added)},
+		notes:   []string{timeCell(fmt.Sprintf("%d names", few), withFew.added).String()},
 	}
 	added.targetMaxRatio(1.3, added.limits[0], added.ours[0])
 
 	plan, err := b.plan(ctx, c)
-	changed.section = mainFigures
-	added.section = mainFigures
-	first.section = mainFigures
-	return slices.Concat([]row{changed, added, first, plan}, small.resources, large.resources), err
+	return slices.Concat([]row{changed, added, firstSync, plan}, withFew.resources, withMany.resources), err
 }
 
 // measurement has the times until DNS answers the changed address of an Ingress and the address of a new one, and the resources for that.
@@ -118,10 +119,11 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 	for container, total := range cpu {
 		cpuPerName[container] = total / time.Duration(times)
 	}
-	m.resources, err = b.atRest(ctx, in, names, cpuPerName)
+	atRest, err := in.measureAtRest(ctx)
 	if err != nil {
 		return m, in.withLogs(err)
 	}
+	m.resources = atRest.rows(names, cpuPerName)
 	return m, nil
 }
 
@@ -143,33 +145,35 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 
 	flags := []string{"--source=ingress", "--policy=sync", "--txt-owner-id=bench", "--txt-prefix=_owner-%{record_type}."}
 	const success, changesFound = 0, 2 // exit statuses
-	var configFile string              // written by the first contender, and read by the second
-	var withStart samples
+	var configFile string              // of the last webhook; the plan runs after it, with the same configuration
+	var withStart samples              // external-dns's times, plus the start of its webhook
+	runExternalDNS := func(ctx context.Context) (time.Duration, error) {
+		// Each run has its own webhook, which would delay the response to a second run until something changes.
+		start := time.Now()
+		webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
+			Name: b.partName("webhook"), Program: c.webhook, ConfigYAML: classConfig(addr), Kubeconfig: c.webhookKubeconfig,
+			Args: []string{"--dry-run"},
+		})
+		if err != nil {
+			return 0, err
+		}
+		defer webhook.Stop()
+		args := append([]string{
+			"--once", "--provider=webhook", "--webhook-provider-url=" + webhook.API, "--kubeconfig=" + c.externalDNSKubeconfig,
+			fmt.Sprintf("--metrics-address=127.0.0.1:%d", port),
+		}, flags...)
+		took, err := runProgram(exec.CommandContext(ctx, program, args...), success)
+		configFile = webhook.ConfigFile
+		withStart = append(withStart, time.Since(start))
+		return took, err
+	}
+	runPlan := func(ctx context.Context) (time.Duration, error) {
+		plan := append([]string{"plan", "--config=" + configFile, "--kubeconfig=" + c.externalDNSKubeconfig, "--"}, flags...)
+		return runProgram(exec.CommandContext(ctx, c.webhook, plan...), changesFound)
+	}
 	timings, err := b.interleave(ctx, r.work,
-		contender{name: "external-dns --once", run: func(ctx context.Context) (time.Duration, error) {
-			// Each run has its own webhook, which would delay the response to a second run until something changes.
-			start := time.Now()
-			webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-				Name: b.partName("webhook"), Program: c.webhook, ConfigYAML: classConfig(addr), Kubeconfig: c.webhookKubeconfig,
-				Args: []string{"--dry-run"},
-			})
-			if err != nil {
-				return 0, err
-			}
-			defer webhook.Stop()
-			args := append([]string{
-				"--once", "--provider=webhook", "--webhook-provider-url=" + webhook.API, "--kubeconfig=" + c.externalDNSKubeconfig,
-				fmt.Sprintf("--metrics-address=127.0.0.1:%d", port),
-			}, flags...)
-			took, err := runProgram(exec.CommandContext(ctx, program, args...), success)
-			configFile = webhook.ConfigFile
-			withStart = append(withStart, time.Since(start))
-			return took, err
-		}},
-		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
-			plan := append([]string{"plan", "--config=" + configFile, "--kubeconfig=" + c.externalDNSKubeconfig, "--"}, flags...)
-			return runProgram(exec.CommandContext(ctx, c.webhook, plan...), changesFound)
-		}})
+		contender{name: "external-dns --once", run: runExternalDNS},
+		contender{name: "spokedns", run: runPlan})
 	if err != nil {
 		return r, err
 	}
@@ -239,20 +243,27 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		for event := range events.ResultChan() {
-			ingress, ok := event.Object.(*networkingv1.Ingress)
-			if !ok || len(ingress.Status.LoadBalancer.Ingress) == 0 {
-				continue
-			}
-			address := ingress.Status.LoadBalancer.Ingress[0].IP
-			e := endpoint.NewEndpointWithTTL(ingress.Spec.Rules[0].Host, endpoint.RecordTypeA, recordTTL, address)
-			if err := raw.update(appsZone, []*endpoint.Endpoint{e}); err != nil {
-				cancel(err)
-				return
-			}
+		if err := publishAddresses(events, raw); err != nil {
+			cancel(err)
 		}
 	}()
 
 	all, err := c.latency(ctx, addr, b.fewSamples(), 100*time.Millisecond, c.existingIngress)
 	return all, cmp.Or(context.Cause(ctx), err)
+}
+
+// publishAddresses writes the address of each changed Ingress to the zone, until the watch ends.
+func publishAddresses(events watch.Interface, raw *rawDNS) error {
+	for event := range events.ResultChan() {
+		ingress, ok := event.Object.(*networkingv1.Ingress)
+		if !ok || len(ingress.Status.LoadBalancer.Ingress) == 0 {
+			continue
+		}
+		address := ingress.Status.LoadBalancer.Ingress[0].IP
+		e := endpoint.NewEndpointWithTTL(ingress.Spec.Rules[0].Host, endpoint.RecordTypeA, recordTTL, address)
+		if err := raw.update(appsZone, []*endpoint.Endpoint{e}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -44,6 +44,7 @@ func (b *bench) etcd(ctx context.Context) ([]row, error) {
 func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd) (row, error) {
 	r := row{work: fmt.Sprintf("etcd: create %d names", b.nameCount)}
 	next := 0
+	// inNewZone returns a run that times create in the next unused zone, and then checks that the records exist.
 	inNewZone := func(create createFunc) func(context.Context) (time.Duration, error) {
 		return func(ctx context.Context) (time.Duration, error) {
 			zone := fmt.Sprintf("z%d.test", next)
@@ -79,7 +80,7 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 			return raw.create(ctx, "/skydns", eps)
 		})},
 		contender{name: "spokedns", run: inNewZone(func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error {
-			return apply(ctx, ours, zone, nil, eps)
+			return createRecords(ctx, ours, zone, eps)
 		})},
 	)
 	if err != nil {
@@ -164,7 +165,7 @@ func (b *bench) fillEtcd(ctx context.Context, server *stack.Etcd, zone string) e
 	defer ours.Close()
 	const recordsPerCall = 20_000
 	for part := range slices.Chunk(hosts(zone, b.large, firstGeneration), recordsPerCall) {
-		if err := apply(ctx, ours, zone, nil, part); err != nil {
+		if err := createRecords(ctx, ours, zone, part); err != nil {
 			return err
 		}
 	}

@@ -31,8 +31,8 @@ func wanConfig(backend string) string {
 
 // dnsService is a DNS server for the names, and the webhook's backend for it.
 type dnsService struct {
-	name, addr, backend string
-	etcd                *stack.Etcd // nil for BIND
+	name, nameServer, backend string
+	etcd                      *stack.Etcd // nil for BIND
 }
 
 // failover measures from the ConfigMap with a site's new public address until DNS answers all names with it.
@@ -41,7 +41,7 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	services, err := b.startDNSServices(ctx)
+	bindService, etcdService, err := b.startDNSServices(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -49,21 +49,17 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 
-	var rows []row
-	for _, s := range services {
-		times, err := b.changeWANAddress(ctx, c, s)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", s.name, err)
-		}
-		rows = append(rows, row{
-			work:  fmt.Sprintf("WAN address changes → DNS answers it, %d names, %s", b.nameCount, s.name),
-			peers: []cell{textCell("", "its interval, 60 s by default")},
-			ours:  []cell{timeCell("", times)},
-		})
+	bind, err := b.failoverRow(ctx, c, bindService)
+	if err != nil {
+		return nil, err
+	}
+	etcd, err := b.failoverRow(ctx, c, etcdService)
+	if err != nil {
+		return nil, err
 	}
 
-	bindService, etcdService := services[0], services[1]
-	limit, err := updateAll(ctx, c, bindService.addr)
+	// The limits are the times of the shortest programs that write the same addresses.
+	bindLimit, err := updateAll(ctx, c, bindService.nameServer)
 	if err != nil {
 		return nil, err
 	}
@@ -72,34 +68,45 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 
-	bind, etcd := &rows[0], &rows[1]
 	bind.section = mainFigures
-	bind.limits = []cell{timeCell("a plain update", limit)}
+	bind.limits = []cell{timeCell("a plain update", bindLimit)}
 	bind.targetMaxRatio(1.3, bind.limits[0], bind.ours[0])
 
 	etcd.limits = []cell{timeCell("overwriting the keys", etcdLimit)}
 	etcd.reason = "An address is part of its key, so each change creates a key and deletes another. The limit overwrites one."
 	etcd.targetMaxRatio(2, etcd.limits[0], etcd.ours[0])
-	return rows, nil
+	return []row{bind, etcd}, nil
 }
 
-func (b *bench) startDNSServices(ctx context.Context) ([]dnsService, error) {
-	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
+// failoverRow measures the webhook with one service.
+func (b *bench) failoverRow(ctx context.Context, c *cluster, s dnsService) (row, error) {
+	times, err := b.changeWANAddress(ctx, c, s)
 	if err != nil {
-		return nil, err
+		return row{}, fmt.Errorf("%s: %w", s.name, err)
+	}
+	return row{
+		work:  fmt.Sprintf("WAN address changes → DNS answers it, %d names, %s", b.nameCount, s.name),
+		peers: []cell{textCell("", "its interval, 60 s by default")},
+		ours:  []cell{timeCell("", times)},
+	}, nil
+}
+
+func (b *bench) startDNSServices(ctx context.Context) (bind, etcd dnsService, err error) {
+	nameServer, err := b.startZones(ctx, zoneFile{name: appsZone})
+	if err != nil {
+		return bind, etcd, err
 	}
 	server, err := b.stack.Etcd(ctx, stack.EtcdConfig{})
 	if err != nil {
-		return nil, err
+		return bind, etcd, err
 	}
 	d, err := b.stack.CoreDNS(ctx, stack.CoreDNSConfig{Zones: []string{appsZone}, Etcd: server})
 	if err != nil {
-		return nil, err
+		return bind, etcd, err
 	}
-	return []dnsService{
-		{name: "BIND", addr: addr, backend: stack.RFC2136Backend(benchKey(), addr)},
-		{name: "etcd and CoreDNS", addr: d.Addr, backend: stack.EtcdBackend(server), etcd: server},
-	}, nil
+	bind = dnsService{name: "BIND", nameServer: nameServer, backend: stack.RFC2136Backend(benchKey(), nameServer)}
+	etcd = dnsService{name: "etcd and CoreDNS", nameServer: d.Addr, backend: stack.EtcdBackend(server), etcd: server}
+	return bind, etcd, nil
 }
 
 // changeWANAddress lets external-dns publish all names, with the settings of the chart, and then changes the address.
@@ -115,7 +122,7 @@ func (b *bench) changeWANAddress(ctx context.Context, c *cluster, s dnsService) 
 		return nil, err
 	}
 	defer p.stop()
-	all, err := c.changeAddress(ctx, s.addr, address, c.writeWANAddress)
+	all, err := c.changeAddress(ctx, s.nameServer, address, c.writeWANAddress)
 	if err != nil {
 		return nil, p.withLogs(err)
 	}
@@ -125,9 +132,9 @@ func (b *bench) changeWANAddress(ctx context.Context, c *cluster, s dnsService) 
 
 // changeAddress waits until all names have address(0). It then writes the next addresses, and measures the time until DNS answers each.
 func (c *cluster) changeAddress(
-	ctx context.Context, addr string, address func(k int) string, write func(ctx context.Context, address string) error,
+	ctx context.Context, nameServer string, address func(k int) string, write func(ctx context.Context, address string) error,
 ) (samples, error) {
-	if err := c.awaitSame(ctx, addr, address(0)); err != nil {
+	if err := c.awaitCommonAddress(ctx, nameServer, address(0)); err != nil {
 		return nil, err
 	}
 	var all samples
@@ -136,7 +143,7 @@ func (c *cluster) changeAddress(
 			return nil, err
 		}
 		change := func() error { return write(ctx, address(k+1)) }
-		await := func() error { return c.awaitSame(ctx, addr, address(k+1)) }
+		await := func() error { return c.awaitCommonAddress(ctx, nameServer, address(k+1)) }
 		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
@@ -145,8 +152,8 @@ func (c *cluster) changeAddress(
 }
 
 // updateAll gives all names a new address, without prerequisites and ownership records.
-func updateAll(ctx context.Context, c *cluster, addr string) (samples, error) {
-	raw, err := dialRaw(ctx, addr)
+func updateAll(ctx context.Context, c *cluster, nameServer string) (samples, error) {
+	raw, err := dialRaw(ctx, nameServer)
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +166,7 @@ func updateAll(ctx context.Context, c *cluster, addr string) (samples, error) {
 			eps = append(eps, endpoint.NewEndpointWithTTL(c.host(i), endpoint.RecordTypeA, recordTTL, address))
 		}
 		change := func() error { return raw.update(appsZone, eps) }
-		await := func() error { return c.awaitSame(ctx, addr, address) }
+		await := func() error { return c.awaitCommonAddress(ctx, nameServer, address) }
 		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
@@ -183,12 +190,12 @@ func overwriteAll(ctx context.Context, c *cluster, s dnsService) (samples, error
 	if err := raw.overwrite(ctx, keys, address(0)); err != nil {
 		return nil, err
 	}
-	return c.changeAddress(ctx, s.addr, address, func(ctx context.Context, to string) error { return raw.overwrite(ctx, keys, to) })
+	return c.changeAddress(ctx, s.nameServer, address, func(ctx context.Context, to string) error { return raw.overwrite(ctx, keys, to) })
 }
 
-// awaitSame waits until a sample of the hosts has the address.
-func (c *cluster) awaitSame(ctx context.Context, addr, address string) error {
-	return c.sample(func(k int) error { return awaitAddress(ctx, addr, c.host(k), address) })
+// awaitCommonAddress waits until a sample of the hosts has the address.
+func (c *cluster) awaitCommonAddress(ctx context.Context, nameServer, address string) error {
+	return c.sample(func(k int) error { return awaitAddress(ctx, nameServer, c.host(k), address) })
 }
 
 // writeWANAddress writes the ConfigMap as the ipcontroller does.

@@ -95,6 +95,11 @@ func apply(ctx context.Context, to backend.Backend, zone string, old, desired []
 	return to.Apply(ctx, zone, cs)
 }
 
+// createRecords creates endpoints that do not exist yet.
+func createRecords(ctx context.Context, to backend.Backend, zone string, eps []*endpoint.Endpoint) error {
+	return apply(ctx, to, zone, nil, eps)
+}
+
 // list lists the zone and requires a minimum number of RRsets.
 func list(ctx context.Context, from backend.Backend, zone string, atLeast int) error {
 	sets, err := from.List(ctx, zone)

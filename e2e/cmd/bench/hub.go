@@ -30,18 +30,18 @@ func hubConfig(addr string, generation int) string {
 	return viewConfig(hubZone, stack.RFC2136Backend(benchKey(), addr), "{action: rewrite, target: hub}") + targets
 }
 
-// hub measures a change of all names at once: the address of their hub changes. The webhook has the memory limit of the chart.
+// hub measures a change of all names at once: the address of their hub changes. The webhook gets as much memory as in the chart.
 func (b *bench) hub(ctx context.Context) ([]row, error) {
 	r := row{work: fmt.Sprintf("webhook, the hub address of %d names changes", b.large)}
 	program, err := stack.Program(ctx, "webhook")
 	if err != nil {
 		return nil, err
 	}
-	limit, err := chartMemoryLimit()
+	maxMemory, err := chartMaxMemory()
 	if err != nil {
 		return nil, err
 	}
-	group, err := newCgroup(b.stack.Dir, "hub", program, limit)
+	group, err := newCgroup(b.stack.Dir, "hub", program, maxMemory)
 	if errors.Is(err, errNoCgroup) {
 		r.ours = []cell{textCell("", "not measured")}
 		r.notes = []string{err.Error()}
@@ -76,39 +76,40 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	w.Stop()
-	if r.limits, err = b.hubLimits(ctx, addr); err != nil {
+	sending, plainUpdate, err := b.hubLowerBounds(ctx, addr)
+	if err != nil {
 		return nil, err
 	}
 
 	duration := timeCell("", times)
 	peakMemory := textCell("resident at most", "%.0f MB", m.peak)
+	r.limits = []cell{timeCell("external-dns", sending), timeCell("plus a plain DNS update", plainUpdate)}
 	r.ours = []cell{duration, peakMemory}
 	r.notes = []string{
-		fmt.Sprintf("the webhook has the %d MiB of the chart", limit>>20),
+		fmt.Sprintf("the webhook has the %d MiB of the chart", maxMemory>>20),
 		timeCell("CPU", cpu).String() + "; it includes listing, adjusting, and the last synchronization, which finds nothing to do",
 	}
 	r.reason = "The webhook reads all changes before it writes, and BIND checks each old address and ownership record."
-	plainUpdate := r.limits[1]
-	r.targetMaxRatio(1.3, timeCell("a plain update", plainUpdate.samples), duration)
+	r.targetMaxRatio(1.3, timeCell("a plain update", plainUpdate), duration)
 	r.noteLimit(sumOf(r.limits), duration)
 	r.addTarget(m.peak <= 450, peakMemory.text, "≤ 450 MB resident")
 	return []row{r}, nil
 }
 
-// hubLimits measures how long external-dns needs to send the changes of all names, and a plain update of their addresses.
-func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
+// hubLowerBounds measures the work that no webhook can avoid: external-dns sends the changes of all names, and BIND updates them.
+func (b *bench) hubLowerBounds(ctx context.Context, addr string) (sending, plainUpdate samples, err error) {
 	server := httptest.NewServer(&noopWebhook{discards: true})
 	defer server.Close()
 	dns, err := newExternalDNS(ctx, server.URL, hubZone, b.large)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, e := range dns.desired {
-		e.Labels[endpoint.OwnerLabelKey] = dns.registry.OwnerID()
+		e.Labels[endpoint.OwnerLabelKey] = dns.registry.OwnerID() // the registry sends only updates of its own records
 	}
 	raw, err := dialRaw(ctx, addr)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer raw.Close()
 
@@ -126,11 +127,11 @@ func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
 			}
 			return elapsed(func() error { return raw.update(hubZone, dns.desired) })
 		}})
-	return []cell{timeCell("external-dns", timings["external-dns"]), timeCell("plus a plain DNS update", timings["raw"])}, err
+	return timings["external-dns"], timings["raw"], err
 }
 
-// chartMemoryLimit returns the memory limit of the webhook's container in the chart, in bytes.
-func chartMemoryLimit() (int64, error) {
+// chartMaxMemory returns how much memory the chart allows the webhook's container, in bytes.
+func chartMaxMemory() (int64, error) {
 	content, err := os.ReadFile(filepath.Join(stack.Root(), "charts", "webhook", "values.yaml"))
 	if err != nil {
 		return 0, err
@@ -228,14 +229,18 @@ func (d *externalDNS) synchronize(ctx context.Context) (took time.Duration, err 
 	const maxSynchronizations = 20
 	for range maxSynchronizations {
 		changes, err := d.plan(ctx)
-		if err == nil && !changes.HasChanges() {
+		if errors.Is(err, provider.SoftError) {
+			continue
+		}
+		if err != nil {
+			return took, err
+		}
+		if !changes.HasChanges() {
 			return took, nil
 		}
-		if err == nil {
-			var applying time.Duration
-			applying, err = elapsed(func() error { return d.registry.ApplyChanges(ctx, changes) })
-			took += applying
-		}
+
+		applying, err := elapsed(func() error { return d.registry.ApplyChanges(ctx, changes) })
+		took += applying
 		if err != nil && !errors.Is(err, provider.SoftError) {
 			return took, err
 		}

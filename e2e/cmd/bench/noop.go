@@ -19,13 +19,13 @@ import (
 
 // noopWebhook accepts all changes and publishes nothing, so that only external-dns's own time remains.
 type noopWebhook struct {
-	discards bool               // it does not even decode the changes
-	changed  chan time.Duration // receives the durations from a response with the records to the next request for changes
+	discards      bool               // it does not even decode the changes
+	planningTimes chan time.Duration // receives the durations from a response with the records to the next request for changes
 
-	mu      sync.Mutex
-	records []*endpoint.Endpoint
-	body    []byte    // records as JSON
-	listed  time.Time // when external-dns last requested the records
+	mu       sync.Mutex
+	records  []*endpoint.Endpoint
+	body     []byte    // records as JSON
+	listedAt time.Time // when external-dns last requested the records
 }
 
 // ServeHTTP implements http.Handler.
@@ -37,7 +37,7 @@ func (n *noopWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "GET /records":
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.listed = time.Now()
+		n.listedAt = time.Now()
 		_, _ = w.Write(n.body)
 	case "POST /adjustendpoints":
 		_ = http.NewResponseController(w).EnableFullDuplex() // otherwise the first write discards the rest of a small request
@@ -49,31 +49,36 @@ func (n *noopWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 
-		n.mu.Lock()
-		took := time.Since(n.listed)
-		n.mu.Unlock()
-
-		var c plan.Changes
-		if err := json.NewDecoder(r.Body).Decode(&c); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-
-		n.mu.Lock()
-		n.records = append(n.records, c.Create...)
-		n.body, _ = json.Marshal(n.records) // endpoints can always be marshaled
-		n.mu.Unlock()
-		w.WriteHeader(http.StatusNoContent)
-		n.changed <- took
+		n.storeChanges(w, r)
 	default:
 		http.NotFound(w, r)
 	}
 }
 
-// next waits for the next request for changes.
-func (n *noopWebhook) next(ctx context.Context) (time.Duration, error) {
+// storeChanges adds the created records to the list, so that external-dns does not request them again, and reports external-dns's time.
+func (n *noopWebhook) storeChanges(w http.ResponseWriter, r *http.Request) {
+	n.mu.Lock()
+	took := time.Since(n.listedAt)
+	n.mu.Unlock()
+
+	var c plan.Changes
+	if err := json.NewDecoder(r.Body).Decode(&c); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+
+	n.mu.Lock()
+	n.records = append(n.records, c.Create...)
+	n.body, _ = json.Marshal(n.records) // endpoints can always be marshaled
+	n.mu.Unlock()
+	w.WriteHeader(http.StatusNoContent)
+	n.planningTimes <- took
+}
+
+// awaitChanges waits for the next request for changes, and returns how long external-dns took to plan them.
+func (n *noopWebhook) awaitChanges(ctx context.Context) (time.Duration, error) {
 	select {
-	case took := <-n.changed:
+	case took := <-n.planningTimes:
 		return took, nil
 	case <-ctx.Done():
 		return 0, ctx.Err()
@@ -98,7 +103,7 @@ func (b *bench) externalDNSPart(ctx context.Context, c *cluster, times int) (fir
 func (b *bench) externalDNSPartOf(
 	ctx context.Context, c *cluster, source string, times int, add func() error,
 ) (first time.Duration, added samples, err error) {
-	webhook := &noopWebhook{changed: make(chan time.Duration, 100), body: []byte("[]")}
+	webhook := &noopWebhook{planningTimes: make(chan time.Duration, 100), body: []byte("[]")}
 	server := httptest.NewServer(webhook)
 	defer server.Close()
 	dns, err := b.startExternalDNS(ctx, stack.ExternalDNSConfig{
@@ -110,7 +115,7 @@ func (b *bench) externalDNSPartOf(
 	}
 	defer dns.Stop()
 
-	first, err = webhook.next(ctx)
+	first, err = webhook.awaitChanges(ctx)
 	if err != nil {
 		return 0, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 	}
@@ -118,7 +123,7 @@ func (b *bench) externalDNSPartOf(
 		if err := add(); err != nil {
 			return 0, nil, err
 		}
-		took, err := webhook.next(ctx)
+		took, err := webhook.awaitChanges(ctx)
 		if err != nil {
 			return 0, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 		}

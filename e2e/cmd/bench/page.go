@@ -82,17 +82,19 @@ func (r report) markdown() string {
 	for _, row := range r.rows {
 		tables[row.section] += groupDigits(row.markdown())
 	}
+	date := r.date.UTC().Format(time.DateOnly)
+	footer := fmt.Sprintf("Measured on %s by `%s`: %s.\n", date, strings.TrimSpace(r.command), strings.Join(r.machine, "; "))
 	return pageHead + workColumns + tables[mainFigures] +
 		pageResources + tables[resources] +
 		pageSpokes + tables[manySpokes] + pageSpokesMethod +
 		"\n## Other work\n" + workColumns + tables[otherWork] +
-		pageMethod + fmt.Sprintf("Measured on %s by `%s`: %s.\n",
-		r.date.UTC().Format(time.DateOnly), strings.TrimSpace(r.command), strings.Join(r.machine, "; "))
+		pageMethod + footer
 }
 
 // markdown returns the row as a line of its table.
 func (r row) markdown() string {
-	if r.section == resources || r.section == manySpokes {
+	hasColumnForEachCell := r.section == resources || r.section == manySpokes
+	if hasColumnForEachCell {
 		columns := strings.ReplaceAll(figures(r.ours, withoutLabels), "<br>", " | ")
 		return fmt.Sprintf("| %s | %s |\n", r.work, columns)
 	}
@@ -112,7 +114,7 @@ const (
 	withoutLabels = false
 )
 
-// figures returns cells without ranges and details.
+// figures returns one line for each cell, without the details in parentheses: "147 ms" for "147 ms (144 ms–167 ms)".
 func figures(cells []cell, labels bool) string {
 	all := make([]string, len(cells))
 	for i, c := range cells {

@@ -10,8 +10,12 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// containers is the length of the arrays that have a value for the webhook, followed by one for external-dns.
-const containers = 2
+// Indexes of the arrays that have a value for each container.
+const (
+	webhookContainer = iota
+	externalDNSContainer
+	containers // their number
+)
 
 // process measures the webhook's memory and time, without names and with many.
 func (b *bench) process(ctx context.Context) ([]row, error) {
@@ -35,14 +39,14 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, own, err := b.externalDNSPart(ctx, c, b.fewSamples())
+	_, externalDNSTimes, err := b.externalDNSPart(ctx, c, b.fewSamples())
 	if err != nil {
 		return nil, err
 	}
 
 	added := row{
 		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", b.large),
-		limits: []cell{timeCell("external-dns's own part", own)},
+		limits: []cell{timeCell("external-dns's own part", externalDNSTimes)},
 		ours:   []cell{timeCell("", m.added), timeCell("an Ingress's address changes", m.changed)},
 	}
 	added.reason = "The webhook decides all names again in each sync."
@@ -50,53 +54,74 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	return append(m.resources, idle, first, added), nil
 }
 
-// atRest returns the rows about the resources of both containers. It measures the memory after each synchronization, beginning with that of
-// the last change, and the CPU usage from one synchronization to the next, once their interval has stopped growing.
-func (b *bench) atRest(ctx context.Context, in *installation, names int, perName [containers]time.Duration) ([]row, error) {
+// restingUsage is what the containers use while nothing changes.
+type restingUsage struct {
+	memory   [containers]memory        // with the largest resident size after any synchronization
+	interval time.Duration             // between the last two synchronizations
+	cpu      [containers]time.Duration // during that interval
+}
+
+// measureAtRest observes the synchronizations after the last change. Their interval grows, so it continues until that is long.
+func (p *pod) measureAtRest(ctx context.Context) (u restingUsage, err error) {
 	const (
-		longWait            = 30 * time.Second
+		longInterval        = 30 * time.Second
 		maxSynchronizations = 7
 	)
 	if err := sleep.For(ctx, untilWaiting); err != nil {
-		return nil, err
+		return u, err
 	}
-
-	var largest [containers]memory
-	var cpu [containers]time.Duration
-	var interval time.Duration
-	for n := 0; ; n++ {
-		for i, pid := range in.pids() {
-			m, err := memoryOf(pid)
-			if err != nil {
-				return nil, err
-			}
-			largest[i] = memory{resident: max(m.resident, largest[i].resident), peak: m.peak, file: m.file}
+	if err := u.recordMemory(p); err != nil {
+		return u, err
+	}
+	for range maxSynchronizations {
+		u.cpu, u.interval, err = p.cpuDuring(func() error { return p.awaitIdleSynchronization(ctx) })
+		if err != nil {
+			return u, err
 		}
-		if interval > longWait || n == maxSynchronizations {
+		if err := u.recordMemory(p); err != nil {
+			return u, err
+		}
+		if u.interval > longInterval {
 			break
 		}
-		var err error
-		if cpu, interval, err = in.cpuDuring(func() error { return in.awaitIdleSynchronization(ctx) }); err != nil {
-			return nil, err
+	}
+	return u, nil
+}
+
+func (u *restingUsage) recordMemory(p *pod) error {
+	for container, pid := range p.pids() {
+		m, err := memoryOf(pid)
+		if err != nil {
+			return err
 		}
+		m.resident = max(m.resident, u.memory[container].resident)
+		u.memory[container] = m
+	}
+	return nil
+}
+
+// rows returns a row for each container. Only the webhook has targets.
+func (u *restingUsage) rows(names int, cpuPerName [containers]time.Duration) []row {
+	rowOf := func(container int, program string) row {
+		return row{section: resources, work: fmt.Sprintf("%s, %d names", program, names), ours: []cell{
+			textCell("after a sync", "%s", u.memory[container]),
+			textCell("peak, with the first sync", "%.0f MB", u.memory[container].peak),
+			textCell("at rest", "%s", u.describeCPU(container)),
+			textCell("CPU for a new name", "%s", formatDuration(cpuPerName[container])),
+		}}
 	}
 
-	var rows []row
-	for i, container := range []string{"webhook", "external-dns"} {
-		rows = append(rows, row{section: resources, work: fmt.Sprintf("%s, %d names", container, names), ours: []cell{
-			textCell("after a sync", "%s", largest[i]),
-			textCell("peak, with the first sync", "%.0f MB", largest[i].peak),
-			textCell("at rest", "%.1f %% of a core (a sync every %.0f s)", 100*cpu[i].Seconds()/interval.Seconds(), interval.Seconds()),
-			textCell("CPU for a new name", "%s", formatDuration(perName[i])),
-		}})
-	}
+	webhook := rowOf(webhookContainer, "webhook")
+	webhookMemory := u.memory[webhookContainer]
+	webhook.addTarget(webhookMemory.resident <= 220, webhookMemory.String(), "≤ 220 MB after a sync")
+	withinHalfPercent := u.cpu[webhookContainer] <= u.interval/200
+	webhook.addTarget(withinHalfPercent, u.describeCPU(webhookContainer), "≤ 0.5 %%")
+	return []row{webhook, rowOf(externalDNSContainer, "external-dns")}
+}
 
-	const webhook = 0 // index among the containers
-	const atRestColumn = 2
-	rows[webhook].addTarget(largest[webhook].resident <= 220, largest[webhook].String(), "≤ 220 MB after a sync")
-	withinHalfPercent := cpu[webhook] <= interval/200
-	rows[webhook].addTarget(withinHalfPercent, rows[webhook].ours[atRestColumn].text, "≤ 0.5 %%")
-	return rows, nil
+func (u *restingUsage) describeCPU(container int) string {
+	percent := 100 * u.cpu[container].Seconds() / u.interval.Seconds()
+	return fmt.Sprintf("%.1f %% of a core (a sync every %.0f s)", percent, u.interval.Seconds())
 }
 
 // untilWaiting is the time after a synchronization in which external-dns requests the records again, and the webhook begins to wait.
@@ -120,7 +145,7 @@ func (p *pod) cpuDuring(work func() error) (cpu [containers]time.Duration, took 
 
 // awaitIdleSynchronization waits until external-dns has completed a synchronization without changes, and waits for the records again.
 func (p *pod) awaitIdleSynchronization(ctx context.Context) error {
-	before, err := p.dns.Loops(ctx)
+	before, err := p.dns.Loops(ctx) // counts synchronizations; Idle counts those without changes
 	current := before
 	for err == nil && current.Idle == before.Idle {
 		if err := sleep.For(ctx, time.Second); err != nil {

@@ -92,6 +92,22 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 	var sentCount, answerCount atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)
 	start := time.Now()
+	sendAtRate := func(conn *net.UDPConn) error {
+		n := 0
+		for ctx.Err() == nil && time.Since(start) < duration {
+			// The number of queries that this connection should have sent by now.
+			due := int(time.Since(start).Seconds() * float64(perSecond) / connections)
+			for ; n < due; n++ {
+				if _, err := conn.Write(queries[n%names]); err != nil {
+					return err
+				}
+				sentCount.Add(1)
+			}
+			time.Sleep(pause)
+		}
+		return nil
+	}
+
 	for range connections {
 		conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.MustParseAddrPort(addr)))
 		if err != nil {
@@ -104,36 +120,28 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 		}
 
 		g.Go(func() error {
-			response := make([]byte, dns.MinMsgSize)
-			for {
-				n, err := conn.Read(response)
-				if err != nil {
-					return nil //nolint:nilerr // the deadline has passed
-				}
-				if hasOneAnswerRecord(response[:n]) {
-					answerCount.Add(1)
-				}
-			}
-		})
-		g.Go(func() error {
-			n := 0
-			for ctx.Err() == nil && time.Since(start) < duration {
-				// The number of queries that this connection should have sent by now.
-				due := int(time.Since(start).Seconds() * float64(perSecond) / connections)
-				for ; n < due; n++ {
-					if _, err := conn.Write(queries[n%names]); err != nil {
-						return err
-					}
-					sentCount.Add(1)
-				}
-				time.Sleep(pause)
-			}
+			answerCount.Add(countAnswers(conn))
 			return nil
 		})
+		g.Go(func() error { return sendAtRate(conn) })
 	}
 
 	err = g.Wait()
 	return sentCount.Load(), answerCount.Load(), err
+}
+
+// countAnswers counts the successful responses until the read deadline.
+func countAnswers(conn *net.UDPConn) (count int64) {
+	response := make([]byte, dns.MinMsgSize)
+	for {
+		n, err := conn.Read(response)
+		if err != nil {
+			return count // the deadline has passed
+		}
+		if hasOneAnswerRecord(response[:n]) {
+			count++
+		}
+	}
 }
 
 // hasOneAnswerRecord reports whether a packed response is successful and has one answer. It reads only the header, to save time.

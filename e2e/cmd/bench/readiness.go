@@ -27,9 +27,9 @@ const (
 	bothClusters     = 2
 )
 
-func readyConfig(addr string) string {
+func readyConfig(nameServer string) string {
 	rule := fmt.Sprintf("{action: keep, share: true, ready: true, ttl: %s}", readyTTL)
-	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), addr), rule) + "externalDNS: {txtOwnerID: e2e}\n"
+	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), nameServer), rule) + "externalDNS: {txtOwnerID: e2e}\n"
 }
 
 // readiness measures from the EndpointSlice without a ready pod until the shared names are answered without the cluster's addresses.
@@ -43,11 +43,11 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.nameCount/10); err != nil {
 		return nil, err
 	}
-	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
+	nameServer, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
 	}
-	if err := publishElsewhere(ctx, c, addr); err != nil {
+	if err := publishElsewhere(ctx, c, nameServer); err != nil {
 		return nil, err
 	}
 	if err := c.setReady(ctx, true); err != nil {
@@ -55,38 +55,19 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	}
 
 	p, err := b.startPod(ctx, c,
-		stack.WebhookConfig{ConfigYAML: readyConfig(addr)},
+		stack.WebhookConfig{ConfigYAML: readyConfig(nameServer)},
 		stack.ExternalDNSConfig{Sources: []string{"ingress"}, Interval: time.Hour, NoPrefix: true})
 	if err != nil {
 		return nil, err
 	}
 	defer p.stop()
-	if err := c.awaitAddresses(ctx, addr, bothClusters); err != nil {
+	if err := c.awaitAddresses(ctx, nameServer, bothClusters); err != nil {
 		return nil, p.withLogs(err)
 	}
 
-	var removed, added samples
-	for k := range b.repeats {
-		for _, ready := range []bool{false, true} {
-			took, err := elapsed(func() error {
-				if err := c.setReady(ctx, ready); err != nil {
-					return err
-				}
-				if ready {
-					return c.awaitAddresses(ctx, addr, bothClusters)
-				}
-				return c.awaitAddresses(ctx, addr, otherClusterOnly)
-			})
-			switch {
-			case err != nil:
-				return nil, p.withLogs(err)
-			case ready:
-				delay := readyTTL << k // before the webhook adds the address again; doubles each time
-				added = append(added, max(0, took-delay))
-			default:
-				removed = append(removed, took)
-			}
-		}
+	removed, added, err := c.toggleReadiness(ctx, nameServer, b.repeats)
+	if err != nil {
+		return nil, p.withLogs(err)
 	}
 
 	r := row{
@@ -99,10 +80,41 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	return []row{r}, nil
 }
 
+// toggleReadiness repeatedly makes the only pod unready and ready again. It returns the times until the cluster's addresses are removed
+// from DNS, and until they are added again.
+func (c *cluster) toggleReadiness(ctx context.Context, nameServer string, repeats int) (removed, added samples, err error) {
+	setAndAwait := func(ready bool, addressCount int) (time.Duration, error) {
+		return elapsed(func() error {
+			if err := c.setReady(ctx, ready); err != nil {
+				return err
+			}
+			return c.awaitAddresses(ctx, nameServer, addressCount)
+		})
+	}
+
+	const ready, unready = true, false
+	delay := readyTTL // the webhook waits on purpose before it adds an address again, twice as long each time
+	for range repeats {
+		took, err := setAndAwait(unready, otherClusterOnly)
+		if err != nil {
+			return nil, nil, err
+		}
+		removed = append(removed, took)
+
+		took, err = setAndAwait(ready, bothClusters)
+		if err != nil {
+			return nil, nil, err
+		}
+		added = append(added, max(0, took-delay))
+		delay *= 2
+	}
+	return removed, added, nil
+}
+
 // publishElsewhere publishes the hosts from another cluster, too.
-func publishElsewhere(ctx context.Context, c *cluster, addr string) error {
+func publishElsewhere(ctx context.Context, c *cluster, nameServer string) error {
 	const clusterNumber = 1
-	other, err := newPublisher(addr, appsZone, clusterNumber, &policy.Share{Mode: policy.ShareAll})
+	other, err := newPublisher(nameServer, appsZone, clusterNumber, &policy.Share{Mode: policy.ShareAll})
 	if err != nil {
 		return err
 	}
@@ -118,10 +130,10 @@ func publishElsewhere(ctx context.Context, c *cluster, addr string) error {
 }
 
 // awaitAddresses waits until a sample of the hosts has n addresses, including the other cluster's.
-func (c *cluster) awaitAddresses(ctx context.Context, addr string, n int) error {
+func (c *cluster) awaitAddresses(ctx context.Context, nameServer string, n int) error {
 	return c.sample(func(k int) error {
 		return stack.Eventually(ctx, 3*time.Minute, func(ctx context.Context) error {
-			got, err := stack.Query(ctx, addr, c.host(k), "A")
+			got, err := stack.Query(ctx, nameServer, c.host(k), "A")
 			if err != nil {
 				return err
 			}

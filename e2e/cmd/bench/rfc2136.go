@@ -53,6 +53,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 	}
 
 	next := 0
+	// inNewZone returns a run that times create in the next unused zone, and then checks that the records exist.
 	inNewZone := func(create createFunc) func(context.Context) (time.Duration, error) {
 		return func(ctx context.Context) (time.Duration, error) {
 			zone := zones[next].name
@@ -89,7 +90,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 			return raw.create(zone, eps)
 		})},
 		contender{name: "spokedns", run: inNewZone(func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error {
-			return apply(ctx, ours, zone, nil, eps)
+			return createRecords(ctx, ours, zone, eps)
 		})},
 	)
 	if err != nil {
@@ -146,22 +147,26 @@ func (b *bench) rfc2136List(ctx context.Context, addr, zone, peerZone string) (r
 	return r, nil
 }
 
+// hostRange is a part of a zone's numbered hosts.
+type hostRange struct {
+	zone       string
+	from, to   int // to is not included
+	generation int // of their addresses
+}
+
+// advance gives the hosts new addresses, and returns their records before and after.
+func (h *hostRange) advance() (old, desired []*endpoint.Endpoint) {
+	firstRecord := recordsPerName * h.from
+	old = hosts(h.zone, h.to, h.generation)[firstRecord:]
+	h.generation++
+	desired = hosts(h.zone, h.to, h.generation)[firstRecord:]
+	return old, desired
+}
+
 // rfc2136Change changes one name in a hundred. Each contender has its own names.
 func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, error) {
 	changed := b.large / 100
 	r := row{work: fmt.Sprintf("rfc2136: change %d of %d names", changed, b.large)}
-	nextChange := func(contender int) func() (old, desired []*endpoint.Endpoint) {
-		generation := 0
-		return func() (old, desired []*endpoint.Endpoint) {
-			// Skip the names of the earlier contenders.
-			firstName := contender * changed
-			firstRecord := recordsPerName * firstName
-			old = hosts(zone, firstName+changed, generation)[firstRecord:]
-			generation++
-			desired = hosts(zone, firstName+changed, generation)[firstRecord:]
-			return old, desired
-		}
-	}
 
 	peer, err := upstreamBIND(ctx, addr, defaultBatch, zone)
 	if err != nil {
@@ -181,18 +186,20 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 		return r, err
 	}
 
-	peerChange, rawChange, ourChange := nextChange(0), nextChange(1), nextChange(2)
+	peerHosts := hostRange{zone: zone, from: 0, to: changed}
+	rawHosts := hostRange{zone: zone, from: changed, to: 2 * changed}
+	ourHosts := hostRange{zone: zone, from: 2 * changed, to: 3 * changed}
 	timings, err := b.interleave(ctx, r.work,
 		contender{name: "upstream", run: func(ctx context.Context) (time.Duration, error) {
-			old, desired := peerChange()
+			old, desired := peerHosts.advance()
 			return elapsed(func() error { return peer.ApplyChanges(ctx, &plan.Changes{UpdateOld: old, UpdateNew: desired}) })
 		}},
 		contender{name: "raw", run: func(context.Context) (time.Duration, error) {
-			_, desired := rawChange()
+			_, desired := rawHosts.advance()
 			return elapsed(func() error { return raw.update(zone, desired) })
 		}},
 		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
-			old, desired := ourChange()
+			old, desired := ourHosts.advance()
 			return elapsed(func() error { return apply(ctx, ours, zone, old, desired) })
 		}},
 	)

@@ -62,13 +62,8 @@ func (p *publisher) publish(ctx context.Context, eps []*endpoint.Endpoint) error
 			exists[e.DNSName] = true
 		}
 
-		var desired []*endpoint.Endpoint
-		for _, e := range eps {
-			if e.RecordType != endpoint.RecordTypeTXT {
-				desired = append(desired, e.DeepCopy())
-			}
-		}
-		if _, err := p.Adjust(ctx, desired); err != nil {
+		// external-dns has the webhook adjust the desired records before it plans, and adds the ownership records only later.
+		if _, err := p.Adjust(ctx, copyWithoutOwnershipRecords(eps)); err != nil {
 			return err
 		}
 
@@ -79,6 +74,16 @@ func (p *publisher) publish(ctx context.Context, eps []*endpoint.Endpoint) error
 		_ = p.Apply(ctx, &plan.Changes{Create: missing}) // the next synchronization creates what failed
 	}
 	return errors.New("names are still missing")
+}
+
+func copyWithoutOwnershipRecords(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
+	var copies []*endpoint.Endpoint
+	for _, e := range eps {
+		if e.RecordType != endpoint.RecordTypeTXT {
+			copies = append(copies, e.DeepCopy())
+		}
+	}
+	return copies
 }
 
 // sharing compares clusters that publish the same names with clusters that publish their own.
@@ -94,38 +99,19 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	}
 
 	next := 0
-	publishAll := func(share *policy.Share) func(context.Context) (time.Duration, error) {
+	inNewZone := func(share *policy.Share) func(context.Context) (time.Duration, error) {
 		return func(ctx context.Context) (time.Duration, error) {
 			zone := zones[next].name
 			next++
-			var publishers []*publisher
-			for i := range sharingClusters {
-				p, err := newPublisher(addr, zone, i, share)
-				if err != nil {
-					return 0, err
-				}
-				defer p.backend.Close()
-				publishers = append(publishers, p)
-			}
-			return elapsed(func() error {
-				var g errgroup.Group
-				for i, p := range publishers {
-					generation := i + 1 // gives each cluster its own addresses
-					eps := hosts(zone, sharedNames, generation)
-					if share == nil {
-						eps = hosts(fmt.Sprintf("c%d.%s", i, zone), sharedNames, generation)
-					}
-					g.Go(func() error { return p.publish(ctx, eps) })
-				}
-				return g.Wait()
-			})
+			return publishFromAllClusters(ctx, addr, zone, share)
 		}
 	}
 
 	r := row{work: fmt.Sprintf("rfc2136: %d clusters publish the same %d names", sharingClusters, sharedNames)}
+	var notShared *policy.Share
 	timings, err := b.interleave(ctx, r.work,
-		contender{name: "own names", run: publishAll(nil)},
-		contender{name: "the same names", run: publishAll(&policy.Share{Mode: policy.ShareAll})})
+		contender{name: "own names", run: inNewZone(notShared)},
+		contender{name: "the same names", run: inNewZone(&policy.Share{Mode: policy.ShareAll})})
 	if err != nil {
 		return nil, err
 	}
@@ -135,4 +121,30 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	r.reason = "Each cluster reads the records of all others, and repeats the changes that conflict with theirs."
 	r.targetMaxRatio(2, r.limits[0], r.ours[0])
 	return []row{r}, nil
+}
+
+// publishFromAllClusters measures how long the clusters take to publish their names, all at once. If share is nil, each cluster has
+// its names in a subdomain of its own.
+func publishFromAllClusters(ctx context.Context, addr, zone string, share *policy.Share) (time.Duration, error) {
+	var publishers []*publisher
+	for i := range sharingClusters {
+		p, err := newPublisher(addr, zone, i, share)
+		if err != nil {
+			return 0, err
+		}
+		defer p.backend.Close()
+		publishers = append(publishers, p)
+	}
+	return elapsed(func() error {
+		var g errgroup.Group
+		for i, p := range publishers {
+			generation := i + 1 // gives each cluster its own addresses
+			eps := hosts(zone, sharedNames, generation)
+			if share == nil {
+				eps = hosts(fmt.Sprintf("c%d.%s", i, zone), sharedNames, generation)
+			}
+			g.Go(func() error { return p.publish(ctx, eps) })
+		}
+		return g.Wait()
+	})
 }

@@ -17,10 +17,10 @@ import (
 )
 
 // traefikConfig returns a configuration that publishes the address of Traefik's Service for every name.
-func traefikConfig(addr string) string {
+func traefikConfig(nameServer string) string {
 	const rule = "{action: rewrite, target: edge, evenWithoutAddress: true}"
 	const targets = "targets: {edge: {service: {namespace: default, name: traefik}}}\n"
-	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), addr), rule) + targets + ownershipConfig
+	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), nameServer), rule) + targets + ownershipConfig
 }
 
 // loadBalancerAddress returns the address of Traefik's Service after k changes.
@@ -35,7 +35,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err := b.createIngressRoutes(ctx, c, b.nameCount/10); err != nil {
 		return nil, err
 	}
-	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
+	nameServer, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
 	}
@@ -49,24 +49,24 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 		peers: []cell{textCell("", "only if each annotation is changed")},
 	}
 
-	oneName, allNames, err := b.measureTraefik(ctx, c, addr)
+	createdTimes, followedTimes, err := b.measureTraefik(ctx, c, nameServer)
 	if err != nil {
 		return nil, err
 	}
-	own, err := b.externalDNSPartOfRoutes(ctx, c)
+	externalDNSTimes, err := b.externalDNSPartOfRoutes(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	c.hostCount = b.nameCount / 10 // leave out the IngressRoutes that the measurements have added
-	update, err := updateAll(ctx, c, addr)
+	update, err := updateAll(ctx, c, nameServer)
 	if err != nil {
 		return nil, err
 	}
 
-	created.limits = []cell{timeCell("external-dns's own part", own)}
-	created.ours = []cell{timeCell("", oneName)}
+	created.limits = []cell{timeCell("external-dns's own part", externalDNSTimes)}
+	created.ours = []cell{timeCell("", createdTimes)}
 	followed.limits = []cell{timeCell("a plain update", update)}
-	followed.ours = []cell{timeCell("", allNames)}
+	followed.ours = []cell{timeCell("", followedTimes)}
 	created.reason = "The limit does not include the requests to the API server and to BIND."
 	created.targetMaxRatio(1.3, created.limits[0], created.ours[0])
 	followed.targetWithin(time.Second, followed.ours[0])
@@ -74,23 +74,23 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 }
 
 // measureTraefik runs the webhook and external-dns with the settings of the chart. It changes the address, and then adds IngressRoutes.
-func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (created, followed samples, err error) {
+func (b *bench) measureTraefik(ctx context.Context, c *cluster, nameServer string) (created, followed samples, err error) {
 	if err := c.setLoadBalancer(ctx, loadBalancerAddress(0)); err != nil {
 		return nil, nil, err
 	}
 	p, err := b.startPod(ctx, c,
-		stack.WebhookConfig{ConfigYAML: traefikConfig(addr), Patient: true},
+		stack.WebhookConfig{ConfigYAML: traefikConfig(nameServer), Patient: true},
 		stack.ExternalDNSConfig{Sources: []string{"traefik-proxy"}})
 	if err != nil {
 		return nil, nil, err
 	}
 	defer p.stop()
 
-	followed, err = c.changeAddress(ctx, addr, loadBalancerAddress, c.setLoadBalancer)
+	followed, err = c.changeAddress(ctx, nameServer, loadBalancerAddress, c.setLoadBalancer)
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
-	created, err = c.ingressRouteLatency(ctx, addr, b.manySamples())
+	created, err = c.ingressRouteLatency(ctx, nameServer, b.manySamples())
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
@@ -118,7 +118,7 @@ func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (sample
 
 // ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it.
 // Random pauses spread the changes over the intervals of the programs.
-func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times int) (samples, error) {
+func (c *cluster) ingressRouteLatency(ctx context.Context, nameServer string, times int) (samples, error) {
 	currentAddress := loadBalancerAddress(wanChanges) // the last one that changeAddress has written
 	var all samples
 	for range times {
@@ -128,7 +128,7 @@ func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times in
 		host := c.host(c.hostCount)
 		c.hostCount++
 		change := func() error { return c.createIngressRoute(ctx, host) }
-		await := func() error { return awaitAddress(ctx, addr, host, currentAddress) }
+		await := func() error { return awaitAddress(ctx, nameServer, host, currentAddress) }
 		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
