@@ -167,7 +167,7 @@ func (env *environment) startZones(ctx context.Context) error {
 			if err := env.otherWriter.populate(ctx, name, "big."+g.name+".example"); err != nil {
 				return err
 			}
-			if err := env.doOnServer(ctx, env.servers[name], "backup", ""); err != nil {
+			if err := env.backUpServer(ctx, env.servers[name]); err != nil {
 				return err
 			}
 		}

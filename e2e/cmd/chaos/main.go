@@ -89,7 +89,8 @@ func enterMountNamespace() error {
 	return syscall.Exec(program, os.Args, append(os.Environ(), mark+"=1"))
 }
 
-// rounds returns a function that returns the steps of the next round, or nil after the last.
+// rounds returns a function that returns the steps of the next round, or nil after the last. The rounds are read from the file.
+// Without a file, they are generated from the seed and never end.
 func rounds(seed uint64, file string) (func() []step, error) {
 	if file == "" {
 		return newPlanner(seed).next, nil
@@ -99,9 +100,25 @@ func rounds(seed uint64, file string) (func() []step, error) {
 		return nil, err
 	}
 
+	remaining, err := parseRounds(string(script))
+	if err != nil {
+		return nil, err
+	}
+	return func() []step {
+		if len(remaining) == 0 {
+			return nil
+		}
+		round := remaining[0]
+		remaining = remaining[1:]
+		return round
+	}, nil
+}
+
+// parseRounds parses a script that has one step on each line, and empty lines between the rounds.
+func parseRounds(script string) ([][]step, error) {
 	var all [][]step
 	var current []step
-	for line := range strings.Lines(string(script)) {
+	for line := range strings.Lines(script) {
 		line = strings.TrimSpace(line)
 		if line == "" {
 			all = append(all, current)
@@ -115,20 +132,10 @@ func rounds(seed uint64, file string) (func() []step, error) {
 		current = append(current, s)
 	}
 	all = append(all, current)
-
-	return func() []step {
-		for len(all) > 0 {
-			first := all[0]
-			all = all[1:]
-			if len(first) > 0 {
-				return first
-			}
-		}
-		return nil
-	}, nil
+	return slices.DeleteFunc(all, func(round []step) bool { return len(round) == 0 }), nil
 }
 
-// run executes rounds until there are no more, or the time is over.
+// run starts the servers and programs in a temporary directory, and executes the rounds.
 func (c *campaign) run(ctx context.Context, next func() []step, duration time.Duration) error {
 	dir, err := os.MkdirTemp("", "spokedns-chaos-")
 	if err != nil {
@@ -143,8 +150,12 @@ func (c *campaign) run(ctx context.Context, next func() []step, duration time.Du
 	if err := c.start(ctx); err != nil {
 		return err
 	}
+	return c.runRounds(ctx, next, time.Now().Add(duration))
+}
 
-	end := time.Now().Add(duration)
+// runRounds executes rounds until there are no more, or the time is over. A loss, which is a zone that differs from the model after a
+// round, is printed and counted. An error means that the test itself could not continue.
+func (c *campaign) runRounds(ctx context.Context, next func() []step, end time.Time) error {
 	for time.Now().Before(end) {
 		steps := next()
 		if steps == nil {

@@ -23,7 +23,8 @@ type model struct {
 	zones  map[string]*expected
 }
 
-// expected is the required state of one zone.
+// expected is the required state of one zone. It has two kinds of records. Desired records are requested by Kubernetes objects, and are
+// the same on all primaries. Unmanaged records are written directly to each primary by another program, so they can differ.
 type expected struct {
 	group         string
 	deleted       bool                     // its DNSZone was deleted
@@ -31,7 +32,7 @@ type expected struct {
 	desired       content                  // the records that objects request; every primary must have them
 	formerDesired allowedValues            // values requested since the last successful check, which servers may still have
 	ignored       map[string]bool          // keys that are not compared, for example because they have more values than BIND accepts
-	unmanagedOn   map[string]allowedValues // unmanaged records, by server
+	unmanagedOn   map[string]allowedValues // unmanaged records, by server; every primary of the zone has an entry
 	lastWritten   content                  // by the other writer; "" is a deletion
 	stale         map[string]bool          // servers on which a backup restored the zone after its DNSZone was deleted
 	resurrected   map[string]bool          // keys of deleted objects that a backup restored; external-dns may delete them later
@@ -108,6 +109,7 @@ func (m *model) wrote(server, zone, key, value string, confirmed bool) {
 	unmanaged[key] = union(orAbsent(unmanaged[key]), []string{value})
 }
 
+// orAbsent returns the values, or only absent for an RRset that the model does not list.
 func orAbsent(values []string) []string {
 	if len(values) == 0 {
 		return []string{absent}
@@ -125,18 +127,34 @@ func union(lists ...[]string) []string {
 func (m *model) snapshot(server string) backup {
 	b := backup{unmanaged: map[string]allowedValues{}, desired: map[string]allowedValues{}}
 	for name, e := range m.zones {
-		if unmanaged, has := e.unmanagedOn[server]; has { // also when its DNSZone has just been deleted: the server may still have the zone
-			b.unmanaged[name] = e.withBackupValues(server, unmanaged)
-			b.desired[name] = allowedValues{}
-			for key, value := range e.desired {
-				b.desired[name][key] = []string{value}
-			}
-			for key, values := range e.formerDesired {
-				b.desired[name][key] = union(b.desired[name][key], values)
-			}
+		if e.hasPrimary(server) { // also when its DNSZone has just been deleted: the server may still have the zone
+			b.unmanaged[name] = e.withBackupValues(server)
+			b.desired[name] = e.recentlyDesired()
 		}
 	}
 	return b
+}
+
+func (e *expected) primaries() []string { return slices.Sorted(maps.Keys(e.unmanagedOn)) }
+
+func (e *expected) hasPrimary(server string) bool {
+	_, has := e.unmanagedOn[server]
+	return has
+}
+
+// isDesired reports whether an object requests the RRset.
+func (e *expected) isDesired(key string) bool { return e.desired[key] != absent }
+
+// recentlyDesired returns the values that objects request, and the former ones that a server may still have.
+func (e *expected) recentlyDesired() allowedValues {
+	recent := allowedValues{}
+	for key, value := range e.desired {
+		recent[key] = []string{value}
+	}
+	for key, values := range e.formerDesired {
+		recent[key] = union(recent[key], values)
+	}
+	return recent
 }
 
 // restored records that a server was restored from a backup. Later unmanaged records are lost, unless another primary has them. Outdated
@@ -144,8 +162,7 @@ func (m *model) snapshot(server string) backup {
 // objects no longer request.
 func (m *model) restored(server string, b backup) {
 	for name, e := range m.zones {
-		unmanaged, has := e.unmanagedOn[server]
-		if !has {
+		if !e.hasPrimary(server) {
 			continue
 		}
 		backedUp, inBackup := b.unmanaged[name]
@@ -153,13 +170,19 @@ func (m *model) restored(server string, b backup) {
 			e.stale[server] = inBackup
 			continue
 		}
-		e.unmanagedOn[server] = e.afterRestore(server, unmanaged, backedUp)
+		e.unmanagedOn[server] = e.afterRestore(server, backedUp)
 		e.restoredFrom[server] = backedUp
-		for key, values := range b.desired[name] {
-			if e.desired[key] == absent {
-				e.unmanagedOn[server][key] = union(orAbsent(e.unmanagedOn[server][key]), []string{absent}, values)
-				e.resurrected[key] = true
-			}
+		e.allowResurrected(server, b.desired[name])
+	}
+}
+
+// allowResurrected accepts, but does not require, the records that a backup brings back after their objects were deleted.
+func (e *expected) allowResurrected(server string, desiredInBackup allowedValues) {
+	unmanaged := e.unmanagedOn[server]
+	for key, values := range desiredInBackup {
+		if !e.isDesired(key) {
+			unmanaged[key] = union(unmanaged[key], []string{absent}, values)
+			e.resurrected[key] = true
 		}
 	}
 }
@@ -168,8 +191,8 @@ func (m *model) restored(server string, b backup) {
 // reports that the primaries differ, so the backup's records may remain.
 func (m *model) overtaken(server string) {
 	for _, e := range m.zones {
-		if unmanaged, has := e.unmanagedOn[server]; has {
-			e.unmanagedOn[server] = e.withBackupValues(server, unmanaged)
+		if e.hasPrimary(server) {
+			e.unmanagedOn[server] = e.withBackupValues(server)
 		}
 	}
 }
@@ -185,49 +208,65 @@ func (e *expected) setDesired(key, value string) {
 	}
 }
 
-// withBackupValues returns the unmanaged values, extended by the values of the backup from which the server was restored.
-func (e *expected) withBackupValues(server string, unmanaged allowedValues) allowedValues {
-	unmanaged = maps.Clone(unmanaged)
-	if was, wasRestored := e.restoredFrom[server]; wasRestored {
+// withBackupValues returns a copy of the server's unmanaged values. If the server was restored, the backup's values are added.
+func (e *expected) withBackupValues(server string) allowedValues {
+	unmanaged := maps.Clone(e.unmanagedOn[server])
+	if backedUp, wasRestored := e.restoredFrom[server]; wasRestored {
 		for key := range unmanaged {
-			unmanaged[key] = union(orAbsent(unmanaged[key]), orAbsent(was[key]))
+			unmanaged[key] = union(orAbsent(unmanaged[key]), orAbsent(backedUp[key]))
 		}
 	}
 	return unmanaged
 }
 
-// afterRestore returns the acceptable values on a server whose current records were replaced by those of a backup.
-func (e *expected) afterRestore(server string, current, backedUp allowedValues) allowedValues {
-	next := allowedValues{}
-	if len(e.unmanagedOn) == 1 { // there is no peer to recover from
-		for key, values := range backedUp {
-			if e.desired[key] == absent {
-				next[key] = values
-			}
-		}
-		return next
+// afterRestore returns the acceptable unmanaged values on a server whose records were replaced by those of a backup.
+func (e *expected) afterRestore(server string, backedUp allowedValues) allowedValues {
+	if isOnlyPrimary := len(e.unmanagedOn) == 1; isOnlyPrimary {
+		return e.withoutDesired(backedUp) // there is no peer to recover from
 	}
-	for key := range allKeys(current, backedUp, e.unmanagedOn) {
-		for peer, onPeer := range e.unmanagedOn {
-			if peer != server {
-				next[key] = union(next[key], orAbsent(onPeer[key]))
-			}
-		}
+
+	allowed := allowedValues{}
+	for key := range e.unmanagedKeys(backedUp) {
+		beforeRestore := orAbsent(e.unmanagedOn[server][key])
+		// An outdated value from the backup is acceptable. A record that the backup lacks must be recovered from a peer.
 		fromBackup := slices.DeleteFunc(slices.Clone(backedUp[key]), func(v string) bool { return v == absent })
-		next[key] = union(next[key], fromBackup)
-		if mine := orAbsent(current[key]); !slices.Equal(next[key], mine) { // the servers differ
-			next[key] = union(next[key], mine)
-		}
+		allowed[key] = union(beforeRestore, fromBackup, e.valuesOnPeers(server, key))
 	}
-	return next
+	return allowed
 }
 
-func allKeys(current, backedUp allowedValues, on map[string]allowedValues) map[string]bool {
+// withoutDesired returns the records that no object requests.
+func (e *expected) withoutDesired(records allowedValues) allowedValues {
+	rest := allowedValues{}
+	for key, values := range records {
+		if !e.isDesired(key) {
+			rest[key] = values
+		}
+	}
+	return rest
+}
+
+// valuesOnPeers returns the values that an unmanaged RRset may have on the other primaries.
+func (e *expected) valuesOnPeers(server, key string) []string {
+	var values []string
+	for peer, onPeer := range e.unmanagedOn {
+		if peer != server {
+			values = union(values, orAbsent(onPeer[key]))
+		}
+	}
+	return values
+}
+
+// unmanagedKeys returns the keys of the unmanaged records on all primaries and in a backup.
+func (e *expected) unmanagedKeys(backedUp allowedValues) map[string]bool {
 	keys := map[string]bool{}
-	for _, unmanaged := range append(slices.Collect(maps.Values(on)), current, backedUp) {
+	for _, unmanaged := range e.unmanagedOn {
 		for key := range unmanaged {
 			keys[key] = true
 		}
+	}
+	for key := range backedUp {
+		keys[key] = true
 	}
 	return keys
 }
@@ -244,7 +283,7 @@ func (e *expected) compare(server string, actual content) []string {
 		}
 	}
 
-	comparedAsUnmanaged := func(key string) bool { return e.desired[key] == absent && !e.ignored[key] }
+	comparedAsUnmanaged := func(key string) bool { return !e.isDesired(key) && !e.ignored[key] }
 	unmanaged := e.unmanagedOn[server]
 	for key, allowed := range unmanaged {
 		if got := actual[key]; comparedAsUnmanaged(key) && !slices.Contains(allowed, got) {
@@ -276,11 +315,11 @@ func (e *expected) learn(server string, actual content) {
 	unmanaged := e.unmanagedOn[server]
 	for key, allowed := range unmanaged {
 		switch got := actual[key]; {
-		case got == absent || e.desired[key] != absent:
+		case got == absent || e.isDesired(key): // no longer an unmanaged record
 			delete(unmanaged, key)
-		case e.resurrected[key]:
+		case e.resurrected[key]: // may still be deleted
 			unmanaged[key] = []string{got, absent}
-		case len(allowed) > 1:
+		case len(allowed) > 1: // was uncertain
 			unmanaged[key] = []string{got}
 		}
 	}
@@ -298,7 +337,7 @@ func (e *expected) acceptLoss(server string, actual content) {
 		unmanaged[key] = []string{actual[key]}
 	}
 	for key, got := range actual {
-		if e.desired[key] == absent {
+		if !e.isDesired(key) {
 			unmanaged[key] = []string{got}
 		}
 	}

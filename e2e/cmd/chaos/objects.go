@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// zoneItself is the name for which objectOf returns the DNSZone.
+const zoneItself = ""
+
 // objectOf returns the name of the Kubernetes object for a name in a zone.
 func objectOf(zone, name string) string {
 	return strings.Trim(name+"-"+strings.ReplaceAll(zone, ".", "-"), "-")
@@ -25,18 +28,27 @@ func keyOf(zone, name string) string {
 	return name + "." + zone + ". " + typeOf(name)
 }
 
-func valueOf(name, value string) string {
+// valueOf turns a number into a value for the name's type, as a zone transfer shows it.
+func valueOf(name, number string) string {
 	if typeOf(name) == "TXT" {
-		return `"text ` + value + `"`
+		return `"text ` + number + `"`
 	}
-	return "198.51.100." + value
+	return "198.51.100." + number
 }
 
-func soa(zone, lastRefreshDigit string) string {
-	return fmt.Sprintf("300 ns1.%s. hostmaster.example.net. 3600%s 600 604800 300", zone, lastRefreshDigit)
+// specValueOf is like valueOf, but without the quotes of a TXT value, as in the spec of a DNSRecord.
+func specValueOf(name, number string) string { return strings.Trim(valueOf(name, number), `"`) }
+
+// initialRefresh is the SOA refresh of a new zone, in seconds.
+const initialRefresh = "36000"
+
+// soa returns the TTL and the value of the SOA record that results from zoneObject, without the serial.
+func soa(zone, refresh string) string {
+	return fmt.Sprintf("300 ns1.%s. hostmaster.example.net. %s 600 604800 300", zone, refresh)
 }
 
-func zoneObject(zone, group, lastRefreshDigit string) string {
+// zoneObject returns the manifest of a DNSZone that selects the servers of a group.
+func zoneObject(zone, group, refresh string) string {
 	return fmt.Sprintf(`
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSZone
@@ -44,26 +56,28 @@ metadata: {name: %s, namespace: %s}
 spec:
   zoneName: %[3]s
   ttl: 300
-  soa: {primaryNS: ns1.%[3]s, adminEmail: hostmaster@example.net, refresh: 3600%[5]s, retry: 600, expire: 604800, negativeTTL: 300}
+  soa: {primaryNS: ns1.%[3]s, adminEmail: hostmaster@example.net, refresh: %[5]s, retry: 600, expire: 604800, negativeTTL: 300}
   nameServers: [{hostname: ns1.%[3]s, ipv4Addresses: [192.0.2.53]}]
   serverSelector: {matchLabels: {home: %[4]s}}
-`, objectOf(zone, ""), namespace, zone, group, lastRefreshDigit)
+`, objectOf(zone, zoneItself), namespace, zone, group, refresh)
 }
 
 // permanent is the name of a DNSRecord that every zone has.
 const permanent = "keep0"
 
+// makeZone creates a zone with its permanent record, both in the model and in the cluster.
 func (env *environment) makeZone(ctx context.Context, zone, group string) error {
 	env.model.add(zone, group, content{
-		zone + ". SOA":         soa(zone, "0"),
+		zone + ". SOA":         soa(zone, initialRefresh),
 		zone + ". NS":          "300 ns1." + zone + ".",
 		"ns1." + zone + ". A":  "300 192.0.2.53",
 		keyOf(zone, permanent): "300 " + valueOf(permanent, "0"),
 	})
 	permanentRecord := record(zone, permanent, permanent, valueOf(permanent, "0"))
-	return env.api.ApplyYAML(ctx, zoneObject(zone, group, "0")+"---"+permanentRecord)
+	return env.api.ApplyYAML(ctx, zoneObject(zone, group, initialRefresh)+"---"+permanentRecord)
 }
 
+// record returns the manifest of a DNSRecord for a name. object distinguishes several DNSRecords for the same name.
 func record(zone, object, name string, values ...string) string {
 	typ := typeOf(name)
 	var quoted []string
@@ -75,32 +89,47 @@ apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSRecord
 metadata: {name: %s, namespace: %s}
 spec: {zone: {name: %s}, name: %q, type: %s, values: [%s]}
-`, objectOf(zone, object), namespace, objectOf(zone, ""), name, typ, strings.Join(quoted, ", "))
+`, objectOf(zone, object), namespace, objectOf(zone, zoneItself), name, typ, strings.Join(quoted, ", "))
 }
 
-// crowd makes two objects request 120 values for a name, although BIND accepts only 100. If many is false, it returns to 60.
-func (env *environment) crowd(ctx context.Context, e *expected, zone, name string, many bool) error {
+// The two DNSRecords of a crowded name have the even and the odd numbers from here on. All numbers have three digits, so the values are
+// sorted as in a transfer.
+const firstEven, firstOdd = 100, 101
+
+// crowd makes two DNSRecords request 60 values each for a name, although BIND accepts only 100. The RRset is not compared until uncrowd.
+func (env *environment) crowd(ctx context.Context, e *expected, zone, name string) error {
 	key := keyOf(zone, name)
-	const valuesPerObject = 60
-	const firstNumber = 100 // all numbers have three digits, so the values are sorted as in a transfer
-	var valuesOfA, valuesOfB, published []string
-	for i := range valuesPerObject {
-		number := firstNumber + 2*i
-		even, odd := valueOf(name, fmt.Sprint(number)), valueOf(name, fmt.Sprint(number+1))
-		published = append(published, even)
-		valuesOfA = append(valuesOfA, strings.Trim(even, `"`))
-		valuesOfB = append(valuesOfB, strings.Trim(odd, `"`))
-	}
-	e.setDesired(key, "300 "+strings.Join(published, " | "))
-	if !many {
-		delete(e.ignored, key)
-		return env.api.Delete(ctx, record(zone, name+"b", name))
-	}
+	e.setDesired(key, uncrowdedRRset(name))
 	e.ignored[key] = true
-	if err := env.api.ApplyYAML(ctx, record(zone, name+"a", name, valuesOfA...)); err != nil {
+
+	even := record(zone, name+"a", name, crowdValues(name, firstEven, specValueOf)...)
+	odd := record(zone, name+"b", name, crowdValues(name, firstOdd, specValueOf)...)
+	if err := env.api.ApplyYAML(ctx, even); err != nil {
 		return err
 	}
-	return env.api.ApplyYAML(ctx, record(zone, name+"b", name, valuesOfB...))
+	return env.api.ApplyYAML(ctx, odd)
+}
+
+// uncrowd deletes the DNSRecord with the odd numbers, after which the even ones must be published.
+func (env *environment) uncrowd(ctx context.Context, e *expected, zone, name string) error {
+	key := keyOf(zone, name)
+	e.setDesired(key, uncrowdedRRset(name))
+	delete(e.ignored, key)
+	return env.api.Delete(ctx, record(zone, name+"b", name))
+}
+
+// uncrowdedRRset returns the TTL and the values of the even numbers, in the format of the model.
+func uncrowdedRRset(name string) string {
+	return "300 " + strings.Join(crowdValues(name, firstEven, valueOf), " | ")
+}
+
+// crowdValues returns the values for the 60 numbers first, first+2, and so on.
+func crowdValues(name string, first int, format func(name, number string) string) []string {
+	values := make([]string, 60)
+	for i := range values {
+		values[i] = format(name, fmt.Sprint(first+2*i))
+	}
+	return values
 }
 
 // publishedFor returns the A record and the ownership record that external-dns writes for an Ingress.

@@ -17,27 +17,33 @@ import (
 
 // do executes one step. An error means that the test setup failed; the step's effects are checked at the end of the round.
 func (env *environment) do(ctx context.Context, s step) error {
-	var args [3]string // missing arguments are empty
-	copy(args[:], s.args)
-	if server := env.servers[args[0]]; server != nil {
-		return env.doOnServer(ctx, server, s.operation, args[1])
+	subject := s.arg(0) // a primary, a program or a zone
+	if server := env.servers[subject]; server != nil {
+		return env.doOnServer(ctx, server, s)
 	}
 	switch s.operation {
 	case "kill", "start":
-		return env.doOnProgram(ctx, s.operation, args[0])
+		return env.doOnProgram(ctx, s.operation, subject)
 	case "rebuild":
 		return env.rebuild(ctx)
+	case "zone":
+		group := strings.Split(subject, ".")[1] // zones are named <name>.<group>.example
+		return env.makeZone(ctx, subject, group)
+	default:
+		return env.doOnZone(ctx, subject, s)
 	}
-	zone, name, value := args[0], args[1], args[2]
-	if s.operation == "zone" {
-		group := strings.Split(zone, ".")[1] // zones are named <name>.<group>.example
-		return env.makeZone(ctx, zone, group)
-	}
-	return env.doOnZone(ctx, s, zone, name, value)
 }
 
-// doOnZone executes an operation on an existing zone.
-func (env *environment) doOnZone(ctx context.Context, s step, zone, name, value string) error {
+// arg returns an argument of the step, or "" if it has fewer.
+func (s step) arg(i int) string {
+	if i >= len(s.args) {
+		return ""
+	}
+	return s.args[i]
+}
+
+// doOnZone executes an operation on an existing zone, and updates the model to what DNS must contain afterwards.
+func (env *environment) doOnZone(ctx context.Context, zone string, s step) error {
 	e := env.model.zones[zone]
 	if e == nil {
 		return fmt.Errorf("%s: there is no zone %s", s, zone)
@@ -45,35 +51,50 @@ func (env *environment) doOnZone(ctx context.Context, s step, zone, name, value 
 	switch s.operation {
 	case "unzone":
 		e.deleted = true
-		return env.api.Delete(ctx, zoneObject(zone, e.group, "0"))
+		return env.api.Delete(ctx, zoneObject(zone, e.group, initialRefresh))
 	case "settings":
-		// The argument is a number. Only its last digit is used, because more would make the refresh longer than the expiry.
-		digit := name[max(0, len(name)-1):]
-		e.setDesired(zone+". SOA", soa(zone, digit))
-		return env.api.ApplyYAML(ctx, zoneObject(zone, e.group, digit))
+		// Only the last digit of the number is used, because more would make the refresh longer than the expiry.
+		number := s.arg(1)
+		lastDigit := number[max(0, len(number)-1):]
+		refresh := "3600" + lastDigit
+		e.setDesired(zone+". SOA", soa(zone, refresh))
+		return env.api.ApplyYAML(ctx, zoneObject(zone, e.group, refresh))
 	case "typo", "untypo":
-		return env.typo(ctx, zone, name)
+		misspelledField := s.arg(1) // none for "untypo"
+		return env.typo(ctx, zone, misspelledField)
 	case "move":
-		return env.move(ctx, zone, name)
+		newGroup := s.arg(1)
+		return env.move(ctx, zone, newGroup)
+	default:
+		return env.doOnName(ctx, e, s)
+	}
+}
+
+// doOnName executes an operation on one name of a zone, for example "record web.solo.example r1 17".
+func (env *environment) doOnName(ctx context.Context, e *expected, s step) error {
+	zone, name, value := s.arg(0), s.arg(1), s.arg(2)
+	switch s.operation {
 	case "mistake":
 		return env.mistake(ctx, zone, name, value)
 	case "write":
 		env.otherWriter.write(ctx, zone, name, "60 \"by hand "+value+"\"")
 	case "erase":
-		env.otherWriter.write(ctx, zone, name, "")
+		env.otherWriter.write(ctx, zone, name, absent)
 	case "meddle":
 		env.otherWriter.meddle(ctx, zone, keyOf(zone, name))
 	case "record":
 		delete(e.ignored, keyOf(zone, name))
 		delete(e.mistaken, name)
 		e.setDesired(keyOf(zone, name), "300 "+valueOf(name, value))
-		return env.api.ApplyYAML(ctx, record(zone, name, name, strings.Trim(valueOf(name, value), `"`)))
+		return env.api.ApplyYAML(ctx, record(zone, name, name, specValueOf(name, value)))
 	case "unrecord":
 		delete(e.mistaken, name)
-		e.setDesired(keyOf(zone, name), "")
+		e.setDesired(keyOf(zone, name), absent)
 		return env.api.Delete(ctx, record(zone, name, name))
-	case "crowd", "uncrowd":
-		return env.crowd(ctx, e, zone, name, s.operation == "crowd")
+	case "crowd":
+		return env.crowd(ctx, e, zone, name)
+	case "uncrowd":
+		return env.uncrowd(ctx, e, zone, name)
 	case "ingress":
 		for key, published := range publishedFor(zone, name, value) {
 			e.setDesired(key, published)
@@ -82,7 +103,7 @@ func (env *environment) doOnZone(ctx context.Context, s step, zone, name, value 
 		return env.api.ApplyYAML(ctx, ingress(zone, name, value))
 	case "uningress":
 		for key := range publishedFor(zone, name, value) {
-			e.setDesired(key, "")
+			e.setDesired(key, absent)
 		}
 		return env.api.Delete(ctx, ingress(zone, name, "0"))
 	default:
@@ -92,8 +113,8 @@ func (env *environment) doOnZone(ctx context.Context, s step, zone, name, value 
 }
 
 // doOnServer executes an operation on a primary.
-func (env *environment) doOnServer(ctx context.Context, s *server, operation, value string) error {
-	switch operation {
+func (env *environment) doOnServer(ctx context.Context, s *server, action step) error {
+	switch action.operation {
 	case "kill":
 		env.kill(s.Part)
 	case "start":
@@ -101,26 +122,11 @@ func (env *environment) doOnServer(ctx context.Context, s *server, operation, va
 	case "crawl":
 		return s.start(ctx, throttled)
 	case "backup":
-		err := s.backUp(env.model)
-		s.backupSerials = env.serialsOn(ctx, s)
-		return err
-	case "restore", "empty":
-		s.serials = env.serialsOn(ctx, s)
-		env.kill(s.Part)
-		if err := s.free(); err != nil {
-			return err
-		}
-		if operation == "restore" {
-			if err := errors.Join(s.restore(env.model), env.noteUnseenLosses(ctx, s)); err != nil {
-				return err
-			}
-			return s.start(ctx, atFullSpeed)
-		}
-		env.model.emptied(s.name)
-		if err := dropData(s.Dir); err != nil {
-			return err
-		}
-		return s.start(ctx, atFullSpeed)
+		return env.backUpServer(ctx, s)
+	case "restore":
+		return env.restartFromBackup(ctx, s)
+	case "empty":
+		return env.restartWithoutData(ctx, s)
 	case "catchup":
 		env.otherWriter.catchUp(ctx, s.name)
 		env.model.overtaken(s.name)
@@ -129,7 +135,7 @@ func (env *environment) doOnServer(ctx context.Context, s *server, operation, va
 	case "free":
 		return s.free()
 	case "slow":
-		ms, err := strconv.Atoi(value)
+		ms, err := strconv.Atoi(action.arg(1))
 		s.control.slowDown(time.Duration(ms) * time.Millisecond)
 		return err
 	case "cut":
@@ -139,16 +145,50 @@ func (env *environment) doOnServer(ctx context.Context, s *server, operation, va
 		s.control.reset()
 		s.dns.reset()
 	default:
-		return fmt.Errorf("%s %s: no such operation", operation, s.name)
+		return fmt.Errorf("%s %s: no such operation", action.operation, s.name)
 	}
 	return nil
+}
+
+func (env *environment) backUpServer(ctx context.Context, s *server) error {
+	err := s.backUp(env.model)
+	s.backupSerials = env.serialsOn(ctx, s)
+	return err
+}
+
+func (env *environment) restartFromBackup(ctx context.Context, s *server) error {
+	if err := env.stopForDataLoss(ctx, s); err != nil {
+		return err
+	}
+	if err := errors.Join(s.restore(env.model), env.allowUndetectableLosses(ctx, s)); err != nil {
+		return err
+	}
+	return s.start(ctx, atFullSpeed)
+}
+
+func (env *environment) restartWithoutData(ctx context.Context, s *server) error {
+	if err := env.stopForDataLoss(ctx, s); err != nil {
+		return err
+	}
+	env.model.emptied(s.name)
+	if err := dropData(s.Dir); err != nil {
+		return err
+	}
+	return s.start(ctx, atFullSpeed)
+}
+
+// stopForDataLoss notes a server's serials for a later "catchup", kills the server, and frees its disk if it was filled.
+func (env *environment) stopForDataLoss(ctx context.Context, s *server) error {
+	s.serials = env.serialsOn(ctx, s)
+	env.kill(s.Part)
+	return s.free()
 }
 
 // serialsOn returns the serials of the zones that a server answers.
 func (env *environment) serialsOn(ctx context.Context, s *server) map[string]uint32 {
 	serials := map[string]uint32{}
 	for name, e := range env.model.zones {
-		if _, has := e.unmanagedOn[s.name]; has && !e.deleted {
+		if e.hasPrimary(s.name) && !e.deleted {
 			if serial, err := serialOf(ctx, s.Addr, name); err == nil {
 				serials[name] = serial
 			}
@@ -157,19 +197,22 @@ func (env *environment) serialsOn(ctx context.Context, s *server) map[string]uin
 	return serials
 }
 
-// noteUnseenLosses finds the zones in which the controller has seen no serial newer than the restored backup's. It cannot distinguish
-// their lost records from those that were only written to another primary, and reports that the primaries differ.
-func (env *environment) noteUnseenLosses(ctx context.Context, s *server) error {
-	for name, serial := range s.backupSerials {
+// allowUndetectableLosses makes the model accept the backup's records in the zones in which the controller cannot notice the restore. That
+// is the case if it has never seen a serial newer than the backup's. Lost records then look like records that were only written to another
+// primary, so the controller only reports that the primaries differ.
+func (env *environment) allowUndetectableLosses(ctx context.Context, s *server) error {
+	for name, backupSerial := range s.backupSerials {
 		var z v1alpha1.DNSZone
-		key := client.ObjectKey{Namespace: namespace, Name: objectOf(name, "")}
+		key := client.ObjectKey{Namespace: namespace, Name: objectOf(name, zoneItself)}
 		if err := env.objects.Get(ctx, key, &z); client.IgnoreNotFound(err) != nil {
 			return err
 		}
 		e := env.model.zones[name]
-		unseen := func(o v1alpha1.ZoneServer) bool { return o.Name == namespace+"/"+s.name && o.Serial <= int64(serial) }
-		if unmanaged, has := e.unmanagedOn[s.name]; has && slices.ContainsFunc(z.Status.Servers, unseen) {
-			e.unmanagedOn[s.name] = e.withBackupValues(s.name, unmanaged)
+		sawNoNewerSerial := slices.ContainsFunc(z.Status.Servers, func(seen v1alpha1.ZoneServer) bool {
+			return seen.Name == namespace+"/"+s.name && seen.Serial <= int64(backupSerial)
+		})
+		if e.hasPrimary(s.name) && sawNoNewerSerial {
+			e.unmanagedOn[s.name] = e.withBackupValues(s.name)
 		}
 	}
 	return nil
@@ -203,29 +246,35 @@ func (env *environment) programs() map[string]*stack.Part {
 }
 
 // doOnProgram kills or restarts the controller, the webhook or the secondary.
-func (env *environment) doOnProgram(ctx context.Context, operation, name string) (err error) {
+func (env *environment) doOnProgram(ctx context.Context, operation, name string) error {
 	part := env.programs()[name]
 	if part == nil {
 		return fmt.Errorf("%s %s: no such process", operation, name)
 	}
-	switch {
-	case operation == "kill":
+	if operation == "kill" {
 		env.kill(part)
-	case running(part):
 		return nil
-	case name == "controller":
+	}
+	if running(part) {
+		return nil
+	}
+	switch name {
+	case "controller":
 		return env.controller.Restart(ctx)
-	case name == "follower":
+	case "follower":
 		return env.follower.Restart(ctx)
 	default:
-		restarted, err := env.Webhook(ctx, env.webhookConfig)
-		if err != nil {
-			return err
-		}
-		env.webhook = restarted
-		return env.ensureExternalDNS(ctx)
+		return env.restartWebhook(ctx)
 	}
-	return nil
+}
+
+func (env *environment) restartWebhook(ctx context.Context) error {
+	restarted, err := env.Webhook(ctx, env.webhookConfig)
+	if err != nil {
+		return err
+	}
+	env.webhook = restarted
+	return env.ensureExternalDNS(ctx)
 }
 
 // ensureExternalDNS restarts external-dns, which exits if it cannot reach its webhook.

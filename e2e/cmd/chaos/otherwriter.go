@@ -20,6 +20,7 @@ type otherWriter struct {
 	pending map[rrsetRef]string // values of failed updates; "" is a deletion
 }
 
+// rrsetRef identifies an RRset on one server. The key is "<name> <type>".
 type rrsetRef struct{ server, zone, key string }
 
 // write sets the TXT record of a name on all primaries of a zone. An empty value deletes it.
@@ -31,17 +32,19 @@ func (w *otherWriter) write(ctx context.Context, zone, name, value string) {
 	}
 }
 
+// send replaces an RRset on one server, and notes that in the model. A failed update is kept for retryPending.
 func (w *otherWriter) send(ctx context.Context, ref rrsetRef, value string) {
-	err := w.update(ctx, ref.server, ref.zone, replacement(ref.key, value))
-	w.model.wrote(ref.server, ref.zone, ref.key, value, err == nil)
-	if err != nil {
+	err := w.update(ctx, ref.server, ref.zone, func(m *dns.Msg) { replaceRRset(m, ref.key, value) })
+	confirmed := err == nil
+	w.model.wrote(ref.server, ref.zone, ref.key, value, confirmed)
+	if !confirmed {
 		w.pending[ref] = value
 		return
 	}
 	delete(w.pending, ref)
 }
 
-// retryPending repeats the failed updates, and returns an error if one fails again.
+// retryPending repeats the failed updates, and returns an error if one fails again, unless its zone is already reported as faulty.
 func (w *otherWriter) retryPending(ctx context.Context) error {
 	var failed error
 	for ref, value := range maps.Clone(w.pending) {
@@ -67,27 +70,35 @@ func (w *otherWriter) meddle(ctx context.Context, zone, key string) {
 	}
 	// The update may fail, for example while the server is down. There is nothing to revert then.
 	_ = w.update(ctx, server, zone, func(m *dns.Msg) {
-		replacement(key, value)(m)
-		name, typ, _ := strings.Cut(key, " ")
-		m.RRsetUsed([]dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: name, Rrtype: dns.StringToType[typ]}}}) // do not create an unmanaged RRset
+		replaceRRset(m, key, value)
+		m.RRsetUsed(wholeRRset(key)) // the RRset must exist, or the update would create an unmanaged one
 	})
 }
 
-// replacement returns an update that replaces one RRset.
-func replacement(key, value string) func(*dns.Msg) {
-	return func(m *dns.Msg) {
-		name, typ, _ := strings.Cut(key, " ")
-		m.RemoveRRset([]dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: name, Rrtype: dns.StringToType[typ]}}})
-		ttl, values, _ := strings.Cut(value, " ")
-		for v := range strings.SplitSeq(values, " | ") {
-			line := strings.Join([]string{name, ttl, "IN", typ, v}, " ")
-			if rr, err := dns.NewRR(line); err == nil && v != "" {
-				m.Insert([]dns.RR{rr})
-			}
+// replaceRRset adds the replacement of an RRset to an update. The value is "<ttl> <data> | <data>", or empty for a deletion.
+func replaceRRset(m *dns.Msg, key, value string) {
+	m.RemoveRRset(wholeRRset(key))
+
+	name, typ, _ := strings.Cut(key, " ")
+	ttl, allData, _ := strings.Cut(value, " ")
+	for data := range strings.SplitSeq(allData, " | ") {
+		if data == "" {
+			continue // a deletion
+		}
+		line := strings.Join([]string{name, ttl, "IN", typ, data}, " ")
+		if rr, err := dns.NewRR(line); err == nil {
+			m.Insert([]dns.RR{rr})
 		}
 	}
 }
 
+// wholeRRset returns the record without data with which an update refers to an RRset.
+func wholeRRset(key string) []dns.RR {
+	name, typ, _ := strings.Cut(key, " ")
+	return []dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: name, Rrtype: dns.StringToType[typ]}}}
+}
+
+// update sends a signed update, whose content is added by change.
 func (w *otherWriter) update(ctx context.Context, server, zone string, change func(*dns.Msg)) error {
 	s := w.servers[server]
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
@@ -126,21 +137,26 @@ func (w *otherWriter) populate(ctx context.Context, server, zone string) error {
 
 // catchUp writes to the zones of a restored server until they reach their serials from before the restore.
 func (w *otherWriter) catchUp(ctx context.Context, server string) {
-	const maxWrites = 600
 	s := w.servers[server]
-	for zone, before := range s.serials {
-		var serial uint32
-		err := stack.Eventually(ctx, 5*time.Second, func(ctx context.Context) (err error) {
-			serial, err = serialOf(ctx, s.Addr, zone)
-			return err
-		})
-		for i := range maxWrites {
-			caughtUp := int32(before-serial) <= 0 // serial arithmetic (RFC 1982)
-			if err != nil || caughtUp {
-				break
-			}
-			w.write(ctx, zone, "tick", fmt.Sprintf("60 %q", fmt.Sprint(i)))
-			serial, err = serialOf(ctx, s.Addr, zone)
+	for zone, serialBeforeRestore := range s.serials {
+		w.raiseSerial(ctx, s, zone, serialBeforeRestore)
+	}
+}
+
+// raiseSerial rewrites one record until the zone's serial on the server has reached the target. It gives up if it cannot read the serial.
+func (w *otherWriter) raiseSerial(ctx context.Context, s *server, zone string, target uint32) {
+	const maxWrites = 600
+	var serial uint32
+	err := stack.Eventually(ctx, 5*time.Second, func(ctx context.Context) (err error) {
+		serial, err = serialOf(ctx, s.Addr, zone)
+		return err
+	})
+	for i := range maxWrites {
+		caughtUp := int32(target-serial) <= 0 // serial arithmetic (RFC 1982)
+		if err != nil || caughtUp {
+			break
 		}
+		w.write(ctx, zone, "tick", fmt.Sprintf("60 %q", fmt.Sprint(i)))
+		serial, err = serialOf(ctx, s.Addr, zone)
 	}
 }

@@ -78,7 +78,7 @@ type planner struct {
 	rng        *rand.Rand
 	zones      []*planned
 	lastNumber int
-	events     *rand.Rand // for withEvents and move
+	events     *rand.Rand // separate random numbers for typing errors, moves and rebuilds
 	pending    []step     // the next round, if it is planned already
 }
 
@@ -144,6 +144,7 @@ func (p *planner) merge(sequences [][]step) []step {
 	}
 }
 
+// step returns a step with a random pause after it.
 func (p *planner) step(maxPause time.Duration, operation string, args ...string) step {
 	pause := time.Duration(p.rng.Int64N(int64(maxPause))).Round(time.Millisecond)
 	return step{operation: operation, args: args, pause: pause}
@@ -196,9 +197,10 @@ func (p *planner) serverFault(s string, hasPeers bool) []step {
 	return []step{p.step(long, "fill", s), p.step(short, "free", s)}
 }
 
-func (p *planner) name(letter string) string {
+// newName returns a name that was never used, such as r17.
+func (p *planner) newName(prefix string) string {
 	p.lastNumber++
-	return letter + strconv.Itoa(p.lastNumber)
+	return prefix + strconv.Itoa(p.lastNumber)
 }
 
 // value returns a number that can be the last octet of an address.
@@ -217,20 +219,21 @@ func (p *planner) routineSteps(n int) []step {
 	return all
 }
 
+// routineStep returns a random change, and notes its result in the plan. The step is empty if it is a deletion with nothing to delete.
 func (p *planner) routineStep(z *planned) step {
 	short := 400 * time.Millisecond
 	// The more values of n a case covers, the more frequent its change is. If no case applies to the zone, a DNSRecord is written.
 	switch n := p.rng.IntN(24); {
 	case n < 5:
-		return p.step(short, "record", z.name, p.pickName(&z.records, "r"), p.value())
+		return p.step(short, "record", z.name, p.pickOrAddName(&z.records, "r"), p.value())
 	case n < 7:
 		return p.drop(&z.records, "unrecord", z.name)
 	case n < 12:
-		return p.step(short, "write", z.name, p.pickName(&z.others, "o"), p.value())
+		return p.step(short, "write", z.name, p.pickOrAddName(&z.others, "o"), p.value())
 	case n < 14:
 		return p.drop(&z.others, "erase", z.name)
 	case n < 16 && z.web:
-		return p.step(short, "ingress", z.name, p.pickName(&z.ingresses, "i"), p.value())
+		return p.step(short, "ingress", z.name, p.pickOrAddName(&z.ingresses, "i"), p.value())
 	case n == 16 && z.web:
 		return p.drop(&z.ingresses, "uningress", z.name)
 	case n == 17 && len(z.records) > 0:
@@ -239,7 +242,7 @@ func (p *planner) routineStep(z *planned) step {
 		return p.crowd(z)
 	case n == 19:
 		group := pick(p.rng, groups())
-		z := &planned{name: p.name("z") + "." + group.name + ".example", group: group.name}
+		z := &planned{name: p.newName("z") + "." + group.name + ".example", group: group.name}
 		p.zones = append(p.zones, z)
 		return p.step(short, "zone", z.name)
 	case n == 20 && !z.permanent:
@@ -251,20 +254,21 @@ func (p *planner) routineStep(z *planned) step {
 		group := pick(p.rng, groups())
 		return p.step(short, "backup", pick(p.rng, group.primaries))
 	}
-	return p.step(short, "record", z.name, p.pickName(&z.records, "r"), p.value())
+	return p.step(short, "record", z.name, p.pickOrAddName(&z.records, "r"), p.value())
 }
 
-// pickName returns one of the names, or a new one. Deleted names are not reused, because a backup may restore them without an owner.
-func (p *planner) pickName(names *[]string, letter string) string {
+// pickOrAddName returns one of the names, or adds a new one. Deleted names are not reused, because a backup may restore them without an
+// owner.
+func (p *planner) pickOrAddName(names *[]string, prefix string) string {
 	if len(*names) > 0 && oneIn(p.rng, 2) {
 		return pick(p.rng, *names)
 	}
-	name := p.name(letter)
+	name := p.newName(prefix)
 	*names = append(*names, name)
 	return name
 }
 
-// drop returns a step that deletes one of the names, or an empty step if there is none.
+// drop removes one of the names from the list, and returns the step that deletes it. If the list is empty, so is the step.
 func (p *planner) drop(names *[]string, operation, zone string) step {
 	if len(*names) == 0 {
 		return step{}
@@ -282,6 +286,6 @@ func (p *planner) crowd(z *planned) step {
 		z.crowded = ""
 		return p.step(time.Second, "uncrowd", z.name, name)
 	}
-	z.crowded = p.name("many")
+	z.crowded = p.newName("many")
 	return p.step(time.Second, "crowd", z.name, z.crowded)
 }

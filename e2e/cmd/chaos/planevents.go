@@ -11,74 +11,8 @@ import (
 // Events affect objects, not servers: typing errors, moves, and a cluster that is restored from a backup. They have their own random
 // numbers, so the other operations of a seed do not depend on them.
 
-// recordName identifies a DNSRecord.
-type recordName struct{ zone, name string }
-
-// withEvents adds events to a round. settled contains the DNSRecords that were published before it.
-func (p *planner) withEvents(steps []step, settled []recordName) []step {
-	e := &planner{rng: p.events}
-	touched := map[string]bool{}
-	for _, s := range steps {
-		zoneAndName := s.args[:min(2, len(s.args))] // some steps have fewer arguments
-		touched[strings.Join(zoneAndName, " ")] = true
-	}
-
-	sequences := [][]step{steps}
-	for range e.between(0, 2) {
-		if len(settled) == 0 {
-			break
-		}
-		// Skip records that this round changes, because the change may or may not be published before the mistake.
-		r := pick(e.rng, settled)
-		zone, name := r.zone, r.name
-		if !touched[zone+" "+name] && !touched[zone] {
-			kinds := slices.Sorted(maps.Keys(mistakes(zone, name)))
-			kind := pick(e.rng, kinds)
-			sequences = append(sequences, []step{e.step(time.Second, "mistake", zone, name, kind)})
-		}
-	}
-
-	z := pick(e.rng, p.zones)
-	if oneIn(e.rng, 2) && !touched[z.name] {
-		field := pick(e.rng, []string{"selector", "policy"})
-		sequences = append(sequences, []step{e.step(3*time.Second, "typo", z.name, field), e.step(time.Second, "untypo", z.name)})
-	}
-
-	steps = e.merge(sequences)
-	if oneIn(e.rng, 4) {
-		steps = slices.Insert(steps, 0, e.step(time.Second, "rebuild"))
-	}
-	return steps
-}
-
-// move returns two rounds. In the first, a zone moves to the other group while programs and servers fail. In the second, all servers are
-// backed up, because an older backup would bring the zone back.
-func (p *planner) move(z *planned) (moving, after []step) {
-	e := &planner{rng: p.events}
-	var servers []string
-	to := z.group
-	for _, g := range groups() {
-		servers = append(servers, g.primaries...)
-		if g.name != z.group {
-			to = g.name
-		}
-	}
-	z.group = to
-
-	s := pick(e.rng, servers)
-	outage := pick(e.rng, [][2]string{{"kill", "start"}, {"cut", "open"}})
-	beginOutage, endOutage := outage[0], outage[1]
-	moving = e.merge([][]step{
-		{e.step(time.Second, "move", z.name, to)},
-		e.kills("controller"),
-		{e.step(5*time.Second, beginOutage, s), e.step(time.Second, endOutage, s)},
-	})
-
-	for _, s := range servers {
-		after = append(after, e.step(time.Second, "backup", s))
-	}
-	return moving, after
-}
+// eventPlanner returns a planner that draws from the random numbers for events.
+func (p *planner) eventPlanner() *planner { return &planner{rng: p.events} }
 
 // next returns the steps of the next round, with events.
 func (p *planner) next() []step {
@@ -89,20 +23,118 @@ func (p *planner) next() []step {
 
 	// The webhook's zones cannot move, because its servers are fixed. A move also cannot finish while the new primary refuses an RRset.
 	z := pick(p.events, p.zones)
-	canMove := !z.web && z.crowded == ""
+	hasTooManyValues := z.crowded != ""
+	canMove := !z.web && !hasTooManyValues
 	if oneIn(p.events, 3) && canMove {
-		var steps []step
-		steps, p.pending = p.move(z)
+		steps := p.moveRound(z)
+		p.pending = p.backupRound() // an older backup would bring the zone back to its former servers
 		return steps
 	}
 
-	var settled []recordName
+	published := p.plannedRecords() // before p.round adds those of this round
+	return p.withEvents(p.round(), published)
+}
+
+// recordName identifies a DNSRecord.
+type recordName struct{ zone, name string }
+
+// plannedRecords returns the DNSRecords that exist after all steps that are planned so far.
+func (p *planner) plannedRecords() []recordName {
+	var records []recordName
 	for _, z := range p.zones {
 		for _, name := range z.records {
-			settled = append(settled, recordName{zone: z.name, name: name})
+			records = append(records, recordName{zone: z.name, name: name})
 		}
 	}
-	return p.withEvents(p.round(), settled)
+	return records
+}
+
+// withEvents adds events to a round. published contains the DNSRecords that were published before it.
+func (p *planner) withEvents(steps []step, published []recordName) []step {
+	events := p.eventPlanner()
+	changed := subjectsOf(steps)
+	sequences := [][]step{steps}
+	sequences = append(sequences, events.recordMistakes(published, changed)...)
+
+	zone := pick(events.rng, p.zones).name
+	if oneIn(events.rng, 2) && !changed[zone] {
+		field := pick(events.rng, []string{"selector", "policy"})
+		sequences = append(sequences, []step{events.step(3*time.Second, "typo", zone, field), events.step(time.Second, "untypo", zone)})
+	}
+
+	steps = events.merge(sequences)
+	if oneIn(events.rng, 4) {
+		steps = slices.Insert(steps, 0, events.step(time.Second, "rebuild"))
+	}
+	return steps
+}
+
+// subjectsOf returns what the steps change, which is in their first two arguments: "<zone> <name>" for a record, or only "<zone>" for a
+// zone that is created or deleted.
+func subjectsOf(steps []step) map[string]bool {
+	subjects := map[string]bool{}
+	for _, s := range steps {
+		subject := s.args[:min(2, len(s.args))]
+		subjects[strings.Join(subject, " ")] = true
+	}
+	return subjects
+}
+
+// recordMistakes returns up to two sequences, each with one step that makes a published DNSRecord invalid.
+func (p *planner) recordMistakes(published []recordName, changed map[string]bool) [][]step {
+	count := p.between(0, 2)
+	if len(published) == 0 {
+		return nil
+	}
+	var sequences [][]step
+	for range count {
+		r := pick(p.rng, published)
+		if changed[r.zone+" "+r.name] || changed[r.zone] {
+			continue // this round's change may or may not be published before the mistake
+		}
+		kinds := slices.Sorted(maps.Keys(mistakes(r.zone, r.name)))
+		kind := pick(p.rng, kinds)
+		sequences = append(sequences, []step{p.step(time.Second, "mistake", r.zone, r.name, kind)})
+	}
+	return sequences
+}
+
+// moveRound assigns a zone to the other group. It returns a round in which the zone moves there while the controller and a server fail.
+func (p *planner) moveRound(z *planned) []step {
+	z.group = otherGroup(z.group)
+
+	events := p.eventPlanner()
+	server := pick(events.rng, allPrimaries())
+	outage := pick(events.rng, []struct{ begin, end string }{{"kill", "start"}, {"cut", "open"}})
+	return events.merge([][]step{
+		{events.step(time.Second, "move", z.name, z.group)},
+		events.kills("controller"),
+		{events.step(5*time.Second, outage.begin, server), events.step(time.Second, outage.end, server)},
+	})
+}
+
+// backupRound returns a round in which all primaries are backed up.
+func (p *planner) backupRound() []step {
+	events := p.eventPlanner()
+	var steps []step
+	for _, server := range allPrimaries() {
+		steps = append(steps, events.step(time.Second, "backup", server))
+	}
+	return steps
+}
+
+// otherGroup returns the name of the other of the two groups.
+func otherGroup(name string) string {
+	others := slices.DeleteFunc(groups(), func(g group) bool { return g.name == name })
+	return others[0].name
+}
+
+func allPrimaries() []string {
+	var primaries []string
+	for _, g := range groups() {
+		primaries = append(primaries, g.primaries...)
+	}
+	return primaries
 }
 
 func pick[T any](rng *rand.Rand, all []T) T { return all[rng.IntN(len(all))] }

@@ -34,15 +34,7 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 	c.rounds++
 	fmt.Printf("round %d\n", c.rounds)
 	for _, s := range steps {
-		fmt.Printf("  %-52s # %s\n", s, describe(s.operation))
-		c.counts[s.operation]++
-		if s.operation == "kill" || s.operation == "restore" || s.operation == "empty" {
-			c.kills++
-		}
-		if err := c.do(ctx, s); err != nil {
-			return nil, fmt.Errorf("%s: %w", s, err)
-		}
-		if err := sleep.For(ctx, s.pause); err != nil {
+		if err := c.runStep(ctx, s); err != nil {
 			return nil, err
 		}
 	}
@@ -53,7 +45,25 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 	if err := c.clearFaults(ctx); err != nil {
 		return nil, err
 	}
+	return c.awaitConvergence(ctx)
+}
 
+// runStep prints, counts and executes a step, and then waits for its pause.
+func (c *campaign) runStep(ctx context.Context, s step) error {
+	fmt.Printf("  %-52s # %s\n", s, describe(s.operation))
+	c.counts[s.operation]++
+	if s.operation == "kill" || s.operation == "restore" || s.operation == "empty" {
+		c.kills++
+	}
+	if err := c.do(ctx, s); err != nil {
+		return fmt.Errorf("%s: %w", s, err)
+	}
+	return sleep.For(ctx, s.pause)
+}
+
+// awaitConvergence waits until all zones match the model, and prepares the next round. At the timeout, the remaining differences are the
+// loss.
+func (c *campaign) awaitConvergence(ctx context.Context) (loss error, err error) {
 	start := time.Now()
 	for {
 		loss = c.verify(ctx)
@@ -68,6 +78,7 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 		}
 		time.Sleep(500 * time.Millisecond) // constant transfers would slow the servers down
 	}
+	c.prepareNextRound(ctx)
 	fmt.Printf("  all zones are correct after %s\n", time.Since(start).Round(100*time.Millisecond))
 	return nil, nil
 }
@@ -76,31 +87,34 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 func (c *campaign) verify(ctx context.Context) error {
 	for _, pause := range []time.Duration{0, 2500 * time.Millisecond} {
 		time.Sleep(pause)
-		if err := errors.Join(c.otherWriter.retryPending(ctx), c.compare(ctx)); err != nil {
+		if err := errors.Join(c.otherWriter.retryPending(ctx), c.compareAll(ctx)); err != nil {
 			return err
-		}
-	}
-
-	// Prepare the next round: note the outcome of uncertain updates, and make the primaries agree again.
-	for name, e := range c.model.zones {
-		for server := range e.unmanagedOn {
-			if actual, err := transfer(c.servers[server].BIND, name); err == nil && !e.deleted {
-				e.learn(server, actual)
-			}
-		}
-		for key, value := range e.divergent() {
-			for server := range e.unmanagedOn {
-				c.otherWriter.send(ctx, rrsetRef{server, name, key}, value)
-			}
 		}
 	}
 	return nil
 }
 
+// prepareNextRound notes in the model whether the updates without a response took effect. Where the primaries have different unmanaged
+// records, it writes them again.
+func (c *campaign) prepareNextRound(ctx context.Context) {
+	for name, e := range c.model.zones {
+		for _, server := range e.primaries() {
+			if actual, err := transfer(c.servers[server].BIND, name); err == nil && !e.deleted {
+				e.learn(server, actual)
+			}
+		}
+		for key, value := range e.divergent() {
+			for _, server := range e.primaries() {
+				c.otherWriter.send(ctx, rrsetRef{server, name, key}, value)
+			}
+		}
+	}
+}
+
 // acceptLoss adapts the model to the servers. Zones that are not served are ignored until they are correct again.
 func (c *campaign) acceptLoss() {
 	for name, e := range c.model.zones {
-		for server := range e.unmanagedOn {
+		for _, server := range e.primaries() {
 			actual, err := transfer(c.servers[server].BIND, name)
 			if err == nil && !e.deleted {
 				e.acceptLoss(server, actual)
@@ -113,20 +127,25 @@ func (c *campaign) acceptLoss() {
 	}
 }
 
-// compare compares every zone on every server with the model.
-func (c *campaign) compare(ctx context.Context) error {
+// compareAll compares every zone on every server with the model.
+func (c *campaign) compareAll(ctx context.Context) error {
 	var wrong []error
 	for _, name := range slices.Sorted(maps.Keys(c.model.zones)) {
 		e := c.model.zones[name]
 		err := c.compareZone(ctx, name, e)
-		if err != nil && !e.lossReported {
+		if err == nil {
+			e.lossReported = false // the zone has recovered, so its next loss is a new one
+		} else if !e.lossReported {
 			wrong = append(wrong, err)
 		}
-		if err == nil {
-			e.lossReported = false
-		}
 	}
+	wrong = append(wrong, c.checkStaticZones(ctx))
+	return errors.Join(wrong...)
+}
 
+// checkStaticZones checks the zones in the servers' own configuration files, which our programs must neither change nor delete.
+func (c *campaign) checkStaticZones(ctx context.Context) error {
+	var wrong []error
 	for name, s := range c.servers {
 		for i := range staticZones {
 			zone := fmt.Sprintf("a%d.elsewhere.example", i)
@@ -138,20 +157,21 @@ func (c *campaign) compare(ctx context.Context) error {
 	return errors.Join(wrong...)
 }
 
+// compareZone checks a zone's statuses, former servers and primaries. If all of them are correct, it also checks the secondary.
 func (c *campaign) compareZone(ctx context.Context, zone string, e *expected) error {
 	var wrong []error
 	if err := c.checkStatuses(ctx, zone, e); err != nil && !e.deleted {
 		wrong = append(wrong, fmt.Errorf("%s: %w", zone, err))
 	}
 	for _, server := range e.formerServers {
-		if _, err := serialOf(ctx, c.servers[server].Addr, zone); err == nil {
+		if serves(ctx, c.servers[server].BIND, zone) {
 			wrong = append(wrong, fmt.Errorf("%s has moved to other servers, but %s still serves it", zone, server))
 		}
 	}
 
-	primaries := slices.Sorted(maps.Keys(e.unmanagedOn))
+	primaries := e.primaries()
 	for _, server := range primaries {
-		if err := compare(ctx, c.servers[server].BIND, zone, e, server); err != nil {
+		if err := compareServer(ctx, c.servers[server].BIND, zone, e, server); err != nil {
 			wrong = append(wrong, fmt.Errorf("%s on %s: %w", zone, server, err))
 		}
 	}
@@ -160,10 +180,14 @@ func (c *campaign) compareZone(ctx context.Context, zone string, e *expected) er
 	if skipSecondary || len(wrong) > 0 {
 		return errors.Join(wrong...)
 	}
+	return c.compareSecondary(ctx, zone, e)
+}
 
-	var last error // the secondary may have transferred the zone from any primary
-	for _, primary := range primaries {
-		last = compare(ctx, c.follower, zone, e, primary)
+// compareSecondary checks that the secondary matches the model of at least one primary, since it may have transferred the zone from any.
+func (c *campaign) compareSecondary(ctx context.Context, zone string, e *expected) error {
+	var last error
+	for _, primary := range e.primaries() {
+		last = compareServer(ctx, c.follower, zone, e, primary)
 		if last == nil {
 			return nil
 		}
@@ -171,10 +195,11 @@ func (c *campaign) compareZone(ctx context.Context, zone string, e *expected) er
 	return fmt.Errorf("%s on its secondary: %w", zone, last)
 }
 
-// compare compares the zone on b with the model of the named primary.
-func compare(ctx context.Context, b *stack.BIND, zone string, e *expected, primary string) error {
+// compareServer compares the zone on b with the model of the named primary.
+func compareServer(ctx context.Context, b *stack.BIND, zone string, e *expected, primary string) error {
 	if e.deleted {
-		if _, err := serialOf(ctx, b.Addr, zone); err == nil && !e.stale[primary] {
+		cameBackWithBackup := e.stale[primary]
+		if serves(ctx, b, zone) && !cameBackWithBackup {
 			return errors.New("the zone is still served, although its DNSZone was deleted")
 		}
 		return nil
@@ -187,6 +212,12 @@ func compare(ctx context.Context, b *stack.BIND, zone string, e *expected, prima
 		return errors.New(indentedList(differ))
 	}
 	return nil
+}
+
+// serves reports whether a server answers for a zone.
+func serves(ctx context.Context, b *stack.BIND, zone string) bool {
+	_, err := serialOf(ctx, b.Addr, zone)
+	return err == nil
 }
 
 func indentedList(lines []string) string {
