@@ -60,45 +60,56 @@ type decision map[string][]string
 // addDecisions sends the endpoints to the running webhook, as external-dns does in every synchronization, and
 // stores its decision in each row.
 func addDecisions(ctx context.Context, api string, rows []row) error {
-	var in []*endpoint.Endpoint
+	var requested []*endpoint.Endpoint
 	for _, r := range rows {
-		in = append(in, &endpoint.Endpoint{DNSName: r.host, RecordType: r.typ, Targets: endpoint.Targets{r.cluster},
+		requested = append(requested, &endpoint.Endpoint{DNSName: r.host, RecordType: r.typ, Targets: endpoint.Targets{r.cluster},
 			Labels: endpoint.Labels{endpoint.ResourceLabelKey: r.resource}})
 	}
-	body, err := json.Marshal(in)
+	adjusted, err := adjustEndpoints(ctx, api, requested)
 	if err != nil {
 		return err
 	}
 
+	for i, r := range rows {
+		rows[i].decision = decision{}
+		for _, e := range adjusted {
+			if e.DNSName == r.host && e.RecordType == r.typ {
+				view := e.SetIdentifier // the webhook returns one endpoint for each view
+				rows[i].decision[view] = e.Targets
+			}
+		}
+	}
+	return nil
+}
+
+// adjustEndpoints returns the endpoints after the webhook has applied its rules.
+func adjustEndpoints(ctx context.Context, api string, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
+	body, err := json.Marshal(in)
+	if err != nil {
+		return nil, err
+	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, api+"/adjustendpoints", bytes.NewReader(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	const mediaType = "application/external.dns.webhook+json;version=1"
 	req.Header.Set("Content-Type", mediaType)
 	req.Header.Set("Accept", mediaType)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("the webhook answers %s", resp.Status)
+		return nil, fmt.Errorf("the webhook answers %s", resp.Status)
 	}
 
 	var out []*endpoint.Endpoint
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
-		return err
+		return nil, err
 	}
-	for i, r := range rows {
-		rows[i].decision = decision{}
-		for _, e := range out {
-			if e.DNSName == r.host && e.RecordType == r.typ {
-				rows[i].decision[e.SetIdentifier] = e.Targets
-			}
-		}
-	}
-	return nil
+	return out, nil
 }
 
 // summary describes a decision: "hub", "as is" or "nothing".
@@ -115,14 +126,11 @@ func (r decision) summary(view, cluster string) string {
 	}
 }
 
-// answersPerRow is the number of answers in a row of each scene's table.
-const answersPerRow = 2
-
 // show prints the table, with the rules' decisions if there are any, and reports whether every answer is correct.
 func show(out *screen, rows []row) bool {
 	const rulesColumn = 3
 	var cells [][]cell
-	correct := 0
+	answers := grader{out: out}
 	headings := []string{"HOST", "KUBERNETES SAYS", "", "PUBLIC DNS", "INTERNAL DNS"}
 	if rows[0].decision != nil {
 		headings = slices.Insert(headings, rulesColumn, "RULES: PUBLIC | INTERNAL")
@@ -130,8 +138,8 @@ func show(out *screen, rows []row) bool {
 	for _, r := range rows {
 		line := []cell{
 			{text: r.host}, {text: r.object}, {text: r.cluster, paint: out.dim},
-			answerCell(out, r.gotPublic, r.public, &correct),
-			answerCell(out, r.gotInternal, r.internal, &correct),
+			answers.grade(r.gotPublic, r.public),
+			answers.grade(r.gotInternal, r.internal),
 		}
 		if r.decision != nil {
 			summary := r.decision.summary("public", r.cluster) + " | " + r.decision.summary("internal", r.cluster)
@@ -140,17 +148,25 @@ func show(out *screen, rows []row) bool {
 		cells = append(cells, line)
 	}
 	out.table(headings, cells)
-	return out.verdict(correct == answersPerRow*len(rows),
+	return out.verdict(answers.allCorrect(),
 		"All answers are correct: public clients get the hub's address, internal clients the cluster's own, and no private address is public.")
 }
 
-// answerCell formats an answer, and increments the counter if the answer is correct.
-func answerCell(out *screen, got []string, want string, correct *int) cell {
+// grader compares the answers in a table with the correct ones.
+type grader struct {
+	out   *screen
+	wrong int
+}
+
+// grade counts an answer if it is wrong, and returns its cell. An empty want means that there must be no answer.
+func (g *grader) grade(got []string, want string) cell {
 	text := cmp.Or(strings.Join(got, " "), "no answer")
 	correctlyAbsent := want == "" && len(got) == 0
 	if text == want || correctlyAbsent {
-		*correct++
-		return cell{"✓ " + text, out.green}
+		return cell{"✓ " + text, g.out.green}
 	}
-	return cell{"✗ " + text + ", must be " + cmp.Or(want, "no answer"), out.red}
+	g.wrong++
+	return cell{"✗ " + text + ", must be " + cmp.Or(want, "no answer"), g.out.red}
 }
+
+func (g *grader) allCorrect() bool { return g.wrong == 0 }

@@ -180,7 +180,7 @@ func (f *fleet) corefiles(ctx context.Context) ([]string, error) {
 // show prints the answers and reports whether all are correct.
 func (f *fleet) show(out *screen, before, after map[clusterQuery]string, corefilesRestored bool) bool {
 	var cells [][]cell
-	correct := 0
+	answers := grader{out: out}
 	for _, q := range f.queries() {
 		wantBefore, want := "", f.names()[q.host]
 		if q.host == landscape.ClusterName {
@@ -189,13 +189,13 @@ func (f *fleet) show(out *screen, before, after map[clusterQuery]string, corefil
 		}
 		cells = append(cells, []cell{
 			{text: q.host}, {text: q.cluster},
-			answerCell(out, strings.Fields(before[q]), wantBefore, &correct),
-			answerCell(out, strings.Fields(after[q]), want, &correct),
+			answers.grade(strings.Fields(before[q]), wantBefore),
+			answers.grade(strings.Fields(after[q]), want),
 		})
 	}
 	out.table([]string{"HOST", "QUERIED IN", "BEFORE", "WITH THE DNSFORWARDING"}, cells)
 
-	allCorrect := correct == answersPerRow*len(cells)
+	allCorrect := answers.allCorrect()
 	if allCorrect && !corefilesRestored {
 		out.printf("\n  %s\n\n", out.red("After the removal, a Corefile differs from the original."))
 		return false

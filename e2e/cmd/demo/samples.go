@@ -3,7 +3,6 @@ package main
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -12,19 +11,21 @@ import (
 // The samples are shared with `spokedns demo`.
 const (
 	sampleFolder = "webhook/internal/command/demo/samples"
-	rulesFile    = "rules.yaml"
-	traefikFile  = "blog.yaml" // these clusters do not have the CRDs of Traefik
+	rulesFile    = "rules.yaml" // the webhook's configuration, not a manifest
+	traefikFile  = "blog.yaml"  // these clusters do not have the CRDs of Traefik
 )
 
-// samples returns the manifests. The API server ignores their statuses; cloud writes them.
+// samples returns the manifests as one YAML stream. The API server ignores their statuses; the simulated cloud writes them later.
 func samples() (string, error) {
 	files, err := filepath.Glob(filepath.Join(stack.Root(), sampleFolder, "*.yaml"))
 	if err != nil {
 		return "", err
 	}
 	var texts []string
-	skipped := func(file string) bool { return filepath.Base(file) == rulesFile || filepath.Base(file) == traefikFile }
-	for _, file := range slices.DeleteFunc(files, skipped) {
+	for _, file := range files {
+		if name := filepath.Base(file); name == rulesFile || name == traefikFile {
+			continue
+		}
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return "", err
@@ -34,12 +35,14 @@ func samples() (string, error) {
 	return strings.Join(texts, "---\n"), nil
 }
 
-// rules returns the webhook's configuration, with these backends instead of the views' memory backends.
-func rules(backends ...string) (string, error) {
+// rules returns the webhook's configuration with real backends, which are given as YAML.
+func rules(publicBackend, internalBackend string) (string, error) {
 	text, err := os.ReadFile(filepath.Join(stack.Root(), sampleFolder, rulesFile))
-	config := string(text)
-	for _, backend := range backends {
-		config = strings.Replace(config, "memory: {}", backend, 1)
+	if err != nil {
+		return "", err
 	}
-	return config, err
+	// The file has the public view first and the internal view second, each with this backend.
+	const memoryBackend = "memory: {}"
+	config := strings.Replace(string(text), memoryBackend, publicBackend, 1)
+	return strings.Replace(config, memoryBackend, internalBackend, 1), nil
 }

@@ -200,15 +200,15 @@ func (w *wanSite) play(ctx context.Context, out *screen) (bool, error) {
 		return false, w.withLogs(err)
 	}
 
-	change := change{before: before}
-	err = out.step("the site gets another address", func() error { return w.changeAddress(ctx, queries, &change) })
+	observed := change{before: before}
+	err = out.step("the site gets another address", func() error { return w.changeAddress(ctx, queries, &observed) })
 	if err != nil && !errors.Is(err, errWrongAnswer) { // wrong answers are shown, not hidden
 		return false, w.withLogs(err)
 	}
-	if change.now, err = answersOf(ctx, queries); err != nil {
+	if observed.now, err = answersOf(ctx, queries); err != nil {
 		return false, err
 	}
-	return change.show(out, queries), nil
+	return observed.show(out, queries), nil
 }
 
 // change is what was observed while the site's address changed.
@@ -219,7 +219,7 @@ type change struct {
 	syncs        float64                    // synchronizations of external-dns meanwhile
 }
 
-// changeAddress changes the site's address, and measures when each answer has it.
+// changeAddress changes the site's address, and stores in c how long it took to reach a quorum and each answer.
 func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *change) error {
 	syncsBefore, err := w.dns.Loops(ctx)
 	if err != nil {
@@ -227,9 +227,30 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 	}
 
 	began := time.Now()
-	correctSince := map[wanQuery]time.Time{}
 	w.internet.Set(netip.MustParseAddr(secondWAN))
-	waitErr := stack.Eventually(ctx, 2*wanInterval, func(ctx context.Context) error {
+	correctSince, waitErr := awaitSecondAddress(ctx, queries) // after a timeout, the other measurements are still shown
+
+	quorumAt, err := w.awaitQuorum(ctx, secondWAN)
+	if err != nil {
+		return err
+	}
+	syncsAfter, err := w.dns.Loops(ctx)
+	if err != nil {
+		return err
+	}
+	c.untilQuorum = quorumAt.Sub(began)
+	c.untilCorrect = map[wanQuery]time.Duration{}
+	c.syncs = syncsAfter.Begun - syncsBefore.Begun
+	for q, t := range correctSince {
+		c.untilCorrect[q] = t.Sub(quorumAt)
+	}
+	return waitErr
+}
+
+// awaitSecondAddress waits until every answer is correct for the site's second address. It returns when each became correct.
+func awaitSecondAddress(ctx context.Context, queries []wanQuery) (map[wanQuery]time.Time, error) {
+	correctSince := map[wanQuery]time.Time{}
+	err := stack.Eventually(ctx, 2*wanInterval, func(ctx context.Context) error {
 		for _, q := range queries {
 			if _, done := correctSince[q]; done {
 				continue
@@ -243,22 +264,7 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 		}
 		return nil
 	})
-
-	at, err := w.awaitQuorum(ctx, secondWAN)
-	if err != nil {
-		return err
-	}
-	syncsAfter, err := w.dns.Loops(ctx)
-	if err != nil {
-		return err
-	}
-	c.untilQuorum = at.Sub(began)
-	c.untilCorrect = map[wanQuery]time.Duration{}
-	c.syncs = syncsAfter.Begun - syncsBefore.Begun
-	for q, t := range correctSince {
-		c.untilCorrect[q] = t.Sub(at)
-	}
-	return waitErr
+	return correctSince, err
 }
 
 // awaitFirstAddress waits until every answer is correct for the site's first address.
@@ -289,17 +295,17 @@ func answersOf(ctx context.Context, queries []wanQuery) (map[wanQuery]string, er
 	return got, nil
 }
 
-// lie makes two address providers return a false address until every provider has been queried again.
+// lie makes two address providers return a false address until every provider has been queried again. It then checks that DNS still has
+// the first address.
 func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
-	before := w.internet.Asked()
+	queryCountsBefore := w.internet.Asked()
 	liars := []int{1, 3} // indexes of providers
 	w.internet.Lie(netip.MustParseAddr(falseWAN), liars...)
 	defer w.internet.Heal(liars...)
 	err := stack.Eventually(ctx, 3*time.Minute, func(context.Context) error {
-		current := w.internet.Asked()
-		for k := range current {
-			if current[k] == before[k] {
-				return fmt.Errorf("provider %s was not queried again", w.internet.Operator(k))
+		for provider, count := range w.internet.Asked() {
+			if count == queryCountsBefore[provider] {
+				return fmt.Errorf("provider %s was not queried again", w.internet.Operator(provider))
 			}
 		}
 		return nil
@@ -335,7 +341,7 @@ func (w *wanSite) withLogs(err error) error {
 func (c *change) show(out *screen, queries []wanQuery) bool {
 	var cells [][]cell
 	var slowest time.Duration
-	correct := 0
+	answers := grader{out: out}
 	for _, q := range queries {
 		when := "as before"
 		if q.site {
@@ -344,15 +350,15 @@ func (c *change) show(out *screen, queries []wanQuery) bool {
 		}
 		cells = append(cells, []cell{
 			{text: q.host}, {text: q.serverName},
-			answerCell(out, strings.Fields(c.before[q]), q.want(firstWAN), &correct),
-			answerCell(out, strings.Fields(c.now[q]), q.want(secondWAN), &correct),
+			answers.grade(strings.Fields(c.before[q]), q.want(firstWAN)),
+			answers.grade(strings.Fields(c.now[q]), q.want(secondWAN)),
 			{text: when, paint: out.dim},
 		})
 	}
 	out.table([]string{"HOST", "SERVER", "BEFORE", "NOW", "AFTER THE QUORUM"}, cells)
 
 	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.untilQuorum.Seconds(), slowest.Seconds())
-	if !out.verdict(correct == answersPerRow*len(queries), summary) {
+	if !out.verdict(answers.allCorrect(), summary) {
 		return false
 	}
 	intervals := fmt.Sprintf("One provider is queried every 5 s here, every 30 s by default. "+

@@ -134,9 +134,13 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("%w\n%s", err, z.controller.LogTail(10))
 	}
+	return z.show(ctx, out, recoveryTime)
+}
 
+// show queries both servers, prints their answers, and reports whether all are correct.
+func (z *zonesScene) show(ctx context.Context, out *screen, recoveryTime time.Duration) (bool, error) {
 	var cells [][]cell
-	correct := 0
+	answers := grader{out: out}
 	for _, record := range z.desiredRecords() {
 		row := []cell{{text: record.name}, {text: record.typ}, {text: record.requestedBy, paint: out.dim}}
 		for _, b := range z.binds {
@@ -149,7 +153,7 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 			if err != nil {
 				return false, err
 			}
-			row = append(row, answerCell(out, []string{strings.Join(got, ", ")}, record.want, &correct))
+			row = append(row, answers.grade([]string{strings.Join(got, ", ")}, record.want))
 		}
 		cells = append(cells, row)
 	}
@@ -157,7 +161,7 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 	out.table([]string{"NAME", "TYPE", "REQUESTED BY", "FIRST SERVER", "SECOND SERVER, EMPTIED AND RESTORED"}, cells)
 	summary := fmt.Sprintf("All answers are correct. The emptied server had all records again %.1f s after its restart.",
 		recoveryTime.Seconds())
-	return out.verdict(correct == answersPerRow*len(cells), summary), nil
+	return out.verdict(answers.allCorrect(), summary), nil
 }
 
 // await waits until both servers answer with all desired records.
