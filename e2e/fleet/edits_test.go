@@ -18,9 +18,11 @@ import (
 	"github.com/spokedns/spokedns/internal/edittest"
 )
 
+// allResolve is the message of the condition Ready when the DNSForwarding works.
 const allResolve = "1 of 1 clusters resolve the zones"
 
-// A sample of generated edits runs with the compiled program and a real API server. Each has its own DNSForwarding and cluster.
+// A working DNSForwarding is misspelled or renamed, and the edit is then reverted. The cluster must resolve the zones all the time. A
+// sample of the generated edits runs concurrently against the compiled program, each with its own DNSForwarding and fake cluster.
 func TestGeneratedEditsLoseNoAnswer(t *testing.T) {
 	s := stack.ForTest(t)
 	program := build(t)
@@ -36,56 +38,78 @@ func TestGeneratedEditsLoseNoAnswer(t *testing.T) {
 
 	var all sync.WaitGroup
 	defer all.Wait()
-	for i, sample := range []struct{ edit, message string }{
+	for i, sample := range []struct {
+		edit    string // a part of the description of a generated edit
+		message string // expected in the condition Ready after the edit
+	}{
 		{"misspell spec.clusterSelector.matchLabels", "did you mean dns.spokedns.io/cluster=c000?"},
 		{"misspell spec.rules[0].upstreams[1]", "not at every upstream: upstream 10.0.1."},
 		{"misspell spec.rules[1].upstreams[0]", "the upstreams do not answer the forwarded zones: shop.example."},
 		{"rename in one step", allResolve},
 	} {
-		c := newFakeCluster(t, fmt.Sprintf("of-%d", i), 0)
+		const noReloadDelay = 0
+		token := fmt.Sprintf("of-%d", i)
+		c := newFakeCluster(t, token, noReloadDelay)
 		c.mu.Lock()
-		c.upstreams = []string{first, second}
+		c.upstreams = []string{firstUpstream, secondUpstream} // any other address does not answer
 		c.mu.Unlock()
 		registerCluster(t, platform, i, c.url, c.caCert)
 
 		setup := workingSetup(fmt.Sprintf("c%03d", i))
-		const seed = 1
-		edits := edittest.Generate(setup, seed)
-		isSample := func(e edittest.Edit) bool { return strings.Contains(e.String(), sample.edit) }
-		edit := edits[slices.IndexFunc(edits, isSample)]
-
+		edit := generatedEdit(setup, sample.edit)
 		all.Go(func() {
 			t.Run(edit.String(), func(t *testing.T) {
 				// The setup has one object, and the edit has one step.
-				original := setup[0]
-				edited := edit.Steps[0][0]
-				// This call creates the DNSForwarding, so the zones cannot be checked yet.
-				replaceForwarding(t, platform, original, original, allResolve, func() {})
-				before := c.corefile()
-				replaceForwarding(t, platform, original, edited, sample.message, func() { c.mustResolveZones(t) })
-				replaceForwarding(t, platform, edited, original, allResolve, func() { c.mustResolveZones(t) })
-				if c.corefile() != before {
-					t.Errorf("after the revert, the Corefile is\n%s\nwant\n%s", c.corefile(), before)
-				}
+				original, edited := setup[0], edit.Steps[0][0]
+				testEditAndRevert(t, platform, c, original, edited, sample.message)
 			})
 		})
 	}
 }
 
+// generatedEdit returns the first edit of the setup whose description contains the text.
+func generatedEdit(setup edittest.Setup, text string) edittest.Edit {
+	const seed = 1
+	edits := edittest.Generate(setup, seed)
+	i := slices.IndexFunc(edits, func(e edittest.Edit) bool { return strings.Contains(e.String(), text) })
+	return edits[i]
+}
+
+func testEditAndRevert(t *testing.T, platform *stack.APIServer, c *fakeCluster, original, edited edittest.Object, wantMessage string) {
+	createForwarding(t, platform, original)
+	before := c.corefile()
+
+	checkZones := func() { c.mustResolveZones(t) }
+	replaceForwarding(t, platform, original, edited, wantMessage, checkZones)
+	replaceForwarding(t, platform, edited, original, allResolve, checkZones)
+	if c.corefile() != before {
+		t.Errorf("after the revert, the Corefile is\n%s\nwant\n%s", c.corefile(), before)
+	}
+}
+
+// workingSetup returns a valid DNSForwarding that selects only this cluster.
 func workingSetup(cluster string) edittest.Setup {
 	type fields = map[string]any
 	return edittest.Setup{{Kind: "DNSForwarding", Name: cluster, Fields: fields{"spec": fields{
 		"mode": "Apply",
 		"rules": []any{
-			fields{"zones": []any{"fleet.example"}, "upstreams": []any{first, second}},
-			fields{"zones": []any{"shop.example"}, "upstreams": []any{first}},
+			fields{"zones": []any{"fleet.example"}, "upstreams": []any{firstUpstream, secondUpstream}},
+			fields{"zones": []any{"shop.example"}, "upstreams": []any{firstUpstream}},
 		},
 		"probes":          []any{"ns.fleet.example"},
 		"clusterSelector": fields{"matchLabels": fields{"dns.spokedns.io/cluster": cluster}},
 	}}}}
 }
 
-// replaceForwarding applies next instead of old, and calls check until old is gone and the condition Ready has the message.
+// createForwarding applies a new DNSForwarding, and waits until its cluster resolves the zones.
+func createForwarding(t *testing.T, platform *stack.APIServer, object edittest.Object) {
+	t.Helper()
+	checkNothing := func() {}
+	replaceForwarding(t, platform, object, object, allResolve, checkNothing)
+}
+
+// replaceForwarding applies next, and deletes old if that has another name. It waits until the deletion is complete and the condition Ready
+// of next has the message. While it waits, it calls check repeatedly.
 func replaceForwarding(t *testing.T, platform *stack.APIServer, old, next edittest.Object, message string, check func()) {
 	t.Helper()
 	const manifest = "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: %s}\nspec: %s\n"

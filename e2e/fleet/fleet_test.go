@@ -30,6 +30,11 @@ func accessRequests() schema.GroupVersionResource {
 	return schema.GroupVersionResource{Group: "clusters.openmcp.cloud", Version: "v1alpha1", Resource: "accessrequests"}
 }
 
+// getAccessRequest returns the object in which the controller asks openMCP for access to the cluster "mcp".
+func getAccessRequest(ctx context.Context, platform *stack.APIServer) (*unstructured.Unstructured, error) {
+	return platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
+}
+
 // The controller runs against three real API servers and several unreachable clusters. Each failure appears only in the status of its
 // cluster, and mode Plan writes to no cluster.
 func TestFailingClustersDoNotAffectOthers(t *testing.T) {
@@ -42,6 +47,44 @@ func TestFailingClustersDoNotAffectOthers(t *testing.T) {
 	if err := platform.ApplyCRDs(ctx, crdPath(), "testdata/clusters.yaml"); err != nil {
 		t.Fatal(err)
 	}
+	registerClusterObjects(t, platform)
+	registerKubeconfigs(t, platform, spoke)
+
+	kubeconfig := documentedAccount(t, program, platform)
+	start(t, s, "corednsconfig", program, kubeconfig)
+	startOpenMCP(t, platform, mcp) // runs in the background, because the AccessRequest does not exist yet
+
+	apply(t, platform, forwardingYAML("plan", "Plan", "openmcp.cluster", "10.0.0.53"))
+	awaitGrant(t, platform)
+
+	clusters := map[string]*stack.APIServer{"spoke": spoke, "mcp": mcp}
+	before := map[string]map[string]string{}
+	for name, api := range clusters {
+		before[name] = snapshot(t, api)
+	}
+	checkNoWrites := func(t *testing.T) {
+		t.Helper()
+		for name, api := range clusters {
+			if diff := cmp.Diff(before[name], snapshot(t, api)); diff != "" {
+				t.Errorf("cluster %s was written to (-before +after)\n%s", name, diff)
+			}
+		}
+	}
+
+	t.Run("plan", func(t *testing.T) {
+		f := await(t, platform, "plan", reachableClustersIn(v1alpha1.StatePlanned))
+		checkPlanWithFailingClusters(t, f)
+		checkNoWrites(t)
+	})
+	t.Run("access", func(t *testing.T) { testPlanRequestsOnlyReadAccess(ctx, t, platform) })
+	t.Run("refused", func(t *testing.T) { testRefusals(t, platform, checkNoWrites) })
+	t.Run("removal", func(t *testing.T) { testRemovalWithFailingClusters(ctx, t, platform, checkNoWrites) })
+}
+
+// registerClusterObjects creates the namespaces and two Clusters. "young" has no kubeconfig yet. To reach "mcp", the controller must ask
+// openMCP for credentials with an AccessRequest.
+func registerClusterObjects(t *testing.T, platform *stack.APIServer) {
+	t.Helper()
 	apply(t, platform, `
 apiVersion: v1
 kind: Namespace
@@ -60,7 +103,11 @@ kind: Cluster
 metadata: {name: mcp, namespace: landscape, labels: {stage: live}}
 spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 `)
+}
 
+// registerKubeconfigs creates a Secret with the spoke's kubeconfig, and five with kubeconfigs that are unusable in different ways.
+func registerKubeconfigs(t *testing.T, platform, spoke *stack.APIServer) {
+	t.Helper()
 	const expiredToken = "e30.eyJleHAiOjE3MDAwMDAwMDB9.c2ln" // a JWT that expired in November 2023
 	good, err := os.ReadFile(spoke.Kubeconfig)
 	if err != nil {
@@ -74,7 +121,7 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 		"dead":      strings.Replace(string(good), spoke.Config.Host, "https://127.0.0.1:9", 1),
 		"hung":      strings.Replace(string(good), spoke.Config.Host, "https://"+hangingServer(t), 1),
 	} {
-		if err := platform.Apply(ctx, &corev1.Secret{
+		if err := platform.Apply(t.Context(), &corev1.Secret{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
 			ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name, Labels: map[string]string{v1alpha1.KubeconfigLabel: "true"}},
 			StringData: map[string]string{"kubeconfig": text},
@@ -82,28 +129,14 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 			t.Fatal(err)
 		}
 	}
+}
 
-	kubeconfig := documentedAccount(t, program, platform)
-	start(t, s, "corednsconfig", program, kubeconfig)
-	grant(t, platform, mcp) // runs in the background, because the AccessRequest does not exist yet
-
-	before := map[string]map[string]string{}
-	clusters := map[string]*stack.APIServer{"spoke": spoke, "mcp": mcp}
-	apply(t, platform, forwardingYAML("plan", "Plan", "openmcp.cluster", "10.0.0.53"))
-	awaitGrant(t, platform)
-	for name, api := range clusters {
-		before[name] = snapshot(t, api)
-	}
-	unchanged := func(t *testing.T) {
-		t.Helper()
-		for name, api := range clusters {
-			if diff := cmp.Diff(before[name], snapshot(t, api)); diff != "" {
-				t.Errorf("cluster %s was written to (-before +after)\n%s", name, diff)
-			}
-		}
-	}
-
-	failing := map[string]v1alpha1.State{
+// reachableClustersIn returns the expected states of all nine clusters, when the three reachable ones are in this state.
+func reachableClustersIn(state v1alpha1.State) map[string]v1alpha1.State {
+	return map[string]v1alpha1.State{
+		"local":                      state,
+		"kubeconfig/dns/spoke":       state,
+		"openmcp/landscape/mcp":      state,
 		"kubeconfig/dns/malformed":   v1alpha1.StateUnreachable,
 		"kubeconfig/dns/expired":     v1alpha1.StateUnreachable,
 		"kubeconfig/dns/program":     v1alpha1.StateUnreachable,
@@ -111,22 +144,6 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 		"kubeconfig/dns/hung":        v1alpha1.StateUnreachable,
 		"clusterapi/landscape/young": v1alpha1.StateUnreachable,
 	}
-	statesWith := func(state v1alpha1.State) map[string]v1alpha1.State {
-		all := map[string]v1alpha1.State{"local": state, "kubeconfig/dns/spoke": state, "openmcp/landscape/mcp": state}
-		for name, s := range failing {
-			all[name] = s
-		}
-		return all
-	}
-
-	t.Run("plan", func(t *testing.T) {
-		f := await(t, platform, "plan", statesWith(v1alpha1.StatePlanned))
-		checkPlanWithFailingClusters(t, f)
-		unchanged(t)
-	})
-	t.Run("access", func(t *testing.T) { testPlanRequestsOnlyReadAccess(ctx, t, platform) })
-	t.Run("refused", func(t *testing.T) { testRefusals(t, platform, statesWith, unchanged) })
-	t.Run("removal", func(t *testing.T) { testRemovalWithFailingClusters(ctx, t, platform, unchanged) })
 }
 
 // checkPlanWithFailingClusters checks the diff of each reachable cluster, and the reason of each unreachable one.
@@ -163,22 +180,22 @@ func checkPlanWithFailingClusters(t *testing.T, f *v1alpha1.DNSForwarding) {
 }
 
 func testPlanRequestsOnlyReadAccess(ctx context.Context, t *testing.T, platform *stack.APIServer) {
-	u, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
+	request, err := getAccessRequest(ctx, platform)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, "cluster-admin") || strings.Contains(text, "[*]") {
+	if text := fmt.Sprint(request.Object["spec"]); strings.Contains(text, "cluster-admin") || strings.Contains(text, "[*]") {
 		t.Errorf("the AccessRequest is too broad: %s", text)
 	}
 	for _, verb := range []string{"create", "update", "patch", "delete"} {
-		if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, verb) {
+		if text := fmt.Sprint(request.Object["spec"]); strings.Contains(text, verb) {
 			t.Errorf("in mode Plan, the AccessRequest contains %s: %s", verb, text)
 		}
 	}
 }
 
 // testRemovalWithFailingClusters deletes both DNSForwardings, and waits until they and the AccessRequest are gone.
-func testRemovalWithFailingClusters(ctx context.Context, t *testing.T, platform *stack.APIServer, unchanged func(*testing.T)) {
+func testRemovalWithFailingClusters(ctx context.Context, t *testing.T, platform *stack.APIServer, checkNoWrites func(*testing.T)) {
 	for _, name := range []string{"plan", "applied"} {
 		if err := platform.Dynamic.Resource(forwardings()).Delete(ctx, name, metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
@@ -196,10 +213,10 @@ func testRemovalWithFailingClusters(ctx context.Context, t *testing.T, platform 
 			t.Error(err)
 		}
 	}
-	unchanged(t)
+	checkNoWrites(t)
 
 	accessRequestIsGone := func(ctx context.Context) error {
-		_, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
+		_, err := getAccessRequest(ctx, platform)
 		if apierrors.IsNotFound(err) {
 			return nil
 		}
@@ -212,12 +229,12 @@ func testRemovalWithFailingClusters(ctx context.Context, t *testing.T, platform 
 
 // testRefusals applies DNSForwardings that every cluster must refuse. No pods run in these clusters, so even a valid change would not be
 // written: no replica could confirm it.
-func testRefusals(
-	t *testing.T, platform *stack.APIServer, statesWith func(v1alpha1.State) map[string]v1alpha1.State, unchanged func(*testing.T),
-) {
+func testRefusals(t *testing.T, platform *stack.APIServer, checkNoWrites func(*testing.T)) {
 	ctx := t.Context()
+
+	// The DNSForwarding "plan" already has this zone.
 	apply(t, platform, forwardingYAML("applied", "Apply", "openmcp.cluster", "10.0.0.53"))
-	everywhere := statesWith(v1alpha1.StateRefused)
+	everywhere := reachableClustersIn(v1alpha1.StateRefused)
 	for name := range everywhere {
 		everywhere[name] = v1alpha1.StateRefused // the conflict also applies to unreachable clusters
 	}
@@ -231,16 +248,16 @@ func testRefusals(
 	if accepted == nil || accepted.Status != metav1.ConditionFalse || !strings.Contains(accepted.Message, wantText) {
 		t.Errorf("Accepted is %+v", accepted)
 	}
-	unchanged(t)
+	checkNoWrites(t)
 
 	// This zone has no conflict, but the upstream is the cluster's own DNS.
 	apply(t, platform, forwardingYAML("applied", "Apply", "other.example", "10.96.0.10"))
-	f = await(t, platform, "applied", statesWith(v1alpha1.StateRefused))
+	f = await(t, platform, "applied", reachableClustersIn(v1alpha1.StateRefused))
 	c = condition(t, f, "openmcp/landscape/mcp", "Validated")
 	if c.Status != metav1.ConditionFalse || c.Reason != "Loop" || !strings.Contains(c.Message, "10.96.0.10") {
 		t.Errorf("Validated is %+v", c)
 	}
-	unchanged(t)
+	checkNoWrites(t)
 
 	// The running controller detects an invalid Corefile, and reports the line.
 	setDNS(t, platform, kubeadmCorefile("cluster.local")+"example.org {\n    forward . 10.0.0.1\n")
@@ -261,7 +278,7 @@ func testRefusals(
 	if c.Reason != "BadCorefile" || !strings.Contains(c.Message, "Corefile:22: the block of line 21 is not closed") {
 		t.Errorf("Supported is %+v", c)
 	}
-	unchanged(t)
+	checkNoWrites(t)
 }
 
 func apply(t *testing.T, api *stack.APIServer, manifest string) {
@@ -298,16 +315,15 @@ func hangingServer(t *testing.T) string {
 // account is the service account to which openMCP grants permissions.
 const account = "spokedns"
 
-// grant simulates openMCP. Whenever the AccessRequest changes, it grants exactly the requested permissions to a service account, and writes
-// the account's kubeconfig to a Secret.
-func grant(t *testing.T, platform, mcp *stack.APIServer) {
+// startOpenMCP simulates openMCP until the test ends: it grants the AccessRequest whenever that changes.
+func startOpenMCP(t *testing.T, platform, mcp *stack.APIServer) {
 	t.Helper()
 	go func() {
 		ctx := t.Context()
 		for ctx.Err() == nil {
-			u, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
-			if err == nil && !settled(u) {
-				err = grantOne(ctx, platform, mcp, u)
+			request, err := getAccessRequest(ctx, platform)
+			if err == nil && !isGranted(request) {
+				err = grantAccess(ctx, platform, mcp, request)
 			}
 			isTransient := apierrors.IsNotFound(err) || apierrors.IsConflict(err)
 			if err != nil && ctx.Err() == nil && !isTransient {
@@ -318,12 +334,30 @@ func grant(t *testing.T, platform, mcp *stack.APIServer) {
 	}()
 }
 
-func settled(u *unstructured.Unstructured) bool {
-	seen, _, _ := unstructured.NestedInt64(u.Object, "status", "observedGeneration")
-	return seen == u.GetGeneration()
+func isGranted(request *unstructured.Unstructured) bool {
+	seen, _, _ := unstructured.NestedInt64(request.Object, "status", "observedGeneration")
+	return seen == request.GetGeneration()
 }
 
-func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructured.Unstructured) error {
+// grantAccess gives a service account in mcp the requested permissions, and reports its kubeconfig in the status of the AccessRequest.
+func grantAccess(ctx context.Context, platform, mcp *stack.APIServer, request *unstructured.Unstructured) error {
+	if err := applyRequestedRoles(ctx, mcp, request); err != nil {
+		return err
+	}
+	if err := storeAccountKubeconfig(ctx, platform, mcp); err != nil {
+		return err
+	}
+
+	request.SetManagedFields(nil)
+	_ = unstructured.SetNestedField(request.Object, "Granted", "status", "phase")
+	_ = unstructured.SetNestedField(request.Object, request.GetGeneration(), "status", "observedGeneration")
+	_ = unstructured.SetNestedField(request.Object, "mcp.kubeconfig", "status", "secretRef", "name")
+	_, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").UpdateStatus(ctx, request, metav1.UpdateOptions{})
+	return err
+}
+
+// applyRequestedRoles creates the service account, with exactly the permissions in the AccessRequest.
+func applyRequestedRoles(ctx context.Context, mcp *stack.APIServer, request *unstructured.Unstructured) error {
 	var spec struct {
 		Token struct {
 			Permissions []struct {
@@ -332,7 +366,7 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 			} `json:"permissions"`
 		} `json:"token"`
 	}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object["spec"].(map[string]any), &spec); err != nil {
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(request.Object["spec"].(map[string]any), &spec); err != nil {
 		return err
 	}
 
@@ -364,10 +398,11 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleMeta.Name},
 			})
 	}
-	if err := mcp.Apply(ctx, objects...); err != nil {
-		return err
-	}
+	return mcp.Apply(ctx, objects...)
+}
 
+// storeAccountKubeconfig issues a token for the service account in mcp, and writes a kubeconfig with it to a Secret in platform.
+func storeAccountKubeconfig(ctx context.Context, platform, mcp *stack.APIServer) error {
 	client, err := kubernetes.NewForConfig(mcp.Config)
 	if err != nil {
 		return err
@@ -386,27 +421,18 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 		ObjectMeta: metav1.ObjectMeta{Namespace: "landscape", Name: "mcp.kubeconfig"},
 		StringData: map[string]string{"kubeconfig": replaceUser(string(text), "token: "+token.Status.Token)},
 	}
-	if err := platform.Apply(ctx, secret); err != nil {
-		return err
-	}
-
-	u.SetManagedFields(nil)
-	_ = unstructured.SetNestedField(u.Object, "Granted", "status", "phase")
-	_ = unstructured.SetNestedField(u.Object, u.GetGeneration(), "status", "observedGeneration")
-	_ = unstructured.SetNestedField(u.Object, "mcp.kubeconfig", "status", "secretRef", "name")
-	_, err = platform.Dynamic.Resource(accessRequests()).Namespace("landscape").UpdateStatus(ctx, u, metav1.UpdateOptions{})
-	return err
+	return platform.Apply(ctx, secret)
 }
 
 // awaitGrant waits until the AccessRequest is granted, so that the cluster no longer changes.
 func awaitGrant(t *testing.T, platform *stack.APIServer) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
-		u, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
+		request, err := getAccessRequest(ctx, platform)
 		if err != nil {
 			return err
 		}
-		if !settled(u) {
+		if !isGranted(request) {
 			return errors.New("not granted yet")
 		}
 		return nil

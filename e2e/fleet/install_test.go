@@ -27,8 +27,14 @@ func desiredInstall(t *testing.T, owner string) install.Wish {
 		"image": {"repository": "registry.example.org/spokedns/webhook", "tag": "1"},
 		"externalDNS": {"txtOwnerId": "`+owner+`-<cluster.name>", "sources": ["service", "ingress"]},
 		"secrets": [{"secretName": "etcd", "mountPath": "/etc/etcd"}],
-		"config": {"views": [{"name": "internal", "zones": ["<cluster.name>.landscape.example"], `+
-		`"backend": {"etcd": {"endpoints": ["http://192.0.2.1:2379"]}}, "rules": [{"action": "keep"}]}]}
+		"config": {
+			"views": [{
+				"name": "internal",
+				"zones": ["<cluster.name>.landscape.example"],
+				"backend": {"etcd": {"endpoints": ["http://192.0.2.1:2379"]}},
+				"rules": [{"action": "keep"}]
+			}]
+		}
 	}`), install.Place{ClusterName: "spoke-1"})
 	if err != nil {
 		t.Fatal(err)
@@ -37,6 +43,21 @@ func desiredInstall(t *testing.T, owner string) install.Wish {
 		Namespace: "external-dns", Release: "external-dns", Values: values, DrainTimeout: time.Minute,
 		Secrets: []v1alpha1.SecretCopy{{Source: "etcd-of-spokes", Target: "etcd"}},
 	}
+}
+
+// installThatReadsSecrets returns an installation whose chart grants one more permission than that of desiredInstall.
+func installThatReadsSecrets(t *testing.T) install.Wish {
+	t.Helper()
+	w := desiredInstall(t, "west")
+	w.Values["rbac"] = map[string]any{
+		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
+	}
+	return w
+}
+
+// removalOf returns the desired state in which w is uninstalled: the same release, without values.
+func removalOf(w install.Wish) install.Wish {
+	return install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
 }
 
 // installFixture is an engine with only the permissions that it requests, on a real API server without pods.
@@ -76,13 +97,13 @@ func newInstallFixture(t *testing.T) *installFixture {
 		Namespace: "dns",
 		Now:       func() time.Time { return time.Now().Add(f.clockOffset) },
 	})
-	f.namespace("dns")
+	f.createNamespace("dns")
 	f.setSecret("dns", "etcd-of-spokes", "first")
 	settle(t, f.api)
 	return f
 }
 
-func (f *installFixture) namespace(name string) {
+func (f *installFixture) createNamespace(name string) {
 	f.Helper()
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	if _, err := f.admin.CoreV1().Namespaces().Create(f.Context(), namespace, metav1.CreateOptions{}); err != nil {
@@ -114,29 +135,14 @@ func (f *installFixture) grant(w install.Wish) {
 	var clusterRules []rbacv1.PolicyRule
 	for _, r := range rights {
 		if r.Namespace == "" {
-			clusterRules = slices.DeleteFunc(r.Rules, func(rule rbacv1.PolicyRule) bool {
-				return f.withoutEvents && slices.Equal(rule.Resources, []string{"events"})
-			})
-			continue
+			clusterRules = r.Rules
+		} else {
+			f.grantInNamespace(r.Namespace, r.Rules)
 		}
-		if _, err := f.admin.CoreV1().Namespaces().Get(f.Context(), r.Namespace, metav1.GetOptions{}); err != nil {
-			continue // as with an AccessRequest, the Role is created once the namespace exists
-		}
-		name := metav1.ObjectMeta{Namespace: r.Namespace, Name: "installer"}
-		subjects := []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: "installer"}}
-		kind := func(kind string) metav1.TypeMeta {
-			return metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: kind}
-		}
-		err := f.api.Apply(f.Context(), &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: name, Rules: r.Rules},
-			&rbacv1.RoleBinding{
-				TypeMeta:   kind("RoleBinding"),
-				ObjectMeta: name,
-				Subjects:   subjects,
-				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "installer"},
-			})
-		if err != nil {
-			f.Fatal(err)
-		}
+	}
+	if f.withoutEvents {
+		isForEvents := func(rule rbacv1.PolicyRule) bool { return slices.Equal(rule.Resources, []string{"events"}) }
+		clusterRules = slices.DeleteFunc(clusterRules, isForEvents)
 	}
 
 	kubeconfig, err := f.api.Identity(f.Context(), "installer", clusterRules)
@@ -150,7 +156,30 @@ func (f *installFixture) grant(w install.Wish) {
 	f.spoke = install.Cluster{Name: "spoke-1", Config: config}
 }
 
-// step runs one step of the engine, and requires this result.
+// grantInNamespace gives the engine's user a Role with these rules.
+func (f *installFixture) grantInNamespace(namespace string, rules []rbacv1.PolicyRule) {
+	f.Helper()
+	if _, err := f.admin.CoreV1().Namespaces().Get(f.Context(), namespace, metav1.GetOptions{}); err != nil {
+		return // as with an AccessRequest, the Role is created once the namespace exists
+	}
+	name := metav1.ObjectMeta{Namespace: namespace, Name: "installer"}
+	subjects := []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: "installer"}}
+	kind := func(kind string) metav1.TypeMeta {
+		return metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: kind}
+	}
+	err := f.api.Apply(f.Context(), &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: name, Rules: rules},
+		&rbacv1.RoleBinding{
+			TypeMeta:   kind("RoleBinding"),
+			ObjectMeta: name,
+			Subjects:   subjects,
+			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "installer"},
+		})
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+// step runs one step of the engine, and requires that it reports this state and this action.
 func (f *installFixture) step(w install.Wish, state install.State, did install.Step) install.Report {
 	f.Helper()
 	r, err := f.engine.Step(f.Context(), f.spoke, w)
@@ -177,6 +206,11 @@ func (f *installFixture) checkPlan(w install.Wish, wantText ...string) {
 		}
 	}
 	checkUnchanged(f.T, before, snapshot(f.T, f.api))
+}
+
+func (f *installFixture) checkPlanIsEmpty(w install.Wish) {
+	f.Helper()
+	f.checkPlan(w)
 }
 
 // markReady sets the status of the Deployment as the Deployment controller would.
@@ -221,17 +255,17 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 	f.checkPlan(w, "+ namespace external-dns\n", "= Secret etcd-of-spokes as external-dns/etcd\n",
 		"install release", `+ externalDNS.txtOwnerId: "west-spoke-1"`)
 	f.mustInstall(w)
-	f.checkPlan(w)
+	f.checkPlanIsEmpty(w)
 
-	copied := func() string {
+	copiedPassword := func() string {
 		s, err := f.admin.CoreV1().Secrets("external-dns").Get(t.Context(), "etcd", metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return string(s.Data["password"])
 	}
-	if copied() != "first" {
-		t.Errorf("the copy holds %q", copied())
+	if copiedPassword() != "first" {
+		t.Errorf("the copy holds %q", copiedPassword())
 	}
 
 	// A step without changes writes no object.
@@ -242,11 +276,25 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 	// The copy of a Secret follows its source.
 	f.setSecret("dns", "etcd-of-spokes", "second")
 	f.step(w, install.Installed, install.DoNothing)
-	if copied() != "second" {
-		t.Errorf("the copy holds %q", copied())
+	if copiedPassword() != "second" {
+		t.Errorf("the copy holds %q", copiedPassword())
 	}
 
-	// Manual changes and deletions are reverted. Additions are kept.
+	checkManualChangesAreRepaired(t, f, w)
+
+	// New values cause an upgrade.
+	other := desiredInstall(t, "east")
+	f.checkPlan(other, "upgrade release", `~ externalDNS.txtOwnerId: "east-spoke-1"`)
+	f.step(other, install.Installing, install.Upgrade)
+	f.markReady(w.Namespace)
+	f.step(other, install.Installed, install.DoNothing)
+
+	checkDrainAndUninstall(t, f, w)
+	checkInstallLeavesNothing(t, f, before)
+}
+
+// checkManualChangesAreRepaired checks that the engine reverts a changed ConfigMap and a deleted Service, but keeps an added label.
+func checkManualChangesAreRepaired(t *testing.T, f *installFixture, w install.Wish) {
 	config, err := f.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -264,20 +312,17 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 	if err != nil || config.Data["config.yaml"] != original || config.Labels["somebody"] != "was-here" {
 		t.Errorf("%v, %+v", err, config)
 	}
+
 	if err := f.admin.CoreV1().Services("external-dns").Delete(t.Context(), "external-dns-webhook", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	f.step(w, install.Installing, install.Repair)
+}
 
-	// New values cause an upgrade.
-	other := desiredInstall(t, "east")
-	f.checkPlan(other, "upgrade release", `~ externalDNS.txtOwnerId: "east-spoke-1"`)
-	f.step(other, install.Installing, install.Upgrade)
-	f.markReady(w.Namespace)
-	f.step(other, install.Installed, install.DoNothing)
-
-	// The removal first drains the records. No external-dns runs here to delete them, so the drain lasts until its deadline.
-	removal := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
+// checkDrainAndUninstall removes w. The engine first drains it, which means that external-dns gets time to delete its records. No
+// external-dns runs here, so the drain lasts until its deadline.
+func checkDrainAndUninstall(t *testing.T, f *installFixture, w install.Wish) {
+	removal := removalOf(w)
 	f.checkPlan(removal, "drain and uninstall release")
 	f.step(removal, install.Draining, install.Drain)
 	d, err := f.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
@@ -285,11 +330,11 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 		t.Errorf("%v: it does not drain: %+v", err, d)
 	}
 	f.step(removal, install.Draining, install.DoNothing)
-	f.clockOffset = time.Minute
+
+	f.clockOffset = removal.DrainTimeout
 	if r := f.step(removal, install.Removing, install.Uninstall); !r.Left {
 		t.Errorf("%+v: want a report that records may be left", r)
 	}
-	checkInstallLeavesNothing(t, f, before)
 }
 
 // checkInstallLeavesNothing compares the objects after a removal with the snapshot from before the installation.
@@ -320,13 +365,31 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
 	f.mustInstall(w)
-	user, err := kubernetes.NewForConfig(rest.CopyConfig(f.spoke.Config))
+	checkEscalationsAreForbidden(t, f.spoke.Config)
+
+	// If the chart grants more than the installer holds, the API server refuses it, and the report contains the error.
+	readsSecrets := installThatReadsSecrets(t)
+	r, err := f.engine.Step(t.Context(), f.spoke, readsSecrets)
+	if err != nil || r.State != install.Failed || r.Reason != install.HelmFailed ||
+		!strings.Contains(r.Message, "attempting to grant RBAC permissions not currently held") {
+		t.Errorf("%+v, %v", r, err)
+	}
+	t.Log(r.Message)
+
+	// With the additional permissions, the upgrade succeeds.
+	f.grant(readsSecrets)
+	f.step(readsSecrets, install.Installing, install.Upgrade)
+}
+
+// checkEscalationsAreForbidden uses the installer's credentials for requests that go beyond installing the chart.
+func checkEscalationsAreForbidden(t *testing.T, installer *rest.Config) {
+	user, err := kubernetes.NewForConfig(rest.CopyConfig(installer))
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	ctx := t.Context()
-	role := func(name string, rules ...rbacv1.PolicyRule) error {
+	applyRole := func(name string, rules ...rbacv1.PolicyRule) error {
 		roles := user.RbacV1().ClusterRoles()
 		_, err := roles.Patch(ctx, name, "application/apply-patch+yaml", toJSON(t, &rbacv1.ClusterRole{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole"},
@@ -335,7 +398,7 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 		}), metav1.PatchOptions{FieldManager: "x", Force: new(true)})
 		return err
 	}
-	bind := func(name, to string) error {
+	bindRole := func(name, to string) error {
 		_, err := user.RbacV1().ClusterRoleBindings().Patch(ctx, name, "application/apply-patch+yaml", toJSON(t, &rbacv1.ClusterRoleBinding{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRoleBinding"},
 			ObjectMeta: metav1.ObjectMeta{Name: name},
@@ -344,33 +407,32 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 		}), metav1.PatchOptions{FieldManager: "x", Force: new(true)})
 		return err
 	}
-	pod := func(namespace string) error {
+	createPod := func(namespace string) error {
 		_, err := user.CoreV1().Pods(namespace).Create(ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "x"}}, metav1.CreateOptions{})
 		return err
 	}
-	const own = "external-dns:external-dns-webhook"
-	read := func(namespace string) error {
+	listSecrets := func(namespace string) error {
 		_, err := user.CoreV1().Secrets(namespace).List(ctx, metav1.ListOptions{})
 		return err
 	}
 
-	if err := role(own, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: []string{"list"}}); err != nil {
+	const ownRole = "external-dns:external-dns-webhook" // the chart's ClusterRole, which the installer may write
+	listServices := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: []string{"list"}}
+	getSecrets := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}
+	everything := rbacv1.PolicyRule{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}
+	if err := applyRole(ownRole, listServices); err != nil {
 		t.Fatalf("granting a held permission in its own role: %v", err)
 	}
 	for what, err := range map[string]error{
-		"more in its own role": role(
-			own, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}},
-		),
-		"everything in its own role": role(
-			own, rbacv1.PolicyRule{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}},
-		),
-		"a role of another name":                role("x"),
-		"cluster-admin by its own binding":      bind(own+":external-dns-2", "cluster-admin"),
-		"cluster-admin by another binding":      bind("x", "cluster-admin"),
-		"Secrets elsewhere":                     read("kube-system"),
-		"Secrets everywhere":                    read(""),
-		"a pod":                                 pod("external-dns"),
-		"a pod elsewhere":                       pod("kube-system"),
+		"more in its own role":                  applyRole(ownRole, getSecrets),
+		"everything in its own role":            applyRole(ownRole, everything),
+		"a role of another name":                applyRole("x"),
+		"cluster-admin by its own binding":      bindRole(ownRole+":external-dns-2", "cluster-admin"),
+		"cluster-admin by another binding":      bindRole("x", "cluster-admin"),
+		"Secrets elsewhere":                     listSecrets("kube-system"),
+		"Secrets everywhere":                    listSecrets(metav1.NamespaceAll),
+		"a pod":                                 createPod("external-dns"),
+		"a pod elsewhere":                       createPod("kube-system"),
 		"another namespace":                     user.CoreV1().Namespaces().Delete(ctx, "dns", metav1.DeleteOptions{}),
 		"a ConfigMap that the chart never made": user.CoreV1().ConfigMaps("external-dns").Delete(ctx, "kube-root-ca.crt", metav1.DeleteOptions{}),
 		"the cluster's DNS":                     user.CoreV1().ConfigMaps("kube-system").Delete(ctx, "coredns", metav1.DeleteOptions{}),
@@ -379,22 +441,6 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 			t.Errorf("%s: %v: want it forbidden", what, err)
 		}
 	}
-
-	// If the chart grants more than the installer holds, the API server refuses it, and the report contains the error.
-	more := desiredInstall(t, "west")
-	more.Values["rbac"] = map[string]any{
-		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
-	}
-	r, err := f.engine.Step(ctx, f.spoke, more)
-	if err != nil || r.State != install.Failed || r.Reason != install.HelmFailed ||
-		!strings.Contains(r.Message, "attempting to grant RBAC permissions not currently held") {
-		t.Errorf("%+v, %v", r, err)
-	}
-	t.Log(r.Message)
-
-	// With the additional permissions, the upgrade succeeds.
-	f.grant(more)
-	f.step(more, install.Installing, install.Upgrade)
 }
 
 // Publishing names does not need the permission for Events, so it is omitted while the installer cannot grant it.
@@ -430,25 +476,20 @@ func TestOptionalPermissionIsGrantedOncePossible(t *testing.T) {
 // The installer holds only the reduced permissions, because docs/landscape.md tells users to generate them again.
 func TestUpgradeCanReducePermissions(t *testing.T) {
 	f := newInstallFixture(t)
-	more := desiredInstall(t, "west")
-	more.Values["rbac"] = map[string]any{
-		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
-	}
-	f.mustInstall(more)
+	readsSecrets := installThatReadsSecrets(t)
+	f.mustInstall(readsSecrets)
 	w := desiredInstall(t, "west")
 	f.grant(w)
 	f.step(w, install.Installing, install.Upgrade)
 }
 
+// The installer loses a permission that the release grants, so it may no longer change the release to drain it. It must still uninstall.
 func TestForbiddenDrainEndsAtItsDeadline(t *testing.T) {
 	f := newInstallFixture(t)
-	more := desiredInstall(t, "west")
-	more.Values["rbac"] = map[string]any{
-		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
-	}
-	f.mustInstall(more)
+	readsSecrets := installThatReadsSecrets(t)
+	f.mustInstall(readsSecrets)
 	f.grant(desiredInstall(t, "west"))
-	removal := install.Wish{Namespace: more.Namespace, Release: more.Release, DrainTimeout: time.Minute}
+	removal := removalOf(readsSecrets)
 	const maxSteps = 5
 	for range maxSteps {
 		r, err := f.engine.Step(t.Context(), f.spoke, removal)
@@ -465,6 +506,7 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
 	f.mustInstall(w)
+	// interruptAt sets the status of the newest Helm revision, as a killed Helm operation leaves it behind.
 	interruptAt := func(status string) {
 		t.Helper()
 		list, err := f.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
@@ -489,7 +531,7 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 		t.Fatalf("%+v, %v: want reason Busy", r, err)
 	}
 	f.clockOffset = untilAbandoned
-	f.step(w, install.Installing, install.Release)
+	f.step(w, install.Installing, install.Release) // marks the interrupted installation as failed
 	f.step(w, install.Installing, install.Retry)
 	f.clockOffset = 0
 	f.markReady(w.Namespace)
@@ -516,9 +558,9 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
-	f.namespace("external-dns")
+	f.createNamespace("external-dns")
 	f.grant(w)
-	fails := func(w install.Wish, reason install.Reason, wantText ...string) {
+	failsWithoutWriting := func(w install.Wish, reason install.Reason, wantText ...string) {
 		t.Helper()
 		before := snapshot(t, f.api)
 		r, err := f.engine.Step(t.Context(), f.spoke, w)
@@ -536,18 +578,20 @@ func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 
 	bad := desiredInstall(t, "west")
 	bad.Values["externalDNS"].(map[string]any)["policy"] = "everything"
-	fails(bad, install.BadValues, "policy", "sync")
+	failsWithoutWriting(bad, install.BadValues, "policy", "sync")
 
 	missing := w
 	missing.Secrets = []v1alpha1.SecretCopy{{Source: "nowhere", Target: "etcd"}}
-	fails(missing, install.SecretMissing, "nowhere", "dns")
+	failsWithoutWriting(missing, install.SecretMissing, "nowhere", "dns")
 
+	// Another Secret already has the name of the copy.
 	f.setSecret("external-dns", "etcd", "theirs")
-	fails(w, install.SecretTaken, "external-dns/etcd")
+	failsWithoutWriting(w, install.SecretTaken, "external-dns/etcd")
 	if err := f.admin.CoreV1().Secrets("external-dns").Delete(t.Context(), "etcd", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 
+	// A Secret that is labeled as a cluster's kubeconfig is never copied.
 	kubeconfig, err := f.admin.CoreV1().Secrets("dns").Get(t.Context(), "etcd-of-spokes", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -556,10 +600,10 @@ func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 	if _, err := f.admin.CoreV1().Secrets("dns").Update(t.Context(), kubeconfig, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	fails(w, install.SecretRefused, "kubeconfig")
-	f.setSecret("dns", "etcd-of-spokes", "first") // without the label
+	failsWithoutWriting(w, install.SecretRefused, "kubeconfig")
+	f.setSecret("dns", "etcd-of-spokes", "first") // removes the label again
 
-	// Without the label, the release looks like one that a user installed with helm.
+	// Without its label managed-by, the release looks like one that a user installed with helm.
 	f.step(w, install.Installing, install.Install)
 	list, err := f.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 	if err != nil || len(list.Items) != 1 {
@@ -570,8 +614,8 @@ func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 	if _, err := f.admin.CoreV1().Secrets("external-dns").Update(t.Context(), &theirs, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	fails(w, install.ForeignRelease, "releaseName")
-	removal := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
+	failsWithoutWriting(w, install.ForeignRelease, "releaseName")
+	removal := removalOf(w)
 	if r := f.step(removal, install.Gone, install.DoNothing); !strings.Contains(r.Message, "did not create it") {
 		t.Errorf("%+v", r)
 	}

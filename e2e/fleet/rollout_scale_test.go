@@ -18,24 +18,24 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 )
 
+// A rollout to 200 clusters has three steps: cluster 0 as the canary, clusters 1 to 20, and the rest. These are indexes of clusters.
 const (
-	// These are the indexes of the unreachable clusters.
-	hungAt    = 117
-	refusedAt = 42
-	// faultyAt is in the second step, which ends with the 21st cluster.
-	faultyAt   = 7
-	secondStep = 21
-
-	first, second = "10.0.0.53", "10.0.1.53" // upstreams of the rules
+	lastStepStart = 21
+	faultyAt      = 7   // does not load the changed rules
+	refusedAt     = 42  // refuses connections
+	hungAt        = 117 // never responds
 )
+
+// The upstreams of the forwarding rules.
+const firstUpstream, secondUpstream = "10.0.0.53", "10.0.1.53"
 
 // largeFleet is a management cluster with corednsconfig, and 200 fake clusters.
 type largeFleet struct {
-	platform *stack.APIServer
-	part     *stack.Part
-	url      string               // of its metrics
-	clusters map[int]*fakeCluster // only the reachable ones
-	took     time.Duration        // until all of them were ready; 0 before that
+	platform   *stack.APIServer
+	controller *stack.Part
+	url        string               // of its metrics
+	clusters   map[int]*fakeCluster // only the reachable ones
+	took       time.Duration        // until all of them were ready; 0 before that
 }
 
 func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, unreachableURLs map[int]string) *largeFleet {
@@ -50,7 +50,7 @@ func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, unreachab
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
 
 	fleet := &largeFleet{platform: platform, clusters: map[int]*fakeCluster{}}
-	var caCert string
+	var caCert string // any valid certificate, for the kubeconfigs of the unreachable clusters
 	for i := range clusters {
 		if unreachableURLs[i] == "" {
 			c := newFakeCluster(t, fmt.Sprintf("of-%d", i), time.Second)
@@ -63,7 +63,7 @@ func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, unreachab
 		registerCluster(t, platform, i, url, caCert)
 	}
 
-	fleet.part, fleet.url = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
+	fleet.controller, fleet.url = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
 		"--source=Kubeconfig", "--call=10s", "--discover=30s", "--log-level=info")
 	return fleet
 }
@@ -97,6 +97,10 @@ func clusterStatus(f *v1alpha1.DNSForwarding, i int) v1alpha1.ClusterStatus {
 	return v1alpha1.ClusterStatus{}
 }
 
+func (c *fakeCluster) forwardsTo(upstream string) bool {
+	return strings.Contains(c.corefile(), "forward . "+upstream)
+}
+
 func idOf(i int) string { return fmt.Sprintf("kubeconfig/dns/c%03d", i) }
 
 // Two fleets are rolled out at the same time. In one, all clusters are healthy. In the other, one cluster hangs, one refuses
@@ -108,7 +112,7 @@ func TestRolloutReaches200Clusters(t *testing.T) {
 	healthy := newLargeFleet(t, s, "healthy", program, nil)
 	degraded := newLargeFleet(t, s, "degraded", program,
 		map[int]string{hungAt: "https://" + hangingServer(t), refusedAt: "https://127.0.0.1:9"})
-	degraded.clusters[secondStep].failOnce.Store(true)
+	degraded.clusters[lastStepStart].failOnce.Store(true)
 	converge(t, map[string]*largeFleet{"healthy": healthy, "degraded": degraded})
 	t.Logf("%d clusters in three steps, 50 at a time: all healthy, converged within %s; "+
 		"one hung and one refusing, the other %d converged within %s",
@@ -129,7 +133,7 @@ func TestRolloutReaches200Clusters(t *testing.T) {
 	t.Run("a failed reload halts the rollout", func(t *testing.T) { testHaltAndRetry(t, degraded) })
 
 	for name, fleet := range map[string]*largeFleet{"healthy": healthy, "degraded": degraded} {
-		peak := peakMemory(t, fleet.part)
+		peak := peakMemory(t, fleet.controller)
 		t.Logf("%s: peak of memory %d MiB", name, peak>>20)
 		if peak > maxMemory {
 			t.Errorf("%s: peak memory is %d MiB, want at most %d", name, peak>>20, maxMemory>>20)
@@ -142,24 +146,18 @@ func converge(t *testing.T, all map[string]*largeFleet) {
 	t.Helper()
 	started := time.Now()
 	for _, fleet := range all {
-		fleet.setUpstream(t, first)
+		fleet.setUpstream(t, firstUpstream)
 	}
 
 	allAreReady := func(context.Context) error {
 		for name, fleet := range all {
-			if fleet.took != 0 {
+			if isDone := fleet.took != 0; isDone {
 				continue
 			}
-			f := forwardingOf(t, fleet.platform, "landscape")
-			if int(f.Status.Summary.Ready) == len(fleet.clusters) {
-				fleet.took = time.Since(started)
-				continue
+			if err := fleet.checkAllReady(t, name); err != nil {
+				return err
 			}
-			unready := slices.DeleteFunc(f.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.State == v1alpha1.StateReady })
-			const maxExamples = 3
-			examples := unready[:min(len(unready), maxExamples)]
-			return errors.Join(fleet.clusters[0].checkRequests(),
-				fmt.Errorf("%s: %s, %+v\n%+v", name, f.Status.Stage, f.Status.Summary, examples))
+			fleet.took = time.Since(started)
 		}
 		return nil
 	}
@@ -172,29 +170,44 @@ func converge(t *testing.T, all map[string]*largeFleet) {
 			if err := c.checkClean(t); err != nil {
 				t.Errorf("%s: cluster %d: %v", name, i, err)
 			}
-			if !strings.Contains(c.corefile(), "forward . "+first) {
+			if !c.forwardsTo(firstUpstream) {
 				t.Errorf("%s: cluster %d:\n%s", name, i, c.corefile())
 			}
 		}
 	}
 }
 
-// testHaltAndRetry changes the rules. A cluster of the second step passes the load gate and then does not load them.
+// checkAllReady returns an error with some examples unless all reachable clusters are ready.
+func (fleet *largeFleet) checkAllReady(t *testing.T, name string) error {
+	t.Helper()
+	status := forwardingOf(t, fleet.platform, "landscape").Status
+	if int(status.Summary.Ready) == len(fleet.clusters) {
+		return nil
+	}
+	unready := slices.DeleteFunc(status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.State == v1alpha1.StateReady })
+	const maxExamples = 3
+	examples := unready[:min(len(unready), maxExamples)]
+	unsupportedErr := fleet.clusters[0].checkRequests() // a request that the fakes do not support may be the cause
+	return errors.Join(unsupportedErr, fmt.Errorf("%s: %s, %+v\n%+v", name, status.Stage, status.Summary, examples))
+}
+
+// testHaltAndRetry changes the rules. In one cluster of the second step, they pass the test in a trial pod, but the replicas then fail to
+// load them. That cluster must be rolled back, the rest of its step must finish, and the last step must not begin.
 func testHaltAndRetry(t *testing.T, fleet *largeFleet) {
 	rolledBack := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingRolledBack", fleet.url)
 	rolledBack.Silent()
 	faulty := fleet.clusters[faultyAt]
-	faulty.refuse(second)
-	before, writes := map[int]string{}, map[int]int64{}
+	faulty.refuse(secondUpstream)
+	corefilesBefore, writesBefore := map[int]string{}, map[int]int64{}
 	for i, c := range fleet.clusters {
-		before[i] = c.corefile()
-		writes[i] = c.writes.Load()
+		corefilesBefore[i] = c.corefile()
+		writesBefore[i] = c.writes.Load()
 	}
 
 	began := time.Now()
-	fleet.setUpstream(t, second)
+	fleet.setUpstream(t, secondUpstream)
 	f := fleet.await(t, func(f *v1alpha1.DNSForwarding) error {
-		for i := range secondStep {
+		for i := range lastStepStart {
 			want := v1alpha1.StateReady
 			if i == faultyAt {
 				want = v1alpha1.StateRolledBack
@@ -214,21 +227,27 @@ func testHaltAndRetry(t *testing.T, fleet *largeFleet) {
 	}
 
 	for i, c := range fleet.clusters {
-		switch {
-		case i < secondStep && i != faultyAt:
-			if !strings.Contains(c.corefile(), "forward . "+second) {
+		isInLastStep := i >= lastStepStart
+		if !isInLastStep && i != faultyAt {
+			if !c.forwardsTo(secondUpstream) {
 				t.Errorf("cluster %d:\n%s", i, c.corefile())
 			}
-		case c.corefile() != before[i]:
+			continue
+		}
+		// The cluster was either rolled back or not reached.
+		if c.corefile() != corefilesBefore[i] {
 			t.Errorf("cluster %d has changed:\n%s", i, c.corefile())
-		case i != faultyAt && c.writes.Load() != writes[i]:
-			t.Errorf("%d requests wrote to cluster %d, which belongs to a later step", c.writes.Load()-writes[i], i)
+			continue
+		}
+		if newWrites := c.writes.Load() - writesBefore[i]; isInLastStep && newWrites != 0 {
+			t.Errorf("%d requests wrote to cluster %d, which belongs to a later step", newWrites, i)
 		}
 	}
 	rolledBack.Fires()
 	alerttest.Served(t, "corednsconfig", "process_|spokedns_corednsconfig_(clusters|last|apply|drift|events|job|probe)", fleet.url)
 
-	faulty.refuse("")
+	const nothing = ""
+	faulty.refuse(nothing)
 	retryHaltedRollout(t, fleet)
 }
 
@@ -242,14 +261,14 @@ func retryHaltedRollout(t *testing.T, fleet *largeFleet) {
 	}
 
 	fleet.await(t, func(f *v1alpha1.DNSForwarding) error {
-		moved := 0
+		updated := 0
 		for i, c := range fleet.clusters {
-			if i >= secondStep && strings.Contains(c.corefile(), "forward . "+second) {
-				moved++
+			if i >= lastStepStart && c.forwardsTo(secondUpstream) {
+				updated++
 			}
 		}
-		if r := clusterStatus(f, faultyAt); r.State != v1alpha1.StateReady || f.Status.Stage != v1alpha1.StageRest || moved == 0 {
-			return fmt.Errorf("%s: cluster %d is %s, %d of the last step have the new rules", f.Status.Stage, faultyAt, r.State, moved)
+		if r := clusterStatus(f, faultyAt); r.State != v1alpha1.StateReady || f.Status.Stage != v1alpha1.StageRest || updated == 0 {
+			return fmt.Errorf("%s: cluster %d is %s, %d of the last step have the new rules", f.Status.Stage, faultyAt, r.State, updated)
 		}
 		return nil
 	})

@@ -37,11 +37,29 @@ const (
 	maxMemory = 384 << 20 // three quarters of what the chart allows
 )
 
-// installEverywhere is an install entry that selects every cluster.
-const installEverywhere = `{values: {
-    image: {repository: registry.example.org/spokedns/webhook}, externalDNS: {txtOwnerId: <cluster.name>},
-    config: {views: [{name: v, zones: [<cluster.name>.openmcp.cluster], ` +
-	`backend: {etcd: {endpoints: ["http://10.0.0.53:2379"]}}, rules: [{action: keep}]}]}}}`
+// planWithInstalls plans a forwarding rule and an installation of external-dns for every cluster.
+const planWithInstalls = `
+apiVersion: dns.spokedns.io/v1alpha1
+kind: DNSForwarding
+metadata: {name: landscape}
+spec:
+  mode: Plan
+  rules:
+    - zones: [openmcp.cluster]
+      upstreams: [10.0.0.53]
+  externalDNS:
+    installs:
+      - values:
+          image: {repository: registry.example.org/spokedns/webhook}
+          externalDNS: {txtOwnerId: <cluster.name>}
+          config:
+            views:
+              - name: v
+                zones: [<cluster.name>.openmcp.cluster]
+                backend:
+                  etcd: {endpoints: ["http://10.0.0.53:2379"]}
+                rules: [{action: keep}]
+`
 
 // Each cluster has its own address, certificate and credentials. One never responds. The others are proxies to one real API server.
 func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
@@ -68,53 +86,19 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 	}
 
 	before := snapshot(t, spoke)
-	part, _ := start(t, s, "corednsconfig", build(t), platform.Kubeconfig, "--source=Kubeconfig", "--call=10s")
+	controller, _ := start(t, s, "corednsconfig", build(t), platform.Kubeconfig, "--source=Kubeconfig", "--call=10s")
 	started := time.Now()
-	forwarding := forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53")
-	// "}]}" is the end of the spec, where externalDNS is inserted.
-	apply(t, platform, strings.Replace(forwarding, "}]}", "}], externalDNS: {installs: ["+installEverywhere+"]}}", 1))
+	apply(t, platform, planWithInstalls)
 
-	await := func(within time.Duration, want int, state v1alpha1.State) {
-		t.Helper()
-		countMatches := func(context.Context) error {
-			n := 0
-			for _, c := range forwardingOf(t, platform, "landscape").Status.Clusters {
-				if c.State == state {
-					n++
-				}
-			}
-			if n != want {
-				return fmt.Errorf("%d clusters are %s, want %d", n, state, want)
-			}
-			return nil
-		}
-		if err := stack.Eventually(ctx, within, countMatches); err != nil {
-			t.Fatal(err)
-		}
-	}
-	await(2*time.Minute, clusters-1, v1alpha1.StatePlanned)
+	const reachable = clusters - 1
+	awaitClusterCount(t, platform, reachable, "are Planned", func(c v1alpha1.ClusterStatus) bool { return c.State == v1alpha1.StatePlanned })
 	planned := time.Since(started)
-	await(2*time.Minute, 1, v1alpha1.StateUnreachable)
-
-	allHaveInstallDiffs := func(context.Context) error {
-		n := 0
-		for _, c := range forwardingOf(t, platform, "landscape").Status.Clusters {
-			if c.InstallDiff != "" {
-				n++
-			}
-		}
-		if n != clusters-1 {
-			return fmt.Errorf("%d clusters have an install diff, want %d", n, clusters-1)
-		}
-		return nil
-	}
-	if err := stack.Eventually(ctx, 2*time.Minute, allHaveInstallDiffs); err != nil {
-		t.Fatal(err)
-	}
+	awaitClusterCount(t, platform, 1, "are Unreachable", func(c v1alpha1.ClusterStatus) bool { return c.State == v1alpha1.StateUnreachable })
+	awaitClusterCount(t, platform, reachable, "have an install diff", func(c v1alpha1.ClusterStatus) bool { return c.InstallDiff != "" })
 	t.Logf("all install diffs are shown within %s", time.Since(started).Round(100*time.Millisecond))
 
 	const defaultParallelism = 50
-	peak := peakMemory(t, part)
+	peak := peakMemory(t, controller)
 	f := forwardingOf(t, platform, "landscape")
 	t.Logf("%d clusters, one hung: the others planned within %s, at %d at a time; peak of memory %d MiB",
 		clusters, planned.Round(100*time.Millisecond), defaultParallelism, peak>>20)
@@ -128,6 +112,26 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 		if before[name] != version {
 			t.Errorf("%s was written to", name)
 		}
+	}
+}
+
+// awaitClusterCount waits until exactly want clusters in the status of the DNSForwarding match.
+func awaitClusterCount(t *testing.T, platform *stack.APIServer, want int, description string, matches func(v1alpha1.ClusterStatus) bool) {
+	t.Helper()
+	err := stack.Eventually(t.Context(), 2*time.Minute, func(context.Context) error {
+		n := 0
+		for _, c := range forwardingOf(t, platform, "landscape").Status.Clusters {
+			if matches(c) {
+				n++
+			}
+		}
+		if n != want {
+			return fmt.Errorf("%d clusters %s, want %d", n, description, want)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -37,24 +37,7 @@ type chartServer struct {
 func newChartServer(t *testing.T) *chartServer {
 	t.Helper()
 	dir := t.TempDir()
-	made := &chart.Chart{
-		Metadata: &chart.Metadata{APIVersion: chart.APIVersionV2, Name: "external-dns", Version: "1.2.3"},
-		Templates: []*common.File{{
-			Name: "templates/args.yaml",
-			Data: []byte("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: args}\ndata: {owner: {{ .Values.txtOwnerId | quote }}}\n"),
-		}},
-	}
-	packed, err := util.Save(made, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	commit(t, made, filepath.Join(dir, "main.tar.gz"))
-	const index = "apiVersion: v1\nentries:\n  external-dns:\n" +
-		"    - {name: external-dns, version: 1.3.0, urls: [files/external-dns-1.3.0.tgz]}\n" +
-		"    - {name: external-dns, version: 1.2.3, urls: [files/external-dns-1.2.3.tgz]}\n"
-	if err := os.WriteFile(filepath.Join(dir, "index.yaml"), []byte(index), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	packed := writeChartFiles(t, dir)
 
 	mux := http.NewServeMux()
 	mux.Handle("/v2/", ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0))))
@@ -75,31 +58,65 @@ func newChartServer(t *testing.T) *chartServer {
 		mux.ServeHTTP(w, r)
 	}))
 	t.Cleanup(s.Close)
+	s.writeCredentials(t)
+	s.pushToRegistry(t, packed)
+	return s
+}
 
+// writeChartFiles writes a small chart as a package and as a Git archive, and a repository index. It returns the path of the package.
+func writeChartFiles(t *testing.T, dir string) string {
+	t.Helper()
+	small := &chart.Chart{
+		Metadata: &chart.Metadata{APIVersion: chart.APIVersionV2, Name: "external-dns", Version: "1.2.3"},
+		Templates: []*common.File{{
+			Name: "templates/args.yaml",
+			Data: []byte("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: args}\ndata: {owner: {{ .Values.txtOwnerId | quote }}}\n"),
+		}},
+	}
+	packed, err := util.Save(small, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeGitArchive(t, small, filepath.Join(dir, "main.tar.gz"))
+	const index = "apiVersion: v1\nentries:\n  external-dns:\n" +
+		"    - {name: external-dns, version: 1.3.0, urls: [files/external-dns-1.3.0.tgz]}\n" +
+		"    - {name: external-dns, version: 1.2.3, urls: [files/external-dns-1.2.3.tgz]}\n"
+	if err := os.WriteFile(filepath.Join(dir, "index.yaml"), []byte(index), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return packed
+}
+
+// writeCredentials writes the files that a client needs to trust the server and to log in.
+func (s *chartServer) writeCredentials(t *testing.T) {
+	t.Helper()
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
 	for name, text := range map[string]string{"username": "platform", "password": "secret\n", "ca.crt": string(ca)} {
 		if err := os.WriteFile(filepath.Join(s.credentials, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+}
 
+func (s *chartServer) pushToRegistry(t *testing.T, packed string) {
+	t.Helper()
 	data, err := os.ReadFile(packed)
 	if err != nil {
 		t.Fatal(err)
 	}
+	missingFile := filepath.Join(filepath.Dir(packed), "none") // instead of the user's own Helm credentials
 	client, err := registry.NewClient(registry.ClientOptHTTPClient(s.Client()), registry.ClientOptBasicAuth("platform", "secret"),
-		registry.ClientOptCredentialsFile(filepath.Join(dir, "none")))
+		registry.ClientOptCredentialsFile(missingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := client.Push(data, strings.TrimPrefix(s.URL, "https://")+"/charts/external-dns:1.2.3"); err != nil {
 		t.Fatal(err)
 	}
-	return s
 }
 
-// commit commits a chart to a new Git repository, and creates an archive like the ones that Git hosts offer.
-func commit(t *testing.T, c *chart.Chart, archive string) {
+// writeGitArchive commits a chart to a new Git repository, and creates an archive like the ones that Git hosts offer.
+func writeGitArchive(t *testing.T, c *chart.Chart, archive string) {
 	t.Helper()
 	repository := t.TempDir()
 	if err := errors.Join(
@@ -158,7 +175,7 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 		}
 
 		named := install.NamedChart(c.source)
-		made, err := named.Render(t.Context(), w)
+		objects, err := named.Render(t.Context(), w)
 		if c.wantErr != "" {
 			_, blamesValues := errors.AsType[*install.ValuesError](err)
 			if err == nil || !strings.Contains(err.Error(), c.wantErr) || blamesValues {
@@ -166,10 +183,12 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 			}
 			continue
 		}
-		if err != nil || len(made) != 1 || fmt.Sprint(made[0].Object["data"]) != "map[owner:spoke-1]" {
-			t.Errorf("%s: %v, %v", name, made, err)
+		if err != nil || len(objects) != 1 || fmt.Sprint(objects[0].Object["data"]) != "map[owner:spoke-1]" {
+			t.Errorf("%s: %v, %v", name, objects, err)
 			continue
 		}
+
+		// The second rendering must use the chart that is already fetched.
 		before := s.requests.Load()
 		if _, err := named.Render(t.Context(), w); err != nil || s.requests.Load() != before {
 			t.Errorf("%s: second rendering: %v, %d requests", name, err, s.requests.Load()-before)
@@ -177,15 +196,7 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 	}
 
 	// A pull secret also works as credentials.
-	err := errors.Join(os.Remove(filepath.Join(s.credentials, "username")), os.Remove(filepath.Join(s.credentials, "password")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	pull := fmt.Sprintf(`{"auths": {%q: {"username": "platform", "password": "secret", "auth": "cGxhdGZvcm06c2VjcmV0"}}}`,
-		strings.TrimPrefix(s.URL, "https://"))
-	if err := os.WriteFile(filepath.Join(s.credentials, ".dockerconfigjson"), []byte(pull), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	s.replacePasswordWithPullSecret(t)
 	withPullSecret := install.NamedChart(install.Source{Chart: oci, Version: "1.2.3", Credentials: s.credentials})
 	if _, err := withPullSecret.Render(t.Context(), w); err != nil {
 		t.Errorf("with a pull secret: %v", err)
@@ -194,6 +205,19 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 	withoutCA := install.NamedChart(install.Source{Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz"})
 	if _, err := withoutCA.Render(t.Context(), w); err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("without the CA certificate: %v", err)
+	}
+}
+
+func (s *chartServer) replacePasswordWithPullSecret(t *testing.T) {
+	t.Helper()
+	err := errors.Join(os.Remove(filepath.Join(s.credentials, "username")), os.Remove(filepath.Join(s.credentials, "password")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pull := fmt.Sprintf(`{"auths": {%q: {"username": "platform", "password": "secret", "auth": "cGxhdGZvcm06c2VjcmV0"}}}`,
+		strings.TrimPrefix(s.URL, "https://"))
+	if err := os.WriteFile(filepath.Join(s.credentials, ".dockerconfigjson"), []byte(pull), 0o600); err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -222,14 +246,14 @@ func TestCustomChartIsInstalledAndRemoved(t *testing.T) {
 	}
 
 	s.down.Store(true)
-	restartEngine()
+	restartEngine() // a new engine has to fetch the chart again
 	before := snapshot(t, f.api)
 	if r, err := f.engine.Step(t.Context(), f.spoke, w); err == nil || !strings.Contains(err.Error(), "fetch chart external-dns") {
 		t.Errorf("%+v, %v", r, err)
 	}
 	checkUnchanged(t, before, snapshot(t, f.api))
 
-	r := f.step(install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}, install.Removing, install.Uninstall)
+	r := f.step(removalOf(w), install.Removing, install.Uninstall)
 	if !r.Left {
 		t.Errorf("%+v: want a report that records may be left", r)
 	}
