@@ -48,48 +48,62 @@ func TestBackendConformsWithClusterPermissions(t *testing.T) {
 	}})
 }
 
-// verify compares CoreDNS's answers with the RRsets. CoreDNS returns a CNAME only for address queries, and turns an SRV weight of 0 into 1.
-// Unlike in RFC 4592, its wildcards match only one label.
+// verify compares CoreDNS's answers with the RRsets.
 func (c *centralDNS) verify(t *testing.T, zone string, want []backend.RRset) {
 	t.Helper()
 	for _, set := range want {
-		values := slices.Clone(set.Values)
-		query := set.Type
-		switch set.Type {
-		case "CNAME":
-			query = "A"
-		case "SRV":
-			const weight = 1 // index of the field
-			for i, v := range values {
-				fields := strings.Fields(v)
-				if fields[weight] == "0" {
-					fields[weight] = "1"
-				}
-				values[i] = strings.Join(fields, " ")
-			}
-			slices.Sort(values)
+		queryType := set.Type
+		if set.Type == "CNAME" {
+			queryType = "A" // CoreDNS returns a CNAME only for address queries
 		}
-		if set.Name == "two.one.apps."+zone {
-			values = nil // two labels below a wildcard
-		}
+		values := servedValues(zone, set)
 
-		in := c.query(set.Name, query)
+		in := c.query(set.Name, queryType)
 		isAliasInZone := set.Type == "CNAME" && len(values) == 1 && backend.InZone(values[0], zone)
 		if isAliasInZone && len(in.Answer) == 0 {
-			continue // the target is in the zone and has no addresses
+			continue // CoreDNS omits the alias if its target is in the zone and has no addresses
 		}
 
-		var got []string
-		for _, rr := range in.Answer {
-			if rr.Header().Rrtype == dns.StringToType[set.Type] && rr.Header().Name == dns.Fqdn(set.Name) {
-				got = append(got, data(rr))
-			}
-		}
-		found, err := backend.Canonical(backend.RRset{Key: set.Key, Values: got})
-		if err != nil || !slices.Equal(found.Values, values) {
-			t.Errorf("CoreDNS answers %s with %.300q (%v), want %.300q", set.Key, found.Values, err, values)
+		got, err := answeredRRset(in, set.Key)
+		if err != nil || !slices.Equal(got.Values, values) {
+			t.Errorf("CoreDNS answers %s with %.300q (%v), want %.300q", set.Key, got.Values, err, values)
 		}
 	}
+}
+
+// servedValues returns the values that CoreDNS must serve for an RRset. They differ from the suite's expectation in two cases.
+func servedValues(zone string, set backend.RRset) []string {
+	// This name is two labels below a wildcard. Unlike in RFC 4592, the wildcards of CoreDNS match only one.
+	if set.Name == "two.one.apps."+zone {
+		return nil
+	}
+	if set.Type != "SRV" {
+		return set.Values
+	}
+
+	// CoreDNS turns an SRV weight of 0 into 1.
+	const weight = 1 // index in "priority weight port target"
+	var values []string
+	for _, value := range set.Values {
+		fields := strings.Fields(value)
+		if fields[weight] == "0" {
+			fields[weight] = "1"
+		}
+		values = append(values, strings.Join(fields, " "))
+	}
+	slices.Sort(values)
+	return values
+}
+
+// answeredRRset returns the records of a response that have the key's name and type.
+func answeredRRset(in *dns.Msg, key backend.Key) (backend.RRset, error) {
+	var values []string
+	for _, rr := range in.Answer {
+		if rr.Header().Rrtype == dns.StringToType[key.Type] && rr.Header().Name == dns.Fqdn(key.Name) {
+			values = append(values, data(rr))
+		}
+	}
+	return backend.Canonical(backend.RRset{Key: key, Values: values})
 }
 
 // data returns the record's data in the format of backend.Canonical.

@@ -2,7 +2,6 @@ package central_test
 
 import (
 	"bytes"
-	"context"
 	"flag"
 	"fmt"
 	"net/http"
@@ -40,35 +39,7 @@ func documented(t *testing.T, kind string) string {
 
 // The comparison with k8s_gateway in docs/moving.md is generated from the rows that TestAnswersMatchK8sGateway checks.
 func TestDocumentedRows(t *testing.T) {
-	var b strings.Builder
-	b.WriteString("| | question | k8s_gateway | here |\n|---|---|---|---|\n")
-	// cell formats an answer, and omits the owner name if it is the queried name.
-	cell := func(query, answer string) string {
-		name, _, _ := strings.Cut(query, " ")
-		owner := strings.TrimPrefix(name+".{} ", "@.") // {} is the zone, and @ its apex
-		records := strings.Split(answer, " | ")
-		for i, r := range records {
-			records[i] = strings.TrimPrefix(r, owner)
-		}
-		return strings.Join(records, "<br>")
-	}
-
-	same := map[string][]string{}
-	for _, r := range rows() {
-		if r.ours != "" {
-			fmt.Fprintf(&b, "| %s | `%s` | %s | %s: %s |\n", r.what, r.query, cell(r.query, r.plugin), cell(r.query, r.ours), r.why)
-			continue
-		}
-		kind := "the records"
-		if r.plugin == "NODATA" || r.plugin == "NXDOMAIN" {
-			kind = r.plugin
-		}
-		same[kind] = append(same[kind], r.what)
-	}
-	b.WriteString("\n| the same answer | to |\n|---|---|\n")
-	for _, kind := range []string{"the records", "NODATA", "NXDOMAIN"} {
-		fmt.Fprintf(&b, "| %s | %s |\n", kind, strings.Join(same[kind], "; "))
-	}
+	generated := tableOfDifferences() + "\n" + tableOfEqualAnswers()
 
 	moving := filepath.Join(stack.Root(), "docs", "moving.md")
 	text, err := os.ReadFile(moving)
@@ -82,12 +53,61 @@ func TestDocumentedRows(t *testing.T) {
 		t.Fatal("the page has no place for the rows")
 	}
 	if *update {
-		if err := os.WriteFile(moving, []byte(before+first+b.String()+last+after), 0o600); err != nil {
+		if err := os.WriteFile(moving, []byte(before+first+generated+last+after), 0o600); err != nil {
 			t.Fatal(err)
 		}
-	} else if diff := cmp.Diff(written, b.String()); diff != "" {
+	} else if diff := cmp.Diff(written, generated); diff != "" {
 		t.Errorf("the page's tables are out of date; run go test ./fleet/central -run Documented -update in e2e (-written +generated):\n%s", diff)
 	}
+}
+
+// tableOfDifferences returns a Markdown table of the queries that we answer differently from the plugin k8s_gateway.
+func tableOfDifferences() string {
+	var b strings.Builder
+	b.WriteString("| | question | k8s_gateway | here |\n|---|---|---|---|\n")
+	for _, r := range rows() {
+		if r.differs() {
+			fmt.Fprintf(&b, "| %s | `%s` | %s | %s: %s |\n", r.what, r.query, answerCell(r.query, r.plugin), answerCell(r.query, r.ours), r.why)
+		}
+	}
+	return b.String()
+}
+
+// answerCell formats an answer with one record on each line, and without the queried name. In answers, {} stands for the zone. For the
+// query "web A", the answer "web.{} A 192.0.2.10" becomes "A 192.0.2.10".
+func answerCell(query, answer string) string {
+	name, _, _ := strings.Cut(query, " ")
+	fullName := name + ".{}"
+	if name == "@" {
+		fullName = "{}"
+	}
+	records := strings.Split(answer, " | ")
+	for i, record := range records {
+		records[i] = strings.TrimPrefix(record, fullName+" ")
+	}
+	return strings.Join(records, "<br>")
+}
+
+// tableOfEqualAnswers returns a Markdown table of the other queries, grouped by the kind of answer.
+func tableOfEqualAnswers() string {
+	byKind := map[string][]string{}
+	for _, r := range rows() {
+		if r.differs() {
+			continue
+		}
+		kind := "the records"
+		if r.plugin == "NODATA" || r.plugin == "NXDOMAIN" {
+			kind = r.plugin
+		}
+		byKind[kind] = append(byKind[kind], r.what)
+	}
+
+	var b strings.Builder
+	b.WriteString("| the same answer | to |\n|---|---|\n")
+	for _, kind := range []string{"the records", "NODATA", "NXDOMAIN"} {
+		fmt.Fprintf(&b, "| %s | %s |\n", kind, strings.Join(byKind[kind], "; "))
+	}
+	return b.String()
 }
 
 // The documented file sets up a new etcd, and yields a working Corefile. A second run changes nothing, unless a password has changed.
@@ -109,14 +129,42 @@ func TestDocumentedSetup(t *testing.T) {
 	healthAddr := fmt.Sprintf("127.0.0.1:%d", health)
 	readyAddr := fmt.Sprintf("127.0.0.1:%d", health+1)
 	metricsAddr := fmt.Sprintf("127.0.0.1:%d", health+2)
+
+	// The documented file is adapted to this machine's addresses and files, and gets two additions.
+	const addedLogin = "\n    user: skydns.coredns\n    passwordEnv: ETCD_PASSWORD"
+	addedPorts := fmt.Sprintf("  port: %d\n  wildcardPort: %d\n  bind: [127.0.0.1]\n", port, wildcards)
 	text := strings.NewReplacer(
 		`["https://etcd-0.etcd:2379", "https://etcd-1.etcd:2379", "https://etcd-2.etcd:2379"]`, fmt.Sprintf("[%q]", e.Endpoint),
-		"/etc/etcd-client/ca.crt", e.CAFile, "/etc/etcd-client/tls.crt", e.CertFile,
-		"/etc/etcd-client/tls.key", e.KeyFile+"\n    user: skydns.coredns\n    passwordEnv: ETCD_PASSWORD",
-		`":8080"`, healthAddr, `":8181"`, readyAddr, `":9153"`, metricsAddr,
-		"server:\n", fmt.Sprintf("server:\n  port: %d\n  wildcardPort: %d\n  bind: [127.0.0.1]\n", port, wildcards),
+		"/etc/etcd-client/ca.crt", e.CAFile,
+		"/etc/etcd-client/tls.crt", e.CertFile,
+		"/etc/etcd-client/tls.key", e.KeyFile+addedLogin,
+		`":8080"`, healthAddr,
+		`":8181"`, readyAddr,
+		`":9153"`, metricsAddr,
+		"server:\n", "server:\n"+addedPorts,
 	).Replace(documented(t, "yaml"))
+	config := setUpAndRenewPassword(t, c, text)
 
+	parsed, err := central.Load(config)
+	c.must(err)
+	c.landscape = parsed.Landscape
+	c.server = parsed.Server
+	c.addr = fmt.Sprintf("127.0.0.1:%d", port)
+	c.probe = "openmcp.cluster"
+	c.runCoreDNS()
+	checkDocumentedZones(t, c)
+	c.awaitOK("http://" + healthAddr + "/health")
+	c.awaitOK("http://" + readyAddr + "/ready")
+	m, err := stack.Scrape(t.Context(), "http://"+metricsAddr+"/metrics")
+	if err != nil || m.Sum("coredns_plugin_enabled", "name=etcd") == 0 {
+		t.Errorf("the metrics do not say that the etcd plugin is on: %v", err)
+	}
+}
+
+// setUpAndRenewPassword writes the configuration to a file, whose path it returns. It runs Setup three times: on the new etcd, without
+// any change, and with a new password.
+func setUpAndRenewPassword(t *testing.T, c *centralDNS, text string) string {
+	e := c.etcd
 	dir := t.TempDir()
 	write := func(name, content string) string {
 		path := filepath.Join(dir, name)
@@ -124,6 +172,7 @@ func TestDocumentedSetup(t *testing.T) {
 		return path
 	}
 	config, root := write("central.yaml", text), write("root", rootPassword+"\n")
+	// Each password is in a file with the name of its user. The cluster workload02 gets none.
 	write("skydns.coredns", coreDNSPassword)
 	write("skydns.cluster.workload01", clusterPassword)
 	options := central.SetupOptions{Config: config, Passwords: dir, Options: etcdclient.Options{
@@ -158,14 +207,11 @@ func TestDocumentedSetup(t *testing.T) {
 	if _, err := e.ClientAs("skydns.cluster.workload02", "guess"); err == nil {
 		t.Error("a user without a password logs in with one")
 	}
+	return config
+}
 
-	parsed, err := central.Load(config)
-	c.must(err)
-	c.landscape = parsed.Landscape
-	c.server = parsed.Server
-	c.addr = fmt.Sprintf("127.0.0.1:%d", port)
-	c.probe = "openmcp.cluster"
-	c.runCoreDNS()
+// checkDocumentedZones checks that the base zone has its name servers, and that the documented zones exist.
+func checkDocumentedZones(t *testing.T, c *centralDNS) {
 	got := answer(c.query("openmcp.cluster", "NS"))
 	want := "openmcp.cluster NS ns1.ns.dns.openmcp.cluster | openmcp.cluster NS ns2.ns.dns.openmcp.cluster"
 	if got != want {
@@ -176,36 +222,19 @@ func TestDocumentedSetup(t *testing.T) {
 			t.Errorf("%s is answered %s, want that it exists and has no address", query, got)
 		}
 	}
+}
 
-	for _, probe := range []struct{ addr, path string }{{healthAddr, "/health"}, {readyAddr, "/ready"}} {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+probe.addr+probe.path, nil)
-		c.must(err)
-		c.must(stack.Eventually(t.Context(), waitTimeout, func(context.Context) error {
-			resp, err := http.DefaultClient.Do(req)
-			if err != nil {
-				return err
-			}
-			defer resp.Body.Close()
-			if resp.StatusCode != http.StatusOK {
-				return fmt.Errorf("%s is %s", probe.path, resp.Status)
-			}
-			return nil
-		}))
-	}
-	m, err := stack.Scrape(t.Context(), "http://"+metricsAddr+"/metrics")
-	if err != nil || m.Sum("coredns_plugin_enabled", "name=etcd") == 0 {
-		t.Errorf("the metrics do not say that the etcd plugin is on: %v", err)
-	}
+// awaitOK waits until a URL responds with status 200.
+func (c *centralDNS) awaitOK(url string) {
+	c.Helper()
+	c.must(stack.Eventually(c.Context(), waitTimeout, stack.AnswersOK(http.DefaultClient, url)))
 }
 
 // The webhook accepts the documented configuration.
 func TestDocumentedWebhook(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	program, err := stack.Program(t.Context(), "webhook")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := stack.WebhookProgram(t)
 	e, err := stack.ForTest(t).Etcd(t.Context(), stack.EtcdConfig{TLS: true, NoSync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -213,9 +242,12 @@ func TestDocumentedWebhook(t *testing.T) {
 
 	password := filepath.Join(dir, "password")
 	config := filepath.Join(dir, "webhook.yaml")
-	text := strings.NewReplacer("/etc/etcd-client/ca.crt", e.CAFile,
-		"/etc/etcd-client/tls.crt", e.CertFile, "/etc/etcd-client/tls.key", e.KeyFile,
-		"/etc/etcd-client/password", password).Replace(documented(t, "yaml webhook"))
+	text := strings.NewReplacer(
+		"/etc/etcd-client/ca.crt", e.CAFile,
+		"/etc/etcd-client/tls.crt", e.CertFile,
+		"/etc/etcd-client/tls.key", e.KeyFile,
+		"/etc/etcd-client/password", password,
+	).Replace(documented(t, "yaml webhook"))
 	for path, content := range map[string]string{password: clusterPassword, config: text} {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,10 @@ import (
 // row is a query and the answer of the CoreDNS plugin k8s_gateway for the same objects. If our answer differs, ours and why are set.
 type row struct{ what, query, plugin, ours, why string }
 
-// rows uses names relative to the cluster's zone. "@" is the apex, and {} in an answer is the zone's name.
+func (r row) differs() bool { return r.ours != "" }
+
+// rows uses names relative to the cluster's zone. "@" is the apex, and {} in an answer is the zone's name. The pseudo-type TTL
+// asks for the TTL of the name's A record.
 func rows() []row {
 	return []row{
 		{what: "Ingress, IPv4", query: "web A", plugin: "web.{} A 192.0.2.10"},
@@ -169,21 +172,18 @@ func TestAnswersMatchK8sGateway(t *testing.T) {
 
 	differ := 0
 	for _, r := range rows() {
-		want := r.ours
-		if want == "" {
-			want = r.plugin
-		}
-		lacksReason := r.ours != "" && r.why == ""
-		lacksDifference := r.why != "" && r.ours == ""
+		lacksReason := r.differs() && r.why == ""
+		lacksDifference := r.why != "" && !r.differs()
 		if lacksReason || lacksDifference {
 			t.Errorf("%s: a difference needs a reason, and a reason a difference", r.what)
 		}
 
 		name, typ, _ := strings.Cut(r.query, " ")
 		got := k.lookup(name, typ)
-		verdict := "as the plugin"
-		if r.ours != "" {
+		want, verdict := r.plugin, "as the plugin"
+		if r.differs() {
 			differ++
+			want = r.ours
 			verdict = "the plugin: " + r.plugin + "; " + r.why
 		}
 		t.Logf("%-40s %-16s %s  (%s)", r.what, r.query, strings.ReplaceAll(got, k.zone, "{}"), strings.ReplaceAll(verdict, k.zone, "{}"))

@@ -18,31 +18,21 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Each zone has one fault. The linter must find it, and CoreDNS's plain etcd plugin must answer as the finding describes.
-func TestLintFindingsMatchCoreDNS(t *testing.T) {
-	t.Parallel()
-	s := stack.ForTest(t)
-	e, err := s.Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	client, err := e.Client()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	lease, err := client.Grant(t.Context(), 3600)
-	if err != nil {
-		t.Fatal(err)
-	}
+// Every zone of the lint cases has this valid key, for the name www. The parts of a key are the labels of its name in reverse order.
+const validKey, validValue = "www/1", `{"host":"192.0.2.1","ttl":60,"targetstrip":1,"group":"www"}`
 
-	www := map[string]string{"www/1": `{"host":"192.0.2.1","ttl":60,"targetstrip":1,"group":"www"}`}
-	for _, tt := range []struct {
-		code    etcdlint.Code
-		keys    map[string]string // below the zone's path
-		lease   bool
-		answers map[string]string // "name type" → answer, {} being the zone
-	}{
+// lintCase is a zone with one fault. In values, queries and answers, {} stands for the zone's name.
+type lintCase struct {
+	code        etcdlint.Code     // the expected finding
+	reverseZone string            // if empty, the zone is named after the code
+	keys        map[string]string // below the zone's path
+	lease       bool              // whether these keys expire after an hour
+	outsideKeys map[string]string // with their full paths
+	answers     map[string]string // by "name type"; the pseudo-type TTL asks for the TTL of the A record
+}
+
+func lintCases() []lintCase {
+	return []lintCase{
 		{
 			code:    etcdlint.Malformed,
 			keys:    map[string]string{"a/b/1": `{"host":"192.0.2.9","port":"443"}`},
@@ -119,11 +109,12 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 			keys:    map[string]string{"x/1": `{"host":"192.0.2.9","ttl":86400}`},
 			answers: map[string]string{"x.{} A": "x.{} A 192.0.2.9", "x.{} TTL": "at most 1h0m0s"},
 		},
-		{code: etcdlint.NoNameServer, keys: www, answers: map[string]string{"{} NS": "NXDOMAIN"}},
+		{code: etcdlint.NoNameServer, keys: map[string]string{validKey: validValue}, answers: map[string]string{"{} NS": "NXDOMAIN"}},
 		{code: etcdlint.Empty, keys: map[string]string{"x/1": `{ }`}, answers: map[string]string{"x.{} A": "NODATA"}},
 		{code: etcdlint.NoTTL, keys: map[string]string{"x/1": `{"host":"192.0.2.9"}`}, answers: map[string]string{"x.{} TTL": "at least 5m0s"}},
 		{
-			code: etcdlint.Pointer,
+			code:        etcdlint.Pointer,
+			reverseZone: "2.0.192.in-addr.arpa",
 			keys: map[string]string{
 				"1/0badcafe": `{"host":"www.example.org","ttl":60}`,
 				"2":          `{"host":"www.example.org","ttl":60}`,
@@ -131,66 +122,109 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 			},
 			answers: map[string]string{"1.{} PTR": "NXDOMAIN", "2.{} PTR": "2.{} PTR www.example.org", "3.{} PTR": "3.{} PTR www.example.org"},
 		},
-		{code: etcdlint.Outside, keys: nil, answers: map[string]string{"x.elsewhere.example A": "REFUSED"}},
-	} {
+		{
+			code:        etcdlint.Outside,
+			outsideKeys: map[string]string{"/skydns/example/elsewhere/x/1": `{"host":"192.0.2.9","ttl":60}`},
+			answers:     map[string]string{"x.elsewhere.example A": "REFUSED"},
+		},
+	}
+}
+
+// Each zone has one fault. The linter must find it, and CoreDNS's plain etcd plugin must answer as the finding describes.
+func TestLintFindingsMatchCoreDNS(t *testing.T) {
+	t.Parallel()
+	s := stack.ForTest(t)
+	e, err := s.Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := e.Client()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	lease, err := client.Grant(t.Context(), 3600)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, tt := range lintCases() {
 		t.Run(string(tt.code), func(t *testing.T) {
-			zone := "z-" + strings.ToLower(string(tt.code)) + ".example"
-			if tt.code == etcdlint.Pointer {
-				zone = "2.0.192.in-addr.arpa"
-			}
-			labels := strings.Split(zone, ".")
-			slices.Reverse(labels)
-			dir := "/skydns/" + strings.Join(labels, "/") + "/"
-
-			put := func(key, value string, opts ...clientv3.OpOption) {
-				if _, err := client.Put(t.Context(), key, strings.ReplaceAll(value, "{}", zone), opts...); err != nil {
-					t.Fatal(err)
-				}
-			}
-			for key, value := range www {
-				put(dir+key, value)
-			}
-			for key, value := range tt.keys {
-				var opts []clientv3.OpOption
-				if tt.lease {
-					opts = append(opts, clientv3.WithLease(lease.ID))
-				}
-				put(dir+key, value, opts...)
-			}
-			path := "/skydns"
-			if tt.code == etcdlint.Outside {
-				put("/skydns/example/elsewhere/x/1", `{"host":"192.0.2.9","ttl":60}`)
-			}
-
-			all, _, err := etcdlint.Read(t.Context(), client, path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			zones := []string{zone}
-			findings := etcdlint.Lint(etcdlint.Layout{Path: path, Zones: zones}, all)
-			isExpected := func(f etcdlint.Finding) bool {
-				keyMatches := strings.HasPrefix(f.Key, dir) || tt.code == etcdlint.Outside
-				return f.Code == tt.code && keyMatches
-			}
-			if !slices.ContainsFunc(findings, isExpected) {
-				t.Errorf("%s is not found", tt.code)
-			}
-
-			d, err := stack.ForTest(t).CoreDNS(t.Context(), stack.CoreDNSConfig{Zones: zones, Etcd: e})
-			if err != nil {
-				t.Fatal(err)
-			}
-			c := &centralDNS{T: t, addr: d.Addr}
-			for query, want := range tt.answers {
-				name, typ, _ := strings.Cut(strings.ReplaceAll(query, "{}", zone), " ")
-				want = strings.ReplaceAll(want, "{}", zone)
-				if typ == "TTL" {
-					c.requireTTL(name, want)
-				} else if got := answer(c.query(name, typ)); got != want {
-					t.Errorf("%s is answered %s, want %s", strings.ReplaceAll(query, "{}", zone), got, want)
-				}
-			}
+			tt.writeKeys(t, client, lease.ID)
+			tt.checkFinding(t, client)
+			tt.checkAnswers(t, e)
 		})
+	}
+}
+
+func (tt lintCase) zone() string {
+	if tt.reverseZone != "" {
+		return tt.reverseZone
+	}
+	return "z-" + strings.ToLower(string(tt.code)) + ".example"
+}
+
+// zonePath returns the prefix of the zone's keys, such as /skydns/example/z-empty/.
+func (tt lintCase) zonePath() string {
+	labels := strings.Split(tt.zone(), ".")
+	slices.Reverse(labels)
+	return "/skydns/" + strings.Join(labels, "/") + "/"
+}
+
+func (tt lintCase) withZone(text string) string { return strings.ReplaceAll(text, "{}", tt.zone()) }
+
+func (tt lintCase) writeKeys(t *testing.T, client *clientv3.Client, lease clientv3.LeaseID) {
+	put := func(key, value string, opts ...clientv3.OpOption) {
+		if _, err := client.Put(t.Context(), key, tt.withZone(value), opts...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var opts []clientv3.OpOption
+	if tt.lease {
+		opts = append(opts, clientv3.WithLease(lease))
+	}
+
+	put(tt.zonePath()+validKey, validValue)
+	for key, value := range tt.keys {
+		put(tt.zonePath()+key, value, opts...)
+	}
+	for key, value := range tt.outsideKeys {
+		put(key, value)
+	}
+}
+
+// checkFinding checks that the linter reports the fault. All cases share one etcd, so the finding must be about this zone, unless the
+// fault is a key outside of it.
+func (tt lintCase) checkFinding(t *testing.T, client *clientv3.Client) {
+	all, _, err := etcdlint.Read(t.Context(), client, "/skydns")
+	if err != nil {
+		t.Fatal(err)
+	}
+	findings := etcdlint.Lint(etcdlint.Layout{Path: "/skydns", Zones: []string{tt.zone()}}, all)
+	isExpected := func(f etcdlint.Finding) bool {
+		keyMatches := strings.HasPrefix(f.Key, tt.zonePath()) || tt.code == etcdlint.Outside
+		return f.Code == tt.code && keyMatches
+	}
+	if !slices.ContainsFunc(findings, isExpected) {
+		t.Errorf("%s is not found", tt.code)
+	}
+}
+
+// checkAnswers starts a CoreDNS for the zone, and queries it.
+func (tt lintCase) checkAnswers(t *testing.T, e *stack.Etcd) {
+	coreDNS, err := stack.ForTest(t).CoreDNS(t.Context(), stack.CoreDNSConfig{Zones: []string{tt.zone()}, Etcd: e})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &centralDNS{T: t, addr: coreDNS.Addr}
+	for query, want := range tt.answers {
+		query, want = tt.withZone(query), tt.withZone(want)
+		name, typ, _ := strings.Cut(query, " ")
+		if typ == "TTL" {
+			c.requireTTL(name, want)
+		} else if got := answer(c.query(name, typ)); got != want {
+			t.Errorf("%s is answered %s, want %s", query, got, want)
+		}
 	}
 }
 
@@ -215,23 +249,12 @@ func TestLintFindsOnlyInvalidKeys(t *testing.T) {
 	c := newStore(t)
 	options := c.lintOptions()
 	c.lintClean()
+
+	c.putManyValidKeys()
+	c.put("/skydns/example/lab/c1/bad/1", `{"ttl":"60"}`)                  // the TTL is a string
+	c.put("/skydns/example/lab/c2/Bad/1", `{"host":"192.0.2.1","ttl":60}`) // the key has an upper-case letter
+
 	var out bytes.Buffer
-
-	// Write more than two pages of valid keys, and two invalid keys.
-	letter := func(n int) string { return string(rune('a' + n)) }
-	for batch := range 250 {
-		var ops []clientv3.Op
-		for i := range 100 {
-			// Both counters are written as two letters, which makes each key unique.
-			key := "/skydns/example/lab/c1/h" + letter(batch%26) + "/" + letter(batch/26) + "/n" + letter(i/26) + "/" + letter(i%26) + "/1"
-			ops = append(ops, clientv3.OpPut(key, `{"host":"192.0.2.1","ttl":60,"group":"x"}`))
-		}
-		_, err := c.root.Txn(t.Context()).Then(ops...).Commit()
-		c.must(err)
-	}
-	c.put("/skydns/example/lab/c1/bad/1", `{"ttl":"60"}`)
-	c.put("/skydns/example/lab/c2/Bad/1", `{"host":"192.0.2.1","ttl":60}`)
-
 	start := time.Now()
 	err := etcdlint.Run(t.Context(), options, &out)
 	t.Logf("25,000 keys read and checked in %s", time.Since(start).Round(time.Millisecond))
@@ -249,6 +272,22 @@ func TestLintFindsOnlyInvalidKeys(t *testing.T) {
 	reportMatches := len(report.Findings) == 2 && report.Keys >= 25_000 && report.Findings[0].Severity == etcdlint.Error
 	if jsonErr != nil || err == nil || !reportMatches {
 		t.Errorf("%v, %v:\n%s", err, jsonErr, &out)
+	}
+}
+
+// putManyValidKeys writes 25,000 keys, which are more than two of the linter's pages.
+func (c *centralDNS) putManyValidKeys() {
+	c.Helper()
+	letter := func(n int) string { return string(rune('a' + n)) }
+	for batch := range 250 {
+		var ops []clientv3.Op
+		for i := range 100 {
+			// Both counters are written as two letters, which makes each key unique.
+			key := "/skydns/example/lab/c1/h" + letter(batch%26) + "/" + letter(batch/26) + "/n" + letter(i/26) + "/" + letter(i%26) + "/1"
+			ops = append(ops, clientv3.OpPut(key, `{"host":"192.0.2.1","ttl":60,"group":"x"}`))
+		}
+		_, err := c.root.Txn(c.Context()).Then(ops...).Commit()
+		c.must(err)
 	}
 }
 

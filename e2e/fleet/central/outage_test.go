@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// publishRecords writes as the cluster's webhook would: a name, and a wildcard.
+// publishRecords writes as the cluster's webhook would: a name, and a wildcard. It returns the name, and one that matches the wildcard.
 func (c *centralDNS) publishRecords(cluster string) (www, wild string) {
 	c.Helper()
 	zone := c.zoneOf(cluster)
@@ -46,7 +46,8 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 
 	www, wild := c.publishRecords("c1")
 	uncachedName, _ := c.publishRecords("c2")
-	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
+	cachedAnswers := map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"}
+	for name, want := range cachedAnswers { // these queries fill the cache
 		if got := answer(c.query(name, "A")); got != want {
 			t.Fatalf("%s is answered %s, want %s", name, got, want)
 		}
@@ -56,7 +57,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 
 	time.Sleep(2 * time.Second) // the answers are older than their TTL
 	c.etcd.Kill()
-	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
+	for name, want := range cachedAnswers {
 		start := time.Now()
 		in := c.query(name, "A")
 		t.Logf("%s is answered from before the outage in %s", name, time.Since(start).Round(time.Millisecond))
@@ -65,17 +66,18 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 		}
 	}
 
-	for i, name := range []string{uncachedName, "nobody.c1." + base} {
+	checkServerFailure := func(name string) {
 		start := time.Now()
 		if got := answer(c.query(name, "A")); got != "SERVFAIL" {
 			t.Errorf("%s, which is not cached, is answered %s", name, got)
 		}
 		t.Logf("%s, which is not cached, is SERVFAIL in %s", name, time.Since(start).Round(time.Millisecond))
-		if i == 0 {
-			alerttest.Served(t, "central-dns", "coredns_", metrics)
-			fails = alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics) // the series for SERVFAIL exists now
-		}
 	}
+	checkServerFailure(uncachedName)
+	// The series for SERVFAIL exists only after the first such response. The alert is watched again from here, and sees the next one.
+	alerttest.Served(t, "central-dns", "coredns_", metrics)
+	fails = alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics)
+	checkServerFailure("nobody.c1." + base)
 	fails.Fires()
 
 	c.must(c.etcd.Restart(t.Context()))
@@ -147,7 +149,7 @@ func TestCoreDNSAnswersAfterRestart(t *testing.T) {
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www, "A", "192.0.2.1"))
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, wild, "A", "192.0.2.2"))
 
-	// The certificate's name is a user with CoreDNS's role.
+	// Switch CoreDNS from its password to its certificate. etcd takes the name in the certificate, "etcd", as the user.
 	_, err := c.root.UserAddWithOptions(t.Context(), "etcd", "", &clientv3.UserAddOptions{NoPassword: true})
 	c.must(err)
 	_, err = c.root.UserGrantRole(t.Context(), "etcd", c.landscape.CoreDNSRole())
@@ -157,6 +159,7 @@ func TestCoreDNSAnswersAfterRestart(t *testing.T) {
 	restart()
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www, "A", "192.0.2.1"))
 
+	// With the certificate, CoreDNS starts during an outage of etcd, and recovers after it.
 	c.etcd.Kill()
 	restart()
 	if got := answer(c.query(www, "A")); got != "SERVFAIL" {
@@ -168,6 +171,7 @@ func TestCoreDNSAnswersAfterRestart(t *testing.T) {
 	c.must(c.etcd.Restart(t.Context()))
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www, "A", "192.0.2.1"))
 
+	// With the password, it starts only once etcd is back.
 	c.etcd.Kill()
 	c.coreDNS.Stop()
 	c.server = byPassword
@@ -260,18 +264,22 @@ func TestClusterMissingFromCorefileResolves(t *testing.T) {
 	apex := backend.RRset{Key: backend.Key{Name: zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.9"}}
 	c.must(c.backend(t, "c1").Apply(t.Context(), zone, []backend.Change{{New: &apex}}))
 
-	all := c.landscape
+	// CoreDNS starts with a Corefile that lists no cluster. It gets the complete one at its restart below.
+	complete := c.landscape
 	c.landscape.Clusters = nil
 	c.uncached = true
 	c.startCoreDNS()
-	c.landscape = all
+	c.landscape = complete
 	www, wild := c.publishRecords("c1")
 
 	checkAnswersWithNS := func(nameServers string) {
 		t.Helper()
 		for query, want := range map[string]string{
-			www + " A": www + " A 192.0.2.1", wild + " A": wild + " A 192.0.2.2", zone + " A": zone + " A 192.0.2.9",
-			"nobody." + zone + " A": "NXDOMAIN", zone + " NS": nameServers,
+			www + " A":              www + " A 192.0.2.1",
+			wild + " A":             wild + " A 192.0.2.2",
+			zone + " A":             zone + " A 192.0.2.9",
+			"nobody." + zone + " A": "NXDOMAIN",
+			zone + " NS":            nameServers,
 		} {
 			name, typ, _ := strings.Cut(query, " ")
 			if got := answer(c.query(name, typ)); got != want {

@@ -81,23 +81,11 @@ func TestPermissionsConverge(t *testing.T) {
 
 	ctx := t.Context()
 	role := c.landscape.ClusterRole("c1")
-	working := c.backend(t, "c2")
-	www := backend.RRset{Key: backend.Key{Name: "www.c2." + base, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.2"}}
-	c.must(working.Apply(ctx, "c2."+base, []backend.Change{{New: &www}}))
+	c2Backend := c.backend(t, "c2")
+	c2Record := backend.RRset{Key: backend.Key{Name: "www.c2." + base, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.2"}}
+	c.must(c2Backend.Apply(ctx, "c2."+base, []backend.Change{{New: &c2Record}}))
 
-	// The range of a prefix that ends with "/" ends at "0", which is the next character.
-	readWrite := clientv3.PermissionType(clientv3.PermReadWrite)
-	_, err := c.root.RoleGrantPermission(ctx, role, "/skydns/", "/skydns0", readWrite)
-	c.must(err)
-	_, err = c.root.RoleRevokePermission(ctx, role, "/skydns/example/lab/c1/", "/skydns/example/lab/c10")
-	c.must(err)
-	_, err = c.root.UserGrantRole(ctx, role, "root")
-	c.must(err)
-	_, err = c.root.UserChangePassword(ctx, role, "stolen")
-	c.must(err)
-	c.put("/skydns/example/lab/$", "{}")
-	c.put("/skydns/example/lab/dns/ns/ns7", `{"host":"192.0.2.7"}`)
-
+	c.tamperWithC1()
 	authChanges, keys := c.apply()
 	for _, want := range []string{
 		"revoked /skydns/ from role " + role, "granted /skydns/example/lab/c1/ to role " + role,
@@ -111,23 +99,46 @@ func TestPermissionsConverge(t *testing.T) {
 		t.Errorf("it wrote %q, want %q", keys, want)
 	}
 
-	first := c.backend(t, "c1")
-	own := backend.RRset{Key: backend.Key{Name: "www.c1." + base, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
-	c.must(first.Apply(ctx, "c1."+base, []backend.Change{{New: &own}}))
+	// With its permissions restored, c1 can write until it is removed from the landscape.
+	c1Backend := c.backend(t, "c1")
+	c1Record := backend.RRset{Key: backend.Key{Name: "www.c1." + base, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
+	c.must(c1Backend.Apply(ctx, "c1."+base, []backend.Change{{New: &c1Record}}))
 
 	c.landscape.Clusters = c.landscape.Clusters[1:] // removes c1
 	authChanges, _ = c.apply()
 	if want := []string{"deleted user " + role, "deleted role " + role}; !slices.Equal(authChanges, want) {
 		t.Errorf("without c1 it changed %q, want %q", authChanges, want)
 	}
-	if err := first.Apply(ctx, "c1."+base, []backend.Change{{Old: &own}}); backend.KindOf(err) != backend.Denied {
+	if err := c1Backend.Apply(ctx, "c1."+base, []backend.Change{{Old: &c1Record}}); backend.KindOf(err) != backend.Denied {
 		t.Errorf("a webhook of the removed cluster: %v, want to be denied", err)
 	}
 	c.must(stack.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
-		_, err := working.List(ctx, "c2."+base)
+		_, err := c2Backend.List(ctx, "c2."+base)
 		return err
 	}))
-	c.must(working.Apply(ctx, "c2."+base, []backend.Change{{Old: &www}}))
+	c.must(c2Backend.Apply(ctx, "c2."+base, []backend.Change{{Old: &c2Record}}))
+}
+
+// tamperWithC1 makes manual changes in etcd. The cluster c1 gets access to all keys instead of its own, the role root, and another
+// password. Two keys of the base zone are also written.
+func (c *centralDNS) tamperWithC1() {
+	c.Helper()
+	ctx := c.Context()
+	role := c.landscape.ClusterRole("c1") // also the name of the user
+
+	// The range of a prefix that ends with "/" ends at "0", which is the next character.
+	readWrite := clientv3.PermissionType(clientv3.PermReadWrite)
+	_, err := c.root.RoleGrantPermission(ctx, role, "/skydns/", "/skydns0", readWrite)
+	c.must(err)
+	_, err = c.root.RoleRevokePermission(ctx, role, "/skydns/example/lab/c1/", "/skydns/example/lab/c10")
+	c.must(err)
+	_, err = c.root.UserGrantRole(ctx, role, "root")
+	c.must(err)
+	_, err = c.root.UserChangePassword(ctx, role, "stolen")
+	c.must(err)
+
+	c.put("/skydns/example/lab/$", "{}")                            // overwrites the key of the zone's apex
+	c.put("/skydns/example/lab/dns/ns/ns7", `{"host":"192.0.2.7"}`) // adds a name server
 }
 
 // Setting up a new etcd is idempotent. Users that authenticate with a certificate cannot log in with a password.
@@ -189,7 +200,6 @@ func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 		}
 	}
 
-	replaced := "replaced user " + role + ", which now authenticates with "
 	for _, authOff := range []bool{false, true} {
 		hadPassword := true
 		// The password is kept, removed, left absent, added, and kept again.
@@ -206,12 +216,9 @@ func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 			c.must(err)
 
 			var want []string
-			switch {
-			case authOff || hasPassword == hadPassword: // the difference is not detectable while authentication is off
-			case hasPassword:
-				want = []string{replaced + "a password"}
-			default:
-				want = []string{replaced + "a certificate"}
+			// While authentication is off, Apply cannot detect whether the user had a password, so it reports no change.
+			if !authOff && hasPassword != hadPassword {
+				want = []string{replacedUserMessage(role, hasPassword)}
 			}
 			hadPassword = hasPassword
 			if !slices.Equal(changed, want) {
@@ -234,4 +241,12 @@ func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 	}
 	const stillHasPassword = true
 	checkLogin(stillHasPassword)
+}
+
+func replacedUserMessage(user string, hasPassword bool) string {
+	credential := "a certificate"
+	if hasPassword {
+		credential = "a password"
+	}
+	return "replaced user " + user + ", which now authenticates with " + credential
 }

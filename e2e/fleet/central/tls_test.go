@@ -20,7 +20,7 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// CoreDNS also loads a renewed certificate without a restart.
+// CoreDNS gives the same answer over both protocols, and loads a renewed certificate without a restart. It also delegates ACME challenges.
 func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
@@ -29,7 +29,7 @@ func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca.PEM)
 	dir := t.TempDir()
-	issue := func() {
+	writeNewCertificate := func() {
 		pair, err := ca.Issue(pki.Subject{Name: "central DNS", Hosts: []string{"127.0.0.1"}})
 		c.must(err)
 		for file, content := range map[string][]byte{c.server.TLS.CertFile: pair.Cert, c.server.TLS.KeyFile: pair.Key} {
@@ -46,57 +46,37 @@ func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 		c.must(err)
 	}
 	c.server.Upstreams = []string{cloudDNS(t)}
-	issue()
+	writeNewCertificate()
 	c.startCoreDNS()
 
 	question := new(dns.Msg).SetQuestion("ns1.ns.dns."+base+".", dns.TypeA)
 	want := "ns1.ns.dns." + base + " A 192.0.2.53"
 	trust := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	overTLS := fmt.Sprintf("127.0.0.1:%d", c.server.TLS.Port)
+	tlsAddr := fmt.Sprintf("127.0.0.1:%d", c.server.TLS.Port)
 	tlsClient := &dns.Client{Net: "tcp-tls", TLSConfig: trust, Timeout: 10 * time.Second}
-	in, _, err := tlsClient.ExchangeContext(t.Context(), question, overTLS)
+	in, _, err := tlsClient.ExchangeContext(t.Context(), question, tlsAddr)
 	c.must(err)
 	if got := answer(in); got != want {
 		t.Errorf("over TLS: %s, want %s", got, want)
 	}
 
-	packed, err := question.Pack()
-	c.must(err)
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
-		fmt.Sprintf("https://127.0.0.1:%d/dns-query", c.server.TLS.HTTPSPort), bytes.NewReader(packed))
-	c.must(err)
-	req.Header.Set("Content-Type", "application/dns-message")
-	httpsClient := &http.Client{Transport: &http.Transport{TLSClientConfig: trust}}
-	resp, err := httpsClient.Do(req)
-	c.must(err)
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	c.must(err)
-	in = new(dns.Msg)
-	c.must(in.Unpack(body))
+	in = c.exchangeOverHTTPS(question, trust)
 	if got := answer(in); got != want {
 		t.Errorf("over HTTPS: %s, want %s", got, want)
 	}
 
-	serial := func(ctx context.Context) (string, error) {
-		conn, err := (&tls.Dialer{Config: trust}).DialContext(ctx, "tcp", overTLS)
-		if err != nil {
-			return "", err
-		}
-		defer conn.Close()
-		return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String(), nil
-	}
-	before, err := serial(t.Context())
+	before, err := certificateSerial(t.Context(), tlsAddr, trust)
 	c.must(err)
-	issue()
+	writeNewCertificate()
 	c.must(stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
-		now, err := serial(ctx)
+		now, err := certificateSerial(ctx, tlsAddr, trust)
 		if err == nil && now == before {
 			err = fmt.Errorf("the certificate is still %s", now)
 		}
 		return err
 	}))
 
+	// The name of an ACME challenge is an alias for the corresponding name below ACMEDomain.
 	for name, want := range map[string]string{
 		"_acme-challenge.web.c1." + base: "_acme-challenge.web.c1." + base + " CNAME web.c1.acme.example.net",
 		"_acme-challenge." + base:        "_acme-challenge." + base + " CNAME acme.example.net",
@@ -107,4 +87,33 @@ func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 			}
 		}
 	}
+}
+
+func (c *centralDNS) exchangeOverHTTPS(question *dns.Msg, trust *tls.Config) *dns.Msg {
+	c.Helper()
+	packed, err := question.Pack()
+	c.must(err)
+	req, err := http.NewRequestWithContext(c.Context(), http.MethodPost,
+		fmt.Sprintf("https://127.0.0.1:%d/dns-query", c.server.TLS.HTTPSPort), bytes.NewReader(packed))
+	c.must(err)
+	req.Header.Set("Content-Type", "application/dns-message")
+	httpsClient := &http.Client{Transport: &http.Transport{TLSClientConfig: trust}}
+	resp, err := httpsClient.Do(req)
+	c.must(err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	c.must(err)
+	in := new(dns.Msg)
+	c.must(in.Unpack(body))
+	return in
+}
+
+// certificateSerial returns the serial number of the certificate that a server presents.
+func certificateSerial(ctx context.Context, addr string, trust *tls.Config) (string, error) {
+	conn, err := (&tls.Dialer{Config: trust}).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String(), nil
 }
