@@ -69,54 +69,54 @@ func testLifecycle(t *testing.T, api *stack.APIServer, distro distribution) {
 	if d.Kind != distro.kind || hasNodeLocal != distro.nodeLocal {
 		t.Fatalf("kind %s, node-local %v: want %+v", d.Kind, d.NodeLocal, distro)
 	}
+
+	// The write permissions can be listed for the detected cluster, or for its kind alone. Both lists must suffice, so the steps alternate
+	// between two users.
 	writer := clientWith(t, api, distro.name+"-writer", slices.Concat(dialect.ReadRights(), d.WriteRights()))
 	writerOfKind := clientWith(t, api, distro.name+"-by-kind",
 		slices.Concat(dialect.ReadRights(), dialect.WriteRights(distro.kind, distro.nodeLocal)))
 
-	var before []string
-	for i, want := range [][]corefile.Forward{
-		forwards("10.200.0.53", "openmcp.cluster"),
-		forwards("10.200.0.54", "openmcp.cluster", "other.example"),
-		forwards("10.200.0.53", "openmcp.cluster"),
-		nil,
-	} {
-		change, err := detect(t, writer).Plan(want)
+	plan := func(rules []corefile.Forward) dialect.Change {
+		t.Helper()
+		change, err := detect(t, writer).Plan(rules)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if i == 0 {
-			before = snapshots(t, admin, change)
-		}
+		return change
+	}
+	// write makes a planned change as the user, and checks that the cluster then has the rules.
+	write := func(step string, user client.Client, change dialect.Change, rules []corefile.Forward) {
+		t.Helper()
 		if len(change.Edits) == 0 {
-			t.Fatalf("%d: nothing to do", i)
+			t.Fatalf("%s: nothing to do", step)
 		}
-
 		for _, e := range change.Edits {
 			if err := e.Write(ctx, reader); !apierrors.IsForbidden(err) {
-				t.Errorf("%d: the read-only user's write is not forbidden: %v", i, err)
-			}
-			// The steps alternate between the two users, because the permissions of each must suffice.
-			user := writer
-			if i%2 == 1 {
-				user = writerOfKind
+				t.Errorf("%s: the read-only user's write is not forbidden: %v", step, err)
 			}
 			if err := e.Write(ctx, user); err != nil {
-				t.Fatalf("%d: %v", i, err)
+				t.Fatalf("%s: %v", step, err)
 			}
 		}
+		for _, e := range plan(rules).Edits {
+			t.Errorf("%s: still to do: %s %s %s\n%s\n->\n%s", step, e.How, e.Ref, e.Key, e.Before, e.After)
+		}
+	}
 
-		again, err := detect(t, writer).Plan(want)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, e := range again.Edits {
-			t.Errorf("%d: still to do: %s %s %s\n%s\n->\n%s", i, e.How, e.Ref, e.Key, e.Before, e.After)
-		}
-		if want == nil {
-			if diff := cmp.Diff(before, snapshots(t, admin, change)); diff != "" {
-				t.Errorf("the objects are not restored: -before +after\n%s", diff)
-			}
-		}
+	oneZone := forwards("10.200.0.53", "openmcp.cluster")
+	twoZones := forwards("10.200.0.54", "openmcp.cluster", "other.example")
+	var noZones []corefile.Forward
+
+	addition := plan(oneZone)
+	before := snapshots(t, admin, addition)
+	write("add", writer, addition, oneZone)
+	write("change", writerOfKind, plan(twoZones), twoZones)
+	write("change back", writer, plan(oneZone), oneZone)
+
+	removal := plan(noZones)
+	write("remove", writerOfKind, removal, noZones)
+	if diff := cmp.Diff(before, snapshots(t, admin, removal)); diff != "" {
+		t.Errorf("the objects are not restored: -before +after\n%s", diff)
 	}
 	checkOtherAccessIsForbidden(t, writer)
 }

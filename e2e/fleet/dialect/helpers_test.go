@@ -103,10 +103,7 @@ func forServer(u *unstructured.Unstructured) *unstructured.Unstructured {
 func createObjects(t *testing.T, api *stack.APIServer, name string) {
 	t.Helper()
 	for _, u := range fixture(t, name) {
-		for _, o := range []runtime.Object{namespace(u.GetNamespace()), account(u), u} {
-			if o == nil {
-				continue
-			}
+		for _, o := range append(prerequisites(u), u) {
 			if err := api.Apply(t.Context(), o); err != nil {
 				t.Fatal(err)
 			}
@@ -114,43 +111,44 @@ func createObjects(t *testing.T, api *stack.APIServer, name string) {
 		if u.GetKind() == "Namespace" {
 			continue // no namespace controller runs here to complete the deletion
 		}
+		t.Cleanup(func() { deleteAtOnce(t, api, u) })
+	}
+}
 
-		t.Cleanup(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-			defer cancel()
-			admin := clientOf(t, api, asAdmin)
-			noGracePeriod := int64(0)
-			if u.GetKind() == "DNS" {
-				u.SetFinalizers(nil)
-				if err := api.Apply(ctx, u); err != nil {
-					t.Error(err)
-				}
-			}
-			if err := client.IgnoreNotFound(admin.Delete(ctx, u, &client.DeleteOptions{GracePeriodSeconds: &noGracePeriod})); err != nil {
-				t.Error(err)
-			}
+// deleteAtOnce deletes an object without waiting for a kubelet or an operator, neither of which runs here.
+func deleteAtOnce(t *testing.T, api *stack.APIServer, u *unstructured.Unstructured) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	admin := clientOf(t, api, asAdmin)
+	noGracePeriod := int64(0)
+	if u.GetKind() == "DNS" { // has the finalizer of OpenShift's DNS operator
+		u.SetFinalizers(nil)
+		if err := api.Apply(ctx, u); err != nil {
+			t.Error(err)
+		}
+	}
+	if err := client.IgnoreNotFound(admin.Delete(ctx, u, &client.DeleteOptions{GracePeriodSeconds: &noGracePeriod})); err != nil {
+		t.Error(err)
+	}
+}
+
+// prerequisites returns the objects without which the API server rejects u: its namespace and, for a pod, its service account.
+func prerequisites(u *unstructured.Unstructured) []runtime.Object {
+	var objects []runtime.Object
+	namespace := u.GetNamespace()
+	if namespace != "" && namespace != "kube-system" {
+		objects = append(objects, &corev1.Namespace{
+			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"},
+			ObjectMeta: metav1.ObjectMeta{Name: namespace},
 		})
 	}
-}
-
-// namespace returns the Namespace to create for an object, or nil if none is needed.
-func namespace(name string) runtime.Object {
-	if name == "" || name == "kube-system" {
-		return nil
+	if account, found, _ := unstructured.NestedString(u.Object, "spec", "serviceAccountName"); found {
+		objects = append(objects, &corev1.ServiceAccount{
+			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: account},
+		})
 	}
-	return &corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: name}}
-}
-
-// account returns a pod's service account, without which the API server rejects the pod.
-func account(u *unstructured.Unstructured) runtime.Object {
-	name, found, _ := unstructured.NestedString(u.Object, "spec", "serviceAccountName")
-	if !found {
-		return nil
-	}
-	return &corev1.ServiceAccount{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: u.GetNamespace(), Name: name},
-	}
+	return objects
 }
 
 // asAdmin makes clientOf use the administrator's kubeconfig.
@@ -184,33 +182,39 @@ func clientWith(t *testing.T, api *stack.APIServer, name string, permissions []d
 	subjects := []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: name, Namespace: "spokedns"}}
 	for i, r := range permissions {
 		roleMeta := metav1.ObjectMeta{Namespace: r.Namespace, Name: fmt.Sprintf("%s-%d", name, i)}
-		objects := []runtime.Object{
-			&rbacv1.Role{TypeMeta: rbacKind("Role"), ObjectMeta: roleMeta, Rules: r.Rules},
-			&rbacv1.RoleBinding{
-				TypeMeta:   rbacKind("RoleBinding"),
-				ObjectMeta: roleMeta,
-				Subjects:   subjects,
-				RoleRef:    roleRef("Role", roleMeta.Name),
-			},
-		}
-		if r.Namespace == "" {
-			objects = []runtime.Object{
-				&rbacv1.ClusterRole{TypeMeta: rbacKind("ClusterRole"), ObjectMeta: roleMeta, Rules: r.Rules},
-				&rbacv1.ClusterRoleBinding{
-					TypeMeta:   rbacKind("ClusterRoleBinding"),
-					ObjectMeta: roleMeta,
-					Subjects:   subjects,
-					RoleRef:    roleRef("ClusterRole", roleMeta.Name),
-				},
-			}
-		} else if r.Namespace != "kube-system" && !namespaceExists(t, api, r.Namespace) {
+		mayBeMissing := r.Namespace != "" && r.Namespace != "kube-system"
+		if mayBeMissing && !namespaceExists(t, api, r.Namespace) {
 			continue // as in a cluster that does not have the namespace
 		}
-		if err := api.Apply(t.Context(), objects...); err != nil {
+		if err := api.Apply(t.Context(), roleAndBinding(roleMeta, r.Rules, subjects)...); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return clientOf(t, api, kubeconfig)
+}
+
+// roleAndBinding returns the objects that grant the rules in the namespace of roleMeta, or in the whole cluster if it has none.
+func roleAndBinding(roleMeta metav1.ObjectMeta, rules []rbacv1.PolicyRule, subjects []rbacv1.Subject) []runtime.Object {
+	if roleMeta.Namespace == "" {
+		return []runtime.Object{
+			&rbacv1.ClusterRole{TypeMeta: rbacKind("ClusterRole"), ObjectMeta: roleMeta, Rules: rules},
+			&rbacv1.ClusterRoleBinding{
+				TypeMeta:   rbacKind("ClusterRoleBinding"),
+				ObjectMeta: roleMeta,
+				Subjects:   subjects,
+				RoleRef:    roleRef("ClusterRole", roleMeta.Name),
+			},
+		}
+	}
+	return []runtime.Object{
+		&rbacv1.Role{TypeMeta: rbacKind("Role"), ObjectMeta: roleMeta, Rules: rules},
+		&rbacv1.RoleBinding{
+			TypeMeta:   rbacKind("RoleBinding"),
+			ObjectMeta: roleMeta,
+			Subjects:   subjects,
+			RoleRef:    roleRef("Role", roleMeta.Name),
+		},
+	}
 }
 
 func namespaceExists(t *testing.T, api *stack.APIServer, namespace string) bool {
