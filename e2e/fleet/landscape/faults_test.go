@@ -18,83 +18,87 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
+// The clusters' names in the status of the DNSForwarding. West is the management cluster, which has the controller.
+const (
+	westID = "local"
+	eastID = "kubeconfig/" + landscape.Platform + "/" + landscape.East
+)
+
+// The zones, all of which the central DNS answers.
+const (
+	westZone   = landscape.West + "." + landscape.Base
+	eastZone   = landscape.East + "." + landscape.Base
+	sharedZone = landscape.Shared
+)
+
 // fleet is a landscape in which a client in each cluster continuously queries that cluster's own names.
 type fleet struct {
 	*testing.T
 	*landscape.Landscape
-	lookups string // path of the client
-	clients map[string]*cluster.Lookups
+	clientProgram string // its path
+	clients       map[string]*cluster.Lookups
 }
 
 // A fault in one cluster does not block changes to the other, and needs no manual restart. Lookups may fail only while CoreDNS itself is
 // down.
 func TestOneClusterIsBroken(t *testing.T) {
 	f := newFleet(t)
-	f.forwardZones(first)
-	f.awaitState("local", v1alpha1.StateReady, "")
-	f.awaitState(east, v1alpha1.StateReady, "")
+	f.forwardZones(westZone)
+	f.awaitReady(westID)
+	f.awaitReady(eastID)
 
 	f.Run("the management cluster is changed last even after a restart", func(t *testing.T) {
 		f := f.forSubtest(t)
 		f.Controller.Kill()
 		f.must(f.RunController(t.Context()))
-		f.forwardZones(first, second)
-		f.awaitInCorefile(landscape.East, second)
-		if strings.Contains(corefile(t, f.Landscape, landscape.West), second) {
+		f.forwardZones(westZone, eastZone)
+		f.awaitInCorefile(landscape.East, eastZone)
+		if strings.Contains(corefile(t, f.Landscape, landscape.West), eastZone) {
 			t.Error("the management cluster was changed before the other one")
 		}
 
-		// CoreDNS is killed before it reloads, so it starts with the new Corefile.
+		// CoreDNS is killed before it reloads, so it starts with the new Corefile. The client is stopped while CoreDNS is down.
 		time.Sleep(5 * time.Second)
-		f.expectNoFailedLookups(landscape.East)
+		f.stopAndCheckLookups(landscape.East)
 		f.killCoreDNS(landscape.East)
 		f.awaitRestartOfCoreDNS(landscape.East)
-		resolves(t, f.Landscape, landscape.East, landscape.ClusterName, "10.96.0.1")
+		awaitAddresses(t, f.Landscape, landscape.East, landscape.ClusterName, "10.96.0.1")
 		f.startLookups(landscape.East)
-		f.awaitState("local", v1alpha1.StateReady, "")
-		f.awaitState(east, v1alpha1.StateReady, "")
+		f.awaitReady(westID)
+		f.awaitReady(eastID)
 	})
 
 	f.Run("a typo in a Corefile blocks only its cluster", func(t *testing.T) {
 		f := f.forSubtest(t)
 		valid := corefile(t, f.Landscape, landscape.East)
 		f.setCorefile(landscape.East, strings.Replace(valid, "loadbalance", "loadbalanse", 1))
-		f.forwardZones(first, second, third)
-		f.awaitState("local", v1alpha1.StateReady, "")
+		f.forwardZones(westZone, eastZone, sharedZone)
+		f.awaitReady(westID)
 
 		wrong := corefile(t, f.Landscape, landscape.East)
 		before, _, _ := strings.Cut(wrong, "loadbalanse")
 		line := 1 + strings.Count(before, "\n")
-		f.awaitState(east, v1alpha1.StateRefused, fmt.Sprintf("Corefile:%d", line))
-		if strings.Contains(wrong, third) {
+		f.awaitState(eastID, v1alpha1.StateRefused, fmt.Sprintf("Corefile:%d", line))
+		if strings.Contains(wrong, sharedZone) {
 			t.Error("something was written into a Corefile that does not load")
 		}
 
-		plan, err := f.Plan(t.Context(), landscape.East, third)
-		removesOtherZone := strings.Contains(plan, "\n-"+first)
+		// The command "plan" prints a diff for one more zone. It must keep the other zones, and say that the result is untested.
+		plan, err := f.Plan(t.Context(), landscape.East, sharedZone)
+		removesOtherZone := strings.Contains(plan, "\n-"+westZone)
 		showsUntestedAddition := strings.Contains(plan, "not tested yet") && strings.Contains(plan, "+")
 		if err != nil || !showsUntestedAddition || removesOtherZone {
 			t.Errorf("the plan of one more zone removes others, or claims to be tested: %v\n%s", err, plan)
 		}
 
 		f.setCorefile(landscape.East, strings.Replace(wrong, "loadbalanse", "loadbalance", 1))
-		f.awaitState(east, v1alpha1.StateReady, "")
-		f.awaitInCorefile(landscape.East, third)
+		f.awaitReady(eastID)
+		f.awaitInCorefile(landscape.East, sharedZone)
 	})
 
-	f.expectNoFailedLookups(landscape.West)
-	f.expectNoFailedLookups(landscape.East)
+	f.stopAndCheckLookups(landscape.West)
+	f.stopAndCheckLookups(landscape.East)
 }
-
-// east is the controller's name for the cluster East.
-const east = "kubeconfig/" + landscape.Platform + "/" + landscape.East
-
-// The zones, all of which the central DNS answers.
-const (
-	first  = landscape.West + "." + landscape.Base
-	second = landscape.East + "." + landscape.Base
-	third  = landscape.Shared
-)
 
 func newFleet(t *testing.T) *fleet {
 	t.Helper()
@@ -104,7 +108,7 @@ func newFleet(t *testing.T) *fleet {
 		f.must(step(t.Context()))
 	}
 	var err error
-	f.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups")
+	f.clientProgram, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups")
 	f.must(err)
 	for _, name := range landscape.Names() {
 		f.startLookups(name)
@@ -113,7 +117,7 @@ func newFleet(t *testing.T) *fleet {
 }
 
 func (f *fleet) forSubtest(t *testing.T) *fleet {
-	return &fleet{T: t, Landscape: f.Landscape, lookups: f.lookups, clients: f.clients}
+	return &fleet{T: t, Landscape: f.Landscape, clientProgram: f.clientProgram, clients: f.clients}
 }
 
 func (f *fleet) must(err error) {
@@ -131,9 +135,25 @@ func (f *fleet) forwardZones(all ...string) {
 	f.must(err)
 }
 
-// awaitState waits until a cluster has the state, and a condition with the message. If the message is empty, the cluster must have the
-// current revision instead.
+// awaitReady waits until a cluster is ready with the current revision of the rules.
+func (f *fleet) awaitReady(name string) {
+	f.Helper()
+	f.awaitStatus(name, "Ready with the current revision", func(got v1alpha1.ClusterStatus, currentRevision string) bool {
+		return got.State == v1alpha1.StateReady && got.Revision == currentRevision
+	})
+}
+
+// awaitState waits until a cluster has the state, and a condition with the message.
 func (f *fleet) awaitState(name string, state v1alpha1.State, message string) {
+	f.Helper()
+	hasMessage := func(c metav1.Condition) bool { return strings.Contains(c.Message, message) }
+	f.awaitStatus(name, fmt.Sprintf("%s with %q", state, message), func(got v1alpha1.ClusterStatus, _ string) bool {
+		return got.State == state && slices.ContainsFunc(got.Conditions, hasMessage)
+	})
+}
+
+// awaitStatus waits until a cluster's status matches. want describes that status for the error message.
+func (f *fleet) awaitStatus(name, want string, matches func(got v1alpha1.ClusterStatus, currentRevision string) bool) {
 	f.Helper()
 	err := stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
 		out, err := f.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding", "landscape", "--output=json")
@@ -150,12 +170,8 @@ func (f *fleet) awaitState(name string, state v1alpha1.State, message string) {
 			return fmt.Errorf("the status does not include %s yet", name)
 		}
 		got := current.Status.Clusters[at]
-		matches := got.Revision == current.Status.Revision
-		if message != "" {
-			matches = slices.ContainsFunc(got.Conditions, func(c metav1.Condition) bool { return strings.Contains(c.Message, message) })
-		}
-		if got.State != state || !matches {
-			return fmt.Errorf("%s is %s, want %s with %q: %+v", name, got.State, state, message, got)
+		if !matches(got, current.Status.Revision) {
+			return fmt.Errorf("%s is %s, want %s: %+v", name, got.State, want, got)
 		}
 		return nil
 	})
@@ -219,9 +235,9 @@ func (f *fleet) awaitRestartOfCoreDNS(name string) {
 		}
 		return err
 	}))
-	// kube-proxy may still have to apply the moment in which no replica was ready.
+	// kube-proxy may still have to apply the moment in which no replica was ready, so wait until 600 queries in a row succeed.
 	f.must(stack.Eventually(f.Context(), waitTimeout, func(ctx context.Context) error {
-		client, err := f.Clusters[name].AskNames(ctx, f.lookups, "-least=600")
+		client, err := f.Clusters[name].AskNames(ctx, f.clientProgram, "-least=600")
 		if err != nil {
 			return err
 		}
@@ -233,16 +249,16 @@ func (f *fleet) awaitRestartOfCoreDNS(name string) {
 	}))
 }
 
-// startLookups queries a cluster's own names continuously, until expectNoFailedLookups is called.
+// startLookups queries a cluster's own names continuously, until stopAndCheckLookups is called.
 func (f *fleet) startLookups(name string) {
 	f.Helper()
-	clients, err := f.Clusters[name].AskNames(context.WithoutCancel(f.Context()), f.lookups)
+	clients, err := f.Clusters[name].AskNames(context.WithoutCancel(f.Context()), f.clientProgram)
 	f.must(err)
 	f.clients[name] = clients
 }
 
-// expectNoFailedLookups stops the client, and fails the test if any lookup failed.
-func (f *fleet) expectNoFailedLookups(name string) {
+// stopAndCheckLookups stops the client, and fails the test if any lookup failed.
+func (f *fleet) stopAndCheckLookups(name string) {
 	f.Helper()
 	tally, err := f.clients[name].Stop()
 	f.must(err)

@@ -40,7 +40,7 @@ const (
 	password = "of-the-demo"
 )
 
-// Landscape is a running landscape.
+// Landscape is a running landscape. In its methods, the parameter name selects a cluster: West or East.
 type Landscape struct {
 	*stack.Stack
 	Clusters map[string]*cluster.Cluster
@@ -214,15 +214,22 @@ func (l *Landscape) Expose(ctx context.Context, name, service, address string) e
 // ExposeAs is Expose with a host name of its own, and with the pods of a Deployment behind it.
 func (l *Landscape) ExposeAs(ctx context.Context, name, service, host, address string) error {
 	c := l.Clusters[name]
-	annotations, selector := "", ""
+	annotations, selector := "", "" // both stay empty for Expose
 	if host != "" {
-		annotations = ", annotations: {external-dns.kubernetes.io/hostname: " + host + "}"
-		selector = "selector: {app: " + service + "}, "
+		annotations = "annotations: {external-dns.kubernetes.io/hostname: " + host + "}"
+		selector = "selector: {app: " + service + "}"
 	}
-	manifest := fmt.Sprintf(
-		"{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: default%s}, spec: {%stype: LoadBalancer, ports: [{port: 80}]}}",
-		service, annotations, selector,
-	)
+	manifest := fmt.Sprintf(`apiVersion: v1
+kind: Service
+metadata:
+  name: %s
+  namespace: default
+  %s
+spec:
+  type: LoadBalancer
+  ports: [{port: 80}]
+  %s
+`, service, annotations, selector)
 	if _, err := c.Kubectl(ctx, manifest, "apply", "--filename", "-"); err != nil {
 		return err
 	}
@@ -233,9 +240,19 @@ func (l *Landscape) ExposeAs(ctx context.Context, name, service, host, address s
 
 // Deploy runs a pod that does nothing, and waits until it is ready.
 func (l *Landscape) Deploy(ctx context.Context, name, deployment string) error {
-	manifest := fmt.Sprintf(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: %[1]s, namespace: default}, spec: {
-  selector: {matchLabels: {app: %[1]s}}, template: {metadata: {labels: {app: %[1]s}}, spec: {
-    terminationGracePeriodSeconds: 0, containers: [{name: pause, image: %[2]q}]}}}}`, deployment, cluster.PauseRef)
+	manifest := fmt.Sprintf(`apiVersion: apps/v1
+kind: Deployment
+metadata: {name: %[1]s, namespace: default}
+spec:
+  selector:
+    matchLabels: {app: %[1]s}
+  template:
+    metadata:
+      labels: {app: %[1]s}
+    spec:
+      terminationGracePeriodSeconds: 0
+      containers: [{name: pause, image: %[2]q}]
+`, deployment, cluster.PauseRef)
 	if _, err := l.Clusters[name].Kubectl(ctx, manifest, "apply", "--filename", "-"); err != nil {
 		return err
 	}

@@ -34,8 +34,8 @@ func start(t *testing.T) *landscape.Landscape {
 	return l
 }
 
-// resolves waits until a cluster's DNS answers with exactly these addresses, which may be none.
-func resolves(t *testing.T, l *landscape.Landscape, cluster, host string, want ...string) {
+// awaitAddresses waits until a cluster's DNS answers with exactly these addresses.
+func awaitAddresses(t *testing.T, l *landscape.Landscape, cluster, host string, want ...string) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		got, err := l.Resolve(ctx, cluster, host)
@@ -47,6 +47,11 @@ func resolves(t *testing.T, l *landscape.Landscape, cluster, host string, want .
 	if err != nil {
 		t.Error(err)
 	}
+}
+
+func awaitNoAddress(t *testing.T, l *landscape.Landscape, cluster, host string) {
+	t.Helper()
+	awaitAddresses(t, l, cluster, host)
 }
 
 func corefile(t *testing.T, l *landscape.Landscape, cluster string) string {
@@ -86,9 +91,11 @@ func installedObjects(t *testing.T, l *landscape.Landscape, cluster string) []st
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.DeleteFunc(append(strings.Fields(out), strings.Fields(inside)...), func(name string) bool {
+	// "etcd" is the copied Secret with the cluster's password.
+	isUnrelated := func(name string) bool {
 		return !strings.Contains(name, "external-dns") && !strings.Contains(name, "etcd")
-	})
+	}
+	return slices.DeleteFunc(append(strings.Fields(out), strings.Fields(inside)...), isUnrelated)
 }
 
 // The controller installs external-dns, and each cluster resolves the other's Services. Removing an installation deletes its records first.
@@ -99,8 +106,8 @@ func TestClustersResolveEachOther(t *testing.T) {
 	const shop = "shop." + landscape.West + "." + landscape.Base
 	const bank = "bank." + landscape.East + "." + landscape.Base
 	// Before the rollout, the name has no address in either cluster.
-	resolves(t, l, landscape.West, shop)
-	resolves(t, l, landscape.East, shop)
+	awaitNoAddress(t, l, landscape.West, shop)
+	awaitNoAddress(t, l, landscape.East, shop)
 	before := map[string]string{}
 	for _, name := range landscape.Names() {
 		before[name] = corefile(t, l, name)
@@ -120,26 +127,26 @@ func TestClustersResolveEachOther(t *testing.T) {
 	awaitExternalDNS(t, l)
 	t.Logf("both clusters, one after the other, within %s", time.Since(began).Round(time.Second))
 	for _, name := range landscape.Names() {
-		resolves(t, l, name, shop, "10.20.0.10")
-		resolves(t, l, name, bank, "10.30.0.10")
-		resolves(t, l, name, landscape.ClusterName, "10.96.0.1")
+		awaitAddresses(t, l, name, shop, "10.20.0.10")
+		awaitAddresses(t, l, name, bank, "10.30.0.10")
+		awaitAddresses(t, l, name, landscape.ClusterName, "10.96.0.1")
 	}
 
 	// A name that is added later needs no rollout.
 	if err := l.Expose(ctx, landscape.East, "late", "10.30.0.11"); err != nil {
 		t.Fatal(err)
 	}
-	resolves(t, l, landscape.West, "late."+landscape.Zone(landscape.East), "10.30.0.11")
+	awaitAddresses(t, l, landscape.West, "late."+landscape.Zone(landscape.East), "10.30.0.11")
 
-	// Removing external-dns from one cluster deletes only that cluster's names.
+	// Removing external-dns from East, which is the second entry of installs, deletes only East's names.
 	began = time.Now()
 	if _, err := l.Clusters[landscape.West].Kubectl(ctx, "", "patch", "dnsforwarding", "landscape", "--type=json",
 		`--patch=[{"op": "remove", "path": "/spec/externalDNS/installs/1"}]`); err != nil {
 		t.Fatal(err)
 	}
-	resolves(t, l, landscape.West, bank)
-	resolves(t, l, landscape.West, "late."+landscape.Zone(landscape.East))
-	resolves(t, l, landscape.East, shop, "10.20.0.10")
+	awaitNoAddress(t, l, landscape.West, bank)
+	awaitNoAddress(t, l, landscape.West, "late."+landscape.Zone(landscape.East))
+	awaitAddresses(t, l, landscape.East, shop, "10.20.0.10")
 	err := stack.Eventually(ctx, waitTimeout, func(context.Context) error {
 		// The namespace remains, because it was created with the controller's RBAC rules and contains them.
 		if got := installedObjects(t, l, landscape.East); !slices.Equal(got, []string{"namespace/external-dns"}) {
@@ -162,7 +169,7 @@ func TestClustersResolveEachOther(t *testing.T) {
 		if after := corefile(t, l, name); after != before[name] {
 			t.Errorf("after the removal the Corefile of %s is\n%s\nwant\n%s", name, after, before[name])
 		}
-		resolves(t, l, name, landscape.ClusterName, "10.96.0.1")
+		awaitAddresses(t, l, name, landscape.ClusterName, "10.96.0.1")
 	}
 }
 

@@ -14,20 +14,20 @@ func TestAPermissionIsMissing(t *testing.T) {
 	c := f.Clusters[landscape.East]
 	role, err := c.Kubectl(t.Context(), "", "get", "role", "spokedns-corednsconfig", "--namespace=kube-system", "--output=yaml")
 	f.must(err)
+	const rulesWithoutSecrets = `[{"apiGroups": [""], "resources": ["configmaps", "services", "pods"], "verbs": ["get", "list"]}]`
 	_, err = c.Kubectl(t.Context(), "", "patch", "role", "spokedns-corednsconfig", "--namespace=kube-system", "--type=json",
-		`--patch=[{"op": "replace", "path": "/rules", "value": [{"apiGroups": [""], `+
-			`"resources": ["configmaps", "services", "pods"], "verbs": ["get", "list"]}]}]`)
+		`--patch=[{"op": "replace", "path": "/rules", "value": `+rulesWithoutSecrets+`}]`)
 	f.must(err)
 
-	f.forwardZones(first)
-	f.awaitState("local", v1alpha1.StateReady, "")
-	f.awaitState(east, v1alpha1.StateUnreachable, `cannot get resource "secrets"`)
+	f.forwardZones(westZone)
+	f.awaitReady(westID)
+	f.awaitState(eastID, v1alpha1.StateUnreachable, `cannot get resource "secrets"`)
 
 	_, err = c.Kubectl(t.Context(), role, "replace", "--force", "--filename", "-")
 	f.must(err)
 	granted := time.Now()
-	f.awaitState(east, v1alpha1.StateReady, "")
+	f.awaitReady(eastID)
 	t.Logf("ready %s after the permission was granted", time.Since(granted).Round(time.Second))
-	f.expectNoFailedLookups(landscape.West)
-	f.expectNoFailedLookups(landscape.East)
+	f.stopAndCheckLookups(landscape.West)
+	f.stopAndCheckLookups(landscape.East)
 }
