@@ -124,34 +124,7 @@ type upstream struct {
 func startUpstream(t *testing.T, addr netip.AddrPort, addresses map[string]string) *upstream {
 	t.Helper()
 	u := &upstream{addr: addr}
-	handler := dns.HandlerFunc(func(w dns.ResponseWriter, req *dns.Msg) {
-		reply := new(dns.Msg).SetReply(req)
-		name := req.Question[0].Name
-		soa, err := dns.NewRR(baseDomain + ". 30 IN SOA ns. host. 1 7200 1800 86400 30")
-		if err != nil {
-			panic(err)
-		}
-		for known, ip := range addresses {
-			if dns.Fqdn(known) == name && req.Question[0].Qtype == dns.TypeA {
-				rr, err := dns.NewRR(name + " 30 IN A " + ip)
-				if err != nil {
-					panic(err)
-				}
-				reply.Answer = append(reply.Answer, rr)
-			}
-		}
-		switch {
-		case len(reply.Answer) > 0, name == secondZone+".":
-			// The reply is complete.
-		case name == baseDomain+".":
-			reply.Answer = append(reply.Answer, soa)
-		default:
-			reply.Rcode = dns.RcodeNameError
-			reply.Ns = append(reply.Ns, soa)
-		}
-		_ = w.WriteMsg(reply)
-	})
-
+	handler := dns.HandlerFunc(func(w dns.ResponseWriter, req *dns.Msg) { _ = w.WriteMsg(upstreamReply(req, addresses)) })
 	for _, network := range []string{"udp", "tcp"} {
 		started := make(chan struct{})
 		s := &dns.Server{Addr: addr.String(), Net: network, Handler: handler, NotifyStartedFunc: func() { close(started) }}
@@ -166,6 +139,35 @@ func startUpstream(t *testing.T, addr netip.AddrPort, addresses map[string]strin
 	}
 	t.Cleanup(u.stop)
 	return u
+}
+
+// upstreamReply answers a query from the addresses, which are keyed by name. Apart from those, only the apexes of two zones exist.
+func upstreamReply(req *dns.Msg, addresses map[string]string) *dns.Msg {
+	reply := new(dns.Msg).SetReply(req)
+	question := req.Question[0]
+	name := strings.TrimSuffix(question.Name, ".")
+	ip, hasAddress := addresses[name]
+	soa := mustParseRR(baseDomain + ". 30 IN SOA ns. host. 1 7200 1800 86400 30")
+	switch {
+	case hasAddress && question.Qtype == dns.TypeA:
+		reply.Answer = []dns.RR{mustParseRR(question.Name + " 30 IN A " + ip)}
+	case name == baseDomain:
+		reply.Answer = []dns.RR{soa}
+	case name == secondZone:
+		// This zone exists, but has no records.
+	default:
+		reply.Rcode = dns.RcodeNameError
+		reply.Ns = []dns.RR{soa}
+	}
+	return reply
+}
+
+func mustParseRR(text string) dns.RR {
+	rr, err := dns.NewRR(text)
+	if err != nil {
+		panic(err)
+	}
+	return rr
 }
 
 func (u *upstream) stop() {
@@ -196,8 +198,8 @@ func show(r rollout.Report) string {
 	return text
 }
 
-// want fails the test unless the conditions have the given status, or status and reason ("False/RolledBack").
-func want(t *testing.T, r rollout.Report, conditions map[string]string) {
+// checkConditions fails the test unless the conditions have the given status, or status and reason ("False/RolledBack").
+func checkConditions(t *testing.T, r rollout.Report, conditions map[string]string) {
 	t.Helper()
 	for kind, expected := range conditions {
 		c := r.Condition(kind)
@@ -236,7 +238,7 @@ func (pc *podCluster) goodEdit(t *testing.T) {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	t.Logf("Apply took %s: %s", time.Since(start).Round(time.Millisecond), show(r))
-	want(t, r, map[string]string{
+	checkConditions(t, r, map[string]string{
 		rollout.Detected: "True", rollout.Supported: "True", rollout.Validated: "True/LoadGate", rollout.Applied: "True",
 		rollout.Loaded: "True", rollout.Resolving: "True", rollout.Conflict: "False", rollout.Degraded: "False",
 	})
@@ -248,7 +250,9 @@ func (pc *podCluster) goodEdit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(t, r, map[string]string{rollout.Applied: "True", rollout.Loaded: "True", rollout.Resolving: "True", rollout.Degraded: "False"})
+	checkConditions(t, r, map[string]string{
+		rollout.Applied: "True", rollout.Loaded: "True", rollout.Resolving: "True", rollout.Degraded: "False",
+	})
 
 	start = time.Now()
 	r, err = e.Remove(t.Context(), pc.cluster())
@@ -256,7 +260,7 @@ func (pc *podCluster) goodEdit(t *testing.T) {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	t.Logf("Remove took %s: %s", time.Since(start).Round(time.Millisecond), show(r))
-	want(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
+	checkConditions(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
 
 	tally := stop()
 	t.Logf("%d lookups of cluster names during Apply and Remove, %d failed, slowest %s", tally.Asked, len(tally.Failed), tally.Worst)
@@ -287,7 +291,7 @@ func (pc *podCluster) clientsFail(t *testing.T) {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	t.Log(show(r))
-	want(t, r, map[string]string{
+	checkConditions(t, r, map[string]string{
 		rollout.Applied:   "True",
 		rollout.Loaded:    "True",
 		rollout.Resolving: "False/ClientsFailing",
@@ -298,10 +302,13 @@ func (pc *podCluster) clientsFail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(t, r, map[string]string{rollout.Resolving: "False/ClientsFailing"})
+	checkConditions(t, r, map[string]string{rollout.Resolving: "False/ClientsFailing"})
 
+	// The Service is repaired, but the pods now get their answers from another server.
 	setTargetPort("53")
-	pc.answersFromElsewhere(t, e)
+	pc.checkRedirectedQueriesAreReported(t, e)
+
+	// Without either fault, the cluster recovers.
 	err = stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
 		r, err = e.Apply(t.Context(), pc.cluster(), pc.desired())
 		if err == nil && !r.Is(rollout.Resolving) {
@@ -319,8 +326,9 @@ func (pc *podCluster) clientsFail(t *testing.T) {
 	}
 }
 
-// answersFromElsewhere sends the queries of pods to a server with the public zone, like an unknown cache on the node.
-func (pc *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
+// checkRedirectedQueriesAreReported temporarily sends the queries of pods to a server with the public zone, like an unknown cache on the
+// node. The engine must notice that the pods get another address than the upstream has.
+func (pc *podCluster) checkRedirectedQueriesAreReported(t *testing.T, e *rollout.Engine) {
 	t.Helper()
 	public := startUpstream(t, netip.AddrPortFrom(pc.HostIP, 10054), map[string]string{
 		"kubernetes.default.svc.cluster.local": "10.96.0.1", "app.w1." + baseDomain: "203.0.113.1",
@@ -341,16 +349,26 @@ func (pc *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	t.Log(show(r))
-	want(t, r, map[string]string{rollout.Loaded: "True", rollout.Resolving: "False/OtherAnswer"})
+	checkConditions(t, r, map[string]string{rollout.Loaded: "True", rollout.Resolving: "False/OtherAnswer"})
 }
 
 // customKey uses a Corefile that imports coredns-custom. The Corefile itself must not change.
 func (pc *podCluster) customKey(t *testing.T) {
-	pc.setCorefile(t, strings.Replace(pc.corefile(t), "    reload\n", "    reload 5s 1s\n", 1)+"import /etc/coredns/custom/*.server\n")
+	withFastReload := strings.Replace(pc.corefile(t), "    reload\n", "    reload 5s 1s\n", 1)
+	pc.setCorefile(t, withFastReload+"import /etc/coredns/custom/*.server\n")
 	original := pc.corefile(t)
-	patch := `{"spec":{"template":{"spec":{
-		"volumes":[{"name":"custom","configMap":{"name":"coredns-custom","optional":true}}],
-		"containers":[{"name":"coredns","volumeMounts":[{"name":"custom","mountPath":"/etc/coredns/custom","readOnly":true}]}]}}}}`
+	const patch = `
+spec:
+  template:
+    spec:
+      volumes:
+        - name: custom
+          configMap: {name: coredns-custom, optional: true}
+      containers:
+        - name: coredns
+          volumeMounts:
+            - {name: custom, mountPath: /etc/coredns/custom, readOnly: true}
+`
 	if _, err := pc.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch", patch); err != nil {
 		t.Fatal(err)
 	}
@@ -365,7 +383,7 @@ func (pc *podCluster) customKey(t *testing.T) {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	t.Log(show(r))
-	want(t, r, map[string]string{
+	checkConditions(t, r, map[string]string{
 		rollout.Supported: "True/custom-configmap", rollout.Validated: "True/LoadGate", rollout.Applied: "True",
 		rollout.Loaded: "True", rollout.Resolving: "True", rollout.Conflict: "False", rollout.Degraded: "False",
 	})
@@ -377,7 +395,7 @@ func (pc *podCluster) customKey(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
-	want(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
+	checkConditions(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
 	tally := stop()
 	t.Logf("%d lookups, %d failed, slowest %s", tally.Asked, len(tally.Failed), tally.Worst)
 	if len(tally.Failed) > 0 {

@@ -21,9 +21,11 @@ import (
 func faultyPlanner(corrupt func(text string) string) func(*dialect.Dialect, []corefile.Forward) (dialect.Change, error) {
 	return func(d *dialect.Dialect, want []corefile.Forward) (dialect.Change, error) {
 		change, err := d.Plan(want)
-		if err != nil || len(want) == 0 {
+		isRemoval := len(want) == 0
+		if err != nil || isRemoval {
 			return change, err
 		}
+		// The plan has the new Corefile in three places: the predicted configuration, the edit's text, and the object to write.
 		var edits []dialect.Edit
 		for _, e := range change.Edits {
 			text := corrupt(string(e.After))
@@ -73,6 +75,7 @@ func onWritten(f func()) func(string, rollout.Event) {
 	}
 }
 
+// loadGateRefuses checks the load gate, which tries a Corefile in a separate pod: a faulty one must never be written.
 func (pc *podCluster) loadGateRefuses(t *testing.T) {
 	original := pc.corefile(t)
 	for name, c := range map[string]struct {
@@ -93,7 +96,7 @@ func (pc *podCluster) loadGateRefuses(t *testing.T) {
 			}
 
 			t.Logf("refused after %s: %s", time.Since(start).Round(time.Millisecond), r.Condition(rollout.Validated).Message)
-			want(t, r, map[string]string{rollout.Validated: "False/LoadGate", rollout.Applied: "False/Refused"})
+			checkConditions(t, r, map[string]string{rollout.Validated: "False/LoadGate", rollout.Applied: "False/Refused"})
 			if !strings.Contains(r.Condition(rollout.Validated).Message, c.message) {
 				t.Errorf("want a message with %q, got %q", c.message, r.Condition(rollout.Validated).Message)
 			}
@@ -118,7 +121,7 @@ func (pc *podCluster) rollsBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Log(show(r))
-		want(t, r, map[string]string{rollout.Applied: "False/RolledBack", rollout.Loaded: "False/Rejected", rollout.Degraded: "False"})
+		checkConditions(t, r, map[string]string{rollout.Applied: "False/RolledBack", rollout.Loaded: "False/Rejected", rollout.Degraded: "False"})
 		tally := stop()
 		t.Logf("%d lookups, %d failed", tally.Asked, len(tally.Failed))
 		if len(tally.Failed) > 0 {
@@ -132,6 +135,7 @@ func (pc *podCluster) rollsBack(t *testing.T) {
 	t.Run("a Corefile that breaks cluster names", func(t *testing.T) {
 		stop := pc.startLookups(t)
 		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withWrongPort), Notify: onWritten(pc.refreshMounts)})
+		// After the rollback above, the engine tries the same rules again only with another Attempt. The next subtest keeps this one.
 		desired.Attempt = "second"
 		r, err := e.Apply(t.Context(), pc.cluster(), desired)
 		if err != nil {
@@ -140,8 +144,10 @@ func (pc *podCluster) rollsBack(t *testing.T) {
 		t.Log(show(r))
 		tally := stop()
 		t.Logf("cluster names resolved again %s after the detection; %d lookups, %d failed meanwhile", r.Restored, tally.Asked, len(tally.Failed))
-		want(t, r, map[string]string{rollout.Applied: "False/RolledBack", rollout.Degraded: "False/Recovered"})
-		if r.RolledBack == "" || !r.Changed || r.Restored == 0 {
+		checkConditions(t, r, map[string]string{rollout.Applied: "False/RolledBack", rollout.Degraded: "False/Recovered"})
+		wasRolledBack := r.Changed && r.RolledBack != ""
+		namesResolveAgain := r.Restored != 0
+		if !wasRolledBack || !namesResolveAgain {
 			t.Errorf("want a rollback that restores cluster names")
 		}
 		if pc.corefile(t) != original {
@@ -158,7 +164,7 @@ func (pc *podCluster) rollsBack(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want(t, r, map[string]string{rollout.Applied: "False/RolledBack"})
+		checkConditions(t, r, map[string]string{rollout.Applied: "False/RolledBack"})
 		if r.Changed || pc.corefile(t) != original {
 			t.Error("something was written")
 		}

@@ -32,7 +32,7 @@ func (l *localCluster) appliesAndRemoves(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
 	r := l.apply(t, e, l.desired())
 	t.Log(show(r))
-	want(t, r, healthyConditions())
+	checkConditions(t, r, healthyConditions())
 	if r.Converged == 0 || r.LoadedReplicas != 1 || !strings.HasPrefix(r.Hash, "sha512:") {
 		t.Error("want one replica loaded, with a hash and a time")
 	}
@@ -41,13 +41,13 @@ func (l *localCluster) appliesAndRemoves(t *testing.T) {
 	if r.Changed {
 		t.Error("the second Apply changed something")
 	}
-	want(t, r, healthyConditions())
+	checkConditions(t, r, healthyConditions())
 
 	r, err := e.Remove(t.Context(), l.cluster())
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
+	checkConditions(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
 	if got := l.corefile(t); got != l.original {
 		t.Errorf("want the original, got\n%s", got)
 	}
@@ -58,7 +58,7 @@ func (l *localCluster) appliesAndRemoves(t *testing.T) {
 
 func (l *localCluster) outage(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
-	want(t, l.apply(t, e, l.desired()), healthyConditions())
+	checkConditions(t, l.apply(t, e, l.desired()), healthyConditions())
 	before := l.corefile(t)
 
 	l.upstream.stop()
@@ -69,7 +69,7 @@ func (l *localCluster) outage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(t, r, map[string]string{
+	checkConditions(t, r, map[string]string{
 		rollout.Resolving: "False/UpstreamsFailing",
 		rollout.Degraded:  "False",
 		rollout.Applied:   "True",
@@ -81,7 +81,8 @@ func (l *localCluster) outage(t *testing.T) {
 		t.Errorf("the outage led to an edit: %s", show(r))
 	}
 
-	l.upstream = startUpstream(l.t, l.upstream.addr,
+	// The upstream returns, and keeps running for the later subtests.
+	l.upstream = startUpstream(l.parentTest, l.upstream.addr,
 		map[string]string{"app.w1." + baseDomain: "172.18.201.1", "other.w1." + baseDomain: "172.18.201.2"})
 	err = stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 		r, err := e.Check(ctx, l.cluster(), w)
@@ -97,8 +98,13 @@ func (l *localCluster) outage(t *testing.T) {
 
 func (l *localCluster) survivesRestart(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
-	want(t, l.apply(t, e, l.desired()), healthyConditions())
+	checkConditions(t, l.apply(t, e, l.desired()), healthyConditions())
 	l.killCoreDNS() // a crash: the same pod, another process, and no reload since
+	l.awaitLoadedAndResolving(t, e)
+}
+
+func (l *localCluster) awaitLoadedAndResolving(t *testing.T, e *rollout.Engine) {
+	t.Helper()
 	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 		r, err := e.Check(ctx, l.cluster(), l.desired())
 		if err != nil {
@@ -117,6 +123,7 @@ func (l *localCluster) survivesRestart(t *testing.T) {
 // secondZone exists in the upstream, and has no records.
 const secondZone = "second.example"
 
+// resumesRollout adds a zone, and cancels Apply right after its write. A new engine must finish the rollout without writing again.
 func (l *localCluster) resumesRollout(t *testing.T) {
 	w := l.desired()
 	w.Forwards[0].Zones = append(w.Forwards[0].Zones, secondZone)
@@ -129,15 +136,16 @@ func (l *localCluster) resumesRollout(t *testing.T) {
 	var reasons []rollout.EventReason
 	e = l.engine(t, rollout.Options{Notify: func(_ string, e rollout.Event) { reasons = append(reasons, e.Reason) }})
 	r := l.apply(t, e, w)
-	want(t, r, healthyConditions())
+	checkConditions(t, r, healthyConditions())
 	if r.Changed || len(reasons) != 1 || reasons[0] != rollout.EventLoaded {
 		t.Errorf("want the roll-out followed to its end and nothing written, got changed %t and %v", r.Changed, reasons)
 	}
 }
 
+// migrated rewrites the Corefile as an upgrade by kubeadm does, which drops the comment that marks our block.
 func (l *localCluster) migrated(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
-	want(t, l.apply(t, e, l.desired()), healthyConditions())
+	checkConditions(t, l.apply(t, e, l.desired()), healthyConditions())
 
 	const migrateDeprecations = true
 	migrated, err := migration.Migrate("1.8.6", "1.12.1", l.corefile(t), migrateDeprecations)
@@ -148,23 +156,11 @@ func (l *localCluster) migrated(t *testing.T) {
 		t.Fatal("the migration keeps comments; there is nothing to prove")
 	}
 
-	l.write(t, "kubeadm", migrated)
+	l.writeCorefileAs(t, "kubeadm", migrated)
 	if r := l.apply(t, e, l.desired()); r.Changed || !r.Is(rollout.Applied) {
 		t.Errorf("want the block to be recognized without its marker comment: %s", show(r))
 	}
-	err = stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
-		r, err := e.Check(ctx, l.cluster(), l.desired())
-		if err != nil {
-			return err
-		}
-		if !r.Is(rollout.Loaded) || !r.Is(rollout.Resolving) {
-			return errors.New(show(r))
-		}
-		return nil
-	})
-	if err != nil {
-		t.Error(err)
-	}
+	l.awaitLoadedAndResolving(t, e)
 	if n := strings.Count(l.corefile(t), baseDomain+":"); n != 1 {
 		t.Errorf("want one block, got %d:\n%s", n, l.corefile(t))
 	}
@@ -175,9 +171,10 @@ func (l *localCluster) migrated(t *testing.T) {
 	if strings.Contains(l.corefile(t), baseDomain) {
 		t.Errorf("something of ours is left:\n%s", l.corefile(t))
 	}
-	l.write(t, "kubeadm", l.original)
+	l.writeCorefileAs(t, "kubeadm", l.original)
 }
 
+// reverted lets an add-on manager restore its own Corefile. The engine writes its block again twice, and gives up at the third revert.
 func (l *localCluster) reverted(t *testing.T) {
 	var conflicts int
 	opts := rollout.Options{Notify: func(_ string, e rollout.Event) {
@@ -185,19 +182,19 @@ func (l *localCluster) reverted(t *testing.T) {
 			conflicts++
 		}
 	}}
-	want(t, l.apply(t, l.engine(t, opts), l.desired()), healthyConditions())
+	checkConditions(t, l.apply(t, l.engine(t, opts), l.desired()), healthyConditions())
 
 	const toleratedReverts = 2
 	for range toleratedReverts {
-		l.write(t, "addon-manager", l.original)
+		l.writeCorefileAs(t, "addon-manager", l.original)
 		r := l.apply(t, l.engine(t, opts), l.desired()) // a new engine must read the count from the cluster
-		want(t, r, healthyConditions())
+		checkConditions(t, r, healthyConditions())
 	}
 
-	l.write(t, "addon-manager", l.original)
+	l.writeCorefileAs(t, "addon-manager", l.original)
 	r := l.apply(t, l.engine(t, opts), l.desired())
 	t.Log(r.Condition(rollout.Conflict).Message)
-	want(t, r, map[string]string{rollout.Conflict: "True", rollout.Applied: "False/GivenWay", rollout.Degraded: "False"})
+	checkConditions(t, r, map[string]string{rollout.Conflict: "True", rollout.Applied: "False/GivenWay", rollout.Degraded: "False"})
 	namesOtherWriter := strings.Contains(r.Condition(rollout.Conflict).Message, "addon-manager")
 	wasEdited := r.Changed || l.corefile(t) != l.original
 	if wasEdited || !namesOtherWriter || conflicts != 1 {
@@ -209,11 +206,13 @@ func (l *localCluster) reverted(t *testing.T) {
 		t.Errorf("want no edit and no new conflict on the next Apply: %s", show(r))
 	}
 
+	// Any new value of Attempt makes the engine try again.
 	w := l.desired()
 	w.Attempt = "the add-on manager was told"
-	want(t, l.apply(t, l.engine(t, opts), w), healthyConditions())
+	checkConditions(t, l.apply(t, l.engine(t, opts), w), healthyConditions())
 }
 
+// processGate makes the engine test each Corefile in a local CoreDNS process before it writes: first a faulty one, then a valid one.
 func (l *localCluster) processGate(t *testing.T) {
 	program, err := stack.Tool("coredns")
 	if err != nil {
@@ -227,7 +226,7 @@ func (l *localCluster) processGate(t *testing.T) {
 	w.Gate = rollout.GateRequire
 	e := l.engine(t, rollout.Options{Command: []string{program}, Planner: faultyPlanner(withInvalidPolicy), Trial: 5 * time.Second})
 	r := l.apply(t, e, w)
-	want(t, r, map[string]string{rollout.Validated: "False/LoadGate", rollout.Applied: "False/Refused"})
+	checkConditions(t, r, map[string]string{rollout.Validated: "False/LoadGate", rollout.Applied: "False/Refused"})
 	t.Log(r.Condition(rollout.Validated).Message)
 	if !strings.Contains(r.Condition(rollout.Validated).Message, "no-such-policy") || l.corefile(t) != l.original {
 		t.Errorf("want the error message of CoreDNS, and nothing written: %s", show(r))
@@ -235,8 +234,8 @@ func (l *localCluster) processGate(t *testing.T) {
 
 	e = l.engine(t, rollout.Options{Command: []string{program}, Trial: 5 * time.Second})
 	r = l.apply(t, e, w)
-	want(t, r, healthyConditions())
-	want(t, r, map[string]string{rollout.Validated: "True/LoadGate"})
+	checkConditions(t, r, healthyConditions())
+	checkConditions(t, r, map[string]string{rollout.Validated: "True/LoadGate"})
 }
 
 func (l *localCluster) removed(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
@@ -28,7 +29,7 @@ import (
 // localCluster is an API server and a local CoreDNS process. The test simulates the kubelet: it copies the ConfigMap to the file that
 // CoreDNS watches, and restarts CoreDNS when its pod is deleted.
 type localCluster struct {
-	t           *testing.T // the parent test, which outlives the subtests
+	parentTest  *testing.T // outlives the subtests
 	server      *stack.APIServer
 	api         kubernetes.Interface
 	stack       *stack.Stack
@@ -37,6 +38,8 @@ type localCluster struct {
 	metricsPort int
 	upstream    *upstream
 	original    string // the initial Corefile
+
+	startedPodUID types.UID // the pod for which CoreDNS was last started; only the kubelet uses it
 
 	mu      sync.Mutex
 	coredns *stack.Part
@@ -60,7 +63,7 @@ const localCorefile = `# kept by hand
 func newLocalCluster(t *testing.T) *localCluster {
 	t.Helper()
 	s := stack.ForTest(t)
-	l := &localCluster{t: t, stack: s, dir: filepath.Join(t.TempDir(), "config")}
+	l := &localCluster{parentTest: t, stack: s, dir: filepath.Join(t.TempDir(), "config")}
 	var err error
 	if l.server, err = s.APIServer(t.Context(), stack.APIServerConfig{}); err != nil {
 		t.Fatal(err)
@@ -72,8 +75,11 @@ func newLocalCluster(t *testing.T) *localCluster {
 	l.port, l.metricsPort = freePort(t), freePort(t)
 	upstreamAddr := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(freePort(t)))
 	l.upstream = startUpstream(t, upstreamAddr, map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
-	l.original = strings.NewReplacer("PORT", strconv.Itoa(l.port), "METRICS", strconv.Itoa(l.metricsPort), "KUBECONFIG", l.server.Kubeconfig).
-		Replace(localCorefile)
+	l.original = strings.NewReplacer(
+		"PORT", strconv.Itoa(l.port),
+		"METRICS", strconv.Itoa(l.metricsPort),
+		"KUBECONFIG", l.server.Kubeconfig,
+	).Replace(localCorefile)
 	if err := os.MkdirAll(l.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +155,7 @@ func (l *localCluster) install(t *testing.T) {
 	l.createPod(t.Context())
 }
 
-// createPod ignores errors, because sync calls it again while the pod is missing.
+// createPod ignores errors, because syncPod calls it again while the pod is missing.
 func (l *localCluster) createPod(ctx context.Context) {
 	controlled := true
 	_, _ = l.api.CoreV1().Pods("kube-system").Create(ctx, &corev1.Pod{
@@ -174,9 +180,11 @@ func (l *localCluster) createPod(ctx context.Context) {
 
 // kubelet keeps the file and the process in sync with the ConfigMap and the pod.
 func (l *localCluster) kubelet(ctx context.Context) {
-	running := runningPod{}
 	for ctx.Err() == nil {
-		_ = l.sync(ctx, &running) // the next round tries again
+		// After an error, the next round tries again.
+		if err := l.syncCorefile(ctx); err == nil {
+			_ = l.syncPod(ctx)
+		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(100 * time.Millisecond):
@@ -184,24 +192,25 @@ func (l *localCluster) kubelet(ctx context.Context) {
 	}
 }
 
-// runningPod is the pod whose process runs.
-type runningPod struct{ uid string }
-
-func (l *localCluster) sync(ctx context.Context, running *runningPod) error {
+// syncCorefile replaces the file atomically if it differs from the ConfigMap.
+func (l *localCluster) syncCorefile(ctx context.Context) error {
 	cm, err := l.api.CoreV1().ConfigMaps("kube-system").Get(ctx, "coredns", metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
 	file := filepath.Join(l.dir, "Corefile")
-	if now, _ := os.ReadFile(file); string(now) != cm.Data["Corefile"] {
-		if err := os.WriteFile(file+".new", []byte(cm.Data["Corefile"]), 0o600); err != nil {
-			return err
-		}
-		if err := os.Rename(file+".new", file); err != nil {
-			return err
-		}
+	current, _ := os.ReadFile(file) // the file is missing in the first round
+	if string(current) == cm.Data["Corefile"] {
+		return nil
 	}
+	if err := os.WriteFile(file+".new", []byte(cm.Data["Corefile"]), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(file+".new", file)
+}
 
+// syncPod takes one step towards a running pod: it completes a deletion, creates a missing pod, or starts the pod's process.
+func (l *localCluster) syncPod(ctx context.Context) error {
 	pod, err := l.api.CoreV1().Pods("kube-system").Get(ctx, "coredns-0", metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
@@ -214,18 +223,24 @@ func (l *localCluster) sync(ctx context.Context, running *runningPod) error {
 		l.killCoreDNS()
 		noGracePeriod := int64(0)
 		return l.api.CoreV1().Pods("kube-system").Delete(ctx, pod.Name, metav1.DeleteOptions{GracePeriodSeconds: &noGracePeriod})
-	case running.uid == string(pod.UID) && l.alive():
+	case pod.UID == l.startedPodUID && l.alive():
 		return nil
+	default:
+		return l.startPod(ctx, pod)
 	}
+}
 
+// startPod starts CoreDNS for a new or crashed pod, and reports the pod as running.
+func (l *localCluster) startPod(ctx context.Context, pod *corev1.Pod) error {
 	restarts := int32(0)
-	if running.uid == string(pod.UID) && len(pod.Status.ContainerStatuses) > 0 {
+	isRestart := pod.UID == l.startedPodUID && len(pod.Status.ContainerStatuses) > 0
+	if isRestart {
 		restarts = pod.Status.ContainerStatuses[0].RestartCount + 1
 	}
-	if err := l.start(ctx); err != nil {
+	if err := l.startCoreDNS(ctx); err != nil {
 		return err
 	}
-	running.uid = string(pod.UID)
+	l.startedPodUID = pod.UID
 
 	pod.Status = corev1.PodStatus{
 		Phase: corev1.PodRunning, PodIP: "10.244.0.2",
@@ -235,11 +250,11 @@ func (l *localCluster) sync(ctx context.Context, running *runningPod) error {
 			State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}},
 		}},
 	}
-	_, err = l.api.CoreV1().Pods("kube-system").UpdateStatus(ctx, pod, metav1.UpdateOptions{})
+	_, err := l.api.CoreV1().Pods("kube-system").UpdateStatus(ctx, pod, metav1.UpdateOptions{})
 	return err
 }
 
-func (l *localCluster) start(ctx context.Context) error {
+func (l *localCluster) startCoreDNS(ctx context.Context) error {
 	program, err := stack.Tool("coredns")
 	if err != nil {
 		return err
@@ -312,8 +327,8 @@ func (l *localCluster) corefile(t *testing.T) string {
 	return cm.Data["Corefile"]
 }
 
-// write replaces the Corefile, as another owner does.
-func (l *localCluster) write(t *testing.T, owner, text string) {
+// writeCorefileAs replaces the Corefile, as another owner does.
+func (l *localCluster) writeCorefileAs(t *testing.T, owner, text string) {
 	t.Helper()
 	configMaps := l.api.CoreV1().ConfigMaps("kube-system")
 	cm, err := configMaps.Get(t.Context(), "coredns", metav1.GetOptions{})

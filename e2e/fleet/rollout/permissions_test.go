@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,23 +37,9 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 	for i, permission := range permissions {
 		meta := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", name, i), Namespace: permission.Namespace}
 		if permission.Namespace == "" {
-			_, err = api.RbacV1().ClusterRoles().Create(t.Context(),
-				&rbacv1.ClusterRole{ObjectMeta: meta, Rules: permission.Rules}, metav1.CreateOptions{})
-			if err == nil {
-				_, err = api.RbacV1().ClusterRoleBindings().Create(t.Context(), &rbacv1.ClusterRoleBinding{
-					ObjectMeta: meta, Subjects: []rbacv1.Subject{account},
-					RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: meta.Name},
-				}, metav1.CreateOptions{})
-			}
+			err = grantInCluster(t.Context(), api, account, meta, permission.Rules)
 		} else {
-			_, err = api.RbacV1().Roles(permission.Namespace).Create(t.Context(),
-				&rbacv1.Role{ObjectMeta: meta, Rules: permission.Rules}, metav1.CreateOptions{})
-			if err == nil {
-				_, err = api.RbacV1().RoleBindings(permission.Namespace).Create(t.Context(), &rbacv1.RoleBinding{
-					ObjectMeta: meta, Subjects: []rbacv1.Subject{account},
-					RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: meta.Name},
-				}, metav1.CreateOptions{})
-			}
+			err = grantInNamespace(t.Context(), api, account, meta, permission.Rules)
 		}
 		if err != nil && !apierrors.IsNotFound(err) { // a namespace this cluster does not have
 			t.Fatal(err)
@@ -70,6 +57,38 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 	}
 }
 
+func grantInCluster(
+	ctx context.Context, api kubernetes.Interface, to rbacv1.Subject, meta metav1.ObjectMeta, rules []rbacv1.PolicyRule,
+) error {
+	role := &rbacv1.ClusterRole{ObjectMeta: meta, Rules: rules}
+	if _, err := api.RbacV1().ClusterRoles().Create(ctx, role, metav1.CreateOptions{}); err != nil {
+		return err
+	}
+	binding := &rbacv1.ClusterRoleBinding{
+		ObjectMeta: meta,
+		Subjects:   []rbacv1.Subject{to},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: meta.Name},
+	}
+	_, err := api.RbacV1().ClusterRoleBindings().Create(ctx, binding, metav1.CreateOptions{})
+	return err
+}
+
+func grantInNamespace(
+	ctx context.Context, api kubernetes.Interface, to rbacv1.Subject, meta metav1.ObjectMeta, rules []rbacv1.PolicyRule,
+) error {
+	role := &rbacv1.Role{ObjectMeta: meta, Rules: rules}
+	if _, err := api.RbacV1().Roles(meta.Namespace).Create(ctx, role, metav1.CreateOptions{}); err != nil {
+		return err
+	}
+	binding := &rbacv1.RoleBinding{
+		ObjectMeta: meta,
+		Subjects:   []rbacv1.Subject{to},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: meta.Name},
+	}
+	_, err := api.RbacV1().RoleBindings(meta.Namespace).Create(ctx, binding, metav1.CreateOptions{})
+	return err
+}
+
 // minimalPermissions checks that read permissions allow Plan but not Apply. Apply and Remove work without the permissions for trial pods.
 func (l *localCluster) minimalPermissions(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
@@ -83,6 +102,7 @@ func (l *localCluster) minimalPermissions(t *testing.T) {
 		t.Errorf("with read permissions: %v, and the Corefile is\n%s", err, l.corefile(t))
 	}
 
+	// The write permissions allow the engine to update the Secret with its state, but not to create it.
 	state := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: rollout.SecretName}}
 	if _, err := l.api.CoreV1().Secrets("kube-system").Create(t.Context(), state, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
@@ -94,7 +114,7 @@ func (l *localCluster) minimalPermissions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(t, r, healthyConditions())
+	checkConditions(t, r, healthyConditions())
 	if r, err = e.Remove(t.Context(), target); err != nil || l.corefile(t) != l.original {
 		t.Errorf("removal: %v, %s, left behind\n%s", err, show(r), l.corefile(t))
 	}

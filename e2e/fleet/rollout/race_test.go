@@ -19,69 +19,31 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
+const (
+	otherWriters    = 8
+	fastEdits       = 125 // of each other writer
+	maxSlowEdits    = 60  // of each other writer, after the fast ones
+	minEngineWrites = 5   // with fewer, the test proves too little
+)
+
+// engineCounts counts the results of the engine's calls.
+type engineCounts struct{ written, conflicts atomic.Int64 }
+
 // Other writers make a thousand edits while the engine repeatedly adds and removes its block. On a busy machine the engine rarely wins, so
 // the others then continue more slowly until it has written often enough.
 func TestConcurrentEditsAreNotLost(t *testing.T) {
 	l := newLocalCluster(t)
-	const (
-		writers    = 8
-		edits      = 125
-		extraEdits = 60
-		minWrites  = 5
-	)
-
 	stop := make(chan struct{})
 	var engineLoop sync.WaitGroup
-	var written, conflicts atomic.Int64
-	engineLoop.Go(func() {
-		apply := true
-		for {
-			select {
-			case <-stop:
-				return
-			default:
-			}
+	var counts engineCounts
+	engineLoop.Go(func() { l.addAndRemoveBlock(t, stop, &counts) })
 
-			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			e := l.engine(t, rollout.Options{Notify: onWritten(cancel)}) // do not wait for the reload
-			var r rollout.Report
-			var err error
-			if apply {
-				r, err = e.Apply(ctx, l.cluster(), l.desired())
-			} else {
-				r, err = e.Remove(ctx, l.cluster())
-			}
-
-			switch {
-			case r.Changed:
-				written.Add(1)
-				apply = !apply
-			case apierrors.IsConflict(err):
-				conflicts.Add(1)
-			case err != nil && ctx.Err() == nil:
-				t.Errorf("%v\n%s", err, show(r))
-			}
-			cancel()
-		}
-	})
-
-	needsExtraEdit := func(i int) bool { return i < edits+extraEdits && written.Load() < minWrites }
 	var g errgroup.Group
-	var made [writers]int
-	for w := range writers {
-		g.Go(func() error {
-			for i := 0; i < edits || needsExtraEdit(i); i++ {
-				if err := l.addLine(t.Context(), fmt.Sprintf("# edit %d of writer %d", i, w)); err != nil {
-					return err
-				}
-				made[w]++
-				pause := 120 * time.Millisecond
-				if i >= edits {
-					pause = 2 * time.Second
-				}
-				time.Sleep(rand.N(pause))
-			}
-			return nil
+	var made [otherWriters]int
+	for writer := range otherWriters {
+		g.Go(func() (err error) {
+			made[writer], err = l.editAsOtherWriter(t.Context(), writer, &counts)
+			return err
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -90,6 +52,7 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 	close(stop)
 	engineLoop.Wait()
 
+	// The race may have ended with or without our block. After one more Apply and Remove, only the edits of the others may remain.
 	e := l.engine(t, rollout.Options{})
 	l.apply(t, e, l.desired())
 	text := l.corefile(t)
@@ -103,13 +66,66 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 	afterRemoval := l.corefile(t)
 	lost, all := countLostEdits(afterRemoval, made[:])
 	rest := withoutEdits(afterRemoval)
-	t.Logf("%d edits of others beside %d of ours (%d given up after five tries): %d lost", all, written.Load(), conflicts.Load(), lost)
+	t.Logf("%d edits of others beside %d of ours (%d given up after five tries): %d lost",
+		all, counts.written.Load(), counts.conflicts.Load(), lost)
 	if lost != 0 || rest != l.original {
 		t.Errorf("%d edits lost; the Corefile without the edits is:\n%s", lost, rest)
 	}
-	if written.Load() < minWrites {
-		t.Errorf("the engine wrote only %d times, too few for a race", written.Load())
+	if written := counts.written.Load(); written < minEngineWrites {
+		t.Errorf("the engine wrote only %d times, too few for a race", written)
 	}
+}
+
+// addAndRemoveBlock makes the engine add and remove its block in turn, until stop is closed. A call that wrote nothing is repeated.
+func (l *localCluster) addAndRemoveBlock(t *testing.T, stop <-chan struct{}, counts *engineCounts) {
+	addNext := true
+	for {
+		select {
+		case <-stop:
+			return
+		default:
+		}
+
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		e := l.engine(t, rollout.Options{Notify: onWritten(cancel)}) // do not wait for the reload
+		var r rollout.Report
+		var err error
+		if addNext {
+			r, err = e.Apply(ctx, l.cluster(), l.desired())
+		} else {
+			r, err = e.Remove(ctx, l.cluster())
+		}
+
+		switch {
+		case r.Changed:
+			counts.written.Add(1)
+			addNext = !addNext
+		case apierrors.IsConflict(err):
+			counts.conflicts.Add(1)
+		case err != nil && ctx.Err() == nil:
+			t.Errorf("%v\n%s", err, show(r))
+		}
+		cancel()
+	}
+}
+
+// editAsOtherWriter adds numbered comments to the Corefile, and returns how many.
+func (l *localCluster) editAsOtherWriter(ctx context.Context, writer int, counts *engineCounts) (made int, err error) {
+	for made < fastEdits+maxSlowEdits {
+		maxPause := 120 * time.Millisecond
+		if made >= fastEdits {
+			if counts.written.Load() >= minEngineWrites {
+				break
+			}
+			maxPause = 2 * time.Second
+		}
+		if err := l.addLine(ctx, fmt.Sprintf("# edit %d of writer %d", made, writer)); err != nil {
+			return made, err
+		}
+		made++
+		time.Sleep(rand.N(maxPause))
+	}
+	return made, nil
 }
 
 // countLostEdits counts the edits that the Corefile does not have exactly once. made is the number of edits of each writer.
@@ -184,11 +200,12 @@ func TestCallsToAHungClusterTimeOut(t *testing.T) {
 		if err == nil || ctx.Err() != nil {
 			t.Errorf("%s: want the engine's own timeout, got %v", name, err)
 		}
-		want(t, r, map[string]string{rollout.Detected: "Unknown/Unreachable"})
+		checkConditions(t, r, map[string]string{rollout.Detected: "Unknown/Unreachable"})
 		cancel()
 	}
 }
 
+// anyDesired returns forwarding rules for a call that fails before their content matters.
 func anyDesired() rollout.Wish {
 	return (&localCluster{upstream: &upstream{}}).desired()
 }
