@@ -16,7 +16,7 @@ import (
 func TestAlertsForAConfigMapThatCannotBeWritten(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	a := h.replica("a")
+	a := h.startReplica("a")
 	h.awaitPublished(first)
 	notWritten := alerttest.Watch(t, "ipcontroller", "SpokednsWANNotWritten", a.URL)
 	notWritten.Silent()

@@ -49,7 +49,7 @@ func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 				}
 
 				began := time.Now().Add(-time.Second)
-				a := h.replica("a")
+				a := h.startReplica("a")
 				h.awaitWriter("a")
 				h.awaitPublished(current)
 				h.until("new times", func() error {
@@ -61,17 +61,7 @@ func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 				})
 
 				s := h.state()
-				want := []wanip.Change{{Sequence: 60, Addr: third}, {Sequence: 65, Addr: first}}
-				seeded := len(want)
-				if moved {
-					want = append(want, wanip.Change{Sequence: s.Sequence, Addr: second})
-				}
-				for i, c := range s.History {
-					wrongSequence := i < seeded && c.Sequence != want[i].Sequence
-					if len(s.History) != len(want) || c.Addr != want[i].Addr || wrongSequence {
-						t.Errorf("history %+v", s.History)
-					}
-				}
+				h.checkSeededHistoryIsContinued(s, moved)
 				if s.Sequence <= seededSequence || s.Epoch <= seededEpoch {
 					t.Errorf("sequence %d after %d, epoch %d after %d", s.Sequence, seededSequence, s.Epoch, seededEpoch)
 				}
@@ -85,18 +75,34 @@ func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 	}
 }
 
+// checkSeededHistoryIsContinued expects the two changes of seedConfigMap, and a third one if the site has moved to the second address.
+func (h *harness) checkSeededHistoryIsContinued(s wanip.State, moved bool) {
+	h.Helper()
+	want := []wanip.Change{{Sequence: 60, Addr: third}, {Sequence: 65, Addr: first}}
+	seeded := len(want)
+	if moved {
+		want = append(want, wanip.Change{Addr: second}) // with any sequence number
+	}
+	for i, c := range s.History {
+		wrongSequence := i < seeded && c.Sequence != want[i].Sequence
+		if len(s.History) != len(want) || c.Addr != want[i].Addr || wrongSequence {
+			h.Errorf("history %+v", s.History)
+		}
+	}
+}
+
 // The leader is paused for longer than the lease duration, like a frozen virtual machine, and then resumes.
 func TestFrozenLeaderCannotWriteAfterResuming(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	a := h.replica("a")
+	a := h.startReplica("a")
 	h.awaitPublished(first)
-	b := h.replica("b")
+	b := h.startReplica("b")
 	h.must(a.Freeze())
 	h.site.Set(second)
 	h.awaitWriter("b")
 	h.awaitPublished(second)
-	taken := h.state()
+	afterTakeover := h.state()
 	h.site.Set(third) // a will try to write this change when it resumes
 	h.must(a.Signal(syscall.SIGCONT))
 	h.awaitPublished(third)
@@ -106,16 +112,17 @@ func TestFrozenLeaderCannotWriteAfterResuming(t *testing.T) {
 		t.Errorf("b leads: %t, %v", leading, err)
 	}
 
+	// From b's first write on, every version of the ConfigMap must be b's.
 	takenOver := false
-	for _, cm := range h.seen() {
+	for _, cm := range h.recordedVersions() {
 		s, err := wanip.Decode(cm)
 		if err != nil {
 			t.Errorf("%v", err)
 		}
 		takenOver = takenOver || s.Holder == "b"
-		isFromNewLeader := s.Holder == "b" && s.Epoch == taken.Epoch
+		isFromNewLeader := s.Holder == "b" && s.Epoch == afterTakeover.Epoch
 		if takenOver && !isFromNewLeader {
-			t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, taken.Epoch)
+			t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, afterTakeover.Epoch)
 		}
 	}
 	h.checkOnlyPublished(wanip.IPv4, first, second, third)

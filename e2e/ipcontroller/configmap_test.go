@@ -130,7 +130,7 @@ func TestTheConfigMapOfESDDNSIsTakenOver(t *testing.T) {
 	h.must(err)
 	r := h.startReader(fromAnyProgram)
 	h.site.Set(second)
-	h.replica("a")
+	h.startReplica("a")
 	h.awaitPublished(second)
 	h.until("the reader follows", func() error {
 		if got := r.Snapshot(time.Now()).IPv4; got.Addr != second {
@@ -149,7 +149,7 @@ func TestTheConfigMapOfESDDNSIsTakenOver(t *testing.T) {
 func TestKeysOfOtherWritersAreKept(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	a := h.replica("a")
+	a := h.startReplica("a")
 	h.awaitPublished(first)
 	r := h.reader()
 	h.awaitMetric(a, positive, "spokedns_wan_ip_rounds_total")
@@ -197,7 +197,7 @@ func TestKeysOfOtherWritersAreKept(t *testing.T) {
 func TestOverwrittenAddressIsRepairedAtALimitedRate(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	h.replica("a")
+	h.startReplica("a")
 	h.awaitPublished(first)
 	r := h.reader()
 	began := time.Now()
@@ -225,7 +225,7 @@ func TestOverwrittenAddressIsRepairedAtALimitedRate(t *testing.T) {
 func TestDeletedConfigMapIsRecreatedWithItsHistory(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	h.replica("a")
+	h.startReplica("a")
 	h.awaitPublished(first)
 	h.site.Set(second)
 	h.awaitPublished(second)
@@ -307,7 +307,7 @@ func TestCorruptConfigMapIsRepaired(t *testing.T) {
 			t.Parallel()
 			h := newHarness(t, stack.SiteConfig{Kinds: []string{"text", "dot", "stun"}})
 			more := []string{"--need=2"}
-			a := h.replica("a", more...)
+			a := h.startReplica("a", more...)
 			h.awaitPublished(first)
 			h.site.Set(second)
 			h.awaitPublished(second)
@@ -344,7 +344,7 @@ func TestCorruptConfigMapIsRepaired(t *testing.T) {
 			r.checkOnlyRead(t, second, third)
 
 			// A new replica detects the address itself, whether or not the history is still usable.
-			h.replica("a", more...)
+			h.startReplica("a", more...)
 			h.awaitPublished(third)
 			h.until("the reader has the address", func() error {
 				if now := r.Snapshot(time.Now()).IPv4; now.Origin != wanip.FromConfigMap {

@@ -26,24 +26,25 @@ const (
 )
 
 // checkLeaderHandover terminates the leader three times, and measures the time until its successor writes.
-func checkLeaderHandover(t *testing.T, end func(*stack.IPController) time.Time, within time.Duration) {
+// terminate returns the moment from which the time is measured.
+func checkLeaderHandover(t *testing.T, terminate func(*stack.IPController) time.Time, within time.Duration) {
 	h := newHarness(t, stack.SiteConfig{})
-	leader := h.replica("r0")
+	leader := h.startReplica("r0")
 	h.awaitPublished(first)
 	epoch := h.state().Epoch
 
-	var all []time.Duration
+	var durations []time.Duration
 	for i := range 3 {
 		name := fmt.Sprintf("r%d", i+1)
-		next := h.replica(name)
+		next := h.startReplica(name)
 		h.awaitRaw(next, func(raw stack.Raw) bool { return raw.Leader == leader.Name })
 		time.Sleep(time.Duration(700*i) * time.Millisecond) // vary the moment within the renewal period
 
-		ended := end(leader)
+		ended := terminate(leader)
 		h.awaitWriter(name)
 		took := time.Since(ended)
 		t.Logf("the new leader had written after %.1f s", took.Seconds())
-		all = append(all, took)
+		durations = append(durations, took)
 		s := h.state()
 		if s.Epoch <= epoch || s.IPv4.Addr != first {
 			t.Errorf("epoch %d after %d, address %s", s.Epoch, epoch, s.IPv4.Addr)
@@ -52,9 +53,9 @@ func checkLeaderHandover(t *testing.T, end func(*stack.IPController) time.Time, 
 		epoch = s.Epoch
 	}
 
-	slices.Sort(all)
-	if all[1] > within { // the median, because a busy machine may have delayed one run
-		t.Errorf("the handovers took %v, want a median of at most %s", all, within)
+	slices.Sort(durations)
+	if durations[1] > within { // the median, because a busy machine may have delayed one run
+		t.Errorf("the handovers took %v, want a median of at most %s", durations, within)
 	}
 
 	h.site.Set(second)
@@ -87,17 +88,19 @@ func TestStoppedLeaderIsReplacedInTime(t *testing.T) {
 func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
+
+	// Replica a runs in a network of its own, whose link to the API server can be cut.
 	own := stack.ForTest(t)
 	network, err := own.Network(t.Context(), p.api)
 	if err != nil {
 		t.Fatal(err)
 	}
 	h := newHarness(t, stack.SiteConfig{Host: network.Outside})
-	inside, err := network.Kubeconfig(h.account)
+	kubeconfigInNetwork, err := network.Kubeconfig(h.account)
 	h.must(err)
-	a := h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: inside, Network: network, Args: fastArgs()})
+	a := h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: kubeconfigInNetwork, Network: network, Args: fastArgs()})
 	h.awaitPublished(first)
-	b := h.replica("b")
+	b := h.startReplica("b")
 	h.awaitMetric(b, is(0), "spokedns_wan_ip_leader")
 	epoch := h.state().Epoch
 
@@ -108,17 +111,17 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	t.Logf("the other one had written %.1f s after the cut", time.Since(cut).Seconds())
 	h.awaitPublished(second)
 	h.awaitMetric(a, is(0), "spokedns_wan_ip_leader") // a steps down while it is still disconnected
-	taken := h.state()
-	if taken.Epoch <= epoch {
-		t.Errorf("epoch %d after %d", taken.Epoch, epoch)
+	afterTakeover := h.state()
+	if afterTakeover.Epoch <= epoch {
+		t.Errorf("epoch %d after %d", afterTakeover.Epoch, epoch)
 	}
 
 	h.must(network.Mend())
 	h.site.Set(third)
 	h.awaitPublished(third)
 	h.awaitRaw(a, func(raw stack.Raw) bool { return raw.Leader == "b" && raw.IPv4.IP == third.String() })
-	if s := h.state(); s.Holder != "b" || s.Epoch != taken.Epoch {
-		t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, taken.Epoch)
+	if s := h.state(); s.Holder != "b" || s.Epoch != afterTakeover.Epoch {
+		t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, afterTakeover.Epoch)
 	}
 
 	b.Stop()
@@ -126,21 +129,21 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	h.site.Set(first)
 	h.awaitPublished(first)
 
-	writers := "" // one letter for each replica that has taken over
-	for _, cm := range h.seen() {
-		s, err := wanip.Decode(cm)
-		if err != nil {
-			continue
-		}
-		isSameWriter := writers != "" && writers[len(writers)-1:] == s.Holder
-		if !isSameWriter {
-			writers += s.Holder
-		}
-	}
-	if writers != "aba" {
+	if writers := strings.Join(h.successiveWriters(), ""); writers != "aba" {
 		t.Errorf("%s have written, want a, b, a", writers)
 	}
 	h.checkOnlyPublished(wanip.IPv4, first, second, third)
+}
+
+// successiveWriters returns the replicas that have written valid versions of the ConfigMap, with one entry for each change of the writer.
+func (h *harness) successiveWriters() []string {
+	var writers []string
+	for _, cm := range h.recordedVersions() {
+		if s, err := wanip.Decode(cm); err == nil {
+			writers = append(writers, s.Holder)
+		}
+	}
+	return slices.Compact(writers)
 }
 
 // putLease writes the Lease by hand.
@@ -193,7 +196,7 @@ func TestUnusualLeaseIsTakenOver(t *testing.T) {
 			h := newHarness(t, stack.SiteConfig{})
 			h.must(h.api.ApplyYAML(h.ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+h.ns+"}"))
 			h.putLease(spec)
-			a := h.replica("a")
+			a := h.startReplica("a")
 			if err := stack.Eventually(h.ctx, 2*waitTimeout, func(context.Context) error {
 				if h.configMap().Data["ipv4"] != first.String() {
 					return fmt.Errorf("no replica has written the address")
@@ -203,17 +206,17 @@ func TestUnusualLeaseIsTakenOver(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			was := h.state().Epoch
+			firstEpoch := h.state().Epoch
 			mustContinueCount := spec.LeaseTransitions != nil && *spec.LeaseTransitions == transitions
-			if mustContinueCount && was <= transitions {
-				t.Errorf("epoch %d after one of %d", was, transitions)
+			if mustContinueCount && firstEpoch <= transitions {
+				t.Errorf("epoch %d after one of %d", firstEpoch, transitions)
 			}
 
 			a.Stop()
-			h.replica("b")
+			h.startReplica("b")
 			h.awaitWriter("b")
-			if s := h.state(); s.Epoch <= was {
-				t.Errorf("epoch %d after %d", s.Epoch, was)
+			if s := h.state(); s.Epoch <= firstEpoch {
+				t.Errorf("epoch %d after %d", s.Epoch, firstEpoch)
 			}
 		})
 	}
@@ -243,7 +246,7 @@ func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 	}()
 	<-led
 
-	a := h.replica("a")
+	a := h.startReplica("a")
 	h.until("the replica logs the leader", func() error {
 		if log := a.LogTail(100); !strings.Contains(log, "msg=following leader=client-go") {
 			return errorText(log)
@@ -265,7 +268,7 @@ func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 		t.Errorf("%+v, epoch %d", lease.Spec, h.state().Epoch)
 	}
 
-	// And the other way round.
+	// client-go takes the Lease back when the replica stops. Its callback then closes the new channel in led.
 	a.Stop()
 	led, ended = make(chan struct{}), make(chan struct{})
 	again, stopAgain := context.WithCancel(h.ctx)

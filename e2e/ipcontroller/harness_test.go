@@ -95,8 +95,8 @@ func (h *harness) must(err error) {
 	}
 }
 
-// replica starts a replica with short detection intervals.
-func (h *harness) replica(name string, more ...string) *stack.IPController {
+// startReplica starts a replica with short detection intervals.
+func (h *harness) startReplica(name string, more ...string) *stack.IPController {
 	h.Helper()
 	return h.start(stack.IPControllerConfig{Name: name, Args: append(fastArgs(), more...)})
 }
@@ -138,8 +138,8 @@ func (h *harness) record() {
 	}()
 }
 
-// seen returns all recorded versions of the ConfigMap.
-func (h *harness) seen() []*corev1.ConfigMap {
+// recordedVersions returns all recorded versions of the ConfigMap.
+func (h *harness) recordedVersions() []*corev1.ConfigMap {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.versions)
@@ -149,7 +149,7 @@ func (h *harness) seen() []*corev1.ConfigMap {
 func (h *harness) checkOnlyPublished(family wanip.Family, allowed ...netip.Addr) {
 	h.Helper()
 	wasPublished := false
-	for _, cm := range h.seen() {
+	for _, cm := range h.recordedVersions() {
 		if cm == nil {
 			continue
 		}
@@ -189,14 +189,14 @@ func (h *harness) until(what string, check func() error) {
 	}
 }
 
-// awaitData waits until keys of the ConfigMap have these values.
-func (h *harness) awaitData(keyValue ...string) {
+// awaitData waits until keys of the ConfigMap have these values. A missing key counts as empty.
+func (h *harness) awaitData(want map[string]string) {
 	h.Helper()
 	h.until("the ConfigMap", func() error {
 		data := h.configMap().Data
-		for i := 0; i < len(keyValue); i += 2 {
-			if data[keyValue[i]] != keyValue[i+1] {
-				return fmt.Errorf("%s is %q, want %q", keyValue[i], data[keyValue[i]], keyValue[i+1])
+		for key, value := range want {
+			if data[key] != value {
+				return fmt.Errorf("%s is %q, want %q", key, data[key], value)
 			}
 		}
 		return nil
@@ -207,14 +207,14 @@ func (h *harness) awaitData(keyValue ...string) {
 func (h *harness) awaitPublished(a netip.Addr) {
 	h.Helper()
 	name := wanip.FamilyOf(a).String()
-	h.awaitData(name, a.String(), name+"_status", "Verified")
+	h.awaitData(map[string]string{name: a.String(), name + "_status": "Verified"})
 }
 
 // awaitStatus waits until the ConfigMap has this address and status.
 func (h *harness) awaitStatus(a netip.Addr, status string) {
 	h.Helper()
 	name := wanip.FamilyOf(a).String()
-	h.awaitData(name, a.String(), name+"_status", status)
+	h.awaitData(map[string]string{name: a.String(), name + "_status": status})
 }
 
 // state decodes the current ConfigMap.

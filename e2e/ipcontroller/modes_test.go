@@ -15,8 +15,8 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// join concatenates files into a new file, and returns its path.
-func (h *harness) join(paths ...string) string {
+// concatFiles concatenates files into a new file, and returns its path.
+func (h *harness) concatFiles(paths ...string) string {
 	h.Helper()
 	var all []byte
 	for _, p := range paths {
@@ -47,10 +47,11 @@ func TestServiceModeFollowsTheLoadBalancer(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{}, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: []string{"get"}})
 	h.setServiceAddresses("10.1.2.3", "2620:fe::10", first.String())
-	a := h.replica("a", "--ipv4-mode=service", "--ipv4-service="+h.ns+"/gateway", "--ipv6-mode=service", "--ipv6-service="+h.ns+"/gateway")
+	a := h.startReplica("a", "--ipv4-mode=service", "--ipv4-service="+h.ns+"/gateway",
+		"--ipv6-mode=service", "--ipv6-service="+h.ns+"/gateway")
 	h.awaitPublished(first)
 	h.awaitPublished(addr("2620:fe::10"))
-	h.awaitData("ipv6_mode", "service-status")
+	h.awaitData(map[string]string{"ipv6_mode": "service-status"})
 
 	h.setServiceAddresses(second.String(), "2620:fe::20")
 	h.awaitPublished(second)
@@ -114,7 +115,7 @@ func TestNodeModeFollowsTheExternalIP(t *testing.T) {
 	h.must(h.api.Apply(h.ctx, role, binding))
 
 	h.setNodeAddress("edge", first.String())
-	h.replica("a", "--ipv4-mode=node")
+	h.startReplica("a", "--ipv4-mode=node")
 	h.awaitPublished(first)
 	h.setNodeAddress("edge", second.String())
 	h.awaitPublished(second)
@@ -128,8 +129,8 @@ func TestNodeModeFollowsTheExternalIP(t *testing.T) {
 func TestModeWithoutPermissionHoldsAndReportsWhy(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	a := h.replica("a", "--ipv4-mode=service", "--ipv4-service="+h.ns+"/gateway")
-	h.awaitData("ipv4_status", "Holding")
+	a := h.startReplica("a", "--ipv4-mode=service", "--ipv4-service="+h.ns+"/gateway")
+	h.awaitData(map[string]string{"ipv4_status": "Holding"})
 	h.until("the reason", func() error {
 		if text := h.configMap().Data["ipv4_sources"]; !strings.Contains(text, "forbidden") {
 			return errorText(text)
@@ -143,12 +144,23 @@ func TestModeWithoutPermissionHoldsAndReportsWhy(t *testing.T) {
 func TestStaticModePublishesTheConfiguredAddress(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	a := h.replica("a", "--ipv4-mode=static", "--ipv4-address="+first.String(), "--ipv6-mode=static", "--ipv6-address=2620:fe::10")
-	h.awaitData("ipv4", first.String(), "ipv4_status", "Static", "current_ip", first.String(), "ipv6", "2620:fe::10", "ipv6_mode", "static")
+	a := h.startReplica("a", "--ipv4-mode=static", "--ipv4-address="+first.String(), "--ipv6-mode=static", "--ipv6-address=2620:fe::10")
+	h.awaitData(map[string]string{
+		"ipv4":        first.String(),
+		"ipv4_status": "Static",
+		"current_ip":  first.String(),
+		"ipv6":        "2620:fe::10",
+		"ipv6_mode":   "static",
+	})
 	was := h.configMap().Data["ipv4_detected_at"]
 	a.Stop()
-	h.replica("b", "--ipv4-mode=static", "--ipv4-address="+second.String()) // a new rollout, without IPv6
-	h.awaitData("ipv4", second.String(), "ipv4_status", "Static", "ipv6", "", "ipv6_status", "")
+	h.startReplica("b", "--ipv4-mode=static", "--ipv4-address="+second.String()) // a new rollout, without IPv6
+	h.awaitData(map[string]string{
+		"ipv4":        second.String(),
+		"ipv4_status": "Static",
+		"ipv6":        "",
+		"ipv6_status": "",
+	})
 	if now := h.configMap().Data["ipv4_detected_at"]; now == was {
 		t.Errorf("detected at %s, as before", now)
 	}
@@ -160,9 +172,14 @@ func TestPrefixModeChangesOnlyWithThePrefix(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{Family: wanip.IPv6})
 	h.site.Set(addr("2620:fe:0:1:abcd::1"))
-	a := h.replica("a", "--ipv4-mode=off", "--ipv6-mode=prefix", "--ipv6-host-id=::53", "--ipv6-prefix-bits=60")
+	a := h.startReplica("a", "--ipv4-mode=off", "--ipv6-mode=prefix", "--ipv6-host-id=::53", "--ipv6-prefix-bits=60")
 	h.awaitPublished(addr("2620:fe::53"))
-	h.awaitData("ipv6_prefix", "2620:fe::/60", "ipv6_mode", "prefix+hostid", "ipv4", "", "current_ip", "")
+	h.awaitData(map[string]string{
+		"ipv6_prefix": "2620:fe::/60",
+		"ipv6_mode":   "prefix+hostid",
+		"ipv4":        "",
+		"current_ip":  "",
+	})
 
 	h.site.Set(addr("2620:fe:0:2:dead:beef::7")) // another replica, another temporary address
 	before := h.metric(a, "spokedns_wan_ip_rounds_total")
@@ -171,7 +188,7 @@ func TestPrefixModeChangesOnlyWithThePrefix(t *testing.T) {
 
 	h.site.Set(addr("2600:1f00:0:31::1"))
 	h.awaitPublished(addr("2600:1f00:0:30::53"))
-	h.awaitData("ipv6_prefix", "2600:1f00:0:30::/60")
+	h.awaitData(map[string]string{"ipv6_prefix": "2600:1f00:0:30::/60"})
 	h.checkOnlyPublished(wanip.IPv6, addr("2620:fe::53"), addr("2600:1f00:0:30::53"))
 	if n := len(h.state().History); n != 2 {
 		t.Errorf("%d changes", n)

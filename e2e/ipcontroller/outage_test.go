@@ -22,9 +22,9 @@ func TestReplicasSurviveAnAPIServerOutage(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := newHarnessIn(t, ownCluster, env.program, stack.SiteConfig{})
-	replicas := []*stack.IPController{h.replica("a")}
+	replicas := []*stack.IPController{h.startReplica("a")}
 	h.awaitPublished(first)
-	replicas = append(replicas, h.replica("b"))
+	replicas = append(replicas, h.startReplica("b"))
 	h.awaitRaw(replicas[1], func(raw stack.Raw) bool { return raw.IPv4.IP == first.String() })
 	before := h.state()
 	noLeader := alerttest.Watch(t, "ipcontroller", "SpokednsWANLeaderAbsent", replicas[0].URL, replicas[1].URL)

@@ -12,52 +12,35 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// k of five providers report the same wrong address. Up to three cannot get it published. Four can, which is an inherent limit of voting.
+// Some of five providers report the same wrong address.
+// Up to three cannot get it published. Four can, which is an inherent limit of voting.
 func TestWrongAddressNeedsFourOfFiveProviders(t *testing.T) {
 	t.Parallel()
-	for k := range 6 {
-		t.Run(fmt.Sprint(k), func(t *testing.T) {
+	for liars := range 6 {
+		t.Run(fmt.Sprint(liars), func(t *testing.T) {
 			t.Parallel()
 			h := newHarness(t, stack.SiteConfig{})
-			a := h.replica("a")
+			a := h.startReplica("a")
 			h.awaitPublished(first)
-			var faulty []int
-			for i := range k {
-				faulty = append(faulty, i)
+			if liars > 0 { // without a list of providers, Lie would affect all of them
+				providers := []int{0, 1, 2, 3, 4}
+				h.site.Lie(wrongAddr, providers[:liars]...)
 			}
-			if k > 0 {
-				h.site.Lie(wrongAddr, faulty...)
-			}
-			switch {
-			case k <= 1:
-				if k == 1 {
-					note := h.awaitEvent("Warning", "SourceDisagrees")
-					if !strings.Contains(note, h.site.Operator(0)+" says "+wrongAddr.String()) {
-						t.Errorf("the Event's message is %q", note)
-					}
-					h.awaitMetric(a, is(0), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(0))
+			switch liars {
+			case 0, 1: // the majority still detects a change
+				if liars == 1 {
+					h.awaitFirstProviderDisagrees(a)
 				}
-
 				h.site.Set(second)
 				h.awaitPublished(second)
 				h.checkOnlyPublished(wanip.IPv4, first, second)
-			case k <= 3:
-				h.awaitStatus(first, "Ambiguous")
-				note := h.awaitEvent("Warning", "QuorumLost")
-				if !strings.Contains(note, "the address stays "+first.String()) {
-					t.Errorf("the Event's message is %q", note)
-				}
-				h.awaitMetric(a, positive, "spokedns_wan_ip_rounds_total", "status=Ambiguous")
-				h.awaitMetric(a, is(1), "spokedns_wan_ip_status", "status=Ambiguous")
-				h.awaitRaw(a, func(raw stack.Raw) bool {
-					return raw.IPv4.Usable && raw.IPv4.IP == first.String() && raw.IPv4.Status == "Ambiguous"
-				})
-
+			case 2, 3: // the address is kept until the providers agree again
+				h.awaitAmbiguousAtFirstAddress(a)
 				h.site.Set(second)
 				h.site.Heal()
 				h.awaitPublished(second)
 				h.checkOnlyPublished(wanip.IPv4, first, second)
-			default:
+			default: // the wrong address wins
 				h.awaitPublished(wrongAddr)
 				h.site.Heal()
 				h.awaitPublished(first)
@@ -66,10 +49,33 @@ func TestWrongAddressNeedsFourOfFiveProviders(t *testing.T) {
 	}
 }
 
+// awaitFirstProviderDisagrees waits until an Event and a metric report the wrong address of provider 0.
+func (h *harness) awaitFirstProviderDisagrees(replica *stack.IPController) {
+	note := h.awaitEvent("Warning", "SourceDisagrees")
+	if !strings.Contains(note, h.site.Operator(0)+" says "+wrongAddr.String()) {
+		h.Errorf("the Event's message is %q", note)
+	}
+	h.awaitMetric(replica, is(0), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(0))
+}
+
+// awaitAmbiguousAtFirstAddress waits until the ConfigMap, an Event, the metrics and /raw report that the vote has no winner.
+func (h *harness) awaitAmbiguousAtFirstAddress(replica *stack.IPController) {
+	h.awaitStatus(first, "Ambiguous")
+	note := h.awaitEvent("Warning", "QuorumLost")
+	if !strings.Contains(note, "the address stays "+first.String()) {
+		h.Errorf("the Event's message is %q", note)
+	}
+	h.awaitMetric(replica, positive, "spokedns_wan_ip_rounds_total", "status=Ambiguous")
+	h.awaitMetric(replica, is(1), "spokedns_wan_ip_status", "status=Ambiguous")
+	h.awaitRaw(replica, func(raw stack.Raw) bool {
+		return raw.IPv4.Usable && raw.IPv4.IP == first.String() && raw.IPv4.Status == "Ambiguous"
+	})
+}
+
 func TestTwoDifferentWrongAddressesDoNotBlockAChange(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	h.replica("a")
+	h.startReplica("a")
 	h.awaitPublished(first)
 	h.site.Lie(wrongAddr, 0)
 	h.site.Lie(addr("1.2.3.5"), 3)
@@ -89,6 +95,21 @@ func respondWith(status int, body string, headers ...string) http.HandlerFunc {
 	}
 }
 
+// withWrongTransactionID changes the ID of a DNS reply, and also the transaction ID if the reply is one of STUN.
+func withWrongTransactionID(reply []byte) [][]byte {
+	scramble := func(id []byte) {
+		for i := range id {
+			id[i] ^= 0x5a // any change will do
+		}
+	}
+	const stunMagicCookie = "\x21\x12\xa4\x42"
+	scramble(reply[:2])
+	if string(reply[4:8]) == stunMagicCookie {
+		scramble(reply[8:20])
+	}
+	return [][]byte{reply}
+}
+
 // While two of five providers are broken, the others decide. While all are broken, the ipcontroller keeps the address and reports the
 // problem. It recovers by itself.
 func TestBrokenSourcesAreIgnored(t *testing.T) {
@@ -104,126 +125,116 @@ func TestBrokenSourcesAreIgnored(t *testing.T) {
 	}
 	packets := []string{"dot", "stun", "dns", "dot", "stun"}
 	for name, c := range map[string]struct {
-		kinds   []string
-		corrupt func(h *harness, which ...int)
-		kind    string // of the error, in metrics
+		protocols   []string // of the five providers; nil: the default
+		corrupt     func(h *harness, which ...int)
+		failureKind string // the label "kind" of the failure metric; empty: any
 	}{
 		"down": {
-			corrupt: func(h *harness, which ...int) { h.site.Down(which...) },
-			kind:    "no-answer",
+			corrupt:     func(h *harness, which ...int) { h.site.Down(which...) },
+			failureKind: "no-answer",
 		},
 		"slow": {
-			corrupt: func(h *harness, which ...int) { h.site.Slow(time.Minute, which...) },
-			kind:    "no-answer",
+			corrupt:     func(h *harness, which ...int) { h.site.Slow(time.Minute, which...) },
+			failureKind: "no-answer",
 		},
 		"redirects": {
-			kinds: web,
+			protocols: web,
 			corrupt: func(h *harness, which ...int) {
 				h.site.Answer(respondWith(302, "", "Location", wrongProvider(h)), which...)
 			},
-			kind: "refused",
+			failureKind: "refused",
 		},
 		"permanent redirect": {
-			kinds: web,
+			protocols: web,
 			corrupt: func(h *harness, which ...int) {
 				h.site.Answer(respondWith(301, wrongAddr.String(), "Location", wrongProvider(h)), which...)
 			},
-			kind: "refused",
+			failureKind: "refused",
 		},
 		"captive portal": {
-			kinds:   web,
-			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(200, page), which...) },
-			kind:    "not-address",
+			protocols:   web,
+			corrupt:     func(h *harness, which ...int) { h.site.Answer(respondWith(200, page), which...) },
+			failureKind: "not-address",
 		},
 		"portal's login": {
-			kinds:   web,
-			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(511, page), which...) },
-			kind:    "refused",
+			protocols:   web,
+			corrupt:     func(h *harness, which ...int) { h.site.Answer(respondWith(511, page), which...) },
+			failureKind: "refused",
 		},
 		"private": {
-			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("192.168.1.1"), which...) },
-			kind:    "not-public",
+			corrupt:     func(h *harness, which ...int) { h.site.Lie(addr("192.168.1.1"), which...) },
+			failureKind: "not-public",
 		},
 		"shared space": {
-			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("100.64.3.4"), which...) },
-			kind:    "not-public",
+			corrupt:     func(h *harness, which ...int) { h.site.Lie(addr("100.64.3.4"), which...) },
+			failureKind: "not-public",
 		},
 		"documentation": {
-			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("203.0.113.9"), which...) },
-			kind:    "not-public",
+			corrupt:     func(h *harness, which ...int) { h.site.Lie(addr("203.0.113.9"), which...) },
+			failureKind: "not-public",
 		},
 		"multicast": {
-			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("224.0.0.9"), which...) },
-			kind:    "not-public",
+			corrupt:     func(h *harness, which ...int) { h.site.Lie(addr("224.0.0.9"), which...) },
+			failureKind: "not-public",
 		},
 		"two addresses": {
-			kinds: web,
+			protocols: web,
 			corrupt: func(h *harness, which ...int) {
 				h.site.Answer(respondWith(200, wrongAddr.String()+"\n"+first.String()+"\n"), which...)
 			},
-			kind: "not-address",
+			failureKind: "not-address",
 		},
 		"an error with an address": {
-			kinds:   web,
-			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(500, wrongAddr.String()+"\n"), which...) },
-			kind:    "refused",
+			protocols:   web,
+			corrupt:     func(h *harness, which ...int) { h.site.Answer(respondWith(500, wrongAddr.String()+"\n"), which...) },
+			failureKind: "refused",
 		},
 		"a huge body": {
-			kinds: web,
+			protocols: web,
 			corrupt: func(h *harness, which ...int) {
 				h.site.Answer(respondWith(200, wrongAddr.String()+strings.Repeat(" ", 8<<20)), which...)
 			},
-			kind: "not-address",
+			failureKind: "not-address",
 		},
 		"the wrong family": {
-			kinds:   web,
-			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("2620:fe::9"), which...) },
-			kind:    "wrong-family",
+			protocols:   web,
+			corrupt:     func(h *harness, which ...int) { h.site.Lie(addr("2620:fe::9"), which...) },
+			failureKind: "wrong-family",
 		},
 		"mapped": {
-			kinds: web,
+			protocols: web,
 			corrupt: func(h *harness, which ...int) {
 				h.site.Answer(respondWith(200, "::ffff:"+wrongAddr.String()), which...)
 			},
-			kind: "wrong-family",
+			failureKind: "wrong-family",
 		},
 		"nothing": {
-			kinds:   web,
-			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(200, ""), which...) },
-			kind:    "not-address",
+			protocols:   web,
+			corrupt:     func(h *harness, which ...int) { h.site.Answer(respondWith(200, ""), which...) },
+			failureKind: "not-address",
 		},
 		"no content": {
-			kinds:   web,
-			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(204, ""), which...) },
-			kind:    "refused",
+			protocols:   web,
+			corrupt:     func(h *harness, which ...int) { h.site.Answer(respondWith(204, ""), which...) },
+			failureKind: "refused",
 		},
 		"packets of garbage": {
-			kinds: packets,
+			protocols: packets,
 			corrupt: func(h *harness, which ...int) {
 				h.site.AnswerPackets(func(reply []byte) [][]byte { return [][]byte{reply[:len(reply)/2], []byte("garbage")} }, which...)
 			},
 		},
 		"wrong transaction ID": {
-			kinds: packets,
+			protocols: packets,
 			corrupt: func(h *harness, which ...int) {
-				const stunMagicCookie = "\x21\x12\xa4\x42"
-				h.site.AnswerPackets(func(reply []byte) [][]byte {
-					for i := range 20 { // the id of DNS, and the transaction id of STUN
-						inDNSID := i < 2
-						inSTUNID := i >= 8 && string(reply[4:8]) == stunMagicCookie
-						if inDNSID || inSTUNID {
-							reply[i] ^= 0x5a // any change will do
-						}
-					}
-					return [][]byte{reply}
-				}, which...)
+				h.site.AnswerPackets(withWrongTransactionID, which...)
 			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			h := newHarness(t, stack.SiteConfig{Kinds: c.kinds})
-			a := h.replica("a")
+			h := newHarness(t, stack.SiteConfig{Kinds: c.protocols})
+			a := h.startReplica("a")
 			h.awaitPublished(first)
 			c.corrupt(h, 0, 1) // the first two providers
 			h.site.Set(second)
@@ -236,8 +247,8 @@ func TestBrokenSourcesAreIgnored(t *testing.T) {
 				t.Errorf("the Event's message is %q", note)
 			}
 			labels := []string{"family=ipv4"}
-			if c.kind != "" {
-				labels = append(labels, "kind="+c.kind)
+			if c.failureKind != "" {
+				labels = append(labels, "kind="+c.failureKind)
 			}
 			h.awaitMetric(a, positive, "spokedns_wan_ip_discovery_failures_total", labels...)
 			h.awaitMetric(a, positive, "spokedns_wan_ip_rounds_total", "status=Holding")
@@ -257,7 +268,7 @@ func TestBrokenSourcesAreIgnored(t *testing.T) {
 func TestRetryAfterOfASourceIsRespected(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{Kinds: []string{"text", "text", "text", "text", "text"}})
-	a := h.replica("a")
+	a := h.startReplica("a")
 	h.awaitPublished(first)
 
 	const throttled = 2 // the index of a provider
@@ -282,7 +293,7 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{Router: true})
 	h.site.Router.Say(addr("100.64.7.8"))
-	a := h.replica("a")
+	a := h.startReplica("a")
 	h.awaitPublished(first)
 	note := h.awaitEvent("Warning", "BehindCGNAT")
 	if !strings.Contains(note, "100.64.7.8") || !strings.Contains(note, first.String()) {
@@ -302,19 +313,19 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 func TestIPv4AndIPv6HaveIndependentStatuses(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	six, err := stack.NewSite(h.TempDir(), stack.SiteConfig{Family: wanip.IPv6}, addr("2620:fe::10"))
+	ipv6Site, err := stack.NewSite(h.TempDir(), stack.SiteConfig{Family: wanip.IPv6}, addr("2620:fe::10"))
 	h.must(err)
-	t.Cleanup(six.Close)
+	t.Cleanup(ipv6Site.Close)
 	// --ca-file must contain the CAs of both sites.
-	args := six.Args()[1:] // without its own --ca-file
-	args = append(args, "--ipv6-mode=echo", "--ca-file="+h.join(h.site.CAFile, six.CAFile))
-	a := h.replica("a", args...)
+	args := ipv6Site.Args()[1:] // without its own --ca-file
+	args = append(args, "--ipv6-mode=echo", "--ca-file="+h.concatFiles(h.site.CAFile, ipv6Site.CAFile))
+	a := h.startReplica("a", args...)
 	h.awaitPublished(first)
 	h.awaitPublished(addr("2620:fe::10"))
 
 	h.site.Down()
 	h.awaitStatus(first, "Holding")
-	six.Set(addr("2620:fe::20"))
+	ipv6Site.Set(addr("2620:fe::20"))
 	h.awaitPublished(addr("2620:fe::20"))
 	h.awaitRaw(a, func(raw stack.Raw) bool {
 		return raw.IPv4.Status == "Holding" && raw.IPv4.Usable && raw.IPv6.Status == "Verified" && raw.IPv6.IP == "2620:fe::20"

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
@@ -27,9 +28,9 @@ func TestFirstStartPublishesTheAddress(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
 	before := time.Now().Add(-time.Second)
-	a := h.replica("a")
+	a := h.startReplica("a")
 	h.awaitPublished(first)
-	b := h.replica("b")
+	b := h.startReplica("b")
 
 	checkFirstConfigMap(t, h, before)
 
@@ -134,9 +135,9 @@ func (e errorText) Error() string { return string(e) }
 func TestDocumentedPermissionsMatchTheRequests(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
-	h.replica("a")
+	h.startReplica("a")
 	h.awaitPublished(first)
-	b := h.replica("b") // reads the existing Lease
+	b := h.startReplica("b") // reads the existing Lease
 	h.until("b follows", func() error {
 		_, err := b.Raw(h.ctx)
 		return err
@@ -147,33 +148,19 @@ func TestDocumentedPermissionsMatchTheRequests(t *testing.T) {
 
 	role, err := stack.DocumentedRole("wan-ip.md", "spokedns-ipcontroller")
 	h.must(err)
-	documented := map[string]bool{} // by "GROUP/RESOURCE/NAME VERB"; NAME is empty if any name is allowed
-	for _, rule := range role.Rules {
-		for _, group := range rule.APIGroups {
-			for _, resource := range rule.Resources {
-				for _, verb := range rule.Verbs {
-					if len(rule.ResourceNames) == 0 {
-						documented[group+"/"+resource+"/ "+verb] = true
-					}
-					for _, name := range rule.ResourceNames {
-						documented[group+"/"+resource+"/"+name+" "+verb] = true
-					}
-				}
-			}
-		}
-	}
+	documented := permissionsOf(role.Rules)
 
 	h.until("all permissions are used", func() error {
 		used := map[string]bool{}
 		for _, r := range h.requests() {
 			if r.Verb == "create" { // it cannot be restricted by name
-				r.On.Name = ""
+				r.On.Name = anyName
 			}
 			isDenied := r.Response.Code == http.StatusForbidden || r.Response.Code == http.StatusUnauthorized
 			if isDenied || r.On.Namespace != h.ns {
 				t.Errorf("request denied or outside the namespace: %+v", r)
 			}
-			used[r.On.APIGroup+"/"+r.On.Resource+"/"+r.On.Name+" "+r.Verb] = true
+			used[permission(r.On.APIGroup, r.On.Resource, r.On.Name, r.Verb)] = true
 		}
 		if diff := cmp.Diff(documented, used); diff != "" {
 			return errorText("permissions documented (-) and used (+):\n" + diff)
@@ -181,7 +168,38 @@ func TestDocumentedPermissionsMatchTheRequests(t *testing.T) {
 		return nil
 	})
 
-	// The Role must not allow anything else.
+	checkOtherRequestsAreDenied(t, h)
+}
+
+// anyName is the object name in a permission that applies to all objects of a resource.
+const anyName = ""
+
+func permission(group, resource, name, verb string) string {
+	return group + "/" + resource + "/" + name + " " + verb
+}
+
+// permissionsOf returns the set of single permissions that the rules grant.
+func permissionsOf(rules []rbacv1.PolicyRule) map[string]bool {
+	granted := map[string]bool{}
+	for _, rule := range rules {
+		for _, group := range rule.APIGroups {
+			for _, resource := range rule.Resources {
+				for _, verb := range rule.Verbs {
+					if len(rule.ResourceNames) == 0 {
+						granted[permission(group, resource, anyName, verb)] = true
+					}
+					for _, name := range rule.ResourceNames {
+						granted[permission(group, resource, name, verb)] = true
+					}
+				}
+			}
+		}
+	}
+	return granted
+}
+
+// checkOtherRequestsAreDenied checks that the ipcontroller's account may not make requests that it does not need.
+func checkOtherRequestsAreDenied(t *testing.T, h *harness) {
 	cfg, err := stack.ConfigFor(h.account)
 	h.must(err)
 	client, err := kubernetes.NewForConfig(cfg)
