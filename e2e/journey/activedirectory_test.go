@@ -24,6 +24,6 @@ func TestIngressReachesActiveDirectory(t *testing.T) {
 	dns.answers("shop", "A", "10.1.0.10")
 	s.settle()
 	s.remove(shop)
-	dns.answers("shop", "A")
-	dns.answers("_owner-a.shop", "TXT")
+	dns.awaitNoRecords("shop", "A")
+	dns.awaitNoRecords("_owner-a.shop", "TXT")
 }

@@ -11,14 +11,17 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// paste runs a command in a shell, and confirms its question. spokedns has the flags that it would find in a pod.
+// paste runs a command in a shell, and confirms its question. In that shell, spokedns is a function that adds the flags which the program
+// would find by itself in a pod.
 func (s *site) paste(command string) string {
+	takeoverFlags := fmt.Sprintf("--config=%s --kubeconfig=%s --like=deployment/external-dns --namespace=%s",
+		s.webhook.ConfigFile, s.shared.api.Kubeconfig, s.ns)
 	script := fmt.Sprintf(`spokedns() {
 		case $1 in
-		takeover) %[1]s "$@" --config=%[2]s --kubeconfig=%[3]s --like=deployment/external-dns --namespace=%[4]s ;;
-		*) %[1]s "$@" --url=%[5]s ;;
+		takeover) %s "$@" %s ;;
+		*) %s "$@" --url=%s ;;
 		esac
-	}; `, s.shared.program, s.webhook.ConfigFile, s.shared.api.Kubeconfig, s.ns, s.webhook.Status)
+	}; `, s.shared.program, takeoverFlags, s.shared.program, s.webhook.Status)
 	shell := exec.CommandContext(s.ctx, "sh", "-c", script+command)
 	shell.Stdin = strings.NewReader("y\n")
 	out, _ := shell.CombinedOutput() // the callers check the output
@@ -49,19 +52,21 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	restart := func(c stack.ExternalDNSConfig) {
+	restartExternalDNS := func(c stack.ExternalDNSConfig) {
 		s.dns.Stop()
 		s.startExternalDNS(c)
-		s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
+		s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args()))) // takeover reads the flags from this Deployment
 	}
 
+	// The record "manual" has no owner. www gets an owner ID that the printed commands must quote for the shell.
 	s.nsupdate("A", "manual", "203.0.113.99")
 	config := setup{views: []view{{name: "public", backend: s.bind(), rules: "- {action: keep}"}}}
 	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.9"}})
 	s.start(config, stack.ExternalDNSConfig{Owner: "team a's $cluster", TXTPrefix: "k8s."})
 	dns.answers("www", "A", "10.1.0.9")
 
-	restart(stack.ExternalDNSConfig{Owner: "here", TXTPrefix: "k8s."})
+	// With a new owner ID, external-dns owns neither name. doctor suggests explain, which suggests the takeover.
+	restartExternalDNS(stack.ExternalDNSConfig{Owner: "here", TXTPrefix: "k8s."})
 	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www", "manual"}, at: []string{"10.1.0.10"}})
 	for _, host := range []string{"manual", "www"} {
 		explain := s.awaitOutput(quickDoctor, "WARN .*`(spokedns explain "+host+".*?)`")
@@ -71,10 +76,11 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 	}
 	s.awaitOutput(quickDoctor, healthy)
 
+	// The prefix does not work for the apex. doctor suggests another one, and a takeover after which www can still be updated.
 	s.apply(ingress{name: "apex", class: "nginx", hosts: []string{"@"}, at: []string{"10.1.0.10"}})
 	prefix := s.awaitOutput(quickDoctor, `--txt-prefix .*? such as "(.*?)"`)
 	takeover := s.awaitOutput(quickDoctor, "then run `(.*?)`")
-	restart(stack.ExternalDNSConfig{Owner: "here", TXTPrefix: prefix})
+	restartExternalDNS(stack.ExternalDNSConfig{Owner: "here", TXTPrefix: prefix})
 	dns.answers("@", "A", "10.1.0.10")
 	t.Log(s.paste(takeover))
 	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www", "manual"}, at: []string{"10.1.0.11"}})
@@ -84,6 +90,8 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 func TestExplainSaysWhyANameIsMissing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
+
+	// Each name is missing for another reason: shop for the dry run, mqtt because Services are not read, and wiki for the rules.
 	rules := "- {match: {ingressClasses: [nginx]}, action: rewrite, target: hub}\n- {action: drop}"
 	s.apply(shopIngress())
 	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: "dryRun: true\nkubernetes: {kinds: [ingress]}\n"},

@@ -48,7 +48,7 @@ func TestAlertForAnUnknownSiteAddress(t *testing.T) {
 	unknown := alerttest.Watch(t, "webhook", "SpokednsSiteAddressUnknown", s.webhook.Status)
 	unknown.Fires()
 
-	s.writeWAN(firstWAN4, "", time.Now())
+	s.writeWAN(firstWAN4, noWAN6, time.Now())
 	alerttest.Served(t, "webhook", "spokedns_wan_ip_(known|confirmed)", s.webhook.Status)
 	unknown.Silent()
 }

@@ -2,6 +2,7 @@ package journey_test
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"syscall"
@@ -35,23 +36,29 @@ func TestAPIServerHangKeepsPublishedRecords(t *testing.T) {
 		t.Error("the webhook is ready before it has read any objects")
 	}
 
-	body := `[{"dnsName":"` + s.name("shop") + `","targets":["10.1.0.10"],"recordType":"A",` +
-		`"labels":{"resource":"ingress/` + s.ns + `/shop"}}]`
-	req, err := http.NewRequestWithContext(s.ctx, http.MethodPost, late.API+"/adjustendpoints", strings.NewReader(body))
-	s.must(err)
-	req.Header.Set("Content-Type", "application/external.dns.webhook+json;version=1")
-	resp, err := http.DefaultClient.Do(req)
-	s.must(err)
-	_ = resp.Body.Close()
-	if resp.StatusCode != http.StatusServiceUnavailable {
-		t.Errorf("it answers %s, want 503", resp.Status)
-	}
+	s.checkAdjustIsUnavailable(late)
 
 	s.must(s.shared.api.Signal(syscall.SIGCONT)) // ends the freeze
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error { return late.Ready(ctx) }))
 	s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)
 	s.checkRunning()
+}
+
+// checkAdjustIsUnavailable sends the endpoint of shop as external-dns would, and expects the status 503.
+func (s *site) checkAdjustIsUnavailable(webhook *stack.Webhook) {
+	s.Helper()
+	body := fmt.Sprintf(`[{"dnsName":%q,"targets":["10.1.0.10"],"recordType":"A","labels":{"resource":"ingress/%s/shop"}}]`,
+		s.name("shop"), s.ns)
+	req, err := http.NewRequestWithContext(s.ctx, http.MethodPost, webhook.API+"/adjustendpoints", strings.NewReader(body))
+	s.must(err)
+	req.Header.Set("Content-Type", "application/external.dns.webhook+json;version=1")
+	resp, err := http.DefaultClient.Do(req)
+	s.must(err)
+	_ = resp.Body.Close()
+	if resp.StatusCode != http.StatusServiceUnavailable {
+		s.Errorf("it answers %s, want 503", resp.Status)
+	}
 }
 
 // ownCluster gives the test an API server that nobody else uses.

@@ -76,7 +76,7 @@ func TestWrongTSIGKeyIsNamed(t *testing.T) {
 		}
 		s.logged(s.webhook.Part, key, s.zone)
 	}
-	own.answersNow("shop", "A")
+	own.checkNoRecords("shop", "A")
 }
 
 func TestZoneMissingOnTheServerIsNamed(t *testing.T) {
@@ -137,7 +137,7 @@ func TestMalformedEtcdKeyIsReportedAndKept(t *testing.T) {
 	s.settle()
 
 	s.remove(shop)
-	dns.answers("shop", "A")
+	dns.awaitNoRecords("shop", "A")
 	got, err := client.Get(s.ctx, key)
 	s.must(err)
 	if len(got.Kvs) != 1 || string(got.Kvs[0].Value) != value {
@@ -175,7 +175,7 @@ func TestInvalidEndpointsDoNotBlockValidOnes(t *testing.T) {
 
 		c.Serve(record(s, "good", "A", "10.1.0.9"), record(s, "empty..label", "A", "10.1.0.3"))
 		dns.answers("good", "A", "10.1.0.9")
-		dns.answers("also-good", "CNAME")
+		dns.awaitNoRecords("also-good", "CNAME")
 		s.checkRunning()
 	})
 }

@@ -20,43 +20,47 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	dns := bind(blue)
 	hosts := []string{"shop", "api", "www"}
 	const notShared = "null"
-	config := func(s *site, owner, share, options string) setup {
+	const defaultLimits = ""
+	const noLimits = "rails: {maxDeleteShare: 1, deleteAfter: 0s, keepAddresses: 0s}\n"
+	config := func(s *site, owner, share, deletionLimits string) setup {
 		// One API server simulates both clusters.
 		rules := "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: " + share + "}\n- {action: drop}"
-		return setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: s.ownership(owner) + options}
+		return setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: s.ownership(owner) + deletionLimits}
 	}
 	// The cluster with the lowest number has its address in the answer.
 	withPriority := func(priority int) string { return fmt.Sprintf("{mode: first, priority: %d}", priority) }
-	answered := func(address string) {
+	awaitAllAt := func(address string) {
 		t.Helper()
 		for _, host := range hosts {
 			dns.answers(host, "A", address)
 		}
 	}
-	sharedBy := func(owners ...string) {
+	awaitAllSharedBy := func(owners ...string) {
 		t.Helper()
 		for _, host := range hosts {
 			dns.sharedBy(host, owners...)
 		}
 	}
 
+	// Only blue has the name "retired", so the drain must delete it.
 	blue.apply(ingress{name: "apps", class: "nginx", hosts: slices.Concat(hosts, []string{"retired"}), at: []string{oldAddress}})
-	blue.start(config(blue, "blue", notShared, ""), stack.ExternalDNSConfig{Owner: "blue"})
-	answered(oldAddress)
+	blue.start(config(blue, "blue", notShared, defaultLimits), stack.ExternalDNSConfig{Owner: "blue"})
+	awaitAllAt(oldAddress)
 
+	// A client queries the hosts during all steps.
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	queried := make(chan error, 1)
-	go func() { queried <- dns.oneOf(ctx, noQueryPause, hosts, oldAddress, newAddress) }()
+	wrongAnswer := make(chan error, 1)
+	go func() { wrongAnswer <- dns.oneOf(ctx, noQueryPause, hosts, oldAddress, newAddress) }()
 
 	t.Log("1. blue shares its names")
-	blue.reload(config(blue, "blue", withPriority(20), ""))
-	sharedBy("blue")
+	blue.reload(config(blue, "blue", withPriority(20), defaultLimits))
+	awaitAllSharedBy("blue")
 
 	t.Log("2. green joins")
 	green.apply(ingress{name: "apps", class: "nginx", hosts: hosts, at: []string{newAddress}})
-	green.start(config(green, "green", withPriority(30), ""), stack.ExternalDNSConfig{Owner: "green"})
-	sharedBy("blue", "green")
+	green.start(config(green, "green", withPriority(30), defaultLimits), stack.ExternalDNSConfig{Owner: "green"})
+	awaitAllSharedBy("blue", "green")
 	for _, host := range hosts {
 		dns.answersNow(host, "A", oldAddress)
 	}
@@ -66,8 +70,8 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 		priority int
 		address  string
 	}{{10, newAddress}, {30, oldAddress}, {10, newAddress}} {
-		green.reload(config(green, "green", withPriority(step.priority), ""))
-		answered(step.address)
+		green.reload(config(green, "green", withPriority(step.priority), defaultLimits))
+		awaitAllAt(step.address)
 	}
 
 	t.Log("4. blue is drained, with the settings of the chart, and uninstalled")
@@ -76,7 +80,7 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	blue.webhook.Stop()
 	blue.startWebhook(stack.WebhookConfig{
 		Name:       "webhook-drain",
-		ConfigYAML: config(blue, "blue", withPriority(20), "rails: {maxDeleteShare: 1, deleteAfter: 0s, keepAddresses: 0s}\n").yaml(blue),
+		ConfigYAML: config(blue, "blue", withPriority(20), noLimits).yaml(blue),
 	})
 	blue.startExternalDNS(stack.ExternalDNSConfig{
 		Name: "external-dns-drain", Owner: "blue", Sources: []string{"ingress"}, ExtraArgs: []string{"--label-filter=" + matchesNoObject},
@@ -84,19 +88,19 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	blue.must(stack.Eventually(ctx, waitTimeout, stack.AnswersOK(http.DefaultClient, blue.webhook.Status+"/readyz?require=drained")))
 	blue.dns.Stop()
 	blue.webhook.Stop()
-	sharedBy("green")
-	dns.answersNow("retired", "A")
+	awaitAllSharedBy("green")
+	dns.checkNoRecords("retired", "A")
 
 	t.Log("5. green stops sharing")
-	green.reload(config(green, "green", notShared, ""))
-	sharedBy() // no cluster
+	green.reload(config(green, "green", notShared, defaultLimits))
+	awaitAllSharedBy() // no cluster
 	for _, host := range hosts {
 		dns.ownedBy(host, "green", "ingress/"+green.ns+"/apps")
 	}
 	green.settle()
-	answered(newAddress)
+	awaitAllAt(newAddress)
 	stop()
-	if err := <-queried; err != nil {
+	if err := <-wrongAnswer; err != nil {
 		t.Error(err)
 	}
 	green.checkRunning()

@@ -16,37 +16,39 @@ import (
 // recordAnswers queries a host until the test ends, and records each change of the answer. soFar queries once more and returns all answers.
 func (v server) recordAnswers(host string) (soFar func() []string) {
 	ctx, stop := context.WithCancel(v.ctx)
-	answers := make(chan []string)
-	request := make(chan struct{})
 	v.Cleanup(stop)
+	var history []string // only the goroutine below accesses it
+	queryAndRecord := func() {
+		got, err := stack.Query(ctx, v.addr, v.name(host), "A")
+		answer := strings.Join(got, " ")
+		if err != nil {
+			answer = err.Error()
+		}
+		hasChanged := len(history) == 0 || history[len(history)-1] != answer
+		if ctx.Err() == nil && hasChanged {
+			history = append(history, answer)
+		}
+	}
+
+	request := make(chan struct{})
+	reply := make(chan []string)
 	go func() {
-		var all []string
-		requested := false // soFar waits for the result of the next query
-		for ctx.Err() == nil {
-			got, err := stack.Query(ctx, v.addr, v.name(host), "A")
-			answer := strings.Join(got, " ")
-			if err != nil {
-				answer = err.Error()
-			}
-			hasChanged := len(all) == 0 || all[len(all)-1] != answer
-			if ctx.Err() == nil && hasChanged {
-				all = append(all, answer)
-			}
-			if requested {
-				answers <- slices.Clone(all)
-			}
-			requested = false
+		queryAndRecord()
+		for {
 			select {
 			case <-ctx.Done():
-			case <-request:
-				requested = true
+				return
 			case <-time.After(10 * time.Millisecond):
+				queryAndRecord()
+			case <-request:
+				queryAndRecord()
+				reply <- slices.Clone(history)
 			}
 		}
 	}()
 	return func() []string {
 		request <- struct{}{}
-		return <-answers
+		return <-reply
 	}
 }
 
@@ -85,7 +87,7 @@ func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 	const before, after = "8.8.4.4", "9.9.9.10"
 	internet, controller := s.startWithIPController(stack.SiteConfig{Router: true}, before, nil, nil)
 	dns.answers("shop", "A", before)
-	answered := dns.recordAnswers("shop")
+	answersSoFar := dns.recordAnswers("shop")
 
 	internet.Router.Say(netip.IPv4Unspecified())
 	internet.Down()
@@ -102,7 +104,7 @@ func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 	changed := time.Now()
 	dns.answers("shop", "A", after)
 	t.Logf("DNS has the new address %.1f s after the router", time.Since(changed).Seconds())
-	if got := answered(); !slices.Equal(got, []string{before, after}) {
+	if got := answersSoFar(); !slices.Equal(got, []string{before, after}) {
 		t.Errorf("the name was answered with %q", got)
 	}
 }
@@ -130,11 +132,11 @@ func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 		clocks, "--canary=500ms", "--confirm=200ms", "--per-operator=1000000")
 	dns := bind(s)
 	dns.answers("shop", "A", addresses[0])
-	answered := dns.recordAnswers("shop")
-	moveTo := func(i int) {
+	answersSoFar := dns.recordAnswers("shop")
+	moveTo := func(address string) {
 		t.Helper()
-		answered() // forces a query, so that the current address is recorded even on a busy machine
-		internet.Set(netip.MustParseAddr(addresses[i]))
+		answersSoFar() // forces a query, so that the current address is recorded even on a busy machine
+		internet.Set(netip.MustParseAddr(address))
 	}
 	awaitClockWrongGauge := func(want float64) {
 		t.Helper()
@@ -146,13 +148,13 @@ func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 		}))
 	}
 
-	moveTo(1)
+	moveTo(addresses[1])
 	dns.answers("shop", "A", addresses[1])
 
 	// Both clocks jump ahead, the address changes, and the clocks are set right.
 	setClock("ipcontroller", time.Hour)
 	setClock("webhook", time.Hour)
-	moveTo(2)
+	moveTo(addresses[2])
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		raw, err := controller.Raw(ctx)
 		if err == nil && raw.IPv4.IP != addresses[2] {
@@ -167,23 +169,25 @@ func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 	time.Sleep(30 * time.Second) // time in which a cached previous address could reappear
 	dns.answersNow("shop", "A", addresses[2])
 
-	// Only the clock of the ipcontroller is ahead, then behind.
-	next := 3 // index of the first unused address
-	for _, ahead := range []time.Duration{time.Hour, -time.Hour} {
-		setClock("ipcontroller", ahead)
-		moveTo(next)
-		dns.answers("shop", "A", addresses[next])
-		next++
-		if ahead > 0 {
-			awaitClockWrongGauge(1)
-			s.logged(s.webhook.Part, "level=WARN", "clock")
-		}
-		setClock("ipcontroller", 0)
-		awaitClockWrongGauge(0)
-	}
-	moveTo(5)
+	// Only the clock of the ipcontroller is ahead, which the webhook reports.
+	setClock("ipcontroller", time.Hour)
+	moveTo(addresses[3])
+	dns.answers("shop", "A", addresses[3])
+	awaitClockWrongGauge(1)
+	s.logged(s.webhook.Part, "level=WARN", "clock")
+	setClock("ipcontroller", 0)
+	awaitClockWrongGauge(0)
+
+	// Only the clock of the ipcontroller is behind.
+	setClock("ipcontroller", -time.Hour)
+	moveTo(addresses[4])
+	dns.answers("shop", "A", addresses[4])
+	setClock("ipcontroller", 0)
+	awaitClockWrongGauge(0)
+
+	moveTo(addresses[5])
 	dns.answers("shop", "A", addresses[5])
-	if got := answered(); !slices.Equal(got, addresses) {
+	if got := answersSoFar(); !slices.Equal(got, addresses) {
 		t.Errorf("the name was answered with %q, want %q", got, addresses)
 	}
 }

@@ -33,8 +33,8 @@ func TestMassDeletionIsBlockedUntilTheLimitIsRaised(t *testing.T) {
 
 		c.options = "rails: {maxDeleteShare: 1}\n"
 		s.reload(c)
-		dns.answers("ship-0", "A")
-		dns.answers("ship-29", "A")
+		dns.awaitNoRecords("ship-0", "A")
+		dns.awaitNoRecords("ship-29", "A")
 		s.settle()
 		dns.answersNow("shop", "A", hub4)
 	})
@@ -62,7 +62,7 @@ func TestNamesOutliveAForgottenSource(t *testing.T) {
 
 	s.remove(gone)
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-forgetful", Sources: []string{"service"}})
-	dns.answers("gone", "A")
+	dns.awaitNoRecords("gone", "A")
 	s.logged(s.webhook.Part, "refused to delete many records at once", "a missing --source, or no permission to read the object")
 	refused.Fires()
 	for i := range 6 {

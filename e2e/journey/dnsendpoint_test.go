@@ -36,8 +36,8 @@ func TestDNSEndpointRecordsArePublished(t *testing.T) {
 		s.apply(dnsEndpoint{name: "records", records: []*endpoint.Endpoint{mail}})
 		sip.Serve() // withdraws the SRV record
 		dns.answers("mail", "MX", "10 "+s.name("mx3"))
-		dns.answers("_sip._tcp", "SRV")
-		dns.answers("host", "A")
+		dns.awaitNoRecords("_sip._tcp", "SRV")
+		dns.awaitNoRecords("host", "A")
 		s.settle()
 		s.staysSettled(3)
 		s.checkRunning()
@@ -62,8 +62,8 @@ func TestApexAndSupportedWildcardsArePublished(t *testing.T) {
 		s.staysSettled(3)
 
 		s.remove(ingress{name: "all"})
-		dns.answers("@", "A")
-		dns.answers("anything.apps", "A")
+		dns.awaitNoRecords("@", "A")
+		dns.awaitNoRecords("anything.apps", "A")
 		s.settle()
 		s.checkRunning()
 	})

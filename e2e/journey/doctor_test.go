@@ -12,16 +12,17 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	apply := func(name string, annotations map[string]string, at ...string) {
+	applyIngress := func(name string, annotations map[string]string, at ...string) {
 		s.apply(ingress{name: name, class: "nginx", hosts: []string{name}, at: at, annotations: annotations})
 	}
-	apply("store", map[string]string{"external-dns.kubernetes.io/targets": "10.1.0.99"}, "10.1.0.1")
-	apply("ignored", map[string]string{"external-dns.kubernetes.io/controller": "nginx"}, "10.1.0.2")
-	apply("override", map[string]string{"external-dns.kubernetes.io/webhook-ttl": "soon"}, "10.1.0.3")
-	apply("staging", nil, "10.1.0.4")
-	apply("dangling", nil, s.name("missing"))
-	apply("ipv6", nil, "2001:db8::1")
-	apply("waiting", nil)
+	var noAnnotations map[string]string
+	applyIngress("store", map[string]string{"external-dns.kubernetes.io/targets": "10.1.0.99"}, "10.1.0.1")
+	applyIngress("ignored", map[string]string{"external-dns.kubernetes.io/controller": "nginx"}, "10.1.0.2")
+	applyIngress("override", map[string]string{"external-dns.kubernetes.io/webhook-ttl": "soon"}, "10.1.0.3")
+	applyIngress("staging", noAnnotations, "10.1.0.4")         // excluded by the flags below
+	applyIngress("dangling", noAnnotations, s.name("missing")) // a host name that does not exist
+	applyIngress("ipv6", noAnnotations, "2001:db8::1")         // excluded by the flags below
+	applyIngress("waiting", noAnnotations)                     // no address
 	s.apply(service{name: "mail", hosts: []string{"mail"}, at: []string{"10.1.0.5"}, externalIPs: []string{"10.1.0.6"}})
 	s.apply(ingress{name: "previews", class: "nginx", hosts: []string{"*.preview"}, at: []string{"10.1.0.7"}})
 
@@ -29,12 +30,15 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	s.start(setup{views: []view{{name: "internal", backend: s.bind(), rules: "- {action: keep}"}}}, stack.ExternalDNSConfig{ExtraArgs: flags})
 	dns.answers("store", "A", "10.1.0.1")
 	dns.answers("mail", "A", "10.1.0.6")
-	dns.answers("ignored", "A")
-	dns.answers("staging", "A")
-	dns.answers("ipv6", "AAAA")
+	dns.awaitNoRecords("ignored", "A")
+	dns.awaitNoRecords("staging", "A")
+	dns.awaitNoRecords("ipv6", "AAAA")
+
+	// An administrator adds records that no object requests.
 	s.nsupdate("AAAA", "store", "2001:db8::99")
 	s.nsupdate("A", "*.apps", "10.1.0.80")
 
+	// doctor gets the flags of external-dns after "--".
 	report := s.doctor(append([]string{"--", "--txt-owner-id=e2e", "--namespace=" + s.ns}, flags...)...)
 	for _, want := range []string{
 		"store: .*targets is ignored: it must be external-dns.kubernetes.io/target",
@@ -51,11 +55,14 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 		}
 	}
 
+	// The remaining reports come from the running webhook.
 	s.awaitOutput(quickDoctor, `WARN .* override.*"soon"`)
 	s.awaitOutput("spokedns explain "+s.name("override"), `has the annotation webhook-ttl="soon"`)
 	s.nsupdate("A", "override", "10.7.7.7")
 	s.awaitOutput("spokedns explain "+s.name("override"), "external-dns has undone that")
 	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no usable address")
+
+	// For a name that no object requests, explain points to similar names and to wildcards.
 	s.awaitOutput("spokedns explain "+s.name("stroe"), "store requests the similar name "+s.name("store"))
 	s.awaitOutput("spokedns explain "+s.name("new.apps"), `the zone has the wildcard \*\.apps`)
 	s.awaitOutput("spokedns explain "+s.name("preview"), "previews requests .* which only covers the names below")

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Each edit arrives in a new pod, so only the Lease has the rules from before the edit.
+// Each edit arrives in a new pod, so the webhook knows the previous rules only from the state in its Lease.
 func TestWrongEditsAndAPausedName(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -16,8 +16,8 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 	s.allow("spokedns-webhook", `
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}`)
 	commits := 0
-	// commit replaces the pod by one whose rule publishes an Ingress class.
-	commit := func(class string) {
+	// deployRuleFor replaces the pod by one whose rule publishes an Ingress class.
+	deployRuleFor := func(class string) {
 		if commits > 0 {
 			s.dns.Stop()
 			s.webhook.Stop()
@@ -36,21 +36,24 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 		internal.hosts = append(internal.hosts, fmt.Sprint("tool", i))
 	}
 	s.apply(shop, internal)
-	commit("public")
+	deployRuleFor("public")
 	dns.answers("shop", "A", hub4)
 
-	commit("pubilc") // a typo
+	// With a typo, the rule selects nothing. The published name is kept.
+	deployRuleFor("pubilc")
 	s.logged(s.webhook.Part, "shop", "hold", "selects no object")
 	s.wantFromDoctor("FAIL", `ingressClasses: "pubilc" selects no object (did you mean "public"?)`)
 	dns.answersNow("shop", "A", hub4)
 
-	commit("*") // publishes the internal names, too
+	// A rule that is too wide publishes the internal names. Reverting it deletes all 30 of them.
+	deployRuleFor("*")
 	dns.answers("tool29", "A", hub4)
-	commit("public")
+	deployRuleFor("public")
 	for _, host := range internal.hosts {
-		dns.answers(host, "A")
+		dns.awaitNoRecords(host, "A")
 	}
 
+	// While shop is paused, a manually added address survives the synchronization that publishes "later".
 	shop.annotations = map[string]string{"external-dns.kubernetes.io/webhook-pause": "true"}
 	s.apply(shop)
 	s.logged(s.webhook.Part, "shop", "is paused")
@@ -60,6 +63,7 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 	dns.answers("later", "A", hub4)
 	dns.answersNow("shop", "A", hub4, "203.0.113.99")
 
+	// After the pause, the manual address is removed.
 	shop.annotations = map[string]string{"external-dns.kubernetes.io/webhook-pause": "false"}
 	s.apply(shop)
 	dns.answers("shop", "A", hub4)

@@ -48,6 +48,7 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	awaitAll(internal, shops, publicIngress)
 	awaitAll(internal, admins, internalIngress)
 
+	// Clients check during all steps that each answer is one of the listed addresses.
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	const pause = 5 * time.Millisecond // otherwise four clients would take the processors from other tests
@@ -57,6 +58,7 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	clients.Go(func() error { return internal.oneOf(ctx, pause, shops, publicIngress, publicGateway) })
 	clients.Go(func() error { return internal.oneOf(ctx, pause, admins, internalIngress, internalGateway) })
 
+	// The public view lists what it publishes, and drops everything else.
 	config.views[publicView].addresses = "public"
 	config.views[publicView].rules = fmt.Sprintf(`
 - {match: {gateways: [%s/external]}, action: rewrite, target: hub}
@@ -64,6 +66,7 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 - {action: drop}`, s.ns)
 	s.reload(config)
 
+	// Both views prefer routes to Ingresses, and external-dns reads the routes.
 	for i := range config.views {
 		config.views[i].prefer = []string{"httproute", "grpcroute", "ingress"}
 	}
@@ -71,12 +74,14 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	s.dns.Stop()
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-routes", Sources: []string{"ingress", "gateway-httproute"}})
 
+	// The routes appear, and the names move to the Gateways.
 	s.apply(gateway{name: "external", class: "envoy", at: []string{publicGateway}},
 		gateway{name: "internal", class: "envoy", at: []string{internalGateway}})
 	s.apply(routes...)
 	awaitAll(internal, shops, publicGateway)
 	awaitAll(internal, admins, internalGateway)
 
+	// A name returns to its Ingress while its route is missing.
 	firstRoutes := routes[:2] // of shop0 and admin0
 	s.remove(firstRoutes...)
 	internal.answers(shops[0], "A", publicIngress)
@@ -85,6 +90,7 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	internal.answers(shops[0], "A", publicGateway)
 	internal.answers(admins[0], "A", internalGateway)
 
+	// Deleting the Ingresses changes no answer.
 	s.remove(ingresses...)
 	s.settle()
 	awaitAll(public, shops, hub4)

@@ -48,12 +48,13 @@ func TestFailoverNeedsNoSynchronization(t *testing.T) {
 		other := newSite(t)
 		other.zone = s.zone
 		other.apply(ingress{name: "theirs", class: "nginx", hosts: []string{"theirs"}, at: []string{"10.1.0.10"}})
-		other.writeWAN(firstWAN4, "", time.Now())
+		other.writeWAN(firstWAN4, noWAN6, time.Now())
 		other.startWebhookAtWAN(atWAN{backend: svc.backend(s), options: "failover: false\n"})
 		other.startExternalDNS(stack.ExternalDNSConfig{Owner: "other", Interval: onlyAtStart})
 		dns.answers("theirs", "A", firstWAN4)
 
-		s.writeWAN(firstWAN4, "", time.Now())
+		// Two names have the site's address but must not follow it: the other cluster owns "theirs", and the rules keep the address of "admin".
+		s.writeWAN(firstWAN4, noWAN6, time.Now())
 		s.apply(
 			ingress{name: "both", class: "nginx", hosts: []string{"theirs"}, at: []string{"10.1.0.10"}},
 			ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{firstWAN4}},
@@ -102,7 +103,7 @@ func TestFailoverNeedsNoSynchronization(t *testing.T) {
 func (s *site) changeWANAndWait(dns server, to string, hosts ...string) time.Duration {
 	s.Helper()
 	start := time.Now()
-	s.writeWAN(to, "", start)
+	s.writeWAN(to, noWAN6, start)
 	for _, host := range hosts {
 		s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error { return dns.compare(ctx, host, "A", []string{to}) }))
 	}

@@ -34,7 +34,7 @@ func TestWebhookDetectsTheAddressWithoutAConfigMap(t *testing.T) {
 	s.settle()
 	s.staysSettled(2)
 
-	s.writeWAN(secondWAN4, "", time.Now())
+	s.writeWAN(secondWAN4, noWAN6, time.Now())
 	dns.answers("shop", "A", secondWAN4)
 	s.settle()
 

@@ -30,7 +30,7 @@ func TestRulesMatchHTTPRoutesByGatewayClass(t *testing.T) {
 		s.apply(api)
 		dns.answers("api", "A", "10.1.0.21")
 		s.remove(api)
-		dns.answers("api", "A")
+		dns.awaitNoRecords("api", "A")
 		s.settle()
 		s.checkRunning()
 	})

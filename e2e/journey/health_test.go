@@ -29,6 +29,7 @@ endpoints: [{addresses: [10.0.0.1], conditions: {ready: %t}}]
 func TestAnswersFollowReadiness(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, blue *site, svc dnsService, dns server) {
+		const blueIP, greenIP, redIP = "203.0.113.1", "203.0.113.2", "203.0.113.3"
 		green, red := newSite(t), newSite(t)
 		green.zone, red.zone = blue.zone, blue.zone
 		start := func(s *site, owner, address, backend string) {
@@ -48,34 +49,34 @@ func TestAnswersFollowReadiness(t *testing.T) {
 			s.startExternalDNS(stack.ExternalDNSConfig{Owner: owner, Interval: onlyAtStart})
 		}
 
-		link := newProxy(blue, svc.address(blue))
+		bluesLinkToDNS := newProxy(blue, svc.address(blue))
 		blue.setPodsReady("shop", podsAreReady)
 		green.setPodsReady("shop", podsAreReady)
-		start(blue, "blue", "203.0.113.1", svc.backendVia(blue, link.address))
-		dns.answers("shop", "A", "203.0.113.1")
-		start(green, "green", "203.0.113.2", svc.backend(green))
-		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2")
+		start(blue, "blue", blueIP, svc.backendVia(blue, bluesLinkToDNS.address))
+		dns.answers("shop", "A", blueIP)
+		start(green, "green", greenIP, svc.backend(green))
+		dns.answers("shop", "A", blueIP, greenIP)
 
 		green.setPodsReady("shop", podsAreNotReady)
-		dns.answers("shop", "A", "203.0.113.1")
+		dns.answers("shop", "A", blueIP)
 		green.setPodsReady("shop", podsAreReady)
-		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2")
+		dns.answers("shop", "A", blueIP, greenIP)
 
 		red.setPodsReady("shop", podsAreNotReady)
-		start(red, "red", "203.0.113.3", svc.backend(red))
+		start(red, "red", redIP, svc.backend(red))
 		red.awaitSyncs(stack.Loops{Applies: 1})
-		dns.answersNow("shop", "A", "203.0.113.1", "203.0.113.2")
+		dns.answersNow("shop", "A", blueIP, greenIP)
 		red.setPodsReady("shop", podsAreReady)
-		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
+		dns.answers("shop", "A", blueIP, greenIP, redIP)
 
-		link.stalled.Store(true)
-		dns.answers("shop", "A", "203.0.113.2", "203.0.113.3")
-		link.stalled.Store(false)
-		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
+		bluesLinkToDNS.stalled.Store(true)
+		dns.answers("shop", "A", greenIP, redIP)
+		bluesLinkToDNS.stalled.Store(false)
+		dns.answers("shop", "A", blueIP, greenIP, redIP)
 
 		blue.setPodsReady("shop", podsAreNotReady)
 		green.setPodsReady("shop", podsAreNotReady)
-		dns.answers("shop", "A", "203.0.113.3")
+		dns.answers("shop", "A", redIP)
 		red.setPodsReady("shop", podsAreNotReady)
 		for range 15 { // the answer must not be empty, although no cluster is ready
 			time.Sleep(time.Second)

@@ -87,11 +87,11 @@ func TestRecordsFollowIngressChanges(t *testing.T) {
 		admin.hosts = []string{"office"}
 		s.apply(admin)
 		dns.answers("office", "A", hub4)
-		dns.answers("admin", "A")
+		dns.awaitNoRecords("admin", "A")
 
 		s.remove(admin)
-		dns.answers("office", "A")
-		dns.answers("_owner-a.office", "TXT")
+		dns.awaitNoRecords("office", "A")
+		dns.awaitNoRecords("_owner-a.office", "TXT")
 		s.settle()
 	})
 }
@@ -115,7 +115,7 @@ func TestDualStackNamesGetOnlyTheHubsFamilies(t *testing.T) {
 
 		both.hub = []string{hub4}
 		s.reload(both)
-		dns.answers("shop", "AAAA")
+		dns.awaitNoRecords("shop", "AAAA")
 		dns.answersNow("shop", "A", hub4)
 		dns.answersNow("admin", "AAAA", "fd00:1::11")
 		s.settle()
@@ -151,7 +151,7 @@ func TestAnnotationsOverrideRulesUnlessDisabled(t *testing.T) {
 	public.answers("brief", "A", hub4)
 	public.answers("seed", "CNAME", "edge.example.net")
 	s.settle()
-	public.answersNow("private", "A")
+	public.checkNoRecords("private", "A")
 	public.checkTTL("brief", "A", "30s")
 
 	both.overrides = "{target: false, view: false, ttl: false}"
@@ -160,7 +160,7 @@ func TestAnnotationsOverrideRulesUnlessDisabled(t *testing.T) {
 	public.answers("private", "A", hub4)
 	public.answers("seed", "A", hub4)
 	s.settle()
-	public.answersNow("seed", "CNAME")
+	public.checkNoRecords("seed", "CNAME")
 	public.checkTTL("brief", "A", "1m")
 }
 
@@ -175,7 +175,7 @@ func TestHubHostNameIsPublishedAsCNAME(t *testing.T) {
 		s.logged(s.webhook.Part, "record not published", s.zone+" CNAME")
 		s.settle()
 		s.staysSettled(3)
-		dns.answersNow("@", "A")
+		dns.checkNoRecords("@", "A")
 
 		c.hub = []string{hub4, hub6}
 		s.reload(c)
@@ -216,6 +216,6 @@ func TestNamesOutliveTheStatusOfTheirIngress(t *testing.T) {
 	s.apply(shop)
 	internal.answers("shop", "A", "10.1.0.12")
 	s.remove(shop)
-	public.answers("shop", "A")
-	internal.answers("shop", "A")
+	public.awaitNoRecords("shop", "A")
+	internal.awaitNoRecords("shop", "A")
 }

@@ -17,14 +17,14 @@ func TestMigrationFromPlainExternalDNSKeepsNames(t *testing.T) {
 	key := s.shared.bind.Key
 	host, port, err := net.SplitHostPort(s.shared.bind.Addr)
 	s.must(err)
-	alone := stack.ExternalDNSConfig{
+	withoutWebhook := stack.ExternalDNSConfig{
 		Name: "external-dns-alone", Owner: "spoke-1", NoPrefix: true,
 		Provider: []string{
 			"--provider=rfc2136", "--rfc2136-host=" + host, "--rfc2136-port=" + port, "--rfc2136-zone=" + s.zone, "--rfc2136-tsig-axfr",
 			"--rfc2136-tsig-keyname=" + key.Name, "--rfc2136-tsig-secret=" + key.Secret, "--rfc2136-tsig-secret-alg=" + key.Algorithm,
 		},
 	}
-	s.startExternalDNS(alone)
+	s.startExternalDNS(withoutWebhook)
 	const names = 12
 	for i := range names {
 		n := fmt.Sprintf("n%02d", i)
@@ -45,6 +45,8 @@ func TestMigrationFromPlainExternalDNSKeepsNames(t *testing.T) {
 			options: fmt.Sprintf("externalDNS: {txtOwnerID: spoke-1, txtPrefix: '%s'}\n", prefix),
 		}
 	}
+
+	// With the wrong prefix, the records are kept unchanged.
 	const wrongPrefix = "_owner-%{record_type}."
 	s.start(withPrefix(wrongPrefix), stack.ExternalDNSConfig{Owner: "spoke-1"})
 	s.logged(s.webhook.Part, "12 names have ownership records with another prefix", `externalDNS.txtPrefix to \"\"`)
@@ -52,22 +54,24 @@ func TestMigrationFromPlainExternalDNSKeepsNames(t *testing.T) {
 	awaitAll("10.1.0.10")
 	s.dns.Stop()
 
+	// With the right prefix, which is empty, names are updated and deleted together with their ownership records.
 	s.reload(withPrefix(""))
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-moved", Owner: "spoke-1", NoPrefix: true})
 	awaitAll(hub4)
 	s.remove(ingress{name: "n00", class: "nginx", hosts: []string{"n00"}})
-	dns.answers("n00", "A")
-	dns.answers("a-n00", "TXT")
+	dns.awaitNoRecords("n00", "A")
+	dns.awaitNoRecords("a-n00", "TXT")
 	dns.answersNow("n01", "A", hub4)
 
+	// Plain external-dns returns, and can still update and delete the names.
 	s.dns.Stop()
 	s.webhook.Stop()
-	alone.Name = "external-dns-alone-again"
-	s.startExternalDNS(alone)
+	withoutWebhook.Name = "external-dns-alone-again"
+	s.startExternalDNS(withoutWebhook)
 	for i := 1; i < names; i++ { // n00 is deleted
 		dns.answers(fmt.Sprintf("n%02d", i), "A", "10.1.0.10")
 	}
 	s.remove(ingress{name: "n01", class: "nginx", hosts: []string{"n01"}})
-	dns.answers("n01", "A")
+	dns.awaitNoRecords("n01", "A")
 	dns.answersNow("n02", "A", "10.1.0.10")
 }

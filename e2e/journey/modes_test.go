@@ -37,6 +37,6 @@ func TestDryRunLogsChangesWithoutWriting(t *testing.T) {
 	if after := bind(s).serial(); after != before {
 		t.Errorf("the zone went from serial %d to %d", before, after)
 	}
-	bind(s).answersNow("shop", "A")
+	bind(s).checkNoRecords("shop", "A")
 	s.checkRunning()
 }

@@ -1,6 +1,7 @@
 package journey_test
 
 import (
+	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -16,7 +17,8 @@ import (
 // object, as with the chart's Role.
 func (s *site) followingEdge(kind, check string) stack.WebhookConfig {
 	s.Helper()
-	identity, err := s.shared.api.Identity(s.ctx, s.ns, []rbacv1.PolicyRule{
+	user := s.ns // unique to the test
+	identity, err := s.shared.api.Identity(s.ctx, user, []rbacv1.PolicyRule{
 		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: []string{"get", "list", "watch"}},
 		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}},
 		useLeases(),
@@ -26,13 +28,20 @@ func (s *site) followingEdge(kind, check string) stack.WebhookConfig {
 	if kind == "gateway" {
 		group = "gateway.networking.k8s.io"
 	}
-	s.allow(s.ns, "[{apiGroups: ['"+group+"'], resources: ["+kind+"s], resourceNames: [edge], verbs: [get, list, watch]}]")
+	s.allow(user, fmt.Sprintf(`
+  - apiGroups: ['%s']
+    resources: [%ss]
+    resourceNames: [edge]
+    verbs: [get, list, watch]`, group, kind))
+
 	config := setup{
 		views:   []view{{name: "public", backend: s.bind(), rules: "- {action: rewrite, target: hub, evenWithoutAddress: true, ttl: 2s}"}},
 		check:   check,
 		options: s.ownership("e2e") + "kubernetes: {kinds: [ingress]}\nrails: {deleteAfter: 0s}\n",
 	}.yaml(s)
-	config = strings.Replace(config, "static: ['"+hub4+"']", kind+": {namespace: "+s.ns+", name: edge}", 1)
+	staticTarget := "static: ['" + hub4 + "']" // what setup writes for the target hub
+	objectTarget := kind + ": {namespace: " + s.ns + ", name: edge}"
+	config = strings.Replace(config, staticTarget, objectTarget, 1)
 	return stack.WebhookConfig{Kubeconfig: identity, ConfigYAML: config}
 }
 
@@ -49,7 +58,8 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			dns := bind(s)
 			hosts := []string{"shop", "bare"}
 			s.apply(edge("10.2.0.1"), shopIngress(), ingress{name: "bare", class: "nginx", hosts: []string{"bare"}})
-			config := s.followingEdge(kind, "")
+			const noHealthCheck = ""
+			config := s.followingEdge(kind, noHealthCheck)
 			config.Env = []string{"POD_NAME=" + podName, "POD_NAMESPACE=" + s.ns}
 			s.startWebhook(config)
 			s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
@@ -80,6 +90,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			unknown.Fires()
 			s.awaitEvent("Warning", "TargetAddressUnknown", kind+"/"+s.ns+"/edge does not exist")
 
+			// The address is also kept after a restart.
 			s.dns.Stop()
 			s.webhook.Stop()
 			config.Name = "webhook-again"
@@ -116,7 +127,7 @@ func TestFailedServiceAddressIsRemoved(t *testing.T) {
 	s.startWebhook(s.followingEdge("service", "{tcp: "+port+", every: 1s}"))
 	s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
 	dns.answers("shop", "A", "127.0.0.2", "127.0.0.3")
-	awaitProbe(second) // an address that has never passed its check is kept
+	awaitProbe(second) // only an address that has passed its check once can be removed
 	s.must(second.Close())
 	dns.answers("shop", "A", "127.0.0.2")
 

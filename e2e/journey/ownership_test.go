@@ -73,15 +73,19 @@ func TestDuplicateOwnerIDCausesNoDeletions(t *testing.T) {
 			cafe := ingress{name: "cafe", class: "nginx", hosts: []string{"cafe"}, at: []string{"10.1.0.10"}}
 
 			start(east, "203.0.113.1")
-			if !withNamespace { // without the namespace setting, west must run before east's names appear
+			publishShopInEast := func() {
+				east.settle()
+				east.apply(shop)
+				dns.answers("shop", "A", "203.0.113.1")
+			}
+			if withNamespace {
+				publishShopInEast()
+				start(west, "203.0.113.2")
+			} else {
+				// Without the namespace setting, west must run before east's names appear.
 				start(west, "203.0.113.2")
 				west.settle()
-			}
-			east.settle()
-			east.apply(shop)
-			dns.answers("shop", "A", "203.0.113.1")
-			if withNamespace {
-				start(west, "203.0.113.2")
+				publishShopInEast()
 			}
 			west.apply(cafe)
 			dns.answers("cafe", "A", "203.0.113.2")
@@ -102,7 +106,7 @@ func TestDuplicateOwnerIDCausesNoDeletions(t *testing.T) {
 
 			// Each instance can still delete its own names.
 			east.remove(shop)
-			dns.answers("shop", "A")
+			dns.awaitNoRecords("shop", "A")
 			west.settle()
 			dns.answersNow("cafe", "A", "203.0.113.2")
 			east.checkRunning()
@@ -131,7 +135,7 @@ func (s *site) restart(name string, config stack.ExternalDNSConfig, readsOwnersh
 	}
 	config.Name = "external-dns-" + name
 	if readsOwnership {
-		config.WebhookURL = s.webhook.API
+		config.WebhookURL = s.webhook.API // with the default URL, the webhook reads the ownership records and reports the owners as labels
 	}
 	s.startExternalDNS(config)
 }
@@ -176,8 +180,8 @@ func TestOwnerIDIsChanged(t *testing.T) {
 		s.apply(shop)
 		dns.answers("shop", "A", "10.1.0.11")
 		s.remove(shop)
-		dns.answers("shop", "A")
-		dns.answers("_owner-a.any.shop", "TXT")
+		dns.awaitNoRecords("shop", "A")
+		dns.awaitNoRecords("_owner-a.any.shop", "TXT")
 		s.checkRunning()
 	})
 }
@@ -198,7 +202,7 @@ func TestQuotedOwnerIDWorksWithAWarning(t *testing.T) {
 		s.apply(shop)
 		dns.answers("shop", "A", "10.1.0.11")
 		s.remove(shop)
-		dns.answers("shop", "A")
+		dns.awaitNoRecords("shop", "A")
 		s.checkRunning()
 	})
 }
@@ -216,8 +220,8 @@ func TestMismatchedTXTPrefixCausesNoErrors(t *testing.T) {
 		dns.answers("other.shop", "A", hub4)
 		s.settle()
 		s.remove(shop)
-		dns.answers("shop", "A")
-		dns.answers("other.shop", "A")
+		dns.awaitNoRecords("shop", "A")
+		dns.awaitNoRecords("other.shop", "A")
 		s.settle()
 		if l := s.loops(); l.Errors != 0 {
 			s.Errorf("external-dns got %g errors:\n%s", l.Errors, s.dns.LogTail(20))

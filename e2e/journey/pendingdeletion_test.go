@@ -49,7 +49,7 @@ func TestNamesAreKeptWhileObjectsAreBrieflyMissing(t *testing.T) {
 	replacement.refused = false
 	s.apply(refusedRoute, replacement, ingressOf("restored"))
 	dns.answers("swapped", "A", "10.1.0.20")
-	dns.answers("gone", "A")
+	dns.awaitNoRecords("gone", "A")
 	if elapsed := time.Since(begun); elapsed < deleteAfter-tolerance {
 		t.Errorf("a name is gone %v after its object", elapsed)
 	}

@@ -36,14 +36,14 @@ func TestMissingPermissionHoldsOnlyAffectedNames(t *testing.T) {
 	dns.answers("shop", "A", hub4)
 	s.logged(s.webhook.Part, "services", "forbidden")
 	s.settle()
-	dns.answersNow("mqtt", "A")
-	dns.answersNow("vault", "A")
+	dns.checkNoRecords("mqtt", "A")
+	dns.checkNoRecords("vault", "A")
 
 	services := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: []string{"get", "list", "watch"}}
 	_, err = s.shared.api.Identity(s.ctx, "narrow", append(permissions, services))
 	s.must(err)
 	dns.answers("mqtt", "A", hub4)
 	s.settle()
-	dns.answersNow("vault", "A")
+	dns.checkNoRecords("vault", "A")
 	s.checkRunning()
 }

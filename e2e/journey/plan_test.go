@@ -2,6 +2,7 @@ package journey_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
@@ -81,8 +82,8 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)
-			x := stack.ExternalDNSConfig{Version: version, Sources: []string{"ingress", "service", "gateway-httproute", "crd"}}
-			s.start(splitHorizon(s), x)
+			externalDNS := stack.ExternalDNSConfig{Version: version, Sources: []string{"ingress", "service", "gateway-httproute", "crd"}}
+			s.start(splitHorizon(s), externalDNS)
 			s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
 
 			stays := ingress{name: "stays", class: "nginx", hosts: []string{"stays"}, at: []string{"10.1.0.10"}}
@@ -93,6 +94,7 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 			s.settle()
 			s.dns.Stop()
 
+			// The objects change while external-dns is stopped, so that plan has something to predict.
 			moves.at = []string{"10.1.0.12"}
 			s.apply(moves,
 				ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.13"}},
@@ -123,9 +125,9 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 				t.Errorf("the plan (-want +got):\n%s", diff)
 			}
 
-			s.startExternalDNS(x)
+			s.startExternalDNS(externalDNS)
 			coreDNS(s).answers("mqtt", "A", "10.1.0.31")
-			coreDNS(s).answers("goes", "A")
+			coreDNS(s).awaitNoRecords("goes", "A")
 			s.settle()
 			now, status := s.plan()
 			if status != 0 {
@@ -144,10 +146,16 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 func deploymentOf(s *site, args []string) string {
 	quoted, err := json.Marshal(args)
 	s.must(err)
-	return "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns, namespace: " + s.ns + "}\n" +
-		"spec:\n  selector: {matchLabels: {app: x}}\n" +
-		"  template:\n    metadata: {labels: {app: x}}\n    spec:\n" +
-		"      containers: [{name: external-dns, image: external-dns, args: " + string(quoted) + "}]\n"
+	return fmt.Sprintf(`apiVersion: apps/v1
+kind: Deployment
+metadata: {name: external-dns, namespace: %s}
+spec:
+  selector: {matchLabels: {app: x}}
+  template:
+    metadata: {labels: {app: x}}
+    spec:
+      containers: [{name: external-dns, image: external-dns, args: %s}]
+`, s.ns, quoted)
 }
 
 // The names were created manually, or by a cluster that no longer exists.
@@ -159,6 +167,8 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	config := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
 	www := ingress{name: "www", class: "nginx", hosts: []string{"byhand", "alias", "inherited"}, at: []string{"10.1.0.10"}}
 	old := ingress{name: "old", class: "nginx", hosts: []string{"inherited"}, at: []string{"10.1.0.9"}}
+
+	// A cluster with the owner ID "gone" leaves the name "inherited" behind.
 	s.apply(old)
 	s.start(config, stack.ExternalDNSConfig{Owner: "gone"})
 	dns.answers("inherited", "A", hub4)
@@ -166,6 +176,7 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	s.dns.Stop()
 	s.remove(old)
 
+	// The new cluster requests all three names, but owns none of them.
 	s.startExternalDNS(stack.ExternalDNSConfig{Owner: "here"})
 	s.settle()
 	s.nsupdate("CNAME", "alias", "elsewhere.example.net.")
@@ -176,6 +187,7 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	admin := &team{site: *s, api: s.client(s.shared.api.Kubeconfig)}
 	admin.awaitIngressEvent("www", "NameLeftAlone", "no ownership record")
 
+	// Without flags, takeover takes only the records that have no owner.
 	s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
 	output := s.takeover()
 	if !strings.Contains(output, "inherited."+s.zone+" is left: external-dns does not own it: its owner ID is gone") ||
@@ -187,13 +199,14 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	s.takeover("--from-owner=gone")
 	s.settle()
 
+	// The names now follow the rules, and are deleted with their Ingress.
 	config.hub = []string{"203.0.113.77"}
 	s.reload(config)
 	dns.answers("byhand", "A", "203.0.113.77")
 	dns.answers("inherited", "A", "203.0.113.77")
 	s.remove(www)
-	dns.answers("byhand", "A")
-	dns.answers("inherited", "A")
+	dns.awaitNoRecords("byhand", "A")
+	dns.awaitNoRecords("inherited", "A")
 	s.checkRunning()
 }
 

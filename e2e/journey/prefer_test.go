@@ -17,7 +17,7 @@ import (
 func TestNamesMoveToHTTPRoutes(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
-		const old, moved = "10.1.0.10", "10.1.0.20"
+		const ingressIP, gatewayIP = "10.1.0.10", "10.1.0.20"
 		const hostsOfIngress = 20
 		const hostsOfRoute = 16 // the Gateway API allows at most 16
 		var hosts []string
@@ -33,7 +33,7 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 
 		var ingresses, routes []testObject
 		for some := range slices.Chunk(hosts, hostsOfIngress) {
-			ingresses = append(ingresses, ingress{name: some[0], class: "nginx", hosts: some, at: []string{old}})
+			ingresses = append(ingresses, ingress{name: some[0], class: "nginx", hosts: some, at: []string{ingressIP}})
 		}
 		for some := range slices.Chunk(hosts, hostsOfRoute) {
 			routes = append(routes, httpRoute{name: some[0], gateway: "edge", hosts: some})
@@ -42,32 +42,34 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 		s.start(setup{views: []view{{
 			name: "public", backend: svc.backend(s), prefer: []string{"httproute", "ingress"}, rules: "- {match: {}, action: keep}",
 		}}}, stack.ExternalDNSConfig{Sources: []string{"ingress", "gateway-httproute"}})
-		awaitAll(hosts, old)
+		awaitAll(hosts, ingressIP)
 
 		ctx, stop := context.WithCancel(t.Context())
-		queried := make(chan error, 1)
-		go func() { queried <- dns.oneOf(ctx, noQueryPause, hosts, old, moved) }()
+		wrongAnswer := make(chan error, 1)
+		go func() { wrongAnswer <- dns.oneOf(ctx, noQueryPause, hosts, ingressIP, gatewayIP) }()
 
-		s.apply(gateway{name: "edge", class: "envoy"}) // without an address
+		// The names move only when the Gateway has an address.
+		s.apply(gateway{name: "edge", class: "envoy"})
 		s.apply(routes...)
 		s.settle()
-		awaitAll(hosts, old)
-		s.apply(gateway{name: "edge", class: "envoy", at: []string{moved}})
-		awaitAll(hosts, moved)
+		awaitAll(hosts, ingressIP)
+		s.apply(gateway{name: "edge", class: "envoy", at: []string{gatewayIP}})
+		awaitAll(hosts, gatewayIP)
 
+		// The names of a route return to their Ingress while the Gateway refuses the route.
 		first := routes[0].(httpRoute)
 		first.refused = true
 		s.apply(first)
-		awaitAll(first.hosts, old)
+		awaitAll(first.hosts, ingressIP)
 		first.refused = false
 		s.apply(first)
-		awaitAll(first.hosts, moved)
+		awaitAll(first.hosts, gatewayIP)
 
 		s.remove(ingresses...)
 		s.settle()
-		awaitAll(hosts, moved)
+		awaitAll(hosts, gatewayIP)
 		stop()
-		if err := <-queried; err != nil {
+		if err := <-wrongAnswer; err != nil {
 			t.Error(err)
 		}
 		s.checkRunning()

@@ -21,46 +21,48 @@ func TestEmptiedPrimaryIsRestored(t *testing.T) {
 		s.must(err)
 		return primary
 	}
-	first := startPrimary("first")
-	second := startPrimary("second")
-	stays, leaves := server{s, first.Addr}, server{s, second.Addr}
-	oneServer := fmt.Sprintf("[%q]", stays.addr)
-	bothServers := fmt.Sprintf("[%q, %q]", stays.addr, leaves.addr)
-	section := strings.Replace(rfc2136Section(first), oneServer, bothServers, 1)
+	healthyBIND := startPrimary("first")
+	failingBIND := startPrimary("second")
+	healthyDNS, failingDNS := server{s, healthyBIND.Addr}, server{s, failingBIND.Addr}
+	oneServer := fmt.Sprintf("[%q]", healthyDNS.addr)
+	bothServers := fmt.Sprintf("[%q, %q]", healthyDNS.addr, failingDNS.addr)
+	section := strings.Replace(rfc2136Section(healthyBIND), oneServer, bothServers, 1)
 	config := stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: section, rules: "- action: keep"}}}.yaml(s)}
 	s.startWebhook(config)
 
 	untouched := record(s, "untouched", "A", "10.1.0.1")
-	c := stack.NewConnector(s, untouched, record(s, "moved", "A", "10.1.0.2"), record(s, "deleted", "A", "10.1.0.3"))
-	s.startExternalDNS(c.ExternalDNS())
-	for _, v := range []server{stays, leaves} {
+	source := stack.NewConnector(s, untouched, record(s, "moved", "A", "10.1.0.2"), record(s, "deleted", "A", "10.1.0.3"))
+	s.startExternalDNS(source.ExternalDNS())
+	for _, v := range []server{healthyDNS, failingDNS} {
 		v.answers("untouched", "A", "10.1.0.1")
 		v.answers("deleted", "A", "10.1.0.3")
 	}
 
-	second.Kill()
-	c.Serve(untouched, record(s, "moved", "A", "10.2.0.2"), record(s, "new", "A", "10.2.0.4"))
-	published := func(v server) {
+	// The records change while one primary is down.
+	failingBIND.Kill()
+	source.Serve(untouched, record(s, "moved", "A", "10.2.0.2"), record(s, "new", "A", "10.2.0.4"))
+	awaitChangedRecords := func(v server) {
 		t.Helper()
 		v.answers("new", "A", "10.2.0.4")
 		v.answers("moved", "A", "10.2.0.2")
-		v.answers("deleted", "A")
+		v.awaitNoRecords("deleted", "A")
 		v.answers("untouched", "A", "10.1.0.1")
 	}
-	published(stays)
-	s.logged(s.webhook.Part, "degraded", leaves.addr)
-	s.awaitPage("/readyz", "ok", "degraded since", leaves.addr)
-	s.awaitPage("/zones", "degraded since", leaves.addr)
-	if got := s.metric("spokedns_degraded", "view=public", "server="+leaves.addr); got != 1 {
+	awaitChangedRecords(healthyDNS)
+	s.logged(s.webhook.Part, "degraded", failingDNS.addr)
+	s.awaitPage("/readyz", "ok", "degraded since", failingDNS.addr)
+	s.awaitPage("/zones", "degraded since", failingDNS.addr)
+	if got := s.metric("spokedns_degraded", "view=public", "server="+failingDNS.addr); got != 1 {
 		t.Errorf("%g zones continue without the server that was killed, want 1", got)
 	}
 	s.settle()
 
-	s.must(second.Wipe())
-	s.must(second.Restart(s.ctx))
-	published(leaves)
-	published(stays)
-	s.logged(s.webhook.Part, "in use again", leaves.addr)
+	// The primary returns with an empty zone.
+	s.must(failingBIND.Wipe())
+	s.must(failingBIND.Restart(s.ctx))
+	awaitChangedRecords(failingDNS)
+	awaitChangedRecords(healthyDNS)
+	s.logged(s.webhook.Part, "in use again", failingDNS.addr)
 	if got := s.metric("spokedns_degraded"); got != 0 {
 		t.Errorf("%g zones continue without a server, though all are back", got)
 	}
@@ -69,16 +71,16 @@ func TestEmptiedPrimaryIsRestored(t *testing.T) {
 	// The zone is lost again while no webhook runs, so the next webhook has not seen the outage.
 	s.dns.Stop()
 	s.webhook.Stop()
-	second.Kill()
-	s.must(second.Wipe())
-	s.must(second.Restart(s.ctx))
+	failingBIND.Kill()
+	s.must(failingBIND.Wipe())
+	s.must(failingBIND.Restart(s.ctx))
 	config.Name = "webhook-again"
 	s.startWebhook(config)
-	again := c.ExternalDNS()
+	again := source.ExternalDNS()
 	again.Name = "external-dns-again"
 	s.startExternalDNS(again)
-	published(leaves)
-	published(stays)
+	awaitChangedRecords(failingDNS)
+	awaitChangedRecords(healthyDNS)
 	s.settle()
 }
 

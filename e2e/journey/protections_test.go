@@ -19,9 +19,9 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)
-			one := s.listen("127.0.0.2:0")
-			_, port, _ := net.SplitHostPort(one.Addr().String())
-			two := s.listen("127.0.0.3:" + port)
+			healthyHub := s.listen("127.0.0.2:0")
+			_, port, _ := net.SplitHostPort(healthyHub.Addr().String())
+			failingHub := s.listen("127.0.0.3:" + port)
 			s.allow("spokedns-webhook", `
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}`)
 			c := setup{
@@ -39,13 +39,13 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 			}
 
 			s.apply(ingressesInRange(0, 50)...)
-			first := s.startPod("a", c)
+			leader := s.startPod("a", c)
 			dns := server{s, s.shared.bind.Addr}
 			for _, host := range []string{"h0", "h49"} {
 				dns.answers(host, "A", "127.0.0.2", "127.0.0.3")
 			}
 
-			s.must(two.Close())
+			s.must(failingHub.Close())
 			dns.answers("h0", "A", "127.0.0.2")
 			s.remove(ingressesInRange(10, 50)...) // 40 of 50 exceed the deletion limit
 			s.must(stack.Eventually(s.ctx, time.Minute, func(context.Context) error {
@@ -54,24 +54,25 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				}
 				return nil
 			}))
-			s.apply(ingressesInRange(10, 35)...) // the other 15 are few enough to be deleted
+
+			// h35 to h49 stay missing. These 15 alone are within the limit, so a webhook that forgot the block would delete them.
+			s.apply(ingressesInRange(10, 35)...)
 			time.Sleep(2 * time.Second)
 
 			switch how {
 			case "restart":
-				first.webhook.Kill()
-				first.dns.Kill()
+				leader.killProcesses()
 				s.startPod("a", c)
 			case "another leader":
-				second := s.startPod("b", c)
-				first.webhook.Kill()
-				first.dns.Kill()
-				s.awaitLeader(second, gaugeLeading)
+				standby := s.startPod("b", c)
+				leader.killProcesses()
+				s.awaitLeader(standby, gaugeLeading)
 			case "another name of the view":
 				c.views[0].name = "world"
 				s.reload(c)
 			}
 
+			// New names get only the healthy address, and the blocked names outlast deleteAfter.
 			s.apply(ingress{name: "new", class: "nginx", hosts: []string{"new"}, at: []string{"10.1.0.10"}})
 			dns.answers("new", "A", "127.0.0.2")
 			time.Sleep(deleteAfter)

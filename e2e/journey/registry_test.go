@@ -49,14 +49,14 @@ func TestCRDRegistryKeepsUnownedRecords(t *testing.T) {
 	s.settle()
 	zone.answersNow("shop", "A", hub4)
 	s.remove(named("shop"))
-	zone.answers("shop", "A")
+	zone.awaitNoRecords("shop", "A")
 
 	// With the ownership record that the log suggests, external-dns owns the record.
 	s.nsupdate("TXT", "_owner-a.written", `"heritage=external-dns,external-dns/owner=e2e"`)
 	s.apply(named("written"))
 	s.settle()
 	s.remove(named("written"))
-	zone.answers("written", "A")
+	zone.awaitNoRecords("written", "A")
 	s.checkRunning()
 }
 

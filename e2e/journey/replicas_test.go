@@ -21,6 +21,18 @@ type pod struct {
 	api     *proxy // the webhook's connection to the API server
 }
 
+func (p *pod) killProcesses() {
+	p.webhook.Kill()
+	p.dns.Kill()
+}
+
+func (p *pod) stopProcesses() {
+	p.dns.Stop()
+	p.webhook.Stop()
+}
+
+func (p *pod) stallAPI() { p.api.stalled.Store(true) }
+
 // proxy forwards TCP connections to a server. While it is stalled, it accepts connections but delivers no data, like a broken network.
 type proxy struct {
 	address string
@@ -113,67 +125,60 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 		gap := make(chan error, 1)
 		go func() { gap <- dns.watchForGap(ctx, "steady") }()
 
-		for i, end := range []struct {
-			how string
-			do  func(*pod)
-		}{
-			{"killed", func(p *pod) {
-				p.webhook.Kill()
-				p.dns.Kill()
-			}},
-			{"ended", func(p *pod) {
-				p.dns.Stop()
-				p.webhook.Stop()
-			}},
-			{"without the API server", func(p *pod) { p.api.stalled.Store(true) }},
-		} {
-			leaderName, standbyName := podNames[i], podNames[i+1]
+		// replaceLeader starts a standby and takes the leader down while names change. It returns the standby, which then leads.
+		replaceLeader := func(round int, leader *pod, how string, takeDown func(*pod)) *pod {
+			leaderName, standbyName := podNames[round], podNames[round+1]
 			standby := s.startPod(standbyName, c)
 			s.awaitLeader(leader, gaugeLeading)
 			s.awaitLeader(standby, gaugeStandby)
 			s.logged(standby.webhook.Part, "following", "leader="+leaderName)
 			// The old leader publishes this name, and the new leader must delete it.
-			between := named(fmt.Sprintf("between%d", i))
+			between := named(fmt.Sprintf("between%d", round))
 			s.apply(between)
 			dns.answers(between.name, "A", hub4)
 
 			start := time.Now()
-			fresh := named(fmt.Sprintf("new%d", i))
-			old := named(fmt.Sprintf("old%d", i))
-			end.do(leader)
+			fresh := named(fmt.Sprintf("new%d", round))
+			old := named(fmt.Sprintf("old%d", round))
+			takeDown(leader)
 			s.apply(fresh)
 			s.remove(old, between)
 			s.awaitLeader(standby, gaugeLeading)
 			took := time.Since(start)
 			dns.answers(fresh.name, "A", hub4)
-			dns.answers(old.name, "A")     // no values: the record is deleted
-			dns.answers(between.name, "A") // no values: the record is deleted
-			t.Logf("%s: a leader %s is replaced after %s, and changes are made after %s", svc.name, end.how, took, time.Since(start))
-			if end.how == "without the API server" {
-				formerLeader, newLeader := leader, standby
-				s.awaitLeader(formerLeader, gaugeStandby)
-				before := changes(s, formerLeader)
-				later := named("later")
-				s.apply(later)
-				dns.answers(later.name, "A", hub4)
-				s.settle()
-				if after := changes(s, formerLeader); after != before {
-					t.Errorf("the former leader has continued to write: %g changes, then %g", before, after)
-				}
-				// The former leader reconnects, and leads again.
-				formerLeader.api.stalled.Store(false)
-				s.must(stack.Eventually(s.ctx, waitTimeout, formerLeader.webhook.Ready))
-				newLeader.dns.Stop()
-				newLeader.webhook.Stop()
-				s.remove(later)
-				s.awaitLeader(formerLeader, gaugeLeading)
-				dns.answers(later.name, "A") // no values: the record is deleted
-				s.webhook, s.dns = formerLeader.webhook, formerLeader.dns
-			} else {
-				leader = standby
-			}
-			s.checkRunning()
+			dns.awaitNoRecords(old.name, "A")
+			dns.awaitNoRecords(between.name, "A")
+			t.Logf("%s: a leader %s is replaced after %s, and changes are made after %s", svc.name, how, took, time.Since(start))
+			return standby
 		}
+
+		leader = replaceLeader(0, leader, "killed", (*pod).killProcesses)
+		s.checkRunning()
+		leader = replaceLeader(1, leader, "ended", (*pod).stopProcesses)
+		s.checkRunning()
+		formerLeader := leader
+		newLeader := replaceLeader(2, formerLeader, "without the API server", (*pod).stallAPI)
+
+		// The former leader still runs, but must not write.
+		s.awaitLeader(formerLeader, gaugeStandby)
+		before := changes(s, formerLeader)
+		later := named("later")
+		s.apply(later)
+		dns.answers(later.name, "A", hub4)
+		s.settle()
+		if after := changes(s, formerLeader); after != before {
+			t.Errorf("the former leader has continued to write: %g changes, then %g", before, after)
+		}
+
+		// The former leader reconnects, and leads again.
+		formerLeader.api.stalled.Store(false)
+		s.must(stack.Eventually(s.ctx, waitTimeout, formerLeader.webhook.Ready))
+		newLeader.stopProcesses()
+		s.remove(later)
+		s.awaitLeader(formerLeader, gaugeLeading)
+		dns.awaitNoRecords(later.name, "A")
+		s.webhook, s.dns = formerLeader.webhook, formerLeader.dns // the checks below use these fields
+		s.checkRunning()
 
 		stop()
 		if err := <-gap; err != nil {

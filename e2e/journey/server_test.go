@@ -33,6 +33,18 @@ func (v server) answersNow(host, typ string, values ...string) {
 	}
 }
 
+// awaitNoRecords waits until the host has no records of the type.
+func (v server) awaitNoRecords(host, typ string) {
+	v.Helper()
+	v.answers(host, typ)
+}
+
+// checkNoRecords checks that the host has no records of the type now.
+func (v server) checkNoRecords(host, typ string) {
+	v.Helper()
+	v.answersNow(host, typ)
+}
+
 // compare is nil when the server answers with exactly these values.
 func (v server) compare(ctx context.Context, host, typ string, values []string) error {
 	query := stack.Query

@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// The suffixes of process names for startSharing.
+const firstStart, secondStart = "", "-again"
+
 // One cluster is killed, and one is disconnected from the DNS server. Until they are back, the answer contains only the third cluster's
 // address. external-dns applies no changes in the steady state.
 func TestThreeClustersShareAName(t *testing.T) {
@@ -18,7 +21,7 @@ func TestThreeClustersShareAName(t *testing.T) {
 	blue, green, red := newSite(t), newSite(t), newSite(t)
 	green.zone, red.zone = blue.zone, blue.zone
 	dns := bind(blue)
-	link := newProxy(blue, blue.shared.bind.Addr)
+	redsLinkToDNS := newProxy(blue, blue.shared.bind.Addr)
 	shop := func(address string) ingress {
 		return ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{address}}
 	}
@@ -26,9 +29,9 @@ func TestThreeClustersShareAName(t *testing.T) {
 	blue.apply(shop("203.0.113.1"))
 	green.apply(shop("203.0.113.2"))
 	red.apply(shop("203.0.113.3"))
-	blue.startSharing("blue", "share: true", dns.addr, "")
-	green.startSharing("green", "share: true", dns.addr, "")
-	red.startSharing("red", "share: true", link.address, "")
+	blue.startSharing("blue", "share: true", dns.addr, firstStart)
+	green.startSharing("green", "share: true", dns.addr, firstStart)
+	red.startSharing("red", "share: true", redsLinkToDNS.address, firstStart)
 	dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
 	for _, s := range []*site{blue, green, red} {
 		s.settle()
@@ -37,10 +40,10 @@ func TestThreeClustersShareAName(t *testing.T) {
 
 	green.dns.Kill()
 	green.webhook.Kill()
-	link.stalled.Store(true)
+	redsLinkToDNS.stalled.Store(true)
 	dns.answers("shop", "A", "203.0.113.1")
-	link.stalled.Store(false)
-	green.startSharing("green", "share: true", dns.addr, "-again")
+	redsLinkToDNS.stalled.Store(false)
+	green.startSharing("green", "share: true", dns.addr, secondStart)
 	dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
 
 	// Each cluster removes only its own address, and the last one deletes the name.
@@ -48,7 +51,7 @@ func TestThreeClustersShareAName(t *testing.T) {
 	dns.answers("shop", "A", "203.0.113.1", "203.0.113.3")
 	blue.remove(shop("203.0.113.1"))
 	red.remove(shop("203.0.113.3"))
-	dns.answers("shop", "A")
+	dns.awaitNoRecords("shop", "A")
 	for _, s := range []*site{blue, green, red} {
 		s.checkRunning()
 	}
@@ -88,7 +91,7 @@ func TestLastWorkingAddressIsKeptWhilePodsRestart(t *testing.T) {
 			for i, s := range []*site{one, two} {
 				s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{ips[i]}})
 				s.setPodsReady("shop", podsAreReady)
-				s.startSharing(owners[i], modes[i]+", ready: true", dns.addr, "")
+				s.startSharing(owners[i], modes[i]+", ready: true", dns.addr, firstStart)
 				s.settle()
 			}
 
@@ -112,48 +115,54 @@ func TestLastWorkingAddressIsKeptWhilePodsRestart(t *testing.T) {
 // command removes its records from all shared names.
 func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 	t.Parallel()
-	one, two := newSite(t), newSite(t)
-	two.zone = one.zone
-	dns := bind(one)
+	removed, survivor := newSite(t), newSite(t)
+	survivor.zone = removed.zone
+	dns := bind(removed)
 	ingressAt := func(name, address string) ingress {
 		return ingress{name: name, class: "nginx", hosts: []string{name}, at: []string{address}}
 	}
-	one.apply(ingressAt("both", "203.0.113.1"), ingressAt("again", "203.0.113.1"), ingressAt("alone", "203.0.113.1"))
-	two.apply(ingressAt("both", "203.0.113.2"), ingressAt("again", "203.0.113.2"))
-	one.startSharing("one", "share: true", dns.addr, "")
+
+	// Both clusters request "both" and "again". Only the cluster that will be removed requests "alone".
+	removed.apply(ingressAt("both", "203.0.113.1"), ingressAt("again", "203.0.113.1"), ingressAt("alone", "203.0.113.1"))
+	survivor.apply(ingressAt("both", "203.0.113.2"), ingressAt("again", "203.0.113.2"))
+	removed.startSharing("one", "share: true", dns.addr, firstStart)
 	dns.answers("alone", "A", "203.0.113.1") // if the name appeared later, the second webhook would delete it only after a restart
-	two.startSharing("two", "share: true", dns.addr, "")
+	survivor.startSharing("two", "share: true", dns.addr, firstStart)
 	for _, host := range []string{"both", "again"} {
 		dns.answers(host, "A", "203.0.113.1", "203.0.113.2")
 	}
-	one.must(stack.Eventually(one.ctx, waitTimeout, func(ctx context.Context) error {
-		heartbeats, err := stack.Query(ctx, dns.addr, "_clusters."+one.zone, "TXT")
+	removed.must(stack.Eventually(removed.ctx, waitTimeout, func(ctx context.Context) error {
+		heartbeats, err := stack.Query(ctx, dns.addr, "_clusters."+removed.zone, "TXT")
 		if err == nil && len(heartbeats) < 2 {
 			err = fmt.Errorf("not every cluster has written a heartbeat: %q", heartbeats)
 		}
 		return err
 	}))
 
-	one.dns.Kill()
-	one.webhook.Kill()
-	two.must(two.shared.api.ApplyYAML(two.ctx, deploymentOf(two, two.dns.Args())))
-	out, err := exec.CommandContext(two.ctx, two.shared.program, "takeover",
-		"--config="+two.webhook.ConfigFile, "--kubeconfig="+two.shared.api.Kubeconfig, "--like=deployment/external-dns",
-		"--namespace="+two.ns, "--yes", "--from-owner=one").CombinedOutput()
+	// takeover refuses to run while the last heartbeat is recent.
+	removed.dns.Kill()
+	removed.webhook.Kill()
+	survivor.must(survivor.shared.api.ApplyYAML(survivor.ctx, deploymentOf(survivor, survivor.dns.Args())))
+	out, err := exec.CommandContext(survivor.ctx, survivor.shared.program, "takeover",
+		"--config="+survivor.webhook.ConfigFile, "--kubeconfig="+survivor.shared.api.Kubeconfig, "--like=deployment/external-dns",
+		"--namespace="+survivor.ns, "--yes", "--from-owner=one").CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "still running") {
 		t.Errorf("a moment after its last heartbeat: %v\n%s", err, out)
 	}
-	two.remove(ingressAt("both", "203.0.113.2")) // at once: it is not known yet that the other cluster is gone
-	dns.answers("both", "A")
+
+	// The survivor deletes an Ingress before it can know that the other cluster is gone. The name must still disappear.
+	survivor.remove(ingressAt("both", "203.0.113.2"))
+	dns.awaitNoRecords("both", "A")
 	dns.answers("again", "A", "203.0.113.2")
 
+	// Now takeover works, and cleans up "alone" and "again".
 	dns.answersNow("alone", "A", "203.0.113.1")
-	if output := two.takeover("--from-owner=one"); !strings.Contains(output, "removed from 2 shared names") {
+	if output := survivor.takeover("--from-owner=one"); !strings.Contains(output, "removed from 2 shared names") {
 		t.Errorf("unexpected output:\n%s", output)
 	}
-	dns.answers("alone", "A")
+	dns.awaitNoRecords("alone", "A")
 	dns.answersNow("again", "A", "203.0.113.2")
-	two.remove(ingressAt("again", "203.0.113.2"))
-	dns.answers("again", "A")
-	two.checkRunning()
+	survivor.remove(ingressAt("again", "203.0.113.2"))
+	dns.awaitNoRecords("again", "A")
+	survivor.checkRunning()
 }

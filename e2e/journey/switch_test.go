@@ -28,11 +28,11 @@ func TestSwitchBetweenAddressAndNameWithoutAGap(t *testing.T) {
 			admin.at = []string{"lb.cloud.example.net"}
 			s.apply(admin)
 			nameServer.answers("admin", "CNAME", "lb.cloud.example.net")
-			nameServer.answers("admin", "A")
+			nameServer.awaitNoRecords("admin", "A")
 			admin.at = []string{"10.1.0.11"}
 			s.apply(admin)
 			nameServer.answers("admin", "A", "10.1.0.11")
-			nameServer.answers("admin", "CNAME")
+			nameServer.awaitNoRecords("admin", "CNAME")
 		}
 		stop()
 		if err := <-gap; err != nil {

@@ -113,6 +113,7 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
 
+	// Team b has the oldest Ingress, but team a is the first to request www.
 	old := ingress{name: "old", class: "nginx", hosts: []string{"elder"}, at: []string{"10.1.0.66"}}
 	b.create(old)
 	public.answers("elder", "A", hub4)
@@ -121,6 +122,7 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	public.answers("www", "A", hub4)
 	internal.answers("www", "A", "10.1.0.10")
 
+	// Team b gets neither an address nor a TXT record for www.
 	grab := ingress{name: "grab", class: "nginx", hosts: []string{"www", "free"}, at: []string{"10.1.0.66"},
 		annotations: map[string]string{"external-dns.kubernetes.io/webhook-target": "198.51.100.66"}}
 	b.create(grab, dnsEndpoint{
@@ -130,9 +132,10 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	public.answers("free", "A", "198.51.100.66") // any team can get an unused name
 	s.settle()
 	public.answersNow("www", "A", hub4)
-	public.answersNow("www", "TXT")
+	public.checkNoRecords("www", "TXT")
 	internal.answersNow("www", "A", "10.1.0.10")
 
+	// Adding www to its older Ingress does not help team b either.
 	old.hosts = append(old.hosts, "www")
 	b.apply(old)
 	b.awaitIngressEvent("old", "NameRefused", s.name("www"))
@@ -148,6 +151,7 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 		t.Errorf("explain for the refused Ingress: %v, want %q:\n%s", err, want, output)
 	}
 
+	// When team a gives the name up, the Ingress "grab" gets it.
 	b.remove(old)
 	a.remove(ingress{name: "shop"})
 	public.answers("www", "A", "198.51.100.66")
@@ -164,7 +168,7 @@ func TestOnlyTheHostsOwnerCanPublishACMEChallenges(t *testing.T) {
 	a, b := s.team("a"), s.team("b")
 	a.create(ingress{name: "shop", class: "nginx", hosts: []string{"www", "own"}, at: []string{"10.1.0.10"}})
 	dns.answers("www", "A", hub4)
-	token := func(value string, hosts ...string) (o dnsEndpoint) {
+	txtRecords := func(value string, hosts ...string) (o dnsEndpoint) {
 		o.name = value
 		for _, host := range hosts {
 			o.records = append(o.records, &endpoint.Endpoint{DNSName: host, RecordType: "TXT", Targets: endpoint.Targets{value}})
@@ -172,13 +176,13 @@ func TestOnlyTheHostsOwnerCanPublishACMEChallenges(t *testing.T) {
 		return o
 	}
 
-	b.create(token("stolen", "_acme-challenge.www", "_443._tcp.www", "_acme-challenge.free"))
-	a.create(token("ours", "_acme-challenge.own"))
+	b.create(txtRecords("stolen", "_acme-challenge.www", "_443._tcp.www", "_acme-challenge.free"))
+	a.create(txtRecords("ours", "_acme-challenge.own"))
 	dns.answers("_acme-challenge.free", "TXT", "stolen") // no team owns that host
 	dns.answers("_acme-challenge.own", "TXT", "ours")
 	s.settle()
-	dns.answersNow("_acme-challenge.www", "TXT")
-	dns.answersNow("_443._tcp.www", "TXT")
+	dns.checkNoRecords("_acme-challenge.www", "TXT")
+	dns.checkNoRecords("_443._tcp.www", "TXT")
 	a.awaitIngressEvent("shop", "NameDefended", s.name("_acme-challenge.www"))
 	s.checkRunning()
 }
@@ -194,12 +198,14 @@ func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 	b.create(early)
 	dns.answers("early", "A", hub4)
 
+	// From now on, a team may use only NAMESPACE.ZONE and the names below it.
 	c.options = fmt.Sprintf(
 		"externalDNS: {txtOwnerID: teams}\nnames: {allow: [{namespaces: [%s, %s], hosts: ['{{namespace}}.%s', '*.{{namespace}}.%[3]s']}]}\n",
 		a.ns, b.ns, s.zone,
 	)
 	s.reload(c)
 
+	// Each object requests allowed names, which contain the namespace, and forbidden ones: a to e, the wildcard and the apex.
 	gate := gateway{name: "edge", class: "public", at: []string{"10.1.0.30"}}
 	for _, tenant := range []*team{a, b} {
 		tenant.create(gate,
@@ -222,12 +228,12 @@ func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 	}
 	s.settle()
 	for _, host := range []string{"a", "b", "c", "d", "other", "@"} {
-		dns.answersNow(host, "A")
+		dns.checkNoRecords(host, "A")
 	}
-	dns.answersNow("e", "TXT")
+	dns.checkNoRecords("e", "TXT")
 	dns.answersNow("early", "A", hub4)
 	b.remove(early)
-	dns.answers("early", "A")
+	dns.awaitNoRecords("early", "A")
 	s.checkRunning()
 }
 
@@ -253,7 +259,7 @@ func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 	b.remove(big)
 	s.logged(s.webhook.Part, "refused to delete many records at once", b.ns)
 	a.remove(gone)
-	dns.answers("gone", "A")
+	dns.awaitNoRecords("gone", "A")
 	dns.answersNow("n999", "A", hub4)
 	s.checkRunning()
 }
@@ -285,7 +291,9 @@ func TestObjectsCannotForgeSharedRecords(t *testing.T) {
 	s.startForTeamsWithRules("{exclusive: true}",
 		"- {action: keep, share: true, match: {hosts: ["+s.name("shop")+"]}}", "- {action: keep, share: true}")
 	a, b := s.team("a"), s.team("b")
-	sharedRecord := func(host, typ, value string) string {
+
+	// Clusters store their values for a shared name in a TXT record at _shared.HOST. This one imitates a cluster "aaa".
+	forgedSharedRecord := func(host, typ, value string) string {
 		return fmt.Sprintf(`spokedns-share/1 {"cluster":"aaa","records":[{"type":%q,"ttl":60,"values":[%q]},`+
 			`{"name":"_owner-%s.%s","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`,
 			typ, value, strings.ToLower(typ), host)
@@ -295,9 +303,9 @@ func TestObjectsCannotForgeSharedRecords(t *testing.T) {
 		dnsEndpoint{name: "mail", records: []*endpoint.Endpoint{{DNSName: "@", RecordType: "TXT", Targets: endpoint.Targets{"v=spf1 -all"}}}})
 	b.create(service{name: "signs", hosts: []string{"_clusters", "_shared.free"}, at: []string{"10.1.0.66"}},
 		dnsEndpoint{name: "parts", records: []*endpoint.Endpoint{
-			{DNSName: "_shared.www", RecordType: "TXT", Targets: endpoint.Targets{sharedRecord(s.name("www"), "A", "198.51.100.66")}},
-			{DNSName: "_shared.shop", RecordType: "TXT", Targets: endpoint.Targets{sharedRecord(s.name("shop"), "A", "198.51.100.66")}},
-			{DNSName: "_shared", RecordType: "TXT", Targets: endpoint.Targets{sharedRecord(s.zone, "TXT", "v=spf1 +all")}},
+			{DNSName: "_shared.www", RecordType: "TXT", Targets: endpoint.Targets{forgedSharedRecord(s.name("www"), "A", "198.51.100.66")}},
+			{DNSName: "_shared.shop", RecordType: "TXT", Targets: endpoint.Targets{forgedSharedRecord(s.name("shop"), "A", "198.51.100.66")}},
+			{DNSName: "_shared", RecordType: "TXT", Targets: endpoint.Targets{forgedSharedRecord(s.zone, "TXT", "v=spf1 +all")}},
 			{DNSName: "free", RecordType: "A", Targets: endpoint.Targets{"10.1.0.66"}},
 		}})
 

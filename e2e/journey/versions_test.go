@@ -34,15 +34,15 @@ func TestEveryExternalDNS(t *testing.T) {
 			internal.answers("mqtt", "A", "10.1.0.30")
 			internal.answers("api", "A", "10.1.0.20")
 			s.settle()
-			public.answersNow("admin", "A")
+			public.checkNoRecords("admin", "A")
 			s.staysSettled(5)
 
 			shop.at = []string{"10.1.0.12"}
 			s.apply(shop)
 			internal.answers("shop", "A", "10.1.0.12")
 			s.remove(shop)
-			public.answers("shop", "A")
-			internal.answers("shop", "A")
+			public.awaitNoRecords("shop", "A")
+			internal.awaitNoRecords("shop", "A")
 			s.settle()
 			s.checkRunning()
 		})

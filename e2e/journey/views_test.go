@@ -31,7 +31,7 @@ func TestOneExternalDNSUpdatesTwoViewsIndependently(t *testing.T) {
 	internal.answers("shop", "A", "10.1.0.10")
 	internal.answers("admin", "A", "10.1.0.11")
 	s.settle()
-	public.answersNow("admin", "A")
+	public.checkNoRecords("admin", "A")
 	s.staysSettled(3)
 
 	// Only the internal address changes, so the public zone must not be written.
@@ -48,12 +48,12 @@ func TestOneExternalDNSUpdatesTwoViewsIndependently(t *testing.T) {
 	// The class changes: the name leaves the public view and stays inside.
 	shop.class = "nginx-internal"
 	s.apply(shop)
-	public.answers("shop", "A")
+	public.awaitNoRecords("shop", "A")
 	s.settle()
 	internal.answersNow("shop", "A", "10.1.0.12")
 
 	s.remove(shop)
-	internal.answers("shop", "A")
+	internal.awaitNoRecords("shop", "A")
 	s.settle()
 	s.checkRunning()
 }
@@ -81,7 +81,7 @@ func TestAViewWhoseServerIsDownRecovers(t *testing.T) {
 	s.apply(named("later"))
 	s.remove(named("old"))
 	internal.answers("later", "A", "10.1.0.10")
-	internal.answers("old", "A")
+	internal.awaitNoRecords("old", "A")
 	internal.answersNow("shop", "A", "10.1.0.10")
 	s.checkRunning()
 
@@ -89,6 +89,6 @@ func TestAViewWhoseServerIsDownRecovers(t *testing.T) {
 	public.answers("later", "A", hub4)
 	internal.answers("later", "A", "10.1.0.10")
 	public.answersNow("shop", "A", hub4)
-	public.answers("old", "A")
+	public.awaitNoRecords("old", "A")
 	s.settle()
 }

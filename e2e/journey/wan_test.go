@@ -22,6 +22,7 @@ import (
 const (
 	firstWAN4, secondWAN4 = "8.8.4.4", "9.9.9.10"
 	firstWAN6             = "2620:fe::10"
+	noWAN6                = "" // IPv6 is not managed
 )
 
 // toWAN keeps internal names and rewrites all others to the site's address.
@@ -132,7 +133,7 @@ func TestNamesFollowTheSitesAddress(t *testing.T) {
 		// While the address is unknown, only the names that depend on it are held.
 		dns.answers("admin", "A", "10.1.0.11")
 		s.settle()
-		dns.answersNow("shop", "A")
+		dns.checkNoRecords("shop", "A")
 		s.logged(s.webhook.Part, "no ConfigMap")
 
 		s.writeWAN(firstWAN4, firstWAN6, time.Now())
@@ -142,9 +143,9 @@ func TestNamesFollowTheSitesAddress(t *testing.T) {
 		s.settle()
 
 		// The IPv4 address changes, and IPv6 is no longer managed.
-		s.writeWAN(secondWAN4, "", time.Now())
+		s.writeWAN(secondWAN4, noWAN6, time.Now())
 		dns.answers("shop", "A", secondWAN4)
-		dns.answers("shop", "AAAA")
+		dns.awaitNoRecords("shop", "AAAA")
 		s.settle()
 		s.staysSettled(2)
 
@@ -152,8 +153,8 @@ func TestNamesFollowTheSitesAddress(t *testing.T) {
 		for what, corrupt := range map[string]func(){
 			"a private address": func() { s.corruptWAN("ipv4", "192.168.1.1") },
 			"garbage":           func() { s.corruptWAN("ipv4", "<html>") },
-			"stale":             func() { s.writeWAN(firstWAN4, "", time.Now().Add(-time.Hour)) },
-			"from the future":   func() { s.writeWAN(firstWAN4, "", time.Now().Add(time.Hour)) },
+			"stale":             func() { s.writeWAN(firstWAN4, noWAN6, time.Now().Add(-time.Hour)) },
+			"from the future":   func() { s.writeWAN(firstWAN4, noWAN6, time.Now().Add(time.Hour)) },
 			"gone": func() {
 				s.must(s.shared.api.Delete(s.ctx, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: "+wanip.DefaultName+", namespace: "+s.ns+"}"))
 			},
@@ -168,9 +169,9 @@ func TestNamesFollowTheSitesAddress(t *testing.T) {
 			}
 			dns.answersNow("shop", "A", secondWAN4)
 			s.remove(other)
-			dns.answers("other", "A")
+			dns.awaitNoRecords("other", "A")
 		}
-		s.writeWAN(firstWAN4, "", time.Now())
+		s.writeWAN(firstWAN4, noWAN6, time.Now())
 		dns.answers("shop", "A", firstWAN4)
 		s.settle()
 		s.checkRunning()
@@ -192,10 +193,10 @@ func TestApexFollowsTheSitesAddress(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
 		s.startAtWAN(atWAN{backend: svc.backend(s)}, stack.ExternalDNSConfig{Sources: []string{"crd"}})
-		s.writeWAN(firstWAN4, "", time.Now())
+		s.writeWAN(firstWAN4, noWAN6, time.Now())
 		s.apply(dnsEndpoint{name: "root", records: []*endpoint.Endpoint{{DNSName: "@", RecordType: "A", Targets: endpoint.Targets{"192.0.2.1"}}}})
 		dns.answers("@", "A", firstWAN4)
-		s.writeWAN(secondWAN4, "", time.Now())
+		s.writeWAN(secondWAN4, noWAN6, time.Now())
 		dns.answers("@", "A", secondWAN4)
 		s.settle()
 		s.staysSettled(2)

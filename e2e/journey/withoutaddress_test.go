@@ -80,8 +80,11 @@ func TestObjectsWithoutAnAddressGetTheHubAddress(t *testing.T) {
 		"ingress":      ingress{name: "ingress", class: "nginx", hosts: []string{"ingress"}},
 		"httproute":    httpRoute{name: "httproute", gateway: "edge", hosts: []string{"httproute"}},
 	}
+
+	// Two routes must not be published: one lacks the label, and the Gateway refuses the other.
 	s.apply(gateway{name: "edge", class: "envoy"}, ingressRoute{name: "unlabelled"},
 		public{httpRoute{name: "refused", gateway: "edge", hosts: []string{"refused"}, refused: true}})
+
 	for kind, o := range objects {
 		s.apply(public{o})
 		dns.answers(kind, "A", hub4)
@@ -89,8 +92,8 @@ func TestObjectsWithoutAnAddressGetTheHubAddress(t *testing.T) {
 	}
 	s.settle()
 	s.staysSettled(2)
-	dns.answersNow("unlabelled", "A")
-	dns.answersNow("refused", "A")
+	dns.checkNoRecords("unlabelled", "A")
+	dns.checkNoRecords("refused", "A")
 
 	// When the object gets an address, external-dns reports it, and nothing changes.
 	applies := s.loops().Applies
@@ -101,12 +104,13 @@ func TestObjectsWithoutAnAddressGetTheHubAddress(t *testing.T) {
 	}
 	dns.answersNow("ingress", "A", hub4)
 
+	// With the label, the route is published. It stays while the other objects are deleted.
 	s.apply(public{ingressRoute{name: "unlabelled"}})
 	dns.answers("unlabelled", "A", hub4)
 	for kind, o := range objects {
 		s.remove(o)
-		dns.answers(kind, "A")
-		dns.answers("_owner-a."+kind, "TXT")
+		dns.awaitNoRecords(kind, "A")
+		dns.awaitNoRecords("_owner-a."+kind, "TXT")
 	}
 	dns.answersNow("unlabelled", "A", hub4)
 	s.checkRunning()
