@@ -244,23 +244,12 @@ func (p *tab) checkLayout(s screen) {
 		p.t.Errorf("%d px wide, scrolls sideways", w)
 	}
 
-	const height = "document.documentElement.scrollHeight"
-	want := get[int](p, height)
-	shot := p.picture()
-	for {
-		now := get[int](p, height)
-		if now == want {
-			break
-		}
-		// The page has refreshed meanwhile.
-		want = now
-		shot = p.picture()
-	}
+	shot, pageHeight := p.pictureAndHeight()
 	if got := int64(shot.Bounds().Dx()); got != s.width {
 		p.t.Errorf("the screenshot is %d px wide", got)
 	}
-	if got := shot.Bounds().Dy(); got != want || got < minHeight {
-		p.t.Errorf("the screenshot is %d px high, the page %d", got, want)
+	if got := shot.Bounds().Dy(); got != pageHeight || got < minHeight {
+		p.t.Errorf("the screenshot is %d px high, the page %d", got, pageHeight)
 	}
 
 	colours, dark := coloursOf(shot)
@@ -269,6 +258,21 @@ func (p *tab) checkLayout(s screen) {
 	}
 	if dark != s.dark {
 		p.t.Errorf("dark: %t", dark)
+	}
+}
+
+// pictureAndHeight returns a screenshot and the page's height. It tries again if a refresh has changed the height meanwhile.
+func (p *tab) pictureAndHeight() (image.Image, int) {
+	p.t.Helper()
+	const height = "document.documentElement.scrollHeight"
+	before := get[int](p, height)
+	for {
+		shot := p.picture()
+		after := get[int](p, height)
+		if after == before {
+			return shot, after
+		}
+		before = after
 	}
 }
 

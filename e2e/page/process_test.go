@@ -126,17 +126,7 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 		}
 		for _, s := range screens() {
 			t.Run(fmt.Sprintf("%s at %s", r.Name, s), func(t *testing.T) {
-				err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
-					body, err := r.Get(ctx, "/")
-					if err == nil && !strings.Contains(body, "<b>3 of 5</b>") {
-						err = fmt.Errorf("no quorum is shown:\n%s", body)
-					}
-					return err
-				})
-				if err != nil {
-					t.Fatal(err)
-				}
-
+				awaitQuorumOnPage(t, r)
 				p := b.open(t, url, s)
 				text := p.text()
 				for _, want := range shown {
@@ -154,6 +144,26 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 		}
 	}
 
+	checkOpenPageShowsNewAddress(t, b, follower, providers)
+	checkPageShowsLostQuorum(t, b, leader, providers)
+}
+
+func awaitQuorumOnPage(t *testing.T, r *stack.IPController) {
+	t.Helper()
+	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
+		body, err := r.Get(ctx, "/")
+		if err == nil && !strings.Contains(body, "<b>3 of 5</b>") {
+			err = fmt.Errorf("no quorum is shown:\n%s", body)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkOpenPageShowsNewAddress changes the site's address to next. An open page must show it without a manual reload.
+func checkOpenPageShowsNewAddress(t *testing.T, b browser, follower *stack.IPController, providers *stack.Site) {
 	p := b.open(t, follower.URL+"/", desktop())
 	if strings.Contains(p.text(), next) {
 		t.Fatalf("%s is there already", next)
@@ -170,8 +180,11 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 		t.Error(err)
 	}
 	p.checkNoProblems(follower.URL + "/")
+}
 
-	p = b.open(t, leader.URL+"/", desktop())
+// checkPageShowsLostQuorum makes the providers disagree, and then fail. The page must show why the address next is kept.
+func checkPageShowsLostQuorum(t *testing.T, b browser, leader *stack.IPController, providers *stack.Site) {
+	p := b.open(t, leader.URL+"/", desktop())
 	providers.Lie(netip.MustParseAddr(wrongAddr), 2, lyingProvider) // two votes against two
 	p.reloadUntil("Ambiguous", "Two addresses have votes. The previous one is kept.", next, "Held · "+next)
 	providers.Down(0, 1, 2, lyingProvider) // all that have reported an address
@@ -190,8 +203,16 @@ func TestPageReportsAnUnreachableAPIServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	kubeconfig := filepath.Join(s.Dir, "nowhere.yaml")
-	content := fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: x, contexts: [{name: x, context: {cluster: x}}],
-clusters: [{name: x, cluster: {server: "http://127.0.0.1:%d"}}]}`, port)
+	content := fmt.Appendf(nil, `apiVersion: v1
+kind: Config
+current-context: x
+contexts:
+  - name: x
+    context: {cluster: x}
+clusters:
+  - name: x
+    cluster: {server: "http://127.0.0.1:%d"}
+`, port)
 	if err := os.WriteFile(kubeconfig, content, 0o600); err != nil {
 		t.Fatal(err)
 	}

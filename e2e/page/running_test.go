@@ -24,8 +24,7 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	program, err := stack.Program(t.Context(), "webhook")
-	must(err)
+	program := stack.WebhookProgram(t)
 	bind, err := s.Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
 	must(err)
 
@@ -33,23 +32,29 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 	must(err)
 	t.Cleanup(func() { _ = direct.Close() })
 	var existing *backend.RRset
-	put := func(address string) {
+	writeToBIND := func(address string) {
 		t.Helper()
 		next := &backend.RRset{Key: backend.Key{Name: names.Host, Type: "A"}, TTL: time.Minute, Values: []string{address}}
 		must(direct.Apply(t.Context(), "example.org", []backend.Change{{Old: existing, New: next}}))
 		existing = next
 	}
-	put("198.51.100.1")
+	writeToBIND("198.51.100.1")
 
-	config := fmt.Sprintf(
-		"views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: [%q], tsig: {name: %q, secret: %q}}}}]\n",
-		bind.Addr, bind.Key.Name, bind.Key.Secret)
+	config := fmt.Sprintf(`views:
+  - name: public
+    zones: [example.org]
+    backend:
+      rfc2136:
+        servers: [%q]
+        tsig: {name: %q, secret: %q}
+`, bind.Addr, bind.Key.Name, bind.Key.Secret)
 	w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: config})
 	must(err)
 	b := startBrowser(t)
 	b.open(t, w.Status+"/", desktop()).reloadUntil("It has sent no request")
 
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.API+"/records", nil) // starts a synchronization
+	// The test sends the request of external-dns, which makes the webhook read the zone.
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.API+"/records", nil)
 	must(err)
 	req.Header.Set("Accept", extdns.MediaType)
 	resp, err := http.DefaultClient.Do(req)
@@ -60,7 +65,8 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 	p := b.open(t, w.Status+"/", desktop())
 	p.reloadUntil("Read the existing records", names.Host, "A 198.51.100.1")
 
-	put("198.51.100.2")
+	// The record changes without another request, so the webhook's copy differs from BIND's response.
+	writeToBIND("198.51.100.2")
 	url := w.Status + "/name/" + names.Host
 	p = b.open(t, url, desktop())
 	text := p.text()

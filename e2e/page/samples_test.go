@@ -40,34 +40,38 @@ func TestEveryStateFitsEveryScreen(t *testing.T) {
 			t.Run(fmt.Sprintf("%s at %s", name, s), func(t *testing.T) {
 				p := b.open(t, url, s)
 				p.checkLayout(s)
-
-				text := p.text()
-				for _, f := range v.Families {
-					for _, want := range []string{f.Name, f.Addr, f.Why} {
-						if !strings.Contains(text, want) {
-							t.Errorf("no %q in:\n%s", want, text)
-						}
-					}
-					for _, source := range f.Sources {
-						if !strings.Contains(text, source.Name) || !strings.Contains(text, source.Says) {
-							t.Errorf("source %s with result %q is not in:\n%s", source.Name, source.Says, text)
-						}
-					}
-				}
-				for _, r := range v.Records {
-					if !strings.Contains(text, r.Name) || !strings.Contains(text, r.Addrs[0].String()) {
-						t.Errorf("%s at %s is not in:\n%s", r.Name, r.Addrs[0], text)
-					}
-				}
-				for _, note := range append(v.Notes, v.Problem) {
-					if note != "" && !strings.Contains(text, note[1:]) { // the page capitalizes the first letter
-						t.Errorf("no %q in:\n%s", note, text)
-					}
-				}
-
+				p.checkContent(v)
 				p.checkAccessibility(v)
 				p.checkNoProblems(url)
 			})
+		}
+	}
+}
+
+// checkContent checks that the page shows all addresses, sources, records and notes of the view.
+func (p *tab) checkContent(v page.View) {
+	p.t.Helper()
+	text := p.text()
+	for _, f := range v.Families {
+		for _, want := range []string{f.Name, f.Addr, f.Why} {
+			if !strings.Contains(text, want) {
+				p.t.Errorf("no %q in:\n%s", want, text)
+			}
+		}
+		for _, source := range f.Sources {
+			if !strings.Contains(text, source.Name) || !strings.Contains(text, source.Says) {
+				p.t.Errorf("source %s with result %q is not in:\n%s", source.Name, source.Says, text)
+			}
+		}
+	}
+	for _, r := range v.Records {
+		if !strings.Contains(text, r.Name) || !strings.Contains(text, r.Addrs[0].String()) {
+			p.t.Errorf("%s at %s is not in:\n%s", r.Name, r.Addrs[0], text)
+		}
+	}
+	for _, note := range append(v.Notes, v.Problem) {
+		if note != "" && !strings.Contains(text, note[1:]) { // the page capitalizes the first letter
+			p.t.Errorf("no %q in:\n%s", note, text)
 		}
 	}
 }
@@ -77,14 +81,14 @@ func (p *tab) checkAccessibility(v page.View) {
 	p.t.Helper()
 	nodes := p.accessibilityTree()
 	const pageTitles, headerRows, columnsPerTable = 1, 1, 6
-	tables, rows, pictures := 0, 0, 0
+	tables, rows, charts := 0, 0, 0
 	for _, f := range v.Families {
 		if len(f.Sources) > 0 {
 			tables++
 			rows += headerRows + len(f.Sources)
 		}
 		if len(f.Sources) > 0 || len(f.Spans) > 0 {
-			pictures++
+			charts++
 		}
 	}
 	if len(v.Records) > 0 {
@@ -97,7 +101,7 @@ func (p *tab) checkAccessibility(v page.View) {
 		"row":          rows,
 		"columnheader": columnsPerTable * tables,
 		"rowheader":    rows - tables,
-		"heading":      pageTitles + addressHeadings + pictures + tables,
+		"heading":      pageTitles + addressHeadings + charts + tables,
 	} {
 		if got := countRole(nodes, role); got != want {
 			p.t.Errorf("%d of role %s, want %d", got, role, want)
@@ -113,8 +117,8 @@ func (p *tab) checkAccessibility(v page.View) {
 			}
 		}
 	}
-	if described != pictures {
-		p.t.Errorf("%d charts have a description, want %d", described, pictures)
+	if described != charts {
+		p.t.Errorf("%d charts have a description, want %d", described, charts)
 	}
 
 	if v.Problem != "" && countRole(nodes, "alert") != 1 {
@@ -159,11 +163,18 @@ func TestTheAddressIsTheLargestText(t *testing.T) {
 	url := serve(t, pagetest.Site(sampleTime()))
 	for _, s := range screens() {
 		p := b.open(t, url, s)
-		const largestText = `(() => { let most = 0, text = ""; for (const e of document.querySelectorAll("main *")) {
-			const own = [...e.childNodes].some(n => n.nodeType === Node.TEXT_NODE && n.textContent.trim());
-			const px = parseFloat(getComputedStyle(e).fontSize);
-			if (own && px > most) { most = px; text = e.textContent; }
-		} return text; })()`
+		const largestText = `(() => {
+			let largestSize = 0, text = "";
+			for (const element of document.querySelectorAll("main *")) {
+				const hasOwnText = [...element.childNodes].some(n => n.nodeType === Node.TEXT_NODE && n.textContent.trim());
+				const size = parseFloat(getComputedStyle(element).fontSize);
+				if (hasOwnText && size > largestSize) {
+					largestSize = size;
+					text = element.textContent;
+				}
+			}
+			return text;
+		})()`
 		if got := get[string](p, largestText); got != pagetest.IPv4 {
 			t.Errorf("%s: the largest text is %q", s, got)
 		}
