@@ -13,11 +13,11 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// spokedns runs a command that begins with the program's name, and confirms its question. It returns the output and the exit status.
-func (h *suite) spokedns(command string) string {
+// runSpokedns runs a command that begins with the program's name, and confirms its question.
+// It returns the output, followed by a line such as "exit status 1".
+func (h *suite) runSpokedns(command string) string {
 	h.Helper()
-	program, err := stack.Program(h.Context(), "webhook")
-	h.must(err)
+	program := stack.WebhookProgram(h.T)
 	dir := h.TempDir()
 	h.must(os.Symlink(program, filepath.Join(dir, "spokedns")))
 	return h.shell(dir, "set +e; "+command+" <<<y; echo exit status $?")
@@ -27,7 +27,7 @@ func (h *suite) spokedns(command string) string {
 func (h *suite) awaitDoctor(namespace, pattern string) {
 	h.Helper()
 	h.eventually(func(context.Context) error {
-		out := h.spokedns("spokedns doctor -n " + namespace)
+		out := h.runSpokedns("spokedns doctor -n " + namespace)
 		if !regexp.MustCompile(`FAIL .*` + pattern + `(?s).*status 1`).MatchString(out) {
 			return fmt.Errorf("doctor does not fail with %s", pattern)
 		}
@@ -40,7 +40,7 @@ func (h *suite) adviceOf(namespace, pattern string) string {
 	h.Helper()
 	var found []string
 	h.eventually(func(context.Context) error {
-		report := h.spokedns("spokedns doctor -n " + namespace)
+		report := h.runSpokedns("spokedns doctor -n " + namespace)
 		found = regexp.MustCompile(pattern + ".*Fix: .*?`(.*?)`").FindStringSubmatch(report)
 		if found == nil {
 			return fmt.Errorf("doctor prints no command for %s", pattern)
@@ -65,29 +65,39 @@ func (h *suite) awaitHealthyLeader(namespace string) {
 // newOwnerID checks that plan and takeover find the release, and that the printed command takes over the names of its former owner ID.
 func (h *suite) newOwnerID() {
 	const namespaceFlag = " -n " + release.OnPremises
-	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait", "--set", "webhook.externalDNS.txtOwnerId=renamed")...)
+	h.upgradeScenario(release.OnPremises, "--wait", "--set", "webhook.externalDNS.txtOwnerId=renamed")
 	h.awaitReady(release.OnPremises)
 	const takeover = "spokedns takeover" + namespaceFlag + " --from-owner=datacenter-1"
-	h.contains(h.spokedns("spokedns plan"+namespaceFlag), "run: "+takeover+"\n")
-	h.contains(h.spokedns(takeover), "to owner renamed now", "exit status 0")
-	h.contains(h.spokedns("spokedns explain --wait=5m "+shop+namespaceFlag), "renamed, for", "exit status 0")
+	h.expectContains(h.runSpokedns("spokedns plan"+namespaceFlag), "run: "+takeover+"\n")
+	h.expectContains(h.runSpokedns(takeover), "to owner renamed now", "exit status 0")
+	h.expectContains(h.runSpokedns("spokedns explain --wait=5m "+shop+namespaceFlag), "renamed, for", "exit status 0")
 
-	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait")...) // later subtests use the former ID
+	h.upgradeScenario(release.OnPremises, "--wait") // later subtests use the former ID
 	h.awaitReady(release.OnPremises)
-	h.contains(h.spokedns("spokedns takeover --from-owner=renamed"+namespaceFlag), "to owner datacenter-1 now")
+	h.expectContains(h.runSpokedns("spokedns takeover --from-owner=renamed"+namespaceFlag), "to owner datacenter-1 now")
 }
 
 // childZoneAndEditedRole makes two mistakes that the running webhook cannot notice, and undoes them.
 func (h *suite) childZoneAndEditedRole() {
 	const role = "clusterrole/" + release.Fresh + ":dns-webhook:external-dns"
-	h.paste(release.Fresh, `kubectl -n dns create -f - <<END
----
-{apiVersion: dns.spokedns.io/v1alpha1, kind: DNSZone, metadata: {name: child}, spec: {zoneName: `+shop+`,
-  soa: {primaryNS: ns1.example.org, adminEmail: hostmaster@example.org},
-  serverSelector: {matchLabels: {none: none}}, nameServers: [{hostname: ns1.example.org}]}}
+
+	// The first mistake is a child zone that hides the published name shop.
+	h.runInNamespace(release.Fresh, `kubectl -n dns create -f - <<END
+apiVersion: dns.spokedns.io/v1alpha1
+kind: DNSZone
+metadata: {name: child}
+spec:
+  zoneName: `+shop+`
+  soa: {primaryNS: ns1.example.org, adminEmail: hostmaster@example.org}
+  serverSelector: {matchLabels: {none: none}}
+  nameServers: [{hostname: ns1.example.org}]
 END`)
+	// The second is a manual edit of the release's ClusterRole.
 	h.kubectlInFresh("patch", role, "--type=json", `--patch=[{"op": "add", "path": "/rules/0/verbs/0", "value": "get"}]`)
-	h.contains(h.spokedns("spokedns doctor -n "+release.Fresh), "/child ("+shop+") hides", "external-dns was edited with kubectl: .rules")
+
+	report := h.runSpokedns("spokedns doctor -n " + release.Fresh)
+	h.expectContains(report, "/child ("+shop+") hides", "external-dns was edited with kubectl: .rules")
+
 	h.kubectlInFresh("patch", role, "--type=json", `--patch=[{"op": "remove", "path": "/rules/0/verbs/0"}]`)
 	h.kubectlInFresh("delete", "dnszone", "child")
 }

@@ -12,7 +12,7 @@ func (h *suite) brokenProvider() {
 	const namespace = release.PowerDNS
 	setToken := func(token string) {
 		h.must(h.Secret(h.Context(), namespace, "powerdns", map[string][]byte{"key": []byte(token)}))
-		h.paste(namespace, h.documented("docs/runbooks/SpokednsDenied.md", "`(kubectl .* rollout restart .*)`"))
+		h.runInNamespace(namespace, h.documented("docs/runbooks/SpokednsDenied.md", "`(kubectl .* rollout restart .*)`"))
 	}
 	leader := h.pod(namespace, "webhook").Name
 	setToken("wrong")
@@ -26,7 +26,7 @@ func (h *suite) brokenProvider() {
 
 	setToken(h.PowerDNS.APIKey)
 	h.kubectl(namespace, "rollout", "status", "deploy/dns-webhook", "--timeout=5m")
-	h.ingress("token", "public", "token.example.org", "10.1.0.33")
+	h.applyIngress("token", "public", "token.example.org", "10.1.0.33")
 	h.awaitAnswer(h.PowerDNS.Addr, "token.example.org", "A", hub)
 	h.kubectl("default", "delete", "ingress", "token")
 }

@@ -8,36 +8,44 @@ import (
 	"github.com/spokedns/spokedns/e2e/release"
 )
 
+const centralEtcdMembers = 3
+
 // centralRunbook returns the path of the runbook of an alert about the central DNS.
 func centralRunbook(alert string) string { return "docs/runbooks/SpokednsCentral" + alert + ".md" }
 
 func (h *suite) replacesEtcdMember() {
-	h.runAtCenter(h.documented(centralRunbook("EtcdMemberDown"), "`(kubectl .* delete .*?)`"))
+	deleteVolumeAndPod := h.documented(centralRunbook("EtcdMemberDown"), "`(kubectl .* delete .*?)`")
+	h.runAtCenter(deleteVolumeAndPod)
 	h.awaitReady(release.Center)
-	if members := h.runAtCenter("etcdctl member list"); strings.Count(members, ", started,") != 3 {
+	if members := h.runAtCenter("etcdctl member list"); strings.Count(members, ", started,") != centralEtcdMembers {
 		h.Error("want three started members")
 	}
 }
 
 // rebuildsEtcd deletes the data of all members, and restores the users and the zones' own keys.
 func (h *suite) rebuildsEtcd() {
-	h.runAtCenter(h.documented(centralRunbook("EtcdWithoutLeader"), "`(kubectl .* delete .*?)`"))
+	deleteAllVolumesAndPods := h.documented(centralRunbook("EtcdWithoutLeader"), "`(kubectl .* delete .*?)`")
+	h.runAtCenter(deleteAllVolumesAndPods)
 	h.awaitReady(release.Center)
-	status := h.documented(centralRunbook("EtcdWithoutUsers"), `\$ (etcdctl .*)`)
-	h.contains(h.runAtCenter(status), "Authentication Status: false")
-	metrics := h.kubectl(release.Center, "get", "--raw", "/api/v1/namespaces/center/pods/dns-central-dns-etcd-0:2381/proxy/metrics")
-	h.contains(metrics, "\netcd_debugging_auth_revision 1\n")
 
-	h.runAtCenter(h.documented(centralRunbook("EtcdWithoutUsers"), `(helm get hooks .*)`))
+	// The empty etcd has no users, which also shows in its metrics.
+	printAuthStatus := h.documented(centralRunbook("EtcdWithoutUsers"), `\$ (etcdctl .*)`)
+	h.expectContains(h.runAtCenter(printAuthStatus), "Authentication Status: false")
+	metrics := h.kubectl(release.Center, "get", "--raw", "/api/v1/namespaces/center/pods/dns-central-dns-etcd-0:2381/proxy/metrics")
+	h.expectContains(metrics, "\netcd_debugging_auth_revision 1\n")
+
+	createSetupJob := h.documented(centralRunbook("EtcdWithoutUsers"), `(helm get hooks .*)`)
+	h.runAtCenter(createSetupJob)
 	h.kubectl(release.Center, "wait", "--for=condition=Complete", "job/dns-central-dns-setup", "--timeout=5m")
-	h.contains(h.runAtCenter(status), "Authentication Status: true")
+	h.expectContains(h.runAtCenter(printAuthStatus), "Authentication Status: true")
 	h.awaitAnswer(h.centralAddr(), "ns.dns.openmcp.cluster", "A", release.CentralAddress)
 	h.awaitAnswer(h.centralAddr(), frontHost, "A", frontAddress)
 }
 
 func (h *suite) defragmentsEtcd() {
-	out := h.runAtCenter(h.documented(centralRunbook("EtcdFull"), "`(etcdctl defrag.*?)`"))
-	if strings.Count(out, "Finished defragmenting") != 3 {
+	defragment := h.documented(centralRunbook("EtcdFull"), "`(etcdctl defrag.*?)`")
+	out := h.runAtCenter(defragment)
+	if strings.Count(out, "Finished defragmenting") != centralEtcdMembers {
 		h.Error("want three defragmented members")
 	}
 }
@@ -53,17 +61,24 @@ func (h *suite) raisesEtcdQuota() {
 		}
 		return nil
 	})
-	h.runAtCenter(h.documented(centralRunbook("EtcdFull"), "`(helm upgrade .*?)`"))
-	h.contains(h.runAtCenter(h.documented(centralRunbook("EtcdFull"), "`(etcdctl alarm .*?)`")), "NOSPACE")
+
+	raiseQuota := h.documented(centralRunbook("EtcdFull"), "`(helm upgrade .*?)`")
+	h.runAtCenter(raiseQuota)
+	disarmAlarm := h.documented(centralRunbook("EtcdFull"), "`(etcdctl alarm .*?)`")
+	h.expectContains(h.runAtCenter(disarmAlarm), "NOSPACE")
 }
 
+// restoresCorefile breaks the Corefile in its ConfigMap. An upgrade must restore it.
 func (h *suite) restoresCorefile() {
 	page := centralRunbook("DNSConfigurationRefused")
-	show := h.documented(page, `\$ (kubectl .* get configmap .*)`)
-	before := h.runAtCenter(show)
+	printCorefile := h.documented(page, `\$ (kubectl .* get configmap .*)`)
+	before := h.runAtCenter(printCorefile)
 	h.kubectl(release.Center, "patch", "configmap", "dns-central-dns", `--patch={"data":{"Corefile":".:1053 {\n unknown\n}\n"}}`)
-	h.runAtCenter(h.documented(page, "`(helm upgrade .*?)`") + " " + h.documented(page, "Helm 4 needs `(.*?)`"))
-	if h.runAtCenter(show) != before {
+
+	upgrade := h.documented(page, "`(helm upgrade .*?)`")
+	forceConflicts := h.documented(page, "Helm 4 needs `(.*?)`")
+	h.runAtCenter(upgrade + " " + forceConflicts)
+	if h.runAtCenter(printCorefile) != before {
 		h.Error("the Corefile is not restored")
 	}
 }
@@ -73,8 +88,9 @@ func (h *suite) deletesKeysOfACluster() {
 	webhook := h.pod(release.Workload, "webhook")
 	h.kubectl(release.Workload, "scale", "deploy/dns-webhook", "--replicas=0")
 	h.kubectl(release.Workload, "wait", "--for=delete", "pod/"+webhook.Name, "--timeout=5m")
-	h.runAtCenter(h.documented("docs/central-dns.md", "`(etcdctl del .*?)`"))
-	h.awaitAnswer(h.centralAddr(), frontHost, "A")
+	deleteKeys := h.documented("docs/central-dns.md", "`(etcdctl del .*?)`")
+	h.runAtCenter(deleteKeys)
+	h.awaitNoAddress(h.centralAddr(), frontHost)
 	h.expectAnswer(h.centralAddr(), "ns.dns.openmcp.cluster", release.CentralAddress)
 	h.kubectl(release.Workload, "scale", "deploy/dns-webhook", "--replicas=1")
 }
@@ -82,7 +98,7 @@ func (h *suite) deletesKeysOfACluster() {
 // reinstallsCentralDNS checks that the names survive an uninstallation, without a cluster that could publish them again.
 func (h *suite) reinstallsCentralDNS() {
 	for _, namespace := range []string{release.Workload, release.Center} {
-		h.paste(namespace, h.documented("docs/operating.md", `(helm uninstall dns .*)`)+" --wait --cascade=foreground")
+		h.runInNamespace(namespace, h.documented("docs/operating.md", `(helm uninstall dns .*)`)+" --wait --cascade=foreground")
 	}
 	h.helm(h.Args("install", h.scenarios[release.Center])...)
 	h.awaitAnswer(h.centralAddr(), frontHost, "A", frontAddress)

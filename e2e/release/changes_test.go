@@ -16,15 +16,11 @@ import (
 // appliesRoutineChanges makes the changes of docs/operating.md, "Changes after the installation", while a client queries continuously.
 func (h *suite) appliesRoutineChanges() {
 	lookups := h.startLookups(h.Public.Addr, shop)
-	upgrade := func(args ...string) {
-		h.Helper()
-		_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], args...)...)
-		h.must(err)
-	}
 
 	// A zone: when helm returns, external-dns publishes names in it.
-	upgrade("--wait", "--set-json", fmt.Sprintf("webhook.config.views[0].zones=[%q,%q]", "example.org", release.AddedZone))
-	h.ingress("added", "public", "www."+release.AddedZone, "10.1.0.60")
+	h.upgradeScenario(release.Spoke, "--wait",
+		"--set-json", fmt.Sprintf("webhook.config.views[0].zones=[%q,%q]", "example.org", release.AddedZone))
+	h.applyIngress("added", "public", "www."+release.AddedZone, "10.1.0.60")
 	h.awaitPublished("ingress/default/added")
 	h.expectAnswer(h.Public.Addr, "www."+release.AddedZone, hub)
 
@@ -32,12 +28,14 @@ func (h *suite) appliesRoutineChanges() {
 	for i := range 5 {
 		host := fmt.Sprintf("moving%d.example.org", i)
 		address := fmt.Sprintf("10.1.0.%d", 62+i)
-		h.ingress("moving", "public", host, address)
+		h.applyIngress("moving", "public", host, address)
 		h.awaitPublished("ingress/default/moving")
 		h.expectAnswer(h.Public.Addr, host, hub)
 		h.awaitAnswer(h.centralAddr(), host, "A", address) // CoreDNS has a cache
 	}
-	h.ingress("outside", "public", "www.example.com", "10.1.0.70")
+
+	// explain does not wait for what can never be published.
+	h.applyIngress("outside", "public", "www.example.com", "10.1.0.70")
 	for object, want := range map[string]string{
 		"ingress/default/outside": "in no zone",
 		"ingress/default/nothing": "ingress/default/nothing does not exist",
@@ -50,11 +48,11 @@ func (h *suite) appliesRoutineChanges() {
 
 	// A source whose CRD is missing: the old pod keeps publishing.
 	before := h.pod(release.Spoke, "webhook")
-	upgrade("--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)
+	h.upgradeScenario(release.Spoke, "--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)
 	h.eventually(func(ctx context.Context) error { return h.checkNewPodCrashed(ctx, release.Spoke, before.Name) })
-	h.ingress("meanwhile", "public", "meanwhile.example.org", "10.1.0.71")
+	h.applyIngress("meanwhile", "public", "meanwhile.example.org", "10.1.0.71")
 	h.awaitAnswer(h.Public.Addr, "meanwhile.example.org", "A", hub)
-	upgrade("--wait")
+	h.upgradeScenario(release.Spoke, "--wait")
 	h.awaitReady(release.Spoke)
 	h.expectNoFailures("BIND", h.stopLookups(lookups))
 }
@@ -80,6 +78,12 @@ func (h *suite) expectAnswer(server, name string, want ...string) {
 	if got, err := stack.Query(h.Context(), server, name, "A"); err != nil || !slices.Equal(got, want) {
 		h.Errorf("%s answers %q for %s, %v; want %q", server, got, name, err, want)
 	}
+}
+
+// expectNoAddress checks with a single query that the name has no A record.
+func (h *suite) expectNoAddress(server, name string) {
+	h.Helper()
+	h.expectAnswer(server, name)
 }
 
 // checkNewPodCrashed returns nil once a container has restarted in a new webhook pod. It fails the test unless the old pod is still

@@ -12,7 +12,8 @@ const etcdPage = "docs/backends/etcd.md"
 // centralTerminal returns a terminal for the central DNS, with the runbooks' etcdctl.
 func (h *suite) centralTerminal() *terminal {
 	t := h.newTerminal(release.Center)
-	t.alias("etcdctl", h.replaced(h.documented("docs/runbooks/README.md", "`etcdctl` is `(.*)`"), "-n dns", "-n "+release.Center))
+	etcdctlInPod := h.documented("docs/runbooks/README.md", "`etcdctl` is `(.*)`") // kubectl -n dns exec … -- etcdctl
+	t.alias("etcdctl", h.replaced(etcdctlInPod, replace("-n dns", "-n "+release.Center)))
 	return t
 }
 
@@ -21,60 +22,69 @@ func (h *suite) upgradeCenter(flags string) {
 	h.runAtCenter("helm upgrade dns charts/spokedns -n dns --reuse-values " + flags)
 }
 
+// lintsEtcd writes a malformed value, which makes the command lint-etcd of two runbooks fail.
 func (h *suite) lintsEtcd() {
 	const key = "/skydns/cluster/openmcp/workload01/broken/x"
-	const command = `\$ (.* lint-etcd .*)`
+	const lintPattern = `\$ (.* lint-etcd .*)`
 	t := h.centralTerminal()
 	t.run("etcdctl put " + key + " text")
 	defer t.run("etcdctl del " + key)
-	// The command fails because of the finding, which the shell's "!" expects.
-	h.contains(t.run("! "+h.documented(centralRunbook("DNSFails"), command)), "error: malformed", key)
-	h.contains(t.run("! "+h.documented(centralRunbook("EtcdFull"), command)), " keys")
+	h.expectContains(t.runExpectingFailure(h.documented(centralRunbook("DNSFails"), lintPattern)), "error: malformed", key)
+	h.expectContains(t.runExpectingFailure(h.documented(centralRunbook("EtcdFull"), lintPattern)), " keys")
 }
 
-// grantsEtcdPermissions creates a user, with which a webhook publishes a name. The password is a flag, because the prompt needs a terminal.
+// grantsEtcdPermissions creates a user, with which a webhook publishes a name.
 func (h *suite) grantsEtcdPermissions() {
 	t := h.centralTerminal()
-	t.follow(etcdPage, "(?s)(etcdctl role add.*?)```", "user add spokedns", "user add spokedns --new-user-password=secret")
-	h.contains(t.run("! etcdctl --user=spokedns:secret put /skydns/org/examples/x {}"), "permission denied")
 
+	// The page's commands create a role and a user for /skydns/org/example/. The password is a flag, because the prompt needs a terminal.
+	t.runDocumented(etcdPage, "(?s)(etcdctl role add.*?)```",
+		replace("user add spokedns", "user add spokedns --new-user-password=secret"))
+	h.expectContains(t.runExpectingFailure("etcdctl --user=spokedns:secret put /skydns/org/examples/x {}"), "permission denied")
+
+	// A webhook that reads only the Ingresses of its namespace logs in as that user.
 	s := h.newSpoke(h.procedureName(), h.Public)
 	defer s.remove()
 	files := h.secretFiles(release.Workload, "etcd-client")
 	files["password"] = []byte("secret")
 	h.must(h.Secret(h.Context(), s.namespace, "etcd-client", files))
+	const nextEtcdSetting = "\n            "
+	const credentials = "username: spokedns" + nextEtcdSetting + "passwordFile: /etc/etcd-client/password"
 	s.write(valuesFile, h.example("charts/spokedns/examples/landscape-cluster.yaml",
-		", service, gateway-httproute]", "]\n    namespace: "+s.namespace,
-		workloadZone, "example.org",
-		"etcd.dns.example.org", "dns-central-dns-etcd.center.svc",
-		"wildcardLabel:", "username: spokedns\n            passwordFile: /etc/etcd-client/password\n            wildcardLabel:"))
+		replace("[ingress, service, gateway-httproute]", "[ingress]\n    namespace: "+s.namespace),
+		replace(workloadZone, "example.org"),
+		replace("etcd.dns.example.org", "dns-central-dns-etcd.center.svc"),
+		replace("wildcardLabel:", credentials+nextEtcdSetting+"wildcardLabel:")))
 	s.install()
-	h.requireAnswer(h.centralAddr(), s.request("www"), "A", ingressAddress)
+	h.requireAnswer(h.centralAddr(), s.createIngress("www"), "A", ingressAddress)
 }
 
 // changesEtcdUsers changes the password of a cluster, and then removes the cluster.
 func (h *suite) changesEtcdUsers() {
 	const user = "skydns.cluster.spoke-1"
-	const read = "etcdctl --user=skydns.cluster.spoke-1:changed get /skydns/org/example/x"
+	const readAsUser = "etcdctl --user=skydns.cluster.spoke-1:changed get /skydns/org/example/x"
 	t := h.centralTerminal()
 	h.must(h.Secret(h.Context(), release.Center, "changed-passwords", map[string][]byte{user: []byte("changed")}))
 	h.upgradeCenter("--set centralDNS.setup.passwordsSecret=changed-passwords")
-	t.run(read)
-	defer h.helm(h.Args("upgrade", h.scenarios[release.Center])...)
+	t.run(readAsUser)
+
+	// The deferred upgrade restores the scenario's values. Until then, the landscape has only the other cluster.
+	defer h.upgradeScenario(release.Center)
 	h.upgradeCenter(`--set centralDNS.setup.passwordsSecret= ` +
 		`--set-json 'centralDNS.landscape.clusters=[{"name":"workload01","zones":["` + workloadZone + `"]}]'`)
-	h.contains(t.run("! "+read), "authentication failed")
+	h.expectContains(t.runExpectingFailure(readAsUser), "authentication failed")
 }
 
+// deletesGuards stops the webhook and deletes its guards: the keys that keep CoreDNS from answering with the records of subdomains.
 func (h *suite) deletesGuards() {
-	const list = "etcdctl get --prefix --keys-only /skydns/"
+	const listKeys = "etcdctl get --prefix --keys-only /skydns/"
 	const guard = "/$\n" // how the key of a guard ends in the list
 	t := h.centralTerminal()
 	startWebhook := h.newTerminal(release.Workload).stop("webhook")
 	defer startWebhook()
-	h.contains(t.run(list), guard)
-	t.follow(etcdPage, `(etcdctl get .* xargs .*)`)
-	if strings.Contains(t.run(list), guard) {
+	h.expectContains(t.run(listKeys), guard)
+	t.runDocumented(etcdPage, `(etcdctl get .* xargs .*)`) // pipes the guards to etcdctl del
+	if strings.Contains(t.run(listKeys), guard) {
 		h.Error("guards are left")
 	}
 	h.upgradeCenter("") // the setup restores the zones' own guards for later procedures
@@ -82,10 +92,10 @@ func (h *suite) deletesGuards() {
 
 // rollsBackCorefile sets more upstreams than CoreDNS accepts.
 func (h *suite) rollsBackCorefile() {
-	const show = `\$ (kubectl .* get configmap .*)`
+	const printCorefile = `\$ (kubectl .* get configmap .*)`
 	t := h.centralTerminal()
 	page := centralRunbook("DNSConfigurationRefused")
-	before := t.follow(page, show)
+	before := t.runDocumented(page, printCorefile)
 	var upstreams []string
 	const maxUpstreams = 15
 	for i := range maxUpstreams + 1 {
@@ -93,11 +103,11 @@ func (h *suite) rollsBackCorefile() {
 	}
 	h.upgradeCenter("--no-hooks --set 'centralDNS.server.upstreams={" + strings.Join(upstreams, ",") + "}'")
 	func() { // a function, so that the rollback also runs after a failure
-		defer t.follow(page, "`(helm rollback.*?)`")
+		defer t.runDocumented(page, "`(helm rollback.*?)`")
 		t.awaitOutput("reload failed", "logs", "--selector=app.kubernetes.io/component=coredns")
-		h.contains(t.follow(page, `\$ (kubectl .* logs .*)`), "reload failed")
+		h.expectContains(t.runDocumented(page, `\$ (kubectl .* logs .*)`), "reload failed")
 	}()
-	if t.follow(page, show) != before {
+	if t.runDocumented(page, printCorefile) != before {
 		h.Error("the Corefile is not restored")
 	}
 	h.awaitReady(release.Center)
@@ -109,12 +119,14 @@ func (h *suite) replacesEtcdMemberManually() {
 	page := centralRunbook("EtcdMemberDown")
 	h.upgradeCenter("--set centralDNS.etcd.rejoin=Never --wait")
 	defer h.upgradeCenter("--set centralDNS.etcd.rejoin=Auto --wait")
-	t.follow(page, "`(kubectl .* delete .*?)`")
+	t.runDocumented(page, "`(kubectl .* delete .*?)`") // deletes the volume and the pod of member 2
 	const notZero = "[1-9]"
 	t.awaitOutput(notZero, "get", "pod/dns-central-dns-etcd-2", "--output=jsonpath={.status.containerStatuses[0].restartCount}")
-	t.follow(page, `(kubectl .* create configmap .*(?:\n .*)+)`)
+
+	// The runbook's block of commands creates the ConfigMap for joining, removes the member, and adds it again with an empty volume.
+	t.runDocumented(page, `(kubectl .* create configmap .*(?:\n .*)+)`)
 	h.awaitReady(release.Center)
-	t.kube("delete", "configmap", "dns-central-dns-etcd-join")
+	t.kubectlInNamespace("delete", "configmap", "dns-central-dns-etcd-join")
 	if strings.Count(t.run("etcdctl member list"), ", started,") != 3 {
 		h.Error("want three started members")
 	}

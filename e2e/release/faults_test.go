@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -41,10 +40,10 @@ func (h *suite) survivesCrashes() {
 	}
 
 	// New names must still be published.
-	h.ingress("late", "public", "late.example.org", "10.1.0.20")
+	h.applyIngress("late", "public", "late.example.org", "10.1.0.20")
 	h.awaitAnswer(h.Public.Addr, "late.example.org", "A", hub)
 	h.awaitAnswer(h.centralAddr(), "late.example.org", "A", "10.1.0.20")
-	h.awaitAnswer(h.Public.Addr, "admin.example.org", "A") // the internal name has not become public
+	h.awaitNoAddress(h.Public.Addr, "admin.example.org") // the internal name has not become public
 	h.expectNoFailures("BIND", h.stopLookups(public))
 	h.expectNoFailures("the central CoreDNS", h.stopLookups(internal))
 }
@@ -67,14 +66,12 @@ func (h *suite) reloadsConfiguration() {
 	before := h.pod(release.Spoke, "webhook")
 	const other = "203.0.113.20"
 	setHub := fmt.Sprintf(`webhook.config.targets.hub.static=[%q]`, other)
-	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], "--set-json", setHub)...)
-	h.must(err)
+	h.upgradeScenario(release.Spoke, "--set-json", setHub)
 	h.awaitAnswer(h.Public.Addr, shop, "A", other)
 	h.awaitAnswer(h.centralAddr(), shop, "A", "10.1.0.10")
 
 	const firstRevision = "1"
-	_, err = h.Helm(h.Context(), "rollback", release.Release, firstRevision, "--namespace", release.Spoke)
-	h.must(err)
+	h.helm("rollback", release.Release, firstRevision, "--namespace", release.Spoke)
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 	if after := h.pod(release.Spoke, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
 		h.Errorf("pod %s with %d restarts was %s with %d", after.UID, restarts(after), before.UID, restarts(before))
@@ -83,50 +80,56 @@ func (h *suite) reloadsConfiguration() {
 
 // ipControllerFailsOver kills the ipcontroller that leads.
 func (h *suite) ipControllerFailsOver() {
-	leader := func(ctx context.Context) (string, error) {
+	readLeader := func(ctx context.Context) (string, error) {
 		lease, err := h.api.CoordinationV1().Leases(release.Home).Get(ctx, "spokedns-ipcontroller", metav1.GetOptions{})
 		if err != nil || lease.Spec.HolderIdentity == nil {
 			return "", errors.Join(err, errors.New("the Lease has no holder"))
 		}
 		return *lease.Spec.HolderIdentity, nil
 	}
-	state := func(ctx context.Context) (epoch, ipv4 string) {
+	readConfigMap := func(ctx context.Context) (epoch, ipv4 string) {
 		cm, err := h.api.CoreV1().ConfigMaps(release.Home).Get(ctx, "spokedns-wan-ip", metav1.GetOptions{})
 		h.must(err)
 		return cm.Annotations["wan.spokedns.io/epoch"], cm.Data["ipv4"]
 	}
 
-	oldLeader, err := leader(h.Context())
+	oldLeader, err := readLeader(h.Context())
 	h.must(err)
-	before, _ := state(h.Context())
-	pods, err := h.api.CoreV1().Pods(release.Home).List(h.Context(),
-		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-ipcontroller"})
-	h.must(err)
-	var names []string
-	for _, pod := range pods.Items {
-		names = append(names, pod.Name)
-		if strings.HasPrefix(oldLeader, pod.Name) {
-			h.kill(release.Home, pod.Name)
-		}
-	}
-	hasLeader := slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(oldLeader, name) })
-	if len(names) != 2 || !hasLeader {
-		h.Fatalf("%s leads, pods are %v; want it to be one of two", oldLeader, names)
-	}
+	oldEpoch, _ := readConfigMap(h.Context())
+	h.killIPController(oldLeader)
 
 	h.eventually(func(ctx context.Context) error {
-		now, err := leader(ctx)
+		now, err := readLeader(ctx)
 		if err == nil && now == oldLeader {
 			err = fmt.Errorf("%s is still the leader", oldLeader)
 		}
 		return err
 	})
 	h.eventually(func(ctx context.Context) error {
-		if epoch, ipv4 := state(ctx); epoch == before || ipv4 != release.SiteAddress {
-			return fmt.Errorf("the new leader has not written: epoch %q, before %q, address %q", epoch, before, ipv4)
+		if epoch, ipv4 := readConfigMap(ctx); epoch == oldEpoch || ipv4 != release.SiteAddress {
+			return fmt.Errorf("the new leader has not written: epoch %q, before %q, address %q", epoch, oldEpoch, ipv4)
 		}
 		return nil
 	})
 	h.awaitReady(release.Home)
-	h.gandiHas(camera, release.SiteAddress)
+	h.awaitAtGandi(camera, release.SiteAddress)
+}
+
+// killIPController kills the one of two pods whose name the Lease's holder begins with.
+func (h *suite) killIPController(leaseHolder string) {
+	pods, err := h.api.CoreV1().Pods(release.Home).List(h.Context(),
+		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-ipcontroller"})
+	h.must(err)
+	killed := false
+	var names []string
+	for _, pod := range pods.Items {
+		names = append(names, pod.Name)
+		if strings.HasPrefix(leaseHolder, pod.Name) {
+			h.kill(release.Home, pod.Name)
+			killed = true
+		}
+	}
+	if len(names) != 2 || !killed {
+		h.Fatalf("%s leads, pods are %v; want it to be one of two", leaseHolder, names)
+	}
 }

@@ -27,10 +27,7 @@ func (h *suite) forwardsClusterDNS() {
 	before := h.corefile()
 	stop := h.startLookupsInPod()
 
-	_, err = h.Helm(
-		h.Context(), h.Args("upgrade", h.scenarios[release.Center], "--set-json", `corednsconfig.forwardings.landscape.mode="Apply"`)...,
-	)
-	h.must(err)
+	h.upgradeScenario(release.Center, "--set-json", `corednsconfig.forwardings.landscape.mode="Apply"`)
 	h.eventually(func(ctx context.Context) error {
 		ready, err := h.Kubectl(ctx, "get", "dnsforwarding", "landscape", "--output=jsonpath={.status.ready}")
 		if err == nil && ready != "1/1" {
@@ -47,8 +44,7 @@ func (h *suite) forwardsClusterDNS() {
 		return err
 	})
 
-	_, err = h.Helm(h.Context(), "uninstall", release.Release, "--namespace", release.Center)
-	h.must(err)
+	h.helm("uninstall", release.Release, "--namespace", release.Center)
 	if left, err := h.Kubectl(h.Context(), "get", "dnsforwardings", "--output=name"); err != nil || left != "" {
 		h.Errorf("DNSForwardings without their controller: %q, %v", left, err)
 	}

@@ -37,13 +37,19 @@ func (h *suite) helm(args ...string) string {
 	return out
 }
 
+// upgradeScenario runs helm upgrade with the values of the namespace's scenario and further flags, and returns the output.
+func (h *suite) upgradeScenario(namespace string, flags ...string) string {
+	h.Helper()
+	return h.helm(h.Args("upgrade", h.scenarios[namespace], flags...)...)
+}
+
 func (h *suite) helmFails(reason string, args ...string) {
 	h.Helper()
 	out, err := h.Helm(h.Context(), args...)
 	if err == nil {
 		h.Fatalf("helm %q succeeds:\n%s", args, out)
 	}
-	h.contains(out+err.Error(), reason)
+	h.expectContains(out+err.Error(), reason)
 }
 
 func (h *suite) kubectl(namespace string, args ...string) string {
@@ -53,7 +59,7 @@ func (h *suite) kubectl(namespace string, args ...string) string {
 	return out
 }
 
-func (h *suite) contains(text string, words ...string) {
+func (h *suite) expectContains(text string, words ...string) {
 	h.Helper()
 	for _, w := range words {
 		if !strings.Contains(text, w) {
@@ -128,6 +134,7 @@ func (h *suite) wrongKey() {
 	before := h.pod(release.Spoke, "webhook")
 	namespaceFlag := "--namespace=" + s.Namespace
 	goodRevision := h.helm("get", "all", release.Release, namespaceFlag, "--template={{.Release.Version}}")
+
 	h.helmFails("config: must be", h.Args("upgrade", s, "--set", "webhook.config=null")...)
 	h.must(h.Secret(h.Context(), s.Namespace, "wrong", map[string][]byte{"secret": []byte(otherKey)}))
 	h.helmFails("BADSIG", h.Args("upgrade", s, "--set", "webhook.secrets[0].secretName=wrong")...)
@@ -135,10 +142,13 @@ func (h *suite) wrongKey() {
 	h.helm("rollback", release.Release, goodRevision, namespaceFlag)
 	h.correctsASecret(s)
 
+	// An unreachable server does not fail the upgrade.
 	unreachable := fmt.Sprintf("webhook.config.views[0].backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
-	h.contains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view public were not checked")
+	h.expectContains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view public were not checked")
 	h.helm("rollback", release.Release, namespaceFlag)
 	h.kubectl(s.Namespace, "delete", "secret", "wrong")
+
+	// None of this has disturbed the running pod.
 	if after := h.pod(s.Namespace, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
 		h.Errorf("pod %s was replaced or restarted", before.Name)
 	}
@@ -148,16 +158,18 @@ func (h *suite) wrongKey() {
 func (h *suite) newKey() {
 	key := fmt.Appendf(nil, `key "tsig" { algorithm hmac-sha256; secret %q; };`, otherKey)
 	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
-	h.contains(h.helm(h.Args("upgrade", h.scenarios[release.Fresh])...), "WARNING: view public", "BADSIG")
+	h.expectContains(h.upgradeScenario(release.Fresh), "WARNING: view public", "BADSIG")
 	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
 
 	// Scaling to 0 provokes the advice for a stopped zonecontroller. Its command must start the controller again.
 	h.kubectlInFresh("scale", "deploy/dns-zonecontroller", "--replicas=0")
-	h.paste(release.Fresh, h.adviceOf(release.Fresh, "zonecontroller is scaled to 0"))
+	scaleUp := h.adviceOf(release.Fresh, "zonecontroller is scaled to 0")
+	h.runInNamespace(release.Fresh, scaleUp)
 
+	// The advice for the new key must be the restart that the chart's README has.
 	restart := h.adviceOf(release.Fresh, "only read their keys when they start")
-	h.contains(restart, h.documented("charts/nameserver/README.md", `kubectl .* (rollout restart .*)`))
-	h.paste(release.Fresh, restart)
+	h.expectContains(restart, h.documented("charts/nameserver/README.md", `kubectl .* (rollout restart .*)`))
+	h.runInNamespace(release.Fresh, restart)
 	h.kubectlInFresh("rollout", "status", "statefulset/internal-dns", "--timeout=5m")
 	h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
 	h.kubectlInFresh("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
@@ -183,6 +195,7 @@ func (h *suite) quota() {
 		return nil
 	})
 
+	// The Job outlasts the release.
 	h.helm("uninstall", release.Release, "--namespace", limited)
 	job, err := h.api.BatchV1().Jobs(limited).Get(h.Context(), "dns-webhook-check", metav1.GetOptions{})
 	h.must(err)
@@ -199,6 +212,7 @@ func (h *suite) longNames() {
 	const maxReleaseName = 53 // Helm's limit
 	const keptByChart = 42    // characters of the release's name in the names of objects
 	long := strings.Repeat("x", maxReleaseName-1)
+	firstRelease, secondRelease := long+"a", long+"b"
 	s.Namespace = limited
 	installAndListDeployments := func(name string) string {
 		args := h.Args("upgrade", s, "--install", "--no-hooks")
@@ -206,17 +220,17 @@ func (h *suite) longNames() {
 		h.helm(args...)
 		return h.kubectl(limited, "get", "deployments", "--output=name", "--selector=app.kubernetes.io/instance="+name)
 	}
-	h.contains(installAndListDeployments(long+"a"), "/"+long[:keptByChart]+"-webhook")
-	second := installAndListDeployments(long + "b")
-	h.helm("uninstall", long+"a", "--namespace", limited)
-	if now := installAndListDeployments(long + "b"); now == "" || now != second {
-		h.Errorf("%q became %q", second, now)
+	h.expectContains(installAndListDeployments(firstRelease), "/"+long[:keptByChart]+"-webhook")
+	before := installAndListDeployments(secondRelease)
+	h.helm("uninstall", firstRelease, "--namespace", limited)
+	if now := installAndListDeployments(secondRelease); now == "" || now != before {
+		h.Errorf("%q became %q", before, now)
 	}
-	h.helm("uninstall", long+"b", "--namespace", limited)
+	h.helm("uninstall", secondRelease, "--namespace", limited)
 }
 
-// paste runs a command of the manual in a shell, with another namespace instead of dns.
-func (h *suite) paste(namespace, command string) {
+// runInNamespace runs a command of the manual in a shell, with another namespace instead of dns.
+func (h *suite) runInNamespace(namespace, command string) {
 	h.Helper()
 	h.shell(h.TempDir(), regexp.MustCompile(` (-n|--namespace) dns `).ReplaceAllString(command, " $1 "+namespace+" "))
 }

@@ -34,13 +34,21 @@ type landscapeTest struct {
 	originalCorefile string // from before the procedure
 }
 
+const corednsconfigValues = `image: {repository: registry.example.org/spokedns/corednsconfig}
+replicas: 1
+fullnameOverride: dns-corednsconfig
+sources: [Kubeconfig]
+discover: 5s
+resync: 30s
+extraArgs: [--drift=5s]`
+
+// withLandscape runs a procedure once the DNSForwarding is ready. No query for the cluster's own names may fail meanwhile.
 func withLandscape(do func(*landscapeTest)) func(*suite) {
 	return func(h *suite) {
 		l := &landscapeTest{terminal: h.newTerminal("landscape"), originalCorefile: h.corefile()}
 		if !h.isInstalled(l.namespace, "forwarding") {
-			l.write(valuesFile, "image: {repository: registry.example.org/spokedns/corednsconfig}\n"+
-				"replicas: 1\nfullnameOverride: dns-corednsconfig\nsources: [Kubeconfig]\ndiscover: 5s\nresync: 30s\nextraArgs: [--drift=5s]")
-			l.follow(landscapePage, `(helm install forwarding .*)`)
+			l.write(valuesFile, corednsconfigValues)
+			l.runDocumented(landscapePage, `(helm install forwarding .*)`)
 		}
 
 		lookups, err := h.Cluster.AskNames(h.Context(), h.lookupsProgram, minLookupsFlag)
@@ -48,8 +56,7 @@ func withLandscape(do func(*landscapeTest)) func(*suite) {
 		defer l.reset()
 		defer h.describeFailure(l.namespace)
 		l.useCertificate()
-		l.apply(h.replaced(h.documented(landscapePage, `(?s)(apiVersion: .*?)  probes:`),
-			"openmcp.cluster, 18.172.in-addr.arpa", release.AddedZone, "10.0.0.53, 10.0.1.53", `"`+h.Public.Addr+`"`))
+		l.applyForwarding()
 		l.awaitState("Ready")
 
 		do(l)
@@ -57,15 +64,24 @@ func withLandscape(do func(*landscapeTest)) func(*suite) {
 	}
 }
 
+// applyForwarding applies the page's DNSForwarding without its probes, changed to forward AddedZone to the public BIND.
+func (l *landscapeTest) applyForwarding() {
+	const exampleZones, exampleUpstreams = "openmcp.cluster, 18.172.in-addr.arpa", "10.0.0.53, 10.0.1.53"
+	manifest := l.documented(landscapePage, `(?s)(apiVersion: .*?)  probes:`)
+	l.apply(l.replaced(manifest,
+		replace(exampleZones, release.AddedZone),
+		replace(exampleUpstreams, `"`+l.Public.Addr+`"`)))
+}
+
 // reset removes what a procedure has left in the cluster.
 func (l *landscapeTest) reset() {
 	l.useCertificate()
-	l.kube("delete", forwarding, "--ignore-not-found", "--timeout="+waitTimeout.String())
+	l.kubectlInNamespace("delete", forwarding, "--ignore-not-found", "--timeout="+waitTimeout.String())
 	l.kubectl("kube-system", "delete", tokenSecret, "secret/spokedns-corednsconfig", "--ignore-not-found")
-	l.deleteRules()
+	l.restoreOriginalCorefile()
 }
 
-func (l *landscapeTest) deleteRules() {
+func (l *landscapeTest) restoreOriginalCorefile() {
 	l.kubectl("kube-system", "patch", "configmap/coredns", fmt.Sprintf(`--patch={"data":{"Corefile":%q}}`, l.originalCorefile))
 }
 
@@ -74,9 +90,13 @@ func (l *landscapeTest) awaitState(state string) {
 	l.await("jsonpath={.status.clusters[0].state}="+state, forwarding)
 }
 
+// setKubeconfig writes the Secret with which corednsconfig reaches the cluster.
 func (l *landscapeTest) setKubeconfig(text []byte) {
-	l.apply(l.replaced(l.documented(landscapePage, "(?s)(apiVersion: v1\nkind: Secret.*?)```"),
-		"namespace: dns", "namespace: "+l.namespace, "…", fmt.Sprintf("%q", text)))
+	const kubeconfigPlaceholder = "…"
+	secret := l.documented(landscapePage, "(?s)(apiVersion: v1\nkind: Secret.*?)```")
+	l.apply(l.replaced(secret,
+		replace("namespace: dns", "namespace: "+l.namespace),
+		replace(kubeconfigPlaceholder, fmt.Sprintf("%q", text))))
 }
 
 func (l *landscapeTest) useCertificate() {
@@ -99,43 +119,67 @@ func (l *landscapeTest) useToken(token string) {
 // renewsKubeconfig replaces a certificate by a token, which ends the alert. The rules are then removed with the token.
 func (l *landscapeTest) renewsKubeconfig() {
 	const runbook = "docs/runbooks/SpokednsForwardingCertificateExpires.md"
-	const series = "certificate_expiry_timestamp_seconds{"
-	l.contains(l.follow(runbook, `\$ (kubectl get --raw .*)`), series)
-	l.contains(l.follow(runbook, `\$ (kubectl .* get secret .*)`), "notAfter=")
+	const expiryMetric = "certificate_expiry_timestamp_seconds{"
 
+	// The runbook's commands show when the certificate expires: in the metrics, and in the kubeconfig.
+	l.expectContains(l.runDocumented(runbook, `\$ (kubectl get --raw .*)`), expiryMetric)
+	l.expectContains(l.runDocumented(runbook, `\$ (kubectl .* get secret .*)`), "notAfter=")
+
+	// The page's commands create a ServiceAccount and a Secret for its token, and print the token.
 	l.addProgram("corednsconfig", "corednsconfig")
-	l.follow(landscapePage, `(corednsconfig rights \| .*)`)
-	l.follow(landscapePage, `(?s)(kubectl -n kube-system create .*? END)`)
+	l.runDocumented(landscapePage, `(corednsconfig rights \| .*)`)
+	l.runDocumented(landscapePage, `(?s)(kubectl -n kube-system create .*? END)`)
 	l.kubectl("kube-system", "wait", "--for=jsonpath={.data.token}", tokenSecret, "--timeout="+waitTimeout.String())
-	l.useToken(l.follow(landscapePage, `(kubectl -n kube-system get secret .*)`))
+	token := l.runDocumented(landscapePage, `(kubectl -n kube-system get secret .*)`)
+	l.useToken(token)
 	l.eventually(func(context.Context) error {
-		if strings.Contains(l.kube("get", "--raw", "/api/v1/namespaces/landscape/services/dns-corednsconfig:http/proxy/metrics"), series) {
+		metrics := l.kubectlInNamespace("get", "--raw", "/api/v1/namespaces/landscape/services/dns-corednsconfig:http/proxy/metrics")
+		if strings.Contains(metrics, expiryMetric) {
 			return errors.New("the certificate is still reported")
 		}
 		return nil
 	})
 
-	l.follow(landscapePage, `(kubectl delete dnsforwarding .*)`, "delete", "delete --timeout="+waitTimeout.String())
+	l.runDocumented(landscapePage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --timeout="+waitTimeout.String()))
 	if l.corefile() != l.originalCorefile {
 		l.Error("the Corefile is not restored")
 	}
 }
 
-// retries deletes the rules until corednsconfig stops restoring them.
+// retries removes the forwarding rules from the Corefile until corednsconfig gives up. The retry annotation makes it write them again.
 func (l *landscapeTest) retries() {
 	l.eventually(func(context.Context) error {
-		l.deleteRules()
-		if state := l.kube("get", forwarding, "--output=jsonpath={.status.clusters[0].state}"); state != "Conflict" {
+		l.restoreOriginalCorefile()
+		if state := l.kubectlInNamespace("get", forwarding, "--output=jsonpath={.status.clusters[0].state}"); state != "Conflict" {
 			return fmt.Errorf("the cluster is %s, want Conflict", state)
 		}
 		return nil
 	})
-	l.follow(landscapePage, `(kubectl annotate dnsforwarding .*)`)
+	l.runDocumented(landscapePage, `(kubectl annotate dnsforwarding .*)`)
 	l.awaitState("Ready")
-	l.contains(l.corefile(), release.AddedZone)
+	l.expectContains(l.corefile(), release.AddedZone)
 }
 
-// rollsBackInterruptedRelease kills helm while it upgrades the release of corednsconfig.
+// externalDNSPatch makes a DNSForwarding install external-dns in its clusters. The arguments are a zone and the address of its BIND.
+const externalDNSPatch = `spec:
+  externalDNS:
+    installs:
+      - secrets: [{source: tsig, target: tsig}]
+        values:
+          image: {repository: registry.example.org/spokedns/webhook}
+          secrets: [{secretName: tsig, mountPath: /etc/tsig}]
+          externalDNS: {sources: [ingress], txtOwnerId: spoke-1, policy: upsert-only}
+          config:
+            views:
+              - name: public
+                zones: [%s]
+                rules: [{action: keep}]
+                backend:
+                  rfc2136:
+                    servers: [%q]
+                    tsig: {name: externaldns, secretFile: /etc/tsig/secret}`
+
+// rollsBackInterruptedRelease kills helm while it upgrades the external-dns that corednsconfig has installed.
 func (l *landscapeTest) rollsBackInterruptedRelease() {
 	const name = "external-dns" // of the release and its namespace
 	awaitReason := func(reason string) {
@@ -143,15 +187,7 @@ func (l *landscapeTest) rollsBackInterruptedRelease() {
 		l.awaitOutput(`"reason":"`+reason, "get", forwarding, `--output=jsonpath={.status.clusters[0].conditions[?(@.type=="ExternalDNS")]}`)
 	}
 	l.must(l.Secret(l.Context(), l.namespace, "tsig", map[string][]byte{"secret": []byte(l.Public.Key.Secret)}))
-	l.kube("patch", forwarding, "--type=merge", fmt.Sprintf(`--patch=spec: {externalDNS: {installs: [{
-  secrets: [{source: tsig, target: tsig}],
-  values: {
-    image: {repository: registry.example.org/spokedns/webhook},
-    secrets: [{secretName: tsig, mountPath: /etc/tsig}],
-    externalDNS: {sources: [ingress], txtOwnerId: spoke-1, policy: upsert-only},
-    config: {views: [{name: public, zones: [%s], rules: [{action: keep}],
-      backend: {rfc2136: {servers: [%q], tsig: {name: externaldns, secretFile: /etc/tsig/secret}}}}]}}}]}}`,
-		release.AddedZone, l.Public.Addr))
+	l.kubectlInNamespace("patch", forwarding, "--type=merge", "--patch="+fmt.Sprintf(externalDNSPatch, release.AddedZone, l.Public.Addr))
 	awaitReason("Installed")
 
 	ctx, kill := context.WithCancel(l.Context())
@@ -164,19 +200,21 @@ func (l *landscapeTest) rollsBackInterruptedRelease() {
 	l.awaitOutput("Pending", "get", "pods", "--namespace", name)
 	kill()
 	awaitReason("Busy")
-	l.follow("docs/runbooks/SpokednsForwardingExternalDNSFails.md", "`(helm rollback.*?)`")
+
+	// After the runbook's rollback, the release publishes names again.
+	l.runDocumented("docs/runbooks/SpokednsForwardingExternalDNSFails.md", "`(helm rollback.*?)`")
 	awaitReason("Installed")
-	l.ingress("rolled-back", "public", "rolled-back."+release.AddedZone, ingressAddress)
+	l.applyIngress("rolled-back", "public", "rolled-back."+release.AddedZone, ingressAddress)
 	l.requireAnswer(l.Public.Addr, "rolled-back."+release.AddedZone, "A", ingressAddress)
 }
 
-// orphansACluster shortens a removal that waits for a cluster.
+// orphansACluster deletes the DNSForwarding while its cluster is unreachable. The deletion finishes, and the cluster keeps the rules.
 func (l *landscapeTest) orphansACluster() {
 	l.useToken("revoked")
 	l.awaitState("Unreachable")
-	l.follow(landscapePage, `(kubectl delete dnsforwarding .*)`, "delete", "delete --wait=false")
-	l.follow(landscapePage, `(kubectl patch dnsforwarding .*)`)
+	l.runDocumented(landscapePage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --wait=false"))
+	l.runDocumented(landscapePage, `(kubectl patch dnsforwarding .*)`) // shortens spec.orphanAfter
 	l.await("delete", forwarding)
 	l.awaitOutput("Orphaned", "get", "events", "--all-namespaces", "--field-selector=involvedObject.kind=DNSForwarding")
-	l.contains(l.corefile(), release.AddedZone)
+	l.expectContains(l.corefile(), release.AddedZone)
 }

@@ -3,20 +3,47 @@ package release_test
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/e2e/release"
-	"github.com/spokedns/spokedns/e2e/stack"
 )
 
 // publishesManyNames publishes 10,000 names through the HTTP API of PowerDNS, and changes their address.
 func (h *suite) publishesManyNames() {
+	hosts := h.createManyIngresses()
+
+	for _, address := range []string{hub, "203.0.113.77"} {
+		began := time.Now()
+		h.upgradeScenario(release.PowerDNS,
+			"--set-json", fmt.Sprintf(`webhook.config.views[0].zones=["example.org",%q]`, release.ManyNamesZone),
+			"--set-json", fmt.Sprintf(`webhook.config.targets.edge.static=[%q]`, address))
+		h.awaitAllAnswers(h.PowerDNS.Addr, hosts, address)
+		h.Logf("PowerDNS answers %d names with %s, %s after helm began", len(hosts), address, time.Since(began).Round(time.Second))
+	}
+
+	pod := h.pod(release.PowerDNS, "webhook")
+	for _, c := range append(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses...) {
+		if c.RestartCount > 0 {
+			h.Errorf("container %s was restarted: %+v", c.Name, c.LastTerminationState)
+		}
+	}
+
+	// Later tests need the original scenario.
+	h.upgradeScenario(release.PowerDNS)
+	ingresses := h.api.NetworkingV1().Ingresses("default")
+	h.must(ingresses.DeleteCollection(h.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "many=true"}))
+	h.awaitAnswer(h.PowerDNS.Addr, shop, "A", hub)
+	h.awaitReady(release.PowerDNS)
+	// The provider lists all zones. On a busy machine, the large zone would make the listings time out during the later tests.
+	h.eventually(func(ctx context.Context) error { return h.PowerDNS.DeleteZone(ctx, release.ManyNamesZone) })
+}
+
+// createManyIngresses creates Ingresses with an address and the label many=true, and returns their hosts.
+func (h *suite) createManyIngresses() []string {
 	const ingresses, hostsEach = 100, 100
-	const selector = "many=true"
 	api := h.api.NetworkingV1().Ingresses("default")
 	var hosts []string
 	for i := range ingresses {
@@ -33,38 +60,5 @@ func (h *suite) publishesManyNames() {
 		_, err = api.UpdateStatus(h.Context(), ingress, metav1.UpdateOptions{})
 		h.must(err)
 	}
-
-	for _, address := range []string{hub, "203.0.113.77"} {
-		began := time.Now()
-		_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS],
-			"--set-json", fmt.Sprintf(`webhook.config.views[0].zones=["example.org",%q]`, release.ManyNamesZone),
-			"--set-json", fmt.Sprintf(`webhook.config.targets.edge.static=[%q]`, address))...)
-		h.must(err)
-		missing := hosts
-		h.eventually(func(ctx context.Context) error {
-			for len(missing) > 0 {
-				if got, err := stack.Query(ctx, h.PowerDNS.Addr, missing[0], "A"); err != nil || strings.Join(got, " ") != address {
-					return fmt.Errorf("%s is %q (%w), want %s", missing[0], got, err, address)
-				}
-				missing = missing[1:] // the next attempt skips this host
-			}
-			return nil
-		})
-		h.Logf("PowerDNS answers %d names with %s, %s after helm began", len(hosts), address, time.Since(began).Round(time.Second))
-	}
-
-	pod := h.pod(release.PowerDNS, "webhook")
-	for _, c := range append(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses...) {
-		if c.RestartCount > 0 {
-			h.Errorf("container %s was restarted: %+v", c.Name, c.LastTerminationState)
-		}
-	}
-
-	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS])...)
-	h.must(err)
-	h.must(api.DeleteCollection(h.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: selector}))
-	h.awaitAnswer(h.PowerDNS.Addr, shop, "A", hub)
-	h.awaitReady(release.PowerDNS)
-	// The provider lists all zones. On a busy machine, the large zone would make the listings time out during the later tests.
-	h.eventually(func(ctx context.Context) error { return h.PowerDNS.DeleteZone(ctx, release.ManyNamesZone) })
+	return hosts
 }

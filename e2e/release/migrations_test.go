@@ -11,6 +11,12 @@ import (
 
 const movingPage = "docs/moving.md"
 
+// nextContainerArg starts another item in the args of the example's Deployments.
+const nextContainerArg = "\n            - "
+
+// answerYes, at the end of a shell command, confirms the command's question.
+const answerYes = " <<<y"
+
 func migrations() []procedure {
 	return []procedure{
 		{"from-external-dns", withSpoke((*spoke).replacesExternalDNS)},
@@ -22,156 +28,226 @@ func migrations() []procedure {
 	}
 }
 
-// plainExternalDNS returns the Deployment "public" or "internal" of the example, and creates its Secret and permissions.
-func (s *spoke) plainExternalDNS(name string, bind *stack.Named) string {
+// prepareExternalDNS creates the Secret and the permissions for the example's Deployment "public" or "internal".
+// It returns the Deployment's manifest, changed to read this namespace and to write to bind.
+func (s *spoke) prepareExternalDNS(name string, bind *stack.Named) string {
 	host, port, err := net.SplitHostPort(bind.Addr)
 	s.must(err)
 	s.must(s.Secret(s.Context(), s.namespace, "tsig-"+name, map[string][]byte{"secret": []byte(bind.Key.Secret)}))
-	s.kube("create", "rolebinding", name, "--clusterrole=view", "--serviceaccount="+s.namespace+":default")
-	manifest := s.documented("docs/examples/two-releases.yaml", `(apiVersion.*\n.*\n.*external-dns-`+name+`.*\nspec:(?:\n .*)+)`)
+	s.kubectlInNamespace("create", "rolebinding", name, "--clusterrole=view", "--serviceaccount="+s.namespace+":default")
+
+	// A Deployment in the file has apiVersion, kind and metadata on one line each, and then an indented spec.
+	deploymentPattern := `(apiVersion.*\n.*\n.*external-dns-` + name + `.*\nspec:(?:\n .*)+)`
+	manifest := s.documented("docs/examples/two-releases.yaml", deploymentPattern)
 	hostFlag := regexp.MustCompile(`-host=.*`).FindString(manifest)
 	return s.replaced(manifest,
-		hostFlag, "-host="+host,
-		"-port=53", "-port="+port,
-		"namespace: dns", "namespace: "+s.namespace,
-		"- --policy=sync", "- --policy=sync\n            - --interval=2s\n            - --namespace="+s.namespace)
+		replace(hostFlag, "-host="+host),
+		replace("-port=53", "-port="+port),
+		replace("namespace: dns", "namespace: "+s.namespace),
+		replace("- --policy=sync", "- --policy=sync"+nextContainerArg+"--interval=2s"+nextContainerArg+"--namespace="+s.namespace))
 }
 
 // replacesExternalDNS switches to spokedns and back. Each of them must update the names of the other.
 func (s *spoke) replacesExternalDNS() {
-	s.apply(s.replaced(s.plainExternalDNS("public", s.bind), "external-dns-public", "external-dns"))
-	www := s.request("www")
-	s.resolves(www, ingressAddress)
-	defer s.keepsAnswering(s.bind.Addr, www)()
+	deployment := s.prepareExternalDNS("public", s.bind)
+	s.apply(s.replaced(deployment, replace("external-dns-public", "external-dns")))
+	www := s.createIngress("www")
+	s.awaitAddress(www, ingressAddress)
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
 
+	// spokedns takes the place of external-dns, with the same owner ID and prefix. Its rules publish the hub's address.
 	s.writeViews()
-	s.contains(s.follow(movingPage, `(spokedns plan --config.*)`), "Nothing to do")
-	s.kube("scale", "deploy/external-dns", "--replicas=0")
-	s.edit(valuesFile, "txtOwnerId: spoke-1", "txtOwnerId: public\n    txtPrefix: public-%{record_type}.\n    txtWildcardReplacement: ''")
+	s.expectContains(s.runDocumented(movingPage, `(spokedns plan --config.*)`), "Nothing to do")
+	s.kubectlInNamespace("scale", "deploy/external-dns", "--replicas=0")
+	s.edit(valuesFile,
+		replace("txtOwnerId: spoke-1", "txtOwnerId: public\n    txtPrefix: public-%{record_type}.\n    txtWildcardReplacement: ''"))
 	s.install()
-	s.resolves(www, hub)
+	s.awaitAddress(www, hub)
 	added := s.publish("added")
 
+	// external-dns returns, and also updates the name that spokedns has created.
 	s.uninstall()
-	s.kube("scale", "deploy/external-dns", "--replicas=1")
-	s.resolves(www, ingressAddress)
-	s.resolves(added, ingressAddress)
+	s.kubectlInNamespace("scale", "deploy/external-dns", "--replicas=1")
+	s.awaitAddress(www, ingressAddress)
+	s.awaitAddress(added, ingressAddress)
 }
 
 // replacesTwoReleases runs the commands that convert prints, and goes back. The old instances are Deployments without a chart.
 func (s *spoke) replacesTwoReleases() {
+	const movedAddress = "93.184.215.21"
 	const guide = "docs/guides/two-releases.md"
-	inside := s.newBIND("internal")
-	internal := s.plainExternalDNS("internal", inside)
-	s.apply(s.plainExternalDNS("public", s.bind) + "\n---\n" + internal)
-	www := s.request("www")
-	bothFollow := func(address string) {
+	internalBIND := s.newBIND("internal")
+	internalDeployment := s.prepareExternalDNS("internal", internalBIND)
+	publicDeployment := s.prepareExternalDNS("public", s.bind)
+	s.apply(publicDeployment + "\n---\n" + internalDeployment)
+	www := s.createIngress("www")
+	moveAndAwaitBothServers := func(address string) {
 		s.Helper()
 		s.must(s.Address(s.Context(), s.namespace, "ingress/www", address))
-		s.resolves(www, address)
-		s.requireAnswer(inside.Addr, www, "A", address)
+		s.awaitAddress(www, address)
+		s.requireAnswer(internalBIND.Addr, www, "A", address)
 	}
-	bothFollow(ingressAddress)
-	defer s.keepsAnswering(s.bind.Addr, www)()
-	defer s.keepsAnswering(inside.Addr, www)()
+	moveAndAwaitBothServers(ingressAddress)
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
+	internalClient := s.startQuerying(internalBIND.Addr, www)
+	defer internalClient.stopAndExpectNoFailures()
 
-	steps := s.follow(guide, `(spokedns convert .*\n.*)`)
-	for _, command := range regexp.MustCompile(`(?m)^    (helm|kubectl) .*`).FindAllString(steps, -1) {
-		s.run(command + " <<<y")
+	// convert writes the values, and prints the commands of the migration.
+	steps := s.runDocumented(guide, `(spokedns convert .*\n.*)`)
+	indentedCommand := regexp.MustCompile(`(?m)^    (helm|kubectl) .*`)
+	for _, command := range indentedCommand.FindAllString(steps, -1) {
+		s.run(command + answerYes)
 	}
 	s.awaitReady(s.namespace)
-	bothFollow("93.184.215.21")
-	s.contains(s.follow(guide, `(spokedns explain .*)`, "www.example.org", www), "93.184.215.21")
+	moveAndAwaitBothServers(movedAddress)
+	s.expectContains(s.runDocumented(guide, `(spokedns explain .*)`, replace("www.example.org", www)), movedAddress)
 
-	s.follow(guide, `(helm uninstall .*)`, "uninstall", "uninstall --wait --cascade=foreground")
-	s.apply(s.replaced(internal, "--txt-owner-id=internal", "--txt-owner-id=public\n            - --txt-prefix=public-%{record_type}."))
-	s.follow(guide, `(kubectl .* --replicas=1)`)
-	bothFollow(ingressAddress)
+	// The way back: the internal instance gets the owner ID and prefix of the public one, and both are scaled up again.
+	s.runDocumented(guide, `(helm uninstall .*)`, replace("uninstall", "uninstall --wait --cascade=foreground"))
+	s.apply(s.replaced(internalDeployment,
+		replace("--txt-owner-id=internal", "--txt-owner-id=public"+nextContainerArg+"--txt-prefix=public-%{record_type}.")))
+	s.runDocumented(guide, `(kubectl .* --replicas=1)`)
+	moveAndAwaitBothServers(ingressAddress)
 }
 
 // takesOverManualRecord takes one record before the installation, and one after it.
 func (s *spoke) takesOverManualRecord() {
-	manual := func(label string) string {
+	addRecordAndIngress := func(label string) string {
 		s.nsupdate(s.bind.Addr, "example.org", fmt.Sprintf("add %s.%s.example.org 60 A %s", label, s.procedureName(), otherHub))
-		return s.request(label)
+		return s.createIngress(label)
 	}
-	early := manual("early")
-	defer s.keepsAnswering(s.bind.Addr, early)()
+	early := addRecordAndIngress("early")
+	client := s.startQuerying(s.bind.Addr, early)
+	defer client.stopAndExpectNoFailures()
 	s.writeViews()
-	s.run("spokedns takeover --config=views.yaml " + s.documented(movingPage, "`(-- --txt-owner-id.*?)`") + " <<<y")
+	ownershipFlags := s.documented(movingPage, "`(-- --txt-owner-id.*?)`")
+	s.run("spokedns takeover --config=views.yaml " + ownershipFlags + answerYes)
 	s.install()
-	s.resolves(early, hub)
+	s.awaitAddress(early, hub)
 
-	late := manual("late")
-	s.publish("other")
+	// The manual record keeps its address until the takeover.
+	late := addRecordAndIngress("late")
+	s.publish("other") // shows that a synchronization has run
 	s.expectAnswer(s.bind.Addr, late, otherHub)
-	s.run(s.documented(movingPage, "also run\\s`(.*?)`") + " -n dns <<<y")
-	s.resolves(late, hub)
+	takeover := s.documented(movingPage, "also run\\s`(.*?)`") // spokedns takeover
+	s.run(takeover + " -n dns" + answerYes)
+	s.awaitAddress(late, hub)
 }
 
-// movesToGatewayAPI writes the statuses that a Gateway's controller would.
+// movesToGatewayAPI moves a name from an Ingress to an HTTPRoute.
 func (s *spoke) movesToGatewayAPI() {
 	const gatewayAddress = "93.184.215.30"
 	crds, err := stack.GatewayAPICRDs("standard")
 	s.must(err)
 	s.run("kubectl apply --server-side --filename=" + crds + "/gateway.networking.k8s.io_{gateways,httproutes}.yaml")
-	s.edit(valuesFile, "rewrite, target: hub, evenWithoutAddress: true", "keep", "network/external", s.namespace+"/external")
+
+	// With the action keep, the answer shows whether the address is that of the Ingress or of the Gateway.
+	s.edit(valuesFile,
+		replace("rewrite, target: hub, evenWithoutAddress: true", "keep"),
+		replace("network/external", s.namespace+"/external"))
 	s.install()
-	www := s.request("www")
-	s.resolves(www, ingressAddress)
-	defer s.keepsAnswering(s.bind.Addr, www)()
+	www := s.createIngress("www")
+	s.awaitAddress(www, ingressAddress)
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
 
-	s.upgrade("[ingress, service]", "[ingress, gateway-httproute]",
-		"addresses: public", s.documented(movingPage, "`(prefer: .*?)`")+"\n        addresses: public")
-	s.apply("apiVersion: gateway.networking.k8s.io/v1\nkind: Gateway\nmetadata: {name: external}\n" +
-		"spec: {gatewayClassName: public, listeners: [{name: http, port: 80, protocol: HTTP}]}")
-	setStatus := func(object, status string) {
-		s.kube("patch", object, "--subresource=status", "--type=merge", "--patch=status: "+status)
-	}
-	setStatus("gateway/external", "{addresses: [{value: "+gatewayAddress+"}]}")
-	addRoute := func() {
-		s.apply("apiVersion: gateway.networking.k8s.io/v1\nkind: HTTPRoute\nmetadata: {name: www}\n" +
-			"spec: {parentRefs: [{name: external}], hostnames: [" + www + "]}")
-		setStatus("httproute/www", `{parents: [{parentRef: {name: external}, controllerName: example.org/test, conditions: [{type: Accepted, `+
-			`status: "True", reason: Accepted, message: "", observedGeneration: 1, lastTransitionTime: "2026-01-01T00:00:00Z"}]}]}`)
-		s.resolves(www, gatewayAddress)
-	}
+	preferRoutes := s.documented(movingPage, "`(prefer: .*?)`") // prefer: [httproute, grpcroute, ingress]
+	s.upgrade(
+		replace("[ingress, service]", "[ingress, gateway-httproute]"),
+		replace("addresses: public", preferRoutes+"\n        addresses: public"))
+	s.createGateway(gatewayAddress)
 
-	addRoute()
-	s.kube("delete", "httproute/www")
-	s.resolves(www, ingressAddress)
-	addRoute()
-	s.kube("delete", "ingress/www")
-	s.resolves(s.request("after"), ingressAddress)
+	// The route wins over the Ingress as long as it exists.
+	s.createAcceptedRoute(www)
+	s.awaitAddress(www, gatewayAddress)
+	s.kubectlInNamespace("delete", "httproute/www")
+	s.awaitAddress(www, ingressAddress)
+	s.createAcceptedRoute(www)
+	s.awaitAddress(www, gatewayAddress)
+
+	// Deleting the Ingress changes nothing.
+	s.kubectlInNamespace("delete", "ingress/www")
+	s.awaitAddress(s.createIngress("after"), ingressAddress) // shows that a synchronization has run
 	s.expectAnswer(s.bind.Addr, www, gatewayAddress)
 }
 
+// createGateway creates the Gateway "external", with the status that its controller would write.
+func (s *spoke) createGateway(address string) {
+	s.apply(`apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: external}
+spec:
+  gatewayClassName: public
+  listeners:
+    - {name: http, port: 80, protocol: HTTP}`)
+	s.patchStatus("gateway/external", "{addresses: [{value: "+address+"}]}")
+}
+
+// createAcceptedRoute creates the HTTPRoute "www", with the status that the Gateway's controller would write.
+func (s *spoke) createAcceptedRoute(host string) {
+	s.apply(fmt.Sprintf(`apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: www}
+spec:
+  parentRefs: [{name: external}]
+  hostnames: [%s]`, host))
+	s.patchStatus("httproute/www", `
+  parents:
+    - parentRef: {name: external}
+      controllerName: example.org/test
+      conditions:
+        - type: Accepted
+          status: "True"
+          reason: Accepted
+          message: ""
+          observedGeneration: 1
+          lastTransitionTime: "2026-01-01T00:00:00Z"`)
+}
+
+func (s *spoke) patchStatus(object, status string) {
+	s.kubectlInNamespace("patch", object, "--subresource=status", "--type=merge", "--patch=status: "+status)
+}
+
+// movesToNextCluster moves www from the cluster spoke-1, which publishes hub, to the cluster green, which publishes otherHub.
+// While both share the name, the cluster with the lowest priority number has its address in the answer.
 func (s *spoke) movesToNextCluster() {
-	const rule = "evenWithoutAddress: true"
-	// share returns the rule with the page's setting, whose priority is 20, for a given priority. The lowest number wins.
-	share := func(priority string) string {
-		return rule + ", " + strings.Replace(s.documented(movingPage, "`(share: .*?)`"), "20", priority, 1)
+	const notShared = "evenWithoutAddress: true"               // a setting of the rule in the values, after which the test inserts share
+	shareSetting := s.documented(movingPage, "`(share: .*?)`") // share: {mode: first, priority: 20}
+	sharedWithPriority := func(priority string) string {
+		return notShared + ", " + strings.Replace(shareSetting, "20", priority, 1)
 	}
 	s.install()
 	www := s.publish("www")
 	old := s.publish("old")
-	defer s.keepsAnswering(s.bind.Addr, www)()
-	s.upgrade(rule, share("20"))
-	s.awaitText("_shared."+www, "spoke-1")
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
 
+	// spoke-1 shares its names.
+	s.upgrade(replace(notShared, sharedWithPriority("20")))
+	s.awaitTXT("_shared."+www, "spoke-1")
+
+	// green joins without changing the answer, and then takes precedence.
 	green := s.newSpoke(s.namespace+"-green", s.bind)
 	defer green.remove()
-	green.edit(valuesFile, "spoke-1", "green", hub, otherHub, rule, share("30"))
+	green.edit(valuesFile,
+		replace("spoke-1", "green"),
+		replace(hub, otherHub),
+		replace(notShared, sharedWithPriority("30")))
 	green.install()
-	green.request("www")
-	s.awaitText("_shared."+www, "green")
+	green.createIngress("www")
+	s.awaitTXT("_shared."+www, "green")
 	s.expectAnswer(s.bind.Addr, www, hub)
-	green.upgrade(share("30"), share("10"))
-	s.resolves(www, otherHub)
+	green.upgrade(replace(sharedWithPriority("30"), sharedWithPriority("10")))
+	s.awaitAddress(www, otherHub)
 
-	s.follow("docs/operating.md", `(helm upgrade .*drain=true.*\n.*)`)
-	s.expectAnswer(s.bind.Addr, old) // no address
-	green.upgrade(share("10"), rule)
-	s.requireAnswer(s.bind.Addr, "_shared."+www, "TXT")
-	s.awaitText("_owner-a."+www, "owner=green")
+	// spoke-1 is drained and uninstalled, which deletes the name that only it had.
+	s.runDocumented("docs/operating.md", `(helm upgrade .*drain=true.*\n.*)`)
+	s.expectNoAddress(s.bind.Addr, old)
+
+	// green stops sharing, and becomes the only owner.
+	green.upgrade(replace(sharedWithPriority("10"), notShared))
+	s.requireNoRecords(s.bind.Addr, "_shared."+www, "TXT")
+	s.awaitTXT("_owner-a."+www, "owner=green")
 }

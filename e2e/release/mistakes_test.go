@@ -81,8 +81,7 @@ func (h *suite) missingSecret() {
 		h.must(h.Secret(h.Context(), namespace, name, from.Data))
 	}
 	h.awaitReady(namespace)
-	_, err = h.Helm(h.Context(), "uninstall", release.Release, "--namespace", namespace)
-	h.must(err)
+	h.helm("uninstall", release.Release, "--namespace", namespace)
 }
 
 // wrongView sets an invalid view name, which helm rejects. With the check disabled, the webhook reports the name in an Event and keeps its
@@ -97,13 +96,11 @@ func (h *suite) wrongView() {
 		h.Errorf("want helm to fail with the webhook's error:\n%s", text)
 	}
 
-	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], append(wrong, "--set", "webhook.check.enabled=false")...)...)
-	h.must(err)
+	h.upgradeScenario(release.Spoke, append(wrong, "--set", "webhook.check.enabled=false")...)
 	h.awaitEvent(release.Spoke, "ConfigurationRefused", `views[0].name`, `Public View`, "lower-case")
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 
-	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke])...)
-	h.must(err)
+	h.upgradeScenario(release.Spoke)
 	after := h.pod(release.Spoke, "webhook")
 	wasInterrupted := after.UID != before.UID || restarts(after) != restarts(before)
 	if !isReady(after) || wasInterrupted {

@@ -13,7 +13,7 @@ import (
 )
 
 func (h *suite) installScenarios() {
-	h.ingress("shop", "public", shop, "10.1.0.10")
+	h.applyIngress("shop", "public", shop, "10.1.0.10")
 	for _, namespace := range h.order {
 		began := time.Now()
 		h.must(h.Install(h.Context(), h.scenarios[namespace]))
@@ -32,8 +32,8 @@ const (
 	camera = "camera.home.example.org"
 )
 
-// ingress makes an Ingress with an address.
-func (h *suite) ingress(name, class, host, address string) {
+// applyIngress makes an Ingress with an address.
+func (h *suite) applyIngress(name, class, host, address string) {
 	h.Helper()
 	h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -69,8 +69,8 @@ func (h *suite) serviceAddr(namespace, service string) string {
 }
 
 func (h *suite) publishesNames() {
-	h.ingress("admin", "nginx-internal", "admin.example.org", "10.1.0.11")
-	h.ingress("camera", "public", camera, "10.1.0.12")
+	h.applyIngress("admin", "nginx-internal", "admin.example.org", "10.1.0.11")
+	h.applyIngress("camera", "public", camera, "10.1.0.12")
 	h.must(h.Apply(
 		h.Context(),
 		"{apiVersion: v1, kind: Service, metadata: {name: bank, namespace: default}, spec: {type: LoadBalancer, ports: [{port: 80}]}}",
@@ -83,14 +83,14 @@ func (h *suite) publishesNames() {
 	}
 	for _, server := range public {
 		h.awaitAnswer(server, shop, "A", hub)
-		h.awaitAnswer(server, "admin.example.org", "A") // no address
+		h.awaitNoAddress(server, "admin.example.org")
 	}
 	for _, server := range append(h.nameServerAddrs("internal-dns"), h.centralAddr()) {
 		h.awaitAnswer(server, shop, "A", "10.1.0.10")
 		h.awaitAnswer(server, "admin.example.org", "A", "10.1.0.11")
 	}
 	h.awaitAnswer(h.centralAddr(), bank, "A", "10.2.0.10")
-	h.gandiHas(camera, release.SiteAddress)
+	h.awaitAtGandi(camera, release.SiteAddress)
 }
 
 // minLookupsFlag makes a client send enough queries to reveal a failure rate of one in a thousand.
@@ -121,8 +121,8 @@ func (h *suite) expectNoFailures(what string, tally cluster.Tally) {
 	}
 }
 
-// gandiHas waits until Gandi has the address of a name in example.org.
-func (h *suite) gandiHas(name, address string) {
+// awaitAtGandi waits until Gandi has the address of a name in example.org.
+func (h *suite) awaitAtGandi(name, address string) {
 	h.Helper()
 	want := strings.TrimSuffix(name, ".example.org")
 	h.eventually(func(context.Context) error {

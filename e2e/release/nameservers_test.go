@@ -31,13 +31,11 @@ func (h *suite) survivesNameServerReplacement() {
 			h.kubectlInFresh("delete", "pod", "public-dns-0")
 		}},
 		{"all get another version of BIND", func() {
-			_, err := h.Helm(h.Context(), h.Args("upgrade", scenario,
+			h.helm(h.Args("upgrade", scenario,
 				"--set-json", fmt.Sprintf(`publicDNS.image={"repository":%q,"tag":%q}`, repository, tag))...)
-			h.must(err)
 		}},
 		{"the version of BIND is rolled back", func() {
-			_, err := h.Helm(h.Context(), "rollback", release.Release, "--namespace", release.Fresh)
-			h.must(err)
+			h.helm("rollback", release.Release, "--namespace", release.Fresh)
 		}},
 	} {
 		start := time.Now()
@@ -92,30 +90,24 @@ func (h *suite) survivesFullVolume() {
 		return err
 	}
 	h.must(runOnNode("mount", "-t", "tmpfs", "-o", "size=256k", "tmpfs", dir))
-	h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: v1
-kind: PersistentVolume
-metadata: {name: tiny}
-spec:
-  capacity: {storage: 1Gi}
-  accessModes: [ReadWriteOnce]
-  storageClassName: tiny
-  local: {path: %q}
-  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}
-`, dir, h.Cluster.Name)))
-	_, err := h.Helm(h.Context(), "install", "tiny", filepath.Join(stack.Root(), "charts", "nameserver"), "--namespace", release.Fresh,
-		"--set", "replicas=1,storage.storageClassName=tiny",
-		"--set-json", `zones={"tiny.example":{"nameServers":[{"hostname":"ns1.example.net"}]}}`)
-	h.must(err)
+	h.installTinyNameServer(dir)
 
 	applyRecord := func(name, typ, value string) {
-		h.must(h.Apply(h.Context(), fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSRecord\nmetadata: {name: %s, namespace: %s}\n"+
-			"spec: {zone: {name: tiny-nameserver-%s}, name: %s, type: %s, values: [%q]}\n", name, release.Fresh, zone, name, typ, value)))
+		h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: dns.spokedns.io/v1alpha1
+kind: DNSRecord
+metadata: {name: %s, namespace: %s}
+spec:
+  zone: {name: tiny-nameserver-%s}
+  name: %s
+  type: %s
+  values: [%q]
+`, name, release.Fresh, zone, name, typ, value)))
 	}
-	answered := func(name, address string) {
+	awaitAddress := func(name, address string) {
 		h.eventually(func(ctx context.Context) error { return h.podAnswers(ctx, pod, name+"."+zone, address) })
 	}
 	applyRecord("before", "A", "10.1.0.1")
-	answered("before", "10.1.0.1")
+	awaitAddress("before", "10.1.0.1")
 
 	// dd must fail, because it writes more than the volume holds.
 	if runOnNode("dd", "if=/dev/zero", "of="+dir+"/ballast", "bs=1k", "count=300") == nil {
@@ -129,15 +121,33 @@ spec:
 		}
 		return nil
 	})
+
+	// The existing record also survives a restart with the full volume.
 	h.kubectlInFresh("delete", "pod", pod)
-	answered("before", "10.1.0.1")
+	awaitAddress("before", "10.1.0.1")
 
 	h.must(runOnNode("rm", dir+"/ballast"))
 	h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
 
 	h.kubectlInFresh("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
-	_, err = h.Helm(h.Context(), "uninstall", "tiny", "--namespace", release.Fresh)
-	h.must(err)
+	h.helm("uninstall", "tiny", "--namespace", release.Fresh)
 	h.kubectlInFresh("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig",
 		"secret/tiny-nameserver-control", "pvc/zones-tiny-nameserver-0", "pv/tiny")
+}
+
+// installTinyNameServer installs the release tiny: one name server for tiny.example, whose volume is a directory of the node.
+func (h *suite) installTinyNameServer(dir string) {
+	h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: v1
+kind: PersistentVolume
+metadata: {name: tiny}
+spec:
+  capacity: {storage: 1Gi}
+  accessModes: [ReadWriteOnce]
+  storageClassName: tiny
+  local: {path: %q}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}
+`, dir, h.Cluster.Name)))
+	h.helm("install", "tiny", filepath.Join(stack.Root(), "charts", "nameserver"), "--namespace", release.Fresh,
+		"--set", "replicas=1,storage.storageClassName=tiny",
+		"--set-json", `zones={"tiny.example":{"nameServers":[{"hostname":"ns1.example.net"}]}}`)
 }

@@ -97,7 +97,8 @@ func losesCentralNames(do func(*suite)) func(*suite) {
 // keepsCentralNames also requires that no query fails.
 func keepsCentralNames(do func(*suite)) func(*suite) {
 	return withCentralDNS(func(h *suite) {
-		defer h.keepsAnswering(h.centralAddr(), frontHost)()
+		client := h.startQuerying(h.centralAddr(), frontHost)
+		defer client.stopAndExpectNoFailures()
 		do(h)
 		h.publishCentrally(h.procedureName())
 	})
@@ -125,7 +126,7 @@ func (h *suite) addEtcdctl() {
 // publishCentrally creates an Ingress, and waits until the central DNS has its name.
 func (h *suite) publishCentrally(label string) {
 	h.Helper()
-	h.ingress(label, "public", label+"."+workloadZone, frontAddress)
+	h.applyIngress(label, "public", label+"."+workloadZone, frontAddress)
 	h.awaitAnswer(h.centralAddr(), label+"."+workloadZone, "A", frontAddress)
 }
 

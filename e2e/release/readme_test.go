@@ -49,7 +49,7 @@ func (h *suite) runsReadmeCommands() {
 	_, notes, _ := strings.Cut(out, "\nNOTES:")
 	commandsInNotes := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(notes, -1)
 	const firstAnswer = "\n10.0.0.80\n" // the address of the Ingress that the notes create
-	h.contains(h.shell(checkout, strings.Join(commandsInNotes, "")), firstAnswer)
+	h.expectContains(h.shell(checkout, strings.Join(commandsInNotes, "")), firstAnswer)
 	h.awaitReady("dns")
 	h.passesHelmTest("dns")
 }

@@ -18,8 +18,7 @@ import (
 
 // standbyTakesOver runs two replicas of external-dns, removes the leader, and checks that new names are still published.
 func (h *suite) standbyTakesOver() {
-	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.OnPremises], "--set-json", "webhook.replicas=2")...)
-	h.must(err)
+	h.upgradeScenario(release.OnPremises, "--set-json", "webhook.replicas=2")
 	h.awaitReady(release.OnPremises)
 	lookups := h.startLookups(h.OnPremises.Addr, shop)
 	for i, c := range []struct {
@@ -29,25 +28,13 @@ func (h *suite) standbyTakesOver() {
 		{"killed", []string{"--force", "--grace-period=0"}},
 		{"deleted", nil},
 	} {
-		var leader string
-		h.eventually(func(ctx context.Context) error {
-			lease, err := h.api.CoordinationV1().Leases(release.OnPremises).Get(ctx, "dns-webhook", metav1.GetOptions{})
-			if err != nil {
-				return err
-			}
-			if lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" {
-				return errors.New("the Lease has no holder")
-			}
-			leader = *lease.Spec.HolderIdentity
-			return nil
-		})
-
+		leader := h.awaitLeadingWebhook()
 		began := time.Now()
 		_, err := h.Kubectl(h.Context(),
 			append([]string{"delete", "pod", leader, "--wait=false", "--namespace", release.OnPremises}, c.deleteFlags...)...)
 		h.must(err)
 		host := fmt.Sprintf("after%d", i)
-		h.ingress(host, "public", host+".example.org", "10.1.0.30")
+		h.applyIngress(host, "public", host+".example.org", "10.1.0.30")
 		h.awaitAnswer(h.OnPremises.Addr, host+".example.org", "A", hub)
 		h.Logf("the pod that writes is %s: a new name is published after %s", c.how, time.Since(began).Round(100*time.Millisecond))
 		h.awaitReady(release.OnPremises)
@@ -56,16 +43,32 @@ func (h *suite) standbyTakesOver() {
 	h.checkBothReplicas()
 }
 
+// awaitLeadingWebhook returns the name of the pod that holds the Lease, as soon as there is one.
+func (h *suite) awaitLeadingWebhook() string {
+	var leader string
+	h.eventually(func(ctx context.Context) error {
+		lease, err := h.api.CoordinationV1().Leases(release.OnPremises).Get(ctx, "dns-webhook", metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		if lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" {
+			return errors.New("the Lease has no holder")
+		}
+		leader = *lease.Spec.HolderIdentity
+		return nil
+	})
+	return leader
+}
+
 // privatePages checks that the commands work with two replicas whose pages listen on 127.0.0.1, as in values-production.yaml.
 func (h *suite) privatePages() {
-	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait",
-		"--set", "webhook.replicas=2,webhook.webhook.pagesListen=127.0.0.1:8081")...)
+	h.upgradeScenario(release.OnPremises, "--wait",
+		"--set", "webhook.replicas=2,webhook.webhook.pagesListen=127.0.0.1:8081")
 	h.awaitReady(release.OnPremises)
 	namespaceFlag := " --namespace=" + release.OnPremises
-	program, err := stack.Program(h.Context(), "webhook")
-	h.must(err)
+	program := stack.WebhookProgram(h.T)
 	dir := h.TempDir()
-	h.must(os.Symlink(program, filepath.Join(dir, "kubectl-dns")))
+	h.must(os.Symlink(program, filepath.Join(dir, "kubectl-dns"))) // the plugin behind "kubectl dns"
 
 	pods := strings.Fields(h.shell(dir, "kubectl get pods --output=name --selector=app.kubernetes.io/name=spokedns-webhook"+namespaceFlag))
 	if len(pods) != 2 {
@@ -73,9 +76,9 @@ func (h *suite) privatePages() {
 	}
 	for _, pod := range pods {
 		explain := "kubectl exec " + pod + namespaceFlag + " --container=webhook -- /spokedns explain ingress/default/shop --wait=5m"
-		h.contains(h.shell(dir, explain), hub)
+		h.expectContains(h.shell(dir, explain), hub)
 	}
-	h.contains(h.shell(dir, "kubectl dns explain "+shop+namespaceFlag), "published", hub)
+	h.expectContains(h.shell(dir, "kubectl dns explain "+shop+namespaceFlag), "published", hub)
 	h.expectHealthy(h.shell(dir, "kubectl dns doctor"+namespaceFlag))
 }
 
@@ -103,13 +106,12 @@ func (h *suite) checkBothReplicas() {
 
 // upgradesWithProvider replaces a pod whose provider does not exit on SIGTERM, while one name is added and another is deleted.
 func (h *suite) upgradesWithProvider() {
-	h.ingress("leaves", "public", "leaves.example.org", "10.1.0.31")
+	h.applyIngress("leaves", "public", "leaves.example.org", "10.1.0.31")
 	h.awaitAnswer(h.PowerDNS.Addr, "leaves.example.org", "A", hub)
 	before := h.pod(release.PowerDNS, "webhook")
 	lookups := h.startLookups(h.PowerDNS.Addr, shop)
 	began := time.Now()
-	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS], "--set", "webhook.externalDNS.logLevel=debug")...)
-	h.must(err)
+	h.upgradeScenario(release.PowerDNS, "--set", "webhook.externalDNS.logLevel=debug")
 	h.eventually(func(ctx context.Context) error {
 		old, err := h.api.CoreV1().Pods(release.PowerDNS).Get(ctx, before.Name, metav1.GetOptions{})
 		switch {
@@ -122,13 +124,13 @@ func (h *suite) upgradesWithProvider() {
 	})
 
 	terminatedAt := time.Now()
-	_, err = h.Kubectl(h.Context(), "delete", "ingress", "leaves")
+	_, err := h.Kubectl(h.Context(), "delete", "ingress", "leaves")
 	h.must(err)
-	h.ingress("arrives", "public", "arrives.example.org", "10.1.0.32")
+	h.applyIngress("arrives", "public", "arrives.example.org", "10.1.0.32")
 	h.awaitAnswer(h.PowerDNS.Addr, "arrives.example.org", "A", hub)
 	h.Logf("the new pod writes %s after the old one began to terminate, and %s after helm began",
 		time.Since(terminatedAt).Round(100*time.Millisecond), time.Since(began).Round(100*time.Millisecond))
-	h.awaitAnswer(h.PowerDNS.Addr, "leaves.example.org", "A")
+	h.awaitNoAddress(h.PowerDNS.Addr, "leaves.example.org")
 	h.awaitReady(release.PowerDNS)
 	h.expectNoFailures("PowerDNS", h.stopLookups(lookups))
 }

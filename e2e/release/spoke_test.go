@@ -1,6 +1,8 @@
 package release_test
 
 import (
+	"fmt"
+
 	"github.com/spokedns/spokedns/e2e/release"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
@@ -31,26 +33,29 @@ func (h *suite) newSpoke(namespace string, bind *stack.Named) *spoke {
 	s := &spoke{terminal: h.newTerminal(namespace), bind: bind}
 	s.addProgram("spokedns", "webhook")
 	s.useKey(bind.Key)
-	s.follow(quickstartPage, `(cp charts/.*)`)
-	s.edit(valuesFile, "192.0.2.53:53", bind.Addr,
-		"  externalDNS:\n", "  externalDNS:\n    namespace: "+namespace+"\n",
-		"  config:\n", "  config:\n    rails: {deleteAfter: 1s}\n")
-	// The page has three lines of commands here, which get this namespace and key file.
-	s.follow(quickstartPage, `(kubectl create namespace .*\n.*\n.*)`,
-		"create namespace dns", "create namespace "+namespace, "externaldns.key", "tsig.key")
+	s.runDocumented(quickstartPage, `(cp charts/.*)`) // copies an example to valuesFile
+	s.edit(valuesFile,
+		replace("192.0.2.53:53", bind.Addr),
+		replace("  externalDNS:\n", "  externalDNS:\n    namespace: "+namespace+"\n"),
+		replace("  config:\n", "  config:\n    rails: {deleteAfter: 1s}\n"))
+
+	// The page's three commands create the namespace and the key's Secret, and build the chart's dependencies.
+	s.runDocumented(quickstartPage, `(kubectl create namespace .*\n.*\n.*)`,
+		replace("create namespace dns", "create namespace "+namespace),
+		replace("externaldns.key", "tsig.key"))
 	return s
 }
 
 func (s *spoke) install() {
 	s.Helper()
-	s.follow(quickstartPage, `(helm install .*)`)
+	s.runDocumented(quickstartPage, `(helm install .*)`)
 }
 
 // upgrade edits the values, and applies them.
-func (s *spoke) upgrade(replacements ...string) {
+func (s *spoke) upgrade(replacements ...replacement) {
 	s.Helper()
 	s.edit(valuesFile, replacements...)
-	s.follow(upgradingPage, `(helm upgrade .*\n.* rollout status .*)`)
+	s.runDocumented(upgradingPage, `(helm upgrade .*\n.* rollout status .*)`)
 }
 
 // uninstall returns when the webhook has stopped.
@@ -60,27 +65,27 @@ func (s *spoke) uninstall() {
 
 func (s *spoke) remove() {
 	s.describeFailure(s.namespace)
-	s.kube("delete", "namespace", s.namespace, "--wait=false")
+	s.kubectlInNamespace("delete", "namespace", s.namespace, "--wait=false")
 }
 
-// request creates an Ingress, and returns its host.
-func (s *spoke) request(label string) string {
+// createIngress creates an Ingress, and returns its host.
+func (s *spoke) createIngress(label string) string {
 	s.Helper()
 	host := label + "." + s.procedureName() + ".example.org"
-	s.kube("create", "ingress", label, "--class=public", "--rule="+host+"/*=web:80")
+	s.kubectlInNamespace("create", "ingress", label, "--class=public", "--rule="+host+"/*=web:80")
 	s.must(s.Address(s.Context(), s.namespace, "ingress/"+label, ingressAddress))
 	return host
 }
 
-// publish is like request, and waits until the host has the hub's address.
+// publish is like createIngress, and waits until the host has the hub's address.
 func (s *spoke) publish(label string) string {
 	s.Helper()
-	host := s.request(label)
-	s.resolves(host, hub)
+	host := s.createIngress(label)
+	s.awaitAddress(host, hub)
 	return host
 }
 
-func (s *spoke) resolves(host string, addresses ...string) {
+func (s *spoke) awaitAddress(host string, addresses ...string) {
 	s.Helper()
 	s.requireAnswer(s.bind.Addr, host, "A", addresses...)
 }
@@ -88,11 +93,19 @@ func (s *spoke) resolves(host string, addresses ...string) {
 // awaitDeleted waits until the host has no address.
 func (s *spoke) awaitDeleted(host string) {
 	s.Helper()
-	s.resolves(host)
+	s.awaitAddress(host)
 }
 
 // writeViews writes the configuration for commands that run outside the cluster.
 func (s *spoke) writeViews() {
-	s.write("views.yaml", "views: [{name: public, zones: [example.org], ttl: 10m, rules: [{action: keep}], backend: {rfc2136: "+
-		`{servers: ["`+s.bind.Addr+`"], tsig: {name: externaldns, secretFile: `+s.dir+"/tsig.key}}}}]")
+	s.write("views.yaml", fmt.Sprintf(`views:
+  - name: public
+    zones: [example.org]
+    ttl: 10m
+    rules: [{action: keep}]
+    backend:
+      rfc2136:
+        servers: [%q]
+        tsig: {name: externaldns, secretFile: %s/tsig.key}
+`, s.bind.Addr, s.dir))
 }

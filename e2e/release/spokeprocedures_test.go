@@ -32,26 +32,28 @@ func spokeProcedures() []procedure {
 func (s *spoke) freezesZone() {
 	const hello = "hello.example.org"
 	s.install()
-	s.follow(quickstartPage, `(kubectl create ingress .*)`, "kubectl", "kubectl -n dns")
-	s.resolves(hello, hub)
-	defer s.keepsAnswering(s.bind.Addr, hello)()
+	s.runDocumented(quickstartPage, `(kubectl create ingress .*)`, replace("kubectl", "kubectl -n dns"))
+	s.awaitAddress(hello, hub)
+	client := s.startQuerying(s.bind.Addr, hello)
+	defer client.stopAndExpectNoFailures()
+
 	rndc, err := stack.System("rndc", "bind9-utils")
 	s.must(err)
 	host, port, err := net.SplitHostPort(s.bind.Control)
 	s.must(err)
 	s.alias("rndc", fmt.Sprintf("%s -s %s -p %s -k tsig.key", rndc, host, port))
 
-	s.follow(quickstartPage, "`(rndc freeze .*?)`")
-	meanwhile := s.request("meanwhile")
+	s.runDocumented(quickstartPage, "`(rndc freeze .*?)`")
+	meanwhile := s.createIngress("meanwhile")
 	s.awaitOutput("(?i)refused|frozen", "logs", "deploy/dns-webhook", "--container=webhook")
 	s.run("echo 'manual.example.org. 60 A " + otherHub + "' >>" + s.bind.Dir + "/example.org.db")
-	s.follow(quickstartPage, "`(rndc thaw .*?)`")
-	s.resolves("manual.example.org", otherHub)
-	s.resolves(meanwhile, hub)
+	s.runDocumented(quickstartPage, "`(rndc thaw .*?)`")
+	s.awaitAddress("manual.example.org", otherHub)
+	s.awaitAddress(meanwhile, hub)
 }
 
-// awaitText waits until a name has a TXT record with a word, and returns its values.
-func (s *spoke) awaitText(name, word string) (text string) {
+// awaitTXT waits until a name has a TXT record with a word, and returns its values.
+func (s *spoke) awaitTXT(name, word string) (text string) {
 	s.Helper()
 	s.eventually(func(ctx context.Context) error {
 		values, err := s.bind.Query(ctx, name, "TXT")
@@ -64,30 +66,35 @@ func (s *spoke) awaitText(name, word string) (text string) {
 	return text
 }
 
-// awaitHeartbeat returns the heartbeat of spoke-1.
+// awaitHeartbeat waits for the TXT record in which the cluster spoke-1 writes its heartbeat, and returns its name and value.
 func (s *spoke) awaitHeartbeat() (name, text string) {
 	name = s.documented("docs/several-clusters.md", `(_clusters\.\S+) TXT`)
-	return name, strings.Trim(s.awaitText(name, "owner=spoke-1"), `"`)
+	return name, strings.Trim(s.awaitTXT(name, "owner=spoke-1"), `"`)
 }
 
-// rebuildsCluster changes the cluster's identity in the old heartbeat, because the test has only one cluster.
+// rebuildsCluster installs a new cluster with the owner ID of a lost one. A name that only the lost cluster requested is kept until
+// that cluster's heartbeat record is deleted.
 func (s *spoke) rebuildsCluster() {
 	s.install()
 	www := s.publish("www")
-	defer s.keepsAnswering(s.bind.Addr, www)()
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
 	lost := s.publish("lost")
 	name, text := s.awaitHeartbeat()
 	s.uninstall()
-	s.kube("delete", "ingress/lost", "lease/dns-webhook")
+	s.kubectlInNamespace("delete", "ingress/lost", "lease/dns-webhook")
+
+	// The test has only one cluster, so it changes the cluster's identity in the old heartbeat.
 	const otherCluster = "cluster=5f0c1e9a7b34"
 	text = regexp.MustCompile(`cluster=\w+`).ReplaceAllString(text, otherCluster)
 	s.nsupdate(s.bind.Addr, "example.org", "delete "+name+" TXT", fmt.Sprintf("add %s 60 TXT %q", name, text))
 
+	// The new installation reports in an Event which record must be deleted.
 	s.install()
 	s.publish("new")
-	record := s.awaitOutput(`when you delete (\S+ TXT)`, "get", "events", "--field-selector=reason=OwnerIDInUse")
+	oldHeartbeat := s.awaitOutput(`when you delete (\S+ TXT)`, "get", "events", "--field-selector=reason=OwnerIDInUse")
 	s.expectAnswer(s.bind.Addr, lost, hub)
-	s.nsupdate(s.bind.Addr, "example.org", "delete "+record)
+	s.nsupdate(s.bind.Addr, "example.org", "delete "+oldHeartbeat)
 	s.awaitDeleted(lost)
 }
 
@@ -96,17 +103,22 @@ func (s *spoke) removesCluster() {
 	s.install()
 	www := s.publish("www")
 	unwanted := s.publish("unwanted")
-	defer s.keepsAnswering(s.bind.Addr, www)()
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
 	s.awaitHeartbeat()
 	s.uninstall()
-	s.kube("delete", "ingress/unwanted", "lease/dns-webhook")
+	s.kubectlInNamespace("delete", "ingress/unwanted", "lease/dns-webhook")
 
-	s.edit(valuesFile, "spoke-1", "spoke-2", hub, otherHub)
+	// The successor has another owner ID and hub address, so the answer shows who owns the name.
+	s.edit(valuesFile,
+		replace("spoke-1", "spoke-2"),
+		replace(hub, otherHub))
 	s.install()
 	s.writeViews()
-	s.follow("docs/shared-names.md", `(spokedns takeover .*)`,
-		"deployment/external-dns", "deployment/dns-webhook", "=blue", "=spoke-1 --stopped --delete-unrequested <<<y")
-	s.resolves(www, otherHub)
+	s.runDocumented("docs/shared-names.md", `(spokedns takeover .*)`,
+		replace("deployment/external-dns", "deployment/dns-webhook"),
+		replace("--from-owner=blue", "--from-owner=spoke-1 --stopped --delete-unrequested <<<y"))
+	s.awaitAddress(www, otherHub)
 	s.awaitDeleted(unwanted)
 }
 
@@ -118,62 +130,78 @@ func (s *spoke) separatesInstalls() {
 	www := s.publish("www")
 	second.install()
 	moved := second.publish("moved")
-	defer s.keepsAnswering(s.bind.Addr, www, moved)()
+	client := s.startQuerying(s.bind.Addr, www, moved)
+	defer client.stopAndExpectNoFailures()
 
-	second.upgrade("spoke-1", "spoke-2", hub, otherHub)
+	second.upgrade(
+		replace("spoke-1", "spoke-2"),
+		replace(hub, otherHub))
 	s.awaitReady(second.namespace)
-	second.follow("docs/operating.md", "`(spokedns takeover .*?)`", "OLD", "spoke-1 --yes")
-	s.resolves(moved, otherHub)
-	s.awaitText("_owner-a."+www, "owner=spoke-1")
+	second.runDocumented("docs/operating.md", "`(spokedns takeover .*?)`", replace("--from-owner=OLD", "--from-owner=spoke-1 --yes"))
+	s.awaitAddress(moved, otherHub)
+
+	// The first installation keeps its name and its heartbeat.
+	s.awaitTXT("_owner-a."+www, "owner=spoke-1")
 	s.awaitHeartbeat()
 }
 
 // ownRegistry returns the replacements for commands that use the reader's registry.
-func (h *suite) ownRegistry() []string {
+func (h *suite) ownRegistry() []replacement {
 	chartURL := h.Args("install", release.Scenario{})[2] // after the verb and the release's name
 	registry := strings.TrimSuffix(chartURL, "/charts/spokedns")
-	return []string{"1.2.3", h.Package.Version + " --plain-http", "oci://REGISTRY", registry}
+	return []replacement{
+		replace("1.2.3", h.Package.Version+" --plain-http"),
+		replace("oci://REGISTRY", registry),
+	}
 }
 
 // upgradesAndRollsBack runs the commands of docs/upgrading.md with one version. TestUpgrade changes the version.
 func (s *spoke) upgradesAndRollsBack() {
 	s.install()
 	www := s.publish("www")
-	defer s.keepsAnswering(s.bind.Addr, www)()
-	s.follow(upgradingPage, `(helm dependency build .*\n.*)`, "--dry-run=server", "--dry-run=server >/dev/null")
-	s.upgrade(hub, otherHub)
-	s.resolves(www, otherHub)
-	s.follow(upgradingPage, `(helm test .*)`)
-	s.follow(upgradingPage, `(helm rollback .*)`)
-	s.resolves(www, hub)
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
+
+	// The page's two commands build the chart and try the upgrade as a dry run.
+	s.runDocumented(upgradingPage, `(helm dependency build .*\n.*)`, replace("--dry-run=server", "--dry-run=server >/dev/null"))
+	s.upgrade(replace(hub, otherHub))
+	s.awaitAddress(www, otherHub)
+	s.runDocumented(upgradingPage, `(helm test .*)`)
+	s.runDocumented(upgradingPage, `(helm rollback .*)`)
+	s.awaitAddress(www, hub)
 	// The values keep the image, because a release for the example registry has no default for it.
-	s.follow(upgradingPage, `(helm upgrade dns oci:.*)`, s.ownRegistry()...)
-	s.resolves(www, otherHub)
+	s.runDocumented(upgradingPage, `(helm upgrade dns oci:.*)`, s.ownRegistry()...)
+	s.awaitAddress(www, otherHub)
 }
 
+// revertsAnEdit rolls back a rule that selects no object. The existing name resolves throughout.
 func (s *spoke) revertsAnEdit() {
 	s.install()
 	www := s.publish("www")
-	defer s.keepsAnswering(s.bind.Addr, www)()
-	s.upgrade("[public]", "[publik]") // a typo in the Ingress class
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
+	s.upgrade(replace("[public]", "[publik]")) // a typo in the Ingress class
 	s.awaitOutput("EditSelectsNothing", "get", "events")
-	s.follow(upgradingPage, `(helm rollback .*)`)
+	s.runDocumented(upgradingPage, `(helm rollback .*)`)
 	s.publish("after")
 }
 
+// raisesDeletionLimit deletes 30 of 31 names, which the webhook refuses until the limit is raised.
 func (s *spoke) raisesDeletionLimit() {
 	const runbook = "docs/runbooks/SpokednsDeletionsRefused.md"
 	s.install()
 	www := s.publish("www")
-	defer s.keepsAnswering(s.bind.Addr, www)()
+	client := s.startQuerying(s.bind.Addr, www)
+	defer client.stopAndExpectNoFailures()
 	s.run("kubectl -n dns create ingress many --class=public --rule=n{1..30}.example.org/=web:80")
-	s.resolves("n30.example.org", hub)
-	s.kube("delete", "ingress/many")
+	s.awaitAddress("n30.example.org", hub)
+	s.kubectlInNamespace("delete", "ingress/many")
 	s.awaitOutput("DeletionsRefused", "get", "events")
-	s.follow(runbook, `\$ (kubectl .* logs .*)`)
+	s.runDocumented(runbook, `\$ (kubectl .* logs .*)`)
 	s.expectAnswer(s.bind.Addr, "n30.example.org", hub)
-	limit := s.documented(runbook, "set `rails.(\\w+)` to `1`")
-	s.upgrade("rails: {", "rails: {"+limit+": 1, ")
+
+	limitSetting := s.documented(runbook, "set `rails.(\\w+)` to `1`") // maxDeleteShare
+	s.upgrade(replace("rails: {", "rails: {"+limitSetting+": 1, "))
 	s.awaitDeleted("n30.example.org")
 }
 
@@ -183,15 +211,20 @@ func (h *suite) appliesOverlays() {
 	const overlays = "charts/kustomize/overlays/"
 	s := &spoke{terminal: h.newTerminal("dns"), bind: h.newBIND("public")}
 	s.write("secret", s.bind.Key.Secret)
-	s.edit(overlays+"development/config.yaml", "192.0.2.53:53", s.bind.Addr, "dev.example.org", "example.org")
-	s.edit(overlays+"production/config.yaml", "192.0.2.53:53", s.bind.Addr)
+	s.edit(overlays+"development/config.yaml",
+		replace("192.0.2.53:53", s.bind.Addr),
+		replace("dev.example.org", "example.org"))
+	s.edit(overlays+"production/config.yaml", replace("192.0.2.53:53", s.bind.Addr))
 	defer s.remove()
-	s.follow(page, `(kubectl create namespace .*\n.*\n.*)`)
-	www := s.request("www")
+
+	// The page's three commands create the namespace and the Secret, and apply the overlay for development.
+	s.runDocumented(page, `(kubectl create namespace .*\n.*\n.*)`)
+	www := s.createIngress("www")
 	s.await("condition=Available", "deploy/spokedns-webhook")
 	s.awaitOutput(www, "logs", "deploy/spokedns-webhook", "--container=webhook")
-	s.expectAnswer(s.bind.Addr, www) // no address, because of the dry run
-	s.follow(page, `(kubectl apply .*)`, "development", "production")
-	s.resolves(www, hub)
+	s.expectNoAddress(s.bind.Addr, www) // no address, because of the dry run
+
+	s.runDocumented(page, `(kubectl apply .*)`, replace("development", "production"))
+	s.awaitAddress(www, hub)
 	s.awaitOutput("ipcontroller", "get", "lease/spokedns-ipcontroller", "--output=jsonpath={.spec.holderIdentity}")
 }

@@ -165,6 +165,12 @@ func (h *suite) awaitAnswer(server, name, typ string, values ...string) {
 	}
 }
 
+// awaitNoAddress waits until the server has no A record for the name.
+func (h *suite) awaitNoAddress(server, name string) {
+	h.Helper()
+	h.awaitAnswer(server, name, "A")
+}
+
 // awaitReady waits until every pod in the namespace is ready.
 func (h *suite) awaitReady(namespace string) {
 	h.Helper()

@@ -8,10 +8,10 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
 // terminal runs commands of the manual in a directory with a copy of the charts, and in another namespace than the manual's.
@@ -26,8 +26,8 @@ func (h *suite) newTerminal(namespace string) *terminal {
 	return t
 }
 
-// run runs commands, after replacing pairs of old and new text.
-func (t *terminal) run(commands string, replacements ...string) string {
+// run makes the replacements in the commands, runs them, and returns their output.
+func (t *terminal) run(commands string, replacements ...replacement) string {
 	t.Helper()
 	commands = t.replaced(commands, replacements...)
 	// The manual's namespaces, dns and network, become the terminal's.
@@ -37,28 +37,38 @@ func (t *terminal) run(commands string, replacements ...string) string {
 	return t.shell(t.dir, commands)
 }
 
-// follow runs the commands that are the first group of a pattern in a page.
-func (t *terminal) follow(page, pattern string, replacements ...string) string {
+// runExpectingFailure is like run, for a command that must exit with an error.
+func (t *terminal) runExpectingFailure(command string) string {
+	t.Helper()
+	return t.run("! " + command)
+}
+
+// runDocumented runs the commands that are the first group of a pattern in a page.
+func (t *terminal) runDocumented(page, pattern string, replacements ...replacement) string {
 	t.Helper()
 	unindented := strings.ReplaceAll(t.documented(page, pattern), "\n    ", "\n")
 	return t.run(unindented, replacements...)
 }
 
-// replaced replaces pairs of old and new text. The old text must exist, so that no command uses the address of a changed example.
-func (h *suite) replaced(text string, replacements ...string) string {
+// replacement adapts a command or an example of the manual to the test.
+type replacement struct{ oldText, newText string }
+
+func replace(oldText, newText string) replacement { return replacement{oldText, newText} }
+
+// replaced makes the replacements in order. The old text must exist, so that no command uses the address of a changed example.
+func (h *suite) replaced(text string, replacements ...replacement) string {
 	h.Helper()
-	for pair := range slices.Chunk(replacements, 2) {
-		old, replacement := pair[0], pair[1]
-		if !strings.Contains(text, old) {
-			h.Fatalf("want %q in\n%s", old, text)
+	for _, r := range replacements {
+		if !strings.Contains(text, r.oldText) {
+			h.Fatalf("want %q in\n%s", r.oldText, text)
 		}
-		text = strings.ReplaceAll(text, old, replacement)
+		text = strings.ReplaceAll(text, r.oldText, r.newText)
 	}
 	return text
 }
 
 // example returns a file of the checkout, with replacements.
-func (h *suite) example(file string, replacements ...string) string {
+func (h *suite) example(file string, replacements ...replacement) string {
 	h.Helper()
 	const wholeFile = `(?s)(.*)`
 	return h.replaced(h.documented(file, wholeFile), replacements...)
@@ -69,7 +79,7 @@ func (t *terminal) write(file, text string) {
 	t.must(os.WriteFile(filepath.Join(t.dir, file), []byte(text), 0o600))
 }
 
-func (t *terminal) edit(file string, replacements ...string) {
+func (t *terminal) edit(file string, replacements ...replacement) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(t.dir, file))
 	t.must(err)
@@ -89,8 +99,8 @@ func (t *terminal) addProgram(name, program string) {
 	t.alias(name, file)
 }
 
-// kube runs kubectl in the terminal's namespace.
-func (t *terminal) kube(args ...string) string {
+// kubectlInNamespace runs kubectl in the terminal's namespace.
+func (t *terminal) kubectlInNamespace(args ...string) string {
 	t.Helper()
 	return t.kubectl(t.namespace, args...)
 }
@@ -104,7 +114,7 @@ func (t *terminal) apply(manifest string) {
 // await runs kubectl wait.
 func (t *terminal) await(condition string, objects ...string) {
 	t.Helper()
-	t.kube(append([]string{"wait", "--for=" + condition, "--timeout=" + waitTimeout.String()}, objects...)...)
+	t.kubectlInNamespace(append([]string{"wait", "--for=" + condition, "--timeout=" + waitTimeout.String()}, objects...)...)
 }
 
 // awaitOutput waits until the output of kubectl matches a pattern, and returns the last group.
@@ -126,9 +136,9 @@ func (t *terminal) awaitOutput(pattern string, args ...string) string {
 func (t *terminal) stop(component string) (start func()) {
 	pod := t.pod(t.namespace, component)
 	selector := "--selector=app.kubernetes.io/name=spokedns-" + component
-	t.kube("scale", "deployment", selector, "--replicas=0")
+	t.kubectlInNamespace("scale", "deployment", selector, "--replicas=0")
 	t.await("delete", "pod/"+pod.Name)
-	return func() { t.kube("scale", "deployment", selector, "--replicas=1") }
+	return func() { t.kubectlInNamespace("scale", "deployment", selector, "--replicas=1") }
 }
 
 // nsupdate sends updates that are signed with the file tsig.key.
@@ -153,10 +163,24 @@ func (h *suite) newBIND(name string) *stack.Named {
 	return bind
 }
 
-// keepsAnswering starts a client. The returned function stops it, and fails the test if a query has failed.
-func (h *suite) keepsAnswering(server string, names ...string) (stop func()) {
-	lookups := h.startLookups(server, names...)
-	return func() { h.expectNoFailures(h.procedureName(), h.stopLookups(lookups)) }
+// queryingClient queries names continuously during a procedure.
+type queryingClient struct {
+	suite   *suite
+	lookups *cluster.Lookups
+}
+
+func (h *suite) startQuerying(server string, names ...string) queryingClient {
+	return queryingClient{suite: h, lookups: h.startLookups(server, names...)}
+}
+
+func (c queryingClient) stopAndExpectNoFailures() {
+	c.suite.expectNoFailures(c.suite.procedureName(), c.suite.stopLookups(c.lookups))
+}
+
+// requireNoRecords waits until the name has no records of the type, and ends the test after a failure.
+func (h *suite) requireNoRecords(server, name, typ string) {
+	h.Helper()
+	h.requireAnswer(server, name, typ)
 }
 
 // requireAnswer is like awaitAnswer, but ends the test after a failure.

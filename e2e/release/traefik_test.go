@@ -27,14 +27,13 @@ func (h *suite) followsAService() {
 	h.must(h.Apply(h.Context(),
 		"{apiVersion: v1, kind: Service, metadata: {name: traefik, namespace: default}, spec: {type: LoadBalancer, ports: [{port: 80}]}}"))
 	h.must(h.Address(h.Context(), "default", "service/traefik", "203.0.113.31"))
-	_, err = h.Helm(h.Context(), h.Args("upgrade", scenario, "--wait",
+	h.helm(h.Args("upgrade", scenario, "--wait",
 		"--set-json", `webhook.externalDNS.sources=["ingress","service","traefik-proxy"]`,
 		"--set-json", `webhook.config.rails={"maxDeleteShare":1,"deleteAfter":"0s"}`,
 		"--set-json", `webhook.config.targets.traefik={"service":{"namespace":"default","name":"traefik"}}`,
 		"--set-json", `webhook.config.views[0].rules=[{"match":{"ingressClasses":["nginx-internal"]},"action":"drop"},`+
 			`{"match":{"hosts":["*.`+zone+`"]},"action":"rewrite","target":"traefik","evenWithoutAddress":true},`+
 			`{"action":"rewrite","target":"edge","evenWithoutAddress":true}]`)...)
-	h.must(err)
 	h.awaitReady(release.OnPremises)
 
 	var hosts []string
@@ -42,7 +41,7 @@ func (h *suite) followsAService() {
 		hosts = append(hosts, fmt.Sprintf("h%d.%s", i, zone))
 	}
 	h.ingressRoute("many", hosts...)
-	h.allAnswer(server, hosts, "203.0.113.31")
+	h.awaitAllAnswers(server, hosts, "203.0.113.31")
 
 	began := time.Now()
 	h.ingressRoute("whoami", "whoami.example.org")
@@ -51,14 +50,13 @@ func (h *suite) followsAService() {
 
 	began = time.Now()
 	h.must(h.Address(h.Context(), "default", "service/traefik", "203.0.113.32"))
-	h.allAnswer(server, hosts, "203.0.113.32")
+	h.awaitAllAnswers(server, hosts, "203.0.113.32")
 	h.Logf("%d names have the Service's new address %s after kubectl began", names, time.Since(began).Round(time.Millisecond))
 
 	_, err = h.Kubectl(h.Context(), "delete", "--namespace=default", "ingressroute/many", "ingressroute/whoami")
 	h.must(err)
-	h.allAnswer(server, append(hosts, "whoami.example.org")) // with no address
-	_, err = h.Helm(h.Context(), h.Args("upgrade", scenario, "--wait")...)
-	h.must(err)
+	h.awaitAllAnswers(server, append(hosts, "whoami.example.org")) // with no address
+	h.helm(h.Args("upgrade", scenario, "--wait")...)
 	h.awaitReady(release.OnPremises)
 	_, err = h.Kubectl(h.Context(), "delete", "--namespace=default", "service/traefik")
 	h.must(err)
@@ -75,8 +73,8 @@ func (h *suite) ingressRoute(name string, hosts ...string) {
 		"apiVersion: traefik.io/v1alpha1\nkind: IngressRoute\nmetadata: {name: %s, namespace: default}\nspec:\n  routes:\n%s", name, &routes)))
 }
 
-// allAnswer waits until the server answers each of the hosts with these addresses.
-func (h *suite) allAnswer(server string, hosts []string, addresses ...string) {
+// awaitAllAnswers waits until the server answers each of the hosts with these addresses.
+func (h *suite) awaitAllAnswers(server string, hosts []string, addresses ...string) {
 	h.Helper()
 	h.eventually(func(ctx context.Context) error {
 		for len(hosts) > 0 {

@@ -16,6 +16,7 @@ import (
 
 // uninstalls drains one release and uninstalls all of them. Only objects that existed before, or that the documentation lists, may remain.
 func (h *suite) uninstalls() {
+	const anyLabels = ""
 	retained := map[string][]string{ // docs/operating.md, "Uninstalling"
 		release.Center: {
 			"leases.coordination.k8s.io spokedns-corednsconfig",
@@ -43,33 +44,31 @@ func (h *suite) uninstalls() {
 		},
 	}
 
-	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.OnPremises], "--set", "webhook.drain=true", "--wait")...)
-	h.must(err)
-	h.expectAnswer(h.OnPremises.Addr, shop) // no address after the drain
+	h.upgradeScenario(release.OnPremises, "--set", "webhook.drain=true", "--wait")
+	h.expectNoAddress(h.OnPremises.Addr, shop) // no address after the drain
 
 	// In reverse order, because later releases depend on earlier ones.
 	for _, namespace := range slices.Backward(h.order) {
-		_, err := h.Helm(h.Context(), "uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
-		h.must(err)
+		h.helm("uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
 		// docs/zones.md, "Uninstalling"
-		_, err = h.Kubectl(h.Context(), "delete", "configmaps", "--selector=dns.spokedns.io/ledger-of", "--namespace", namespace)
+		_, err := h.Kubectl(h.Context(), "delete", "configmaps", "--selector=dns.spokedns.io/ledger-of", "--namespace", namespace)
 		h.must(err)
 		want := append([]string{"configmaps kube-root-ca.crt", "serviceaccounts default"}, retained[namespace]...)
 		slices.Sort(want)
 		h.eventually(func(ctx context.Context) error { // pods need time to terminate
-			if diff := cmp.Diff(want, h.objects(ctx, namespace, "")); diff != "" {
+			if diff := cmp.Diff(want, h.objects(ctx, namespace, anyLabels)); diff != "" {
 				return fmt.Errorf("left in %s: %s", namespace, diff)
 			}
 			return nil
 		})
 	}
-	if left := h.objects(h.Context(), "", "app.kubernetes.io/part-of=spokedns"); len(left) > 0 {
+	if left := h.objects(h.Context(), metav1.NamespaceAll, "app.kubernetes.io/part-of=spokedns"); len(left) > 0 {
 		h.Errorf("left in the cluster: %q", left)
 	}
 
 	// Uninstalling without a drain deletes no records.
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
-	h.gandiHas(camera, release.SiteAddress)
+	h.awaitAtGandi(camera, release.SiteAddress)
 }
 
 // objects lists the objects of all kinds except Events. An empty namespace or selector matches everything.

@@ -29,7 +29,7 @@ func TestUpgrade(t *testing.T) {
 	}
 	h := newSuite(t, from)
 	current := h.Package
-	h.Package = h.earlier[0]
+	h.Package = h.earlier[0]                                           // helm installs the chart in this field
 	h.order = slices.DeleteFunc(h.order, func(namespace string) bool { // the older release may have fewer examples
 		_, err := os.Stat(filepath.Join(h.Package.Dir, "examples", h.scenarios[namespace].Example+".yaml"))
 		return err != nil
@@ -40,23 +40,38 @@ func TestUpgrade(t *testing.T) {
 	if slices.Contains(h.order, release.Fresh) {
 		h.createRecords()
 	}
-	h.ingress("first", "public", "first.example.org", "10.1.0.50")
+	h.applyIngress("first", "public", "first.example.org", "10.1.0.50")
 	h.awaitAnswer(h.Public.Addr, "first.example.org", "A", hub)
-	before := h.queryAll()
-	t.Logf("%d names and types are answered", len(before))
+	answersBefore := h.queryAll()
+	t.Logf("%d names and types are answered", len(answersBefore))
 
 	h.Package = current
 	h.updateCRDs()
-	h.changeVersion("the upgrade", before, "first", "second", func(namespace string) []string {
-		return h.Args("upgrade", h.scenarios[namespace])
+	h.changeVersion(answersBefore, versionChange{
+		name:           "the upgrade",
+		removedIngress: "first",
+		addedIngress:   "second",
+		helmArgs:       func(namespace string) []string { return h.Args("upgrade", h.scenarios[namespace]) },
 	})
-	h.changeVersion("the rollback", before, "second", "third", func(namespace string) []string {
-		return []string{"rollback", release.Release, "--namespace", namespace}
+	h.changeVersion(answersBefore, versionChange{
+		name:           "the rollback",
+		removedIngress: "second",
+		addedIngress:   "third",
+		helmArgs: func(namespace string) []string {
+			return []string{"rollback", release.Release, "--namespace", namespace}
+		},
 	})
 }
 
+// versionChange is an upgrade or a rollback, with the Ingresses that change at the same time.
+type versionChange struct {
+	name                         string
+	removedIngress, addedIngress string
+	helmArgs                     func(namespace string) []string
+}
+
 // changeVersion upgrades or rolls back all releases while clients query continuously, one name is removed and another is added.
-func (h *suite) changeVersion(what string, before map[string]string, removed, added string, args func(namespace string) []string) {
+func (h *suite) changeVersion(answersBefore map[string]string, change versionChange) {
 	h.Helper()
 	began := time.Now()
 	lookups := map[string]*cluster.Lookups{}
@@ -64,13 +79,13 @@ func (h *suite) changeVersion(what string, before map[string]string, removed, ad
 		lookups[server] = h.startLookups(server, names...)
 	}
 
-	_, err := h.Kubectl(h.Context(), "delete", "ingress", removed)
+	_, err := h.Kubectl(h.Context(), "delete", "ingress", change.removedIngress)
 	h.must(err)
-	h.ingress(added, "public", added+".example.org", "10.1.0.50")
+	h.applyIngress(change.addedIngress, "public", change.addedIngress+".example.org", "10.1.0.50")
 	var group errgroup.Group
 	for _, namespace := range h.order {
 		group.Go(func() error {
-			if _, err := h.Helm(h.Context(), args(namespace)...); err != nil {
+			if _, err := h.Helm(h.Context(), change.helmArgs(namespace)...); err != nil {
 				return err
 			}
 			return stack.Eventually(h.Context(), waitTimeout, func(ctx context.Context) error { return h.checkReady(ctx, namespace) })
@@ -78,15 +93,15 @@ func (h *suite) changeVersion(what string, before map[string]string, removed, ad
 	}
 	h.must(group.Wait())
 
-	h.awaitAnswer(h.Public.Addr, added+".example.org", "A", hub)
-	h.awaitAnswer(h.Public.Addr, removed+".example.org", "A")
+	h.awaitAnswer(h.Public.Addr, change.addedIngress+".example.org", "A", hub)
+	h.awaitNoAddress(h.Public.Addr, change.removedIngress+".example.org")
 	for server, client := range lookups {
-		h.expectNoFailures(what+": "+server, h.stopLookups(client))
+		h.expectNoFailures(change.name+": "+server, h.stopLookups(client))
 	}
-	if diff := cmp.Diff(before, h.queryAll()); diff != "" {
-		h.Errorf("%s: answers before and after:\n%s", what, diff)
+	if diff := cmp.Diff(answersBefore, h.queryAll()); diff != "" {
+		h.Errorf("%s: answers before and after:\n%s", change.name, diff)
 	}
-	h.Logf("%s of %d releases took %s", what, len(h.order), time.Since(began).Round(time.Second))
+	h.Logf("%s of %d releases took %s", change.name, len(h.order), time.Since(began).Round(time.Second))
 }
 
 // updateCRDs runs the commands for CRDs from docs/upgrading.md.
@@ -94,6 +109,8 @@ func (h *suite) updateCRDs() {
 	h.Helper()
 	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "upgrading.md"))
 	h.must(err)
+
+	// The first group has kubectl's arguments, and the second the directory of the CRDs.
 	lines := regexp.MustCompile(`(?m)^    kubectl (apply .* )(charts/\w+/crds)\b`).FindAllStringSubmatch(string(page), -1)
 	if len(lines) == 0 {
 		h.Fatal("docs/upgrading.md has no command that updates CRDs")
@@ -118,8 +135,15 @@ func (h *suite) createRecords() {
 	h.Helper()
 	for typ, value := range valuesByType {
 		name := "all-" + strings.ToLower(typ)
-		h.must(h.Apply(h.Context(), fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSRecord\nmetadata: {name: %s, namespace: %s}\n"+
-			"spec: {zone: {name: public-dns-example.org}, name: %[1]s, type: %[3]s, values: [%[4]q]}\n", name, release.Fresh, typ, value)))
+		h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: dns.spokedns.io/v1alpha1
+kind: DNSRecord
+metadata: {name: %s, namespace: %s}
+spec:
+  zone: {name: public-dns-example.org}
+  name: %s
+  type: %s
+  values: [%q]
+`, name, release.Fresh, name, typ, value)))
 		h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/"+name, "--timeout=2m")
 	}
 }
@@ -135,6 +159,8 @@ func (h *suite) queryAll() map[string]string {
 	}
 
 	servers := map[string]string{"public": h.Public.Addr, "on premises": h.OnPremises.Addr, "central": h.centralAddr()}
+
+	// nameServerAddrs returns one address, or none if the older release has no name servers.
 	for _, addr := range h.nameServerAddrs("internal-dns") {
 		servers["internal in the cluster"] = addr
 	}

@@ -36,8 +36,8 @@ spec:
 
 // enlargeClaims enlarges the volume claims of a release, and checks that an upgrade with the new size works and keeps them.
 func (t *terminal) enlargeClaims(name, chart, storagePath string) {
-	claims := strings.Fields(t.kube("get", "pvc", "--selector=app.kubernetes.io/instance="+name, "--output=name"))
-	t.kube(append([]string{"patch", `--patch={"spec":{"resources":{"requests":{"storage":"16Gi"}}}}`}, claims...)...)
+	claims := strings.Fields(t.kubectlInNamespace("get", "pvc", "--selector=app.kubernetes.io/instance="+name, "--output=name"))
+	t.kubectlInNamespace(append([]string{"patch", `--patch={"spec":{"resources":{"requests":{"storage":"16Gi"}}}}`}, claims...)...)
 	t.run(fmt.Sprintf("helm upgrade %s %s -n dns --reuse-values --set %s.resources.requests.storage=16Gi --wait", name, chart, storagePath))
 	t.await("jsonpath={.spec.resources.requests.storage}=16Gi", claims...)
 }
@@ -48,7 +48,8 @@ func (h *suite) enlargesEtcdVolumes() {
 }
 
 func (z *zoneTest) enlargesVolumes() {
-	defer z.keepsAnswering(z.server, z.www)()
+	client := z.startQuerying(z.server, z.www)
+	defer client.stopAndExpectNoFailures()
 	z.enlargeClaims("bind", "charts/nameserver", "storage")
 	z.publish("after")
 }

@@ -34,10 +34,10 @@ func (h *suite) pausesAName() {
 // encryptsOwnership turns on encryption, and changes the TTL so that existing ownership records are written again.
 func (h *suite) encryptsOwnership() {
 	const page = "docs/several-clusters.md"
-	h.paste(release.Workload, h.documented(page, `(openssl rand .*\n.*)`))
+	h.runInNamespace(release.Workload, h.documented(page, `(openssl rand .*\n.*)`))
 	secret := h.documented(page, "`(\\S+txtEncryptSecret)`") + "=ownership"
-	h.helm(h.Args("upgrade", h.scenarios[release.Workload], "--set", secret, "--wait")...)
-	h.helm(h.Args("upgrade", h.scenarios[release.Workload], "--set", secret, "--set", "webhook.config.views[0].ttl=61s")...)
+	h.upgradeScenario(release.Workload, "--set", secret, "--wait")
+	h.upgradeScenario(release.Workload, "--set", secret, "--set", "webhook.config.views[0].ttl=61s")
 
 	server := h.centralAddr()
 	h.eventually(func(ctx context.Context) error {
