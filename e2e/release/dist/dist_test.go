@@ -32,7 +32,7 @@ const (
 )
 
 func TestReleaseIsCompleteAndReproducible(t *testing.T) {
-	dir, built := release(t)
+	dir, built := buildRelease(t)
 	run(t, dir, "sha256sum", "--check", "--strict", "--quiet", "SHA256SUMS")
 	var programs []string
 	for _, image := range built {
@@ -40,47 +40,55 @@ func TestReleaseIsCompleteAndReproducible(t *testing.T) {
 	}
 
 	t.Run("checksums match the flat files", func(t *testing.T) { verifyFlat(t, dir) })
-	t.Run("programs run", func(t *testing.T) {
-		for _, program := range programs {
-			unpacked := t.TempDir()
-			run(t, dir, "tar", "-xzf", "programs/"+program+"-"+version+"-linux-"+runtime.GOARCH+".tar.gz", "-C", unpacked)
-			if out := run(t, unpacked, "./"+program, "--version"); out != version+"\n" {
-				t.Errorf("%s --version prints %q", program, out)
-			}
-			run(t, unpacked, "test", "-s", "LICENSE", "-a", "-s", "README.md")
-			if program == "corednsconfig" && !bytes.Contains(read(t, unpacked, program), []byte("\nappVersion: "+version+"\n")) {
-				t.Error("corednsconfig embeds the chart of another version")
-			}
-		}
-	})
-	t.Run("charts name the images", func(t *testing.T) {
-		var want, named []string
-		for _, program := range programs {
-			ref := registry + "/" + program + ":" + version
-			want = append(want, ref)
-			index := run(t, dir, "tar", "-xOf", "images/"+program+"-"+version+".tar", "index.json")
-			if !strings.Contains(index, `"`+ref+`"`) {
-				t.Errorf("%s is not in the archive: %s", ref, index)
-			}
-		}
-		for chart, values := range charts(t, dir) {
-			for _, file := range values {
-				manifest := run(t, dir, "helm", "template", "dns", chart, "--values", file)
-				named = append(named, regexp.MustCompile(`registry[.]example[.][^"\s]*`).FindAllString(manifest, -1)...)
-			}
-		}
-		slices.Sort(named)
-		if diff := cmp.Diff(want, slices.Compact(named)); diff != "" {
-			t.Error(diff)
-		}
-	})
+	t.Run("programs run", func(t *testing.T) { verifyPrograms(t, dir, programs) })
+	t.Run("charts name the images", func(t *testing.T) { verifyImageNames(t, dir, programs) })
 	t.Run("images and charts are pushed", func(t *testing.T) { verifyPushedRelease(t, dir, built) })
 	t.Run("a second build is identical", func(t *testing.T) {
-		again, _ := release(t)
+		again, _ := buildRelease(t)
 		if diff := cmp.Diff(string(read(t, dir, "SHA256SUMS")), string(read(t, again, "SHA256SUMS"))); diff != "" {
 			t.Error(diff)
 		}
 	})
+}
+
+// verifyPrograms unpacks and runs each program.
+func verifyPrograms(t *testing.T, dir string, programs []string) {
+	for _, program := range programs {
+		unpacked := t.TempDir()
+		run(t, dir, "tar", "-xzf", "programs/"+program+"-"+version+"-linux-"+runtime.GOARCH+".tar.gz", "-C", unpacked)
+		if out := run(t, unpacked, "./"+program, "--version"); out != version+"\n" {
+			t.Errorf("%s --version prints %q", program, out)
+		}
+		run(t, unpacked, "test", "-s", "LICENSE", "-a", "-s", "README.md") // both exist and are not empty
+		if program == "corednsconfig" && !bytes.Contains(read(t, unpacked, program), []byte("\nappVersion: "+version+"\n")) {
+			t.Error("corednsconfig embeds the chart of another version")
+		}
+	}
+}
+
+// verifyImageNames checks that the image archives and the rendered charts use the release's registry and version.
+func verifyImageNames(t *testing.T, dir string, programs []string) {
+	var want []string
+	for _, program := range programs {
+		ref := registry + "/" + program + ":" + version
+		want = append(want, ref)
+		index := run(t, dir, "tar", "-xOf", "images/"+program+"-"+version+".tar", "index.json")
+		if !strings.Contains(index, `"`+ref+`"`) {
+			t.Errorf("%s is not in the archive: %s", ref, index)
+		}
+	}
+
+	var named []string
+	for chart, values := range valuesFilesByChart(t, dir) {
+		for _, file := range values {
+			manifest := run(t, dir, "helm", "template", "dns", chart, "--values", file)
+			named = append(named, regexp.MustCompile(`registry[.]example[.][^"\s]*`).FindAllString(manifest, -1)...)
+		}
+	}
+	slices.Sort(named)
+	if diff := cmp.Diff(want, slices.Compact(named)); diff != "" {
+		t.Error(diff)
+	}
 }
 
 // verifyPushedRelease pushes a release to a local registry, and reads its images and a chart back.
@@ -123,8 +131,8 @@ func verifyPushedRelease(t *testing.T, dir string, built []images.Image) {
 	}
 }
 
-// release builds a release for this platform.
-func release(t *testing.T) (string, []images.Image) {
+// buildRelease builds a release for this platform.
+func buildRelease(t *testing.T) (string, []images.Image) {
 	t.Helper()
 	source, err := images.SourceOf(t.Context(), stack.Root(), os.Getenv)
 	if err == nil {
@@ -143,8 +151,8 @@ func release(t *testing.T) (string, []images.Image) {
 	return dir, built
 }
 
-// charts returns the values files for each chart archive: the examples for the umbrella chart, and minimal values for the others.
-func charts(t *testing.T, dir string) map[string][]string {
+// valuesFilesByChart returns files for each chart archive: the examples for the umbrella chart, and minimal values for the others.
+func valuesFilesByChart(t *testing.T, dir string) map[string][]string {
 	t.Helper()
 	unpacked := t.TempDir()
 	run(t, dir, "tar", "-xzf", "charts/spokedns-"+version+".tgz", "-C", unpacked)
@@ -156,24 +164,37 @@ func charts(t *testing.T, dir string) map[string][]string {
 	out := map[string][]string{}
 	for _, source := range sources {
 		name := filepath.Base(filepath.Dir(source))
-		values := filepath.Join(stack.Root(), "e2e", "charts", "testdata", name, "least.yaml")
+		archive := "charts/" + name + "-" + version + ".tgz"
 		if name == "spokedns" {
-			values = filepath.Join(unpacked, name, "examples", "*.yaml")
+			out[archive] = umbrellaExamples(t, unpacked)
+		} else {
+			out[archive] = []string{writeValuesWithoutImages(t, unpacked, name)}
 		}
-		files, err := filepath.Glob(values)
-		if err != nil || len(files) == 0 {
-			t.Fatalf("%s: %d files, %v", values, len(files), err)
-		}
-		if name != "spokedns" { // a release names its images without values
-			text := regexp.MustCompile(`(?m)^(image|setup): .*\n`).ReplaceAll(read(t, files[0]), nil)
-			files[0] = filepath.Join(unpacked, name+".yaml")
-			if err := os.WriteFile(files[0], text, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		out["charts/"+name+"-"+version+".tgz"] = files
 	}
 	return out
+}
+
+func umbrellaExamples(t *testing.T, unpacked string) []string {
+	t.Helper()
+	pattern := filepath.Join(unpacked, "spokedns", "examples", "*.yaml")
+	files, err := filepath.Glob(pattern)
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%s: %d files, %v", pattern, len(files), err)
+	}
+	return files
+}
+
+// writeValuesWithoutImages copies a chart's minimal values to dir, and returns the path. It omits the lines that set an image, because a
+// released chart must have its images as defaults.
+func writeValuesWithoutImages(t *testing.T, dir, chart string) string {
+	t.Helper()
+	values := read(t, stack.Root(), "e2e", "charts", "testdata", chart, "least.yaml")
+	values = regexp.MustCompile(`(?m)^(image|setup): .*\n`).ReplaceAll(values, nil)
+	path := filepath.Join(dir, chart+".yaml")
+	if err := os.WriteFile(path, values, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 // run runs a program in dir and returns its output. For helm, it uses the pinned version with an empty home directory.
