@@ -25,7 +25,7 @@ func TestDockerfile(t *testing.T) {
 		}
 		return strings.TrimSpace(string(out))
 	}
-	system := func(name, debianPackage string) string {
+	programPath := func(name, debianPackage string) string {
 		t.Helper()
 		program, err := stack.System(name, debianPackage)
 		if err != nil {
@@ -33,35 +33,40 @@ func TestDockerfile(t *testing.T) {
 		}
 		return program
 	}
-	builder := system("buildah", "buildah")
+	buildahPath := programPath("buildah", "buildah")
 	buildah := func(args ...string) string {
 		t.Helper()
-		return output(builder, append([]string{
+		return output(buildahPath, append([]string{
 			"--root", filepath.Join(storage, "root"), "--runroot", filepath.Join(storage, "run"), "--storage-driver", "vfs",
 		}, args...)...)
 	}
 
+	// Make the base image. It has the commands that the Dockerfile runs, and a CA bundle that can be recognized later.
 	authorities := filepath.Join(t.TempDir(), "ca-certificates.crt")
 	if err := os.WriteFile(authorities, []byte("authorities"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	base := buildah("from", "scratch")
 	for _, applet := range []string{"sh", "mkdir", "cp"} {
-		buildah("copy", base, system("busybox", "busybox-static"), "/bin/"+applet)
+		buildah("copy", base, programPath("busybox", "busybox-static"), "/bin/"+applet)
 	}
 	buildah("copy", base, authorities, "/etc/ssl/certs/ca-certificates.crt")
 	buildah("copy", base, t.TempDir(), "/tmp")
 	buildah("config", "--env", "PATH=/usr/local/go/bin:/bin", "--env", "GOPATH=/go", "--env", "GOCACHE=/cache", base)
 	buildah("commit", "--quiet", base, "localhost/golang")
 
+	// Build the Dockerfile on that base, with this machine's Go and its build cache mounted.
 	buildah("build", "--isolation", "chroot", "--platform", "linux/"+runtime.GOARCH, "--tag", "localhost/tiny",
 		"--volume", output("go", "env", "GOROOT")+":/usr/local/go:ro", "--volume", output("go", "env", "GOCACHE")+":/cache",
 		"--build-arg", "GO=localhost/golang", "--build-arg", "PROGRAM=tiny", "--build-arg", "VERSION=1.2.3", root)
-	image := buildah("mount", buildah("from", "localhost/tiny"))
-	if version := output(filepath.Join(image, "spokedns")); version != "1.2.3" {
+
+	// Mount the result, and check its files.
+	container := buildah("from", "localhost/tiny")
+	imageRoot := buildah("mount", container)
+	if version := output(filepath.Join(imageRoot, "spokedns")); version != "1.2.3" {
 		t.Errorf("the program in the image has version %q", version)
 	}
-	trusted, err := os.ReadFile(filepath.Join(image, "etc/ssl/certs/ca-certificates.crt"))
+	trusted, err := os.ReadFile(filepath.Join(imageRoot, "etc/ssl/certs/ca-certificates.crt"))
 	if err != nil || string(trusted) != "authorities" {
 		t.Errorf("the image trusts %q, %v", trusted, err)
 	}
