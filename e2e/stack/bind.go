@@ -70,11 +70,16 @@ func (s *Stack) BIND(ctx context.Context, cfg BINDConfig) (*BIND, error) {
 }
 
 // Configure rewrites the configuration, for the next start or `rndc reconfig`. Addresses and keys do not change.
-//
-// It raises BIND's limit of 20 SOA queries per second, because each new zone needs one.
 func (b *BIND) Configure(cfg BINDConfig) error {
+	conf := keyStatements(slices.Concat([]TSIGKey{b.Key}, cfg.Keys, []TSIGKey{b.ControlKey})) +
+		b.optionsAndControls(withDefaultOptions(cfg.Options)) +
+		inViews(cfg.Views, cfg.Statements)
+	return os.WriteFile(filepath.Join(b.Dir, "named.conf"), []byte(conf), 0o600)
+}
+
+// keyStatements declares the keys. Of several keys with one name, it declares the first.
+func keyStatements(keys []TSIGKey) string {
 	var conf strings.Builder
-	keys := slices.Concat([]TSIGKey{b.Key}, cfg.Keys, []TSIGKey{b.ControlKey})
 	seen := map[string]bool{}
 	for _, k := range keys {
 		if !seen[k.Name] {
@@ -82,36 +87,49 @@ func (b *BIND) Configure(cfg BINDConfig) error {
 		}
 		seen[k.Name] = true
 	}
+	return conf.String()
+}
 
-	host, port, _ := net.SplitHostPort(b.Addr)
-	_, control, _ := net.SplitHostPort(b.Control)
+// withDefaultOptions adds the defaults for the options that are not set yet.
+func withDefaultOptions(options string) string {
 	for _, fallback := range []string{"allow-new-zones yes;", "empty-zones-enable no;", "recursion no;"} {
-		if optionName, _, _ := strings.Cut(fallback, " "); !strings.Contains(cfg.Options, optionName) {
-			cfg.Options += " " + fallback
+		if optionName, _, _ := strings.Cut(fallback, " "); !strings.Contains(options, optionName) {
+			options += " " + fallback
 		}
 	}
-	fmt.Fprintf(&conf, `options {
-	directory %[1]q; pid-file "named.pid"; session-keyfile "session.key";
-	listen-on port %[2]s { %[6]s; }; listen-on-v6 { none; };
+	return options
+}
+
+// optionsAndControls returns these two blocks. It raises BIND's limit of 20 SOA queries per second, because each new zone needs one.
+func (b *BIND) optionsAndControls(moreOptions string) string {
+	host, port, _ := net.SplitHostPort(b.Addr)
+	_, controlPort, _ := net.SplitHostPort(b.Control)
+	return fmt.Sprintf(`options {
+	directory %q; pid-file "named.pid"; session-keyfile "session.key";
+	listen-on port %s { %s; }; listen-on-v6 { none; };
 	dnssec-validation no; notify no;
 	tcp-clients 1000; transfers-out 100; transfers-in 100; transfers-per-ns 100; serial-query-rate 1000;
-	%[3]s
+	%s
 };
-controls { inet 127.0.0.1 port %[4]s allow { 127.0.0.1; } keys { %[5]q; }; };
-`, b.Dir, port, cfg.Options, control, b.ControlKey.Name, host)
+controls { inet 127.0.0.1 port %s allow { 127.0.0.1; } keys { %q; }; };
+`, b.Dir, port, host, moreOptions, controlPort, b.ControlKey.Name)
+}
 
-	if len(cfg.Views) == 0 {
-		conf.WriteString(cfg.Statements)
+// inViews repeats the statements in each view. Without views, it returns them unchanged.
+func inViews(views []string, statements string) string {
+	if len(views) == 0 {
+		return statements
 	}
-	for i, v := range cfg.Views {
+	var conf strings.Builder
+	for i, v := range views {
 		// The last view matches all clients. The views before it match one source address each: 127.0.0.2, 127.0.0.3, and so on.
 		match := "any;"
-		if i < len(cfg.Views)-1 {
+		if i < len(views)-1 {
 			match = fmt.Sprintf("127.0.0.%d;", i+2)
 		}
-		fmt.Fprintf(&conf, "view %q { match-clients { %s }; %s };\n", v, match, cfg.Statements)
+		fmt.Fprintf(&conf, "view %q { match-clients { %s }; %s };\n", v, match, statements)
 	}
-	return os.WriteFile(filepath.Join(b.Dir, "named.conf"), []byte(conf.String()), 0o600)
+	return conf.String()
 }
 
 // Files are the names of the zone files and journals that begin with a prefix.

@@ -58,39 +58,51 @@ func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 		"named": "bind9", "rndc": "bind9-utils", "sh": "dash",
 		"sleep": "coreutils", "head": "coreutils", "base64": "coreutils", "cat": "coreutils",
 	} {
-		// Prefer this version's own program, and fall back to the system's.
-		program := filepath.Join(v.dir, "usr", "sbin", name)
-		libraries := filepath.Join(v.dir, "usr", "lib", "*-linux-*")
-		if _, err := os.Stat(program); v.dir == "" || err != nil {
-			if program, err = System(name, debianPackage); err != nil {
-				return nil, err
-			}
-			libraries = ""
-		}
-		files["/"+name] = program
-
-		cmd := exec.CommandContext(ctx, "ldd", program)
-		found, err := filepath.Glob(libraries)
+		program, libraryDirs, err := v.locate(name, debianPackage)
 		if err != nil {
 			return nil, err
 		}
-		cmd.Env = append(os.Environ(), "LD_LIBRARY_PATH="+strings.Join(found, ":"))
-		out, err := cmd.Output()
-		if err != nil {
-			return nil, fmt.Errorf("ldd %s: %w", program, err)
-		}
-		for line := range strings.Lines(string(out)) {
-			words := strings.Fields(line)
-			switch {
-			case len(words) > 2 && words[1] == "=>": // name => path (address)
-				library, path := words[0], words[2]
-				files["/lib/"+library] = path
-			case strings.HasPrefix(words[0], "/"): // the loader
-				files[words[0]] = words[0]
-			}
+		files["/"+name] = program
+		if err := addLibraries(ctx, files, program, libraryDirs); err != nil {
+			return nil, err
 		}
 	}
 	return files, nil
+}
+
+// locate returns this version's own program and the directories of its libraries. If the version has no such program, it returns the
+// system's, which needs no additional directories.
+func (v BINDVersion) locate(name, debianPackage string) (program string, libraryDirs []string, err error) {
+	program = filepath.Join(v.dir, "usr", "sbin", name)
+	_, err = os.Stat(program)
+	hasOwnProgram := v.dir != "" && err == nil
+	if !hasOwnProgram {
+		program, err = System(name, debianPackage)
+		return program, nil, err
+	}
+	libraryDirs, err = filepath.Glob(filepath.Join(v.dir, "usr", "lib", "*-linux-*"))
+	return program, libraryDirs, err
+}
+
+// addLibraries adds a program's shared libraries and its loader to the files of an image.
+func addLibraries(ctx context.Context, files map[string]string, program string, libraryDirs []string) error {
+	cmd := exec.CommandContext(ctx, "ldd", program)
+	cmd.Env = append(os.Environ(), "LD_LIBRARY_PATH="+strings.Join(libraryDirs, ":"))
+	out, err := cmd.Output()
+	if err != nil {
+		return fmt.Errorf("ldd %s: %w", program, err)
+	}
+	for line := range strings.Lines(string(out)) {
+		words := strings.Fields(line)
+		switch {
+		case len(words) > 2 && words[1] == "=>": // name => path (address)
+			library, path := words[0], words[2]
+			files["/lib/"+library] = path
+		case strings.HasPrefix(words[0], "/"): // the loader
+			files[words[0]] = words[0]
+		}
+	}
+	return nil
 }
 
 // Program is the path of named or named-checkconf.

@@ -31,7 +31,8 @@ func (c Clock) Set(ahead time.Duration) error {
 // Env returns the environment variable that makes a program use the clock.
 func (c Clock) Env() string { return "WRONG_CLOCK=" + string(c) }
 
-// wrongClock is added to Go's package time.
+// wrongClock is added to Go's package time. It keeps reading a Clock's file into the variable wrong, which the patched time.Now adds to
+// the real time. Package time cannot import os, so the code uses that package's own open, read, closefd and atoi.
 const wrongClock = `package time
 
 import "syscall"
@@ -71,27 +72,32 @@ func follow(file string) {
 func ProgramWithClock(ctx context.Context, name string) (string, error) {
 	path := filepath.Join(Root(), "bin", "test", "spokedns-"+name+"-clock")
 	return build(ctx, name, path, func(cmd *exec.Cmd) (done func(), err error) {
-		original, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
-		if err != nil {
-			return nil, err
-		}
-		goroot, err := os.MkdirTemp("", "spokedns-go-")
-		if err != nil {
-			return nil, err
-		}
-		cmd.Path = filepath.Join(goroot, "bin", "go")
-		cmd.Env = append(cmd.Env, "GOROOT="+goroot, "GOTOOLCHAIN=local")
-		// Every package is compiled again, which takes much longer with optimizations.
-		const afterGoBuild = 2 // the position after the words "go build"
-		cmd.Args = slices.Insert(cmd.Args, afterGoBuild, "-gcflags=all=-N -l -dwarf=false")
-		cmd.Env = append(cmd.Env, RareGC)
-		removeCopy := func() { _ = os.RemoveAll(goroot) }
-		return removeCopy, copyGo(strings.TrimSpace(string(original)), goroot)
+		return usePatchedGo(ctx, cmd)
 	})
 }
 
-// copyGo copies the toolchain and adds wrongClock to its package time.
-func copyGo(original, to string) error {
+// usePatchedGo makes a `go build` command use a temporary, patched copy of Go. The caller must remove the copy after the build.
+func usePatchedGo(ctx context.Context, cmd *exec.Cmd) (removeCopy func(), err error) {
+	original, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
+	if err != nil {
+		return nil, err
+	}
+	goroot, err := os.MkdirTemp("", "spokedns-go-")
+	if err != nil {
+		return nil, err
+	}
+	cmd.Path = filepath.Join(goroot, "bin", "go")
+	cmd.Env = append(cmd.Env, "GOROOT="+goroot, "GOTOOLCHAIN=local")
+	// Every package is compiled again, which takes much longer with optimizations.
+	const afterGoBuild = 2 // the position after the words "go build"
+	cmd.Args = slices.Insert(cmd.Args, afterGoBuild, "-gcflags=all=-N -l -dwarf=false")
+	cmd.Env = append(cmd.Env, RareGC)
+	removeCopy = func() { _ = os.RemoveAll(goroot) }
+	return removeCopy, copyAndPatchGo(strings.TrimSpace(string(original)), goroot)
+}
+
+// copyAndPatchGo copies the toolchain and makes its time.Now add the offset of wrongClock.
+func copyAndPatchGo(original, to string) error {
 	source, err := os.ReadFile(filepath.Join(original, "src", "time", "time.go"))
 	if err != nil {
 		return err
@@ -123,13 +129,8 @@ func copyGo(original, to string) error {
 	return nil
 }
 
-// clock returns the environment of a C program whose clock is ahead of the machine's. It compiles replacements for the time functions of
-// the C library, which LD_PRELOAD loads.
-func (s *Stack) clock(ctx context.Context, ahead time.Duration) ([]string, error) {
-	if ahead == 0 {
-		return nil, nil
-	}
-	const code = `#define _GNU_SOURCE
+// shiftedClockSource replaces the time functions of the C library. %d stands for the offset in seconds.
+const shiftedClockSource = `#define _GNU_SOURCE
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
@@ -152,13 +153,20 @@ int gettimeofday(struct timeval *out, void *zone) {
 	return 0;
 }
 `
+
+// shiftedClockEnv returns the environment of a C program whose clock is ahead of the machine's. It compiles shiftedClockSource to a
+// library for LD_PRELOAD.
+func (s *Stack) shiftedClockEnv(ctx context.Context, ahead time.Duration) ([]string, error) {
+	if ahead == 0 {
+		return nil, nil
+	}
 	compiler, err := System("gcc", "gcc")
 	if err != nil {
 		return nil, err
 	}
 	path := filepath.Join(s.Dir, fmt.Sprintf("clock%+d", int(ahead.Seconds())))
 	source, library := path+".c", path+".so"
-	if err := os.WriteFile(source, fmt.Appendf(nil, code, int(ahead.Seconds())), 0o600); err != nil {
+	if err := os.WriteFile(source, fmt.Appendf(nil, shiftedClockSource, int(ahead.Seconds())), 0o600); err != nil {
 		return nil, err
 	}
 	compile := exec.CommandContext(ctx, compiler, "-shared", "-fPIC", "-O2", "-o", library, source)

@@ -56,29 +56,13 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	lifetime := cmp.Or(cfg.Lifetime, 24*time.Hour)
 	err = writeFiles(k.dir, map[string]string{
 		"krb5.conf": krb5Conf(k.Realm, k.KDC),
-		"kdc.conf": fmt.Sprintf(`[logging]
-	kdc = STDERR
-[realms]
-	%[1]s = {
-		kdc_listen = %[2]s
-		kdc_tcp_listen = %[2]s
-		database_name = %[3]s/principal
-		key_stash_file = %[3]s/stash
-		max_life = %[4]ds
-		supported_enctypes = aes256-cts:normal aes128-cts:normal
-	}
-`, k.Realm, k.KDC, k.dir, int(lifetime.Seconds())),
+		"kdc.conf":  k.kdcConf(lifetime),
 	})
 	if err != nil {
 		return nil, err
 	}
 
-	// Create the realm's database, and store its master key in a file.
-	if _, err := k.run(ctx, "", "kdb5_util", "krb5-kdc", "create", "-s", "-P", "master"); err != nil {
-		return nil, err
-	}
-	err = k.Admin(ctx, fmt.Sprintf("addprinc +requires_preauth -pw %q %s", k.Password, k.User), "addprinc -randkey DNS/"+k.Server)
-	if err != nil {
+	if err := k.createDatabase(ctx); err != nil {
 		return nil, err
 	}
 	if k.Keytab, err = k.Keys(ctx, "DNS/"+k.Server); err != nil {
@@ -89,7 +73,7 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	if err != nil {
 		return nil, err
 	}
-	clock, err := s.clock(ctx, cfg.Ahead)
+	clock, err := s.shiftedClockEnv(ctx, cfg.Ahead)
 	if err != nil {
 		return nil, err
 	}
@@ -97,6 +81,32 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	cmd.Env = slices.Concat(os.Environ(), k.env, clock)
 	k.Part, err = s.Start(ctx, name, connects("tcp", k.KDC), cmd)
 	return k, err
+}
+
+// createDatabase creates the realm's database with two principals: the user and the DNS service.
+func (k *Kerberos) createDatabase(ctx context.Context) error {
+	const noInput = ""
+	// -s stores the master key in a file, and -P is its password.
+	if _, err := k.run(ctx, noInput, "kdb5_util", "krb5-kdc", "create", "-s", "-P", "master"); err != nil {
+		return err
+	}
+	return k.Admin(ctx, fmt.Sprintf("addprinc +requires_preauth -pw %q %s", k.Password, k.User), "addprinc -randkey DNS/"+k.Server)
+}
+
+// kdcConf is the configuration of the KDC, whose tickets are valid for at most the lifetime.
+func (k *Kerberos) kdcConf(lifetime time.Duration) string {
+	return fmt.Sprintf(`[logging]
+	kdc = STDERR
+[realms]
+	%[1]s = {
+		kdc_listen = %[2]s
+		kdc_tcp_listen = %[2]s
+		database_name = %[3]s/principal
+		key_stash_file = %[3]s/stash
+		max_life = %[4]ds
+		supported_enctypes = aes256-cts:normal aes128-cts:normal
+	}
+`, k.Realm, k.KDC, k.dir, int(lifetime.Seconds()))
 }
 
 // krb5Conf is the configuration of a realm's clients.
@@ -117,13 +127,16 @@ func krb5Conf(realm, kdc string) string {
 // Admin runs commands of kadmin, "addprinc -pw secret svc-dns" for example.
 func (k *Kerberos) Admin(ctx context.Context, commands ...string) error {
 	out, err := k.run(ctx, strings.Join(commands, "\n")+"\n", "kadmin.local", "krb5-admin-server")
+	if err != nil {
+		return err
+	}
 	// kadmin prints errors, but still exits with status 0. Its errors have the form "<problem> while <action>".
 	for line := range strings.Lines(out) {
-		if err == nil && strings.Contains(line, " while ") {
-			err = fmt.Errorf("kadmin.local: %s", strings.TrimSpace(line))
+		if strings.Contains(line, " while ") {
+			return fmt.Errorf("kadmin.local: %s", strings.TrimSpace(line))
 		}
 	}
-	return err
+	return nil
 }
 
 // Keys exports a principal's keys to a keytab without changing them, and returns its path.

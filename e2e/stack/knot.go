@@ -57,19 +57,11 @@ key:
 template:
   - id: default
     storage: %[1]q
-`, k.Dir, host, port, k.Key.Name, k.Key.Algorithm, k.Key.Secret) + cfg.More
-	ready := connects("unix", k.Socket)
-	if len(cfg.Zones) > 0 {
-		ready = servesAll(k.Addr, cfg.Zones)
-		conf += fmt.Sprintf("acl:\n  - id: webhook\n    key: %s\n    action: [transfer, update]\nzone:\n", k.Key.Name)
-	}
-	for _, zone := range cfg.Zones {
-		conf += fmt.Sprintf("  - domain: %s\n    file: %s.db\n    acl: webhook\n", zone, zone)
-	}
+`, k.Dir, host, port, k.Key.Name, k.Key.Algorithm, k.Key.Secret) + cfg.More + knotZoneSections(cfg.Zones, k.Key)
 
 	confFile := filepath.Join(k.Dir, "knot.conf")
 	database := filepath.Join(k.Dir, "confdb")
-	if err := errors.Join(writeEmpty(k.Dir, cfg.Zones), os.WriteFile(confFile, []byte(conf), 0o600)); err != nil {
+	if err := errors.Join(writeEmptyZones(k.Dir, cfg.Zones), os.WriteFile(confFile, []byte(conf), 0o600)); err != nil {
 		return nil, err
 	}
 	knotc, err := System("knotc", "knot")
@@ -84,12 +76,33 @@ template:
 	if err != nil {
 		return nil, err
 	}
+	ready := connects("unix", k.Socket)
+	if len(cfg.Zones) > 0 {
+		ready = servesAll(k.Addr, cfg.Zones)
+	}
 	k.start = func(ctx context.Context) (*Part, error) {
 		// If another process has reused the PID after a crash, Knot assumes that it is already running.
 		_ = os.Remove(filepath.Join(k.Dir, "knot.pid"))
 		return s.Start(ctx, name, ready, exec.Command(knotd, "-C", database))
 	}
 	return k, k.Restart(ctx)
+}
+
+// knotZoneSections declares the zones, and allows the key to transfer and update them.
+func knotZoneSections(zones []string, key TSIGKey) string {
+	if len(zones) == 0 {
+		return ""
+	}
+	conf := fmt.Sprintf(`acl:
+  - id: webhook
+    key: %s
+    action: [transfer, update]
+zone:
+`, key.Name)
+	for _, zone := range zones {
+		conf += fmt.Sprintf("  - domain: %s\n    file: %s.db\n    acl: webhook\n", zone, zone)
+	}
+	return conf
 }
 
 // KnotFollower starts a Knot DNS server that transfers a catalog zone and its member zones from

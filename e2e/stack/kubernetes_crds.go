@@ -42,17 +42,9 @@ func TraefikCRDs() (string, error) {
 func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 	var definitions []*unstructured.Unstructured
 	for _, path := range paths {
-		files := []string{path}
-		fi, err := os.Stat(path)
+		files, err := crdFiles(path)
 		if err != nil {
 			return err
-		}
-		if fi.IsDir() {
-			if files, err = filepath.Glob(filepath.Join(path, "*.yaml")); err != nil {
-				return err
-			}
-			// Skip the Gateway API's experimental group: no program here reads it, and older API servers reject its validation rules.
-			files = slices.DeleteFunc(files, func(file string) bool { return strings.Contains(file, ".x-k8s.io_") })
 		}
 		for _, file := range files {
 			applied, err := a.applyCRDFile(ctx, file)
@@ -67,11 +59,28 @@ func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 	}
 
 	for _, crd := range definitions {
-		if err := Eventually(ctx, 30*time.Second, func(ctx context.Context) error { return a.served(ctx, crd) }); err != nil {
+		if err := Eventually(ctx, 30*time.Second, func(ctx context.Context) error { return a.checkServed(ctx, crd) }); err != nil {
 			return fmt.Errorf("definition %s: %w", crd.GetName(), err)
 		}
 	}
 	return nil
+}
+
+// crdFiles returns the YAML files in a directory, or the path itself if it is a file.
+func crdFiles(path string) ([]string, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.IsDir() {
+		return []string{path}, nil
+	}
+	files, err := filepath.Glob(filepath.Join(path, "*.yaml"))
+	if err != nil {
+		return nil, err
+	}
+	// Skip the Gateway API's experimental group: no program here reads it, and older API servers reject its validation rules.
+	return slices.DeleteFunc(files, func(file string) bool { return strings.Contains(file, ".x-k8s.io_") }), nil
 }
 
 func (a *APIServer) applyCRDFile(ctx context.Context, file string) (definitions []*unstructured.Unstructured, err error) {
@@ -97,9 +106,9 @@ func (a *APIServer) applyCRDFile(ctx context.Context, file string) (definitions 
 	return definitions, nil
 }
 
-// served returns an error until the server lists the CRD's objects, and names their kind in discovery. Both begin a moment after the
+// checkServed returns an error until the server lists the CRD's objects, and names their kind in discovery. Both begin a moment after the
 // CRD is reported as established, in any order, and clients keep the first discovery that they read.
-func (a *APIServer) served(ctx context.Context, crd *unstructured.Unstructured) error {
+func (a *APIServer) checkServed(ctx context.Context, crd *unstructured.Unstructured) error {
 	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")
 	kind, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "kind")
@@ -115,7 +124,7 @@ func (a *APIServer) served(ctx context.Context, crd *unstructured.Unstructured) 
 			return err
 		}
 		if _, err := a.mapper.RESTMapping(schema.GroupKind{Group: group, Kind: kind}, name); err != nil {
-			a.mapper.Reset()
+			a.mapper.Reset() // so that the next check reads discovery again
 			return err
 		}
 	}

@@ -38,53 +38,58 @@ type Named struct {
 // and more than 100 records in an RRset. It also turns off the logs of updates and transfers, which would cost more than the updates
 // themselves.
 func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
-	env, err := s.clock(ctx, cfg.Ahead)
+	env, err := s.shiftedClockEnv(ctx, cfg.Ahead)
 	if err != nil {
 		return nil, err
 	}
-	c := BINDConfig{
-		Name: cmp.Or(cfg.Name, "named"), Host: cmp.Or(cfg.Host, "127.0.0.1"), Zones: cfg.Zones, Keys: cfg.Keys, Version: cfg.Version, Env: env,
+	bind := BINDConfig{
+		Name: cmp.Or(cfg.Name, "named"), Host: cmp.Or(cfg.Host, "127.0.0.1"),
+		Zones: cfg.Zones, Keys: cfg.Keys, Version: cfg.Version, Env: env,
 		Options:    "check-integrity no; max-records-per-type 0;",
 		Statements: "logging { category update { null; }; category xfer-out { null; }; category security { null; }; };\n",
 	}
-	if len(c.Keys) == 0 {
-		c.Keys = []TSIGKey{defaultKey()}
+	if len(bind.Keys) == 0 {
+		bind.Keys = []TSIGKey{defaultKey()}
 	}
-	dir := filepath.Join(s.Dir, c.Name)
+	dir := filepath.Join(s.Dir, bind.Name)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 
 	n := &Named{zones: cfg.Zones}
 	if cfg.TLS {
-		if err := n.listenTLS(dir, &c); err != nil {
+		if err := n.configureTLS(dir, &bind); err != nil {
 			return nil, err
 		}
 	}
 	if k := cfg.Kerberos; k != nil {
-		c.Options += fmt.Sprintf(" tkey-gssapi-keytab %q;", k.Keytab)
-		c.Env = append(c.Env, k.env...)
-		cfg.ZoneOptions = cmp.Or(cfg.ZoneOptions, fmt.Sprintf(
-			"update-policy { grant %[1]s zonesub ANY; grant %[2]s zonesub ANY; }; allow-transfer { key %[1]q; key %[2]q; };",
-			c.Keys[0].Name, k.Principal()))
+		bind.Options += fmt.Sprintf(" tkey-gssapi-keytab %q;", k.Keytab)
+		bind.Env = append(bind.Env, k.env...)
 	}
 
-	if cfg.ZoneOptions == "" {
-		var all string
-		for _, k := range c.Keys {
-			all += fmt.Sprintf("key %q; ", k.Name)
-		}
-		cfg.ZoneOptions = fmt.Sprintf("allow-update { %s}; allow-transfer { %s};", all, all)
-	}
+	zoneOptions := cmp.Or(cfg.ZoneOptions, zonePermissions(bind.Keys, cfg.Kerberos))
 	for _, zone := range cfg.Zones {
-		c.Statements += fmt.Sprintf("zone %q { type primary; file %q; %s };\n", zone, zone+".db", cfg.ZoneOptions)
+		bind.Statements += fmt.Sprintf("zone %q { type primary; file %q; %s };\n", zone, zone+".db", zoneOptions)
 	}
-	if err := writeEmpty(dir, cfg.Zones); err != nil {
+	if err := writeEmptyZones(dir, cfg.Zones); err != nil {
 		return nil, err
 	}
 
-	n.BIND, err = s.BIND(ctx, c)
+	n.BIND, err = s.BIND(ctx, bind)
 	return n, err
+}
+
+// zonePermissions returns the statements that allow updates and transfers: for all keys, or with Kerberos for its user and the first key.
+func zonePermissions(keys []TSIGKey, kerberos *Kerberos) string {
+	if kerberos != nil {
+		return fmt.Sprintf("update-policy { grant %[1]s zonesub ANY; grant %[2]s zonesub ANY; }; allow-transfer { key %[1]q; key %[2]q; };",
+			keys[0].Name, kerberos.Principal())
+	}
+	var allKeys string
+	for _, k := range keys {
+		allKeys += fmt.Sprintf("key %q; ", k.Name)
+	}
+	return fmt.Sprintf("allow-update { %s}; allow-transfer { %s};", allKeys, allKeys)
 }
 
 // Wipe empties all zones and forgets their history, as an administrator's accident would; the server
@@ -95,18 +100,19 @@ func (n *Named) Wipe() error {
 			return err
 		}
 	}
-	return writeEmpty(n.Dir, n.zones)
+	return writeEmptyZones(n.Dir, n.zones)
 }
 
-func (n *Named) listenTLS(dir string, c *BINDConfig) error {
+// configureTLS writes certificates to dir, and adds a listener for DNS over TLS to the configuration.
+func (n *Named) configureTLS(dir string, bind *BINDConfig) error {
 	port, err := FreePort()
 	if err != nil {
 		return err
 	}
-	n.TLSAddr = fmt.Sprintf("%s:%d", c.Host, port)
+	n.TLSAddr = fmt.Sprintf("%s:%d", bind.Host, port)
 	n.CAFile = filepath.Join(dir, "ca.crt")
 	cert, key := filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
-	c.Options += fmt.Sprintf(" listen-on port %d tls ours { %s; };", port, c.Host)
-	c.Statements += fmt.Sprintf("tls ours { cert-file %q; key-file %q; };\n", cert, key)
-	return writeCertificates(dir, "dns", c.Host, "dns.internal")
+	bind.Options += fmt.Sprintf(" listen-on port %d tls ours { %s; };", port, bind.Host)
+	bind.Statements += fmt.Sprintf("tls ours { cert-file %q; key-file %q; };\n", cert, key)
+	return writeCertificates(dir, "dns", bind.Host, "dns.internal")
 }

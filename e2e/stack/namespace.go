@@ -24,6 +24,7 @@ type vethPair struct {
 	outside, inside string // addresses of its ends
 }
 
+// namespace creates a network namespace that has only a loopback device.
 func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) {
 	unshare, err := System("unshare", "util-linux")
 	if err != nil {
@@ -33,7 +34,7 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 	if n.ip, err = System("ip", "iproute2"); err != nil {
 		return nil, err
 	}
-	own, err := os.Readlink("/proc/self/ns/net")
+	hostNamespace, err := os.Readlink("/proc/self/ns/net")
 	if err != nil {
 		return nil, err
 	}
@@ -50,15 +51,7 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 		return nil, err
 	}
 
-	err = n.holder.await(ctx, func(context.Context) error { // until unshare has become sleep
-		theirs, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/net", n.holder.PID()))
-		program, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", n.holder.PID()))
-		unshared := theirs != own && string(program) == "sleep\n"
-		if err == nil && !unshared {
-			err = errors.New("there is no network namespace yet")
-		}
-		return err
-	})
+	err = n.holder.await(ctx, func(context.Context) error { return n.checkCreated(hostNamespace) })
 	if err == nil {
 		err = run(n.Command(exec.Command(n.ip, "link", "set", "lo", "up")))
 	}
@@ -69,35 +62,60 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 	return n, nil
 }
 
-// connect adds a veth pair, of which a namespace can have two. The subnets are in 198.18.0.0/15, which is reserved for network tests (RFC
-// 2544). They are derived from the process ID, so that concurrent namespaces do not collide.
-func (n *namespace) connect(name string) (vethPair, error) {
-	pid := n.holder.PID()
+// checkCreated returns an error until the holder has left the host's namespace, and has reached its last command, sleep.
+func (n *namespace) checkCreated(hostNamespace string) error {
+	holderNamespace, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/net", n.holder.PID()))
+	if err != nil {
+		return err
+	}
+	program, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", n.holder.PID())) // an unreadable name counts as not ready
+	if holderNamespace == hostNamespace || string(program) != "sleep\n" {
+		return errors.New("there is no network namespace yet")
+	}
+	return nil
+}
+
+// linkAddresses returns the two addresses of a namespace's link 0 or 1. Each link has a /30 in 198.18.0.0/15, which is reserved for network
+// tests (RFC 2544). The subnets are derived from the holder's process ID, so that concurrent namespaces do not collide.
+func linkAddresses(pid, link int) (outside, inside string) {
 	const (
 		rangeSize  = 1 << 17        // addresses in a /15
 		subnetSize = 4              // addresses in a /30
 		blockSize  = 2 * subnetSize // addresses for one namespace
 		blocks     = rangeSize / blockSize
 	)
-	subnetOffset := (pid%blocks)*blockSize + n.links*subnetSize
+	subnetOffset := (pid%blocks)*blockSize + link*subnetSize
 	address := func(host int) string {
 		offset := subnetOffset + host // from 198.18.0.0
-		return netip.AddrFrom4([4]byte{198, byte(18 + offset>>16), byte(offset >> 8), byte(offset)}).String()
+		return netip.AddrFrom4([4]byte{198, byte(18 + (offset >> 16)), byte(offset >> 8), byte(offset)}).String()
 	}
+	return address(1), address(2)
+}
+
+// connect adds a veth pair, of which a namespace can have two. name is that of the device inside the namespace.
+func (n *namespace) connect(name string) (vethPair, error) {
+	pid := n.holder.PID()
 	letter := 'a' + n.links
-	pair := vethPair{device: fmt.Sprintf("spk%d%c", pid, letter), outside: address(1), inside: address(2)}
+	pair := vethPair{device: fmt.Sprintf("spk%d%c", pid, letter)}
+	pair.outside, pair.inside = linkAddresses(pid, n.links)
 	n.links++
 
-	for _, args := range []string{
+	onHost := []string{
 		fmt.Sprintf("link add %s type veth peer name %s netns %d", pair.device, name, pid),
 		fmt.Sprintf("address add %s/30 dev %s", pair.outside, pair.device),
 		fmt.Sprintf("link set %s up", pair.device),
-	} {
+	}
+	for _, args := range onHost {
 		if err := run(exec.Command(n.ip, strings.Fields(args)...)); err != nil {
 			return pair, err
 		}
 	}
-	for _, args := range []string{fmt.Sprintf("address add %s/30 dev %s", pair.inside, name), fmt.Sprintf("link set %s up", name)} {
+
+	inNamespace := []string{
+		fmt.Sprintf("address add %s/30 dev %s", pair.inside, name),
+		fmt.Sprintf("link set %s up", name),
+	}
+	for _, args := range inNamespace {
 		if err := run(n.Command(exec.Command(n.ip, strings.Fields(args)...))); err != nil {
 			return pair, err
 		}

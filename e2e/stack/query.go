@@ -123,17 +123,14 @@ func exchange(ctx context.Context, addr, name, typ string) (*dns.Msg, error) {
 
 // records returns the records of the type from the answer section, or from the referral if the response is one.
 func records(in *dns.Msg, name, typ string) []dns.RR {
-	all := in.Answer
-	referral := !in.Authoritative && len(in.Answer) == 0
-	if referral {
-		all = append(slices.Clone(in.Ns), in.Extra...)
+	hasOtherType := func(rr dns.RR) bool { return rr.Header().Rrtype != dns.StringToType[typ] }
+	isReferral := !in.Authoritative && len(in.Answer) == 0
+	if !isReferral {
+		return slices.DeleteFunc(slices.Clone(in.Answer), hasOtherType)
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(rr dns.RR) bool {
-		if rr.Header().Rrtype != dns.StringToType[typ] {
-			return true
-		}
-		// A referral also has records of other names, such as the addresses of name servers.
-		return referral && !strings.EqualFold(rr.Header().Name, dns.Fqdn(name))
+	// A referral also has records of other names, such as the addresses of name servers.
+	return slices.DeleteFunc(slices.Concat(in.Ns, in.Extra), func(rr dns.RR) bool {
+		return hasOtherType(rr) || !strings.EqualFold(rr.Header().Name, dns.Fqdn(name))
 	})
 }
 
@@ -145,18 +142,25 @@ func valueOf(rr dns.RR) string {
 	}
 	var b strings.Builder
 	for _, s := range txt.Txt {
-		for i := 0; i < len(s); i++ {
-			switch {
-			case s[i] != '\\':
-				b.WriteByte(s[i])
-			case i+3 < len(s) && s[i+1] >= '0' && s[i+1] <= '9': // \DDD, a byte in decimal
-				hundreds, tens, ones := s[i+1]-'0', s[i+2]-'0', s[i+3]-'0'
-				b.WriteByte(100*hundreds + 10*tens + ones)
-				i += 3
-			case i+1 < len(s): // \X, the character X itself
-				b.WriteByte(s[i+1])
-				i++
-			}
+		b.WriteString(unescapeTXT(s))
+	}
+	return b.String()
+}
+
+// unescapeTXT replaces the escape sequences of a zone file by the bytes that they stand for.
+func unescapeTXT(s string) string {
+	var b strings.Builder
+	for i := 0; i < len(s); i++ {
+		switch {
+		case s[i] != '\\':
+			b.WriteByte(s[i])
+		case i+3 < len(s) && s[i+1] >= '0' && s[i+1] <= '9': // \DDD, a byte in decimal
+			hundreds, tens, ones := s[i+1]-'0', s[i+2]-'0', s[i+3]-'0'
+			b.WriteByte(100*hundreds + 10*tens + ones)
+			i += 3
+		case i+1 < len(s): // \X, the character X itself
+			b.WriteByte(s[i+1])
+			i++
 		}
 	}
 	return b.String()

@@ -61,8 +61,8 @@ func (d *Server) Query(ctx context.Context, name, typ string) ([]string, error) 
 // emptyZone is a zone file with only SOA and NS records. It works for any origin.
 const emptyZone = "@ 3600 SOA ns hostmaster 1 3600 600 604800 60\n@ 3600 NS ns.invalid.\n"
 
-// writeEmpty writes the files of zones that have nothing in them.
-func writeEmpty(dir string, zones []string) error {
+// writeEmptyZones writes the files of zones that have nothing in them.
+func writeEmptyZones(dir string, zones []string) error {
 	for _, zone := range zones {
 		if err := os.WriteFile(filepath.Join(dir, zone+".db"), []byte(emptyZone), 0o600); err != nil {
 			return err
