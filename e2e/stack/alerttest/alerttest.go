@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -46,15 +45,16 @@ type Alert struct {
 // Watch renders an alert of a chart, and scrapes /metrics below each URL for the first time.
 func Watch(t *testing.T, chart, name string, urls ...string) *Alert {
 	t.Helper()
-	all := rules(t, chart)
+	chartRules := rules(t, chart)
 	queries := panelQueries(t, chart)
-	i := slices.IndexFunc(all, func(r rule) bool { return r.Alert == name })
-	panel := slices.IndexFunc(queries, func(q string) bool { return strings.Contains(q, "ALERTS") })
-	if i < 0 || panel < 0 {
+	ruleIndex := slices.IndexFunc(chartRules, func(r rule) bool { return r.Alert == name })
+	panelIndex := slices.IndexFunc(queries, func(q string) bool { return strings.Contains(q, "ALERTS") })
+	if ruleIndex < 0 || panelIndex < 0 {
 		t.Fatalf("chart %s has no alert %s, or no panel for alerts", chart, name)
 	}
 
-	a := &Alert{t: t, chart: chart, rule: all[i], panel: queries[panel], job: chart, urls: urls}
+	a := &Alert{t: t, chart: chart, rule: chartRules[ruleIndex], panel: queries[panelIndex], job: chart, urls: urls}
+	// If the rule selects a job, the scraped series must have that job's label.
 	if m := regexp.MustCompile(`job="([^"]+)"`).FindStringSubmatch(a.rule.Expr); m != nil {
 		a.job = m[1] // the tests of the charts compare this job with the ServiceMonitors
 	}
@@ -82,10 +82,11 @@ func (a *Alert) await(want int, failure string) {
 	dir := a.t.TempDir()
 	err := stack.Eventually(a.t.Context(), stack.Patience, func(ctx context.Context) error {
 		now = a.scrape(ctx)
-		// Add the series that have just appeared, and keep the first values of the others.
-		first := maps.Clone(now)
-		maps.Copy(first, a.first)
-		a.first = first
+		for series, value := range now {
+			if _, seen := a.first[series]; !seen {
+				a.first[series] = value
+			}
+		}
 		return a.evaluate(ctx, dir, now, want)
 	})
 	if err != nil {
@@ -96,25 +97,47 @@ func (a *Alert) await(want int, failure string) {
 
 // scrape returns the series that the rule names, with the labels that Prometheus adds, and the series up.
 func (a *Alert) scrape(ctx context.Context) map[string]float64 {
-	sample := regexp.MustCompile(`(?m)^(\w+)(?:\{(.*)\})? (\S+)$`)
+	sample := regexp.MustCompile(`(?m)^(\w+)(?:\{(.*)\})? (\S+)$`) // name{labels} value
 	out := map[string]float64{}
 	for _, url := range a.urls {
 		target := fmt.Sprintf("namespace=%q,job=%q,instance=%q", namespace, a.job, url)
-		body, err := stack.Get(ctx, http.DefaultClient, url+"/metrics")
-		body += "\nup 1"
-		if err != nil {
-			body = "up 0"
-		}
-		for _, m := range sample.FindAllStringSubmatch(body, -1) {
+		for _, m := range sample.FindAllStringSubmatch(metricsWithUp(ctx, url), -1) {
 			name, labels, value := m[1], m[2], m[3]
 			if strings.Contains(a.rule.Expr, name) {
 				series := name + "{" + target + "," + labels + "}"
-				out[series], err = strconv.ParseFloat(value, 64)
+				number, err := strconv.ParseFloat(value, 64)
 				must(a.t, err)
+				out[series] = number
 			}
 		}
 	}
 	return out
+}
+
+// metricsWithUp returns a program's metrics as text, with the series up, in which Prometheus records whether the scrape has succeeded.
+func metricsWithUp(ctx context.Context, url string) string {
+	body, err := stack.Get(ctx, http.DefaultClient, url+"/metrics")
+	if err != nil {
+		return "up 0"
+	}
+	return body + "\nup 1"
+}
+
+// extrapolate continues a series that has gone from first to last. It returns the simulated start value, and the increase in each minute.
+func extrapolate(series string, first, last float64) (start, step float64) {
+	const clockStart = 0 // of promtool's simulated time
+	name, _, _ := strings.Cut(series, "{")
+	isTimestamp := strings.HasSuffix(name, "_timestamp_seconds")
+	switch {
+	case strings.HasSuffix(name, "_total"): // a counter repeats its increase
+		return last, max(0, last-first)
+	case isTimestamp && last > first: // it has advanced, so it keeps up with the clock
+		return clockStart, time.Minute.Seconds()
+	case isTimestamp: // it has not advanced, so it gets older and older
+		return clockStart, 0
+	default: // a gauge keeps its value
+		return last, 0
+	}
 }
 
 // evaluate returns an error unless the dashboard shows what is wanted: someAlerts or noAlerts.
@@ -122,19 +145,9 @@ func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64
 	type object = map[string]any
 	var input []object
 	for series, value := range now {
-		step := 0.0 // the increase in each simulated minute
-		name, _, _ := strings.Cut(series, "{")
-		switch {
-		case strings.HasSuffix(name, "_total"):
-			step = max(0, value-a.first[series])
-		case strings.HasSuffix(name, "_timestamp_seconds"):
-			if value > a.first[series] {
-				step = time.Minute.Seconds()
-			}
-			value = 0 // the start of promtool's clock
-		}
+		start, step := extrapolate(series, a.first[series], value)
 		// promtool's notation for a series is start+step, followed by x and the number of steps.
-		input = append(input, object{"series": series, "values": fmt.Sprintf("%f+%fx%d", value, step, simulatedMinutes)})
+		input = append(input, object{"series": series, "values": fmt.Sprintf("%f+%fx%d", start, step, simulatedMinutes)})
 	}
 
 	check := object{
