@@ -27,7 +27,7 @@ type cgroups struct {
 // newCgroups makes the control groups of the node whose first process is pid.
 func newCgroups(pid int) (*cgroups, error) {
 	g := &cgroups{name: cgroupPrefix + strconv.Itoa(pid)}
-	hierarchies, unified, err := cgroupHierarchies()
+	hierarchies, isVersion2, err := cgroupHierarchies()
 	if err != nil {
 		return nil, err
 	}
@@ -37,19 +37,25 @@ func newCgroups(pid int) (*cgroups, error) {
 			return nil, errors.Join(g.remove(), withPrivilegeHint(err))
 		}
 		g.dirs = append(g.dirs, dir)
-
-		system := filepath.Join(dir, "system")
-		if unified {
-			err = errors.Join(delegate(hierarchy), delegate(dir), os.Mkdir(system, 0o755))
-		} else {
-			err = errors.Join(inheritCPUs(hierarchy, dir), os.Mkdir(system, 0o755), inheritCPUs(dir, system))
-		}
-		err = errors.Join(err, raiseCPUWeight(dir), raiseCPUWeight(system))
-		if err != nil {
+		if err := setUpNodeGroup(hierarchy, dir, isVersion2); err != nil {
 			return nil, errors.Join(g.remove(), withPrivilegeHint(err))
 		}
 	}
 	return g, nil
+}
+
+// setUpNodeGroup configures a node's new group at dir, and creates its child group "system".
+func setUpNodeGroup(hierarchy, dir string, isVersion2 bool) error {
+	system := filepath.Join(dir, "system")
+	var err error
+	if isVersion2 {
+		// A group can only pass on the controllers that its parent has passed to it.
+		err = errors.Join(delegate(hierarchy), delegate(dir), os.Mkdir(system, 0o755))
+	} else {
+		// Each new group needs the CPUs of its parent.
+		err = errors.Join(inheritCPUs(hierarchy, dir), os.Mkdir(system, 0o755), inheritCPUs(dir, system))
+	}
+	return errors.Join(err, raiseCPUWeight(dir), raiseCPUWeight(system))
 }
 
 // raiseCPUWeight gives a group ten times the default CPU weight. By default a whole node gets as much as one compiler process, and its
@@ -73,7 +79,7 @@ func withPrivilegeHint(err error) error {
 
 // cgroupHierarchies returns the root of cgroup v2, or all hierarchies of v1. The latter include the v2 hierarchy without controllers, which
 // runc also uses.
-func cgroupHierarchies() (dirs []string, unified bool, err error) {
+func cgroupHierarchies() (dirs []string, isVersion2 bool, err error) {
 	if _, err := os.Stat(filepath.Join(cgroupRoot, "cgroup.controllers")); err == nil {
 		return []string{cgroupRoot}, true, nil
 	}
@@ -122,7 +128,7 @@ func inheritCPUs(parent, dir string) error {
 	for _, file := range []string{"cpuset.cpus", "cpuset.mems"} {
 		value, err := os.ReadFile(filepath.Join(parent, file))
 		if errors.Is(err, fs.ErrNotExist) {
-			continue
+			continue // not the hierarchy of the cpuset controller
 		}
 		if err != nil {
 			return err

@@ -129,7 +129,8 @@ func Up(ctx context.Context, dir string, opts Options) (*Cluster, error) {
 	return c, nil
 }
 
-func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
+// up starts the node, and then each component as soon as the components that it needs are ready.
+func (c *Cluster) up(ctx context.Context, opts Options) error {
 	begin := time.Now()
 	reached := func(name string) { c.Steps = append(c.Steps, Step{Name: name, After: time.Since(begin)}) }
 	initProgram, err := Program(ctx, c.Dir, "./stack/cluster/pause")
@@ -142,13 +143,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	}
 	images = append(images, opts.Images...)
 
-	if err := sweepCgroups(); err != nil {
-		return err
-	}
-	if c.node, err = newNode(ctx, c.Dir, c.Name, initProgram, opts.Detached); err != nil {
-		return err
-	}
-	if c.HostIP, c.NodeIP, err = c.node.connectToHost(ctx, c.ServiceCIDR); err != nil {
+	if err := c.createNode(ctx, initProgram, opts.Detached); err != nil {
 		return err
 	}
 	if err := c.writePKI(); err != nil {
@@ -156,6 +151,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	}
 	reached("node sandbox")
 
+	// The container runtime and the control plane start side by side.
 	var controlPlane, runtime, remaining errgroup.Group
 	defer func() { // leave no goroutine running after an error
 		_ = runtime.Wait()
@@ -174,19 +170,20 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	}
 	reached("API server ready")
 
-	volumes := func(ctx context.Context) error { return c.addVolumes(ctx, opts.Volumes) }
-	for _, start := range []func(context.Context) error{c.startControllerManager, c.startScheduler, c.applyDNS, volumes} {
-		remaining.Go(func() error { return start(ctx) })
-	}
+	// These steps need only the API server.
+	remaining.Go(func() error { return c.startControllerManager(ctx) })
+	remaining.Go(func() error { return c.startScheduler(ctx) })
+	remaining.Go(func() error { return c.applyDNS(ctx) })
+	remaining.Go(func() error { return c.addVolumes(ctx, opts.Volumes) })
 	if err := runtime.Wait(); err != nil {
 		return err
 	}
 	reached("images imported")
 
-	for _, start := range []func(context.Context) error{c.startKubelet, c.startKubeProxy} {
-		remaining.Go(func() error { return start(ctx) })
-	}
-	if err := errors.Join(c.nodeReady(ctx), remaining.Wait()); err != nil {
+	// The kubelet also needs the container runtime.
+	remaining.Go(func() error { return c.startKubelet(ctx) })
+	remaining.Go(func() error { return c.startKubeProxy(ctx) })
+	if err := errors.Join(c.awaitNodeReady(ctx), remaining.Wait()); err != nil {
 		return err
 	}
 	reached("node ready")
@@ -198,7 +195,19 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	return nil
 }
 
-func (c *Cluster) nodeReady(ctx context.Context) error {
+// createNode removes the control groups that killed nodes have left, starts the node's sandbox, and connects it to this machine.
+func (c *Cluster) createNode(ctx context.Context, initProgram string, isDetached bool) (err error) {
+	if err := sweepCgroups(); err != nil {
+		return err
+	}
+	if c.node, err = newNode(ctx, c.Dir, c.Name, initProgram, isDetached); err != nil {
+		return err
+	}
+	c.HostIP, c.NodeIP, err = c.node.connectToHost(ctx, c.ServiceCIDR)
+	return err
+}
+
+func (c *Cluster) awaitNodeReady(ctx context.Context) error {
 	for _, condition := range []string{"create", "condition=Ready"} {
 		if _, err := c.Kubectl(ctx, "", "wait", "--for="+condition, "node/"+c.Name, "--timeout=60s"); err != nil {
 			return err

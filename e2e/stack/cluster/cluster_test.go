@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -17,7 +16,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+// probeRef is the image of an HTTP server that resolves names (/lookup) and fetches URLs (/get) from inside its pod.
 const probeRef = "localhost/probe:1"
+
+const noStdin = ""
 
 // workload is a Deployment that meets the restricted Pod Security Standard, with a ClusterIP and a NodePort Service.
 const workload = `
@@ -59,7 +61,11 @@ func TestClusters(t *testing.T) {
 	settings := machineSettings(t)
 	image := probeImage(t)
 	hub, spoke := startBoth(t, Options{Name: "hub", Images: []Image{image}}, Options{Name: "spoke", Images: []Image{image}})
-	t.Run("pods under the restricted standard become ready", func(t *testing.T) { deploys(t, hub) })
+	t.Run("pods under the restricted standard become ready", func(t *testing.T) {
+		deploy(t, hub)
+		refusesLaxPods(t, hub)
+		reportsVersions(t, hub)
+	})
 	t.Run("pods resolve", func(t *testing.T) { resolves(t, hub) })
 	t.Run("services answer", func(t *testing.T) { servesServices(t, hub) })
 	t.Run("pods reach servers of this machine", func(t *testing.T) { reachesHost(t, hub) })
@@ -87,16 +93,11 @@ func TestClusters(t *testing.T) {
 func startBoth(t *testing.T, first, second Options) (a, b *Cluster) {
 	t.Helper()
 	dir := t.TempDir()
-	secondUp := make(chan error, 1)
-	go func() {
-		var err error
-		b, err = Up(t.Context(), dir, second)
-		secondUp <- err
-	}()
 	var secondErr error
-	wait := sync.OnceFunc(func() { secondErr = <-secondUp })
+	var secondStart sync.WaitGroup
+	secondStart.Go(func() { b, secondErr = Up(t.Context(), dir, second) })
 	t.Cleanup(func() { // closes the second cluster even if the first fails to start or a test fails
-		wait()
+		secondStart.Wait()
 		if b != nil {
 			_ = b.Close()
 		}
@@ -106,7 +107,7 @@ func startBoth(t *testing.T, first, second Options) (a, b *Cluster) {
 	})
 
 	a = Start(t, first)
-	wait()
+	secondStart.Wait()
 	if secondErr != nil {
 		t.Fatal(secondErr)
 	}
@@ -114,21 +115,23 @@ func startBoth(t *testing.T, first, second Options) (a, b *Cluster) {
 	return a, b
 }
 
-func deploys(t *testing.T, c *Cluster) {
-	deploy(t, c)
-	_, err := c.Kubectl(t.Context(), "", "--namespace", "strict", "run", "lax", "--image", probeRef)
+func refusesLaxPods(t *testing.T, c *Cluster) {
+	_, err := c.Kubectl(t.Context(), noStdin, "--namespace", "strict", "run", "lax", "--image", probeRef)
 	if err == nil || !strings.Contains(err.Error(), "violates PodSecurity") {
 		t.Errorf("a pod without a security context: got %v, want a refusal", err)
 	}
+}
 
-	version, err := c.Kubectl(t.Context(), "", "version", "--output", "yaml")
+// reportsVersions reads the version of Kubernetes, and that of CoreDNS with both `kubectl logs` and `kubectl exec`.
+func reportsVersions(t *testing.T, c *Cluster) {
+	version, err := c.Kubectl(t.Context(), noStdin, "version", "--output", "yaml")
 	if err != nil || strings.Count(version, "gitVersion: v1.37.3") != 2 {
 		t.Errorf("got %v, %s; want the server and the client to say v1.37.3", err, version)
 	}
 
 	for _, command := range [][]string{{"logs", "deployment/coredns"}, {"exec", "deployment/coredns", "--", "/coredns", "-version"}} {
 		args := append([]string{"--namespace", "kube-system"}, command...)
-		if out := kubectl(t, c, "", args...); !strings.Contains(out, "CoreDNS-1.15.0") {
+		if out := kubectl(t, c, noStdin, args...); !strings.Contains(out, "CoreDNS-1.15.0") {
 			t.Errorf("kubectl %v: got %s", command, out)
 		}
 	}
@@ -138,12 +141,12 @@ func deploy(t *testing.T, c *Cluster) {
 	t.Helper()
 	kubectl(t, c, workload, "apply", "--filename", "-")
 	start := time.Now()
-	kubectl(t, c, "", "--namespace", "strict", "rollout", "status", "deployment/probe", "--timeout=60s")
+	kubectl(t, c, noStdin, "--namespace", "strict", "rollout", "status", "deployment/probe", "--timeout=60s")
 	t.Logf("rolled out in %.1fs", time.Since(start).Seconds())
 }
 
 func resolves(t *testing.T, c *Cluster) {
-	service := strings.TrimSpace(kubectl(t, c, "", "--namespace", "strict",
+	service := strings.TrimSpace(kubectl(t, c, noStdin, "--namespace", "strict",
 		"get", "service", "probe", "--output", "jsonpath={.spec.clusterIP}"))
 	for host, want := range map[string]string{
 		"kubernetes.default.svc.cluster.local": "10.96.0.1",
@@ -158,13 +161,13 @@ func resolves(t *testing.T, c *Cluster) {
 }
 
 func servesServices(t *testing.T, c *Cluster) {
-	if got := awaitProbe(t, c, "/healthz", "", ""); got != "ok" {
+	if got := awaitProbeHealth(t, c); got != "ok" {
 		t.Errorf("NodePort from this machine: got %s", got)
 	}
-	if got := awaitProbe(t, c, "/get", "url", "http://probe.strict/healthz"); got != "ok" {
+	if got := fetchFromPod(t, c, "http://probe.strict/healthz"); got != "ok" {
 		t.Errorf("ClusterIP from a pod: got %s", got)
 	}
-	if got := awaitProbe(t, c, "/get", "url", "http://"+c.NodeIP.String()+":30080/healthz"); got != "ok" {
+	if got := fetchFromPod(t, c, "http://"+c.NodeIP.String()+":30080/healthz"); got != "ok" {
 		t.Errorf("NodePort from a pod: got %s", got)
 	}
 	dig, err := c.Exec(t.Context(), "dig", "+short", "@"+c.DNSIP.String(), "-x", "10.96.0.10")
@@ -184,7 +187,7 @@ func reachesHost(t *testing.T, c *Cluster) {
 	})}
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
-	got := awaitProbe(t, c, "/get", "url", "http://"+listener.Addr().String())
+	got := fetchFromPod(t, c, "http://"+listener.Addr().String())
 	want := "hello " + c.NodeIP.String()
 	if got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -207,7 +210,7 @@ func survivesRestarts(t *testing.T, c *Cluster) {
 		if err := c.Kill(component); err != nil {
 			t.Fatal(err)
 		}
-		if got := awaitProbe(t, c, "/healthz", "", ""); got != "ok" {
+		if got := awaitProbeHealth(t, c); got != "ok" {
 			t.Errorf("without %s the NodePort returns %s", component, got)
 		}
 		if err := c.Kill(component); err != nil {
@@ -222,10 +225,10 @@ func survivesRestarts(t *testing.T, c *Cluster) {
 	}
 
 	eventually(t, "the API server has its storage back", func() error {
-		_, err := c.Kubectl(t.Context(), "", "--namespace", "strict", "rollout", "restart", "deployment/probe")
+		_, err := c.Kubectl(t.Context(), noStdin, "--namespace", "strict", "rollout", "restart", "deployment/probe")
 		return err
 	})
-	kubectl(t, c, "", "--namespace", "strict", "rollout", "status", "deployment/probe", "--timeout=60s")
+	kubectl(t, c, noStdin, "--namespace", "strict", "rollout", "status", "deployment/probe", "--timeout=60s")
 
 	// The name is misspelled on purpose.
 	if err := c.Kill("kube-apiservre"); err == nil {
@@ -282,6 +285,19 @@ func kubectl(t *testing.T, c *Cluster, stdin string, args ...string) string {
 	return out
 }
 
+// awaitProbeHealth returns the response of a probe pod's own /healthz.
+func awaitProbeHealth(t *testing.T, c *Cluster) string {
+	t.Helper()
+	const noParameter, noValue = "", ""
+	return awaitProbe(t, c, "/healthz", noParameter, noValue)
+}
+
+// fetchFromPod makes a probe pod fetch a URL, and returns the body.
+func fetchFromPod(t *testing.T, c *Cluster, target string) string {
+	t.Helper()
+	return awaitProbe(t, c, "/get", "url", target)
+}
+
 // awaitProbe calls a probe pod through its NodePort, and returns the body. It retries until the status is 200, because a Service responds
 // only some time after its pods are ready.
 func awaitProbe(t *testing.T, c *Cluster, path, parameter, value string) (body string) {
@@ -321,11 +337,11 @@ func callProbe(t *testing.T, c *Cluster, path, parameter, value string) (int, st
 // machineSettings reads the settings that kubelet, kube-proxy and container runtimes like to change.
 func machineSettings(t *testing.T) map[string]string {
 	t.Helper()
-	settings := map[string]string{
-		"vm/overcommit_memory": "", "vm/panic_on_oom": "", "kernel/panic": "", "kernel/panic_on_oops": "", "kernel/hostname": "",
-		"net/ipv4/ip_forward": "", "net/netfilter/nf_conntrack_max": "",
-	}
-	for name := range maps.Keys(settings) {
+	settings := map[string]string{}
+	for _, name := range []string{
+		"vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops", "kernel/hostname",
+		"net/ipv4/ip_forward", "net/netfilter/nf_conntrack_max",
+	} {
 		value, err := os.ReadFile("/proc/sys/" + name)
 		if err != nil && !os.IsNotExist(err) {
 			t.Fatal(err)

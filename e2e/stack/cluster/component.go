@@ -36,7 +36,7 @@ type daemon struct {
 	ready func(context.Context) error
 
 	mu   sync.Mutex
-	cmd  *exec.Cmd
+	cmd  *exec.Cmd     // nsenter, whose child is the component; nil before the first start
 	done chan struct{} // closed when the process has ended
 }
 
@@ -75,12 +75,7 @@ func (c *Cluster) Kill(name Component) error {
 		return nil
 	}
 
-	pid, err := childOf(d.cmd.Process.Pid)
-	if err == nil && pid != 0 {
-		err = syscall.Kill(pid, syscall.SIGKILL)
-	}
-	alreadyExited := errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ESRCH)
-	if err != nil && !alreadyExited {
+	if err := killChildOf(d.cmd.Process.Pid); err != nil {
 		return fmt.Errorf("kill %s: %w", name, err)
 	}
 
@@ -112,13 +107,7 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	}
 	defer log.Close()
 
-	// The shell joins the node's control groups, and then replaces itself with its arguments.
-	const enterGroups = `for file in $GROUPS_TO_ENTER; do echo $$ >"$file"; done; unset GROUPS_TO_ENTER; exec "$@"`
-	argv := append([]string{"-ec", enterGroups, string(name)}, c.node.enter(d.argv)...)
-	// The daemon must outlive ctx, and exits with the node.
-	d.cmd = exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", argv...)
-	// The cluster must not inherit the caller's environment, such as proxy settings.
-	d.cmd.Env = []string{"PATH=" + nodePath, stack.RareGC, "GROUPS_TO_ENTER=" + strings.Join(c.node.cg.procsFiles(), " ")}
+	d.cmd = c.daemonCommand(ctx, name, d.argv)
 	d.cmd.Stdout, d.cmd.Stderr = log, log
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := d.cmd.Start(); err != nil {
@@ -134,6 +123,30 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 		return fmt.Errorf("%s is not ready: %w; the end of its log:\n%s", name, err, stack.LastLines(c.logFile(name), 5))
 	}
 	return nil
+}
+
+// daemonCommand returns a command that runs argv in the node's namespaces and control groups.
+func (c *Cluster) daemonCommand(ctx context.Context, name Component, argv []string) *exec.Cmd {
+	// The shell joins the node's control groups, and then replaces itself with nsenter. The name becomes its $0.
+	const enterGroups = `for file in $GROUPS_TO_ENTER; do echo $$ >"$file"; done; unset GROUPS_TO_ENTER; exec "$@"`
+	shellArgs := append([]string{"-ec", enterGroups, string(name)}, c.node.enter(argv)...)
+	// The daemon must outlive ctx, and exits with the node.
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", shellArgs...)
+	// The cluster must not inherit the caller's environment, such as proxy settings.
+	cmd.Env = []string{"PATH=" + nodePath, stack.RareGC, "GROUPS_TO_ENTER=" + strings.Join(c.node.cg.procsFiles(), " ")}
+	return cmd
+}
+
+// killChildOf kills the only child of a process. It is not an error if either of them has exited already.
+func killChildOf(parent int) error {
+	child, err := childOf(parent)
+	if hasChild := err == nil && child != 0; hasChild {
+		err = syscall.Kill(child, syscall.SIGKILL)
+	}
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
+		return nil
+	}
+	return err
 }
 
 // childOf returns the only child of a process, or 0. Each daemon is the child of an nsenter process, which stays outside the node.

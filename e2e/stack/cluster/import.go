@@ -55,6 +55,7 @@ func (c *Cluster) Mirror(registry, address string) error {
 // registries returns the directory with containerd's registry configuration.
 func (c *Cluster) registries() string { return filepath.Join(c.Dir, "registries") }
 
+// importOne pipes the archive that write produces into containerd.
 func (c *Cluster) importOne(ctx context.Context, write func(io.Writer) error) error {
 	r, w := io.Pipe()
 	written := make(chan error, 1)
@@ -67,7 +68,7 @@ func (c *Cluster) importOne(ctx context.Context, write func(io.Writer) error) er
 	cmd := c.Command(ctx, "ctr", "--namespace", "k8s.io", "images", "import", "-")
 	cmd.Stdin = r
 	_, err := output(cmd)
-	r.Close()
+	r.Close() // if ctr has exited early, write now fails with io.ErrClosedPipe instead of blocking
 	// A write error is more useful than ctr's error about the truncated image.
 	if writeErr := <-written; writeErr != nil && !errors.Is(writeErr, io.ErrClosedPipe) {
 		return writeErr
@@ -81,17 +82,19 @@ func BIND(ctx context.Context, ref string, version stack.BINDVersion) (Image, er
 	return Image{Ref: ref, Files: files, Entrypoint: []string{"/named"}, User: "65532:65532"}, err
 }
 
-// ChartImages returns the third-party images of a checkout's charts, with the references from the charts' values. They contain the programs
-// of `make tools` and the newest BIND of `make packages`.
-func ChartImages(ctx context.Context, root string) ([]Image, error) {
-	type reference struct{ Repository, Tag string }
-	var values struct {
-		ExternalDNS struct{ Image reference }
-		Coredns     struct{ Image reference }
-		Etcd        struct{ Image reference }
-		Kubectl     struct{ Image reference }
-		Image       reference // BIND's, from the chart nameserver, which is read last
-	}
+// imageReference is an image in a chart's values.
+type imageReference struct{ Repository, Tag string }
+
+// imageValues are the third-party images in the values of all charts.
+type imageValues struct {
+	ExternalDNS, Coredns, Etcd, Kubectl struct{ Image imageReference }
+	// Image is BIND's, from the chart nameserver. In a checkout without that chart it is the webhook's own image, which has no tag.
+	Image imageReference
+}
+
+// readImageValues merges the values of a checkout's charts. A later chart overwrites the values of an earlier one.
+func readImageValues(root string) (*imageValues, error) {
+	var values imageValues
 	for _, chart := range []string{"webhook", "central-dns", "nameserver"} {
 		text, err := os.ReadFile(filepath.Join(root, "charts", chart, "values.yaml"))
 		if chart == "nameserver" && errors.Is(err, fs.ErrNotExist) { // the first release had none
@@ -104,13 +107,23 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 			return nil, fmt.Errorf("values of chart %s: %w", chart, err)
 		}
 	}
+	return &values, nil
+}
+
+// ChartImages returns the third-party images of a checkout's charts, with the references from the charts' values. They contain the programs
+// of `make tools` and the newest BIND of `make packages`.
+func ChartImages(ctx context.Context, root string) ([]Image, error) {
+	values, err := readImageValues(root)
+	if err != nil {
+		return nil, err
+	}
 
 	versions, err := stack.BINDVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var images []Image
-	if values.Image.Tag != "" {
+	if usesBIND := values.Image.Tag != ""; usesBIND {
 		newest := versions[len(versions)-1]
 		bind, err := BIND(ctx, values.Image.Repository+":"+values.Image.Tag, newest)
 		if err != nil {
@@ -125,7 +138,7 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 		externalDNS = "external-dns-v0.20"
 	}
 	for _, program := range []struct {
-		ref        reference
+		ref        imageReference
 		tool, path string
 	}{
 		{values.ExternalDNS.Image, externalDNS, "/external-dns"},

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// Lookups is a running rollout/lookups, a client that queries a DNS server continuously.
+// Lookups is a running process of the command rollout/lookups. That client queries a DNS server continuously until its standard input
+// is closed, and then prints a Tally as JSON.
 type Lookups struct {
 	cmd *exec.Cmd
 	in  io.Closer

@@ -73,7 +73,7 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 	}()
 	n.PID = n.cmd.Process.Pid
 
-	// Both pipes end when the script becomes the init, or fails.
+	// The script prints "ready", and closes both pipes as it executes init. If it fails before, the pipes end without that word.
 	ready, _ := io.ReadAll(stdout)
 	errorOutput, _ := io.ReadAll(stderr)
 	if string(ready) != "ready\n" {
@@ -92,27 +92,15 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 
 // prepareDir creates the files and directories that the node's init mounts.
 func prepareDir(dir string) error {
-	for _, hidden := range []string{"/run", "/var/run", "/var/lib", "/var/log", "/proc", "/sys"} {
-		rel, err := filepath.Rel(hidden, dir)
-		isHidden := err == nil && rel != ".." && !strings.HasPrefix(rel, "../")
-		if isHidden {
-			return fmt.Errorf("working directory %s: the node has a %s of its own, want a directory elsewhere (TMPDIR decides)", dir, hidden)
-		}
+	if err := checkWorkingDir(dir); err != nil {
+		return err
 	}
-
-	var fs syscall.Statfs_t
-	const overlayfs = 0x794c7630 // statfs(2)
-	if err := syscall.Statfs(dir, &fs); err != nil || fs.Type == overlayfs {
-		return errors.Join(err, fmt.Errorf("working directory %s: containers' root filesystems need a disk of the machine below them, "+
-			"not another container's; want a directory on a volume (TMPDIR decides)", dir))
-	}
-
 	for _, sub := range []string{"varlib", "varlog", "cgroup", "sysctl", "log", "cni", "pki", "kubeconfig"} {
 		if err := os.MkdirAll(filepath.Join(dir, sub), 0o755); err != nil {
 			return err
 		}
 	}
-	// The kernel settings that the kubelet expects.
+	// The kernel settings that the kubelet expects. The node mounts these files over /proc/sys, so that the machine's are not changed.
 	for name, value := range map[string]string{
 		"vm.overcommit_memory": "1", "vm.panic_on_oom": "0", "kernel.panic": "10", "kernel.panic_on_oops": "1",
 		"kernel.keys.root_maxkeys": "1000000", "kernel.keys.root_maxbytes": "25000000",
@@ -124,6 +112,26 @@ func prepareDir(dir string) error {
 	return nil
 }
 
+// checkWorkingDir rejects a directory that one of the node's own mounts would hide, or that is on an overlayfs.
+func checkWorkingDir(dir string) error {
+	for _, mountPoint := range []string{"/run", "/var/run", "/var/lib", "/var/log", "/proc", "/sys"} {
+		rel, err := filepath.Rel(mountPoint, dir)
+		isBelowMountPoint := err == nil && rel != ".." && !strings.HasPrefix(rel, "../")
+		if isBelowMountPoint {
+			return fmt.Errorf("working directory %s: the node has a %s of its own, want a directory elsewhere (TMPDIR decides)", dir, mountPoint)
+		}
+	}
+
+	var fs syscall.Statfs_t
+	const overlayfs = 0x794c7630 // statfs(2)
+	if err := syscall.Statfs(dir, &fs); err != nil || fs.Type == overlayfs {
+		return errors.Join(err, fmt.Errorf("working directory %s: containers' root filesystems need a disk of the machine below them, "+
+			"not another container's; want a directory on a volume (TMPDIR decides)", dir))
+	}
+	return nil
+}
+
+// record writes the recordFile.
 func (n *node) record() error {
 	content, err := json.Marshal(n)
 	if err != nil {
@@ -159,7 +167,7 @@ func (n *node) alive() bool {
 	if err != nil {
 		return false
 	}
-	startUnknown := n.Started == 0
+	startUnknown := n.Started == 0 // newNode has failed before it could read the time
 	return startUnknown || n.Started == started
 }
 
