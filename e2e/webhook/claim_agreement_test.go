@@ -50,10 +50,10 @@ func newEndpointRecorder(t *testing.T) *endpointRecorder {
 	return recorder
 }
 
-// published contains targets by "resource" label and host.
-type published map[string]map[string][]string
+// targetsByObject contains targets by an object's "resource" label, such as ingress/default/plain, and then by host.
+type targetsByObject map[string]map[string][]string
 
-func (p published) add(label, host string, targets []string) {
+func (p targetsByObject) add(label, host string, targets []string) {
 	if p[label] == nil {
 		p[label] = map[string][]string{}
 	}
@@ -61,10 +61,10 @@ func (p published) add(label, host string, targets []string) {
 	slices.Sort(p[label][host])
 }
 
-func (recorder *endpointRecorder) published() published {
+func (recorder *endpointRecorder) published() targetsByObject {
 	recorder.mu.Lock()
 	defer recorder.mu.Unlock()
-	all := published{}
+	all := targetsByObject{}
 	for _, e := range recorder.last {
 		if slices.Contains([]string{"A", "AAAA", "CNAME"}, e.RecordType) {
 			all.add(e.Labels[endpoint.ResourceLabelKey], e.DNSName, e.Targets)
@@ -74,9 +74,9 @@ func (recorder *endpointRecorder) published() published {
 }
 
 // claimed returns the targets that the watcher's claims predict for the objects with these labels.
-func claimed(w *watch.Watcher, labels []string) published {
+func claimed(w *watch.Watcher, labels []string) targetsByObject {
 	facts := w.Snapshot()
-	all := published{}
+	all := targetsByObject{}
 	for _, label := range labels {
 		ref, _ := claim.ParseRef(label)
 		c := facts.ByRef(ref)
@@ -92,13 +92,14 @@ func claimed(w *watch.Watcher, labels []string) published {
 	return all
 }
 
-// More objects, of the sort where what is published is not obvious.
-//
-//nolint:lll // YAML in flow style
+// subtleKinds has objects for which it is not obvious which hosts and targets external-dns publishes.
 const subtleKinds = `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: {name: many, annotations: {external-dns.kubernetes.io/hostname: "ann1.many.example.org, ann2.many.example.org."}}
+metadata:
+  name: many
+  annotations:
+    external-dns.kubernetes.io/hostname: "ann1.many.example.org, ann2.many.example.org."
 spec:
   ingressClassName: nginx
   rules: [{host: rule.many.example.org}, {host: "*.many.example.org"}]
@@ -110,29 +111,49 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: annotated
-  annotations: {external-dns.kubernetes.io/hostname: annotated.example.org, external-dns.kubernetes.io/ingress-hostname-source: annotation-only, external-dns.kubernetes.io/target: "192.0.2.1"}
-spec: {rules: [{host: unannotated.example.org}], defaultBackend: {service: {name: s, port: {number: 80}}}}
+  annotations:
+    external-dns.kubernetes.io/hostname: annotated.example.org
+    external-dns.kubernetes.io/ingress-hostname-source: annotation-only
+    external-dns.kubernetes.io/target: "192.0.2.1"
+spec:
+  rules: [{host: unannotated.example.org}]
+  defaultBackend:
+    service: {name: s, port: {number: 80}}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: foreign, annotations: {external-dns.kubernetes.io/controller: other}}
-spec: {rules: [{host: foreign.example.org}], defaultBackend: {service: {name: s, port: {number: 80}}}}
+spec:
+  rules: [{host: foreign.example.org}]
+  defaultBackend:
+    service: {name: s, port: {number: 80}}
 status: {loadBalancer: {ingress: [{ip: 10.0.1.2}]}}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: unready}
-spec: {rules: [{host: unready.example.org}], defaultBackend: {service: {name: s, port: {number: 80}}}}
+spec:
+  rules: [{host: unready.example.org}]
+  defaultBackend:
+    service: {name: s, port: {number: 80}}
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: both, annotations: {external-dns.kubernetes.io/hostname: out.example.org, external-dns.kubernetes.io/internal-hostname: in.example.org}}
+metadata:
+  name: both
+  annotations:
+    external-dns.kubernetes.io/hostname: out.example.org
+    external-dns.kubernetes.io/internal-hostname: in.example.org
 spec: {type: LoadBalancer, clusterIP: 10.96.77.7, externalIPs: [192.0.2.7], ports: [{port: 80}]}
 status: {loadBalancer: {ingress: [{hostname: lb.example.net}]}}
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: inner, annotations: {external-dns.kubernetes.io/hostname: no.example.org, external-dns.kubernetes.io/internal-hostname: inner.example.org}}
+metadata:
+  name: inner
+  annotations:
+    external-dns.kubernetes.io/hostname: no.example.org
+    external-dns.kubernetes.io/internal-hostname: inner.example.org
 spec: {type: ClusterIP, clusterIP: 10.96.77.8, ports: [{port: 80}]}
 ---
 apiVersion: v1
@@ -152,8 +173,12 @@ metadata: {name: two}
 spec: {parentRefs: [{name: public}, {name: annotated}], hostnames: [two.example.org, two.example.com]}
 status:
   parents:
-    - {parentRef: {name: public}, controllerName: example.org/c, conditions: [{type: Accepted, status: "True", reason: Accepted, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]}
-    - {parentRef: {name: annotated}, controllerName: example.org/c, conditions: [{type: Accepted, status: "True", reason: Accepted, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]}
+    - parentRef: {name: public}
+      controllerName: example.org/c
+      conditions: [{type: Accepted, status: "True", reason: Accepted, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]
+    - parentRef: {name: annotated}
+      controllerName: example.org/c
+      conditions: [{type: Accepted, status: "True", reason: Accepted, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
@@ -161,7 +186,9 @@ metadata: {name: refused}
 spec: {parentRefs: [{name: public}], hostnames: [refused.example.org]}
 status:
   parents:
-    - {parentRef: {name: public}, controllerName: example.org/c, conditions: [{type: Accepted, status: "False", reason: Pending, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]}
+    - parentRef: {name: public}
+      controllerName: example.org/c
+      conditions: [{type: Accepted, status: "False", reason: Pending, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]
 ---
 apiVersion: networking.istio.io/v1
 kind: Gateway
@@ -176,15 +203,24 @@ spec: {servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: [bare.e
 apiVersion: networking.istio.io/v1
 kind: VirtualService
 metadata: {name: split}
-spec: {hosts: [app.behind.example.org, other.mesh.example.org, nowhere.example.org], gateways: [edge, default/behind], http: [{route: [{destination: {host: app}}]}]}
+spec:
+  hosts: [app.behind.example.org, other.mesh.example.org, nowhere.example.org]
+  gateways: [edge, default/behind]
+  http: [{route: [{destination: {host: app}}]}]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute
 metadata: {name: rules, annotations: {external-dns.kubernetes.io/target: 192.0.2.8}}
 spec:
   routes:
-    - {match: "Host(` + "`r1.example.org`, `r2.example.org`" + `) && PathPrefix(` + "`/a`" + `)"}
-    - {match: "HostHeader(` + "`r3.example.org`) || Host(`*`) || HostRegexp(`x.example.org`" + `)"}`
+    - match: "` + hostsAndPath + `"
+    - match: "` + hostAndPatterns + `"`
+
+// Traefik's rules contain backquotes, so they cannot be part of the raw string above.
+const (
+	hostsAndPath    = "Host(`r1.example.org`, `r2.example.org`) && PathPrefix(`/a`)"
+	hostAndPatterns = "HostHeader(`r3.example.org`) || Host(`*`) || HostRegexp(`x.example.org`)"
+)
 
 // All decisions of the webhook assume that an object's claim has exactly the hosts and addresses that external-dns publishes for it.
 func TestClaimsAgreeWithExternalDNS(t *testing.T) {

@@ -71,13 +71,13 @@ func watchAs(t *testing.T, api *stack.APIServer, name string, rules []rbacv1.Pol
 	return w
 }
 
-// awaitCondition waits until wrong, which describes the remaining problem, returns an empty string.
-func awaitCondition(t *testing.T, what string, wrong func() string) {
+// awaitCondition waits until describeProblem returns an empty string.
+func awaitCondition(t *testing.T, what string, describeProblem func() string) {
 	t.Helper()
 	last := "nothing was seen"
 	deadline := time.Now().Add(time.Minute)
 	for time.Now().Before(deadline) {
-		last = wrong()
+		last = describeProblem()
 		if last == "" {
 			return
 		}
@@ -97,7 +97,8 @@ func awaitClaim(t *testing.T, w *watch.Watcher, label, want string) {
 		}
 		classes := append([]string{c.IngressClass}, c.GatewayClasses...)
 		classes = slices.DeleteFunc(classes, func(s string) bool { return s == "" })
-		got := fmt.Sprint(c.Hosts, classes, c.Targets) + c.Unknown
+		whyClassIsUnknown := c.Unknown // must be empty
+		got := fmt.Sprint(c.Hosts, classes, c.Targets) + whyClassIsUnknown
 		if got != want {
 			return "it claims " + got
 		}
@@ -117,7 +118,15 @@ const (
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: plain}
-spec: {rules: [{host: plain.example.org, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: s, port: {number: 80}}}}]}}]}
+spec:
+  rules:
+    - host: plain.example.org
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service: {name: s, port: {number: 80}}
 status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`
 
 	//nolint:lll // YAML in flow style
@@ -184,31 +193,37 @@ metadata: {name: t, annotations: {external-dns.kubernetes.io/hostname: udp.examp
 spec: {routes: []}`
 )
 
-// gatewayRoute is a Route that its Gateway has accepted.
-func gatewayRoute(version, kind, parent, spec string) string {
-	rules := "rules: [{backendRefs: [{name: s, port: 80}]}]"
+// gatewayRoute is a Route that its parent has accepted. Besides the host names in its spec, it requests KIND.example.org by annotation.
+func gatewayRoute(version, kind, parent string, hostnames ...string) string {
+	hostnamesField := ""
+	if len(hostnames) > 0 {
+		hostnamesField = "hostnames: [" + strings.Join(hostnames, ", ") + "]"
+	}
 	return fmt.Sprintf(`
 apiVersion: gateway.networking.k8s.io/%[1]s
 kind: %[2]s
 metadata: {name: r, annotations: {external-dns.kubernetes.io/hostname: "%[3]s.example.org"}}
-spec: {parentRefs: [%[4]s], %[6]s%[5]s}
+spec:
+  parentRefs: [%[4]s]
+  %[5]s
+  rules: [{backendRefs: [{name: s, port: 80}]}]
 status:
   parents:
     - parentRef: %[4]s
       controllerName: example.org/controller
       conditions: [{type: Accepted, status: "True", reason: Accepted, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]`,
-		version, kind, strings.ToLower(kind), parent, rules, spec)
+		version, kind, strings.ToLower(kind), parent, hostnamesField)
 }
 
 // acceptedRoutes is a Route of every kind, on the Gateway and ListenerSet among allKinds.
 func acceptedRoutes() []string {
 	const public = `{name: public}`
 	return []string{
-		gatewayRoute("v1", "HTTPRoute", `{kind: ListenerSet, name: set, group: gateway.networking.k8s.io}`, "hostnames: [set.example.net], "),
-		gatewayRoute("v1", "GRPCRoute", public, "hostnames: [g.example.org], "),
-		gatewayRoute("v1", "TLSRoute", public, "hostnames: [t.example.com], "),
-		gatewayRoute("v1alpha2", "TCPRoute", public, ""),
-		gatewayRoute("v1alpha2", "UDPRoute", public, ""),
+		gatewayRoute("v1", "HTTPRoute", `{kind: ListenerSet, name: set, group: gateway.networking.k8s.io}`, "set.example.net"),
+		gatewayRoute("v1", "GRPCRoute", public, "g.example.org"),
+		gatewayRoute("v1", "TLSRoute", public, "t.example.com"),
+		gatewayRoute("v1alpha2", "TCPRoute", public),
+		gatewayRoute("v1alpha2", "UDPRoute", public),
 	}
 }
 
@@ -231,6 +246,7 @@ func installCRDs(t *testing.T, api *stack.APIServer) {
 	}
 }
 
+// The subtests build on each other: they share one API server and one watcher.
 func TestClaimsFollowARealAPIServer(t *testing.T) {
 	api, err := stack.ForTest(t).APIServer(t.Context(), stack.APIServerConfig{})
 	if err != nil {
@@ -250,7 +266,8 @@ spec: {controller: example.org/controller}`
 		other := strings.Replace(class, "NAME", "other", 1)
 		applyManifest(t, api, nginx)
 		awaitClaim(t, w, "ingress/default/plain", "[plain.example.org] [nginx] [10.0.0.1]")
-		applyManifest(t, api, strings.Replace(nginx, `"true"`, `"false"`, 1))
+		nginxNotDefault := strings.Replace(nginx, `"true"`, `"false"`, 1)
+		applyManifest(t, api, nginxNotDefault)
 		applyManifest(t, api, other)
 		awaitClaim(t, w, "ingress/default/plain", "[plain.example.org] [other] [10.0.0.1]")
 		if err := api.Delete(t.Context(), other); err != nil {
@@ -309,12 +326,15 @@ spec: {controller: example.org/controller}`
 		if complete || !strings.Contains(reason, `User "limited" cannot list resource "services"`) {
 			t.Errorf("Watched(service) = %v, %q; want the missing permission", complete, reason)
 		}
+
+		// Grant the missing permission while the watcher runs.
 		if _, err := api.Identity(t.Context(), "limited", documentedRules(t)); err != nil {
 			t.Fatal(err)
 		}
 		awaitClaim(t, limited, "service/default/gw", "[gw.example.org] [] [10.0.0.3]")
 	})
 
+	// Resolve must find a new object at once, even if the watch has not delivered it yet.
 	t.Run("looked up live", func(t *testing.T) {
 		for i := range 50 {
 			ref := claim.Ref{Kind: "ingress", Namespace: "default", Name: fmt.Sprintf("burst-%d", i)}

@@ -81,8 +81,8 @@ func (p *program) sync(ctx context.Context) error {
 	return p.client.ApplyChanges(ctx, todo)
 }
 
-// publishes syncs until BIND answers with the address.
-func (p *program) publishes(address string) {
+// syncUntilPublished syncs until BIND answers with the address.
+func (p *program) syncUntilPublished(address string) {
 	p.Helper()
 	err := stack.Eventually(p.Context(), stack.Patience, func(ctx context.Context) error {
 		if err := p.sync(ctx); err != nil {
@@ -99,23 +99,25 @@ func (p *program) publishes(address string) {
 	}
 }
 
-// These are the values of spokedns_config_last_reload_success.
+// reloads are the webhook's metrics about reloads of its configuration.
+type reloads struct{ successes, failures, last float64 }
+
+// These are the values of reloads.last.
 const lastFailed, lastSucceeded = 0, 1
 
-// awaitReloads waits for the numbers of successful and failed reloads, and for the result of the last one.
-func (p *program) awaitReloads(success, failure, last float64) {
+func (p *program) awaitReloads(want reloads) {
 	p.Helper()
 	err := stack.Eventually(p.Context(), stack.Patience, func(ctx context.Context) error {
 		m, err := p.webhook.Metrics(ctx)
 		if err != nil {
 			return err
 		}
-		got := [3]float64{
-			m.Sum("spokedns_config_reload_total", "result=success"),
-			m.Sum("spokedns_config_reload_total", "result=failure"),
-			m.Sum("spokedns_config_last_reload_success"),
+		got := reloads{
+			successes: m.Sum("spokedns_config_reload_total", "result=success"),
+			failures:  m.Sum("spokedns_config_reload_total", "result=failure"),
+			last:      m.Sum("spokedns_config_last_reload_success"),
 		}
-		if want := [3]float64{success, failure, last}; got != want {
+		if got != want {
 			return fmt.Errorf("successes, failures and last result are %v, want %v", got, want)
 		}
 		return nil
@@ -135,7 +137,7 @@ func TestProgramAcceptsTheHubAndSpokeOperatorsEnvironment(t *testing.T) {
 			},
 		}
 	})
-	p.publishes("203.0.113.10")
+	p.syncUntilPublished("203.0.113.10")
 	if ttl, err := stack.QueryTTL(t.Context(), p.bind.Addr, "www.example.org", "A"); err != nil || ttl != 2*time.Minute {
 		t.Errorf("the TTL is %v, %v; want that of CUSTOM_TTL", ttl, err)
 	}
@@ -151,7 +153,8 @@ type configMap struct {
 	version int
 }
 
-// update swaps in a new version of the file "config.yaml".
+// update swaps in a new version of the file "config.yaml". That file is a link to ..data/config.yaml, and ..data is a link to the
+// directory of the current version, so one rename replaces the content.
 func (c *configMap) update(content string) {
 	c.Helper()
 	c.version++
@@ -170,12 +173,9 @@ func (c *configMap) update(content string) {
 	}
 }
 
-func TestProgramFollowsAConfigMap(t *testing.T) {
-	mounted := &configMap{T: t, dir: t.TempDir()}
-	var file func(address string) string
-	p := startProgram(t, func(bind *stack.Named) stack.WebhookConfig {
-		file = func(address string) string {
-			return fmt.Sprintf(`
+// configWithHub returns a configuration that publishes all names in BIND with this address.
+func configWithHub(bind *stack.Named, address string) string {
+	return fmt.Sprintf(`
 views:
   - name: public
     zones: [example.org]
@@ -185,20 +185,24 @@ views:
 targets: {hub: {static: [%q]}}
 kubernetes: {enabled: false}
 `, bind.Addr, bind.Key.Name, bind.Key.Secret, address)
-		}
-		mounted.update(file("203.0.113.10"))
+}
+
+func TestProgramFollowsAConfigMap(t *testing.T) {
+	mounted := &configMap{T: t, dir: t.TempDir()}
+	p := startProgram(t, func(bind *stack.Named) stack.WebhookConfig {
+		mounted.update(configWithHub(bind, "203.0.113.10"))
 		return stack.WebhookConfig{Args: []string{"--config=" + filepath.Join(mounted.dir, "config.yaml")}}
 	})
 
-	p.publishes("203.0.113.10")
-	p.awaitReloads(0, 0, lastSucceeded)
-	mounted.update(file("203.0.113.11"))
-	p.publishes("203.0.113.11")
-	p.awaitReloads(1, 0, lastSucceeded)
+	p.syncUntilPublished("203.0.113.10")
+	p.awaitReloads(reloads{successes: 0, failures: 0, last: lastSucceeded})
+	mounted.update(configWithHub(p.bind, "203.0.113.11"))
+	p.syncUntilPublished("203.0.113.11")
+	p.awaitReloads(reloads{successes: 1, failures: 0, last: lastSucceeded})
 
-	mounted.update(file("203.0.113.300")) // not a valid address
-	p.awaitReloads(1, 1, lastFailed)
-	p.publishes("203.0.113.11")
+	mounted.update(configWithHub(p.bind, "203.0.113.300")) // not a valid address
+	p.awaitReloads(reloads{successes: 1, failures: 1, last: lastFailed})
+	p.syncUntilPublished("203.0.113.11")
 	if err := p.webhook.Ready(t.Context()); err != nil {
 		t.Errorf("not ready although the old configuration serves: %v", err)
 	}
@@ -210,15 +214,16 @@ kubernetes: {enabled: false}
 		t.Errorf("the log shows the secret:\n%s", log)
 	}
 
-	mounted.update(file("203.0.113.12"))
-	p.publishes("203.0.113.12")
-	p.awaitReloads(2, 1, lastSucceeded)
+	mounted.update(configWithHub(p.bind, "203.0.113.12"))
+	p.syncUntilPublished("203.0.113.12")
+	p.awaitReloads(reloads{successes: 2, failures: 1, last: lastSucceeded})
 }
 
 // Only the secret file changes, not the configuration file that refers to it.
 func TestProgramReadsSecretsAgainOnHangup(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte("d3Jvbmcgd3Jvbmcgd3Jvbmcgd3Jvbmc="), 0o600); err != nil {
+	const wrongSecret = "d3Jvbmcgd3Jvbmcgd3Jvbmcgd3Jvbmc="
+	if err := os.WriteFile(secret, []byte(wrongSecret), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	p := startProgram(t, func(bind *stack.Named) stack.WebhookConfig {
@@ -242,8 +247,8 @@ kubernetes: {enabled: false}
 	if err := p.webhook.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	p.publishes("203.0.113.10")
-	p.awaitReloads(1, 0, lastSucceeded)
+	p.syncUntilPublished("203.0.113.10")
+	p.awaitReloads(reloads{successes: 1, failures: 0, last: lastSucceeded})
 }
 
 func TestProgramChecksAConfiguration(t *testing.T) {
@@ -266,8 +271,11 @@ func TestProgramChecksAConfiguration(t *testing.T) {
 		return cmd.ProcessState.ExitCode(), out.String(), errOut.String()
 	}
 
-	const good = "views:\n- name: public\n  zones: [example.org]\n" +
-		"  backend: {etcd: {endpoints: [\"http://127.0.0.1:2379\"], username: u, password: hush-hush}}\n"
+	const good = `views:
+- name: public
+  zones: [example.org]
+  backend: {etcd: {endpoints: ["http://127.0.0.1:2379"], username: u, password: hush-hush}}
+`
 	status, stdout, stderr := run(good, "--check")
 	const summary = "view public publishes example.org to etcd\n  -  everything: keep the object's own targets\n"
 	if status != 0 || stdout != summary || stderr != "" {
@@ -313,11 +321,11 @@ func TestProgramWritesAnEvent(t *testing.T) {
 		{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: read},
 		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: read},
 	}
-	without, err := api.Identity(t.Context(), "without", rules)
+	withoutEvents, err := api.Identity(t.Context(), "without", rules)
 	if err != nil {
 		t.Fatal(err)
 	}
-	with, err := api.Identity(t.Context(), "with",
+	withEvents, err := api.Identity(t.Context(), "with",
 		append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}}))
 	if err != nil {
 		t.Fatal(err)
@@ -339,7 +347,7 @@ func TestProgramWritesAnEvent(t *testing.T) {
 		return w
 	}
 
-	startAndBreakConfig("with-right", with)
+	startAndBreakConfig("with-right", withEvents)
 	cfg, err := stack.ConfigFor(api.Kubeconfig)
 	if err != nil {
 		t.Fatal(err)
@@ -363,7 +371,7 @@ func TestProgramWritesAnEvent(t *testing.T) {
 		t.Error(err)
 	}
 
-	w := startAndBreakConfig("without-right", without)
+	w := startAndBreakConfig("without-right", withoutEvents)
 	err = stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
 		if !strings.Contains(w.LogTail(1000), "no Kubernetes Event could be written") {
 			return errors.New("the missing permission is not logged")

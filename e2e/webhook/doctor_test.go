@@ -1,8 +1,6 @@
 package webhook_test
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/miekg/dns"
 	rbacv1 "k8s.io/api/rbac/v1"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -35,16 +32,7 @@ const (
 func TestDoctor(t *testing.T) {
 	if os.Getenv(doctorProgram) == "" {
 		t.Parallel()
-		again := exec.CommandContext(t.Context(), "unshare", "--net", "sh", "-ec",
-			`ip link set lo up; for i in 1 2 3 4 5; do ip address add 198.51.100.$i/32 dev lo; done
-			exec "$0" -test.run='^TestDoctor$' -test.v`,
-			os.Args[0])
-		again.Env = append(os.Environ(), doctorProgram+"="+stack.WebhookProgram(t))
-		out, err := again.CombinedOutput()
-		t.Logf("%s", out)
-		if err != nil {
-			t.Fatal(err)
-		}
+		rerunInNetworkNamespace(t)
 		return
 	}
 	s := stack.ForTest(t)
@@ -60,117 +48,18 @@ func TestDoctor(t *testing.T) {
 	t.Run("cluster", func(t *testing.T) { doctorChecksTheCluster(t, s) })
 }
 
-// doctorZone is a zone of a BIND: its statements, and its records besides the SOA record.
-type doctorZone struct{ statements, records string }
-
-func startZonesForDoctor(t *testing.T, s *stack.Stack) {
-	t.Helper()
-	named, err := stack.System("named", "bind9")
+// rerunInNetworkNamespace runs TestDoctor in a child process, whose loopback device has the addresses of all servers.
+func rerunInNetworkNamespace(t *testing.T) {
+	again := exec.CommandContext(t.Context(), "unshare", "--net", "sh", "-ec",
+		`ip link set lo up; for i in 1 2 3 4 5; do ip address add 198.51.100.$i/32 dev lo; done
+			exec "$0" -test.run='^TestDoctor$' -test.v`,
+		os.Args[0])
+	again.Env = append(os.Environ(), doctorProgram+"="+stack.WebhookProgram(t))
+	out, err := again.CombinedOutput()
+	t.Logf("%s", out)
 	if err != nil {
 		t.Fatal(err)
 	}
-	start := func(address string, zones map[string]doctorZone) {
-		addGeneratedDelegations(address, zones)
-		addSecondaries(address, zones)
-		dir := t.TempDir()
-		conf := fmt.Sprintf(`key k { algorithm hmac-sha256; secret %q; }; controls {};
-			options { directory %q; pid-file none; session-keyfile none; listen-on { %s; }; listen-on-v6 { none; }; recursion no;
-			dnssec-validation no; notify explicit; notify-delay 0; notify-source %[3]s; also-notify { %s; }; allow-transfer { any; }; };`,
-			doctorSecret, dir, address, secondServer)
-		for name, z := range zones {
-			if z.records != "" {
-				file := stack.TempFile(t, "zone", []byte("$TTL 60\n@ SOA a. b. 1 60 60 600 60\n"+z.records))
-				z.statements += fmt.Sprintf("type primary; file %q;", file)
-			}
-			conf += fmt.Sprintf("zone %q { %s };\n", name, z.statements)
-		}
-
-		serves := func(ctx context.Context) error {
-			for name := range zones {
-				m, err := dns.ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeNS), address+":53")
-				if err != nil || len(m.Answer) == 0 {
-					return errors.Join(err, errors.New(name+" is not served"))
-				}
-			}
-			return nil
-		}
-		cmd := exec.Command(named, "-g", "-n", "1", "-c", stack.TempFile(t, "conf", []byte(conf)))
-		if _, err := s.Start(t.Context(), address, serves, cmd); err != nil {
-			t.Fatal(err)
-		}
-	}
-
-	const oneNS, bothNS, writable = "@ NS one.test.\n", "@ NS one.test.\n@ NS two.test.\n", "allow-update { key k; };"
-	// www belongs to blue, the ownership record of old has the prefix "x-", and that of any.y could also mean the wildcard.
-	const owned = "www A 10.0.0.1\na-www TXT heritage=external-dns,external-dns/owner=blue\n" +
-		"old A 10.0.0.2\nx-a-old TXT heritage=external-dns,external-dns/owner=default\n" +
-		"*.y A 10.0.0.3\nany.y A 10.0.0.4\na-any.y TXT heritage=external-dns,external-dns/owner=default\n"
-	const key = "@ DNSKEY 257 3 15 " + doctorSecret + "\n" // doctor compares digests, and checks no signatures
-	start(firstServer, map[string]doctorZone{
-		// no fault
-		"good.org": {writable, bothNS},
-		// the second server has a copy that is never updated
-		"stale.org": {writable, bothNS},
-		// the second server does not serve it
-		"lame.org": {writable, bothNS},
-		// allows no updates
-		"readonly.org": {"", oneNS},
-		// org delegates it to the second server only
-		"moved.org": {writable, oneNS},
-		// org does not delegate it
-		"unknown.org": {writable, oneNS},
-		// has more NS records than its delegation
-		"more.org": {writable, bothNS},
-		// has records of other owners
-		"owned.org": {writable, oneNS + owned},
-		// org lacks the address of ns
-		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"},
-		// org delegates it to a CNAME
-		"alias.org": {writable, oneNS},
-		// more.org does not delegate it
-		"sub.more.org": {writable, oneNS},
-		// writable only below apps
-		"limited.org": {"update-policy { grant k subdomain apps.limited.org. ANY; };", oneNS},
-		// no fault: the DS record matches
-		"signed.org": {writable, oneNS + key},
-		// its DS record has the digest of signed.org
-		"bogus.org": {writable, oneNS + key},
-
-		"spokes.org": {writable, oneNS + recordsOfSpokes()},
-	})
-	start(secondServer, map[string]doctorZone{
-		"good.org":  {"type secondary; primaries { " + firstServer + "; };", ""},
-		"stale.org": {"", bothNS},
-	})
-
-	var ds *dns.DS
-	if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
-		m, err := dns.ExchangeContext(ctx, new(dns.Msg).SetQuestion("signed.org.", dns.TypeDNSKEY), firstServer+":53")
-		if err != nil || len(m.Answer) == 0 {
-			return errors.Join(err, errors.New("no key"))
-		}
-		ds = m.Answer[0].(*dns.DNSKEY).ToDS(dns.SHA256)
-		return nil
-	}); err != nil {
-		t.Fatal(err)
-	}
-
-	// The parent zone has the delegations and DS records. one.test is the first server, and two.test is the second.
-	org := "@ NS org.test.\nglueless NS ns.glueless\nalias NS alias.test.\nlimited NS one.test.\n" +
-		ds.String() + "\n" + strings.Replace(ds.String(), "signed", "bogus", 1) + "\n"
-	delegated := map[string]string{"one": "good stale lame readonly more owned signed bogus", "two": "good stale lame moved"}
-	for server, zones := range delegated {
-		for zone := range strings.FieldsSeq(zones) {
-			org += zone + " NS " + server + ".test.\n"
-		}
-	}
-	org += "example NS ns1-01.azure-dns.com.\nexample NS ns2-01.azure-dns.net.\n" // for doctorChecksClouds
-	start(orgServer, map[string]doctorZone{"org": {records: org}})
-
-	root := fmt.Sprintf(
-		"@ NS root.test.\norg NS org.test.\nroot.test A %s\norg.test A %s\none.test A %s\ntwo.test A %s\nalias.test CNAME one.test.\n",
-		rootServer, orgServer, firstServer, secondServer)
-	start(rootServer, map[string]doctorZone{".": {records: root}})
 }
 
 func doctorCommand(t *testing.T, args ...string) *exec.Cmd {
@@ -180,49 +69,57 @@ func doctorCommand(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// doctorCheck is one result in doctor's report.
+type doctorCheck struct{ Status, Zone, Check, Message, Fix string }
+
+func (c doctorCheck) matches(expectation string) bool {
+	text, ok := strings.CutPrefix(expectation, c.Status+" "+c.Check+": ")
+	return ok && strings.Contains(c.Message+" "+c.Fix, text)
+}
+
 // wantDoctor checks that doctor fails and warns exactly as expected. Each expectation is "STATUS CHECK: TEXT IN MESSAGE OR FIX".
 func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) {
 	t.Helper()
 	cmd.Args = append(cmd.Args, "--output=json")
 	out, err := cmd.CombinedOutput()
 	var report struct {
-		Checks []struct{ Status, Check, Message, Fix string }
+		Checks []doctorCheck
 	}
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
 
-	missing := slices.Clone(want)
-	hasFailedCheck := false
 	for _, c := range report.Checks {
-		matches := func(expectation string) bool {
-			text, ok := strings.CutPrefix(expectation, c.Status+" "+c.Check+": ")
-			return ok && strings.Contains(c.Message+" "+c.Fix, text)
-		}
 		t.Log(c)
 		isProblem := c.Status == "fail" || c.Status == "warn"
-		isExpectedWithFix := slices.ContainsFunc(want, matches) && c.Fix != ""
+		isExpectedWithFix := slices.ContainsFunc(want, c.matches) && c.Fix != ""
 		if isProblem && !isExpectedWithFix {
 			t.Errorf("unexpected, or without a fix: %+v", c)
 		}
-		missing = slices.DeleteFunc(missing, matches)
-		hasFailedCheck = hasFailedCheck || c.Status == "fail"
 	}
+
+	missing := slices.Clone(want)
+	for _, c := range report.Checks {
+		missing = slices.DeleteFunc(missing, c.matches)
+	}
+	hasFailedCheck := slices.ContainsFunc(report.Checks, func(c doctorCheck) bool { return c.Status == "fail" })
 	exitedWithError := err != nil
 	if len(missing) > 0 || exitedWithError != hasFailedCheck {
 		t.Errorf("got %v, and the report lacks %q", err, missing)
 	}
 }
 
+// doctorBIND is a backend that writes to the first server.
 const doctorBIND = `rfc2136: {servers: ["` + firstServer + `:53"], tsig: {name: k, secret: "` + doctorSecret + `"}}`
 
-// doctorConfig returns the flag for a configuration with one view.
-func doctorConfig(t *testing.T, addresses, zone, backend, more string) string {
+// doctorConfig returns the flag for a configuration with one view, followed by more lines of YAML.
+func doctorConfig(t *testing.T, addresses, zone, backend string, more ...string) string {
 	t.Helper()
 	return "--config=" + stack.TempFile(t, "config.yaml",
-		fmt.Appendf(nil, "views: [{name: v, addresses: %s, zones: [%s], backend: {%s}}]\n%s", addresses, zone, backend, more))
+		fmt.Appendf(nil, "views: [{name: v, addresses: %s, zones: [%s], backend: {%s}}]\n%s", addresses, zone, backend, strings.Join(more, "\n")))
 }
 
+// Most of these zones have one fault each, which startZonesForDoctor describes.
 func doctorChecksBIND(t *testing.T) {
 	for zone, want := range map[string][]string{
 		"good.org":     {"ok delegation: one.test, two.test", "ok answers: two.test", "ok write: deleted"},
@@ -241,22 +138,22 @@ func doctorChecksBIND(t *testing.T) {
 		"absent.org":   {"fail access: absent.org"},
 		"owned.org":    {`fail owners: prefix "x-"`, "ok owners: it is unknown whether it still runs", "warn zones: (10.0.0.3)"},
 	} {
-		cmd := doctorCommand(t, doctorConfig(t, "public", zone, doctorBIND, ""), "--timeout=4s")
-		if zone != "good.org" {
+		cmd := doctorCommand(t, doctorConfig(t, "public", zone, doctorBIND), "--timeout=4s")
+		if zone != "good.org" { // the other zones have no secondary to wait for
 			cmd.Args = append(cmd.Args, "--wait=0s")
 		}
 		wantDoctor(t, cmd, want...)
 	}
 
-	config := doctorConfig(t, "public", "limited.org", doctorBIND, "")
+	config := doctorConfig(t, "public", "limited.org", doctorBIND)
 	wantDoctor(t, doctorCommand(t, config, "--below=Apps.limited.org."), "ok write: .apps.")
 
 	// This appends a second address to the list of servers.
 	twoPrimaries := strings.Replace(doctorBIND, `"]`, `", "`+secondServer+`:53"]`, 1)
-	config = doctorConfig(t, "private", "stale.org", twoPrimaries, "")
+	config = doctorConfig(t, "private", "stale.org", twoPrimaries)
 	wantDoctor(t, doctorCommand(t, config, "--wait=0s"), "fail write: server "+secondServer, "fail answers: two.test")
 
-	config = doctorConfig(t, "private", "unknown.org", doctorBIND, "")
+	config = doctorConfig(t, "private", "unknown.org", doctorBIND)
 	wantDoctor(t, doctorCommand(t, config), "skip delegation: internal", "ok answers: one")
 
 	config = doctorConfig(t, "public", "moved.org", doctorBIND, "dryRun: true")
@@ -264,13 +161,13 @@ func doctorChecksBIND(t *testing.T) {
 
 	// "c3B" is the beginning of doctorSecret.
 	wrongKey := strings.Replace(doctorBIND, "c3B", "AAA", 1)
-	config = doctorConfig(t, "public", "good.org", wrongKey, "")
+	config = doctorConfig(t, "public", "good.org", wrongKey)
 	wantDoctor(t, doctorCommand(t, config), "fail access: TSIG")
 }
 
 func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
 	const testRecord = "_spokedns-doctor-37a8eec1.stale.org" // 37a8eec1 begins the SHA-256 hash of the owner ID "default"
-	config := doctorConfig(t, "public", "stale.org", doctorBIND, "")
+	config := doctorConfig(t, "public", "stale.org", doctorBIND)
 	exists := func(ctx context.Context) error {
 		if values, err := stack.Query(ctx, firstServer+":53", testRecord, "TXT"); len(values) == 0 {
 			return errors.Join(err, errors.New("the test record does not exist"))
@@ -302,7 +199,9 @@ func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
 func doctorChecksClouds(t *testing.T) {
 	for _, c := range []struct {
 		dropIn
-		identity, delegation, mistake string
+		identity   string // part of the message about access
+		delegation string // the expected result of that check
+		mistake    string // a variable with which access fails
 	}{
 		{
 			dropIn:     onAzure(t),
@@ -320,7 +219,7 @@ func doctorChecksClouds(t *testing.T) {
 		{dropIn: onGandi(t), identity: "as the owner", delegation: "fail delegation: gandi.net", mistake: "API_KEY=wrong"},
 	} {
 		if aws := c.hosts["route53.amazonaws.com"]; aws != nil {
-			c.hosts["sts.us-east-1.amazonaws.com"] = aws
+			c.hosts["sts.us-east-1.amazonaws.com"] = aws // the same fake reports the caller's identity
 		}
 		internet, err := stack.NewDivert(t.TempDir(), c.hosts)
 		if err != nil {
@@ -348,12 +247,13 @@ func doctorChecksEtcd(t *testing.T, s *stack.Stack) {
 	}
 	for password, want := range map[string]string{"right": "ok write: deleted", "wrong": "fail access: credentials"} {
 		backend := fmt.Sprintf("etcd: {endpoints: [%q], username: root, password: %s}", etcd.Endpoint, password)
-		wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "example.org", backend, "")), want)
+		wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "example.org", backend)), want)
 	}
 }
 
 func doctorChecksAProvider(t *testing.T, s *stack.Stack) {
-	config := doctorConfig(t, "public", "", `chain: {url: "`+stack.WebhookServerURL+`"}`, "")
+	const noZones = ""
+	config := doctorConfig(t, "public", noZones, `chain: {url: "`+stack.WebhookServerURL+`"}`)
 	wantDoctor(t, doctorCommand(t, config, "--timeout=1s"), "fail access: whether it runs")
 
 	externalDNS, err := stack.Tool("external-dns-v0.24")
@@ -367,7 +267,7 @@ func doctorChecksAProvider(t *testing.T, s *stack.Stack) {
 		t.Fatal(err)
 	}
 
-	config = doctorConfig(t, "public", "good.org", `chain: {url: "`+stack.WebhookServerURL+`"}`, "")
+	config = doctorConfig(t, "public", "good.org", `chain: {url: "`+stack.WebhookServerURL+`"}`)
 	wantDoctor(t, doctorCommand(t, config), "ok answers: two.test", "ok write: deleted")
 	config = doctorConfig(t, "private", "good.org", "chain: {provider: pihole}", "externalDNS: {registry: noop}")
 	wantDoctor(t, doctorCommand(t, config), "skip write: TXT")
@@ -389,8 +289,10 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	config := doctorConfig(t, "public", "good.org", doctorBIND, "targets: {hub: {static: [203.0.113.10]}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), "ok objects: ingresses", "ok target: hub has 203.0.113.10")
 
-	config = doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green}\n"+
-		"externalDNSFilters: {sources: [ingress, service, crd]}\ntargets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
+	config = doctorConfig(t, "public", "owned.org", doctorBIND,
+		"externalDNS: {txtOwnerID: green}",
+		"externalDNSFilters: {sources: [ingress, service, crd]}",
+		"targets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
 		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue",
 		"warn zones: (10.0.0.3)")
@@ -399,57 +301,4 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	doctorListsTheSpokes(t, api)
 	takeoverRefusesARunningSpoke(t, api)
 	takeoverShowsThatANameBecomesPublic(t, api)
-}
-
-// prompt answers the question of a command when it is printed.
-type prompt struct {
-	text   []byte
-	answer func()
-}
-
-func (p *prompt) Write(b []byte) (int, error) {
-	p.text = append(p.text, b...)
-	if bytes.HasSuffix(p.text, []byte("[y/N] ")) {
-		p.answer()
-	}
-	return len(b), nil
-}
-
-func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
-	ingress := func(host string) {
-		const object = "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: new}, spec: {rules: [{host: %s.owned.org}]}}"
-		if err := api.ApplyYAML(t.Context(), fmt.Sprintf(object, host)); err != nil {
-			t.Error(err)
-		}
-	}
-	const neutralFlag = "--policy=sync" // avoids an empty argument in cases without a flag
-	for _, c := range []struct{ config, flag, hostAtPrompt, answer, want string }{
-		{hostAtPrompt: "new", answer: "n", want: "nothing was written"},
-		{hostAtPrompt: "old", answer: "y", want: "have changed meanwhile"},
-		{flag: "--exclude-domains=old.owned.org", hostAtPrompt: "new", answer: "y", want: "domain filter"},
-		{flag: "--fqdn-template={{.Name}}.owned.org", hostAtPrompt: "new", answer: "y", want: "has no address yet"},
-		{config: "kubernetes: {kinds: [service]}", hostAtPrompt: "new", answer: "y", want: "kind ingress"},
-		{hostAtPrompt: "new", answer: "y", want: "Deleted 1 name "},
-	} {
-		ingress("new")
-		config := doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green, txtWildcardReplacement: any}\n"+c.config)
-		cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig, "--from-owner=default",
-			"--delete-unrequested", config, "--", "--source=ingress", cmp.Or(c.flag, neutralFlag))
-		stdin, err := cmd.StdinPipe()
-		if err != nil {
-			t.Fatal(err)
-		}
-		out := &prompt{answer: func() {
-			ingress(c.hostAtPrompt)
-			fmt.Fprintln(stdin, c.answer)
-		}}
-		cmd.Stdout, cmd.Stderr = out, out
-		runErr := cmd.Run()
-		remaining, err := stack.Query(t.Context(), firstServer+":53", "old.owned.org", "A")
-		isDeleted := len(remaining) == 0
-		wantDeleted := strings.HasPrefix(c.want, "Deleted")
-		if err != nil || isDeleted != wantDeleted || !bytes.Contains(out.text, []byte(c.want)) {
-			t.Errorf("%+v: the command returns %v, and the name has %v, %v:\n%s", c, runErr, remaining, err, out.text)
-		}
-	}
 }

@@ -19,16 +19,18 @@ import (
 )
 
 const (
-	outsideResolver = "198.51.100.5"
-	silentAddress   = "198.51.100.99"
+	outsideResolver = "198.51.100.5"  // a recursive BIND, which sees the zones as the Internet does
+	silentAddress   = "198.51.100.99" // no server has it
 )
 
 // generatedServer is a name server in a generated delegation.
 type generatedServer struct {
 	inZone    bool   // its name is in the zone, and needs glue
 	addresses string // separated by spaces; published as glue, or in the zone that has the server's name
-	flaw      string // empty for a healthy server
+	flaw      string // noFlaw for a healthy server
 }
+
+const noFlaw = ""
 
 // generatedDelegations returns a zone for each kind of name server, and for each pair.
 func generatedDelegations() map[string][]generatedServer {
@@ -54,32 +56,46 @@ func generatedDelegations() map[string][]generatedServer {
 	return all
 }
 
+// placedRecord is a record with the server and the zone that must have it.
+type placedRecord struct{ server, zone, name, typ, value string }
+
+// records returns the records that make s a name server of the zone. The zone itself is always on the first server.
+func (s generatedServer) records(zone string, index int) (all []placedRecord) {
+	name := fmt.Sprintf("ns%d.%s", index, zone)
+	addressServer, addressZone := orgServer, "org" // where resolvers find s.addresses
+	if s.inZone {
+		// The zone itself has the right address, whatever the glue says.
+		all = append(all, placedRecord{firstServer, zone, name, "A", firstServer})
+	} else {
+		name += ".test"
+		addressServer, addressZone = rootServer, "."
+	}
+	all = append(all,
+		placedRecord{firstServer, zone, zone, "NS", name + "."},
+		placedRecord{orgServer, "org", zone, "NS", name + "."},
+	)
+	for address := range strings.FieldsSeq(s.addresses) {
+		typ := "A"
+		if strings.Contains(address, ":") {
+			typ = "AAAA"
+		}
+		all = append(all, placedRecord{addressServer, addressZone, name, typ, address})
+	}
+	return all
+}
+
 // addGeneratedDelegations adds the records of the generated delegations to the zones of a server.
 func addGeneratedDelegations(server string, zones map[string]doctorZone) {
-	add := func(onServer, zone, name, typ, value string) {
-		if onServer == server {
-			zones[zone] = doctorZone{records: zones[zone].records + name + ". " + typ + " " + value + "\n"}
-		}
-	}
+	var all []placedRecord
 	for zone, servers := range generatedDelegations() {
 		for i, s := range servers {
-			name := fmt.Sprintf("ns%d.%s", i, zone)
-			parentServer, parent := orgServer, "org"
-			if s.inZone {
-				add(firstServer, zone, name, "A", firstServer)
-			} else {
-				name += ".test"
-				parentServer, parent = rootServer, "."
-			}
-			add(firstServer, zone, zone, "NS", name+".")
-			add(orgServer, "org", zone, "NS", name+".")
-			for address := range strings.FieldsSeq(s.addresses) {
-				typ := "A"
-				if strings.Contains(address, ":") {
-					typ = "AAAA"
-				}
-				add(parentServer, parent, name, typ, address)
-			}
+			all = append(all, s.records(zone, i)...)
+		}
+	}
+	for _, r := range all {
+		if r.server == server {
+			line := fmt.Sprintf("%s. %s %s\n", r.name, r.typ, r.value)
+			zones[r.zone] = doctorZone{records: zones[r.zone].records + line}
 		}
 	}
 }
@@ -135,66 +151,90 @@ func startOutsideResolver(t *testing.T, s *stack.Stack) {
 	}
 }
 
+// delegationMessages returns doctor's messages about a zone's delegation, by status.
+func delegationMessages(checks []doctorCheck, zone string) map[string][]string {
+	byStatus := map[string][]string{}
+	for _, c := range checks {
+		if c.Zone == zone && c.Check == "delegation" {
+			byStatus[c.Status] = append(byStatus[c.Status], c.Message)
+		}
+	}
+	return byStatus
+}
+
+func countFlaw(servers []generatedServer, flaw string) (count int) {
+	for _, server := range servers {
+		if server.flaw == flaw {
+			count++
+		}
+	}
+	return count
+}
+
+// delegationMustFail reports whether doctor must report a failure for a zone with these name servers.
+func delegationMustFail(servers []generatedServer, resolves bool) bool {
+	if countFlaw(servers, "lame") > 0 {
+		return true
+	}
+	if countFlaw(servers, "silent") == len(servers) {
+		return false // for all that doctor knows, a firewall blocks only its own queries
+	}
+	return !resolves
+}
+
+// doctorAgreesWithAResolver compares doctor's verdict on each generated delegation with the result of a real resolver.
 func doctorAgreesWithAResolver(t *testing.T, s *stack.Stack) {
 	startOutsideResolver(t, s)
 	zones := generatedDelegations()
-	config := doctorConfig(t, "public", strings.Join(slices.Sorted(maps.Keys(zones)), ","), doctorBIND, "")
+	config := doctorConfig(t, "public", strings.Join(slices.Sorted(maps.Keys(zones)), ","), doctorBIND)
 	// The command fails, because most delegations are flawed. Only its report matters.
 	out, _ := doctorCommand(t, config, "--write=false", "--output=json", startSiteResolver(t, rootServer)).CombinedOutput()
 	var report struct {
-		Checks []struct{ Status, Zone, Check, Message string }
+		Checks []doctorCheck
 	}
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
 
 	for zone, servers := range zones {
-		flaws := map[string]int{}
-		messagesByStatus := map[string][]string{}
-		for _, server := range servers {
-			flaws[server.flaw]++
-		}
-		for _, c := range report.Checks {
-			if c.Zone == zone && c.Check == "delegation" {
-				messagesByStatus[c.Status] = append(messagesByStatus[c.Status], c.Message)
-			}
-		}
-		err := resolveFromOutside(t.Context(), zone)
-		mayBeFirewall := flaws["silent"] == len(servers)
-		isUnresolvable := err != nil && !mayBeFirewall
-		mustFail := flaws["lame"] > 0 || isUnresolvable
-		mustBeClean := flaws[""] == len(servers)
+		messagesByStatus := delegationMessages(report.Checks, zone)
 		fails := messagesByStatus["fail"] != nil
 		isClean := messagesByStatus["ok"] != nil && !fails && messagesByStatus["warn"] == nil
-		if fails != mustFail || isClean != mustBeClean {
+
+		err := resolveFromOutside(t.Context(), zone)
+		resolves := err == nil
+		mustBeClean := countFlaw(servers, noFlaw) == len(servers)
+		if fails != delegationMustFail(servers, resolves) || isClean != mustBeClean {
 			t.Errorf("%s with %v: BIND returns %v, and doctor %q", zone, servers, err, messagesByStatus)
 		}
 	}
 
-	// In place of the root server, the first answers from its cache, and the second refuses the query.
+	// If another server responds in place of the root server, doctor must skip the checks. outsideResolver answers from its cache, and
+	// secondServer refuses the query.
 	for _, root := range []string{outsideResolver, secondServer} {
-		cmd := doctorCommand(t, doctorConfig(t, "public", "lame.org", doctorBIND, ""), startSiteResolver(t, root))
+		cmd := doctorCommand(t, doctorConfig(t, "public", "lame.org", doctorBIND), startSiteResolver(t, root))
 		wantDoctor(t, cmd, "skip delegation: redirected", "skip answers: two.test")
 	}
 }
 
+// doctor must warn about a view with private addresses in a public zone, and the other way round.
 func doctorChecksTheKindOfZone(t *testing.T) {
 	for _, c := range []struct {
-		addresses string
-		isPrivate bool
-		want      string
+		addresses     string
+		isPrivateZone bool
+		want          string
 	}{
 		{addresses: "private", want: "warn zones: zoneType: private"},
 		{addresses: "[10.0.0.0/8]", want: "warn zones: zoneType: private"},
-		{addresses: "public", isPrivate: true, want: "warn zones: zoneType: public"},
-		{addresses: "private", isPrivate: true, want: "ok write: "},
-		{addresses: "[public, private]", isPrivate: true, want: "ok write: "},
+		{addresses: "public", isPrivateZone: true, want: "warn zones: zoneType: public"},
+		{addresses: "private", isPrivateZone: true, want: "ok write: "},
+		{addresses: "[public, private]", isPrivateZone: true, want: "ok write: "},
 	} {
 		aws := route53test.New(route53test.Options{})
 		t.Cleanup(aws.Close)
-		aws.AddZone(route53test.Zone{Name: "example.org", Private: c.isPrivate})
+		aws.AddZone(route53test.Zone{Name: "example.org", Private: c.isPrivateZone})
 		backend := fmt.Sprintf("route53: {region: us-east-1, endpoint: %q, accessKeyID: %q, secretKey: %q}",
 			aws.URL, route53test.AccessKeyID, route53test.SecretAccessKey)
-		wantDoctor(t, doctorCommand(t, doctorConfig(t, c.addresses, "example.org", backend, "")), c.want)
+		wantDoctor(t, doctorCommand(t, doctorConfig(t, c.addresses, "example.org", backend)), c.want)
 	}
 }

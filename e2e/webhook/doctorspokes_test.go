@@ -20,7 +20,11 @@ func heartbeatLabels(owner string) string {
 	return fmt.Sprintf("_clusters._%x", hash[:6])
 }
 
-// recordsOfSpokes returns the records of zone spokes.org. Each owner has one name, whose first label is the owner ID.
+// recordsOfSpokes returns the records of zone spokes.org. Each owner has one name, whose first label is the owner ID:
+//   - running has a current heartbeat,
+//   - silent has a heartbeat from yesterday,
+//   - older has no heartbeat,
+//   - encrypted has no heartbeat, and its ownership record is encrypted with ownershipKey.
 func recordsOfSpokes() string {
 	var zone strings.Builder
 	for _, owner := range []string{"running", "silent", "older", "encrypted"} {
@@ -39,35 +43,61 @@ func recordsOfSpokes() string {
 
 const ownershipKey = "01234567890123456789012345678901"
 
+// doctorListsTheSpokes runs doctor with a new owner ID, and with IDs that other clusters use in the zone.
 func doctorListsTheSpokes(t *testing.T, api *stack.APIServer) {
-	const silent = "warn owners: --from-owner=silent --delete-unrequested"
+	const (
+		withKey              = ", txtEncryptAESKey: '" + ownershipKey + "'"
+		adviceForSilentOwner = "warn owners: --from-owner=silent --delete-unrequested"
+	)
+	// Each expectation is "STATUS CHECK: PART OF THE TEXT".
 	for settings, want := range map[string][]string{
-		"txtOwnerID: new": {"warn owners: the webhook has no key", `ok owners: version "1.2.3", last seen`, "ok owners: writes no heartbeat"},
-		"txtOwnerID: running, txtEncryptAESKey: '" + ownershipKey + "'": {
-			"warn owners: that of another cluster", "warn owners: ingress/shop/running", "warn owners: not encrypted yet",
+		"txtOwnerID: new": {
+			"warn owners: the webhook has no key",
+			`ok owners: version "1.2.3", last seen`,
+			"ok owners: writes no heartbeat",
+		},
+		"txtOwnerID: running" + withKey: {
+			"warn owners: that of another cluster",
+			"warn owners: ingress/shop/running",
+			"warn owners: not encrypted yet",
 			`ok owners: "encrypted" has`,
 		},
-		"txtOwnerID: encrypted, txtEncryptAESKey: '" + ownershipKey + "'": {
-			"warn owners: such as ingress/shop/encrypted", "warn owners: no current heartbeat",
+		"txtOwnerID: encrypted" + withKey: {
+			"warn owners: such as ingress/shop/encrypted",
+			"warn owners: no current heartbeat",
 		},
 	} {
-		config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true\nexternalDNS: {"+settings+"}")
-		wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), append(want, silent)...)
+		config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true", "externalDNS: {"+settings+"}")
+		wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), append(want, adviceForSilentOwner)...)
 	}
 }
 
-// Only the internal view has the name. An Ingress here requests it in both.
+// older.spokes.org exists only in the internal view. After a takeover, this cluster would also publish it in the public view.
 func takeoverShowsThatANameBecomesPublic(t *testing.T, api *stack.APIServer) {
-	const ingress = "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: new}, spec: {rules: [{host: older.spokes.org}]}}"
+	const ingress = `---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: new}
+spec:
+  rules: [{host: older.spokes.org}]`
 	if err := api.ApplyYAML(t.Context(), ingress); err != nil {
 		t.Fatal(err)
 	}
-	const view = "zones: [spokes.org], rules: [{action: rewrite, target: hub, evenWithoutAddress: true}]"
 	config := stack.TempFile(t, "config.yaml", fmt.Appendf(nil, `
 names: {exclusive: true}
 externalDNS: {txtOwnerID: new}
 targets: {hub: {static: [203.0.113.10]}}
-views: [{name: public, addresses: public, backend: {memory: {}}, %[1]s}, {name: internal, backend: {%s}, %[1]s}]`, view, doctorBIND))
+views:
+  - name: public
+    addresses: public
+    backend: {memory: {}}
+    zones: [spokes.org]
+    rules: [{action: rewrite, target: hub, evenWithoutAddress: true}]
+  - name: internal
+    backend: {%s}
+    zones: [spokes.org]
+    rules: [{action: rewrite, target: hub, evenWithoutAddress: true}]
+`, doctorBIND))
 
 	out, runErr := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
 		"--from-owner=older", "--config="+config, "--", "--source=ingress").CombinedOutput()

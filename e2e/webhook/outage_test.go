@@ -24,37 +24,39 @@ type outage struct {
 	interval         time.Duration // between two synchronizations of external-dns
 }
 
+// startBINDForOutage starts a BIND, and returns an outage that stops it while external-dns does not synchronize.
+func startBINDForOutage(t *testing.T, s *stack.Stack) (*stack.Named, outage) {
+	zones := []string{"one.example", "two.example", "three.example"}
+	n, err := s.Named(t.Context(), stack.NamedConfig{Zones: zones})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n, outage{
+		address:  n.Addr,
+		backend:  fmt.Sprintf("{rfc2136: {servers: [%q], tsig: {name: %s, secret: %q}, timeout: 2s}}", n.Addr, n.Key.Name, n.Key.Secret),
+		begin:    n.Stop,
+		end:      func() error { return n.Restart(t.Context()) },
+		interval: time.Hour,
+	}
+}
+
 // An unreachable server causes one warning within seconds, regardless of the number of views, zones and synchronizations. The status pages
 // show when the outage began, and return to normal when it ends.
 func TestAnOutageIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	program := stack.WebhookProgram(t)
-	zones := []string{"one.example", "two.example", "three.example"}
-	named := func(t *testing.T, s *stack.Stack) (*stack.Named, outage) {
-		n, err := s.Named(t.Context(), stack.NamedConfig{Zones: zones})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return n, outage{
-			address:  n.Addr,
-			backend:  fmt.Sprintf("{rfc2136: {servers: [%q], tsig: {name: %s, secret: %q}, timeout: 2s}}", n.Addr, n.Key.Name, n.Key.Secret),
-			begin:    n.Stop,
-			end:      func() error { return n.Restart(t.Context()) },
-			interval: time.Hour,
-		}
-	}
 	for name, start := range map[string]func(*testing.T, *stack.Stack) outage{
 		"BIND stopped, frequent syncs": func(t *testing.T, s *stack.Stack) outage {
-			_, o := named(t, s)
+			_, o := startBINDForOutage(t, s)
 			o.interval = 900 * time.Millisecond
 			return o
 		},
 		"BIND stopped, no sync": func(t *testing.T, s *stack.Stack) outage {
-			_, o := named(t, s)
+			_, o := startBINDForOutage(t, s)
 			return o
 		},
 		"BIND silent": func(t *testing.T, s *stack.Stack) outage {
-			n, o := named(t, s)
+			n, o := startBINDForOutage(t, s)
 			o.begin = func() {
 				if err := n.Freeze(); err != nil {
 					t.Error(err)
@@ -81,20 +83,21 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 			t.Parallel()
 			s := stack.ForTest(t)
 			o := start(t, s)
-			config := fmt.Sprintf(
-				"views:\n- {name: a, zones: [one.example, two.example], rules: [{action: keep}], backend: %s}\n"+
-					"- {name: b, zones: [three.example], rules: [{action: keep}], backend: %s}\n",
-				o.backend, o.backend)
+			config := fmt.Sprintf(`views:
+- {name: a, zones: [one.example, two.example], rules: [{action: keep}], backend: %[1]s}
+- {name: b, zones: [three.example], rules: [{action: keep}], backend: %[1]s}
+`, o.backend)
 			w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: config})
 			if err != nil {
 				t.Fatal(err)
 			}
-			o.watch(t, s, w)
+			o.runAndCheck(t, s, w)
 		})
 	}
 }
 
-func (o outage) watch(t *testing.T, s *stack.Stack, w *stack.Webhook) {
+// runAndCheck publishes two names, begins and ends the outage, and checks the webhook's log and status pages after each step.
+func (o outage) runAndCheck(t *testing.T, s *stack.Stack, w *stack.Webhook) {
 	source := stack.NewConnector(t)
 	source.Serve(endpoint.NewEndpoint("www.one.example", "A", "192.0.2.1"), endpoint.NewEndpoint("www.three.example", "A", "192.0.2.1"))
 	config := source.ExternalDNS()

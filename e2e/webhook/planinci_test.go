@@ -31,10 +31,10 @@ func planSteps(t *testing.T) map[string][]string {
 	for _, block := range strings.Split(string(page), "```yaml\n")[1:] {
 		text, _, _ := strings.Cut(block, "```")
 		var pipeline struct {
-			Jobs struct {
+			Jobs struct { // of a GitHub workflow
 				DNS struct{ Steps []struct{ Run string } }
 			}
-			DNS struct {
+			DNS struct { // a job of GitLab
 				Script []string
 				After  []string `json:"after_script"`
 			}
@@ -58,13 +58,15 @@ func planSteps(t *testing.T) map[string][]string {
 // pullRequest is a fake of the comments in the APIs of GitHub and GitLab.
 type pullRequest struct {
 	mu       sync.Mutex
-	comments []struct{ author, body string }
+	comments []prComment
 }
+
+type prComment struct{ author, body string }
 
 const ciAuthor = "github-actions[bot]"
 
 func (p *pullRequest) add(author, body string) {
-	p.comments = append(p.comments, struct{ author, body string }{author, body})
+	p.comments = append(p.comments, prComment{author, body})
 }
 
 func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -72,37 +74,40 @@ func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer p.mu.Unlock()
 	var sent struct{ Body string }
 	_ = json.NewDecoder(r.Body).Decode(&sent) // GET has no body
-	list := func(authorKey, nameKey string) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			page, _ := strconv.Atoi(r.FormValue("page"))
-			found := []any{}
-			const pageSize = 100
-			end := min(page*pageSize, len(p.comments))
-			for id := (page - 1) * pageSize; id < end; id++ {
-				comment := p.comments[id]
-				found = append(found, map[string]any{"id": id, "body": comment.body, authorKey: map[string]any{nameKey: comment.author}})
-			}
-			_ = json.NewEncoder(w).Encode(found)
-		}
-	}
 	create := func(http.ResponseWriter, *http.Request) { p.add(ciAuthor, sent.Body) }
 	replace := func(_ http.ResponseWriter, r *http.Request) {
 		id, _ := strconv.Atoi(r.PathValue("id"))
 		p.comments[id].body = sent.Body
 	}
 
+	// A service's routes exist only for requests with its token.
 	routes := http.NewServeMux()
-	if r.Header.Get("Authorization") == "Bearer secret" {
-		routes.HandleFunc("GET /repos/org/apps/issues/7/comments", list("user", "login"))
+	if r.Header.Get("Authorization") == "Bearer secret" { // GitHub
+		routes.HandleFunc("GET /repos/org/apps/issues/7/comments", p.list("user", "login"))
 		routes.HandleFunc("POST /repos/org/apps/issues/7/comments", create)
 		routes.HandleFunc("PATCH /repos/org/apps/issues/comments/{id}", replace)
-	} else if r.Header.Get("Private-Token") == "secret" {
+	} else if r.Header.Get("Private-Token") == "secret" { // GitLab
 		routes.HandleFunc("GET /user", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"username": %q}`, ciAuthor) })
-		routes.HandleFunc("GET /projects/3/merge_requests/7/notes", list("author", "username"))
+		routes.HandleFunc("GET /projects/3/merge_requests/7/notes", p.list("author", "username"))
 		routes.HandleFunc("POST /projects/3/merge_requests/7/notes", create)
 		routes.HandleFunc("PUT /projects/3/merge_requests/7/notes/{id}", replace)
 	}
 	routes.ServeHTTP(w, r)
+}
+
+// list serves one page of the comments. A comment's ID is its index. The services use different JSON keys for the author's name.
+func (p *pullRequest) list(authorKey, nameKey string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		page, _ := strconv.Atoi(r.FormValue("page"))
+		found := []any{}
+		const pageSize = 100
+		end := min(page*pageSize, len(p.comments))
+		for id := (page - 1) * pageSize; id < end; id++ {
+			comment := p.comments[id]
+			found = append(found, map[string]any{"id": id, "body": comment.body, authorKey: map[string]any{nameKey: comment.author}})
+		}
+		_ = json.NewEncoder(w).Encode(found)
+	}
 }
 
 // ciRepository returns the files of a repository with values for the chart, a kustomization and a chart.
@@ -125,16 +130,41 @@ patches: [{target: {kind: Ingress}, patch: '[{"op": "replace", "path": "/spec/ru
 `,
 		"apps/wiki/Chart.yaml":  "{apiVersion: v2, name: wiki, version: 1.0.0}\n",
 		"apps/wiki/values.yaml": "host: wiki.example.org\n",
-		"apps/wiki/templates/ingress.yaml": "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: wiki, labels: {a: b}}\n" +
-			"spec:\n  rules:\n    - host: {{ .Values.host }}\n",
+		"apps/wiki/templates/ingress.yaml": `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: wiki, labels: {a: b}}
+spec:
+  rules:
+    - host: {{ .Values.host }}
+`,
 	}
+}
+
+// writeCIRepository writes all files of ciRepository to dir, and replaces the first occurrence of old in each.
+func writeCIRepository(t *testing.T, dir, old, changed string) {
+	t.Helper()
+	for name, text := range ciRepository() {
+		path := filepath.Join(dir, name)
+		text = strings.Replace(text, old, changed, 1)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// splitComments returns the text of the last comment, and all comments before it.
+func (p *pullRequest) splitComments() (last string, earlier []prComment) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	end := len(p.comments) - 1
+	return p.comments[end].body, slices.Clone(p.comments[:end])
 }
 
 // TestPlanInCI runs the jobs of docs/plan.md for several changes in one checkout.
 func TestPlanInCI(t *testing.T) {
-	program, errProgram := stack.Program(t.Context(), "webhook")
-	helm, errHelm := stack.Tool("helm")
-	if err := errors.Join(errProgram, errHelm); err != nil {
+	program := stack.WebhookProgram(t)
+	helm, err := stack.Tool("helm")
+	if err != nil {
 		t.Fatal(err)
 	}
 	for service, steps := range planSteps(t) {
@@ -142,7 +172,7 @@ func TestPlanInCI(t *testing.T) {
 		t.Run(service, func(t *testing.T) {
 			dir := t.TempDir()
 			pr := &pullRequest{}
-			// These comments fill more than one page of the API.
+			// These comments fill more than one page of the API. Each has either the job's author or its marker, and the job must change none.
 			for range 60 {
 				pr.add(ciAuthor, "of another workflow")
 				pr.add("reviewer", "<!-- spokedns plan: dns --> quoted")
@@ -160,17 +190,10 @@ func TestPlanInCI(t *testing.T) {
 				out, err := cmd.CombinedOutput()
 				return string(out), err
 			}
-			write := func(old, changed string) {
-				for name, text := range ciRepository() {
-					path := filepath.Join(dir, name)
-					text = strings.Replace(text, old, changed, 1)
-					if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-						t.Fatal(err)
-					}
-				}
-			}
 
-			write("", "") // the unchanged repository
+			// Commit the unchanged repository as the base, and put spokedns where the jobs expect it.
+			const nothing = ""
+			writeCIRepository(t, dir, nothing, nothing)
 			checkout := `git init --quiet; git add .; git -c user.name=a -c user.email=a@example.org commit --quiet --message=old
 				mkdir -p .spokedns/bin; cp -R "$ROOT/charts" "$ROOT/docs" .spokedns; cp "$ROOT/docs/examples/ci/dns-plan.sh" .
 				ln -s ` + program + ` .spokedns/bin/webhook`
@@ -179,8 +202,9 @@ func TestPlanInCI(t *testing.T) {
 			}
 
 			for _, c := range []struct {
-				old, changed, comment string
-				wantFailure           bool
+				old, changed string // the pull request's edit
+				comment      string // part of the comment that the job must write
+				wantFailure  bool
 			}{
 				{old: "shop.example.org", changed: "new.example.org", comment: "1 to create, 1 to delete"},
 				{old: "wiki.example.org", changed: "new.example.org", comment: "1 to create, 1 to delete"},
@@ -197,22 +221,20 @@ func TestPlanInCI(t *testing.T) {
 				{old: "[shop.yaml]", changed: "[none.yaml]", comment: "could not be rendered", wantFailure: true},
 				{old: "view: public", changed: "view: pubic", comment: "1 held", wantFailure: true},
 			} {
-				write(c.old, c.changed)
-				out, err := run(planStep)
+				writeCIRepository(t, dir, c.old, c.changed)
+				planOutput, planErr := run(planStep)
 				if out, err := run(commentStep); err != nil {
 					t.Fatalf("the comment: %v\n%s", err, out)
 				}
 
-				pr.mu.Lock()
-				last := len(pr.comments) - 1
-				planFailed := err != nil
-				if planFailed != c.wantFailure || !strings.Contains(pr.comments[last].body, c.comment) {
-					t.Errorf("%s: got %v, want an error: %t, and %q in the comment:\n%s", c.changed, err, c.wantFailure, c.comment, out)
+				lastComment, earlierComments := pr.splitComments()
+				planFailed := planErr != nil
+				if planFailed != c.wantFailure || !strings.Contains(lastComment, c.comment) {
+					t.Errorf("%s: got %v, want an error: %t, and %q in the comment:\n%s", c.changed, planErr, c.wantFailure, c.comment, planOutput)
 				}
-				if !slices.Equal(pr.comments[:last], others) {
+				if !slices.Equal(earlierComments, others) {
 					t.Errorf("%s: the job has changed another comment, or added a second one", c.changed)
 				}
-				pr.mu.Unlock()
 			}
 		})
 	}
