@@ -23,7 +23,7 @@ const (
 	project      = "platform-test"
 )
 
-// cloud is what the sites on fakes have in common.
+// cloud is what the sites in this file have in common. Each site is one copy of the zones, in a fake of a DNS service.
 type cloud struct {
 	t        *testing.T
 	zones    []zone
@@ -44,7 +44,7 @@ func newRoute53(t *testing.T, zones []zone) *route53Site {
 	s.platform = append(withoutInternet(t, nil), "AWS_EC2_METADATA_DISABLED=true", "AWS_ENDPOINT_URL="+s.fake.URL)
 	for i, z := range zones {
 		hosted := route53test.Zone{Name: z.name, ID: fmt.Sprint("ZONE", i), Private: z.visibility == private}
-		if z.name != otherZone {
+		if z.name != otherZone { // so that --aws-zone-tags=managed=yes excludes one zone
 			hosted.Tags = map[string]string{"managed": "yes"}
 		}
 		s.ids = append(s.ids, s.fake.AddZone(hosted))
@@ -68,23 +68,29 @@ var emptyFieldOrQuote = regexp.MustCompile(`"\w+":(null|""),?|"`)
 func (s *route53Site) records() (all []record) {
 	for i, z := range s.zones {
 		for _, r := range s.fake.Records(s.ids[i]) {
-			// The details are all fields except the name, the type and the values.
-			rest := r
-			values := r.Values
-			rest.Name, rest.Type, rest.Values = "", "", nil
-			if r.AliasTarget != nil {
-				rest.AliasTarget = new(*r.AliasTarget) // a copy, so that the fake's record is unchanged
-				values = []string{r.AliasTarget.DNSName}
-				rest.AliasTarget.DNSName = ""
-			}
+			values, details := s.valuesAndDetails(r)
 			for _, value := range values {
-				encoded := must(json.Marshal(rest))(s.t)
-				details := emptyFieldOrQuote.ReplaceAllString(string(encoded), "")
 				all = append(all, record{z, r.Name, r.Type, value, details})
 			}
 		}
 	}
 	return all
+}
+
+// valuesAndDetails returns a record set's values, or the target of an alias. The details are a text with all other fields that are set,
+// except the name and the type.
+func (s *route53Site) valuesAndDetails(r route53test.RecordSet) (values []string, details string) {
+	values = r.Values
+	if r.AliasTarget != nil {
+		alias := *r.AliasTarget // a copy, so that the fake's record is unchanged
+		values = []string{alias.DNSName}
+		alias.DNSName = ""
+		r.AliasTarget = &alias
+	}
+	r.Name, r.Type, r.Values = "", "", nil
+	encoded, err := json.Marshal(r)
+	check(s.t, err)
+	return values, emptyFieldOrQuote.ReplaceAllString(string(encoded), "")
 }
 
 func (s *route53Site) clone() site {

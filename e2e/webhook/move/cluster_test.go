@@ -31,13 +31,23 @@ func startCluster(t *testing.T) *cluster {
 		definition("getambassador.io", "Host", "v3alpha1")
 	for name, address := range map[string]string{"a": "10.2.0.1", "b": "203.0.113.1"} {
 		manifests += fmt.Sprintf(`---
-{apiVersion: v1, kind: Namespace, metadata: {name: %s}}
+{apiVersion: v1, kind: Namespace, metadata: {name: %[1]s}}
 ---
-{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: %[1]s, namespace: %[1]s, labels: {tier: %[1]s}},
- spec: {gatewayClassName: envoy, listeners: [{name: web, protocol: HTTP, port: 80, allowedRoutes: {namespaces: {from: All}}}]},
- status: {addresses: [{value: %s}]}}
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: %[1]s, namespace: %[1]s, labels: {tier: %[1]s}}
+spec:
+  gatewayClassName: envoy
+  listeners:
+    - name: web
+      protocol: HTTP
+      port: 80
+      allowedRoutes: {namespaces: {from: All}}
+status:
+  addresses: [{value: %[2]s}]
 `, name, address)
 	}
+	// The Gateways are rejected until the server serves their new CRD.
 	check(t, stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error { return c.ApplyYAML(ctx, manifests) }))
 	return c
 }
@@ -48,18 +58,25 @@ func definition(group, kind string, versions ...string) string {
 	if strings.HasSuffix(kind, "s") {
 		plural = strings.ToLower(kind) + "es"
 	}
-	var served []string
-	for i, version := range versions {
-		isStored := i == 0
-		served = append(served, fmt.Sprintf("{name: %s, served: true, storage: %t, "+
-			"schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}", version, isStored))
-	}
-	return fmt.Sprintf(`---
+	manifest := fmt.Sprintf(`---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
-metadata: {name: %s.%s, annotations: {api-approved.kubernetes.io: unapproved}}
-spec: {group: %[2]s, scope: Namespaced, names: {plural: %[1]s, kind: %[3]s}, versions: [%s]}
-`, plural, group, kind, strings.Join(served, ", "))
+metadata: {name: %[1]s.%[2]s, annotations: {api-approved.kubernetes.io: unapproved}}
+spec:
+  group: %[2]s
+  scope: Namespaced
+  names: {plural: %[1]s, kind: %[3]s}
+  versions:`, plural, group, kind)
+	for i, version := range versions {
+		isStored := i == 0
+		manifest += fmt.Sprintf(`
+    - name: %s
+      served: true
+      storage: %t
+      schema:
+        openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}`, version, isStored)
+	}
+	return manifest + "\n"
 }
 
 // replace makes these the only objects that request names.

@@ -30,16 +30,17 @@ func TestTheManualHasTheIntendedDifferences(t *testing.T) {
 	manual := string(must(os.ReadFile(path))(t))
 	_, table, _ := strings.Cut(manual, "| situation | external-dns | spokedns |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
-	missing := intendedDifferences()
+	undocumented := intendedDifferences()
 	for row := range strings.Lines(table) {
-		situation := strings.TrimSpace(strings.Split(row, "|")[1])
-		if missing[situation] == "" {
+		firstCell := strings.Split(row, "|")[1]
+		situation := strings.TrimSpace(firstCell)
+		if _, isKnown := undocumented[situation]; !isKnown {
 			t.Errorf("the test lacks %q", situation)
 		}
-		delete(missing, situation)
+		delete(undocumented, situation)
 	}
-	if len(missing) > 0 {
-		t.Errorf("docs/moving.md lacks %v", missing)
+	if len(undocumented) > 0 {
+		t.Errorf("docs/moving.md lacks %v", undocumented)
 	}
 }
 
@@ -66,7 +67,8 @@ func notGenerated() map[string]string {
 	}
 }
 
-func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
+// generatedFlags returns the names of the flags that occur in any scenario, without "--" and "no-".
+func generatedFlags(t *testing.T) map[string]bool {
 	const (
 		scenarios            = 2000 // enough for the rarest flag
 		seedsForAllProviders = 7
@@ -78,7 +80,7 @@ func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
 			args = append(args, in.flags...)
 			args = append(args, in.ownership...)
 		}
-		if seed < seedsForAllProviders {
+		if seed < seedsForAllProviders { // a provider's own flags need a running fake or server, so they are only collected in these
 			args = append(args, newSite(t, s).access(public).flags...)
 		}
 	}
@@ -87,7 +89,11 @@ func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
 		generated[strings.TrimPrefix(name, "no-")] = true
 	}
+	return generated
+}
 
+func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
+	generated := generatedFlags(t)
 	var listed []string
 	for _, flags := range notGenerated() {
 		listed = append(listed, strings.Fields(flags)...)

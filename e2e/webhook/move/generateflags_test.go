@@ -11,22 +11,22 @@ import (
 type generator struct {
 	*rand.Rand
 	*scenario
-	layout    layout
-	common    []string // the flags that all instances have
-	prefix    string   // of annotations
-	txtPrefix string   // of the first instance
-	hasApex   bool     // objects may request the name of mainZone
-	count     int      // of objects
+	layout     layout
+	common     []string // the flags that all instances have
+	prefix     string   // of annotations
+	txtPrefix  string   // of the first instance
+	allowsApex bool     // objects may request the name of mainZone
+	count      int      // of objects
 }
 
 // layout is how instances divide their work.
 type layout int
 
 const (
-	oneInstance layout = iota
-	byVisibility
-	byObjects
-	byDomain
+	oneInstance  layout = iota
+	byVisibility        // one instance for the public zones, and one for the private zones
+	byObjects           // two instances for the same zones, which select different objects
+	byDomain            // two instances with different domain filters
 )
 
 // pick returns a random choice. Callers repeat a choice to make it more likely.
@@ -38,7 +38,10 @@ func (g *generator) providerIs(providers ...string) bool {
 	return slices.Contains(providers, g.provider)
 }
 
-// sometimes returns the flags of a random choice with a probability in percent, and no flags in the other cases.
+const always = 100 // percent
+
+// sometimes returns the flags of a random choice with a probability in percent, and no flags in the other cases. A choice can have
+// several flags, separated by spaces.
 func (g *generator) sometimes(percent int, choices ...string) []string {
 	if !g.chance(percent) {
 		return nil
@@ -91,21 +94,30 @@ func (g *generator) addZones() {
 	g.zones = append(g.zones, zone{childZone, visibility})
 }
 
+func (g *generator) policyFlag() string {
+	const sync = "--policy=sync"
+	if g.layout == byObjects {
+		return sync
+	}
+	return pick(g, sync, sync, sync, sync, "--policy=upsert-only", "--policy=create-only")
+}
+
+// annotationPrefix returns a prefix for the objects' annotations, and a flag with which external-dns reads it.
+func (g *generator) annotationPrefix() (prefix, flag string) {
+	if g.release != newerRelease {
+		return olderPrefix, "--annotation-prefix=" + olderPrefix
+	}
+	prefix = pick(g, newerPrefix, olderPrefix, olderPrefix, "dns.example.org/")
+	if prefix == olderPrefix && g.chance(50) {
+		return prefix, "--enable-legacy-annotation-prefix"
+	}
+	return prefix, "--annotation-prefix=" + prefix
+}
+
 func (g *generator) addCommonFlags() {
-	policy := "--policy=sync"
-	if g.layout != byObjects {
-		policy = pick(g, policy, policy, policy, policy, "--policy=upsert-only", "--policy=create-only")
-	}
-
-	g.prefix = olderPrefix
-	if g.release == newerRelease {
-		g.prefix = pick(g, newerPrefix, olderPrefix, olderPrefix, "dns.example.org/")
-	}
-	prefixFlag := "--annotation-prefix=" + g.prefix
-	if g.release == newerRelease && g.prefix == olderPrefix && g.chance(50) {
-		prefixFlag = "--enable-legacy-annotation-prefix"
-	}
-
+	policy := g.policyFlag()
+	prefix, prefixFlag := g.annotationPrefix()
+	g.prefix = prefix
 	g.common = slices.Concat([]string{policy, prefixFlag, "--registry=txt"}, g.providerFlags(),
 		g.sometimes(20, "--interval=5m", "--events --min-event-sync-interval=10s", "--txt-cache-interval=1m", "--provider-cache-time=2m"),
 		g.sometimes(20, "--ignore-ingress-tls-spec", "--publish-internal-services", "--exclude-record-types=AAAA"),
@@ -115,15 +127,21 @@ func (g *generator) addCommonFlags() {
 		g.sometimes(5, "--nat64-networks=64:ff9b::/96"),
 	)
 	if g.release == newerRelease {
-		g.common = append(g.common, g.sometimes(30, "--min-ttl=2m", "--target-net-filter=10.0.0.0/8", "--exclude-target-net=10.0.0.0/8",
-			"--default-targets=203.0.113.99 --force-default-targets")...)
+		g.common = append(g.common, g.flagsForNewerRelease()...)
 	}
-	if g.release == newerRelease && g.layout != byObjects { // both instances would publish the objects that have no class
-		g.common = append(g.common, g.sometimes(25, optionalSources)...)
+}
+
+func (g *generator) flagsForNewerRelease() []string {
+	flags := g.sometimes(30, "--min-ttl=2m", "--target-net-filter=10.0.0.0/8", "--exclude-target-net=10.0.0.0/8",
+		"--default-targets=203.0.113.99 --force-default-targets")
+	// The objects of the optional sources have no class, so with byObjects both instances would publish them.
+	if g.layout != byObjects {
+		flags = append(flags, g.sometimes(25, optionalSources)...)
 	}
-	if g.release == newerRelease && g.providerIs("aws") {
-		g.common = append(g.common, g.sometimes(10, "--prefer-alias")...)
+	if g.providerIs("aws") {
+		flags = append(flags, g.sometimes(10, "--prefer-alias")...)
 	}
+	return flags
 }
 
 func (g *generator) providerFlags() []string {
@@ -132,7 +150,7 @@ func (g *generator) providerFlags() []string {
 		return slices.Concat(g.sometimes(30, "--aws-prefer-cname", "--no-aws-evaluate-target-health"),
 			g.sometimes(25, "--aws-zone-tags=managed=yes", "--aws-zones-cache-duration=1h"))
 	case "rfc2136":
-		return g.sometimes(100, "--rfc2136-min-ttl=1m", "--rfc2136-min-ttl=5m")
+		return g.sometimes(always, "--rfc2136-min-ttl=1m", "--rfc2136-min-ttl=5m")
 	case "azure":
 		return g.sometimes(30, "--azure-resource-group=dns", "--azure-subscription-id="+subscription, "--azure-zones-cache-duration=1h")
 	case "cloudflare":
@@ -145,7 +163,7 @@ func (g *generator) addInstances() {
 	visibility := public
 	isGoogleWithOneMainZone := g.providerIs("google") && !slices.Contains(g.zones, zone{mainZone, private})
 	if g.providerIs("aws") || isGoogleWithOneMainZone {
-		visibility = pick(g, "", "", public)
+		visibility = pick(g, anyVisibility, anyVisibility, public)
 	}
 
 	domains := g.domainFlags(visibility)
@@ -156,6 +174,7 @@ func (g *generator) addInstances() {
 		g.addInstance(public, g.domainFlags(public), g.objectFlags())
 		g.addInstance(private, g.domainFlags(private), g.objectFlags())
 	case byObjects:
+		// Each choice ends in a flag without its value, which is "a" for one instance and "b" for the other.
 		selector := pick(g, "--source=ingress --ingress-class=", allSources+" --namespace=", allSources+" --label-filter=tier=")
 		g.addInstance(visibility, domains, strings.Fields(selector+"a"))
 		g.addInstance(visibility, domains, strings.Fields(selector+"b"))
@@ -172,17 +191,23 @@ func (g *generator) addInstances() {
 
 func (g *generator) addInstance(visibility string, domains, objects []string) {
 	in := instance{name: fmt.Sprint("i", len(g.instances)+1), visibility: visibility, flags: slices.Concat(g.common, domains, objects)}
-	prefix := pick(g, "", "", "k8s.", "edns-", "_owner-%{record_type}.", "_owner-%{record_type}.")
-	affixFlag := "--txt-prefix=" + prefix
-	if len(g.instances) == 0 {
-		g.txtPrefix = prefix
-		g.hasApex = true
-	} else if prefix == "" && g.chance(50) {
+	isFirst := len(g.instances) == 0
+	const prefixForApex = "_owner-%{record_type}." // the only one that keeps the ownership record of the apex inside the zone
+	txtPrefix := pick(g, "", "", "k8s.", "edns-", prefixForApex, prefixForApex)
+	affixFlag := "--txt-prefix=" + txtPrefix
+	if !isFirst && txtPrefix == "" && g.chance(50) {
 		affixFlag = "--txt-suffix=-owner"
 	}
 	in.ownership = []string{"--txt-owner-id=" + in.name, affixFlag, "--txt-wildcard-replacement=any"}
-	// Only the prefix "_owner-…" keeps the ownership record of the apex inside the zone. Every instance must have it.
-	g.hasApex = g.hasApex && strings.HasPrefix(prefix, "_")
+
+	// Objects may only request the apex if every instance can own it.
+	canOwnApex := txtPrefix == prefixForApex
+	if isFirst {
+		g.txtPrefix = txtPrefix
+		g.allowsApex = canOwnApex
+	} else {
+		g.allowsApex = g.allowsApex && canOwnApex
+	}
 	g.instances = append(g.instances, in)
 }
 
@@ -216,7 +241,7 @@ const (
 
 // objectFlags returns flags that select objects.
 func (g *generator) objectFlags() []string {
-	return slices.Concat(g.sometimes(100, allSources, "--source=ingress --source=crd", "--source=ingress --source=service"),
+	return slices.Concat(g.sometimes(always, allSources, "--source=ingress --source=crd", "--source=ingress --source=service"),
 		g.sometimes(25, "--ingress-class=a", "--ingress-class=b", "--service-type-filter=LoadBalancer"),
 		g.sometimes(25, "--namespace=a", "--label-filter=tier!=b", "--annotation-filter=tier=a"),
 		g.sometimes(15, "--gateway-name=a", "--gateway-namespace=b", "--gateway-label-filter=tier=a"),

@@ -7,42 +7,74 @@ import (
 	"strings"
 )
 
-// addExisting adds records that no instance has written in its current form.
+const (
+	firstOwner = "i1" // the owner ID of the first instance
+	uniqueHost = ""   // in place of a host name: the object gets one that no other object has
+
+	// The record type in the name of an ownership record. Old releases of external-dns wrote none.
+	currentOwnership = "a"
+	oldOwnership     = ""
+)
+
+// addExisting adds the records that are in the zones before any instance runs.
 func (g *generator) addExisting() {
-	add := func(name, typ, value string) {
-		g.existing = append(g.existing, fields{"dnsName": name, "recordType": typ, "targets": list{value}, "recordTTL": 300})
+	g.addRecord("manual."+mainZone, "A", "198.51.100.201")
+	g.addOwnedAddress("foreign."+mainZone, currentOwnership, "another-cluster")
+	if g.layout == oneInstance || g.layout == byObjects {
+		// No object requests this name, but the domain filters may protect it from deletion.
+		g.addOwnedAddress("same-owner."+childZone, currentOwnership, firstOwner)
 	}
-	addOwned := func(name, typ, owner string) {
-		ownershipPrefix := strings.ReplaceAll(g.txtPrefix, "%{record_type}", typ)
-		if typ != "" && !strings.Contains(g.txtPrefix, "%") {
-			ownershipPrefix += typ + "-"
-		}
-		add(name, "A", "198.51.100.200")
-		add(ownershipPrefix+name, "TXT", `"heritage=external-dns,external-dns/owner=`+owner+`,external-dns/resource=ingress/a/earlier"`)
+	managesMX := g.hasFlag("=MX")
+	if !g.providerIs("coredns") && !managesMX {
+		g.addRecord(mainZone, "MX", "10 mail.example.com")
 	}
+	if g.allowsOldOwnership() && g.chance(60) {
+		g.addNamesWithOldOwnership()
+	}
+}
 
-	add("manual."+mainZone, "A", "198.51.100.201")
-	addOwned("foreign."+mainZone, "a", "another-cluster")
-	if g.layout == oneInstance || g.layout == byObjects { // the domain filters may protect this record
-		addOwned("same-owner."+childZone, "a", "i1")
-	}
-	if !g.providerIs("coredns") && !g.hasFlag("=MX") {
-		add(mainZone, "MX", "10 mail.example.com")
-	}
+func (g *generator) addRecord(name, typ, value string) {
+	g.existing = append(g.existing, fields{"dnsName": name, "recordType": typ, "targets": list{value}, "recordTTL": 300})
+}
 
+// addOwnedAddress adds an A record and its ownership record. typeInName is currentOwnership or oldOwnership.
+func (g *generator) addOwnedAddress(name, typeInName, owner string) {
+	// The type replaces the placeholder in the prefix ("_owner-a.www"), or else follows the prefix ("k8s.a-www").
+	ownershipPrefix := strings.ReplaceAll(g.txtPrefix, "%{record_type}", typeInName)
+	hasPlaceholder := strings.Contains(g.txtPrefix, "%")
+	if typeInName != oldOwnership && !hasPlaceholder {
+		ownershipPrefix += typeInName + "-"
+	}
+	g.addRecord(name, "A", "198.51.100.200")
+	g.addRecord(ownershipPrefix+name, "TXT", `"heritage=external-dns,external-dns/owner=`+owner+`,external-dns/resource=ingress/a/earlier"`)
+}
+
+// allowsOldOwnership reports whether external-dns itself can handle old ownership records in this scenario.
+func (g *generator) allowsOldOwnership() bool {
 	// The provider rfc2136 fails if an ownership record is outside of its zones, and google if an updated one does not exist.
-	// aws cannot delete a record before it has the ownership record in the new format, so these objects are not filtered out.
-	selectsOldObjects := !g.hasFlag("--ingress-class=b") && !g.hasFlag("--ignore-ingress-rules") && !g.hasFlag("-target-net")
-	isInZone := g.txtPrefix == "" || g.txtPrefix == "k8s."
-	allowsOldOwnership := g.layout == oneInstance && selectsOldObjects && isInZone && g.providerIs("aws", "azure", "cloudflare")
-	if allowsOldOwnership && g.chance(60) {
-		addOwned(mainZone, "", "i1")
-		g.history = [][]object{{g.withOldOwnership(mainZone)}}
-		if !g.providerIs("cloudflare") {
-			addOwned("oldest."+mainZone, "", "i1")
-			g.history[0] = append(g.history[0], g.withOldOwnership("oldest."+mainZone))
-		}
+	if g.layout != oneInstance || !g.providerIs("aws", "azure", "cloudflare") {
+		return false
 	}
+	// These flags could filter out the names' objects. aws cannot delete a record before it has an ownership record in the new format.
+	if g.hasFlag("--ingress-class=b") || g.hasFlag("--ignore-ingress-rules") || g.hasFlag("-target-net") {
+		return false
+	}
+	// With these prefixes, the old ownership record of the apex is inside the zone.
+	return g.txtPrefix == "" || g.txtPrefix == "k8s."
+}
+
+// addNamesWithOldOwnership adds the records of such names, and begins the history with the objects that request them.
+func (g *generator) addNamesWithOldOwnership() {
+	hosts := []string{mainZone}
+	if !g.providerIs("cloudflare") {
+		hosts = append(hosts, "oldest."+mainZone)
+	}
+	var objects []object
+	for _, host := range hosts {
+		g.addOwnedAddress(host, oldOwnership, firstOwner)
+		objects = append(objects, g.withOldOwnership(host))
+	}
+	g.history = [][]object{objects}
 }
 
 // withOldOwnership returns the object of a name whose ownership record has no record type.
@@ -55,18 +87,24 @@ func (g *generator) withOldOwnership(host string) object {
 	return g.retargeted(o)
 }
 
-func (g *generator) addObjects() {
-	objects := slices.Concat(g.history...)
+// specialHost returns a name that has a record already, a wildcard, or the apex.
+func (g *generator) specialHost() string {
 	hosts := []string{"manual." + mainZone, "foreign." + mainZone}
 	if !g.providerIs("coredns") {
 		hosts = append(hosts, "*.apps."+mainZone)
 	}
-	if g.hasApex {
+	if g.allowsApex {
 		hosts = append(hosts, mainZone, mainZone)
 	}
-	objects = append(objects, g.object(pick(g, hosts...)))
+	return pick(g, hosts...)
+}
+
+// addObjects generates the objects of each step before the move (history) and after it (future).
+func (g *generator) addObjects() {
+	objects := slices.Concat(g.history...) // those with old ownership records, if any
+	objects = append(objects, g.randomObject(g.specialHost()))
 	for range 4 + g.IntN(4) {
-		objects = append(objects, g.object(""))
+		objects = append(objects, g.randomObject(uniqueHost))
 	}
 
 	g.history = [][]object{objects}
@@ -88,31 +126,31 @@ func (g *generator) newObject(kind, host string) object {
 	o.namespace = pick(g, "a", "a", "b")
 	o.class = pick(g, "a", "a", "b", "")
 	o.tier = pick(g, "a", "a", "b")
-	if host == "" {
+	if host == uniqueHost {
 		o.host = o.name + "." + pick(g, mainZone, mainZone, childZone, childZone, otherZone)
 	}
 	return o
 }
 
-// object returns a new object. If host is "", the object gets a unique host name.
-func (g *generator) object(host string) object {
+// randomObject returns a new object of a random kind, with settings and targets.
+func (g *generator) randomObject(host string) object {
 	kinds := []string{"Ingress", "Ingress", "Ingress", "Service", "DNSEndpoint", "DNSEndpoint", "HTTPRoute"}
 	if g.hasFlag(optionalSources) {
 		kinds = append(kinds, "RouteGroup", "RouteGroup", "TCPIngress", "TCPIngress", "Host", "Host")
 	}
 	o := g.newObject(pick(g, kinds...), host)
 	o.form = pick(g, ipv4, ipv4, dualStack, hostName, hostName)
-	o.hasTLSHost = host == "" && g.chance(15)
+	o.hasTLSHost = host == uniqueHost && g.chance(15)
+	o.isFixed = host != uniqueHost
 	usesAliases := g.providerIs("aws") && !g.hasFlag("--aws-prefer-cname")
-	allowsCNAME := g.providerIs("cloudflare") || usesAliases
-	o.isFixed = host != ""
-	if host == mainZone && !allowsCNAME {
+	allowsCNAMEAtApex := g.providerIs("cloudflare") || usesAliases
+	if host == mainZone && !allowsCNAMEAtApex {
 		o.form = ipv4
 	}
 	if g.chance(30) {
 		o.settings["ttl"] = pick(g, "120", "3600")
 	}
-	if host == "" && g.chance(60) {
+	if host == uniqueHost && g.chance(60) {
 		maps.Copy(o.settings, g.providerSettings(o))
 	}
 	return g.retargeted(o)
@@ -120,7 +158,7 @@ func (g *generator) object(host string) object {
 
 // providerSettings returns annotations for the provider, without their prefix.
 func (g *generator) providerSettings(o object) map[string]string {
-	choices := []string{"aws-weight=5", "cloudflare-proxied=true"} // these have no effect here
+	choices := []string{"aws-weight=5", "cloudflare-proxied=true"} // providers must ignore each other's annotations
 	switch g.provider {
 	case "aws":
 		const id = "set-identifier=blue "
@@ -174,7 +212,8 @@ func (g *generator) retargeted(o object) object {
 	return o
 }
 
-// rivalOf returns a second object for the same name, with another load balancer or another set identifier.
+// rivalOf returns a second object for the same name, with another load balancer or another set identifier. ok is false unless
+// both objects have weights or request different CNAMEs: in other cases, spokedns differs from external-dns on purpose.
 func (g *generator) rivalOf(first object) (_ object, ok bool) {
 	g.count++
 	rival := g.retargeted(first)
@@ -213,7 +252,7 @@ func (g *generator) changed(objects []object) (next []object) {
 		}
 		next = append(next, o)
 	}
-	return append(next, g.object(""))
+	return append(next, g.randomObject(uniqueHost))
 }
 
 func (g *generator) changeSettings(settings map[string]string) {

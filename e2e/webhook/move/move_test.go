@@ -41,7 +41,7 @@ const maxRounds = 4
 func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
 	webhook := *program
 	if webhook == "" {
-		webhook = must(stack.Program(t.Context(), "webhook"))(t)
+		webhook = stack.WebhookProgram(t)
 	}
 
 	var started, compared atomic.Uint64
@@ -85,8 +85,10 @@ type comparison struct {
 	trace              strings.Builder
 }
 
+// compare publishes with external-dns, copies the zones, moves our copy to spokedns, changes the objects several times, and moves back.
 func (c *comparison) compare() {
 	c.theirs = newSite(c.t, c.scenario)
+	c.publishExisting()
 	c.publishHistory()
 	c.ours = c.theirs.clone()
 	r := c.convert()
@@ -95,31 +97,17 @@ func (c *comparison) compare() {
 
 	last := len(c.future) - 1
 	for _, objects := range c.future[:last] {
-		check(c.t, r.webhook.Freeze()) // it would publish new addresses before the plan is made
-		c.apply(objects)
-		before := recordsOf(c.ours)
-		next := r.plan()
-		if next.exceedsLimit() {
-			next = r.raiseLimit()
-		}
-		check(c.t, r.webhook.Signal(syscall.SIGCONT))
-
-		c.checkOutcome(planned, next)
-		c.expectEqual(namesFollow, func() bool { return r.synchronize().status == 0 })
-		after := recordsOf(c.ours)
-		c.checkPlan(next, before, after)
-		planned = next
-		c.changes += len(onlyIn(before, after)) + len(onlyIn(after, before))
+		planned = c.followChange(r, objects, planned)
 	}
 	c.goBack(r, c.future[last])
 }
 
-// publishHistory lets external-dns write the zones as they are before the move.
-func (c *comparison) publishHistory() {
+// publishExisting writes the scenario's existing records. It uses an external-dns without a registry, which adds no ownership records.
+func (c *comparison) publishExisting() {
 	c.cluster.replace(c.t, dnsEndpoint("a", "existing", c.existing))
 	visibilities := []string{public, private}
-	if c.provider == "aws" || c.instances[0].visibility == "" {
-		visibilities = []string{""} // one run for the zones of any visibility
+	if c.provider == "aws" || c.instances[0].visibility == anyVisibility {
+		visibilities = []string{anyVisibility}
 	}
 	for _, visibility := range visibilities {
 		if zoneNames(c.zones, visibility) != nil {
@@ -128,7 +116,10 @@ func (c *comparison) publishHistory() {
 			c.synchronize(newerRelease, c.theirs, instance{visibility: visibility, flags: strings.Fields(flags)})
 		}
 	}
+}
 
+// publishHistory lets external-dns write the zones as they are before the move.
+func (c *comparison) publishHistory() {
 	for _, objects := range c.history {
 		c.apply(objects)
 		c.synchronize(c.scenario.release, c.theirs, c.instances...)
@@ -138,11 +129,11 @@ func (c *comparison) publishHistory() {
 	}
 }
 
-// move follows the printed steps, and returns the plan.
+// move follows the steps that convert has printed, checks that no record changes, and returns the plan.
 func (c *comparison) move(r *release) plan {
 	before := recordsOf(c.theirs)
 	planned := r.plan()
-	r.takeOver(changesNothing, "kubectl")
+	r.takeOver(changesNothing, stepForward)
 	r.startWebhook()
 	for round := 1; ; round++ {
 		synchronized := r.synchronize()
@@ -160,20 +151,40 @@ func (c *comparison) move(r *release) plan {
 	return planned
 }
 
+// followChange applies the next objects, and checks that both copies change alike and as planned. It returns this step's plan.
+func (c *comparison) followChange(r *release, objects []object, previous plan) plan {
+	check(c.t, r.webhook.Freeze()) // until SIGCONT, because it would publish new addresses before the plan is made
+	c.apply(objects)
+	before := recordsOf(c.ours)
+	planned := r.plan()
+	if planned.exceedsLimit() {
+		planned = r.raiseLimit()
+	}
+	check(c.t, r.webhook.Signal(syscall.SIGCONT))
+
+	c.checkOutcome(previous, planned)
+	c.expectEqual(namesFollow, func() bool { return r.synchronize().status == 0 })
+	after := recordsOf(c.ours)
+	c.checkPlan(planned, before, after)
+	c.changes += len(onlyIn(before, after)) + len(onlyIn(after, before))
+	return planned
+}
+
 // goBack lets the old instances continue on our copy, as docs/guides/two-releases.md says.
 func (c *comparison) goBack(r *release, objects []object) {
 	r.webhook.Stop()
 	instances := slices.Clone(c.instances)
 	version := c.scenario.release
-	hasTakenBack := r.takeOver(wayBack, "# kubectl") // the commands for the way back are printed as comments
+	hasTakenBack := r.takeOver(wayBack, stepBack)
 	if !hasTakenBack {
+		// All names keep the first instance's owner ID, so a second instance needs the same ownership flags.
 		instances[len(instances)-1].ownership = instances[0].ownership
 	}
-	if keys, isEtcd := c.ours.(*etcdSite); isEtcd {
-		keys.deleteGuards()
+	if etcd, isEtcd := c.ours.(*etcdSite); isEtcd {
+		etcd.deleteGuards() // external-dns would take these keys of the webhook for values
 	}
 	if c.provider == "aws" {
-		version = newerRelease // see intendedDifferences
+		version = newerRelease // the way back needs v0.22 or later for aliases in Route 53
 	}
 	c.apply(objects)
 	c.expectEqual(wayBack, func() bool {
@@ -243,7 +254,7 @@ func (c *comparison) run(env []string, program string, args ...string) result {
 	cmd.Env = append(slices.Clip(env), "GOGC=off", "GOMEMLIMIT=1GiB", "GOMAXPROCS=1")
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
-	if err := cmd.Run(); cmd.ProcessState == nil {
+	if err := cmd.Run(); cmd.ProcessState == nil { // it has not started; a failure after that is in the status
 		c.t.Fatal(err)
 	}
 	return result{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}

@@ -19,7 +19,9 @@ type (
 // object is a Kubernetes object that requests a host name.
 type object struct {
 	kind, namespace, name string
-	class, tier, gateway  string
+	class                 string // of an Ingress
+	tier                  string // a label and an annotation, by which instances can filter
+	gateway               string // the name and namespace of the parent of an HTTPRoute
 	host                  string
 	hasTLSHost            bool // an Ingress has a second host in its TLS section
 	isFixed               bool // only its targets change
@@ -62,11 +64,11 @@ func (o object) manifest() (u *unstructured.Unstructured) {
 	switch o.kind {
 	case "Ingress":
 		u = newManifest("networking.k8s.io/v1", o.kind, o.namespace, o.name, o.ingressSpec())
-		u.Object["status"] = o.loadBalancer("ingress")
+		u.Object["status"] = o.loadBalancerStatus("ingress")
 	case "Service":
 		spec := fields{"type": "LoadBalancer", "allocateLoadBalancerNodePorts": false, "ports": list{fields{"port": 80}}}
 		u = newManifest("v1", o.kind, o.namespace, o.name, spec)
-		u.Object["status"] = o.loadBalancer("ingress")
+		u.Object["status"] = o.loadBalancerStatus("ingress")
 		annotations[o.prefix+"hostname"] = o.host
 	case "HTTPRoute":
 		parent := fields{"group": "gateway.networking.k8s.io", "kind": "Gateway", "namespace": o.gateway, "name": o.gateway}
@@ -75,15 +77,15 @@ func (o object) manifest() (u *unstructured.Unstructured) {
 		u.Object["status"] = fields{"parents": list{fields{"parentRef": parent, "conditions": list{accepted}}}}
 	case "RouteGroup":
 		u = newManifest("zalando.org/v1", o.kind, o.namespace, o.name, fields{"hosts": list{o.host}})
-		u.Object["status"] = o.loadBalancer("routegroup")
+		u.Object["status"] = o.loadBalancerStatus("routegroup")
 	case "TCPIngress":
 		u = newManifest("configuration.konghq.com/v1beta1", o.kind, o.namespace, o.name, fields{"rules": list{fields{"host": o.host}}})
-		u.Object["status"] = o.loadBalancer("ingress")
+		u.Object["status"] = o.loadBalancerStatus("ingress")
 	case "Host":
 		u = newManifest("getambassador.io/v3alpha1", o.kind, o.namespace, o.name, fields{"hostname": o.host})
 		annotations["external-dns.ambassador-service"] = "emissary/edge"
 		annotations[o.prefix+"target"] = strings.Join(o.targets, ",")
-	default:
+	default: // a DNSEndpoint has its settings in the spec, not in annotations
 		u = dnsEndpoint(o.namespace, o.name, o.endpoints())
 		annotations = map[string]string{"tier": o.tier}
 	}
@@ -103,7 +105,7 @@ func (o object) ingressSpec() fields {
 	return spec
 }
 
-func (o object) loadBalancer(field string) fields {
+func (o object) loadBalancerStatus(field string) fields {
 	var ingress list
 	for _, target := range o.targets {
 		if o.form == hostName {
@@ -117,16 +119,7 @@ func (o object) loadBalancer(field string) fields {
 
 // endpoints returns the spec of a DNSEndpoint, which has fields and properties instead of annotations.
 func (o object) endpoints() (all []fields) {
-	properties := list{}
-	for _, name := range slices.Sorted(maps.Keys(o.settings)) {
-		property := strings.Replace(name, "-", "/", 1) // aws-weight becomes aws/weight
-		if strings.HasPrefix(name, "cloudflare-") && o.prefix == olderPrefix {
-			property = o.prefix + name
-		}
-		if name != "ttl" && name != "set-identifier" {
-			properties = append(properties, fields{"name": property, "value": o.settings[name]})
-		}
-	}
+	properties := o.providerSpecific()
 	ttl, _ := strconv.Atoi(o.settings["ttl"]) // 0 if there is none
 	for _, target := range o.targets {
 		all = append(all, fields{
@@ -135,6 +128,25 @@ func (o object) endpoints() (all []fields) {
 		})
 	}
 	return all
+}
+
+// providerSpecific converts the settings to the properties of an endpoint.
+func (o object) providerSpecific() list {
+	properties := list{}
+	for _, name := range slices.Sorted(maps.Keys(o.settings)) {
+		hasOwnField := name == "ttl" || name == "set-identifier"
+		if !hasOwnField {
+			properties = append(properties, fields{"name": o.propertyName(name), "value": o.settings[name]})
+		}
+	}
+	return properties
+}
+
+func (o object) propertyName(setting string) string {
+	if strings.HasPrefix(setting, "cloudflare-") && o.prefix == olderPrefix {
+		return o.prefix + setting // the same name as the annotation
+	}
+	return strings.Replace(setting, "-", "/", 1) // aws-weight becomes aws/weight
 }
 
 func typeOf(target string) string {

@@ -28,9 +28,9 @@ type plannedRecord struct {
 	Properties  map[string]string
 }
 
-// plan runs the printed plan command.
+// plan runs the plan command from the steps that convert has printed.
 func (r *release) plan() (p plan) {
-	planned := r.runPrinted("kubectl", "plan", "--output=json", "--all")[0] // convert prints one such command
+	planned := r.runPrinted(stepForward, "plan", "--output=json", "--all")[0] // convert prints one such command
 	if err := json.Unmarshal([]byte(planned.stdout), &p); err != nil {
 		r.fail(planIsTrue, "plan has failed: %s", planned.stderr)
 	}
@@ -93,14 +93,7 @@ func (c *comparison) checkPlan(p plan, before, after []record) {
 		if !slices.Contains(changed, n.Host) {
 			c.fail(planIsTrue, "this has not happened: %+v", n)
 		}
-		for _, set := range n.After {
-			isPlanned := func(r record) bool {
-				return r.name == n.Host && r.typ == set.Type && strings.HasSuffix(set.Values[0], r.value)
-			}
-			if !slices.ContainsFunc(after, isPlanned) {
-				c.fail(planIsTrue, "%s lacks the planned record %+v", n.Host, set)
-			}
-		}
+		c.checkPlannedRecordsExist(n, after)
 	}
 	for _, host := range changed {
 		if !slices.Contains(planned, host) {
@@ -109,18 +102,39 @@ func (c *comparison) checkPlan(p plan, before, after []record) {
 	}
 }
 
+// checkPlannedRecordsExist checks that the service has the first value of each record set that is planned for a name.
+func (c *comparison) checkPlannedRecordsExist(n plannedName, after []record) {
+	for _, set := range n.After {
+		isPlanned := func(r record) bool {
+			return r.name == n.Host && r.typ == set.Type && strings.HasSuffix(set.Values[0], r.value)
+		}
+		if !slices.ContainsFunc(after, isPlanned) {
+			c.fail(planIsTrue, "%s lacks the planned record %+v", n.Host, set)
+		}
+	}
+}
+
 // checkOutcome checks that a later plan finds the records that an earlier one has announced, with their TTLs and properties.
 func (c *comparison) checkOutcome(earlier, later plan) {
-	found := later.names()
-	for key, n := range earlier.names() {
-		now, exists := found[key]
-		for i := range min(len(n.After), len(now.Before)) {
-			if n.After[i].TTL == 0 { // the service chooses it
-				n.After[i].TTL = now.Before[i].TTL
-			}
+	laterNames := later.names()
+	for key, name := range earlier.names() {
+		laterName, exists := laterNames[key]
+		if !exists {
+			continue
 		}
-		if exists && n.changes() && !reflect.DeepEqual(n.After, now.Before) {
-			c.fail(planIsTrue, "%s was planned as %+v, but has %+v", key, n.After, now.Before)
+		announced, found := name.After, laterName.Before
+		fillInDefaultTTLs(announced, found)
+		if name.changes() && !reflect.DeepEqual(announced, found) {
+			c.fail(planIsTrue, "%s was planned as %+v, but has %+v", key, announced, found)
+		}
+	}
+}
+
+// fillInDefaultTTLs copies the found TTL to each announced record that has none, because the service chooses the TTL of such a record.
+func fillInDefaultTTLs(announced, found []plannedRecord) {
+	for i := range min(len(announced), len(found)) {
+		if announced[i].TTL == 0 {
+			announced[i].TTL = found[i].TTL
 		}
 	}
 }

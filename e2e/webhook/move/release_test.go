@@ -48,29 +48,11 @@ func (c *comparison) convert() *release {
 	return r
 }
 
-// manifestsOf returns the Deployment of an instance, and the ConfigMap with its file.
+// manifestsOf returns the Deployment of an instance, and the ConfigMap with its file. It adds the credentials to r.secrets.
 func (r *release) manifestsOf(in instance) []*unstructured.Unstructured {
 	a := r.ours.access(in.visibility)
 	args := slices.Concat(a.flags, in.flags, in.ownership)
-	env := list{}
-	fromSecret := func(variable, secret, value string) {
-		env = append(env, fields{"name": variable, "valueFrom": fields{"secretKeyRef": fields{"name": secret, "key": "v"}}})
-		r.secrets[secret] = value
-	}
-	for i, arg := range args {
-		if value, found := strings.CutPrefix(arg, "--rfc2136-tsig-secret="); found {
-			args[i] = "--rfc2136-tsig-secret=$(TSIG)"
-			fromSecret("TSIG", in.visibility, value)
-		}
-	}
-	for _, pair := range a.env {
-		name, value, _ := strings.Cut(pair, "=")
-		if strings.Contains(name, "KEY") || strings.Contains(name, "TOKEN") {
-			fromSecret(name, strings.ToLower(strings.ReplaceAll(name, "_", "-")), value)
-		} else {
-			env = append(env, fields{"name": name, "value": value})
-		}
-	}
+	env := r.moveCredentialsToSecrets(args, a.env, in.visibility)
 
 	container := fields{"name": "external-dns", "image": "external-dns:" + r.scenario.release + ".0", "args": args, "env": env}
 	pod := fields{"containers": list{container}}
@@ -86,9 +68,39 @@ func (r *release) manifestsOf(in instance) []*unstructured.Unstructured {
 	return []*unstructured.Unstructured{deployment, configMap}
 }
 
+// secretKey is the only key of each Secret.
+const secretKey = "v"
+
+// moveCredentialsToSecrets stores the credentials among the arguments and variables (NAME=value) in r.secrets. It returns the env of a
+// container that refers to those Secrets. In args, it replaces the TSIG secret by a reference to a variable.
+func (r *release) moveCredentialsToSecrets(args, variables []string, tsigSecretName string) list {
+	env := list{}
+	addFromSecret := func(variable, secret, value string) {
+		env = append(env, fields{"name": variable, "valueFrom": fields{"secretKeyRef": fields{"name": secret, "key": secretKey}}})
+		r.secrets[secret] = value
+	}
+	for i, arg := range args {
+		if value, found := strings.CutPrefix(arg, "--rfc2136-tsig-secret="); found {
+			args[i] = "--rfc2136-tsig-secret=$(TSIG)"
+			addFromSecret("TSIG", tsigSecretName, value)
+		}
+	}
+	for _, pair := range variables {
+		name, value, _ := strings.Cut(pair, "=")
+		if strings.Contains(name, "KEY") || strings.Contains(name, "TOKEN") {
+			secretName := strings.ToLower(strings.ReplaceAll(name, "_", "-"))
+			addFromSecret(name, secretName, value)
+		} else {
+			env = append(env, fields{"name": name, "value": value})
+		}
+	}
+	return env
+}
+
 const withoutDelays = "config.rails.deleteAfter=0s,config.rails.keepAddresses=0s"
 
-// render sets the pod and the configuration. It only adds these settings, and removes the rate limit of Route 53.
+// render renders the chart with the converted values, and sets r.pod and r.configFile. It changes the values in two ways: it passes the
+// settings to Helm's --set, and lifts the rate limit of Route 53.
 func (r *release) render(settings string) {
 	var values struct{ Webhook json.RawMessage }
 	check(r.t, yaml.Unmarshal([]byte(r.values), &values))
@@ -103,13 +115,15 @@ func (r *release) render(settings string) {
 
 	var configMap corev1.ConfigMap
 	var deployment appsv1.Deployment
-	first, second, _ := strings.Cut(rendered.stdout, "\n---\n")
-	check(r.t, yaml.Unmarshal([]byte(first), &configMap))
-	check(r.t, yaml.Unmarshal([]byte(second), &deployment))
+	configMapYAML, deploymentYAML, _ := strings.Cut(rendered.stdout, "\n---\n")
+	check(r.t, yaml.Unmarshal([]byte(configMapYAML), &configMap))
+	check(r.t, yaml.Unmarshal([]byte(deploymentYAML), &deployment))
 
 	config := configMap.Data["config.yaml"]
 	for name, value := range r.secrets {
-		config = strings.ReplaceAll(config, "/etc/credentials/"+name+"/v", fileWith(r.t, name, []byte(value)))
+		pathInPod := "/etc/credentials/" + name + "/" + secretKey
+		localPath := fileWith(r.t, name, []byte(value))
+		config = strings.ReplaceAll(config, pathInPod, localPath)
 	}
 	r.pod = deployment.Spec.Template.Spec
 	r.configFile = fileWith(r.t, "config.yaml", []byte(config))
@@ -118,7 +132,8 @@ func (r *release) render(settings string) {
 // podOnlyFlag matches the flags that only work in a pod, or that package stack sets.
 var podOnlyFlag = regexp.MustCompile(`^--(webhook-provider-url|metrics-address|webhook-server)`)
 
-// container returns the flags and the variables of a container, or nil if the pod lacks it.
+// container returns the flags and the variables of a container, or nil if the pod lacks it. The variables are those that direct
+// programs to the fake service, those from Secrets, and the settings of the AWS SDK.
 func (r *release) container(name string) (args, env []string) {
 	for _, c := range slices.Concat(r.pod.InitContainers, r.pod.Containers) {
 		if c.Name != name {
@@ -140,7 +155,7 @@ func (r *release) container(name string) (args, env []string) {
 // startProvider starts the container of external-dns's own provider, if the release has one.
 func (r *release) startProvider() {
 	if args, env := r.container("provider-" + r.provider); args != nil {
-		args = slices.DeleteFunc(args, regexp.MustCompile(`^--(source|policy)=`).MatchString)
+		args = slices.DeleteFunc(args, regexp.MustCompile(`^--(source|policy)=`).MatchString) // WebhookServer sets both
 		must(quietStack(r.t).WebhookServer(r.t.Context(), stack.WebhookServerConfig{Args: args, Env: env}))(r.t)
 	}
 }
@@ -152,7 +167,7 @@ func (r *release) startWebhook() {
 		Kubeconfig: r.cluster.Kubeconfig,
 		Args:       []string{"--config=" + r.configFile, "--max-wait=0s"},
 		Env:        env,
-		Patient:    true,
+		Patient:    true, // so that package stack adds no --max-wait of its own
 	}
 	r.webhook = must(quietStack(r.t).Webhook(r.t.Context(), config))(r.t)
 	r.webhookLog = r.webhook.Log
@@ -164,7 +179,15 @@ func (r *release) synchronize() result {
 	return r.externalDNS(newerRelease, env, append(args, "--webhook-provider-url="+r.webhook.Labelled))
 }
 
-// runPrinted runs the printed commands that begin with a text, with further flags, and returns their results.
+// The beginnings of the command lines that convert prints. Those for the way back are comments.
+const (
+	stepForward = "kubectl"
+	stepBack    = "# kubectl"
+)
+
+// runPrinted runs the printed steps of this form with the local program and further flags, and returns their results:
+//
+//	PREFIX … /spokedns COMMAND --config=/etc/spokedns/config.yaml REST
 func (r *release) runPrinted(prefix, command string, flags ...string) (all []result) {
 	_, env := r.container("webhook")
 	for line := range strings.Lines(r.steps) {
@@ -178,7 +201,7 @@ func (r *release) runPrinted(prefix, command string, flags ...string) (all []res
 	return all
 }
 
-// takeOver runs the printed takeover commands that begin with a text, and reports whether there are any.
+// takeOver runs the printed takeover commands that begin with the prefix, and reports whether there are any.
 func (r *release) takeOver(p property, prefix string) bool {
 	results := r.runPrinted(prefix, "takeover", "--yes")
 	for _, taken := range results {

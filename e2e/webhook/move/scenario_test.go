@@ -11,8 +11,9 @@ const (
 	childZone = "dev.example.org"
 	otherZone = "example.net"
 
-	public  = "public"
-	private = "private"
+	public        = "public"
+	private       = "private"
+	anyVisibility = ""
 
 	olderRelease = "v0.20"
 	newerRelease = "v0.24"
@@ -37,15 +38,15 @@ type zone struct{ name, visibility string }
 // instance is one external-dns with its own provider.
 type instance struct {
 	name       string
-	visibility string   // of its zones; "": any
+	visibility string   // of its zones, or anyVisibility
 	ownership  []string // the flags about ownership records
 	flags      []string // all other flags, except those of site.access
 }
 
-// zoneNames returns the zones with a visibility; "" is any.
+// zoneNames returns the zones with a visibility, which may be anyVisibility.
 func zoneNames(zones []zone, visibility string) (names []string) {
 	for _, z := range zones {
-		isSelected := visibility == "" || z.visibility == visibility
+		isSelected := visibility == anyVisibility || z.visibility == visibility
 		if isSelected && !slices.Contains(names, z.name) {
 			names = append(names, z.name)
 		}
