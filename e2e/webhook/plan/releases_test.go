@@ -20,10 +20,15 @@ import (
 
 const configuration = "views: [{name: public, zones: [example.org], backend: {memory: {}}, rules: [{action: keep}]}]\n"
 
+// deployment tells plan the release of external-dns and its flags.
 const deployment = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: dns}
-spec: {template: {spec: {containers: [{name: external-dns, image: "external-dns:%s.0", args: %s}]}}}
+spec:
+  template:
+    spec:
+      containers:
+        - {name: external-dns, image: "external-dns:%s.0", args: %s}
 `
 
 func TestPlanPredictsEachRelease(t *testing.T) {
@@ -76,6 +81,7 @@ func startCluster(t *testing.T) (kubeconfig string) {
 	must(t, err)
 	objects, err := os.ReadFile("testdata/objects.yaml")
 	must(t, err)
+	// Routes in the file have "status: ACCEPTED", and mark their parent with the YAML anchor &parent, to which *parent refers.
 	const accepted = `{parents: [{parentRef: *parent, controllerName: example.org/any, conditions: [
   {type: Accepted, status: "True", reason: Accepted, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}]}]}`
 	must(t, api.ApplyYAML(t.Context(), strings.ReplaceAll(string(objects), "ACCEPTED", accepted)))
