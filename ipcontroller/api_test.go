@@ -44,6 +44,13 @@ func (a *apiServer) withLock(f func()) {
 	f()
 }
 
+// withoutLock releases the caller's lock during a wait, so that other requests are served.
+func (a *apiServer) withoutLock(wait func()) {
+	a.mu.Unlock()
+	defer a.mu.Lock()
+	wait()
+}
+
 // object returns a copy of an object, or nil if it does not exist.
 func (a *apiServer) object(key string) map[string]any {
 	a.mu.Lock()
@@ -101,10 +108,10 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.unanswered[r.UserAgent()] {
-		a.mu.Unlock()
-		_, _ = io.Copy(io.Discard, r.Body) // the server notices a closed connection only after it has read the body
-		<-r.Context().Done()
-		a.mu.Lock()
+		a.withoutLock(func() {
+			_, _ = io.Copy(io.Discard, r.Body) // the server notices a closed connection only after it has read the body
+			<-r.Context().Done()
+		})
 		return
 	}
 	if a.down {
@@ -116,7 +123,7 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	kind, name, _ := strings.Cut(rest, "/")
 	if name == "" && r.Method == http.MethodGet {
 		if r.URL.Query().Get("watch") != "" {
-			a.watch(w, r)
+			a.serveWatch(w, r, kind)
 			return
 		}
 		a.serveList(w, r, kind)
@@ -187,33 +194,39 @@ func (a *apiServer) serveObject(w http.ResponseWriter, r *http.Request, key stri
 	}
 }
 
-// watch sends every change of one object until the API server is down.
-func (a *apiServer) watch(w http.ResponseWriter, r *http.Request) {
-	_, rest, _ := strings.Cut(r.URL.Path, "/namespaces/dns/")
+// serveWatch sends every change of the object that the field selector names, until the API server is down. The caller holds the lock.
+func (a *apiServer) serveWatch(w http.ResponseWriter, r *http.Request, kind string) {
 	_, name, _ := strings.Cut(r.URL.Query().Get("fieldSelector"), "=")
-	key := rest + "/" + name
-	sentVersion := r.URL.Query().Get("resourceVersion")
+	key := kind + "/" + name
+	const noObject = ""
+	sentVersion := r.URL.Query().Get("resourceVersion") // the version that the client has, or noObject
+	send := func(eventType string, object map[string]any) {
+		_ = json.NewEncoder(w).Encode(map[string]any{"type": eventType, "object": object})
+	}
 	w.Header().Set("Content-Type", "application/json")
 	w.(http.Flusher).Flush()
 
 	for r.Context().Err() == nil && !a.down {
-		if o := a.objects[key]; o != nil && valueAt(o, "metadata", "resourceVersion") != sentVersion {
-			sentVersion = fmt.Sprint(valueAt(o, "metadata", "resourceVersion"))
-			_ = json.NewEncoder(w).Encode(map[string]any{"type": "MODIFIED", "object": o})
-		} else if o == nil && sentVersion != "" {
-			sentVersion = ""
-			_ = json.NewEncoder(w).Encode(map[string]any{"type": "DELETED", "object": map[string]any{
-				"metadata": map[string]any{"name": name, "resourceVersion": strconv.Itoa(a.version)}}})
+		object, exists := a.objects[key]
+		version := valueAt(object, "metadata", "resourceVersion")
+		switch {
+		case exists && version != sentVersion:
+			sentVersion = fmt.Sprint(version)
+			send("MODIFIED", object)
+		case !exists && sentVersion != noObject:
+			sentVersion = noObject
+			metadata := map[string]any{"name": name, "resourceVersion": strconv.Itoa(a.version)}
+			send("DELETED", map[string]any{"metadata": metadata})
 		}
 		w.(http.Flusher).Flush()
 
 		changed := a.changed
-		a.mu.Unlock()
-		select {
-		case <-changed:
-		case <-r.Context().Done():
-		}
-		a.mu.Lock()
+		a.withoutLock(func() {
+			select {
+			case <-changed:
+			case <-r.Context().Done():
+			}
+		})
 	}
 }
 

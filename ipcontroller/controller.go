@@ -143,7 +143,7 @@ func (p *controller) handleReport(r detect.Report) {
 	p.history.addReport(r)
 	p.history.setFindings(r)
 	p.events.report(r)
-	if reason := p.history.newProblem(r); reason != "" {
+	if reason := p.history.recordProblem(r); reason != "" {
 		p.log.Warn("the address was not confirmed, and stays", "family", r.Family, "address", address(r), "why", reason)
 	}
 	if r.Changed {

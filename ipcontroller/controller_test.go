@@ -64,14 +64,9 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-// reportAddress changes the address that all providers report, or only those in the index range [from, to).
-func (s *site) reportAddress(a string, indexRange ...int) {
-	providers := s.providers
-	if len(indexRange) > 0 {
-		from, to := indexRange[0], indexRange[1]
-		providers = providers[from:to]
-	}
-	for _, o := range providers {
+// reportAddress changes the address that all providers report.
+func (s *site) reportAddress(a string) {
+	for _, o := range s.providers {
 		o.Say(netip.MustParseAddr(a))
 	}
 }
@@ -149,6 +144,9 @@ func (s *site) holder() string {
 	h, _ := valueAt(s.api.object(leaseKey), "spec", "holderIdentity").(string)
 	return h
 }
+
+// epoch returns the number of the replica's term as the leader, or -1 if it does not lead. It grows with the Lease's leaseTransitions.
+func (r *replica) epoch() int64 { return r.epochPlusOne.Load() - 1 }
 
 // get sends an HTTP request to a replica.
 func (r *replica) get(path string) (int, string) {
@@ -256,15 +254,15 @@ func TestUnavailableAPIServer(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
-	epoch := a.epochPlusOne.Load()
+	epoch := a.epoch()
 
 	s.api.withLock(func() { s.api.down = true })
 	s.waitFor("a stops leading", func() bool { return !a.leading() })
 	s.reportAddress(otherIP)
 	s.api.withLock(func() { s.api.down = false })
 	s.waitFor("a leads again, and writes", s.published(otherIP))
-	if a.epochPlusOne.Load() <= epoch {
-		t.Errorf("epoch %d after %d", a.epochPlusOne.Load(), epoch)
+	if a.epoch() <= epoch {
+		t.Errorf("epoch %d after %d", a.epoch(), epoch)
 	}
 }
 
@@ -282,35 +280,37 @@ func TestLostLease(t *testing.T) {
 	s.api.put(leaseKey, takenOver)
 	s.waitFor("a stops leading", func() bool { return !a.leading() })
 	s.waitFor("a leads again when the other holder does not renew the Lease", a.leading)
-	if e := a.epochPlusOne.Load() - 1; e <= otherEpoch {
+	if e := a.epoch(); e <= otherEpoch {
 		t.Errorf("epoch %d", e)
 	}
 	s.reportAddress(otherIP)
 	s.waitFor("a writes again", s.published(otherIP))
 }
 
-// After the Lease was deleted, epochs start again at the beginning, and the ConfigMap has a higher epoch than the next leader.
+// A new Lease counts epochs from the beginning. The next leader must still get a higher epoch than the one in the ConfigMap.
 func TestDeletedLease(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
 
+	// a acquires a released Lease with many transitions, and so writes a high epoch into the ConfigMap.
 	const transitions = 70
 	const epochOfA = transitions + 1
-	high := s.api.object(leaseKey)
-	high["spec"].(map[string]any)["leaseTransitions"] = transitions
-	high["spec"].(map[string]any)["holderIdentity"] = ""
-	s.api.put(leaseKey, high)
-	s.waitFor("a has a high epoch", func() bool { return a.epochPlusOne.Load() > transitions })
+	released := s.api.object(leaseKey)
+	spec := released["spec"].(map[string]any)
+	spec["leaseTransitions"] = transitions
+	spec["holderIdentity"] = ""
+	s.api.put(leaseKey, released)
+	s.waitFor("a has a high epoch", func() bool { return a.epoch() >= transitions })
 	s.waitFor("a has written the epoch", func() bool {
-		return valueAt(s.api.object(configMapKey), "metadata", "annotations", "wan.spokedns.io/epoch") == fmt.Sprint(a.epochPlusOne.Load()-1)
+		return valueAt(s.api.object(configMapKey), "metadata", "annotations", "wan.spokedns.io/epoch") == fmt.Sprint(a.epoch())
 	})
 
 	a.end()
 	<-a.done
 	s.api.remove(leaseKey)
 	b := s.start("b")
-	s.waitFor("b leads with a higher epoch", func() bool { return b.epochPlusOne.Load()-1 > epochOfA })
+	s.waitFor("b leads with a higher epoch", func() bool { return b.epoch() > epochOfA })
 	s.reportAddress(otherIP)
 	s.waitFor("b writes", s.published(otherIP))
 }
@@ -332,7 +332,9 @@ func TestWithoutQuorum(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
-	s.reportAddress(otherIP, 0, 2) // the first two providers
+	for _, provider := range s.providers[:2] { // two of five
+		provider.Say(netip.MustParseAddr(otherIP))
+	}
 	s.waitFor("ambiguous", func() bool { return valueAt(s.api.object(configMapKey), "data", "ipv4_status") == "Ambiguous" })
 	if !s.published(siteIP)() {
 		t.Errorf("published %v", s.api.object(configMapKey))

@@ -53,40 +53,53 @@ func markOf(reported, expected netip.Addr) page.Mark {
 	return page.Good
 }
 
-// reference returns the address with which the answers of a round are compared. If the providers agree on a new address, it returns the new
-// address, which is published only after another round.
-func reference(status wanip.Status, votes wanip.Votes, published netip.Addr) netip.Addr {
+// expectedAddress returns the address with which the answers of a round are compared: the one on which a quorum agrees, or else the
+// published one. A new address is published only after another round, and until then its sources must not be marked as differing.
+func expectedAddress(status wanip.Status, votes wanip.Votes, published netip.Addr) netip.Addr {
 	majority := votes.Asked/2 + 1
-	minQuorum := min(3, majority) // the lowest valid value of --need
+	minQuorum := min(3, majority) // the votes lack the configured quorum, --need, so this is its lowest valid value
 	if status == wanip.Ambiguous || votes.Agree < minQuorum {
 		return published
 	}
-	providers := map[netip.Addr]map[string]bool{}
-	for _, s := range votes.Sources {
-		if providers[s.Addr] == nil {
-			providers[s.Addr] = map[string]bool{}
-		}
-		providers[s.Addr][s.Operator] = true
-		if s.Addr.IsValid() && len(providers[s.Addr]) >= votes.Agree {
-			return s.Addr
-		}
+	if winner, found := winningAddress(votes); found {
+		return winner
 	}
 	return published
 }
 
+// winningAddress finds the address that has won a round. The votes only state by how many providers, so it counts them again.
+// Several sources of one provider count once.
+func winningAddress(votes wanip.Votes) (winner netip.Addr, found bool) {
+	providersByAddr := map[netip.Addr]map[string]bool{}
+	for _, source := range votes.Sources {
+		addr, provider := source.Addr, source.Operator
+		if !addr.IsValid() {
+			continue
+		}
+		if providersByAddr[addr] == nil {
+			providersByAddr[addr] = map[string]bool{}
+		}
+		providersByAddr[addr][provider] = true
+		if len(providersByAddr[addr]) >= votes.Agree {
+			return addr, true
+		}
+	}
+	return netip.Addr{}, false
+}
+
 // addReport stores the addresses that the sources have reported to the leader.
 func (h *history) addReport(r detect.Report) {
-	expected := reference(r.Status, r.WAN().Votes, r.Addr)
+	expected := expectedAddress(r.Status, r.WAN().Votes, r.Addr)
 	for _, a := range r.Answers {
-		if a.Err == nil {
+		if a.Err == nil { // controller.observe has already added the failed lookups
 			h.addMark(r.Family, a.Source.Name, a.At, markOf(a.Addr, expected))
 		}
 	}
 }
 
-// addFinding stores the results of the leader's last round, which a standby replica has read from the ConfigMap.
-func (h *history) addFinding(family wanip.Family, f wanip.Finding) {
-	expected := reference(f.Status, f.Votes, f.Addr)
+// addLeadersRound stores the results of the leader's last round, which a standby replica has read from the ConfigMap.
+func (h *history) addLeadersRound(family wanip.Family, f wanip.Finding) {
+	expected := expectedAddress(f.Status, f.Votes, f.Addr)
 	for _, s := range f.Votes.Sources {
 		h.addMark(family, s.Name, f.VerifiedAt, markOf(s.Addr, expected))
 	}
@@ -111,9 +124,9 @@ func (h *history) addMark(family wanip.Family, name string, at time.Time, mark p
 // cellOf returns the number of the cell that contains a time.
 func cellOf(at time.Time) int64 { return at.Unix() / int64(cellTime/time.Second) }
 
-// replacesMark reports whether a cell shows a new result instead of the old one.
+// replacesMark reports whether a cell shows a new result instead of the old one. Bad is worse than Other, and Other than Good.
 func replacesMark(mark, old page.Mark) bool {
-	if old == "" || mark == page.Bad {
+	if old == unknownMark || mark == page.Bad {
 		return true
 	}
 	return mark == page.Other && old == page.Good
@@ -137,8 +150,8 @@ func (h *history) setFindings(r detect.Report) {
 	h.findings[r.Family] = r.Findings
 }
 
-// newProblem returns why a round confirmed no address. It returns "" if the round succeeded, or had the same problem as the previous round.
-func (h *history) newProblem(r detect.Report) string {
+// recordProblem stores why a round confirmed no address, and returns that if it differs from the previous round. Otherwise it returns "".
+func (h *history) recordProblem(r detect.Report) (newProblem string) {
 	if !r.Round {
 		return ""
 	}
@@ -157,7 +170,7 @@ func (h *history) newProblem(r detect.Report) string {
 
 // confirmed reports whether enough sources agreed in a round.
 func confirmed(r detect.Report) bool {
-	awaitsNextRound := r.Status == detect.Holding && r.Agreed >= r.Need
+	awaitsNextRound := r.Status == detect.Holding && r.Agreed >= r.Need // a new address has a quorum, but is not published yet
 	return r.Status == detect.Verified || r.Status == detect.Fixed || awaitsNextRound
 }
 
@@ -199,7 +212,7 @@ func (p *controller) follow(ctx context.Context) {
 		state := p.reader.Snapshot(time.Now()).State
 		for _, family := range wanip.Families() {
 			if f := state.Of(family); !p.leading() && !f.VerifiedAt.IsZero() {
-				p.history.addFinding(family, f)
+				p.history.addLeadersRound(family, f)
 			}
 		}
 		_ = sleep.For(ctx, pollInterval)

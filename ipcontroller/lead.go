@@ -31,7 +31,7 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 		ConfigMaps: p.configMaps, Name: p.settings.ConfigMap, Leader: self, Families: families, Logger: p.log,
 	})
 
-	p.epochPlusOne.Store(epoch + 1)
+	p.epochPlusOne.Store(epoch + 1) // a value above 0 marks this replica as the leader
 	defer p.epochPlusOne.Store(0)
 	previous, err := p.claim(ctx, writer)
 	if err != nil {
@@ -55,6 +55,7 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 		}
 	}
 
+	// Nodes can have different uplinks, so changing an address that another leader or node has detected takes one more round.
 	inherited := previous.Holder != self.Holder || previous.Node != self.Node
 	for _, d := range p.detectors {
 		start := detect.Start{Addr: previous.Of(d.Family()).Addr, Inherited: inherited}
@@ -72,14 +73,17 @@ func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.Sta
 		}
 		p.metrics.writes.WithLabelValues(result(err)).Inc()
 		p.log.Warn("claiming the ConfigMap", "error", err)
-		_ = sleep.For(ctx, retry)
+		_ = sleep.For(ctx, retry) // if ctx ends, the next attempt is the last
 	}
 }
 
 // isFinal reports whether an error makes further attempts useless.
 func isFinal(ctx context.Context, err error) bool {
-	var fenced *wanip.FencedError
-	return err != nil && (ctx.Err() != nil || errors.As(err, &fenced))
+	if err == nil {
+		return false
+	}
+	var claimedByOther *wanip.FencedError
+	return ctx.Err() != nil || errors.As(err, &claimedByOther)
 }
 
 // write writes reports to the ConfigMap. It also writes without a new report if the last attempt failed, or if another program has
@@ -91,7 +95,7 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 	var notBefore time.Time // earliest time of the next retry, unless a new report arrives
 	retry := firstRetry
 	for {
-		var received []wanip.Report
+		var received []wanip.Report // if it stays empty, the current state is written again
 		select {
 		case <-ctx.Done():
 			return nil
@@ -107,14 +111,7 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 			}
 		}
 
-		var changes []wanip.Change
-		changes, lastErr = writer.Write(ctx, received...)
-		p.metrics.writes.WithLabelValues(result(lastErr)).Inc()
-		for _, c := range changes {
-			p.metrics.changes.WithLabelValues(c.Family.String()).Inc()
-			p.events.addressChanged(c, writer.State())
-		}
-
+		lastErr = p.writeOnce(ctx, writer, received)
 		switch {
 		case isFinal(ctx, lastErr):
 			return lastErr
@@ -127,4 +124,15 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 			retry = min(2*retry, lastRetry)
 		}
 	}
+}
+
+// writeOnce makes one attempt to write the ConfigMap, and records the result in metrics and Events.
+func (p *controller) writeOnce(ctx context.Context, writer *wanip.Writer, reports []wanip.Report) error {
+	changes, err := writer.Write(ctx, reports...)
+	p.metrics.writes.WithLabelValues(result(err)).Inc()
+	for _, c := range changes {
+		p.metrics.changes.WithLabelValues(c.Family.String()).Inc()
+		p.events.addressChanged(c, writer.State())
+	}
+	return err
 }

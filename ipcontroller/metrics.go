@@ -108,36 +108,53 @@ func (g gauges) Collect(out chan<- prometheus.Metric) {
 		"1 while the router's address is not the one the Internet sees.", nil)
 
 	for _, family := range wanip.Families() {
-		f := family.String()
-		r := snapshot.Of(family)
-		if r.Kind == wanip.Absent {
-			continue
-		}
-		gauge(boolValue(r.Kind == wanip.Known), "spokedns_wan_ip_known",
-			"1 while the address may be published; a family with mode off is not included.", []string{"family"}, f)
-		if r.Kind == wanip.Known {
-			gauge(1, "spokedns_wan_ip_info", "The address.", []string{"family", "address"}, f, r.Addr.String())
-			gauge(float64(r.At.Unix()), "spokedns_wan_ip_confirmed_timestamp_seconds",
-				"When the address was last confirmed, in Unix time.", []string{"family"}, f)
-		}
-		if status := snapshot.State.Of(family).Status; status != "" {
-			for _, s := range []wanip.Status{wanip.Verified, wanip.Holding, wanip.Ambiguous, wanip.Static} {
-				gauge(boolValue(s == status), "spokedns_wan_ip_status", "1 for the status the address has.", []string{"family", "status"}, f, string(s))
-			}
+		collectAddress(gauge, snapshot, family)
+	}
+	if g.leading() { // only the leader queries the sources
+		for _, d := range g.detectors {
+			collectSourceHealth(gauge, d)
 		}
 	}
+}
 
-	if !g.leading() {
+// gaugeFunc adds one value of a gauge to a scrape.
+type gaugeFunc func(value float64, name, help string, labels []string, labelValues ...string)
+
+// collectAddress reports the address of a family and its status.
+func collectAddress(gauge gaugeFunc, snapshot wanip.Snapshot, family wanip.Family) {
+	reading := snapshot.Of(family)
+	if reading.Kind == wanip.Absent { // the family is not managed
 		return
 	}
-	for _, d := range g.detectors {
-		for _, s := range d.States() {
-			if !s.Last.At.IsZero() {
-				isHealthy := s.Failed == 0 && !s.Differs && s.Suspended.IsZero()
-				gauge(boolValue(isHealthy), "spokedns_wan_ip_source_healthy", "1 while a source answers, and as the others do; the leader knows.",
-					[]string{"family", "source"}, d.Family().String(), s.Source.Name)
-			}
+
+	isKnown := reading.Kind == wanip.Known
+	gauge(boolValue(isKnown), "spokedns_wan_ip_known",
+		"1 while the address may be published; a family with mode off is not included.", []string{"family"}, family.String())
+	if isKnown {
+		gauge(1, "spokedns_wan_ip_info", "The address.", []string{"family", "address"}, family.String(), reading.Addr.String())
+		gauge(float64(reading.At.Unix()), "spokedns_wan_ip_confirmed_timestamp_seconds",
+			"When the address was last confirmed, in Unix time.", []string{"family"}, family.String())
+	}
+
+	current := snapshot.State.Of(family).Status
+	if current == "" { // the ConfigMap has no valid data for the family
+		return
+	}
+	for _, status := range []wanip.Status{wanip.Verified, wanip.Holding, wanip.Ambiguous, wanip.Static} {
+		gauge(boolValue(status == current), "spokedns_wan_ip_status", "1 for the status the address has.",
+			[]string{"family", "status"}, family.String(), string(status))
+	}
+}
+
+// collectSourceHealth reports the health of each source that has been queried.
+func collectSourceHealth(gauge gaugeFunc, d *detect.Detector) {
+	for _, s := range d.States() {
+		if neverQueried := s.Last.At.IsZero(); neverQueried {
+			continue
 		}
+		isHealthy := s.Failed == 0 && !s.Differs && s.Suspended.IsZero()
+		gauge(boolValue(isHealthy), "spokedns_wan_ip_source_healthy", "1 while a source answers, and as the others do; the leader knows.",
+			[]string{"family", "source"}, d.Family().String(), s.Source.Name)
 	}
 }
 

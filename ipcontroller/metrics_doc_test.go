@@ -59,7 +59,7 @@ func TestDocumentedMetrics(t *testing.T) {
 // docs/moving.md has a line for every metric of ESDDNS. Every metric of spokedns that is named there, or in alerts, exists with the
 // labels that are used.
 func TestMetricsOfESDDNS(t *testing.T) {
-	old := metricsdoc.Section(t, movingPage, "### ESDDNS")
+	section := metricsdoc.Section(t, movingPage, "### ESDDNS")
 	for _, name := range []string{
 		"dns_updates_total{domain,record_type}", "dns_update_failures_total{domain,record_type,error_type}",
 		"dns_update_duration_seconds{domain}",
@@ -70,28 +70,33 @@ func TestMetricsOfESDDNS(t *testing.T) {
 		"stale_ip_warnings",
 	} {
 		tableRow := regexp.MustCompile("(?m)^\\| (`[^`]*`, )?`" + regexp.QuoteMeta(name) + "`") // first or second name in the first column
-		if !tableRow.MatchString(old) {
+		if !tableRow.MatchString(section) {
 			t.Errorf("docs/moving.md has no line for %s", name)
 		}
 	}
+	checkMentionedMetricsExist(t)
+}
 
-	known := map[string][]string{}
+// checkMentionedMetricsExist checks that the tables of docs/metrics.md have each metric and label that the pages mention.
+func checkMentionedMetricsExist(t *testing.T) {
+	t.Helper()
+	labelsByMetric := map[string][]string{}
 	for _, heading := range []string{"## The webhook", "## The ipcontroller"} {
 		labels, _ := metricsdoc.Explained(metricsdoc.Section(t, metricsPage, heading))
 		for name, ofMetric := range labels {
-			known[name] = append(known[name], ofMetric...)
+			labelsByMetric[name] = append(labelsByMetric[name], ofMetric...)
 		}
 	}
 	text := metricsdoc.Section(t, metricsPage, "## The webhook") +
 		metricsdoc.Section(t, metricsPage, "## The ipcontroller") +
 		metricsdoc.Section(t, movingPage, "## Metrics of other operators")
 
-	metricPattern := regexp.MustCompile(`(spokedns_\w+)(?:\{([^}]*)\})?`)
-	labelPattern := regexp.MustCompile(`(\w+)(?:=~?"[^"]*")?(?:,|$)`)
+	metricPattern := regexp.MustCompile(`(spokedns_\w+)(?:\{([^}]*)\})?`) // spokedns_zones, or spokedns_zones{view,state="waiting"}
+	labelPattern := regexp.MustCompile(`(\w+)(?:=~?"[^"]*")?(?:,|$)`)     // one item in the braces: view, state="waiting" or state=~"a|b"
 	used := metricPattern.FindAllStringSubmatch(text, -1)
 	for _, use := range used {
 		selector, name, matchers := use[0], use[1], use[2]
-		labels, exists := known[name]
+		labels, exists := labelsByMetric[name]
 		if !exists {
 			t.Errorf("%s is named and not explained", name)
 		}
@@ -112,20 +117,22 @@ func TestMetricsOfTheWebhook(t *testing.T) {
 	labels, _ := metricsdoc.Explained(metricsdoc.Section(t, metricsPage, "## The webhook"))
 	missing := maps.Clone(labels)
 	err := filepath.WalkDir("../webhook", func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+		isProductCode := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
+		if err != nil || !isProductCode {
 			return err
 		}
 		code, err := os.ReadFile(path)
-		for name := range labels {
-			shortName := strings.TrimPrefix(name, "spokedns_")
-			if strings.Contains(string(code), `"`+name+`"`) || strings.Contains(string(code), `"`+shortName+`"`) {
-				delete(missing, name)
-			}
-		}
+		maps.DeleteFunc(missing, func(name string, _ []string) bool { return namesMetric(string(code), name) })
 		return err
 	})
 	const minDocumented = 15 // shows that the tables were read
 	if err != nil || len(labels) < minDocumented || len(missing) > 0 {
 		t.Errorf("%d metrics are documented, and the code lacks %q (%v)", len(labels), slices.Collect(maps.Keys(missing)), err)
 	}
+}
+
+// namesMetric reports whether Go code has the name of a metric as a string, with or without the common prefix.
+func namesMetric(code, name string) bool {
+	shortName := strings.TrimPrefix(name, "spokedns_")
+	return strings.Contains(code, `"`+name+`"`) || strings.Contains(code, `"`+shortName+`"`)
 }

@@ -35,22 +35,19 @@ func (f recordFlags) Validate() error {
 // queries returns one page.Record without an answer for each name at each name server.
 func (f recordFlags) queries() (out []page.Record, err error) {
 	var errs []error
-	servers := slices.Clone(f.NameServers)
-	for i, s := range servers {
-		if a, err := netip.ParseAddr(s); err == nil {
-			servers[i] = netip.AddrPortFrom(a, 53).String()
-		} else if _, err := netip.ParseAddrPort(s); err != nil {
-			errs = append(errs, fmt.Errorf("--name-servers: %q: must be an address, such as 192.0.2.53 or 192.0.2.53:5353", s))
+	var servers []string
+	for _, server := range f.NameServers {
+		server = withDefaultPort(server)
+		if _, err := netip.ParseAddrPort(server); err != nil {
+			errs = append(errs, fmt.Errorf("--name-servers: %q: must be an address, such as 192.0.2.53 or 192.0.2.53:5353", server))
 		}
+		servers = append(servers, server)
 	}
 
 	if len(f.Names) > 0 && len(servers) == 0 {
-		own, err := dns.ClientConfigFromFile("/etc/resolv.conf")
+		servers, err = podResolvers()
 		if err != nil {
 			return nil, fmt.Errorf("--name-servers: must be set, because the pod's own name servers are unknown: %w", err)
-		}
-		for _, s := range own.Servers {
-			servers = append(servers, net.JoinHostPort(s, own.Port))
 		}
 	}
 
@@ -64,6 +61,26 @@ func (f recordFlags) queries() (out []page.Record, err error) {
 		}
 	}
 	return out, errors.Join(errs...)
+}
+
+// withDefaultPort adds port 53 to an IP address. It returns any other text unchanged.
+func withDefaultPort(server string) string {
+	if addr, err := netip.ParseAddr(server); err == nil {
+		return netip.AddrPortFrom(addr, 53).String()
+	}
+	return server
+}
+
+// podResolvers returns the name servers in /etc/resolv.conf, with their port.
+func podResolvers() (servers []string, err error) {
+	config, err := dns.ClientConfigFromFile("/etc/resolv.conf")
+	if err != nil {
+		return nil, err
+	}
+	for _, host := range config.Servers {
+		servers = append(servers, net.JoinHostPort(host, config.Port))
+	}
+	return servers, nil
 }
 
 // records queries DNS for the names that should have the site's addresses, and stores the answers. Every replica does this on its own.
@@ -86,19 +103,23 @@ func (r *records) follow(ctx context.Context, site func(time.Time) wanip.Snapsho
 		answers := slices.Clone(r.queries)
 		var all sync.WaitGroup
 		for i := range answers {
-			all.Go(func() {
-				responses := map[wanip.Family]lookup{}
-				for _, family := range wanip.Families() {
-					responses[family] = lookUp(ctx, answers[i].Server, answers[i].Name, family)
-				}
-				answers[i] = compare(answers[i], responses, site(time.Now()))
-				answers[i].At = time.Now()
-			})
+			all.Go(func() { answers[i] = checkRecord(ctx, answers[i], site) })
 		}
 		all.Wait()
 		r.latest.Store(&answers)
 		_ = sleep.For(ctx, pollInterval)
 	}
+}
+
+// checkRecord queries the record's server for its name, and returns the record with the result.
+func checkRecord(ctx context.Context, record page.Record, site func(time.Time) wanip.Snapshot) page.Record {
+	responses := map[wanip.Family]lookup{}
+	for _, family := range wanip.Families() {
+		responses[family] = lookUp(ctx, record.Server, record.Name, family)
+	}
+	record = compare(record, responses, site(time.Now()))
+	record.At = time.Now()
+	return record
 }
 
 // lookup is the response of a name server to a query for A or AAAA records.
@@ -108,56 +129,63 @@ type lookup struct {
 	err   error // set if there is no usable response
 }
 
-// compare sets the mark of a record: page.Good if the name has at least one of the site's addresses and no other address, and
-// page.Other if not. The mark is empty if a query failed or an address of the site is unknown, unless the answer for the other
-// family is certainly wrong.
+// compare returns the record with the addresses of the responses, their lowest TTL, and a mark that shows whether they are the site's.
 func compare(r page.Record, responses map[wanip.Family]lookup, site wanip.Snapshot) page.Record {
-	var wrong, right, unknown bool
+	for _, family := range wanip.Families() {
+		response := responses[family]
+		if len(response.addrs) == 0 {
+			continue
+		}
+		r.Addrs = append(r.Addrs, response.addrs...)
+		if r.TTL == 0 || response.ttl < r.TTL {
+			r.TTL = response.ttl
+		}
+	}
+	r.Mark, r.Why = markOfResponses(responses, site)
+	return r
+}
+
+// unknownMark is the mark of something for which there is no result.
+const unknownMark page.Mark = ""
+
+// markOfResponses returns page.Good if a name has at least one of the site's addresses and no other address, and page.Other if not.
+// If information is missing for that decision, it returns unknownMark and the reason.
+func markOfResponses(responses map[wanip.Family]lookup, site wanip.Snapshot) (mark page.Mark, whyUnknown string) {
+	var isUnknown, hasSiteAddress bool
 	for _, family := range wanip.Families() {
 		response := responses[family]
 		expected := site.Of(family)
-		r.Addrs = append(r.Addrs, response.addrs...)
-		hasLowestTTL := r.TTL == 0 || response.ttl < r.TTL
-		if len(response.addrs) > 0 && hasLowestTTL {
-			r.TTL = response.ttl
-		}
+		isWrong := func(a netip.Addr) bool { return a != expected.Addr }
 		switch {
-		case expected.Kind == wanip.Absent:
+		case expected.Kind == wanip.Absent: // the family is not managed
 			continue
 		case response.err != nil:
-			unknown = true
-			r.Why = response.err.Error()
+			isUnknown = true
+			whyUnknown = response.err.Error()
 		case expected.Kind == wanip.Unknown:
-			unknown = true
-			r.Why = expected.Why
-		case slices.ContainsFunc(response.addrs, func(a netip.Addr) bool { return a != expected.Addr }):
-			wrong = true
+			isUnknown = true
+			whyUnknown = expected.Why
+		case slices.ContainsFunc(response.addrs, isWrong):
+			return page.Other, "" // even if the other family is unknown
 		case len(response.addrs) > 0:
-			right = true
+			hasSiteAddress = true
 		}
 	}
 
-	switch {
-	case wrong:
-		r.Mark = page.Other
-		r.Why = ""
-	case unknown:
-		r.Mark = ""
-	case right:
-		r.Mark = page.Good
-		r.Why = ""
-	default: // the name has no address of a family that the site has
-		r.Mark = page.Other
-		r.Why = ""
+	if isUnknown {
+		return unknownMark, whyUnknown
 	}
-	return r
+	if hasSiteAddress {
+		return page.Good, ""
+	}
+	return page.Other, ""
 }
 
 // queryTimeout is how long a name server may take to respond.
 const queryTimeout = 3 * time.Second
 
 // lookUp queries a name server for the addresses of a name. It retries over TCP if the response is truncated.
-func lookUp(ctx context.Context, server, name string, family wanip.Family) (r lookup) {
+func lookUp(ctx context.Context, server, name string, family wanip.Family) lookup {
 	recordType := dns.TypeA
 	if family == wanip.IPv6 {
 		recordType = dns.TypeAAAA
@@ -172,7 +200,11 @@ func lookUp(ctx context.Context, server, name string, family wanip.Family) (r lo
 	if err != nil {
 		return lookup{err: err}
 	}
+	return lookupOf(response)
+}
 
+// lookupOf returns the addresses in a response, or why the response is unusable.
+func lookupOf(response *dns.Msg) (r lookup) {
 	for _, rr := range response.Answer {
 		var ip net.IP
 		switch rr := rr.(type) {
@@ -191,11 +223,13 @@ func lookUp(ctx context.Context, server, name string, family wanip.Family) (r lo
 		r.ttl = time.Duration(rr.Header().Ttl) * time.Second
 	}
 
+	// A server without recursion does not follow a delegation, or an alias into another zone. The name may have addresses there.
 	isNegativeAnswer := response.Authoritative && len(response.Answer) == 0
+	isReferral := len(r.addrs) == 0 && !response.RecursionAvailable && !isNegativeAnswer
 	switch {
 	case response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError:
 		r.err = fmt.Errorf("the name server responds with %s", dns.RcodeToString[response.Rcode])
-	case len(r.addrs) == 0 && !response.RecursionAvailable && !isNegativeAnswer:
+	case isReferral:
 		r.err = errors.New("the name server refers to another one")
 	}
 	return r

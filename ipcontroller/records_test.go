@@ -132,14 +132,14 @@ func TestCompare(t *testing.T) {
 		"another address":                {site: site, ipv4: addrs(otherIP), ipv6: lookup{}, want: page.Other},
 		"an additional address":          {site: site, ipv4: addrs(siteIP, otherIP), ipv6: lookup{}, want: page.Other},
 		"no address":                     {site: site, ipv4: lookup{}, ipv6: lookup{}, want: page.Other},
-		"no answer":                      {site: site, ipv4: failed, ipv6: lookup{}, want: "", why: "no answer"},
+		"no answer":                      {site: site, ipv4: failed, ipv6: lookup{}, want: unknownMark, why: "no answer"},
 		"a family that is not managed":   {site: site, ipv4: addrs(siteIP), ipv6: failed, want: page.Good},
 		"both families":                  {site: both, ipv4: addrs(siteIP), ipv6: addrs("2001:7fd::1"), want: page.Good},
 		"only IPv4":                      {site: both, ipv4: addrs(siteIP), ipv6: lookup{}, want: page.Good},
 		"wrong IPv6 address":             {site: both, ipv4: addrs(siteIP), ipv6: addrs("2001:7fd::2"), want: page.Other},
-		"no answer for IPv6":             {site: both, ipv4: addrs(siteIP), ipv6: failed, want: "", why: "no answer"},
+		"no answer for IPv6":             {site: both, ipv4: addrs(siteIP), ipv6: failed, want: unknownMark, why: "no answer"},
 		"wrong IPv4, no answer for IPv6": {site: both, ipv4: addrs(otherIP), ipv6: failed, want: page.Other},
-		"before the site is known":       {site: wanip.Snapshot{}, ipv4: addrs(siteIP), ipv6: lookup{}, want: ""},
+		"before the site is known":       {site: wanip.Snapshot{}, ipv4: addrs(siteIP), ipv6: lookup{}, want: unknownMark},
 	} {
 		r := compare(page.Record{}, map[wanip.Family]lookup{wanip.IPv4: c.ipv4, wanip.IPv6: c.ipv6}, c.site)
 		if r.Mark != c.want || r.Why != c.why {
@@ -163,27 +163,47 @@ func TestUnknownIsNotWrong(t *testing.T) {
 			}
 			responses[family] = r
 		}
-		got := compare(page.Record{}, responses, wanip.Snapshot{IPv4: readings[0], IPv6: readings[1]})
+		site := wanip.Snapshot{IPv4: readings[0], IPv6: readings[1]}
+		got := compare(page.Record{}, responses, site)
 
-		unknown, differs := false, false
-		for i, family := range wanip.Families() {
-			if readings[i].Kind != wanip.Absent {
-				unknown = unknown || responses[family].err != nil || readings[i].Kind == wanip.Unknown
+		switch {
+		case hasWrongAddress(responses, site):
+			if got.Mark == page.Good {
+				t.Errorf("%+v of %+v: %q despite a wrong address", responses, readings, got.Mark)
 			}
-			for _, a := range responses[family].addrs {
-				if readings[i].Kind == wanip.Known && a != readings[i].Addr {
-					differs = true
-				}
+		case lacksInformation(responses, site):
+			if got.Mark == page.Good || got.Mark == page.Other {
+				t.Errorf("%+v of %+v: %q despite missing information", responses, readings, got.Mark)
 			}
-		}
-		onlyUnknown := unknown && !differs
-		inSync := !unknown && !differs
-		wronglyOther := got.Mark == page.Other && onlyUnknown
-		wronglyGood := got.Mark == page.Good && !inSync
-		if wronglyOther || wronglyGood {
-			t.Errorf("%+v of %+v: %q", responses, readings, got.Mark)
 		}
 	})
+}
+
+// hasWrongAddress reports whether a response differs from a known address of the site.
+func hasWrongAddress(responses map[wanip.Family]lookup, site wanip.Snapshot) bool {
+	for family, response := range responses {
+		reading := site.Of(family)
+		for _, addr := range response.addrs {
+			if reading.Kind == wanip.Known && addr != reading.Addr {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// lacksInformation reports whether the response or the site's address is missing for a managed family.
+func lacksInformation(responses map[wanip.Family]lookup, site wanip.Snapshot) bool {
+	for family, response := range responses {
+		kind := site.Of(family).Kind
+		if kind == wanip.Absent {
+			continue
+		}
+		if response.err != nil || kind == wanip.Unknown {
+			return true
+		}
+	}
+	return false
 }
 
 // /raw, with the keys of ESDDNS, and the web page show the addresses of the configured names in DNS, and later changes.

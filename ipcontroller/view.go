@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -47,20 +48,28 @@ func (p *controller) detects(family wanip.Family) bool {
 
 // family returns what the page shows of one address family.
 func (p *controller) family(family wanip.Family, s wanip.Snapshot, now time.Time) page.Family {
-	reading := s.Of(family)
-	f := s.State.Of(family)
+	reading := s.Of(family)      // whether there is an address that may be published
+	stored := s.State.Of(family) // as in the ConfigMap, even if it is stale
+	isValid := reading.Kind == wanip.Known
 	out := page.Family{
-		Name: fmt.Sprintf("IPv%d", family), Believed: reading.Kind == wanip.Known, Why: reading.Why,
-		Status: string(f.Status), Confirmed: f.DetectedAt, Changed: f.ChangedAt, Agree: f.Votes.Agree, Asked: f.Votes.Asked,
-		Spans: spans(s.State, family, now), Sources: p.sources(family, f, now),
+		Name:      fmt.Sprintf("IPv%d", family),
+		Believed:  isValid,
+		Why:       reading.Why,
+		Status:    string(stored.Status),
+		Confirmed: stored.DetectedAt,
+		Changed:   stored.ChangedAt,
+		Agree:     stored.Votes.Agree,
+		Asked:     stored.Votes.Asked,
+		Spans:     spans(s.State, family, now),
+		Sources:   p.sources(family, stored, now),
 	}
 	switch {
-	case out.Believed:
+	case isValid:
 		out.Addr = reading.Addr.String()
 		out.Confirmed = reading.At
 		out.Until = reading.At.Add(wanip.StaleAfter)
-	case f.Addr.IsValid():
-		out.Addr = f.Addr.String()
+	case stored.Addr.IsValid():
+		out.Addr = stored.Addr.String()
 	}
 	return out
 }
@@ -72,7 +81,7 @@ func spans(s wanip.State, family wanip.Family, now time.Time) (out []page.Span) 
 			continue
 		}
 		if n := len(out); n > 0 {
-			out[n-1].To = c.At
+			out[n-1].To = c.At // a change ends the previous span
 		}
 		out = append(out, page.Span{Addr: c.Addr.String(), From: c.At, To: now})
 	}
@@ -83,41 +92,45 @@ func spans(s wanip.State, family wanip.Family, now time.Time) (out []page.Span) 
 }
 
 // sources returns the latest result of each source: on the leader from its own lookups, on other replicas from the leader's last round.
-func (p *controller) sources(family wanip.Family, f wanip.Finding, now time.Time) (out []page.Source) {
+func (p *controller) sources(family wanip.Family, stored wanip.Finding, now time.Time) (out []page.Source) {
 	if !p.leading() {
-		return p.leadersSources(family, f, now)
+		return p.leadersSources(family, stored, now)
 	}
 	for _, d := range p.detectors {
 		if d.Family() != family {
 			continue
 		}
 		for _, s := range d.States() {
-			source := page.Source{
-				Name: s.Source.Name, Operator: s.Source.Operator, At: s.Last.At, Resting: s.Suspended,
-				Cells: p.history.day(family, s.Source.Name, now),
-			}
-			switch {
-			case s.Last.At.IsZero():
-				source.Says = "not asked yet"
-			case s.Last.Err != nil:
-				source.Says = s.Last.Err.Error()
-				source.Mark = page.Bad
-			default:
-				source.Says = s.Last.Addr.String()
-				source.Mark = markOf(s.Last.Addr, f.Addr)
-				source.RTT = s.Last.RTT
-			}
+			source := sourceOf(s, stored.Addr)
+			source.Cells = p.history.day(family, s.Source.Name, now)
 			out = append(out, source)
 		}
 	}
 	return out
 }
 
+// sourceOf describes this replica's last lookup at a source.
+func sourceOf(s detect.State, published netip.Addr) page.Source {
+	source := page.Source{Name: s.Source.Name, Operator: s.Source.Operator, At: s.Last.At, Resting: s.Suspended}
+	switch {
+	case s.Last.At.IsZero():
+		source.Says = "not asked yet"
+	case s.Last.Err != nil:
+		source.Says = s.Last.Err.Error()
+		source.Mark = page.Bad
+	default:
+		source.Says = s.Last.Addr.String()
+		source.Mark = markOf(s.Last.Addr, published)
+		source.RTT = s.Last.RTT
+	}
+	return source
+}
+
 // leadersSources returns the results of the leader's last round.
-func (p *controller) leadersSources(family wanip.Family, f wanip.Finding, now time.Time) (out []page.Source) {
-	for _, s := range f.Votes.Sources {
+func (p *controller) leadersSources(family wanip.Family, stored wanip.Finding, now time.Time) (out []page.Source) {
+	for _, s := range stored.Votes.Sources {
 		source := page.Source{
-			Name: s.Name, Operator: s.Operator, Says: s.Error, Mark: markOf(s.Addr, f.Addr), RTT: s.RTT, At: f.VerifiedAt,
+			Name: s.Name, Operator: s.Operator, Says: s.Error, Mark: markOf(s.Addr, stored.Addr), RTT: s.RTT, At: stored.VerifiedAt,
 			Cells: p.history.day(family, s.Name, now),
 		}
 		if s.Addr.IsValid() {
