@@ -9,23 +9,21 @@ import (
 // fieldEdits returns the edits of single values of an object.
 func fieldEdits(setup Setup, index int, random *rand.Rand) (edits []Edit) {
 	object := setup[index]
-	siblings := valuesByField(setup, object.Kind)
+	valuesInKind := valuesByField(setup, object.Kind)
 	for _, n := range nodesOf(object) {
+		// add adds an edit that gives this node another value.
 		add := func(operation Operation, value any) {
 			edited := object
-			edited.Fields, _ = n.fieldsWith(value).(map[string]any)
+			edited.Fields = n.fieldsWith(value)
 			edits = append(edits, Edit{
 				Operation: operation, Object: object, Path: n.path, Field: n.field, Old: n.value, New: value,
 				Steps: []Setup{setup.replacing(index, edited)},
 			})
 		}
 
-		add(Remove, nil)
-		if labels, isMap := n.value.(map[string]any); isMap && n.hasFreeKeys() {
-			for _, key := range slices.Sorted(maps.Keys(labels)) {
-				otherLabels := withKey(labels, key, nil) // nil removes the key
-				add(MisspellKey, withKey(otherLabels, misspelledWord(key, random), labels[key]))
-			}
+		add(Remove, nil) // nil removes the node
+		for _, labels := range withMisspelledKeys(n, random) {
+			add(MisspellKey, labels)
 		}
 
 		if !n.isScalar() {
@@ -35,13 +33,27 @@ func fieldEdits(setup Setup, index int, random *rand.Rand) (edits []Edit) {
 		for _, form := range otherForms(n.value) {
 			add(Respell, form)
 		}
-		for _, value := range siblings[n.field] {
+		for _, value := range valuesInKind[n.field] {
 			if value != n.value {
 				add(FromSibling, value)
 			}
 		}
 	}
 	return edits
+}
+
+// withMisspelledKeys returns one copy of a map of labels or annotations for each key, with that key misspelled. Other nodes have none.
+func withMisspelledKeys(n node, random *rand.Rand) (variants []map[string]any) {
+	labels, isMap := n.value.(map[string]any)
+	if !isMap || !n.hasFreeKeys() {
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(labels)) {
+		otherLabels := maps.Clone(labels)
+		delete(otherLabels, key)
+		variants = append(variants, withKey(otherLabels, misspelledWord(key, random), labels[key]))
+	}
+	return variants
 }
 
 // valuesByField returns the different scalar values in the objects of a kind.

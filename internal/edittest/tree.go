@@ -9,15 +9,16 @@ import (
 
 // node is a value in the fields of an object.
 type node struct {
-	path, field string // see Edit
-	value       any
+	path  string // such as spec.upstreams[1]
+	field string // the path without indexes and keys of labels, such as spec.upstreams[]
+	value any
 	// fieldsWith returns a copy of the object's fields in which the node has another value. nil removes the node.
-	fieldsWith func(value any) any
+	fieldsWith func(value any) map[string]any
 }
 
 // nodesOf returns all values of an object, each before those that it contains.
 func nodesOf(o Object) []node {
-	root := node{value: o.Fields, fieldsWith: func(fields any) any { return fields }}
+	root := node{value: o.Fields, fieldsWith: func(fields any) map[string]any { return fields.(map[string]any) }}
 	return root.descendants()
 }
 
@@ -30,23 +31,41 @@ func (n node) descendants() (all []node) {
 }
 
 func (n node) children() (children []node) {
-	switch parent := n.value.(type) {
+	switch container := n.value.(type) {
 	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(parent)) {
-			field := join(n.field, key)
-			if n.hasFreeKeys() {
-				field = n.field + "[]"
-			}
-			fieldsWith := func(value any) any { return n.fieldsWith(withKey(parent, key, value)) }
-			children = append(children, node{path: join(n.path, key), field: field, value: parent[key], fieldsWith: fieldsWith})
+		for _, key := range slices.Sorted(maps.Keys(container)) {
+			children = append(children, n.entry(container, key))
 		}
 	case []any:
-		for i, item := range parent {
-			fieldsWith := func(value any) any { return n.fieldsWith(withItem(parent, i, value)) }
-			children = append(children, node{path: fmt.Sprintf("%s[%d]", n.path, i), field: n.field + "[]", value: item, fieldsWith: fieldsWith})
+		for i := range container {
+			children = append(children, n.item(container, i))
 		}
 	}
 	return children
+}
+
+// entry returns the child of a map node. To change it, n is replaced by a changed copy of the map, and so on up to the root.
+func (n node) entry(entries map[string]any, key string) node {
+	field := join(n.field, key)
+	if n.hasFreeKeys() {
+		field = n.field + "[]"
+	}
+	return node{
+		path:       join(n.path, key),
+		field:      field,
+		value:      entries[key],
+		fieldsWith: func(value any) map[string]any { return n.fieldsWith(withKey(entries, key, value)) },
+	}
+}
+
+// item is like entry, for a list node.
+func (n node) item(list []any, index int) node {
+	return node{
+		path:       fmt.Sprintf("%s[%d]", n.path, index),
+		field:      n.field + "[]",
+		value:      list[index],
+		fieldsWith: func(value any) map[string]any { return n.fieldsWith(withItem(list, index, value)) },
+	}
 }
 
 // hasFreeKeys reports whether users choose the keys of the node. Other misspelled keys are rejected as unknown fields.

@@ -62,18 +62,24 @@ var hostName = regexp.MustCompile(`^([-a-z0-9_*]+\.)+[a-z]+\.?$`)
 // otherForms returns other spellings of an address or a host name. Not every field accepts each of them, and 53 is not the default port
 // of every field.
 func otherForms(value any) (forms []string) {
-	text, _ := value.(string)
+	text, isText := value.(string)
+	if !isText {
+		return nil
+	}
 	host, port := splitPort(text)
-	address, err := netip.ParseAddr(host)
 	withHost := func(other string) string { return strings.Replace(text, host, other, 1) }
-	switch {
-	case err == nil && port == "":
-		forms = []string{address.StringExpanded(), net.JoinHostPort(host, "53")}
-	case err == nil && (port == "53" || port == "953"): // the default ports of DNS and rndc
-		forms = []string{withHost(address.StringExpanded()), host}
-	case err == nil:
-		forms = []string{withHost(address.StringExpanded())}
-	case hostName.MatchString(host):
+
+	if address, err := netip.ParseAddr(host); err == nil {
+		expanded := address.StringExpanded() // an IPv6 address with all its zeros
+		switch port {
+		case "":
+			forms = []string{expanded, net.JoinHostPort(host, "53")}
+		case "53", "953": // the default ports of DNS and rndc can be omitted
+			forms = []string{withHost(expanded), host}
+		default:
+			forms = []string{withHost(expanded)}
+		}
+	} else if hostName.MatchString(host) {
 		bare := strings.TrimSuffix(host, ".")
 		forms = []string{withHost(bare), withHost(bare + "."), withHost(strings.ToUpper(host))}
 	}
