@@ -44,6 +44,8 @@ func run(ctx context.Context, command func(context.Context) error) error {
 		return err
 	case <-ctx.Done():
 	}
+
+	// A signal has arrived. The command gets one grace period. If it has called NeedsCleanup, it gets further ones until the deadline.
 	deadline := time.Now().Add(cleanupTime)
 	for {
 		select {
