@@ -110,7 +110,7 @@ func TestMixedServersServeAZone(t *testing.T) {
 
 	s.delete(zone)
 	s.awaitNotServed(s.zone, a)
-	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A") // the unmanaged zone remains, without the managed record
+	s.awaitNoAddressAt(n.Addr, "www."+s.zone) // the unmanaged zone remains, without the managed record
 	s.awaitAnswerAt(n.Addr, s.zone, "NS", "ns1."+s.zone+".")
 }
 

@@ -2,8 +2,8 @@ package zones
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -55,7 +55,14 @@ func (s *fixture) replace(former, next edittest.Setup) {
 	}
 }
 
-// A sample of the generated edits keeps the record of another program. None of them introduces an address.
+// findEdit returns the first edit whose description contains the text.
+func findEdit(edits []edittest.Edit, text string) edittest.Edit {
+	i := slices.IndexFunc(edits, func(e edittest.Edit) bool { return strings.Contains(e.String(), text) })
+	return edits[i]
+}
+
+// Some of the generated edits are applied and reverted. The record of another program must stay on both servers.
+// None of these edits introduces a new address.
 func TestRevertedEdits(t *testing.T) {
 	s := newFixture(t)
 	p := s.primary("p")
@@ -63,23 +70,24 @@ func TestRevertedEdits(t *testing.T) {
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
-	s.update(p, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
+	s.addUnmanaged(p, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
 	awaitRecord := func() { s.awaitAnswer("printer."+s.zone, "TXT", []string{`"path=/" "u=guest"`}, p, secondary) }
 	awaitRecord()
 
 	setup := edittest.Setup{s.editable("DNSServer", "p"), s.editable("DNSServer", "s"), s.editable("DNSZone", "zone")}
 	const seed = 1
 	edits := edittest.Generate(setup, seed)
-	// Each edit begins with the name of its object: the secondary s, the primary p, or the zone.
-	for _, c := range []struct{ edit, degraded string }{
+	for _, c := range []struct {
+		edit     string // part of a description such as "DNSServer NAMESPACE/p recreate"; p is the primary, and s the secondary
+		degraded string // the zone's condition Degraded during the edit; empty if it is not checked
+	}{
 		{edit: "/s misspell metadata.labels.site", degraded: "True Held"},
 		{edit: "/s from sibling spec.address", degraded: "True ServersFailing"},
 		{edit: "/p recreate"},
 		{edit: "/zone recreate"},
 		{edit: "/zone rename in two steps"},
 	} {
-		matches := regexp.MustCompile(c.edit).MatchString
-		e := edits[slices.IndexFunc(edits, func(e edittest.Edit) bool { return matches(e.String()) })]
+		e := findEdit(edits, c.edit)
 		t.Log(e)
 
 		applied := setup
@@ -88,10 +96,12 @@ func TestRevertedEdits(t *testing.T) {
 			applied = step
 		}
 		if c.degraded != "" {
-			s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, c.degraded), fmt.Sprint(e.Old))
+			valueBeforeEdit := fmt.Sprint(e.Old)
+			s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, c.degraded), valueBeforeEdit)
 		}
 		awaitRecord()
 
+		// Revert the edit. The DNSZone may be a new object now.
 		s.replace(applied, setup)
 		zone = s.dnszone("zone", s.zone)
 		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
@@ -100,31 +110,32 @@ func TestRevertedEdits(t *testing.T) {
 	}
 }
 
-// A secondary has the control channel of the primary, and the address of another server or another address of the primary.
+// A user copies the DNSServer of a primary to make a secondary, and changes the address, but not the control channel. The new address
+// belongs to another server, or leads to the primary through a proxy. In both cases, the zone on the primary must be kept unchanged.
 func TestCopiedServer(t *testing.T) {
 	s := newFixture(t)
 	other := s.primary("other")
-	for name, addr := range map[string]string{"bind": s.primary("bind").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr} {
-		original := s.server(name, "", "") // only the name; awaitCondition reads the rest
+	for name, primaryAddr := range map[string]string{"bind": s.primary("bind").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr} {
+		original := s.serverNamed(name)
 		zone := s.dnszone(name, name+"."+s.zone)
 		zone.Spec.ServerSelector = s.selector(name)
 		s.create(zone)
-		s.awaitCondition(original, v1alpha1.Ready, "True Usable")
+		s.awaitCondition(original, v1alpha1.Ready, "True Usable") // also reads its spec
 		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
-		soa := s.dig(addr, zone.Spec.ZoneName, "SOA")
+		soa := s.dig(primaryAddr, zone.Spec.ZoneName, "SOA")
 
-		for _, address := range []string{other.Addr, s.proxy(addr)} {
-			twin := s.server("twin", v1alpha1.Secondary, address)
+		for _, twinAddr := range []string{other.Addr, s.proxy(primaryAddr)} {
+			twin := s.server("twin", v1alpha1.Secondary, twinAddr)
 			twin.Labels = original.Labels
 			twin.Spec.TSIG = original.Spec.TSIG
 			twin.Spec.Control = original.Spec.Control
 			s.create(twin)
-			s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "is kept unchanged", address)
+			s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "is kept unchanged", twinAddr)
 
 			s.delete(twin)
 			s.awaitDeleted(twin)
 			s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
-			s.awaitAnswerAt(addr, zone.Spec.ZoneName, "SOA", soa...) // a zone that is created again has another serial
+			s.awaitAnswerAt(primaryAddr, zone.Spec.ZoneName, "SOA", soa...) // a zone that is created again has another serial
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestLostDataIsRestored(t *testing.T) {
 	z := s.zone
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	for _, p := range []*stack.BIND{a, b} {
-		s.update(p, z, "hand."+z+" 300 TXT by-hand")
+		s.addUnmanaged(p, z, "hand."+z+" 300 TXT by-hand")
 	}
 	s.awaitAnswer("hand."+z, "TXT", []string{`"by-hand"`}, a, b, c)
 	awaitRestored := func() {
@@ -223,7 +223,7 @@ func TestServerFailureIsIsolated(t *testing.T) {
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 }
 
-// erase removes files of a server that does not run.
+// erase removes files of a server that does not run. Without patterns, it removes the files of all added zones.
 func erase(t *testing.T, b *stack.BIND, patterns ...string) {
 	t.Helper()
 	if _, err := b.Erase(patterns...); err != nil {
@@ -275,8 +275,8 @@ func (s *fixture) nsupdate(b *stack.BIND, lines ...string) {
 	}
 }
 
-// update adds an unmanaged record.
-func (s *fixture) update(b *stack.BIND, zone, record string) {
+// addUnmanaged adds a record as another program would.
+func (s *fixture) addUnmanaged(b *stack.BIND, zone, record string) {
 	s.Helper()
 	rr, err := dns.NewRR(record)
 	s.must(err)

@@ -235,6 +235,12 @@ func (s *fixture) server(name string, role v1alpha1.Role, addr string) *v1alpha1
 	}
 }
 
+// serverNamed returns a DNSServer with an empty spec.
+func (s *fixture) serverNamed(name string) *v1alpha1.DNSServer { return s.server(name, "", "") }
+
+// zoneNamed identifies an existing DNSZone, for functions that read the object.
+func (s *fixture) zoneNamed(name string) *v1alpha1.DNSZone { return s.dnszone(name, "") }
+
 // catalogSecondary starts a BIND server that follows a catalog zone of primaries.
 func (s *fixture) catalogSecondary(name, catalog string, primaries ...*stack.BIND) *stack.BIND {
 	s.Helper()
@@ -291,10 +297,16 @@ func (s *fixture) awaitAnswer(name, typ string, values []string, servers ...*sta
 	}
 }
 
+// awaitNoAddressAt waits until a server answers authoritatively that a name has no A record.
+func (s *fixture) awaitNoAddressAt(addr, name string) {
+	s.Helper()
+	s.awaitAnswerAt(addr, name, "A")
+}
+
+// awaitAnswerAt waits until a server answers with exactly these values, both authoritatively to a direct query, and to dig.
 func (s *fixture) awaitAnswerAt(addr, name, typ string, values ...string) {
 	s.Helper()
 	want := slices.Sorted(slices.Values(values))
-	// A server that has just loaded a zone briefly responds with an error, which dig prints as an empty answer.
 	check := func(ctx context.Context) error {
 		got, err := queryAuthoritative(ctx, addr, name, typ)
 		if err != nil {
@@ -303,6 +315,7 @@ func (s *fixture) awaitAnswerAt(addr, name, typ string, values ...string) {
 		if !slices.Equal(got, want) {
 			return fmt.Errorf("%s answers %s %s with %q, want %q", addr, name, typ, got, want)
 		}
+		// dig is retried, too: a server that has just loaded a zone briefly responds with an error, which dig prints as an empty answer.
 		got = s.dig(addr, name, typ)
 		if !slices.Equal(got, want) {
 			return fmt.Errorf("dig @%s %s %s: %q, want %q", addr, name, typ, got, want)

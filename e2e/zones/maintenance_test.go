@@ -44,8 +44,8 @@ func (s *fixture) selector(servers ...string) metav1.LabelSelector {
 	}
 }
 
-// validates waits until delv accepts an A record on each server, with the DS records as trust anchors.
-func (s *fixture) validates(name, zone string, ds []string, addrs ...string) {
+// awaitValidated waits until delv accepts an A record on each server, with the DS records as trust anchors.
+func (s *fixture) awaitValidated(name, zone string, ds []string, addrs ...string) {
 	s.Helper()
 	program, err := stack.System("delv", "bind9-dnsutils")
 	s.must(err)
@@ -108,6 +108,8 @@ func (s *fixture) mentions(message string, texts ...string) {
 // Signed zones validate on every combination of BIND and Knot, also while the server refuses another policy.
 func TestSignedZonesValidate(t *testing.T) {
 	s := newFixture(t)
+
+	// "old" and "new" get different versions of BIND. Each primary has its own zone, and all zones have both secondaries.
 	primaries := map[string]string{"old": s.primary("old").Addr, "new": s.primary("new").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr}
 	bind := s.bind("bind2", v1alpha1.Secondary, stack.BINDConfig{})
 	knot := s.knot("knot2", v1alpha1.Secondary)
@@ -115,25 +117,27 @@ func TestSignedZonesValidate(t *testing.T) {
 	for name, addr := range primaries {
 		zone := s.dnszone(name, name+"."+s.zone)
 		www := s.dnsrecord("www", name, "A", "192.0.2.1")
+		www.Name = name // each zone needs its own object
 		zone.Spec.DNSSECPolicy = "default"
 		zone.Spec.ServerSelector = s.selector(name, "bind2", "knot2")
-		www.Name = name
 		zone.Spec.AllowTransfer = []string{"10.9.0.0/16"}
 		s.create(zone, www)
 		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 		s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 		ds := zone.Status.DSRecords
-		s.validates("www", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
+		s.awaitValidated("www", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
 
+		// While the server refuses the policy, new records are still signed with the same keys.
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
 		s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), `dnssecPolicy "unknown" is not applied`)
 		change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "later" })
-		s.validates("later", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
+		s.awaitValidated("later", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	}
 
-	zone := s.dnszone("knot", "") // only the name; change reads the rest
+	// Removing the policy does not stop the signing. "none" requests that, but Knot cannot do it.
+	zone := s.zoneNamed("knot")
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "" })
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True Held"), "spec.dnssecPolicy was removed")
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "none" })
@@ -152,39 +156,43 @@ func TestMovedZoneStaysValid(t *testing.T) {
 	zone.Spec.TTL = 1
 	s.create(zone, s.dnsrecord("www", "zone", "A", "192.0.2.1"))
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
-	s.update(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
-	s.update(from, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
-	s.update(from, s.zone, "private."+s.zone+`. 60 TYPE65280 \# 2 abcd`)
+	s.addUnmanaged(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	s.addUnmanaged(from, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
+	s.addUnmanaged(from, s.zone, "private."+s.zone+`. 60 TYPE65280 \# 2 abcd`)
 	oldDS := zone.Status.DSRecords
-	selects := func(servers ...string) {
+	selectServers := func(servers ...string) {
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector(servers...) })
 	}
 
-	selects("misspelled")
+	// A selector that matches nothing does not remove the zone.
+	selectServers("misspelled")
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "matches no DNSServer", "keeps the zone")
-	s.validates("dhcp", s.zone, oldDS, from.Addr, secondary.Addr)
+	s.awaitValidated("dhcp", s.zone, oldDS, from.Addr, secondary.Addr)
 
-	selects("to", "secondary")
+	// A move in one step copies the records. The old primary keeps the zone, because the new one signs with other keys.
+	selectServers("to", "secondary")
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "sign with other keys")
 	s.awaitAnswerAt(to.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
-	s.validates("dhcp", s.zone, oldDS, from.Addr, secondary.Addr)
+	s.awaitValidated("dhcp", s.zone, oldDS, from.Addr, secondary.Addr)
 
-	selects("from", "to", "secondary")
+	// With both primaries selected, the status has the DS records of both.
+	selectServers("from", "to", "secondary")
 	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
-	s.validates("dhcp", s.zone, zone.Status.DSRecords, from.Addr, to.Addr, secondary.Addr)
+	s.awaitValidated("dhcp", s.zone, zone.Status.DSRecords, from.Addr, to.Addr, secondary.Addr)
 	for _, name := range []string{"one", "two", "three"} { // the parent zone does not have the new DS record yet
 		s.create(s.dnsrecord(name, "zone", "A", "192.0.2.1"))
-		s.validates(name, s.zone, oldDS, from.Addr, secondary.Addr)
+		s.awaitValidated(name, s.zone, oldDS, from.Addr, secondary.Addr)
 	}
-	time.Sleep(time.Duration(zone.Spec.TTL) * time.Second)
+	time.Sleep(time.Duration(zone.Spec.TTL) * time.Second) // the new DS record must be listed for one TTL before the move
 
-	s.update(from, s.zone, "late."+s.zone+". 60 A 192.0.2.98")
-	s.update(from, s.zone, "later."+s.zone+`. 60 TXT "a=1" "b=2"`)
-	selects("to", "secondary")
+	// Now the move is completed, including records that the old primary got at the last moment.
+	s.addUnmanaged(from, s.zone, "late."+s.zone+". 60 A 192.0.2.98")
+	s.addUnmanaged(from, s.zone, "later."+s.zone+`. 60 TXT "a=1" "b=2"`)
+	selectServers("to", "secondary")
 	s.awaitNotServed(s.zone, from)
 	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	newDS := slices.DeleteFunc(zone.Status.DSRecords, func(ds string) bool { return slices.Contains(oldDS, ds) })
-	s.validates("late", s.zone, newDS, to.Addr, secondary.Addr)
+	s.awaitValidated("late", s.zone, newDS, to.Addr, secondary.Addr)
 	s.awaitAnswerAt(to.Addr, "printer."+s.zone, "TXT", `"path=/" "u=guest"`)
 	s.awaitAnswerAt(to.Addr, "later."+s.zone, "TXT", `"a=1" "b=2"`)
 	if got := s.dig(to.Addr, "private."+s.zone, "TYPE65280"); !slices.Equal(got, []string{`\# 2 ABCD`}) {
@@ -199,10 +207,10 @@ func TestRenamedServerKeepsZones(t *testing.T) {
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
-	s.update(b, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	s.addUnmanaged(b, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 
 	// Both objects start with an empty spec. awaitCondition reads the existing one.
-	before, after := s.server("before", "", ""), s.server("after", "", "")
+	before, after := s.serverNamed("before"), s.serverNamed("after")
 	s.awaitCondition(before, v1alpha1.Ready, "True Usable")
 	after.Spec = *before.Spec.DeepCopy()
 	after.Spec.Control.RNDC.Address = s.proxy(b.Control)
@@ -235,11 +243,11 @@ func TestRoleSwapKeepsRecords(t *testing.T) {
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
-	s.update(a, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	s.addUnmanaged(a, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 
 	for name, role := range map[string]v1alpha1.Role{"a": v1alpha1.Secondary, "b": v1alpha1.Primary} {
 		// Both objects start with an empty spec. awaitCondition reads the existing one.
-		before, after := s.server(name, "", ""), s.server(name+"2", "", "")
+		before, after := s.serverNamed(name), s.serverNamed(name+"2")
 		s.awaitCondition(before, v1alpha1.Ready, "True Usable")
 		after.Spec = before.Spec
 		after.Spec.Role = role
@@ -266,6 +274,7 @@ func TestRefusedRenameKeepsOldName(t *testing.T) {
 	s.create(o, s.dnszone("zone", s.zone), www)
 	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 
+	// The record gets a new name, and one value more than the server allows.
 	change(s, www, func(r *v1alpha1.DNSRecord) {
 		r.Spec.Name = "new"
 		r.Spec.Values = []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
@@ -279,15 +288,17 @@ func TestRefusedRenameKeepsOldName(t *testing.T) {
 	}))
 	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
 
-	change(s, s.dnszone("zone", ""), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
+	// The server loses its files while the zone has a policy that the server does not know.
+	change(s, s.zoneNamed("zone"), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
 	n.Kill()
 	erase(t, n, "spokedns.*")
 	s.must(n.Restart(s.ctx))
 	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
 
+	// Within the limit, the rename succeeds.
 	change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
 	s.awaitAnswerAt(n.Addr, "new."+s.zone, "A", "192.0.2.2")
-	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A")
+	s.awaitNoAddressAt(n.Addr, "www."+s.zone)
 }
 
 func latestBIND(s *fixture) stack.BINDVersion {
@@ -305,12 +316,15 @@ func TestSameSerialRestoreIsRepaired(t *testing.T) {
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	backup := snapshotOf(t, p)
+
+	// Two changes after the backup raise the serial by two.
 	s.create(s.dnsrecord("www", "zone", "A", "192.0.2.1"))
 	s.awaitAnswerAt(p.Addr, "www."+s.zone, "A", "192.0.2.1")
-	s.update(p, s.zone, "lost."+s.zone+". 60 A 192.0.2.98")
+	s.addUnmanaged(p, s.zone, "lost."+s.zone+". 60 A 192.0.2.98")
 	s.awaitAnswerAt(secondary.Addr, "lost."+s.zone, "A", "192.0.2.98")
-	former := s.dig(p.Addr, s.zone, "SOA")
+	formerSOA := s.dig(p.Addr, s.zone, "SOA")
 
+	// The backup is restored while the controller is paused.
 	s.must(shared.controller.Freeze())
 	resume := func() { s.must(shared.controller.Signal(syscall.SIGCONT)) }
 	defer resume()
@@ -320,10 +334,12 @@ func TestSameSerialRestoreIsRepaired(t *testing.T) {
 		s.must(os.WriteFile(filepath.Join(p.Dir, filepath.Base(name)), content, 0o600))
 	}
 	s.must(p.Restart(s.ctx))
-	s.awaitAnswerAt(p.Addr, "www."+s.zone, "A")
-	s.update(p, s.zone, "new."+s.zone+". 60 A 192.0.2.97")
-	s.update(p, s.zone, "newer."+s.zone+". 60 A 192.0.2.96")
-	s.awaitAnswerAt(p.Addr, s.zone, "SOA", former...)
+	s.awaitNoAddressAt(p.Addr, "www."+s.zone)
+
+	// Two other changes lead to the same serial as before.
+	s.addUnmanaged(p, s.zone, "new."+s.zone+". 60 A 192.0.2.97")
+	s.addUnmanaged(p, s.zone, "newer."+s.zone+". 60 A 192.0.2.96")
+	s.awaitAnswerAt(p.Addr, s.zone, "SOA", formerSOA...)
 
 	resume()
 	for name, value := range map[string]string{"www": "192.0.2.1", "lost": "192.0.2.98", "new": "192.0.2.97"} {

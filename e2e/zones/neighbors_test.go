@@ -15,7 +15,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/rndc"
 )
 
-// The controller can still change the SOA and NS records of a zone with further keys.
+// A zone allows updates with a key that the servers do not have. The controller can still change the SOA and NS records. The status
+// reports the unknown key for Knot, and an Event reports the key's removal.
 func TestKeysAreReported(t *testing.T) {
 	s := newFixture(t)
 	a := s.primary("a")
@@ -75,7 +76,8 @@ func TestLimitsAffectOneRRset(t *testing.T) {
 	s.create(z)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
 
-	// Two DNSRecords for the same name get half of these addresses each.
+	// Two DNSRecords for the same name get half of these addresses each, which is above the limit. The unrelated record
+	// printers must still be published.
 	var addresses []string
 	for i := range 120 {
 		addresses = append(addresses, fmt.Sprint("198.51.100.", i))
@@ -91,6 +93,8 @@ func TestLimitsAffectOneRRset(t *testing.T) {
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
 }
 
+// A subdomain becomes a zone of its own. Another program's record is copied into the new zone. The parent reports its own, now hidden,
+// record until that is deleted.
 func TestSplitKeepsRecords(t *testing.T) {
 	s := newFixture(t)
 	a := s.primary("a")
@@ -99,7 +103,7 @@ func TestSplitKeepsRecords(t *testing.T) {
 	s.create(parent)
 	s.awaitCondition(parent, v1alpha1.Ready, "True Serving")
 	pc := "pc.lab." + s.zone
-	s.update(a, s.zone, pc+` 60 TXT "a" "b"`)
+	s.addUnmanaged(a, s.zone, pc+` 60 TXT "a" "b"`)
 
 	s.create(child)
 	s.awaitCondition(child, v1alpha1.Ready, "True Serving")
@@ -111,6 +115,8 @@ func TestSplitKeepsRecords(t *testing.T) {
 	s.awaitAnswerAt(a.Addr, pc, "TXT", `"a" "b"`)
 }
 
+// A zone moves from a to b. While both have it, another program deletes one record only on a, and another only on b. After the move,
+// both records are gone.
 func TestMoveKeepsDeletions(t *testing.T) {
 	s := newFixture(t)
 	a := s.primary("a")
@@ -120,7 +126,7 @@ func TestMoveKeepsDeletions(t *testing.T) {
 	s.create(z)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
 	for _, name := range []string{"one.", "two.", "kept."} {
-		s.update(a, s.zone, name+s.zone+" 60 A 192.0.2.1")
+		s.addUnmanaged(a, s.zone, name+s.zone+" 60 A 192.0.2.1")
 	}
 
 	change(s, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector("a", "b") })
@@ -130,7 +136,7 @@ func TestMoveKeepsDeletions(t *testing.T) {
 
 	change(s, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector("b") })
 	s.awaitNotServed(s.zone, a)
-	s.awaitAnswerAt(b.Addr, "one."+s.zone, "A")
-	s.awaitAnswerAt(b.Addr, "two."+s.zone, "A")
+	s.awaitNoAddressAt(b.Addr, "one."+s.zone)
+	s.awaitNoAddressAt(b.Addr, "two."+s.zone)
 	s.awaitAnswerAt(b.Addr, "kept."+s.zone, "A", "192.0.2.1")
 }

@@ -2,11 +2,9 @@ package zones
 
 import (
 	"context"
-	"fmt"
 	"os/exec"
 	"testing"
 
-	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -41,22 +39,18 @@ func TestRetireKeepsDNS(t *testing.T) {
 	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, a)
 	s.awaitAnswer("goes."+s.zone, "NS", []string{"ns1.goes." + s.zone + "."}, a)
 
-	s.retiresInADeletedNamespace()
+	s.checkRetireInDeletedNamespace()
 
+	// A reinstalled controller still owns the record, and so applies a change that was made meanwhile.
 	change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.9"} })
-	s.must(s.checkAndDeleteLease(func(l *coordinationv1.Lease) error {
-		if *l.Spec.HolderIdentity != "zonecontroller retire" {
-			return fmt.Errorf("%s leads", *l.Spec.HolderIdentity)
-		}
-		return nil
-	}))
+	s.deleteLeaseOfRetire()
 	s.must(shared.controller.Restart(s.ctx))
 	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.9"}, a)
 	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 }
 
-// retiresInADeletedNamespace runs retire in a terminating namespace that still has a DNSZone, but no controller and no Lease.
-func (s *fixture) retiresInADeletedNamespace() {
+// checkRetireInDeletedNamespace runs retire in a terminating namespace that still has a DNSZone, but no controller and no Lease.
+func (s *fixture) checkRetireInDeletedNamespace() {
 	const name = "deleted"
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	api, err := kubernetes.NewForConfig(shared.api.Config)
@@ -79,19 +73,16 @@ func (s *fixture) retiresInADeletedNamespace() {
 	}
 }
 
-// checkAndDeleteLease deletes the Lease if check accepts it, so that the next controller need not wait for it to expire.
-func (s *fixture) checkAndDeleteLease(check func(*coordinationv1.Lease) error) error {
+// deleteLeaseOfRetire checks that retire holds the Lease, and deletes it, so that the next controller need not wait for it to expire.
+func (s *fixture) deleteLeaseOfRetire() {
+	s.Helper()
 	api, err := kubernetes.NewForConfig(shared.api.Config)
-	if err != nil {
-		return err
-	}
+	s.must(err)
 	leases := api.CoordinationV1().Leases(controllerNamespace)
-	l, err := leases.Get(s.ctx, "spokedns-zonecontroller", metav1.GetOptions{})
-	if err != nil {
-		return err
+	lease, err := leases.Get(s.ctx, "spokedns-zonecontroller", metav1.GetOptions{})
+	s.must(err)
+	if holder := *lease.Spec.HolderIdentity; holder != "zonecontroller retire" {
+		s.Fatalf("%s leads", holder)
 	}
-	if err := check(l); err != nil {
-		return err
-	}
-	return leases.Delete(context.WithoutCancel(s.ctx), l.Name, metav1.DeleteOptions{})
+	s.must(leases.Delete(context.WithoutCancel(s.ctx), lease.Name, metav1.DeleteOptions{}))
 }
