@@ -13,6 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
+// absent returns an RRset without values, for which Answers checks that there is no such record.
+func absent(name, typ string) backend.RRset { return set(name, typ, 0) }
+
 func TestAnswersReportsMismatches(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
@@ -27,7 +30,6 @@ func TestAnswersReportsMismatches(t *testing.T) {
 		)...)
 
 		const anyMessage = " " // every message contains a space
-		// An RRset without values asks that the records are absent.
 		for _, c := range []struct {
 			what    string
 			want    backend.RRset
@@ -49,16 +51,16 @@ func TestAnswersReportsMismatches(t *testing.T) {
 			{"glue", set("ns1.sub", "A", 60, "192.0.2.53"), ""},
 			{"other glue", set("ns1.sub", "A", 60, "192.0.2.54"), "192.0.2.53"},
 			{"another zone", backend.RRset{Key: backend.Key{Name: "www.other.example", Type: "A"}, Values: []string{"192.0.2.1"}}, anyMessage},
-			{"no name", set("web", "A", 0), ""},
-			{"no type", set("www", "AAAA", 0), ""},
-			{"no address behind the alias", set("alias", "A", 0), ""},
-			{"an existing record", set("www", "A", 0), `"192.0.2.1"`},
-			{"an existing wildcard", set("*.apps", "A", 0), `"192.0.2.80"`},
-			{"an existing delegation", set("sub", "NS", 0), "ns1.sub"},
-			{"existing glue", set("ns1.sub", "A", 0), "192.0.2.53"},
-			{"nothing below a delegation", set("www.sub", "A", 0), ""},
-			{"answered by a wildcard only", set("gone.apps", "A", 0), ""},
-			{"no address under a wildcard", set("exact.apps", "A", 0), ""},
+			{"no name", absent("web", "A"), ""},
+			{"no type", absent("www", "AAAA"), ""},
+			{"no address behind the alias", absent("alias", "A"), ""},
+			{"an existing record", absent("www", "A"), `"192.0.2.1"`},
+			{"an existing wildcard", absent("*.apps", "A"), `"192.0.2.80"`},
+			{"an existing delegation", absent("sub", "NS"), "ns1.sub"},
+			{"existing glue", absent("ns1.sub", "A"), "192.0.2.53"},
+			{"nothing below a delegation", absent("www.sub", "A"), ""},
+			{"answered by a wildcard only", absent("gone.apps", "A"), ""},
+			{"no address under a wildcard", absent("exact.apps", "A"), ""},
 			{"no answer in another zone", backend.RRset{Key: backend.Key{Name: "www.other.example", Type: "A"}}, anyMessage},
 		} {
 			err := z.Answers(t.Context(), zone, []backend.RRset{c.want})[0]
@@ -104,23 +106,30 @@ func TestProbeChecksVersionAndKey(t *testing.T) {
 		unknownKey := openWith(t, s.addr, stack.TSIGKey{Name: "stranger", Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
 		wrongSecret := openWith(t, s.addr, stack.TSIGKey{Name: s.key.Name, Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
 		for key, z := range map[string]*rfc2136.Zones{"stranger": unknownKey, s.key.Name: wrongSecret} {
-			_, soaErr := z.SOA(t.Context(), zone)
-			_, probeErr := z.Probe(t.Context())
-			_, _, transferErr := z.Transfer(t.Context(), zone)
-			if strings.HasSuffix(t.Name(), "/PowerDNS") && transferErr != nil {
-				transferErr = probeErr // NOTAUTH, as for a zone that it does not have
-			}
-			for what, err := range map[string]error{
-				"probe": probeErr, "SOA": soaErr, "transfer": transferErr,
-				"apply": z.Apply(t.Context(), zone, create(set("www", "A", 60, "192.0.2.1"))),
-			} {
-				isDenied := err != nil && backend.KindOf(err) == backend.Denied
-				if !isDenied || !strings.Contains(err.Error(), key) {
-					t.Errorf("%s with a wrong key %s: want it denied, got %v", what, key, err)
-				}
-			}
+			checkAllOperationsAreDenied(t, z, key)
 		}
 	})
+}
+
+// checkAllOperationsAreDenied checks that each operation of a client with a wrong key fails with an error that names the key.
+func checkAllOperationsAreDenied(t *testing.T, z *rfc2136.Zones, key string) {
+	t.Helper()
+	_, soaErr := z.SOA(t.Context(), zone)
+	_, probeErr := z.Probe(t.Context())
+	_, _, transferErr := z.Transfer(t.Context(), zone)
+	// PowerDNS refuses the transfer with NOTAUTH, as for a zone that it does not have. Any error of the transfer is therefore accepted.
+	if strings.HasSuffix(t.Name(), "/PowerDNS") && transferErr != nil {
+		transferErr = probeErr
+	}
+	for what, err := range map[string]error{
+		"probe": probeErr, "SOA": soaErr, "transfer": transferErr,
+		"apply": z.Apply(t.Context(), zone, create(set("www", "A", 60, "192.0.2.1"))),
+	} {
+		isDenied := err != nil && backend.KindOf(err) == backend.Denied
+		if !isDenied || !strings.Contains(err.Error(), key) {
+			t.Errorf("%s with a wrong key %s: want it denied, got %v", what, key, err)
+		}
+	}
 }
 
 func TestUnservedZonesAreReported(t *testing.T) {
@@ -158,7 +167,7 @@ func TestOutageIsATemporaryError(t *testing.T) {
 	_, probeErr := z.Probe(t.Context())
 	_, soaErr := z.SOA(t.Context(), zone)
 	_, _, transferErr := z.Transfer(t.Context(), zone)
-	answers := z.Answers(t.Context(), zone, []backend.RRset{set("www", "A", 60, "192.0.2.1"), set("web", "A", 0)})
+	answers := z.Answers(t.Context(), zone, []backend.RRset{set("www", "A", 60, "192.0.2.1"), absent("web", "A")})
 	for what, err := range map[string]error{
 		"probe": probeErr, "SOA": soaErr, "transfer": transferErr, "answer": answers[0], "no answer": answers[1],
 	} {
@@ -185,6 +194,7 @@ func TestSignedZoneCanBeManaged(t *testing.T) {
 	z := s.open(t)
 	apply(t, z, create(allTypes()...)...)
 
+	// A transfer omits the records that signing has added.
 	sets, _ := transfer(t, z)
 	for k := range sets {
 		if slices.Contains([]string{"RRSIG", "NSEC", "DNSKEY", "CDS", "CDNSKEY", "TYPE65534"}, k.Type) {
@@ -198,6 +208,7 @@ func TestSignedZoneCanBeManaged(t *testing.T) {
 	}
 	requireAnswers(t, z, allTypes()...)
 
+	// The SOA can be changed.
 	live := sets[backend.Key{Name: zone, Type: "SOA"}]
 	soa, err := rfc2136.ParseSOA(live.Values[0])
 	if err != nil {
@@ -209,6 +220,7 @@ func TestSignedZoneCanBeManaged(t *testing.T) {
 	apply(t, z, backend.Change{Old: &live, New: &desired})
 	requireAnswers(t, z, desired)
 
+	// The DS record belongs to the key that the server publishes.
 	ds, err := z.DS(t.Context(), zone)
 	if err != nil || len(ds) != 1 {
 		t.Fatalf("the DS is %q (%v), want one", ds, err)

@@ -3,6 +3,7 @@ package dns_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -185,39 +186,37 @@ func TestZonesHoldEveryType(t *testing.T) {
 		z := s.open(t)
 		soaKey := backend.Key{Name: zone, Type: "SOA"}
 		before, _ := transfer(t, z)
-		want := allTypes()
-		apply(t, z, create(want...)...)
+		added := allTypes()
+		apply(t, z, create(added...)...)
 		after, soa := transfer(t, z)
 		if got := after[soaKey].Values; len(got) != 1 || got[0] != soa.Value() {
 			t.Errorf("the SOA is transferred as %q and %q", got, soa.Value())
 		}
 
-		wanted := map[backend.Key]backend.RRset{soaKey: after[soaKey]}
-		for k, r := range before {
-			if k.Type != "SOA" {
-				wanted[k] = r
-			}
+		wantZone := maps.Clone(before)
+		wantZone[soaKey] = after[soaKey] // its serial has changed
+		for _, r := range added {
+			wantZone[r.Key] = r
 		}
-		for _, r := range want {
-			wanted[r.Key] = r
-		}
-		if diff := cmp.Diff(wanted, after); diff != "" {
+		if diff := cmp.Diff(wantZone, after); diff != "" {
 			t.Errorf("the zone after Apply (-want +got):\n%s", diff)
 		}
-		requireAnswers(t, z, append(want, after[soaKey], after[backend.Key{Name: zone, Type: "NS"}])...)
+		requireAnswers(t, z, append(added, after[soaKey], after[backend.Key{Name: zone, Type: "NS"}])...)
 
+		// z keeps a copy of the zone. A new client has none, and must transfer the whole zone.
 		fresh := s.open(t)
 		if whole, _ := transfer(t, fresh); !cmp.Equal(whole, after) {
 			t.Errorf("a whole transfer differs from the kept copy (-kept +whole):\n%s", cmp.Diff(after, whole))
 		}
-		apply(t, fresh, create(want...)...)
+		apply(t, fresh, create(added...)...)
 		if _, again := transfer(t, fresh); again != soa {
 			t.Errorf("applying twice changed the zone: %+v became %+v", soa, again)
 		}
 
+		// Deleting the added RRsets restores the zone, except for its serial.
 		var deletions []backend.Change
-		for i := range want {
-			deletions = append(deletions, backend.Change{Old: &want[i]})
+		for i := range added {
+			deletions = append(deletions, backend.Change{Old: &added[i]})
 		}
 		apply(t, z, deletions...)
 		empty, _ := transfer(t, z)
@@ -226,9 +225,9 @@ func TestZonesHoldEveryType(t *testing.T) {
 		if diff := cmp.Diff(before, empty); diff != "" {
 			t.Errorf("the zone after all was deleted (-want +got):\n%s", diff)
 		}
-		gone := slices.Clone(want)
+		gone := slices.Clone(added)
 		for i := range gone {
-			gone[i].Values = nil
+			gone[i].Values = nil // requires that the RRset is absent
 		}
 		requireAnswers(t, z, gone...)
 	})
@@ -239,9 +238,9 @@ func TestSOAAndNSCanBeChanged(t *testing.T) {
 	onEach(t, func(t *testing.T, s *server) {
 		acceptsTTL := !strings.HasSuffix(t.Name(), "/PowerDNS") // PowerDNS keeps the TTL of the SOA
 		z := s.open(t)
-		zoneNow, live := transfer(t, z)
-		oldNS := zoneNow[backend.Key{Name: zone, Type: "NS"}]
-		oldSOA := zoneNow[backend.Key{Name: zone, Type: "SOA"}]
+		zoneNow, liveSOA := transfer(t, z)
+		liveNSSet := zoneNow[backend.Key{Name: zone, Type: "NS"}]
+		liveSOASet := zoneNow[backend.Key{Name: zone, Type: "SOA"}]
 
 		for step, c := range []struct {
 			ns  []string
@@ -253,42 +252,43 @@ func TestSOAAndNSCanBeChanged(t *testing.T) {
 			{ns: []string{"ns4.example.net"}, ttl: 600},
 			{ns: []string{"ns5.example.net"}, ttl: 300},
 		} {
-			newNS := set("@", "NS", c.ttl, c.ns...)
-			desired := live
-			desired.MName = newNS.Values[0]
-			desired.RName = "hostmaster.example.org"
+			desiredNSSet := set("@", "NS", c.ttl, c.ns...)
+			desiredSOA := liveSOA
+			desiredSOA.MName = desiredNSSet.Values[0]
+			desiredSOA.RName = "hostmaster.example.org"
 			// The numbers are arbitrary, but differ in each step.
-			desired.Refresh = uint32(1000 + step)
-			desired.Minimum = uint32(30 + step)
-			desired.Serial = live.Serial + 1000
-			newSOA := set("@", "SOA", 900+step, desired.Value())
-			changes := []backend.Change{{Old: &oldNS, New: &newNS}, {Old: &oldSOA, New: &newSOA}}
-			if step == 0 {
+			desiredSOA.Refresh = uint32(1000 + step)
+			desiredSOA.Minimum = uint32(30 + step)
+			desiredSOA.Serial = liveSOA.Serial + 1000
+			desiredSOASet := set("@", "SOA", 900+step, desiredSOA.Value())
+			changes := []backend.Change{{Old: &liveNSSet, New: &desiredNSSet}, {Old: &liveSOASet, New: &desiredSOASet}}
+			if step == 0 { // its name server ns1 is inside the zone, and needs an address
 				changes = append(changes, create(set("ns1", "A", 300, "192.0.2.53"))...)
 			}
 			apply(t, z, changes...)
 
-			zoneNow, live = transfer(t, z)
-			oldNS, oldSOA = zoneNow[newNS.Key], zoneNow[newSOA.Key]
-			if diff := cmp.Diff(newNS, oldNS); diff != "" {
+			zoneNow, liveSOA = transfer(t, z)
+			liveNSSet, liveSOASet = zoneNow[desiredNSSet.Key], zoneNow[desiredSOASet.Key]
+			if diff := cmp.Diff(desiredNSSet, liveNSSet); diff != "" {
 				t.Errorf("step %d: the name servers (-want +got):\n%s", step, diff)
 			}
-			hasWrongTTL := acceptsTTL && oldSOA.TTL != newSOA.TTL
-			if !live.Same(desired) || rfc2136.Newer(desired.Serial, live.Serial) || hasWrongTTL {
-				t.Errorf("step %d: the SOA is %+v with TTL %s, want %+v with %s", step, live, oldSOA.TTL, desired, newSOA.TTL)
+			hasWrongTTL := acceptsTTL && liveSOASet.TTL != desiredSOASet.TTL
+			serialIsBehind := rfc2136.Newer(desiredSOA.Serial, liveSOA.Serial)
+			if !liveSOA.Same(desiredSOA) || serialIsBehind || hasWrongTTL {
+				t.Errorf("step %d: the SOA is %+v with TTL %s, want %+v with %s", step, liveSOA, liveSOASet.TTL, desiredSOA, desiredSOASet.TTL)
 			}
-			requireAnswers(t, z, newNS, newSOA)
+			requireAnswers(t, z, desiredNSSet, desiredSOASet)
 
 			apply(t, z, changes...) // once more: nothing to do
-			if _, again := transfer(t, z); again != live {
-				t.Errorf("step %d: applying twice changed the SOA from %+v to %+v", step, live, again)
+			if _, again := transfer(t, z); again != liveSOA {
+				t.Errorf("step %d: applying twice changed the SOA from %+v to %+v", step, liveSOA, again)
 			}
 		}
 
 		for what, c := range map[string]backend.Change{
-			"no name servers":    {Old: &oldNS},
-			"no SOA":             {Old: &oldSOA},
-			"SOA below the apex": {New: &backend.RRset{Key: backend.Key{Name: "x." + zone, Type: "SOA"}, Values: oldSOA.Values}},
+			"no name servers":    {Old: &liveNSSet},
+			"no SOA":             {Old: &liveSOASet},
+			"SOA below the apex": {New: &backend.RRset{Key: backend.Key{Name: "x." + zone, Type: "SOA"}, Values: liveSOASet.Values}},
 			"a DNSKEY":           {New: &backend.RRset{Key: backend.Key{Name: zone, Type: "DNSKEY"}, Values: []string{"257 3 13 AAAA"}}},
 		} {
 			if err := z.Apply(t.Context(), zone, []backend.Change{c}); backend.KindOf(err) != backend.Rejected {
@@ -298,6 +298,7 @@ func TestSOAAndNSCanBeChanged(t *testing.T) {
 	})
 }
 
+// A change of the SOA succeeds if only the serial has changed meanwhile, and never lowers it. If another field has changed, it conflicts.
 func TestZonesLetALaterSerialWin(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
@@ -319,10 +320,11 @@ func TestZonesLetALaterSerialWin(t *testing.T) {
 			t.Errorf("the SOA is %+v after %+v", now, live)
 		}
 
-		stale := now
-		stale.Retry = newRetry + 1
-		unseen := set("@", "SOA", 3600, stale.Value())
-		if err := z.Apply(t.Context(), zone, []backend.Change{{Old: &oldSOA, New: &unseen}}); backend.KindOf(err) != backend.Conflict {
+		// oldSOA now differs from the server's SOA in Retry, too.
+		next := now
+		next.Retry = newRetry + 1
+		nextSOA := set("@", "SOA", 3600, next.Value())
+		if err := z.Apply(t.Context(), zone, []backend.Change{{Old: &oldSOA, New: &nextSOA}}); backend.KindOf(err) != backend.Conflict {
 			t.Errorf("a change of an outdated SOA: want a conflict, got %v", err)
 		}
 	})
