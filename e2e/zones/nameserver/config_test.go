@@ -25,7 +25,7 @@ func testConfigurationIsReadBack(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	primary := open(t, b, v1alpha1.Primary, startSeed(t))
 	const zone = "example.org"
-	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, 1, 1)); err != nil {
+	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, sample{serial: 1, hosts: 1})); err != nil {
 		t.Fatal(err)
 	}
 
@@ -44,7 +44,7 @@ func testConfigurationIsReadBack(t *testing.T, v stack.BINDVersion) {
 		}
 	})
 
-	file := matches(t, b, "spokedns.*.db")[0]
+	file := filesMatching(t, b, "spokedns.*.db")[0]
 	z := nameserver.ZoneConfig{Zone: zone, AllowTransfer: []string{"192.0.2.0/24"}}
 	if _, err := primary.Ensure(ctx, z, noContent(t)); err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func testZoneIsCreatedOnlyInItsView(t *testing.T, v stack.BINDVersion) {
 
 	z := nameserver.ZoneConfig{Zone: "example.org"}
 	s := inView("inside")
-	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 1)); err != nil {
+	if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 1})); err != nil {
 		t.Fatal(err)
 	}
 	if err := stack.EventuallyAnswers(ctx, b.Addr, "host0.example.org", "A", "10.0.0.0"); err != nil {
@@ -120,7 +120,7 @@ func testZoneIsCreatedOnlyInItsView(t *testing.T, v stack.BINDVersion) {
 	}
 
 	var unsupported *nameserver.Unsupported
-	if _, err := inView("missing").Ensure(ctx, z, content(z.Zone, 1, 1)); !errors.As(err, &unsupported) {
+	if _, err := inView("missing").Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 1})); !errors.As(err, &unsupported) {
 		t.Errorf("a view that is not there: %v; want *Unsupported", err)
 	}
 }
@@ -148,11 +148,11 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 		return ds
 	}
 
-	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 3)); err != nil {
+	if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 3})); err != nil {
 		t.Fatal(err)
 	}
 	before := awaitSigned()
-	if err := update(ctx, s, z.Zone); err != nil {
+	if err := addRecord(ctx, s, z.Zone); err != nil {
 		t.Error(err)
 	}
 	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
@@ -165,7 +165,7 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 		t.Fatal(err)
 	}
 	s = open(t, b, v1alpha1.Primary, startSeed(t))
-	if _, err := s.Ensure(ctx, z, content(z.Zone, 100, 4)); err != nil {
+	if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 100, hosts: 4})); err != nil {
 		t.Fatal(err)
 	}
 	if after := awaitSigned(); !slices.Equal(after, before) {
@@ -203,7 +203,7 @@ func TestEveryNewZoneIsSigned(t *testing.T) {
 		s := open(t, b, v1alpha1.Primary, startSeed(t))
 		for i := range 100 {
 			z := nameserver.ZoneConfig{Zone: fmt.Sprintf("zone%d.example", i), DNSSECPolicy: "default"}
-			if _, err := s.Ensure(t.Context(), z, content(z.Zone, 1, 1)); err != nil {
+			if _, err := s.Ensure(t.Context(), z, content(z.Zone, sample{serial: 1, hosts: 1})); err != nil {
 				t.Fatal(err)
 			}
 			err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {

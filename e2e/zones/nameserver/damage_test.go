@@ -26,47 +26,25 @@ func testRepairKeepsUnmanagedRecords(t *testing.T, v stack.BINDVersion) {
 		policy string
 		damage func(t *testing.T, b *stack.BIND) // called while the server is stopped
 	}{
-		"the journal is truncated": {damage: func(t *testing.T, b *stack.BIND) { truncate(t, b, "spokedns.*.jnl") }},
-		"the file has an older serial that is not in the journal": {
-			damage: func(t *testing.T, b *stack.BIND) {
-				for _, path := range matches(t, b, "spokedns.*.db") {
-					text, err := os.ReadFile(path)
-					older := bytes.Replace(text, []byte("100        ; serial"), []byte("50 ; serial"), 1)
-					if err != nil || len(older) == len(text) {
-						t.Fatalf("%v\n%s", err, text)
-					}
-					if err := os.WriteFile(path, older, 0o600); err != nil {
-						t.Fatal(err)
-					}
-				}
-			},
-		},
-		"the journal is gone": {damage: func(t *testing.T, b *stack.BIND) { erase(t, b, "spokedns.*.jnl") }},
-		"the signed copy that BIND 9.20 makes is damaged": {
-			policy: "default",
-			damage: func(t *testing.T, b *stack.BIND) {
-				for _, path := range matches(t, b, "spokedns.*.signed") {
-					if err := os.WriteFile(path, []byte("these are no signatures"), 0o600); err != nil {
-						t.Fatal(err)
-					}
-				}
-			},
-		},
+		"the journal is truncated":                                {damage: truncateJournal},
+		"the file has an older serial that is not in the journal": {damage: lowerSerialInFile},
+		"the journal is gone":                                     {damage: eraseJournal},
+		"the signed copy that BIND 9.20 makes is damaged":         {policy: "default", damage: overwriteSignedCopy},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
 			b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 			z := nameserver.ZoneConfig{Zone: "example.org", DNSSECPolicy: c.policy}
 			s := open(t, b, v1alpha1.Primary, startSeed(t))
-			if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
+			if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 5, hosts: 3})); err != nil {
 				t.Fatal(err)
 			}
 			useDefaultInlineSigning(t, b, z.Zone)
-			if err := update(ctx, s, z.Zone); err != nil {
+			if err := addRecord(ctx, s, z.Zone); err != nil {
 				t.Fatal(err)
 			}
 			raiseSerial(t, s, z.Zone, 100)
-			if out, err := rndcTool(t, b, "sync", z.Zone); err != nil {
+			if out, err := rndcTool(t, b, "sync", z.Zone); err != nil { // writes the record and the serial into the zone file
 				t.Fatalf("%v: %s", err, out)
 			}
 
@@ -77,13 +55,13 @@ func testRepairKeepsUnmanagedRecords(t *testing.T, v stack.BINDVersion) {
 			}
 
 			s = open(t, b, v1alpha1.Primary, startSeed(t))
-			if _, err := s.Ensure(ctx, z, content(z.Zone, 100, 3)); err != nil {
+			if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 100, hosts: 3})); err != nil {
 				t.Error(err)
 			}
 			if err := stack.EventuallyAnswers(ctx, b.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
 				t.Errorf("the unmanaged record: %v", err)
 			}
-			if err := update(ctx, s, z.Zone); err != nil {
+			if err := addRecord(ctx, s, z.Zone); err != nil {
 				t.Errorf("the zone refuses updates: %v", err)
 			}
 			if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
@@ -95,6 +73,32 @@ func testRepairKeepsUnmanagedRecords(t *testing.T, v stack.BINDVersion) {
 				t.Errorf("another configuration: %t, %v; want true, nil", changed, err)
 			}
 		})
+	}
+}
+
+func truncateJournal(t *testing.T, b *stack.BIND) { truncate(t, b, "spokedns.*.jnl") }
+
+func eraseJournal(t *testing.T, b *stack.BIND) { erase(t, b, "spokedns.*.jnl") }
+
+// lowerSerialInFile changes the serial in the zone file from 100 to 50, which the zone has never had.
+func lowerSerialInFile(t *testing.T, b *stack.BIND) {
+	for _, path := range filesMatching(t, b, "spokedns.*.db") {
+		text, err := os.ReadFile(path)
+		older := bytes.Replace(text, []byte("100        ; serial"), []byte("50 ; serial"), 1)
+		if err != nil || bytes.Equal(older, text) {
+			t.Fatalf("%v\n%s", err, text)
+		}
+		if err := os.WriteFile(path, older, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func overwriteSignedCopy(t *testing.T, b *stack.BIND) {
+	for _, path := range filesMatching(t, b, "spokedns.*.signed") {
+		if err := os.WriteFile(path, []byte("these are no signatures"), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
@@ -116,22 +120,27 @@ func raiseSerial(t *testing.T, s *nameserver.Server, zone string, serial int) {
 	}
 }
 
-// useDefaultInlineSigning recreates a signed zone without its inline-signing option, so that BIND's default applies.
+// useDefaultInlineSigning recreates a signed zone without its inline-signing option, so that BIND's default applies. BIND 9.20 then
+// keeps a signed copy of the zone file. A zone without the option is not changed.
 func useDefaultInlineSigning(t *testing.T, b *stack.BIND, zone string) {
 	t.Helper()
 	out, err := rndcTool(t, b, "showzone", zone)
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	// The output is: zone "example.org" { type primary; …; };
 	_, body, _ := strings.Cut(out, "{")
-	block, isComplete := strings.CutSuffix("{"+strings.TrimSpace(body), ";")
-	plain := strings.Replace(block, "inline-signing no; ", "", 1)
-	if isComplete && plain != block {
-		for _, command := range [][]string{{"delzone", zone}, {"addzone", zone, plain + ";"}} {
-			if out, err := rndcTool(t, b, command...); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
-		}
+	config := "{" + strings.TrimSpace(body)
+	const option = "inline-signing no; "
+	if !strings.HasSuffix(config, ";") || !strings.Contains(config, option) {
+		return
+	}
+
+	if out, err := rndcTool(t, b, "delzone", zone); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if out, err := rndcTool(t, b, "addzone", zone, strings.Replace(config, option, "", 1)); err != nil {
+		t.Fatalf("%v: %s", err, out)
 	}
 }
 
@@ -145,7 +154,7 @@ func testZoneOverALimitIsKept(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Options: "max-records-per-type 0;"})
 	z := nameserver.ZoneConfig{Zone: "example.org"}
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
-	if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
+	if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 5, hosts: 3})); err != nil {
 		t.Fatal(err)
 	}
 

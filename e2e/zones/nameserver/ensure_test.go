@@ -26,7 +26,7 @@ func testEnsureCreatesAZoneOnce(t *testing.T, v stack.BINDVersion) {
 	}
 
 	const serial, hosts = 7, 5
-	changed, err := s.Ensure(ctx, z, content(z.Zone, serial, hosts))
+	changed, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: serial, hosts: hosts}))
 	if err != nil || !changed {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 	}

@@ -73,7 +73,8 @@ func (s *faultProxy) relay(conn net.Conn) {
 	}
 	defer server.Close()
 	go func() { _, _ = io.Copy(server, conn) }()
-	if n < limit || !dropReply {
+	losesReply := dropReply && n == limit
+	if !losesReply {
 		_, _ = io.Copy(conn, server)
 		return
 	}
@@ -89,18 +90,40 @@ func (s *faultProxy) relay(conn net.Conn) {
 
 // scenario is an operation on a zone that the test interrupts.
 type scenario struct {
-	name      string
-	before    func(t *testing.T, b *stack.BIND, s *nameserver.Server, z nameserver.ZoneConfig) // creates the initial state
-	zone      func(nameserver.ZoneConfig) nameserver.ZoneConfig                                // returns the desired configuration
-	serial    uint32                                                                           // expected at the end
-	hosts     int
-	gone      bool // the zone is removed
-	unmanaged bool // the zone has an unmanaged record
+	name string
+	// before creates the initial state.
+	before func(t *testing.T, b *stack.BIND, s *nameserver.Server, z nameserver.ZoneConfig)
+
+	removesZone   bool     // the operation is Remove instead of Ensure
+	allowTransfer []string // the setting that Ensure applies
+
+	// After Ensure, the zone must have this content.
+	serial             uint32
+	hosts              int
+	hasUnmanagedRecord bool
 }
+
+// operate runs the scenario's operation.
+func (sc scenario) operate(ctx context.Context, s *nameserver.Server, z nameserver.ZoneConfig) error {
+	if sc.removesZone {
+		return s.Remove(ctx, z.Zone)
+	}
+	_, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: sc.serial, hosts: sc.hosts}))
+	return err
+}
+
+// interruption is the way in which an operation fails.
+type interruption struct {
+	name      string
+	dropReply bool // the reply to the last forwarded command is lost
+	kill      bool // the server is killed and restarted afterwards
+}
+
+func createNothing(*testing.T, *stack.BIND, *nameserver.Server, nameserver.ZoneConfig) {}
 
 func createZone(t *testing.T, _ *stack.BIND, s *nameserver.Server, z nameserver.ZoneConfig) {
 	t.Helper()
-	if _, err := s.Ensure(t.Context(), z, content(z.Zone, 3, 2)); err != nil {
+	if _, err := s.Ensure(t.Context(), z, content(z.Zone, sample{serial: 3, hosts: 2})); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -181,8 +204,6 @@ func createSecondaryZone(t *testing.T, b *stack.BIND, s *nameserver.Server, z na
 	}
 }
 
-func sameConfig(z nameserver.ZoneConfig) nameserver.ZoneConfig { return z }
-
 // Each scenario is interrupted at every command: before it, by dropping its reply, and by also killing the server. A new client must then
 // complete the operation.
 func TestInterruptedOperationResumes(t *testing.T) {
@@ -192,106 +213,106 @@ func TestInterruptedOperationResumes(t *testing.T) {
 func testInterruptedOperationResumes(t *testing.T, v stack.BINDVersion) {
 	st := stack.ForTest(t)
 	b := startBIND(t, st, stack.BINDConfig{Version: v})
-	seeder := startSeed(t)
-	proxy := newFaultProxy(t, b.Control)
+	in := &interrupter{bind: b, seeder: startSeed(t), proxy: newFaultProxy(t, b.Control)}
 
-	zones := 0
 	for _, sc := range []scenario{
-		{
-			name: "a new zone", before: func(*testing.T, *stack.BIND, *nameserver.Server, nameserver.ZoneConfig) {},
-			zone: sameConfig, serial: 9, hosts: 4,
-		},
-		{name: "another configuration", before: createZone, serial: 3, hosts: 2, zone: func(z nameserver.ZoneConfig) nameserver.ZoneConfig {
-			z.AllowTransfer = []string{"192.0.2.7"}
-			return z
-		}},
-		{name: "an unfinished initial transfer", before: createUnseededZone, zone: sameConfig, serial: 9, hosts: 4},
-		{name: "a secondary that becomes a primary", before: createSecondaryZone, zone: sameConfig, serial: 4, hosts: 2, unmanaged: true},
-		{name: "a removal", before: createZone, zone: sameConfig, gone: true},
+		{name: "a new zone", before: createNothing, serial: 9, hosts: 4},
+		{name: "another configuration", before: createZone, allowTransfer: []string{"192.0.2.7"}, serial: 3, hosts: 2},
+		{name: "an unfinished initial transfer", before: createUnseededZone, serial: 9, hosts: 4},
+		{name: "a secondary that becomes a primary", before: createSecondaryZone, serial: 4, hosts: 2, hasUnmanagedRecord: true},
+		{name: "a removal", before: createZone, removesZone: true},
 	} {
 		t.Run(sc.name, func(t *testing.T) {
-			for _, how := range []struct {
-				name            string
-				dropReply, kill bool
-			}{
-				{name: "before"},
-				{name: "answer lost", dropReply: true},
-				{name: "server killed", dropReply: true, kill: true},
-			} {
-				for at := 0; ; at++ {
-					if how.dropReply && at == 0 {
-						continue // no command is forwarded, so there is no reply to drop
-					}
-					zones++
-					z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", zones)}
-					sc.before(t, b, open(t, b, v1alpha1.Primary, seeder), z) // a new client, because the server may have been killed
-					z = sc.zone(z)
-					if completed := interruptAndResume(t, b, proxy, seeder, sc, z, at, how.dropReply, how.kill); completed {
-						t.Logf("%s: %d cuts", how.name, at)
-						break
-					}
-					if t.Failed() {
-						t.Fatalf("%s, command %d", how.name, at)
-					}
-				}
-			}
+			in.interruptEachCommand(t, sc, interruption{name: "before"})
+			in.interruptEachCommand(t, sc, interruption{name: "answer lost", dropReply: true})
+			in.interruptEachCommand(t, sc, interruption{name: "server killed", dropReply: true, kill: true})
 		})
 	}
 }
 
-// interruptAndResume interrupts a scenario at one command, and completes it with a new client. It reports whether the first attempt had
-// completed before that command.
-func interruptAndResume(
-	t *testing.T, b *stack.BIND, proxy *faultProxy, seeder *seed.Server, sc scenario, z nameserver.ZoneConfig, at int, dropReply, kill bool,
+// interrupter runs scenarios on one BIND, each attempt in a new zone.
+type interrupter struct {
+	bind      *stack.BIND
+	seeder    *seed.Server
+	proxy     *faultProxy
+	zoneCount int
+}
+
+// interruptEachCommand repeats a scenario, and forwards one more command each time, until the operation ends before it is interrupted.
+func (in *interrupter) interruptEachCommand(t *testing.T, sc scenario, how interruption) {
+	first := 0
+	if how.dropReply {
+		first = 1 // without a forwarded command, there is no reply to drop
+	}
+	for forwarded := first; ; forwarded++ {
+		in.zoneCount++
+		z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", in.zoneCount)}
+		sc.before(t, in.bind, in.newDirectClient(t), z)
+		z.AllowTransfer = sc.allowTransfer
+
+		if completed := in.interruptAndResume(t, sc, z, how, forwarded); completed {
+			t.Logf("%s: %d cuts", how.name, forwarded)
+			return
+		}
+		if t.Failed() {
+			t.Fatalf("%s, command %d", how.name, forwarded)
+		}
+	}
+}
+
+// newDirectClient returns a client that does not use the proxy. Clients are not reused, because the server may have been killed.
+func (in *interrupter) newDirectClient(t *testing.T) *nameserver.Server {
+	return open(t, in.bind, v1alpha1.Primary, in.seeder)
+}
+
+// interruptAndResume interrupts an operation after a number of forwarded commands, and repeats it with a new client. It reports whether the
+// first attempt had completed before the interruption.
+func (in *interrupter) interruptAndResume(
+	t *testing.T, sc scenario, z nameserver.ZoneConfig, how interruption, forwarded int,
 ) (completed bool) {
+	b := in.bind
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	proxy.set(at, dropReply, cancel)
-	interrupted := newServer(t, nameserver.Config{
-		Name: "cut", Role: v1alpha1.Primary, Address: b.Addr, TSIG: key(b.Key), Seed: seeder, Timeout: 10 * time.Second,
-		Control: nameserver.Control{RNDC: &nameserver.RNDC{Address: proxy.addr, Key: key(b.ControlKey)}},
+	in.proxy.set(forwarded, how.dropReply, cancel)
+	throughProxy := newServer(t, nameserver.Config{
+		Name: "cut", Role: v1alpha1.Primary, Address: b.Addr, TSIG: key(b.Key), Seed: in.seeder, Timeout: 10 * time.Second,
+		Control: nameserver.Control{RNDC: &nameserver.RNDC{Address: in.proxy.addr, Key: key(b.ControlKey)}},
 	})
-	do := func(ctx context.Context, s *nameserver.Server) error {
-		if sc.gone {
-			return s.Remove(ctx, z.Zone)
-		}
-		_, err := s.Ensure(ctx, z, content(z.Zone, sc.serial, sc.hosts))
-		return err
+
+	err := sc.operate(ctx, throughProxy, z)
+	sent := in.proxy.commands()
+	switch {
+	case how.dropReply:
+		completed = sent < forwarded // the command whose reply would be dropped was never sent
+	case sent <= forwarded: // the proxy has refused no command
+		completed = err == nil
+	case err == nil:
+		t.Errorf("cut before command %d: no error", forwarded)
 	}
 
-	err := do(ctx, interrupted)
-	if dropReply {
-		completed = proxy.commands() < at // the command whose reply would be dropped was never sent
-	} else if err == nil {
-		completed = proxy.commands() <= at // all commands were forwarded
-		if !completed {
-			t.Errorf("cut before command %d: no error", at)
-		}
-	}
-
-	if kill {
+	if how.kill {
 		b.Kill()
 		if err := b.Restart(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	other := open(t, b, v1alpha1.Primary, seeder)
-	if err := do(t.Context(), other); err != nil {
+	resuming := in.newDirectClient(t)
+	if err := sc.operate(t.Context(), resuming, z); err != nil {
 		t.Errorf("resume: %v", err)
 		return completed
 	}
-	checkResumedScenario(t, b, other, sc, z, kill)
+	checkResumedScenario(t, b, resuming, sc, z, how.kill)
 	return completed
 }
 
 // checkResumedScenario checks that the zone is in the state that the scenario expects at its end.
 func checkResumedScenario(t *testing.T, b *stack.BIND, s *nameserver.Server, sc scenario, z nameserver.ZoneConfig, killed bool) {
 	state, err := s.State(t.Context(), z.Zone)
-	if sc.gone {
+	if sc.removesZone {
 		if err != nil || state.Is != nameserver.Absent {
 			t.Errorf("after the removal: %+v, %v", state, err)
 		}
-		if !killed {
+		if !killed { // BIND deletes the files after its reply, so a kill can leave them
 			awaitNoFiles(t, b, "spokedns."+z.Zone)
 		}
 		return
@@ -304,7 +325,7 @@ func checkResumedScenario(t *testing.T, b *stack.BIND, s *nameserver.Server, sc 
 	if err := stack.EventuallyAnswers(t.Context(), b.Addr, last, "A", fmt.Sprintf("10.0.0.%d", sc.hosts-1)); err != nil {
 		t.Error(err)
 	}
-	if sc.unmanaged {
+	if sc.hasUnmanagedRecord {
 		if err := stack.EventuallyAnswers(t.Context(), b.Addr, "foreign."+z.Zone, "TXT", "kept"); err != nil {
 			t.Errorf("the unmanaged record: %v", err)
 		}
@@ -312,7 +333,7 @@ func checkResumedScenario(t *testing.T, b *stack.BIND, s *nameserver.Server, sc 
 	if changed, err := s.Ensure(t.Context(), z, noContent(t)); changed || err != nil {
 		t.Errorf("again: %t, %v; want nothing to do", changed, err)
 	}
-	if err := update(t.Context(), s, z.Zone); err != nil {
+	if err := addRecord(t.Context(), s, z.Zone); err != nil {
 		t.Errorf("update: %v", err)
 	}
 }

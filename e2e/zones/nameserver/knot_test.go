@@ -46,13 +46,13 @@ func TestKnotZonesAreManaged(t *testing.T) {
 	if state, err := s.State(ctx, z.Zone); err != nil || state.Is != nameserver.Absent {
 		t.Errorf("before: %+v, %v; want absent", state, err)
 	}
-	if changed, err := s.Ensure(ctx, z, content(z.Zone, 5, 300)); !changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 5, hosts: 300})); !changed || err != nil {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 	}
 	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		t.Errorf("again: %t, %v; want false, nil", changed, err)
 	}
-	if err := update(ctx, s, z.Zone); err != nil {
+	if err := addRecord(ctx, s, z.Zone); err != nil {
 		t.Errorf("update: %v", err)
 	}
 
@@ -72,6 +72,7 @@ func TestKnotZonesAreManaged(t *testing.T) {
 		t.Errorf("secondary, again: %t, %v; want false, nil", changed, err)
 	}
 
+	// The subtests share the servers, and each starts with the state that the previous one has left.
 	t.Run("content lost", func(t *testing.T) { testKnotRestoresLostContent(ctx, t, k, other, s, z) })
 	t.Run("an unmanaged zone is kept", func(t *testing.T) { testKnotKeepsUnmanagedZone(ctx, t, k, s, program) })
 	t.Run("removal", func(t *testing.T) { testKnotRemovesZone(ctx, t, k, s, z) })
@@ -97,7 +98,7 @@ func testKnotRestoresLostContent(ctx context.Context, t *testing.T, k, other *st
 		t.Fatal(err)
 	}
 
-	if changed, err := s.Ensure(ctx, z, content(z.Zone, 7, 2)); !changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 7, hosts: 2})); !changed || err != nil {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 	}
 	if state, err := s.State(ctx, z.Zone); err != nil || state.SOA.Serial != 7 {
@@ -145,7 +146,7 @@ func testKnotRemovesZone(ctx context.Context, t *testing.T, k *stack.Knot, s *na
 
 func testKnotKeepsSignedZone(ctx context.Context, t *testing.T, k *stack.Knot, s *nameserver.Server) {
 	z := nameserver.ZoneConfig{Zone: "signed.test", DNSSECPolicy: "default"}
-	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
+	if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 2})); err != nil {
 		t.Fatal(err)
 	}
 	before, err := s.DNS().DS(ctx, z.Zone)
@@ -153,6 +154,7 @@ func testKnotKeepsSignedZone(ctx context.Context, t *testing.T, k *stack.Knot, s
 		t.Errorf("DS: %q, %v; want one", before, err)
 	}
 
+	// The zone file disappears. Ensure must report that instead of creating the zone again.
 	k.Kill()
 	for _, path := range glob(t, k, "spokedns.signed.test.*") {
 		if err := os.Rename(path, path+".away"); err != nil {
@@ -167,6 +169,7 @@ func testKnotKeepsSignedZone(ctx context.Context, t *testing.T, k *stack.Knot, s
 		t.Errorf("a signed zone without its file: %t, %v; want an error about the missing file", changed, err)
 	}
 
+	// When the file is back, the zone still has its keys.
 	k.Kill()
 	for _, path := range glob(t, k, "*.away") {
 		if err := os.Rename(path, strings.TrimSuffix(path, ".away")); err != nil {
@@ -189,7 +192,7 @@ func testKnotKeepsSignedZone(ctx context.Context, t *testing.T, k *stack.Knot, s
 
 func testKnotKeepsZoneSignedByTemplate(ctx context.Context, t *testing.T, k *stack.Knot, s *nameserver.Server, program string) {
 	z := nameserver.ZoneConfig{Zone: "template.test"}
-	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
+	if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 2})); err != nil {
 		t.Fatal(err)
 	}
 	if err := knot.New(program, k.Socket).Change(ctx, [][]string{{"conf-set", "template[default].dnssec-signing", "on"}}); err != nil {
@@ -241,34 +244,42 @@ func TestInterruptedKnotEnsureResumes(t *testing.T) {
 	}
 
 	for allowedRuns := 0; ; allowedRuns++ {
-		// The script counts its runs, and fails all runs after the allowed number.
-		dir := t.TempDir()
-		failingKnotc := filepath.Join(dir, "knotc")
-		script := fmt.Sprintf("#!/bin/sh\nread -r n < %[1]s/runs\necho $((n + 1)) > %[1]s/runs\n"+
-			"if [ $n -ge %[2]d ]; then echo 'error: failed to connect' >&2; exit 1; fi\nexec %[3]s \"$@\"\n", dir, allowedRuns, knotc)
-		if err := errors.Join(
-			os.WriteFile(filepath.Join(dir, "runs"), []byte("0\n"), 0o600), os.WriteFile(failingKnotc, []byte(script), 0o700),
-		); err != nil {
-			t.Fatal(err)
-		}
-
+		failingKnotc := failingAfter(t, knotc, allowedRuns)
 		z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", allowedRuns)}
-		_, err := server(failingKnotc).Ensure(ctx, z, content(z.Zone, 3, 2))
-		done := err == nil
+		_, err := server(failingKnotc).Ensure(ctx, z, content(z.Zone, sample{serial: 3, hosts: 2}))
+		wasUninterrupted := err == nil
 
 		other := server(knotc)
-		if _, err := other.Ensure(ctx, z, content(z.Zone, 3, 2)); err != nil {
+		if _, err := other.Ensure(ctx, z, content(z.Zone, sample{serial: 3, hosts: 2})); err != nil {
 			t.Fatalf("cut at %d: %v", allowedRuns, err)
 		}
 		if changed, err := other.Ensure(ctx, z, noContent(t)); changed || err != nil {
 			t.Errorf("cut at %d, again: %t, %v; want nothing to do", allowedRuns, changed, err)
 		}
-		if err := update(ctx, other, z.Zone); err != nil {
+		if err := addRecord(ctx, other, z.Zone); err != nil {
 			t.Errorf("cut at %d: update: %v", allowedRuns, err)
 		}
-		if done {
+		if wasUninterrupted {
 			t.Logf("%d cuts", allowedRuns)
 			break
 		}
 	}
+}
+
+// failingAfter returns the path of a script that runs a program the allowed number of times, and fails from then on.
+func failingAfter(t *testing.T, program string, allowedRuns int) string {
+	t.Helper()
+	dir := t.TempDir()
+	counter, path := filepath.Join(dir, "runs"), filepath.Join(dir, "knotc")
+	script := fmt.Sprintf(`#!/bin/sh
+counter=%s
+read -r runs < "$counter"
+echo $((runs + 1)) > "$counter"
+if [ $runs -ge %d ]; then echo 'error: failed to connect' >&2; exit 1; fi
+exec %s "$@"
+`, counter, allowedRuns, program)
+	if err := errors.Join(os.WriteFile(counter, []byte("0\n"), 0o600), os.WriteFile(path, []byte(script), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }

@@ -54,7 +54,7 @@ func testUnmanagedZonesAreKept(t *testing.T, v stack.BINDVersion) {
 		if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 			t.Errorf("Ensure %s: %t, %v; want to use it as it is", zone, changed, err)
 		}
-		if err := update(ctx, s, zone); err != nil {
+		if err := addRecord(ctx, s, zone); err != nil {
 			t.Errorf("update %s: %v", zone, err)
 		}
 		if err := s.Remove(ctx, zone); err != nil {
@@ -182,7 +182,7 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 		if err := stack.Eventually(ctx, stack.Patience, isAbsent); err != nil {
 			t.Error(err)
 		}
-		_, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, 1, 1))
+		_, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, sample{serial: 1, hosts: 1}))
 		if !errors.As(err, &unsupported) || !strings.Contains(err.Error(), `disable-empty-zone "168.192.in-addr.arpa";`) {
 			t.Errorf("Ensure: %v; want *Unsupported with the remedy", err)
 		}
@@ -191,7 +191,7 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 	t.Run("new zones are not allowed", func(t *testing.T) {
 		b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Options: "allow-new-zones no;"})
 		s := open(b, func(*nameserver.Config) {})
-		_, err := s.Ensure(ctx, z, content(z.Zone, 1, 1))
+		_, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 1}))
 		if !errors.As(err, &unsupported) || !strings.Contains(err.Error(), "allow-new-zones yes") {
 			t.Errorf("Ensure: %v; want *Unsupported with the remedy", err)
 		}

@@ -36,10 +36,10 @@ func testLostZoneIsRestored(t *testing.T, v stack.BINDVersion) {
 			seeder := startSeed(t)
 			s := open(t, b, v1alpha1.Primary, seeder)
 			z := nameserver.ZoneConfig{Zone: "example.org"}
-			if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
+			if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 5, hosts: 3})); err != nil {
 				t.Fatal(err)
 			}
-			if err := update(ctx, s, z.Zone); err != nil {
+			if err := addRecord(ctx, s, z.Zone); err != nil {
 				t.Fatal(err)
 			}
 			before, err := s.State(ctx, z.Zone)
@@ -54,15 +54,15 @@ func testLostZoneIsRestored(t *testing.T, v stack.BINDVersion) {
 			}
 
 			s = open(t, b, v1alpha1.Primary, seeder) // a new client, because the server was killed
-			oldFiles := matches(t, b, "spokedns.*.db")
-			changed, err := s.Ensure(ctx, z, content(z.Zone, before.SOA.Serial+1, 4))
+			oldFiles := filesMatching(t, b, "spokedns.*.db")
+			changed, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: before.SOA.Serial + 1, hosts: 4}))
 			if err != nil || !changed {
 				t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 			}
 			if err := stack.EventuallyAnswers(ctx, b.Addr, "host3.example.org", "A", "10.0.0.3"); err != nil {
 				t.Error(err)
 			}
-			if err := stack.EventuallyAnswers(ctx, b.Addr, "added.example.org", "A"); err != nil {
+			if err := stack.EventuallyAnswers(ctx, b.Addr, "added.example.org", "A"); err != nil { // no values: it must be gone
 				t.Errorf("the record from before the loss: %v", err)
 			}
 			if after, err := s.State(ctx, z.Zone); err != nil || after.SOA.Serial != 7 {
@@ -83,7 +83,7 @@ func TestDamagedZoneIsKeptWithoutContent(t *testing.T) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	z := nameserver.ZoneConfig{Zone: "example.org"}
-	if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
+	if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 5, hosts: 3})); err != nil {
 		t.Fatal(err)
 	}
 
@@ -106,7 +106,7 @@ func TestDamagedZoneIsKeptWithoutContent(t *testing.T) {
 // truncate cuts the matching files to half their size.
 func truncate(t *testing.T, b *stack.BIND, pattern string) {
 	t.Helper()
-	paths := matches(t, b, pattern)
+	paths := filesMatching(t, b, pattern)
 	if len(paths) == 0 {
 		t.Fatalf("no file matches %q", pattern)
 	}
@@ -128,7 +128,7 @@ func erase(t *testing.T, b *stack.BIND, patterns ...string) {
 	}
 }
 
-func matches(t *testing.T, b *stack.BIND, pattern string) []string {
+func filesMatching(t *testing.T, b *stack.BIND, pattern string) []string {
 	t.Helper()
 	all, err := filepath.Glob(filepath.Join(b.Dir, pattern))
 	if err != nil {
@@ -146,12 +146,12 @@ func testPartialZoneIsNeverServed(t *testing.T, v stack.BINDVersion) {
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	z := nameserver.ZoneConfig{Zone: "example.org"}
 
-	stopQueries := watch(t, b.Addr, "host999.example.org")
+	stopQueries := keepQuerying(t, b.Addr, "host999.example.org")
 	for range 5 {
 		if err := s.Remove(ctx, z.Zone); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 1000)); err != nil {
+		if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 1000})); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -175,8 +175,8 @@ func testPartialZoneIsNeverServed(t *testing.T, v stack.BINDVersion) {
 	}
 }
 
-// watch queries a name continuously. The returned function stops the queries, and returns the count of each kind of response.
-func watch(t *testing.T, addr, name string) func() map[string]int {
+// keepQuerying queries a name continuously. The returned function stops the queries, and returns the count of each kind of response.
+func keepQuerying(t *testing.T, addr, name string) func() map[string]int {
 	t.Helper()
 	counts := map[string]int{}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -224,7 +224,7 @@ func testLargeZonesAreComplete(t *testing.T, v stack.BINDVersion) {
 	for _, n := range []int{10_000, 70_000} {
 		z := nameserver.ZoneConfig{Zone: fmt.Sprintf("n%d.test", n)}
 		start := time.Now()
-		if _, err := s.Ensure(ctx, z, content(z.Zone, 1, n)); err != nil {
+		if _, err := s.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: n})); err != nil {
 			t.Fatal(err)
 		}
 		t.Logf("%d records: %s", n, time.Since(start).Round(time.Millisecond))
@@ -244,7 +244,7 @@ func testRefusedContentLeavesNothing(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	z := nameserver.ZoneConfig{Zone: "example.org"}
-	_, err := s.Ensure(ctx, z, without(content(z.Zone, 1, 3), "ns.example.org"))
+	_, err := s.Ensure(ctx, z, without(content(z.Zone, sample{serial: 1, hosts: 3}), "ns.example.org"))
 	if err == nil || !strings.Contains(err.Error(), "its log names the record") {
 		t.Errorf("a name server without an address: %v; want that the content is refused", err)
 	}

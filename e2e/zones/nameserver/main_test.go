@@ -75,19 +75,25 @@ func newServer(t *testing.T, cfg nameserver.Config) *nameserver.Server {
 // rrsetsBesideHosts is the number of RRsets that content always returns.
 const rrsetsBesideHosts = 4
 
-// content returns a zone with this serial and this number of hosts: host0, host1, …
-func content(zone string, serial uint32, hosts int) nameserver.Content {
+// sample describes the content of a test zone.
+type sample struct {
+	serial uint32
+	hosts  int // host0 has the address 10.0.0.0, host1 has 10.0.0.1, …
+}
+
+// content returns the records of a test zone.
+func content(zone string, s sample) nameserver.Content {
 	return func(context.Context) ([]backend.RRset, error) {
 		set := func(name, typ string, values ...string) backend.RRset {
 			return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: values}
 		}
 		all := []backend.RRset{
-			set(zone, "SOA", fmt.Sprintf("ns.%s. hostmaster.%s. %d 3600 600 604800 60", zone, zone, serial)),
+			set(zone, "SOA", fmt.Sprintf("ns.%s. hostmaster.%s. %d 3600 600 604800 60", zone, zone, s.serial)),
 			set(zone, "NS", "ns."+zone),
 			set("ns."+zone, "A", "127.0.0.1"),
 			set("odd_name."+zone, "A", "127.0.0.2"), // a valid domain name, but not a valid host name
 		}
-		for i := range hosts {
+		for i := range s.hosts {
 			address := net.IPv4(10, byte(i>>16), byte(i>>8), byte(i))
 			all = append(all, set(fmt.Sprintf("host%d.%s", i, zone), "A", address.String()))
 		}
@@ -103,8 +109,8 @@ func noContent(t *testing.T) nameserver.Content {
 	}
 }
 
-// update adds a record by a signed UPDATE.
-func update(ctx context.Context, s *nameserver.Server, zone string) error {
+// addRecord adds the record "added" with the address 192.0.2.1 by a signed UPDATE.
+func addRecord(ctx context.Context, s *nameserver.Server, zone string) error {
 	set := backend.RRset{Key: backend.Key{Name: "added." + zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
 	return s.DNS().Apply(ctx, zone, []backend.Change{{New: &set}})
 }

@@ -18,13 +18,12 @@ func testZonesOutliveARestart(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	const zones = 100
-	const serial, hosts = 1, 1
 	name := func(i int) string { return fmt.Sprintf("kept%d.test", i) }
 
 	// Two clients keep the server busy. Their results do not matter.
-	stopQueries := []func() map[string]int{watch(t, b.Addr, "www.example.org"), watch(t, b.Addr, "www.example.org")}
+	stopQueries := []func() map[string]int{keepQuerying(t, b.Addr, "www.example.org"), keepQuerying(t, b.Addr, "www.example.org")}
 	for i := range zones {
-		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: name(i)}, content(name(i), serial, hosts)); err != nil {
+		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: name(i)}, content(name(i), sample{serial: 1, hosts: 1})); err != nil {
 			t.Errorf("%s: %v", name(i), err)
 		}
 	}

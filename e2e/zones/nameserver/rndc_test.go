@@ -47,57 +47,55 @@ func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 	}
 
 	const deleteFiles = false
-	typeAndFrozen := func() string {
+	isPrimary := func(wantFrozen string) error {
 		fields, err := c.ZoneStatus(ctx, z)
 		if err != nil {
 			t.Error(err)
 		}
-		return fields["type"] + " " + fields["frozen"]
+		if fields["type"] != "primary" || fields["frozen"] != wantFrozen {
+			return fmt.Errorf("the status is %q, want a primary with frozen: %s", fields, wantFrozen)
+		}
+		return nil
 	}
+	isFrozen := func() error { return isPrimary("yes") }
+	isNotFrozen := func() error { return isPrimary("no") }
+	hasNotifyOff := func() error {
+		statements, err := c.ShowZone(ctx, z)
+		if err != nil {
+			return err
+		}
+		if notify, _ := clause.Find(statements, "notify"); notify.Value() != "no" {
+			return fmt.Errorf("notify is %q, want no", notify.Value())
+		}
+		return nil
+	}
+	onlyFileRemains := func() error {
+		if _, err := c.ShowZone(ctx, z); !rndc.Is(err, rndc.NotFound) {
+			return errors.Join(errors.New("want that the zone is not found"), err)
+		}
+		_, err := os.Stat(filepath.Join(b.Dir, "zone.db"))
+		return err
+	}
+
 	for _, step := range []struct {
-		name    string
-		do      func() error
-		observe func() string
-		want    string
+		name      string
+		do, check func() error
 	}{
-		{name: "addzone", do: func() error { return c.AddZone(ctx, z, conf()) }, observe: typeAndFrozen, want: "primary no"},
-		{name: "freeze", do: func() error { return c.Freeze(ctx, z) }, observe: typeAndFrozen, want: "primary yes"},
-		{name: "thaw", do: func() error { return c.Thaw(ctx, z) }, observe: typeAndFrozen, want: "primary no"},
-		{name: "sync", do: func() error { return c.Sync(ctx, z) }, observe: typeAndFrozen, want: "primary no"},
-		{name: "notify", do: func() error { return c.Notify(ctx, z) }, observe: typeAndFrozen, want: "primary no"},
-		{
-			name: "modzone",
-			do:   func() error { return c.ModZone(ctx, z, conf(clause.Of("notify", "no"))) },
-			observe: func() string {
-				s, err := c.ShowZone(ctx, z)
-				notify, _ := clause.Find(s, "notify")
-				return fmt.Sprint(notify.Value(), " ", err)
-			},
-			want: "no <nil>", // notify is off, and there is no error
-		},
-		{name: "reconfig", do: func() error { return c.Reconfig(ctx) }, observe: typeAndFrozen, want: "primary no"},
-		{
-			name: "delzone",
-			do:   func() error { return c.DelZone(ctx, z, deleteFiles) },
-			observe: func() string {
-				_, err := c.ShowZone(ctx, z)
-				_, statErr := os.Stat(filepath.Join(b.Dir, "zone.db"))
-				return fmt.Sprint(rndc.Is(err, rndc.NotFound), statErr)
-			},
-			want: "true <nil>", // the zone is not found, and its file still exists
-		},
+		{name: "addzone", do: func() error { return c.AddZone(ctx, z, conf()) }, check: isNotFrozen},
+		{name: "freeze", do: func() error { return c.Freeze(ctx, z) }, check: isFrozen},
+		{name: "thaw", do: func() error { return c.Thaw(ctx, z) }, check: isNotFrozen},
+		{name: "sync", do: func() error { return c.Sync(ctx, z) }, check: isNotFrozen},
+		{name: "notify", do: func() error { return c.Notify(ctx, z) }, check: isNotFrozen},
+		{name: "modzone", do: func() error { return c.ModZone(ctx, z, conf(clause.Of("notify", "no"))) }, check: hasNotifyOff},
+		{name: "reconfig", do: func() error { return c.Reconfig(ctx) }, check: isNotFrozen},
+		{name: "delzone", do: func() error { return c.DelZone(ctx, z, deleteFiles) }, check: onlyFileRemains},
 	} {
 		if err := step.do(); err != nil {
 			t.Errorf("%s: %v", step.name, err)
 		}
-		hasEffect := func(context.Context) error { // BIND responds to thaw before it has loaded the zone
-			if got := step.observe(); got != step.want {
-				return fmt.Errorf("after %s: %q, want %q", step.name, got, step.want)
-			}
-			return nil
-		}
-		if err := stack.Eventually(ctx, stack.Patience, hasEffect); err != nil {
-			t.Error(err)
+		// The check is repeated, because BIND responds to thaw before it has loaded the zone.
+		if err := stack.Eventually(ctx, stack.Patience, func(context.Context) error { return step.check() }); err != nil {
+			t.Errorf("after %s: %v", step.name, err)
 		}
 	}
 
@@ -147,10 +145,11 @@ func TestLargeClockSkewIsDenied(t *testing.T) {
 		_, err := rndcClient(t, b, key(b.ControlKey), skewedClock).Status(t.Context())
 		var denied *rndc.Denied
 		isDeniedForSkew := errors.As(err, &denied) && strings.Contains(err.Error(), "clocks")
-		wronglyFails := tt.isAccepted && err != nil
-		lacksDenial := !tt.isAccepted && !isDeniedForSkew
-		if wronglyFails || lacksDenial {
-			t.Errorf("%s ahead: %v; want fine: %t", tt.skew, err, tt.isAccepted)
+		if tt.isAccepted && err != nil {
+			t.Errorf("%s ahead: %v; want it accepted", tt.skew, err)
+		}
+		if !tt.isAccepted && !isDeniedForSkew {
+			t.Errorf("%s ahead: %v; want it denied because of the clocks", tt.skew, err)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func testSecondaryIsManagedByRNDC(t *testing.T, v stack.BINDVersion) {
 	primary := open(t, primaryBIND, v1alpha1.Primary, startSeed(t))
 	secondary := open(t, secondaryBIND, v1alpha1.Secondary, nil)
 	zone := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: []string{secondaryBIND.Addr}}
-	if _, err := primary.Ensure(ctx, zone, content(zone.Zone, 1, 3)); err != nil {
+	if _, err := primary.Ensure(ctx, zone, content(zone.Zone, sample{serial: 1, hosts: 3})); err != nil {
 		t.Fatal(err)
 	}
 
@@ -39,7 +39,7 @@ func testSecondaryIsManagedByRNDC(t *testing.T, v stack.BINDVersion) {
 		t.Errorf("again: %t, %v; want false, nil", changed, err)
 	}
 
-	if err := update(ctx, primary, zone.Zone); err != nil {
+	if err := addRecord(ctx, primary, zone.Zone); err != nil {
 		t.Fatal(err)
 	}
 	if err := stack.EventuallyAnswers(ctx, secondaryBIND.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
@@ -95,7 +95,7 @@ func TestRefreshUpdatesSecondaries(t *testing.T) {
 
 	primary := open(t, primaryBIND, v1alpha1.Primary, startSeed(t))
 	const zone = "example.org"
-	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, 1, 3)); err != nil {
+	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, sample{serial: 1, hosts: 3})); err != nil {
 		t.Fatal(err)
 	}
 
@@ -118,7 +118,7 @@ func TestRefreshUpdatesSecondaries(t *testing.T) {
 		t.Fatalf("%s: %v", out, err)
 	}
 
-	if err := update(ctx, primary, zone); err != nil {
+	if err := addRecord(ctx, primary, zone); err != nil {
 		t.Fatal(err)
 	}
 	primaryState, err := primary.State(ctx, zone)
@@ -155,7 +155,7 @@ func testSecondaryFollowsTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 		b := startBIND(t, st, stack.BINDConfig{Version: v, Name: name})
 		s := open(t, b, v1alpha1.Primary, startSeed(t))
 		config := nameserver.ZoneConfig{Zone: zone, AlsoNotify: []string{follower.Addr}}
-		if _, err := s.Ensure(ctx, config, content(zone, 1, 3)); err != nil {
+		if _, err := s.Ensure(ctx, config, content(zone, sample{serial: 1, hosts: 3})); err != nil {
 			t.Fatal(err)
 		}
 		primaries = append(primaries, s)
@@ -194,7 +194,7 @@ func TestRefreshOnPrimarySendsNotify(t *testing.T) {
 	secondaryBIND := startBIND(t, st, stack.BINDConfig{Name: "secondary"})
 	primary := open(t, primaryBIND, v1alpha1.Primary, startSeed(t))
 	z := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: []string{secondaryBIND.Addr}}
-	if _, err := primary.Ensure(ctx, z, content(z.Zone, 1, 3)); err != nil {
+	if _, err := primary.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 3})); err != nil {
 		t.Fatal(err)
 	}
 	primaries := []nameserver.Endpoint{{Addr: primaryBIND.Addr, Key: key(primaryBIND.Key)}}
@@ -204,7 +204,7 @@ func TestRefreshOnPrimarySendsNotify(t *testing.T) {
 	}
 
 	secondaryBIND.Stop()
-	if err := update(ctx, primary, z.Zone); err != nil {
+	if err := addRecord(ctx, primary, z.Zone); err != nil {
 		t.Fatal(err)
 	}
 	if err := secondaryBIND.Restart(ctx); err != nil {
@@ -260,7 +260,7 @@ func testSecondariesFollowACatalog(t *testing.T, v stack.BINDVersion) {
 		t.Fatal(err)
 	}
 	z := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: notified}
-	if _, err := primary.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
+	if _, err := primary.Ensure(ctx, z, content(z.Zone, sample{serial: 1, hosts: 2})); err != nil {
 		t.Fatal(err)
 	}
 

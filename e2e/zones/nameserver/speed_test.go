@@ -22,14 +22,13 @@ func testManyZonesAreCreatedAndRemoved(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	const zones = 100
-	const serial, noHosts, hosts = 1, 0, 10
 	name := func(kind string, i int) string { return fmt.Sprintf("%s%d.test", kind, i) }
 
 	var took []time.Duration
 	for i := range zones {
 		zone := name("single", i)
 		start := time.Now()
-		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, serial, noHosts)); err != nil {
+		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, sample{serial: 1, hosts: 0})); err != nil {
 			t.Fatal(err)
 		}
 		took = append(took, time.Since(start))
@@ -42,7 +41,7 @@ func testManyZonesAreCreatedAndRemoved(t *testing.T, v stack.BINDVersion) {
 	for i := range zones {
 		zone := name("storm", i)
 		all.Go(func() {
-			if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, serial, hosts)); err != nil {
+			if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, sample{serial: 1, hosts: 10})); err != nil {
 				t.Errorf("%s: %v", zone, err)
 			}
 		})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,7 +69,7 @@ func (p sharedPrimary) client(t *testing.T, keyName string) *nameserver.Server {
 // configure applies the settings of a zone, and checks the report, and that a second call changes nothing.
 func (p sharedPrimary) configure(t *testing.T, z nameserver.ZoneConfig, want nameserver.KeyReport) {
 	t.Helper()
-	_, got, err := p.EnsureAndReport(t.Context(), z, content(z.Zone, 1, 1))
+	_, got, err := p.EnsureAndReport(t.Context(), z, content(z.Zone, sample{serial: 1, hosts: 1}))
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Fatalf("%v\n%s", err, diff)
 	}
@@ -86,20 +85,26 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 	set := func(name, typ, value string) *backend.RRset {
 		return &backend.RRset{Key: backend.Key{Name: name + "." + zone, Type: typ}, TTL: time.Minute, Values: []string{value}}
 	}
-	const allowed, denied = true, false
-	check := func(keyName string, wantAllowed bool, old, next *backend.RRset) {
+	creation := func(r *backend.RRset) backend.Change { return backend.Change{New: r} }
+	deletion := func(r *backend.RRset) backend.Change { return backend.Change{Old: r} }
+	applyWithKey := func(keyName string, changes ...backend.Change) error {
+		return p.client(t, keyName).DNS().Apply(t.Context(), zone, changes)
+	}
+	applyAllowed := func(keyName string, change backend.Change) {
 		t.Helper()
-		change := backend.Change{Old: old, New: next}
-		err := p.client(t, keyName).DNS().Apply(t.Context(), zone, []backend.Change{change})
-		if wantAllowed && err != nil {
+		if err := applyWithKey(keyName, change); err != nil {
 			t.Errorf("key %s cannot change %s: %v", keyName, change.Key(), err)
 		}
-		isRefused := backend.KindOf(err) == backend.Denied || strings.Contains(fmt.Sprint(err), "REFUSED")
-		if !wantAllowed && !isRefused {
+	}
+	checkDenied := func(keyName string, change backend.Change) {
+		t.Helper()
+		err := applyWithKey(keyName, change)
+		if backend.KindOf(err) != backend.Denied && !strings.Contains(fmt.Sprint(err), "REFUSED") {
 			t.Errorf("key %s changes %s: %v, want it denied", keyName, change.Key(), err)
 		}
 	}
 
+	// Keys are added to an existing zone. The server has no key "misspelled", which is only reported for Knot.
 	p.configure(t, nameserver.ZoneConfig{Zone: zone}, nameserver.KeyReport{})
 	var report nameserver.KeyReport
 	if p.isKnot {
@@ -112,27 +117,30 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 		{Name: "misspelled", Names: []string{zone}, Types: []string{"TXT"}, Transfer: true},
 	}}, report)
 
+	// acme may only change the TXT records of its exact names.
 	challenge := set("_acme-challenge.host0", "TXT", "token")
-	host := set("host0", "A", "10.0.0.0")
-	check("acme", allowed, nil, challenge)
-	check("acme", denied, host, set("host0", "A", "10.0.0.9"))
-	check("acme", denied, host, nil)
-	check("acme", denied, nil, set("_acme-challenge", "A", "10.0.0.9"))
-	check("acme", denied, nil, set("below._acme-challenge", "TXT", "token"))
+	host := set("host0", "A", "10.0.0.0") // part of the initial content
+	applyAllowed("acme", creation(challenge))
+	checkDenied("acme", backend.Change{Old: host, New: set("host0", "A", "10.0.0.9")})
+	checkDenied("acme", deletion(host))
+	checkDenied("acme", creation(set("_acme-challenge", "A", "10.0.0.9")))
+	checkDenied("acme", creation(set("below._acme-challenge", "TXT", "token")))
 	if err := errors.Join(p.DNS().Answers(t.Context(), zone, []backend.RRset{*challenge, *host})...); err != nil {
 		t.Error(err)
 	}
-	check("acme", allowed, challenge, nil)
+	applyAllowed("acme", deletion(challenge))
 
-	check("spoke", allowed, nil, set("spoke", "A", "10.0.0.9"))
-	check("spoke", allowed, nil, set("a.b.spoke", "TXT", "text"))
-	check("spoke", allowed, nil, set("1.0/25", "PTR", "host.example.net"))
-	check("spoke", denied, nil, set("other-spoke", "A", "10.0.0.9"))
+	// spoke may change its subdomains, and all names below them.
+	applyAllowed("spoke", creation(set("spoke", "A", "10.0.0.9")))
+	applyAllowed("spoke", creation(set("a.b.spoke", "TXT", "text")))
+	applyAllowed("spoke", creation(set("1.0/25", "PTR", "host.example.net")))
+	checkDenied("spoke", creation(set("other-spoke", "A", "10.0.0.9")))
 
+	// A forbidden change between two allowed ones fails alone.
 	before := set("c.spoke", "A", "10.0.0.9")
 	outside := set("d", "A", "10.0.0.9")
 	after := set("e.spoke", "A", "10.0.0.9")
-	err := p.client(t, "spoke").DNS().Apply(t.Context(), zone, []backend.Change{{New: before}, {New: outside}, {New: after}})
+	err := applyWithKey("spoke", creation(before), creation(outside), creation(after))
 	if text := fmt.Sprint(err); !strings.Contains(text, outside.Name) || !strings.Contains(text, "does not allow") {
 		t.Errorf("the error does not name the forbidden record: %v", err)
 	}
@@ -140,20 +148,23 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 		t.Errorf("a forbidden record affects others: %v", err)
 	}
 
-	for name, wantAllowed := range map[string]bool{"acme": denied, "spoke": allowed} {
+	for name, wantAllowed := range map[string]bool{"acme": false, "spoke": true} {
 		_, _, err := p.client(t, name).DNS().Transfer(t.Context(), zone)
 		if succeeded := err == nil; succeeded != wantAllowed {
 			t.Errorf("transfer with key %s: %v, want allowed: %t", name, err, wantAllowed)
 		}
 	}
-	if err := update(t.Context(), p.Server, zone); err != nil {
+	if err := addRecord(t.Context(), p.Server, zone); err != nil {
 		t.Errorf("with the controller's key: %v", err)
 	}
 
-	removed := []string{"acme", "spoke", "misspelled"}
-	removed = slices.DeleteFunc(removed, func(name string) bool { return slices.Contains(report.Unknown, name) })
+	// All keys are removed again.
+	removed := []string{"acme", "spoke"}
+	if !p.isKnot { // on Knot, the unknown key was never configured
+		removed = append(removed, "misspelled")
+	}
 	p.configure(t, nameserver.ZoneConfig{Zone: zone}, nameserver.KeyReport{Removed: removed})
-	check("acme", denied, nil, challenge)
+	checkDenied("acme", creation(challenge))
 }
 
 func TestFrozenZone(t *testing.T) { onEachPrimary(t, testFrozenZone) }
@@ -180,7 +191,7 @@ func testFrozenZone(t *testing.T, p sharedPrimary) {
 		t.Fatalf("%s: %v: %s", frozen.Command, err, out)
 	}
 	thawed := func(ctx context.Context) error {
-		return errors.Join(p.CheckFrozen(ctx, zone), update(ctx, p.Server, zone))
+		return errors.Join(p.CheckFrozen(ctx, zone), addRecord(ctx, p.Server, zone))
 	}
 	if err := stack.Eventually(t.Context(), stack.Patience, thawed); err != nil {
 		t.Error(err)
