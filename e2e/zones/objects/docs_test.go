@@ -145,6 +145,7 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// The documented commands have installed the chart nameserver. Its configuration and keys must survive an upgrade and a rollback.
 	const release = "bind-nameserver"
 	files := func() map[string]string {
 		control := entries(t, api, "secrets", release+"-control")
@@ -161,6 +162,7 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 		t.Errorf("an upgrade and a rollback change the servers' files:\n%s", diff)
 	}
 
+	// No pods run here. Local servers with the same files take their place, and the DNSServers get their addresses.
 	var addresses []string
 	versions, err := stack.BINDVersions(ctx)
 	if err != nil {
@@ -169,46 +171,57 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 	for i := range 2 { // the chart must work with every BIND version
 		name := fmt.Sprintf("%s-%d", release, i)
 		addr, control := startNamed(t, s, versions[i%len(versions)], name, installed)
-		run(t, api, fmt.Sprintf(
-			`kubectl --namespace dns patch dnsserver %s --type=merge --patch='{"spec":{"address":%q,"control":{"rndc":{"address":%q}}}}'`,
-			name, addr, control,
-		))
+		patch := fmt.Sprintf(`{"spec":{"address":%q,"control":{"rndc":{"address":%q}}}}`, addr, control)
+		run(t, api, fmt.Sprintf("kubectl --namespace dns patch dnsserver %s --type=merge --patch='%s'", name, patch))
 		addresses = append(addresses, addr)
 	}
 	if _, err := s.ZoneController(ctx, stack.ZoneControllerConfig{Program: program, Kubeconfig: account, Namespace: "dns"}); err != nil {
 		t.Fatal(err)
 	}
 
+	isPublished := func(ctx context.Context) error {
+		if err := checkExampleAnswers(ctx, addresses); err != nil {
+			return err
+		}
+		return checkExamplesAreReady(ctx, api)
+	}
+	if err := stack.Eventually(ctx, 2*time.Minute, isPublished); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkExampleAnswers returns an error unless each server answers with the records of the examples.
+func checkExampleAnswers(ctx context.Context, addresses []string) error {
 	want := map[string][]string{
 		"www.example.org A": {"192.0.2.80", "192.0.2.81"},
 		"example.org MX":    {"10 mail.example.net", "20 backup.example.net"},
 		"ns1.example.org A": {"192.0.2.53"},
 	}
-	isPublished := func(ctx context.Context) error {
-		for question, answers := range want {
-			for _, addr := range addresses {
-				name, typ, _ := strings.Cut(question, " ")
-				got, err := stack.Query(ctx, addr, name, typ)
-				if err != nil {
-					return err
-				}
-				slices.Sort(got)
-				if !slices.Equal(got, answers) {
-					return fmt.Errorf("%s answers %s with %q, want %q", addr, question, got, answers)
-				}
+	for question, answers := range want {
+		for _, addr := range addresses {
+			name, typ, _ := strings.Cut(question, " ")
+			got, err := stack.Query(ctx, addr, name, typ)
+			if err != nil {
+				return err
+			}
+			slices.Sort(got)
+			if !slices.Equal(got, answers) {
+				return fmt.Errorf("%s answers %s with %q, want %q", addr, question, got, answers)
 			}
 		}
-		out, err := kubectl(ctx, api, "--namespace=dns", "get", "dnszones,dnsrecords,dnsservers")
-		const records, servers = 3, 2
-		allAreReady := strings.Contains(out, "2/2") && strings.Count(out, "True") == records+servers
-		if err == nil && !allAreReady {
-			err = fmt.Errorf("kubectl shows\n%s\nwant the zone on 2/2 servers, and three records and two servers Ready", out)
-		}
-		return err
 	}
-	if err := stack.Eventually(ctx, 2*time.Minute, isPublished); err != nil {
-		t.Fatal(err)
+	return nil
+}
+
+// checkExamplesAreReady returns an error unless kubectl shows the zone on both servers, and all records and servers as Ready.
+func checkExamplesAreReady(ctx context.Context, api *stack.APIServer) error {
+	out, err := kubectl(ctx, api, "--namespace=dns", "get", "dnszones,dnsrecords,dnsservers")
+	const records, servers = 3, 2
+	allAreReady := strings.Contains(out, "2/2") && strings.Count(out, "True") == records+servers
+	if err == nil && !allAreReady {
+		err = fmt.Errorf("kubectl shows\n%s\nwant the zone on 2/2 servers, and three records and two servers Ready", out)
 	}
+	return err
 }
 
 // entries returns the data of a Secret or a ConfigMap.

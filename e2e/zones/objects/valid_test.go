@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// zone is the spec of a DNSZone with name servers, each a name or YAML.
+// zone is the spec of a DNSZone. Each name server is a host name, or YAML fields such as "hostname: ns1.example.org, ttl: 60".
 func zone(name string, servers ...string) string {
 	var list strings.Builder
 	for _, s := range servers {
@@ -23,6 +23,7 @@ func record(name, typ string, values ...string) string {
 	return fmt.Sprintf("zone: {name: main}\nname: %q\ntype: %s\nvalues: [%s]\n", name, typ, strings.Join(values, ", "))
 }
 
+// primary is the spec of a primary DNSServer with further YAML fields.
 func primary(rest string) string { return "address: 10.0.0.53\nrole: Primary\n" + rest }
 
 // validSpecs returns specs that the API server must accept, by kind.
@@ -30,7 +31,8 @@ func validSpecs() map[string]map[string]string {
 	// The counts and lengths below are at or near the limits of DNS and of the CRDs.
 	longestLabel := strings.Repeat("a", 63)
 	longName := strings.Join([]string{longestLabel, longestLabel, longestLabel, strings.Repeat("b", 57)}, ".")
-	list := func(n int, format string) string {
+	// numbered(2, "ns%d") returns "ns0, ns1".
+	numbered := func(n int, format string) string {
 		var all []string
 		for i := range n {
 			all = append(all, fmt.Sprintf(format, i))
@@ -55,7 +57,7 @@ func validSpecs() map[string]map[string]string {
 			"zone names": primary(
 				"zoneNames: [{names: ['{{namespace}}.example.org', '*.{{namespace}}.example.org']}, {namespaces: [team-a, 'infra-*'], names: ['*']}]",
 			),
-			"many names": primary("zoneNames: [" + list(32, "{namespaces: [team-%d], names: [a"+longestLabel+"]}") + "]"),
+			"many names": primary("zoneNames: [" + numbered(32, "{namespaces: [team-%d], names: [a"+longestLabel+"]}") + "]"),
 		},
 		"DNSZone": {
 			"minimal": minimal,
@@ -69,22 +71,53 @@ func validSpecs() map[string]map[string]string {
 			"one label":         zone("corp", "ns1.example.net"),
 			"underscore":        zone("_tcp.example.org", "ns1.example.net"),
 			"longest name":      zone(longName, "ns1.example.net"),
-			"SOA": withoutSOA + "soa: {primaryNS: ns1.example.net., adminEmail: first.last@example.org, " +
-				"serial: 4294967295, refresh: 7200, retry: 900, expire: 1209600, negativeTTL: 0, ttl: 3600}",
+			"SOA": withoutSOA + `
+soa:
+  primaryNS: ns1.example.net.
+  adminEmail: first.last@example.org
+  serial: 4294967295
+  refresh: 7200
+  retry: 900
+  expire: 1209600
+  negativeTTL: 0
+  ttl: 3600`,
 			"mailbox as a name": withoutSOA + `soa: {primaryNS: ns1.example.net, adminEmail: 'first\.last.example.org'}`,
-			"expressions": strings.Replace(minimal, "{matchLabels: {dns: main}}",
-				"{matchLabels: {a: b}, matchExpressions: [{key: a, operator: In, values: [b, c]}, "+
-					"{key: d, operator: NotIn, values: [e]}, {key: f, operator: Exists}, {key: g, operator: DoesNotExist}]}", 1),
-			"lists": minimal + "dnssecPolicy: default\nallowTransfer: [10.0.0.54, 10.1.0.0/16, '2001:db8::/32']\n" +
-				"alsoNotify: [10.0.0.54, '10.0.0.55:5353', '[2001:db8::54]:53']\nrecordNamespaces: ['*']\norphanAfter: 0s\nttl: 60" +
-				"\ndeletionPolicy: Retain",
-			"name rules": minimal + "childNamespaces: [team-a]\n" +
-				"recordNames: [{names: ['{{namespace}}', '*.{{ namespace }}']}, {namespaces: [mail], names: ['@', '_dmarc', '*._domainkey']}]",
-			"record selectors": minimal + "recordsFrom: [{selector: {matchLabels: {dns: public}}}, " +
-				"{selector: {matchExpressions: [{key: a, operator: In, values: [b]}, {key: c, operator: Exists}]}}]",
-			"many selectors": minimal + "recordsFrom: [" + list(16, "{selector: {matchLabels: {a%d: b}}}") + "]",
-			"sixteen":        zone("example.org", strings.Split(list(16, "ns%d.example.net"), ", ")...),
-			"longest lists":  minimal + "allowTransfer: [" + list(64, "10.0.0.%d") + "]\nrecordNamespaces: [" + list(128, "team-%d") + "]",
+			"expressions": `
+zoneName: example.org
+soa: {primaryNS: ns1.example.net, adminEmail: hostmaster@example.org}
+nameServers: [{hostname: ns1.example.net}]
+serverSelector:
+  matchLabels: {a: b}
+  matchExpressions:
+  - {key: a, operator: In, values: [b, c]}
+  - {key: d, operator: NotIn, values: [e]}
+  - {key: f, operator: Exists}
+  - {key: g, operator: DoesNotExist}`,
+			"lists": minimal + `
+dnssecPolicy: default
+allowTransfer: [10.0.0.54, 10.1.0.0/16, '2001:db8::/32']
+alsoNotify: [10.0.0.54, '10.0.0.55:5353', '[2001:db8::54]:53']
+recordNamespaces: ['*']
+orphanAfter: 0s
+ttl: 60
+deletionPolicy: Retain`,
+			"name rules": minimal + `
+childNamespaces: [team-a]
+recordNames:
+- names: ['{{namespace}}', '*.{{ namespace }}']
+- namespaces: [mail]
+  names: ['@', '_dmarc', '*._domainkey']`,
+			"record selectors": minimal + `
+recordsFrom:
+- selector:
+    matchLabels: {dns: public}
+- selector:
+    matchExpressions:
+    - {key: a, operator: In, values: [b]}
+    - {key: c, operator: Exists}`,
+			"many selectors": minimal + "recordsFrom: [" + numbered(16, "{selector: {matchLabels: {a%d: b}}}") + "]",
+			"sixteen":        zone("example.org", strings.Split(numbered(16, "ns%d.example.net"), ", ")...),
+			"longest lists":  minimal + "allowTransfer: [" + numbered(64, "10.0.0.%d") + "]\nrecordNamespaces: [" + numbered(128, "team-%d") + "]",
 		},
 		"DNSRecord": {
 			"A":              record("www", "A", "192.0.2.1", "192.0.2.2"),
@@ -115,9 +148,9 @@ func validSpecs() map[string]map[string]string {
 			"NAPTR": record("enum", "NAPTR", `'100 10 "u" "E2U+sip" "!^\\+44(.*)$!sip:\\1@a \"b\"!" .'`,
 				`'65535 0 "s" "SIP+D2U" "" _sip._udp.example.org.'`),
 			"TTL, namespace":  "zone: {name: example.org, namespace: dns}\nname: a\ntype: A\nvalues: [192.0.2.1]\nttl: 2147483647",
-			"hundred values":  record("many", "A", list(100, "10.0.0.%d")),
-			"hundred long":    record("many", "TXT", list(100, strings.Repeat("x", 4000)+"%d")),
-			"hundred targets": record("many", "SRV", list(100, "1 1 %d "+longName+".")),
+			"hundred values":  record("many", "A", numbered(100, "10.0.0.%d")),
+			"hundred long":    record("many", "TXT", numbered(100, strings.Repeat("x", 4000)+"%d")),
+			"hundred targets": record("many", "SRV", numbered(100, "1 1 %d "+longName+".")),
 		},
 	}
 }
