@@ -80,11 +80,18 @@ func (f *fixture) start(views string, unready bool, permissions ...rbacv1.Policy
 	f.must(err)
 }
 
-// view is the configuration of a view on the BIND.
-func (f *fixture) view(name, zones string) string {
-	return fmt.Sprintf("- name: %s\n  %s\n  ttl: 1m\n  backend:\n    rfc2136:\n"+
-		"      servers: [%q]\n      tsig: {name: %s, algorithm: %s, secret: %q}\n",
-		name, strings.ReplaceAll(zones, "\n", "\n  "), f.bind.Addr, f.bind.Key.Name, f.bind.Key.Algorithm, f.bind.Key.Secret)
+// view is the configuration of a view on the BIND. zoneSettings are lines of YAML, such as "zones: [fixed.test]".
+func (f *fixture) view(name, zoneSettings string) string {
+	indented := strings.ReplaceAll(zoneSettings, "\n", "\n  ")
+	key := f.bind.Key
+	return fmt.Sprintf(`- name: %s
+  %s
+  ttl: 1m
+  backend:
+    rfc2136:
+      servers: [%q]
+      tsig: {name: %s, algorithm: %s, secret: %q}
+`, name, indented, f.bind.Addr, key.Name, key.Algorithm, key.Secret)
 }
 
 // zone is a DNSZone of the name, with a label.
@@ -141,6 +148,18 @@ func (f *fixture) checkAnswer(name, typ string, values ...string) {
 	}
 }
 
+// awaitNoAddress waits until BIND has no A record of the name.
+func (f *fixture) awaitNoAddress(name string) {
+	f.Helper()
+	f.awaitAnswer(name, "A")
+}
+
+// checkAbsent checks that BIND has no record of the name and type now.
+func (f *fixture) checkAbsent(name, typ string) {
+	f.Helper()
+	f.checkAnswer(name, typ)
+}
+
 // serial returns the zone's serial, which every change increments.
 func (f *fixture) serial(zone string) uint32 {
 	f.Helper()
@@ -156,8 +175,8 @@ func (f *fixture) serial(zone string) uint32 {
 	return 0
 }
 
-// unchanged checks that nothing in the zones changes meanwhile.
-func (f *fixture) unchanged(zones []string, meanwhile func()) {
+// checkUnchangedDuring checks that nothing in the zones changes meanwhile.
+func (f *fixture) checkUnchangedDuring(zones []string, meanwhile func()) {
 	f.Helper()
 	before := map[string]uint32{}
 	for _, z := range zones {

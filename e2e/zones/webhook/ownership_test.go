@@ -38,9 +38,9 @@ func testUnownedRecords(t *testing.T, version string) {
 		f.checkAnswer("mail.one.test", "MX", "10 mail.one.test")
 		f.checkAnswer("alias.one.test", "CNAME", "mail.one.test")
 		f.checkAnswer("six.one.test", "A", "192.0.2.26")
-		f.checkAnswer("six.one.test", "AAAA")
+		f.checkAbsent("six.one.test", "AAAA")
 		f.checkAnswer("text.one.test", "TXT", "by hand")
-		f.checkAnswer("pinned.one.test", "CNAME")
+		f.checkAbsent("pinned.one.test", "CNAME")
 		f.checkExists("pinned.one.test", "TLSA")
 		f.checkExists("one.test", "CAA")
 		f.checkExists("www.one.test", "CAA")
@@ -64,7 +64,7 @@ func testUnownedRecords(t *testing.T, version string) {
 
 	// Deleting the DNSEndpoints deletes only the records that external-dns owns.
 	f.remove(endpoints...)
-	f.awaitAnswer("www.one.test", "A")
+	f.awaitNoAddress("www.one.test")
 	f.awaitSyncs(5)
 	intact()
 	f.awaitIdle()

@@ -15,14 +15,17 @@ import (
 func TestNothingChangesWhileZonesAreUnknown(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, []string{"fixed.test", "one.test"})
+	// The zone has a record that external-dns owns, for an object that no longer exists.
 	f.addUnmanaged("one.test", "a.one.test. 60 A 192.0.2.2",
 		`_owner-a.a.one.test. 60 TXT "heritage=external-dns,external-dns/owner=e2e,external-dns/resource=crd/default/gone"`)
-	f.unchanged([]string{"fixed.test", "one.test"}, func() {
+	f.checkUnchangedDuring([]string{"fixed.test", "one.test"}, func() {
+		// At first, both the permission to read DNSZones and their CRD are missing.
 		f.start(f.view("public", "zones: [fixed.test]\nzonesFrom: {}"), expectUnready)
 		f.apply(dnsEndpoint("a.fixed.test", "A", "192.0.2.1"))
 		f.awaitUnready("needed: get, list and watch of dnszones.dns.spokedns.io")
 		f.awaitSyncs(3)
 
+		// The webhook gets the permission.
 		_, err := f.api.WebhookIdentity(t.Context(), stack.ReadZones())
 		f.must(err)
 		f.awaitUnready(
@@ -30,13 +33,15 @@ func TestNothingChangesWhileZonesAreUnknown(t *testing.T) {
 		)
 		f.awaitSyncs(3)
 	})
+
+	// With the CRD, the static zone is updated. one.test has no DNSZone yet.
 	f.must(f.api.ApplyCRDs(t.Context(), zoneCRD()))
 	f.awaitAnswer("a.fixed.test", "A", "192.0.2.1")
 	f.checkAnswer("a.one.test", "A", "192.0.2.2")
 
 	// No object requests the owned record, so it is deleted once its zone is added.
 	f.apply(zone("one.test", "any: thing"))
-	f.awaitAnswer("a.one.test", "A")
+	f.awaitNoAddress("a.one.test")
 	f.awaitIdle()
 	if err := f.webhook.Ready(t.Context()); err != nil {
 		t.Error(err)

@@ -19,7 +19,7 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 	)
 	f.awaitAnswer("a.fixed.test", "A", "192.0.2.1")
 	f.awaitIdle()
-	f.checkAnswer("a.one.test", "A")
+	f.checkAbsent("a.one.test", "A")
 
 	start := time.Now()
 	f.apply(zone("one.test", "publish: public"))
@@ -32,7 +32,7 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 	f.apply(dnsEndpoint("b.one.test", "A", "192.0.2.6"))
 	f.awaitAnswer("b.one.test", "A", "192.0.2.6")
 	f.awaitIdle()
-	f.checkAnswer("a.two.test", "A")
+	f.checkAbsent("a.two.test", "A")
 
 	// The zone is selected, together with a child zone.
 	f.apply(zone("deep.two.test", "publish: public"), zone("two.test", "publish: public"))
@@ -42,7 +42,7 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 
 	// A zone is deselected, and then its DNSEndpoints are changed or deleted.
 	allZones := []string{"fixed.test", "one.test", "two.test", "deep.two.test"}
-	f.unchanged(allZones, func() {
+	f.checkUnchangedDuring(allZones, func() {
 		f.apply(zone("one.test", "publish: internal"))
 		f.awaitZoneCount("public", "published", 3)
 		f.remove(dnsEndpoint("b.one.test", "A", "192.0.2.6"))
@@ -54,7 +54,7 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 	f.checkAnswer("b.one.test", "A", "192.0.2.6")
 
 	// The DNSZones are deleted.
-	f.unchanged(allZones, func() {
+	f.checkUnchangedDuring(allZones, func() {
 		f.remove(zone("one.test", "publish: internal"))
 		f.remove(zone("two.test", "publish: public"))
 		f.awaitZoneCount("public", "published", 2)
@@ -67,7 +67,7 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 
 	// When the zone returns, its owned records are managed again.
 	f.apply(zone("one.test", "publish: public"))
-	f.awaitAnswer("b.one.test", "A")
+	f.awaitNoAddress("b.one.test")
 	f.awaitAnswer("a.one.test", "A", "192.0.2.9")
 	f.checkAnswer("a.fixed.test", "A", "192.0.2.1")
 	f.awaitIdle()
@@ -86,9 +86,9 @@ func TestTwoViewsDoNotShareAZone(t *testing.T) {
 	f.apply(zone("deep.fixed.test", "publish: internal"), zone("one.test", "publish: both"))
 	f.awaitAnswer("a.one.test", "A", "192.0.2.1")
 	f.awaitAnswer("a.fixed.test", "A", "192.0.2.2")
-	f.awaitZoneCount("internal", "refused", 1)
-	f.awaitZoneCount("internal", "published", 1)
-	f.awaitZoneCount("other", "refused", 1)
+	f.awaitZoneCount("internal", "refused", 1)   // deep.fixed.test, which is below the zone of the view public
+	f.awaitZoneCount("internal", "published", 1) // one.test
+	f.awaitZoneCount("other", "refused", 1)      // one.test, which the view internal has
 	f.awaitZoneCount("other", "published", 0)
 	f.awaitIdle()
 	f.checkAnswer("a.one.test", "A", "192.0.2.1")
