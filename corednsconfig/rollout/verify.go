@@ -101,7 +101,7 @@ func (r *rollout) finish(ctx context.Context, v verification, seen round) error 
 
 // pendingZones returns the zones that another program, such as an operator, has not rendered yet.
 func (r *rollout) pendingZones(ctx context.Context) []string {
-	if isRenderedByUs := r.change.Cluster != nil; isRenderedByUs {
+	if hasCandidate := r.change.Cluster != nil; hasCandidate {
 		return nil
 	}
 	if err := r.detect(ctx); err != nil {
