@@ -126,9 +126,11 @@ func TestDocumentedSetup(t *testing.T) {
 	c.must(err)
 	health, err := stack.FreePort()
 	c.must(err)
+	readyPort, metricsPort, err := stack.FreePorts()
+	c.must(err)
 	healthAddr := fmt.Sprintf("127.0.0.1:%d", health)
-	readyAddr := fmt.Sprintf("127.0.0.1:%d", health+1)
-	metricsAddr := fmt.Sprintf("127.0.0.1:%d", health+2)
+	readyAddr := fmt.Sprintf("127.0.0.1:%d", readyPort)
+	metricsAddr := fmt.Sprintf("127.0.0.1:%d", metricsPort)
 
 	// The documented file is adapted to this machine's addresses and files, and gets two additions.
 	const addedLogin = "\n    user: skydns.coredns\n    passwordEnv: ETCD_PASSWORD"
