@@ -83,9 +83,13 @@ func (h *harness) checkSeededHistoryIsContinued(s wanip.State, moved bool) {
 	if moved {
 		want = append(want, wanip.Change{Addr: second}) // with any sequence number
 	}
+	if len(s.History) != len(want) {
+		h.Errorf("history %+v, want %d changes", s.History, len(want))
+		return
+	}
 	for i, c := range s.History {
 		wrongSequence := i < seeded && c.Sequence != want[i].Sequence
-		if len(s.History) != len(want) || c.Addr != want[i].Addr || wrongSequence {
+		if c.Addr != want[i].Addr || wrongSequence {
 			h.Errorf("history %+v", s.History)
 		}
 	}

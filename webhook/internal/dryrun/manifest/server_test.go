@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -87,9 +88,12 @@ func TestWatch(t *testing.T) {
 				t.Errorf("%s: the watch ended after %s: %v", query, time.Since(start), err)
 			}
 
-			lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+			lines := slices.Collect(strings.Lines(string(text)))
+			if len(lines) != len(events) {
+				t.Fatalf("%s: got %s, want %s", query, text, events)
+			}
 			for i, event := range events {
-				if len(lines) != len(events) || !strings.Contains(lines[i], `"type":"`+event+`"`) {
+				if !strings.Contains(lines[i], `"type":"`+event+`"`) {
 					t.Errorf("%s: got %s, want %s", query, text, events)
 				}
 			}
