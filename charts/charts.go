@@ -1,5 +1,5 @@
-// Package charts owns the charts that a program of ours carries: the one of its own version, so that what it installs
-// and what it was tested with are the same.
+// Package charts embeds the Helm charts that our programs install. So a program installs the chart of its own version, with which it
+// was tested.
 package charts
 
 import "embed"
