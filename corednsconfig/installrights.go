@@ -19,7 +19,7 @@ import (
 )
 
 // newInstaller returns an engine for the specified chart, or for the one in this program.
-func newInstaller(source install.Source, platform client.Reader, namespace string, call time.Duration) (*install.Engine, error) {
+func newInstaller(source install.Source, platform client.Reader, namespace string, timeout time.Duration) (*install.Engine, error) {
 	chart := install.NamedChart(source)
 	if source.Chart == "" {
 		var err error
@@ -27,12 +27,15 @@ func newInstaller(source install.Source, platform client.Reader, namespace strin
 			return nil, err
 		}
 	}
-	return install.New(install.Options{Chart: chart, Platform: platform, Namespace: namespace, Call: call}), nil
+	return install.New(install.Options{Chart: chart, Platform: platform, Namespace: namespace, Call: timeout}), nil
 }
 
-// installs returns the permissions to install external-dns as the DNSForwardings in the files specify.
-func (r rightsCommand) installs(ctx context.Context) ([]rbac.Right, error) {
-	engine, err := newInstaller(r.ExternalDNS, nil, r.Namespace, 0)
+// installRights returns the permissions to install external-dns as the DNSForwardings in the files specify.
+func (r rightsCommand) installRights(ctx context.Context) ([]rbac.Right, error) {
+	// Nothing is installed, so the engine needs no access to the management cluster.
+	var noPlatform client.Reader
+	const defaultTimeout = 0
+	engine, err := newInstaller(r.ExternalDNS, noPlatform, r.Namespace, defaultTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +59,7 @@ func (r rightsCommand) installs(ctx context.Context) ([]rbac.Right, error) {
 		}
 
 		for i, chosen := range f.Spec.ExternalDNS.Installs {
-			rights, err := r.install(ctx, engine, f, chosen)
+			rights, err := r.rightsOfInstall(ctx, engine, f, chosen)
 			if err != nil {
 				return nil, fmt.Errorf("--forwarding: %s: spec.externalDNS.installs[%d].%w", file, i, err)
 			}
@@ -66,18 +69,19 @@ func (r rightsCommand) installs(ctx context.Context) ([]rbac.Right, error) {
 	return rbac.As[rbac.Right](all), nil
 }
 
-// install returns the permissions for one installation.
-func (r rightsCommand) install(
+// rightsOfInstall returns the permissions for one installation.
+func (r rightsCommand) rightsOfInstall(
 	ctx context.Context, engine *install.Engine, f v1alpha1.DNSForwarding, chosen v1alpha1.Install,
 ) ([]install.Right, error) {
-	w, err := install.WishOf(chosen, install.Place{
+	const noDrainTimeout = 0
+	desired, err := install.WishOf(chosen, install.Place{
 		ClusterName: r.Cluster, ClusterNamespace: r.Cluster, Environment: f.Spec.ExternalDNS.Environment,
 		ProviderName: f.Name, ProviderNamespace: r.Namespace,
-	}, 0)
+	}, noDrainTimeout)
 	if err != nil {
 		return nil, err
 	}
-	return engine.Rights(ctx, w)
+	return engine.Rights(ctx, desired)
 }
 
 // readOnly returns the rights without verbs that change objects.

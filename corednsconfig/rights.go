@@ -94,7 +94,7 @@ type rightsCommand struct {
 }
 
 func (r rightsCommand) Run(ctx context.Context, s process.Streams) error {
-	installRights, err := r.installs(ctx)
+	installRights, err := r.installRights(ctx)
 	if err != nil {
 		return err
 	}

@@ -121,7 +121,7 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 		return err
 	}
 	engine, err := rollout.New(rollout.Options{
-		Log: log, Call: c.Call, Converge: c.Converge, Command: c.CoreDNS, Platform: platform(direct),
+		Log: log, Call: c.Call, Converge: c.Converge, Command: c.CoreDNS, Platform: cachedClusterID(direct),
 		Notify: func(cluster string, e rollout.Event) { reconciler.Notify(cluster, e) },
 	})
 	if err != nil {
@@ -139,18 +139,19 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 // rightsToRequest returns the permissions for a cluster's AccessRequest, and whether they are known.
 func rightsToRequest(reconciler *controller.Controller, cluster fleet.Cluster) ([]fleet.Right, bool) {
 	rendered, known := reconciler.Rights(cluster)
-	installs := rbac.As[rbac.Right](rendered)
-	var needed need
+	forExternalDNS := rbac.As[rbac.Right](rendered) // As only converts between the packages' types for permissions
+	var needed need                                 // the zero value includes the permissions to write
 	if !reconciler.Writes(cluster) {
 		needed.Mode = string(v1alpha1.Plan)
-		installs = readOnly(installs)
+		forExternalDNS = readOnly(forExternalDNS)
 	}
-	all := slices.Concat(rights(needed, kubeSystem), installs)
+	forClusterDNS := rights(needed, kubeSystem)
+	all := slices.Concat(forClusterDNS, forExternalDNS)
 	return rbac.As[fleet.Right](all), known
 }
 
-// platform returns a function that identifies the cluster of the reader, by an ID that never changes.
-func platform(r client.Reader) func(context.Context) (string, error) {
+// cachedClusterID returns a function that identifies the cluster of the reader, by the UID of kube-system, which never changes.
+func cachedClusterID(r client.Reader) func(context.Context) (string, error) {
 	var mu sync.Mutex
 	var uid string
 	return func(ctx context.Context) (string, error) {
