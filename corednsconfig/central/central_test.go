@@ -126,6 +126,8 @@ func TestEveryClusterWritesTheSharedZones(t *testing.T) {
 	}
 }
 
+// Each zone has a key for each of its two name servers, and three placeholders, which end with $. A placeholder has no record, and keeps
+// CoreDNS from answering with the records below its name. eu.openmcp.cluster, which is between two zones, has one too.
 func TestKeys(t *testing.T) {
 	keys := landscape().Keys()
 	const absent = ""

@@ -39,10 +39,10 @@ func Corefile(l Landscape, s Server) (string, error) {
 
 // zones writes the server block for the landscape's zones.
 func (f *corefileWriter) zones(l Landscape, s Server) {
-	names := forwardZones(l.Zones)
-	var wildcardZones []string // zones in which queries for missing names continue at the block for wildcards
+	hostZones := forwardZones(l.Zones) // without reverse zones
+	var wildcardZones []string         // zones in which queries for missing names continue at the block for wildcards
 	if s.Wildcards {
-		wildcardZones = names
+		wildcardZones = hostZones
 	}
 
 	f.open("%s", s.origins(l.Zones))
@@ -61,6 +61,7 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 	}
 	f.cache(s, s.MaxTTL)
 
+	// A query with the label * or "any" must not reach the etcd plugin, which would answer with the records of all matching names.
 	f.line("# At other places in a name, the name does not exist.")
 	f.open("template IN ANY %s", strings.Join(l.Zones, " "))
 	f.line(`match (^|\.)(any|\*)\.`)
@@ -69,15 +70,16 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 	f.line("fallthrough")
 	f.close()
 
-	f.acme(names, s.ACMEDomain)
+	f.acme(hostZones, s.ACMEDomain)
+	// Queries for these two types are kept from the etcd plugin, too, because it would answer NXDOMAIN for names that exist.
 	f.line("# For these types it only finds keys, and would answer that existing names do not exist.")
 	f.noData("CNAME", l.Zones)
-	f.noData("PTR", names)
+	f.noData("PTR", hostZones)
 
 	f.etcd(l, s, wildcardZones)
 	if len(wildcardZones) > 0 {
 		f.open("forward . 127.0.0.1:%d", s.WildcardPort)
-		f.line("max_fails 0")
+		f.line("max_fails 0") // the block for wildcards is never considered down
 		f.close()
 	}
 	f.close()
@@ -135,6 +137,8 @@ func (f *corefileWriter) reload(s Server) {
 	if !s.Reload || !hasCertificate {
 		return
 	}
+	// The certificates are imported only so that their renewal counts as a change of the Corefile. A dummy block of the hosts plugin, for a
+	// zone that does not exist, takes their lines.
 	f.line("# The plugin reload also compares imported files, so a renewed certificate is used. This block answers no queries.")
 	f.open("hosts /dev/null renewed.invalid")
 	f.lineIf(s.TLS.CertFile != "", "import %s", s.TLS.CertFile)

@@ -35,10 +35,11 @@ const NameServerTTL = 300
 func (l Landscape) Keys() map[string]string {
 	keys := map[string]string{}
 	for _, zone := range l.allZones() {
+		// A key has the labels of its name in reverse order: ns.dns.example.org is at …/org/example/dns/ns. Placeholders end with "$".
 		dir := l.keyPath(zone)
 		keys[dir+"/$"] = placeholder(zone, 1)
 		keys[dir+"/dns/$"] = placeholder("dns."+zone, 1)
-		keys[dir+"/dns/apex/$"] = placeholder(zone, 3)
+		keys[dir+"/dns/apex/$"] = placeholder(zone, 3) // dns, apex and $ follow the zone's path
 		for i, addr := range l.NameServers {
 			key := fmt.Sprintf("%s%s%d", dir, nameServerPrefix, i+1)
 			keys[key] = encode(value{Host: addr.Unmap().String(), TTL: NameServerTTL, Group: "ns.dns." + zone})
@@ -53,8 +54,8 @@ func (l Landscape) Keys() map[string]string {
 // nameServerPrefix is the start of the keys of name servers, below the zone's path: /dns/ns/ns1, /dns/ns/ns2 and so on.
 const nameServerPrefix = "/dns/ns/ns"
 
-// placeholder returns the value of a key without a record. CoreDNS omits an alias of a name to itself from answers with
-// addresses and texts, and port -1 from answers with services. strip is the number of segments in the key after the path of the name.
+// placeholder returns the value of a key that appears in no answer. Its host is the name itself, which CoreDNS omits from A, AAAA and TXT
+// answers. Its port is -1, which CoreDNS omits from SRV answers. strip is the number of segments in the key after the path of the name.
 func placeholder(name string, strip int) string {
 	return encode(value{Host: name, Port: -1, Priority: -1, TargetStrip: strip, Group: name})
 }

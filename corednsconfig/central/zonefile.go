@@ -80,7 +80,9 @@ func (s Server) checkOverlap(l Landscape) error {
 	var errs []error
 	for i, z := range s.ZoneFiles {
 		for _, zone := range l.allZones() {
-			isInClusterZone := dnsname.InZone(z.Zone, zone) && !slices.Contains(l.Zones, zone)
+			// A zone file may be below a base domain, but not below a zone in which clusters publish names.
+			isBaseDomain := slices.Contains(l.Zones, zone)
+			isInClusterZone := dnsname.InZone(z.Zone, zone) && !isBaseDomain
 			if z.Zone == zone || isInClusterZone {
 				errs = append(errs, fmt.Errorf("zoneFiles[%d].zone is %q: must not be a zone in %s, whose names are in etcd", i, z.Zone, zone))
 			}
