@@ -74,11 +74,11 @@ type Controller struct {
 	queue   priorityqueue.PriorityQueue[request]
 	retries workqueue.TypedRateLimiter[request]
 
-	mu          sync.Mutex // for the fields that both controllers use
-	forwardings map[string]*forwarding
-	clusters    map[string]*clusterState
-	jobs        map[request]*job             // the last ones that were enqueued
-	rights      map[string]cachedPermissions // for external-dns, by cluster
+	mu              sync.Mutex // for the fields that both controllers use
+	forwardings     map[string]*forwarding
+	clusters        map[string]*clusterState
+	jobs            map[request]*job             // the last ones that were enqueued
+	permissionCache map[string]cachedPermissions // for external-dns, by cluster
 
 	// Only Reconcile uses these fields.
 	listed    time.Time // when the clusters were last listed
@@ -93,14 +93,14 @@ func New(c client.Client, opts Options) *Controller {
 	opts.Settle = cmp.Or(opts.Settle, 500*time.Millisecond)
 	opts.Parallel = cmp.Or(opts.Parallel, 50)
 	return &Controller{
-		opts:        opts,
-		client:      c,
-		trigger:     make(chan event.GenericEvent, 1),
-		queue:       priorityqueue.New[request]("cluster"),
-		retries:     workqueue.NewTypedItemExponentialFailureRateLimiter[request](firstRetry, longestRetry),
-		forwardings: map[string]*forwarding{},
-		clusters:    map[string]*clusterState{},
-		rights:      map[string]cachedPermissions{},
+		opts:            opts,
+		client:          c,
+		trigger:         make(chan event.GenericEvent, 1),
+		queue:           priorityqueue.New[request]("cluster"),
+		retries:         workqueue.NewTypedItemExponentialFailureRateLimiter[request](firstRetry, longestRetry),
+		forwardings:     map[string]*forwarding{},
+		clusters:        map[string]*clusterState{},
+		permissionCache: map[string]cachedPermissions{},
 	}
 }
 

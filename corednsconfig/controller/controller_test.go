@@ -19,6 +19,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
+// In these tests, numbered(n) are the clusters kubeconfig/dns/c000, c001 and so on, and "local" is the management cluster. A new
+// DNSForwarding has the upstream 10.0.0.53. w.contents returns the rules in the clusters as CLUSTER=ZONE>UPSTREAM. Time is simulated.
+
 const zone = "openmcp.cluster"
 
 // selectOnly selects clusters by name.
@@ -35,19 +38,19 @@ func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 		w := newFixture(t, numbered(21)...)
 		w.start(forwarding("landscape", zone))
 		for _, step := range []struct {
-			after time.Duration
-			stage v1alpha1.Stage
-			have  int
-			ready string
+			after      time.Duration
+			stage      v1alpha1.Stage
+			configured int // the number of clusters that have the rules
+			ready      string
 		}{
-			{after: 10 * time.Second, stage: v1alpha1.StageCanary, have: 0, ready: "0/21"},
-			{after: 60 * time.Second, stage: v1alpha1.StagePart, have: 1, ready: "1/21"},
-			{after: 60 * time.Second, stage: v1alpha1.StageRest, have: 4, ready: "4/21"},
-			{after: 65 * time.Second, stage: v1alpha1.StageDone, have: 21, ready: "21/21"},
+			{after: 10 * time.Second, stage: v1alpha1.StageCanary, configured: 0, ready: "0/21"},
+			{after: 60 * time.Second, stage: v1alpha1.StagePart, configured: 1, ready: "1/21"},
+			{after: 60 * time.Second, stage: v1alpha1.StageRest, configured: 4, ready: "4/21"},
+			{after: 65 * time.Second, stage: v1alpha1.StageDone, configured: 21, ready: "21/21"},
 		} {
 			time.Sleep(step.after)
 			s := w.get("landscape").Status
-			if s.Stage != step.stage || w.configured() != step.have || s.Ready != step.ready {
+			if s.Stage != step.stage || w.configured() != step.configured || s.Ready != step.ready {
 				t.Errorf("after %s: stage %s, %d clusters have it, ready %s; want %+v", step.after, s.Stage, w.configured(), s.Ready, step)
 			}
 		}
@@ -141,7 +144,7 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 
 // A permission that is granted late is noticed within half a minute, although other errors are retried only every five minutes by then.
 func TestAMissingPermissionIsGranted(t *testing.T) {
-	for missing := 20 * time.Minute; missing < 25*time.Minute; missing += 100 * time.Second {
+	for missing := 20 * time.Minute; missing < 25*time.Minute; missing += 100 * time.Second { // several moments within five minutes
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t, numbered(1)...)
 			s := w.clusters["kubeconfig/dns/c000"]
@@ -153,7 +156,8 @@ func TestAMissingPermissionIsGranted(t *testing.T) {
 				t.Errorf("%+v", c)
 			}
 			w.mu.Lock()
-			s.behavior, s.applyTime = "", time.Second
+			s.behavior = "" // the permission is granted
+			s.applyTime = time.Second
 			w.mu.Unlock()
 			time.Sleep(40 * time.Second)
 			w.wantStates("landscape", "c000=Ready")
@@ -239,7 +243,7 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 				w.clusters["kubeconfig/dns/c000"].behavior = behavior // it would be the canary
 				w.start(forwarding("landscape", zone))
 				time.Sleep(10 * time.Minute)
-				wantOthersReady := func(has string) {
+				wantOthersReady := func(rules string) {
 					t.Helper()
 					w.wantStates("landscape", "c000="+string(c.state)+" c001=Ready c002=Ready")
 					s := w.get("landscape").Status
@@ -252,8 +256,8 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 					if !slices.ContainsFunc(s.Clusters[0].Conditions, hasReason) {
 						t.Errorf("no condition contains %q: %+v", c.reason, s.Clusters[0].Conditions)
 					}
-					if contents := w.contents(); contents != "c001="+has+" c002="+has {
-						t.Errorf("the clusters have %s, want %s in the others", contents, has)
+					if contents := w.contents(); contents != "c001="+rules+" c002="+rules {
+						t.Errorf("the clusters have %s, want %s in the others", contents, rules)
 					}
 				}
 

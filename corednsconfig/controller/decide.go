@@ -152,7 +152,7 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 
 	for _, fwd := range oldestFirst {
 		fwd.rememberSpec(c.clusters)
-		if why := fwd.whyKept(); why != "" {
+		if why := fwd.whyKept(); why != "" { // some clusters are kept unchanged, because a selector matches nothing
 			c.opts.Events.emit(fwd.object, rollout.Event{Reason: noMatch, Message: why}, "")
 		}
 	}
@@ -197,9 +197,9 @@ func (c *Controller) enqueue(jobs map[request]*job) {
 
 // whyRolledBack returns the first cluster that was rolled back, and the reason.
 func (fwd *forwarding) whyRolledBack() string {
-	for _, rec := range fwd.records() {
-		if rec.State == v1alpha1.StateRolledBack {
-			return "cluster " + rec.Name + " was rolled back: " + rec.RolledBack
+	for _, clusterStatus := range fwd.clusterStatuses() {
+		if clusterStatus.State == v1alpha1.StateRolledBack {
+			return "cluster " + clusterStatus.Name + " was rolled back: " + clusterStatus.RolledBack
 		}
 	}
 	return ""
@@ -214,17 +214,17 @@ func (c *Controller) markOrphans(now time.Time) {
 		if after := fwd.object.Spec.OrphanAfter; after != nil {
 			timeout = after.Duration
 		}
-		for id, rec := range fwd.clusters {
-			isOverdue := rec.LeavingSince != nil && now.Sub(rec.LeavingSince.Time) >= timeout
-			if !isOverdue || !c.isRemovalStuck(id, rec) {
+		for id, clusterStatus := range fwd.clusters {
+			isOverdue := clusterStatus.LeavingSince != nil && now.Sub(clusterStatus.LeavingSince.Time) >= timeout
+			if !isOverdue || !c.isRemovalStuck(id, clusterStatus) {
 				continue
 			}
 
-			if rec.State != v1alpha1.StateOrphaned {
-				rec.State = v1alpha1.StateOrphaned
+			if clusterStatus.State != v1alpha1.StateOrphaned {
+				clusterStatus.State = v1alpha1.StateOrphaned
 				text := "forwarding rules may be left in the cluster, because they could not be " +
-					"removed within " + timeout.String() + "; " + failureMessage(rec)
-				fwd.setCondition(rec, v1alpha1.Orphaned, metav1.ConditionTrue, "NotRemoved", text)
+					"removed within " + timeout.String() + "; " + failureMessage(clusterStatus)
+				fwd.setCondition(clusterStatus, v1alpha1.Orphaned, metav1.ConditionTrue, "NotRemoved", text)
 				c.opts.Events.emit(fwd.object, rollout.Event{Reason: orphaned, Message: text}, id)
 			}
 			if !fwd.deleting() && c.clusters[id].isGone() {
@@ -235,12 +235,12 @@ func (c *Controller) markOrphans(now time.Time) {
 }
 
 // isRemovalStuck reports whether a leaving cluster cannot be used, or its jobs fail.
-func (c *Controller) isRemovalStuck(id string, rec *v1alpha1.ClusterStatus) bool {
+func (c *Controller) isRemovalStuck(id string, clusterStatus *v1alpha1.ClusterStatus) bool {
 	if !c.clusters[id].isUsable() {
 		return true
 	}
-	isUnreachable := meta.IsStatusConditionFalse(rec.Conditions, v1alpha1.Reachable)
-	if awaitsRemoval(rec) && !isUnreachable {
+	isUnreachable := meta.IsStatusConditionFalse(clusterStatus.Conditions, v1alpha1.Reachable)
+	if awaitsRemoval(clusterStatus) && !isUnreachable {
 		return false // the removal has not been tried yet
 	}
 	return c.hasFailedJob(id)
@@ -263,8 +263,8 @@ func (s *clusterState) isGone() bool {
 
 // finished reports whether a DNSForwarding is being deleted, and all its forwarding rules are removed or orphaned.
 func (fwd *forwarding) finished() bool {
-	for _, rec := range fwd.clusters {
-		if rec.State != v1alpha1.StateOrphaned {
+	for _, clusterStatus := range fwd.clusters {
+		if clusterStatus.State != v1alpha1.StateOrphaned {
 			return false
 		}
 	}
@@ -282,23 +282,23 @@ func (s *clusterState) markUnreachable(oldestFirst []*forwarding) {
 		reason, text = string(s.Err.Reason), s.Err.Text
 	}
 	for _, fwd := range oldestFirst {
-		if rec := fwd.clusters[s.ID]; rec != nil {
-			fwd.setUnreachable(rec, reason, text)
+		if clusterStatus := fwd.clusters[s.ID]; clusterStatus != nil {
+			fwd.setUnreachable(clusterStatus, reason, text)
 		}
 	}
 }
 
 // setUnreachable adds the reason to the status of one cluster. Its forwarding rules may still exist.
-func (fwd *forwarding) setUnreachable(rec *v1alpha1.ClusterStatus, reason, text string) {
-	fwd.setCondition(rec, v1alpha1.Reachable, metav1.ConditionFalse, reason, text)
-	if rec.LeavingSince == nil && !fwd.lostZone(rec) {
-		rec.State = v1alpha1.StateUnreachable
+func (fwd *forwarding) setUnreachable(clusterStatus *v1alpha1.ClusterStatus, reason, text string) {
+	fwd.setCondition(clusterStatus, v1alpha1.Reachable, metav1.ConditionFalse, reason, text)
+	if clusterStatus.LeavingSince == nil && !fwd.hasZoneConflict(clusterStatus) {
+		clusterStatus.State = v1alpha1.StateUnreachable
 	}
 }
 
 // setReachable updates the status after a response of the API server.
-func (fwd *forwarding) setReachable(rec *v1alpha1.ClusterStatus) {
-	if !meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Reachable) {
-		fwd.setCondition(rec, v1alpha1.Reachable, metav1.ConditionTrue, "Answers", "its API server responds")
+func (fwd *forwarding) setReachable(clusterStatus *v1alpha1.ClusterStatus) {
+	if !meta.IsStatusConditionTrue(clusterStatus.Conditions, v1alpha1.Reachable) {
+		fwd.setCondition(clusterStatus, v1alpha1.Reachable, metav1.ConditionTrue, "Answers", "its API server responds")
 	}
 }

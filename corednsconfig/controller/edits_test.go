@@ -19,9 +19,14 @@ import (
 	"github.com/spokedns/spokedns/internal/edittest"
 )
 
-// sampleEvery selects the edits that run without EDITS=all.
+// Without EDITS=all, only one of every sampleEvery edits runs.
 const sampleEvery = 20
 
+// Each generated edit of the working DNSForwardings, such as a misspelled or removed field, must keep these properties:
+//   - Damage begins in a single cluster.
+//   - The status claims nothing that does not work.
+//   - A misspelled selector loses nothing, and the status names it. An edit that means the same loses nothing either.
+//   - Reverting the edit restores everything.
 func TestEditsKeepAllProperties(t *testing.T) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64)
 	if err != nil {
@@ -118,8 +123,9 @@ const ownNames = "external-dns"
 // editedFleet records which answers its clusters lose.
 type editedFleet struct {
 	*fixture
-	store          *store
-	expected, lost sets.Set[answer]
+	store    *store
+	expected sets.Set[answer] // what worked before the edit
+	lost     sets.Set[answer] // those of them that were missing at any time since
 }
 
 func newEditedFleet(t *testing.T) *editedFleet {
@@ -201,8 +207,8 @@ func (w *editedFleet) answers() sets.Set[answer] {
 func (w *editedFleet) configuration() string {
 	rules := map[string][]string{}
 	for _, s := range w.clusters {
-		_, has := w.snapshot(s)
-		rules[s.Name] = slices.Sorted(slices.Values(has))
+		_, current := w.snapshot(s)
+		rules[s.Name] = slices.Sorted(slices.Values(current))
 	}
 	return fmt.Sprint(rules, w.helm.contents())
 }

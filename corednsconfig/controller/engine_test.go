@@ -20,7 +20,7 @@ import (
 const callTime = 1100 * time.Millisecond
 
 // beginCall records a call to a cluster, and simulates its duration and failures. The returned function ends the call.
-func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster) (*spoke, func(), error) {
+func (w *fixture) beginCall(ctx context.Context, operation string, c rollout.Cluster) (*spoke, func(), error) {
 	w.mu.Lock()
 	s := w.clusters[c.Name]
 	if s == nil {
@@ -34,12 +34,12 @@ func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster)
 		w.t.Errorf("%s is reached by %v", c.Name, c.Config)
 	}
 	s.busy = true
-	s.calls = append(s.calls, call{what, time.Now()})
-	if what == "apply" || what == "remove" {
-		w.log = append(w.log, what+" "+c.Name)
+	s.calls = append(s.calls, call{operation, time.Now()})
+	if operation == "apply" || operation == "remove" {
+		w.log = append(w.log, operation+" "+c.Name)
 	}
 	behavior := s.behavior
-	duration := s.durationOf(what)
+	duration := s.durationOf(operation)
 	w.mu.Unlock()
 	endCall := func() {
 		w.mu.Lock()
@@ -59,8 +59,8 @@ func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster)
 	return s, endCall, nil
 }
 
-func (s *spoke) durationOf(what string) time.Duration {
-	switch what {
+func (s *spoke) durationOf(operation string) time.Duration {
+	switch operation {
 	case "apply":
 		return s.applyTime
 	case "plan":
@@ -128,7 +128,7 @@ func (w *fixture) forwarded(c rollout.Cluster) (names []string) {
 	return names
 }
 
-// conditionValues has the conditions that are True or False. All others are Unknown.
+// conditionValues has the conditions that are True or False, separated by spaces. All others are Unknown.
 type conditionValues struct{ isTrue, isFalse string }
 
 func whenUnsupported() conditionValues {
@@ -179,7 +179,7 @@ func report(values conditionValues, message string) rollout.Report {
 	return r
 }
 
-// snapshot returns the current behavior and forwarded zones of a cluster.
+// snapshot returns the current behavior and rules of a cluster.
 func (w *fixture) snapshot(s *spoke) (behavior string, existing []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

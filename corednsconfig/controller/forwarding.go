@@ -24,8 +24,8 @@ const CanaryLabel = v1alpha1.Group + "/canary"
 // on, the status is written from it.
 type forwarding struct {
 	object          *v1alpha1.DNSForwarding
-	newest          v1alpha1.Revision
-	revisions       map[string]v1alpha1.Revision
+	newest          v1alpha1.Revision            // the rules in the current spec
+	revisions       map[string]v1alpha1.Revision // versions of the rules, by name
 	clusters        map[string]*v1alpha1.ClusterStatus
 	selector        labels.Selector
 	specError       string          // why the spec is invalid; then nothing is changed
@@ -101,12 +101,12 @@ func (fwd *forwarding) setNewest(newest v1alpha1.Revision) {
 	isFirstRead := fwd.newest.Name == ""
 	fwd.newest = newest
 	fwd.revisions[newest.Name] = newest
-	for _, rec := range fwd.clusters {
+	for _, clusterStatus := range fwd.clusters {
 		// After a restart, a cluster without rules keeps the state from the status, such as Refused or Planned.
-		keepsStoredState := isFirstRead && !hasRevision(rec)
-		if rec.LeavingSince == nil && rec.Revision != newest.Name && !keepsStoredState {
-			rec.State = v1alpha1.StatePending
-			rec.RolledBack = ""
+		keepsStoredState := isFirstRead && !hasRevision(clusterStatus)
+		if clusterStatus.LeavingSince == nil && clusterStatus.Revision != newest.Name && !keepsStoredState {
+			clusterStatus.State = v1alpha1.StatePending
+			clusterStatus.RolledBack = ""
 		}
 	}
 }
@@ -115,19 +115,21 @@ func (fwd *forwarding) name() string   { return fwd.object.Name }
 func (fwd *forwarding) uid() types.UID { return fwd.object.UID }
 func (fwd *forwarding) deleting() bool { return fwd.object.DeletionTimestamp != nil }
 func (fwd *forwarding) planning() bool { return fwd.object.Spec.Mode != v1alpha1.Apply }
+
+// contribution returns what this DNSForwarding adds to the DNS of a cluster: the rules of a revision, and how they are verified.
 func (fwd *forwarding) contribution(r v1alpha1.Revision) contribution {
 	return contribution{revision: r, probes: fwd.object.Spec.Probes, gate: fwd.object.Spec.Rollout.LoadGate}
 }
 
 // assigned returns the contribution with the revision of a cluster.
-func (fwd *forwarding) assigned(rec *v1alpha1.ClusterStatus) contribution {
-	c := fwd.contribution(fwd.revisions[rec.Revision])
-	c.isLeaving = rec.LeavingSince != nil
+func (fwd *forwarding) assigned(clusterStatus *v1alpha1.ClusterStatus) contribution {
+	c := fwd.contribution(fwd.revisions[clusterStatus.Revision])
+	c.isLeaving = clusterStatus.LeavingSince != nil
 	return c
 }
 
-// records returns the statuses of all clusters, sorted by name.
-func (fwd *forwarding) records() []*v1alpha1.ClusterStatus {
+// clusterStatuses returns the statuses of all clusters, sorted by name.
+func (fwd *forwarding) clusterStatuses() []*v1alpha1.ClusterStatus {
 	return slices.SortedFunc(maps.Values(fwd.clusters), func(x, y *v1alpha1.ClusterStatus) int { return strings.Compare(x.Name, y.Name) })
 }
 
@@ -149,7 +151,7 @@ func (fwd *forwarding) updateMembers(clusters map[string]*clusterState, now time
 	if fwd.deleting() && fwd.deletionSeen.IsZero() {
 		fwd.deletionSeen = now
 	}
-	fwd.keepDeselected(clusters)
+	fwd.keepDeselected(clusters) // clusters that a mistake in the selector has deselected do not leave
 	fwd.addSelected(clusters)
 	fwd.markDeselected(clusters, now)
 }
@@ -160,41 +162,41 @@ func (fwd *forwarding) addSelected(clusters map[string]*clusterState) {
 		if !s.present || !fwd.selects(s.Cluster) {
 			continue
 		}
-		rec := fwd.clusters[id]
-		if rec == nil {
+		clusterStatus := fwd.clusters[id]
+		if clusterStatus == nil {
 			fwd.clusters[id] = &v1alpha1.ClusterStatus{Name: id, State: v1alpha1.StatePending}
 			delete(s.planDigests, fwd.name()) // the plan was part of the old status
-		} else if rec.LeavingSince != nil {
-			fwd.cancelRemoval(rec, s)
+		} else if clusterStatus.LeavingSince != nil {
+			fwd.cancelRemoval(clusterStatus, s)
 		}
 	}
 }
 
 // cancelRemoval returns a leaving cluster to the rollout. Unless it has the newest revision, it is planned again and waits for its step.
-func (fwd *forwarding) cancelRemoval(rec *v1alpha1.ClusterStatus, s *clusterState) {
-	rec.LeavingSince = nil
-	rec.State = v1alpha1.StateUnderWay
-	if rec.Revision != fwd.newest.Name {
-		rec.State = v1alpha1.StatePending
+func (fwd *forwarding) cancelRemoval(clusterStatus *v1alpha1.ClusterStatus, s *clusterState) {
+	clusterStatus.LeavingSince = nil
+	clusterStatus.State = v1alpha1.StateUnderWay
+	if clusterStatus.Revision != fwd.newest.Name {
+		clusterStatus.State = v1alpha1.StatePending
 		delete(s.planDigests, fwd.name())
 	}
-	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Orphaned)
+	meta.RemoveStatusCondition(&clusterStatus.Conditions, v1alpha1.Orphaned)
 	s.rulesDigest = "" // the removed rules must be written again
 }
 
 // markDeselected marks clusters that are no longer selected as leaving, or forgets them if nothing was assigned to them.
 func (fwd *forwarding) markDeselected(clusters map[string]*clusterState, now time.Time) {
-	for id, rec := range fwd.clusters {
-		if !isMember(rec) || !fwd.isKnownToDeselect(clusters[id]) {
+	for id, clusterStatus := range fwd.clusters {
+		if !isMember(clusterStatus) || !fwd.isKnownToDeselect(clusters[id]) {
 			continue
 		}
-		if !hasAssignment(rec) {
+		if !hasAssignment(clusterStatus) {
 			delete(fwd.clusters, id)
 			continue
 		}
-		rec.LeavingSince = &metav1.Time{Time: now}
-		rec.State = v1alpha1.StatePending
-		rec.Diff = ""
+		clusterStatus.LeavingSince = &metav1.Time{Time: now}
+		clusterStatus.State = v1alpha1.StatePending
+		clusterStatus.Diff = ""
 	}
 }
 
@@ -213,21 +215,21 @@ func (fwd *forwarding) isKnownToDeselect(s *clusterState) bool {
 // resolveConflicts stops the rollout in clusters in which an older DNSForwarding has one of our zones. They keep our earlier rules,
 // except for the zones that the older one has written.
 func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
-	for id, rec := range fwd.clusters {
-		if rec.LeavingSince != nil {
+	for id, clusterStatus := range fwd.clusters {
+		if clusterStatus.LeavingSince != nil {
 			continue
 		}
 		zone, olderName := conflictingZone(fwd.newest, stayingIn(id, olderOnes))
 		switch {
 		case zone != "":
-			rec.State = v1alpha1.StateRefused
-			rec.Diff = ""
-			fwd.setCondition(rec, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
+			clusterStatus.State = v1alpha1.StateRefused
+			clusterStatus.Diff = ""
+			fwd.setCondition(clusterStatus, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
 				"zone "+zone+" is forwarded by DNSForwarding "+olderName+", which is older. Specify the zone in only one of the two")
-		case fwd.lostZone(rec): // the status has a conflict that has ended
-			fwd.forgetUnusedRevision(rec, olderOnes)
-			meta.RemoveStatusCondition(&rec.Conditions, rollout.Conflict)
-			rec.State = v1alpha1.StatePending
+		case fwd.hasZoneConflict(clusterStatus): // the status has a conflict that has ended
+			fwd.forgetUnusedRevision(clusterStatus, olderOnes)
+			meta.RemoveStatusCondition(&clusterStatus.Conditions, rollout.Conflict)
+			clusterStatus.State = v1alpha1.StatePending
 		}
 	}
 }
@@ -235,7 +237,7 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 // stayingIn returns the DNSForwardings that have a cluster in their status, and are not leaving it.
 func stayingIn(id string, forwardings []*forwarding) (staying []*forwarding) {
 	for _, fwd := range forwardings {
-		if rec := fwd.clusters[id]; rec != nil && rec.LeavingSince == nil && !fwd.deleting() {
+		if clusterStatus := fwd.clusters[id]; clusterStatus != nil && clusterStatus.LeavingSince == nil && !fwd.deleting() {
 			staying = append(staying, fwd)
 		}
 	}
@@ -244,30 +246,32 @@ func stayingIn(id string, forwardings []*forwarding) (staying []*forwarding) {
 
 // forgetUnusedRevision is called at the end of a conflict. If the cluster gets all our zones from older DNSForwardings that are
 // leaving, our revision is unassigned. Our rules then return step by step in a rollout, and not in all clusters at once.
-func (fwd *forwarding) forgetUnusedRevision(rec *v1alpha1.ClusterStatus, olderOnes []*forwarding) {
-	used := zonesOf(fwd.revisions[rec.Revision])
+func (fwd *forwarding) forgetUnusedRevision(clusterStatus *v1alpha1.ClusterStatus, olderOnes []*forwarding) {
+	used := zonesOf(fwd.revisions[clusterStatus.Revision])
 	for _, older := range olderOnes {
-		if theirs := older.clusters[rec.Name]; theirs != nil && awaitsRemoval(theirs) {
+		if theirs := older.clusters[clusterStatus.Name]; theirs != nil && awaitsRemoval(theirs) {
 			replaced := zonesOf(older.revisions[theirs.Revision])
 			used = slices.DeleteFunc(used, func(zone string) bool { return slices.Contains(replaced, zone) })
 		}
 	}
 	if len(used) == 0 {
-		rec.Revision = ""
+		clusterStatus.Revision = ""
 	}
 }
 
 const zoneTaken = "ZoneTaken"
 
-// lostZone reports whether an older DNSForwarding has one of our zones in the cluster.
-func (fwd *forwarding) lostZone(rec *v1alpha1.ClusterStatus) bool {
-	c := meta.FindStatusCondition(rec.Conditions, rollout.Conflict)
+// hasZoneConflict reports whether the cluster's status has a conflict with an older DNSForwarding, as last set by resolveConflicts.
+func (fwd *forwarding) hasZoneConflict(clusterStatus *v1alpha1.ClusterStatus) bool {
+	c := meta.FindStatusCondition(clusterStatus.Conditions, rollout.Conflict)
 	return c != nil && c.Status == metav1.ConditionTrue && c.Reason == zoneTaken
 }
 
 // setCondition sets a condition in the status of a cluster.
-func (fwd *forwarding) setCondition(rec *v1alpha1.ClusterStatus, condition string, status metav1.ConditionStatus, reason, message string) {
-	meta.SetStatusCondition(&rec.Conditions, fwd.newCondition(condition, status, reason, message))
+func (fwd *forwarding) setCondition(
+	clusterStatus *v1alpha1.ClusterStatus, condition string, status metav1.ConditionStatus, reason, message string,
+) {
+	meta.SetStatusCondition(&clusterStatus.Conditions, fwd.newCondition(condition, status, reason, message))
 }
 
 // startNext starts the rollout in the next clusters. It returns those in which earlier rules are replaced.
@@ -284,10 +288,10 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 		return nil
 	}
 
-	for _, rec := range fwd.clusters {
-		if rec.State == v1alpha1.StatePlanned { // from mode Plan
-			rec.State = v1alpha1.StatePending
-			rec.Diff = ""
+	for _, clusterStatus := range fwd.clusters {
+		if clusterStatus.State == v1alpha1.StatePlanned { // from mode Plan
+			clusterStatus.State = v1alpha1.StatePending
+			clusterStatus.Diff = ""
 		}
 	}
 
@@ -303,14 +307,14 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 	}
 
 	for _, i := range fwd.withoutOvertaking(next, members, clusters) {
-		rec := fwd.clusters[members[i]]
-		if hasRevision(rec) {
-			replaced = append(replaced, rec.Name)
+		clusterStatus := fwd.clusters[members[i]]
+		if hasRevision(clusterStatus) {
+			replaced = append(replaced, clusterStatus.Name)
 		}
-		rec.Revision = fwd.newest.Name
-		rec.State = v1alpha1.StateUnderWay
-		rec.Diff = ""
-		rec.RolledBack = ""
+		clusterStatus.Revision = fwd.newest.Name
+		clusterStatus.State = v1alpha1.StateUnderWay
+		clusterStatus.Diff = ""
+		clusterStatus.RolledBack = ""
 	}
 	return replaced
 }
@@ -337,8 +341,8 @@ func (fwd *forwarding) steps(members []string, clusters map[string]*clusterState
 // members returns the selected clusters in the order of the rollout.
 func (fwd *forwarding) members(clusters map[string]*clusterState) []string {
 	var ids []string
-	for id, rec := range fwd.clusters {
-		if isMember(rec) {
+	for id, clusterStatus := range fwd.clusters {
+		if isMember(clusterStatus) {
 			ids = append(ids, id)
 		}
 	}
@@ -346,16 +350,16 @@ func (fwd *forwarding) members(clusters map[string]*clusterState) []string {
 }
 
 // isMember reports whether a cluster takes part in rollouts: it is neither leaving, nor kept unchanged after a mistake in the selector.
-func isMember(rec *v1alpha1.ClusterStatus) bool {
-	return rec.LeavingSince == nil && keptMessage(rec, byClusterSelector) == ""
+func isMember(clusterStatus *v1alpha1.ClusterStatus) bool {
+	return clusterStatus.LeavingSince == nil && keptMessage(clusterStatus, byClusterSelector) == ""
 }
 
 // hasRevision reports whether rules have been assigned to a cluster.
-func hasRevision(rec *v1alpha1.ClusterStatus) bool { return rec.Revision != "" }
+func hasRevision(clusterStatus *v1alpha1.ClusterStatus) bool { return clusterStatus.Revision != "" }
 
 // hasAssignment reports whether rules or external-dns have been assigned to a cluster.
-func hasAssignment(rec *v1alpha1.ClusterStatus) bool {
-	return hasRevision(rec) || rec.ExternalDNS != nil
+func hasAssignment(clusterStatus *v1alpha1.ClusterStatus) bool {
+	return hasRevision(clusterStatus) || clusterStatus.ExternalDNS != nil
 }
 
 // inRolloutOrder sorts clusters: those with CanaryLabel first, the management cluster last.
@@ -385,21 +389,21 @@ func (fwd *forwarding) rank(id string, clusters map[string]*clusterState) int {
 }
 
 // awaitsCheck reports whether a cluster has not been checked since the start of this process, or for the newest rules.
-func (fwd *forwarding) awaitsCheck(rec *v1alpha1.ClusterStatus, s *clusterState) bool {
+func (fwd *forwarding) awaitsCheck(clusterStatus *v1alpha1.ClusterStatus, s *clusterState) bool {
 	if !s.isUsable() {
 		return false
 	}
 	if !s.checked {
 		return true
 	}
-	return rec.Revision != fwd.newest.Name && !fwd.lostZone(rec) && s.triedRevisions[fwd.name()] != fwd.newest.Name
+	return clusterStatus.Revision != fwd.newest.Name && !fwd.hasZoneConflict(clusterStatus) && s.triedRevisions[fwd.name()] != fwd.newest.Name
 }
 
 // outcomeOf converts the status of a cluster for [Next]. After the rules were assigned, the cluster is under way until its
 // job ends.
-func (fwd *forwarding) outcomeOf(rec *v1alpha1.ClusterStatus, s *clusterState) Outcome {
-	if rec.Revision == fwd.newest.Name {
-		switch rec.State {
+func (fwd *forwarding) outcomeOf(clusterStatus *v1alpha1.ClusterStatus, s *clusterState) Outcome {
+	if clusterStatus.Revision == fwd.newest.Name {
+		switch clusterStatus.State {
 		case v1alpha1.StateUnderWay, v1alpha1.StatePending:
 			return UnderWay
 		case v1alpha1.StateReady:
@@ -412,9 +416,10 @@ func (fwd *forwarding) outcomeOf(rec *v1alpha1.ClusterStatus, s *clusterState) O
 		return Skipped
 	}
 
+	// The rollout has not reached the cluster. It can start there only after a plan has shown that the cluster is supported.
 	hasPlan := s.isUsable() && s.planDigests[fwd.name()] != ""
-	isSupported := meta.IsStatusConditionTrue(rec.Conditions, rollout.Supported)
-	if hasPlan && rec.State == v1alpha1.StatePending && isSupported && !fwd.lostZone(rec) {
+	isSupported := meta.IsStatusConditionTrue(clusterStatus.Conditions, rollout.Supported)
+	if hasPlan && clusterStatus.State == v1alpha1.StatePending && isSupported && !fwd.hasZoneConflict(clusterStatus) {
 		return Waiting
 	}
 	return Blocked

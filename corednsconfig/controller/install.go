@@ -44,7 +44,7 @@ const (
 type desiredInstall struct {
 	wish      install.Wish
 	digest    string
-	specified bool
+	specified bool  // false: the cluster should have no external-dns from this DNSForwarding
 	err       error // an error in its values or selectors; then the release is kept unchanged
 }
 
@@ -66,7 +66,7 @@ func (c *Controller) specifiedInstall(fwd *forwarding, cluster fleet.Cluster) de
 	if err != nil {
 		return desiredInstall{specified: true, err: err}
 	}
-	if i < 0 {
+	if i < 0 { // no entry of installs selects the cluster
 		return desiredInstall{}
 	}
 	w, err := install.WishOf(spec.Installs[i], install.Place{
@@ -94,7 +94,7 @@ func (c *Controller) addInstallJobs(oldestFirst []*forwarding, jobs map[request]
 	}
 	for _, fwd := range oldestFirst {
 		c.updateDesiredInstalls(fwd)
-		fwd.keepInstalls(c.clusters)
+		fwd.keepInstalls(c.clusters) // protects the releases that a mistake in a selector would change
 	}
 	for _, fwd := range oldestFirst {
 		c.handOverInstalls(fwd, oldestFirst)
@@ -115,8 +115,8 @@ func (c *Controller) addInstallJobs(oldestFirst []*forwarding, jobs map[request]
 // updateDesiredInstalls evaluates spec.externalDNS for each cluster that is not leaving.
 func (c *Controller) updateDesiredInstalls(fwd *forwarding) {
 	fwd.desiredInstalls = map[string]desiredInstall{}
-	for id, rec := range fwd.clusters {
-		if s := c.clusters[id]; s != nil && rec.LeavingSince == nil {
+	for id, clusterStatus := range fwd.clusters {
+		if s := c.clusters[id]; s != nil && clusterStatus.LeavingSince == nil {
 			fwd.desiredInstalls[id] = c.desiredInstallOf(fwd, s.Cluster)
 		}
 	}
@@ -127,8 +127,8 @@ func (c *Controller) updateDesiredInstalls(fwd *forwarding) {
 func (c *Controller) holders(oldestFirst []*forwarding) map[string]*forwarding {
 	out := map[string]*forwarding{}
 	for _, fwd := range oldestFirst {
-		for id, rec := range fwd.clusters {
-			if rec.ExternalDNS != nil && out[id] == nil && c.clusters[id] != nil {
+		for id, clusterStatus := range fwd.clusters {
+			if clusterStatus.ExternalDNS != nil && out[id] == nil && c.clusters[id] != nil {
 				out[id] = fwd
 			}
 		}
@@ -155,7 +155,7 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 		return
 	}
 
-	fwd.skipUnaffected(members, outcomes)
+	fwd.skipUnaffected(members, outcomes) // clusters that the change does not affect must not count as its canaries
 	_, next := Next(outcomes, fwd.steps(members, c.clusters))
 	for _, i := range next {
 		fwd.startInstall(members[i])
@@ -164,9 +164,9 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 
 // forgetCanceledInstalls cleans up the statuses of clusters in which external-dns is neither installed nor specified.
 func (fwd *forwarding) forgetCanceledInstalls() {
-	for id, rec := range fwd.clusters {
-		if rec.ExternalDNS == nil && rec.LeavingSince == nil && !fwd.desiredInstalls[id].specified {
-			fwd.forgetInstall(rec)
+	for id, clusterStatus := range fwd.clusters {
+		if clusterStatus.ExternalDNS == nil && clusterStatus.LeavingSince == nil && !fwd.desiredInstalls[id].specified {
+			fwd.forgetInstall(clusterStatus)
 		}
 	}
 }
@@ -175,17 +175,18 @@ func (fwd *forwarding) forgetCanceledInstalls() {
 // uninstalled first, and a later call assigns the new one.
 func (fwd *forwarding) startInstall(id string) {
 	desired := fwd.desiredInstalls[id]
-	rec := fwd.clusters[id]
-	if rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, desired.wish) {
-		startUninstall(rec.ExternalDNS)
+	clusterStatus := fwd.clusters[id]
+	if clusterStatus.ExternalDNS != nil && !samePlace(clusterStatus.ExternalDNS, desired.wish) {
+		startUninstall(clusterStatus.ExternalDNS)
 		return
 	}
-	ready := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
-	rec.ExternalDNS = &v1alpha1.InstallStatus{
+	ready := clusterStatus.ExternalDNS != nil && clusterStatus.ExternalDNS.NamespaceReady
+	clusterStatus.ExternalDNS = &v1alpha1.InstallStatus{
 		Namespace: desired.wish.Namespace, Release: desired.wish.Release, Digest: desired.digest, NamespaceReady: ready,
 	}
-	rec.InstallDiff = ""
-	fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing), "it is the next in the rollout")
+	clusterStatus.InstallDiff = ""
+	fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing),
+		"it is the next in the rollout")
 }
 
 // startUninstall marks a release for removal. The status stores this as an empty digest.
@@ -193,12 +194,12 @@ func startUninstall(release *v1alpha1.InstallStatus) { release.Digest = "" }
 
 func isUninstalling(release *v1alpha1.InstallStatus) bool { return release.Digest == "" }
 
-// forgetInstall removes external-dns from the status of a cluster, and a leaving cluster if it has nothing else.
-func (fwd *forwarding) forgetInstall(rec *v1alpha1.ClusterStatus) {
-	rec.ExternalDNS, rec.InstallDiff = nil, ""
-	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.ExternalDNSInstalled)
-	if rec.LeavingSince != nil && !hasRevision(rec) {
-		delete(fwd.clusters, rec.Name)
+// forgetInstall removes external-dns from the status of a cluster. A leaving cluster without forwarding rules is forgotten entirely.
+func (fwd *forwarding) forgetInstall(clusterStatus *v1alpha1.ClusterStatus) {
+	clusterStatus.ExternalDNS, clusterStatus.InstallDiff = nil, ""
+	meta.RemoveStatusCondition(&clusterStatus.Conditions, v1alpha1.ExternalDNSInstalled)
+	if clusterStatus.LeavingSince != nil && !hasRevision(clusterStatus) {
+		delete(fwd.clusters, clusterStatus.Name)
 	}
 }
 
@@ -210,32 +211,32 @@ func samePlace(installed *v1alpha1.InstallStatus, w install.Wish) bool {
 // updateInstallCondition returns the progress of external-dns in a cluster, for [Next]. If the installation is refused or has to
 // wait, the reason is stored in the condition ExternalDNS.
 func (c *Controller) updateInstallCondition(fwd *forwarding, id string, holder *forwarding) Outcome {
-	rec := fwd.clusters[id]
+	clusterStatus := fwd.clusters[id]
 	s := c.clusters[id]
 	desired := fwd.desiredInstalls[id]
-	whyKept := keptMessage(rec, byInstallSelector)
+	whyKept := keptMessage(clusterStatus, byInstallSelector) // not empty if a mistake in a selector would change the release
 	switch {
 	case holder != fwd:
-		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
+		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
 			"DNSForwarding "+holder.name()+" installs external-dns in this cluster. Specify spec.externalDNS in only one of the two")
 		return Blocked
 	case whyKept != "":
-		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, whyKept)
+		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, whyKept)
 		return Blocked
 	case desired.err != nil:
-		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), desired.err.Error())
+		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), desired.err.Error())
 		return Blocked
-	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == desired.digest:
-		return assignedInstallOutcome(rec)
+	case clusterStatus.ExternalDNS != nil && clusterStatus.ExternalDNS.Digest == desired.digest:
+		return assignedInstallOutcome(clusterStatus)
 	case !s.isUsable():
 		return Blocked
-	case rec.ExternalDNS != nil && isUninstalling(rec.ExternalDNS) && !samePlace(rec.ExternalDNS, desired.wish):
+	case clusterStatus.ExternalDNS != nil && isUninstalling(clusterStatus.ExternalDNS) && !samePlace(clusterStatus.ExternalDNS, desired.wish):
 		// The release with the former name or namespace is being removed.
 		return c.startedOutcome(request{cluster: id, externalDNS: true})
 	}
 	if !fwd.planning() {
 		fwd.setCondition(
-			rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installPending,
+			clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installPending,
 			"waiting for earlier clusters in the rollout; an installed release is kept unchanged",
 		)
 	}
@@ -243,15 +244,15 @@ func (c *Controller) updateInstallCondition(fwd *forwarding, id string, holder *
 }
 
 // assignedInstallOutcome returns the outcome in a cluster that the rollout of external-dns has reached.
-func assignedInstallOutcome(rec *v1alpha1.ClusterStatus) Outcome {
-	condition := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled)
+func assignedInstallOutcome(clusterStatus *v1alpha1.ClusterStatus) Outcome {
+	condition := meta.FindStatusCondition(clusterStatus.Conditions, v1alpha1.ExternalDNSInstalled)
 	switch {
 	case condition == nil || condition.Reason == string(install.Installing):
 		return UnderWay
 	case condition.Status == metav1.ConditionTrue:
 		return Good
 	}
-	return Unproven
+	return Unproven // the installation was started, and has not succeeded
 }
 
 // installJob returns the job for external-dns in a cluster, or nil.
@@ -262,7 +263,7 @@ func (fwd *forwarding) installJob(s *clusterState) *job {
 		return nil
 	}
 
-	j := &job{cluster: s.Cluster, kind: installs, installFor: fwd.name(), install: desired.wish, installDigest: desired.digest}
+	j := &job{cluster: s.Cluster, kind: installStep, installFor: fwd.name(), install: desired.wish, installDigest: desired.digest}
 	installed := fwd.clusters[s.ID].ExternalDNS
 	switch {
 	case fwd.planning() && !fwd.deleting():
@@ -285,12 +286,12 @@ func (fwd *forwarding) installJob(s *clusterState) *job {
 
 // recordInstall adds the result of a job for external-dns to the status, and returns the time until the next one.
 func (c *Controller) recordInstall(r request, j *job) time.Duration {
-	fwd, rec := c.statusOf(j.installFor, r.cluster)
-	if rec == nil {
+	fwd, clusterStatus := c.statusOf(j.installFor, r.cluster)
+	if clusterStatus == nil {
 		return c.opts.Resync
 	}
 	set := func(status metav1.ConditionStatus, reason, message string) {
-		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, status, reason, message)
+		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, status, reason, message)
 	}
 
 	report := j.installReport
@@ -300,15 +301,15 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 		return c.retries.When(r)
 	case j.kind == installPlan:
 		c.retries.Forget(r)
-		rec.InstallDiff = secret.Clipped(j.installPlan, maxDiff)
+		clusterStatus.InstallDiff = secret.Clipped(j.installPlan, maxDiff)
 		set(metav1.ConditionFalse, planned, "mode is Plan: nothing is changed; see installDiff")
 		return c.opts.Resync
-	case rec.ExternalDNS == nil || rec.ExternalDNS.Digest != j.installDigest:
+	case clusterStatus.ExternalDNS == nil || clusterStatus.ExternalDNS.Digest != j.installDigest:
 		return c.opts.Resync // the specification has changed since the job was started
 	}
 
-	rec.ExternalDNS.NamespaceReady = report.NamespaceReady
-	c.emitInstallEvents(fwd, rec, report)
+	clusterStatus.ExternalDNS.NamespaceReady = report.NamespaceReady
+	c.emitInstallEvents(fwd, clusterStatus, report)
 	switch report.State {
 	case install.Installed:
 		c.retries.Forget(r)
@@ -316,7 +317,7 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 		return c.opts.Resync
 	case install.Gone:
 		c.retries.Forget(r)
-		fwd.forgetInstall(rec)
+		fwd.forgetInstall(clusterStatus)
 		return c.opts.Resync
 	case install.Failed:
 		set(metav1.ConditionFalse, string(report.Reason), report.Message)
@@ -328,15 +329,18 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 }
 
 // emitInstallEvents creates Events for the result of a job.
-func (c *Controller) emitInstallEvents(fwd *forwarding, rec *v1alpha1.ClusterStatus, r install.Report) {
-	if r.Did != install.DoNothing {
-		c.opts.Events.emit(fwd.object, rollout.Event{Reason: installEvent + rollout.EventReason(r.Did), Message: r.Message}, rec.Name)
+func (c *Controller) emitInstallEvents(fwd *forwarding, clusterStatus *v1alpha1.ClusterStatus, r install.Report) {
+	emit := func(reason rollout.EventReason, message string) {
+		c.opts.Events.emit(fwd.object, rollout.Event{Reason: reason, Message: message}, clusterStatus.Name)
+	}
+	if action := r.Did; action != install.DoNothing {
+		emit(installEvent+rollout.EventReason(action), r.Message)
 	}
 	if r.State == install.Failed {
-		c.opts.Events.emit(fwd.object, rollout.Event{Reason: installFailed, Message: r.Message}, rec.Name)
+		emit(installFailed, r.Message)
 	}
 	if mayHaveLeftRecords := r.Left; mayHaveLeftRecords {
-		c.opts.Events.emit(fwd.object, rollout.Event{Reason: recordsLeft, Message: "records may be left in the DNS: " + r.Message}, rec.Name)
+		emit(recordsLeft, "records may be left in the DNS: "+r.Message)
 	}
 }
 
@@ -349,8 +353,8 @@ func (fwd *forwarding) setInstalled(out *v1alpha1.DNSForwardingStatus) {
 
 	installed, desired := 0, 0
 	firstProblem := ""
-	for _, rec := range fwd.records() {
-		c := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled)
+	for _, clusterStatus := range fwd.clusterStatuses() {
+		c := meta.FindStatusCondition(clusterStatus.Conditions, v1alpha1.ExternalDNSInstalled)
 		if c == nil {
 			continue
 		}
@@ -358,7 +362,7 @@ func (fwd *forwarding) setInstalled(out *v1alpha1.DNSForwardingStatus) {
 		if c.Status == metav1.ConditionTrue {
 			installed++
 		} else if firstProblem == "" {
-			firstProblem = "; " + rec.Name + " is not: " + c.Reason + ": " + c.Message
+			firstProblem = "; " + clusterStatus.Name + " is not: " + c.Reason + ": " + c.Message
 		}
 	}
 

@@ -53,7 +53,7 @@ func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newInstallFixture(t, numbered(3)...)
 		w.start(withExternalDNS(forwarding("landscape", zone), "<cluster.name>.x"))
-		time.Sleep(8 * time.Second)
+		time.Sleep(8 * time.Second) // enough for one step of the fake Helm, which takes five seconds
 		if actions := w.helm.takeActions(); actions != "Installed c000" {
 			t.Errorf("first: %s", actions)
 		}
@@ -92,7 +92,7 @@ func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 	})
 }
 
-// The rollout of the forwarding rules continues nevertheless.
+// A release that fails in the first cluster, the canary, reaches no other. The rollout of the forwarding rules continues nevertheless.
 func TestBadInstallStopsAtTheCanary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newInstallFixture(t, numbered(3)...)
@@ -145,6 +145,7 @@ func TestFailingInstallBlocksNeitherForwardingNorOtherClusters(t *testing.T) {
 	}
 }
 
+// A release that is no longer specified is drained and uninstalled, even across a restart.
 // The deletion of a DNSForwarding waits for the uninstallation.
 func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha1.DNSForwarding){
@@ -153,7 +154,7 @@ func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 			f.Spec.ExternalDNS.Installs[0].ClusterSelector = selectOnly(forwarding("x"), "other").Spec.ClusterSelector
 		},
 		"not selected":       func(f *v1alpha1.DNSForwarding) { selectOnly(f, "other") },
-		"DNSForwarding gone": nil,
+		"DNSForwarding gone": nil, // deleted instead of changed
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -271,7 +272,7 @@ func TestOnlyOneForwardingInstallsInACluster(t *testing.T) {
 	})
 }
 
-// The condition contains the path of the invalid value.
+// With a misspelled placeholder, nothing is installed, and the condition contains the path of the invalid value.
 func TestBadValuesTouchNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newInstallFixture(t, numbered(1)...)

@@ -41,35 +41,39 @@ type request struct {
 type kind int
 
 const (
-	noChange    kind = iota // only plans
+	noChange    kind = iota // leave the rules alone, and only make the plans in toPlan
 	apply                   // write the rules
 	quickCheck              // compare the objects with the rules, and write only after a change by others
 	fullCheck               // also check the replicas, and write only after a change by others
 	remove                  // remove all rules
-	installs                // take the next step for external-dns
+	installStep             // take the next step for external-dns
 	installPlan             // plan the next step for external-dns
 )
 
-// job is the work in one cluster, and its result. Names are those of DNSForwardings.
+// job is the work in one cluster, and its result. Several DNSForwardings can contribute forwarding rules to a cluster. "Name" in
+// the comments below means the name of a DNSForwarding.
 type job struct {
 	cluster fleet.Cluster
 	digest  string // of the whole job
 	changed bool   // the job differs from the last one that was started
 	kind    kind
 
-	wish        rollout.Wish
+	// A job for forwarding rules has these fields.
+	wish        rollout.Wish           // the desired rules of all contributors together
 	wishDigest  string                 // of wish
 	revisions   map[string]string      // the revision of each DNSForwarding that contributes to wish
 	justStarted bool                   // the rollout of a contributor has just started here
 	stable      bool                   // the rules of all contributors are configured
 	withdrawn   []string               // names whose rules are to be removed
 	domain      string                 // annotation of the cluster when the zones resolve
-	toPlan      map[string]plannedWish // by name
+	toPlan      map[string]plannedWish // by name: rules whose changes are only shown, not made
 
+	// A job for external-dns has these fields.
 	installFor    string // the DNSForwarding that specifies install
 	install       install.Wish
 	installDigest string
 
+	// The result, which do sets.
 	err           error
 	report        *rollout.Report // nil after an error, or if nothing has changed
 	plans         map[string]rollout.Plan
@@ -171,11 +175,11 @@ func (j *job) neededPlans(s *clusterState, fullCheckIsDue bool) map[string]plann
 
 // neededKind returns the kind of a job for forwarding rules that has changed or is due. upToDate reports whether the last successful job
 // had the same rules.
-func (j *job) neededKind(due, upToDate bool) kind {
+func (j *job) neededKind(fullCheckIsDue, upToDate bool) kind {
 	hasRules := len(j.revisions) > 0
 	withdraws := len(j.withdrawn) > 0
 	startsNewRules := j.justStarted && !upToDate
-	needsCheck := due || j.justStarted || !upToDate
+	needsCheck := fullCheckIsDue || j.justStarted || !upToDate
 	switch {
 	case withdraws && !hasRules:
 		return remove
@@ -189,9 +193,10 @@ func (j *job) neededKind(due, upToDate bool) kind {
 
 // untilNextCheck returns the time until the next quick or full check of a cluster.
 func (c *Controller) untilNextCheck(s *clusterState, now time.Time) time.Duration {
+	quickCheckInterval, shortestWait := c.opts.Drift, c.opts.Settle
 	untilFullCheck := s.nextCheck.Sub(now)
-	untilAnyCheck := min(c.opts.Drift, untilFullCheck)
-	return max(c.opts.Settle, untilAnyCheck)
+	untilAnyCheck := min(quickCheckInterval, untilFullCheck)
+	return max(shortestWait, untilAnyCheck)
 }
 
 func (c *Controller) log(j *job, took time.Duration) {
@@ -199,7 +204,7 @@ func (c *Controller) log(j *job, took time.Duration) {
 	switch {
 	case j.err != nil:
 		c.opts.Log.Warn("cannot configure the cluster", append(args, "error", j.err)...)
-	case j.kind == installs:
+	case j.kind == installStep:
 		c.opts.Log.Info(
 			"external-dns in cluster",
 			append(args, "state", j.installReport.State, "did", j.installReport.Did, "message", j.installReport.Message)...,
@@ -221,7 +226,7 @@ func (j *job) do(ctx context.Context, e Engine, f Fleet, installer Installer) {
 
 	cluster := install.Cluster{Name: j.cluster.ID, Config: j.cluster.Config}
 	switch j.kind {
-	case installs:
+	case installStep:
 		j.installReport, j.err = installer.Step(ctx, cluster, j.install)
 		return
 	case installPlan:

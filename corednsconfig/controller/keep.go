@@ -14,9 +14,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
-// This file keeps a typing error in a selector from removing anything. If region=america is edited to region=amerika, which matches no
-// cluster, the deselected clusters are kept unchanged. Only unmatched parts that the edit has introduced count: if the label is taken
-// off the last cluster instead, the removal is deliberate.
+// This file prevents a typing error in a selector from removing anything. If region=america is edited to region=amerika, which matches no
+// cluster, the deselected clusters are kept unchanged. region=amerika is then an "unmatched part" of the selector. Only unmatched parts
+// that the edit has introduced count: if the label is taken off the last cluster instead, the removal is deliberate.
 //
 // The spec before the edit is soon forgotten, so the message of the condition Kept stores the cause. The cluster is kept for as long as
 // the part that this message names matches nothing.
@@ -31,8 +31,8 @@ const (
 const noMatch = "NoMatch"
 
 // keptMessage returns the message of the condition Kept if it has this reason, or "".
-func keptMessage(rec *v1alpha1.ClusterStatus, reason string) string {
-	if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Kept); c != nil && c.Reason == reason {
+func keptMessage(status *v1alpha1.ClusterStatus, reason string) string {
+	if c := meta.FindStatusCondition(status.Conditions, v1alpha1.Kept); c != nil && c.Reason == reason {
 		return c.Message
 	}
 	return ""
@@ -48,40 +48,41 @@ func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 		formerSelector = fwd.previousSpec.ClusterSelector
 	}
 
-	for id, rec := range fwd.clusters {
+	for id, status := range fwd.clusters {
 		s := clusters[id]
 		if fwd.cannotDecide(s) {
 			continue
 		}
-		isConfigured := rec.LeavingSince == nil && hasAssignment(rec)
+		isConfigured := status.LeavingSince == nil && hasAssignment(status)
 		isDeselected := !fwd.deleting() && s.isListed() && !fwd.selects(s.Cluster)
 		var causes []unmatched
 		if isConfigured && isDeselected {
-			storedCauses := namedBy(keptMessage(rec, byClusterSelector), fwd.unmatched)
+			storedCauses := namedBy(keptMessage(status, byClusterSelector), fwd.unmatched)
 			const hasAlternative = false // a DNSForwarding has only one spec.clusterSelector
 			newCauses := possibleCauses(added, formerSelector, s.Cluster, hasAlternative)
 			causes = slices.Concat(storedCauses, newCauses)
 		}
-		fwd.setKept(rec, byClusterSelector, causes, "Deselected clusters keep their rules and external-dns. "+
+		fwd.setKept(status, byClusterSelector, causes, "Deselected clusters keep their rules and external-dns. "+
 			"To remove them on purpose, select only existing clusters, or delete the DNSForwarding")
 	}
 }
 
-// keepInstalls updates which releases are kept because of the selector of an install, and excludes all kept ones from changes.
+// keepInstalls updates which releases are kept because of the selector in an entry of spec.externalDNS.installs. It also excludes
+// all kept releases from changes.
 func (fwd *forwarding) keepInstalls(clusters map[string]*clusterState) {
 	selected := slices.DeleteFunc(listedClusters(clusters), func(c fleet.Cluster) bool { return !fwd.selects(c) })
 	all := unmatchedInstalls(&fwd.object.Spec, selected)
 	added := introduced(unmatchedInstalls(fwd.previousSpec, selected), all)
-	for id, rec := range fwd.clusters {
+	for id, status := range fwd.clusters {
 		s := clusters[id]
-		wholeClusterIsKept := keptMessage(rec, byClusterSelector) != ""
+		wholeClusterIsKept := keptMessage(status, byClusterSelector) != ""
 		if !fwd.cannotDecide(s) && !wholeClusterIsKept {
-			causes := fwd.affectingRelease(rec, s, all, added)
-			fwd.setKept(rec, byInstallSelector, causes, "The installed external-dns is kept. "+
+			causes := fwd.affectingRelease(status, s, all, added)
+			fwd.setKept(status, byInstallSelector, causes, "The installed external-dns is kept. "+
 				"To remove or change it on purpose, select only existing clusters, or delete this entry of installs")
 		}
-		if kept := meta.FindStatusCondition(rec.Conditions, v1alpha1.Kept); kept != nil && rec.ExternalDNS != nil {
-			// A specified release is not uninstalled, and one with an error is not upgraded.
+		if kept := meta.FindStatusCondition(status.Conditions, v1alpha1.Kept); kept != nil && status.ExternalDNS != nil {
+			// This freezes the release: specified prevents its removal, and err prevents its upgrade.
 			fwd.desiredInstalls[id] = desiredInstall{specified: true, err: errors.New(kept.Message)}
 		}
 	}
@@ -89,19 +90,19 @@ func (fwd *forwarding) keepInstalls(clusters map[string]*clusterState) {
 
 // affectingRelease returns the unmatched parts that can explain why a cluster has lost its entry of installs. all are the unmatched
 // parts of all entries, and added are those that the last edit has introduced.
-func (fwd *forwarding) affectingRelease(rec *v1alpha1.ClusterStatus, s *clusterState, all, added []unmatched) []unmatched {
-	desired := fwd.desiredInstalls[rec.Name]
-	if s == nil || rec.LeavingSince != nil || rec.ExternalDNS == nil {
+func (fwd *forwarding) affectingRelease(status *v1alpha1.ClusterStatus, s *clusterState, all, added []unmatched) []unmatched {
+	desired := fwd.desiredInstalls[status.Name]
+	if s == nil || status.LeavingSince != nil || status.ExternalDNS == nil {
 		return nil // there is no release to keep
 	}
-	if rec.ExternalDNS.Digest == desired.digest {
+	if status.ExternalDNS.Digest == desired.digest {
 		return nil // the release would not change
 	}
 
 	index, selector := chosenInstall(&fwd.object.Spec, s.Cluster)
 	hasEntry := index >= 0
 	_, formerSelector := chosenInstall(fwd.previousSpec, s.Cluster)
-	storedMessage := keptMessage(rec, byInstallSelector)
+	storedMessage := keptMessage(status, byInstallSelector)
 	storedCauses := namedBy(storedMessage, all)
 	newCauses := possibleCauses(added, formerSelector, s.Cluster, hasEntry)
 	causes := slices.Concat(storedCauses, newCauses)
@@ -109,9 +110,11 @@ func (fwd *forwarding) affectingRelease(rec *v1alpha1.ClusterStatus, s *clusterS
 		return causes
 	}
 
+	// The cluster has an entry, but it may have fallen through to this one because its former entry no longer matches.
 	hasOtherEntry := fwd.previousSpec != nil && !equality.Semantic.DeepEqual(selector, formerSelector)
 	isAlreadyKept := storedMessage != ""
-	if !hasOtherEntry && samePlace(rec.ExternalDNS, desired.wish) && !isAlreadyKept {
+	hasSameNameAndNamespace := samePlace(status.ExternalDNS, desired.wish)
+	if !hasOtherEntry && hasSameNameAndNamespace && !isAlreadyKept {
 		return nil // an ordinary upgrade
 	}
 	// The first matching entry wins, so only a mistake in an earlier entry can have moved the cluster to this one.
@@ -128,12 +131,13 @@ func chosenInstall(spec *v1alpha1.DNSForwardingSpec, c fleet.Cluster) (int, *v1a
 	return index, installs[index].ClusterSelector
 }
 
-// namedBy returns the parts that a message is about. The message can be truncated.
+// namedBy returns the unmatched parts that a message of the condition Kept is about. Such a message begins with the subject of its part,
+// but a long message can be truncated in the middle of that subject.
 func namedBy(message string, all []unmatched) (named []unmatched) {
 	beginning, isTruncated := strings.CutSuffix(message, "…")
 	for _, u := range all {
-		endsInSubject := isTruncated && strings.HasPrefix(u.subject(), beginning)
-		if strings.HasPrefix(message, u.subject()) || endsInSubject {
+		isCutWithinSubject := isTruncated && strings.HasPrefix(u.subject(), beginning)
+		if strings.HasPrefix(message, u.subject()) || isCutWithinSubject {
 			named = append(named, u)
 		}
 	}
@@ -141,16 +145,16 @@ func namedBy(message string, all []unmatched) (named []unmatched) {
 }
 
 // setKept sets the condition Kept with the first cause. Without causes, it removes the condition if it has this reason.
-func (fwd *forwarding) setKept(rec *v1alpha1.ClusterStatus, reason string, causes []unmatched, advice string) {
+func (fwd *forwarding) setKept(status *v1alpha1.ClusterStatus, reason string, causes []unmatched, advice string) {
 	switch {
 	case len(causes) > 0:
 		sentence := causes[0].String()
 		if !strings.HasSuffix(sentence, "?") { // it can end with "did you mean …?"
 			sentence += "."
 		}
-		fwd.setCondition(rec, v1alpha1.Kept, metav1.ConditionTrue, reason, sentence+" "+advice)
-	case keptMessage(rec, reason) != "":
-		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Kept)
+		fwd.setCondition(status, v1alpha1.Kept, metav1.ConditionTrue, reason, sentence+" "+advice)
+	case keptMessage(status, reason) != "":
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Kept)
 	}
 }
 
@@ -175,8 +179,8 @@ func (fwd *forwarding) rememberSpec(clusters map[string]*clusterState) {
 
 // whyKept returns why the first kept cluster is kept, or "".
 func (fwd *forwarding) whyKept() string {
-	for _, rec := range fwd.records() {
-		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Kept); c != nil {
+	for _, status := range fwd.clusterStatuses() {
+		if c := meta.FindStatusCondition(status.Conditions, v1alpha1.Kept); c != nil {
 			return c.Message
 		}
 	}

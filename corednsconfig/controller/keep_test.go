@@ -12,8 +12,10 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
+// specs are all DNSForwardings, by name.
 type specs = map[string]v1alpha1.DNSForwardingSpec
 
+// edit replaces all DNSForwardings, and waits for the rollout.
 func (w *editedFleet) edit(all specs) {
 	w.store.sync(all)
 	w.wake()
@@ -27,7 +29,9 @@ func inRegion(region string) v1alpha1.DNSForwardingSpec {
 	return spec
 }
 
-// These histories need more than one edit of the generator. Each begins with the zone and external-dns in two clusters.
+// Clusters lose their zone or external-dns if a user removes them on purpose, but not by a typing error or a lost object. These histories
+// are written out because each needs more than one generated edit. Each begins with the DNSForwarding "a", which gives the zone and
+// external-dns to the two clusters in the region america. w.watch lets time pass, and adds whatever stops working to w.lost.
 func TestOnlyDeliberateRemovalsRemove(t *testing.T) {
 	for name, c := range map[string]struct {
 		history func(w *editedFleet)
@@ -69,7 +73,7 @@ func TestOnlyDeliberateRemovalsRemove(t *testing.T) {
 		}},
 		"a rename with a wrong upstream": {lost: 1, message: "until the rollout of DNSForwarding b", history: func(w *editedFleet) {
 			spec := inRegion("america")
-			spec.Rules[0].Upstreams[0] = "10.0.0.35"
+			spec.Rules[0].Upstreams[0] = "10.0.0.35" // does not serve the zone
 			w.edit(specs{"b": spec})
 			w.watch(70 * time.Minute)
 		}},
@@ -79,11 +83,11 @@ func TestOnlyDeliberateRemovalsRemove(t *testing.T) {
 			w.edit(specs{"b": spec})
 		}},
 		"an object is not restored": {message: "are kept: fleet.example", history: func(w *editedFleet) {
-			w.store.lose()
+			w.store.lose() // "a" disappears without running its finalizer
 			w.edit(specs{"b": forwarding("", "corp.example").Spec})
 		}},
 		"a retry removes the zones of a lost object": {lost: 2, history: func(w *editedFleet) {
-			w.store.lose()
+			w.store.lose() // "a" disappears without running its finalizer
 			w.edit(specs{"b": forwarding("", "corp.example").Spec})
 			w.stop()
 			w.store.objects["b"].Annotations = map[string]string{v1alpha1.RetryAnnotation: "now"}
@@ -95,7 +99,7 @@ func TestOnlyDeliberateRemovalsRemove(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newEditedFleet(t)
 				w.edit(specs{"a": inRegion("america")})
-				w.expected = w.answers()
+				w.expected = w.answers() // what works before the history
 				c.history(w)
 				var messages []string
 				for _, f := range w.store.all() {

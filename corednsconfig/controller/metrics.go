@@ -78,7 +78,7 @@ func (m *Metrics) countJob(j *job, took time.Duration, now time.Time) {
 		return
 	}
 	m.jobs.WithLabelValues(j.kind.label()).Observe(took.Seconds())
-	if j.kind == installs {
+	if j.kind == installStep {
 		m.countInstall(j)
 		return
 	}
@@ -120,7 +120,7 @@ func (k kind) label() string {
 		quickCheck:  "glance",
 		fullCheck:   "check",
 		remove:      "remove",
-		installs:    "install",
+		installStep: "install",
 		installPlan: "install-plan",
 	}
 	return labels[k]

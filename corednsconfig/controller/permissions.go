@@ -12,8 +12,8 @@ import (
 
 // cachedPermissions are the permissions that were last computed for external-dns in one cluster.
 type cachedPermissions struct {
-	digest           string
-	rights           []install.Right
+	digest           string // of the specification for which they were computed
+	permissions      []install.Right
 	includesPrevious bool // includes the permissions for the previous specification
 }
 
@@ -25,7 +25,7 @@ func (c *Controller) Writes(cluster fleet.Cluster) bool {
 		if !fwd.planning() && fwd.selects(cluster) {
 			return true
 		}
-		if rec := fwd.clusters[cluster.ID]; rec != nil && hasAssignment(rec) {
+		if status := fwd.clusters[cluster.ID]; status != nil && hasAssignment(status) {
 			return true
 		}
 	}
@@ -34,23 +34,23 @@ func (c *Controller) Writes(cluster fleet.Cluster) bool {
 
 // Rights returns the permissions that external-dns needs in a cluster, for fleet.Options. If they are not known, the fleet keeps
 // those that it has requested before. Rights is called while the fleet is listed, and is safe for concurrent use.
-func (c *Controller) Rights(cluster fleet.Cluster) (rights []install.Right, known bool) {
+func (c *Controller) Rights(cluster fleet.Cluster) (permissions []install.Right, known bool) {
 	if c.opts.Installer == nil {
 		return nil, true
 	}
-	desired, rec, known := c.knownInstall(cluster)
+	desired, status, known := c.installAndStatus(cluster)
 	if !known {
 		return nil, false
 	}
 	if !desired.specified {
-		return nil, true
+		return nil, true // the cluster gets no external-dns, and so needs no permissions
 	}
-	all, err := c.permissionsFor(cluster.ID, desired, rec)
+	all, err := c.permissionsFor(cluster.ID, desired, status)
 	if err != nil {
 		return nil, false // nothing is installed after this error
 	}
 	// Permissions in the release's namespace can only be requested once it exists.
-	namespaceExists := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
+	namespaceExists := status.ExternalDNS != nil && status.ExternalDNS.NamespaceReady
 	if !namespaceExists {
 		outsideNamespace := install.Whole(desired.wish, all)
 		return outsideNamespace, true
@@ -58,56 +58,58 @@ func (c *Controller) Rights(cluster fleet.Cluster) (rights []install.Right, know
 	return all, true
 }
 
-// knownInstall returns the desired external-dns of a cluster, and a copy of its status. It returns false if the values are
-// unknown: they are invalid, or the release is being removed or kept, so that the spec may no longer have them.
-func (c *Controller) knownInstall(cluster fleet.Cluster) (desiredInstall, v1alpha1.ClusterStatus, bool) {
+// installAndStatus returns the desired external-dns of a cluster, and a copy of the cluster's status. The oldest DNSForwarding that
+// specifies or has installed a release there decides. known is false if the release's chart values are unknown.
+func (c *Controller) installAndStatus(cluster fleet.Cluster) (_ desiredInstall, _ v1alpha1.ClusterStatus, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, fwd := range c.byAge() {
-		var rec v1alpha1.ClusterStatus
-		if status := fwd.clusters[cluster.ID]; status != nil {
-			rec = *status.DeepCopy()
+		var status v1alpha1.ClusterStatus
+		if stored := fwd.clusters[cluster.ID]; stored != nil {
+			status = *stored.DeepCopy()
 		}
 		desired := c.desiredInstallOf(fwd, cluster)
-		if rec.ExternalDNS != nil {
-			isKept := meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Kept)
-			isLeaving := isUninstalling(rec.ExternalDNS) || rec.LeavingSince != nil || !desired.specified
-			if isLeaving || isKept {
-				return desiredInstall{}, rec, false
+		if hasRelease := status.ExternalDNS != nil; hasRelease {
+			isKept := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.Kept)
+			isLeaving := isUninstalling(status.ExternalDNS) || status.LeavingSince != nil || !desired.specified
+			if isLeaving || isKept { // the spec may no longer have the values with which the release was installed
+				return desiredInstall{}, status, false
 			}
 		}
 		if desired.specified {
-			return desired, rec, desired.err == nil
+			isValid := desired.err == nil
+			return desired, status, isValid
 		}
 	}
-	return desiredInstall{}, v1alpha1.ClusterStatus{}, true
+	noInstall := desiredInstall{specified: false}
+	return noInstall, v1alpha1.ClusterStatus{}, true
 }
 
 // permissionsFor computes the permissions once for each specification. Until the new one is installed, the old permissions are
 // kept, because objects of the previous release may have to be deleted.
-func (c *Controller) permissionsFor(id string, desired desiredInstall, rec v1alpha1.ClusterStatus) ([]install.Right, error) {
+func (c *Controller) permissionsFor(id string, desired desiredInstall, status v1alpha1.ClusterStatus) ([]install.Right, error) {
 	c.mu.Lock()
-	last, exists := c.rights[id]
+	cached, isCached := c.permissionCache[id]
 	c.mu.Unlock()
 
-	isAssigned := rec.ExternalDNS != nil && rec.ExternalDNS.Digest == desired.digest
-	isInstalled := isAssigned && meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.ExternalDNSInstalled)
-	hasObsoleteRights := isInstalled && last.includesPrevious
-	if exists && last.digest == desired.digest && !hasObsoleteRights {
-		return last.rights, nil
+	isAssigned := status.ExternalDNS != nil && status.ExternalDNS.Digest == desired.digest
+	isInstalled := isAssigned && meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ExternalDNSInstalled)
+	hasObsoletePermissions := isInstalled && cached.includesPrevious
+	if isCached && cached.digest == desired.digest && !hasObsoletePermissions {
+		return cached.permissions, nil
 	}
 
-	rights, err := c.opts.Installer.Rights(context.Background(), desired.wish)
+	permissions, err := c.opts.Installer.Rights(context.Background(), desired.wish)
 	if err != nil {
 		return nil, err
 	}
-	keepPrevious := exists && !isInstalled
+	keepPrevious := isCached && !isInstalled
 	if keepPrevious {
-		rights = install.Join(last.rights, rights)
+		permissions = install.Join(cached.permissions, permissions)
 	}
 
 	c.mu.Lock()
-	c.rights[id] = cachedPermissions{digest: desired.digest, rights: rights, includesPrevious: keepPrevious}
+	c.permissionCache[id] = cachedPermissions{digest: desired.digest, permissions: permissions, includesPrevious: keepPrevious}
 	c.mu.Unlock()
-	return rights, nil
+	return permissions, nil
 }

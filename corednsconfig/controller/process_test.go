@@ -42,6 +42,7 @@ func TestNoClusterIsChangedBeforeTheStatusIsWritten(t *testing.T) {
 	})
 }
 
+// The controller restarts at various moments of a rollout, which has three steps of about a minute each.
 func TestRolloutResumesAfterARestart(t *testing.T) {
 	for after := time.Second; after < 4*time.Minute; after += 41 * time.Second {
 		t.Run(after.String(), func(t *testing.T) {
@@ -49,22 +50,22 @@ func TestRolloutResumesAfterARestart(t *testing.T) {
 				w := newFixture(t, numbered(12)...)
 				w.start(forwarding("landscape", zone))
 				time.Sleep(after)
-				started, configured := len(w.takeActions()), w.configured()
+				startedBefore, finishedBefore := len(w.takeActions()), w.configured()
 				w.restart()
-				time.Sleep(20 * time.Second)
+				time.Sleep(20 * time.Second) // enough to start a step, but not to finish it
 				startedAfter := len(w.takeActions())
 				const canaries, secondStep = 1, 2 // the second step is 10% of 12 clusters, rounded up
 				// The new controller may repeat an interrupted step, but must not start more clusters than that step has.
-				wasInterrupted := configured < started
+				wasInterrupted := finishedBefore < startedBefore
 				mayStart := math.MaxInt // the last step has no limit
 				switch {
-				case started <= canaries:
+				case startedBefore <= canaries:
 					mayStart = canaries
-				case started <= canaries+secondStep:
+				case startedBefore <= canaries+secondStep:
 					mayStart = secondStep
 				}
 				if wasInterrupted && startedAfter > mayStart {
-					t.Errorf("%d were started before, of which %d had finished, and %d after", started, configured, startedAfter)
+					t.Errorf("%d were started before, of which %d had finished, and %d after", startedBefore, finishedBefore, startedAfter)
 				}
 				time.Sleep(20 * time.Minute)
 				if s := w.get("landscape").Status; s.Ready != "12/12" || s.Stage != v1alpha1.StageDone {

@@ -11,9 +11,11 @@ import (
 // renameGrace is how long a deleted DNSForwarding removes nothing. Some tools rename an object by deleting it first.
 const renameGrace = 5 * time.Second
 
-// removal is the progress of a removal in steps. Finished clusters leave the status, so after a restart, the remaining ones begin with
-// the first step again.
-type removal struct{ started []string }
+// removal is the progress of removing the rules or external-dns from clusters. Like a rollout, it proceeds in steps of several clusters.
+// Finished clusters leave the status, so after a restart, the remaining ones begin with the first step again.
+type removal struct {
+	started []string // IDs of the clusters in which it has begun, including the finished ones
+}
 
 // advance returns the clusters that are next, and records them as started. ids are the unfinished clusters in the order of the
 // rollout, and outcomeOf has their progress.
@@ -42,29 +44,30 @@ func (r *removal) advance(ids []string, outcomeOf map[string]Outcome, steps Step
 }
 
 // awaitsRemoval reports whether a cluster is leaving, and keeps its rules until the removal reaches it.
-func awaitsRemoval(rec *v1alpha1.ClusterStatus) bool {
-	return rec.LeavingSince != nil && rec.State == v1alpha1.StatePending
+func awaitsRemoval(status *v1alpha1.ClusterStatus) bool {
+	return status.LeavingSince != nil && status.State == v1alpha1.StatePending
 }
 
 // startNextRemovals starts to remove the rules from the next clusters. Rules that another DNSForwarding replaces follow its rollout.
 func (c *Controller) startNextRemovals(fwd *forwarding, now time.Time) {
 	outcomes := map[string]Outcome{}
-	for id, rec := range fwd.clusters {
-		if rec.LeavingSince == nil {
+	for id, status := range fwd.clusters {
+		if status.LeavingSince == nil {
 			continue
 		}
-		successor, isReplaced := c.successorOf(fwd, rec)
+		awaitedSuccessor, isReplaced := c.successorOf(fwd, status)
+		hasRules := hasRevision(status)
 		// The steps limit the damage of a wrong removal. They are not needed if a successor has replaced the rules, there are
 		// no rules, or the cluster cannot be changed anyway.
-		needsNoStep := isReplaced || !hasRevision(rec) || !c.clusters[id].isUsable()
-		if awaitsRemoval(rec) && needsNoStep && fwd.mayRemove(now) {
-			startRemoval(rec, now)
+		needsNoStep := isReplaced || !hasRules || !c.clusters[id].isUsable()
+		if awaitsRemoval(status) && needsNoStep && fwd.mayRemove(now) {
+			startRemoval(status, now)
 		}
 
-		if hasRevision(rec) {
-			outcomes[id] = c.ruleRemovalOutcome(id, rec, successor)
+		if hasRules {
+			outcomes[id] = c.ruleRemovalOutcome(id, status, awaitedSuccessor)
 		}
-		fwd.setAwaitedSuccessor(rec, successor)
+		fwd.setAwaitedSuccessor(status, awaitedSuccessor)
 	}
 	for _, id := range c.advanceRemoval(fwd, &fwd.ruleRemoval, outcomes, now) {
 		startRemoval(fwd.clusters[id], now)
@@ -72,9 +75,9 @@ func (c *Controller) startNextRemovals(fwd *forwarding, now time.Time) {
 }
 
 // ruleRemovalOutcome returns the progress of removing the rules from a leaving cluster.
-func (c *Controller) ruleRemovalOutcome(id string, rec *v1alpha1.ClusterStatus, awaitedSuccessor string) Outcome {
+func (c *Controller) ruleRemovalOutcome(id string, status *v1alpha1.ClusterStatus, awaitedSuccessor string) Outcome {
 	switch {
-	case !awaitsRemoval(rec):
+	case !awaitsRemoval(status):
 		return c.startedOutcome(request{cluster: id})
 	case awaitedSuccessor != "":
 		return Blocked
@@ -82,21 +85,21 @@ func (c *Controller) ruleRemovalOutcome(id string, rec *v1alpha1.ClusterStatus, 
 	return Waiting
 }
 
-func startRemoval(rec *v1alpha1.ClusterStatus, now time.Time) {
-	rec.State = v1alpha1.StateLeaving
-	rec.LeavingSince.Time = now // orphanAfter does not include the time in which nothing was tried
+func startRemoval(status *v1alpha1.ClusterStatus, now time.Time) {
+	status.State = v1alpha1.StateLeaving
+	status.LeavingSince.Time = now // restarts the timeout orphanAfter, which must not include the wait for this step
 }
 
 // startNextUninstalls starts to remove external-dns from the next clusters for which it is no longer specified.
 func (c *Controller) startNextUninstalls(fwd *forwarding, now time.Time) {
 	outcomes := map[string]Outcome{}
-	for id, rec := range fwd.clusters {
-		if rec.ExternalDNS == nil || fwd.desiredInstalls[id].specified {
+	for id, status := range fwd.clusters {
+		if status.ExternalDNS == nil || fwd.desiredInstalls[id].specified {
 			continue
 		}
 		s := c.clusters[id]
 		switch {
-		case isUninstalling(rec.ExternalDNS):
+		case isUninstalling(status.ExternalDNS):
 			outcomes[id] = c.startedOutcome(request{cluster: id, externalDNS: true})
 		case !s.isUsable() || s.sourceFailed:
 			outcomes[id] = Blocked
@@ -117,7 +120,7 @@ func (c *Controller) advanceRemoval(fwd *forwarding, r *removal, outcomes map[st
 	return r.advance(ids, outcomes, fwd.steps(ids, c.clusters))
 }
 
-// startedOutcome returns the outcome of a started removal. A cluster in which it fails does not delay the others.
+// startedOutcome returns the outcome of a started removal, whose job is r. A cluster in which it fails does not delay the others.
 func (c *Controller) startedOutcome(r request) Outcome {
 	if !c.clusters[r.cluster].isUsable() || c.retries.NumRequeues(r) > 0 {
 		return Skipped

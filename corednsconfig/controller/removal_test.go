@@ -39,9 +39,9 @@ func TestDeletionRemovesTheAnnotationBeforeTheRules(t *testing.T) {
 
 		actions := w.takeActions()
 		for _, id := range []string{"openmcp/x/a", "openmcp/x/b"} {
-			annotatedAt := slices.Index(actions, "annotate "+id)
+			clearedAt := slices.Index(actions, "annotate "+id) // without a domain, this removes the annotation
 			removedAt := slices.Index(actions, "remove "+id)
-			if annotatedAt < 0 || removedAt < annotatedAt {
+			if clearedAt < 0 || removedAt < clearedAt {
 				t.Errorf("%v, want the annotation of %s removed before its zones", actions, id)
 			}
 		}
@@ -51,7 +51,7 @@ func TestDeletionRemovesTheAnnotationBeforeTheRules(t *testing.T) {
 	})
 }
 
-// A cluster whose source cannot be listed does not count as deselected.
+// Rules are removed from a cluster that the selector no longer matches. A cluster whose source cannot be listed keeps them.
 func TestRulesAreRemovedFromDeselectedClusters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, append(numbered(2), "openmcp/x/a")...)
@@ -77,6 +77,7 @@ func TestRulesAreRemovedFromDeselectedClusters(t *testing.T) {
 	})
 }
 
+// The deletion waits an hour for a cluster that cannot be reached. Then it leaves the rules there, and creates an Event.
 func TestDeletionOrphansUnreachableClustersAfterATimeout(t *testing.T) {
 	for name, lose := range map[string]func(w *fixture){
 		"hangs": func(w *fixture) { w.clusters["kubeconfig/dns/c001"].behavior = "hang" },

@@ -24,11 +24,13 @@ const (
 	firstRetry      = 10 * time.Second
 	longestRetry    = 5 * time.Minute
 	notReadyFactor  = 3
-	forbiddenRetry  = 30 * time.Second
-	correctionRetry = 30 * time.Second
+	forbiddenRetry  = 30 * time.Second // the longest delay while permissions are missing
+	correctionRetry = 30 * time.Second // the longest delay while a manual correction is awaited
 )
 
-// recordResult adds the result of a job to the statuses, and returns the time until the next one.
+// recordResult adds the result of a job to the statuses, and returns the time until the next one. A job is the work in one cluster:
+// it applies the rules of some DNSForwardings, only plans those of others, and withdraws those that leave the cluster. Each DNSForwarding
+// has its own status for the cluster.
 func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,16 +60,16 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	c.recordPlans(j, s)
 	rulesRemain := c.recordWithdrawals(j, s)
 
-	again := j.shortenedIfRefused(c.opts.Resync)
+	delay := j.shortenedIfRefused(c.opts.Resync)
 	switch {
 	case rulesRemain:
-		again = min(again, c.retries.When(r))
+		delay = min(delay, c.retries.When(r))
 	case !ready:
-		again = min(again, longestRetry, notReadyFactor*c.retries.When(r))
+		delay = min(delay, longestRetry, notReadyFactor*c.retries.When(r))
 	default:
 		c.retries.Forget(r)
 	}
-	s.nextCheck = now.Add(again)
+	s.nextCheck = now.Add(delay)
 	return c.untilNextCheck(s, now)
 }
 
@@ -75,43 +77,44 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 func (c *Controller) recordFailure(r request, j *job, s *clusterState) time.Duration {
 	s.nextCheck = time.Time{} // the whole job is due at the next attempt
 	for _, fwd := range c.forwardings {
-		if rec := fwd.clusters[s.ID]; rec != nil && j.concerns(fwd.name()) {
-			fwd.setUnreachable(rec, reasonOf(j.err), j.err.Error())
+		if status := fwd.clusters[s.ID]; status != nil && j.concerns(fwd.name()) {
+			fwd.setUnreachable(status, reasonOf(j.err), j.err.Error())
 		}
 	}
-	again := c.retries.When(r)
+	delay := c.retries.When(r)
 	if apierrors.IsForbidden(j.err) {
-		return min(again, forbiddenRetry) // permissions are often granted soon after the first error
+		return min(delay, forbiddenRetry) // permissions are often granted soon after the first error
 	}
-	return again
+	return delay
 }
 
-// recordRevisions updates the statuses of the job's contributors. It returns false if one of them is unresolved or refused.
+// recordRevisions updates the statuses of the DNSForwardings whose rules the job was to apply. It returns false if one of them is
+// unresolved or refused.
 func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 	ready := true
 	for name, revision := range j.revisions {
-		fwd, rec := c.statusOf(name, s.ID)
-		if rec == nil {
+		fwd, status := c.statusOf(name, s.ID)
+		if status == nil {
 			continue
 		}
-		if awaitsRemoval(rec) {
+		if awaitsRemoval(status) {
 			// The job has reached the cluster, so a pending removal no longer counts it as unreachable.
-			fwd.setReachable(rec)
+			fwd.setReachable(status)
 		}
-		isCurrent := rec.Revision == revision && rec.LeavingSince == nil
+		isCurrent := status.Revision == revision && status.LeavingSince == nil
 		if !isCurrent || j.report == nil {
 			continue
 		}
 
-		fwd.copyReport(rec, *j.report)
-		if keepsUnknownZones(rec) {
-			fwd.setUnknownZones(rec, *j.report, j.wish)
+		fwd.copyReport(status, *j.report)
+		if keepsUnknownZones(status) { // the cluster has forwarded zones that no DNSForwarding specifies
+			fwd.setUnknownZones(status, *j.report, j.wish)
 		}
-		if fwd.lostZone(rec) {
+		if fwd.hasZoneConflict(status) {
 			continue // the state remains Refused while an older DNSForwarding has one of the zones
 		}
-		rec.State = stateOf(*j.report)
-		if rec.State == v1alpha1.StateUnresolved || rec.State == v1alpha1.StateRefused {
+		status.State = stateOf(*j.report)
+		if status.State == v1alpha1.StateUnresolved || status.State == v1alpha1.StateRefused {
 			ready = false
 		}
 	}
@@ -121,10 +124,10 @@ func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 // recordPlans adds the job's plans to the statuses.
 func (c *Controller) recordPlans(j *job, s *clusterState) {
 	for name, plan := range j.plans {
-		if fwd, rec := c.statusOf(name, s.ID); rec != nil && rec.LeavingSince == nil {
-			fwd.copyPlan(rec, plan)
-			if !hasRevision(rec) { // the first rollout keeps the zones that the plan has found in the cluster
-				fwd.setUnknownZones(rec, plan.Report, j.toPlan[name].wish)
+		if fwd, status := c.statusOf(name, s.ID); status != nil && status.LeavingSince == nil {
+			fwd.copyPlan(status, plan)
+			if !hasRevision(status) { // the first rollout keeps the zones that the plan has found in the cluster
+				fwd.setUnknownZones(status, plan.Report, j.toPlan[name].wish)
 			}
 			s.planDigests[name] = j.toPlan[name].digest
 		}
@@ -134,17 +137,17 @@ func (c *Controller) recordPlans(j *job, s *clusterState) {
 // recordWithdrawals updates the statuses of the DNSForwardings whose rules the job was to remove.
 func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain bool) {
 	for _, name := range j.withdrawn {
-		fwd, rec := c.statusOf(name, s.ID)
-		if rec == nil || rec.LeavingSince == nil {
+		fwd, status := c.statusOf(name, s.ID)
+		if status == nil || status.LeavingSince == nil {
 			continue
 		}
-		fwd.copyReport(rec, *j.report)
+		fwd.copyReport(status, *j.report)
 		if !rulesAreGone(*j.report) {
 			rulesRemain = true
 			continue
 		}
-		rec.Revision = ""
-		if rec.ExternalDNS == nil { // otherwise the status is needed until external-dns is uninstalled
+		status.Revision = ""
+		if status.ExternalDNS == nil { // otherwise the status is needed until external-dns is uninstalled
 			delete(fwd.clusters, s.ID)
 		}
 	}
@@ -152,7 +155,7 @@ func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain boo
 }
 
 // shortenedIfRefused returns a shorter interval if the cluster has refused the rules, so that a manual correction is noticed soon.
-// Jobs that only read a few objects are cheap, and are repeated most often.
+// A job that writes nothing is cheap, so it is repeated after correctionRetry. One that also applies rules waits up to longestRetry.
 func (j *job) shortenedIfRefused(interval time.Duration) time.Duration {
 	isRefused := false
 	for _, plan := range j.plans {
@@ -164,7 +167,7 @@ func (j *job) shortenedIfRefused(interval time.Duration) time.Duration {
 	switch {
 	case isManagedByOtherInstance:
 		return min(interval, correctionRetry)
-	case isRefused && len(j.revisions) == 0: // the job has no revision to apply
+	case isRefused && len(j.revisions) == 0: // the job only plans
 		return min(interval, correctionRetry)
 	case isRefused:
 		return min(interval, longestRetry)
@@ -250,48 +253,48 @@ func isFalse(r rollout.Report, condition string) bool {
 }
 
 // copyReport copies a report to the status of a cluster.
-func (fwd *forwarding) copyReport(rec *v1alpha1.ClusterStatus, r rollout.Report) {
-	fwd.setReachable(rec)
-	lostZone := fwd.lostZone(rec)
+func (fwd *forwarding) copyReport(status *v1alpha1.ClusterStatus, r rollout.Report) {
+	fwd.setReachable(status)
+	lostZone := fwd.hasZoneConflict(status)
 	for _, c := range r.Conditions {
 		if lostZone && c.Type == rollout.Conflict {
 			continue // keep the conflict of two DNSForwardings, which the engine does not know
 		}
-		fwd.setCondition(rec, c.Type, c.Status, c.Reason, c.Message)
+		fwd.setCondition(status, c.Type, c.Status, c.Reason, c.Message)
 	}
 	if len(r.Warnings) > 0 {
-		fwd.setCondition(rec, v1alpha1.Warning, metav1.ConditionTrue, "SideEffects", strings.Join(r.Warnings, "\n"))
+		fwd.setCondition(status, v1alpha1.Warning, metav1.ConditionTrue, "SideEffects", strings.Join(r.Warnings, "\n"))
 	} else {
-		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Warning)
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Warning)
 	}
 
-	rec.Dialect = r.Dialect
-	rec.Hash = r.Hash
-	rec.RolledBack = secret.Clipped(r.RolledBack, maxMessage)
-	rec.Replicas = int32(min(r.Replicas, math.MaxInt32))
-	rec.LoadedReplicas = int32(min(r.LoadedReplicas, math.MaxInt32))
+	status.Dialect = r.Dialect
+	status.Hash = r.Hash
+	status.RolledBack = secret.Clipped(r.RolledBack, maxMessage)
+	status.Replicas = int32(min(r.Replicas, math.MaxInt32))
+	status.LoadedReplicas = int32(min(r.LoadedReplicas, math.MaxInt32))
 	roundedUp := (r.RTT + time.Millisecond - 1) / time.Millisecond
-	rec.ProbeMilliseconds = int32(min(roundedUp, math.MaxInt32))
+	status.ProbeMilliseconds = int32(min(roundedUp, math.MaxInt32))
 }
 
 // copyPlan copies a plan to the status of a cluster. While the cluster has older rules, only errors of the plan change its
 // state.
-func (fwd *forwarding) copyPlan(rec *v1alpha1.ClusterStatus, p rollout.Plan) {
-	fwd.copyReport(rec, p.Report)
-	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Orphaned)
+func (fwd *forwarding) copyPlan(status *v1alpha1.ClusterStatus, p rollout.Plan) {
+	fwd.copyReport(status, p.Report)
+	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Orphaned)
 	switch {
 	case isFalse(p.Report, rollout.Detected) || isFalse(p.Report, rollout.Supported):
-		rec.State = v1alpha1.StateUnsupported
+		status.State = v1alpha1.StateUnsupported
 	case isFalse(p.Report, rollout.Validated):
-		rec.State = v1alpha1.StateRefused
-	case fwd.planning():
+		status.State = v1alpha1.StateRefused
+	case fwd.planning(): // spec.mode only allows a plan, so the status shows its diff
 		var comments strings.Builder
 		for _, warning := range p.Warnings {
 			comments.WriteString("# " + warning + "\n")
 		}
-		rec.State = v1alpha1.StatePlanned
-		rec.Diff = secret.Clipped(comments.String()+p.Diff, maxDiff)
+		status.State = v1alpha1.StatePlanned
+		status.Diff = secret.Clipped(comments.String()+p.Diff, maxDiff)
 	default:
-		rec.State = v1alpha1.StatePending
+		status.State = v1alpha1.StatePending
 	}
 }

@@ -54,8 +54,8 @@ func zonesOf(r v1alpha1.Revision) []string {
 type contribution struct {
 	revision  v1alpha1.Revision
 	probes    []v1alpha1.Domain
-	gate      string
-	isLeaving bool
+	gate      string // a rollout.GateMode: whether a change is tested before it is written
+	isLeaving bool   // the rules are about to be removed from the cluster
 }
 
 // isSuperseded reports whether the contribution is leaving, and one that stays has the zone.
@@ -65,7 +65,8 @@ func (c contribution) isSuperseded(zone string, all []contribution) bool {
 	})
 }
 
-// mergedWish merges all contributions. If several have the same zone, the first one that is not leaving is used.
+// mergedWish merges all contributions into the desired state of a cluster.
+// If several have the same zone, the first one that is not leaving is used.
 func mergedWish(contributions []contribution) rollout.Wish {
 	forwards, zones := mergedForwards(contributions)
 	return rollout.Wish{

@@ -12,11 +12,11 @@ func (s *clusterState) ruleJob(oldestFirst []*forwarding) *job {
 	j := &job{cluster: s.Cluster, revisions: map[string]string{}, toPlan: map[string]plannedWish{}, stable: true}
 	var contributors []*forwarding
 	for _, fwd := range oldestFirst {
-		rec := fwd.clusters[s.ID]
-		if rec == nil || !hasRevision(rec) {
+		status := fwd.clusters[s.ID]
+		if status == nil || !hasRevision(status) {
 			continue
 		}
-		removalHasStarted := rec.LeavingSince != nil && !awaitsRemoval(rec)
+		removalHasStarted := status.LeavingSince != nil && !awaitsRemoval(status)
 		if removalHasStarted {
 			j.withdrawn = append(j.withdrawn, fwd.name())
 		} else {
@@ -38,16 +38,17 @@ func (s *clusterState) ruleJob(oldestFirst []*forwarding) *job {
 func (j *job) addRules(contributors []*forwarding) (contributions []contribution) {
 	keepUnknown := false
 	for _, fwd := range contributors {
-		rec := fwd.clusters[j.cluster.ID]
-		contributions = append(contributions, fwd.assigned(rec))
-		j.revisions[fwd.name()] = rec.Revision
-		keepUnknown = keepUnknown || keepsUnknownZones(rec)
+		status := fwd.clusters[j.cluster.ID]
+		contributions = append(contributions, fwd.assigned(status))
+		j.revisions[fwd.name()] = status.Revision
+		keepUnknown = keepUnknown || keepsUnknownZones(status)
 		if j.domain == "" { // the oldest contributor that has one wins
-			j.domain = baseDomain(fwd.object, fwd.revisions[rec.Revision], j.cluster)
+			j.domain = baseDomain(fwd.object, fwd.revisions[status.Revision], j.cluster)
 		}
 	}
 	j.wish = mergedWish(contributions)
-	// Beside keeps all other zones that the cluster forwards, so it would also keep the withdrawn ones.
+	// Unknown zones are those that the cluster already forwards, but that no contributor specifies. Beside keeps all of them, so it must
+	// be off while zones are withdrawn.
 	j.wish.Beside = keepUnknown && len(j.withdrawn) == 0
 	j.wishDigest = digest(j.wish)
 	return contributions
@@ -57,35 +58,36 @@ func (j *job) addRules(contributors []*forwarding) (contributions []contribution
 // removal, or has lost a zone to an older one; the results of jobs do not change its state.
 func (j *job) addStates(contributors []*forwarding) (inactive []string) {
 	for _, fwd := range contributors {
-		rec := fwd.clusters[j.cluster.ID]
-		if awaitsRemoval(rec) || fwd.lostZone(rec) {
+		status := fwd.clusters[j.cluster.ID]
+		if awaitsRemoval(status) || fwd.hasZoneConflict(status) {
 			inactive = append(inactive, fwd.name())
 		} else {
-			j.addState(fwd, rec)
+			j.addState(fwd, status)
 		}
 	}
 	return inactive
 }
 
-// addState updates the job with the state of one contributor in the cluster.
-func (j *job) addState(fwd *forwarding, rec *v1alpha1.ClusterStatus) {
-	isWritten := rec.State == v1alpha1.StateReady || rec.State == v1alpha1.StateUnresolved
+// addState sets j.stable and j.justStarted from the state of one contributor. The job is stable if the rules of all are written.
+func (j *job) addState(fwd *forwarding, status *v1alpha1.ClusterStatus) {
+	isWritten := status.State == v1alpha1.StateReady || status.State == v1alpha1.StateUnresolved
 	if !isWritten {
 		j.stable = false
 	}
 	// A pending cluster can have the newest revision, for example if an edit was reverted before it reached the cluster.
-	isReverted := rec.State == v1alpha1.StatePending && rec.Revision == fwd.newest.Name
-	if rec.State == v1alpha1.StateUnderWay || isReverted {
+	isReverted := status.State == v1alpha1.StatePending && status.Revision == fwd.newest.Name
+	if status.State == v1alpha1.StateUnderWay || isReverted {
 		j.justStarted = true
 	}
 }
 
-// addPlans adds the rules to plan, and returns their digests by DNSForwarding. contributors and contributions have the same order.
+// addPlans adds the rules to plan, and returns their digests by DNSForwarding. A plan shows what would change if one DNSForwarding had its
+// newest rules in the cluster, while the others keep theirs. contributors and contributions have the same order.
 func (j *job) addPlans(oldestFirst, contributors []*forwarding, contributions []contribution) map[string]string {
 	planned := map[string]string{}
 	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
-		rec := fwd.clusters[j.cluster.ID]
-		if !fwd.needsPlan(rec) {
+		status := fwd.clusters[j.cluster.ID]
+		if !fwd.needsPlan(status) {
 			continue
 		}
 
@@ -98,7 +100,9 @@ func (j *job) addPlans(oldestFirst, contributors []*forwarding, contributions []
 		}
 
 		w := mergedWish(withNewest)
-		w.Beside = fwd.planning() && !hasRevision(rec) && keepsUnknownZones(rec) // the diff shows what mode Apply would write
+		// The first rollout in a cluster keeps unknown zones, so its plan must not show their removal.
+		plansFirstRollout := fwd.planning() && !hasRevision(status)
+		w.Beside = plansFirstRollout && keepsUnknownZones(status)
 		planned[fwd.name()] = digest(w)
 		j.toPlan[fwd.name()] = plannedWish{wish: w, digest: planned[fwd.name()], revision: fwd.newest.Name}
 	}
@@ -106,12 +110,12 @@ func (j *job) addPlans(oldestFirst, contributors []*forwarding, contributions []
 }
 
 // needsPlan reports whether the newest rules are to be planned for a cluster.
-func (fwd *forwarding) needsPlan(rec *v1alpha1.ClusterStatus) bool {
-	if rec == nil || rec.LeavingSince != nil {
+func (fwd *forwarding) needsPlan(status *v1alpha1.ClusterStatus) bool {
+	if status == nil || status.LeavingSince != nil {
 		return false
 	}
-	if fwd.specError != "" || fwd.deleting() || fwd.lostZone(rec) {
+	if fwd.specError != "" || fwd.deleting() || fwd.hasZoneConflict(status) {
 		return false
 	}
-	return rec.Revision != fwd.newest.Name || fwd.planning()
+	return status.Revision != fwd.newest.Name || fwd.planning()
 }

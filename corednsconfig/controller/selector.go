@@ -126,7 +126,7 @@ func missingRequirements(field string, s *v1alpha1.ClusterSelector, clusters []f
 	return all
 }
 
-// introduced returns what an edit has added to the unmatched parts. The others are merely unused.
+// introduced returns the unmatched parts that an edit has added. Parts that matched nothing before the edit are no mistake, merely unused.
 func introduced(before, after []unmatched) []unmatched {
 	added := map[string]int{}
 	for _, u := range after {
@@ -141,7 +141,7 @@ func introduced(before, after []unmatched) []unmatched {
 // possibleCauses returns the mistakes that may have deselected a cluster. added are the unmatched parts that an edit has introduced,
 // and former is the selector before the edit. hasAlternative reports whether another selector selects the cluster now.
 //
-// Without a result, the edit narrows the selection on purpose, for example to revert a selector that was too wide.
+// If it finds no cause, the edit has narrowed the selection on purpose, for example to revert a selector that was too wide.
 func possibleCauses(added []unmatched, former *v1alpha1.ClusterSelector, c fleet.Cluster, hasAlternative bool) (causes []unmatched) {
 	// A part is suspicious if it looks like a misspelled label of the cluster, or replaces a value of the former selector.
 	for _, u := range added {

@@ -33,16 +33,18 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 		Revision:           fwd.newest.Name,
 	}
 
-	used := map[string]bool{fwd.newest.Name: true}
-	for _, rec := range fwd.records() {
-		rec = rec.DeepCopy()
-		slices.SortFunc(rec.Conditions, func(a, b metav1.Condition) int { return cmp.Compare(conditionOrder(a.Type), conditionOrder(b.Type)) })
-		out.Clusters = append(out.Clusters, *rec)
-		used[rec.Revision] = true
-		addToSummary(&out.Summary, rec)
+	usedRevisions := map[string]bool{fwd.newest.Name: true}
+	for _, cluster := range fwd.clusterStatuses() {
+		cluster = cluster.DeepCopy()
+		slices.SortFunc(cluster.Conditions, func(a, b metav1.Condition) int {
+			return cmp.Compare(conditionOrder(a.Type), conditionOrder(b.Type))
+		})
+		out.Clusters = append(out.Clusters, *cluster)
+		usedRevisions[cluster.Revision] = true
+		addToSummary(&out.Summary, cluster)
 	}
 	for _, name := range slices.Sorted(maps.Keys(fwd.revisions)) {
-		if used[name] {
+		if usedRevisions[name] {
 			out.Revisions = append(out.Revisions, fwd.revisions[name])
 		}
 	}
@@ -62,15 +64,16 @@ func conditionOrder(condition string) int {
 	return slices.Index(order, condition)
 }
 
-func addToSummary(s *v1alpha1.Summary, rec *v1alpha1.ClusterStatus) {
-	if rec.LeavingSince != nil {
+// addToSummary counts a cluster, unless it is leaving: its forwarding rules are to be removed.
+func addToSummary(s *v1alpha1.Summary, cluster *v1alpha1.ClusterStatus) {
+	if cluster.LeavingSince != nil {
 		return
 	}
 	s.Selected++
 	switch {
-	case rec.State == v1alpha1.StateReady:
+	case cluster.State == v1alpha1.StateReady:
 		s.Ready++
-	case isFailure(rec.State):
+	case isFailure(cluster.State):
 		s.Failed++
 	default:
 		s.Progressing++
@@ -126,15 +129,15 @@ func (fwd *forwarding) setAccepted(out *v1alpha1.DNSForwardingStatus) {
 
 // setReady sets the condition Ready. Removals, and problems of the spec or the selection, take precedence over the progress.
 func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
-	kept := fwd.whyKept()
+	whyKept := fwd.whyKept()
 	removing := fwd.countLeaving()
 	switch {
 	case fwd.deleting():
 		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(len(fwd.clusters)))
 	case fwd.specError != "":
 		fwd.setFalse(out, v1alpha1.Ready, "BadSpec", fwd.specError)
-	case kept != "":
-		fwd.setFalse(out, v1alpha1.Ready, noMatch, kept)
+	case whyKept != "": // some clusters are kept unchanged, because a selector matches nothing
+		fwd.setFalse(out, v1alpha1.Ready, noMatch, whyKept)
 	case removing > 0 && out.Summary.Failed == 0 && !fwd.planning():
 		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(removing))
 	case out.Summary.Selected == 0 && fwd.failedSource != "":
@@ -149,17 +152,18 @@ func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
 	}
 }
 
+// setStalled sets the condition Stalled if the spec is invalid, the rollout is halted, or clusters are kept unchanged.
 func (fwd *forwarding) setStalled(out *v1alpha1.DNSForwardingStatus) {
-	kept := fwd.whyKept()
-	stalled := fwd.specError
+	whyKept := fwd.whyKept()
+	whyStalled := fwd.specError
 	if fwd.stage == v1alpha1.StageHalted {
-		stalled = fwd.whyRolledBack()
+		whyStalled = fwd.whyRolledBack()
 	}
 	switch {
-	case stalled != "" && !fwd.deleting():
-		fwd.setTrue(out, v1alpha1.Stalled, string(fwd.stage), stalled)
-	case kept != "" && !fwd.deleting():
-		fwd.setTrue(out, v1alpha1.Stalled, noMatch, kept)
+	case whyStalled != "" && !fwd.deleting():
+		fwd.setTrue(out, v1alpha1.Stalled, string(fwd.stage), whyStalled)
+	case whyKept != "" && !fwd.deleting():
+		fwd.setTrue(out, v1alpha1.Stalled, noMatch, whyKept)
 	default:
 		meta.RemoveStatusCondition(&out.Conditions, v1alpha1.Stalled)
 	}
@@ -172,8 +176,8 @@ func (fwd *forwarding) setReadyByProgress(out *v1alpha1.DNSForwardingStatus) {
 	done := int(s.Ready)
 	readyReason, message := "AllReady", " clusters resolve the zones"
 	if fwd.planning() {
-		for _, rec := range fwd.clusters {
-			if rec.LeavingSince == nil && rec.State == v1alpha1.StatePlanned {
+		for _, cluster := range fwd.clusters {
+			if cluster.LeavingSince == nil && cluster.State == v1alpha1.StatePlanned {
 				done++
 			}
 		}
@@ -198,8 +202,9 @@ func (fwd *forwarding) setReadyByProgress(out *v1alpha1.DNSForwardingStatus) {
 
 // countLeaving returns the number of reachable clusters that are leaving.
 func (fwd *forwarding) countLeaving() (count int) {
-	for _, rec := range fwd.clusters {
-		if rec.LeavingSince != nil && rec.State != v1alpha1.StateOrphaned && meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Reachable) {
+	for _, cluster := range fwd.clusters {
+		isLeaving := cluster.LeavingSince != nil && cluster.State != v1alpha1.StateOrphaned
+		if isLeaving && meta.IsStatusConditionTrue(cluster.Conditions, v1alpha1.Reachable) {
 			count++
 		}
 	}
@@ -208,9 +213,9 @@ func (fwd *forwarding) countLeaving() (count int) {
 
 func (fwd *forwarding) removalMessage(clusters int) string {
 	message := fmt.Sprintf("forwarding rules are being removed from %d clusters", clusters)
-	for _, rec := range fwd.records() {
-		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning); c != nil && c.Reason == awaitsSuccessor {
-			return message + "; in " + rec.Name + ", " + c.Message
+	for _, cluster := range fwd.clusterStatuses() {
+		if c := meta.FindStatusCondition(cluster.Conditions, v1alpha1.Warning); c != nil && c.Reason == awaitsSuccessor {
+			return message + "; in " + cluster.Name + ", " + c.Message
 		}
 	}
 	return message
@@ -220,9 +225,9 @@ func countOf(n, all int) string { return fmt.Sprintf("%d of %d", n, all) }
 
 // firstConflict returns the first cluster in which an older DNSForwarding has one of our zones.
 func (fwd *forwarding) firstConflict() string {
-	for _, rec := range fwd.records() {
-		if fwd.lostZone(rec) {
-			return "cluster " + rec.Name + ": " + meta.FindStatusCondition(rec.Conditions, "Conflict").Message
+	for _, cluster := range fwd.clusterStatuses() {
+		if fwd.hasZoneConflict(cluster) {
+			return "cluster " + cluster.Name + ": " + meta.FindStatusCondition(cluster.Conditions, "Conflict").Message
 		}
 	}
 	return ""
@@ -230,9 +235,9 @@ func (fwd *forwarding) firstConflict() string {
 
 // firstFailure returns the first cluster with a problem.
 func (fwd *forwarding) firstFailure() string {
-	for _, rec := range fwd.records() {
-		if rec.LeavingSince == nil && isFailure(rec.State) {
-			return fmt.Sprintf("%s is %s: %s", rec.Name, rec.State, failureMessage(rec))
+	for _, cluster := range fwd.clusterStatuses() {
+		if cluster.LeavingSince == nil && isFailure(cluster.State) {
+			return fmt.Sprintf("%s is %s: %s", cluster.Name, cluster.State, failureMessage(cluster))
 		}
 	}
 	return ""
@@ -240,31 +245,31 @@ func (fwd *forwarding) firstFailure() string {
 
 // firstWarning returns the first cluster with a warning.
 func (fwd *forwarding) firstWarning() string {
-	for _, rec := range fwd.records() {
-		c := meta.FindStatusCondition(rec.Conditions, v1alpha1.UnknownZones)
+	for _, cluster := range fwd.clusterStatuses() {
+		c := meta.FindStatusCondition(cluster.Conditions, v1alpha1.UnknownZones)
 		if c == nil {
-			c = meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning)
+			c = meta.FindStatusCondition(cluster.Conditions, v1alpha1.Warning)
 		}
-		if c != nil && rec.LeavingSince == nil {
-			return rec.Name + " has a warning: " + c.Message
+		if c != nil && cluster.LeavingSince == nil {
+			return cluster.Name + " has a warning: " + c.Message
 		}
 	}
 	return ""
 }
 
 // failureMessage returns the message of the condition that determines a cluster's state.
-func failureMessage(rec *v1alpha1.ClusterStatus) string {
-	if rec.RolledBack != "" {
-		return rec.RolledBack
+func failureMessage(cluster *v1alpha1.ClusterStatus) string {
+	if cluster.RolledBack != "" {
+		return cluster.RolledBack
 	}
 	for _, condition := range []string{"Conflict", "Degraded"} {
-		if c := meta.FindStatusCondition(rec.Conditions, condition); c != nil && c.Status == metav1.ConditionTrue {
+		if c := meta.FindStatusCondition(cluster.Conditions, condition); c != nil && c.Status == metav1.ConditionTrue {
 			return c.Message
 		}
 	}
 	for _, status := range []metav1.ConditionStatus{metav1.ConditionFalse, metav1.ConditionUnknown} {
 		for _, condition := range []string{v1alpha1.Reachable, "Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving"} {
-			if c := meta.FindStatusCondition(rec.Conditions, condition); c != nil && c.Status == status {
+			if c := meta.FindStatusCondition(cluster.Conditions, condition); c != nil && c.Status == status {
 				return c.Message
 			}
 		}
@@ -311,16 +316,16 @@ type shortening struct {
 	dropHealthy, dropAll bool
 }
 
-func (s shortening) applyTo(rec *v1alpha1.ClusterStatus) {
-	for i := range rec.Conditions {
-		c := &rec.Conditions[i]
+func (s shortening) applyTo(cluster *v1alpha1.ClusterStatus) {
+	for i := range cluster.Conditions {
+		c := &cluster.Conditions[i]
 		if s.drops(*c) {
 			c.Message = ""
 		} else {
 			c.Message = secret.Clipped(c.Message, s.maxBytes)
 		}
 	}
-	rec.RolledBack = secret.Clipped(rec.RolledBack, max(s.maxBytes, shortMessage))
+	cluster.RolledBack = secret.Clipped(cluster.RolledBack, max(s.maxBytes, shortMessage))
 }
 
 func (s shortening) drops(c metav1.Condition) bool {

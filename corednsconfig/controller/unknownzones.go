@@ -11,15 +11,16 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
-// A restore creates DNSForwardings one by one, without status. So the first rollout of a DNSForwarding in a cluster keeps the zones that
+// A restore from a backup creates DNSForwardings one by one, without status, so a cluster may forward zones whose object is still missing.
+// So the first rollout of a DNSForwarding in a cluster keeps the zones that
 // it finds there. The condition UnknownZones lists these zones until they are specified again, or the next rollout removes them.
 
-func keepsUnknownZones(rec *v1alpha1.ClusterStatus) bool {
-	return meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.UnknownZones)
+func keepsUnknownZones(status *v1alpha1.ClusterStatus) bool {
+	return meta.IsStatusConditionTrue(status.Conditions, v1alpha1.UnknownZones)
 }
 
 // setUnknownZones updates the condition with the forwarded zones that are not specified.
-func (fwd *forwarding) setUnknownZones(rec *v1alpha1.ClusterStatus, r rollout.Report, specified rollout.Wish) {
+func (fwd *forwarding) setUnknownZones(status *v1alpha1.ClusterStatus, r rollout.Report, specified rollout.Wish) {
 	if !r.Is(rollout.Supported) {
 		return // the cluster's zones were not read
 	}
@@ -28,19 +29,19 @@ func (fwd *forwarding) setUnknownZones(rec *v1alpha1.ClusterStatus, r rollout.Re
 		unknown = slices.DeleteFunc(unknown, func(zone string) bool { return slices.Contains(f.Zones, zone) })
 	}
 	if len(unknown) == 0 {
-		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.UnknownZones)
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.UnknownZones)
 		return
 	}
-	fwd.setCondition(rec, v1alpha1.UnknownZones, metav1.ConditionTrue, "NotSpecified",
+	fwd.setCondition(status, v1alpha1.UnknownZones, metav1.ConditionTrue, "NotSpecified",
 		"zones of a DNSForwarding that may not be restored yet are kept: "+strings.Join(unknown, ", ")+
 			". To remove them, set annotation "+v1alpha1.RetryAnnotation+" to a new value")
 }
 
 // forgetUnknownZones lets the next job remove all zones from a cluster that are not specified.
-func (c *Controller) forgetUnknownZones(id string) {
+func (c *Controller) forgetUnknownZones(clusterID string) {
 	for _, fwd := range c.forwardings {
-		if rec := fwd.clusters[id]; rec != nil {
-			meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.UnknownZones)
+		if status := fwd.clusters[clusterID]; status != nil {
+			meta.RemoveStatusCondition(&status.Conditions, v1alpha1.UnknownZones)
 		}
 	}
 }

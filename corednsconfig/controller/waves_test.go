@@ -34,6 +34,8 @@ func outcomes(t *testing.T, text string) []controller.Outcome {
 	return out
 }
 
+// A rollout has three stages: the canaries, a percentage of all clusters, and the rest. The next stage starts when no cluster is under way,
+// and most of the started ones are good. A good cluster resolves the zones; an unproven one was changed, but does not resolve them.
 func TestNext(t *testing.T) {
 	const (
 		canary = v1alpha1.StageCanary
@@ -48,7 +50,7 @@ func TestNext(t *testing.T) {
 		steps    controller.Steps
 		clusters string // w waiting, b blocked, s skipped, u under way, g good, n unproven, r rolled back
 		stage    v1alpha1.Stage
-		next     []int
+		next     []int // indexes of the clusters that start now
 	}{
 		"none":                           {defaults, "", done, nil},
 		"one":                            {defaults, "w", canary, []int{0}},
@@ -85,6 +87,7 @@ func TestNext(t *testing.T) {
 	}
 }
 
+// With LastAlone, the last cluster starts only after all others. There are three canaries.
 func TestNextWithTheLastAlone(t *testing.T) {
 	for clusters, want := range map[string][]int{ // the letters of TestNext
 		"w":       {0},    // the only cluster
@@ -114,13 +117,14 @@ func TestNextKeepsItsInvariantsInRandomRollouts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 60).Draw(t, "clusters")
 		s := controller.Steps{Canary: rapid.IntRange(1, 5).Draw(t, "canary"), Percent: rapid.IntRange(1, 100).Draw(t, "percent")}
-		clusters := make([]controller.Outcome, n)
+		clusters := make([]controller.Outcome, n) // all are Waiting
 		for range 20 * n {
 			stage, next := controller.Next(clusters, s)
 			checkInvariants(t, clusters, s, stage, next)
 			for _, i := range next {
 				clusters[i] = controller.UnderWay
 			}
+			// A random cluster gets its next outcome.
 			i := rapid.IntRange(0, n-1).Draw(t, "cluster")
 			switch clusters[i] {
 			case controller.UnderWay:
