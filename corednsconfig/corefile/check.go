@@ -14,7 +14,7 @@ import (
 type Rules struct {
 	// Want are the forwarding rules that the file must contain, on the port and bind addresses of its default block.
 	Want []Forward
-	// Site has the version. Its port and bind addresses are only used for a file without a default block.
+	// Site has the version of CoreDNS. Its port and bind addresses are only used for a file without a default block.
 	Site Site
 	// ClusterDNS are the addresses of this cluster's own DNS: its Service, node-local caches and pods.
 	ClusterDNS []netip.Addr
@@ -37,13 +37,13 @@ func Check(src []byte, p Process, rules Rules) error {
 	if err != nil {
 		return err
 	}
-	want, err := Settle(rules.Want)
+	want, err := Settle(rules.Want) // validates and normalizes
 	if err != nil {
 		return err
 	}
 
 	c := &checker{file: f, rules: rules, want: want}
-	if f.broken != nil {
+	if f.broken != nil { // CoreDNS accepts the file, but blocks cannot be added safely
 		c.faults = append(c.faults, f.broken)
 	}
 	c.checkDuplicates()
@@ -60,9 +60,10 @@ type checker struct {
 	faults []error
 }
 
+// add records a fault at a block. A user's block that serves a specified zone counts as our fault, because it concerns a forwarding rule.
 func (c *checker) add(b Block, r Reason, format string, args ...any) {
 	c.faults = append(
-		c.faults, &Fault{File: b.File, Line: b.Line, Reason: r, Ours: b.mine() || r == UserZone, Text: fmt.Sprintf(format, args...)},
+		c.faults, &Fault{File: b.File, Line: b.Line, Reason: r, Ours: b.isOursOrAltered() || r == UserZone, Text: fmt.Sprintf(format, args...)},
 	)
 }
 
@@ -79,7 +80,7 @@ func (c *checker) checkDuplicates() {
 			if i := slices.IndexFunc(taken, l.collidesWith); i >= 0 {
 				other := taken[i].block
 				c.faults = append(c.faults, &Fault{
-					File: b.File, Line: b.Line, Reason: Duplicate, Ours: b.mine() || other.mine(),
+					File: b.File, Line: b.Line, Reason: Duplicate, Ours: b.isOursOrAltered() || other.isOursOrAltered(),
 					Text: fmt.Sprintf("%s is already served by the block at %s; CoreDNS does not start", l.key, position(other.File, other.Line)),
 				})
 			} else if !slices.Contains(b.Plugins, "view") {
@@ -136,7 +137,7 @@ func (c *checker) checkOwnBlocks() {
 	zones := zonesOf(c.want)
 	if site.Port != unknownPort {
 		for _, b := range c.file.blocks {
-			if b.mine() {
+			if b.isOursOrAltered() {
 				c.checkOwnBlock(b, site)
 			} else {
 				c.checkUserBlock(b, site.Port, zones)
@@ -157,7 +158,7 @@ func (c *checker) isMissing(zone string, port int) bool {
 			return false
 		}
 		hasWrongPort := port != unknownPort && !b.listensOn(port)
-		if b.mine() && hasWrongPort && b.has(zone) {
+		if b.isOursOrAltered() && hasWrongPort && b.has(zone) {
 			return false // checkOwnBlock reports the port instead
 		}
 	}
@@ -241,7 +242,7 @@ func (c *checker) checkClusterNames() {
 // ownAndUnwrittenBlocks returns our blocks, and one without a position for the specified zones that they do not have.
 func (c *checker) ownAndUnwrittenBlocks() []Block {
 	unwrittenZones := unwritten()
-	ours := c.file.mine()
+	ours := c.file.ownBlocks()
 	for _, zone := range zonesOf(c.want) {
 		if !slices.ContainsFunc(ours, func(b Block) bool { return b.has(zone) }) {
 			unwrittenZones.Keys = append(unwrittenZones.Keys, Key{Zone: zone})
@@ -257,7 +258,7 @@ func (b Block) has(zone string) bool {
 // checkLoops finds upstreams that forward queries back to this cluster's DNS.
 func (c *checker) checkLoops() {
 	checked := map[netip.AddrPort]bool{} // upstreams in blocks, which are not reported again
-	for _, b := range c.file.mine() {
+	for _, b := range c.file.ownBlocks() {
 		for _, d := range b.directives {
 			if d.name != "forward" {
 				continue

@@ -19,7 +19,7 @@ import (
 //
 // src can be empty. The result then has only our blocks, for example for a key of a custom ConfigMap.
 func Edit(src []byte, want []Forward, site Site) ([]byte, error) {
-	want, err := Settle(want)
+	want, err := Settle(want) // validates and normalizes the rules
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +64,7 @@ func read(src []byte, site Site) (*File, error) {
 	return f, err
 }
 
+// checkSite returns a fault if the port or an address of the site cannot be written into a new block.
 func checkSite(want []Forward, site Site) error {
 	isValidPort := site.Port >= 1 && site.Port <= 65535
 	if len(want) > 0 && !isValidPort {
@@ -99,17 +100,18 @@ func (f *File) checkEditable(want []Forward, site Site) error {
 			}
 		}
 
-		served := slices.IndexFunc(b.Keys, func(k Key) bool {
+		wantedKey := slices.IndexFunc(b.Keys, func(k Key) bool {
 			return k.Transport == "dns" && k.Port == site.Port && slices.Contains(zonesOf(want), k.Zone)
 		})
+		servesWantedZone := wantedKey >= 0
 		switch {
-		case served >= 0 && !b.mine():
+		case servesWantedZone && !b.isOursOrAltered():
 			add(
 				UserZone,
 				"zone %q is already served by a block that corednsconfig did not create: delete the block, or remove the zone from the DNSForwarding",
-				b.Keys[served].Zone,
+				b.Keys[wantedKey].Zone,
 			)
-		case served < 0 && b.Altered:
+		case !servesWantedZone && b.Altered:
 			add(Altered, "this block has corednsconfig's mark but was changed, and its zone is no longer specified: delete the mark or the block")
 		}
 	}
@@ -124,10 +126,10 @@ func zonesOf(want []Forward) []string {
 	return all
 }
 
-// hasExactly reports whether the file has exactly these blocks of ours, in any order.
+// hasExactly reports whether the file has exactly these blocks of ours, in any order. It compares their checksums.
 func (f *File) hasExactly(blocks []rendered) bool {
 	var existing, wanted []string
-	for _, b := range f.mine() {
+	for _, b := range f.ownBlocks() {
 		if b.Altered {
 			return false
 		}
@@ -141,13 +143,12 @@ func (f *File) hasExactly(blocks []rendered) bool {
 	return slices.Equal(existing, wanted)
 }
 
-// mine returns our blocks, including changed ones.
-func (f *File) mine() []Block {
-	return slices.DeleteFunc(f.Blocks(), func(b Block) bool { return !b.mine() })
+// ownBlocks returns our blocks, including changed ones.
+func (f *File) ownBlocks() []Block {
+	return slices.DeleteFunc(f.Blocks(), func(b Block) bool { return !b.isOursOrAltered() })
 }
 
-// prove returns an error unless only our blocks differ between the file and after, and after has exactly these blocks
-// of ours.
+// prove verifies the edited text after: our blocks in it must be exactly these blocks, and everything else must be as in f.
 func (f *File) prove(after []byte, blocks []rendered, site Site) error {
 	next, err := read(after, site)
 	switch {
@@ -167,7 +168,7 @@ func (f *File) prove(after []byte, blocks []rendered, site Site) error {
 // or follows a block of ours, and otherwise " ".
 func (f *File) othersWords() []string {
 	var all []string
-	mine := f.mine()
+	mine := f.ownBlocks()
 	var before *token // nil at the start, and after a block of ours
 	for _, t := range lex("", f.src) {
 		switch {
@@ -188,7 +189,7 @@ func (f *File) othersWords() []string {
 func (f *File) othersBlocks() []string {
 	var all []string
 	for _, b := range f.blocks {
-		if !b.mine() {
+		if !b.isOursOrAltered() {
 			all = append(all, Quote(b.keys...)+"\n"+strings.Join(b.lines(), "\n"))
 		}
 	}
@@ -197,7 +198,7 @@ func (f *File) othersBlocks() []string {
 
 // candidates returns possible results of the edit. The first one that prove accepts is used.
 func (f *File) candidates(blocks []rendered) [][]byte {
-	if old := f.mine(); len(old) > 0 {
+	if old := f.ownBlocks(); len(old) > 0 {
 		return [][]byte{f.replace(old, blocks)}
 	}
 	// Add new blocks at the end, so that the line numbers of the user's blocks do not change. If the file ends with a

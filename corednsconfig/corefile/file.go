@@ -100,8 +100,8 @@ func (b *Block) recognize(src []byte, p Process) {
 	}
 }
 
-// mine reports whether the block is ours, even if it was changed.
-func (b Block) mine() bool { return b.Ours || b.Altered }
+// isOursOrAltered reports whether the block is ours, even if it was changed.
+func (b Block) isOursOrAltered() bool { return b.Ours || b.Altered }
 
 // Blocks returns the server blocks in the order in which CoreDNS reads them, including those of imported files.
 func (f *File) Blocks() []Block { return slices.Clone(f.blocks) }
@@ -149,7 +149,7 @@ func (f *File) Site() (Site, error) {
 func (f *File) defaultBlock() (best Block, found bool) {
 	bestRank := 0
 	for _, b := range f.blocks {
-		if rank := b.defaultRank(); rank > bestRank && !b.mine() {
+		if rank := b.defaultRank(); rank > bestRank && !b.isOursOrAltered() {
 			best, bestRank = b, rank
 		}
 	}

@@ -7,13 +7,14 @@ import (
 	"strings"
 )
 
+// A mark is the comment line above each of our server blocks. Between markStart and markEnd, it has the fingerprint of the block.
 const (
 	markStart = "# spokedns: kept by corednsconfig, changes here are undone (sha256:"
 	markEnd   = ")"
 )
 
 // findMark searches for our mark directly before the block that starts at offset at. start is the offset of the mark,
-// or at if there is none.
+// or at if there is none. sum is the fingerprint in the mark.
 func findMark(src []byte, at int) (start int, sum string, found bool) {
 	before := bytes.TrimRight(src[:at], " \t\r\n")
 	start = bytes.LastIndexByte(before, '\n') + 1 // 0 in the first line
@@ -32,17 +33,17 @@ func findMark(src []byte, at int) (start int, sum string, found bool) {
 func (s server) lines() []string {
 	var lines []string
 	for _, d := range s.directives {
-		var before *token
+		var previous *token
 		for i, t := range d.tokens {
-			if t.file != s.first.file {
+			if isImported := t.file != s.first.file; isImported {
 				continue
 			}
-			if before == nil || !t.follows(*before) {
+			if startsLine := previous == nil || !t.follows(*previous); startsLine {
 				lines = append(lines, quote(t.written))
 			} else {
 				lines[len(lines)-1] += " " + quote(t.written)
 			}
-			before = &d.tokens[i]
+			previous = &d.tokens[i]
 		}
 	}
 	return lines

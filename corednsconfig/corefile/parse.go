@@ -16,10 +16,10 @@ type directive struct {
 
 // server is a server block, as CoreDNS's parser returns it.
 type server struct {
-	keys       []string
-	first      token // the first address
-	last       token // the closing brace, or the last token if there are no braces
-	braces     bool  // it has an opening and a closing brace
+	keys       []string // its addresses, such as example.org:53
+	first      token    // the first address
+	last       token    // the closing brace, or the last token if there are no braces
+	braces     bool     // it has an opening and a closing brace
 	directives []directive
 }
 
@@ -44,18 +44,18 @@ func (d directive) line() Line {
 // read before it. Unlike CoreDNS's parser, it gets files and variables as values, records the position of every token,
 // and ignores imports of unknown files.
 type parser struct {
-	process Process
-	before  token   // the last token that was read
-	rest    []token // the current token and those after it
+	process  Process
+	previous token   // the last token that was read
+	rest     []token // the current token and those after it
 
-	snippets map[string]snippet
-	imports  []ImportPattern
-	known    bool // all variables and imported files were known
-	expanded int  // number of executed imports
-	work     int  // number of tokens that were copied for them
-	servers  []server
-	block    server
-	broken   *Fault // CoreDNS accepts the file, but blocks cannot be added safely; see readContents
+	snippets     map[string]snippet
+	imports      []ImportPattern
+	known        bool     // all variables and imported files were known
+	importCount  int      // number of executed imports
+	copiedTokens int      // number of tokens that were copied for them
+	servers      []server // the blocks that have been read
+	block        server   // the block that is being read
+	broken       *Fault   // CoreDNS accepts the file, but blocks cannot be added safely; see readContents
 }
 
 // Limits for recursive imports. The Corefile of a cluster has a few hundred tokens.
@@ -114,7 +114,7 @@ func (p *parser) readAddresses() error {
 		}
 
 		t := p.read()
-		if text != "" {
+		if text != "" { // an empty word, for example from an empty variable, is no address
 			if len(p.block.keys) == 0 {
 				p.block.first = t
 			}
@@ -130,7 +130,7 @@ func (p *parser) readAddresses() error {
 		}
 	}
 	if afterComma {
-		return faultAt(p.before, Syntax, "the file ends after a comma, where another address is expected")
+		return faultAt(p.previous, Syntax, "the file ends after a comma, where another address is expected")
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func (p *parser) readSnippet(name string) error {
 
 	body, closed := p.readToClosingBrace()
 	if !closed {
-		return faultAt(p.before, Syntax, "the braces of snippet %q are not closed", name)
+		return faultAt(p.previous, Syntax, "the braces of snippet %q are not closed", name)
 	}
 	if err := p.checkSelfImport(name, body); err != nil {
 		return err
@@ -218,14 +218,14 @@ func (p *parser) readContents() error {
 		}
 	}
 
-	p.block.last = p.before
+	p.block.last = p.previous
 	p.block.braces = braces && closed
 	if braces && !closed {
 		fault := faultAt(
-			p.before, Syntax, "the block of line %d is not closed: the file ends after %q, and must have a } there", p.block.first.line,
-			p.before.text,
+			p.previous, Syntax, "the block of line %d is not closed: the file ends after %q, and must have a } there", p.block.first.line,
+			p.previous.text,
 		)
-		if p.before.text != "}" {
+		if p.previous.text != "}" {
 			return fault
 		}
 		// CoreDNS only checks the last word, so it accepts the closing brace of an option as that of the block.
@@ -249,6 +249,7 @@ func (s server) isPartlyImported(opening token) bool {
 	if !s.first.fromSnippet {
 		return false
 	}
+	// A block that begins in a snippet must not continue outside of snippets.
 	isOutsideSnippet := func(d directive) bool { return !d.tokens[0].fromSnippet }
 	return !s.last.fromSnippet || slices.ContainsFunc(s.directives, isOutsideSnippet)
 }
@@ -261,17 +262,17 @@ func (p *parser) readDirective() error {
 		p.broken = faultAt(first, Syntax, "there is a { where a directive is expected")
 	}
 
-	open := 0
+	openBraces := 0
 	for len(p.rest) > 0 {
 		text := p.rest[0].text
 		switch {
 		case text == "{":
-			open++
-		case p.startsLine() && open == 0:
+			openBraces++
+		case p.startsLine() && openBraces == 0:
 			p.block.directives = append(p.block.directives, d)
 			return nil
-		case text == "}" && open > 0:
-			open--
+		case text == "}" && openBraces > 0:
+			openBraces--
 		case text == "}":
 			return faultAt(p.rest[0], Syntax, "unexpected }: no brace is open on this line")
 		case text == "import" && p.startsLine():
@@ -282,11 +283,11 @@ func (p *parser) readDirective() error {
 		}
 		p.read()
 		// The token is expanded in place, so that line breaks in the value of a variable count for startsLine.
-		p.before.text = p.expand(p.before.text)
-		d.tokens = append(d.tokens, p.before)
+		p.previous.text = p.expand(p.previous.text)
+		d.tokens = append(d.tokens, p.previous)
 	}
-	if open > 0 {
-		return faultAt(p.before, Syntax, "the file ends inside the braces of %q on line %d", d.name, first.line)
+	if openBraces > 0 {
+		return faultAt(p.previous, Syntax, "the file ends inside the braces of %q on line %d", d.name, first.line)
 	}
 	p.block.directives = append(p.block.directives, d)
 	return nil
@@ -303,12 +304,12 @@ func (p *parser) doImport(topLevel bool) error {
 		return err
 	}
 
-	p.expanded++
-	p.work += len(p.rest) + len(imported)
-	if p.work > maxImportWork || p.expanded > maxImports {
+	p.importCount++
+	p.copiedTokens += len(p.rest) + len(imported)
+	if p.copiedTokens > maxImportWork || p.importCount > maxImports {
 		return faultAt(arg, Import, "import %s: the imports grow without end", pattern)
 	}
-	p.rest = slices.Concat(imported, p.rest[2:])
+	p.rest = slices.Concat(imported, p.rest[2:]) // without the word import and its argument
 	return nil
 }
 
@@ -367,7 +368,7 @@ func (p *parser) files(arg token, pattern string, topLevel bool) ([]token, error
 	}
 
 	p.imports = append(p.imports, ImportPattern{Pattern: pattern, TopLevel: topLevel, File: arg.file, Line: arg.line})
-	if p.process.Imports == nil {
+	if p.process.Imports == nil { // the files are unknown, so the import is ignored
 		p.known = false
 		return nil, nil
 	}
@@ -395,12 +396,12 @@ func matching(files map[string][]byte, pattern string) []string {
 }
 
 func (p *parser) read() token {
-	p.before, p.rest = p.rest[0], p.rest[1:]
-	return p.before
+	p.previous, p.rest = p.rest[0], p.rest[1:]
+	return p.previous
 }
 
 // startsLine reports whether the current token starts a line.
-func (p *parser) startsLine() bool { return !p.rest[0].follows(p.before) }
+func (p *parser) startsLine() bool { return !p.rest[0].follows(p.previous) }
 
 func faultAt(t token, r Reason, format string, args ...any) *Fault {
 	return &Fault{File: t.file, Line: t.line, Reason: r, Text: fmt.Sprintf(format, args...)}

@@ -75,6 +75,8 @@ func TestSiteOfDistributions(t *testing.T) {
 	}
 }
 
+// The site and the hash of a Corefile are only known if its variables and imports are. The sample odd-env takes its port, its address and
+// the cluster domain from variables.
 func TestSiteWithVariables(t *testing.T) {
 	src := string(corpus(t)["odd-env"])
 	if _, err := parse(t, src, corefile.Process{}).Site(); reason(err) != corefile.NoDefault {
@@ -93,6 +95,8 @@ func TestSiteWithVariables(t *testing.T) {
 	if diff := cmp.Diff([]string{"k8s.internal"}, file.ClusterDomains()); diff != "" {
 		t.Error(diff)
 	}
+
+	// Hash predicts the checksum that CoreDNS reports after loading the file.
 	if _, _, err := parse(t, "x {\n    root {$ROOT}\n}\n", corefile.Process{}).Hash(corefile.Version{}); err == nil {
 		t.Error("a hash was predicted without the variables it depends on")
 	}
@@ -103,6 +107,7 @@ func TestSiteWithVariables(t *testing.T) {
 		t.Errorf("CoreDNS 1.8.6 reports %s (%v), want md5", algorithm, err)
 	}
 
+	// Our blocks must copy the bind of the default block, which is not supported if it has exceptions.
 	except := ".:53 {\n    bind lo {\n        except 127.0.0.1\n    }\n    whoami\n}\n"
 	if _, err := parse(t, except, corefile.Process{}).Site(); reason(err) != corefile.Bind {
 		t.Errorf("a bind with an exception: %v, want Bind", err)
@@ -117,6 +122,7 @@ func reason(err error) corefile.Reason {
 	return fault.Reason
 }
 
+// The addresses of a block get a scheme and the default port, and a network becomes its reverse zones. The sample odd-zones has two blocks.
 func TestAddressesOfBlocks(t *testing.T) {
 	file := parse(t, string(corpus(t)["odd-zones"]), corefile.Process{Port: 5300})
 	var got []string

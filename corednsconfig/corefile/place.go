@@ -64,7 +64,7 @@ func (p Places) Text(message string) string {
 func (p Places) Faults(err error) error {
 	var all []error
 	for _, f := range Faults(err) {
-		if f.File == "" {
+		if isInCorefile := f.File == ""; isInCorefile { // and not in an imported file
 			moved := *f
 			moved.Line = p.line(f.Line)
 			moved.Text = p.Text(f.Text)

@@ -6,6 +6,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
+// Messages have the line numbers of the edited Corefile, next. Users only see the existing file, so the numbers are translated.
 func TestLineNumbersReferToExistingFile(t *testing.T) {
 	existing := []byte("a\nb\nc\n")
 	for name, c := range map[string]struct{ next, message, want string }{

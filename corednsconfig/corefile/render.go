@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// rendered is the text of one of our blocks, as lines without line ends. The first line is the mark.
+// rendered is the text of one of our blocks, as lines without line ends. The first line is the mark: a comment with sum, the
+// checksum by which we recognize the block.
 type rendered struct {
 	sum   string
 	lines []string
@@ -24,12 +25,13 @@ func cacheOptions(v Version) []string {
 	if !v.AtLeast(Version{1, 2, 5}) {
 		return formerCacheOptions(v)
 	}
-	afterDenial := formerCacheOptions(v)[1:] // only the first option, denial, has changed since earlier releases
+	afterDenial := formerCacheOptions(v)[1:] // only the first option, denial, has changed since earlier releases of corednsconfig
 	// The numbers are the capacity, the maximum TTL and the minimum TTL.
 	return append([]string{"success 9984 30 1", "denial 9984 5 1"}, afterDenial...)
 }
 
-// formerCacheOptions returns the options of earlier releases. Clusters have them until their block is updated.
+// formerCacheOptions returns the options that earlier releases of corednsconfig wrote for this version of CoreDNS.
+// Clusters have them until their block is updated.
 func formerCacheOptions(v Version) []string {
 	options := []string{"denial 9984 5"}
 	if v.AtLeast(Version{1, 9, 4}) {
@@ -52,7 +54,7 @@ func formerCacheOptions(v Version) []string {
 // everyCacheOptions returns all options that our blocks can have, the newest first.
 func everyCacheOptions() [][]string {
 	var all [][]string
-	for _, v := range []Version{{1, 14, 4}, {1, 9, 4}, {1, 9, 3}, {1, 2, 5}, {}} {
+	for _, v := range []Version{{1, 14, 4}, {1, 9, 4}, {1, 9, 3}, {1, 2, 5}, {}} { // the versions at which the options change
 		all = append(all, cacheOptions(v), formerCacheOptions(v))
 	}
 	return all
@@ -67,15 +69,16 @@ func render(f Forward, site Site) rendered { return renderWith(cacheOptions(site
 
 func renderWith(cache []string, f Forward, site Site) rendered {
 	var keys []Key
-	var names, content, text []string
+	var names []string
 	for _, zone := range f.Zones {
 		keys = append(keys, Key{Zone: zone, Port: site.Port, Transport: "dns"})
 		names = append(names, zone+":"+strconv.Itoa(site.Port))
 	}
 
+	var content, indented []string // the same lines, for the checksum and for the file
 	add := func(depth int, line string) {
 		content = append(content, line)
-		text = append(text, strings.Repeat("    ", depth)+line)
+		indented = append(indented, strings.Repeat("    ", depth)+line)
 	}
 	if len(site.Bind) > 0 {
 		add(1, "bind "+Quote(site.Bind...))
@@ -99,7 +102,7 @@ func renderWith(cache []string, f Forward, site Site) rendered {
 
 	sum := fingerprint(keys, content)
 	head := []string{markStart + sum + markEnd, strings.Join(names, " ") + " {"}
-	return rendered{sum: sum, lines: slices.Concat(head, text, []string{"}"})}
+	return rendered{sum: sum, lines: slices.Concat(head, indented, []string{"}"})}
 }
 
 func upstreamText(upstreams []netip.AddrPort) string {

@@ -34,7 +34,7 @@ func Shadowed(src []byte, p Process, want []Forward) []*Fault {
 
 // lostZones returns the wanted zones whose queries a user's block has received so far, because it serves a zone above them.
 func (b Block) lostZones(want []Forward) (lost []string) {
-	if b.mine() {
+	if b.isOursOrAltered() {
 		return nil
 	}
 	for _, zone := range zonesOf(want) {
