@@ -19,59 +19,59 @@ func to(addr string) []netip.AddrPort {
 	return []netip.AddrPort{netip.AddrPortFrom(netip.MustParseAddr(addr), 53)}
 }
 
-// TestInvalidForwards checks for every kind that invalid zones and upstreams are rejected.
+// TestInvalidForwards checks for every kind of cluster that invalid zones and upstreams are rejected.
 func TestInvalidForwards(t *testing.T) {
 	kinds := []string{"kubeadm", "kubeadm-nodelocal", "aks", "openshift", "gke-standard", "rke2", "rke2-adjusted", "eks-addon"}
-	service := map[string]string{
+	clusterDNSAddress := map[string]string{
 		"kubeadm": "10.96.0.10", "kubeadm-nodelocal": "169.254.20.10", "aks": "10.0.0.10", "openshift": "172.30.0.10",
 		"gke-standard": "34.118.224.10", "rke2": "10.43.0.10", "rke2-adjusted": "10.43.0.10", "eks-addon": "172.20.0.10",
 	}
 	for _, name := range kinds {
 		d := mustDetect(t, cluster(t, name))
 		for what, c := range map[string]struct {
-			want   []corefile.Forward
-			reason corefile.Reason
+			forwards []corefile.Forward
+			reason   corefile.Reason
 		}{
 			"the cluster's domain": {
-				want:   []corefile.Forward{{Zones: []string{"cluster.local"}, Upstreams: to("10.200.0.53")}},
-				reason: corefile.ClusterDomain,
+				forwards: []corefile.Forward{{Zones: []string{"cluster.local"}, Upstreams: to("10.200.0.53")}},
+				reason:   corefile.ClusterDomain,
 			},
 			"below it": {
-				want:   []corefile.Forward{{Zones: []string{"x.svc.cluster.local"}, Upstreams: to("10.200.0.53")}},
-				reason: corefile.ClusterDomain,
+				forwards: []corefile.Forward{{Zones: []string{"x.svc.cluster.local"}, Upstreams: to("10.200.0.53")}},
+				reason:   corefile.ClusterDomain,
 			},
 			"no name": {
-				want:   []corefile.Forward{{Zones: []string{"not a zone"}, Upstreams: to("10.200.0.53")}},
-				reason: corefile.Zone,
+				forwards: []corefile.Forward{{Zones: []string{"not a zone"}, Upstreams: to("10.200.0.53")}},
+				reason:   corefile.Zone,
 			},
 			"twice": {
-				want: []corefile.Forward{
+				forwards: []corefile.Forward{
 					{Zones: []string{"a.example"}, Upstreams: to("10.200.0.53")}, {Zones: []string{"A.example."}, Upstreams: to("10.200.0.54")},
 				},
 				reason: corefile.Zone,
 			},
 			"no upstream": {
-				want:   []corefile.Forward{{Zones: []string{"a.example"}}},
-				reason: corefile.Upstream,
+				forwards: []corefile.Forward{{Zones: []string{"a.example"}}},
+				reason:   corefile.Upstream,
 			},
 			"unspecified address": {
-				want:   []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to("0.0.0.0")}},
-				reason: corefile.Upstream,
+				forwards: []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to("0.0.0.0")}},
+				reason:   corefile.Upstream,
 			},
 			"the cluster's own DNS": {
-				want:   []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(service[name])}},
-				reason: corefile.Loop,
+				forwards: []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(clusterDNSAddress[name])}},
+				reason:   corefile.Loop,
 			},
 			"a pod of cluster DNS": {
-				want:   []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(d.Cluster.Pods[0].Status.PodIP)}},
-				reason: corefile.Loop,
+				forwards: []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(d.Cluster.Pods[0].Status.PodIP)}},
+				reason:   corefile.Loop,
 			},
 			"all reverse zones": {
-				want:   []corefile.Forward{{Zones: []string{"in-addr.arpa"}, Upstreams: to("10.200.0.53")}},
-				reason: corefile.Zone,
+				forwards: []corefile.Forward{{Zones: []string{"in-addr.arpa"}, Upstreams: to("10.200.0.53")}},
+				reason:   corefile.Zone,
 			},
 		} {
-			change, err := d.Plan(c.want)
+			change, err := d.Plan(c.forwards)
 			if err == nil || len(change.Edits) > 0 {
 				t.Errorf("%s: %s: planned:\n%s", name, what, show(change))
 				continue
@@ -102,7 +102,7 @@ func TestForeignZonesAreNotChanged(t *testing.T) {
 		"kubeadm":       "corp.example",
 	} {
 		c := cluster(t, name)
-		switch name {
+		switch name { // the other fixtures already have their zone
 		case "rke2-adjusted":
 			setValues(t, c, func(values string) string {
 				return strings.Replace(values, "servers:   # replaces the chart's\n", "servers:\n- zones:\n  - zone: Corp.Example.\n  plugins: []\n", 1)
@@ -302,7 +302,7 @@ func TestStubDomainsWithoutConfigMap(t *testing.T) {
 }
 
 // TestStubDomainsThatKubeDNSIgnores checks invalid entries, for which kube-dns ignores its whole ConfigMap: our own
-// entries cause errors, and existing entries are reported in Doubts.
+// entries cause errors, and existing entries cause warnings (Doubts).
 func TestStubDomainsThatKubeDNSIgnores(t *testing.T) {
 	c := cluster(t, "gke-standard")
 	change, err := mustDetect(t, c).Plan([]corefile.Forward{forward("openmcp.cluster", "_sites.example")})
@@ -320,7 +320,8 @@ func TestStubDomainsThatKubeDNSIgnores(t *testing.T) {
 		t.Fatal(err)
 	}
 	change = mustPlan(t, mustDetect(t, c), openmcp())
-	if len(change.Edits) != 1 || len(change.Doubts) != 4 ||
+	const invalidEntries = 4 // all but good.example
+	if len(change.Edits) != 1 || len(change.Doubts) != invalidEntries ||
 		!strings.Contains(change.Doubts[1], `stubDomains:3: zone "my_lab.example": must be lower-case letters`) {
 		t.Errorf("doubts %q", change.Doubts)
 	}

@@ -35,21 +35,21 @@ func (t *helmTarget) forwarded() []string {
 }
 
 func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
-	s := &t.dialect.Cluster
-	// The chart will render the same blocks in another format.
-	text, err := corefile.Edit(s.Corefile, want, s.Site)
+	clusterDNS := &t.dialect.Cluster
+	// This edited Corefile is only checked, and never written. The chart will render the same blocks from the values, in another format.
+	text, err := corefile.Edit(clusterDNS.Corefile, want, clusterDNS.Site)
 	if err != nil {
 		return targetChange{}, err
 	}
-	p := targetChange{candidate: &Candidate{Corefile: text, Process: s.Process, Site: s.Site, Derived: true}}
-	if p.findings, err = t.dialect.checkCorefile(text, s.Process, want, s.Site); err != nil {
+	change := targetChange{candidate: &Candidate{Corefile: text, Process: clusterDNS.Process, Site: clusterDNS.Site, Derived: true}}
+	if change.findings, err = t.dialect.checkCorefile(text, clusterDNS.Process, want, clusterDNS.Site); err != nil {
 		return targetChange{}, err
 	}
 
 	existing := t.dialect.facts.HelmChartConfig
 	before := ""
 	if existing != nil {
-		p.owners = owners(t.ref(), existing, "f:spec", "f:valuesContent")
+		change.owners = owners(t.ref(), existing, "f:spec", "f:valuesContent") // the field's other writers, by its path in managedFields
 		before, _, _ = unstructured.NestedString(existing.Object, "spec", "valuesContent")
 	}
 	after, copied, err := t.values(before, want)
@@ -57,16 +57,16 @@ func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
 		return targetChange{}, inFile(err, t.ref().String()+" "+valuesKey)
 	}
 	if copied {
-		p.warnings = append(p.warnings, t.ref().String()+": a list of servers in values replaces the chart's, "+
+		change.warnings = append(change.warnings, t.ref().String()+": a list of servers in values replaces the chart's, "+
 			"so its servers are copied beside ours; copy later changes of the chart's servers manually")
 	}
 	if after == before {
-		return p, nil
+		return change, nil
 	}
 
 	e, err := t.editFor(before, after, want)
-	p.edits = []Edit{e}
-	return p, err
+	change.edits = []Edit{e}
+	return change, err
 }
 
 // editFor returns the edit that changes the values from before to after. It creates, deletes or updates the HelmChartConfig.
@@ -146,7 +146,7 @@ func (t *helmTarget) values(before string, want []corefile.Forward) (after strin
 
 // ownServers returns our server blocks as values, or an error if users have already configured one of the zones.
 func (t *helmTarget) ownServers(want []corefile.Forward, userServers []any) (string, error) {
-	text, err := corefile.Edit(nil, want, t.dialect.Cluster.Site)
+	text, err := corefile.Edit(nil, want, t.dialect.Cluster.Site) // an empty Corefile with only our blocks added
 	if err != nil {
 		return "", err
 	}
@@ -202,11 +202,11 @@ func (t *helmTarget) copyOfChartServers() (string, error) {
 			port, t.ref(),
 		)}
 	}
-	plain, err := corefile.Edit(t.dialect.Cluster.Corefile, nil, t.dialect.Cluster.Site)
+	withoutOurBlocks, err := corefile.Edit(t.dialect.Cluster.Corefile, nil, t.dialect.Cluster.Site)
 	if err != nil {
 		return "", err
 	}
-	servers, err := chartServers(plain, t.serviceHasTCP())
+	servers, err := chartServers(withoutOurBlocks, t.serviceHasTCP())
 	if err != nil {
 		return "", &corefile.Fault{
 			Reason: corefile.Unproven,

@@ -55,8 +55,8 @@ func TestMounts(t *testing.T) {
 	for name, test := range map[string]struct {
 		mount mount
 		file  string
-		key   string // "": the file is not mounted
-		files []string
+		key   string   // the key of the ConfigMap that is mounted as file; "": none
+		files []string // all files that the mount creates
 	}{
 		"whole": {
 			mount: mount{configMap: "cm", mountPath: "/etc/coredns"},
@@ -142,6 +142,7 @@ func TestImages(t *testing.T) {
 	}
 }
 
+// The port is 0 if the metrics cannot be reached from outside the pod.
 func TestMetricsPort(t *testing.T) {
 	for address, want := range map[string]int{
 		"": 0, ":9153": 9153, "0.0.0.0:9153": 9153, "localhost:9153": 0, "127.0.0.1:9153": 0, "[::1]:9153": 0, "[::]:9153": 9153,
@@ -153,6 +154,7 @@ func TestMetricsPort(t *testing.T) {
 	}
 }
 
+// The environment is only known if each variable that a Corefile uses has a literal value in the container.
 func TestEnvironment(t *testing.T) {
 	p := process{container: corev1.Container{Env: []corev1.EnvVar{
 		{Name: "PORT", Value: "53"}, {Name: "SELF", ValueFrom: &corev1.EnvVarSource{}}, {Name: "MADE", Value: "$(SELF)"},
@@ -175,7 +177,7 @@ func FuzzBlocks(f *testing.F) {
 	f.Add([]byte("0\n} 0 { }"))
 	f.Fuzz(func(t *testing.T, src []byte) {
 		for _, b := range blocksOf(src) {
-			// The meaning of these words depends on their position.
+			// Skip texts with escapes, commas, quotes, snippets, imports and the like, whose meaning depends on their position.
 			if bytes.ContainsAny(src, "\\,\r\"(") || !utf8.Valid(src) || bytes.Contains(src, []byte("import")) {
 				return
 			}

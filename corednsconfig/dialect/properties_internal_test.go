@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
-// drawForwards generates forwarding rules for zones that no user in these tests has.
+// drawForwards generates forwarding rules for zones that do not occur in the generated texts of users.
 func drawForwards(t *rapid.T, label string) []corefile.Forward {
 	var want []corefile.Forward
 	zones := rapid.SliceOfNDistinct(
@@ -34,8 +34,8 @@ func drawForwards(t *rapid.T, label string) []corefile.Forward {
 
 var space = rapid.StringOfN(rapid.SampledFrom([]rune(" \n\t")), 0, 3, -1)
 
-// stubText generates a JSON object as users might format it, or no text.
-func stubText(t *rapid.T) []byte {
+// drawStubDomainsText generates a JSON object as users might format it, or no text.
+func drawStubDomainsText(t *rapid.T) []byte {
 	switch rapid.IntRange(0, 5).Draw(t, "kind") {
 	case 0:
 		return nil
@@ -61,7 +61,7 @@ func stubText(t *rapid.T) []byte {
 // removing our entries restores the text.
 func TestStubDomainProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		src := stubText(t)
+		src := drawStubDomainsText(t)
 		text, managed := src, managedStubs{}
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			want := drawForwards(t, "want")
@@ -157,8 +157,8 @@ func stockHelmTarget(t fataler) *helmTarget {
 
 type fataler interface{ Fatalf(string, ...any) }
 
-// valuesText generates values as users write them.
-func valuesText(t *rapid.T) string {
+// drawHelmValuesText generates Helm values of the CoreDNS chart as users write them.
+func drawHelmValuesText(t *rapid.T) string {
 	const serverList = `
 - zones: [{zone: mine.example}]
   port: 53
@@ -196,7 +196,7 @@ func valuesText(t *rapid.T) string {
 // TestValuesProperties checks that a second call changes nothing, and that removing our section restores the text.
 func TestValuesProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		src := valuesText(t)
+		src := drawHelmValuesText(t)
 		target := stockHelmTarget(t)
 		text := src
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
@@ -219,6 +219,7 @@ func TestValuesProperties(t *testing.T) {
 }
 
 // TestUsersChangeCopiedServers checks that the users' changes to the copied servers of the chart are kept.
+// A list of servers in the values replaces the chart's list, so the first call copies the chart's default servers into it.
 func TestUsersChangeCopiedServers(t *testing.T) {
 	target := stockHelmTarget(t)
 	want := []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:53")}}}

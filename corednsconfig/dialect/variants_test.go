@@ -16,17 +16,17 @@ import (
 
 // TestVariants checks facts that differ from a fixture in one detail.
 func TestVariants(t *testing.T) {
-	pod := func(change func(*corev1.Pod)) func(*dialect.Facts) {
+	inFirstPod := func(change func(*corev1.Pod)) func(*dialect.Facts) {
 		return func(f *dialect.Facts) { change(&f.Pods[0]) }
 	}
-	container := func(change func(*corev1.Container)) func(*dialect.Facts) {
+	inEachContainer := func(change func(*corev1.Container)) func(*dialect.Facts) {
 		return func(f *dialect.Facts) {
 			for i := range f.Pods {
 				change(&f.Pods[i].Spec.Containers[0])
 			}
 		}
 	}
-	kind := func(k dialect.Kind) func(*testing.T, *dialect.Dialect) {
+	hasKind := func(k dialect.Kind) func(*testing.T, *dialect.Dialect) {
 		return func(t *testing.T, d *dialect.Dialect) {
 			if d.Kind != k {
 				t.Errorf("kind %s, want %s", d.Kind, k)
@@ -35,14 +35,14 @@ func TestVariants(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		fixture string
+		fixture string // a cluster in testdata
 		change  func(*dialect.Facts)
 		reason  dialect.Reason // "": supported
 		check   func(*testing.T, *dialect.Dialect)
 	}{
 		"two versions during an upgrade": {
 			fixture: "kubeadm",
-			change:  pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "registry.k8s.io/coredns/coredns:v1.9.3" }),
+			change:  inFirstPod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "registry.k8s.io/coredns/coredns:v1.9.3" }),
 			check: func(t *testing.T, d *dialect.Dialect) {
 				if v := d.Cluster.Site.Version.String(); v != "1.9.3" || len(d.Cluster.Pods) != 2 {
 					t.Errorf("version %s of %d pods: want the older of two", v, len(d.Cluster.Pods))
@@ -51,7 +51,7 @@ func TestVariants(t *testing.T) {
 		},
 		"a terminating pod is ignored": {
 			fixture: "capi-kcp-upgrading",
-			change:  pod(func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} }),
+			change:  inFirstPod(func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} }),
 			check: func(t *testing.T, d *dialect.Dialect) {
 				if d.Cluster.Source.Key != "Corefile" || len(d.Cluster.Pods) != 1 {
 					t.Errorf("%v, %d pods", d.Cluster.Source, len(d.Cluster.Pods))
@@ -70,6 +70,7 @@ func TestVariants(t *testing.T) {
 		"several Services": {
 			fixture: "kubeadm",
 			change: func(f *dialect.Facts) {
+				// Both new names sort before kube-dns, which must be chosen nevertheless.
 				other := f.Services[0]
 				other.Name, other.Spec.ClusterIP = "aaa-dns", "10.96.9.9"
 				headless := f.Services[0]
@@ -119,22 +120,22 @@ func TestVariants(t *testing.T) {
 		},
 		"no -conf": {
 			fixture: "kubeadm",
-			change:  container(func(c *corev1.Container) { c.Args, c.WorkingDir = nil, "/etc/coredns" }),
-			check:   kind(dialect.Corefile),
+			change:  inEachContainer(func(c *corev1.Container) { c.Args, c.WorkingDir = nil, "/etc/coredns" }),
+			check:   hasKind(dialect.Corefile),
 		},
 		"a path from a variable": {
 			fixture: "kubeadm",
-			change:  container(func(c *corev1.Container) { c.Args = []string{"-conf", "$(COREFILE)"} }),
+			change:  inEachContainer(func(c *corev1.Container) { c.Args = []string{"-conf", "$(COREFILE)"} }),
 			reason:  dialect.UnknownServer,
 		},
 		"an invalid port": {
 			fixture: "kubeadm",
-			change:  container(func(c *corev1.Container) { c.Args = append(c.Args, "-dns.port=x") }),
+			change:  inEachContainer(func(c *corev1.Container) { c.Args = append(c.Args, "-dns.port=x") }),
 			reason:  dialect.UnknownServer,
 		},
 		"another file": {
 			fixture: "kubeadm",
-			change:  container(func(c *corev1.Container) { c.Args = []string{"-conf", "/etc/coredns/other"} }),
+			change:  inEachContainer(func(c *corev1.Container) { c.Args = []string{"-conf", "/etc/coredns/other"} }),
 			reason:  dialect.UnknownServer,
 		},
 		"no ConfigMap": {
@@ -159,7 +160,7 @@ func TestVariants(t *testing.T) {
 		},
 		"kube-dns from the disk": {
 			fixture: "gke-standard",
-			change:  container(func(c *corev1.Container) { c.Args = []string{"--domain=cluster.local.", "--config-dir=/elsewhere"} }),
+			change:  inEachContainer(func(c *corev1.Container) { c.Args = []string{"--domain=cluster.local.", "--config-dir=/elsewhere"} }),
 			reason:  dialect.UnknownServer,
 		},
 		"import of a missing file": {
@@ -174,7 +175,7 @@ func TestVariants(t *testing.T) {
 			change: func(f *dialect.Facts) {
 				f.ConfigMaps[0].Data["Corefile"] = strings.ReplaceAll(f.ConfigMaps[0].Data["Corefile"], "*.override", "*")
 			},
-			check: kind(dialect.Corefile),
+			check: hasKind(dialect.Corefile),
 		},
 		"an import from an image": {
 			fixture: "kubeadm",
@@ -191,6 +192,7 @@ func TestVariants(t *testing.T) {
 				f.ConfigMaps[0].Data["Corefile"] = strings.Replace(f.ConfigMaps[0].Data["Corefile"], "reload\n", "reload 10s 8s\n", 1)
 			},
 			check: func(t *testing.T, d *dialect.Dialect) {
+				// CoreDNS limits the jitter of 8s to half of the interval.
 				if d.Cluster.Reload != (dialect.Reload{Watched: true, Interval: 10 * time.Second, Jitter: 5 * time.Second}) {
 					t.Errorf("%+v", d.Cluster.Reload)
 				}
@@ -232,11 +234,11 @@ func TestVariants(t *testing.T) {
 		},
 		"GKE replaces kube-dns by CoreDNS": {
 			fixture: "gke-coredns",
-			change: pod(func(p *corev1.Pod) {
+			change: inFirstPod(func(p *corev1.Pod) {
 				p.Spec.Containers[0].Image = "gke.gcr.io/k8s-dns-kube-dns:1.23.0-gke.9"
 				p.Spec.Containers[0].Args = []string{"--domain=cluster.local.", "--config-dir=/etc/kube-dns"}
 			}),
-			check: kind(dialect.StubDomains),
+			check: hasKind(dialect.StubDomains),
 		},
 		"GKE's cache on the nodes before the users' CoreDNS": {
 			fixture: "kubeadm-nodelocal",
@@ -247,8 +249,8 @@ func TestVariants(t *testing.T) {
 			},
 			check: func(t *testing.T, d *dialect.Dialect) {
 				change := mustPlan(t, d, openmcp())
-				if len(change.Edits) != 2 || change.Edits[0].How != dialect.Update || change.Edits[1].How != dialect.Report ||
-					len(change.Warnings) != 1 {
+				updatesThenReports := len(change.Edits) == 2 && change.Edits[0].How == dialect.Update && change.Edits[1].How == dialect.Report
+				if !updatesThenReports || len(change.Warnings) != 1 {
 					t.Errorf("want only the Corefile of the users written, got warnings %q and\n%s", change.Warnings, show(change))
 				}
 			},
