@@ -14,6 +14,9 @@ import (
 	"github.com/spokedns/spokedns/internal/dnsname"
 )
 
+// The path of a key is a DNS name in reverse. A name with several records has a key for each, which ends with an identifier. CoreDNS
+// answers a query with all keys below the name's path, including those of subdomains, unless the field group of the values separates them.
+
 // Key is a key in etcd.
 type Key struct {
 	Name   string // for example "/skydns/org/example/www/1"
@@ -79,10 +82,10 @@ type ungrouped struct{ name, key string }
 
 // zoneKeys records which of its own keys a zone has.
 type zoneKeys struct {
-	keys       bool // any keys
-	grouped    bool // a placeholder with a group at the zone's name
-	apex       bool // a key below dns/apex
-	nameServer bool // a key below dns/ns
+	hasKeys        bool // any keys
+	hasGroupAtApex bool // a placeholder with a group at the zone's name
+	hasApexKey     bool // a key below dns/apex
+	hasNameServer  bool // a key below dns/ns
 }
 
 func (r *linter) addFinding(key string, code Code, detail string) {
@@ -95,7 +98,7 @@ func (r *linter) addParents(key string) {
 	for slash := strings.LastIndexByte(key, '/'); slash > 0; slash = strings.LastIndexByte(key[:slash], '/') {
 		parent := key[:slash]
 		if _, known := r.parents[parent]; known {
-			return
+			return // the paths above it are known, too
 		}
 		r.parents[parent] = struct{}{}
 	}
@@ -188,7 +191,7 @@ type entry struct {
 
 func newEntry(key, pathName, origin string, s service, fromWebhook bool) entry {
 	e := entry{service: s, key: key, pathName: pathName, owner: pathName, origin: origin, fromWebhook: fromWebhook}
-	if !fromWebhook { // other writers count the labels of their identifier in targetstrip
+	if !fromWebhook { // targetstrip is the number of labels in the identifier: with 1, x1.www.example.org belongs to www.example.org
 		e.owner = strip(pathName, s.TargetStrip)
 	}
 	address, err := netip.ParseAddr(s.Host)
@@ -249,14 +252,14 @@ func (r *linter) checkEntry(e entry) {
 // addToZone records which of its own keys a zone has.
 func (r *linter) addToZone(e entry) {
 	z := r.zones[e.origin]
-	z.keys = true
+	z.hasKeys = true
 	switch {
 	case e.isForApex:
-		z.apex = true
+		z.hasApexKey = true
 	case e.isNameServer():
-		z.nameServer = true
+		z.hasNameServer = true
 	case e.pathName == e.origin && e.fromWebhook && e.Group != "":
-		z.grouped = true
+		z.hasGroupAtApex = true
 	}
 }
 
@@ -328,14 +331,14 @@ func (r *linter) checkZones() {
 		slices.Reverse(labels)
 		dir := r.Path + "/" + strings.Join(labels, "/")
 		switch {
-		case !z.keys:
+		case !z.hasKeys:
 			continue
-		case !z.apex && !z.grouped:
+		case !z.hasApexKey && !z.hasGroupAtApex:
 			r.addFinding(dir+"/dns/apex", NoApex, origin)
-		case !z.apex:
+		case !z.hasApexKey: // the group makes the answer correct, but CoreDNS reads the whole zone for it
 			r.addFinding(dir+"/dns/apex", SlowApex, origin)
 		}
-		if !z.nameServer {
+		if !z.hasNameServer {
 			r.addFinding(dir+"/dns/ns", NoNameServer, origin)
 		}
 	}
@@ -398,7 +401,8 @@ func isName(host string) bool {
 		return true // the root, which means "no host" (RFC 7505, RFC 2782)
 	}
 	last := host[strings.LastIndexByte(host, '.')+1:]
-	if len(host) > 253 || strings.Trim(last, "0123456789") == "" {
+	endsWithNumber := strings.Trim(last, "0123456789") == ""
+	if len(host) > 253 || endsWithNumber {
 		return false
 	}
 	for label := range strings.SplitSeq(host, ".") {
