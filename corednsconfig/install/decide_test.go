@@ -12,6 +12,8 @@ import (
 
 const drainTimeout = 10 * time.Minute
 
+// Decide chooses the next step for a Helm release. The status Stands means deployed, and Good is the revision to roll back to. An action
+// that is Pending for five minutes counts as interrupted. To drain a release is to withdraw its records before it is uninstalled.
 func TestDecide(t *testing.T) {
 	ours := func(f install.Found) install.Found {
 		f.Ours = true
@@ -77,7 +79,7 @@ func TestDecide(t *testing.T) {
 		"installation interrupted": {
 			wanted: "a",
 			found:  ours(install.Found{Status: install.Pending, Age: time.Hour}),
-			want:   install.Release,
+			want:   install.Release, // marks it as failed, because there is no revision to roll back to
 		},
 		"upgrade interrupted, none specified": {
 			found: ours(install.Found{Status: install.Pending, Age: time.Hour, Good: 1}),

@@ -139,8 +139,11 @@ func (e *Engine) stepInNamespace(ctx context.Context, release managedRelease, w 
 	if awaitsDrain && whyNotDrained != "" {
 		why += ": " + whyNotDrained
 	}
-	mayHaveRecords := found.Keeps || !found.Drained // by the settings of external-dns, or after a timeout
-	report := Report{Message: why, Did: visibleStep(step), Left: step == Uninstall && mayHaveRecords}
+	// Records stay in DNS if this external-dns cannot withdraw them, or has not done so before the drain timeout.
+	cannotWithdraw := found.Keeps
+	mayHaveRecords := cannotWithdraw || !found.Drained
+	leavesRecords := step == Uninstall && mayHaveRecords
+	report := Report{Message: why, Did: visibleStep(step), Left: leavesRecords}
 	return e.finishStep(ctx, release, w, report, step, found)
 }
 
@@ -155,7 +158,7 @@ func inspect(ctx context.Context, release managedRelease, wantedDigest string) (
 	}
 
 	switch {
-	case found.Drains:
+	case found.Drains: // external-dns is withdrawing its records
 		drained, why, err := release.Drained(ctx)
 		if err != nil { // this must not block the removal, which continues after the drain timeout
 			why = "external-dns's metrics cannot be read: " + err.Error()
@@ -179,8 +182,9 @@ func runStep(ctx context.Context, release managedRelease, step Step, digest stri
 	case Upgrade, Repair, Retry:
 		return release.Upgrade(ctx, digest)
 	case Rollback:
-		return release.Rollback(ctx, found.Good)
-	case Release:
+		lastDeployedRevision := found.Good
+		return release.Rollback(ctx, lastDeployedRevision)
+	case Release: // unlocks an interrupted installation
 		return release.Release(ctx)
 	case Drain:
 		return release.Drain(ctx)
@@ -195,7 +199,7 @@ func (e *Engine) finishStep(ctx context.Context, release managedRelease, w Wish,
 	withdrawsRecords := step == Drain || step == Wait
 	endsInterruptedAction := step == Rollback || step == Release
 	switch {
-	case step == Refuse:
+	case step == Refuse: // another program has installed the release
 		return failed(ForeignRelease, r.Message), nil
 	case step == Wait && found.Status == Pending: // another Helm action is still running
 		r = failed(Busy, r.Message)

@@ -58,9 +58,9 @@ func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (*helmRelease, 
 	}
 
 	config := rest.CopyConfig(c.Config)
-	config.Timeout = e.opts.Call
+	config.Timeout = e.opts.Call // for each request
 	config.WarningHandler = rest.NoWarnings{}
-	// Some of Helm's actions have no context, so the timeout applies to their requests.
+	// Some of Helm's actions have no context, so actionTimeout is enforced by refusing later requests.
 	end := time.Now().Add(actionTimeout)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
 		return roundTripper(func(r *http.Request) (*http.Response, error) {
@@ -102,6 +102,7 @@ func (r *helmRelease) config() *action.Configuration {
 	return c
 }
 
+// Find implements managedRelease. It reads the state of the release, and stores its last revision in r.last.
 func (r *helmRelease) Find(context.Context) (Found, error) {
 	stored, err := r.config().Releases.History(r.wish.Release)
 	if errors.Is(err, driver.ErrReleaseNotFound) {
@@ -144,7 +145,7 @@ func releaseState(all []*release.Release, now time.Time) Found {
 	}
 	for _, revision := range all[:len(all)-1] {
 		if revision.Info.Status == common.StatusDeployed || revision.Info.Status == common.StatusSuperseded {
-			f.Good = revision.Version
+			f.Good = revision.Version // the newest earlier revision that was once deployed, for a rollback
 		}
 	}
 	if since, err := strconv.ParseInt(last.Labels[drainLabel], 10, 64); err == nil {
@@ -189,7 +190,8 @@ func (r *helmRelease) Upgrade(ctx context.Context, digest string) error {
 // dropLabel is the value with which Helm removes a label.
 const dropLabel = "null"
 
-// Drain implements managedRelease. It uses the chart of the installed release, because its schema matches the values.
+// Drain implements managedRelease. It makes external-dns withdraw its records, and stores in a label when that began.
+// It uses the chart of the installed release, because its schema matches the values.
 func (r *helmRelease) Drain(ctx context.Context) error {
 	since := r.last.Labels[drainLabel]
 	if since == "" {
@@ -231,6 +233,7 @@ func (r *helmRelease) Rollback(_ context.Context, revision int) error {
 	return rollback.Run(r.wish.Release)
 }
 
+// Release implements managedRelease. It marks an interrupted installation as failed, so that it can be repeated.
 func (r *helmRelease) Release(context.Context) error {
 	r.last.SetStatus(common.StatusFailed, "It was not completed; "+manager+" continues from here")
 	return r.config().Releases.Update(r.last)

@@ -21,8 +21,10 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// Drifted implements managedRelease. It compares each object with the result of a dry run, in which the API server applies
-// the manifest again. So differences in notation do not matter, and fields that others have added are ignored.
+// Drifted implements managedRelease. It describes the first object that must be written again, or returns "".
+//
+// It compares each object with the result of a dry run, in which the API server applies the manifest again. So differences in notation do
+// not matter, and fields that others have added are ignored.
 func (r *helmRelease) Drifted(ctx context.Context) (string, error) {
 	resources, err := parseManifest(r.last.Manifest, r.wish.Namespace)
 	if err != nil {
@@ -75,6 +77,7 @@ func equalObjects(a, b *unstructured.Unstructured) bool {
 	return equality.Semantic.DeepEqual(withoutServerFields(a), withoutServerFields(b))
 }
 
+// resource returns a client for the kind and namespace of u. If the kind has no namespaces, it removes the namespace from u.
 func (r *helmRelease) resource(u *unstructured.Unstructured) (dynamic.ResourceInterface, error) {
 	gvk := u.GroupVersionKind()
 	mapping, err := r.getter.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)
@@ -88,6 +91,7 @@ func (r *helmRelease) resource(u *unstructured.Unstructured) (dynamic.ResourceIn
 	return r.dynamic.Resource(mapping.Resource).Namespace(u.GetNamespace()), nil
 }
 
+// Up implements managedRelease. It reports whether all Deployments of the release are available, and otherwise why not.
 func (r *helmRelease) Up(ctx context.Context) (bool, string, error) {
 	resources, err := parseManifest(r.last.Manifest, r.wish.Namespace)
 	if err != nil {
@@ -124,7 +128,7 @@ func available(d *appsv1.Deployment) bool {
 	return isUpdated && !hasOldPods && s.AvailableReplicas >= want
 }
 
-// podProblem returns why the first container that is not ready does not run.
+// podProblem returns the first reason why a pod is not ready, as the end of a message that begins with ": ", or "".
 func podProblem(pods []corev1.Pod) string {
 	for i := range pods {
 		status := pods[i].Status
@@ -168,8 +172,8 @@ const (
 	metricsPort = "7979"
 )
 
-// Drained implements managedRelease. During the withdrawal, external-dns has no sources. When a synchronization has no
-// changes, all records that it owns are deleted.
+// Drained implements managedRelease. It reports whether external-dns has withdrawn all its records, and otherwise why not. During the
+// withdrawal, external-dns has no sources. So a synchronization without changes proves that no record is left.
 func (r *helmRelease) Drained(ctx context.Context) (bool, string, error) {
 	pods, err := r.pods(ctx)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
+// Namespace implements managedRelease. A namespace that is being deleted counts as missing, and only then is there a reason.
 func (r *helmRelease) Namespace(ctx context.Context) (exists bool, reason string, err error) {
 	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, r.wish.Namespace, metav1.GetOptions{})
 	switch {
@@ -39,6 +40,7 @@ func (r *helmRelease) CreateNamespace(ctx context.Context) error {
 	return err
 }
 
+// RemoveNamespace implements managedRelease. It only deletes a namespace that corednsconfig has created, and that is not in use.
 func (r *helmRelease) RemoveNamespace(ctx context.Context) (whyKept string, err error) {
 	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, r.wish.Namespace, metav1.GetOptions{})
 	if err != nil {
@@ -106,7 +108,8 @@ func isDisposable(u *unstructured.Unstructured) bool {
 	return false
 }
 
-// Copy implements managedRelease. A problem that users must solve is returned as a reason and a message.
+// Copy implements managedRelease. It copies Secrets from the management cluster into the namespace of the release.
+// A problem that users must solve is returned as a reason and a message.
 func (r *helmRelease) Copy(ctx context.Context, secrets []v1alpha1.SecretCopy) (Reason, string, error) {
 	for _, s := range secrets {
 		source := &corev1.Secret{}
@@ -189,6 +192,7 @@ func (r *helmRelease) updateCopy(ctx context.Context, existing, desired *corev1.
 	return err
 }
 
+// DeleteOtherCopies implements managedRelease. It deletes the release's copies of Secrets that are not in the list.
 func (r *helmRelease) DeleteOtherCopies(ctx context.Context, secrets []v1alpha1.SecretCopy) error {
 	secretClient := r.kube.CoreV1().Secrets(r.wish.Namespace)
 	copies, err := secretClient.List(
