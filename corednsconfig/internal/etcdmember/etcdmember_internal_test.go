@@ -6,13 +6,15 @@ import (
 	"testing"
 )
 
+// Member a starts without data. The reports of the two other members decide whether it is new, rejoins their cluster, or waits.
 func TestOnlyAClearAnswerStartsAMember(t *testing.T) {
 	lists := func(members ...listedMember) report { return report{state: answered, members: members} }
 	other := listedMember{Name: "b", PeerURLs: []string{"b:2380"}, ClientURLs: []string{"b:2379"}}
+	// How they can list a: it has been part of a quorum, is an initial member that has not, or was added later and has not started.
 	started := listedMember{Name: "a", PeerURLs: []string{"a:2380"}, ClientURLs: []string{"a:2379"}}
 	initial := listedMember{Name: "a", PeerURLs: []string{"a:2380"}}
 	added := listedMember{PeerURLs: []string{"a:2380"}}
-	const isNew, rejoins, waits = "[]", "[b:2379]", "an error"
+	const isNew, rejoins, waits = "[]", "[b:2379]", "an error" // the endpoints of the cluster to rejoin, as printed
 	for name, c := range map[string]struct {
 		one, another report
 		want         string
