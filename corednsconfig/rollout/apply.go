@@ -22,7 +22,7 @@ func (e *Engine) Apply(ctx context.Context, c Cluster, w Wish) (Report, error) {
 	}
 	return e.withCluster(ctx, c, w, func(r *rollout) error {
 		err := r.plan()
-		if errors.Is(err, errReported) {
+		if isRefused := errors.Is(err, errReported); isRefused { // the reason is in the report
 			r.notify(EventRefused, "%s", r.report.Condition(Validated).Message)
 		}
 		if err != nil {
@@ -48,7 +48,8 @@ func (r *rollout) apply(ctx context.Context) error {
 	}
 
 	before, err := r.baseline(ctx)
-	isDNSBroken := errors.Is(err, errReported) && len(notAnswering(health{}, before)) > 0
+	var noHistory health
+	isDNSBroken := errors.Is(err, errReported) && len(notAnswering(noHistory, before)) > 0
 	if isDNSBroken && r.state.hasUnverifiedWrite(r.change.Edits) {
 		return r.rollBackInterruptedChange(ctx)
 	}
@@ -56,11 +57,11 @@ func (r *rollout) apply(ctx context.Context) error {
 		return err
 	}
 
-	tested, err := r.runLoadTest(ctx)
+	passedLoadTest, err := r.runLoadTest(ctx)
 	if err != nil {
 		return err
 	}
-	return r.writeAndVerify(ctx, before, tested)
+	return r.writeAndVerify(ctx, before, passedLoadTest)
 }
 
 // checkExistingRules is the part of Apply for rules that are already written.
@@ -82,23 +83,25 @@ func (r *rollout) checkExistingRules(ctx context.Context) error {
 // recover otherwise, because nothing new is written while its names do not resolve.
 func (r *rollout) rollBackInterruptedChange(ctx context.Context) error {
 	err := r.rollBack(ctx, assumedHealthy(), "the cluster's own names do not resolve, and there is no earlier check that succeeded")
-	// The report is about the desired rules, which may have changed since. If they have not, setApplied sets RolledBack again.
+	// rollBack has set RolledBack, but the report is about the rules that are desired now, which may differ from the interrupted ones.
+	// So the field is cleared. If the rules are the same, setApplied sets it again.
 	r.report.RolledBack = ""
 	r.report.setApplied(r.change, r.state, r.wish)
 	return err
 }
 
 // writeAndVerify writes the change, and compares the replicas with their state before it.
-func (r *rollout) writeAndVerify(ctx context.Context, before round, tested bool) error {
-	old := r.dns
-	if err := r.write(ctx, tested, rejections(before)); err != nil {
+func (r *rollout) writeAndVerify(ctx context.Context, before round, passedLoadTest bool) error {
+	dnsBefore := r.dns
+	rejectedReloads := rejections(before)
+	if err := r.write(ctx, passedLoadTest, rejectedReloads); err != nil {
 		return err
 	}
 	r.report.Drifted = false
 	r.report.setTrue(Applied, "Written", "the configuration is written")
 	r.notify(EventWritten, "forwards %s", describe(r.wish.Forwards))
 	healthBefore := health{}.add(before)
-	return r.verify(ctx, old, healthBefore)
+	return r.verify(ctx, dnsBefore, healthBefore)
 }
 
 func describe(forwards []corefile.Forward) string {
@@ -114,7 +117,7 @@ func describe(forwards []corefile.Forward) string {
 }
 
 // baseline checks the replicas before a change. If the cluster's names do not resolve, nothing is written, because later
-// failures could not be attributed to the change.
+// failures could not be attributed to the change. It returns the last round of queries to all replicas.
 func (r *rollout) baseline(ctx context.Context) (round, error) {
 	all := currentServers(r.dns, r.change, sinceWritten(time.Now()))
 	var seen round
@@ -133,8 +136,8 @@ func (r *rollout) baseline(ctx context.Context) (round, error) {
 		}
 	}
 
-	if missing := seen.forbidden(); missing != nil {
-		return seen, fmt.Errorf("nothing is written, because cluster DNS cannot be checked: %w", missing)
+	if permissionErr := seen.forbidden(); permissionErr != nil {
+		return seen, fmt.Errorf("nothing is written, because cluster DNS cannot be checked: %w", permissionErr)
 	}
 	r.reportBrokenBaseline(seen)
 	return seen, errReported
@@ -143,7 +146,7 @@ func (r *rollout) baseline(ctx context.Context) (round, error) {
 func (r *rollout) reportBrokenBaseline(seen round) {
 	why := "no replica could be queried"
 	for _, replica := range seen.Replicas {
-		why = cmp.Or(replica.names.Why, why)
+		why = cmp.Or(replica.clusterNameProbe.Why, why)
 	}
 	if len(r.dns.Cluster.Site.Bind) > 0 {
 		why += fmt.Sprintf(" (it is bound to %s, and queried at the loopback address of its pod)", strings.Join(r.dns.Cluster.Site.Bind, " "))

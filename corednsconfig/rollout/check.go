@@ -25,30 +25,30 @@ func (e *Engine) Check(ctx context.Context, c Cluster, w Wish) (Report, error) {
 
 // observe checks the replicas once, and reports what they have loaded and which zones resolve.
 func (r *rollout) observe(ctx context.Context) error {
-	all := currentServers(r.dns, r.change, sinceLoaded(r.state))
-	seen, err := poll(ctx, r.cluster, all)
+	dnsServers := currentServers(r.dns, r.change, sinceLoaded(r.state))
+	polled, err := poll(ctx, r.cluster, dnsServers)
 	if err == nil {
-		err = seen.forbidden()
+		err = polled.forbidden()
 	}
 	if err != nil {
 		return err
 	}
 
-	r.report.Hash = all[0].expect.Hash // the first server is the cluster DNS
-	r.report.Replicas = len(seen.Replicas)
-	r.report.setDegraded(seen)
+	r.report.Hash = dnsServers[0].expect.Hash // the first server is the cluster DNS
+	r.report.Replicas = len(polled.Replicas)
+	r.report.setDegraded(polled)
 	if len(r.change.Edits) > 0 {
 		r.report.setFalse(Loaded, "NotWritten", "the configuration is not written")
 		r.report.setUnknown(Resolving, "NotWritten", "the configuration is not written")
 		return nil
 	}
 
-	r.report.setLoaded(seen)
+	r.report.setLoaded(polled)
 	if len(r.wish.Forwards) == 0 {
 		r.report.setUnknown(Resolving, "NothingWanted", "nothing is forwarded")
 		return nil
 	}
-	return r.reportResolving(ctx, seen)
+	return r.reportResolving(ctx, polled)
 }
 
 // unobservable is the reason if replicas do not show what they have loaded.
@@ -56,8 +56,8 @@ const unobservable = "Unobservable"
 
 // reportResolving queries the forwarded zones on all replicas. Failures never lead to a rollback, because upstreams can be
 // unavailable for some time.
-func (r *rollout) reportResolving(ctx context.Context, seen round) error {
-	got := resolve(ctx, r.cluster, seen, r.questions())
+func (r *rollout) reportResolving(ctx context.Context, polled round) error {
+	got := resolve(ctx, r.cluster, polled, r.questions())
 	switch {
 	case got.queried == 0:
 		r.report.setUnknown(Resolving, unobservable, "no replica could be queried")
@@ -75,7 +75,7 @@ func (r *rollout) reportAnswers(got resolution) {
 	r.report.setTrue(Resolving, "Resolving", "%d answers, the last after %s", got.queried, got.rtt.Round(10*time.Microsecond))
 	if r.report.Condition(Loaded).Reason == unobservable && got.allQueried {
 		r.report.LoadedReplicas = r.report.Replicas
-		r.report.setRunning("Answering", "the replicas have no metrics, and answer the forwarded zones")
+		r.report.setLoadedTrue("Answering", "the replicas have no metrics, and answer the forwarded zones")
 	}
 
 	// Apply compares the replicas' answers with those of the upstreams, and stores their digest. Other answers need a new comparison.
@@ -89,10 +89,10 @@ func (r *rollout) reportAnswers(got resolution) {
 
 // resolution is the result of querying the replicas for one or more names.
 type resolution struct {
-	queried    int
-	failed     []string // one message per name
-	rtt        time.Duration
-	allQueried bool // every replica was queried for every name
+	queried    int           // the number of queries that reached a replica
+	failed     []string      // one message per name
+	rtt        time.Duration // of the last answered query
+	allQueried bool          // every replica was queried for every name
 	byReplica  map[string]answers
 }
 
@@ -113,19 +113,19 @@ func (r *resolution) addAnswers(byReplica map[string]answers) {
 const maxParallelQuestions = 10
 
 // resolve sends each query to all replicas, until one fails.
-func resolve(ctx context.Context, a *access, seen round, all []question) resolution {
+func resolve(ctx context.Context, a *access, polled round, all []question) resolution {
 	results := make([]resolution, len(all))
 	var queries errgroup.Group
 	queries.SetLimit(maxParallelQuestions)
 	for i, q := range all {
 		queries.Go(func() error {
-			results[i] = queryReplicas(ctx, a, seen, q)
+			results[i] = queryReplicas(ctx, a, polled, q)
 			return nil
 		})
 	}
 	_ = queries.Wait() // the goroutines return no errors
 
-	out := resolution{allQueried: len(seen.Replicas) > 0, byReplica: map[string]answers{}}
+	out := resolution{allQueried: len(polled.Replicas) > 0, byReplica: map[string]answers{}}
 	for _, got := range results {
 		out.addAnswers(got.byReplica)
 		out.queried += got.queried
@@ -137,9 +137,9 @@ func resolve(ctx context.Context, a *access, seen round, all []question) resolut
 }
 
 // queryReplicas sends one query to all replicas, until one fails.
-func queryReplicas(ctx context.Context, a *access, seen round, q question) resolution {
+func queryReplicas(ctx context.Context, a *access, polled round, q question) resolution {
 	out := resolution{allQueried: true, byReplica: map[string]answers{}}
-	for _, r := range seen.Replicas {
+	for _, r := range polled.Replicas {
 		if !r.queryable() {
 			out.allQueried = false
 			continue

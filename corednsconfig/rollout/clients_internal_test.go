@@ -47,6 +47,7 @@ func TestClientTrialForwardsAllQueries(t *testing.T) {
 	}
 }
 
+// Resolving is false while the state has an address that did not answer a trial pod, unless GateOff disables trial pods.
 func TestClientFailuresAreReportedAndCleared(t *testing.T) {
 	r := &rollout{report: newReport(), state: &state{trialFindings: trialFindings{Unanswered: "10.96.0.10 does not answer"}}}
 	r.report.setTrue(Resolving, "Resolving", "answered")
@@ -54,12 +55,15 @@ func TestClientFailuresAreReportedAndCleared(t *testing.T) {
 	if c := r.report.Condition(Resolving); c.Reason != ClientsFailing || r.report.Is(Resolving) {
 		t.Fatalf("%+v", c)
 	}
+
 	r.state.Unanswered = ""
 	r.reportClients()
 	if !r.report.Is(Resolving) {
 		t.Errorf("%+v", r.report.Condition(Resolving))
 	}
-	r.state.Unanswered, r.wish.Gate = "as it was once", GateOff
+
+	r.state.Unanswered = "as it was once" // an outdated finding
+	r.wish.Gate = GateOff
 	r.reportClients()
 	if !r.report.Is(Resolving) {
 		t.Errorf("an old failure is reported although the gate is off: %+v", r.report.Condition(Resolving))

@@ -6,13 +6,16 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
+// The state remembers rules that are not tried again: Rejected after a rollback, and GivenWay after another program has reverted them too
+// often. Both only count for the same Attempt.
+//
 // OwnerOnly takes precedence over an earlier rollback, because another attempt would not help.
 func TestAppliedReportsWhyAChangeIsNotWritten(t *testing.T) {
 	w := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}
-	refused := &rejectedWish{Wish: w.Forwards, Why: "it broke"}
+	current := &rejectedWish{Wish: w.Forwards, Why: "it broke"}
 	earlier := &rejectedWish{Wish: w.Forwards, Attempt: "1", Why: "it broke"}
 	ours, ownerOnly := editOf([]byte("x"), []byte("y")), editOf([]byte("x"), []byte("y"))
-	ownerOnly.How = dialect.Report
+	ownerOnly.How = dialect.Report // the edit is only reported to users, and never written
 	for name, c := range map[string]struct {
 		edits             []dialect.Edit
 		state             state
@@ -20,11 +23,11 @@ func TestAppliedReportsWhyAChangeIsNotWritten(t *testing.T) {
 	}{
 		"written":                     {nil, state{}, "True/Written", "False/None"},
 		"pending":                     {[]dialect.Edit{ours}, state{}, "False/Differs", "False/None"},
-		"rolled back":                 {[]dialect.Edit{ours}, state{Rejected: refused}, "False/RolledBack", "False/None"},
+		"rolled back":                 {[]dialect.Edit{ours}, state{Rejected: current}, "False/RolledBack", "False/None"},
 		"earlier attempt rolled back": {[]dialect.Edit{ours}, state{Rejected: earlier, GivenWay: earlier}, "False/Differs", "False/None"},
-		"stopped after a conflict":    {[]dialect.Edit{ours}, state{GivenWay: refused}, "False/GivenWay", "True/GivenWay"},
-		"only its owner can write":    {[]dialect.Edit{ownerOnly}, state{Rejected: refused}, "False/OwnerOnly", "False/None"},
-		"written despite a conflict":  {nil, state{GivenWay: refused}, "True/Written", "True/GivenWay"},
+		"stopped after a conflict":    {[]dialect.Edit{ours}, state{GivenWay: current}, "False/GivenWay", "True/GivenWay"},
+		"only its owner can write":    {[]dialect.Edit{ownerOnly}, state{Rejected: current}, "False/OwnerOnly", "False/None"},
+		"written despite a conflict":  {nil, state{GivenWay: current}, "True/Written", "True/GivenWay"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newReport()

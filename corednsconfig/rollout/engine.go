@@ -27,9 +27,9 @@ type Engine struct {
 }
 
 const (
-	defaultCall     = 10 * time.Second
-	defaultConverge = 150 * time.Second
-	defaultTrial    = 45 * time.Second
+	defaultCall     = 10 * time.Second  // for a request to the API server
+	defaultConverge = 150 * time.Second // for all replicas to load a change
+	defaultTrial    = 45 * time.Second  // for the test whether CoreDNS can load a change
 )
 
 // New returns an Engine.
@@ -47,7 +47,8 @@ func New(opts Options) (*Engine, error) {
 		opts.Notify = func(string, Event) {}
 	}
 	if opts.Dial == nil {
-		opts.Dial = make(forwarder, maxForwards).dial
+		portForwarder := make(forwarder, maxForwards) // a channel, whose capacity limits the connections
+		opts.Dial = portForwarder.dial
 	}
 	if opts.Planner == nil {
 		opts.Planner = (*dialect.Dialect).Plan
@@ -62,15 +63,15 @@ func New(opts Options) (*Engine, error) {
 type rollout struct {
 	opts      Options
 	cluster   *access
-	platform  string // ID of the management cluster, see Options.Platform
-	wish      Wish
-	keptZones []string // the zones in wish that are only there because of Wish.Beside
+	platform  string   // ID of the management cluster, see Options.Platform
+	wish      Wish     // the desired state
+	keptZones []string // the zones in wish that keepExistingZones has added
 	report    Report
 
 	dns        *dialect.Dialect   // the last known configuration
 	configMaps []corev1.ConfigMap // mounted by its pods
 	change     dialect.Change     // the planned change
-	state      *state             // stored in the cluster
+	state      *state             // stored in a Secret in the cluster; its Wish has the rules that were last written
 
 	replicaAnswers map[string]answers // of the last queries for the forwarded zones
 }
@@ -134,8 +135,8 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (p Plan, err error
 	return p, err
 }
 
-// unknownZones returns a warning for each zone of ours that the plan removes because the stored state does not have it. The controller
-// decides by the DNSForwardings, which a plan for one cluster cannot read.
+// unknownZones returns a warning for each forwarded zone that keepExistingZones could not keep, because the stored state lacks it. The plan
+// shows such a zone as removed. The controller would keep it if a DNSForwarding specifies it, but a plan for one cluster cannot read those.
 func (r *rollout) unknownZones() (warnings []string) {
 	kept := zonesOf(r.wish.Forwards)
 	for _, zone := range r.dns.Forwarded() {
@@ -148,7 +149,7 @@ func (r *rollout) unknownZones() (warnings []string) {
 	return warnings
 }
 
-// keepExistingZones implements Wish.Beside.
+// keepExistingZones adds the zones that are already forwarded to the desired ones, if Wish.Beside requests that.
 func (r *rollout) keepExistingZones() {
 	if !r.wish.Beside {
 		return

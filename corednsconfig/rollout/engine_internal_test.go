@@ -20,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
+// hasOurZone reports whether a Corefile has the zone of fakeCluster.wish, the desired state in these tests.
 func hasOurZone(text string) bool { return strings.Contains(text, "openmcp.cluster") }
 
 // expectConditions compares conditions, by type, with "status" or "status/reason".
@@ -53,6 +54,7 @@ func TestApplyAndRemove(t *testing.T) {
 			Detected: "True", Supported: "True", Validated: "True", Applied: "True", Loaded: "True",
 			Resolving: "True", Conflict: "False", Degraded: "False",
 		})
+		// CoreDNS loads a change after spoke.lag, and the engine must notice that within three rounds of checks.
 		if r.Converged < spoke.lag || r.Converged > spoke.lag+3*roundEvery {
 			t.Errorf("converged after %s, loaded after %s", r.Converged, spoke.lag)
 		}
@@ -80,6 +82,7 @@ func TestApplyAndRemove(t *testing.T) {
 	})
 }
 
+// A change is rolled back if CoreDNS does not load it, or if it breaks the cluster's own names. Edits of other programs are kept.
 func TestRollback(t *testing.T) {
 	edited := addLog(initialCorefile)
 	for name, c := range map[string]struct {
@@ -165,6 +168,8 @@ func addLog(text string) string {
 	return strings.Replace(text, "    errors\n", "    errors\n    log\n", 1)
 }
 
+// Failures that our change has not caused are only reported: cluster DNS is broken before the change, then the upstream fails after the
+// change, and finally cluster DNS breaks again.
 func TestUnrelatedDNSFailuresCauseNoWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spoke := newFakeCluster(t)
@@ -256,6 +261,7 @@ func checkRecoveryFromCrash(t *testing.T, harmful bool, killedAt int, lost bool)
 	}
 }
 
+// Another program reverts each write before CoreDNS loads it. After maxReverts, the engine reports a conflict and stops writing.
 func TestRevertsBeforeTheReloadCountAsConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spoke := newFakeCluster(t)
@@ -293,6 +299,7 @@ func TestReplicasWithoutMetricsAreVerifiedByQueries(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True/Answering", Resolving: "True", Degraded: "False"})
+		// CoreDNS loads a change after spoke.lag, and the engine must notice that within three rounds of checks.
 		if r.Converged < spoke.lag || r.Converged > spoke.lag+3*roundEvery {
 			t.Errorf("converged after %s, loaded after %s", r.Converged, spoke.lag)
 		}
@@ -418,7 +425,7 @@ func TestMissingPermissionIsReturnedAsError(t *testing.T) {
 	})
 }
 
-// Wish.Beside behaves like a second DNSForwarding.
+// With Wish.Beside, the rules are planned in addition to the applied ones, like those of a second DNSForwarding.
 func TestPlanKeepsOtherForwardedZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spoke := newFakeCluster(t)

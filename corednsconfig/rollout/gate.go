@@ -15,7 +15,8 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// gate runs the load test: it starts a separate CoreDNS with a configuration.
+// gate is one way to run the load test, which shows whether CoreDNS loads a changed configuration, the candidate. The test has two
+// trials, each in a separate CoreDNS: one with the current configuration, and one with the candidate.
 type gate struct {
 	name        string
 	parallel    int  // how many trials can run at the same time
@@ -66,11 +67,13 @@ const (
 // hasLineNumber reports whether CoreDNS's log contains the line of an error in the configuration.
 func hasLineNumber(output string) bool { return regexp.MustCompile(`:[0-9]+ - `).MatchString(output) }
 
-// compareTrials compares the candidate with the current configuration, so that existing problems do not lead to a rejection. If proven is
-// true, the rules have worked in this cluster before, so unresponsive upstreams are an outage and not a mistake. For sameProgram, see gate.
-func compareTrials(before, after trialResult, proven, sameProgram bool) (verdict, string) {
+// compareTrials compares the results of the current configuration (before) and of the candidate (after), so that existing problems do not
+// lead to a rejection. If the rules have worked in this cluster, unresponsive upstreams are an outage and not a mistake.
+// sameProgram means that the trials have run the cluster's own CoreDNS.
+func compareTrials(before, after trialResult, rulesHaveWorked, sameProgram bool) (verdict, string) {
 	neitherLoads := !after.Loaded && !before.Loaded
-	currentIsInvalid := neitherLoads && sameProgram && hasLineNumber(before.Output) // another build might only lack a plugin
+	// Only the cluster's own CoreDNS can show that its configuration is invalid: another build might only lack a plugin.
+	currentIsInvalid := neitherLoads && sameProgram && hasLineNumber(before.Output)
 	switch {
 	case currentIsInvalid:
 		return failed, "CoreDNS does not load the cluster's current configuration, and would load no change to it: " + before.Output
@@ -84,7 +87,7 @@ func compareTrials(before, after trialResult, proven, sameProgram bool) (verdict
 		return failed, "CoreDNS loads it and no longer answers the cluster's own names: " + after.Cluster.Why
 	case !after.Negative.OK && before.Negative.OK:
 		return failed, "a name that does not exist is no longer reported as missing: " + after.Negative.Why
-	case !after.Forwarded.OK && !proven:
+	case !after.Forwarded.OK && !rulesHaveWorked:
 		return failed, "the upstreams do not answer the forwarded zones: " + after.Forwarded.Why
 	case !after.Forwarded.OK:
 		return passed, "CoreDNS loads it; the upstreams do not answer at the moment: " + after.Forwarded.Why
@@ -114,7 +117,8 @@ func (r *rollout) runLoadTest(ctx context.Context) (tested bool, err error) {
 		r.notify(EventRefused, "it could not be tested before the change: %s", why)
 		return false, errReported
 	}
-	r.report.setValidated(r.change.Doubts, "; it was not tested: "+why)
+	warnings := r.change.Doubts
+	r.report.setValidated(warnings, "; it was not tested: "+why)
 	return false, nil
 }
 
@@ -130,19 +134,19 @@ func (r *rollout) gates() []gate {
 
 // tryGates tests the candidate until a gate accepts or rejects it. A rejection is errReported.
 func (r *rollout) tryGates(ctx context.Context) (tested bool, whyInconclusive string, err error) {
-	current := r.dns.Cluster
-	before := trial{
+	clusterDNS := r.dns.Cluster
+	current := trial{
 		Domain:    domainOf(r.dns),
-		Candidate: dialect.Candidate{Corefile: current.Corefile, Process: current.Process, Site: current.Site},
+		Candidate: dialect.Candidate{Corefile: clusterDNS.Corefile, Process: clusterDNS.Process, Site: clusterDNS.Site},
 	}
-	queries, proven := r.gateQuestions()
-	after := trial{Domain: domainOf(r.dns), Candidate: *r.change.Cluster, Edits: r.change.Edits, Forwarded: queries}
+	queries, rulesHaveWorked := r.gateQuestions()
+	candidate := trial{Domain: domainOf(r.dns), Candidate: *r.change.Cluster, Edits: r.change.Edits, Forwarded: queries}
 
 	r.deleteLeftovers(ctx)
 	var reasons []string
 	for _, g := range r.gates() {
-		verdict, text, err := r.runGate(ctx, g, before, after, proven)
-		if err != nil {
+		verdict, text := r.runGate(ctx, g, current, candidate, rulesHaveWorked)
+		if err := ctx.Err(); err != nil {
 			return false, "", err
 		}
 		r.cluster.log.Info("load gate", "gate", g.name, "verdict", string(verdict), "because", text)
@@ -163,22 +167,18 @@ func (r *rollout) tryGates(ctx context.Context) (tested bool, whyInconclusive st
 	return false, strings.Join(reasons, "; "), nil
 }
 
-// runGate runs both trials, and returns the verdict with its reason. It only fails if ctx ends. For proven, see compareTrials.
-func (r *rollout) runGate(ctx context.Context, g gate, current, candidate trial, proven bool) (verdict, string, error) {
+// runGate runs both trials, and returns the verdict with its reason.
+func (r *rollout) runGate(ctx context.Context, g gate, current, candidate trial, rulesHaveWorked bool) (verdict, string) {
 	limited, cancel := context.WithTimeout(ctx, r.opts.Trial)
 	before, after, cannotRun := g.try(limited, current, candidate)
 	cancel()
-	if ctx.Err() != nil {
-		return "", "", ctx.Err()
+	if cannotRun != nil {
+		return inconclusive, cannotRun.Error()
 	}
 
 	// CoreDNS reports line numbers of the candidate, but users only have the current Corefile.
 	after.Output = corefile.PlacesOf(current.Corefile, candidate.Corefile).Text(after.Output)
-	if cannotRun != nil {
-		return inconclusive, cannotRun.Error(), nil
-	}
-	result, why := compareTrials(before, after, proven, g.sameProgram)
-	return result, why, nil
+	return compareTrials(before, after, rulesHaveWorked, g.sameProgram)
 }
 
 // examineTrial queries a trial CoreDNS until it responds correctly, or a timeout ends. ended reports whether the process
@@ -187,12 +187,12 @@ func examineTrial(ctx context.Context, t trial, dial dialer, ended func(context.
 	const queryInterval = 250 * time.Millisecond
 	const startTimeout = 12 * time.Second // the kubernetes plugin waits up to 5 s for its first list
 	result := trialResult{Loaded: true}
-	answered := false
+	hasResponded := false
 	start := time.Now()
 	for {
 		var err error
 		result.Cluster, err = query(ctx, dial, kubernetesService(t.Domain))
-		answered = answered || err == nil
+		hasResponded = hasResponded || err == nil
 		if result.Cluster.OK {
 			break
 		}
@@ -203,7 +203,7 @@ func examineTrial(ctx context.Context, t trial, dial dialer, ended func(context.
 			break
 		}
 	}
-	if !answered {
+	if !hasResponded {
 		return result // it runs, but does not respond at the port of cluster DNS
 	}
 

@@ -16,6 +16,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
+// A trial runs CoreDNS with the current configuration (before) and the new one (after). In each, it queries a name of the cluster, a
+// missing name (Negative) and the forwarded zones.
 func TestCompareTrials(t *testing.T) {
 	yes, no := probe{OK: true}, probe{Why: "SERVFAIL"}
 	fine := trialResult{Loaded: true, Cluster: yes, Negative: yes, Forwarded: yes}
@@ -32,7 +34,8 @@ func TestCompareTrials(t *testing.T) {
 	noUpstream := with(func(f *trialResult) { f.Forwarded = no })
 	for name, c := range map[string]struct {
 		before, after trialResult
-		proven, other bool // other: a CoreDNS that is not the cluster's
+		proven        bool // the rules have worked in this cluster before
+		otherProgram  bool // the trial uses a CoreDNS that is not the cluster's
 		want          verdict
 	}{
 		"all is well":                   {before: fine, after: fine, want: passed},
@@ -40,11 +43,11 @@ func TestCompareTrials(t *testing.T) {
 		"neither loads":                 {before: notLoaded, after: notLoaded, want: inconclusive},
 		"a typing error in the cluster": {before: typo, after: typo, proven: true, want: failed},
 		"an unknown plugin on this machine": {
-			before: typo,
-			after:  typo,
-			proven: true,
-			other:  true,
-			want:   inconclusive,
+			before:       typo,
+			after:        typo,
+			proven:       true,
+			otherProgram: true,
+			want:         inconclusive,
 		},
 		"loads where the current one fails":  {before: notLoaded, after: fine, want: passed},
 		"no cluster names":                   {before: fine, after: noCluster, proven: true, want: failed},
@@ -54,13 +57,14 @@ func TestCompareTrials(t *testing.T) {
 		"upstreams that have never answered": {before: fine, after: noUpstream, want: failed},
 		"outage of proven upstreams":         {before: fine, after: noUpstream, proven: true, want: passed},
 	} {
-		sameProgram := !c.other
+		sameProgram := !c.otherProgram
 		if got, why := compareTrials(c.before, c.after, c.proven, sameProgram); got != c.want || why == "" {
 			t.Errorf("%s: got %s (%s), want %s", name, got, why, c.want)
 		}
 	}
 }
 
+// A trial pod runs only the cluster's CoreDNS container, with the same service account, and with edited copies of its ConfigMaps.
 func TestTrialPod(t *testing.T) {
 	server := dialect.Server{
 		Namespace: "kube-system", Container: "coredns", Source: dialect.Source{Namespace: "kube-system", Name: "coredns", Key: "Corefile"},
@@ -113,6 +117,15 @@ func TestTrialPod(t *testing.T) {
 		t.Error(d)
 	}
 
+	checkTrialPodSpec(t, pod)
+	if server.Template.Containers[1].LivenessProbe == nil || server.Template.Volumes[0].ConfigMap.Name != "coredns" {
+		t.Error("the template was changed")
+	}
+}
+
+// checkTrialPodSpec checks what the pod of TestTrialPod keeps of its template, and what it omits.
+func checkTrialPodSpec(t *testing.T, pod *corev1.Pod) {
+	t.Helper()
 	c := pod.Spec.Containers[0]
 	if len(pod.Spec.Containers) != 1 || c.Image != "coredns:v1.12.0" {
 		t.Errorf("want only CoreDNS: %+v", pod.Spec.Containers)
@@ -131,9 +144,6 @@ func TestTrialPod(t *testing.T) {
 	}
 	if token := pod.Spec.Volumes[2]; token.Name != "token" || token.Projected.Sources[0].ConfigMap.Name != "kube-root-ca.crt" {
 		t.Errorf("the service account's own files were touched: %+v", token)
-	}
-	if server.Template.Containers[1].LivenessProbe == nil || server.Template.Volumes[0].ConfigMap.Name != "coredns" {
-		t.Error("the template was changed")
 	}
 }
 
@@ -166,6 +176,8 @@ func filesOfTrialPod(t *testing.T, spec corev1.PodSpec, copies []*corev1.ConfigM
 	return seen
 }
 
+// For a trial outside the cluster, imports are expanded, and the servers on the cluster's DNS port move to a loopback port, here 1053.
+// Fixed answers replace the kubernetes plugin. Other servers, and plugins that open other ports, are removed.
 func TestStandalone(t *testing.T) {
 	text, err := standalone(t.TempDir(), trial{
 		Domain: "cluster.local",

@@ -13,14 +13,16 @@ import (
 func probed(at time.Time, probes map[string]probe) round {
 	seen := round{At: at}
 	for _, name := range slices.Sorted(maps.Keys(probes)) {
-		seen.Replicas = append(seen.Replicas, replica{pod: podNamed(name), server: &server{domain: fallbackDomain}, names: probes[name]})
+		probed := replica{pod: podNamed(name), server: &server{domain: fallbackDomain}, clusterNameProbe: probes[name]}
+		seen.Replicas = append(seen.Replicas, probed)
 	}
 	return seen
 }
 
 // A replica that has answered before is broken after three failures (failureLimit) within 15 seconds (failureWindow).
+// The same rule applies to all replicas together, under the name wholeDNS.
 func TestHealth(t *testing.T) {
-	const ok, bad, down = "ok", "SERVFAIL", ""
+	const ok, bad, down = "ok", "SERVFAIL", "" // down: the query cannot be sent, which is no failure
 	replicaNames := [2]string{"a", "b"}
 	for name, c := range map[string]struct {
 		rounds [][2]string // what the replicas a and b answer
@@ -92,12 +94,13 @@ func TestHealthProperty(t *testing.T) {
 			now = now.Add(2 * time.Second)
 			history = history.add(probed(now, map[string]probe{"a": {Why: "SERVFAIL"}, "b": {OK: true}}))
 		}
-		if who, _, _ := history.broken(); who != "a" && who != "b" {
+		if who, _, _ := history.broken(); who != "a" && who != "b" { // b may be broken by the random rounds
 			t.Fatal("three failures in a row went unnoticed")
 		}
 	})
 }
 
+// A replica fails every 18 seconds, so each failure has left the window of 15 seconds before the next one.
 func TestHealthDropsFailuresOutsideTheWindow(t *testing.T) {
 	var history health
 	now := time.Unix(1000, 0)

@@ -25,8 +25,8 @@ type replica struct {
 	pod    corev1.Pod
 	server *server
 	sample
-	names      probe // result of a query for the cluster's own names; empty if there was none
-	connectErr error // why the pod could not be queried
+	clusterNameProbe probe // result of a query for the cluster's own names; empty if there was none
+	connectErr       error // why the pod could not be queried
 }
 
 // isClusterDNS reports whether the replica belongs to the cluster DNS, and not to its node-local cache.
@@ -48,7 +48,7 @@ const maxParallelQueries = 8
 
 // answered reports whether any replica resolves the cluster's own names.
 func (seen round) answered() bool {
-	return slices.ContainsFunc(seen.Replicas, func(r replica) bool { return r.names.OK })
+	return slices.ContainsFunc(seen.Replicas, func(r replica) bool { return r.clusterNameProbe.OK })
 }
 
 // forbidden returns the error about a missing permission to query the replicas, or nil if any replica could be queried.
@@ -56,7 +56,7 @@ func (seen round) forbidden() error {
 	var missing error
 	for _, r := range seen.Replicas {
 		switch {
-		case r.names.OK || r.names.hasFailed():
+		case r.clusterNameProbe.OK || r.clusterNameProbe.hasFailed():
 			return nil
 		case apierrors.IsForbidden(r.connectErr):
 			missing = r.connectErr
@@ -115,12 +115,13 @@ func (r *replica) examine(ctx context.Context, a *access) {
 		q.Type = dns.TypeAAAA
 	}
 	p, err := query(ctx, a.port(&r.pod, dnsPort(r.server.Site)), q)
+	// If the DNS server does not respond, that is a result, which p contains. A failed connection to the cluster is none.
 	if err != nil && !unresponsive(err) {
 		a.log.Debug("the pod cannot be reached", "pod", r.pod.Name, "err", err)
 		r.connectErr = err
 		return
 	}
-	r.names = p
+	r.clusterNameProbe = p
 }
 
 func isIPv6Only(addrs []netip.Addr) bool {
@@ -142,18 +143,19 @@ const fallbackDomain = "cluster.local"
 func domainOf(d *dialect.Dialect) string { return cmp.Or(d.ClusterDomain, fallbackDomain) }
 
 // servers returns the groups of replicas that have to load the change. old is the configuration before the change.
-func servers(d, old *dialect.Dialect, change dialect.Change, since expectation) []server {
-	all := []server{{Server: d.Cluster, domain: domainOf(d), expect: since.forCandidate(change.Cluster, d.Cluster, old.Cluster)}}
+// timing tells when the change was written. Each group adds the hash and the zones that its replicas show once they have loaded it.
+func servers(d, old *dialect.Dialect, change dialect.Change, timing expectation) []server {
+	all := []server{{Server: d.Cluster, domain: domainOf(d), expect: timing.forCandidate(change.Cluster, d.Cluster, old.Cluster)}}
 	if d.NodeLocal != nil {
 		before := cmp.Or(old.NodeLocal, &dialect.Server{})
-		all = append(all, server{Server: *d.NodeLocal, expect: since.forCandidate(change.NodeLocal, *d.NodeLocal, *before)})
+		all = append(all, server{Server: *d.NodeLocal, expect: timing.forCandidate(change.NodeLocal, *d.NodeLocal, *before)})
 	}
 	return all
 }
 
 // currentServers is like servers, for callers that have no earlier configuration to compare with.
-func currentServers(d *dialect.Dialect, change dialect.Change, since expectation) []server {
-	return servers(d, d, change, since)
+func currentServers(d *dialect.Dialect, change dialect.Change, timing expectation) []server {
+	return servers(d, d, change, timing)
 }
 
 // metricsPort returns the port with a pod's metrics, or 0. Port-forwarding also reaches loopback addresses.

@@ -39,7 +39,8 @@ const forwardSlots = 3
 // connCounts counts the connections to an API server.
 type connCounts struct{ open, peak atomic.Int32 }
 
-type counting struct {
+// connCountingTransport counts the upgraded connections, each of which forwards one port.
+type connCountingTransport struct {
 	http.RoundTripper
 	*connCounts
 }
@@ -54,7 +55,7 @@ func (c countedConn) Close() error {
 	return c.ReadWriteCloser.Close()
 }
 
-func (c counting) RoundTrip(req *http.Request) (*http.Response, error) {
+func (c connCountingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := c.RoundTripper.RoundTrip(req)
 	if err != nil || resp.StatusCode != http.StatusSwitchingProtocols {
 		return resp, err
@@ -94,7 +95,7 @@ func newForwardingServer(t *testing.T) (Cluster, *connCounts) {
 			_, _ = io.Copy(data, data)
 		case strconv.Itoa(refuses):
 			_ = data.Close()
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(50 * time.Millisecond) // the reason arrives after the end of the data
 			_, _ = io.WriteString(errorStream, "dial tcp4 127.0.0.1:2: connect: connection refused")
 		case strconv.Itoa(hangsUp):
 			_ = data.Close()
@@ -108,7 +109,7 @@ func newForwardingServer(t *testing.T) (Cluster, *connCounts) {
 	t.Cleanup(server.Close)
 	counted := &connCounts{}
 	return Cluster{Config: &rest.Config{Host: server.URL, WrapTransport: func(next http.RoundTripper) http.RoundTripper {
-		return counting{next, counted}
+		return connCountingTransport{next, counted}
 	}}}, counted
 }
 
@@ -116,6 +117,7 @@ func podNamed(name string) corev1.Pod {
 	return corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: name}}
 }
 
+// exchange sends a word to a port of the pod coredns, and expects its echo.
 func exchange(ctx context.Context, f forwarder, c Cluster, port int) error {
 	pod := podNamed("coredns")
 	conn, err := f.dial(ctx, c, &pod, port)
@@ -137,7 +139,8 @@ func exchange(ctx context.Context, f forwarder, c Cluster, port int) error {
 	return nil
 }
 
-// No connection may leak in either case.
+// An error only counts as unresponsive if the pod was reached: it refuses, hangs up or stays silent. Errors of the node or the API server
+// do not. No connection may leak in either case.
 func TestPortForwardDistinguishesPodAndConnectionErrors(t *testing.T) {
 	f := make(forwarder, forwardSlots)
 	c, connCounts := newForwardingServer(t)
@@ -210,13 +213,14 @@ func TestPortForwardLimitsOpenConnections(t *testing.T) {
 	expectNoneOpen(t, f, connCounts)
 }
 
-func expectNoneOpen(t *testing.T, open forwarder, c *connCounts) {
+// expectNoneOpen waits up to five seconds for all connections to close. A forwarder is a channel with one element for each open one.
+func expectNoneOpen(t *testing.T, usedSlots forwarder, c *connCounts) {
 	t.Helper()
 	for range 100 {
-		if len(open) == 0 && c.open.Load() == 0 {
+		if len(usedSlots) == 0 && c.open.Load() == 0 {
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	t.Errorf("%d slots are in use, and %d connections open; want none", len(open), c.open.Load())
+	t.Errorf("%d slots are in use, and %d connections open; want none", len(usedSlots), c.open.Load())
 }

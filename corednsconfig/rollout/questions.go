@@ -19,18 +19,22 @@ func (r *rollout) questions() (all []question) {
 	}
 	for _, zone := range zones {
 		hasProbe := slices.ContainsFunc(all, func(q question) bool { return q.Zone == zone })
-		if !hasProbe && !slices.Contains(r.keptZones, zone) {
+		isSpecified := !slices.Contains(r.keptZones, zone) // keptZones only remain from an earlier write
+		if !hasProbe && isSpecified {
 			all = append(all, forwardedName(zone, zone, dns.TypeSOA))
 		}
 	}
 	return all
 }
 
-// gateQuestions returns the queries for the zones that are new or have other upstreams, so that the outage of another zone does not
-// prevent the change. If there are none, the rules are proven, and one query is returned.
+// gateQuestions returns the queries for the load gate, which tests a configuration before it is written. They only cover the zones that
+// are new or have other upstreams, so that the outage of another zone does not prevent the change.
+//
+// proven reports that there is no such zone: all upstreams have worked in this cluster before. Then only the first query is returned.
 func (r *rollout) gateQuestions() (queries []question, proven bool) {
+	lastVerified := r.state.Good
 	changed := slices.DeleteFunc(r.questions(), func(q question) bool {
-		return slices.Equal(upstreamsOf(r.state.Good, q.Zone), upstreamsOf(r.wish.Forwards, q.Zone))
+		return slices.Equal(upstreamsOf(lastVerified, q.Zone), upstreamsOf(r.wish.Forwards, q.Zone))
 	})
 	if len(changed) == 0 {
 		return r.questions()[:1], true

@@ -10,6 +10,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
+// A rollout has one query for each zone, and each upstream gets those of its own zones. The gate, which tries a configuration before it is
+// written, only queries the zones that are new or changed.
 func TestEveryZoneAndUpstreamIsQueried(t *testing.T) {
 	first, second := netip.MustParseAddrPort("10.0.0.53:53"), netip.MustParseAddrPort("10.0.1.53:53")
 	rules := []corefile.Forward{
@@ -18,7 +20,7 @@ func TestEveryZoneAndUpstreamIsQueried(t *testing.T) {
 	}
 	verifiedRules := rules[1:] // so only a.example is new
 	r := &rollout{wish: Wish{Forwards: rules, Probe: []string{"ns.db.a.example"}}, state: &state{Good: verifiedRules}}
-	loadTestQueries, proven := r.gateQuestions()
+	gateQueries, allVerifiedBefore := r.gateQuestions()
 
 	// The probe name stands for its zone db.a.example. The other zones are queried by their own names.
 	for _, c := range []struct {
@@ -27,7 +29,7 @@ func TestEveryZoneAndUpstreamIsQueried(t *testing.T) {
 	}{
 		{queries: r.questions(), want: "ns.db.a.example. a.example. b.example."},
 		{queries: r.questionsByUpstream()[second], want: "ns.db.a.example. b.example."},
-		{queries: loadTestQueries, want: "a.example."},
+		{queries: gateQueries, want: "a.example."},
 	} {
 		var names []string
 		for _, q := range c.queries {
@@ -37,7 +39,7 @@ func TestEveryZoneAndUpstreamIsQueried(t *testing.T) {
 			t.Errorf("%v, want %s", names, c.want)
 		}
 	}
-	if proven {
+	if allVerifiedBefore {
 		t.Error("a new zone counts as proven")
 	}
 }

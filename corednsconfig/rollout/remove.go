@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
 // Remove removes everything that Apply has written, and deletes the stored state. Without later edits by others, the
@@ -14,11 +16,11 @@ func (e *Engine) Remove(ctx context.Context, c Cluster) (Report, error) {
 }
 
 func (r *rollout) remove(ctx context.Context) error {
-	if manager := r.state.managedElsewhere(r.platform); manager != "" {
-		r.report.setFalse(Applied, Removed, "nothing is removed: %s", manager)
+	if why := r.state.managedElsewhere(r.platform); why != "" {
+		r.report.setFalse(Applied, Removed, "nothing is removed: %s", why)
 		return nil
 	}
-	old := r.dns
+	dnsBefore := r.dns
 	if err := r.writeRemoval(ctx); err != nil {
 		return err
 	}
@@ -28,8 +30,10 @@ func (r *rollout) remove(ctx context.Context) error {
 	}
 	r.report.setFalse(Applied, Removed, "the forwarding rules are removed")
 	r.notify(EventWritten, "the forwarding rules are removed")
+
+	// Wait until the replicas have loaded the configuration without the rules.
 	r.state.Written = time.Now()
-	if err := r.verify(ctx, old, assumedHealthy()); err != nil {
+	if err := r.verify(ctx, dnsBefore, assumedHealthy()); err != nil {
 		return err
 	}
 	return r.state.delete(ctx, r.cluster)
@@ -37,15 +41,16 @@ func (r *rollout) remove(ctx context.Context) error {
 
 // writeRemoval writes the configuration without our content. Text that may belong to others is kept.
 func (r *rollout) writeRemoval(ctx context.Context) error {
-	err := retry(ctx, func(again bool) (err error) {
-		if again {
+	err := retry(ctx, func(isRetry bool) (err error) {
+		if isRetry { // another writer may have changed the configuration, so read it again
 			if err = r.detect(ctx); err != nil {
 				return err
 			}
 		}
-		if r.change, err = r.opts.Planner(r.dns, nil); err != nil {
+		var noRules []corefile.Forward
+		if r.change, err = r.opts.Planner(r.dns, noRules); err != nil {
 			reason, text := faultsOf(err)
-			if reason == "" {
+			if isFaultInConfiguration := reason != ""; !isFaultInConfiguration {
 				return err
 			}
 			r.report.setUnknown(Applied, reason, "%s", text)

@@ -13,9 +13,10 @@ import (
 	"github.com/spokedns/spokedns/program/secret"
 )
 
+// notReached is the reason of a condition that has not been checked yet.
 const notReached = "NotReached"
 
-// doubtful is the reason of Validated while existing content may prevent CoreDNS from starting.
+// doubtful is the reason of Validated while content beside our forwarding rules may prevent CoreDNS from starting.
 const doubtful = "Doubtful"
 
 func newReport() Report {
@@ -53,8 +54,8 @@ func (r *Report) setTrue(conditionType, reason, format string, args ...any) {
 	r.set(conditionType, metav1.ConditionTrue, reason, format, args...)
 }
 
-// setRunning reports that the replicas have loaded the configuration, so existing content is valid, too.
-func (r *Report) setRunning(reason, format string, args ...any) {
+// setLoadedTrue sets Loaded to True. That also ends any doubt whether CoreDNS accepts the content beside our forwarding rules.
+func (r *Report) setLoadedTrue(reason, format string, args ...any) {
 	r.setTrue(Loaded, reason, format, args...)
 	if r.Condition(Validated).Reason == doubtful {
 		r.setTrue(Validated, "Loaded", "the replicas have loaded it")
@@ -135,20 +136,22 @@ func (r *Report) setValidated(doubts []string, whyUntested string) {
 	r.setTrue(Validated, "StaticGate", "no problems were found%s", whyUntested)
 }
 
+// setDegraded sets Degraded after a single round, in which each replica was queried for the cluster's own names.
 func (r *Report) setDegraded(seen round) {
 	var problems []string
 	for _, replica := range seen.Replicas {
-		if replica.names.hasFailed() {
-			problems = append(problems, fmt.Sprintf("pod %s: %s", replica.pod.Name, replica.names.Why))
+		if replica.clusterNameProbe.hasFailed() {
+			problems = append(problems, fmt.Sprintf("pod %s: %s", replica.pod.Name, replica.clusterNameProbe.Why))
 		}
 	}
 	slices.Sort(problems)
+	anyReplicaResolves := seen.answered()
 	switch {
-	case len(problems) > 0 && !seen.answered():
+	case len(problems) > 0 && !anyReplicaResolves:
 		r.setTrue(Degraded, "ClusterDNSBroken", "the cluster's own names do not resolve: %s", strings.Join(problems, "; "))
 	case len(problems) > 0:
 		r.setTrue(Degraded, "ReplicaBroken", "the cluster's own names do not resolve everywhere: %s", strings.Join(problems, "; "))
-	case !seen.answered():
+	case !anyReplicaResolves:
 		r.setUnknown(Degraded, unobservable, "no replica could be queried for the cluster's own names")
 	default:
 		r.setFalse(Degraded, "None", "the cluster's own names resolve")
@@ -158,61 +161,64 @@ func (r *Report) setDegraded(seen round) {
 // setLoaded sets Loaded after a single round.
 func (r *Report) setLoaded(seen round) {
 	counts := map[replicaState]int{}
-	var missing []string
-	refusingPod := ""
+	var notLoaded []string
+	rejectingPod := ""
 	for _, replica := range seen.Replicas {
 		name := replica.pod.Name
 		expect := replica.server.expect
-		const failing = false // a single round cannot show that the count of rejected reloads has grown
-		got := stateInSample(replica.sample, expect, failing)
+		const hasRejectedReload = false // a single round cannot show that the count of rejected reloads has grown
+		got := stateInSample(replica.sample, expect, hasRejectedReload)
 		counts[got]++
 		if got != loaded {
-			missing = append(missing, name)
+			notLoaded = append(notLoaded, name)
 		}
 		// CoreDNS reports the hash of the last file that it has read, even if it rejected the file.
-		if got == waiting && expect.Hash != "" && replica.Metrics.Hash == expect.Hash {
-			refusingPod = name
+		hasReadWithoutLoading := got == waiting && expect.Hash != "" && replica.Metrics.Hash == expect.Hash
+		if hasReadWithoutLoading {
+			rejectingPod = name
 		}
 	}
-	slices.Sort(missing)
+	slices.Sort(notLoaded)
 
 	r.LoadedReplicas = counts[loaded]
 	switch {
-	case len(seen.Replicas) > 0 && len(missing) == 0:
-		r.setRunning("Loaded", "%d of %d replicas have loaded it", counts[loaded], len(seen.Replicas))
-	case refusingPod != "":
-		r.setFalse(Loaded, "Rejected", "pod %s has read it, but not loaded it", refusingPod)
+	case len(seen.Replicas) > 0 && len(notLoaded) == 0:
+		r.setLoadedTrue("Loaded", "%d of %d replicas have loaded it", counts[loaded], len(seen.Replicas))
+	case rejectingPod != "":
+		r.setFalse(Loaded, "Rejected", "pod %s has read it, but not loaded it", rejectingPod)
 	case counts[waiting] > 0:
 		r.setFalse(
 			Loaded, "Waiting", "%d of %d replicas have loaded it; not: %s", counts[loaded], len(seen.Replicas),
-			strings.Join(missing, ", "),
+			strings.Join(notLoaded, ", "),
 		)
 	default:
 		r.setUnknown(Loaded, unobservable, "%d of %d replicas are known to have loaded it", counts[loaded], len(seen.Replicas))
 	}
 }
 
-// setProgress sets Loaded and Degraded according to all rounds of a verification. watched: the replicas load changes
-// automatically.
-func (r *Report) setProgress(v verification, seen round, watched bool, result outcome, why string) {
+// setProgress sets Loaded and Degraded according to all rounds of a verification. seen is the latest round, result is what
+// follows from it, and why explains the result.
+func (r *Report) setProgress(v verification, seen round, reloadsAutomatically bool, result outcome, why string) {
 	counts := v.Counts
 	r.Replicas = len(seen.Replicas)
 	r.LoadedReplicas = counts[loaded]
 	switch {
 	case result == finished:
-		r.setRunning("Loaded", "%d of %d replicas have loaded it", counts[loaded], len(seen.Replicas))
-	case result == stopWaiting && !watched:
+		r.setLoadedTrue("Loaded", "%d of %d replicas have loaded it", counts[loaded], len(seen.Replicas))
+	case result == stopWaiting && !reloadsAutomatically:
 		r.setFalse(Loaded, "RestartNeeded", "%s", why)
-	case counts[waiting] == 0 && counts[unseen] > 0:
+	case counts[waiting] == 0 && counts[unseen] > 0: // no replica is known to lag, but some do not show what they have loaded
 		r.setUnknown(Loaded, unobservable, "%d of %d replicas are known to have loaded it", counts[loaded], len(seen.Replicas))
 	case result == stopWaiting:
 		r.setFalse(Loaded, "Timeout", "%s", why)
 	case result == mustRollBack:
 		r.setFalse(Loaded, "Rejected", "%s", why)
 	}
-	r.setFalse(Degraded, "None", "the cluster's own names resolve")
+
 	if name, reason, broken := v.Health.broken(); broken {
 		r.setTrue(Degraded, "ClusterDNSBroken", "%s: %s", name, reason)
+	} else {
+		r.setFalse(Degraded, "None", "the cluster's own names resolve")
 	}
 }
 

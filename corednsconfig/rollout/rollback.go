@@ -44,22 +44,25 @@ func (r *rollout) rollBack(ctx context.Context, history health, why string) erro
 	return r.awaitRecovery(ctx, history, detected)
 }
 
-// awaitRecovery waits until the cluster's names resolve again on every replica that has resolved them before. After a
-// failure, the other replicas are restarted, too: until the kubelet updates their mounts, CoreDNS could still load the
-// rejected file.
+// awaitRecovery waits until the cluster's names resolve again on every replica that has resolved them before. history has the results of
+// the queries before the rollback.
+//
+// If any replica has failed, all are restarted: the failing ones at once, and then the others one by one. Until the kubelet updates their
+// mounts, even those that work could still load the rejected file.
 func (r *rollout) awaitRecovery(ctx context.Context, history health, detected time.Time) error {
-	all := currentServers(r.dns, dialect.Change{}, sinceWritten(detected))
+	var noChange dialect.Change
+	dnsServers := currentServers(r.dns, noChange, sinceWritten(detected))
 	deadline := detected.Add(recoveryTimeout)
 	_, _, wasBroken := history.broken()
 	var stale []string // pods that may still have the rejected file
-	for first := true; ; first = false {
-		seen, err := poll(ctx, r.cluster, all)
+	for isFirstRound := true; ; isFirstRound = false {
+		seen, err := poll(ctx, r.cluster, dnsServers)
 		if err != nil {
 			return err
 		}
 		failing := notAnswering(history, seen)
 		hasFailed := wasBroken || len(failing) > 0
-		if first && hasFailed {
+		if isFirstRound && hasFailed {
 			stale = clusterDNSPods(seen)
 		}
 
@@ -109,7 +112,7 @@ func clusterDNSPods(seen round) []string {
 // nextToRestart returns all failing replicas among the stale ones, or a single one while all replicas respond.
 func nextToRestart(seen round, stale, failing []string) []string {
 	next := slices.DeleteFunc(slices.Clone(stale), func(name string) bool { return !slices.Contains(failing, name) })
-	unhealthy := slices.ContainsFunc(seen.Replicas, func(r replica) bool { return r.isClusterDNS() && !r.names.OK })
+	unhealthy := slices.ContainsFunc(seen.Replicas, func(r replica) bool { return r.isClusterDNS() && !r.clusterNameProbe.OK })
 	if len(next) == 0 && len(stale) > 0 && !unhealthy {
 		return []string{stale[0]}
 	}
@@ -121,10 +124,11 @@ func nextToRestart(seen round, stale, failing []string) []string {
 func notAnswering(history health, seen round) []string {
 	var all []string
 	for _, r := range seen.Replicas {
-		if !r.queryable() || r.names.OK {
+		if !r.queryable() || r.clusterNameProbe.OK {
 			continue
 		}
-		if history.good[r.pod.Name] || r.names.hasFailed() {
+		hasResolvedBefore := history.good[r.pod.Name]
+		if hasResolvedBefore || r.clusterNameProbe.hasFailed() {
 			all = append(all, r.pod.Name)
 		}
 	}
@@ -148,17 +152,17 @@ func restart(ctx context.Context, a *access, seen round, names []string) {
 // restore restores the configuration before the last write: exactly if there were no other writers since, and otherwise by
 // removing our content.
 func (r *rollout) restore(ctx context.Context) error {
-	var exact []entry
+	var restored []entry // each entry is a text that we have written, such as a Corefile
 	for _, e := range r.state.Entries {
 		ok, err := restoreExactly(ctx, r.cluster, e)
 		if err != nil {
 			return err
 		}
 		if ok {
-			exact = append(exact, e)
+			restored = append(restored, e)
 		}
 	}
-	if len(exact) == len(r.state.Entries) {
+	if len(restored) == len(r.state.Entries) {
 		return nil
 	}
 
@@ -171,7 +175,7 @@ func (r *rollout) restore(ctx context.Context) error {
 		return fmt.Errorf("cluster %s: %w", r.cluster.name, err)
 	}
 	remaining := slices.DeleteFunc(change.Edits, func(edit dialect.Edit) bool {
-		return slices.ContainsFunc(exact, func(e entry) bool { return e.isFor(edit) })
+		return slices.ContainsFunc(restored, func(e entry) bool { return e.isFor(edit) })
 	})
 	return r.send(ctx, remaining)
 }

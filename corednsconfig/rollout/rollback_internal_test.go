@@ -28,9 +28,9 @@ func TestNextToRestart(t *testing.T) {
 				r := replica{pod: podNamed(name), server: &server{domain: "cluster.local"}}
 				switch how {
 				case "+":
-					r.names.OK = true
+					r.clusterNameProbe.OK = true
 				case "-":
-					r.names.Why = "REFUSED"
+					r.clusterNameProbe.Why = "REFUSED"
 					failing = append(failing, name)
 				}
 				seen.Replicas = append(seen.Replicas, r)

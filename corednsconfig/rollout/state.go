@@ -36,7 +36,8 @@ type state struct {
 	Phase phase `json:"phase"`
 	// Platform is the management cluster that wrote the configuration.
 	Platform string `json:"platform,omitempty"`
-	Attempt  string `json:"attempt,omitempty"`
+	// Attempt is the Wish.Attempt of the last write. Users change it to retry a rejected configuration.
+	Attempt string `json:"attempt,omitempty"`
 	// Wish is the last written configuration, and Good the last verified one; nil: none.
 	Wish []corefile.Forward `json:"wish,omitempty"`
 	Good []corefile.Forward `json:"good,omitempty"`
@@ -105,6 +106,7 @@ func (r *rejectedWish) appliesTo(w Wish) bool {
 	return r != nil && r.Attempt == w.Attempt && sameForwards(r.Wish, w.Forwards)
 }
 
+// revert is one occasion on which another program has undone our change.
 type revert struct {
 	At time.Time `json:"at"`
 	By string    `json:"by"`
@@ -205,8 +207,9 @@ func (s *state) hasUnverifiedWrite(edits []dialect.Edit) bool {
 			continue // the write did not change this text
 		}
 		i := slices.IndexFunc(edits, e.isFor)
-		isAsDesired := i < 0
-		if isAsDesired || sameText(edits[i].Before, e.After) {
+		needsNoEdit := i < 0 // the cluster already has the desired text
+		stillHasOurText := needsNoEdit || sameText(edits[i].Before, e.After)
+		if stillHasOurText {
 			return true
 		}
 	}

@@ -58,6 +58,8 @@ func TestStateRoundTrip(t *testing.T) {
 	})
 }
 
+// The state remembers the text before the very first write, and the texts before and after the last write. A rollback returns to the last
+// verified rules, and rejects the failed ones until the user requests another attempt.
 func TestStateTracksTextsAndRollbacks(t *testing.T) {
 	now := time.Unix(1000, 0)
 	var s state
@@ -65,9 +67,10 @@ func TestStateTracksTextsAndRollbacks(t *testing.T) {
 	b := Wish{Forwards: forwardTo("192.0.2.1:53", "b.example")}
 	write := func(w Wish, before, after string) {
 		const tested = true
-		s.begin(now, w, []dialect.Edit{editOf([]byte(before), []byte(after))}, tested, nil)
+		var noRejectedReloads map[string]float64
+		s.begin(now, w, []dialect.Edit{editOf([]byte(before), []byte(after))}, tested, noRejectedReloads)
 	}
-	write(a, "x", "x+a")
+	write(a, "x", "x+a") // "x+a" stands for the Corefile x with the rules of a
 
 	// After a conflict with another writer, the edit is planned again.
 	write(a, "y", "y+a")

@@ -11,7 +11,7 @@ import (
 )
 
 // CoreDNS only queries a rule's second upstream while the first one fails, so the replicas' answers say nothing about the second one.
-// After a change, a CoreDNS in a pod therefore forwards the zones to each upstream alone.
+// After a change, each upstream therefore gets a trial: a temporary CoreDNS pod that forwards the zones to this upstream alone.
 
 // UpstreamUnusable is the reason of the condition Resolving if the zones resolve, but not at every upstream. Only Apply repeats the test.
 const UpstreamUnusable = "UpstreamUnusable"
@@ -22,7 +22,7 @@ const maxUpstreamTrials = 4
 // queryUpstreams returns a message for each upstream that does not answer one of its zones, and the answers of all.
 func (r *rollout) queryUpstreams(ctx context.Context) (string, map[netip.AddrPort]answers) {
 	if len(r.dns.Cluster.Addresses) == 0 {
-		return "", nil
+		return "", nil // a trial needs the address of the cluster's DNS
 	}
 	queries := r.questionsByUpstream()
 	upstreams := slices.SortedFunc(maps.Keys(queries), netip.AddrPort.Compare)
@@ -56,6 +56,8 @@ func (r *rollout) questionsByUpstream() map[netip.AddrPort][]question {
 	return queries
 }
 
+// queryUpstream runs the trial of one upstream. If the pod fails, or cannot even resolve a name of the cluster, the trial says nothing
+// about the upstream, and no problem is reported.
 func (r *rollout) queryUpstream(ctx context.Context, upstream netip.AddrPort, queries []question) (problem string, _ answers) {
 	ctx, cancel := context.WithTimeout(ctx, r.opts.Trial)
 	defer cancel()
@@ -64,7 +66,8 @@ func (r *rollout) queryUpstream(ctx context.Context, upstream netip.AddrPort, qu
 		r.cluster.log.Info("an upstream was not checked", "upstream", upstream, "err", err, "because", result.Cluster.Why)
 		return "", nil
 	}
-	// The replicas have shown that a zone's only upstream works. A NetworkPolicy may keep other pods from reaching that upstream.
+	// A failure only counts for zones with several upstreams. The replicas have already shown that a zone's only upstream works, and a
+	// NetworkPolicy may just keep the trial's pod from reaching it.
 	hasAlternative := func(q question) bool { return len(upstreamsOf(r.wish.Forwards, q.Zone)) > 1 }
 	if !result.Forwarded.OK && slices.ContainsFunc(queries, hasAlternative) {
 		problem = fmt.Sprintf("upstream %s: %s", upstream, result.Forwarded.Why)

@@ -17,7 +17,8 @@ const (
 	healthyRounds = 3
 )
 
-// verification is the state of a verification. It is pure: each round returns the next state and the outcome.
+// verification tracks whether all DNS replicas load the candidate (the configuration that was just written) and stay healthy. A round
+// polls each replica once. The type is pure: for each round, step returns the next state and the outcome.
 type verification struct {
 	Health        health
 	Replicas      map[string]progress
@@ -123,7 +124,7 @@ func (v verification) withRound(seen round) (verification, roundSummary) {
 		if current.State != loaded {
 			summary.missing = append(summary.missing, r.pod.Name)
 		}
-		if current.State == waiting && current.hits > 0 {
+		if current.State == waiting && current.hits > 0 { // hits counts the samples in a row that show the candidate
 			summary.confirming = true
 		}
 	}
@@ -187,12 +188,12 @@ func (h health) add(seen round) health {
 			next.failed[name] = append(next.failed[name], failure{seen.At, p.Why})
 		}
 	}
-	all := probe{OK: seen.answered()}
+	anyReplica := probe{OK: seen.answered()}
 	for _, r := range seen.Replicas {
-		record(r.pod.Name, r.names)
-		all.Why = cmp.Or(r.names.Why, all.Why)
+		record(r.pod.Name, r.clusterNameProbe)
+		anyReplica.Why = cmp.Or(r.clusterNameProbe.Why, anyReplica.Why)
 	}
-	record(wholeDNS, all)
+	record(wholeDNS, anyReplica)
 	return next
 }
 

@@ -7,44 +7,48 @@ import (
 	"pgregory.net/rapid"
 )
 
+// After a Corefile is written, its replicas are polled. The change is rolled back if a replica rejects it, if the cluster's names fail
+// three times, or if it is untested and never loaded. Each case checks the outcome after its last round.
 func TestVerification(t *testing.T) {
 	written := time.Unix(10_000, 0)
 	expect := expectation{Hash: "new", Zones: []string{"z."}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
+	// poll returns a round, some time after the write, in which the only replica reports the hash of the "old" or the "new" Corefile.
 	poll := func(after time.Duration, hash string, rejectedReloads float64, names probe) round {
 		s := sample{
 			Pod:     "1",
 			Started: written.Add(-time.Hour),
 			Metrics: &metrics{Hash: hash, Failed: rejectedReloads, Zones: map[string]bool{"z.": hash == "new" && rejectedReloads == 0}},
 		}
-		return round{At: written.Add(after), Replicas: []replica{{pod: podNamed("a"), server: &server{expect: expect}, sample: s, names: names}}}
+		probed := replica{pod: podNamed("a"), server: &server{expect: expect}, sample: s, clusterNameProbe: names}
+		return round{At: written.Add(after), Replicas: []replica{probed}}
 	}
 
 	up, down := probe{OK: true}, probe{Why: "REFUSED"} // whether the cluster's own names resolve
 	const sec = time.Second
-	watched := limits{Converge: 150 * sec, Watched: true}
-	tested := watched
-	tested.Tested = true
-	pending := watched
-	pending.Pending = []string{"z."}
+	untested := limits{Converge: 150 * sec, Watched: true} // the replicas reload automatically, and have 150 s for it
+	tested := untested
+	tested.Tested = true // a CoreDNS has loaded the change before it was written
+	pending := untested
+	pending.Pending = []string{"z."} // another program has not rendered this zone yet
 	for name, c := range map[string]struct {
 		limits limits
 		rounds []round
 		want   outcome
 	}{
 		"loads": {
-			limits: watched,
+			limits: untested,
 			rounds: []round{
 				poll(0, "old", 0, up), poll(2*sec, "new", 0, up), poll(4*sec, "new", 0, up), poll(6*sec, "new", 0, up), poll(8*sec, "new", 0, up),
 			},
 			want: finished,
 		},
 		"is watched a little longer": {
-			limits: watched,
+			limits: untested,
 			rounds: []round{poll(0, "old", 0, up), poll(2*sec, "new", 0, up), poll(4*sec, "new", 0, up)},
 			want:   keepWaiting,
 		},
 		"is refused": {
-			limits: watched,
+			limits: untested,
 			rounds: []round{poll(0, "old", 0, up), poll(2*sec, "new", 1, up)},
 			want:   mustRollBack,
 		},
@@ -59,12 +63,12 @@ func TestVerification(t *testing.T) {
 			want:   mustRollBack,
 		},
 		"fails only twice": {
-			limits: watched,
+			limits: untested,
 			rounds: []round{poll(0, "old", 0, up), poll(2*sec, "new", 0, down), poll(4*sec, "new", 0, down), poll(6*sec, "new", 0, up)},
 			want:   keepWaiting,
 		},
 		"never loads, untested": {
-			limits: watched,
+			limits: untested,
 			rounds: []round{poll(0, "old", 0, up), poll(150*sec, "old", 0, up)},
 			want:   mustRollBack,
 		},
@@ -74,12 +78,12 @@ func TestVerification(t *testing.T) {
 			want:   stopWaiting,
 		},
 		"is resumed late": {
-			limits: watched,
+			limits: untested,
 			rounds: []round{poll(200*sec, "new", 0, up)},
 			want:   keepWaiting,
 		},
 		"is resumed late, and loaded": {
-			limits: watched,
+			limits: untested,
 			rounds: []round{poll(200*sec, "new", 0, up), poll(202*sec, "new", 0, up), poll(204*sec, "new", 0, up), poll(206*sec, "new", 0, up)},
 			want:   finished,
 		},
@@ -98,7 +102,7 @@ func TestVerification(t *testing.T) {
 			rounds: []round{poll(0, "old", 0, up), poll(16*sec, "old", 0, up)}, // just after failureWindow
 			want:   stopWaiting,
 		},
-		"no replicas": {limits: watched, rounds: []round{{At: written.Add(150 * sec)}}, want: stopWaiting},
+		"no replicas": {limits: untested, rounds: []round{{At: written.Add(150 * sec)}}, want: stopWaiting},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := verification{Written: written, Replicas: map[string]progress{}}
@@ -134,7 +138,7 @@ func TestHarmlessTestedChangeIsNeverRolledBack(t *testing.T) {
 					}
 				}
 				answered := probe{OK: rapid.Bool().Draw(t, "answered")} // false: the pod is unreachable
-				r.Replicas = append(r.Replicas, replica{pod: podNamed(name), server: &server{expect: expect}, sample: s, names: answered})
+				r.Replicas = append(r.Replicas, replica{pod: podNamed(name), server: &server{expect: expect}, sample: s, clusterNameProbe: answered})
 			}
 			var result outcome
 			v, result, _ = v.step(r, limits{Converge: 150 * time.Second, Tested: true, Watched: true})

@@ -8,13 +8,13 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// verify checks the replicas until they have loaded the change, and rolls it back after failures, except for removals. old
-// is the configuration before the change.
+// verify checks the replicas until they have loaded the change. After failures it rolls the change back, unless the change removes all
+// forwarding rules. old is the configuration before the change.
 func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, healthBefore health) error {
 	v := verification{Health: healthBefore, Rejections: r.state.Rejections, Written: r.state.Written}
-	removal := len(r.wish.Forwards) == 0
+	isRemoval := len(r.wish.Forwards) == 0
 	for {
-		if !removal {
+		if !isRemoval {
 			if err := r.handleConcurrentEdits(ctx); err != nil {
 				return err
 			}
@@ -31,23 +31,24 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, healthBefore
 		v, result, why = v.step(seen, limits{
 			Converge: r.opts.Converge, Tested: r.state.Tested, Watched: reloadsAutomatically, Pending: pending,
 		})
-		if result == mustRollBack && removal {
+		if result == mustRollBack && isRemoval {
 			result = stopWaiting
 		}
 		r.report.setProgress(v, seen, reloadsAutomatically, result, why)
 
-		// If replicas do not show what they have loaded, their answers for the forwarded zones can stand in for the metrics.
-		needsAnswers := v.undecided() && !removal && len(pending) == 0
+		// Some replicas may have no metrics that show what they have loaded. If nothing else is missing, their answers for the forwarded
+		// zones can prove it instead.
+		onlyProofIsMissing := v.undecided() && !isRemoval && len(pending) == 0
 		switch {
 		case result == finished:
 			return r.finish(ctx, v, seen)
-		case result == stopWaiting && needsAnswers: // nothing has failed, and further rounds would not show more
+		case result == stopWaiting && onlyProofIsMissing: // nothing has failed, and further rounds would not show more
 			return r.finish(ctx, v, seen)
 		case result == mustRollBack:
 			return r.rollBack(ctx, v.Health, why)
-		case result == stopWaiting:
+		case result == stopWaiting: // the change is kept, but not stored as a good one
 			return r.reportResolving(ctx, seen)
-		case needsAnswers && resolve(ctx, r.cluster, seen, r.questions()).complete():
+		case onlyProofIsMissing && resolve(ctx, r.cluster, seen, r.questions()).complete(): // the answers prove it
 			v.LoadedAt = seen.At
 			return r.finish(ctx, v, seen)
 		}
@@ -101,7 +102,7 @@ func (r *rollout) finish(ctx context.Context, v verification, seen round) error 
 
 // pendingZones returns the zones that another program, such as an operator, has not rendered yet.
 func (r *rollout) pendingZones(ctx context.Context) []string {
-	if hasCandidate := r.change.Cluster != nil; hasCandidate {
+	if isRenderedByUs := r.change.Cluster != nil; isRenderedByUs {
 		return nil
 	}
 	if err := r.detect(ctx); err != nil {

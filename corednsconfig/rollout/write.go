@@ -19,7 +19,7 @@ import (
 const maxAttempts = 5
 
 // retry repeats planning and writing after conflicts with other writers.
-func retry(ctx context.Context, write func(again bool) error) (err error) {
+func retry(ctx context.Context, write func(isRetry bool) error) (err error) {
 	const maxJitter = 1.0 // as a share of the backoff
 	backoff := 50 * time.Millisecond
 	for try := range maxAttempts {
@@ -37,22 +37,23 @@ func retry(ctx context.Context, write func(again bool) error) (err error) {
 	return fmt.Errorf("%d times in a row: %w", maxAttempts, err)
 }
 
-// isRetryable reports whether other programs wrote at the same time, or the pods are temporarily missing.
+// isRetryable reports whether other programs wrote at the same time, or the pods are temporarily missing (dialect.Unsupported).
 func isRetryable(err error) bool {
 	var unsupported *dialect.Unsupported
 	isVersionConflict := apierrors.IsConflict(err) && !fieldConflict(err)
 	return isVersionConflict || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err) || errors.As(err, &unsupported)
 }
 
-// write stores the state and writes the change.
-func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]float64) error {
-	err := retry(ctx, func(again bool) (err error) {
-		if again {
+// write stores the state that a rollback needs, and then writes the change. tested means that a CoreDNS has loaded the change in a test.
+// rejectedReloads are the counters of the CoreDNS processes before the write, so that a rejection of this change can be recognized.
+func (r *rollout) write(ctx context.Context, tested bool, rejectedReloads map[string]float64) error {
+	err := retry(ctx, func(isRetry bool) (err error) {
+		if isRetry {
 			testedSite := r.dns.Cluster.Site
 			if err = r.planAgain(ctx); err != nil {
 				return err
 			}
-			// The load test only holds for the CoreDNS setup that it ran with: the same version, port, and so on.
+			// The test only holds for the CoreDNS setup that it ran with: the same version, port, and so on.
 			tested = tested && reflect.DeepEqual(testedSite, r.dns.Cluster.Site)
 		}
 		if len(r.change.Edits) == 0 {
@@ -60,7 +61,7 @@ func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]
 		}
 
 		r.state.Platform = r.platform
-		r.state.begin(time.Now(), r.wish, r.change.Edits, tested, rejections)
+		r.state.begin(time.Now(), r.wish, r.change.Edits, tested, rejectedReloads)
 		if err = r.state.save(ctx, r.cluster); err != nil {
 			return err
 		}
