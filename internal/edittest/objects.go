@@ -8,10 +8,11 @@ import (
 // restoreOrders is the number of random orders in which a setup is restored.
 const restoreOrders = 6
 
-// objectEdits returns the edits of a whole object. A new name sorts before the old one or after it, because names often break ties.
+// objectEdits returns the edits that recreate, copy or rename the object at an index. It tries one new name that sorts before the old one,
+// and one that sorts after it, because names often break ties.
 func objectEdits(setup Setup, index int) []Edit {
 	object := setup[index]
-	without := setup.replacing(index)
+	without := setup.replacing(index) // by nothing
 	edits := []Edit{{Operation: Recreate, Object: object, Steps: []Setup{without, setup}}}
 	for _, name := range []string{"0-" + object.Name, object.Name + "-new"} {
 		twin := object
