@@ -8,6 +8,7 @@ import (
 	"time"
 )
 
+// After a signal, a command has two seconds to return, or five minutes if it has called NeedsCleanup.
 func TestACommandThatIgnoresTheSignal(t *testing.T) {
 	for _, c := range []struct {
 		needsCleanup bool
