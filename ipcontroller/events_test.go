@@ -20,20 +20,22 @@ func (s *site) eventCount(reason string) (n int) {
 	return n
 }
 
+// A problem causes one Event, however many rounds it lasts.
 func TestEventsAreNotRepeated(t *testing.T) {
 	s := newSite(t)
-	s.providers[4].Say(netip.MustParseAddr(otherIP))
-	a := s.start("a")
+	s.providers[4].Say(netip.MustParseAddr(otherIP)) // one provider disagrees with the others
+	replica := s.start("a")
 	s.waitFor("published", s.published(siteIP))
 	s.waitFor("an Event for the change", func() bool { return s.eventCount("WANIPChanged") == 1 })
 	s.waitFor("an Event for the source with another address", func() bool { return s.eventCount("SourceDisagrees") == 1 })
 
-	for _, o := range s.providers[1:] {
-		o.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "", http.StatusInternalServerError) })
+	// All providers but one fail, so there is no quorum.
+	for _, provider := range s.providers[1:] {
+		provider.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "", http.StatusInternalServerError) })
 	}
 	s.waitFor("an Event for the lost quorum", func() bool { return s.eventCount("QuorumLost") == 1 })
 	s.waitFor("the metric of that Event", func() bool {
-		return strings.Contains(a.body("/metrics"), `spokedns_wan_ip_events_total{reason="QuorumLost",result="success"} 1`)
+		return strings.Contains(replica.body("/metrics"), `spokedns_wan_ip_events_total{reason="QuorumLost",result="success"} 1`)
 	})
 	if n := s.eventCount("QuorumLost") + s.eventCount("SourceDisagrees"); n != 2 {
 		t.Errorf("%d Events, want one of each reason", n)

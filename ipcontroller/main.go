@@ -25,7 +25,7 @@ func main() {
 // run is main with its arguments and streams as parameters. Help and the version go to stdout, logs to stderr. It returns when ctx ends.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	c, err := parse(args, stdout, stderr)
-	if err != nil || c == nil {
+	if err != nil || c == nil { // c is nil after the help or the version was printed
 		return err
 	}
 	log := c.Logger(stderr)
@@ -33,7 +33,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	go program.Frugal(ctx, expectedMemory)
+	go program.Frugal(ctx, expectedMemory) // tunes the garbage collector to the container's memory limit
 	log.Info("starting", "version", program.Version(version), "configmap", c.Namespace+"/"+c.ConfigMap, "identity", c.Identity)
 	for _, setting := range c.Detect.Doubts() {
 		log.Warn("a setting has no effect", "setting", setting)
@@ -42,7 +42,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	interrupt.NeedsCleanup(ctx)
+	interrupt.NeedsCleanup(ctx) // from here on, a signal leaves time to shut down
 	return p.run(ctx)
 }
 
