@@ -15,7 +15,7 @@ func (r Report) WAN() wanip.Report {
 	out := wanip.Report{Family: r.Family, At: r.At, Status: r.Status, Mode: r.plan.Mode}
 	if r.Status == Verified || r.Status == Fixed {
 		out.Addr = r.Addr
-		out.Quorum = r.Round
+		out.Quorum = r.Round // a round queries all sources; otherwise, a single source has confirmed the address
 		if r.plan.PrefixBits > 0 {
 			out.Prefix = netip.PrefixFrom(r.Addr, r.plan.PrefixBits).Masked()
 		}
@@ -26,7 +26,7 @@ func (r Report) WAN() wanip.Report {
 
 	out.Votes = wanip.Votes{Agree: r.Agreed, Asked: r.Asked}
 	for _, a := range r.Answers {
-		if a.Source.Via == ViaRouter {
+		if a.Source.Via == ViaRouter { // the site's own router has no vote
 			continue
 		}
 		s := wanip.Source{Name: a.Source.Name, Operator: a.Source.Operator, Addr: a.Addr, RTT: a.RTT}

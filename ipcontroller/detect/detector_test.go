@@ -10,19 +10,22 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
-// A round queries all providers. The first one starts at once, and rounds that confirm a new address follow every four seconds.
+// In these tests, time is simulated, and five fake providers, op0 to op4, report siteIPv4. A round queries all providers. An audit is a
+// periodic round, about every 15 minutes. Between rounds, the Detector queries single providers as canaries, to notice a change.
+
+// The first round starts at once, and rounds that confirm a new address follow every four seconds.
 func TestTheFirstAddressTakesTwoRounds(t *testing.T) {
-	w, fakes := newInternet(5)
-	run(t, w, plan(fakes), detect.Start{}, func(d *detect.Detector) {
+	network, providers := newInternet(5)
+	run(t, network, plan(providers), detect.Start{}, func(d *detect.Detector) {
 		time.Sleep(time.Second)
-		first := w.last()
+		first := network.last()
 		awaitsConfirmation := first.Status == detect.Holding && !first.Addr.IsValid()
 		isFullRound := first.Round && len(first.Answers) == 5
 		if !awaitsConfirmation || !isFullRound {
 			t.Errorf("after one round: %+v", first)
 		}
 		time.Sleep(5 * time.Second)
-		if r := w.last(); !isVerifiedAs(r, siteIPv4) || !r.Changed || len(r.Voters) != 5 {
+		if r := network.last(); !isVerifiedAs(r, siteIPv4) || !r.Changed || len(r.Voters) != 5 {
 			t.Errorf("after two rounds: %+v", r)
 		}
 		for _, s := range d.States() {
@@ -35,69 +38,70 @@ func TestTheFirstAddressTakesTwoRounds(t *testing.T) {
 }
 
 func TestOneRoundConfirmsThePublishedAddress(t *testing.T) {
-	w, fakes := newInternet(5)
-	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4), Inherited: true}, func(*detect.Detector) {
+	network, providers := newInternet(5)
+	run(t, network, plan(providers), detect.Start{Addr: addr(siteIPv4), Inherited: true}, func(*detect.Detector) {
 		time.Sleep(time.Second)
-		if r := w.last(); r.Status != detect.Verified || r.Changed {
+		if r := network.last(); r.Status != detect.Verified || r.Changed {
 			t.Errorf("got %+v", r)
 		}
 	})
 }
 
+// An address is inherited if another leader or node has detected it.
 func TestChangingAnInheritedAddressNeedsAnExtraRound(t *testing.T) {
-	w, fakes := newInternet(5)
-	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4), Inherited: true}, func(*detect.Detector) {
-		time.Sleep(7 * time.Second)
-		if r := w.last(); !isHoldingAt(r, otherIPv4) || len(w.allReports()) != 2 {
+	network, providers := newInternet(5)
+	run(t, network, plan(providers), detect.Start{Addr: addr(otherIPv4), Inherited: true}, func(*detect.Detector) {
+		time.Sleep(7 * time.Second) // the rounds begin after 0, 4 and 8 seconds
+		if r := network.last(); !isHoldingAt(r, otherIPv4) || len(network.allReports()) != 2 {
 			t.Errorf("after two rounds: %+v", r)
 		}
 		time.Sleep(3 * time.Second)
-		if r := w.last(); !isVerifiedAs(r, siteIPv4) || r.Previous != addr(otherIPv4) {
+		if r := network.last(); !isVerifiedAs(r, siteIPv4) || r.Previous != addr(otherIPv4) {
 			t.Errorf("after three rounds: %+v", r)
 		}
 	})
 }
 
 func TestNoAddressIsReportedWithoutAnswers(t *testing.T) {
-	w, fakes := newInternet(5)
-	for _, f := range fakes {
+	network, providers := newInternet(5)
+	for _, f := range providers {
 		f.respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer} }
 	}
-	run(t, w, plan(fakes), detect.Start{}, func(*detect.Detector) {
+	run(t, network, plan(providers), detect.Start{}, func(*detect.Detector) {
 		time.Sleep(time.Minute)
-		if r := w.last(); r.Addr.IsValid() {
+		if r := network.last(); r.Addr.IsValid() {
 			t.Errorf("got %+v", r)
 		}
 	})
-	d := detect.New(plan(fakes), nil)
+	d := detect.New(plan(providers), nil)
 	if got := d.Settle(t.Context()); got.Addr.IsValid() || got.Status != detect.Holding {
 		t.Errorf("settled on %+v", got)
 	}
 }
 
-// On a day without a change, on which every twentieth lookup fails, no hour exceeds the budget.
+// On a day without a change, on which every twentieth lookup fails, no hour exceeds the budget of queries.
 func TestQuietDayStaysWithinTheBudget(t *testing.T) {
-	w, fakes := newInternet(5)
-	w.everyNth = 20
-	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
+	network, providers := newInternet(5)
+	network.everyNth = 20
+	run(t, network, plan(providers), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
 
 	const minHourlyPerProvider, minHourly = 22, 110 // about 80 % of the budget
-	all := w.hourlyPeak(allProviders)
-	t.Logf("%d queries in a day, at most %d in an hour", w.totalQueries(allProviders), all)
+	all := network.hourlyPeak(allProviders)
+	t.Logf("%d queries in a day, at most %d in an hour", network.totalQueries(allProviders), all)
 	if all > maxQueries {
 		t.Errorf("%d queries in an hour, want at most 140", all)
 	}
-	for _, f := range fakes {
-		if n := w.hourlyPeak(f.id.Operator); n > maxQueriesPerProvider {
+	for _, f := range providers {
+		if n := network.hourlyPeak(f.id.Operator); n > maxQueriesPerProvider {
 			t.Errorf("%d queries to %s in an hour, want at most 28", n, f.id.Operator)
 		}
-		if n := w.totalQueries(f.id.Operator); n < 24*minHourlyPerProvider {
+		if n := network.totalQueries(f.id.Operator); n < 24*minHourlyPerProvider {
 			t.Errorf("%d queries to %s in a day: the others get its share", n, f.id.Operator)
 		}
 	}
 
 	audits := 0 // periodic rounds, with answers of all five providers
-	for _, r := range w.reports {
+	for _, r := range network.reports {
 		if r.Round && len(r.Answers) == 5 {
 			audits++
 		}
@@ -107,11 +111,11 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 	}
 
 	// The Detector must also use the budget: without queries, it would never be exceeded.
-	if n := w.totalQueries(allProviders); n < 24*minHourly {
+	if n := network.totalQueries(allProviders); n < 24*minHourly {
 		t.Errorf("%d queries in a day: too few to detect changes quickly", n)
 	}
 
-	longest := longestTimeUnconfirmed(w.reports)
+	longest := longestTimeUnconfirmed(network.reports)
 	t.Logf("the address was confirmed every %s at least", longest)
 	if longest > 3*time.Minute {
 		t.Errorf("not confirmed for %s", longest)
@@ -135,23 +139,23 @@ func longestTimeUnconfirmed(reports []detect.Report) time.Duration {
 
 // A router that knows the address replaces the queries to providers between the periodic rounds, and reveals a change within seconds.
 func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
-	w, fakes := newInternet(5)
-	p := plan(fakes)
-	p.Router = w.router(func() (netip.Addr, error) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		return w.addr, nil
+	network, providers := newInternet(5)
+	p := plan(providers)
+	p.Router = network.router(func() (netip.Addr, error) {
+		network.mu.Lock()
+		defer network.mu.Unlock()
+		return network.addr, nil
 	})
 
-	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
+	run(t, network, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(3 * time.Hour)
 		from := time.Now()
 		time.Sleep(time.Hour)
-		if n := w.asked(allProviders, from) - w.asked("router", from); n > 25 {
+		if n := network.asked(allProviders, from) - network.asked("router", from); n > 25 { // five audits of five providers
 			t.Errorf("%d external queries in an hour, want the audits only", n)
 		}
 		lastReport := from
-		for _, r := range w.since(from) {
+		for _, r := range network.since(from) {
 			if r.At.Sub(lastReport) > time.Minute {
 				t.Errorf("no report from %s to %s", lastReport, r.At)
 			}
@@ -160,9 +164,9 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 
 		for _, next := range []string{otherIPv4, siteIPv4, otherIPv4} {
 			time.Sleep(10*time.Minute + 300*time.Millisecond)
-			w.set(next)
+			network.set(next)
 			time.Sleep(2 * time.Second)
-			if r := w.last(); !isVerifiedAs(r, next) {
+			if r := network.last(); !isVerifiedAs(r, next) {
 				t.Errorf("two seconds after the change: %+v", r)
 			}
 		}
@@ -188,33 +192,33 @@ func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 	} {
 		// With this uneven step, outages end at different times between two queries.
 		for outage := 4 * time.Second; outage < 2*time.Minute; outage += 2300 * time.Millisecond {
-			w, fakes := newInternet(5)
+			network, providers := newInternet(5)
 			var down atomic.Bool
-			p := plan(fakes)
+			p := plan(providers)
 			// The router has its own network, because it responds while the providers do not.
 			p.Router = new(internet).router(func() (netip.Addr, error) {
 				if down.Load() {
 					return netip.Addr{}, c.err
 				}
-				w.mu.Lock()
-				defer w.mu.Unlock()
-				return w.addr, nil
+				network.mu.Lock()
+				defer network.mu.Unlock()
+				return network.addr, nil
 			})
 			startsDuringOutage := c.before == 0
 			down.Store(startsDuringOutage)
 
-			run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
+			run(t, network, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 				time.Sleep(c.before)
 				down.Store(true)
-				w.setOffline(!c.reachable)
+				network.setOffline(!c.reachable)
 				time.Sleep(outage)
 
 				// The site comes back with a new address.
-				w.set(otherIPv4)
-				w.setOffline(false)
+				network.set(otherIPv4)
+				network.setOffline(false)
 				down.Store(false)
 				time.Sleep(2 * time.Second)
-				if r := w.last(); !isVerifiedAs(r, otherIPv4) {
+				if r := network.last(); !isVerifiedAs(r, otherIPv4) {
 					t.Errorf("%s for %s: two seconds later: %s %s, %s", name, outage, r.Status, r.Addr, r.Reason)
 				}
 			})
@@ -224,37 +228,37 @@ func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 
 // A router that has never reported an address may not support the protocol, and is queried less and less often.
 func TestUnresponsiveRouterIsQueriedLessOften(t *testing.T) {
-	w, fakes := newInternet(5)
-	p := plan(fakes)
-	p.Router = w.router(func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer} })
-	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
+	network, providers := newInternet(5)
+	p := plan(providers)
+	p.Router = network.router(func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer} })
+	run(t, network, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		from := time.Now()
 		time.Sleep(time.Hour)
-		if n := w.asked("router", from); n > 80 {
+		if n := network.asked("router", from); n > 80 {
 			t.Errorf("%d queries in an hour, want about one a minute", n)
 		}
 	})
 }
 
 func TestDetectionRecoversAfterAnOutage(t *testing.T) {
-	w, fakes := newInternet(5)
-	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
+	network, providers := newInternet(5)
+	run(t, network, plan(providers), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
-		w.setOffline(true)
+		network.setOffline(true)
 		time.Sleep(3 * time.Hour)
-		if r := w.last(); !isHoldingAt(r, siteIPv4) || len(r.Silent) != 5 {
+		if r := network.last(); !isHoldingAt(r, siteIPv4) || len(r.Silent) != 5 {
 			t.Errorf("cut off: %+v", r)
 		}
 
-		w.setOffline(false)
-		w.set(otherIPv4)
+		network.setOffline(false)
+		network.set(otherIPv4)
 		reconnected := time.Now()
 		time.Sleep(time.Minute)
-		r := w.last()
+		r := network.last()
 		if !isVerifiedAs(r, otherIPv4) {
 			t.Fatalf("a minute after the outage: %+v", r)
 		}
-		for _, r := range w.since(reconnected) {
+		for _, r := range network.since(reconnected) {
 			if r.Changed && r.At.Sub(reconnected) > 45*time.Second {
 				t.Errorf("the change was detected after %s", r.At.Sub(reconnected))
 			}
@@ -264,33 +268,33 @@ func TestDetectionRecoversAfterAnOutage(t *testing.T) {
 
 // With too few responses, the address is kept, the delay between rounds grows, and detection recovers automatically.
 func TestAddressIsKeptWithTooFewAnswers(t *testing.T) {
-	w, fakes := newInternet(5)
+	network, providers := newInternet(5)
 	down := true
-	for _, f := range fakes[:3] {
+	for _, f := range providers[:3] {
 		f.respond = func() (netip.Addr, error) {
-			w.mu.Lock()
-			defer w.mu.Unlock()
+			network.mu.Lock()
+			defer network.mu.Unlock()
 			if down {
 				return netip.Addr{}, &detect.Error{Kind: detect.Refused}
 			}
-			return w.addr, nil
+			return network.addr, nil
 		}
 	}
 
-	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4)}, func(*detect.Detector) {
+	run(t, network, plan(providers), detect.Start{Addr: addr(otherIPv4)}, func(*detect.Detector) {
 		time.Sleep(2 * time.Hour)
-		if r := w.last(); !isHoldingAt(r, otherIPv4) || r.Agreed != 2 {
+		if r := network.last(); !isHoldingAt(r, otherIPv4) || r.Agreed != 2 {
 			t.Errorf("got %+v", r)
 		}
-		if n := w.hourlyPeak("op4"); n > maxQueriesPerProvider {
+		if n := network.hourlyPeak("op4"); n > maxQueriesPerProvider {
 			t.Errorf("%d queries to one provider in an hour", n)
 		}
 
-		w.mu.Lock()
+		network.mu.Lock()
 		down = false
-		w.mu.Unlock()
+		network.mu.Unlock()
 		time.Sleep(6 * time.Minute)
-		if r := w.last(); !isVerifiedAs(r, siteIPv4) {
+		if r := network.last(); !isVerifiedAs(r, siteIPv4) {
 			t.Errorf("recovered: %+v", r)
 		}
 	})
@@ -298,11 +302,11 @@ func TestAddressIsKeptWithTooFewAnswers(t *testing.T) {
 
 // A provider that always reports a wrong address is outvoted and reported. It is no longer used as a canary, so it does not cause rounds.
 func TestOneWrongProviderIsOutvoted(t *testing.T) {
-	w, fakes := newInternet(5)
-	fakes[2].respond = always(otherIPv4)
-	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(d *detect.Detector) {
+	network, providers := newInternet(5)
+	providers[2].respond = always(otherIPv4)
+	run(t, network, plan(providers), detect.Start{Addr: addr(siteIPv4)}, func(d *detect.Detector) {
 		time.Sleep(12 * time.Hour)
-		r := w.last()
+		r := network.last()
 		onlyOp2Dissents := len(r.Dissenters) == 1 && r.Dissenters[0].Name == "op2"
 		if !isVerifiedAs(r, siteIPv4) || !onlyOp2Dissents {
 			t.Errorf("got %+v", r)
@@ -312,13 +316,13 @@ func TestOneWrongProviderIsOutvoted(t *testing.T) {
 		}
 	})
 
-	if n := w.hourlyPeak("op2"); n > 6 { // about once per audit
+	if n := network.hourlyPeak("op2"); n > 6 { // about once per audit
 		t.Errorf("the wrong provider was queried %d times in an hour", n)
 	}
-	if n := w.hourlyPeak(allProviders); n > maxQueries {
+	if n := network.hourlyPeak(allProviders); n > maxQueries {
 		t.Errorf("%d queries in an hour", n)
 	}
-	for _, r := range w.reports {
+	for _, r := range network.reports {
 		if r.Addr != addr(siteIPv4) {
 			t.Errorf("%s: published %v", r.At, r.Addr)
 		}
@@ -327,20 +331,20 @@ func TestOneWrongProviderIsOutvoted(t *testing.T) {
 
 // Two providers that report the same wrong address can only prevent a quorum.
 func TestTwoWrongProvidersOnlyPreventAQuorum(t *testing.T) {
-	w, fakes := newInternet(5)
-	fakes[1].respond, fakes[4].respond = always(otherIPv4), always(otherIPv4)
-	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
+	network, providers := newInternet(5)
+	providers[1].respond, providers[4].respond = always(otherIPv4), always(otherIPv4)
+	run(t, network, plan(providers), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(12 * time.Hour)
-		if r := w.last(); r.Status != detect.Ambiguous || r.Addr != addr(siteIPv4) {
+		if r := network.last(); r.Status != detect.Ambiguous || r.Addr != addr(siteIPv4) {
 			t.Errorf("got %+v", r)
 		}
 	})
-	for _, r := range w.reports {
+	for _, r := range network.reports {
 		if r.Addr != addr(siteIPv4) {
 			t.Errorf("%s: published %v", r.At, r.Addr)
 		}
 	}
-	if n := w.hourlyPeak("op0"); n > maxQueriesPerProvider {
+	if n := network.hourlyPeak("op0"); n > maxQueriesPerProvider {
 		t.Errorf("%d queries to a correct provider in an hour", n)
 	}
 }

@@ -68,9 +68,11 @@ func TestFailoverAndFailbackAreDetected(t *testing.T) {
 // A change is also detected if it happens during a round.
 func TestChangeDuringARoundIsDetected(t *testing.T) {
 	w, fakes := newInternet(5)
-	changed := false // set when the address changes; the first two providers notice that late
+	// Two of the five providers still report the old address twice after the change: in the lookup of a single provider between
+	// rounds (the canary), and in the round, in which all providers are queried.
+	changed := false
 	for _, f := range fakes[:2] {
-		staleLookups := 2 // lookups with the old address: as a canary, and in the round
+		staleLookups := 2
 		f.respond = func() (netip.Addr, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()

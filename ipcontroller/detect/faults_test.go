@@ -66,6 +66,7 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 	}
 }
 
+// The pause of a source that always throttles doubles from a minute to an hour. The other sources still verify the address.
 func TestABreakerWaitsLongerEachTime(t *testing.T) {
 	w, fakes := newInternet(5)
 	var asked []time.Time
@@ -86,7 +87,7 @@ func TestABreakerWaitsLongerEachTime(t *testing.T) {
 		if i > 7 { // by now, the pause has doubled up to its maximum
 			minGap = time.Hour
 		}
-		if gap < minGap || gap > 80*time.Minute {
+		if gap < minGap || gap > 80*time.Minute { // the longest pause, and the wait for the next audit
 			t.Errorf("asked again after %s at attempt %d", gap, i)
 		}
 	}
@@ -110,7 +111,7 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 		p := plan(fakes)
 		p.Router = w.router(always(tt.router))
 		run(t, w, p, detect.Start{}, func(*detect.Detector) {
-			time.Sleep(16 * time.Minute)
+			time.Sleep(16 * time.Minute) // audits are about 15 minutes apart
 			r := w.last()
 			if !isVerifiedAs(r, siteIPv4) {
 				t.Errorf("%s: %+v", tt.router, r)
@@ -228,7 +229,7 @@ func TestStaticAddressIsPublishedAtOnce(t *testing.T) {
 		}
 
 		time.Sleep(time.Hour)
-		if n := len(w.allReports()); n < 3 {
+		if n := len(w.allReports()); n < 3 { // an audit is due about every 15 minutes
 			t.Errorf("%d reports in an hour", n)
 		}
 		for range 60 {
@@ -261,6 +262,7 @@ func TestAddressFromTheClusterIsFollowed(t *testing.T) {
 	})
 }
 
+// Settle tolerates one wrong provider of five, and passes each answer to the observer. The fakes answer after 40 ms.
 func TestSettle(t *testing.T) {
 	for _, tt := range []struct {
 		name           string
@@ -364,7 +366,7 @@ func TestDetectionContinuesAfterSeveralChanges(t *testing.T) {
 		}
 		from := time.Now()
 		time.Sleep(5 * time.Minute)
-		if n := len(w.since(from)); n < 8 {
+		if n := len(w.since(from)); n < 8 { // the address is checked about every 30 seconds
 			t.Errorf("%d reports in five minutes", n)
 		}
 	})
