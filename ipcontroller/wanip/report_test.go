@@ -12,9 +12,9 @@ import (
 )
 
 func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
-	old := example().IPv6
+	old := example().IPv6 // Holding since noon, with an address, a prefix and a mode
 	at := noon.Add(time.Minute + 123456789*time.Nanosecond)
-	rounded := noon.Add(time.Minute + 123*time.Millisecond)
+	rounded := noon.Add(time.Minute + 123*time.Millisecond) // times are stored in milliseconds
 	report := func(change func(*wanip.Report)) wanip.Report {
 		r := wanip.Report{Family: wanip.IPv6, At: at, Status: wanip.Verified, Addr: old.Addr}
 		change(&r)
@@ -25,9 +25,9 @@ func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 
 	for label, row := range map[string]struct {
 		report wanip.Report
-		want   func(*wanip.Finding)
+		want   func(*wanip.Finding) // sets the fields that must differ from old
 	}{
-		"a canary": {
+		"a canary": { // a single source confirms the address
 			report: report(func(*wanip.Report) {}),
 			want: func(f *wanip.Finding) {
 				f.Status = wanip.Verified
@@ -53,7 +53,7 @@ func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 				f.DetectedAt = rounded
 				f.VerifiedAt = rounded
 				f.ChangedAt = rounded
-				f.Prefix = netip.Prefix{}
+				f.Prefix = netip.Prefix{} // it belonged to the old address
 			},
 		},
 		"a static address": {
@@ -81,6 +81,7 @@ func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 			}),
 			want: func(f *wanip.Finding) {
 				f.Status = wanip.Ambiguous
+				// Invalid UTF-8 is replaced, and the error is cut at 200 bytes.
 				f.Votes = wanip.Votes{Agree: 2, Asked: 5, Sources: []wanip.Source{{Name: "a?", Operator: "b", Error: strings.Repeat("é", 100)}}}
 			},
 		},
@@ -94,9 +95,10 @@ func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 	}
 }
 
+// Next returns the State that a leader writes after base. It keeps the addresses and the latest history, and does not change base.
 func TestNextLosesNothing(t *testing.T) {
 	const behindCGNAT = true
-	base := example()
+	base := example() // it has both addresses, and two changes in its history
 	leader := wanip.Leader{Holder: "b", Epoch: 5}
 	none := wanip.Finding{Status: wanip.Holding}
 
@@ -135,6 +137,7 @@ func TestNextLosesNothing(t *testing.T) {
 	}
 }
 
+// Due returns why the next State must be written at once, or "" if it can wait.
 func TestDueReturnsTheReason(t *testing.T) {
 	for want, change := range map[string]func(stored, next *wanip.State){
 		"": func(_, next *wanip.State) { // none of these changes is urgent
@@ -145,7 +148,7 @@ func TestDueReturnsTheReason(t *testing.T) {
 			next.IPv4.Votes = wanip.Votes{}
 			next.IPv6.DetectedAt = next.IPv6.DetectedAt.Add(-wanip.Skew)
 		},
-		"claim":  func(_, next *wanip.State) { next.Epoch++ },
+		"claim":  func(_, next *wanip.State) { next.Epoch++ }, // a new term of a leader
 		"repair": func(stored, _ *wanip.State) { stored.IPv6 = wanip.Finding{Problem: "garbage"} },
 		"address": func(_, next *wanip.State) {
 			next.IPv6.Addr = netip.MustParseAddr("2a00:1450:1:2::54")

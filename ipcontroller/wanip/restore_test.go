@@ -10,10 +10,13 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
+// The Writer creates a deleted ConfigMap again with its addresses and history, either in Check or with the next heartbeat. Sequence counts
+// the writes, and History has one entry for each of the two addresses.
 func TestDeletedConfigMapIsRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
-		w := claimed(t, a, 0)
+		const epoch = 0
+		w := claimed(t, a, epoch)
 		write(t, w, quorum(v4), quorum(v6))
 		a.remove(name)
 		if err := w.Check(t.Context()); err != nil {
@@ -36,6 +39,7 @@ func TestDeletedConfigMapIsRestored(t *testing.T) {
 	})
 }
 
+// Check reverts every manual edit with a single write. That repair does not count as a change of an address.
 func TestEditedConfigMapIsRepaired(t *testing.T) {
 	for label, edit := range map[string]func(*corev1.ConfigMap){
 		"another address":  func(cm *corev1.ConfigMap) { cm.Data["ipv4"], cm.Data["current_ip"] = "9.9.9.9", "9.9.9.9" },

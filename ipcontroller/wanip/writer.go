@@ -46,15 +46,15 @@ type WriterConfig struct {
 type Writer struct {
 	config WriterConfig
 
-	mu       sync.Mutex
-	claimed  bool
-	fenced   error              // a *FencedError once another leader has written
-	found    map[Family]Finding // latest detected state of each managed address family
-	cgnat    bool
-	known    State     // last State read or written; an invalid family keeps its last valid Finding
-	previous *State    // State of the previous leader; nil if it has not been read yet
-	reported int64     // sequence up to which changes have been returned
-	repaired time.Time // when an invalid ConfigMap was last replaced
+	mu           sync.Mutex
+	claimed      bool
+	fenced       error              // a *FencedError once another leader has written
+	findings     map[Family]Finding // latest detected state of each managed address family
+	cgnat        bool
+	known        State     // last State read or written; an invalid family keeps its last valid Finding
+	previous     *State    // State of the previous leader; nil if it has not been read yet
+	returnedUpTo int64     // sequence up to which changes have been returned
+	repairedAt   time.Time // when an invalid ConfigMap was last replaced
 }
 
 // FencedError reports that another replica is the leader now. The caller must stop writing.
@@ -74,9 +74,9 @@ func (e *FencedError) Term() int64 { return e.Stored.Epoch }
 // NewWriter returns a Writer for one term of a leader. Call Claim first.
 func NewWriter(c WriterConfig) *Writer {
 	c.Name = cmp.Or(c.Name, DefaultName)
-	w := &Writer{config: c, found: map[Family]Finding{}}
+	w := &Writer{config: c, findings: map[Family]Finding{}}
 	for _, f := range c.Families {
-		w.found[f] = Finding{Status: Holding}
+		w.findings[f] = Finding{Status: Holding}
 	}
 	return w
 }
@@ -104,10 +104,10 @@ func (w *Writer) inherit() {
 	if w.previous == nil || !isOwnClaim {
 		w.previous = new(w.known)
 	}
-	w.reported = w.known.Sequence
-	for f := range w.found {
+	w.returnedUpTo = w.known.Sequence
+	for f := range w.findings {
 		if stored := w.previous.Of(f); stored.Status != "" { // the previous leader has managed the family, too
-			w.found[f] = stored
+			w.findings[f] = stored
 		}
 	}
 	w.cgnat = w.previous.BehindCGNAT
@@ -127,7 +127,7 @@ func (w *Writer) Write(ctx context.Context, reports ...Report) ([]Change, error)
 
 	var rejected []error
 	for _, r := range reports {
-		old, managed := w.found[r.Family]
+		old, managed := w.findings[r.Family]
 		found, err := old.After(r)
 		switch {
 		case !managed:
@@ -135,7 +135,7 @@ func (w *Writer) Write(ctx context.Context, reports ...Report) ([]Change, error)
 		case err != nil:
 			rejected = append(rejected, fmt.Errorf("wanip: report: %w", err))
 		default:
-			w.found[r.Family] = found
+			w.findings[r.Family] = found
 		}
 	}
 
@@ -174,11 +174,11 @@ func (w *Writer) State() State {
 // takeNewChanges returns the address changes that were not returned before, and marks them as returned.
 func (w *Writer) takeNewChanges() (out []Change) {
 	for _, c := range w.known.History {
-		if c.Sequence > w.reported {
+		if c.Sequence > w.returnedUpTo {
 			out = append(out, c)
 		}
 	}
-	w.reported = w.known.Sequence
+	w.returnedUpTo = w.known.Sequence
 	return out
 }
 
@@ -208,12 +208,13 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 		w.inherit()
 	}
 
+	// stored is what the ConfigMap has now, which may be invalid. The next State builds on the last valid one.
 	base := w.known
 	base.Sequence = max(base.Sequence, sequenceOf(cm))
 	now := time.Now()
-	next := Next(base, w.found, w.cgnat, w.config.Leader, now)
+	next := Next(base, w.findings, w.cgnat, w.config.Leader, now)
 	why := Due(stored, next)
-	if why == repair && now.Sub(w.repaired) < repairPause {
+	if why == repair && now.Sub(w.repairedAt) < repairPause {
 		// It is too early for another repair. But a real change is written at once, so compare with the last valid State instead.
 		why = Due(base, next)
 	}
@@ -230,7 +231,7 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 
 	w.known = next
 	if why == repair {
-		w.repaired = now
+		w.repairedAt = now
 	}
 	w.config.Logger.Debug("wrote the WAN address", "configmap", w.config.Name, "why", why, "sequence", next.Sequence,
 		"ipv4", next.IPv4.Addr, "ipv6", next.IPv6.Addr)

@@ -118,10 +118,11 @@ func TestOnlyHeartbeatsAreWrittenWhileNothingChanges(t *testing.T) {
 				t.Fatalf("the stored time of detection is %v old", age)
 			}
 		}
-		if len(a.writes) != 24 {
+		const heartbeatsPerHour = 24 // wanip.Heartbeat is 150 seconds
+		if len(a.writes) != heartbeatsPerHour {
 			t.Errorf("%d writes in an hour, want 24", len(a.writes))
 		}
-		const allWrites = 2 + 24 // the claim and the addresses, then the heartbeats
+		const allWrites = 2 + heartbeatsPerHour // the claim and the addresses, then the heartbeats
 		if s := storedState(t, a); s.Sequence != allWrites || len(s.History) != 2 || time.Since(s.IPv4.VerifiedAt) != time.Hour {
 			t.Errorf("after an hour the ConfigMap has %+v", s)
 		}
@@ -167,7 +168,7 @@ func TestNoReportRemovesAnAddress(t *testing.T) {
 func TestNewLeaderInheritsTheStateAndFencesTheOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
-		old := claimed(t, a, 3)
+		old := claimed(t, a, 3) // holder d on node-d
 		write(t, old, quorum(v4), quorum(v6))
 		old.SetBehindCGNAT(true)
 		write(t, old)
@@ -176,7 +177,7 @@ func TestNewLeaderInheritsTheStateAndFencesTheOld(t *testing.T) {
 			cm.Data["note"] = "foreign"
 		})
 
-		w := writer(a, 4)
+		w := writer(a, 4) // holder e on node-e
 		before, err := w.Claim(t.Context())
 		if err != nil || before.IPv4.Addr != v4 || before.Node != "node-d" {
 			t.Fatalf("Claim = %+v, %v", before, err)
@@ -297,7 +298,7 @@ func TestWriteRecoversFromServerFaults(t *testing.T) {
 					t.Fatalf("Write = %v", err)
 				}
 				if err != nil {
-					changes = write(t, w)
+					changes = write(t, w) // without a new report, Write repeats the one that has failed
 				}
 
 				if len(changes) != 1 || changes[0].Addr != next {
