@@ -45,6 +45,7 @@ func newClient(t *testing.T, answer func(w http.ResponseWriter, query url.Values
 	return c
 }
 
+// names returns a callback for List that collects the names of the objects.
 func names(into *[]string) func(listwatch.Decode) error {
 	return func(read listwatch.Decode) error {
 		var one thing
@@ -76,8 +77,8 @@ func TestListReadsPageByPage(t *testing.T) {
 
 func TestIncompleteListIsAnError(t *testing.T) {
 	for label, row := range map[string]struct {
-		status           int
-		kind, body, want string
+		status                       int
+		contentType, body, wantError string
 	}{
 		"truncated":      {200, "application/json", `{"metadata":{"resourceVersion":"7"},"items":[{"metadata":{"name":"a"}},`, "unexpected "},
 		"no version":     {200, "application/json", `{"items":[]}`, "no resource version"},
@@ -89,16 +90,16 @@ func TestIncompleteListIsAnError(t *testing.T) {
 	} {
 		t.Run(label, func(t *testing.T) {
 			c := newClient(t, func(w http.ResponseWriter, _ url.Values) {
-				w.Header().Set("Content-Type", row.kind)
+				w.Header().Set("Content-Type", row.contentType)
 				w.WriteHeader(row.status)
 				fmt.Fprint(w, row.body)
 			})
 			var got []string
 			version, err := c.List(t.Context(), path, nil, names(&got))
 			const maxErrorLength = 300
-			hasShortError := err != nil && strings.Contains(err.Error(), row.want) && len(err.Error()) <= maxErrorLength
+			hasShortError := err != nil && strings.Contains(err.Error(), row.wantError) && len(err.Error()) <= maxErrorLength
 			if !hasShortError || version != "" {
-				t.Errorf("version %q and error %v, want one with %q", version, err, row.want)
+				t.Errorf("version %q and error %v, want one with %q", version, err, row.wantError)
 			}
 			wantRefused := row.status != http.StatusOK
 			if refused := listwatch.Refused(err, http.StatusBadRequest, row.status); refused != wantRefused {
@@ -110,8 +111,8 @@ func TestIncompleteListIsAnError(t *testing.T) {
 
 func TestWatchDeliversChanges(t *testing.T) {
 	for label, row := range map[string]struct {
-		stream, version, want string
-		events                []string
+		stream, version, wantError string
+		events                     []string
 	}{
 		"changes": {
 			stream: `{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}
@@ -121,20 +122,20 @@ func TestWatchDeliversChanges(t *testing.T) {
 			events:  []string{"ADDED a", "DELETED b"},
 		},
 		"too old": {
-			stream:  `{"type":"ERROR","object":{"kind":"Status","code":410,"message":"too old resource version"}}`,
-			version: "7",
-			want:    "too old resource version",
+			stream:    `{"type":"ERROR","object":{"kind":"Status","code":410,"message":"too old resource version"}}`,
+			version:   "7",
+			wantError: "too old resource version",
 		},
 		"truncated": {
-			stream:  `{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}{"type":`,
-			version: "8",
-			want:    "read the stream of changes",
-			events:  []string{"ADDED a"},
+			stream:    `{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}{"type":`,
+			version:   "8",
+			wantError: "read the stream of changes",
+			events:    []string{"ADDED a"},
 		},
 		"no object": {
-			stream:  `{}`,
-			version: "7",
-			want:    "read a change",
+			stream:    `{}`,
+			version:   "7",
+			wantError: "read a change",
 		},
 	} {
 		t.Run(label, func(t *testing.T) {
@@ -156,11 +157,11 @@ func TestWatchDeliversChanges(t *testing.T) {
 			})
 
 			errorAsExpected := err == nil
-			if row.want != "" {
-				errorAsExpected = err != nil && strings.Contains(err.Error(), row.want)
+			if row.wantError != "" {
+				errorAsExpected = err != nil && strings.Contains(err.Error(), row.wantError)
 			}
 			if opened != 1 || version != row.version || !errorAsExpected {
-				t.Errorf("opened %d times, version %q, error %v, want %q and %q", opened, version, err, row.version, row.want)
+				t.Errorf("opened %d times, version %q, error %v, want %q and %q", opened, version, err, row.version, row.wantError)
 			}
 			if diff := cmp.Diff(row.events, events); diff != "" {
 				t.Error(diff)
@@ -209,11 +210,13 @@ func (s *script) following() listwatch.Following {
 	}
 }
 
+// Follow lists once, and then watches from the last version. A failure is brief if a successful watch ended less than Patience ago.
 func TestFollow(t *testing.T) {
 	listed := func(context.Context, func()) (string, error) { return "7", nil }
 	fails := func(err error) step {
 		return func(context.Context, func()) (string, error) { return "", err }
 	}
+	// watched is a watch that stays open for d, and then returns version and err.
 	watched := func(d time.Duration, version string, err error) step {
 		return func(ctx context.Context, opened func()) (string, error) {
 			opened()
@@ -223,7 +226,7 @@ func TestFollow(t *testing.T) {
 	}
 	forever := watched(24*time.Hour, "", nil)
 	errReset := errors.New("connection reset")
-	slow := func(ctx context.Context, _ func()) (string, error) {
+	failsAfterPatience := func(ctx context.Context, _ func()) (string, error) {
 		listwatch.Wait(ctx, listwatch.Patience)
 		return "9", errReset
 	}
@@ -257,7 +260,7 @@ func TestFollow(t *testing.T) {
 			calls: []string{"list", "watch 7", "watch 7"},
 		},
 		"a long outage is not brief": {
-			steps: []step{listed, watched(time.Minute, "9", errReset), watched(0, "9", nil), slow, forever},
+			steps: []step{listed, watched(time.Minute, "9", errReset), watched(0, "9", nil), failsAfterPatience, forever},
 			calls: []string{"list", "watch 7", "watch 9", "watch 9", "watch 9"},
 			brief: []bool{true, false},
 		},
