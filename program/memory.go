@@ -51,14 +51,14 @@ func Frugal(ctx context.Context, bytes uint64) {
 	}
 }
 
-// memoryLimit returns the heap limit. live is the number of bytes in use. granted is the container's memory limit, or 0 if it has no limit.
-func memoryLimit(minimum, granted, live uint64) int64 {
+// memoryLimit returns the heap limit. live is the number of bytes in use. minimum only applies without a containerLimit, which is then 0.
+func memoryLimit(minimum, containerLimit, live uint64) int64 {
 	needed := live + live/3 // a third more, for garbage between collections
-	if granted == 0 {
+	if containerLimit == 0 {
 		return int64(max(minimum, needed))
 	}
-	preferred := max(granted/4*3, needed)
-	ceiling := granted / 16 * 15 // the rest is for the program file and the kernel
+	preferred := max(containerLimit/4*3, needed)
+	ceiling := containerLimit / 16 * 15 // the rest is for the program file and the kernel
 	return int64(min(preferred, ceiling))
 }
 

@@ -11,6 +11,8 @@ import (
 
 const mb = 1 << 20
 
+// The heap limit is 3/4 of the container's limit (granted), or a fixed minimum without one. It rises to 4/3 of the memory in use (live),
+// but never above 15/16 of the container's limit.
 func TestMemoryLimit(t *testing.T) {
 	const withoutGrant = 280
 	for _, row := range []struct{ granted, live, want uint64 }{ // in MiB
@@ -31,7 +33,9 @@ func TestMemoryLimit(t *testing.T) {
 	}
 }
 
+// Memory is idle if the runtime holds much more than is in use, and less than 2 MiB were allocated since the previous measurement.
 func TestHasIdleMemory(t *testing.T) {
+	previous := memory{allocated: 500 * mb}
 	for name, row := range map[string]struct {
 		now  memory
 		want bool
@@ -41,7 +45,7 @@ func TestHasIdleMemory(t *testing.T) {
 		"after collecting":       {memory{live: 20 * mb, held: 30 * mb, allocated: 500 * mb}, false},
 		"large, fragmented heap": {memory{live: 400 * mb, held: 500 * mb, allocated: 500 * mb}, false},
 	} {
-		if got := row.now.hasIdleMemory(memory{allocated: 500 * mb}); got != row.want {
+		if got := row.now.hasIdleMemory(previous); got != row.want {
 			t.Errorf("%s: %t, want %t", name, got, row.want)
 		}
 	}
