@@ -13,8 +13,8 @@ type Kind int
 const (
 	End Kind = iota
 	Word
-	Open
-	Shut
+	Open // {
+	Shut // }
 	Semicolon
 )
 
