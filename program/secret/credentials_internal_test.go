@@ -6,6 +6,7 @@ import (
 	"testing"
 )
 
+// The chart has copies of the regular expressions that find secrets. In them, NAMES is a placeholder for the expression names.
 func TestTheChartHasTheSameExpressions(t *testing.T) {
 	template, err := os.ReadFile("../../charts/webhook/templates/_credentials.tpl")
 	if err != nil {
