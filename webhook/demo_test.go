@@ -185,6 +185,7 @@ func TestDemoKeepsEditedFiles(t *testing.T) {
 	}
 }
 
+// The demo exits by itself after an invalid flag, with an error that explains it, and with --once, after it has checked its answers.
 func TestDemoOnce(t *testing.T) {
 	t.Chdir(t.TempDir())
 	var screen logBuffer

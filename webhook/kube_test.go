@@ -69,6 +69,7 @@ func TestRefusedConfigurationIsAnEvent(t *testing.T) {
 	}
 }
 
+// Without the permission to create Events, the webhook logs the error and continues. An invalid configuration causes the Event.
 func TestEventsAreNotNeeded(t *testing.T) {
 	t.Setenv("POD_NAME", "external-dns-0")
 	t.Setenv("POD_NAMESPACE", "dns")

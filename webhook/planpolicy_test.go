@@ -2,6 +2,7 @@ package main
 
 import "testing"
 
+// The edit changes the TTL of the A record, and removes the MX record. upsert-only keeps the MX record, which must not hide the change.
 func TestPlanShowsAChangeBesideARecordThatThePolicyKeeps(t *testing.T) {
 	const (
 		address      = "{dnsName: a.example.org, recordType: A, targets: [10.0.0.1], recordTTL: 60}"

@@ -2,6 +2,8 @@ package main
 
 import "testing"
 
+// If plan cannot predict the names of a source or an API group, it says so, and still plans the others, such as the Ingress www.
+// In each case, changed has the manifests, and want and unwanted are parts of the output.
 func TestPlanNamesTheSourcesThatItCannotPlan(t *testing.T) {
 	const routeGroup = `---
 apiVersion: zalando.org/v1

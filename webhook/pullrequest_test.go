@@ -51,92 +51,94 @@ func wantPlan(t *testing.T, stdin string, args []string, status commandline.Exit
 	}
 }
 
+// plan compares the configuration and manifests of a pull request with the old ones. hubConfig publishes the zone example.org with the
+// address 203.0.113.10. The manifests in shop request two names in that zone, and one in example.net.
 func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 	changed := func(from, to string) string { return strings.ReplaceAll(hubConfig, from, to) }
 	onlyPublic := strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/webhook-view: public}, ", 1)
 	const inside = "views:\n  - {name: inside, zones: [example.org], backend: {memory: {}}}\n"
 	for name, c := range map[string]struct {
-		oldConfig, config, old, manifests string
-		status                            commandline.ExitStatus
-		want                              []string
+		oldConfig, config, oldManifests, manifests string
+		status                                     commandline.ExitStatus
+		want                                       []string
 	}{
 		"no change": {
-			oldConfig: hubConfig,
-			config:    hubConfig,
-			old:       shop,
-			manifests: shop,
-			status:    exitUnchanged,
-			want:      []string{"Nothing to do; 2 unchanged."},
+			oldConfig:    hubConfig,
+			config:       hubConfig,
+			oldManifests: shop,
+			manifests:    shop,
+			status:       exitUnchanged,
+			want:         []string{"Nothing to do; 2 unchanged."},
 		},
 		"new hub address": {
-			oldConfig: hubConfig,
-			config:    changed("203.0.113.10", "203.0.113.20"),
-			old:       shop,
-			manifests: shop,
-			status:    exitChanges,
-			want:      []string{"203.0.113.10 → 203.0.113.20", "2 to change."},
+			oldConfig:    hubConfig,
+			config:       changed("203.0.113.10", "203.0.113.20"),
+			oldManifests: shop,
+			manifests:    shop,
+			status:       exitChanges,
+			want:         []string{"203.0.113.10 → 203.0.113.20", "2 to change."},
 		},
 		"added view": {
-			oldConfig: hubConfig,
-			config:    changed("views:\n", inside),
-			old:       shop,
-			manifests: shop,
-			status:    exitChanges,
-			want:      []string{"2 to create; 2 unchanged."},
+			oldConfig:    hubConfig,
+			config:       changed("views:\n", inside),
+			oldManifests: shop,
+			manifests:    shop,
+			status:       exitChanges,
+			want:         []string{"2 to create; 2 unchanged."},
 		},
 		"removed view": {
-			oldConfig: changed("views:\n", inside),
-			config:    hubConfig,
-			old:       shop,
-			manifests: shop,
-			status:    exitUnchanged,
-			want:      []string{"view inside: its records there are not"},
+			oldConfig:    changed("views:\n", inside),
+			config:       hubConfig,
+			oldManifests: shop,
+			manifests:    shop,
+			status:       exitUnchanged,
+			want:         []string{"view inside: its records there are not"},
 		},
 		"one more zone": {
-			oldConfig: hubConfig,
-			config:    changed("[example.org]", "[example.org, example.net]"),
-			old:       shop,
-			manifests: shop,
-			status:    exitChanges,
-			want:      []string{"1 to create; 2 unchanged."},
+			oldConfig:    hubConfig,
+			config:       changed("[example.org]", "[example.org, example.net]"),
+			oldManifests: shop,
+			manifests:    shop,
+			status:       exitChanges,
+			want:         []string{"1 to create; 2 unchanged."},
 		},
 		"first config": {
-			oldConfig: "",
-			config:    hubConfig,
-			old:       shop,
-			manifests: shop,
-			status:    exitChanges,
-			want:      []string{"all names are planned as new", "2 to create."},
+			oldConfig:    "",
+			config:       hubConfig,
+			oldManifests: shop,
+			manifests:    shop,
+			status:       exitChanges,
+			want:         []string{"all names are planned as new", "2 to create."},
 		},
 		"invalid config": {
-			oldConfig: hubConfig,
-			config:    changed("rewrite", "rewrit"),
-			old:       shop,
-			manifests: shop,
-			status:    exitError,
-			want:      []string{"**Error:** ", absent("Nothing to do")},
+			oldConfig:    hubConfig,
+			config:       changed("rewrite", "rewrit"),
+			oldManifests: shop,
+			manifests:    shop,
+			status:       exitError,
+			want:         []string{"**Error:** ", absent("Nothing to do")},
 		},
 		"configuration and manifests": {
-			oldConfig: hubConfig,
-			config:    changed("203.0.113.10", "203.0.113.20"),
-			old:       shop,
-			manifests: strings.ReplaceAll(shop, "www.", "web."),
-			status:    exitChanges,
-			want:      []string{"1 to create, 1 to change, 1 to delete."},
+			oldConfig:    hubConfig,
+			config:       changed("203.0.113.10", "203.0.113.20"),
+			oldManifests: shop,
+			manifests:    strings.ReplaceAll(shop, "www.", "web."),
+			status:       exitChanges,
+			want:         []string{"1 to create, 1 to change, 1 to delete."},
 		},
-		"a held name": {
-			oldConfig: hubConfig,
-			config:    changed("name: public", "name: outside"),
-			old:       onlyPublic,
-			manifests: onlyPublic,
-			status:    exitChanges,
-			want:      []string{"1 held", absent("to delete")},
+		"a held name": { // the annotation names a view that no longer exists
+			oldConfig:    hubConfig,
+			config:       changed("name: public", "name: outside"),
+			oldManifests: onlyPublic,
+			manifests:    onlyPublic,
+			status:       exitChanges,
+			want:         []string{"1 held", absent("to delete")},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			wantPlan(t, c.manifests, []string{
 				"-f", "-", "-o=markdown", "--config=" + tempFile(t, "views.yaml", c.config),
-				"--diff=" + tempFile(t, "old,views.yaml", c.oldConfig), "--diff=" + tempFile(t, "old.yaml", c.old),
+				"--diff=" + tempFile(t, "old,views.yaml", c.oldConfig), "--diff=" + tempFile(t, "old.yaml", c.oldManifests),
 			}, c.status, c.want...)
 		})
 	}
