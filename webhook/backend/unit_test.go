@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// Changes are grouped by Change.Group, which is their Unit, or otherwise their record's name. Units are in the order of their first change.
 func TestUnits(t *testing.T) {
 	t.Parallel()
 	change := func(name, unit string) backend.Change {
@@ -69,6 +70,8 @@ func TestKeyAndGroupOfAChange(t *testing.T) {
 	}
 }
 
+// Ownership records (a-www, cname-www) are written first and deleted last. Other records are written before deletions, unless a CNAME is
+// created or deleted, because it cannot coexist with other types.
 func TestSequence(t *testing.T) {
 	t.Parallel()
 	set := func(name, typ string) *backend.RRset {
