@@ -16,9 +16,9 @@ const mebibyte = 1 << 20
 // maxResponse is the largest response in bytes: ten times a page of records with long TXT values.
 const maxResponse = 64 * mebibyte
 
-// maxPages returns the largest size of all pages of a listing, for a program with this memory limit (0: none). A million records are
+// maxListingBytes returns the largest size of all pages of a listing, for a program with this memory limit (0: none). A million records are
 // about 300 MB, and need half of that after parsing.
-func maxPages(granted uint64) int64 {
+func maxListingBytes(granted uint64) int64 {
 	const least, most = 256 * mebibyte, 1024 * mebibyte
 	if granted == 0 {
 		return most
@@ -29,7 +29,7 @@ func maxPages(granted uint64) int64 {
 
 // Together returns a context for requests whose responses have a common size limit, such as the pages of a listing.
 func Together(ctx context.Context) context.Context {
-	return context.WithValue(ctx, pagesKey{}, &pages{most: maxPages(grant.Memory())})
+	return context.WithValue(ctx, pagesKey{}, &pages{most: maxListingBytes(grant.Memory())})
 }
 
 type pagesKey struct{}

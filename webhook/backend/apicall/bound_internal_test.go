@@ -13,7 +13,7 @@ func TestMaxPages(t *testing.T) {
 		gibibyte:       512 * mebibyte, // half of the memory
 		math.MaxInt64:  gibibyte,       // the upper bound
 	} {
-		if got := maxPages(granted); got != want {
+		if got := maxListingBytes(granted); got != want {
 			t.Errorf("with %d bytes of memory, the limit of a listing is %d, want %d", granted, got, want)
 		}
 	}

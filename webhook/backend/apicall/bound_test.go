@@ -22,10 +22,11 @@ type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { return len(p), nil }
 
+// One response can have 64 MiB. All responses with a context from Together can have half of the memory limit, here 256 MiB.
 func TestSizeLimits(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "512MiB")
 	const mb = 1 << 20
-	previousLimit := debug.SetMemoryLimit(512 * mb)
+	previousLimit := debug.SetMemoryLimit(512 * mb) // the runtime reads the variable only at its start
 	defer debug.SetMemoryLimit(previousLimit)
 	for name, c := range map[string]struct {
 		ctx      context.Context

@@ -189,7 +189,7 @@ func (a *attempt) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := a.Base.RoundTrip(req)
 	result := NoAnswer
 	if err == nil {
-		Bound(resp)
+		Bound(resp) // limits the size of the body
 		result = a.Result(resp)
 	}
 	a.Observe.Saw(a.Operation(req), result, time.Since(began))
