@@ -179,6 +179,7 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	})
 }
 
+// The path of a request shows its subscription, and its zone or list of zones. Both are returned in lower case.
 func TestSubjects(t *testing.T) {
 	t.Parallel()
 	const group = "/subscriptions/S/resourceGroups/G/providers/Microsoft.Network/"
@@ -219,6 +220,7 @@ func TestSplitTextIsJoinedUnchanged(t *testing.T) {
 	})
 }
 
+// A value such as that of an MX or SRV record is unchanged after it is split into its numbers and its host, and joined again.
 func TestNumbers(t *testing.T) {
 	t.Parallel()
 	for v, want := range map[string]string{
@@ -323,6 +325,7 @@ func TestClouds(t *testing.T) {
 	}
 }
 
+// The method follows from the credentials that are present. Settings take precedence over the environment.
 func TestMethodsOfAuthentication(t *testing.T) {
 	t.Parallel()
 	environment := func(names ...string) func(string) string {
@@ -382,7 +385,8 @@ func TestMissingCredentialsAreNamed(t *testing.T) {
 	} {
 		auth := principal
 		c.change(&auth)
-		_, err := open(Config{Subscriptions: []string{"s"}, Auth: auth}, nil, nil, nil, func(string) string { return "" })
+		emptyEnvironment := func(string) string { return "" }
+		_, err := open(Config{Subscriptions: []string{"s"}, Auth: auth}, nil, nil, nil, emptyEnvironment) // no transport, observer or log
 		var e *setting.Error
 		if !errors.As(err, &e) || !strings.Contains(err.Error(), c.message) {
 			t.Errorf("got %v, want %q", err, c.message)

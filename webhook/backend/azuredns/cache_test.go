@@ -14,5 +14,6 @@ func TestTheCacheAgreesWithTheService(t *testing.T) {
 	a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	c := a.config()
 	c.Cache = time.Hour
-	hostedtest.Run(t, a.open(t, c), a.open(t, a.config()), "zone.example")
+	cached, uncached := a.open(t, c), a.open(t, a.config())
+	hostedtest.Run(t, cached, uncached, "zone.example")
 }

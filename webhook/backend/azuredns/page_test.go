@@ -20,10 +20,12 @@ func TestWebPageIsNoResponseToADelete(t *testing.T) {
 	if err == nil || errors.Is(err, backend.ErrConflict) {
 		t.Errorf("got %v, want the error of the read", err)
 	}
+
+	// After a listing, the first request is the delete itself. It gets a web page with the status 200, and must be repeated.
 	list(t, b, "zone.example")
 	a.Page(1, http.StatusOK)
 	apply(t.Context(), t, b, backend.Change{Old: &www})
-	a.requireRecords(t, id)
+	a.requireRecords(t, id) // no record is left
 }
 
 // If a proxy's 404 counted as an empty list, the private zone would be used instead of the public one.
@@ -35,14 +37,14 @@ func TestWebPageIsNoListOfZones(t *testing.T) {
 	c := a.config()
 	c.ResourceGroups = []string{group, "other-rg"}
 	b := a.open(t, c)
-	list(t, b, "first.example")
+	list(t, b, "first.example") // the backend has now read the lists of zones, without zone.example
 	a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	a.AddZone(sub, "other-rg", "zone.example", azurednstest.Private)
 	a.Page(1, http.StatusNotFound)
 	if sets, err := b.List(t.Context(), "zone.example"); err == nil {
 		t.Errorf("listed %v, of the private zone", sets)
 	}
-	list(t, b, "zone.example")
+	list(t, b, "zone.example") // succeeds without the web page
 }
 
 // A zone without its SOA record was not listed completely.
