@@ -3,6 +3,8 @@ package backendtest
 import "strings"
 
 // nameGroups test owner names, including siblings, parents, children and wildcards.
+// Each zoneWith is the whole content of the zone in one step. answering adds the expected answers to further queries, where a record
+// without values means that there is no answer. in puts a record into the unit of another name, so that both change together.
 func nameGroups() []group {
 	label63 := strings.Repeat("l", 63)
 	return []group{

@@ -14,7 +14,7 @@ func ttlScenarios() []scenario {
 		{"the backend clamps TTLs to its limits", func(t *testing.T, _ Harness, z *zone) {
 			var changes []backend.Change
 			for i, ttl := range []time.Duration{0, time.Second, backend.MaxTTL} {
-				stored := z.rrset(t, a(fmt.Sprintf("host%d", i), "192.0.2.1").withTTL(ttl))
+				stored := z.rrset(t, a(fmt.Sprintf("host%d", i), "192.0.2.1").withTTL(ttl)) // with the clamped TTL
 				z.want[stored.Key] = stored
 
 				requested := stored
