@@ -22,7 +22,7 @@ func adjustingPeer() *chaintest.Peer {
 		e.RecordTTL = max(e.RecordTTL, 60)
 		e.ProviderSpecific = []chaintest.Property{{Name: "proxied", Value: "false"}}
 		switch {
-		case e.RecordType == "PTR":
+		case e.RecordType == "PTR": // the response lacks the record, and has an unrelated one instead
 			return []chaintest.Endpoint{{DNSName: "elsewhere.zone.example", RecordType: "A", Targets: []string{"192.0.2.1"}}}
 		case e.RecordType == "CNAME" && strings.HasSuffix(e.Targets[0], ".lb.example"):
 			v6 := e
@@ -37,6 +37,7 @@ func adjustingPeer() *chaintest.Peer {
 
 func byKey(a, b backend.RRset) bool { return a.String() < b.String() }
 
+// Adjust returns the peer's changes, except that a record without a TTL stays without one. A second Adjust changes nothing.
 func TestAdjustReturnsRecordsAsThePeerStoresThem(t *testing.T) {
 	t.Parallel()
 	p := adjustingPeer()

@@ -50,7 +50,7 @@ type applyCall struct {
 	zone     string
 	filter   *filter
 	all      []backend.Change
-	attempts *attempts
+	attempts *attempts // what earlier calls have found out about failing units
 	// stop ends the caller's context: the caller returns, and no further changes are sent.
 	stop context.CancelCauseFunc
 
@@ -58,7 +58,7 @@ type applyCall struct {
 	pending  map[string]*unit // units with writes that are not made yet
 	existing existingRecords  // the listing from which the writes were determined
 	errs     []error          // errors about units that must not be applied
-	delivery delivery
+	delivery delivery         // divides the units into requests
 	progress atomic.Pointer[progress]
 }
 
@@ -100,7 +100,7 @@ func (a *applyCall) startInBackground(ctx context.Context) (done <-chan error, s
 // runAndRepair lists the records, sends the changes, and tries once to repair what they have left incomplete. It returns that repair, or
 // nil if the listing fails.
 func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
-	a.cancelRepairs()
+	a.cancelRepairs() // those of earlier calls, for names that are now deleted
 	began := time.Now()
 	listing, err := a.backend.recentListing(ctx, began)
 	if err != nil {
@@ -115,10 +115,13 @@ func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
 }
 
 // run sends the changes until ctx ends. A running request continues until background ends.
+//
+// The other webhook rejects a request as a whole, so the delivery searches for the invalid units by sending smaller requests. That can
+// take several calls of Apply, each of which continues the search of the last one.
 func (a *applyCall) run(ctx, background context.Context, existing existingRecords) {
 	a.decideUnits(existing)
 	lastSearch := a.attempts.search
-	postponed := a.failPostponed(time.Now())
+	postponed := a.failPostponed(time.Now()) // units that have failed recently, and are not sent again yet
 	a.delivery = delivery{
 		send:      func(units []string) error { return a.send(ctx, background, units) },
 		remaining: a.remaining,
@@ -186,9 +189,9 @@ func (a *applyCall) storeProgressAssuming(accepted map[string]bool) {
 		u := a.pending[name]
 		switch {
 		case d.rejected[name] != nil:
-			p.errs = append(p.errs, a.errorsOf(u.open(), d.rejected[name])...)
+			p.errs = append(p.errs, a.errorsOf(u.unfinishedChanges(), d.rejected[name])...)
 		case !accepted[name]:
-			p.untried = append(p.untried, u.open()...)
+			p.untried = append(p.untried, u.unfinishedChanges()...)
 		}
 	}
 	a.progress.Store(p)

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// delayFactor is the delay after a slow failure as a multiple of its duration, so that other changes get most of the time.
+	// delayFactor leaves most of the time to other changes: if a request fails after 10 seconds, its retry waits 30 seconds.
 	delayFactor = 3
 	// maxDelay limits the delay of a change that is accepted again and again without effect.
 	maxDelay = time.Hour
@@ -62,7 +62,8 @@ func (a *applyCall) earlierFailures(u *unit, failedUnits int) int {
 		return 0 // they were about other records
 	}
 	// If many units fail, the cause is probably a rate limit. The delay then only grows for a unit that loses records in each attempt.
-	isRateLimited := failedUnits > minChanges
+	const fewUnits = minChanges // as many as fit into the first, smallest request
+	isRateLimited := failedUnits > fewUnits
 	if isRateLimited && !u.hasLostRecords(a.existing) {
 		return 0
 	}
@@ -102,7 +103,8 @@ func (a *applyCall) failPostponed(now time.Time) map[string]bool {
 		f := a.attempts.failures[name]
 		if now.Before(f.until) && f.missing == u.describeMissing() {
 			err := fmt.Errorf("%w; the next attempt is at %s", f.err, f.until.UTC().Format(time.DateTime+" MST"))
-			a.errs = append(a.errs, a.errorsOf(u.open(), err)...)
+			unmadeChanges := u.unfinishedChanges()
+			a.errs = append(a.errs, a.errorsOf(unmadeChanges, err)...)
 			names[name] = true
 			delete(a.pending, name)
 		}

@@ -12,5 +12,7 @@ import (
 func TestTheCacheAgreesWithTheService(t *testing.T) {
 	t.Parallel()
 	url := serve(t, chaintest.New())
-	hostedtest.Run(t, open(t, chain.Config{URL: url, Cache: time.Hour}), open(t, chain.Config{URL: url}), zone)
+	cached := open(t, chain.Config{URL: url, Cache: time.Hour})
+	uncached := open(t, chain.Config{URL: url})
+	hostedtest.Run(t, cached, uncached, zone)
 }

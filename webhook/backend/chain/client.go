@@ -105,6 +105,7 @@ func (c *client) do(ctx context.Context, what call, body any) (http.Header, []by
 func (c *client) send(ctx context.Context, what call, body any) (int, http.Header, []byte, error) {
 	timeout := c.config.Timeout
 	if what == application() {
+		// Most providers continue a write after the client has disconnected. Only waiting longer shows when they have finished.
 		timeout *= writeTimeouts
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
@@ -123,11 +124,11 @@ func (c *client) send(ctx context.Context, what call, body any) (int, http.Heade
 	if resp.StatusCode != what.want {
 		limit = maxError
 	}
-	hint := resp.ContentLength
+	expectedSize := resp.ContentLength
 	if what.limit == maxList {
-		hint = max(hint, c.longest.Load())
+		expectedSize = max(expectedSize, c.longest.Load())
 	}
-	answer, err := read(resp, min(hint, limit), limit)
+	answer, err := read(resp, min(expectedSize, limit), limit)
 	if err != nil && resp.StatusCode != what.want {
 		err = nil // the status is more important than the rest of its text
 	}
@@ -163,10 +164,10 @@ func (c *client) request(ctx context.Context, what call, body any) (*http.Reques
 	return req, nil
 }
 
-// read returns the body, up to limit bytes. hint is its expected size.
-func read(resp *http.Response, hint, limit int64) ([]byte, error) {
+// read returns the body, up to limit bytes. expectedSize is only used to allocate the buffer.
+func read(resp *http.Response, expectedSize, limit int64) ([]byte, error) {
 	var b bytes.Buffer
-	b.Grow(int(max(hint, 0)) + bytes.MinRead)
+	b.Grow(int(max(expectedSize, 0)) + bytes.MinRead)
 	n, err := b.ReadFrom(io.LimitReader(resp.Body, limit+1)) // one more byte shows whether the limit is exceeded
 	if err == nil && n > limit {
 		err = fmt.Errorf("the answer is longer than %d bytes", limit)

@@ -20,6 +20,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 )
 
+// externalDNSRequestTime is how long the webhook works on a request of external-dns, and so how long it waits for the backend.
+const externalDNSRequestTime = 13 * time.Second
+
 // transport connects to a peer without a network, so that simulated time can be used.
 type transport func(*http.Request) (*http.Response, error)
 
@@ -168,7 +171,7 @@ func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 		b, s := openOn(t, Config{Timeout: time.Minute}, toPeer(p, delayOnlyCall("GET/records", 20*time.Second)))
 		// Each synchronization times out before a listing ends, and is followed by a pause in which the listing can end.
 		synchronize := func(do func(context.Context) error) error {
-			ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), externalDNSRequestTime)
 			defer cancel()
 			defer time.Sleep(30 * time.Second)
 			return do(ctx)
@@ -215,9 +218,9 @@ func TestApplyDoesNotRelyOnAnOldListing(t *testing.T) {
 		if sets, err := b.List(t.Context(), "zone.example"); err != nil || len(sets) != 1 {
 			t.Fatalf("listed %v, %v", sets, err)
 		}
-		time.Sleep(30 * time.Minute)
+		time.Sleep(30 * time.Minute) // the listing is old now, but still cached
 		p.Put(chaintest.Endpoint{DNSName: "www.zone.example", RecordType: "A", RecordTTL: 60, Targets: []string{"198.51.100.1"}})
-		ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), externalDNSRequestTime)
 		defer cancel()
 		err := b.Apply(ctx, "zone.example", []backend.Change{{Old: www("192.0.2.1"), New: www("192.0.2.2")}})
 		if held := p.Held(); backend.KindOf(err) != backend.Conflict || held[0].Targets[0] != "198.51.100.1" {
@@ -230,7 +233,7 @@ func TestApplyDoesNotRelyOnAnOldListing(t *testing.T) {
 func TestApplyReportsUnfinishedChangesAtTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, _ := openOn(t, Config{Timeout: time.Minute}, toPeer(chaintest.New(), delayOnlyCall("POST/records", 20*time.Second)))
-		ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), externalDNSRequestTime)
 		defer cancel()
 		www := backend.RRset{Key: backend.Key{Name: "www.zone.example", Type: "A"}, Values: []string{"192.0.2.1"}}
 		err := b.Apply(ctx, "zone.example", []backend.Change{{New: &www}})
@@ -403,7 +406,7 @@ func TestErrorsNameTheProvidersTimeout(t *testing.T) {
 			}))
 			var err error
 			for range 2 { // the second call learns the error of the listing that the first call began
-				ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
+				ctx, cancel := context.WithTimeout(t.Context(), externalDNSRequestTime)
 				_, err = b.List(ctx, "zone.example")
 				cancel()
 				time.Sleep(time.Minute)

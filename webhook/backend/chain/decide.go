@@ -104,7 +104,7 @@ func refuseOtherChanges(u *unit, refused []*backend.Error) []*backend.Error {
 func (a *applyCall) aliasConflicts(u *unit) (refused []*backend.Error) {
 	for _, w := range u.writes {
 		flattened := w.Key().Name == a.zone && a.backend.limits.Flattens()
-		if w.New != nil && !hasValidAlias(u, a.existing.at(w.New.Name), w.New.Name, flattened) {
+		if w.New != nil && !obeysCNAMERule(u, a.existing.at(w.New.Name), w.New.Name, flattened) {
 			refused = append(refused, &backend.Error{Kind: backend.Conflict, Key: w.Key(), Err: backend.ErrAlone})
 		}
 	}
@@ -140,9 +140,9 @@ func (a *applyCall) decideChange(u *unit, c *backend.Change, current *backend.RR
 	return needed, nil
 }
 
-// hasValidAlias reports whether a name obeys the rule for CNAMEs after the unit's writes: if it has one, it has no other records. A CNAME
+// obeysCNAMERule reports whether a name obeys the rule for CNAMEs after the unit's writes: if it has one, it has no other records. A CNAME
 // that the service flattens to addresses only excludes addresses.
-func hasValidAlias(u *unit, existing []backend.RRset, name string, flattened bool) bool {
+func obeysCNAMERule(u *unit, existing []backend.RRset, name string, flattened bool) bool {
 	existsAfter := map[backend.Key]bool{}
 	for _, r := range existing {
 		existsAfter[r.Key] = true

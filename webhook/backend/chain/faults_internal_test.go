@@ -13,6 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
 )
 
+// In these tests, the peer is a fake of the provider to which the backend passes its changes. Its method Held returns its records, and
+// Applied the writes since the last call. With DeletesFirst, a failed update loses the record, which the backend must repair.
+
 const testZone = "zone.example"
 
 func record(name, typ string, values ...string) *backend.RRset {
@@ -29,7 +32,7 @@ func failFor(d time.Duration, typ string) func(chaintest.Endpoint) int {
 		if time.Now().Before(end) && (typ == everyType || e.RecordType == typ) {
 			return http.StatusInternalServerError
 		}
-		return 0
+		return 0 // accepted
 	}
 }
 
@@ -53,7 +56,8 @@ func prepareAliasSwap(p *chaintest.Peer) []backend.Change {
 	}
 }
 
-// A change of only the TTL that had no effect may have failed silently, or the provider ignores such changes.
+// A change of only the TTL that had no effect may have failed silently, or the provider ignores such changes. So the backend repeats
+// the write, but at most twice, however often it gets the change.
 func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
 	for _, c := range []struct {
 		failing     time.Duration
@@ -97,7 +101,8 @@ func TestALateListingDoesNotRestoreTheOldValue(t *testing.T) {
 	})
 }
 
-// Once a service has listed a change late, rejected requests and replacements by a CNAME wait for as long.
+// Once a service has listed a change late, the backend waits for as long before it trusts a listing: after a rejected request, and when it
+// replaces an address by a CNAME. Otherwise it would miss new records, and create them twice.
 func TestTheLagOfListingsIsRemembered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
@@ -128,7 +133,8 @@ func TestTheLagOfListingsIsRemembered(t *testing.T) {
 	})
 }
 
-// The listing has no AAAA record after the only one was lost, but the provider does list that type.
+// A failed update loses the only AAAA record. The listing then looks like that of a provider that never lists this type. The backend must
+// restore the record nevertheless.
 func TestTheOnlyRecordOfATypeIsRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()

@@ -7,14 +7,16 @@ import (
 	"pgregory.net/rapid"
 )
 
+// A pace adapts the number of changes per request, so that a request takes about as long as a goal.
 // With a timeout of 10 seconds, the goal for a request is 5 seconds, or 1.5 times the duration of a slow request with minChanges.
 func TestPace(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		before, changes int
-		took            time.Duration
-		made            bool
-		want            int
+		before  int // the limit of changes per request
+		changes int // in the request
+		took    time.Duration
+		made    bool // all changes were made
+		want    int  // the limit after the request
 	}{
 		"fast":                      {before: 10, changes: 10, took: time.Millisecond, made: true, want: 160}, // limited by maxGrowth
 		"half the goal":             {before: 100, changes: 100, took: 2500 * time.Millisecond, made: true, want: 200},

@@ -38,7 +38,7 @@ func TestAFlattenedCNAMEOnlyExcludesAddresses(t *testing.T) {
 	for typ, want := range map[string]bool{"MX": true, "TXT": true, "A": false} {
 		existing := []backend.RRset{cname, {Key: backend.Key{Name: cname.Name, Type: typ}}}
 		noWrites := &unit{}
-		if got := hasValidAlias(noWrites, existing, cname.Name, limits.Flattens()); got != want {
+		if got := obeysCNAMERule(noWrites, existing, cname.Name, limits.Flattens()); got != want {
 			t.Errorf("a CNAME beside %s is valid: %t, want %t", typ, got, want)
 		}
 	}

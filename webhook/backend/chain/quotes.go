@@ -12,9 +12,11 @@ import (
 // listedTexts are the TXT values of a listing, as the provider spells them.
 type listedTexts struct {
 	byKey map[backend.Key][]string
-	// anyQuoted reports that a listed value has quotes, which proves that the provider keeps them. unquotedOwner reports that an ownership
-	// record has no quotes. This suggests that the provider removes quotes, because external-dns always writes them there.
-	anyQuoted, unquotedOwner bool
+	// anyQuoted reports that a listed value has quotes, which proves that the provider keeps them.
+	anyQuoted bool
+	// unquotedOwner reports that an ownership record has no quotes. This suggests that the provider removes quotes, because external-dns
+	// always writes them there.
+	unquotedOwner bool
 }
 
 func (t *listedTexts) add(key backend.Key, targets []string) {
@@ -89,11 +91,14 @@ func (u *unit) onlyChangesExistingText() bool {
 	return true
 }
 
-// tryOtherSpelling handles a request that was accepted, but whose units (changes that are made together) are not all in the listing. The
-// provider may not have found the old TXT values in the used spelling, so they are sent again in the other one, which is kept if it works.
-// The error is errNotListed if units are still missing.
+// tryOtherSpelling handles a request that the provider has accepted, although the next listing lacks some of its changes. names identify
+// the request's units (changes that are made together).
+//
+// The provider may not have found the old TXT values in the used spelling. So they are sent again in the other spelling, which the backend
+// keeps if it works. The error is errNotListed if changes are still missing.
 func (a *applyCall) tryOtherSpelling(ctx context.Context, names []string, used spelling) error {
-	textUnits := slices.DeleteFunc(a.remaining(names), func(name string) bool { return !a.pending[name].onlyChangesExistingText() })
+	hasOtherChanges := func(name string) bool { return !a.pending[name].onlyChangesExistingText() }
+	textUnits := slices.DeleteFunc(a.remaining(names), hasOtherChanges)
 	isSpellingProven := a.existing.texts.anyQuoted
 	if isSpellingProven || len(textUnits) == 0 {
 		return errNotListed

@@ -16,8 +16,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 )
 
-// textProvider has one TXT record. Like Cloudflare's provider, it stores and finds values as they are sent. With parses, it is like that
-// for rfc2136: it stores values without quotes, and splits those that have none at their spaces.
+// textProvider has one TXT record. Like Cloudflare's provider, it stores and finds values as they are sent. If parses is set, it is
+// like the provider rfc2136: it stores values without quotes, and splits those that have none at their spaces.
 type textProvider struct {
 	mu     sync.Mutex
 	held   []string
@@ -74,6 +74,7 @@ func (p *textProvider) stored(endpoints []chaintest.Endpoint) (values []string) 
 	return values
 }
 
+// A provider only deletes a value that it finds, so existing values must be sent with the quoting that it expects. New values are quoted.
 func TestExistingTXTValuesAreSentAsTheProviderFindsThem(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

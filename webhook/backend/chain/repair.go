@@ -14,7 +14,8 @@ import (
 // repairTime is how long a repair is retried. It is longer than the periods of the services' rate limits.
 const repairTime = 10 * time.Minute
 
-// repair contains the changes that failed requests have made necessary, and that external-dns would never request.
+// repair contains the changes that failed requests have made necessary, and that external-dns would never request. For example,
+// a provider deletes the old record of an update, and then fails to create the new one. The repair restores the old record.
 type repair struct {
 	call     *applyCall
 	units    []unitRepair
@@ -27,7 +28,7 @@ type repair struct {
 type unitRepair struct {
 	name    string
 	changes []backend.Change
-	others  map[backend.Key]*backend.RRset
+	others  map[backend.Key]*backend.RRset // the other records when the repair was determined; nil for one that did not exist
 }
 
 // registerRepair determines the repair of the pending units, and notes it in the state of the zone, where later calls can cancel it.
@@ -67,10 +68,11 @@ func (a *applyCall) cancelRepairs() {
 
 // repairs returns the changes after which the name of a partly applied unit has records again, each with an ownership record.
 func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
-	wasSent := u.replaced != nil
-	if !wasSent || !slices.ContainsFunc(u.changes, isRecord) {
+	wasSent := u.replaced != nil                               // replaced has the RRsets from before the first request
+	if !wasSent || !slices.ContainsFunc(u.changes, isRecord) { // isRecord is false for ownership records
 		return nil
 	}
+	// u.writes are those of u.changes that have not been made yet.
 	onlyOwnershipLeft := !slices.ContainsFunc(u.writes, func(w write) bool { return isRecord(w.Change) })
 	if onlyOwnershipLeft { // the records themselves are as desired, so the unit is completed instead of undone
 		for _, w := range u.writes {
@@ -120,7 +122,7 @@ func (u *unit) resultIn(existing existingRecords) partialResult {
 func (u *unit) restorations(existing existingRecords) (changes []backend.Change) {
 	result := u.resultIn(existing)
 	hasOldRecords := result.undeleted
-	var oldOwners []backend.Change
+	var ownershipRestorations []backend.Change
 	for _, c := range u.changes {
 		before := u.replaced[c.Key()]
 		current := existing.find(c.Key())
@@ -137,14 +139,14 @@ func (u *unit) restorations(existing existingRecords) (changes []backend.Change)
 		case c.New != nil: // an update has deleted the old RRset, and has not created the new one
 			changes = append(changes, restore)
 		case isOwnership(c): // deleted as requested, but still needed if an old record remains or is restored
-			oldOwners = append(oldOwners, restore)
+			ownershipRestorations = append(ownershipRestorations, restore)
 		case result.lacksReplacement(before.Name): // deleted as requested, for example an address for a CNAME that was then rejected
 			changes = append(changes, restore)
 			hasOldRecords = true
 		}
 	}
 	if hasOldRecords {
-		changes = append(changes, oldOwners...)
+		changes = append(changes, ownershipRestorations...)
 	}
 	return changes
 }
@@ -195,11 +197,11 @@ func (r *repair) try(background context.Context, since time.Time) {
 	r.keepRetryable()
 }
 
-// keepRetryable removes the units for which the last attempt had no temporary error.
+// keepRetryable keeps only the units whose last attempt had a temporary error. The others are repaired, or cannot be.
 func (r *repair) keepRetryable() {
 	isTemporary := map[backend.Key]bool{}
 	for _, e := range backend.Errors(r.err) {
-		for _, key := range append(e.Rest, e.Key) {
+		for _, key := range append(e.Rest, e.Key) { // Rest are the changes that were not reached
 			isTemporary[key] = e.Kind == backend.Temporary
 		}
 	}

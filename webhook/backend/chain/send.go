@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// The functions in this file take two contexts. ctx ends when the caller of Apply stops waiting; no further unit is begun after that.
+// background outlives it, so that a running request is still checked, and what it has left incomplete is repaired.
+
 // Times that follow from the setting timeout, as multiples of it.
 const (
 	// writeTimeouts is how long the connection of a write stays open. Most providers continue after a client has disconnected, so only the
@@ -36,6 +39,7 @@ func (a *applyCall) send(ctx, background context.Context, names []string) (err e
 	began := time.Now()
 	defer func() { a.noteFailures(names, err, time.Since(began)) }()
 
+	// A change between a CNAME and other records is split into two requests if it was rejected earlier, or is rejected now.
 	rejectedEarlier := a.attempts.search.suspects
 	if a.mayDeleteFirst(names) && slices.Contains(rejectedEarlier, names[0]) {
 		return a.deleteFirst(ctx, background, a.pending[names[0]])
@@ -49,21 +53,21 @@ func (a *applyCall) send(ctx, background context.Context, names []string) (err e
 
 // writeAndRetryUnlisted writes the units. If they are accepted but not listed, it tries the remedies for two known causes.
 func (a *applyCall) writeAndRetryUnlisted(ctx, background context.Context, names []string) error {
-	aliases := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !a.pending[name].changesAlias() })
+	cnameSwaps := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !a.pending[name].swapsCNAME() })
 	usedSpelling := a.existing.texts.spellingToSend(a.backend.spelling)
-	err := a.write(ctx, background, names, everyWrite)
+	err := a.writeAndCheck(ctx, background, names, everyWrite)
 	if !errors.Is(err, errNotListed) {
 		return err
 	}
 
 	// Some providers only find an old TXT value with quotes, and others only without.
 	err = a.tryOtherSpelling(background, names, usedSpelling)
-	if !errors.Is(err, errNotListed) || len(a.remaining(aliases)) == 0 {
+	if !errors.Is(err, errNotListed) || len(a.remaining(cnameSwaps)) == 0 {
 		return err
 	}
 
 	// If a CNAME replaces an address, providers that create before they delete silently lose the CNAME. By now, the address is gone.
-	if err := a.finishUnits(background, aliases); err != nil {
+	if err := a.finishUnits(background, cnameSwaps); err != nil {
 		return err
 	}
 	if len(a.remaining(names)) > 0 {
@@ -74,7 +78,7 @@ func (a *applyCall) writeAndRetryUnlisted(ctx, background context.Context, names
 
 // finishUnits sends the remaining writes of units that were begun, even if the caller of Apply has returned.
 func (a *applyCall) finishUnits(background context.Context, names []string) error {
-	return a.write(background, background, names, everyWrite)
+	return a.writeAndCheck(background, background, names, everyWrite)
 }
 
 func everyWrite(write) bool { return true }
@@ -87,7 +91,7 @@ func (a *applyCall) mayDeleteFirst(names []string) bool {
 		return false
 	}
 	u := a.pending[names[0]]
-	if !u.changesAlias() {
+	if !u.swapsCNAME() {
 		return false
 	}
 	lastRejection := a.backend.zoneState(a.zone).rejections.get(u.name)
@@ -98,7 +102,7 @@ func (a *applyCall) mayDeleteFirst(names []string) bool {
 // records that it replaces, and their providers create before they delete. The name has no answer between the requests. So if the second
 // one is rejected, too, this is only tried again after a delay, or if other records are requested.
 func (a *applyCall) deleteFirst(ctx, background context.Context, u *unit) error {
-	if err := a.write(ctx, background, []string{u.name}, onlyDeletions); err != nil {
+	if err := a.writeAndCheck(ctx, background, []string{u.name}, onlyDeletions); err != nil {
 		return err
 	}
 	// The records are deleted now, so the second request is sent even if ctx has ended.
@@ -112,10 +116,10 @@ func (a *applyCall) deleteFirst(ctx, background context.Context, u *unit) error 
 	return err
 }
 
-// write sends the selected writes of units in one request, and waits until the listing shows its result. Providers may make a part of a
+// writeAndCheck sends the selected writes in one request, and waits until the listing shows its result. Providers may make a part of a
 // rejected request, continue after their response, or report no errors at all. The next request also needs that listing: without it, some
 // providers reject everything, and others create records twice.
-func (a *applyCall) write(ctx, background context.Context, names []string, selected func(write) bool) error {
+func (a *applyCall) writeAndCheck(ctx, background context.Context, names []string, selected func(write) bool) error {
 	r := a.newRequest(names, selected)
 	if len(r.writes) == 0 {
 		return nil
@@ -130,11 +134,11 @@ func (a *applyCall) write(ctx, background context.Context, names []string, selec
 	if err := r.awaitResult(background); err != nil {
 		return err
 	}
-	if mayContinue(r.err) {
+	if r.mayStillRun() {
 		r.took = time.Since(r.began) // without a response, only the listings have shown when the request ended
 	}
 
-	made := len(r.open()) == 0
+	made := len(r.missingWrites()) == 0
 	a.backend.pace = a.backend.pace.after(len(r.writes), r.took, made)
 	switch {
 	case made:
@@ -147,9 +151,11 @@ func (a *applyCall) write(ctx, background context.Context, names []string, selec
 
 // sentRequest is a request with changes, and its response.
 type sentRequest struct {
-	call    *applyCall
-	writes  []write
-	awaited map[string]bool // by unit: whether its records must exist once the request is accepted; false if it replaces another type
+	call   *applyCall
+	writes []write
+	// awaited says for each unit whether acceptance promises its new records. It does not for a change between a CNAME and other records,
+	// in which some providers silently lose the new record.
+	awaited map[string]bool
 
 	began time.Time
 	took  time.Duration
@@ -161,7 +167,7 @@ func (a *applyCall) newRequest(names []string, selected func(write) bool) *sentR
 	r := &sentRequest{call: a, awaited: map[string]bool{}}
 	for _, name := range a.remaining(names) {
 		u := a.pending[name]
-		r.awaited[name] = !u.changesAlias()
+		r.awaited[name] = !u.swapsCNAME()
 		for _, w := range u.writes {
 			if selected(w) {
 				r.writes = append(r.writes, w)
@@ -173,10 +179,13 @@ func (a *applyCall) newRequest(names []string, selected func(write) bool) *sentR
 
 func (r *sentRequest) wasAccepted() bool { return r.err == nil }
 
+// mayStillRun reports whether the request has failed without a final response, so that the other webhook may still be working on it.
+func (r *sentRequest) mayStillRun() bool { return mayContinue(r.err) }
+
 // post sends the request and waits for the response until background ends. It returns an error if ctx ends before the request is sent.
 func (r *sentRequest) post(ctx, background context.Context) error {
 	b := r.call.backend
-	timeout := 2 * b.pace.goal()
+	timeout := 2 * b.pace.goal() // twice as long as a request should take
 	end, err := b.peer.beginWrite(ctx, timeout)
 	if err != nil {
 		return err
@@ -197,17 +206,17 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 // quietTime returns how long incomplete records must stay unchanged until the request counts as finished.
 func (r *sentRequest) quietTime() time.Duration {
 	a := r.call
-	open := r.open()
+	missing := r.missingWrites()
 	timeout := a.backend.config.Timeout
 	isAwaited := func(w write) bool { return w.New == nil || r.awaited[w.Group()] }
 	hasLostRecord := func(w write) bool { return w.current != nil && a.existing.find(w.Key()) == nil }
 	switch {
-	case mayContinue(r.err):
+	case r.mayStillRun():
 		return quietTimeouts * timeout
-	case !r.wasAccepted(), !slices.ContainsFunc(open, isAwaited):
+	case !r.wasAccepted(), !slices.ContainsFunc(missing, isAwaited):
 		// Nothing more is expected, and names may have no answer until the next request. So wait only as long as listings are known to lag.
 		return a.backend.lag
-	case slices.ContainsFunc(open, hasLostRecord):
+	case slices.ContainsFunc(missing, hasLostRecord):
 		return lostTimeouts * timeout
 	default: // some services list a change only after a few seconds
 		return timeout
@@ -245,7 +254,7 @@ func (r *sentRequest) pollResult(ctx context.Context, seen *listingHistory) (fin
 	}
 	existing := listing.in(a.zone)
 	r.noteListing(ctx, existing)
-	if len(r.open()) == 0 {
+	if len(r.missingWrites()) == 0 {
 		if wasListedLate := r.wasAccepted() && seen.wasIncomplete; wasListedLate {
 			sinceResponse := time.Since(r.began) - r.took
 			a.backend.lag = max(a.backend.lag, sinceResponse)
@@ -261,7 +270,7 @@ func (r *sentRequest) pollResult(ctx context.Context, seen *listingHistory) (fin
 	if r.hasStopped(seen.changedAt, changed) {
 		return true
 	}
-	if mayContinue(r.err) {
+	if r.mayStillRun() {
 		a.stop(fmt.Errorf("%w; the request may still be running, and no other is sent until it has ended", r.err))
 	}
 	return false
@@ -283,12 +292,13 @@ func (r *sentRequest) hasStopped(lastProgress time.Time, changed bool) bool {
 	if !changed {
 		return true
 	}
-	// Some providers continue after an error response, so a second listing must confirm their progress.
+	// The records have only just changed. That is final only if the request was accepted, and there is no quiet time to wait for. Some
+	// providers continue after an error response, so another listing must show that they have stopped.
 	return r.wasAccepted() && r.quietTime() == 0
 }
 
-// open returns the writes of the request that are still necessary.
-func (r *sentRequest) open() []write {
+// missingWrites returns the writes of the request that are still necessary.
+func (r *sentRequest) missingWrites() []write {
 	return slices.DeleteFunc(slices.Clone(r.writes), func(sent write) bool {
 		u := r.call.pending[sent.Group()]
 		return u == nil || !u.needs(sent.Key())
@@ -330,7 +340,10 @@ func (r *sentRequest) noteStoredRecord(w write, listed *backend.RRset) (differs 
 	}
 	unchanged := identical(listed, w.current)
 	notWritten := !r.wasAccepted() && unchanged
-	if notWritten || forms.accepts(listed, w.New) {
+	if notWritten {
+		return false
+	}
+	if isKnownForm := forms.accepts(listed, w.New); isKnownForm {
 		return false
 	}
 	return forms.note(w.New, listed, r.wasAccepted(), unchanged)

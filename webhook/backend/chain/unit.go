@@ -14,17 +14,19 @@ type write struct {
 	current *backend.RRset
 }
 
-// unit contains changes that are made together or not at all.
+// unit contains changes that are made together or not at all. The provider does not guarantee that, so a unit can be half made after a
+// request, and then needs a repair.
 type unit struct {
 	name    string
-	changes []backend.Change
-	writes  []write // changes that are still necessary
+	changes []backend.Change // all changes that the caller has requested
+	writes  []write          // changes that are still necessary
 	// replaced contains the RRsets that existed before the first request. Some providers delete before they create, and may stop in
 	// between. It has an entry for each change that was sent, which is nil for a creation.
 	replaced map[backend.Key]*backend.RRset
 }
 
-// isOwnership reports whether a change is about an ownership record: a TXT record in the unit of another name, such as a-www in www.
+// isOwnership reports whether a change is about an ownership record: a TXT record whose name differs from that of its unit, which Group
+// returns. For example, a-www.example.org is in the unit www.example.org.
 func isOwnership(c backend.Change) bool {
 	return c.Key().Type == "TXT" && c.Key().Name != c.Group()
 }
@@ -32,8 +34,8 @@ func isOwnership(c backend.Change) bool {
 // isRecord reports whether a change is about any other record than an ownership record.
 func isRecord(c backend.Change) bool { return !isOwnership(c) }
 
-// changesAlias reports whether a CNAME is created or deleted together with other changes at its name.
-func (u *unit) changesAlias() bool {
+// swapsCNAME reports whether a CNAME is created or deleted together with other changes at its name.
+func (u *unit) swapsCNAME() bool {
 	for _, alias := range u.writes {
 		creates := alias.current == nil && alias.New != nil
 		deletes := alias.current != nil && alias.New == nil
@@ -49,7 +51,7 @@ func (u *unit) changesAlias() bool {
 	return false
 }
 
-// describeDesired returns a text that shows whether two attempts have the same desired records. It is empty if the unit only deletes.
+// describeDesired returns the desired records as a text, with which two attempts are compared. It is empty if the unit only deletes.
 func (u *unit) describeDesired() string {
 	var out []string
 	for _, c := range u.changes {
@@ -73,8 +75,8 @@ func (u *unit) describeMissing() string {
 	return strings.Join(out, " ")
 }
 
-// open returns the changes that are not made yet, and the deletions that a repair may undo.
-func (u *unit) open() []backend.Change {
+// unfinishedChanges returns the changes that are not made yet, and the deletions that a repair may undo.
+func (u *unit) unfinishedChanges() []backend.Change {
 	open := make([]backend.Change, 0, len(u.changes))
 	for _, c := range u.changes {
 		isSentDeletion := c.New == nil && u.replaced[c.Key()] != nil
@@ -122,7 +124,8 @@ func (u *unit) isHalfMade(c *backend.Change, current *backend.RRset) bool {
 // hasLostRecords reports whether a request has deleted an RRset of the unit while desired records are still missing.
 func (u *unit) hasLostRecords(existing existingRecords) bool {
 	for key, before := range u.replaced {
-		if before != nil && existing.find(key) == nil && u.describeMissing() != "" {
+		wasDeleted := before != nil && existing.find(key) == nil
+		if wasDeleted && u.describeMissing() != "" {
 			return true
 		}
 	}

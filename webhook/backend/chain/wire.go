@@ -43,6 +43,8 @@ type changes struct {
 }
 
 // changesOf converts writes to a request. Deleted and replaced records are sent in their existing form, which the other webhook knows.
+// Providers differ in how they expect existing TXT values: as they have listed them, or in quotes. texts has the listed values, and
+// learned is the spelling that earlier requests have shown to work.
 func changesOf(writes []write, texts *listedTexts, learned spelling) changes {
 	existing := func(w write) endpoint {
 		e := w.endpoint(w.current)
