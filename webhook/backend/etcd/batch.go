@@ -4,11 +4,12 @@ import pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 // batch is one transaction within etcd's limits. It contains only complete units (changes that are made together).
 //
-// Every name above a record needs a guard key. The transaction has a condition for each guard that exists, and creates the others.
+// Every name above a record needs a guard key, or CoreDNS would answer queries for that name with the records below it.
+// The transaction has a condition for each guard that exists, and creates the others.
 type batch struct {
 	plans                []*plan
 	guards               map[string]bool     // parent names, and whether their guard key exists; see guard
-	spans                map[string]struct{} // first keys of the spans that its plans write
+	spans                map[string]struct{} // first keys of the spans (ranges of keys) that its plans write
 	compares, ops, bytes int                 // size of the transaction
 }
 
@@ -20,13 +21,14 @@ func newBatch() *batch {
 
 // size returns the size of a transaction with only this plan.
 func (p *plan) size() (compares, ops, bytes int) {
+	// There is a condition for each range that must be unchanged, and for each key that must be absent, is deleted, or is kept.
 	compares = len(p.spans) + len(p.absent) + len(p.deletes) + len(p.keeps)
 	ops = len(p.puts) + len(p.deletes)
 	for _, parent := range p.parents {
 		if parent.guarded {
-			compares++
+			compares++ // checks that the guard still exists
 		} else {
-			ops++
+			ops++ // creates the guard
 		}
 	}
 	const overheadPerPut = 64 // an estimate in bytes

@@ -26,9 +26,9 @@ func TestHandshakesUseTheCurrentCAFile(t *testing.T) {
 	ca := filepath.Join(t.TempDir(), "ca.crt")
 	var failed atomic.Pointer[error]
 	h := handshake{
-		credentials.NewTLS(nil),
-		Config{Endpoints: []string{server.URL}, TLS: clienttls.Files{CAFile: ca, ServerName: "example.com"}},
-		&failed,
+		TransportCredentials: credentials.NewTLS(nil),
+		cfg:                  Config{Endpoints: []string{server.URL}, TLS: clienttls.Files{CAFile: ca, ServerName: "example.com"}},
+		failed:               &failed,
 	}
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	for _, step := range []struct{ content, wantErr string }{

@@ -37,14 +37,15 @@ func (s *service) scan(value []byte) bool {
 	s.TTL = uint32(ttl)
 	s.TargetStrip = int(f.number(`"targetstrip":`))
 	s.Group = f.text(`"group":`)
-	return !f.unusual && ttl >= 0 && len(f.rest) == 0
+	return !f.needsFullDecoder && ttl >= 0 && len(f.rest) == 0
 }
 
-// fields contains the remaining fields of a JSON object, in a fixed order.
+// fields contains the remaining fields of a JSON object, in a fixed order. The methods text, number and boolean consume the next field
+// if it has the given name. Otherwise the field was omitted, and they return the zero value.
 type fields struct {
-	rest    []byte
-	first   bool // no field was read yet
-	unusual bool // the value needs a complete JSON decoder
+	rest             []byte
+	first            bool // no field was read yet
+	needsFullDecoder bool // a value has a form that only encoding/json can judge, such as an escape sequence
 }
 
 // next reports whether the next field has that name, and skips the name.
@@ -70,7 +71,7 @@ func (f *fields) text(name string) string {
 	}
 	b := f.rest
 	if len(b) == 0 || b[0] != '"' {
-		f.unusual = true
+		f.needsFullDecoder = true
 		return ""
 	}
 	for i := 1; i < len(b); i++ {
@@ -79,11 +80,11 @@ func (f *fields) text(name string) string {
 			f.rest = b[i+1:]
 			return string(b[1:i])
 		case !isPrintableASCII(c) || c == '\\':
-			f.unusual = true
+			f.needsFullDecoder = true
 			return ""
 		}
 	}
-	f.unusual = true
+	f.needsFullDecoder = true
 	return ""
 }
 
@@ -97,7 +98,7 @@ func (f *fields) number(name string) int64 {
 	digits := string(field)
 	n, err := strconv.ParseInt(digits, 10, 32)
 	if err != nil || strconv.FormatInt(n, 10) != digits { // ParseInt also accepts +1 and 01, which are not JSON
-		f.unusual = true
+		f.needsFullDecoder = true
 	}
 	f.rest = f.rest[len(field):]
 	return n
@@ -107,8 +108,8 @@ func (f *fields) boolean(name string) bool {
 	if !f.next(name) {
 		return false
 	}
-	b, ok := bytes.CutPrefix(f.rest, []byte("true"))
+	b, ok := bytes.CutPrefix(f.rest, []byte("true")) // encode omits a field that is false
 	f.rest = b
-	f.unusual = f.unusual || !ok
+	f.needsFullDecoder = f.needsFullDecoder || !ok
 	return true
 }

@@ -49,7 +49,7 @@ func sets() *rapid.Generator[backend.RRset] {
 			return a.Unmap().String()
 		}
 		set := backend.RRset{Key: backend.Key{Name: names().Draw(t, "name"), Type: rapid.SampledFrom(limits.Types).Draw(t, "type")}}
-		set.TTL = limits.Clamp(0)
+		set.TTL = limits.Clamp(0) // the default TTL
 		for range rapid.IntRange(1, 3).Draw(t, "values") {
 			host := names().Draw(t, "host")
 			var v string
@@ -103,7 +103,8 @@ func TestKeysAreReadAsTheyWereWritten(t *testing.T) {
 
 			it := got.items[0]
 			isSameRecord := got.name == set.Name && it.typ == typ && it.value == v && it.ttl == ttl
-			isOurKey := got.n == 1 && it.modRevision == revision && it.form == exact
+			hasOneItem := got.n == 1
+			isOurKey := hasOneItem && it.modRevision == revision && it.form == exact
 			if !isSameRecord || !isOurKey {
 				t.Fatalf("%s = %s is read as %q %+v", key, s.encode(), got.name, it)
 			}
@@ -252,6 +253,8 @@ func TestTXTValuesOfTheCoreDNSProviderAreUnquoted(t *testing.T) {
 	}
 }
 
+// CoreDNS answers with each SRV weight as a percentage of the sum for its priority. Filler keys bring that sum to 100, so that the weights
+// stay unchanged.
 func TestFillsMakeWeightsAddUp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		set := sets().Filter(func(r backend.RRset) bool { return r.Type == "SRV" }).Draw(t, "set")
@@ -266,7 +269,7 @@ func TestFillsMakeWeightsAddUp(t *testing.T) {
 			}
 		}
 		addWeights(typeSRV, set.Values)
-		addWeights(typeFill, weightFills(&set))
+		addWeights(typeFill, weightFillers(&set))
 		for priority, sum := range sums {
 			if sum != 100 {
 				t.Fatalf("the weights of priority %d are %d", priority, sum)
@@ -357,34 +360,34 @@ func TestWildcardsNeedTheirLabel(t *testing.T) {
 		return backend.RRset{Key: backend.Key{Name: name, Type: typ}, Values: []string{value}}
 	}
 	for _, tt := range []struct {
-		zone     string
-		set      backend.RRset
-		off, on  bool // whether it can be stored without and with the label
-		contains string
+		zone              string
+		set               backend.RRset
+		okWithout, okWith bool   // whether it can be stored without and with the label
+		why               string // a part of the error with the label
 	}{
-		{zone: testZone, set: record("*.apps.example.org", "A", "192.0.2.1"), off: false, on: true},
-		{zone: testZone, set: record("*.example.org", "CNAME", "apps.example.org"), off: false, on: true},
-		{zone: testZone, set: record("a.*.example.org", "A", "192.0.2.1"), off: false, on: false, contains: "any"},
-		{zone: testZone, set: record("*.any.example.org", "A", "192.0.2.1"), off: false, on: false, contains: "any"},
-		{zone: testZone, set: record("_wildcard.apps.example.org", "A", "192.0.2.1"), off: true, on: false, contains: "represents the *"},
-		{zone: testZone, set: record("a._wildcard.example.org", "TXT", "x"), off: true, on: false, contains: "represents the *"},
-		{zone: testZone, set: record("a-*.apps.example.org", "TXT", "owner"), off: true, on: true},
+		{zone: testZone, set: record("*.apps.example.org", "A", "192.0.2.1"), okWithout: false, okWith: true},
+		{zone: testZone, set: record("*.example.org", "CNAME", "apps.example.org"), okWithout: false, okWith: true},
+		{zone: testZone, set: record("a.*.example.org", "A", "192.0.2.1"), okWithout: false, okWith: false, why: "any"},
+		{zone: testZone, set: record("*.any.example.org", "A", "192.0.2.1"), okWithout: false, okWith: false, why: "any"},
+		{zone: testZone, set: record("_wildcard.apps.example.org", "A", "192.0.2.1"), okWithout: true, okWith: false, why: "represents the *"},
+		{zone: testZone, set: record("a._wildcard.example.org", "TXT", "x"), okWithout: true, okWith: false, why: "represents the *"},
+		{zone: testZone, set: record("a-*.apps.example.org", "TXT", "owner"), okWithout: true, okWith: true},
 		{
-			zone:     "2.0.192.in-addr.arpa",
-			set:      record("*.2.0.192.in-addr.arpa", "PTR", "www.example.org"),
-			off:      false,
-			on:       false,
-			contains: "no wildcards",
+			zone:      "2.0.192.in-addr.arpa",
+			set:       record("*.2.0.192.in-addr.arpa", "PTR", "www.example.org"),
+			okWithout: false,
+			okWith:    false,
+			why:       "no wildcards",
 		},
 	} {
-		errOff := limitsOf(setting.WithDefaults(Config{})).Check(tt.zone, tt.set)
-		if accepted := errOff == nil; accepted != tt.off {
-			t.Errorf("%s: without the label %v", tt.set.Key, errOff)
+		errWithout := limitsOf(setting.WithDefaults(Config{})).Check(tt.zone, tt.set)
+		if accepted := errWithout == nil; accepted != tt.okWithout {
+			t.Errorf("%s: without the label %v", tt.set.Key, errWithout)
 		}
-		errOn := limitsOf(testConfig()).Check(tt.zone, tt.set)
-		hasWrongMessage := errOn != nil && !strings.Contains(errOn.Error(), tt.contains)
-		if accepted := errOn == nil; accepted != tt.on || hasWrongMessage {
-			t.Errorf("%s: with the label %v", tt.set.Key, errOn)
+		errWith := limitsOf(testConfig()).Check(tt.zone, tt.set)
+		hasWrongMessage := errWith != nil && !strings.Contains(errWith.Error(), tt.why)
+		if accepted := errWith == nil; accepted != tt.okWith || hasWrongMessage {
+			t.Errorf("%s: with the label %v", tt.set.Key, errWith)
 		}
 	}
 }

@@ -8,10 +8,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// A key consists of a path, which is a name with its labels reversed, and an optional ID. That name is called the path name.
+// It is not always the name of the record. In the zone example.org, below /skydns/org/example:
+//
+//   - www/$a-4jq2m0c8vt is one of our keys for www.example.org. Its ID has the type and a hash of the value.
+//   - www/0badcafe, with targetstrip 1 in its value, is another program's key for www.example.org. It has a label instead of an ID.
+//   - dns/apex/$a-4jq2m0c8vt is an address of example.org itself, which CoreDNS looks up at the path name apex.dns.example.org.
+
 // item is one value of an RRset, read from a key. It is small because there are hundreds of thousands of them.
 type item struct {
 	value       string    // canonical
-	key         string    // full key, if another program wrote it
+	foreignKey  string    // full key, if another program wrote it; "" for our own keys, which keyOfItem derives from hash
 	modRevision int64     // revision of the key's last change
 	ttl         uint32    // as returned by CoreDNS
 	hash        valueHash // hash in the ID, if the key is ours
@@ -29,11 +36,11 @@ const (
 )
 
 // isForeign reports whether another program wrote the item's key.
-func (it *item) isForeign() bool { return it.key != "" }
+func (it *item) isForeign() bool { return it.foreignKey != "" }
 
 func (l layout) keyOfItem(name string, it *item) string {
 	if it.isForeign() {
-		return it.key
+		return it.foreignKey
 	}
 	return l.keyOf(name, it.typ, it.hash)
 }
@@ -41,7 +48,7 @@ func (l layout) keyOfItem(name string, it *item) string {
 // parsedKey is the content of one key.
 type parsedKey struct {
 	name  string
-	guard bool    // the key is not a record but the name's guard; see the function guard
+	guard bool    // the key has no record, and only keeps CoreDNS from answering the name with the records below it
 	items [2]item // two if the key has a host and a text
 	n     int     // number of used elements of items
 }
@@ -50,19 +57,16 @@ type parsedKey struct {
 var errNoName = errors.New("its path cannot be queried as a name: labels must be in lower case, and below the zone")
 
 // read parses a key. leased reports whether the key is deleted when a lease ends.
-//
-// The key /skydns/org/example/www/$a-4jq2m0c8vt has the path name www.example.org and the ID $a-4jq2m0c8vt. Keys of other programs have no
-// ID, and their path name can have more labels than the name of their record.
 func (l layout) read(key string, value []byte, modRevision int64, leased bool) (parsedKey, error) {
 	pathName, id, ok := l.parseKey(key)
 	if !ok || !isCanonicalName(pathName) {
 		return parsedKey{}, errNoName
 	}
-	s, err := decode(value)
+	stored, err := decode(value)
 	if err != nil {
 		return parsedKey{}, err
 	}
-	if isGuard := id == idMark; isGuard {
+	if isGuard := id == idMark; isGuard { // the ID of a guard has neither a type nor a hash
 		return parsedKey{name: pathName, guard: true}, nil
 	}
 
@@ -70,24 +74,32 @@ func (l layout) read(key string, value []byte, modRevision int64, leased bool) (
 	if id != "" {
 		typeInID = typeOfID(id)
 	}
-	name := l.owner(pathName, id, &s)
+	name := l.nameOfStoredRecord(pathName, id, &stored)
 	if name == "" {
 		return parsedKey{}, errNoName
 	}
-	records, n, err := s.records(name, typeInID)
+	records, n, err := stored.records(name, typeInID)
 	if err != nil {
 		return parsedKey{}, err
 	}
 
-	ttl := cmp.Or(s.TTL, serverTTL)
+	ttl := cmp.Or(stored.TTL, serverTTL)
 	parsed := parsedKey{name: name, n: n}
 	for i, rec := range records[:n] {
-		it := item{value: rec.value, key: key, modRevision: modRevision, ttl: ttl, typ: rec.typ}
+		it := item{value: rec.value, modRevision: modRevision, ttl: ttl, typ: rec.typ, form: equivalent}
+		isOurs := false
 		mayBeOurs := n == 1 && l.isOurPath(pathName, name, it.typ) // we never write two records into one key
 		if mayBeOurs {
-			l.markIfOurs(&it, name, id, &s)
+			it.hash, isOurs = parseOurID(id, it.typ)
 		}
-		if leased || !s.isAnswered(it.typ) {
+		if isOurs {
+			if l.isStoredAsWeWouldWrite(name, &it, &stored) {
+				it.form = exact
+			}
+		} else {
+			it.foreignKey = key
+		}
+		if leased || !stored.isAnswered(it.typ) {
 			it.form = unreliable
 		}
 		parsed.items[i] = it
@@ -103,18 +115,10 @@ func (l layout) isOurPath(pathName, name string, t rrType) bool {
 	return pathName == name
 }
 
-// markIfOurs marks the item as ours if its key has one of our IDs, and as exact if the stored value is also what we would write.
-func (l layout) markIfOurs(it *item, name, id string, stored *service) {
-	h, ok := parseOurID(id, it.typ)
-	if !ok {
-		return
-	}
-	it.hash = h
-	it.key = "" // our own keys are not stored, because keyOfItem can derive them
+// isStoredAsWeWouldWrite reports whether the stored value of a key is exactly what this backend would write for the item.
+func (l layout) isStoredAsWeWouldWrite(name string, it *item, stored *service) bool {
 	want, err := l.service(name, it.typ, it.value, stored.TTL)
-	if err == nil && *stored == want {
-		it.form = exact
-	}
+	return err == nil && *stored == want
 }
 
 // parseOurID returns the hash in an ID such as $a-4jq2m0c8vt. ok is false if we would not write such an ID for the type.
@@ -131,21 +135,21 @@ func parseOurID(id string, t rrType) (h valueHash, ok bool) {
 	return h, true
 }
 
-// owner returns the name of the record at a path name, or "" if it is not in the zone. Addresses below apex.dns belong to the zone's apex.
-func (l layout) owner(pathName, id string, s *service) string {
+// nameOfStoredRecord returns the name of the record that is stored at a path name, or "" if it is not in the zone.
+func (l layout) nameOfStoredRecord(pathName, id string, stored *service) string {
 	name := pathName
 	if id == "" {
 		// Other programs add labels instead of an ID, as in 0badcafe.www.example.org. TargetStrip is the number of these labels.
-		for range s.TargetStrip {
+		for range stored.TargetStrip {
 			dot := strings.IndexByte(name, '.')
 			if dot < 0 {
 				return ""
 			}
 			name = name[dot+1:]
 		}
-		name = l.recordName(name)
+		name = l.recordName(name) // turns the label for wildcards into *
 	}
-	if s.Host != "" && l.isApexPath(name, id, s) {
+	if stored.Host != "" && l.isApexPath(name, id, stored) {
 		return l.zone
 	}
 	if !backend.InZone(name, l.zone) {
@@ -155,15 +159,15 @@ func (l layout) owner(pathName, id string, s *service) string {
 }
 
 // isApexPath reports whether a name from a key's path stands for the zone's apex. It is apex.dns, or one label below that if the key has
-// neither an ID nor targetstrip.
-func (l layout) isApexPath(name, id string, s *service) bool {
+// neither an ID nor targetstrip, as in x1.apex.dns.example.org.
+func (l layout) isApexPath(name, id string, stored *service) bool {
 	prefix, found := strings.CutSuffix(name, l.zone)
 	switch {
 	case !found:
 		return false
 	case prefix == "apex.dns.":
 		return true
-	case id != "" || s.TargetStrip != 0:
+	case id != "" || stored.TargetStrip != 0:
 		return false
 	}
 	_, parent, _ := strings.Cut(prefix, ".")

@@ -71,7 +71,7 @@ func (r *replica) add(key string, value []byte, modRevision int64, leased bool) 
 	for _, it := range parsed.items[:parsed.n] {
 		e.items = slices.Insert(e.items, e.startOfType(it.typ), it)
 		if it.isForeign() {
-			r.foreignKeys[it.key] = parsed.name
+			r.foreignKeys[it.foreignKey] = parsed.name
 		}
 	}
 
@@ -81,8 +81,8 @@ func (r *replica) add(key string, value []byte, modRevision int64, leased bool) 
 	r.markDirty(parsed.name)
 }
 
-// hasHostHiddenByText reports whether a key contains a host name and a text, of which CoreDNS returns only the text. The key must have no
-// lease, which would make all its items unreliable.
+// hasHostHiddenByText reports whether a key contains a host name and a text, of which CoreDNS returns only the text. The host is then
+// marked as unreliable. Do not call it for a key with a lease: all its items have that mark, because they end with the lease.
 func (k *parsedKey) hasHostHiddenByText() bool {
 	hasHostAndText := k.n == 2
 	host := &k.items[0]
@@ -263,6 +263,7 @@ func (u *update) rewrite(name string) {
 			continue
 		}
 		set := rrset(name, t, ofType)
+		// CoreDNS does not return an unreliable item, or only until its lease ends.
 		if slices.ContainsFunc(ofType, func(it item) bool { return it.form == unreliable }) {
 			set.TTL = 0 // external-dns requests another TTL and therefore writes the record again
 		}

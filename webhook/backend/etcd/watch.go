@@ -27,7 +27,7 @@ type zone struct {
 	loading singleflight.Group
 
 	mu      sync.Mutex
-	replica *replica // nil before the first load, and after the watch has ended
+	replica *replica // the copy itself; nil before the first load, and after the watch has ended
 	rev     int64    // revision of the replica
 	cluster uint64   // ID of the etcd cluster that the replica was read from
 	stop    context.CancelFunc
@@ -152,7 +152,7 @@ func (z *zone) readAndWatch(c *conn) (rev int64, err error) {
 		return 0, err
 	}
 	z.log.Debug("read the zone from etcd", "zone", z.zone, "names", len(r.names), "revision", rev, "took", time.Since(start))
-	r.logUnanswered()
+	r.logUnanswered() // warns about keys whose host CoreDNS does not return
 
 	watching, stop := context.WithCancel(z.lifetime)
 	z.mu.Lock()

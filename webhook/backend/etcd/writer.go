@@ -10,11 +10,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// writer adds to a plan the writes that replace existing by desired records.
+// writer adds to a plan the writes that replace existing by desired records. The plan becomes a transaction in etcd. Each value of an
+// RRset has its own key, which the replica stores as an item.
 type writer struct {
-	*replica
-	plan    *plan
-	changed []changedSet
+	*replica // the local copy of the zone, with the existing records
+	plan     *plan
+	changed  []changedSet
 }
 
 // changedSet is the new content of an RRset. set is nil if the RRset is deleted.
@@ -33,8 +34,8 @@ func (w *writer) replace(name string, t rrType, set *backend.RRset) error {
 	w.changed = append(w.changed, changedSet{name, t, set})
 	dir := w.dir(name, t)
 	// The transaction must fail if another writer has changed our keys in this directory since the plan was made.
-	if s := idSpan(dir); !slices.Contains(w.plan.spans, s) {
-		w.plan.spans = append(w.plan.spans, s)
+	if ourKeys := idSpan(dir); !slices.Contains(w.plan.spans, ourKeys) {
+		w.plan.spans = append(w.plan.spans, ourKeys)
 	}
 	var ttl uint32
 	if set != nil {
@@ -47,10 +48,11 @@ func (w *writer) replace(name string, t rrType, set *backend.RRset) error {
 	if t != typeSRV {
 		return nil
 	}
-	return w.write(name, dir, typeFill, weightFills(set), ttl)
+	return w.write(name, dir, typeFill, weightFillers(set), ttl) // fillers are stored like records of a type of their own
 }
 
-// requireGuard adds to the plan that a parent name needs a guard key; see guard.
+// requireGuard adds to the plan that a parent name needs a guard key. Without one, CoreDNS would answer queries for that name with the
+// records below it.
 func (w *writer) requireGuard(name string) {
 	if !slices.ContainsFunc(w.plan.parents, func(a parent) bool { return a.name == name }) {
 		_, exists := w.guards[name]
@@ -74,16 +76,17 @@ func (w *writer) write(name, dir string, t rrType, values []string, ttl uint32) 
 		if exists {
 			delete(obsolete, key)
 			w.plan.keeps = append(w.plan.keeps, keyRevision{key, it.modRevision})
-			isUpToDate := it.form == exact && it.ttl == ttl && it.value == v
+			isInOurFormat := it.form == exact
+			isUpToDate := isInOurFormat && it.ttl == ttl && it.value == v
 			if isUpToDate {
 				continue
 			}
 		}
-		s, err := w.service(name, t, v, ttl)
+		stored, err := w.service(name, t, v, ttl) // "service" is CoreDNS's word for the value of a key
 		if err != nil {
 			return err
 		}
-		w.plan.puts = append(w.plan.puts, keyValue{key, s.encode()})
+		w.plan.puts = append(w.plan.puts, keyValue{key, stored.encode()})
 		if t == typePTR && !exists {
 			// A PTR key is not below dir, so it needs a condition of its own that no other writer has created it.
 			w.plan.absent = append(w.plan.absent, key)
@@ -98,6 +101,7 @@ func (w *writer) write(name, dir string, t rrType, values []string, ttl uint32) 
 	return nil
 }
 
+// keyFor returns our key for a value. It is in dir, and ends with a hash of the value. Only a PTR record is at the path of its name itself.
 func (w *writer) keyFor(name, dir string, t rrType, v string) string {
 	switch t {
 	case typePTR:
@@ -121,7 +125,7 @@ func (w *writer) deleteKey(name, key string, it *item) error {
 	}
 	e := w.names[name]
 	for _, other := range e.items {
-		sharesKey := other.key == key && other.typ != it.typ
+		sharesKey := other.foreignKey == key && other.typ != it.typ
 		if !sharesKey {
 			continue
 		}
@@ -138,20 +142,21 @@ func (w *writer) deleteKey(name, key string, it *item) error {
 	return nil
 }
 
+// inUnit reports whether the RRset is among the changes for which the plan is made.
 func (w *writer) inUnit(name string, t rrType) bool {
 	return slices.ContainsFunc(w.plan.unit, func(c backend.Change) bool { return c.Key().Name == name && typeOf(c.Key().Type) == t })
 }
 
-// weightFills returns the fillers for an SRV RRset, each as "<priority> <weight>".
+// weightFillers returns the fillers for an SRV RRset, each as "<priority> <weight>".
 //
 // CoreDNS answers with each weight as a percentage of all weights of its priority, so 10 and 30 would become 25 and 75. A filler with the
 // weight 60 brings the sum to 100, which keeps them unchanged. A filler's weight can be negative, and it never appears in an answer.
-func weightFills(set *backend.RRset) []string {
+func weightFillers(set *backend.RRset) []string {
 	sums := map[int]int{}
 	for _, v := range values(set) {
-		if n, _, err := splitNumbers(v, 3); err == nil {
+		if n, _, err := splitNumbers(v, 3); err == nil { // priority, weight and port
 			priority, weight := n[0], n[1]
-			sums[storedNumber(priority)] += storedNumber(weight)
+			sums[storedNumber(priority)] += storedNumber(weight) // as CoreDNS reads them: 0 is stored as another number
 		}
 	}
 	var out []string
@@ -163,7 +168,7 @@ func weightFills(set *backend.RRset) []string {
 	return out
 }
 
-// fillPriority returns the priority of a fill, which determines its key.
+// fillPriority returns the priority of a filler, which determines its key.
 func fillPriority(v string) string {
 	n, _, _ := splitNumbers(v, 2) // the priority and the weight
 	return strconv.Itoa(n[0])
@@ -177,7 +182,7 @@ func (w *writer) checkAliases() *rejection {
 			continue
 		}
 		before := w.types(c.name)
-		after := before
+		after := before // a copy, because typeSet is an array
 		for _, other := range w.changed {
 			if other.name == c.name {
 				after[other.typ] = other.set != nil
