@@ -29,7 +29,9 @@ func (a *account) Batches(ctx context.Context, zone *hosted.Zone[string, record]
 	}
 	return batchwrite.Batches[record]{
 		Service: &writer{Zone: zone, account: a}, ZoneState: a.states.Of(zone.ID),
-		Scope: batchwrite.Name, Parallel: parallel, Page: perPage, Margin: margin, Careful: true,
+		Parallel: parallel, Page: perPage, Margin: margin,
+		Scope:   batchwrite.Name, // one request can only change one name
+		Careful: true,            // LiveDNS cannot reject a write whose records have changed since the listing
 	}
 }
 
@@ -81,7 +83,8 @@ func (a *account) capacity(ctx context.Context) int {
 	return int(min(unlimited, l.Tokens()+refill))
 }
 
-// Form implements batchwrite.Service. An RRset that cannot be stored cannot be deleted either, because it was never listed.
+// Form implements batchwrite.Service: it returns a change in the form that LiveDNS stores. It also rejects the deletion of an RRset that
+// is outside the limits, because such an RRset was never listed.
 func (w *writer) Form(c backend.Change) (backend.Change, error) {
 	if c.New == nil {
 		return c, w.account.limits.Check(w.Name, *c.Old)
@@ -92,7 +95,7 @@ func (w *writer) Form(c backend.Change) (backend.Change, error) {
 // Encode implements batchwrite.Service.
 func (w *writer) Encode(r *backend.RRset) record { return toRecord(*r, w.ID) }
 
-// At implements batchwrite.Service.
+// At implements batchwrite.Service: it reads the records of one name.
 func (w *writer) At(ctx context.Context, name string, _ []string, known []entry) ([]entry, error) {
 	entries, err := w.read(ctx, w.spellings(name, known))
 	for i, e := range entries {
@@ -118,7 +121,7 @@ func (w *writer) read(ctx context.Context, spellings []string) (entries []entry,
 	return markDuplicates(entries), nil
 }
 
-// All implements batchwrite.Service.
+// All implements batchwrite.Service: it reads the whole zone.
 func (w *writer) All(ctx context.Context) (*batchwrite.Content[record], error) {
 	c, err := w.Zone.All(ctx)
 	w.mu.Lock()
@@ -146,7 +149,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 		return denied
 	}
 
-	spellings := w.adoptSpelling(edits)
+	spellings := w.adoptSpelling(edits) // new records get the case that the name already has
 	if !needsRead(edits, freshListing) {
 		return w.writeOne(ctx, edits[0])
 	}
@@ -201,7 +204,7 @@ func (w *writer) writeName(ctx context.Context, name string, items []record) err
 	})
 }
 
-// undoTime is the timeout for undoing changes, whatever is left of the caller's time. LiveDNS throttles for as long.
+// undoTime is the timeout for undoing changes, whatever is left of the caller's time. LiveDNS can throttle a client for a minute.
 const undoTime = time.Minute
 
 // writeEach writes record sets one after the other. If a write fails, the earlier writes are undone.
@@ -258,13 +261,13 @@ func (w *writer) writeOne(ctx context.Context, e edit) error {
 	})
 }
 
-// Refusal implements batchwrite.Service.
+// Refusal implements batchwrite.Service: it classifies the error of a write.
 func (w *writer) Refusal(err error, _ []edit) batchwrite.Refusal {
 	w.account.forgetIfGone(w.Name, err)
 	r := batchwrite.Refusal{Reason: batchwrite.Failed, Kind: kindOf(err), Err: err}
 	switch {
 	case errors.Is(err, errChanged), errors.Is(err, errExists), isRefused(err):
-		r.Reason = batchwrite.Stale
+		r.Reason = batchwrite.Stale // the existing records may differ from the expected ones
 		if status(err) == http.StatusConflict {
 			r.Kind = backend.Temporary // the record was deleted since, or is not listed yet
 		}
@@ -274,7 +277,7 @@ func (w *writer) Refusal(err error, _ []edit) batchwrite.Refusal {
 		w.denied = err // permissions are for a whole domain
 		w.mu.Unlock()
 	case r.Kind == backend.Rejected:
-		r.Reason = batchwrite.Unfit
+		r.Reason = batchwrite.Unfit // LiveDNS cannot store the record
 	}
 	return r
 }

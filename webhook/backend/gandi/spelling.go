@@ -9,6 +9,7 @@ import (
 )
 
 // spellings returns the relative names under which LiveDNS has the records of a name, at least one. They are case-sensitive there.
+// For example, www.example.org can exist as www and as WWW. known are records of the name that the listing may lack.
 func (w *writer) spellings(name string, known []entry) (all []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -51,6 +52,7 @@ func markDuplicates(entries []entry) []entry {
 	for i := range entries {
 		e := &entries[i]
 		if other := first[e.Key]; other != nil {
+			// An entry without Set is not managed, and Foreign is the error for any attempt to change it.
 			e.Set = nil
 			e.Foreign = fmt.Errorf("%w: it exists as %s and as %s: delete one", backend.ErrConflict, other.Raw.Name, e.Raw.Name)
 			other.Set = nil
