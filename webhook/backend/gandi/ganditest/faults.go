@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
-// fault is what happens to a request. The request is made even if its response is lost or delayed.
+// fault is what happens to a request. The request is executed even if its response is lost or delayed.
 type fault struct {
 	status     int
 	retryAfter time.Duration
@@ -37,7 +37,7 @@ func (s *Server) Throttle(n int, after time.Duration) {
 	s.planFault(allRequests, 0, n, fault{status: http.StatusTooManyRequests, retryAfter: after})
 }
 
-// Fail responds to the next n requests with an error, without making them.
+// Fail responds to the next n requests with an error, without executing them.
 func (s *Server) Fail(n, status int) { s.planFault(allRequests, 0, n, fault{status: status}) }
 
 // FailWrites lets the given number of writes pass, then responds to the next n writes with an error, without executing them.
@@ -58,10 +58,10 @@ func (s *Server) PageWrites(n, status int) {
 	s.planFault(onlyWrites, 0, n, fault{status: status, html: true})
 }
 
-// LoseReply makes the next n writes and closes the connection instead of responding.
+// LoseReply executes the next n writes and closes the connection instead of responding.
 func (s *Server) LoseReply(n int) { s.planFault(onlyWrites, 0, n, fault{loseReply: true}) }
 
-// Hang makes the next n requests and delays their responses.
+// Hang executes the next n requests and delays their responses.
 func (s *Server) Hang(n int, wait time.Duration) { s.planFault(allRequests, 0, n, fault{hang: wait}) }
 
 // Expire makes personal access tokens expire, or valid again.

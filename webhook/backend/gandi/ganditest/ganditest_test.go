@@ -59,11 +59,13 @@ type reply struct {
 
 const records = "livedns/domains/example.org/records"
 
+// rrset returns the body of a request. name and typ are "" if the path of the request has them.
 func rrset(name, typ string, ttl int, values ...string) string {
 	b, _ := json.Marshal(ganditest.Record{Name: name, Type: typ, TTL: ttl, Values: values})
 	return string(b)
 }
 
+// The fake rejects what LiveDNS rejects, and then changes no record.
 // The fake's code cites the source of each error, or marks it as a guess.
 func TestRejections(t *testing.T) {
 	t.Parallel()
@@ -217,7 +219,8 @@ func TestFaults(t *testing.T) {
 		t.Errorf("broken: %d %s", resp.status, body)
 	}
 
-	s.FailWrites(1, 1, 500)
+	const passingWrites, failingWrites = 1, 1
+	s.FailWrites(passingWrites, failingWrites, 500)
 	if got := []int{status("PUT"), status("GET"), status("PUT"), status("PUT")}; !cmp.Equal(got, []int{201, 200, 500, 201}) {
 		t.Errorf("the second write failing: %v", got)
 	}

@@ -40,7 +40,7 @@ func (s *Server) handler() http.Handler {
 	return mux
 }
 
-// inDomain returns a handler for a resource of a domain (octodns: 404 for other domains).
+// inDomain returns a handler for a resource of a domain. Unknown domains get 404, as octodns-gandi has recorded.
 func (s *Server) inDomain(handle func(*domain, *http.Request) response) handler {
 	return func(r *http.Request) response {
 		d := s.domains.Get(strings.ToLower(r.PathValue("domain")))
@@ -51,7 +51,7 @@ func (s *Server) inDomain(handle func(*domain, *http.Request) response) handler 
 	}
 }
 
-// listDomains is GET /v5/livedns/domains. reference: sharing_id "acts like a filter on returned data".
+// listDomains is GET /v5/livedns/domains. Gandi's API reference says that sharing_id "acts like a filter on returned data".
 func (s *Server) listDomains(r *http.Request) response {
 	return page(s, r, s.visibleDomains(r, func(d string) any {
 		href := origin(r) + "/v5/livedns/domains/" + d
