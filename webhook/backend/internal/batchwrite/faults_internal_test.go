@@ -12,6 +12,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// The services in this file add one fault each to fakeService. The type argument int is the version that it stores with each RRset.
+
 // unreadable is a service with names that cannot be read.
 type unreadable struct {
 	*fakeService
@@ -35,10 +37,12 @@ func (s unreadable) All(ctx context.Context) (*Content[int], error) {
 }
 
 func batchesOf(s Service[int]) Batches[int] {
-	return Batches[int]{Service: s, Op: "test", Zone: "example.org", ZoneState: new(ZoneStates[int]).Of(""), Parallel: 1, Page: 1000}
+	emptyState := new(ZoneStates[int]).Of("example.org")
+	return Batches[int]{Service: s, Op: "test", Zone: "example.org", ZoneState: emptyState, Parallel: 1, Page: 1000}
 }
 
-// applySerially makes changes, one request after the other.
+// applySerially makes changes, one request after the other. listed is the last listing of the zone, which may be outdated.
+// scope is what one request can change: an RRset, a Name or the whole Zone.
 func applySerially(t *testing.T, s Service[int], listed *Content[int], scope Scope, changes ...backend.Change) error {
 	t.Helper()
 	b := batchesOf(s)
@@ -51,7 +55,7 @@ func requireFailed(t *testing.T, err error, want ...backend.Key) {
 	t.Helper()
 	var got []string
 	for _, e := range backend.Errors(err) {
-		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
+		for _, key := range append([]backend.Key{e.Key}, e.Rest...) { // one error can be about several RRsets
 			got = append(got, key.String())
 		}
 	}
@@ -83,7 +87,7 @@ func TestAnUnreadableNameDoesNotAffectOthers(t *testing.T) {
 		s.hidden[hidden.Name] = true
 		requireFailed(t, applySerially(t, s, listed, RRset, changes...), hidden.Key)
 		if got := s.sets[other.Key].Set; !got.Same(&other) {
-			t.Errorf("known: %v: %s was not written", isConflictListed, other.Key)
+			t.Errorf("conflict listed: %v: %s was not written", isConflictListed, other.Key)
 		}
 	}
 }
@@ -91,7 +95,7 @@ func TestAnUnreadableNameDoesNotAffectOthers(t *testing.T) {
 // closing is a service that accepts some requests, and then refuses all.
 type closing struct {
 	*fakeService
-	accepts int
+	accepts int // how many more writes it accepts
 }
 
 var errClosed = errors.New("closed")
@@ -126,8 +130,10 @@ func TestChangesBeforeTheServiceClosedHaveNoError(t *testing.T) {
 	if backend.KindOf(err) != backend.Denied {
 		t.Errorf("%v, want it denied", err)
 	}
+
+	// If no change was made, one error without a key is about the whole zone.
 	err = applySerially(t, &closing{fakeService: newFakeService(), accepts: 0}, NewContent[int](0), RRset, changes...)
-	requireFailed(t, err, backend.Key{}) // the whole zone
+	requireFailed(t, err, backend.Key{})
 }
 
 func TestNothingIsReadAfterTheServiceClosed(t *testing.T) {
@@ -136,7 +142,7 @@ func TestNothingIsReadAfterTheServiceClosed(t *testing.T) {
 	theirs, ours, other := host(1, "TXT", "theirs"), host(1, "TXT", "a"), host(2, "TXT", "a")
 	fake.put(theirs) // conflicts with ours, so Apply would read the name again after it has sent the other change
 	listed, _ := fake.All(t.Context())
-	fake.requests = 0
+	fake.requests = 0 // from here on it counts only reads, because closing passes no write on
 	// The call fails. Only its reads are of interest.
 	_ = applySerially(t, &closing{fakeService: fake, accepts: 0}, listed, RRset, backend.Change{New: &ours}, backend.Change{New: &other})
 	if fake.requests > 0 {
@@ -167,11 +173,14 @@ func TestRecordsDeletedAfterTheListingCauseNoConflict(t *testing.T) {
 	fake.put(host(2, "TXT", "theirs"))
 	fake.put(host(2, "A", "192.0.2.1"))
 	listed, _ := fake.All(t.Context())
+
+	// Another program replaces all listed records by unrelated ones.
 	clear(fake.sets)
-	text, alias := host(1, "TXT", "a"), host(2, "CNAME", "a.example")
 	for i := range 5 {
 		fake.put(host(10+i, "A", "192.0.2.1"))
 	}
+
+	text, alias := host(1, "TXT", "a"), host(2, "CNAME", "a.example") // both conflict with the outdated listing
 	if err := applySerially(t, fake, listed, Zone, backend.Change{New: &text, Unit: "u"}, backend.Change{New: &alias, Unit: "u"}); err != nil {
 		t.Error(err)
 	}
@@ -213,11 +222,12 @@ func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 	}
 }
 
-// overlapping is a service that makes a deletion during its second listing, so that this listing still contains the deleted record.
+// overlapping is a service that delays a deletion until its second listing has read the zone. That listing returns after the deletion, and
+// still contains the deleted record.
 type overlapping struct {
 	*fakeService
 	listings      int
-	secondListing chan struct{}
+	secondListing chan struct{} // closed when the second listing has read the zone
 }
 
 func (s *overlapping) All(ctx context.Context) (*Content[int], error) {
@@ -239,23 +249,25 @@ func (s *overlapping) Send(ctx context.Context, edits []Edit[int]) error {
 	return s.fakeService.Send(ctx, edits)
 }
 
-// One unit conflicts with an address that another one deletes. At the same time, the zone is listed because of a third unit.
+// An outdated listing must not make Apply forget its own deletion. Unit v deletes an address, and unit w creates a CNAME in its place.
+// Meanwhile, the service refuses unit u, which makes Apply list the zone again.
 func TestAListingDoesNotRestoreRecordsDeletedInTheMeantime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &overlapping{fakeService: newFakeService(), secondListing: make(chan struct{})}
 		address, alias := host(1, "A", "192.0.2.1"), host(1, "CNAME", "a.example")
-		one, two := host(2, "TXT", "a"), host(3, "TXT", "a")
+		conflicting, inSameUnit := host(2, "TXT", "a"), host(3, "TXT", "a")
 		s.put(address)
 		b := batchesOf(s)
 		b.Room = Cost{2} // changes in a request
 		b.Parallel = 2
 		changes := []backend.Change{
-			{New: &one, Unit: "u"}, // conflicts with the record that overlapping adds after the first listing
-			{New: &two, Unit: "u"},
+			{New: &conflicting, Unit: "u"}, // conflicts with the record that overlapping adds after the first listing
+			{New: &inSameUnit, Unit: "u"},
 			{Old: &address, Unit: "v"}, // made during the second listing
 			{New: &alias, Unit: "w"},   // must succeed, although the second listing contains the address
 		}
-		requireFailed(t, b.Apply(t.Context(), nil, changes), one.Key, two.Key)
+		var notListed *Content[int] // so Apply makes the first listing itself
+		requireFailed(t, b.Apply(t.Context(), notListed, changes), conflicting.Key, inSameUnit.Key)
 	})
 }
 
@@ -278,7 +290,9 @@ func TestNamesAreReadConcurrently(t *testing.T) {
 		}
 		listed, _ := s.All(t.Context())
 		began := time.Now()
-		b := Batches[int]{Service: s, Op: "test", Zone: "example.org", ZoneState: new(ZoneStates[int]).Of(""), Parallel: 4, Page: 1}
+		b := batchesOf(s)
+		b.Parallel = 4
+		b.Page = 1 // a listing then needs more requests than reading each name
 		// Eight reads of a second each, four at a time.
 		if err := b.Apply(t.Context(), listed, changes); err != nil || time.Since(began) != 2*time.Second {
 			t.Errorf("took %s, and %v", time.Since(began), err)

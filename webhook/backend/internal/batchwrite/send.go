@@ -56,6 +56,7 @@ func (a *apply[R]) send(ctx context.Context, units []*unit[R]) *backend.Error {
 			return firstErr
 		}
 
+		// Stale means that the existing records are not those that the request expects. A confirmed unit has been read again already.
 		mayBeOutdated := func(u *unit[R]) bool { return !u.confirmed }
 		canRefreshHelp := refusal.Reason == Stale && refreshes < maxRefreshes && slices.ContainsFunc(units, mayBeOutdated)
 		if !canRefreshHelp {
@@ -95,14 +96,14 @@ func (a *apply[R]) sendOnce(ctx context.Context, units []*unit[R]) (_ Refusal, o
 
 // handleRefusal reports the units of a refused request, or divides them to find those that caused the refusal.
 func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusal) *backend.Error {
-	isCausedByService := r.Reason == Failed || r.Reason == Late
+	isCausedByService := r.Reason == Failed || r.Reason == Late // it has an error of its own, or throttles beyond the deadline
 	if len(units) == 1 && isCausedByService {
 		return a.fail(units, r) // even if the Apply has ended, because r has more details than an error about the deadline
 	}
 	if a.skipIfEnded(units) {
 		return a.notTried(units)
 	}
-	if r.Reason == Closed {
+	if r.Reason == Closed { // every request to the zone would fail now
 		a.stop(&backend.Error{Kind: r.Kind, Err: r.Err}, units)
 		return a.notTried(units)
 	}
@@ -150,11 +151,13 @@ func (a *apply[R]) replan(units []*unit[R], refreshed []backend.Key) (remaining 
 			continue
 		}
 		if a.Cached {
-			a.addNoOpEdits(u) // the keys that it returns were read before the first request
+			// Let the service verify the cached records that the unit leaves unchanged. The result lists those that must be read instead,
+			// which was done before the first request.
+			a.addNoOpEdits(u)
 		}
 
 		if slices.EqualFunc(refusedEdits, u.edits, samePrecondition[R]) {
-			u.confirmed = u.wasRefreshed(refreshed)
+			u.confirmed = u.wasRefreshed(refreshed) // its records are as expected, so another read would not help
 		} else {
 			planChanged = true
 		}
@@ -243,7 +246,8 @@ func (a *apply[R]) undo(ctx context.Context, done [][]Edit[R], failed *backend.E
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
 	defer cancel()
 	madeRoom := func(e Edit[R]) bool {
-		return e.After == nil && slices.ContainsFunc(part, func(c backend.Change) bool { return c.New != nil && c.New.Name == e.Before.Name })
+		isDeletion := e.After == nil
+		return isDeletion && slices.ContainsFunc(part, func(c backend.Change) bool { return c.New != nil && c.New.Name == e.Before.Name })
 	}
 	isKept := func(e Edit[R]) bool { return failed.Kind == backend.Temporary && !madeRoom(e) }
 
