@@ -9,17 +9,19 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
-// recorder is a batchwrite.Service that updates a cached listing with all that it reads and writes.
+// recorder is a batchwrite.Service that updates a cached listing with all that it reads and writes. It adds each result as a fact
+// to the journal of the cache. A logical clock, tick, orders the facts. Z identifies a zone, and R is the service's form of a record.
 type recorder[Z comparable, R any] struct {
 	batchwrite.Service[R]
 	cache *cachedZone[Z, R]
 	zone  *Zone[Z, R]
 }
 
-// At implements batchwrite.Service.
+// At implements batchwrite.Service. It reads the records at a name. The result replaces the cached records of the types that the read
+// covers: the requested types, and those of the known and the returned records.
 func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, known []batchwrite.Record[R]) ([]batchwrite.Record[R], error) {
 	began := r.cache.tick()
-	covered := slices.Clone(types)
+	coveredTypes := slices.Clone(types)
 	records, err := r.Service.At(ctx, name, types, known)
 	if err != nil {
 		return nil, err
@@ -29,9 +31,9 @@ func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, kno
 			why := fmt.Errorf("the response for %s is about another name, %q", name, record.Name)
 			return nil, r.zone.Failure(ctx, &backend.Error{Kind: backend.Temporary, Err: why})
 		}
-		covered = append(covered, record.Type)
+		coveredTypes = append(coveredTypes, record.Type)
 	}
-	covers := func(k backend.Key) bool { return slices.Contains(covered, k.Type) }
+	covers := func(k backend.Key) bool { return slices.Contains(coveredTypes, k.Type) }
 	r.cache.update(r.zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{at: began, covers: covers, records: records}) })
 	return records, nil
 }
@@ -62,7 +64,7 @@ func (r recorder[Z, R]) Refusal(err error, edits []batchwrite.Edit[R]) batchwrit
 	}
 	r.cache.update(r.zone.ID, func(j *journal[R]) {
 		for _, e := range edits {
-			j.doubt(e.Key(), r.cache.tick())
+			j.doubt(e.Key(), r.cache.tick()) // the cached record may be outdated
 		}
 	})
 	return refusal

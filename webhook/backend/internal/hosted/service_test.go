@@ -21,7 +21,7 @@ import (
 
 const (
 	zone     = "zone.example"
-	lifetime = 20 * time.Minute
+	lifetime = 20 * time.Minute // of a cached listing
 )
 
 const (
@@ -36,7 +36,8 @@ var (
 	errThrottled = errors.New("throttled")
 )
 
-// service has one zone with a TXT record at each name. Its operations are "list", "read" and "write".
+// service has one zone with a TXT record at each name. Its operations are "list", "read" and "write". It embeds the backend under test.
+// The two type arguments are the ID of a zone and additional data of a record, which do not matter here.
 type service struct {
 	*hosted.Backend[int, int]
 	t     *testing.T
@@ -44,8 +45,8 @@ type service struct {
 
 	mu       sync.Mutex
 	texts    map[string]string // by label
-	requests map[string]int
-	faults   map[string]fault
+	requests map[string]int    // by operation
+	faults   map[string]fault  // by operation
 }
 
 // fault applies to the response: the request has its effect first, unless it is denied.
@@ -175,7 +176,9 @@ type api struct {
 	service *service
 }
 
-func (api) Find(context.Context, string) (int, error) { return 1, nil }
+const onlyZoneID = 1
+
+func (api) Find(context.Context, string) (int, error) { return onlyZoneID, nil }
 func (api) Close() error                              { return nil }
 func (api) Encode(*backend.RRset) int                 { return 0 }
 
@@ -192,7 +195,7 @@ func (a api) Read(ctx context.Context, _ string, _ *batchwrite.Content[int]) (in
 			return nil
 		})
 	})
-	return 1, c, err
+	return onlyZoneID, c, err
 }
 
 func (a api) Batches(_ context.Context, z *hosted.Zone[int, int], _ []backend.Change) batchwrite.Batches[int] {

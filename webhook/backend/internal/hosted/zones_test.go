@@ -11,32 +11,33 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
-// Lists are read when a zone is missing in them, and only as often as that can help.
+// Find searches cached lists of zones. It reads a list again only if no cached list has the zone, or after Forget.
 func TestFindReadsListsAgain(t *testing.T) {
 	t.Parallel()
 	errMissing := errors.New("no such zone")
 	lists := map[string][]string{"one": {"a.example"}, "two": {"b.example"}}
 	var requests []string
-	z := hosted.NewZones(time.Hour,
-		func(_ context.Context, id string) ([]string, error) {
-			requests = append(requests, id)
-			return slices.Clone(lists[id]), nil
-		},
-		func(_ context.Context, name string, list func(id string) ([]string, error)) (string, error) {
-			for _, id := range []string{"one", "two"} {
-				if names, err := list(id); err != nil || slices.Contains(names, name) {
-					return id, err
-				}
+	readList := func(_ context.Context, id string) ([]string, error) {
+		requests = append(requests, id)
+		return slices.Clone(lists[id]), nil
+	}
+	findListWithZone := func(_ context.Context, name string, list func(id string) ([]string, error)) (string, error) {
+		for _, id := range []string{"one", "two"} {
+			if names, err := list(id); err != nil || slices.Contains(names, name) {
+				return id, err
 			}
-			return "", &hosted.NotListed{Err: errMissing}
-		})
+		}
+		return "", &hosted.NotListed{Err: errMissing}
+	}
+	const cacheTime = time.Hour
+	z := hosted.NewZones(cacheTime, readList, findListWithZone)
 	defer z.Close()
 
 	for _, step := range []struct {
 		name     string
 		want     string // the list that has the zone; "": none
 		requests string // the lists that are read
-		change   func()
+		change   func() // runs before Find
 	}{
 		{name: "a.example", want: "one", requests: "one"},
 		{name: "a.example", want: "one"},
