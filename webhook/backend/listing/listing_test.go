@@ -88,7 +88,7 @@ func TestLastIgnoresListingsDuringAWrite(t *testing.T) {
 			t.Errorf("during the write Last returns %d, %v; want the listing from before the write", last, ok)
 		}
 		s.took = 20 * time.Second
-		abandon(t, c, s) // it ends after the write
+		abandon(t, c, s) // listing 3, which ends after the write
 		done()
 		time.Sleep(time.Minute)
 		if last, ok := c.Last("z"); !ok || last != 1 {
@@ -127,11 +127,11 @@ func TestAListingOutlivesItsCaller(t *testing.T) {
 		requireListing(t, c, s, 1)   // the next call gets the result
 		requireListing(t, c, s, 2)   // a later call lists again
 
-		abandon(t, c, s)
+		abandon(t, c, s)            // listing 3
 		time.Sleep(5 * time.Minute) // an old result is discarded
 		requireListing(t, c, s, 4)
-		abandon(t, c, s)
-		c.Changed("z") // a result from before a write is discarded
+		abandon(t, c, s) // listing 5
+		c.Changed("z")   // a result from before a write is discarded
 		requireListing(t, c, s, 6)
 	})
 }
