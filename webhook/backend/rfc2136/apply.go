@@ -70,7 +70,7 @@ func (r *run) step(ctx context.Context) error {
 
 	code, err := r.send(ctx, r.message)
 	switch {
-	case errors.Is(err, wire.ErrEchoed): // the zone shows whether the changes were made
+	case errors.Is(err, wire.ErrEchoed): // the response is not authenticated, so only the zone shows whether the changes were made
 		return r.resolve(ctx, n)
 	case isBadKey(err): // Knot also responds so to a name or type that the key may not change
 		return r.isolateRejected(ctx, n, wire.BadKey)
@@ -114,7 +114,7 @@ func (r *run) noteAccepted(n int) {
 	r.pending = r.pending[n:]
 	doubled := min(2*r.limit, len(r.pending))
 	r.limit = max(1, doubled)
-	r.maxUnits *= 2
+	r.maxUnits *= 2 // the session's limit after a timeout, which outlasts this run
 	if r.maxUnits > wire.MaxMessage {
 		r.maxUnits = 0 // no limit
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// With a low latency, smaller messages need less time in total.
+// With a low latency, smaller messages need less time in total. fill puts pending units, here one name each, into the next message,
+// and returns their number.
 func TestMessagesAreSmallerWithLowLatency(t *testing.T) {
 	t.Parallel()
 	const allUnits, smallMessage = 1000, 400

@@ -252,7 +252,7 @@ func (p *primaries) agreedContent(ctx context.Context) []backend.RRset {
 	if len(copies) == 0 {
 		return nil
 	}
-	agreed, _ := agree(copies)
+	agreed, _ := mergeCopies(copies)
 	return agreed
 }
 

@@ -28,9 +28,11 @@ func sets(text string) []backend.RRset {
 	return out
 }
 
+// A server that was excluded from writes gets the changes that it has missed. It also gets the records that external-dns owns on the other
+// servers, unless it has a manual record in their place. Nothing is deleted only because the other servers lack it.
 func TestAnExcludedServerGetsMissedChangesAndOwnedRecords(t *testing.T) {
 	for name, c := range map[string]struct {
-		existing, others string
+		existing, others string   // the zone on the excluded server, and on the other servers
 		missedChanges    string   // "www A -" is a deletion
 		want             []string // each change as "name type: old > new in unit"; "-" is no record, and "own" is the ownership text
 	}{
@@ -94,7 +96,7 @@ func TestAnExcludedServerGetsMissedChangesAndOwnedRecords(t *testing.T) {
 	}
 }
 
-// successfulChanges returns the changes without an error.
+// successfulChanges returns copies of the changes without an error. They have only the new RRset or, for a deletion, the key.
 func TestSuccessfulChangesOmitFailedChanges(t *testing.T) {
 	a, b, c := rrset("a", "A", "1"), rrset("b", "A", "1"), rrset("c", "A", "1")
 	units := []*unit{{changes: []backend.Change{{New: a}, {Old: b}}}, {changes: []backend.Change{{Old: c, New: c}}}}
@@ -105,7 +107,7 @@ func TestSuccessfulChangesOmitFailedChanges(t *testing.T) {
 		"all":             {nil, []backend.Change{{New: a}, {Old: &backend.RRset{Key: b.Key}}, {New: c}}},
 		"one refused":     {&backend.Error{Key: a.Key}, []backend.Change{{Old: &backend.RRset{Key: b.Key}}, {New: c}}},
 		"not all in time": {&backend.Error{Key: b.Key, Rest: []backend.Key{c.Key}}, []backend.Change{{New: a}}},
-		"nothing":         {&backend.Error{}, nil},
+		"nothing":         {&backend.Error{}, nil}, // an error without a key is about the whole zone
 	} {
 		if diff := cmp.Diff(x.want, successfulChanges(units, x.err)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

@@ -29,10 +29,10 @@ func (g GSSTSIG) negotiatedKey(s *server, login *gss.Login) newKey {
 				return nil, err
 			}
 			key, err := s.negotiate(ctx, conn, service, ticket)
-			if !errors.As(err, new(*responseError)) {
+			if isRejected := errors.As(err, new(*responseError)); !isRejected {
 				return key, err
 			}
-			ticket.Refuse()
+			ticket.Refuse() // the next Get requests a new ticket
 			if !cached {
 				return nil, err
 			}
@@ -82,9 +82,9 @@ func contextEnd(now, ticketEnd time.Time, lifetime, maxAge time.Duration) time.T
 	if reported := now.Add(lifetime); lifetime > 0 && reported.Before(expiry) {
 		expiry = reported
 	}
-	end := gss.Renewal(now, expiry)
-	if forgotten := now.Add(maxAge); maxAge > 0 && forgotten.Before(end) {
-		return forgotten
+	end := gss.Renewal(now, expiry) // early enough for running requests to complete
+	if endOfMaxAge := now.Add(maxAge); maxAge > 0 && endOfMaxAge.Before(end) {
+		return endOfMaxAge
 	}
 	return end
 }

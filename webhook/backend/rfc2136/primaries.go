@@ -10,6 +10,9 @@ import (
 )
 
 // primaries is one zone on all its servers. Active servers are read and written; at least one server is always active.
+//
+// Independent servers are all active, except those that are excluded after a failure. Of servers that replicate the zone, only one is
+// active. A server is identified by its index in sessions.
 type primaries struct {
 	zone     string
 	sessions []*session
@@ -19,8 +22,8 @@ type primaries struct {
 	activeReplica int                           // index of the only server in use, if all are replicas
 	excluded      []*exclusion                  // indexed like sessions; nil for an active server
 	copies        [][]backend.RRset             // the servers' RRsets when they were last compared
-	agreed        []backend.RRset               // the result of that comparison
-	disputed      map[backend.Key]backend.RRset // those of agreed whose values differ between the servers
+	merged        []backend.RRset               // the result of that comparison
+	disputed      map[backend.Key]backend.RRset // those of merged whose values differ between the servers
 }
 
 // isReplicated reports whether the servers replicate the zone among themselves, so that only one of them is used at a time.
@@ -41,10 +44,10 @@ func (p *primaries) each(servers []int, f func(i int, s *session)) {
 
 // query runs a query on every active server and returns the servers that are still active afterwards: a server that fails while another
 // responds is excluded. If the servers replicate the zone, they are tried in turn until a server responds.
-func (p *primaries) query(ctx context.Context, query func(i int, s *session) error) ([]int, error) {
+func (p *primaries) query(ctx context.Context, send func(i int, s *session) error) ([]int, error) {
 	var errs []error
 	for {
-		active, err := p.queryOnce(ctx, query)
+		active, err := p.queryOnce(ctx, send)
 		if err == nil {
 			return active, nil
 		}
@@ -56,11 +59,11 @@ func (p *primaries) query(ctx context.Context, query func(i int, s *session) err
 	}
 }
 
-func (p *primaries) queryOnce(ctx context.Context, query func(i int, s *session) error) ([]int, error) {
+func (p *primaries) queryOnce(ctx context.Context, send func(i int, s *session) error) ([]int, error) {
 	asked := p.activeServers()
 	errs := make([]error, len(p.sessions))
 	p.each(asked, func(i int, s *session) {
-		errs[i] = s.query(ctx, func() error { return query(i, s) })
+		errs[i] = s.query(ctx, func() error { return send(i, s) })
 	})
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -97,8 +100,8 @@ func (p *primaries) joinQueryErrors(asked []int, errs []error) error {
 // probe checks that the servers respond and that their serials have not gone backwards.
 func (p *primaries) probe(ctx context.Context) error {
 	_, err := p.query(ctx, func(_ int, s *session) error {
-		v, _, err := s.querySOA(ctx)
-		if err == nil && s.copy != nil && Newer(s.copy.version.Serial, v.Serial) {
+		current, _, err := s.querySOA(ctx)
+		if err == nil && s.copy != nil && Newer(s.copy.version.Serial, current.Serial) {
 			err = errRolledBack
 		}
 		return err
@@ -108,12 +111,12 @@ func (p *primaries) probe(ctx context.Context) error {
 
 // list reads the zone from the active servers and merges their RRsets. If none has changed, it returns the previous result.
 func (p *primaries) list(ctx context.Context) ([]backend.RRset, error) {
-	all := make([][]backend.RRset, len(p.sessions))
+	byServer := make([][]backend.RRset, len(p.sessions))
 	active, err := p.query(ctx, func(i int, s *session) error {
 		if err := s.refresh(ctx); err != nil {
 			return err
 		}
-		all[i] = s.copy.sets
+		byServer[i] = s.copy.sets
 		if s.rolledBack {
 			s.rolledBack = false // it is reported once
 			return errRolledBack
@@ -126,15 +129,15 @@ func (p *primaries) list(ctx context.Context) ([]backend.RRset, error) {
 
 	copies := make([][]backend.RRset, 0, len(active))
 	for _, i := range active {
-		copies = append(copies, all[i])
+		copies = append(copies, byServer[i])
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !slices.EqualFunc(copies, p.copies, sameSlice) {
-		p.agreed, p.disputed = agree(copies)
+		p.merged, p.disputed = mergeCopies(copies)
 		p.copies = copies
 	}
-	return p.agreed, nil
+	return p.merged, nil
 }
 
 // sameSlice compares by identity. A session keeps its slice as long as the zone is unchanged.
@@ -196,32 +199,32 @@ func (p *primaries) unitsFor(s *session, units []*unit) []*unit {
 	return out
 }
 
-// agree merges the RRsets of the servers. If an RRset differs in values or TTL, or is missing on a server, all its values are returned
+// mergeCopies merges the servers' RRsets. If an RRset differs in values or TTL, or is missing on a server, all its values are returned
 // without a TTL. This never equals the desired RRset, so the next synchronization writes it to all servers, or deletes it from all.
 // disputed has those of the returned RRsets that differ in more than their TTL.
-func agree(copies [][]backend.RRset) (agreed []backend.RRset, disputed map[backend.Key]backend.RRset) {
+func mergeCopies(copies [][]backend.RRset) (merged []backend.RRset, disputed map[backend.Key]backend.RRset) {
 	if len(copies) == 1 {
 		return copies[0], nil
 	}
 	byKey := groupByKey(copies)
-	agreed = make([]backend.RRset, 0, len(byKey))
+	merged = make([]backend.RRset, 0, len(byKey))
 	disputed = map[backend.Key]backend.RRset{}
 	for key, versions := range byKey {
 		first := versions[0]
 		differs := func(r *backend.RRset) bool { return r == nil || !r.Same(first) || r.TTL != first.TTL }
 		if !slices.ContainsFunc(versions, differs) {
-			agreed = append(agreed, *first)
+			merged = append(merged, *first)
 			continue
 		}
 
 		union := backend.RRset{Key: key, Values: allValues(versions)}
-		agreed = append(agreed, union)
+		merged = append(merged, union)
 		hasOtherValues := func(r *backend.RRset) bool { return !r.Same(first) }
 		if slices.ContainsFunc(versions, hasOtherValues) {
 			disputed[key] = union
 		}
 	}
-	return agreed, disputed
+	return merged, disputed
 }
 
 // allValues returns the values that any version of an RRset has, sorted.

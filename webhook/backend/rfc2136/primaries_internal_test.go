@@ -68,12 +68,14 @@ func (p *primary) serve(w dns.ResponseWriter, q *dns.Msg) {
 		m.Rcode = p.update(q)
 	} else {
 		m.Authoritative = true
-		m.Answer = p.transfer(q.Question[0].Qtype != dns.TypeSOA)
+		isTransfer := q.Question[0].Qtype != dns.TypeSOA
+		m.Answer = p.answerRecords(isTransfer)
 	}
 	_ = w.WriteMsg(m)
 }
 
-func (p *primary) transfer(whole bool) []dns.RR {
+// answerRecords returns the whole zone for a transfer, and otherwise only the SOA record.
+func (p *primary) answerRecords(isTransfer bool) []dns.RR {
 	record := func(line string) dns.RR {
 		rr, err := dns.NewRR(line)
 		if err != nil {
@@ -82,7 +84,7 @@ func (p *primary) transfer(whole bool) []dns.RR {
 		return rr
 	}
 	soa := record(fmt.Sprintf("%s. 60 SOA ns.%[1]s. hostmaster.%[1]s. %d 60 60 60 60", testZone, p.serial))
-	if !whole {
+	if !isTransfer {
 		return []dns.RR{soa}
 	}
 	out := []dns.RR{soa}
@@ -374,7 +376,7 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 		f.restart()
 		defer func() { _ = f.backend.Close() }()
 
-		published := make([]content, len(f.servers)) // records that must not disappear
+		published := make([]content, len(f.servers)) // by server: records that must not disappear
 		for range rapid.IntRange(1, 25).Draw(rt, "steps") {
 			i := rapid.IntRange(0, len(f.servers)-1).Draw(rt, "server")
 			s := f.servers[i]

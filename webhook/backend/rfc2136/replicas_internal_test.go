@@ -51,6 +51,7 @@ func TestDomainControllersAreUsedOneAtATime(t *testing.T) {
 	requireListed(a)
 	requireHeld(second) // nothing
 
+	// The record is replicated, and the first server fails. The second one takes over, and stays in use after the first one is back.
 	replicated, _ := first.state()
 	second.set(func() {
 		second.sets = replicated
@@ -64,6 +65,7 @@ func TestDomainControllersAreUsedOneAtATime(t *testing.T) {
 	requireHeld(first, a)
 	requireHeld(second, a, other)
 
+	// If both fail, the error names both, and neither is excluded.
 	for _, p := range []*primary{first, second} {
 		p.set(func() { p.down = true })
 	}
@@ -85,6 +87,8 @@ func TestAChangeIsSentToOneDomainController(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.Close()
+
+	// The session of the first server is locked, so that the write waits for it.
 	p := b.primaries(testZone)
 	busy := p.sessions[0]
 	if err := busy.acquire(t.Context()); err != nil {
@@ -94,10 +98,12 @@ func TestAChangeIsSentToOneDomainController(t *testing.T) {
 	go func() {
 		done <- b.Apply(t.Context(), testZone, []backend.Change{{New: rrset("a.example.org", "A", "192.0.2.1")}})
 	}()
-	for !b.applied.Load() { // the changes are sent to the first one
+	for !b.applied.Load() { // until Apply has begun
 		time.Sleep(time.Millisecond)
 	}
-	time.Sleep(10 * time.Millisecond)
+	time.Sleep(10 * time.Millisecond) // lets Apply choose the first server
+
+	// Switch to the second server, as a failed query would, and let the write continue.
 	p.mu.Lock()
 	p.activeReplica = 1
 	p.mu.Unlock()

@@ -43,23 +43,23 @@ type session struct {
 	scope  *scope
 	sem    *semaphore.Weighted // protects the fields below
 
-	conn             net.Conn  // nil: not connected
-	key              *wire.Key // signs the messages on conn
-	renewed          bool      // key was renewed after an unsigned rejection
-	counted          bool      // conn is counted in Zones.openConns
-	in               *bufio.Reader
-	answered         bool // a response was received on conn
-	out, buf         []byte
-	copy             *zoneCopy     // nil: not transferred yet
-	lastChange       lastChange    // the last accepted change, which copy may not contain yet
-	rolledBack       bool          // copy has an older serial than the previous copy, and this is not reported yet
-	copyConn         net.Conn      // the connection that copy was read from
-	lastFullTransfer time.Time     // time of the last full transfer
-	keepsSOATTL      bool          // the server ignores the TTL of the SOA in updates
-	maxUnits         int           // maximum number of units in one message, reduced after a timeout; 0: no limit
-	roundTrip        time.Duration // duration of the last SOA query; 0: unknown
-	timeoutErr       error         // the error of the last query to which the server did not respond
-	timeoutAt        time.Time
+	conn                  net.Conn  // nil: not connected
+	key                   *wire.Key // signs the messages on conn
+	renewedAfterRejection bool      // key was renewed after an unsigned rejection
+	counted               bool      // conn is counted in Zones.openConns
+	in                    *bufio.Reader
+	answered              bool // a response was received on conn
+	out, buf              []byte
+	copy                  *zoneCopy     // nil: not transferred yet
+	lastChange            lastChange    // the last accepted change, which copy may not contain yet
+	rolledBack            bool          // copy has an older serial than the previous copy, and this is not reported yet
+	copyConn              net.Conn      // the connection that copy was read from
+	lastFullTransfer      time.Time     // time of the last full transfer
+	keepsSOATTL           bool          // the server ignores the TTL of the SOA in updates
+	maxUnits              int           // maximum number of units in one message, reduced after a timeout; 0: no limit
+	roundTrip             time.Duration // duration of the last SOA query; 0: unknown
+	timeoutErr            error         // the error of the last query to which the server did not respond
+	timeoutAt             time.Time
 }
 
 func newSession(s *server, zone string, sc *scope) *session {
@@ -139,14 +139,14 @@ func (s *session) request(ctx context.Context, build buildMessage) (*answer, err
 		}
 
 		// Windows sends an unsigned rejection if it has deleted the GSS context. One new key shows whether that is the cause.
-		needsNewKey := reused && !s.renewed && a.unsignedRejection
+		needsNewKey := reused && !s.renewedAfterRejection && a.unsignedRejection
 		if !needsNewKey {
 			return a, nil
 		}
 		if err := s.renew(ctx); err != nil {
 			return nil, err
 		}
-		s.renewed = true
+		s.renewedAfterRejection = true
 	}
 }
 
@@ -274,7 +274,7 @@ func (s *session) connect(ctx context.Context) error {
 
 // renew gets a new key. It keeps the connection if possible, because a new connection requires a full transfer of the zone.
 func (s *session) renew(ctx context.Context) error {
-	s.renewed = false
+	s.renewedAfterRejection = false
 	if s.conn == nil {
 		return s.openConnection(ctx)
 	}

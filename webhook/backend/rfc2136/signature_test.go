@@ -46,7 +46,7 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 	}
 
 	c := rfc2136.Config{Servers: []string{f.addr}, TSIG: rfc2136.TSIG{Name: "key", SecretFile: path}}
-	for name, open := range map[string]func() (ask func() error, end func() error){
+	for name, open := range map[string]func() (query func() error, closeClient func() error){
 		"a zone's connection": func() (func() error, func() error) {
 			b, err := rfc2136.New(c)
 			if err != nil {
@@ -70,17 +70,17 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 	} {
 		f.key.Secret = secret
 		write(secret)
-		ask, end := open()
-		if err := ask(); err != nil {
+		query, closeClient := open()
+		if err := query(); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 
 		write(newSecret)
 		rotateAtNextQuery.Store(true)
-		if err := ask(); err != nil {
+		if err := query(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if err := end(); err != nil {
+		if err := closeClient(); err != nil {
 			t.Error(err)
 		}
 	}
@@ -131,21 +131,21 @@ func TestManyMessagesWithEchoedSignatures(t *testing.T) {
 	f := startFake(t, nil)
 	f.key = rfc2136.TSIG{Name: "key", Secret: secret}
 	var mu sync.Mutex
-	var held []dns.RR
+	var stored []dns.RR
 	f.answer = func(q *dns.Msg) []*dns.Msg {
 		mu.Lock()
 		defer mu.Unlock()
 		if q.Opcode == dns.OpcodeUpdate {
-			held = append(held, q.Ns...)
+			stored = append(stored, q.Ns...)
 			return confirmWithEchoedSignature(q)
 		}
-		soa := message(t, q, fmt.Sprintf("SOA %d", len(held)+1))
+		soa := message(t, q, fmt.Sprintf("SOA %d", len(stored)+1))
 		if q.Question[0].Qtype == dns.TypeSOA {
 			return []*dns.Msg{soa}
 		}
 		// A transfer, with one message for each of the large records.
 		all := []*dns.Msg{soa}
-		for _, rr := range held {
+		for _, rr := range stored {
 			m := new(dns.Msg).SetReply(q)
 			m.Answer = []dns.RR{rr}
 			all = append(all, m)
@@ -159,7 +159,7 @@ func TestManyMessagesWithEchoedSignatures(t *testing.T) {
 	defer b.Close()
 
 	var changes []backend.Change
-	for i := range 80 {
+	for i := range 80 { // 800 kB in all, and a message has at most 64 kB
 		set := backend.RRset{
 			Key:    backend.Key{Name: fmt.Sprintf("t%d.%s", i, zone), Type: "TXT"},
 			TTL:    time.Minute,
@@ -178,10 +178,10 @@ func TestAnUnsignedRejectionIsRetriedOnce(t *testing.T) {
 	t.Parallel()
 	for _, code := range []int{dns.RcodeRefused, dns.RcodeNotAuth} {
 		for _, echoes := range []bool{false, true} {
-			for _, forgot := range []bool{true, false} {
-				t.Run(fmt.Sprintf("%s, echoed %t, forgotten %t", dns.RcodeToString[code], echoes, forgot), func(t *testing.T) {
+			for _, forgotContext := range []bool{true, false} {
+				t.Run(fmt.Sprintf("%s, echoed %t, forgotten %t", dns.RcodeToString[code], echoes, forgotContext), func(t *testing.T) {
 					t.Parallel()
-					checkUnsignedRejection(t, code, echoes, forgot)
+					checkUnsignedRejection(t, code, echoes, forgotContext)
 				})
 			}
 		}
@@ -190,7 +190,7 @@ func TestAnUnsignedRejectionIsRetriedOnce(t *testing.T) {
 
 // checkUnsignedRejection updates a server that rejects with the code: only the first update if it forgot the context, otherwise all. With
 // echoes, a rejection repeats the signature of the request; without, it has none.
-func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
+func checkUnsignedRejection(t *testing.T, code int, echoes, forgotContext bool) {
 	f := startFake(t, nil)
 	key := rfc2136.TSIG{Name: "key", Secret: secret}
 	var updates atomic.Int64
@@ -199,7 +199,7 @@ func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
 		if q.Opcode != dns.OpcodeUpdate {
 			return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")}
 		}
-		if n := updates.Add(1); forgot && n > 1 {
+		if n := updates.Add(1); forgotContext && n > 1 {
 			return rcode(q, dns.RcodeSuccess)
 		}
 		f.key = rfc2136.TSIG{} // the rejection is not signed
@@ -225,14 +225,14 @@ func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
 	}
 
 	withRetry, err := apply()
-	wantSuccess := forgot
+	wantSuccess := forgotContext
 	if succeeded := err == nil; succeeded != wantSuccess {
 		t.Fatalf("after %d messages: %v", withRetry, err)
 	}
 
 	// If the new key has not helped, the next update is not retried with yet another key, so it takes one message less.
 	withoutRetry, err := apply()
-	if forgot {
+	if forgotContext {
 		return
 	}
 	if err == nil || withoutRetry != withRetry-1 {

@@ -202,7 +202,7 @@ func unusualData(existing *zoneCopy, name string, t wire.Type) [][]byte {
 	if existing == nil { // the zone has not been transferred yet
 		return nil
 	}
-	return existing.unusual[key{name, t}]
+	return existing.verbatimData[key{name, t}]
 }
 
 // differOnlyInCase reports whether two of the values differ only in case.

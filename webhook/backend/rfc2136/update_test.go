@@ -50,6 +50,7 @@ func inUnit(unit string, c backend.Change) backend.Change {
 //	add NAME TYPE VALUE     adds one record
 func sections(m *dns.Msg) []string {
 	var out []string
+	// In an UPDATE, the answer section has the prerequisites, the authority section (Ns) has the changes, and the class is the verb.
 	for _, rr := range m.Answer {
 		h := rr.Header()
 		verb := map[uint16]string{dns.ClassNONE: "none", dns.ClassANY: "some", dns.ClassINET: "is"}[h.Class]
@@ -164,6 +165,8 @@ func TestEveryChangeHasPrerequisites(t *testing.T) {
 	}
 }
 
+// The first update requires unused names, and fails. The transfer shows that www only has a TXT record, and that the record of done already
+// exists. So the second update only adds www, with prerequisites for single types.
 func TestApplyReadsTheZoneIfANameIsInUse(t *testing.T) {
 	t.Parallel()
 	updates := 0

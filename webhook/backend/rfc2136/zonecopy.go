@@ -16,9 +16,9 @@ type zoneCopy struct {
 	version wire.Version
 	sets    []backend.RRset // returned to callers: never modified, only replaced
 	index   map[key]int32   // index of each RRset in sets
-	// unusual contains the wire data of RRsets that cannot be derived from their values, such as TXT records that are split into strings
+	// verbatimData contains the wire data of RRsets that cannot be derived from their values, such as TXT records that are split into strings
 	// in an unusual way. A prerequisite must repeat the data exactly.
-	unusual map[key][][]byte
+	verbatimData map[key][][]byte
 
 	multiValue []int32 // while loading: indexes of the sets with more than one value
 	memory     int     // estimated size of the loaded records, see recordMemory
@@ -33,7 +33,7 @@ type key struct {
 func newZoneCopy(zone string, sc *scope, size int) *zoneCopy {
 	return &zoneCopy{
 		zone: zone, scope: sc, sets: make([]backend.RRset, 0, size),
-		index: make(map[key]int32, size), unusual: map[key][][]byte{},
+		index: make(map[key]int32, size), verbatimData: map[key][][]byte{},
 	}
 }
 
@@ -87,7 +87,7 @@ func (c *zoneCopy) load(r *wire.Record) error {
 
 // keepUnusual maintains c.unusual for a loaded record. As soon as one record of an RRset is unusual, the data of all its records is stored.
 func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) {
-	data, stored := r.Unusual(), c.unusual[k]
+	data, stored := r.Unusual(), c.verbatimData[k]
 	isUnusual, followsUnusual := data != nil, stored != nil
 	if !isUnusual && !followsUnusual {
 		return nil
@@ -102,7 +102,7 @@ func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) 
 			return err
 		}
 	}
-	c.unusual[k] = append(stored, data)
+	c.verbatimData[k] = append(stored, data)
 	return nil
 }
 
@@ -195,7 +195,7 @@ func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
 	}
 	p.memory += recordMemory(r.Name, value)
 	k := key{r.Name, r.Type}
-	if p.base.unusual[k] != nil || r.Unusual() != nil {
+	if p.base.verbatimData[k] != nil || r.Unusual() != nil {
 		return nil, "", errDiverged // only a full transfer stores unusual data
 	}
 
@@ -253,7 +253,9 @@ func (p *patch) put(set backend.RRset) {
 // commit returns the later version of the zone. RRsets that were returned to callers do not change. The base must not be used
 // afterwards.
 func (p *patch) commit(v wire.Version) *zoneCopy {
-	next := &zoneCopy{zone: p.base.zone, scope: p.base.scope, version: v, sets: <-p.sets, index: p.base.index, unusual: p.base.unusual}
+	next := &zoneCopy{
+		zone: p.base.zone, scope: p.base.scope, version: v, sets: <-p.sets, index: p.base.index, verbatimData: p.base.verbatimData,
+	}
 	for k, edited := range p.edits {
 		if len(edited.Values) == 0 {
 			next.deleteSet(k)

@@ -10,8 +10,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
+// A server reports its time in whole seconds. Its clock may be right if that second overlaps the time between query and response.
+// sent and received are our times relative to the server's time, and want is how far the server is ahead.
 func TestSkewIsZeroWhereAClockMayBeRight(t *testing.T) {
-	second := time.Unix(1_800_000_000, 0)
+	serverTime := time.Unix(1_800_000_000, 0)
 	for _, c := range []struct{ sent, received, want time.Duration }{
 		{sent: 0, received: 0, want: 0},
 		{sent: 0, received: 999 * time.Millisecond, want: 0},
@@ -22,12 +24,13 @@ func TestSkewIsZeroWhereAClockMayBeRight(t *testing.T) {
 		{sent: 4 * time.Second, received: 5 * time.Second, want: -3 * time.Second},
 		{sent: -time.Hour, received: -time.Hour, want: time.Hour},
 	} {
-		if got := skew(second.Add(c.sent), second.Add(c.received), second); got != c.want {
+		if got := skew(serverTime.Add(c.sent), serverTime.Add(c.received), serverTime); got != c.want {
 			t.Errorf("asked at %s and answered at %s of a second: %s, want %s", c.sent, c.received, got, c.want)
 		}
 	}
 }
 
+// The sibling of a name is an unused name for which the same wildcard would answer.
 func TestOnlyNamesInTheZoneHaveSiblings(t *testing.T) {
 	for name, want := range map[string]string{
 		"www.example.org": unusedLabel + ".example.org", "a.b.example.org": unusedLabel + ".b.example.org",
@@ -77,6 +80,7 @@ func TestZoneScopeOmitsTypesThatServersCreate(t *testing.T) {
 // FuzzAnswer reads any message as the response to a query. It must not panic, and may only return an RRset from an authoritative
 // response or a referral of the zone.
 func FuzzAnswer(f *testing.F) {
+	// sections has one record, or "", for each of the answer, authority and additional sections.
 	seed := func(authority bool, sections ...string) {
 		m := new(dns.Msg).SetQuestion("www.example.org.", dns.TypeA)
 		m.Response, m.Authoritative = true, authority
@@ -122,7 +126,7 @@ func FuzzAnswer(f *testing.F) {
 		}
 		for _, rr := range m.Ns {
 			if ns, ok := rr.(*dns.NS); ok && dns.CanonicalName(ns.Hdr.Name) == "www.example.org." && len(m.Answer) == 0 {
-				return
+				return // a referral, in which the address is glue
 			}
 		}
 		t.Fatalf("%v has no authority and is no referral", &m)

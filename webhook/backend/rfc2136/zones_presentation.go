@@ -19,7 +19,7 @@ func Presentation(typ, value string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("type %q is unknown: must be a name such as AAAA, or TYPE with its number", typ)
 	}
-	if t.HasText() {
+	if isSupportedByCanonical := t.HasText(); isSupportedByCanonical {
 		const anyName = "x" // only the value is used
 		r, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: anyName, Type: t.String()}, Values: []string{value}})
 		if err != nil {
@@ -28,6 +28,7 @@ func Presentation(typ, value string) (string, error) {
 		value = r.Values[0]
 	}
 
+	// Converting to the wire format and back removes all differences in spelling.
 	data, err := wire.AppendData(nil, t, value)
 	if err != nil {
 		return "", err

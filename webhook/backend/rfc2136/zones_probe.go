@@ -36,11 +36,11 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 	for _, r := range replies {
 		var refused *wire.SignatureError
 		switch {
-		case errors.As(r.err, &refused) && !refused.Server.IsZero():
+		case errors.As(r.err, &refused) && !refused.Server.IsZero(): // the server rejects our time, and reports its own
 			id.Skew = skew(r.sent, r.received, refused.Server)
 		case r.err != nil:
 			return Identity{}, z.failed("rfc2136: probe", "", r.err)
-		case !r.signed.IsZero():
+		case !r.signed.IsZero(): // the signature of the response has the server's time
 			id.Skew = skew(r.sent, r.received, r.signed)
 		}
 	}
@@ -55,13 +55,15 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 	return id, nil
 }
 
-// skew returns how far the server's clock is ahead, given the second that it showed between sent and received; 0 if it may be correct.
-func skew(sent, received, second time.Time) time.Duration {
-	switch next := second.Add(time.Second); {
-	case second.After(received):
-		return second.Sub(received).Round(time.Second)
-	case next.Before(sent):
-		return next.Sub(sent).Round(time.Second)
+// skew returns how far the server's clock is ahead, or 0 if it may be correct. The server has read its clock between sent and received,
+// and has rounded serverTime down to a whole second.
+func skew(sent, received, serverTime time.Time) time.Duration {
+	earliest, latest := serverTime, serverTime.Add(time.Second)
+	switch {
+	case earliest.After(received):
+		return earliest.Sub(received).Round(time.Second)
+	case latest.Before(sent):
+		return latest.Sub(sent).Round(time.Second)
 	}
 	return 0
 }

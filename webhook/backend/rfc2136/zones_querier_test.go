@@ -29,6 +29,7 @@ func byNumber(t *testing.T, q *dns.Msg) *dns.Msg {
 	return authoritative(t, q, host+" 60 A 192.0.2."+strings.TrimPrefix(host, "host"))
 }
 
+// numbered returns the RRsets of host0, host1 and so on, with the addresses of byNumber.
 func numbered(n int) []backend.RRset {
 	sets := make([]backend.RRset, n)
 	for i := range sets {
@@ -61,13 +62,14 @@ func TestResponsesMayArriveInAnyOrder(t *testing.T) {
 	}
 }
 
+// The server closes the connection once during three batches of 100 queries. All must be answered, and not all may be repeated.
 func TestAClosedConnectionIsReplaced(t *testing.T) {
 	t.Parallel()
 	answered := 0
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		answered++
 		if answered == 150 { // in the middle of the second batch
-			return nil
+			return nil // closes the connection
 		}
 		return []*dns.Msg{byNumber(t, q)}
 	})
@@ -124,7 +126,7 @@ func TestOnlyTheUnansweredQueryTimesOut(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		if strings.HasPrefix(q.Question[0].Name, "host0.") {
-			return []*dns.Msg{}
+			return []*dns.Msg{} // no response, and the connection stays open
 		}
 		return []*dns.Msg{byNumber(t, q)}
 	})
@@ -146,6 +148,8 @@ func TestOnlyTheUnansweredQueryTimesOut(t *testing.T) {
 
 const secret = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
 
+// Probe finds a small skew in the signature of a response, and a large one in the error BADTIME. Signatures have whole seconds, so the
+// result may be slightly off. Unlike Probe, other queries fail if the skew is too large.
 func TestProbeMeasuresClockSkew(t *testing.T) {
 	t.Parallel()
 	const permittedSkew = 5 * time.Minute
@@ -168,8 +172,9 @@ func TestProbeMeasuresClockSkew(t *testing.T) {
 				return []*dns.Msg{m}
 			}
 			if c.ahead.Abs() < permittedSkew {
-				return rcode(q, dns.RcodeRefused)
+				return rcode(q, dns.RcodeRefused) // the fake signs it with its own time
 			}
+			// The error BADTIME has the time of the server in six bytes of OtherData (RFC 8945 §5.2.3).
 			m := new(dns.Msg).SetRcode(q, dns.RcodeNotAuth)
 			m.Extra = []dns.RR{&dns.TSIG{
 				Hdr: dns.RR_Header{Name: "key.", Rrtype: dns.TypeTSIG, Class: dns.ClassANY}, Algorithm: dns.HmacSHA256, OrigId: q.Id,
@@ -193,6 +198,7 @@ func TestProbeMeasuresClockSkew(t *testing.T) {
 	}
 }
 
+// The client has a key, but the server does not sign. Its statements about names are rejected; only REFUSED and SERVFAIL are accepted.
 func TestAnUnsignedAnswerIsNotTrusted(t *testing.T) {
 	t.Parallel()
 	for code, trusted := range map[int]bool{

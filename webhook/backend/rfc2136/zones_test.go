@@ -43,10 +43,12 @@ func TestNewZonesRequiresExactlyOneServer(t *testing.T) {
 	}
 }
 
+// Transfer returns all records except those of DNSSEC and of other zones. Later calls only fetch what has changed.
 func TestTransferReturnsTheWholeZone(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		if q.Question[0].Qtype == dns.TypeIXFR {
+			// From serial 1 to 2, the CAA record is deleted and ns2 is added.
 			return transfers{{"SOA 2", "SOA 1", `@ 60 CAA 0 issue "x"`, "SOA 2", "@ 60 NS ns2", "SOA 2"}}.to(t, q)
 		}
 		if q.Question[0].Qtype == dns.TypeSOA {
@@ -95,6 +97,8 @@ func TestTransferReturnsTheWholeZone(t *testing.T) {
 	}
 }
 
+// Servers ignore the deletion of all NS records of the apex, so these are removed one by one. If only the TTL changes, a temporary record
+// is added and removed, too. In want, "is" is a prerequisite, "remove" deletes one record, and "delete" a whole RRset.
 func TestApexNSRecordsAreAddedBeforeOthersAreDeleted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -250,6 +254,7 @@ func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 	}
 }
 
+// The SOA is changed although the server refuses the other change of its unit. A second, malformed SOA change is rejected alone.
 func TestAnSOAChangeIsIndependentOfItsUnit(t *testing.T) {
 	t.Parallel()
 	s := &soaServer{writes: true}
