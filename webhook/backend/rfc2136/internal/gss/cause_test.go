@@ -59,7 +59,7 @@ func TestARejectedPasswordIsRetriedAfterADelay(t *testing.T) {
 func TestARejectedPasswordIsNotTriedForOtherServers(t *testing.T) {
 	t.Parallel()
 	login := NewLogin(func() (*client.Client, error) { return client.NewWithPassword("u", "R", "wrong", config.New()), nil })
-	_ = login.refused.note(
+	_ = login.lastRejected.note(
 		credentials.New("u", "R").WithPassword("wrong"), time.Now(),
 		explain(errors.New("KDC_ERR_PREAUTH_FAILED"), "u@R", "DNS/dc1"),
 	)

@@ -30,8 +30,8 @@ type Tickets struct {
 type Login struct {
 	user func() (*client.Client, error)
 
-	mu      sync.Mutex
-	refused rejectedSecret
+	mu           sync.Mutex
+	lastRejected rejectedSecret
 }
 
 // NewLogin returns a login. It calls user for each ticket, so that a changed password is used.
@@ -98,7 +98,7 @@ func (t *Tickets) fetch(now time.Time) (*Ticket, error) {
 		return nil, err
 	}
 	defer user.Destroy()
-	if err := t.login.refused.check(user.Credentials, now); err != nil {
+	if err := t.login.lastRejected.check(user.Credentials, now); err != nil {
 		return nil, err
 	}
 
@@ -112,7 +112,7 @@ func (t *Tickets) fetch(now time.Time) (*Ticket, error) {
 	const referrals, isRenewal = 0, false
 	login, err := user.ASExchange(realm, request, referrals)
 	if err != nil {
-		return nil, t.login.refused.note(user.Credentials, now, fail(err))
+		return nil, t.login.lastRejected.note(user.Credentials, now, fail(err))
 	}
 
 	service := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, t.service)
