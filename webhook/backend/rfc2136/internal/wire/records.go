@@ -23,12 +23,14 @@ func (r *Record) AppendValue(b []byte) ([]byte, error) {
 	return appendDataText(b, r.msg, r.off, r.end, r.Type)
 }
 
-// Unusual returns a copy of the data if AppendData would not return the same data for the text, otherwise nil. This is the case for TXT
-// records that are split into strings differently, and for upper-case names in types without our own text format.
+// Unusual returns a copy of the received data if AppendData cannot rebuild it from the record's text, otherwise nil. For example, the TXT
+// data "a" "b" has the text ab, which would be written as one string. In types without our own text format, names lose their upper case.
 func (r *Record) Unusual() []byte {
 	if !r.Type.HasText() {
-		if f := readOther(r.Type, r.msg, r.off, r.end); !bytes.Equal(f.raw, f.data) {
-			return bytes.Clone(f.raw)
+		other := readOther(r.Type, r.msg, r.off, r.end)
+		received, rebuilt := other.raw, other.data
+		if !bytes.Equal(received, rebuilt) {
+			return bytes.Clone(received)
 		}
 		return nil
 	}
