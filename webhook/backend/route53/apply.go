@@ -39,6 +39,7 @@ func (w writer) Form(c backend.Change) (backend.Change, error) {
 			c.Old = &old
 		}
 	}
+	// First the limits that all services have, then the forms that are specific to Route 53.
 	c, err := w.Zone.Form(c)
 	if err != nil || c.New == nil {
 		return c, err
@@ -178,7 +179,8 @@ func reasonOf(err error) batchwrite.Reason {
 		return batchwrite.Failed
 	case isFromSTS(err):
 		return batchwrite.Failed
-	case api.ErrorCode() == "InvalidChangeBatch": // only its messages, if there are any, contain the reason
+	case api.ErrorCode() == "InvalidChangeBatch":
+		// Route 53 has this one code for outdated and for invalid records. Only its messages, if there are any, tell them apart.
 		return batchwrite.Stale
 	case kind == backend.Rejected:
 		return batchwrite.Unfit
@@ -205,8 +207,8 @@ func mentionsEdit(text string, e edit) bool {
 	if e.After.Set.Alias() && mentions(text, wireName(e.After.Set.Values[0])) {
 		return true
 	}
-	isQuoted := func(v types.ResourceRecord) bool { return strings.Contains(text, " '"+aws.ToString(v.Value)+"'") }
-	return slices.ContainsFunc(e.After.Raw.ResourceRecords, isQuoted)
+	isQuotedInText := func(v types.ResourceRecord) bool { return strings.Contains(text, " '"+aws.ToString(v.Value)+"'") }
+	return slices.ContainsFunc(e.After.Raw.ResourceRecords, isQuotedInText)
 }
 
 // mentions reports whether a message contains a name: name='www.example.org.', or DNS name www.example.org.

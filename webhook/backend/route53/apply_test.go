@@ -141,6 +141,7 @@ func totalRequests(s *route53test.Server) (total int) {
 	return total
 }
 
+// Changes and listings need hardly more requests than the limits of Route 53 require.
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	const names = 10_000
@@ -239,8 +240,9 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 			if total > c.maxRequests {
 				t.Errorf("%d requests, want at most %d", total, c.maxRequests)
 			}
-			if got := list(t, b); len(got) != 2*297 {
-				t.Errorf("%d record sets exist, want %d", len(got), 2*297)
+			const wantSets = 2 * (300 - 3) // an address and an ownership record for each valid host
+			if got := list(t, b); len(got) != wantSets {
+				t.Errorf("%d record sets exist, want %d", len(got), wantSets)
 			}
 		})
 	}
@@ -306,6 +308,7 @@ func TestLostResponses(t *testing.T) {
 	}
 }
 
+// A failed request is repeated. If all its attempts fail, only the changes of that batch fail.
 func TestFailedRequests(t *testing.T) {
 	t.Parallel()
 	s, b, _, seen := start(t, route53test.Options{}, func(c *route53.Config) { c.Attempts = 3 })
@@ -313,7 +316,7 @@ func TestFailedRequests(t *testing.T) {
 	unavailable := route53test.Fault{Operation: "ChangeResourceRecordSets", Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable"}
 
 	// Faults that end before the third attempt are only visible to the observer.
-	unavailable.After, unavailable.Times = 2, 2
+	unavailable.After, unavailable.Times = 2, 2 // two requests pass, and then two fail
 	s.Inject(unavailable)
 	s.Inject(route53test.Busy(1))
 	s.Inject(route53test.Throttled("ListResourceRecordSets", 2))
@@ -350,7 +353,7 @@ func TestFailedRequests(t *testing.T) {
 	}
 }
 
-// The error is returned before the timeout.
+// If throttling does not end, Apply gives up before the deadline, with a temporary error that names the cause.
 func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	t.Parallel()
 	s, b, _, _ := start(t, route53test.Options{}, func(c *route53.Config) { c.Attempts = 1000 })
@@ -374,6 +377,7 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	}
 }
 
+// If another client has changed many records since the listing, the conflicts are found with few requests, and all other changes are made.
 func TestManyChangesByOthers(t *testing.T) {
 	t.Parallel()
 	for _, terse := range []bool{false, true} {

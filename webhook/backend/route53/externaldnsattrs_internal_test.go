@@ -7,6 +7,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// The properties aws/* of external-dns's own provider become attributes of this backend. Their routing policy is ignored if the record
+// has one in this backend's attributes, or has no set identifier.
 func TestPropertiesOfTheProviderOfExternalDNS(t *testing.T) {
 	type attrs = map[string]string
 	for name, c := range map[string]struct {
@@ -23,6 +25,8 @@ func TestPropertiesOfTheProviderOfExternalDNS(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, got.Attrs, c.want)
 		}
 	}
+
+	// A property can also restrict a record to one hosted zone.
 	pinned := backend.RRset{Attrs: attrs{attrOnlyZone: "/hostedzone/Z1"}}
 	if checkOnlyZone(pinned, "Z1") != nil || checkOnlyZone(pinned, "Z2") == nil {
 		t.Error("only hosted zone Z1 should get the record")

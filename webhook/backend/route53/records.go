@@ -29,11 +29,11 @@ func (a *account) Read(ctx context.Context, name string, last *content) (hostedZ
 	if err != nil {
 		return z, nil, err
 	}
-	size := 0
+	expectedCount := 0
 	if last != nil {
-		size = last.Count
+		expectedCount = last.Count
 	}
-	c := batchwrite.NewContent[*types.ResourceRecordSet](size)
+	c := batchwrite.NewContent[*types.ResourceRecordSet](expectedCount)
 	err = a.eachRecordSet(ctx, z, fromStart, func(raw *types.ResourceRecordSet) bool {
 		c.Add(a.toRecord(z, raw))
 		return true
@@ -41,7 +41,7 @@ func (a *account) Read(ctx context.Context, name string, last *content) (hostedZ
 	if err != nil {
 		return z, nil, err
 	}
-	return z, c.Or(last), nil
+	return z, c.Or(last), nil // last itself if nothing has changed, so that callers can see that
 }
 
 // toRecord converts a record set.
@@ -70,7 +70,7 @@ func (a *account) eachRecordSet(ctx context.Context, z hostedZone, from string, 
 		return err
 	}
 	in := &service.ListResourceRecordSetsInput{HostedZoneId: &z.id, MaxItems: aws.Int32(pageSize)}
-	if from != "" {
+	if from != fromStart {
 		in.StartRecordName = &from
 	}
 	for {

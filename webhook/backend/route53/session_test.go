@@ -15,11 +15,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
+// Two IAM roles. In a chain, the role hub is assumed first, and may then assume the role records.
 const (
 	hub     = "arn:aws:iam::111122223333:role/hub"
 	records = "arn:aws:iam::444455556666:role/dns"
 )
 
+// written returns the path of a new file with this content.
 func written(t *testing.T, content string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")

@@ -30,18 +30,28 @@ func TestTextsAndNamesAreReadAsWritten(t *testing.T) {
 func TestReadingTextsOfOthers(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
-		`"a"`: "a", `""`: "", ``: "", `"a" "b"`: "ab", `"a""b"`: "ab", ` "a"	"b" `: "ab", `a b`: "ab", `"\"\\\101"`: `"\A`, `"\9"`: "9",
-		`"a b"`: "a b",
+		`"a"`:        "a",
+		`""`:         "",
+		``:           "",
+		`"a" "b"`:    "ab",
+		`"a""b"`:     "ab",
+		` "a"	"b" `:  "ab",
+		`a b`:        "ab",
+		`"\"\\\101"`: `"\A`, // \101 is octal
+		`"\9"`:       "9",
+		`"a b"`:      "a b",
 	} {
 		if got, ok := plainText(in); !ok || got != want {
 			t.Errorf("%s is read as %q %v, want %q", in, got, ok, want)
 		}
 	}
+	// A quote or an escape sequence is incomplete.
 	for _, in := range []string{`"`, `"a`, `"a\`, `a\`} {
 		if got, ok := plainText(in); ok {
 			t.Errorf("%s is read as %q, want a refusal", in, got)
 		}
 	}
+	// A label contains a dot, a zero byte or a space, is empty, or has an invalid escape sequence.
 	for _, in := range []string{`a\056b.example.`, `a\000.example.`, `a\040b.example.`, `..`, `a\9.example.`} {
 		if got, ok := plainName(in); ok {
 			t.Errorf("name %s is read as %q, want a refusal", in, got)

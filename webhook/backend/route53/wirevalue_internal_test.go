@@ -2,6 +2,7 @@ package route53
 
 import "testing"
 
+// A deletion must repeat the stored value exactly. So names get a final dot only where external-dns's own provider writes one.
 func TestValuesAreWrittenAsExternalDNSDeletesThem(t *testing.T) {
 	for _, c := range []struct{ typ, value, want string }{
 		{"CNAME", "lb.example.net", "lb.example.net"},

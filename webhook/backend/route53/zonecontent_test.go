@@ -14,6 +14,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
+// In these tests, s is the fake Route 53, b the backend, and id the ID of zone.example. set builds an RRset from its name, type, set
+// identifier, attributes and values. elb is the host name of a load balancer.
+
 // raw returns a record set in zone.example. The name and the values are in the format of Route 53, with octal escapes: \052 is *.
 func raw(name, typ string, values ...string) route53test.RecordSet {
 	return route53test.RecordSet{Name: name + ".zone.example", Type: typ, TTL: aws.Int64(300), Values: values}
