@@ -12,6 +12,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
+// Comments such as "ListHostedZones, MaxItems" name the operation and the entry in the API reference of Route 53 that state a rule.
+
 // The largest pages.
 const (
 	recordsPage = 300 // ListResourceRecordSets, MaxItems

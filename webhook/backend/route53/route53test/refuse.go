@@ -23,14 +23,16 @@ func fatal(field, value, why string) error {
 	return errf("FATAL problem: %s (%s) encountered with '%s'", field, why, value)
 }
 
-// refuse returns why the service does not store a record set, with the service's message, or nil.
+// refuse returns why the service does not store a record set, with the service's message, or nil. The comments at the checks name their
+// source in AWS's documentation: a type and a field in the API Reference, or a section of the Developer Guide.
 func (s *Server) refuse(z *zone, r RecordSet) error {
+	const wildcardPrefix = `\052.` // "*." with an octal escape
 	switch {
 	case !slices.Contains(recordTypes(), r.Type): // ResourceRecordSet, Type
 		return fatal("UnsupportedType", r.Type, "Type is not supported")
 	case !inZone(r.Name, z.name): // Developer Guide, Basic concepts: a zone holds its names
 		return errf("RRSet with DNS name %s is not permitted in zone %s", r.Name, z.name)
-	case strings.HasPrefix(r.Name, `\052.`) && r.Type == "NS": // ResourceRecordSet, Name
+	case strings.HasPrefix(r.Name, wildcardPrefix) && r.Type == "NS": // ResourceRecordSet, Name
 		return fatal("InvalidName", r.Name, "the * wildcard cannot be used for NS")
 	case r.Name == z.name && r.Type == "CNAME": // Developer Guide, Supported DNS Record Types, CNAME
 		return errf("RRSet of type CNAME with DNS name %s is not permitted at apex in zone %s", r.Name, z.name)
@@ -101,9 +103,9 @@ func refuseValue(typ, v string) string {
 			return "SRV record doesn't have 4 fields"
 		}
 	case "NAPTR":
-		// Two numbers, three strings in quotes, and a name. The strings consist of:
-		// Printable ASCII, a quotation mark and a backslash behind a backslash, and "all other values in octal format".
-		if !regexp.MustCompile(`^\d{1,5} \d{1,5}( "([ !#-[\]-~]|\\["\\]|\\[0-3][0-7]{2})*"){3} \S+$`).MatchString(v) {
+		// A string consists of printable ASCII other than " and \, of the escapes \" and \\, and of octal escapes.
+		const quoted = `"([ !#-[\]-~]|\\["\\]|\\[0-3][0-7]{2})*"`
+		if !regexp.MustCompile(`^\d{1,5} \d{1,5}( ` + quoted + `){3} \S+$`).MatchString(v) { // two numbers, three strings, and a name
 			return "NAPTR record doesn't have 6 fields"
 		}
 	case "TXT", "SPF":
