@@ -95,9 +95,9 @@ func FuzzEdited(f *testing.F) {
 		f.Fatal(err)
 	}
 	z := b.zone("test", "example.org")
-	long := regexp.MustCompile(`(?i)GENERATE\s+\d*-\d{3}`) // large ranges only take long
+	largeRange := regexp.MustCompile(`(?i)GENERATE\s+\d*-\d{3}`) // large ranges only take long
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if long.Match(text) {
+		if largeRange.Match(text) {
 			return
 		}
 		c, err := z.parse(text)
@@ -105,6 +105,7 @@ func FuzzEdited(f *testing.F) {
 			return
 		}
 
+		// One edit creates a record, and one deletes the first other RRset.
 		key := backend.Key{Name: "new.example.org", Type: "TXT"}
 		edits := []edit{{After: &entry{Key: key, Set: &backend.RRset{Key: key, TTL: time.Second, Values: []string{string(text)}}}}}
 		for _, set := range c.Sets {

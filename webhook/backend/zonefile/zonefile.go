@@ -37,7 +37,8 @@ func New(c Config) (*Backend, error) {
 		return nil, err
 	}
 	c.Name = cmp.Or(c.Name, defaultName)
-	return &Backend{cfg: c, listings: listing.New[*content](0), limits: c.Limits()}, nil
+	const noCaching = 0 // the lifetime of a listing
+	return &Backend{cfg: c, listings: listing.New[*content](noCaching), limits: c.Limits()}, nil
 }
 
 // Limits returns what the files can store.
@@ -79,7 +80,7 @@ func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Chan
 	defer doneWriting()
 	return batchwrite.Batches[raw]{
 		Service: z, Op: z.op, Zone: name, ZoneState: b.zoneStates.Of(name),
-	}.Apply(ctx, nil, changes)
+	}.Apply(ctx, nil, changes) // without a listing, Batches reads the file itself
 }
 
 func (b *Backend) zone(op, name string) *zone {
