@@ -7,6 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
+// Each key is written twice: in lower case, and capitalized as in the first release. The JSON of that release can still be read.
 func TestRefInJSON(t *testing.T) {
 	ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "front"}
 	text, err := json.Marshal(ref)

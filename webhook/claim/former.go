@@ -24,7 +24,8 @@ func (c *Claim) Causes(r Report) bool {
 	if c == nil {
 		return false
 	}
-	requestsRecord := c.MergedWith(r.Kind) && c.Names(r.Host) && slices.Contains(c.SetIDsOf(r.Host), r.SetID)
+	isOfSameSource := c.MergedWith(r.Kind) // external-dns merges the endpoints of all kinds that one source reads
+	requestsRecord := isOfSameSource && c.Names(r.Host) && slices.Contains(c.SetIDsOf(r.Host), r.SetID)
 	if !requestsRecord {
 		return false
 	}
@@ -166,8 +167,8 @@ func (f *former) expire(now time.Time) bool {
 	return true
 }
 
-// Formerly reports whether a claim has stopped causing r in the last minutes before a Snapshot. If external-dns still sends r, and no other
-// claim causes r, external-dns has not read that change yet.
+// Formerly reports whether a claim has stopped causing r within formerRetention before f, a Snapshot, was taken. If external-dns still
+// sends r, and no other claim causes r, external-dns has not read that change yet.
 func Formerly(f Facts, r Report) bool { return !CausedUntil(f, r).IsZero() }
 
 // Deselected reports whether Deselect was called for an object in the last minutes before a Snapshot.
@@ -211,7 +212,7 @@ func rememberedAt[T comparable](f Facts, key T) time.Time {
 	return time.Unix(0, nanoseconds)
 }
 
-// AnyChangedRecently reports whether Formerly can be true.
+// AnyChangedRecently reports whether a Snapshot remembers any change. If not, Formerly is false for every Report.
 func AnyChangedRecently(f Facts) bool {
 	s, ok := f.(*snapshot)
 	return ok && s.former != nil

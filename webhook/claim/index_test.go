@@ -130,6 +130,7 @@ func TestIndexEqualsItsRebuild(t *testing.T) {
 	})
 }
 
+// answers returns the results of all lookups as text, so that snapshots can be compared.
 func answers(f claim.Facts, hosts []string) string {
 	var b strings.Builder
 	for _, host := range append(hosts, "other.example.org", "deep.down.a.example.org", "example.org") {
@@ -160,6 +161,7 @@ func BenchmarkByHost(b *testing.B) {
 	}
 }
 
+// Unserved hosts are those that a route requests while no Gateway accepts it. "" stands for the host names of its listeners.
 func TestWantsMatchesUnservedHosts(t *testing.T) {
 	c := ingress("a")
 	c.Unserved = []string{"", "*.example.org", "www.example.net"}
@@ -178,6 +180,8 @@ func TestWantsMatchesUnservedHosts(t *testing.T) {
 	}
 }
 
+// Names searches Hosts, and OnlyBeside searches Beside, the hosts for which no address is requested. In both, a wildcard only matches
+// itself.
 func TestNamesAndOnlyBesideMatchExactly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		hosts := rapid.SliceOfDistinct(rapid.SampledFrom([]string{"*.example.org", "a.example.org", "b.example.org", "c.example.org"}), rapid.ID)
