@@ -18,7 +18,8 @@ func routeWithRules(rules string) string {
 	}`, rules)
 }
 
-// TestServicesBehindHosts checks which Services are behind a host. There are none if something else may respond, too.
+// TestServicesBehindHosts checks which Services are behind a host. The list is empty if something other than a Service with
+// endpoints may respond, such as a bucket. That differs from noBackend, where the object needs no backend at all, as for a redirect.
 func TestServicesBehindHosts(t *testing.T) {
 	for name, tt := range map[string]struct{ resource, object, host, want string }{
 		"paths of a host": {

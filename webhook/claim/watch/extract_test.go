@@ -94,6 +94,8 @@ status: {parents: [` + strings.Join(accepted, ", ") + `]}`
 // withGateways puts the objects of public before a Route.
 func withGateways(route string) string { return public + "---" + route }
 
+// Each case applies manifests, and checks the claim of one object. Unserved are a Route's hosts that no listener serves, and Beside are
+// hosts with other records than addresses.
 func TestClaimsOfEveryKind(t *testing.T) {
 	const toMissingListener = `{name: public, namespace: infra, sectionName: gone}`
 	withHost := route("HTTPRoute", `hostnames: ["*.example.org"]`, noAnnotations, toMissingListener)
@@ -404,7 +406,7 @@ status: {loadBalancer: {ingress: [{ip: 10.0.0.9}]}}`,
 			label: "gateway/a/g",
 			want:  claim.Claim{Hosts: []string{"one.example.org", "two.example.org"}, Targets: []string{"10.0.0.9"}},
 		},
-		"istio gateway: addresses of an ingress": {
+		"istio gateway: addresses of an ingress": { // front is the Ingress shop/front with the address 10.0.0.1
 			objects: front + `
 ---
 apiVersion: networking.istio.io/v1

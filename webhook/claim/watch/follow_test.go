@@ -102,6 +102,7 @@ func TestDefaultClassIsUnknownWithoutPermission(t *testing.T) {
 	waitForClass(t, w, "ingress/shop/plain", "only")
 }
 
+// public has the manifest of the Gateway infra/public, of the class hub. route builds the Route shop/r, and toPublic is its parent.
 func TestRouteFollowsItsGateway(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, noAnnotations, toPublic))
@@ -150,6 +151,7 @@ func TestResolveFindsGatewaysOfRoutes(t *testing.T) {
 	}
 }
 
+// A Gateway that the watch has not seen makes a Route's class unknown only until Resolve has confirmed that it does not exist.
 func TestMissingGatewayDoesNotMakeARouteUnknown(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	c.apply(t, strings.TrimSpace(public))

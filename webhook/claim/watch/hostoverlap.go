@@ -6,11 +6,12 @@ import (
 	"unicode"
 )
 
-// isComparable reports whether external-dns compares a Route's host, which an annotation can contain in any form, with a listener's host.
-// external-dns ignores names that the Gateway API does not allow. A name with a trailing dot only matches listeners without a host.
-func isComparable(wanted, listener string) bool {
-	name, absolute := strings.CutSuffix(strings.TrimPrefix(wanted, "*."), ".")
-	if absolute && listener != "" {
+// isComparable reports whether external-dns would try to match a Route's host with a listener's host. The Route's host can be any text,
+// because it can come from an annotation, and external-dns ignores names that the Gateway API does not allow. A name with a trailing dot
+// only matches listeners without a host.
+func isComparable(routeHost, listenerHost string) bool {
+	name, absolute := strings.CutSuffix(strings.TrimPrefix(routeHost, "*."), ".")
+	if absolute && listenerHost != "" {
 		return false
 	}
 	isInvalid := func(c rune) bool {

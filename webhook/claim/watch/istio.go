@@ -51,9 +51,10 @@ func (g *istioGateway) claim(s *store) *claim.Claim {
 	c.Targets = g.targets(s)
 	c.Pending = c.Targets == nil
 	g.reader.setWithoutAddress(&c)
-	if !g.reader.keep.Gateways {
+	if listsGateways := g.reader.keep.Gateways; !listsGateways {
 		return &c
 	}
+	// The Gateway is its own only Gateway: with all servers for the claim, and for each host with the servers that have it.
 	c.Gateways = []claim.Gateway{g.forClaim(g.servers, c.Targets)}
 	for _, server := range g.servers {
 		for _, host := range canonicalHosts(withoutNamespaces(server.Hosts)...) {
@@ -113,14 +114,15 @@ func readVirtualService(r *reader, m *meta, spec *virtualServiceSpec, _ *ignored
 
 func (v *virtualService) claim(s *store) *claim.Claim {
 	c := *v.base
-	if v.reader.keep.Gateways {
+	listsGateways := v.reader.keep.Gateways // claims only list their Gateways on demand
+	if listsGateways {
 		v.setGateways(s, &c)
 	}
 	hasTargetAnnotation := v.base.Targets != nil
-	dependsOnGateways := !hasTargetAnnotation || v.reader.keep.Gateways
-	why := s.whyUnknown(istioGateways)
-	if why != "" && len(v.gateways) > 0 && dependsOnGateways {
-		c.Unknown = "gateway " + v.gateways[0].String() + ": " + why
+	dependsOnGateways := !hasTargetAnnotation || listsGateways
+	whyUnreadable := s.whyUnknown(istioGateways)
+	if whyUnreadable != "" && len(v.gateways) > 0 && dependsOnGateways {
+		c.Unknown = "gateway " + v.gateways[0].String() + ": " + whyUnreadable
 	}
 	if hasTargetAnnotation {
 		c.Hosts = canonicalHosts(v.hosts...)

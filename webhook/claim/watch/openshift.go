@@ -35,9 +35,10 @@ func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *op
 	r.setServices(c, slices.Concat([]serviceRef{spec.To}, spec.AlternateBackends))
 	c.Hosts = canonicalHosts(append(r.hostnames(m, "hostname"), admitted...)...)
 	if len(admitted) == 0 {
+		// The host of the spec still waits for a router, unless the annotation has already put it into c.Hosts.
 		c.Unserved = slices.DeleteFunc(canonicalHosts(spec.Host), c.Names)
 	}
-	c.Pending = c.Targets == nil && len(admitted) > 0
+	c.Pending = c.Targets == nil && len(admitted) > 0 // admitted, but without an address yet
 	r.setWithoutAddress(c)
 	return standalone{c}
 }

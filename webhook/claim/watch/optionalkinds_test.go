@@ -41,6 +41,8 @@ spec: {hostname: s.example.org}
 {apiVersion: v1, kind: Service, metadata: {name: edge, namespace: emissary}, spec: {externalIPs: [10.0.0.2]}}
 `
 
+// A RouteGroup and a TCPIngress have their addresses in the status. A Host of Emissary has those of the Service in its annotation, which is
+// NAMESPACE/NAME, NAME.NAMESPACE, or a NAME in the namespace default. Without the annotation, a Host requests nothing.
 func TestObjectsOfSkipperKongAndEmissary(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	c.serveKinds("/apis/zalando.org/v1", "routegroups")
@@ -53,7 +55,7 @@ func TestObjectsOfSkipperKongAndEmissary(t *testing.T) {
 		"tcpingress/a/t":      "[t.example.org] [10.0.0.1]",
 		"host/a/h":            "[h.example.org] [10.0.0.2]",
 		"host/a/dotted":       "[d.example.org] [10.0.0.2]",
-		"host/emissary/short": "[s.example.org] []",
+		"host/emissary/short": "[s.example.org] []", // there is no Service default/edge
 		"host/a/plain":        "[] []",
 	} {
 		if got := claimOf(w, object); fmt.Sprint(got.Hosts, got.Targets) != want {

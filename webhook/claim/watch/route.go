@@ -34,6 +34,12 @@ type route struct {
 	reader    *reader
 }
 
+// needsGatewayDetails reports whether the claim has to describe the Route's Gateways with their listeners, so that rules can match them.
+func (r *route) needsGatewayDetails() bool { return r.reader.keep.Gateways }
+
+// gatewayFilter returns the function that selects the Gateways that external-dns reads, or nil if it reads all.
+func (r *route) gatewayFilter() func(claim.Gateway) bool { return r.reader.keep.Gateway }
+
 // parent is a reference to a Gateway or ListenerSet.
 type parent struct {
 	resource string // id of the parent's resource: gateways, listenerSets or xListenerSets
@@ -168,6 +174,7 @@ type routeHostValues struct {
 	classes         map[string][]string
 }
 
+// claim combines the Route with the current state of its parents.
 func (r *route) claim(s *store) *claim.Claim {
 	c := *r.base
 	byHost := routeHostValues{targets: map[string][]string{}, selectedTargets: map[string][]string{}, classes: map[string][]string{}}
@@ -175,7 +182,7 @@ func (r *route) claim(s *store) *claim.Claim {
 		r.addParent(s, &c, p, byHost)
 	}
 
-	readsOnlySomeGateways := r.reader.keep.Gateway != nil
+	readsOnlySomeGateways := r.gatewayFilter() != nil
 	if readsOnlySomeGateways && r.awaitsSelected(s) {
 		byHost.removeUnselectedHosts(&c)
 	}
@@ -187,7 +194,7 @@ func (r *route) claim(s *store) *claim.Claim {
 	c.Unserved = r.unserved(&c)
 	r.reader.setWithoutAddress(&c)
 	if !byHost.allHaveClasses(c.GatewayClasses) {
-		c.HostClasses = byHost.classes
+		c.HostClasses = byHost.classes // only stored if GatewayClasses does not apply to every host
 	}
 	return &c
 }
@@ -206,7 +213,7 @@ func (v routeHostValues) allHaveClasses(classes []string) bool {
 func (r *route) addParent(s *store, c *claim.Claim, p parent, byHost routeHostValues) {
 	found, why := s.findParent(p)
 	setUncertainty(c, why)
-	if r.reader.keep.Gateways && p.isFromSpec() {
+	if r.needsGatewayDetails() && p.isFromSpec() {
 		c.Parents = append(c.Parents, r.parentOf(s, p, found))
 	}
 	if found == nil { // the parent does not exist, or is unknown
@@ -231,15 +238,14 @@ func setUncertainty(c *claim.Claim, why uncertainty) {
 
 // addServedHosts adds a parent that has accepted the Route to the claim's Gateways, and its values to the hosts that it serves.
 func (r *route) addServedHosts(s *store, c *claim.Claim, p parent, found *parentObject, byHost routeHostValues) {
-	keep := &r.reader.keep
-	isSelected := keep.Gateway // nil if external-dns reads all Gateways
+	isSelected := r.gatewayFilter()
 	listeners := r.listeners(s, p, found)
-	if keep.Gateways && len(listeners) > 0 {
+	if r.needsGatewayDetails() && len(listeners) > 0 {
 		c.Gateways = append(c.Gateways, r.gatewayOf(p, found, listeners))
 	}
 
-	servesWithoutAddress := keep.WithoutAddress && len(found.targets) == 0
-	needsHostGateways := isSelected != nil || keep.Gateways || servesWithoutAddress
+	servesWithoutAddress := r.reader.keep.WithoutAddress && len(found.targets) == 0
+	needsHostGateways := isSelected != nil || r.needsGatewayDetails() || servesWithoutAddress
 	for host, serving := range r.servedHosts(listeners) {
 		byHost.targets[host] = union(byHost.targets[host], found.targets)
 		byHost.classes[host] = union(byHost.classes[host], []string{found.class})
@@ -254,7 +260,7 @@ func (r *route) addServedHosts(s *store, c *claim.Claim, p parent, found *parent
 
 // awaitsSelected reports whether the Route names a Gateway that external-dns reads, but that does not exist, or serves none of its hosts.
 func (r *route) awaitsSelected(s *store) bool {
-	isSelected := r.reader.keep.Gateway
+	isSelected := r.gatewayFilter()
 	return slices.ContainsFunc(r.parents, func(p parent) bool {
 		found, _ := s.findParent(p)
 		if found == nil {
@@ -333,7 +339,7 @@ func (r *route) servedHosts(listeners []listener) map[string][]listener {
 // entries for former references there. external-dns uses them, but rules must only see the listeners that the spec still names.
 func (r *route) gatewayOf(p parent, found *parentObject, listeners []listener) claim.Gateway {
 	g := found.gateway
-	if !r.reader.keep.Gateways {
+	if !r.needsGatewayDetails() {
 		return g
 	}
 	g.Class = found.class

@@ -215,6 +215,7 @@ func TestOnlyWantedKindsAreFollowed(t *testing.T) {
 		}
 	}
 
+	// A kind that is not configured needs no permission, and not even Resolve requests its objects.
 	c := newCluster(t)
 	c.forbidden["/api/v1/services"] = true
 	c.apply(t, front)
@@ -306,6 +307,7 @@ func TestResolveFindsWhatTheWatchHasNotSeen(t *testing.T) {
 	c.apply(t, front)
 	ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "front"}
 	nonexistent := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "ghost"}
+	// Only the two Ingresses are looked up: nodes are not watched, and the cluster has no CRD for HTTPRoutes.
 	refs := []claim.Ref{ref, nonexistent, nonexistent, {Kind: "node", Name: "n1"}, {Kind: "httproute", Namespace: "a", Name: "b"}}
 	for range 3 { // the repetitions must cause no further requests
 		if err := w.Resolve(t.Context(), refs); err != nil {

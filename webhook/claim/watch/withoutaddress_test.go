@@ -79,11 +79,13 @@ status: {ingress: [{host: o.example.org, conditions: [{type: Admitted, status: "
 {apiVersion: projectcontour.io/v1, kind: HTTPProxy, metadata: {name: p, namespace: a}, spec: {virtualhost: {fqdn: p.example.org}}}
 `
 
+// A claim lists the hosts that a controller serves, but for which the object has no address. It lists none if the object has an address,
+// is meant for another DNS controller, needs no load balancer, or was rejected.
 func TestHostsWithoutAddress(t *testing.T) {
 	c := clusterWithAllKinds(t)
 	c.serveKinds("/apis/route.openshift.io/v1", "routes")
 	c.serveKinds("/apis/projectcontour.io/v1", "httpproxies")
-	c.apply(t, strings.ReplaceAll(withoutAddresses, "'", "`"))
+	c.apply(t, strings.ReplaceAll(withoutAddresses, "'", "`")) // Traefik's rules need backquotes, which a raw string cannot contain
 	keep := watch.Keep{WithoutAddress: true, Label: func(key string) bool { return key == "edge" }}
 	w := start(t, c, keep, slices.Concat(claim.Kinds(), claim.OptionalKinds())...)
 	for object, want := range map[string]string{
@@ -104,7 +106,8 @@ func TestHostsWithoutAddress(t *testing.T) {
 	}
 }
 
-// Installations without permissions for these kinds must not hold their names.
+// Installations without permissions for these kinds must not hold their names. So Watched must report these kinds as not watched, and
+// without a reason, which would mean that they cannot be read.
 func TestOptionalKindsAreUnknownUnlessListed(t *testing.T) {
 	for _, kinds := range [][]string{nil, {"ingress"}} {
 		w := start(t, clusterWithAllKinds(t), watch.Keep{}, kinds...)
