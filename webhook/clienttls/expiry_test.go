@@ -10,6 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
+// Of several CA certificates, the one that expires last counts. Of a client's file, the first certificate counts. Keys and other text are
+// skipped, and the time is zero if there is no certificate.
 func TestExpiry(t *testing.T) {
 	dir := t.TempDir()
 	path := func(name string) string { return filepath.Join(dir, name) }
