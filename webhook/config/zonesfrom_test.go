@@ -32,6 +32,7 @@ func TestZonesFromIsDecodedAndDescribed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Backend is the index of the first view with the same backend.
 	want := []zonesource.View{
 		{Name: "public", Zones: []string{}, Backend: 0, From: &zonesource.From{
 			Selector: zonesource.Selector{
