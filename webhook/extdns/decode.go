@@ -15,6 +15,7 @@ func DecodeEndpoints(body []byte) ([]*endpoint.Endpoint, error) {
 	if eps, ok := s.endpoints(); ok && s.atEnd() {
 		return eps, nil
 	}
+	// The scanner only reads the usual form, and returns false for anything else. encoding/json decodes that, or reports the error.
 	var eps []*endpoint.Endpoint
 	err := json.Unmarshal(body, &eps)
 	return eps, err

@@ -32,16 +32,18 @@ func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
 	o.Budget = cmp.Or(o.Budget, defaultBudget)
 	o.MaxBody = cmp.Or(o.MaxBody, defaultMaxBody)
 	h := &handler{provider: p, options: o, log: log}
-	records := map[string]func(context.Context) ([]byte, error){"/": h.records}
+
+	// The whole protocol is served below each of these paths. They only differ in how GET /records lists the records.
+	listByPath := map[string]func(context.Context) ([]byte, error){"/": h.records}
 	if o.Records != nil {
-		records["/"] = o.Records
+		listByPath["/"] = o.Records
 	}
 	if o.Labelled != nil {
-		records["/labels"] = o.Labelled
+		listByPath["/labels"] = o.Labelled
 	}
 
 	r := chi.NewRouter()
-	for path, list := range records {
+	for path, list := range listByPath {
 		r.Route(path, func(r chi.Router) {
 			r.Get("/", h.serve(CallNegotiate, h.negotiate))
 			r.Get("/records", h.serve(CallRecords, func(ctx context.Context, _ *body) ([]byte, error) { return list(ctx) }))
@@ -101,6 +103,7 @@ func (h *handler) adjust(ctx context.Context, in *body) ([]byte, error) {
 	return AppendEndpoints(make([]byte, 0, len(text)+growth*len(out)), out), nil
 }
 
+// adjustParts is like adjust, but decodes and encodes the endpoints in parts, so that they are never all in memory.
 func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
 	const arrayStart = 0
 	out := []byte("[")
@@ -111,7 +114,8 @@ func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
 			out = slices.Grow(out, int(bytesRead+growth))
 		}
 		for _, e := range part {
-			out = appendEndpoint(comma(out, arrayStart), e)
+			out = comma(out, arrayStart) // except before the first endpoint
+			out = appendEndpoint(out, e)
 		}
 	}
 	err := h.options.AdjustParts(ctx, endpointParts(in), appendPart)
@@ -140,6 +144,7 @@ func (h *handler) apply(ctx context.Context, in *body) ([]byte, error) {
 // serve returns the HTTP handler of a call. The status is 503 for all errors that may be temporary, see docs/design/README.md.
 func (h *handler) serve(name string, do call) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		// The budget is the time limit of the call. By default, it includes the wait, whereas the observed duration never does.
 		budgetStart := time.Now()
 		waited := h.wait(name, r)
 		workStart := budgetStart.Add(waited)
