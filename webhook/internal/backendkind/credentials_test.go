@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 )
 
+// The chart's Job can only try a backend that logs in with a secret. It lacks the identity and the sidecars of the webhook's pod.
 func TestBackendsThatNeedThePodAreNotTried(t *testing.T) {
 	for settings, want := range map[config.Settings]bool{
 		&azuredns.Config{}:              false,
@@ -29,6 +30,7 @@ func TestBackendsThatNeedThePodAreNotTried(t *testing.T) {
 	}
 }
 
+// An address belongs to a server if it has its IP address, or the name of its Service as a whole label.
 func TestServersOfTheRelease(t *testing.T) {
 	for address, want := range map[string]bool{
 		"own:53":                   true,
