@@ -28,8 +28,8 @@ func Run(f *config.File, stdout io.Writer) error {
 	for _, file := range absent {
 		fmt.Fprintln(stdout, describeAbsent(file, os.Getenv("SECRET_MOUNTS")))
 	}
-	for _, doubt := range f.Policy().Doubts() {
-		fmt.Fprintf(stdout, "WARNING: %v\n", doubt)
+	for _, warning := range f.Policy().Doubts() {
+		fmt.Fprintf(stdout, "WARNING: %v\n", warning)
 	}
 	for _, v := range f.Views {
 		if backendkind.ProviderOf(v.Backend.Settings) == "pihole" && f.ExternalDNS.Registry == "txt" {
@@ -45,8 +45,9 @@ func Run(f *config.File, stdout io.Writer) error {
 // errors, such as a missing environment variable, because the webhook may run elsewhere. absent are files that do not exist here.
 func checkFiles(f *config.File, stdout io.Writer) (absent []string, err error) {
 	log := slog.New(slog.DiscardHandler)
-	backends, err := new(backendkind.Opener).OpenAll(f.Views, nil, view.NewMetrics(prometheus.NewRegistry()), log)
-	defer backendkind.Close(backends, nil, log)
+	var noneInUse []backendkind.Opened
+	backends, err := new(backendkind.Opener).OpenAll(f.Views, noneInUse, view.NewMetrics(prometheus.NewRegistry()), log)
+	defer backendkind.Close(backends, noneInUse, log)
 	if err == nil {
 		return nil, backendkind.CheckSharing(f, backends)
 	}
