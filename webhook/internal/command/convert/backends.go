@@ -13,6 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
 )
 
+// An instance is one external-dns that is converted. Its take methods return the value of a flag or variable and remove it, so that the
+// rest can be reported. b is always the settings of the new backend; b.set ignores empty values.
+
 // convertProvider returns the backend of the instance's view.
 func (in *instance) convertProvider() (kind string, b tree) {
 	kind, b = in.convertBackend()
@@ -72,12 +75,13 @@ func (in *instance) convertInterval(kind string, b tree) {
 	}
 	polls := in.storesOwnersElsewhere() || slices.Contains(in.sources, "skipper-routegroup")
 	switch {
-	case polls: // each synchronization sends requests that the webhook cannot save
+	case polls: // each synchronization sends requests that bypass the webhook and its cache
 		in.values.set("externalDNS.interval", interval)
 		in.values.set("externalDNS.events", in.takeSwitch("events"))
 	case given != "":
+		readInterval := cmp.Or[any](b["cache"], "second") // "every 1m", or "every second" without a cache
 		in.note("Changes are published at once instead of after --interval=%s, and zones are read every %s. "+
-			"To keep the interval, set webhook.externalDNS.interval.", given, cmp.Or[any](b["cache"], "second"))
+			"To keep the interval, set webhook.externalDNS.interval.", given, readInterval)
 	}
 }
 
@@ -157,7 +161,7 @@ func (in *instance) route53() tree {
 	if in.Before(22) && b["preferCNAME"] == nil { // external-dns before v0.22
 		in.note("The new external-dns gives each alias a further ownership record, and the type AAAA if it lacks that. The plan shows both.")
 	}
-	if len(in.flags["aws-profile"]) == 1 {
+	if len(in.flags["aws-profile"]) == 1 { // the backend has one profile; several remain in the flags, and are reported
 		b.set("profile", in.take("aws-profile"))
 	}
 	if in.take("aws-assume-role-external-id") != "" {
@@ -205,6 +209,7 @@ func (in *instance) azureDNS() tree {
 	b.set("resourceGroups", strings.Fields(cmp.Or(in.take("azure-resource-group"), f.ResourceGroup)))
 	b.set("tags", b["type"] == "public" && !in.Before(22)) // since external-dns v0.22
 
+	// The backend needs complete resource IDs. A filter with a partial ID remains in the flags, and is reported.
 	isPartial := func(id string) bool { return !strings.HasPrefix(id, "/subscriptions/") }
 	if ids := in.peek("zone-id-filter"); ids != nil && !slices.ContainsFunc(ids, isPartial) {
 		b["zones"] = in.takeAll("zone-id-filter")

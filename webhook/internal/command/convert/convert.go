@@ -50,7 +50,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		return err
 	}
 	if parsed, err := parser.Parse(args); parsed == nil {
-		return err
+		return err // nil after --help or --version
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

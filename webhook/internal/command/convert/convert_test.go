@@ -25,7 +25,7 @@ type extras struct {
 	pod       string // one further field of the pod's spec
 }
 
-// deployment returns the manifest of an external-dns.
+// deployment returns the manifest of an instance of external-dns, named external-dns-NAME.
 func deployment(name, flags string, extra extras) string {
 	args, _ := json.Marshal(strings.Fields("--source=ingress --domain-filter=example.org " + flags))
 	return fmt.Sprintf(`---
@@ -40,13 +40,14 @@ spec:
 `, name, args, extra.container, extra.sidecar, extra.pod)
 }
 
+// plain is deployment without extras.
 func plain(name, flags string) string { return deployment(name, flags, extras{}) }
 
 func object(kind, metadata, rest string) string {
 	return fmt.Sprintf("---\n{apiVersion: v1, kind: %s, metadata: {%s}, %s}\n", kind, metadata, rest)
 }
 
-// converted returns the values as JSON without quotes, followed by the report.
+// converted runs the command. It returns the Helm values as JSON without quotes, such as {kinds:[ingress]}, followed by the report.
 func converted(t *testing.T, manifests string) (string, error) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "releases.yaml")
@@ -63,279 +64,335 @@ func converted(t *testing.T, manifests string) (string, error) {
 	return strings.ReplaceAll(string(text), `"`, "") + "\n" + report.String(), err
 }
 
+// Flags that select a provider. They end with a space, so that further flags can be appended.
 const (
-	memory = "--provider=inmemory "
-	bind   = "--provider=rfc2136 --rfc2136-host=2001:db8::53 --rfc2136-tsig-axfr --rfc2136-tsig-keyname=key "
-	mount  = "volumeMounts: [{name: file, mountPath: /etc/kubernetes}]"
+	inMemoryFlags = "--provider=inmemory "
+	rfc2136Flags  = "--provider=rfc2136 --rfc2136-host=2001:db8::53 --rfc2136-tsig-axfr --rfc2136-tsig-keyname=key "
 )
 
-// secretVolume returns the volume for mount, with the files of a Secret.
+const mountAtEtcKubernetes = "volumeMounts: [{name: file, mountPath: /etc/kubernetes}]"
+
+// secretVolume returns the volume for mountAtEtcKubernetes, with the files of a Secret.
 func secretVolume(secret string) string {
 	return "volumes: [{name: file, secret: {secretName: " + secret + "}}]"
 }
 
-// In all cases, credentials are "HIDDEN". want has parts of the values or the report, separated by "|". If it begins with NOT CONVERTED,
-// the command must exit with the status Incomplete.
+// The command converts one or two instances of external-dns to the values of one release, and reports what it cannot convert. It never
+// prints a credential; all credentials in the manifests have the value HIDDEN.
 func TestConversions(t *testing.T) {
 	accountWithRole := func(name string) string {
 		return object("ServiceAccount",
 			"name: "+name+", annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::123456789012:role/"+name+"'}", "")
 	}
 
-	const keyFile = mount + ", env: [{name: GOOGLE_APPLICATION_CREDENTIALS, value: /etc/kubernetes/key.json}]"
-	// awsAccount returns an instance that is named after its type of zones, and reads its credentials file from a Secret.
-	awsAccount := func(zoneType, secret string) string {
-		const file = mount + ", env: [{name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/kubernetes/aws}]"
+	const googleKeyFile = mountAtEtcKubernetes + ", env: [{name: GOOGLE_APPLICATION_CREDENTIALS, value: /etc/kubernetes/key.json}]"
+	// awsWithSecret returns an instance that is named after its type of zones, and reads its credentials file from a Secret.
+	awsWithSecret := func(zoneType, secret string) string {
+		const file = mountAtEtcKubernetes + ", env: [{name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/kubernetes/aws}]"
 		return deployment(zoneType, "--provider=aws --aws-zone-type="+zoneType, extras{container: file, pod: secretVolume(secret)})
 	}
 
+	// The functions named with… edit the text of manifests.
 	withPathFromConfigMap := strings.NewReplacer("value: /etc/kubernetes/aws", "valueFrom: {configMapKeyRef: {name: c, key: path}}").Replace
 	configMapWithPath := object("ConfigMap", "name: c", "data: {path: /etc/kubernetes/aws}")
 	withSharedParentMount := strings.NewReplacer(
 		"volumeMounts: [", "volumeMounts: [{name: shared, mountPath: /etc}, ",
 		"volumes: [", "volumes: [{name: shared, configMap: {name: shared}}, ").Replace
 
-	const awsKey = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
-	privateAWS := plain("b", "--provider=aws --aws-zone-type=private")
+	const awsKeyInEnv = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
+	privateAWSWithoutCredentials := plain("b", "--provider=aws --aws-zone-type=private")
 	withPodAnnotation := strings.NewReplacer(
 		"template:\n", "template:\n    metadata: {annotations: {iam.amazonaws.com/role: writer}}\n").Replace
+
 	azureJSON := `{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `
 	azureJSON = strings.ReplaceAll(azureJSON, "ID", `"00000000-0000-0000-0000-000000000001"`)
 	azureJSON += `"aadClientSecret": "HIDDEN"}`
 
-	for name, c := range map[string]struct{ manifests, want string }{
+	for name, c := range map[string]struct {
+		manifests  string
+		want       []string // parts of the values or of the report
+		incomplete bool     // the report says NOT CONVERTED, and the exit status is Incomplete
+	}{
 		"a key in a flag": {
-			manifests: plain("a", bind+"--rfc2136-tsig-secret HIDDEN --rfc2136-min-ttl=1m"),
-			want:      "defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]|create secret generic dns-a-rfc2136-tsig-secret",
+			manifests: plain("a", rfc2136Flags+"--rfc2136-tsig-secret HIDDEN --rfc2136-min-ttl=1m"),
+			want:      []string{"defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]", "create secret generic dns-a-rfc2136-tsig-secret"},
 		},
 		"flags in a Secret": {
-			manifests: deployment("a", bind, extras{container: "envFrom: [{secretRef: {name: s}}]"}) +
+			manifests: deployment("a", rfc2136Flags, extras{container: "envFrom: [{secretRef: {name: s}}]"}) +
 				object("Secret", "name: s", "stringData: {EXTERNAL_DNS_RFC2136_TSIG_SECRET: HIDDEN, EXTERNAL_DNS_INGRESS_CLASS: inside}"),
-			want: "secretFile:/etc/credentials/s/EXTERNAL_DNS_RFC2136_TSIG_SECRET|ingressClasses:[inside]",
+			want: []string{"secretFile:/etc/credentials/s/EXTERNAL_DNS_RFC2136_TSIG_SECRET", "ingressClasses:[inside]"},
 		},
 		"a value that contains the program's name": {
-			manifests: plain("a", memory+"--txt-owner-id external-dns-a"),
-			want:      "txtOwnerId:external-dns-a",
+			manifests: plain("a", inMemoryFlags+"--txt-owner-id external-dns-a"),
+			want:      []string{"txtOwnerId:external-dns-a"},
 		},
 		"a string that YAML could parse as a boolean": {
-			manifests: plain("a", memory+"--ingress-class=on"),
-			want:      "ingressClasses:[on]",
+			manifests: plain("a", inMemoryFlags+"--ingress-class=on"),
+			want:      []string{"ingressClasses:[on]"},
 		},
 		"the same owner with another prefix": {
-			manifests: plain("a", memory) + plain("b", memory+"--txt-prefix=b-"),
-			want:      "--from-owner=default --skip",
+			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--txt-prefix=b-"),
+			want:      []string{"--from-owner=default --skip"},
 		},
 		"a flag of both instances": {
-			manifests: plain("a", memory+"--fqdn-template={{.Name}}") + plain("b", memory+"--fqdn-template={{.Name}}"),
-			want:      "extraArgs:[--fqdn-template={{.Name}}]|'--fqdn-template={{.Name}}'",
+			manifests: plain("a", inMemoryFlags+"--fqdn-template={{.Name}}") + plain("b", inMemoryFlags+"--fqdn-template={{.Name}}"),
+			want:      []string{"extraArgs:[--fqdn-template={{.Name}}]", "'--fqdn-template={{.Name}}'"},
 		},
 		"a filter of one instance for Contour": {
-			manifests: plain("a", memory) + plain("b", memory+"--source=contour-httpproxy --label-filter=a"),
-			want:      "kubernetes:{kinds:[ingress,httpproxy]}",
+			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--source=contour-httpproxy --label-filter=a"),
+			want:      []string{"kubernetes:{kinds:[ingress,httpproxy]}"},
 		},
 		"a flag for a source of one instance": {
-			manifests: plain("a", memory) + plain("b", memory+"--source=service --publish-internal-services"),
-			want:      "extraArgs:[--publish-internal-services]",
+			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--source=service --publish-internal-services"),
+			want:      []string{"extraArgs:[--publish-internal-services]"},
 		},
 		"a token in a URL": {
 			manifests: deployment("a", "--provider=pdns", extras{container: "env: [{name: HTTPS_PROXY, value: 'http://HIDDEN@proxy'}]"}),
-			want:      "https-proxy",
+			want:      []string{"https-proxy"},
 		},
 		"a temporary directory": {
 			manifests: deployment("a", "--provider=pdns", extras{container: "volumeMounts: [{name: t, mountPath: /tmp}]"}),
-			want:      "provider:pdns",
+			want:      []string{"provider:pdns"},
 		},
 		"no ownership records": {
-			manifests: plain("a", memory+"--registry=noop") + plain("b", memory+"--registry=noop --txt-owner-id=b"),
-			want:      "4. End the dry",
+			manifests: plain("a", inMemoryFlags+"--registry=noop") + plain("b", inMemoryFlags+"--registry=noop --txt-owner-id=b"),
+			want:      []string{"4. End the dry"},
 		},
 		"a better prefix": {
-			manifests: plain("a", memory) + plain("b", memory+"--txt-prefix=%{record_type}."),
-			want:      "make it the first --like",
+			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--txt-prefix=%{record_type}."),
+			want:      []string{"make it the first --like"},
 		},
 		"etcd": {
 			manifests: deployment("a", "--provider=coredns", extras{
 				container: "env: [{name: ETCD_USERNAME, value: u}, {name: ETCD_PASSWORD, value: HIDDEN}]",
 			}),
-			want: "passwordFile:/etc/credentials/dns-a-etcd-password/value,username:u",
+			want: []string{"passwordFile:/etc/credentials/dns-a-etcd-password/value,username:u"},
 		},
 		"Gandi": {
 			manifests: deployment("a", "--provider=gandi", extras{
 				container: "env: [{name: GANDI_PAT, valueFrom: {secretKeyRef: {name: s, key: k}}}]",
 			}),
-			want: "personalAccessTokenFile:/etc/credentials/s/k",
+			want: []string{"personalAccessTokenFile:/etc/credentials/s/k"},
 		},
 		"two roles in AWS": {
 			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{pod: "serviceAccountName: a"}) + accountWithRole("a") +
 				deployment("b", "--provider=aws --aws-zone-type=private", extras{pod: "serviceAccountName: b"}) + accountWithRole("b"),
-			want: "roleArn:arn:aws:iam::123456789012:role/a|webIdentity:{role:arn:aws:iam::123456789012:role/b|grant it to default/dns-webhook",
+			want: []string{
+				"roleArn:arn:aws:iam::123456789012:role/a",
+				"webIdentity:{role:arn:aws:iam::123456789012:role/b",
+				"grant it to default/dns-webhook",
+			},
 		},
 		"two key files at one path": {
 			manifests: deployment("a", "--provider=google --google-zone-visibility=public", extras{
-				container: keyFile,
+				container: googleKeyFile,
 				pod:       secretVolume("azure"),
 			}) +
-				deployment("b", "--provider=google --google-zone-visibility=private", extras{container: keyFile, pod: secretVolume("b")}),
-			want: "credentialsFile:/etc/kubernetes/key.json|credentialsFile:/views/b/etc/kubernetes/key.json|mountPath:/views/b/etc/kubernetes",
+				deployment("b", "--provider=google --google-zone-visibility=private", extras{container: googleKeyFile, pod: secretVolume("b")}),
+			want: []string{
+				"credentialsFile:/etc/kubernetes/key.json",
+				"credentialsFile:/views/b/etc/kubernetes/key.json",
+				"mountPath:/views/b/etc/kubernetes",
+			},
 		},
 		"one file in a variable of both instances": {
-			manifests: awsAccount("public", "a") + awsAccount("private", "a"),
-			want:      "value:/etc/kubernetes/aws",
+			manifests: awsWithSecret("public", "a") + awsWithSecret("private", "a"),
+			want:      []string{"value:/etc/kubernetes/aws"},
 		},
 		"a file in a variable of the second instance": {
-			manifests: deployment("a", memory, extras{container: mount, pod: secretVolume("azure")}) + awsAccount("private", "b"),
-			want:      "value:/views/private/etc/kubernetes/aws",
+			manifests: deployment("a", inMemoryFlags, extras{container: mountAtEtcKubernetes, pod: secretVolume("azure")}) +
+				awsWithSecret("private", "b"),
+			want: []string{"value:/views/private/etc/kubernetes/aws"},
 		},
 		"one file at a path from a ConfigMap": {
-			manifests: withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "a")),
-			want:      "configMapKeyRef:{key:path,name:c}",
+			manifests: withPathFromConfigMap(awsWithSecret("public", "a") + awsWithSecret("private", "a")),
+			want:      []string{"configMapKeyRef:{key:path,name:c}"},
 		},
 		"a moved file at a path from a ConfigMap": {
-			manifests: deployment("a", memory, extras{container: mount, pod: secretVolume("azure")}) +
-				withPathFromConfigMap(awsAccount("private", "b")) + configMapWithPath,
-			want: "value:/views/private/etc/kubernetes/aws",
+			manifests: deployment("a", inMemoryFlags, extras{container: mountAtEtcKubernetes, pod: secretVolume("azure")}) +
+				withPathFromConfigMap(awsWithSecret("private", "b")) + configMapWithPath,
+			want: []string{"value:/views/private/etc/kubernetes/aws"},
 		},
 		"azure.json": {
-			manifests: deployment("a", "--provider=azure-private-dns", extras{container: mount, pod: secretVolume("azure")}) +
+			manifests: deployment("a", "--provider=azure-private-dns", extras{container: mountAtEtcKubernetes, pod: secretVolume("azure")}) +
 				object("Secret", "name: azure", "stringData: {azure.json: '"+azureJSON+"'}"),
-			want: "resourceGroups:[dns]|type:private|method:clientSecret",
+			want: []string{"resourceGroups:[dns]", "type:private", "method:clientSecret"},
 		},
 		"two providers": {
 			manifests: plain("a", "--provider=pdns --pdns-api-key=HIDDEN --pdns-server=http://u:HIDDEN@pdns") +
 				deployment("b", "--provider=webhook", extras{
 					sidecar: "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}",
 				}),
-			want: "name:EXTERNAL_DNS_PDNS_API_KEY|{name:SERVER_PORT,value:8890}|port:8890|--pw=$(pw0)",
+			want: []string{"name:EXTERNAL_DNS_PDNS_API_KEY", "{name:SERVER_PORT,value:8890}", "port:8890", "--pw=$(pw0)"},
 		},
 		"both types of hosted zones": {
 			manifests: plain("a", "--provider=aws --exclude-domains=Dev.example.org. --aws-zone-match-parent"),
-			want:      "zoneType:public|zoneType:private|domainFilter:{exclude:[dev.example.org],include:[example.org],parentZones:true}",
+			want: []string{
+				"zoneType:public",
+				"zoneType:private",
+				"domainFilter:{exclude:[dev.example.org],include:[example.org],parentZones:true}",
+			},
 		},
 		"a regular expression": {
 			manifests: plain("a", "--provider=google --regex-domain-filter=org$"),
-			want:      "domainFilter:{regexInclude:org$}",
+			want:      []string{"domainFilter:{regexInclude:org$}"},
 		},
 		"one zone twice": {
-			manifests: plain("a", bind+"--rfc2136-insecure --ingress-class=a") + plain("b", bind+"--rfc2136-insecure --txt-owner-id=b"),
-			want:      "shares view a|ingressClasses:[a],kinds:[ingress]}},{action:keep,match:{kinds:[ingress]}},{action:drop}|# kubectl",
+			manifests: plain("a", rfc2136Flags+"--rfc2136-insecure --ingress-class=a") +
+				plain("b", rfc2136Flags+"--rfc2136-insecure --txt-owner-id=b"),
+			want: []string{
+				"shares view a",
+				"ingressClasses:[a],kinds:[ingress]}},{action:keep,match:{kinds:[ingress]}},{action:drop}",
+				"# kubectl",
+			},
 		},
 		"azure.json in a ConfigMap": {
-			manifests: deployment("a", "--provider=azure", extras{container: mount, pod: "volumes: [{name: file, configMap: {name: c}}]"}) +
+			manifests: deployment("a", "--provider=azure", extras{
+				container: mountAtEtcKubernetes,
+				pod:       "volumes: [{name: file, configMap: {name: c}}]",
+			}) +
 				object("ConfigMap", "name: c", `data: {azure.json: '{"subscriptionId": "s", "useManagedIdentityExtension": true}'}`),
-			want: "subscriptions:[s],tags:true",
+			want: []string{"subscriptions:[s],tags:true"},
 		},
 		"the identity of the pod": {
 			manifests: withPodAnnotation(plain("a", "--provider=aws")),
-			want:      "podAnnotations:{iam.amazonaws.com/role:writer}",
+			want:      []string{"podAnnotations:{iam.amazonaws.com/role:writer}"},
 		},
 		"affinity, resources and interval": {
 			manifests: deployment("a", "--provider=aws --interval=5m", extras{
 				container: "resources: {limits: {memory: 64Mi}}",
 				pod:       "affinity: {nodeAffinity: {}, podAntiAffinity: {}}",
 			}),
-			want: "affinity:{nodeAffinity:{}}|left out: podAntiAffinity|limits:{memory:64Mi},requests:{memory:64Mi}|cache:5m|--interval=5m",
+			want: []string{
+				"affinity:{nodeAffinity:{}}",
+				"left out: podAntiAffinity",
+				"limits:{memory:64Mi},requests:{memory:64Mi}",
+				"cache:5m",
+				"--interval=5m",
+			},
 		},
 		"DynamoDB": {
-			manifests: deployment("a", "--provider=aws --registry=dynamodb", extras{container: awsKey}),
-			want:      "env:[{name:AWS_SECRET_ACCESS_KEY|interval:1m",
+			manifests: deployment("a", "--provider=aws --registry=dynamodb", extras{container: awsKeyInEnv}),
+			want:      []string{"env:[{name:AWS_SECRET_ACCESS_KEY", "interval:1m"},
 		},
 		"one name of a Secret in two namespaces": {
-			manifests: plain("a", memory) + strings.Replace(awsAccount("private", "s"), "private}", "private, namespace: b}", 1),
-			want:      "Copy Secret b/s to default/b-s|secretName:b-s",
+			manifests: plain("a", inMemoryFlags) + strings.Replace(awsWithSecret("private", "s"), "private}", "private, namespace: b}", 1),
+			want:      []string{"Copy Secret b/s to default/b-s", "secretName:b-s"},
 		},
 
+		// The remaining cases cannot be converted completely.
 		"a key of one instance": {
-			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{container: awsKey}) + privateAWS,
-			want:      "NOT CONVERTED|AWS_SECRET_ACCESS_KEY differs from deployment/external-dns-b, and is left out",
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{container: awsKeyInEnv}) +
+				privateAWSWithoutCredentials,
+			want:       []string{"NOT CONVERTED", "AWS_SECRET_ACCESS_KEY differs from deployment/external-dns-b, and is left out"},
+			incomplete: true,
 		},
 		"a default file of one instance": {
 			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{
 				container: "volumeMounts: [{name: file, mountPath: /.aws}]",
 				pod:       secretVolume("azure"),
-			}) + privateAWS,
-			want: "NOT CONVERTED|/.aws is left out",
+			}) + privateAWSWithoutCredentials,
+			want:       []string{"NOT CONVERTED", "/.aws is left out"},
+			incomplete: true,
 		},
 		"selectors that can overlap": {
-			manifests: plain("a", "--provider=aws --zone-id-filter=Z1") + privateAWS,
-			want:      "NOT CONVERTED|values for zoneIDs",
+			manifests:  plain("a", "--provider=aws --zone-id-filter=Z1") + privateAWSWithoutCredentials,
+			want:       []string{"NOT CONVERTED", "values for zoneIDs"},
+			incomplete: true,
 		},
 		"a role of one instance": {
 			manifests: deployment("a", "--provider=aws --aws-zone-type=public", extras{pod: "serviceAccountName: a"}) + accountWithRole("a") +
-				privateAWS,
-			want: "NOT CONVERTED|would use the identity of deployment/external-dns-a",
+				privateAWSWithoutCredentials,
+			want:       []string{"NOT CONVERTED", "would use the identity of deployment/external-dns-a"},
+			incomplete: true,
 		},
 		"a pod identity of one instance": {
-			manifests: withPodAnnotation(plain("a", "--provider=aws --aws-zone-type=public")) + privateAWS,
-			want:      "NOT CONVERTED|iam.amazonaws.com/role is left out",
+			manifests:  withPodAnnotation(plain("a", "--provider=aws --aws-zone-type=public")) + privateAWSWithoutCredentials,
+			want:       []string{"NOT CONVERTED", "iam.amazonaws.com/role is left out"},
+			incomplete: true,
 		},
 		"a flag of one instance": {
-			manifests: plain("a", memory) + plain("b", memory+"--ignore-ingress-tls-spec"),
-			want:      "NOT CONVERTED|tls-spec differs",
+			manifests:  plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--ignore-ingress-tls-spec"),
+			want:       []string{"NOT CONVERTED", "tls-spec differs"},
+			incomplete: true,
 		},
 		"an unknown flag": {
-			manifests: plain("a", memory+"--future=HIDDEN"),
-			want:      "NOT CONVERTED|--future is unknown",
+			manifests:  plain("a", inMemoryFlags+"--future=HIDDEN"),
+			want:       []string{"NOT CONVERTED", "--future is unknown"},
+			incomplete: true,
 		},
 		"two policies": {
-			manifests: plain("a", memory) + plain("b", memory+"--policy=upsert-only"),
-			want:      "NOT CONVERTED|policy:upsert-only",
+			manifests:  plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--policy=upsert-only"),
+			want:       []string{"NOT CONVERTED", "policy:upsert-only"},
+			incomplete: true,
 		},
 		"two prefixes": {
-			manifests: plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"),
-			want:      "NOT CONVERTED: --annotation-prefix",
+			manifests:  plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--annotation-prefix=b.example/"),
+			want:       []string{"NOT CONVERTED: --annotation-prefix"},
+			incomplete: true,
 		},
 		"a missing setting": {
-			manifests: plain("a", "--provider=aws --aws-profile=a --aws-profile=b"),
-			want:      "NOT CONVERTED|no setting for --aws-profile",
+			manifests:  plain("a", "--provider=aws --aws-profile=a --aws-profile=b"),
+			want:       []string{"NOT CONVERTED", "no setting for --aws-profile"},
+			incomplete: true,
 		},
 		"annotations of Gloo": {
-			manifests: plain("a", "--provider=aws --source=gloo-proxy"),
-			want:      "NOT CONVERTED|as webhook-aws-weight",
+			manifests:  plain("a", "--provider=aws --source=gloo-proxy"),
+			want:       []string{"NOT CONVERTED", "as webhook-aws-weight"},
+			incomplete: true,
 		},
 		"a missing file": {
-			manifests: plain("a", "--provider=azure"),
-			want:      "NOT CONVERTED|azure.json cannot be read",
+			manifests:  plain("a", "--provider=azure"),
+			want:       []string{"NOT CONVERTED", "azure.json cannot be read"},
+			incomplete: true,
 		},
 		"an unreadable value": {
-			manifests: plain("a", memory+"--txt-owner-id=$(ID)"),
-			want:      "NOT CONVERTED|Replace $(ID)",
+			manifests:  plain("a", inMemoryFlags+"--txt-owner-id=$(ID)"),
+			want:       []string{"NOT CONVERTED", "Replace $(ID)"},
+			incomplete: true,
 		},
 		"an old algorithm": {
-			manifests: plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),
-			want:      "NOT CONVERTED|hmac-sha256",
+			manifests:  plain("a", rfc2136Flags+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),
+			want:       []string{"NOT CONVERTED", "hmac-sha256"},
+			incomplete: true,
 		},
 		"one zone with two keys": {
-			manifests: plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-tsig-secret=HIDDEN"),
-			want:      "NOT CONVERTED|same zones as deployment/external-dns-a|different values for tsig",
+			manifests:  plain("a", rfc2136Flags+"--rfc2136-insecure") + plain("b", rfc2136Flags+"--rfc2136-tsig-secret=HIDDEN"),
+			want:       []string{"NOT CONVERTED", "same zones as deployment/external-dns-a", "different values for tsig"},
+			incomplete: true,
 		},
 		"two files in one variable": {
-			manifests: awsAccount("public", "a") + awsAccount("private", "b"),
-			want:      "NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs",
+			manifests:  awsWithSecret("public", "a") + awsWithSecret("private", "b"),
+			want:       []string{"NOT CONVERTED", "AWS_SHARED_CREDENTIALS_FILE differs"},
+			incomplete: true,
 		},
 		"two files at a path from a ConfigMap": {
-			manifests: withPathFromConfigMap(awsAccount("public", "a")+awsAccount("private", "b")) + configMapWithPath,
-			want:      "NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs",
+			manifests:  withPathFromConfigMap(awsWithSecret("public", "a")+awsWithSecret("private", "b")) + configMapWithPath,
+			want:       []string{"NOT CONVERTED", "AWS_SHARED_CREDENTIALS_FILE differs"},
+			incomplete: true,
 		},
 		"two files inside a shared mount": {
-			manifests: withSharedParentMount(awsAccount("public", "a") + awsAccount("private", "b")),
-			want:      "NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs",
+			manifests:  withSharedParentMount(awsWithSecret("public", "a") + awsWithSecret("private", "b")),
+			want:       []string{"NOT CONVERTED", "AWS_SHARED_CREDENTIALS_FILE differs"},
+			incomplete: true,
 		},
 		"two files at an unreadable path": {
-			manifests: withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "b")),
-			want:      "NOT CONVERTED|The path in AWS_SHARED_CREDENTIALS_FILE cannot be read",
+			manifests:  withPathFromConfigMap(awsWithSecret("public", "a") + awsWithSecret("private", "b")),
+			want:       []string{"NOT CONVERTED", "The path in AWS_SHARED_CREDENTIALS_FILE cannot be read"},
+			incomplete: true,
 		},
 		"Pi-hole": {
-			manifests: plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
-			want:      "NOT CONVERTED|only one of external-dns's providers",
+			manifests:  plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
+			want:       []string{"NOT CONVERTED", "only one of external-dns's providers"},
+			incomplete: true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := converted(t, c.manifests)
 			isPrinted := func(want string) bool { return strings.Contains(got, want) }
-			missing := slices.DeleteFunc(strings.Split(c.want, "|"), isPrinted)
-			wantIncomplete := strings.HasPrefix(c.want, "NOT")
-			if incomplete := errors.Is(err, Incomplete); incomplete != wantIncomplete {
-				t.Errorf("error %v, want incomplete %t:\n%s", err, wantIncomplete, got)
+			missing := slices.DeleteFunc(slices.Clone(c.want), isPrinted)
+			if incomplete := errors.Is(err, Incomplete); incomplete != c.incomplete {
+				t.Errorf("error %v, want incomplete %t:\n%s", err, c.incomplete, got)
 			}
 			if strings.Contains(got, "HIDDEN") {
 				t.Errorf("a credential is printed:\n%s", got)
@@ -350,9 +407,9 @@ func TestConversions(t *testing.T) {
 func TestAnInvalidDeploymentIsNotSkipped(t *testing.T) {
 	for name, invalid := range map[string]string{
 		"a tab":        "---\napiVersion: apps/v1\nkind: Deployment\nspec:\n\treplicas: 1\n",
-		"a wrong type": deployment("b", memory, extras{container: "env: text"}),
+		"a wrong type": deployment("b", inMemoryFlags, extras{container: "env: text"}),
 	} {
-		got, err := converted(t, plain("a", memory)+invalid)
+		got, err := converted(t, plain("a", inMemoryFlags)+invalid)
 		rejectsFile := err != nil && !errors.Is(err, Incomplete) && strings.Contains(err.Error(), "releases.yaml:")
 		if !rejectsFile || strings.Contains(got, "views") {
 			t.Errorf("%s: error %v, and:\n%s", name, err, got)
@@ -371,11 +428,11 @@ func TestTheUnionOfScopesHasTheNamesOfBoth(t *testing.T) {
 
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := scopes.Draw(t, "a"), scopes.Draw(t, "b")
-		both, ok := a.union(b)
+		both, isExact := a.union(b)
 		for _, name := range names {
 			inA, inB := a.filter.Names().Match(name), b.filter.Names().Match(name)
 			inEither := inA || inB
-			if ok && both.filter.Names().Match(name) != inEither {
+			if isExact && both.filter.Names().Match(name) != inEither {
 				t.Errorf("the union %v is wrong for %s", both, name)
 			}
 			if inA && inB && !a.mayShareZone(b) {
@@ -406,18 +463,20 @@ func TestWithoutSubtractsAddressRanges(t *testing.T) {
 	})
 }
 
+// A single instance keeps its filter as a flag. Beside another instance, the filter must become a rule, which fails for these sources.
 func TestAFilterThatRulesCannotApplyIsNotConverted(t *testing.T) {
 	for _, flags := range []string{"node --label-filter=a", "pod --namespace=a", "f5-virtualserver --annotation-filter=a"} {
-		filtered := plain("b", memory+"--source="+flags)
+		filtered := plain("b", inMemoryFlags+"--source="+flags)
 		if text, err := converted(t, filtered); err != nil {
 			t.Errorf("%s alone: %v\n%s", flags, err, text)
 		}
-		if text, err := converted(t, plain("a", memory)+filtered); err == nil || !strings.Contains(text, "would drop its names") {
+		if text, err := converted(t, plain("a", inMemoryFlags)+filtered); err == nil || !strings.Contains(text, "would drop its names") {
 			t.Errorf("%s beside another instance: %v\n%s", flags, err, text)
 		}
 	}
 }
 
+// Instances a and b both mount volumes at /certs. If any of these volumes differs, all mounts of b move to /views/b/certs.
 func TestNestedMountsMoveTogether(t *testing.T) {
 	instance := func(name, flags, outer, inner string) string {
 		mounts := "{name: outer, mountPath: /certs}"
@@ -428,9 +487,9 @@ func TestNestedMountsMoveTogether(t *testing.T) {
 		}
 		return deployment(name, flags, extras{container: "volumeMounts: [" + mounts + "]", pod: "volumes: [" + volumes + "]"})
 	}
-	first := instance("a", memory, "certs", "ca")
+	first := instance("a", inMemoryFlags, "certs", "ca")
 	for name, c := range map[string]struct {
-		outer, inner string
+		outer, inner string // the Secrets that b mounts at /certs and /certs/ca
 		moved        int
 	}{
 		"same volumes":       {outer: "certs", inner: "ca", moved: 0},

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	// The values go into Git, so no login and no query of a URL is printed, whatever its name.
+	// The generated Helm values go into Git, so no login and no query of a URL is printed, whatever its name.
 	loginOrQuery = regexp.MustCompile(`//[^/\s]+@|[^/\s:@]+:[^/\s]+@|\?[\w.-]+=\S+`)
 	// Providers can give their credentials any name, so only settings of these forms are printed.
 	harmlessName = regexp.MustCompile(`(?i)(host|url|server|port|addr|address|endpoint|proxy|region|zones?|filter|domains?|site|view|ttl|` +
@@ -59,9 +59,12 @@ func (in *instance) secret(name string) (data map[string]string, found bool) {
 	return data, true
 }
 
-// ensureSecret returns the Secret key that holds the value of a flag or variable. If no Secret has it, a step asks the user to create one.
+// ensureSecret returns the Secret key that holds the value of a flag or variable. If no Secret has it, a preparation step asks the
+// user to create one.
 func (in *instance) ensureSecret(setting, value string) *corev1.EnvVarSource {
-	from := in.source(strings.Trim(value, "$()"))
+	// A value such as $(TOKEN) refers to a variable, which may already come from a Secret.
+	variable := strings.Trim(value, "$()")
+	from := in.source(variable)
 	isReference := value != "" && reference.FindString(value) == value
 	if isReference && from.SecretKeyRef != nil {
 		return from
@@ -69,8 +72,8 @@ func (in *instance) ensureSecret(setting, value string) *corev1.EnvVarSource {
 
 	// Instances with the same literal value share a Secret. The same $(NAME) can stand for different values.
 	assignment := setting + "=" + value
-	if earlier := in.newSecrets[assignment]; earlier != "" && !reference.MatchString(value) {
-		return secretKey(earlier, "value")
+	if existingSecret := in.newSecrets[assignment]; existingSecret != "" && !reference.MatchString(value) {
+		return secretKey(existingSecret, "value")
 	}
 
 	suffix := strings.ReplaceAll(strings.Trim(setting, "-_"), "_", "-")
@@ -124,6 +127,7 @@ func (in *instance) convertIdentity(setting, annotation string) string {
 	}
 	identity := in.account.Annotations[annotation]
 	in.identity = identity
+	// All instances become views of one pod, so an instance without an identity would get that of another one in the same cloud.
 	for _, other := range in.instances {
 		if identity == "" && other.cloud() == in.cloud() && other.account.Annotations[annotation] != "" {
 			in.problem("Its view would use the identity of %s. Set its own in the backend, or %s.", other.object, ownRelease)

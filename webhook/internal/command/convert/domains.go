@@ -30,8 +30,9 @@ func (in *instance) readScope() (s scope) {
 	}
 
 	isCloud := slices.Contains([]string{"aws", "azure", "google"}, family)
-	if isCloud && in.givenZones == nil {
-		// With either flag, the domain filter selects names, whose zone can be a parent of its domains.
+	hasZoneFlag := in.givenZones != nil // convert's own --zone
+	if isCloud && !hasZoneFlag {
+		// With --aws-zone-match-parent or --zone-name-filter, a domain such as dev.example.org can be in a parent zone, example.org.
 		s.filter.ParentZones = matchesParent || namedZones != nil
 		in.note("Its view finds the zones at the service. For a fixed list instead, run convert with --zone=example.org for each zone.")
 		return s
@@ -72,6 +73,7 @@ func (s scope) isByRegex() bool { return s.filter.RegexInclude != "" || s.filter
 // writeTo sets the zones and the domain filter of a view.
 func (s scope) writeTo(view tree) {
 	filter := tree{}
+	// A fixed list of zones only needs include if a zone has names outside the included domains.
 	exceedsFilter := func(zone string) bool { return !isWithin(zone, s.filter.Include) }
 	if s.findsZonesAtService() || slices.ContainsFunc(s.zones, exceedsFilter) {
 		filter.set("include", s.filter.Include)
@@ -138,6 +140,7 @@ func (s scope) union(other scope) (both scope, ok bool) {
 	if !s.includesAllDomains() && !other.includesAllDomains() {
 		both.filter.Include = appendNew(s.domains(), other.domains()...)
 	}
+	// A domain stays excluded only if neither scope has it.
 	for _, excluded := range slices.Concat(s.filter.Exclude, other.filter.Exclude) {
 		if !s.contains(excluded) && !other.contains(excluded) {
 			both.filter.Exclude = appendNew(both.filter.Exclude, excluded)

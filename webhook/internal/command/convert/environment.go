@@ -13,7 +13,9 @@ import (
 )
 
 var (
+	// neededVariable matches the variables that backends read: for clouds, certificates, Kerberos and proxies.
 	neededVariable = regexp.MustCompile(`(?i)^(AWS_|AZURE_|GOOGLE_|SSL_CERT_|KRB5)|_PROXY$`)
+	// regionVariable matches the variables of AWS that select no credentials.
 	regionVariable = regexp.MustCompile(`^AWS_(DEFAULT_REGION|REGION|STS_REGIONAL_ENDPOINTS)$`)
 	// defaultDirectory matches where the SDKs of the clouds look for credentials.
 	defaultDirectory = regexp.MustCompile(`/\.(aws|config/gcloud)(/|$)`)
@@ -26,23 +28,24 @@ func (in *instance) cloud() string {
 }
 
 // convertEnvironment gives the webhook's container the files and variables of the instance. All views share that container,
-// so a file is moved to /views/NAME if an earlier instance has another file at its path.
+// so a file is moved to /views/NAME if an earlier instance has a different file at its path.
 func (in *instance) convertEnvironment() {
-	in.hasOwnBackend = true
+	in.hasOwnBackend = true // later instances must now avoid the paths of this instance's mounts
 	in.convertMounts()
 	in.convertVariables()
 }
 
+// convertMounts mounts the instance's volumes in the webhook's container, unless an earlier instance has mounted the same files.
 func (in *instance) convertMounts() {
 	for _, mount := range in.Container.VolumeMounts {
 		isMountedAlready := in.earlierMountAt(mount.MountPath) != nil && !in.isMoved(mount.MountPath)
 		if isMountedAlready {
 			continue
 		}
-		hasOtherFile := func(other *instance) bool {
+		mountsDifferentFile := func(other *instance) bool {
 			return other.cloud() == in.cloud() && !reflect.DeepEqual(other.mountAt(mount.MountPath), in.mountAt(mount.MountPath))
 		}
-		if defaultDirectory.MatchString(mount.MountPath) && slices.ContainsFunc(in.instances, hasOtherFile) {
+		if defaultDirectory.MatchString(mount.MountPath) && slices.ContainsFunc(in.instances, mountsDifferentFile) {
 			in.problem("%s is left out, because all views would read it. Set the credentials in the backend of its view.", mount.MountPath)
 			continue
 		}
@@ -66,8 +69,8 @@ func (in *instance) convertVariables() {
 
 // convertVariable gives a variable to the webhook's container, unless the backend does not need it, or it conflicts with another instance.
 func (in *instance) convertVariable(e corev1.EnvVar) {
-	file := in.pathIn(e) // any value may be the path of a mounted file
-	isPathUnresolved := isFileVariable(e) && reference.MatchString(file)
+	file := in.pathIn(e)                                                 // any value may be the path of a mounted file
+	isPathUnresolved := isFileVariable(e) && reference.MatchString(file) // it still contains $(NAME)
 	unintendedReader := in.unintendedReaderOf(e, file)
 	if moved := in.pathInWebhook(file); moved != file {
 		e = corev1.EnvVar{Name: e.Name, Value: moved}
@@ -123,7 +126,7 @@ func (in *instance) unintendedReaderOf(e corev1.EnvVar, file string) *instance {
 }
 
 // pathInWebhook returns the path of an instance's file in the webhook's container.
-// The path changes if an earlier instance has another file there.
+// The path changes if an earlier instance has a different file there.
 func (in *instance) pathInWebhook(name string) string {
 	if in.isMoved(name) {
 		return path.Join("/views", in.name, name)
@@ -141,7 +144,7 @@ func (in *instance) isMoved(name string) bool {
 	return in.collidesAt(name)
 }
 
-// collidesWithin reports whether an earlier instance has another file anywhere in a mount.
+// collidesWithin reports whether an earlier instance has a different file anywhere in a mount.
 func (in *instance) collidesWithin(outer corev1.VolumeMount) bool {
 	for _, other := range in.instances {
 		for _, mount := range other.Container.VolumeMounts {
@@ -153,7 +156,7 @@ func (in *instance) collidesWithin(outer corev1.VolumeMount) bool {
 	return false
 }
 
-// collidesAt reports whether an earlier instance has another file at a path.
+// collidesAt reports whether an earlier instance has a different file at a path.
 func (in *instance) collidesAt(name string) bool {
 	earlier := in.earlierMountAt(name)
 	return earlier != nil && !reflect.DeepEqual(earlier, in.mountAt(name))

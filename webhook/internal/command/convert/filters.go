@@ -8,7 +8,10 @@ import (
 	"strings"
 )
 
-// convertFilters sets the matches and the action for the rules of the instance, and the addresses and the TTL of its view.
+// convertFilters converts the flags with which an instance of external-dns selects objects and addresses. It sets in.matches and
+// in.action, from which the rules are made, and the addresses and the TTL of the view.
+//
+// The take methods remove a flag and return its value. tree.set ignores an empty value, so a missing flag sets nothing.
 func (in *instance) convertFilters(view tree) {
 	forAllKinds := tree{}
 	in.matches = in.matchesByKind()
@@ -43,7 +46,7 @@ func (in *instance) matchesByKind() []tree {
 
 	byFamily := map[string]tree{"ingress": ingresses, "service": services, "gateway": routes}
 	for _, source := range in.sources {
-		family, _, _ := strings.Cut(source, "-")
+		family, _, _ := strings.Cut(source, "-") // "gateway" for gateway-httproute
 		match := others
 		if hasOwnFilter := len(byFamily[family]) > 0; hasOwnFilter {
 			match = byFamily[family]

@@ -28,6 +28,7 @@ func (in *instance) convertBuiltInProvider() tree {
 		in.problem("The chart has no --provider=%s. Use the service's webhook (docs/backends/services.md).", in.provider)
 	}
 	entry := in.providerEntry(in.Container, in.env)
+	// The provider takes its own flags, such as --pdns-server, and the general ones for TLS, zones and batches.
 	prefix := regexp.QuoteMeta(strings.Replace(in.provider, "alibabacloud", "alibaba", 1))
 	for _, flag := range in.flagsMatching("^(" + prefix + "|tls|zone|batch)-") {
 		in.addProviderFlag(entry, flag)
@@ -53,7 +54,7 @@ func (in *instance) addProviderFlag(entry tree, flag string) {
 		entry.add("args", arg)
 	}
 	for _, e := range in.Container.Env {
-		if strings.Contains(strings.Join(args, " "), "$("+e.Name+")") {
+		if isReferenced := strings.Contains(strings.Join(args, " "), "$("+e.Name+")"); isReferenced {
 			entry.add("env", e)
 		}
 	}
@@ -63,11 +64,11 @@ func (in *instance) addProviderFlag(entry tree, flag string) {
 func (in *instance) addProvider(entry tree) (name string) {
 	in.providerSettings = maps.Clone(entry)
 	hasProvider := func(other *instance) bool { return other.providerSettings != nil }
-	first := in.instances[slices.IndexFunc(in.instances, hasProvider)]
+	firstWithProvider := in.instances[slices.IndexFunc(in.instances, hasProvider)] // possibly this instance itself
 	switch {
-	case first == in:
+	case firstWithProvider == in:
 		in.values.set("providers."+in.provider, entry)
-	case first.provider != in.provider || !reflect.DeepEqual(first.providerSettings, entry):
+	case firstWithProvider.provider != in.provider || !reflect.DeepEqual(firstWithProvider.providerSettings, entry):
 		in.problem("--provider=%s: a release can have only one of external-dns's providers, with one set of flags and credentials, so %s.",
 			in.provider, ownRelease)
 		return "missing-" + in.provider // the chart refuses this, so that the view cannot use the other instance's credentials
@@ -102,7 +103,7 @@ func (in *instance) providerEntry(c *corev1.Container, env []corev1.EnvVar) tree
 func (in *instance) convertSidecar() tree {
 	c := in.Sidecar()
 	oldPort := in.WebhookURL().Port()
-	if c == nil {
+	if c == nil { // the provider runs outside the pod, and stays there
 		return tree{"url": in.take("webhook-provider-url")}
 	}
 	if !externaldns.AreLongFlags(c.Args) {
@@ -179,6 +180,7 @@ func portSettings(image string) (protocol, health string) {
 	return "", ""
 }
 
+// setPort sets a port in a container. setting is the beginning of a flag or a variable, such as "--port=" or "METRICS_ADDRESS=:".
 func setPort(c *corev1.Container, setting, port string) {
 	name, value, _ := strings.Cut(setting+port, "=")
 	if strings.HasPrefix(name, "--") {

@@ -62,8 +62,8 @@ func objectsOf(pod *corev1.PodSpec) (all []objectReference) {
 	return all
 }
 
-// renameCopies gives new names to the Secrets and ConfigMaps of an instance in another namespace, which users copy to that of the release.
-// With the old names, its view could get the credentials that another instance has under the same name.
+// renameCopies prefixes the names of an instance's Secrets and ConfigMaps with its namespace, if users must copy them to the namespace of
+// the release. With the old names, its view could get the credentials that another instance has under the same name.
 func (in *instance) renameCopies(namespace string) {
 	if in.namespace == namespace {
 		return
@@ -74,5 +74,6 @@ func (in *instance) renameCopies(namespace string) {
 		in.prepare("Copy %s %s/%s to %s/%s.", ref.kind, in.namespace, *ref.name, namespace, prefix+*ref.name)
 		*ref.name = prefix + *ref.name
 	}
+	// The copies do not exist yet, so later lookups of the new names must read the originals.
 	in.get = func(kind, name string, into any) bool { return get(kind, strings.TrimPrefix(name, prefix), into) }
 }

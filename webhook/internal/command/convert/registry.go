@@ -9,17 +9,18 @@ func (c *conversion) storesOwnersElsewhere() bool {
 	return registry != "txt" && registry != "noop"
 }
 
-// convertDynamoDB gives external-dns's own container what it needs to reach DynamoDB. It must run before the flags are removed.
+// convertDynamoDB gives external-dns's own container what it needs to reach DynamoDB. It must run before the other
+// conversions, which remove the flags that they have converted. It only handles the first instance; checkRegistry reports the others.
 func (in *instance) convertDynamoDB() {
 	if in.values.get("externalDNS.registry") != "dynamodb" || in != in.instances[0] {
 		return
 	}
 	for _, e := range in.env {
-		if in.mountAt(e.Value) != nil {
+		if isPathOfMountedFile := in.mountAt(e.Value) != nil; isPathOfMountedFile {
 			in.problem("With --registry=dynamodb, external-dns needs the file in %s, which the chart cannot mount. "+
 				"Set the credentials in webhook.externalDNS.env.", e.Name)
-		} else if neededVariable.MatchString(e.Name) {
-			in.values.add("externalDNS.env", in.printable(e))
+		} else if neededVariable.MatchString(e.Name) { // such as AWS_REGION or HTTPS_PROXY
+			in.values.add("externalDNS.env", in.printable(e)) // a credential becomes a reference to a Secret
 		}
 	}
 	for _, flag := range []string{"aws-assume-role", "aws-api-retries"} {

@@ -14,6 +14,7 @@ import (
 // noAdvice lets takeFromAll accept different values without reporting a problem.
 const noAdvice = ""
 
+// ownRelease ends the advice for an instance whose settings do not fit those of the others.
 const ownRelease = "convert this instance alone, for a release of its own"
 
 // unneededFlags matches the flags that have no effect on records here: the chart and the backends have their own settings for them.
@@ -79,6 +80,7 @@ func (c *conversion) convertRecordTypes(dns tree) {
 // convertOwnership reads the ownershipFlags of all instances. The new external-dns gets those of the first one.
 func (c *conversion) convertOwnership(dns tree) {
 	first := c.instances[0]
+	// With a prefix such as _owner-%{record_type}., even the ownership record of the apex is inside the zone.
 	suitsApex := regexp.MustCompile(`%\{record_type}.*\.$`).MatchString
 	for _, in := range c.instances {
 		for _, flag := range ownershipFlags() {
@@ -125,14 +127,15 @@ func (c *conversion) ingressClasses() (all []string) {
 }
 
 // takeFromAll removes a flag from all instances, and returns all its values. An instance without the flag contributes the defaults.
-// Differing values are reported as a problem, in which ownRelease completes the last sentence of advice.
+// Differing values are reported as a problem, unless advice is noAdvice. advice must end with a condition such as "If that is not
+// enough", because the message continues with ownRelease.
 func (c *conversion) takeFromAll(flag, advice string, defaults ...string) (all []string) {
 	for _, in := range c.instances {
 		values := slices.Sorted(slices.Values(in.takeAll(flag)))
 		if values == nil {
 			values = slices.Clone(defaults)
 		}
-		if advice != "" && all != nil && !slices.Equal(values, all) {
+		if advice != noAdvice && all != nil && !slices.Equal(values, all) {
 			in.problem("--%s is %s instead of %s, but applies to all views. %s, %s.",
 				flag, strings.Join(values, ","), strings.Join(all, ","), advice, ownRelease)
 		}

@@ -16,7 +16,8 @@ func readableKinds(source string) []string {
 // kindsOf returns the kinds with which a rule selects the objects of a source.
 func (in *instance) kindsOf(source string) []string {
 	switch source {
-	case "node", "pod", "f5-virtualserver", "f5-transportserver": // external-dns reads no annotations for providers from these
+	case "node", "pod", "f5-virtualserver", "f5-transportserver":
+		// The webhook does not read these objects. No annotations for providers get lost, because external-dns reads none from them either.
 		return []string{source}
 	case "gloo-proxy":
 		in.reportUnreadAnnotations(source)
@@ -43,8 +44,9 @@ func (in *instance) reportUnreadAnnotations(source string) {
 	}
 }
 
-// supportFilterInRules lets the webhook read all objects to which its rules apply a filter instead of external-dns. It reports the sources
-// for which that is impossible, because the rules would drop their names.
+// supportFilterInRules is for a flag of external-dns, such as --namespace, that the webhook's rules apply in its place. Rules can only
+// match objects that the webhook reads, so it adds their kinds to the configuration. It reports the sources that the webhook cannot read,
+// because the rules would drop their names.
 func (c *conversion) supportFilterInRules(flag string) {
 	var kinds []string
 	for _, in := range c.instances {
@@ -60,7 +62,7 @@ func (c *conversion) supportFilterInRules(flag string) {
 		}
 	}
 	isOptional := func(kind string) bool { return slices.Contains(claim.OptionalKinds(), kind) }
-	if slices.ContainsFunc(kinds, isOptional) {
+	if slices.ContainsFunc(kinds, isOptional) { // the other kinds are read by default
 		c.values.set("config.kubernetes.kinds", kinds)
 	}
 }

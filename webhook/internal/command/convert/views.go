@@ -11,11 +11,11 @@ import (
 	"strings"
 )
 
-// newView is a view of the new release. It replaces one instance, or several that write to the same zones.
+// newView is a view of the new release. It replaces one instance of external-dns, or several that write to the same zones.
 type newView struct {
 	name      string
 	instances []*instance
-	scope     scope
+	scope     scope  // the zones and names that it manages
 	kind      string // of the backend
 	backend   tree
 	settings  tree // ttl and addresses
@@ -71,7 +71,7 @@ func (c *conversion) addView(v *newView) {
 			continue
 		}
 		difference := earlier.merge(v)
-		if difference == "" {
+		if isMerged := difference == ""; isMerged {
 			return
 		}
 		v.instances[0].problem("It can write to the same zones as %s, but one view cannot replace both, because %s. "+
@@ -84,7 +84,7 @@ func (c *conversion) addView(v *newView) {
 	c.views = append(c.views, v)
 }
 
-var awsAccountID = regexp.MustCompile(`::\d+:`)
+var awsAccountID = regexp.MustCompile(`::\d+:`) // in an ARN such as arn:aws:iam::123456789012:role/dns
 
 // account returns the AWS account of the view, or "" if it is unknown.
 func (v *newView) account() string {
@@ -132,24 +132,24 @@ func (v *newView) merge(other *newView) (difference string) {
 		return "they need different values for " + key
 	}
 
-	both, ok := v.scope.union(other.scope)
-	// A rule that drops the domains which only one instance excludes also applies to all later rules.
-	// So only one instance can have such exclusions, and it must be the last.
+	combined, canCombine := v.scope.union(other.scope)
+	// The rules of the instances follow each other, and the first match decides. If only one instance excludes a domain, its rules begin
+	// with one that drops the domain, which would also hide it from later instances. So only the last instance can have such exclusions.
 	var withoutExclusions, withExclusions []*instance
 	for _, in := range slices.Concat(v.instances, other.instances) {
-		if len(in.ownExclusions(both)) > 0 {
+		if len(in.ownExclusions(combined)) > 0 {
 			withExclusions = append(withExclusions, in)
 		} else {
 			withoutExclusions = append(withoutExclusions, in)
 		}
 	}
-	if !ok || len(withExclusions) > 1 {
+	if !canCombine || len(withExclusions) > 1 {
 		return "their domain filters cannot be combined"
 	}
 
 	added := other.instances[0]
 	added.note("It shares view %s with %s, because both can write to the same zones.", v.name, v.instances[0].object)
-	v.scope = both
+	v.scope = combined
 	v.instances = slices.Concat(withoutExclusions, withExclusions)
 	added.sharesView = true
 	return ""
@@ -183,7 +183,7 @@ func (v *newView) values() tree {
 		for _, match := range in.matches {
 			rule := maps.Clone(in.action)
 			match := maps.Clone(match)
-			if !slices.Equal(in.scope.domains(), v.scope.domains()) {
+			if !slices.Equal(in.scope.domains(), v.scope.domains()) { // the view also has the domains of other instances
 				match.set("hosts", hostsOf(in.scope.domains()))
 			}
 			rule["match"] = match
