@@ -11,8 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Add appends the rows of a host name, without the values of the answers: one for each type of record that objects request for it, or that
-// exists. stopped contains the messages about blocked deletions.
+// Add appends the rows of a host name: one for each type of record that objects request for it, or that exists. The answers in the rows
+// have their reasons, but no values yet. names has the state of the host in each view, and stopped has the messages about blocked
+// deletions.
 func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopped []string) {
 	var requesters []*claim.Claim
 	var objects []string
@@ -78,6 +79,7 @@ func describe(c *claim.Claim, host string) string {
 	return strings.Join(words, " ")
 }
 
+// typeOf returns the type of the row that shows a target. A host name is shown in the row of type A.
 func typeOf(target string) string {
 	if address, err := netip.ParseAddr(target); err == nil && address.Is6() {
 		return "AAAA"
@@ -86,7 +88,7 @@ func typeOf(target string) string {
 }
 
 // explain returns an answer of a view with its reason, but without values.
-func explain(viewName string, names []view.Name, stopped []string) Answer {
+func explain(viewName string, names []view.Name, blockedDeletions []string) Answer {
 	i := slices.IndexFunc(names, func(n view.Name) bool { return n.View == viewName })
 	if i < 0 {
 		return Answer{Rule: "in no zone", Why: "in none of its zones"}
@@ -99,11 +101,11 @@ func explain(viewName string, names []view.Name, stopped []string) Answer {
 		// The short form is the action with which the decision begins, before " by " or a comma.
 		short, _, _ := strings.Cut(n.Decision, " by ")
 		short, _, _ = strings.Cut(short, ",") // as in "keep, no rule matches"
-		if len(n.Doubts) > 0 {
-			return Answer{Rule: short, Why: "ignored: " + strings.Join(n.Doubts, "; "), Ignored: true}
+		if ignoredSettings := n.Doubts; len(ignoredSettings) > 0 {
+			return Answer{Rule: short, Why: "ignored: " + strings.Join(ignoredSettings, "; "), Ignored: true}
 		}
 		return Answer{Rule: short, Why: n.Decision}
-	case slices.Contains(stopped, n.Why):
+	case slices.Contains(blockedDeletions, n.Why):
 		return Answer{Rule: "kept", Why: "because too many would be deleted at once"}
 	default:
 		state := n.State.Text()

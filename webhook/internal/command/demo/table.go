@@ -41,8 +41,8 @@ func (a Answer) cell() string {
 	return a.text() + " (" + strings.NewReplacer("rewrite to ", "", "pending deletion", "pending").Replace(a.Rule) + ")"
 }
 
-// unpublished reports whether the answer has another cause than a rule, such as a pending deletion.
-func (a Answer) unpublished() bool {
+// hasOtherCause reports whether the answer has another cause than a rule, such as a pending deletion.
+func (a Answer) hasOtherCause() bool {
 	return a.Rule != string(policy.Keep) && a.Rule != string(policy.Drop) && !strings.HasPrefix(a.Rule, string(policy.Rewrite))
 }
 
@@ -116,7 +116,7 @@ func (t *Table) reasons() string {
 	for _, r := range t.Rows {
 		for _, a := range r.Answers {
 			line := fmt.Sprintf("  %s %s\n", r.Host, a.Why)
-			needsReason := a.unpublished() || a.Ignored
+			needsReason := a.hasOtherCause() || a.Ignored
 			if needsReason && a.Why != "" && !slices.Contains(lines, line) {
 				lines = append(lines, line)
 			}
