@@ -75,17 +75,19 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		return err
 	}
 
-	if opts.URL != "" && !in.HasConfiguration() && opts.Object == "" {
+	like := opts.Object // the value of --like
+	onlyAsksWebhook := opts.URL != "" && !in.HasConfiguration() && like == ""
+	if onlyAsksWebhook {
 		d := &doctor{flags: opts}
 		found := &report{Checks: d.checkLeader(ctx, nil)}
 		return found.write(stdout, opts.Output)
 	}
-	release, err := opts.Locate(ctx, in, opts.Object, opts.Namespace)
+	webhookPod, err := opts.Locate(ctx, in, like, opts.Namespace)
 	if err != nil {
 		return err
 	}
-	if release != nil {
-		return opts.checkRelease(ctx, release, args, externalDNSFlags, stdout)
+	if webhookPod != nil { // the checks run there instead of here
+		return opts.checkRelease(ctx, webhookPod, args, externalDNSFlags, stdout)
 	}
 
 	d := &doctor{flags: opts, settings: &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
@@ -101,7 +103,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	return found.write(stdout, opts.Output)
 }
 
-// configure reads the configuration like plan. The DNS services can be checked without a cluster.
+// configure reads the configuration in the same way as `spokedns plan`. The DNS services can be checked without a cluster.
 func (d *doctor) configure(ctx context.Context) (err error) {
 	if d.resolver, err = delegation.NewResolver(d.Resolver); err != nil {
 		return err
@@ -129,7 +131,7 @@ func (d *doctor) configure(ctx context.Context) (err error) {
 
 // canSkipCluster reports whether the checks continue without a cluster after this error.
 func (d *doctor) canSkipCluster(err error) bool {
-	readsFlagsFromCluster := d.Object != "" && d.settings.Release == nil
+	readsFlagsFromCluster := d.Object != "" && d.settings.Release == nil // --like names an object, and not a file
 	if readsFlagsFromCluster {
 		return false
 	}
@@ -144,13 +146,13 @@ func (d *doctor) check(ctx context.Context) *report {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	all := &report{}
-	for _, doubt := range d.file.Policy().Doubts() {
-		all.add(warning, "rules", doubt.Error(), "")
+	for _, probableMistake := range d.file.Policy().Doubts() {
+		all.add(warning, "rules", probableMistake.Error(), "")
 	}
-	found := d.checkCluster(ctx, all)
+	dnsZonesByView := d.checkCluster(ctx, all)
 	d.checkFlags(all)
 
-	var parts []*report
+	var parts []*report // one for each view and zone, so that parallel checks have a fixed order
 	var running errgroup.Group
 	running.SetLimit(parallelZones)
 	opener := new(backendkind.Opener)
@@ -164,7 +166,7 @@ func (d *doctor) check(ctx context.Context) *report {
 			continue
 		}
 		defer backendkind.Close(opened, nil, d.settings.Log)
-		zones := d.zonesOf(ctx, opened[0], found[v.Name], r)
+		zones := d.zonesOf(ctx, opened[0], dnsZonesByView[v.Name], r)
 		d.checkSpelling(zones, r)
 		for _, name := range zones {
 			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0]}
@@ -180,6 +182,7 @@ func (d *doctor) check(ctx context.Context) *report {
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
 	}
+	// The running webhook is asked last, to compare its report with the results so far, but its report is shown first.
 	all.Checks = append(d.checkLeader(ctx, all.Checks), all.Checks...)
 	return all
 }
@@ -197,13 +200,14 @@ type zoneLister interface {
 	Zones(context.Context) ([]string, error)
 }
 
-// zonesOf returns a view's zones from the configuration and from DNSZones. If the view uses neither, it requests them from the provider.
-func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zonesource.Zone, r *report) []string {
+// zonesOf returns a view's zones: those that its domain filter selects at the service, or else those from the configuration and from
+// DNSZones. If the view uses neither, it requests them from the provider.
+func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, dnsZones []zonesource.Zone, r *report) []string {
 	if service, canFind := b.Backend.(backend.ZoneFinder); canFind && b.View.FindsZonesAtService() {
 		return d.findZones(ctx, service, b.View, r)
 	}
 	zones := b.View.CanonicalZones()
-	for _, z := range found {
+	for _, z := range dnsZones {
 		switch z.State {
 		case zonesource.Refused:
 			r.add(failed, "zones", "DNSZone "+z.Object+": "+z.Why, "correct the DNSZone, or zonesFrom")

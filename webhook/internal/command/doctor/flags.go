@@ -12,6 +12,9 @@ import (
 
 const inExtraArgs = " (in the chart: webhook.externalDNS.extraArgs)"
 
+// noFlagAdvice is the advice of a result that suggests no fix.
+const noFlagAdvice = ""
+
 // checkFlags reports flags of external-dns that affect all names. The running webhook does not know them.
 func (d *doctor) checkFlags(r *report) {
 	if len(d.settings.Flags) == 0 {
@@ -19,7 +22,7 @@ func (d *doctor) checkFlags(r *report) {
 	}
 	selection, err := externaldns.NewSelection(d.settings.Flags)
 	if err != nil {
-		r.add(skipped, "flags", err.Error(), "")
+		r.add(skipped, "flags", err.Error(), noFlagAdvice)
 		return
 	}
 	d.selection = selection
@@ -28,17 +31,19 @@ func (d *doctor) checkFlags(r *report) {
 	}
 }
 
-// checkOmitted reports the names that objects request in a zone, but that external-dns omits.
+// checkOmitted reports the names that objects request in a zone, but that external-dns omits. A name that the webhook's own
+// externalDNSFilters excludes passes the check. One that only a flag excludes is a warning, if the view would publish it.
 func (z *zone) checkOmitted() {
 	if z.cluster == nil {
 		return
 	}
-	exists := map[string]bool{}
+	hasRecords := map[string]bool{}
 	for _, r := range z.records {
-		exists[r.Name] = true
+		hasRecords[r.Name] = true
 	}
 
-	rules := z.rules.InParts(policy.Facts{})
+	rules := z.rules.InParts(policy.Facts{}) // evaluates single objects; no facts about the zones are needed
+	viewWouldPublish := func(c *claim.Claim, host string) bool { return rules.Excludes(z.view, c, host) == policy.NotExcluded }
 	byFlag := findings{}
 	byFilter := findings{}
 	for c := range claim.All(z.cluster.Watcher().Snapshot()) {
@@ -48,12 +53,12 @@ func (z *zone) checkOmitted() {
 			}
 			if filter := z.rules.FilteredBy(c, host); filter != "" {
 				byFilter.add(host, "excluded by "+filter)
-			} else if why := z.whyOmitted(c, host, exists[host]); why != "" && rules.Excludes(z.view, c, host) == policy.NotExcluded {
+			} else if why := z.whyOmitted(c, host, hasRecords[host]); why != "" && viewWouldPublish(c, host) {
 				byFlag.add(host, why)
 			}
 		}
 	}
-	byFilter.report(z.report, passed, "flags", "")
+	byFilter.report(z.report, passed, "flags", noFlagAdvice)
 	byFlag.report(z.report, warning, "flags", "unless that is intended, change the flag")
 }
 
@@ -63,16 +68,17 @@ func (d *doctor) whyOmitted(c *claim.Claim, host string, hasRecords bool) string
 		return ""
 	}
 	flag := d.selection.ExcludedBy(c, host)
-	ignoresOneField := strings.HasPrefix(flag, "--ignore-") // an object can have the host in several fields
+	// A flag such as --ignore-ingress-tls-spec hides one field. If the host has records nevertheless, another field may have it, too.
+	ignoresOneField := strings.HasPrefix(flag, "--ignore-")
 	isPublishedAnyway := ignoresOneField && hasRecords
-	types := slices.Concat(d.selection.UnmanagedTypes(c, host), d.selection.UnmanagedTargetTypes(c, host))
+	unmanagedTypes := slices.Concat(d.selection.UnmanagedTypes(c, host), d.selection.UnmanagedTargetTypes(c, host))
 	switch {
 	case !d.selection.Manages(host):
 		return "excluded by external-dns's " + d.selection.DomainFlags() + inExtraArgs
 	case flag != "" && !isPublishedAnyway:
 		return "excluded by external-dns's " + flag + inExtraArgs
-	case len(types) > 0:
-		return "external-dns does not manage the requested type " + strings.Join(types, ", ") +
+	case len(unmanagedTypes) > 0:
+		return "external-dns does not manage the requested type " + strings.Join(unmanagedTypes, ", ") +
 			": check --managed-record-types (in the chart: webhook.externalDNS.managedRecordTypes) and --exclude-record-types"
 	}
 	return ""

@@ -12,8 +12,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
 
+// If doctor can read a zone about which the leader warns, the warning may be outdated, so doctor asks again. Otherwise, the warning stays.
 func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
-	for access, want := range map[status]status{passed: passed, failed: warning} {
+	for ownAccess, want := range map[status]status{passed: passed, failed: warning} {
 		// The leader warns about the zone only in its first response.
 		var wasAsked atomic.Bool
 		leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -26,9 +27,9 @@ func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
 		t.Cleanup(leader.Close)
 
 		d := &doctor{flags: &flags{URL: leader.URL, Like: dryrun.Like{Timeout: time.Minute}}}
-		got := d.checkLeader(t.Context(), []result{{Status: access, Check: "access", Zone: "example.org"}})
+		got := d.checkLeader(t.Context(), []result{{Status: ownAccess, Check: "access", Zone: "example.org"}})
 		if got[0].Status != want {
-			t.Errorf("access %s: got %v, want %s", access, got, want)
+			t.Errorf("access %s: got %v, want %s", ownAccess, got, want)
 		}
 	}
 }

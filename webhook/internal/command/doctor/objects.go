@@ -17,7 +17,7 @@ func keysOf(f *config.File) metadata.Keys {
 	keys := metadata.Keys{Prefixes: f.Filters.AnnotationPrefixes}
 	if f.Kubernetes.AnnotationPrefix != "" {
 		keys.Prefixes = []string{f.Kubernetes.AnnotationPrefix}
-	} else if len(keys.Prefixes) != 1 {
+	} else if len(keys.Prefixes) != 1 { // there are only two prefixes, and an empty list means both
 		keys.Prefixes = []string{externaldns.Prefix, externaldns.AlphaPrefix}
 	}
 	for _, v := range f.Views {
@@ -35,7 +35,8 @@ func (d *doctor) checkObjects(r *report) {
 	classes := d.cluster.Watcher().IngressClasses()
 	found := findings{}
 	for c := range claim.All(d.cluster.Watcher().Snapshot()) {
-		if d.rules.FilteredBy(c, "") != "" {
+		const noSpecificHost = ""
+		if isFilteredOut := d.rules.FilteredBy(c, noSpecificHost) != ""; isFilteredOut {
 			continue
 		}
 		mistakes := append(keys.Mistakes(c), missingClass(c, classes), hiddenLoadBalancer(c), d.whyUnserved(c))
@@ -68,11 +69,12 @@ func hiddenLoadBalancer(c *claim.Claim) string {
 
 // whyUnserved returns why no Gateway accepts a route, or "".
 func (d *doctor) whyUnserved(c *claim.Claim) string {
-	if len(c.Unserved) == 0 || len(c.Hosts) > 0 {
+	hasOnlyUnservedHosts := len(c.Unserved) > 0 && len(c.Hosts) == 0
+	if !hasOnlyUnservedHosts {
 		return ""
 	}
 	attachment := d.cluster.Watcher().Attachment(c.Ref, c.Unserved[0])
-	if attachment.Mesh {
+	if attachment.Mesh { // the route names no Gateway, because it is only for clients in the cluster
 		return ""
 	}
 	return "no Gateway accepts it: " + cmp.Or(attachment.Rejected, "check its Accepted condition")

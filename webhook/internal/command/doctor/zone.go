@@ -12,9 +12,9 @@ import (
 
 // zone is a zone of a view during its checks.
 type zone struct {
-	*doctor
-	*report
-	backendkind.Opened
+	*doctor            // the flags, such as Write and Timeout, and the configuration file
+	*report            // the names in the fields view and zone, and add(status, check, message, fix)
+	backendkind.Opened // the view's settings and its backend
 
 	records []backend.RRset
 	hosting backend.Hosting
@@ -47,17 +47,18 @@ func (z *zone) check(ctx context.Context) {
 
 // checkAccess lists the zone, and reports whether that works.
 func (z *zone) checkAccess(ctx context.Context) bool {
-	err := z.retry(ctx, func(ctx context.Context) (err error) {
+	listErr := z.retry(ctx, func(ctx context.Context) (err error) {
 		z.records, err = z.List(ctx, z.zone)
 		return err
 	})
 
+	// The zone is inspected even if it cannot be listed, so that the error can name the identity that was used.
 	ctx, cancel := context.WithTimeout(ctx, z.Timeout)
 	defer cancel()
 	if inspector, ok := z.Backend.(backend.Inspector); ok {
 		var inspectErr error
 		z.hosting, inspectErr = inspector.Inspect(ctx, z.zone)
-		if inspectErr != nil && err == nil {
+		if inspectErr != nil && listErr == nil {
 			z.add(skipped, "access", "the zone's name servers are unknown: "+inspectErr.Error(), "")
 		}
 	}
@@ -67,8 +68,8 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 	if z.hosting.Identity != "" {
 		asIdentity = "as " + z.hosting.Identity + ": "
 	}
-	if err != nil {
-		z.add(failed, "access", asIdentity+err.Error(), fixFor(err, kind))
+	if listErr != nil {
+		z.add(failed, "access", asIdentity+listErr.Error(), fixFor(listErr, kind))
 		return false
 	}
 	z.add(passed, "access", asIdentity+kind+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")

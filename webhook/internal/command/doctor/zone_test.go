@@ -1,24 +1,24 @@
 package doctor
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
+// A view that is called internal gets a warning if its setting addresses only allows public ones.
 func TestAnInternalViewNeedsPrivateAddresses(t *testing.T) {
-	// Each key is the name of a view, followed by its addresses.
-	for view, warnings := range map[string]int{
-		"internal public":         1,
-		"internal public private": 0,
-		"internal private":        0,
-		"world public":            0,
+	for _, c := range []struct {
+		view      string
+		addresses []string
+		warnings  int
+	}{
+		{"internal", []string{"public"}, 1},
+		{"internal", []string{"public", "private"}, 0},
+		{"internal", []string{"private"}, 0},
+		{"world", []string{"public"}, 0},
 	} {
-		words := strings.Fields(view)
 		z := &zone{report: &report{}}
-		z.View.Name, z.View.Addresses = words[0], words[1:]
+		z.View.Name, z.View.Addresses = c.view, c.addresses
 		z.checkZoneKind()
-		if len(z.Checks) != warnings {
-			t.Errorf("%s: got %v, want %d warnings", view, z.Checks, warnings)
+		if len(z.Checks) != c.warnings {
+			t.Errorf("%s %v: got %v, want %d warnings", c.view, c.addresses, z.Checks, c.warnings)
 		}
 	}
 }

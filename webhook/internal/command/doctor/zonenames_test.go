@@ -6,6 +6,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
+// For a host outside all zones, missedZone returns the zone that would contain it without a typing error.
 func TestMissedZone(t *testing.T) {
 	zones := []string{"exmaple.org", "example.com", "example.co"}
 	for host, want := range map[string]string{
