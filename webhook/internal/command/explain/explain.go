@@ -72,7 +72,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if err != nil {
 		return err
 	}
-	if parsed, err := p.Parse(args); err != nil || parsed == nil {
+	if parsed, err := p.Parse(args); err != nil || parsed == nil { // nil after --help or --version
 		return err
 	}
 
@@ -85,10 +85,10 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if !e.Plugin && e.isOnlyInCluster(ctx) {
 		e.Plugin = true // connect through the API server, as if kubectl had started the command
 	}
-	found, _ := e.findPod(ctx) // e.ask reports the error
-	defer e.printDNSRecords(ctx, found, stdout)
-	if found != nil && !found.ServesPagesAt(e.Port) {
-		return e.runInPod(ctx, found, stdout, stderr)
+	webhookPod, _ := e.findPod(ctx) // e.ask reports the error
+	defer e.printDNSRecords(ctx, webhookPod, stdout)
+	if webhookPod != nil && !webhookPod.ServesPagesAt(e.Port) {
+		return e.runInPod(ctx, webhookPod, stdout, stderr)
 	}
 
 	known, err := e.askUntilPublished(ctx, object)
@@ -165,21 +165,21 @@ func (e *explanation) askAboutHosts(ctx context.Context, client *http.Client, ba
 	var missing []string
 	excluded := false
 	for _, host := range requested.Hosts {
-		var known page.Explanation
+		var explained page.Explanation
 		address := base.JoinPath("names", url.PathEscape(host))
 		if e.Wait > 0 {
 			address.RawQuery = "nameServers=true"
 		}
-		body, err := fetchInto(ctx, client, address, &known)
+		body, err := fetchInto(ctx, client, address, &explained)
 		if err != nil {
 			return knownNames{final: isNotFound(err)}, err
 		}
-		missing = append(missing, known.Missing()...)
-		missing = append(missing, known.Denied(requested.Object)...)
-		excluded = excluded || len(known.Excluded()) > 0
+		missing = append(missing, explained.Missing()...)
+		missing = append(missing, explained.Denied(requested.Object)...)
+		excluded = excluded || len(explained.Excluded()) > 0
 		if e.Output == "json" {
 			out.Write(body)
-		} else if err := known.Text(&out); err != nil {
+		} else if err := explained.Text(&out); err != nil {
 			return knownNames{}, err
 		}
 	}
@@ -254,12 +254,12 @@ func (e *explanation) connectThroughAPI(ctx context.Context) (*http.Client, *url
 		resource, name = "pods", e.Pod
 	}
 	namespace := cmp.Or(e.Namespace, "default")
-	found, err := e.findPod(ctx)
+	webhookPod, err := e.findPod(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	if found != nil {
-		namespace, name = found.Namespace, found.Name
+	if webhookPod != nil {
+		namespace, name = webhookPod.Namespace, webhookPod.Name
 	}
 	return client, server.JoinPath("api", "v1", "namespaces", namespace, resource, fmt.Sprintf("%s:%d", name, e.Port), "proxy"), nil
 }
@@ -269,14 +269,14 @@ func isNotFound(err error) bool { return errors.As(err, new(page.NotFound)) }
 func isHTTP(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" }
 
 // findPod returns the pod to connect to. It is nil if flags name a Service, or a pod that cannot be listed.
-func (e *explanation) findPod(ctx context.Context) (found *pod.Pod, err error) {
+func (e *explanation) findPod(ctx context.Context) (webhookPod *pod.Pod, err error) {
 	if e.throughAPI() && e.Service == "" {
-		found, err = pod.Find(ctx, e.Kubernetes, e.userAgent, e.Namespace, e.Pod)
+		webhookPod, err = pod.Find(ctx, e.Kubernetes, e.userAgent, e.Namespace, e.Pod)
 		if e.Pod != "" {
 			err = nil // a named pod can be reached without the permission to list pods
 		}
 	}
-	return found, err
+	return webhookPod, err
 }
 
 // fetchInto requests JSON from a webhook, and decodes it into v.
