@@ -15,15 +15,15 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 	ownedBy := func(owner string) string {
 		return " TXT heritage=external-dns,external-dns/owner=" + owner + ",external-dns/resource=ingress/other/app"
 	}
-	const blue = "external-dns does not own it: its owner ID is blue"
-	encrypted := " TXT " + strings.Repeat("c2VhbGVk", 12)
+	const ownedByBlue = "external-dns does not own it: its owner ID is blue"
+	encrypted := " TXT " + strings.Repeat("c2VhbGVk", 12) // a long base64 text looks like an encrypted ownership record
 	for _, c := range []struct {
 		name    string
 		host    string
 		state   view.State
 		records []string // name, type and value; external-dns does not own the first record
-		from    string
-		want    string // the types of the adopted records, or why no record is adopted
+		from    string   // the ID of a removed owner, whose records may be adopted
+		want    string   // the types of the adopted records, or why no record is adopted
 	}{
 		{name: "created manually", host: "www", state: view.LeftAlone, records: []string{"www A 192.0.2.1", "www TXT v=spf1"}, want: "A"},
 		{
@@ -39,35 +39,35 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 			host:    "www",
 			state:   view.LeftAlone,
 			records: []string{"www A 192.0.2.1", "x-a-www" + ownedBy("blue")},
-			want:    blue,
+			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, with a suffix",
 			host:    "www",
 			state:   view.LeftAlone,
 			records: []string{"www A 192.0.2.1", "a-www-blue" + ownedBy("blue")},
-			want:    blue,
+			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, with dots in its suffix",
 			host:    "www",
 			state:   view.LeftAlone,
 			records: []string{"www A 192.0.2.1", "a-www.of.blue" + ownedBy("blue")},
-			want:    blue,
+			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, with the type in its suffix",
 			host:    "www",
 			state:   view.LeftAlone,
 			records: []string{"www A 192.0.2.1", "www-a" + ownedBy("blue")},
-			want:    blue,
+			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner, from before v0.12",
 			host:    "www",
 			state:   view.LeftAlone,
 			records: []string{"www A 192.0.2.1", "x-www" + ownedBy("blue")},
-			want:    blue,
+			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner of a longer name",
@@ -81,7 +81,7 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 			host:    "*.apps",
 			state:   view.LeftAlone,
 			records: []string{"*.apps A 192.0.2.1", "a-any.apps" + ownedBy("blue")},
-			want:    blue,
+			want:    ownedByBlue,
 		},
 		{
 			name:    "other owner of a name below a wildcard",
@@ -138,9 +138,11 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 			names := []view.Name{{View: "public", Host: c.host + ".example.org", State: c.state, Claims: claims}}
 			zones := Read(records, func(string) string { return "public" })
 
+			const ownID = "me"
+			unowned := records[:1]
 			got := ""
-			for _, n := range zones.Names(names, records[:1], "me", c.from) {
-				got = n.Left
+			for _, n := range zones.Names(names, unowned, ownID, c.from) {
+				got = n.Left // why the name is not adopted
 				if got == "" {
 					for _, r := range n.Records {
 						got += r.RecordType
@@ -154,6 +156,7 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 	}
 }
 
+// An ownership record of the former owner blue is superseded, and so can be deleted, if it describes nothing but adopted records.
 func TestOnlyOwnershipRecordsOfAdoptedRecordsAreSuperseded(t *testing.T) {
 	const blue = "heritage=external-dns,external-dns/owner=blue"
 	text := func(name string, values ...string) *endpoint.Endpoint {
@@ -170,21 +173,23 @@ func TestOnlyOwnershipRecordsOfAdoptedRecordsAreSuperseded(t *testing.T) {
 		text("a-www", blue):           1,
 		text("k8s.main.a-www", blue):  1,
 		text("a.www", blue):           1,
-		text("old-a", blue):           1,
-		text("new-a.www", blue):       0,
-		text("mx-www", blue):          0,
+		text("old-a", blue):           1, // of the apex
+		text("new-a.www", blue):       0, // the new ownership record overwrites it
+		text("mx-www", blue):          0, // its record is not adopted
 		text("a-shop", blue):          0,
-		text("a-www", blue, "v=spf1"): 0,
+		text("a-www", blue, "v=spf1"): 0, // the other value must stay
 		text("a-www", "heritage=external-dns,external-dns/owner=green"): 0,
 	} {
 		zones := Read(append(slices.Concat(adopted, others), e), func(string) string { return "public" })
-		if got := zones.superseded(adopted, []*endpoint.Endpoint{text("new-a.www")}, "blue"); len(got) != want {
+		newOwnershipRecords := []*endpoint.Endpoint{text("new-a.www")}
+		if got := zones.superseded(adopted, newOwnershipRecords, "blue"); len(got) != want {
 			t.Errorf("%v: %d records are superseded, want %d", e, len(got), want)
 		}
 	}
 }
 
-// The webhook does not know which object requests a name from --fqdn-template, or one of a node.
+// The webhook does not know which object requests a name from --fqdn-template, or one of a node. Only the decision of a rule shows that
+// such a name is requested.
 func TestANameThatOnlyExternalDNSReportsIsAdopted(t *testing.T) {
 	const host = "n1.example.org"
 	records := []*endpoint.Endpoint{
@@ -192,12 +197,14 @@ func TestANameThatOnlyExternalDNSReportsIsAdopted(t *testing.T) {
 		endpoint.NewEndpoint("x-a-"+host, "TXT", "heritage=external-dns,external-dns/owner=me,external-dns/resource=node/n1"),
 	}
 	zones := Read(records, func(string) string { return "public" })
+	const ownID, noRemovedOwner = "me", ""
+	unowned := records[:1]
 	name := view.Name{View: "public", Host: host, State: view.LeftAlone}
-	if got := zones.Names([]view.Name{name}, records[:1], "me", ""); len(got) != 0 {
+	if got := zones.Names([]view.Name{name}, unowned, ownID, noRemovedOwner); len(got) != 0 {
 		t.Errorf("a name without a decision is adopted: %+v", got)
 	}
 	name.Decision = "keep"
-	if got := zones.Names([]view.Name{name}, records[:1], "me", ""); len(got) != 1 || got[0].Left != "" {
+	if got := zones.Names([]view.Name{name}, unowned, ownID, noRemovedOwner); len(got) != 1 || got[0].Left != "" {
 		t.Errorf("got %+v, want the name to be adopted", got)
 	}
 }
