@@ -17,35 +17,36 @@ type Owned struct {
 	Prefix       string // the prefix in the ownership record's name; only set with OtherPrefix
 }
 
-// Of returns the records that have an ownership record with a record type in its name.
+// Of returns the records that have an ownership record with a record type in its name. The name of each ownership record is first
+// interpreted with the registry's prefix. If the zone has no such record, any prefix is tried: old-a-www then belongs to www A.
 func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 	records := ordinaryRecords(zone, registry)
 	type ownerPrefix struct{ owner, prefix string }
 	prefixUses := map[ownerPrefix]int{}
 	var possibleLeftovers []Owned
 	for i := range zone {
-		text := &zone[i]
-		o := Owned{Text: text, Owner: registry.OwnerOf(text.Type, text.Values)}
-		if o.Owner == "" {
+		txt := &zone[i]
+		o := Owned{Text: txt, Owner: registry.OwnerOf(txt.Type, txt.Values)}
+		if o.Owner == "" { // not an ownership record
 			continue
 		}
 
-		withOwnPrefix := registry.NotedAt(text.Name) // the records that it may describe with the registry's prefix
-		o.Record, _ = firstExisting(withOwnPrefix, text.SetID, records)
+		withOwnPrefix := registry.NotedAt(txt.Name) // the records that it may describe with the registry's prefix
+		o.Record, _ = firstExisting(withOwnPrefix, txt.SetID, records)
 		if o.Record != nil {
 			o.Ambiguous = otherHostExists(withOwnPrefix, o.Record.Key, records)
 			all = append(all, o)
 			continue
 		}
 
-		withAnyPrefix := ownership.Records(text.Name)
+		withAnyPrefix := ownership.Records(txt.Name)
 		var mayBeLeftover bool
-		o.Record, mayBeLeftover = firstExisting(withAnyPrefix, text.SetID, records)
+		o.Record, mayBeLeftover = firstExisting(withAnyPrefix, txt.SetID, records)
 		if o.Record == nil {
 			continue
 		}
 		o.OtherPrefix = true
-		o.Prefix = ownership.Prefix(text.Name, o.Record.Name, o.Record.Type)
+		o.Prefix = ownership.Prefix(txt.Name, o.Record.Name, o.Record.Type)
 		prefixUses[ownerPrefix{o.Owner, o.Prefix}]++
 		if mayBeLeftover {
 			possibleLeftovers = append(possibleLeftovers, o)
@@ -54,8 +55,8 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 		}
 	}
 
-	// The ownership record a-b-a-www can be a leftover of the deleted host b-a-www. It only belongs to www if another ownership record of this
-	// owner has the prefix a-b-, too.
+	// The name a-b-a-www has two readings: the host b-a-www without a prefix, or the host www with the prefix a-b-. If only www exists, the
+	// ownership record may still be a leftover of a deleted b-a-www. So it only counts if its owner uses the prefix a-b- more than once.
 	for _, o := range possibleLeftovers {
 		if prefixUses[ownerPrefix{o.Owner, o.Prefix}] > 1 {
 			all = append(all, o)
@@ -94,7 +95,9 @@ func firstExisting(
 		if r := records[backend.Key{Name: name, Type: typ, SetID: setID}]; r != nil {
 			return r, mayBeLeftover
 		}
-		mayBeLeftover = mayBeLeftover || typ != ""
+		if typ != "" { // the candidate without a type is only the name of the ownership record itself
+			mayBeLeftover = true
+		}
 	}
 	return nil, mayBeLeftover
 }
