@@ -23,19 +23,19 @@ type Selection struct {
 	Plugin bool   `env:"-" group:"Command" hidden:""` // started by kubectl
 }
 
-// Locate returns the pod in which a command has to run, or nil if it runs here. In a pod of the chart, it selects that configuration.
-// like is the value of --like.
+// Locate returns the pod in which a command has to run, or nil if it runs in this process. If this process is already in a pod of the
+// chart, Locate sets in.Config to the chart's configuration file. like is the value of --like.
 func (s Selection) Locate(ctx context.Context, in *commandline.Invocation, like, namespace string) (found *Pod, err error) {
 	if in.HasConfiguration() || like != "" {
-		return found, nil
+		return found, nil // no pod
 	}
 	selectsNoPod := s == Selection{}
 	if _, err := os.Stat(commandline.ChartConfig); err == nil && selectsNoPod {
 		in.Config = commandline.ChartConfig
-		return found, nil
+		return found, nil // no pod
 	}
 	if !in.HasFlag("--namespace") {
-		namespace = ""
+		namespace = "" // it is only the flag's default, so Find may search all namespaces
 	}
 	cluster := program.Kubernetes{Kubeconfig: in.Options.Kubernetes.Kubeconfig, Context: in.Options.Kubernetes.Context}
 	found, err = Find(ctx, cluster, "spokedns-webhook/"+in.ProgramVersion, namespace, s.Pod)
@@ -68,7 +68,7 @@ func (p *Pod) Arguments(given []string) []string {
 
 // ExternalDNSFlags adds the flags of the pod's external-dns to the user's. hidden are those whose values are in a Secret or ConfigMap.
 func (p *Pod) ExternalDNSFlags(given []string) (all, hidden []string) {
-	// The webhook has the key itself, and a command line must not show it.
+	// WithValues with nil removes a flag. The webhook has the key itself, and a command line must not show it.
 	running := externaldns.WithValues(p.externalDNSFlags, "txt-encrypt-aes-key", nil)
 	running = externaldns.WithValues(running, "webhook-provider-url", nil)
 	return externaldns.SplitHidden(externaldns.MergeFlags(given, running))
@@ -76,13 +76,13 @@ func (p *Pod) ExternalDNSFlags(given []string) (all, hidden []string) {
 
 // Simulate runs plan or takeover in the pod, with the flags of its external-dns. The user's flags take precedence.
 func (p *Pod) Simulate(ctx context.Context, command string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
-	own, others := commandline.CutFlags(args)
-	others, hidden := p.ExternalDNSFlags(others)
+	webhookFlags, givenExternalDNSFlags := commandline.CutFlags(args)
+	externalDNSFlags, hidden := p.ExternalDNSFlags(givenExternalDNSFlags)
 	if len(hidden) > 0 {
 		return fmt.Errorf("the flags %s of external-dns have values from a Secret or ConfigMap: give them after --", strings.Join(hidden, " "))
 	}
 	fmt.Fprintf(stderr, "This runs in pod %s/%s.\n", p.Namespace, p.Name)
-	return p.Exec(ctx, slices.Concat([]string{command}, p.Arguments(own), []string{"--"}, others), stdin, stdout, stderr)
+	return p.Exec(ctx, slices.Concat([]string{command}, p.Arguments(webhookFlags), []string{"--"}, externalDNSFlags), stdin, stdout, stderr)
 }
 
 // exitMessage is what kubectl adds to the output of a command. It would make a plan with changes look like an error.

@@ -61,7 +61,9 @@ func (in *inspection) addConditions(kind string, objects []zoneObject) {
 }
 
 func (o *zoneObject) fix(kind, trouble string) string {
-	if o.Status.FQDN != "" && strings.Contains(trouble, "delete it in DNS") {
+	// zonecontroller gives this advice if a DNSRecord conflicts with a record of another program, which may be the webhook.
+	isRecordInConflict := o.Status.FQDN != "" && strings.Contains(trouble, "delete it in DNS")
+	if isRecordInConflict {
 		return "first run `spokedns explain " + shell.Quote(o.Status.FQDN) + "`. If it names an object, that would restore a deleted record: " +
 			"remove the name from the object, or delete the DNSRecord"
 	}

@@ -59,6 +59,7 @@ func TestTroubleInConditions(t *testing.T) {
 	})
 }
 
+// A field is manual if kubectl has set it, except for metadata, replicas, and fields that a server-side apply has set, too.
 func TestManualFields(t *testing.T) {
 	expectTexts(t, func(entries *[]metav1.ManagedFieldsEntry) string { return fmt.Sprint(manualFields(*entries)) }, map[string]string{
 		`[{manager: helm, fieldsV1: {"f:data": {}}}, {manager: kubectl-edit}]`:                     "",
@@ -68,6 +69,7 @@ func TestManualFields(t *testing.T) {
 	})
 }
 
+// Optional Secrets are not required, nor are those of a Job (restartPolicy: Never).
 func TestRequiredSecrets(t *testing.T) {
 	expectTexts(t, func(p *corev1.Pod) string { return fmt.Sprint(requiredSecrets(p)) }, map[string]string{
 		`spec: {restartPolicy: Always, volumes: [{secret: {secretName: a}}, {projected: {sources: [{secret: {name: b}}]}}]}`: "a b",
@@ -76,6 +78,7 @@ func TestRequiredSecrets(t *testing.T) {
 	})
 }
 
+// A "soft error" is omitted, because it comes from the webhook, which explains it better.
 func TestOnlyRepeatedWarningsAreReported(t *testing.T) {
 	log := `level=error msg="once"` + strings.Repeat(`
 		time="t" level=warning msg="the label \"a\" is too long"
@@ -87,6 +90,7 @@ func TestOnlyRepeatedWarningsAreReported(t *testing.T) {
 	}
 }
 
+// Roles are decoded as RoleBindings, too. They differ in having no roleRef.
 func TestUnpairedRoles(t *testing.T) {
 	const role, binding = `{metadata: {name: a}}`, `{metadata: {name: a}, roleRef: {name: a}}`
 	expectTexts(t, func(objects *[]rbacv1.RoleBinding) string { return fmt.Sprint(unpairedRoles(*objects)) }, map[string]string{

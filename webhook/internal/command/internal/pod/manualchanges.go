@@ -52,8 +52,9 @@ func manualFields(entries []metav1.ManagedFieldsEntry) (paths []string) {
 		}
 		fields := fieldsOf(entry)
 		delete(fields, "f:metadata")
+		// If a server-side apply, such as that of Helm, also owns a field, it has set the same value. So the field does not differ.
 		for _, other := range entries {
-			if other.Operation == metav1.ManagedFieldsOperationApply { // it shares a field if it has applied the same value
+			if other.Operation == metav1.ManagedFieldsOperationApply {
 				fields.remove(fieldsOf(other))
 			}
 		}
@@ -62,7 +63,8 @@ func manualFields(entries []metav1.ManagedFieldsEntry) (paths []string) {
 	return slices.Compact(slices.DeleteFunc(paths, func(path string) bool { return path == "" || path == ".spec.replicas" }))
 }
 
-// fieldSet is the format FieldsV1 of managedFields.
+// fieldSet is the format FieldsV1 of managedFields, a tree such as {"f:spec": {"f:ports": {"k:{…}": {".": {}, "f:port": {}}}}}.
+// A key is "f:" and the name of a field, "." for the parent itself, or else identifies an item of a list.
 type fieldSet map[string]fieldSet
 
 func fieldsOf(entry metav1.ManagedFieldsEntry) (fields fieldSet) {
@@ -73,6 +75,7 @@ func fieldsOf(entry metav1.ManagedFieldsEntry) (fields fieldSet) {
 	return fields
 }
 
+// remove deletes the leaves that others has too, and the branches that become empty.
 func (s fieldSet) remove(others fieldSet) {
 	for key, below := range others {
 		s[key].remove(below)
@@ -82,6 +85,7 @@ func (s fieldSet) remove(others fieldSet) {
 	}
 }
 
+// paths returns the path of each leaf, such as .spec.ports.port. An empty set has only the path parent.
 func (s fieldSet) paths(parent string) (all []string) {
 	if len(s) == 0 {
 		return []string{parent}
