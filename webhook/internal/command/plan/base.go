@@ -17,15 +17,15 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
 )
 
-// base is what --diff compares with: old manifests, an old configuration or release, both or neither.
+// base is what --diff compares with: old manifests, an old configuration (a file or a release), both or neither.
 // Everything that belongs to the base is called old, as opposed to current.
 type base struct {
-	manifests, config *oldPath // nil if they are not given
-	settings          dryrun.Settings
-	file              *config.File      // the old configuration; nil if it is empty or invalid
-	objects           *manifest.Objects // nil without manifests
-	plan              *preview.Plan     // the result of the base; nil until it is known
-	errors            []string          // errors in the base; only shown as notes, because the change may correct them
+	manifests, configPath *oldPath // nil if they are not given
+	settings              dryrun.Settings
+	file                  *config.File      // the old configuration; nil if it is empty or invalid
+	objects               *manifest.Objects // nil without manifests
+	plan                  *preview.Plan     // the result of the base; nil until it is known
+	errors                []string          // errors in the base; only shown as notes, because the change may correct them
 }
 
 // oldPath is a path of --diff. It is read only once, because it may be a pipe.
@@ -50,14 +50,15 @@ func (p *oldPath) read(in manifest.Input) (*manifest.Objects, []manifest.Problem
 
 var manifestField = regexp.MustCompile(`\bapiVersion"?\s*:`)
 
-// classifyDiff classifies the paths of --diff by their content. current is the release of --like, or nil.
+// classifyDiff decides by their content which path of --diff has the old configuration, and which the old manifests. The file of a
+// release can have both. current is the release of --like, or nil.
 func (opts *flags) classifyDiff(current *release.Release) (*base, error) {
 	var paths []*oldPath
 	for _, name := range opts.Diff {
 		paths = append(paths, opts.readOldPath(name, current))
 	}
 	oldRelease := smallestRelease(paths)
-	b := &base{config: oldRelease}
+	b := &base{configPath: oldRelease}
 	releaseHasManifests := oldRelease != nil && len(paths) == 1 && opts.releaseFileHasManifests(oldRelease.release, current)
 
 	// An empty file comes last, and is taken as the configuration or the manifests, whichever is still missing.
@@ -73,10 +74,10 @@ func (opts *flags) classifyDiff(current *release.Release) (*base, error) {
 			}
 			b.manifests = p
 		default:
-			if b.config != nil {
-				return nil, sameKindError(b.config, p, "configuration files")
+			if b.configPath != nil {
+				return nil, sameKindError(b.configPath, p, "configuration files")
 			}
-			b.config = p
+			b.configPath = p
 		}
 	}
 	return b, nil
@@ -118,7 +119,7 @@ func (b *base) takesAsManifests(p *oldPath) bool {
 		return true
 	}
 	isEmpty := p.err == nil && len(bytes.TrimSpace(p.content)) == 0
-	return isEmpty && b.config != nil
+	return isEmpty && b.configPath != nil
 }
 
 // releaseFileHasManifests reports whether the file with an old release also has the old manifests.
@@ -127,6 +128,7 @@ func (opts *flags) releaseFileHasManifests(old, current *release.Release) bool {
 	if currentFileHasBoth {
 		return true
 	}
+	// An object with host names counts as a manifest if it is neither in the current release nor in the old release's namespace.
 	isOutsideRelease := func(ref manifest.Ref) bool { return current.Objects.Find(ref) == nil && ref.Namespace != old.Namespace }
 	return len(opts.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOutsideRelease)
 }
@@ -140,14 +142,14 @@ func (opts *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, er
 	b.settings = *settings
 	b.file = f
 	if err := b.readConfiguration(); err != nil {
-		return nil, fmt.Errorf("--diff=%s: %w", b.config.name, err)
+		return nil, fmt.Errorf("--diff=%s: %w", b.configPath.name, err)
 	}
 	if b.manifests == nil {
 		return b, nil
 	}
 
 	input := opts.input(&b.settings)
-	input.Previous = &manifest.Objects{} // a folder may have been empty
+	input.Previous = &manifest.Objects{} // if this is set, an empty folder causes no warning
 	var problems []manifest.Problem
 	b.objects, problems = b.manifests.read(input)
 	for _, problem := range problems {
@@ -157,16 +159,17 @@ func (opts *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, er
 }
 
 // readConfiguration sets b.file to the old configuration, if --diff names one. An invalid one is an error if only rules are compared.
+// Otherwise it is a note, because the change may correct it.
 func (b *base) readConfiguration() (err error) {
 	switch {
-	case b.config == nil:
+	case b.configPath == nil:
 		return nil
-	case b.config.err != nil:
-		return b.config.err
-	case b.config.release == nil: // a plain configuration file
-		b.file, err = b.settings.Invocation.OtherFile(b.config.name, b.config.content)
+	case b.configPath.err != nil:
+		return b.configPath.err
+	case b.configPath.release == nil: // a plain configuration file
+		b.file, err = b.settings.Invocation.OtherFile(b.configPath.name, b.configPath.content)
 	default:
-		b.settings.Release = b.config.release
+		b.settings.Release = b.configPath.release
 		b.settings.IsFormerRelease = true
 		if b.settings.ConfiguredByRelease() {
 			b.file, err = b.settings.Configuration()
@@ -183,7 +186,7 @@ func (b *base) readConfiguration() (err error) {
 
 // comparesOnlyRules reports whether only an old configuration file is given. Both configurations are then simulated with the zones.
 func (b *base) comparesOnlyRules() bool {
-	return b.config != nil && b.manifests == nil && b.settings.Release == nil
+	return b.configPath != nil && b.manifests == nil && b.settings.Release == nil
 }
 
 // complete sets the objects and the external-dns flags of the base. The objects and flags of current must already be set.
@@ -202,7 +205,7 @@ func (b *base) complete(ctx context.Context, like dryrun.Like, current *dryrun.S
 }
 
 // isAbsent reports whether --diff names nothing to compare with.
-func (b *base) isAbsent() bool { return b.manifests == nil && b.config == nil }
+func (b *base) isAbsent() bool { return b.manifests == nil && b.configPath == nil }
 
 // hasValidConfiguration reports whether the configuration of the base is neither empty nor invalid.
 func (b *base) hasValidConfiguration() bool { return b.file != nil }
@@ -251,7 +254,7 @@ func (b *base) changedProviders(current *release.Release) (warnings []string) {
 // hasMistake reports whether the old manifests have the same mistake. Unrendered manifests do not count, because they hide what changes.
 func (b *base) hasMistake(mistake manifest.Problem) bool {
 	if b.objects == nil {
-		keepsManifests := b.config != nil && b.hasValidConfiguration() // only the configuration changes
+		keepsManifests := b.configPath != nil && b.hasValidConfiguration() // only the configuration changes
 		return keepsManifests && !mistake.Unrendered
 	}
 	// More counts the other objects with the mistake. A mistake that has become more frequent is new.

@@ -21,16 +21,17 @@ func (opts *flags) input(settings *dryrun.Settings) manifest.Input {
 	return in
 }
 
-// readObjects sets the cluster or the manifests of a dry run. found only has the messages about the manifests; objects without errors
-// are planned. With old manifests, the old objects of an invalid file are kept.
-func (opts *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.Settings, old *base) (found preview.Plan, err error) {
+// readObjects stores in settings where the dry run gets its objects: from the manifests of --file, or else from the cluster. The result
+// only has the errors, warnings and notes about the manifests. Valid objects are planned despite errors. old is what --diff compares with.
+func (opts *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.Settings, old *base) (messages preview.Plan, err error) {
 	if len(opts.File) == 0 {
-		return found, settings.UseCluster(f)
+		return messages, settings.UseCluster(f)
 	}
 	input := opts.input(settings)
 	input.Paths = opts.File
 	input.Stdin = stdin
 	if old.objects != nil {
+		// An invalid file keeps its old objects. They are found by their file, so the old paths are translated to the current ones.
 		input.Previous = old.objects.MovedTo(old.manifests.name, opts.File[0])
 	}
 	objects, problems := manifest.Read(input)
@@ -42,25 +43,25 @@ func (opts *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun
 		isError := failsStrictPlan || len(problems) > 0 // the warning may be the cause of the problems
 		switch {
 		case warning.Serious && isError:
-			found.Errors = append(found.Errors, warning.Error())
+			messages.Errors = append(messages.Errors, warning.Error())
 		case warning.Serious:
-			found.Warnings = append(found.Warnings, warning.Error())
+			messages.Warnings = append(messages.Warnings, warning.Error())
 		default:
-			found.Notes = append(found.Notes, warning.Error())
+			messages.Notes = append(messages.Notes, warning.Error())
 		}
 	}
 	for _, problem := range problems {
-		found.Errors = append(found.Errors, problem.Error())
+		messages.Errors = append(messages.Errors, problem.Error())
 	}
-	if objects.Count == 0 && len(found.Errors) > 0 {
-		return found, errors.New(strings.Join(found.Errors, "\n"))
+	if objects.Count == 0 && len(messages.Errors) > 0 {
+		return messages, errors.New(strings.Join(messages.Errors, "\n"))
 	}
 
 	if old.objects != nil {
 		for _, chart := range objects.UnrenderedChanges(old.objects) {
-			found.Warnings = append(found.Warnings, fmt.Sprintf("host names in the values of %s have changed, which this plan does not show: "+
+			messages.Warnings = append(messages.Warnings, fmt.Sprintf("host names in the values of %s have changed, which this plan does not show: "+
 				"add the output of helm template to the manifests", chart))
 		}
 	}
-	return found, nil
+	return messages, nil
 }
