@@ -22,7 +22,8 @@ type heartbeat struct {
 	hasNames bool // the other owner has records in the zone
 }
 
-// heartbeats reads the other owner's own heartbeats from all zones. checkStopped handles those for shared names.
+// heartbeats reads the heartbeats of the other owner (fromOwner) from all zones. It only returns those with a TXT record of their own.
+// checkStopped handles the heartbeats for shared names.
 func (t *takeover) heartbeats(ctx context.Context) (all []heartbeat, _ error) {
 	if t.fromOwner == "" || t.fromOwner == t.ExternalDNS.OwnerID() {
 		return nil, nil

@@ -30,20 +30,22 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 		return nil, nil
 	}
 	for i, v := range t.Configuration().Views {
-		all := t.ZoneCopy(i).Names()
+		zoneNames := t.ZoneCopy(i).Names()
 		registry := ownership.New(t.Configuration().ExternalDNS)
-		for _, zone := range all {
+		for _, zone := range zoneNames {
 			listed, err := t.Backend(i).List(ctx, zone)
 			if err != nil {
 				return nil, err
 			}
-			childZones := slices.DeleteFunc(slices.Clone(all), func(z string) bool { return z == zone || !backend.InZone(z, zone) })
+			childZones := slices.DeleteFunc(slices.Clone(zoneNames), func(z string) bool { return z == zone || !backend.InZone(z, zone) })
 			selected := zones.Selected(listed, v.NameFilter(), registry)
-			s := sharedZone{view: i, zone: share.ReadZone(zone, selected, registry, nil, childZones...)}
-			s.removals, err = s.zone.Remove(t.fromOwner, func(host string) bool {
+			var noEarlierListing *share.Zone
+			s := sharedZone{view: i, zone: share.ReadZone(zone, selected, registry, noEarlierListing, childZones...)}
+			isRequestedHere := func(host string) bool {
 				names := t.Current().Provider().Explain(host)
 				return slices.ContainsFunc(names, func(n view.Name) bool { return n.View == v.Name && requested(n.State) })
-			})
+			}
+			s.removals, err = s.zone.Remove(t.fromOwner, isRequestedHere) // only plans the removals
 			if err != nil {
 				return nil, err
 			}

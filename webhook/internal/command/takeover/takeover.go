@@ -77,12 +77,12 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err := opts.checkCombination(); err != nil {
 		return err
 	}
-	installed, err := opts.Locate(ctx, in, opts.Object, opts.Namespace)
+	webhookPod, err := opts.Locate(ctx, in, opts.Object, opts.Namespace)
 	if err != nil {
 		return err
 	}
-	if installed != nil {
-		return installed.Simulate(ctx, "takeover", args, stdin, stdout, stderr)
+	if webhookPod != nil { // the same command runs there, including its writes
+		return webhookPod.Simulate(ctx, "takeover", args, stdin, stdout, stderr)
 	}
 
 	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags}
@@ -121,17 +121,17 @@ func (opts *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin
 	}
 	opts.ignoreFiltersOfOneView(settings, f, givenFlags, stdout)
 
-	started, err := settings.Start(readCtx, f)
+	session, err := settings.Start(readCtx, f)
 	if err != nil {
 		return err
 	}
-	defer started.Stop()
+	defer session.Stop()
 	// With a wrong context, or before the objects are restored, all shared names of the other owner would be deleted.
-	if !externaldns.HasFlag(settings.Flags, "source") && !requestsHosts(started.Watcher().Snapshot()) {
+	if !externaldns.HasFlag(settings.Flags, "source") && !requestsHosts(session.Watcher().Snapshot()) {
 		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
 	}
 
-	t := &takeover{Session: started, fromOwner: opts.FromOwner, log: settings.Log}
+	t := &takeover{Session: session, fromOwner: opts.FromOwner, log: settings.Log}
 	p, err := t.propose(readCtx, opts, stdout)
 	if err != nil {
 		return err
@@ -160,9 +160,9 @@ func (opts *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin
 	return t.apply(ctx, p, stdout)
 }
 
-// ignoreFiltersOfOneView handles a --like that names one of several old instances which the views replace. Its filters select the objects
-// of only one view, and would hide those of --from-owner, so they are removed.
-// Names without an owner are then skipped, because the filters may be what protects them.
+// ignoreFiltersOfOneView handles a migration in which several views replace one old external-dns instance each, such as a public and an
+// internal one. --like (opts.Object) copies the flags of only one instance. Its filters would hide the objects of the other instance, which
+// --from-owner names, so they are removed. Names without an owner are then skipped, because the filters may be what protects them.
 func (opts *flags) ignoreFiltersOfOneView(settings *dryrun.Settings, f *config.File, given []string, to io.Writer) {
 	isOldInstance := settings.OtherProvider // it does not use this webhook
 	if !isOldInstance || len(f.Views) == 1 {
@@ -171,7 +171,7 @@ func (opts *flags) ignoreFiltersOfOneView(settings *dryrun.Settings, f *config.F
 	switch {
 	case opts.FromOwner == "":
 		fmt.Fprintf(to, "Only the objects that %s selects are considered. For the names of another instance, add --from-owner.\n", opts.Object)
-	case opts.Delete: // without its sources and domain filter, names that it requests or excludes would be deleted
+	case opts.Delete: // the filters stay: without them, names that the old instance requests or excludes would be deleted
 		fmt.Fprintf(to, "With --delete-unrequested, the filters of %s apply. For another instance's names, omit that flag.\n", opts.Object)
 	default:
 		fmt.Fprintf(to, "The rules of the views apply instead of the filters of %s. Names without an owner are left.\n", opts.Object)
@@ -258,8 +258,9 @@ func (t *takeover) write(ctx context.Context, names []adoption.Name, changes *pl
 		return err
 	}
 	for _, n := range names {
-		if why := zones.Left(n, t.ExternalDNS.OwnerID(), t.fromOwner); canTake(n) && why != "" {
-			return fmt.Errorf("nothing was written, because the zones have changed meanwhile: %s: %s", n.Host, why)
+		obstacleNow := zones.Left(n, t.ExternalDNS.OwnerID(), t.fromOwner)
+		if wasProposed := canTake(n); wasProposed && obstacleNow != "" {
+			return fmt.Errorf("nothing was written, because the zones have changed meanwhile: %s: %s", n.Host, obstacleNow)
 		}
 	}
 	return t.Current().Apply(ctx, changes)
