@@ -25,6 +25,7 @@ type Flags struct {
 	Config  string           `placeholder:"FILE" group:"Configuration" help:"Configuration file in YAML. Changes are applied without a restart. An invalid file is reported and not applied."`
 	Version kong.VersionFlag `group:"Configuration" env:"-" help:"Print the version and exit."`
 
+	// Classic are the flags that replace a configuration file, such as --zone and --backend. This is called file-less mode.
 	Classic config.Classic `embed:"" group:"Without a file"`
 
 	// kong would validate these too early: before the file is read, and for backends that are not used. So NewParser embeds them.
@@ -70,7 +71,7 @@ func Parse(c Command, args []string, stdout, stderr io.Writer) (*Invocation, err
 		}
 	}
 	ctx, err := p.Parse(args)
-	if err != nil || ctx == nil {
+	if err != nil || ctx == nil { // ctx is nil after the help or the version
 		return nil, err
 	}
 	for _, flag := range ctx.Model.Flags {
@@ -122,7 +123,7 @@ func givenBy(ctx *kong.Context, flag *kong.Flag) string {
 			return "--" + flag.Name
 		}
 	}
-	if len(flag.Tag.Envs) > 0 {
+	if len(flag.Tag.Envs) > 0 { // package program leaves only the variables that are set in this list
 		return flag.Tag.Envs[0]
 	}
 	return ""
