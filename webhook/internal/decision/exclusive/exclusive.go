@@ -77,6 +77,7 @@ func Decide(requested Record, holders []Holder) (Result, Holder) {
 		}
 	}
 
+	// A new record cannot take the place of another cluster's record, but it may join that cluster.
 	isPublished := slices.ContainsFunc(own, func(h Holder) bool { return h.hasSameViewAndName(requested) })
 	if !isPublished {
 		for _, h := range holders {
@@ -89,6 +90,7 @@ func Decide(requested Record, holders []Holder) (Result, Holder) {
 		return Allowed, Holder{}
 	}
 
+	// Any other cluster with the name, in any view, is a rival, unless the two already have the name together somewhere.
 	for _, h := range holders {
 		// If this cluster has the host www, another holder of www does not keep it from publishing _acme-challenge.www.
 		isOfOwnHost := h.Name != requested.Name && slices.ContainsFunc(own, func(o Holder) bool { return o.Name == h.Name })

@@ -31,6 +31,8 @@ func holders(text string) (all []exclusive.Holder) {
 	return all
 }
 
+// A name that cluster b has in any view is Refused here, or Occupied if the record of b is in the way. It is Contested if this cluster
+// already publishes it in that view, and Allowed if both share it, or have different set identifiers (blue, green) in that view.
 func TestDecide(t *testing.T) {
 	for _, tt := range []struct {
 		requested, holders string
