@@ -24,15 +24,19 @@ const (
 	OtherPublisher                  // until a restart, or while its heartbeat lasts: another program has the same owner ID
 )
 
-// Decide returns why a record is kept or deleted. objects are all that request it, or may do so.
+// Decide returns why a record is kept or deleted. objects are all that request it, or may do so. The "own" object among them is the
+// one for which the record was published.
 func Decide(record *Record, objects []Object) Finding {
 	kept := longestKept(record, objects)
 	exclusion, isExcluded := exclusionOf(record, objects)
 	isReplaced := record.Replacement == ReplacementRequested
 	mustGo := isExcluded || isReplaced
+
+	// These fields contain a reason for users, or "" if they do not apply.
 	ownerIDIsInUseElsewhere := record.OwnerIDInUse != ""
 	mayBeOfOtherProgram := record.Foreign != ""
 	isWatchInterrupted := record.Interrupted != ""
+
 	// A record that this process has not written comes from a restored backup, or from another cluster with the same owner ID. If it must go,
 	// and names one of our objects, it is assumed to be restored, and is deleted once. Only another cluster would write it again.
 	isAssumedRestored := mustGo && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
@@ -40,7 +44,7 @@ func Decide(record *Record, objects []Object) Finding {
 	switch {
 	case ownerIDIsInUseElsewhere && !isReplaced: // replacements go ahead: a rebuilt cluster must be able to update its names at once
 		return Finding{Cause: OtherPublisher, Reason: record.OwnerIDInUse}
-	case record.IsRevoked:
+	case record.IsRevoked: // the client is another webhook in front of this one, and has made its own decision
 		return Finding{Cause: ExcludedByRule, Reason: "the client that requested the record deletes it"}
 	case mayBeOfOtherProgram && !isAssumedRestored:
 		return Finding{Cause: OtherPublisher, Reason: record.Foreign}
@@ -58,8 +62,9 @@ func Decide(record *Record, objects []Object) Finding {
 	return kept
 }
 
-// cause returns why one object keeps a record, or NoObjectLeft if it does not.
-func (o Object) cause() Cause {
+// causeToKeep returns why one object keeps a record, or NoObjectLeft if it does not.
+// o.Result is what the rules have decided about the object. If that is Unknown, o.Cause is why they could not decide.
+func (o Object) causeToKeep() Cause {
 	if o.Result == Excluded {
 		return NoObjectLeft
 	}
@@ -102,7 +107,7 @@ func (o Object) ifOwn(cause Cause) Cause {
 func longestKept(record *Record, objects []Object) Finding {
 	longest := Finding{Cause: NoObjectLeft, Reason: record.Unrequested}
 	for _, o := range objects {
-		if cause := o.cause(); cause > longest.Cause {
+		if cause := o.causeToKeep(); cause > longest.Cause {
 			longest = Finding{Cause: cause, Reason: o.Reason, Object: o.Ref}
 		}
 	}
@@ -162,7 +167,7 @@ func excludedValues(record *Record, objects []Object) (values []string) {
 // keeps reports whether the object has a use for the record, or for its replacement.
 func (o Object) keeps() bool {
 	isPublished := o.State == Reported && o.Result == Wanted
-	return isPublished || o.cause() != NoObjectLeft
+	return isPublished || o.causeToKeep() != NoObjectLeft
 }
 
 // isOwnAndSelected reports whether the record was published for the object, and nothing suggests that another external-dns has done that.

@@ -11,17 +11,20 @@ import (
 
 const ownValue, otherValue, hubValue = "10.0.0.1", "10.0.0.2", "203.0.113.10"
 
+// own returns the object for which the record was published.
 func own(s State, r Result) Object {
 	return Object{Ref: claim.Ref{Name: "own"}, State: s, Ruling: Ruling{Result: r, Cause: Held}, Own: true, Values: []string{ownValue}}
 }
 
+// other returns another object that requests the same name.
 func other(s State, r Result) Object {
 	return Object{Ref: claim.Ref{Name: "other"}, State: s, Ruling: Ruling{Result: r, Cause: Held}, Values: []string{otherValue}}
 }
 
+// The cause for keeping or deleting a record follows from the record and the objects of its name.
 func TestDecide(t *testing.T) {
-	hub := Record{Values: []string{hubValue}}
-	kept := Record{Values: []string{ownValue}}
+	hub := Record{Values: []string{hubValue}}    // rewritten to the hub's address
+	direct := Record{Values: []string{ownValue}} // with the address of its own object
 	foreign := Record{Values: hub.Values, Foreign: "another instance"}
 	excluded := own(Reported, Excluded)
 	waiting := other(AwaitsAddress, Wanted)
@@ -36,15 +39,15 @@ func TestDecide(t *testing.T) {
 		"it is also filtered out":     {hub, []Object{own(FilteredOut, Excluded)}, ExcludedByRule},
 		"another object is excluded":  {hub, []Object{other(Reported, Excluded)}, NoObjectLeft},
 		"a successor keeps the hub":   {hub, []Object{excluded, waiting}, ObjectIncomplete},
-		"but not an excluded address": {kept, []Object{excluded, waiting}, ExcludedByRule},
+		"but not an excluded address": {direct, []Object{excluded, waiting}, ExcludedByRule},
 		"no address is allowed":       {Record{Values: hub.Values, Forbidden: hub.Values}, []Object{waiting}, ExcludedByRule},
-		"its router has no target":    {kept, []Object{own(WithoutAddress, Wanted)}, ObjectIncomplete},
-		"another router has none":     {kept, []Object{other(WithoutAddress, Wanted)}, NoObjectLeft},
-		"its object is omitted":       {kept, []Object{own(Omitted, Wanted)}, NotSelected},
-		"another object is omitted":   {kept, []Object{other(Omitted, Wanted)}, NoObjectLeft},
+		"its router has no target":    {direct, []Object{own(WithoutAddress, Wanted)}, ObjectIncomplete},
+		"another router has none":     {direct, []Object{other(WithoutAddress, Wanted)}, NoObjectLeft},
+		"its object is omitted":       {direct, []Object{own(Omitted, Wanted)}, NotSelected},
+		"another object is omitted":   {direct, []Object{other(Omitted, Wanted)}, NoObjectLeft},
 		"the watch is interrupted":    {Record{Interrupted: "EOF"}, []Object{own(Omitted, Wanted)}, Held},
-		"the longest cause applies":   {kept, []Object{own(Unreadable, Unknown), waiting}, Held},
-		"its CRD is missing":          {kept, []Object{own(KindMissing, Wanted)}, DefinitionMissing},
+		"the longest cause applies":   {direct, []Object{own(Unreadable, Unknown), waiting}, Held},
+		"its CRD is missing":          {direct, []Object{own(KindMissing, Wanted)}, DefinitionMissing},
 		"it is replaced":              {Record{Replacement: ReplacementRequested}, []Object{waiting}, Replaced},
 		"its replacement is refused":  {Record{Replacement: ReplacementNotStorable}, nil, ReplacementRefused},
 		"a webhook in front deletes":  {Record{IsRevoked: true}, []Object{waiting}, ExcludedByRule},
@@ -66,11 +69,13 @@ func TestAKeptRecordLosesTheAddressOfAnExcludedObject(t *testing.T) {
 	}
 }
 
+// checkLaws checks what must hold for every decision, with a random record and random objects. The record was published for the first one.
 func checkLaws(t *rapid.T) {
+	const lastState, lastResult, lastReplacement = KindMissing, Unknown, ReplacementNotStorable
 	values := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{ownValue, otherValue, hubValue}), 1, 2, rapid.ID)
 	objects := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Object {
-		state := State(rapid.IntRange(0, int(KindMissing)).Draw(t, "state"))
-		result := Result(rapid.IntRange(0, int(Unknown)).Draw(t, "result"))
+		state := State(rapid.IntRange(0, int(lastState)).Draw(t, "state"))
+		result := Result(rapid.IntRange(0, int(lastResult)).Draw(t, "result"))
 		o := other(state, result)
 		o.Cause = rapid.SampledFrom([]Cause{ObjectIncomplete, Held}).Draw(t, "cause")
 		o.Values = values.Draw(t, "own values")
@@ -78,13 +83,13 @@ func checkLaws(t *rapid.T) {
 	}), 1, 4).Draw(t, "objects")
 	objects[0].Own = true
 	record := &Record{Values: values.Draw(t, "values")}
-	record.Replacement = Replacement(rapid.IntRange(0, int(ReplacementNotStorable)).Draw(t, "replacement"))
+	record.Replacement = Replacement(rapid.IntRange(0, int(lastReplacement)).Draw(t, "replacement"))
 	forbiddenCount := rapid.IntRange(0, len(record.Values)-1).Draw(t, "forbidden") // at least one value is allowed
 	record.Forbidden = record.Values[:forbiddenCount]
 
 	got := Decide(record, objects)
-	isExcluded := objects[0].Result == Excluded
-	if got.MustGo() && !isExcluded && record.Replacement != ReplacementRequested {
+	isOwnExcluded := objects[0].Result == Excluded
+	if got.MustGo() && !isOwnExcluded && record.Replacement != ReplacementRequested {
 		t.Errorf("the record is deleted at once without evidence: %+v", got)
 	}
 
@@ -92,7 +97,7 @@ func checkLaws(t *rapid.T) {
 	if allExcluded && record.Replacement == NoReplacement && got.Cause != ExcludedByRule {
 		t.Errorf("an excluded record is kept: %+v", got)
 	}
-	if record.Replacement == ReplacementNotStorable && !isExcluded && got.Cause != ReplacementRefused {
+	if record.Replacement == ReplacementNotStorable && !isOwnExcluded && got.Cause != ReplacementRefused {
 		t.Errorf("the record does not wait for its replacement: %+v", got)
 	}
 	if len(got.Remaining(record.Values)) == 0 {
