@@ -19,7 +19,8 @@ type Memory struct {
 	Known []uint32 `json:"known,omitempty"`
 }
 
-// Compare returns the edits that refer to nothing, and the memory for the next call. It reads no object if the rules are accepted.
+// Compare returns the dangling edits, and the memory for the next call. An edit is dangling if it gives a rule a condition that selects
+// no object, as when the class "nginx" becomes "ngnix". Compare reads no object if the rules are accepted.
 func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, next Memory) {
 	accepted := idsOf(m.Accepted)
 	if slices.Equal(accepted, idsOf(current)) {
@@ -45,11 +46,11 @@ func (m Memory) danglingEdits(current []Rule, objects Objects) (dangling []Dangl
 	for _, former := range m.Accepted {
 		inView := m.rulesOfSameView(former, current)
 		if slices.ContainsFunc(inView, former.selectsTheSame) {
-			continue
+			continue // the rule was not edited
 		}
 		edit := closestEdit(former, filter(inView, isNew), objects)
 		if !edit.refersToNothing() {
-			continue
+			continue // the rule was removed, or its new version has no dangling condition
 		}
 		isRevert := slices.Contains(m.Known, edit.Rule.id())
 		if !isRevert && objects.Affects(edit) {
@@ -62,16 +63,16 @@ func (m Memory) danglingEdits(current []Rule, objects Objects) (dangling []Dangl
 
 // AcceptingFilters returns a Memory that has accepted the externalDNSFilters among the current rules.
 func (m Memory) AcceptingFilters(current []Rule) Memory {
-	isOfView := func(r Rule) bool { return r.View != "" }
+	isOfView := func(r Rule) bool { return r.View != "" } // externalDNSFilters is a Rule without a view
 	currentFilters := slices.DeleteFunc(slices.Clone(current), isOfView)
 	m.Accepted = slices.Concat(currentFilters, filter(m.Accepted, isOfView))
 	return m
 }
 
 // remember adds the rules to Known that are no longer accepted.
-func (m *Memory) remember(ids []uint32) {
+func (m *Memory) remember(acceptedBefore []uint32) {
 	accepted := idsOf(m.Accepted)
-	ended := filter(ids, func(id uint32) bool { return !slices.Contains(accepted, id) })
+	ended := filter(acceptedBefore, func(id uint32) bool { return !slices.Contains(accepted, id) })
 	older := filter(m.Known, func(id uint32) bool { return !slices.Contains(ended, id) })
 	m.Known = append(older, ended...)
 	if excess := len(m.Known) - maxKnown; excess > 0 {
@@ -90,13 +91,14 @@ func (m Memory) rulesOfSameView(former Rule, current []Rule) []Rule {
 	})
 }
 
-// closestEdit returns the new rule that has most probably taken the place of a former one. Of equally similar rules, it prefers one that
-// selects objects: the others were added, and are merely unused. It returns the zero value if the former rule was removed.
+// closestEdit pairs a former rule with the new rule that has most probably taken its place. The result only has a Condition if that edit
+// is dangling, and is the zero value if the former rule was removed. Of equally similar rules, it prefers one that selects objects: the
+// others were added, and are merely unused.
 func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) {
 	shortest := math.MaxInt
 	for _, r := range added {
 		if r.drops() != former.drops() {
-			continue
+			continue // a rule that drops is not a version of one that publishes
 		}
 		edit := Dangling{Rule: r, Former: former, Condition: danglingCondition(r, former, objects)}
 		// The rules are compared in the fields of the former one. A rule with none of them is unrelated, unless it has a typing error.
@@ -131,9 +133,9 @@ func danglingCondition(r, former Rule, objects Objects) Condition {
 	for _, c := range unmatched {
 		countInField := func(all []Condition) int { return len(Rule{Conditions: all}.Values(c.Field)) }
 		// If [a] becomes [b, c], and b selects objects, b takes the place of a, and c is merely unused.
-		matching := countInField(added) - countInField(unmatched)
-		isAdditional := matching > 0 && matching >= countInField(removed)
-		if !isAdditional || isMisspelled(c, objects) {
+		addedThatSelect := countInField(added) - countInField(unmatched)
+		isMerelyUnused := addedThatSelect > 0 && addedThatSelect >= countInField(removed)
+		if !isMerelyUnused || isMisspelled(c, objects) {
 			return c
 		}
 	}
@@ -144,8 +146,8 @@ func isMisspelled(c Condition, objects Objects) bool { return correctSpelling(c,
 
 // closestValue returns the value that was probably meant, or "".
 func closestValue(edit Dangling, objects Objects) string {
-	isUnused := func(value string) bool { return !slices.Contains(edit.Rule.Values(edit.Field), value) }
-	values := filter(slices.Concat(edit.Former.Values(edit.Field), objects.Values(edit.Field)), isUnused)
+	isNotInRule := func(value string) bool { return !slices.Contains(edit.Rule.Values(edit.Field), value) }
+	values := filter(slices.Concat(edit.Former.Values(edit.Field), objects.Values(edit.Field)), isNotInRule)
 	if len(values) == 0 {
 		return ""
 	}
