@@ -19,7 +19,8 @@ import (
 )
 
 // AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Dry runs that are
-// compared must be passed together, each with its configuration, and the base last.
+// compared must be passed together, each with its configuration, so that they get the same placeholders. The last one must be the
+// base: the state before the planned change.
 func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
 	set := newPlaceholders(dryRuns, files)
 	classes := ingressClassesInRules(files)
@@ -80,9 +81,9 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 		return nil
 	}
 	all := map[string]placeholder.Unknown{}
-	public := netip.MustParseAddr("198.51.100.1")
+	public := netip.MustParseAddr("198.51.100.1") // an address for documentation, which stands for any public one
 	for name, target := range f.Targets {
-		if kind, object := target.Follows(); object != nil {
+		if kind, object := target.Follows(); object != nil { // the target has the addresses of a Service or Gateway
 			ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name})
 			// An object that the planned change deletes will have no address, so none is assumed.
 			if !s.Manifests().Specifies(ref) && !s.deletes(ref) {

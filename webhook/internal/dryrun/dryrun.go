@@ -50,12 +50,12 @@ type Settings struct {
 	// IsFormerRelease is true if Release is what ran before the planned change.
 	IsFormerRelease bool
 
-	like      Like
+	like      Like   // --like and its related flags
 	version   string // the release of external-dns; "": the latest
 	namespace string // where ConfigMaps of sites are, unless the configuration names a namespace; "": the namespace of this process
 
-	// The sources of all kinds that ever had host names. external-dns keeps the sources of kinds whose last object was deleted, and then
-	// deletes their names.
+	// sources has external-dns's --source for each kind that has ever had host names. A source stays after its last object was deleted, so
+	// that external-dns deletes the names of that object.
 	sources map[string]bool
 	// base is the dry run of the state before the planned change, which has filled the zones of Earlier. It can be nil.
 	base *Session
@@ -83,9 +83,9 @@ type Session struct {
 	ctx             context.Context //nolint:containedctx // external-dns is replaced when its flags change, and ends with the dry run
 	cancel          context.CancelFunc
 	flags           []string // the flags with which ExternalDNS was started
-	unplanned       []string // warnings about the sources that flags omits
+	unplanned       []string // warnings about the sources that cannot be read from manifests
 	stopExternalDNS context.CancelFunc
-	ownerKnown      bool   // the user has set the owner ID of external-dns
+	ownerKnown      bool   // the owner ID comes from the user, a chart or an earlier dry run, and is not just the default
 	note            string // why external-dns did not settle
 }
 
@@ -119,10 +119,8 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Session, error) 
 		return nil, err
 	}
 
-	started := &Session{
-		Server: webhook, settings: s, given: given, ctx: ctx, cancel: cancel,
-		ownerKnown: s.Earlier != nil || s.Release != nil || f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID,
-	}
+	ownerKnown := s.Earlier != nil || s.Release != nil || f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID
+	started := &Session{Server: webhook, settings: s, given: given, ctx: ctx, cancel: cancel, ownerKnown: ownerKnown}
 	if err := started.start(f); err != nil {
 		started.Stop()
 		return nil, err
@@ -136,7 +134,8 @@ func (s *Session) start(f *config.File) error {
 	}
 	go func() { _ = s.Watcher().Run(s.ctx) }() // it returns no error when ctx ends
 
-	// With configured sources, external-dns need not wait for the webhook's objects, so both read a real cluster at the same time.
+	// Usually external-dns starts after the webhook has read all objects, because their kinds determine its sources. If the sources are
+	// configured, both can read a real cluster at the same time.
 	canStartEarly := s.settings.Manifests == nil && len(f.Filters.Sources) > 0
 	earlyStart := make(chan error, 1)
 	if canStartEarly {

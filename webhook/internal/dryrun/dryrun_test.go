@@ -48,12 +48,13 @@ func TestADryRunDetectsNoAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Stop()
+	s.Stop() // the source in the configuration fails the test if it was queried
 }
 
 // Outside a pod, a dry run reads the WAN address in external-dns's namespace, unless the target has a namespace.
 func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
-	for podNamespace, want := range map[string]string{"": "edge", "dns": ""} {
+	const outsideAPod, leftUnset = "", ""
+	for podNamespace, want := range map[string]string{outsideAPod: "edge", "dns": leftUnset} {
 		t.Setenv("POD_NAMESPACE", podNamespace)
 		settings := Settings{}
 		if err := settings.UseFlagsOf(t.Context(), Like{Namespace: "edge"}); err != nil {

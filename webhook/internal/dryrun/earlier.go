@@ -13,8 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// ContinueAfter simulates the base, which is the state before the planned change, in empty zones. The next dry run, which must have
-// nextConfig, continues with the resulting records. Everything that ContinueAfter starts is stopped when ctx ends.
+// ContinueAfter simulates the base, which is the state before the planned change, in empty zones. The next dry run, which must be
+// started with s and nextConfig, continues with the resulting records.
+// Everything that ContinueAfter starts is stopped when ctx ends.
 func (s *Settings) ContinueAfter(ctx context.Context, baseSettings *Settings, baseConfig, nextConfig *config.File) error {
 	baseSettings.EmptyZones, s.EmptyZones = true, true
 	base, err := baseSettings.Start(ctx, baseConfig)
@@ -97,6 +98,7 @@ func (s *Session) hiddenEffects() (warnings []string) {
 	var abandoned, shared []string
 	baseOwner := base.ExternalDNS.OwnerID()
 	for host := range claim.Hosts(s.Watcher().Snapshot()) {
+		// Explain returns one entry for each view with a zone for the host.
 		publishedInBase := slices.DeleteFunc(base.Current().Provider().Explain(host), hasNoRecords)
 		hasFewerViews := len(s.Current().Provider().Explain(host)) < len(publishedInBase)
 		if hasFewerViews {

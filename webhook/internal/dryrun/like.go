@@ -15,6 +15,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
 )
 
+// In this file, a release is a Helm release: the output of helm template. The exception is externaldns.Running.Release, which is the
+// version of external-dns.
+
 // Like are the flags that select the external-dns to simulate, and limit the time for reading.
 type Like struct {
 	Object    string        `name:"like" env:"-" group:"Command" placeholder:"FILE|KIND/NAME" help:"Take the configuration and external-dns's flags from a file with the output of helm template, or only the flags from the Deployment or Pod that runs it, as deployment/external-dns."`
@@ -80,12 +83,12 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 
 	s.OtherProvider = running.HasOtherProvider()
 	s.useVersionOf(running)
-	s.noteFlagsOfOtherRelease(running)
+	s.noteFlagsOfOtherVersion(running)
 	return s.mergeFlagsOf(running)
 }
 
-// noteFlagsOfOtherRelease adds notes about the flags that are renamed or unknown in the simulated release.
-func (s *Settings) noteFlagsOfOtherRelease(running *externaldns.Running) {
+// noteFlagsOfOtherVersion adds notes about the flags that are renamed or unknown in the simulated version of external-dns.
+func (s *Settings) noteFlagsOfOtherVersion(running *externaldns.Running) {
 	for _, old := range running.Renamed {
 		s.Notes = append(
 			s.Notes,
@@ -103,27 +106,28 @@ func (s *Settings) noteFlagsOfOtherRelease(running *externaldns.Running) {
 // mergeFlagsOf adds the flags of an external-dns to the user's. It ignores those whose values cannot be read, but fails for the --txt-
 // flags, which determine the records that external-dns owns.
 func (s *Settings) mergeFlagsOf(running *externaldns.Running) error {
-	var hidden []string
-	s.Flags, hidden = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, s.withKey(running.Flags)))
+	var unreadable []string
+	s.Flags, unreadable = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, s.withOwnEncryptionKey(running.Flags)))
 	switch {
-	case slices.ContainsFunc(hidden, func(flag string) bool { return strings.HasPrefix(flag, "--txt-") }):
+	case slices.ContainsFunc(unreadable, func(flag string) bool { return strings.HasPrefix(flag, "--txt-") }):
 		return fmt.Errorf(
 			"--like=%s: its flags %s have values from a Secret, ConfigMap or file: give them after --",
 			s.like.Object,
-			strings.Join(hidden, " "),
+			strings.Join(unreadable, " "),
 		)
-	case len(hidden) > 0:
+	case len(unreadable) > 0:
 		s.Notes = append(
 			s.Notes,
-			"ignored, because their values are in a Secret, ConfigMap or file: "+strings.Join(hidden, " ")+"; put them after -- if they are needed",
+			"ignored, because their values are in a Secret, ConfigMap or file: "+strings.Join(unreadable, " ")+
+				"; put them after -- if they are needed",
 		)
 	}
 	return nil
 }
 
-// withKey replaces the encryption key in the flags of external-dns, which usually comes from a Secret, by this program's own.
-// Empty zones need no encryption.
-func (s *Settings) withKey(flags []string) []string {
+// withOwnEncryptionKey replaces the encryption key in the flags of external-dns, which usually comes from a Secret, by this program's
+// own. Empty zones need no encryption.
+func (s *Settings) withOwnEncryptionKey(flags []string) []string {
 	const keyFlag = "txt-encrypt-aes-key"
 	switch key := s.Invocation.Options.ExternalDNS.TXTEncryptAESKey; {
 	case !externaldns.HasFlag(flags, keyFlag):
@@ -137,9 +141,11 @@ func (s *Settings) withKey(flags []string) []string {
 	return flags
 }
 
-// useVersionOf selects the release of external-dns that will run. One with another provider will be replaced by that of the chart.
+// useVersionOf selects the version of external-dns to simulate, which is usually the running one. But an external-dns that does not use
+// this webhook yet will be replaced by the chart's. s.version then stays empty, which means the latest version.
 func (s *Settings) useVersionOf(running *externaldns.Running) {
-	willBeUpgraded := s.OtherProvider && !s.IsFormerRelease && running.Before(externaldns.Latest)
+	simulatesStateBeforeChange := s.IsFormerRelease
+	willBeUpgraded := s.OtherProvider && !simulatesStateBeforeChange && running.Before(externaldns.Latest)
 	if !willBeUpgraded {
 		s.version = running.Release
 		return

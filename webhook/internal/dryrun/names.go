@@ -38,6 +38,7 @@ func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) 
 	}
 	for i, host := range hosts {
 		for _, n := range explained[i] {
+			// A name that external-dns does not request is only listed if it had records in this view, or an object requests it.
 			if n.State != view.Unasked || existed[viewHost{n.View, host}] || len(requesters(objects, host)) > 0 {
 				names[n.View] = append(names[n.View], n)
 			}
@@ -82,12 +83,12 @@ func (s *Session) ExplainName(host string) []view.Name {
 		switch {
 		case whyInvalid == "":
 			s.explainObjects(n, objects)
-		case n.State == view.Unasked:
+		case n.State == view.Unasked: // external-dns does not request the name, because it skips the invalid record
 			n.State = view.Refused
 			n.Why = whyInvalid
-		case n.State == view.Leaving:
+		case n.State == view.Leaving: // its deletion is pending for the same reason
 			n.Why = whyInvalid
-		default:
+		default: // the name keeps its state, and gets a warning
 			n.Doubts = append(slices.Clip(n.Doubts), whyInvalid)
 		}
 	}
@@ -114,11 +115,12 @@ func (s *Session) explainObjects(n *view.Name, objects []*claim.Claim) {
 	case allExcluded && unreported:
 		explainExclusion(n, found)
 	case n.State == view.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
+		// The records are this external-dns's own, so only its policy keeps it from updating them.
 		n.State = view.Held
 		n.Why = "external-dns changes no records with --policy=create-only"
 	case len(found.obstacles) > 0 && needsReason:
 		n.Why = strings.Join(found.obstacles, "; ")
-	default:
+	default: // the name keeps its state and reason, and only gets warnings
 		n.Doubts = slices.Concat(n.Doubts, found.ignored)
 	}
 }
@@ -151,7 +153,7 @@ type objectFindings struct {
 func (s *Session) examineObjects(n *view.Name, objects []*claim.Claim, unreported bool) objectFindings {
 	found := objectFindings{decision: preview.Excluded}
 	for _, c := range objects {
-		attachment := s.Watcher().Attachment(c.Ref, n.Host)
+		attachment := s.Watcher().Attachment(c.Ref, n.Host) // how a route is attached to its Gateways
 		if why := s.exclusion(c, n.Host, attachment, unreported); why != "" {
 			found.exclusions = append(found.exclusions, why)
 			isPublishedForOthers := !unreported && len(n.Claims) > 1

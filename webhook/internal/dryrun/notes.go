@@ -38,7 +38,7 @@ func (s *Session) OtherOwner(zones map[string]Zones) string {
 // OutsideZones describes the requested names that are in no zone. It is "" if there are none.
 func (s *Session) OutsideZones() string { return s.outsideZones(nil) }
 
-// outsideZones is OutsideZones, but does not look up the names of the views again.
+// outsideZones implements OutsideZones. byView may have names that are already known to be in a zone, which saves looking them up.
 func (s *Session) outsideZones(byView map[string][]view.Name) string {
 	isInside := map[string]bool{}
 	for _, names := range byView {
@@ -48,7 +48,7 @@ func (s *Session) outsideZones(byView map[string][]view.Name) string {
 	}
 	count, example := 0, ""
 	for host := range claim.Hosts(s.Watcher().Snapshot()) {
-		if !isInside[host] && s.Current().Provider().Explain(host) == nil {
+		if !isInside[host] && !s.isInZoneOfAView(host) {
 			count++
 			example = max(example, host) // max makes the choice independent of the order
 		}
@@ -57,6 +57,10 @@ func (s *Session) outsideZones(byView map[string][]view.Name) string {
 		return ""
 	}
 	return preview.Counted(count, "name is", "names are") + " in none of the zones, such as " + example
+}
+
+func (s *Session) isInZoneOfAView(host string) bool {
+	return s.Current().Provider().Explain(host) != nil
 }
 
 // ignoredKinds describes the kinds with host names in the manifests that neither external-dns nor the webhook reads. Gateways do not count,
@@ -72,9 +76,9 @@ func (s *Session) ignoredKinds() (notes []string) {
 			continue
 		}
 		seen[kind] = true
-		_, why := s.Watcher().Snapshot().Watched(kind)
+		_, whyUnwatched := s.Watcher().Snapshot().Watched(kind)
 		source := claim.Source(kind)
-		if why == claim.NotWanted && !slices.Contains(externaldns.FlagValues(s.flags, "source"), source) {
+		if whyUnwatched == claim.NotWanted && !slices.Contains(externaldns.FlagValues(s.flags, "source"), source) {
 			notes = append(notes, fmt.Sprintf("objects of kind %s are ignored: add %s to kubernetes.kinds, or %s to the chart's externalDNS.sources",
 				object.Kind, kind, source))
 		}
@@ -89,7 +93,7 @@ func (s *Session) gatewayAnnotations() (warnings []string) {
 	}
 	hosts := s.settings.Manifests().GatewayHostnames()
 	for _, host := range slices.Sorted(maps.Keys(hosts)) {
-		if len(requesters(s.Watcher().Snapshot(), host)) == 0 && s.Current().Provider().Explain(host) != nil {
+		if len(requesters(s.Watcher().Snapshot(), host)) == 0 && s.isInZoneOfAView(host) {
 			warnings = append(warnings, fmt.Sprintf("%s is not published, because external-dns does not read the hostname annotation of %s: "+
 				"put it on a route, or into spec.infrastructure.annotations for the Gateway's Service", host, hosts[host]))
 		}

@@ -19,17 +19,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Preview returns the changes of each name. They are compared with the result of another dry run, or with the zones if other is nil.
-func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview.Plan, error) {
+// Preview returns the changes of each name. They are compared with the result of another dry run, or with the zones if baseline is nil.
+func (s *Session) Preview(ctx context.Context, baseline map[string]Zones) (*preview.Plan, error) {
 	zones, err := s.Zones(ctx)
 	if err != nil {
 		return nil, err
 	}
 	wrongOwnerHint := s.OtherOwner(zones) // "" unless the simulated external-dns seems to have the wrong owner ID
 	externalDNSNotes := s.externalDNSNotes()
-	if other != nil {
+	if baseline != nil {
 		for name, z := range zones {
-			zones[name] = Zones{Before: other[name].After, After: z.After}
+			zones[name] = Zones{Before: baseline[name].After, After: z.After}
 		}
 	}
 	names, err := s.Names(zones)
@@ -44,7 +44,7 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, wrongOwnerHint, s.outsideZones(names)}, externalDNSNotes)
 	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
 	s.addViews(p, names, zones)
-	comparesWithRealZones := !s.settings.EmptyZones && other == nil
+	comparesWithRealZones := !s.settings.EmptyZones && baseline == nil
 	p.IgnoreAssumedChanges(comparesWithRealZones)
 
 	if wrongOwnerHint == "" { // with the wrong owner ID, every name would be unowned
@@ -104,8 +104,8 @@ func (s *Session) addWarnings(p *preview.Plan) {
 	p.Warnings = slices.Concat(p.Warnings, s.viewsWithoutZones(), s.keptByPolicy(p),
 		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
-	for _, doubt := range s.Configuration().Policy().Doubts() {
-		p.Warnings = append(p.Warnings, doubt.Error())
+	for _, warning := range s.Configuration().Policy().Doubts() {
+		p.Warnings = append(p.Warnings, warning.Error())
 	}
 	if p.Count(preview.Delete) > 0 { // the names may have moved to objects of an ignored kind
 		p.Warnings = append(p.Warnings, s.ignoredKinds()...)
@@ -119,7 +119,9 @@ func (s *Session) keptByPolicy(p *preview.Plan) (warnings []string) {
 	for _, v := range p.Views {
 		var hosts []string
 		for _, n := range v.Names {
-			if n.State == view.Leaving && n.Action == preview.Keep && strings.HasPrefix(n.Decision, string(policy.Drop)) {
+			isNeverDeleted := n.State == view.Leaving && n.Action == preview.Keep // see explainDeletion
+			isDroppedByRule := strings.HasPrefix(n.Decision, string(policy.Drop))
+			if isNeverDeleted && isDroppedByRule {
 				hosts = append(hosts, n.Host)
 			}
 		}
@@ -183,7 +185,7 @@ func (s *Session) whyGone(objects claim.Facts, ref claim.Ref) string {
 		return "is not read without --source=" + source
 	case !watched || objects.ByRef(ref) != nil:
 		return "no longer requests the name"
-	case s.settings.Manifests != nil && s.settings.Earlier == nil:
+	case s.settings.Manifests != nil && s.settings.Earlier == nil: // without an earlier dry run, it is unknown whether the object existed
 		return "is in no manifest"
 	}
 	return "was deleted"
@@ -201,8 +203,8 @@ func (s *Session) markUnowned(p *preview.Plan) map[string][]string {
 	}
 	unowned := map[viewHost]bool{}
 	for _, e := range s.ExternalDNS.Unowned() {
-		name, _, _ := policy.SplitSetID(views, e.SetIdentifier)
-		unowned[viewHost{name, e.DNSName}] = true
+		viewName, _, _ := policy.SplitSetID(views, e.SetIdentifier)
+		unowned[viewHost{viewName, e.DNSName}] = true
 	}
 
 	hosts := map[string][]string{} // by owner

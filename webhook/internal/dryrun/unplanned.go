@@ -11,7 +11,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
-// withPlannableSources removes the sources and resources that cannot be read from the manifests, and returns a warning for each.
+// withPlannableSources returns external-dns's flags without the sources and resources that cannot be read from the manifests, and a warning
+// for each of them.
 func (s *Settings) withPlannableSources(flags []string) (rest, warnings []string) {
 	if s.Manifests == nil {
 		return flags, nil
@@ -48,18 +49,18 @@ func (s *Session) unreadGroups() []string {
 	const group = "traefik.containo.us"
 	const consequence = "names of objects in the API group " + group + " are not published, because "
 	readsOldGroup := externaldns.IsOn(s.flags, "traefik-enable-legacy")
-	mayExist := readsOldGroup
+	mayHaveOldRouters := readsOldGroup // without manifests, the flag is the only sign of such objects
 	if s.settings.Manifests != nil {
 		isRouter := func(kind schema.GroupKind) bool {
 			return kind.Group == group && strings.HasPrefix(kind.Kind, "IngressRoute")
 		}
-		mayExist = slices.ContainsFunc(s.settings.Manifests().Kinds(), isRouter)
+		mayHaveOldRouters = slices.ContainsFunc(s.settings.Manifests().Kinds(), isRouter)
 	}
 	watchesNewGroup, _ := s.Watcher().Snapshot().Watched("ingressroute")
 	switch {
-	case mayExist && !readsOldGroup:
+	case mayHaveOldRouters && !readsOldGroup:
 		return []string{consequence + "external-dns does not read it: move them to traefik.io"}
-	case mayExist && watchesNewGroup:
+	case mayHaveOldRouters && watchesNewGroup:
 		return []string{consequence + "the webhook looks for them in traefik.io: move them there"}
 	}
 	return nil
