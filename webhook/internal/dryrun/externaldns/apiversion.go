@@ -10,7 +10,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// apiVersion is a resource that has the same fields in two API versions.
+// apiVersion is a resource that has the same fields in two API versions. The external-dns that is linked into this program requests
+// one of them, while the release that it imitates reads the other.
 type apiVersion struct {
 	group, resource string
 	linked          string // the version that the linked release of external-dns requests
@@ -37,6 +38,8 @@ func (t versionTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	if !isInGroup || path.Base(after) != t.resource {
 		return t.next.RoundTrip(request)
 	}
+
+	// Request the other version, and relabel the objects in the response as the version that the client expects.
 	other := request.Clone(request.Context())
 	other.URL.Path = before + "/apis/" + read + "/" + after
 	converting := editingTransport{next: t.next, marker: []byte(read), edit: func(u *unstructured.Unstructured) {
@@ -48,6 +51,8 @@ func (t versionTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	if err != nil || response.StatusCode != http.StatusNotFound {
 		return response, err
 	}
+
+	// The cluster lacks the version, so the imitated external-dns would not start. The dry run continues with the original request.
 	response.Body.Close()
 	t.warn(fmt.Sprintf("it does not start until the cluster serves %s of %s: install CRDs with this version", t.resource, read))
 	return t.next.RoundTrip(request)

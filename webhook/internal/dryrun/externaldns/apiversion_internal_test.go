@@ -10,6 +10,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
+// The linked external-dns requests TCPRoutes in v1alpha2, but the latest release reads v1. So the client gets v1 if the cluster serves it,
+// and otherwise v1alpha2 with a warning.
 func TestTCPRoutesAreReadInTheServedVersion(t *testing.T) {
 	for served, wantWarning := range map[string]bool{gatewayGroup + "/v1": false, gatewayGroup + "/v1alpha2": true} {
 		paths := http.NewServeMux()

@@ -17,7 +17,7 @@ func calculate(whole plan.Plan) (*plan.Changes, error) {
 	seed := maphash.MakeSeed()
 	current := divideByName(whole.Current, len(results), seed)
 	desired := divideByName(whole.Desired, len(results), seed)
-	err := parallel.InChunks(records, func(chunk, _, _ int) {
+	err := parallel.InChunks(records, func(chunk, _, _ int) { // the chunk's range of indexes is not used: its records are chosen by name
 		part := whole
 		part.Current, part.Desired = current[chunk], desired[chunk]
 		results[chunk] = part.Calculate().Changes

@@ -48,6 +48,7 @@ func TestFlagsAndReleaseAreReadFromTheContainer(t *testing.T) {
 }
 
 // These flags work differently in v0.24 than in the linked version.
+// For that release, parseNewerFlags removes them from the arguments, and returns a filter that imitates the newer behavior.
 func TestFlagsBehaveAsInTheGivenRelease(t *testing.T) {
 	// The release "" is the latest. parsed are the flags that the linked version gets, and found the names that pass the filter.
 	for _, c := range []struct{ release, args, parsed, found string }{
@@ -63,24 +64,24 @@ func TestFlagsBehaveAsInTheGivenRelease(t *testing.T) {
 		{release: "latest", args: "--exclude-target-net=192.0.2.2/32", parsed: "", found: "a c alias"},
 		{release: "v0.23.0", args: "--target-net-filter=192.0.2.2/32", parsed: "--target-net-filter=192.0.2.2/32", found: "a b c alias"},
 	} {
-		var found []*endpoint.Endpoint
+		var all []*endpoint.Endpoint
 		for name, target := range map[string]string{"a": "192.0.2.1", "b": "192.0.2.2", "c": "192.0.2.3"} {
-			found = append(found, endpoint.NewEndpoint(name, "A", target).WithLabel(endpoint.ResourceLabelKey, "service/"+name+"/x"))
+			all = append(all, endpoint.NewEndpoint(name, "A", target).WithLabel(endpoint.ResourceLabelKey, "service/"+name+"/x"))
 		}
-		found = append(found, endpoint.NewEndpoint("alias", "CNAME", "a.example.net").WithLabel(endpoint.ResourceLabelKey, "service/alias/x"))
+		all = append(all, endpoint.NewEndpoint("alias", "CNAME", "a.example.net").WithLabel(endpoint.ResourceLabelKey, "service/alias/x"))
 
 		args, newer := parseNewerFlags(strings.Fields(c.args), c.release)
-		filtered := map[string]bool{}
-		for _, e := range newer.filter(found) {
-			filtered[e.DNSName] = true
+		found := map[string]bool{}
+		for _, e := range newer.filter(all) {
+			found[e.DNSName] = true
 		}
 
 		want := map[string]bool{}
 		for _, name := range strings.Fields(c.found) {
 			want[name] = true
 		}
-		if got := strings.Join(args, " "); got != c.parsed || !cmp.Equal(filtered, want) {
-			t.Errorf("%s %s: parsed %q and found %v, want %q and %v", c.release, c.args, got, filtered, c.parsed, want)
+		if got := strings.Join(args, " "); got != c.parsed || !cmp.Equal(found, want) {
+			t.Errorf("%s %s: parsed %q and found %v, want %q and %v", c.release, c.args, got, found, c.parsed, want)
 		}
 	}
 }

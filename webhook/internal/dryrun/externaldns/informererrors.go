@@ -14,11 +14,13 @@ type informerLog struct {
 	last *atomic.Value
 }
 
-// informerErrors returns the last error of informers from now on, or "" if there is none. Informers report errors only to the log. A
-// process has only one such log, and informers of an earlier external-dns may still use it, so it is set once and then reused.
+// informerErrors returns a variable that always has the last error of any informer since this call, as a string, or "" if there is none.
+//
+// Informers report errors only to klog, which has one logger per process. Informers of an earlier external-dns may still use that logger,
+// so the first call installs it, and later calls only reset the variable.
 func informerErrors() (last *atomic.Value) {
-	log, ok := klog.Background().GetSink().(informerLog)
-	if !ok {
+	log, isInstalled := klog.Background().GetSink().(informerLog)
+	if !isInstalled {
 		log.last = new(atomic.Value)
 		log.LogSink = funcr.New(func(_, args string) { log.last.Store(args) }, funcr.Options{}).GetSink()
 		klog.SetLoggerWithOptions(logr.New(log), klog.ContextualLogger(true))

@@ -10,13 +10,15 @@ import (
 
 var longFlag = regexp.MustCompile(`^--[\w.-]+`)
 
-// isLong reports whether the flag is --NAME, with or without a value. The name of any other flag may contain a credential.
+// isLong reports whether the flag is --NAME, with or without a value. In any other argument, such as "--token abc" as one string, the
+// value cannot be cut off at =, so even the part before = may contain a credential.
 func (f flag) isLong() bool {
 	name, _, _ := strings.Cut(f.args[0], "=")
 	return name != "" && longFlag.FindString(name) == name
 }
 
 // withPrintableName returns the flag as one argument, whose part before = has no credential.
+// If the flag is malformed, everything after a leading --NAME is hidden.
 func (f flag) withPrintableName() string {
 	if f.isLong() {
 		return f.joined()

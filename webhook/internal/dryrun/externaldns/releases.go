@@ -184,7 +184,8 @@ func withFilteredDNSEndpoints(c *source.Config, cluster *rest.Config) *rest.Conf
 		return cluster
 	}
 	c.AnnotationFilter = labels.Everything()
-	return withEditedObjects(cluster, "endpoints", func(u *unstructured.Unstructured) {
+	const marker = "endpoints" // only responses with this text are edited
+	return withEditedObjects(cluster, marker, func(u *unstructured.Unstructured) {
 		if !selector.Matches(labels.Set(u.GetAnnotations())) {
 			delete(u.Object, "spec")
 		}

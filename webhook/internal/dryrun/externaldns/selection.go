@@ -29,6 +29,8 @@ func NewSelection(args []string) (*Selection, error) {
 }
 
 func selectionOf(args []string, release string) (*Selection, error) {
+	// The parser is that of the external-dns that is linked into this program. Flags that later releases have changed are parsed
+	// separately, and those that they have added are removed.
 	args, newerFlags := parseNewerFlags(args, release)
 	unknownToLinked := slices.Collect(maps.Keys(addedFlags()))
 	config, err := parse(withoutFlags(args, unknownToLinked...))
@@ -80,7 +82,7 @@ func (s *Selection) ExcludedBy(c *claim.Claim, host string) string {
 
 // UnmanagedTypes returns the record types that an object requests for a host, and that --managed-record-types lacks.
 func (s *Selection) UnmanagedTypes(c *claim.Claim, host string) (types []string) {
-	for _, record := range c.Others[host] {
+	for _, record := range c.Others[host] { // records other than addresses, each beginning with its type
 		typ, _, _ := strings.Cut(record, " ")
 		if !plan.IsManagedRecord(typ, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes) && !slices.Contains(types, typ) {
 			types = append(types, typ)
