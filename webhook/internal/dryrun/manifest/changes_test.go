@@ -196,6 +196,7 @@ func TestObjectsKeepTheirAge(t *testing.T) {
 	}
 }
 
+// Editors write a file in several steps. So Changed reports a change one call later, when the files have stopped changing.
 func TestFilesAreReadWhenCompletelyWritten(t *testing.T) {
 	dir := folder(t, map[string]string{"a.yaml": "1"})
 	link := filepath.Join(t.TempDir(), "link")

@@ -83,7 +83,8 @@ func annotated(u *unstructured.Unstructured, names ...string) bool {
 // annotationKey returns the key of an annotation with any prefix, or "". It prefers the prefixes of external-dns.
 func annotationKey(u *unstructured.Unstructured, name string) (found string) {
 	for key := range mappingOf(u.Object, "metadata", "annotations") {
-		if strings.HasSuffix(key, "/"+name) && !strings.HasPrefix(found, "external-dns.") {
+		hasFoundPreferred := strings.HasPrefix(found, "external-dns.")
+		if strings.HasSuffix(key, "/"+name) && !hasFoundPreferred {
 			found = key
 		}
 	}

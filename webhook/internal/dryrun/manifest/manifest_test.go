@@ -93,6 +93,8 @@ func claims(t *testing.T, objects *manifest.Objects) claim.Facts {
 	return watcher.Snapshot()
 }
 
+// external-dns and the webhook find the same five hosts in the demo's samples, in each input format. Without a status, the objects get
+// the assumed address.
 func TestSamplesOfDemo(t *testing.T) {
 	const samples = "../../command/demo/samples"
 	var text string

@@ -7,7 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// MovedTo returns the objects as if their files were in another folder, or in the file of the same name there.
+// MovedTo returns the objects as if they had been read from the path to instead of the path from: from/a.yaml becomes to/a.yaml.
+// Both paths can also be single files, and to can be "-" for the standard input.
 func (o *Objects) MovedTo(from, to string) *Objects {
 	moved := *o
 	moved.files = map[identity]string{}
@@ -21,8 +22,8 @@ func (o *Objects) MovedTo(from, to string) *Objects {
 	return &moved
 }
 
-// keepUnreadable keeps the previous objects of files that have a problem, because an incomplete file does not mean that the other objects
-// should be deleted.
+// keepUnreadable keeps the previous objects of files that have a problem, because an object that cannot be read must not count as
+// deleted.
 func (r *reader) keepUnreadable() {
 	hasProblem := func(file string) bool {
 		return file != "" && slices.ContainsFunc(r.problems, func(p Problem) bool { return p.File != "" && isWithin(file, p.File) })
@@ -49,7 +50,7 @@ func (r *reader) keepUnreadable() {
 		}
 	}
 	for _, u := range kept {
-		if _, moved := r.positions[identityOf(u)]; !moved {
+		if _, isNowInOtherFile := r.positions[identityOf(u)]; !isNowInOtherFile {
 			r.addObject(u.DeepCopy(), position{file: r.Previous.files[identityOf(u)]})
 		}
 	}

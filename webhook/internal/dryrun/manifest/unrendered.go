@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
-// fluxVariable matches the beginning of a variable of Flux.
+// fluxVariable matches the beginning of a variable of Flux: "${DOMAIN" in "${DOMAIN}". addVariable adds the closing brace.
 var fluxVariable = regexp.MustCompile(`\$\{\w+`)
 
 // addVariable warns about a variable in a host name or target, because the records that the object requests in a cluster are unknown.
@@ -38,13 +38,13 @@ func (r *reader) checkKustomizations() {
 	const maxWarnings = 3
 	count := 0
 	for _, k := range r.kustomizations {
-		field := r.unappliedField(k)
+		field := r.fieldIgnoredByPlan(k)
 		if field == "" {
 			continue
 		}
 		count++
 		if count > maxWarnings {
-			r.objects.Warnings[len(r.objects.Warnings)-1].More++
+			r.objects.Warnings[len(r.objects.Warnings)-1].More++ // the last warning counts the omitted ones
 			continue
 		}
 		command := "kustomize build " + shell.Quote(filepath.Dir(k.file))
@@ -57,8 +57,9 @@ func (r *reader) checkKustomizations() {
 	}
 }
 
-// unappliedField returns a field of the kustomization that adds, changes or omits objects that affect DNS, or "".
-func (r *reader) unappliedField(k kustomization) string {
+// fieldIgnoredByPlan returns a field of the kustomization that adds, changes or omits objects that affect DNS, or "".
+// A plan does not run kustomize, so it lacks the effect of that field.
+func (r *reader) fieldIgnoredByPlan(k kustomization) string {
 	for _, field := range []string{"patches", "patchesStrategicMerge", "patchesJson6902"} {
 		if patches, _ := k.Object[field].([]any); slices.ContainsFunc(patches, k.mayPatchDNS) {
 			return field
@@ -169,6 +170,7 @@ func (k kustomization) mayPatchDNS(patch any) bool {
 	if fields["target"] != nil {
 		kind := textOf(fields, "target", "kind")
 		isPattern := regexp.QuoteMeta(kind) != kind
+		// Without a kind, or with a regular expression, the target may select any kind.
 		return kind == "" || isPattern || isDNSKind(kind)
 	}
 	// The patch is a string, or a mapping with either patch or path. The text is the name of a file if that can be read, and
