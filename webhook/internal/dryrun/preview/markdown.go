@@ -55,7 +55,7 @@ const (
 )
 
 func (v *View) rankOf(n *Name) int {
-	isDroppedWithReason := n.Action == Drop && n.Why != "" && !n.isExcluded()
+	isDroppedWithReason := n.Action == Drop && n.Why != "" && !n.isExcludedByExternalDNS()
 	switch {
 	case n.isNewlyUnpublished():
 		return rankUnpublished

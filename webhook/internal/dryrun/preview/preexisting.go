@@ -7,7 +7,7 @@ import (
 // problem is one reason why a name is not published as requested.
 type problem struct {
 	view, host string
-	object     string // "" if the reason applies to the whole name, or contains the object
+	object     string // "" if the reason applies to the whole name, or its text already names the object
 	reason     string
 }
 
@@ -20,7 +20,8 @@ func (v *View) problems(n *Name) (all []problem) {
 	for _, object := range n.Denied {
 		add(object, "denied")
 	}
-	// Such a name is published for its other objects, and the denied ones were added above.
+	// A name also has the action Refuse if only some of its objects are denied, while it is published for the others. Its state is then
+	// normal, and the denied objects above are its only problem.
 	refusesOnlyDenied := n.Action == Refuse && actionOf(n.State) == Keep
 	if n.Action.isProblem() && !refusesOnlyDenied {
 		add("", n.Why)

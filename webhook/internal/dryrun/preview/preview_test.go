@@ -96,7 +96,8 @@ func TestActions(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			names, others := preview.Of([]view.Name{{Host: "www.example.org", State: c.state}}, c.before, c.after, []string{"ingress/shop/www"})
+			withUnknownHosts := []string{"ingress/shop/www"}
+			names, others := preview.Of([]view.Name{{Host: "www.example.org", State: c.state}}, c.before, c.after, withUnknownHosts)
 			if c.want == "" {
 				if len(names) != 0 || others != 1 {
 					t.Errorf("got %+v and %d others, want only one other name", names, others)
@@ -145,12 +146,12 @@ func TestLongCommentFitsAndKeepsFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := out.String()
-	rest := fmt.Sprintf(": %d × create.", created-strings.Count(text, "| create"))
+	omittedCount := fmt.Sprintf(": %d × create.", created-strings.Count(text, "| create"))
 	if len(text) > maxCommentSize || !utf8.ValidString(text) {
 		t.Errorf("got %d bytes, want valid text that fits", len(text))
 	}
-	if !strings.Contains(text, "refused.example.org") || !strings.Contains(text, rest) {
-		t.Errorf("the comment lacks the refused name or %q", rest)
+	if !strings.Contains(text, "refused.example.org") || !strings.Contains(text, omittedCount) {
+		t.Errorf("the comment lacks the refused name or %q", omittedCount)
 	}
 	if strings.Contains(text, "@team") || strings.Contains(text, "#1") {
 		t.Error("the comment notifies a team, or refers to an issue")

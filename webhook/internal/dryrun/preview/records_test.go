@@ -12,6 +12,7 @@ import (
 )
 
 // sets parses A records of one name, such as "blue 10.1.1.1 weight=1; green 10.1.1.2".
+// Each has a set identifier, a value, and optional properties.
 func sets(text string) (all []backend.RRset) {
 	for set := range strings.SplitSeq(text, "; ") {
 		words := strings.Split(set, " ")
@@ -47,6 +48,7 @@ func TestPropertiesAreComparedAndShown(t *testing.T) {
 			format: "text",
 			want:   "10.1.1.1 (a), 10.1.1.2 (b), x 1 → 2",
 		},
+		// An address that the manifests lack may equal the existing value, so only the other differences are shown.
 		{before: "a lb.test alias=true x=1", after: "a " + unknown + " x=1", format: "text", want: "Nothing to do"},
 		{before: "a lb.test alias=true x=1", after: "a " + unknown + " x=2", format: "text", want: "A lb.test (a), x 1 → 2"},
 		{before: "a 10.1.1.1", after: "b " + unknown, format: "text", want: "10.1.1.1 (a) → unknown (b)"},

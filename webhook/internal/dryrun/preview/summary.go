@@ -10,7 +10,7 @@ import (
 
 // Count returns the number of names with this action, in all views.
 func (p *Plan) Count(a Action) int {
-	return p.count(func(n *Name) bool { return n.Action == a && !n.isExcluded() })
+	return p.count(func(n *Name) bool { return n.Action == a && !n.isExcludedByExternalDNS() })
 }
 
 func (p *Plan) count(selected func(*Name) bool) (count int) {
@@ -45,7 +45,9 @@ func (n *Name) hasIgnoredSettings() bool {
 // changesWithDeniedObject reports whether the records of a name change, while one of its objects is not allowed to use the name.
 func (n *Name) changesWithDeniedObject() bool { return len(n.Denied) > 0 && n.Action.Changes() }
 
-func (n *Name) isExcluded() bool { return n.Action == Drop && n.Decision == Excluded }
+// isExcludedByExternalDNS reports whether external-dns itself excludes the name. The summary counts it apart from the names that a
+// rule drops.
+func (n *Name) isExcludedByExternalDNS() bool { return n.Action == Drop && n.Decision == Excluded }
 
 // Summary returns the numbers of names in one line.
 func (p *Plan) Summary() string { return p.headline() + p.unchanged() + "." }
@@ -104,7 +106,7 @@ func (a Action) text() string {
 	return string(a)
 }
 
-// unchanged returns the numbers of names that are not changed.
+// unchanged returns the end of the summary, such as "; 3 unchanged, 1 with a setting that is ignored", or "".
 func (p *Plan) unchanged() string {
 	var parts []string
 	for _, a := range Actions() {
@@ -112,7 +114,7 @@ func (p *Plan) unchanged() string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, a.text()))
 		}
 	}
-	if n := p.count((*Name).isExcluded); n > 0 {
+	if n := p.count((*Name).isExcludedByExternalDNS); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d excluded by external-dns", n))
 	}
 	if n := p.count((*Name).changesWithDeniedObject); n > 0 {

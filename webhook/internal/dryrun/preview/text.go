@@ -43,7 +43,7 @@ func (v *View) writeText(b *strings.Builder, all bool) {
 		n := &v.Names[j]
 		isOrdinary := n.Action == Keep && !n.hasIgnoredSettings() && !n.Notable
 		switch {
-		case n.isExcluded() && !all: // only the summary counts it
+		case n.isExcludedByExternalDNS() && !all: // only the summary counts it
 		case isOrdinary && !all:
 			unchanged++
 		case n.Action.followsDecision():

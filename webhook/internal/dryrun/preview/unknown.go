@@ -10,6 +10,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// Manifests often lack addresses that only a cluster assigns, such as that of a load balancer. The plan is made with a placeholder for
+// each unknown address. The output has a description instead, or, for programs, an assumed address.
+
 // IgnoreAssumedChanges removes the changes that only result from unknown addresses. realZones reports whether the old records are those of
 // a DNS service.
 func (p *Plan) IgnoreAssumedChanges(realZones bool) {
