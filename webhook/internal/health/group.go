@@ -12,7 +12,7 @@ type Group struct {
 	Failures int // failed checks in a row until an address is down
 
 	startedAt   time.Time
-	lastAnswers map[family]time.Time // last response in each family; State uses it as the current time
+	lastAnswers map[family]time.Time // the time of the last response in each family
 	members     map[netip.Addr]*member
 }
 
@@ -24,10 +24,10 @@ func familyOf(addr netip.Addr) family { return family{isIPv4: addr.Is4()} }
 // member is the state of one address.
 type member struct {
 	Tracker
-	answered     bool // it has responded at least once
-	missedChecks int  // consecutive checks without a response
-	failures     int  // missed checks in a row while another address responded
-	err          error
+	answered       bool  // it has responded at least once
+	missedChecks   int   // consecutive checks without a response
+	provenFailures int   // those of the missed checks in which another address responded; only they can make it Down
+	err            error // of the last check
 }
 
 // failing returns why an address does not respond; nil if it does, or has not missed enough checks yet.
@@ -57,22 +57,23 @@ func (g *Group) Record(answers map[netip.Addr]error, now time.Time) (changed boo
 
 // recordCheck is Record for one address, after lastAnswers was updated.
 func (g *Group) recordCheck(addr netip.Addr, err error, now time.Time) (changed bool) {
+	const checkPassed, checkFailed = true, false
 	m := g.member(addr)
 	wasFailing := g.failing(m) != nil
 	m.err = err
 	if err == nil {
 		m.answered = true
-		m.missedChecks, m.failures = 0, 0
-		changed = m.Record(true, now)
+		m.missedChecks, m.provenFailures = 0, 0
+		changed = m.Record(checkPassed, now)
 		return changed || wasFailing
 	}
 
 	m.missedChecks++
 	hasOtherAnswered := g.lastAnswers[familyOf(addr)].Equal(now)
 	if m.answered && hasOtherAnswered {
-		m.failures++
-		if m.failures >= g.Failures {
-			changed = m.Record(false, now)
+		m.provenFailures++
+		if m.provenFailures >= g.Failures {
+			changed = m.Record(checkFailed, now)
 		}
 	}
 	beginsFailing := !wasFailing && g.failing(m) != nil
@@ -128,7 +129,8 @@ func (g *Group) State(addr netip.Addr, ttl time.Duration) (State, error) {
 	if m == nil {
 		return Unknown, nil
 	}
-	state := m.State(g.lastAnswers[familyOf(addr)], g.startedAt, ttl)
+	asOf := g.lastAnswers[familyOf(addr)] // nothing is known about the time since then, so it does not count towards a recovery
+	state := m.State(asOf, g.startedAt, ttl)
 	if state == Unknown && m.answered { // checked too briefly to be Up, but preferable to a failing address
 		state = Recovering
 	}
@@ -166,7 +168,7 @@ func (g *Group) Resume(trackers map[netip.Addr]Tracker, now time.Time) {
 			tracker.since = now
 		}
 		m := g.member(addr)
-		if m.state != Unknown {
+		if hasOwnResult := m.state != Unknown; hasOwnResult {
 			tracker.Record(m.state == Up, m.since)
 		}
 		m.Tracker = tracker
