@@ -39,33 +39,35 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.blocked = map[blockedKey]Blocked{}
-	earlier := now.Add(-time.Second) // shareBeforeRestart only counts blocks that began before the zone was first read
+	// A restored block must begin before this process first reads its zone, which can be right now. Otherwise shareBeforeRestart ignores it.
+	latestSince := now.Add(-time.Second)
 	for _, b := range all {
-		if b.Since.After(earlier) { // the clock of the previous leader may be ahead
-			b.Since = earlier
+		if b.Since.After(latestSince) { // the clock of the previous leader may be ahead
+			b.Since = latestSince
 		}
 		b.Share = min(b.Share, maxBlockedShare)
 		t.blocked[b.key()] = b
-		t.sawDeletion = true // only deletions that external-dns requests are blocked
+		t.sawDeletion = true // a block proves that external-dns has requested deletions before
 	}
 }
 
 // shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. It ignores blocks that began after the
 // zone was first read, because Tracker.pending has them. If a view was renamed, the blocks under its former name are used.
-func (r *review) shareBeforeRestart(d *Candidate) (share float64) {
-	readSince := r.readSince[zoneKey{d.View, d.viewZone.Zone}]
-	for _, before := range r.blocked {
-		beganAfterFirstRead := !readSince.IsZero() && !before.Since.Before(readSince)
+func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
+	readSince := r.readSince[zoneKey{candidate.View, candidate.viewZone.Zone}]
+	for _, block := range r.blocked {
+		beganAfterFirstRead := !readSince.IsZero() && !block.Since.Before(readSince)
 		if beganAfterFirstRead {
 			continue
 		}
-		isAboutRecord := before.Zone == d.viewZone.Zone && before.Owner == d.owner && before.Namespace == ownership.Namespace(d.object)
+		isAboutRecord := block.Zone == candidate.viewZone.Zone && block.Owner == candidate.owner &&
+			block.Namespace == ownership.Namespace(candidate.object)
 		if !isAboutRecord {
 			continue
 		}
-		mayBeItsView := before.View == d.View || r.mayBeRenamed(before.View)
+		mayBeItsView := block.View == candidate.View || r.mayBeRenamed(block.View)
 		if mayBeItsView {
-			share = max(share, before.Share)
+			share = max(share, block.Share)
 		}
 	}
 	return share
@@ -90,13 +92,14 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 		r.removeSuperseded(next, readSince)
 	}
 
-	for _, d := range candidates {
-		share := max(d.blockedShare, d.restoredShare)
-		if share == 0 { // the deletion is not blocked
+	for _, candidate := range candidates {
+		share := max(candidate.blockedShare, candidate.restoredShare) // blocked by this process, or before the restart
+		if isBlocked := share != 0; !isBlocked {
 			continue
 		}
 		blocked := Blocked{
-			View: d.View, Zone: d.viewZone.Zone, Owner: d.owner, Namespace: ownership.Namespace(d.object), Share: share, Since: r.Now,
+			View: candidate.View, Zone: candidate.viewZone.Zone, Owner: candidate.owner, Namespace: ownership.Namespace(candidate.object),
+			Share: share, Since: r.Now,
 		}
 		if before, known := r.blocked[blocked.key()]; known {
 			blocked.Since = before.Since

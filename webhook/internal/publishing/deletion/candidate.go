@@ -13,7 +13,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// Candidate is an existing record that external-dns owns but does not request: the unrequested RRsets of a Key, whose Type is a typeGroup.
+// Candidate is an existing record that external-dns owns but does not request. It can have several RRsets: A, AAAA and CNAME can
+// replace each other, so they have one Key, whose Type is "" (see typeGroup).
 type Candidate struct {
 	Key
 	// Record describes the candidate. The caller completes it, and passes what package retention decides to SetFinding.
@@ -26,7 +27,7 @@ type Candidate struct {
 
 // SetFinding sets why the record is kept or deleted.
 func (d *Candidate) SetFinding(f retention.Finding) {
-	// The strings can share the memory of a request.
+	// The strings may point into the body of a request, and would keep all of it in memory. So they are copied, Object by way of its text.
 	f.Reason = strings.Clone(f.Reason)
 	f.Object, _ = claim.ParseRef(strings.Clone(f.Object.String()))
 	d.finding = f
@@ -36,15 +37,16 @@ func (d *Candidate) SetFinding(f retention.Finding) {
 // Zone returns the zone of the record.
 func (d *Candidate) Zone() zones.ViewZone { return d.viewZone }
 
-// Label returns the object for which the record was published, as external-dns has written it.
+// Label returns the label "resource" of the ownership record: the object for which the record was published, such as ingress/shop/www.
 func (d *Candidate) Label() string { return d.object }
 
 // newCandidate returns a candidate without RRsets. owner and object are the labels of its ownership record. The caller must hold mu.
 func (t *Tracker) newCandidate(key Key, at zones.ViewZone, owner, object string) *Candidate {
 	d := &Candidate{Key: key, viewZone: at, pendingDeletion: pendingDeletion{owner: owner, object: object}}
+	requestedAt := time.Unix(0, t.states.get(key).began)
 	d.Record = retention.Record{
 		View: key.View, Name: key.Name, Type: key.Type, SetID: key.SetID,
-		HasOwnership: owner != "", RequestedAt: time.Unix(0, t.states.get(key).began),
+		HasOwnership: owner != "", RequestedAt: requestedAt,
 	}
 	d.Record.Object, _ = claim.ParseRef(object)
 	return d
@@ -56,12 +58,12 @@ func (d *Candidate) add(set *backend.RRset) {
 	d.Record.Values = append(d.Record.Values, set.Values...)
 }
 
-// IsReplacedBy reports whether a record of the same name takes the place of the candidate. A name cannot have the same kind of record both
-// with and without a set identifier.
+// IsReplacedBy reports whether a record of the same name takes the place of the candidate. Records whose types compete can only coexist
+// if both have a set identifier, and these differ.
 func (d *Candidate) IsReplacedBy(typ, setID string) bool {
-	canBeSiblings := setID != d.SetID && setID != "" && d.SetID != ""
+	haveDistinctSetIDs := setID != d.SetID && setID != "" && d.SetID != ""
 	competesForName := d.excludesType(typ) || typeGroup(typ) == d.Type
-	return competesForName && !canBeSiblings
+	return competesForName && !haveDistinctSetIDs
 }
 
 // excludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.

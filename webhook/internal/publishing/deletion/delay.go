@@ -30,13 +30,15 @@ func (s Settings) delay(why retention.Cause) (wait time.Duration, expires bool) 
 	case retention.ObjectIncomplete:
 		return max(s.DeleteAfter, s.KeepAddresses), true
 	case retention.NotSelected:
+		// The object still exists, so a filter of external-dns may be wrong. The record gets the full filteredDelay, unless the user has
+		// turned off the deletion limit or the delay.
 		hasLimit := s.Limit.Share < 1
 		if hasLimit && s.DeleteAfter > 0 {
 			return filteredDelay, true
 		}
 		return min(s.DeleteAfter, filteredDelay), true
 	case retention.Held:
-		return 0, s.EmptiesZones()
+		return 0, s.EmptiesZones() // a held record is only deleted when the cluster is being removed
 	}
 	return 0, false
 }

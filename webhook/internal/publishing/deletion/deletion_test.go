@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
@@ -21,6 +22,12 @@ import (
 )
 
 const publishedNames = 10
+
+// The delays in the settings of publishedZone.
+const (
+	configuredDeleteAfter   = 30 * time.Second
+	configuredKeepAddresses = time.Hour
+)
 
 func host(i int) string { return fmt.Sprintf("h%d.example.org", i) }
 
@@ -43,7 +50,7 @@ func publishedZone(t *testing.T) (Input, *policy.Policy) {
 
 	v := &zones.View{Name: "public", Zones: []string{"example.org"}, Backend: service}
 	in := Input{
-		Settings: Settings{Limit: Limit{Share: 0.5, Always: 2}, DeleteAfter: 30 * time.Second, KeepAddresses: time.Hour},
+		Settings: Settings{Limit: Limit{Share: 0.5, Always: 2}, DeleteAfter: configuredDeleteAfter, KeepAddresses: configuredKeepAddresses},
 		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}),
 		Views:    &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
 	}
@@ -72,53 +79,67 @@ func newLister(in Input) *zones.Lister {
 	})
 }
 
-// external-dns stops requesting host(0), and in some cases more of the ten published names. The limit allows to delete half of them.
+// Why a record is no longer requested determines how long its deletion is delayed, and whether the deletion limit applies.
+//
+// In each case, external-dns stops requesting host(0), and sometimes more of the ten published names. The limit allows five deletions.
+// There are two synchronizations: one at the start, and one two hours later, which is longer than every delay.
 func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 	ingress := func(class string, targets ...string) *claim.Claim {
 		ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "web"}
 		return &claim.Claim{Ref: ref, Hosts: []string{host(0)}, IngressClass: class, Targets: targets, Pending: targets == nil}
 	}
 	for name, c := range map[string]struct {
-		object       *claim.Claim // nil if it is deleted
-		unwatched    bool         // Ingresses cannot be watched
-		whyUnwatched string       // the error; "" if the kind does not exist
-		foreign      bool         // the records did not exist when the webhook first read the zone
-		newZone      bool         // the zone joins its view at the start
-		others       int          // how many more names are not requested
+		object          *claim.Claim // nil if it is deleted
+		unwatched       bool         // Ingresses cannot be watched
+		whyUnwatched    string       // the error; "" if the kind does not exist
+		foreign         bool         // the records did not exist when the webhook first read the zone
+		newZone         bool         // the zone joins its view at the start
+		alsoUnrequested int          // how many names besides host(0) are no longer requested
 
+		// The expected verdicts.
 		cause       retention.Cause
 		delay       time.Duration
 		first, last Action // the action at the start, and two hours later
 	}{
 		"a rule drops the name": {
-			object: ingress("internal", "10.0.0.1"), cause: retention.ExcludedByRule, first: Delete, last: Delete,
+			object: ingress("internal", "10.0.0.1"),
+			cause:  retention.ExcludedByRule, first: Delete, last: Delete,
 		},
 		"the object is deleted": {
-			cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+			cause: retention.NoObjectLeft, delay: configuredDeleteAfter, first: Wait, last: Delete,
 		},
 		"half of the names are deleted": {
-			others: 4, cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+			alsoUnrequested: 4,
+			cause:           retention.NoObjectLeft, delay: configuredDeleteAfter, first: Wait, last: Delete,
 		},
 		"most names are deleted": {
-			others: 5, cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Block, last: Block,
+			alsoUnrequested: 5,
+			cause:           retention.NoObjectLeft, delay: configuredDeleteAfter, first: Block, last: Block,
 		},
 		"the CRD is missing": {
-			unwatched: true, cause: retention.DefinitionMissing, delay: 30 * time.Second, first: Wait, last: Delete,
+			unwatched: true,
+			cause:     retention.DefinitionMissing, delay: configuredDeleteAfter, first: Wait, last: Delete,
 		},
 		"the object has no address": {
-			object: ingress("public"), cause: retention.ObjectIncomplete, delay: time.Hour, first: Wait, last: Delete,
+			object: ingress("public"),
+			cause:  retention.ObjectIncomplete, delay: configuredKeepAddresses, first: Wait, last: Delete,
 		},
-		"the object is filtered out": {
-			object: ingress("public", "10.0.0.1"), cause: retention.NotSelected, delay: 5 * time.Minute, first: Wait, last: Delete,
+		"the object is filtered out": { // the delay is the constant filteredDelay
+			object: ingress("public", "10.0.0.1"),
+			cause:  retention.NotSelected, delay: 5 * time.Minute, first: Wait, last: Delete,
 		},
 		"no object can be read": {
-			unwatched: true, whyUnwatched: "forbidden", others: 9, cause: retention.Held, first: Keep, last: Keep,
+			unwatched: true, whyUnwatched: "forbidden", alsoUnrequested: publishedNames - 1,
+			cause: retention.Held, first: Keep, last: Keep,
 		},
 		"another program created the records": {
-			foreign: true, others: 9, cause: retention.OtherPublisher, first: Keep, last: Keep,
+			foreign: true, alsoUnrequested: publishedNames - 1,
+			cause: retention.OtherPublisher, first: Keep, last: Keep,
 		},
+		// The first delay includes a minute for the zone to settle. The next synchronization starts the usual delay again, so it waits, too.
 		"the zone is new": {
-			newZone: true, cause: retention.NoObjectLeft, delay: 90 * time.Second, first: Wait, last: Wait,
+			newZone: true,
+			cause:   retention.NoObjectLeft, delay: 90 * time.Second, first: Wait, last: Wait,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -138,7 +159,7 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 				in.Zoning.Of[onlyZone] = zones.Membership{Since: start}
 			}
 
-			unrequested := 1 + c.others
+			unrequested := 1 + c.alsoUnrequested
 			var requested []Key
 			for i := unrequested; i < publishedNames; i++ {
 				requested = append(requested, Key{View: "public", Name: host(i), Type: "A"})
@@ -147,13 +168,11 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 			// synchronizeAt simulates an Adjust, and an Apply that attempts all deletions. It returns the verdict of one unrequested name.
 			synchronizeAt := func(now time.Time) Verdict {
 				in.Now = now
-				candidates, err := tracker.Unrequested(in, requested, time.Time{})
-				for _, d := range candidates {
-					evaluation := rules.InParts(policy.Facts{Claims: objects.Snapshot()})
-					d.SetFinding(evaluation.Review(&d.Record, nil))
-				}
+				var adjustBegan time.Time // no case depends on it
+				candidates, err := tracker.Unrequested(in, requested, adjustBegan)
+				setFindingsByRules(candidates, rules, objects)
 				tracker.ReviewUnrequested(in, candidates)
-				tracker.DeletedBy(attempts(candidates), in.Snapshot)
+				tracker.DeletedBy(attempts(candidates), in.Snapshot) // notes the deletions as attempted
 				if err != nil || len(tracker.Pending(now)) != unrequested {
 					t.Fatalf("%v; pending: %v", err, tracker.Pending(now))
 				}
@@ -162,12 +181,21 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 
 			first := synchronizeAt(start)
 			last := synchronizeAt(start.Add(2 * time.Hour))
-			delay := max(first.Until.Sub(start), 0) // 0 if the delay never ends
+			delay := max(first.Until.Sub(start), 0) // 0 if the record is deleted at once, or never
 			hasWantedActions := first.Action == c.first && last.Action == c.last
 			if first.Cause != c.cause || delay != c.delay || !hasWantedActions {
 				t.Errorf("got the verdicts\n%+v\n%+v\nwant cause %v, delay %v, and actions %v and %v", first, last, c.cause, c.delay, c.first, c.last)
 			}
 		})
+	}
+}
+
+// setFindingsByRules lets the rules find out why each candidate is no longer requested.
+func setFindingsByRules(candidates []*Candidate, rules *policy.Policy, objects *claim.Index) {
+	var noReportedEndpoints []*endpoint.Endpoint
+	for _, d := range candidates {
+		evaluation := rules.InParts(policy.Facts{Claims: objects.Snapshot()})
+		d.SetFinding(evaluation.Review(&d.Record, noReportedEndpoints))
 	}
 }
 

@@ -20,7 +20,7 @@ type Limit struct {
 
 // isLimited reports whether a deletion counts towards the limit, and can be blocked by it.
 func (d *pendingDeletion) isLimited() bool {
-	delayEnds := !d.deleteAt.IsZero()
+	delayEnds := !d.deleteAt.IsZero() // otherwise the record is kept anyway
 	zoneHasJustJoined := d.newZone != ""
 	return delayEnds && !d.isReplaced && !d.isReverted && !zoneHasJustJoined
 }
@@ -35,15 +35,19 @@ type limitGroup struct {
 // requests deletions if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only that namespace is
 // blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
 func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
+	// A blocked deletion stores the Limit.Share that has blocked it: in blockedShare, or in restoredShare if that was before a restart.
+	// 0 means not blocked. Users lift the block by raising the limit.
 	for _, d := range candidates {
 		wasLimitRaised := max(d.blockedShare, d.restoredShare) < r.Limit.Share
 		if wasLimitRaised {
-			d.blockedShare, d.restoredShare = 0, 0 // lifts the block
+			d.blockedShare, d.restoredShare = 0, 0
 		}
 	}
 
-	content := r.Snapshot.At(zone, 0)
-	if r.Limit.Share >= 1 || content == nil {
+	const noIndexHint = 0
+	content := r.Snapshot.At(zone, noIndexHint)
+	isUnlimited := r.Limit.Share >= 1
+	if isUnlimited || content == nil {
 		return
 	}
 	for group, members := range r.groupLimited(candidates) {
@@ -95,7 +99,7 @@ func (r *review) limitDeletionsOf(group limitGroup, members []*Candidate, conten
 		}
 		isBlockedAsFilteredOut := blocksFilteredOut && d.isFilteredOut()
 		if isBlockedAsFilteredOut || slices.Contains(blockedNamespaces, ownership.Namespace(d.object)) {
-			d.blockedShare = r.Limit.Share
+			d.blockedShare = r.Limit.Share // blocks the deletion
 		}
 	}
 }

@@ -7,14 +7,16 @@ import (
 	"pgregory.net/rapid"
 )
 
+// If the deletions in a zone exceed the limit, the namespaces that exceed it themselves are blocked. If there are none, or the others
+// together also lose more than the share, all namespaces are blocked.
 func TestExcessiveDeletionsAreBlockedByNamespace(t *testing.T) {
 	half := Limit{Share: 0.5, Always: 20}
 	type count = map[string]int
 	for _, c := range []struct {
 		name               string
-		deletions, records count
-		total              int
-		want               []string
+		deletions, records count    // by namespace
+		total              int      // the records of the zone
+		want               []string // the blocked namespaces, those with most deletions first
 	}{
 		{name: "few deletions", deletions: count{"a": 10, "b": 10}, records: count{"a": 10, "b": 10}, total: 20, want: nil},
 		{name: "half of the records", deletions: count{"a": 100}, records: count{"a": 100, "b": 100}, total: 200, want: nil},
@@ -82,10 +84,10 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 
 		blocked := limit.blocked(deletions, records, total)
 		allowed := 0
-		otherRecords := total
+		unblockedRecords := total
 		for namespace, n := range deletions {
 			if slices.Contains(blocked, namespace) {
-				otherRecords -= records[namespace]
+				unblockedRecords -= records[namespace]
 			} else {
 				allowed += n
 			}
@@ -97,8 +99,8 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 			t.Errorf("%v are blocked, but the limit is not exceeded", blocked)
 		case exceeded && blocked == nil:
 			t.Error("the limit is exceeded, but nothing is blocked")
-		case exceeded && float64(allowed) > limit.Share*float64(otherRecords):
-			t.Errorf("%d deletions are allowed of %d records in namespaces that are not blocked", allowed, otherRecords)
+		case exceeded && float64(allowed) > limit.Share*float64(unblockedRecords):
+			t.Errorf("%d deletions are allowed of %d records in namespaces that are not blocked", allowed, unblockedRecords)
 		case exceeded && sourceFailed && allowed > 0:
 			t.Errorf("a source that lost the fraction %v of its records can delete %d names", lost, allowed)
 		}

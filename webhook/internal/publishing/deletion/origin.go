@@ -75,7 +75,7 @@ func (t *Tracker) noteDeletion(change Change) {
 	state := t.states.add(key)
 	switch state.origin(change.Key.Type) {
 	case originOther: // the other program may create it again: see noteIfReturned
-		t.removedAt[key] = t.pending[key].offeredAt
+		t.removedAt[key] = t.pending[key].offeredAt // when external-dns was first allowed to delete it
 	case originRequested: // a backup may restore it: see originOf
 		if len(t.deletedFor) == maxDeletedRecords {
 			clear(t.deletedFor)
@@ -95,7 +95,7 @@ func (t *Tracker) isInLastAdjust(state *recordState) bool { return state.adjust 
 
 // noteRequested stores which records external-dns requests in an Adjust. The caller must hold mu.
 func (t *Tracker) noteRequested(requested []Key, began time.Time) {
-	t.adjusts++
+	t.adjusts++ // the number of this Adjust
 	for _, key := range requested {
 		state := t.states.add(key.group())
 		if !t.isInLastAdjust(state) { // its types are still those of an earlier Adjust
@@ -111,7 +111,7 @@ func (t *Tracker) noteRequested(requested []Key, began time.Time) {
 // requests reports whether external-dns requested a record in its last Adjust. The caller must hold mu.
 func (t *Tracker) requests(key Key) bool { return t.isInLastAdjust(t.states.get(key)) }
 
-// requestsRRset is requests for a single type. The caller must hold mu.
+// requestsRRset is like requests, but does not treat A, AAAA and CNAME as one record. The caller must hold mu.
 func (t *Tracker) requestsRRset(key Key) bool {
 	state := t.states.get(key.group())
 	return t.isInLastAdjust(state) && state.types&typeBit(key.Type) != 0
@@ -168,23 +168,24 @@ func (t *Tracker) hasOrigin(k Key, o origin) bool {
 // CheckOrigin returns an error for the deletion of a record that external-dns has not created, but that has its owner ID. isReplaced
 // reports whether the name gets another record instead, such as an A record for a CNAME.
 func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced func() bool) error {
-	if c.New != nil || c.Owner == "" || c.TakenOver {
+	deletesOwnedRecord := c.New == nil && c.Owner != ""
+	if !deletesOwnedRecord || c.TakenOver {
 		return nil
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	created := t.originOf(c.View, c.Key, c.Object)
-	if created == originManual && isReplaced() {
+	recordOrigin := t.originOf(c.View, c.Key, c.Object)
+	if recordOrigin == originManual && isReplaced() {
 		return nil
 	}
-	pending, known := t.pending[GroupOf(c.View, c.Key)]
-	if known && created != originManual && pending.overridesOrigin(c.Key.Type) {
+	pending, isPending := t.pending[GroupOf(c.View, c.Key)]
+	if isPending && recordOrigin != originManual && pending.overridesOrigin(c.Key.Type) {
 		return nil
 	}
-	return created.deletionError(c.Owner, c.Object, registry.Elsewhere(c.Object))
+	return recordOrigin.deletionError(c.Owner, c.Object, registry.Elsewhere(c.Object))
 }
 
-// overridesOrigin reports whether package retention has decided to delete an RRset, although it knew the origin.
+// overridesOrigin reports whether an RRset must be deleted whoever created it, because a rule excludes it or another record replaces it.
 func (d *pendingDeletion) overridesOrigin(typ string) bool {
 	return d.finding.MustGo() && slices.Contains(d.types, typ)
 }

@@ -14,7 +14,7 @@ func TestTheOriginDecidesWhetherARecordMayBeDeleted(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		origin    origin
-		elsewhere bool
+		elsewhere bool   // the object is outside the namespace that external-dns reads
 		remedy    string // empty if the record may be deleted
 	}{
 		{name: "requested", origin: originRequested},
@@ -49,22 +49,25 @@ func TestTheOriginDecidesWhetherARecordMayBeDeleted(t *testing.T) {
 	}
 }
 
+// A record that external-dns has deleted may be deleted again if it comes back, for example from a backup. That ends when the view moves
+// to another DNS service, where an equal record is from another program.
 func TestADeletionAtAFormerServiceDoesNotAllowOneAtTheNewService(t *testing.T) {
 	tracker := NewTracker()
 	view := &zones.View{Name: "public"}
 	record := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}}
 	created := Change{ViewZone: view.In("example.org"), Key: record.Key, New: record}
 	deleted := Change{ViewZone: created.ViewZone, Key: record.Key, Old: record, Owner: "default", Object: "ingress/shop/www"}
-	check := func() error {
-		return tracker.CheckOrigin(deleted, ownership.New(ownership.Config{Registry: "txt"}), nil)
+	checkDeletion := func() error {
+		var isReplaced func() bool // only called for records that were changed manually
+		return tracker.CheckOrigin(deleted, ownership.New(ownership.Config{Registry: "txt"}), isReplaced)
 	}
 
 	tracker.NoteChanges(slices.Values([]Change{created, deleted}))
-	if err := check(); err != nil {
+	if err := checkDeletion(); err != nil {
 		t.Errorf("a record from a backup cannot be deleted: %v", err)
 	}
-	tracker.Forget("public")
-	if check() == nil {
+	tracker.Forget("public") // the view moves to another service
+	if checkDeletion() == nil {
 		t.Error("another program's record at the new service can be deleted")
 	}
 }

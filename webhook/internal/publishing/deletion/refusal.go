@@ -27,19 +27,21 @@ func (t *Tracker) Refusals() []string {
 	return slices.Sorted(maps.Values(t.limitMessages))
 }
 
+// refusalIn returns the report about the blocked deletions among the candidates of a zone, if there is anything to report.
 func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refusal, found bool) {
 	refusal := Refusal{View: zone.View.Name, Zone: zone.Zone, ByNamespace: map[string]int{}}
 	var example *Candidate
-	for _, d := range candidates {
-		if r.verdict(d).isReportedAsBlocked() {
-			refusal.Records += len(d.rrsets)
-			refusal.ByNamespace[ownership.Namespace(d.object)] += len(d.rrsets)
-			if example == nil || d.finding.Cause == retention.NotSelected {
-				example = d
+	for _, candidate := range candidates {
+		if r.verdict(candidate).isReportedAsBlocked() {
+			refusal.Records += len(candidate.rrsets)
+			refusal.ByNamespace[ownership.Namespace(candidate.object)] += len(candidate.rrsets)
+			// Prefer a record that externalDNSFilters excludes: the message below can then name a wrong filter as the cause.
+			if example == nil || candidate.finding.Cause == retention.NotSelected {
+				example = candidate
 			}
 		}
 	}
-	if example == nil || !r.sawDeletion {
+	if example == nil || !r.sawDeletion { // external-dns may never delete anything, as with --policy=upsert-only
 		return Refusal{}, false
 	}
 
@@ -48,7 +50,8 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 		"Example: %s: %s. If the deletion is intended, raise rails.maxDeleteShare until it is done",
 		refusal.Records, refusal.View, refusal.Zone, example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace),
 		example.Name, example.finding.Reason)
-	if r.DanglingFilter != "" && example.finding.Cause == retention.NotSelected {
+	filterSelectsNothing := r.DanglingFilter != "" // since an edit, which the text describes
+	if filterSelectsNothing && example.finding.Cause == retention.NotSelected {
 		refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s%s, such as %s: %s",
 			refusal.Records, refusal.View, refusal.Zone, namespaceList(refusal.ByNamespace), example.Name, r.DanglingFilter)
 	}

@@ -13,6 +13,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
+// This file reviews the deletions that external-dns sends to Apply. DeletedBy turns them into candidates. The caller gives each undecided
+// candidate a finding, which says why its record is not requested any more. ReviewChanges then decides which of them may be deleted.
+//
+// A, AAAA and CNAME can replace each other, so they form one group: they have the same key from GroupOf, and are one candidate.
+
 // Change is a change of an RRset that is not an ownership record.
 type Change struct {
 	zones.ViewZone
@@ -31,14 +36,14 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 	removeReplaced(byName, changes)
 
 	deletions := slices.Concat(slices.Collect(maps.Values(byName))...)
-	for _, d := range deletions {
-		if t.hasReplacement(d, snapshot) {
+	for _, candidate := range deletions {
+		if t.hasReplacement(candidate, snapshot) {
 			continue
 		}
-		all = append(all, d)
+		all = append(all, candidate)
 		t.sawDeletion = true
-		if hasFinding := t.fillFromLastAdjust(d); !hasFinding {
-			undecided = append(undecided, d)
+		if hasFinding := t.fillFromLastAdjust(candidate); !hasFinding {
+			undecided = append(undecided, candidate)
 		}
 	}
 	return all, undecided
@@ -48,16 +53,17 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 func (t *Tracker) noteAttemptedDeletions(changes iter.Seq[Change]) map[string][]*Candidate {
 	byName := map[string][]*Candidate{}
 	for c := range changes {
-		if c.New != nil || c.Old == nil {
+		if isDeletion := c.New == nil && c.Old != nil; !isDeletion {
 			continue
 		}
 		key := GroupOf(c.View, c.Key)
-		if i := slices.IndexFunc(byName[key.Name], func(d *Candidate) bool { return d.Key == key }); i >= 0 {
+		isOfGroup := func(candidate *Candidate) bool { return candidate.Key == key }
+		if i := slices.IndexFunc(byName[key.Name], isOfGroup); i >= 0 {
 			byName[key.Name][i].add(c.Old)
 		} else {
-			d := t.newCandidate(key, c.ViewZone, c.Owner, c.Object)
-			d.add(c.Old)
-			byName[key.Name] = append(byName[key.Name], d)
+			candidate := t.newCandidate(key, c.ViewZone, c.Owner, c.Object)
+			candidate.add(c.Old)
+			byName[key.Name] = append(byName[key.Name], candidate)
 		}
 		if pending, isPending := t.pending[key]; isPending {
 			pending.attempted = true
@@ -71,48 +77,50 @@ func (t *Tracker) noteAttemptedDeletions(changes iter.Seq[Change]) map[string][]
 func removeReplaced(byName map[string][]*Candidate, changes iter.Seq[Change]) {
 	for c := range changes {
 		if deleted := byName[c.Key.Name]; deleted != nil && c.New != nil {
-			byName[c.Key.Name] = slices.DeleteFunc(deleted, func(d *Candidate) bool { return d.IsReplacedBy(c.Key.Type, c.Key.SetID) })
+			isReplaced := func(candidate *Candidate) bool { return candidate.IsReplacedBy(c.Key.Type, c.Key.SetID) }
+			byName[c.Key.Name] = slices.DeleteFunc(deleted, isReplaced)
 		}
 	}
 }
 
 // fillFromLastAdjust adds to a deleted record what the last Adjust knew about it, and reports whether that includes a finding.
-func (t *Tracker) fillFromLastAdjust(d *Candidate) (hasFinding bool) {
-	isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(d.viewZone.View, set.Key)) }
-	if isStillRequested := !slices.ContainsFunc(d.rrsets, isUnrequested); isStillRequested {
-		d.Record.IsRevoked = true
+func (t *Tracker) fillFromLastAdjust(candidate *Candidate) (hasFinding bool) {
+	isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(candidate.viewZone.View, set.Key)) }
+	if isStillRequested := !slices.ContainsFunc(candidate.rrsets, isUnrequested); isStillRequested {
+		// The client deletes what it has just requested. So it is another webhook in front of this one, which has made its own decision.
+		candidate.Record.IsRevoked = true
 		return false
 	}
-	if pending, isPending := t.pending[d.Key]; isPending {
-		d.finding = pending.finding
+	if pending, isPending := t.pending[candidate.Key]; isPending {
+		candidate.finding = pending.finding
 		return true
 	}
-	if t.requests(d.Key) { // with another type, such as a CNAME instead of an A record
-		d.Record.Replacement = retention.ReplacementRequested
+	if t.requests(candidate.Key) { // with another type, such as a CNAME instead of an A record
+		candidate.Record.Replacement = retention.ReplacementRequested
 	}
 	return false
 }
 
 // hasReplacement reports whether a record that takes the place of a deleted one already exists, and stays.
-func (t *Tracker) hasReplacement(d *Candidate, snapshot *zones.Snapshot) bool {
-	for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {
-		key := KeyOf(d.viewZone.View, existing.Key)
-		isDeleted := key.SetID == d.SetID && slices.Contains(d.types, key.Type)
+func (t *Tracker) hasReplacement(candidate *Candidate, snapshot *zones.Snapshot) bool {
+	for _, existing := range snapshot.RRsets(candidate.viewZone.View, candidate.Name) {
+		key := KeyOf(candidate.viewZone.View, existing.Key)
+		isDeleted := key.SetID == candidate.SetID && slices.Contains(candidate.types, key.Type)
 		if isDeleted {
 			continue
 		}
-		if key.group() == d.Key { // such as the AAAA record beside a deleted A record
+		if key.group() == candidate.Key { // such as the AAAA record beside a deleted A record
 			return true
 		}
-		if t.requestsRRset(key) && d.IsReplacedBy(key.Type, key.SetID) {
+		if t.requestsRRset(key) && candidate.IsReplacedBy(key.Type, key.SetID) {
 			return true
 		}
 	}
 	return false
 }
 
-// CheckCreation returns an error for a new record that cannot exist beside the one that it replaces, if external-dns does not delete that
-// one. It must be called after DeletedBy.
+// CheckCreation returns an error if a new record needs the deletion of the record that it replaces, and external-dns has not attempted
+// that deletion. An example is a CNAME that replaces an A record with --policy=upsert-only. It must be called after DeletedBy.
 func (t *Tracker) CheckCreation(c Change) error {
 	if c.Old != nil {
 		return nil
@@ -121,7 +129,8 @@ func (t *Tracker) CheckCreation(c Change) error {
 	defer t.mu.RUnlock()
 	for _, typ := range endpoint.KnownRecordTypes {
 		old, isPending := t.pending[Key{c.View.Name, c.Key.Name, typeGroup(typ), c.Key.SetID}]
-		if isPending && old.isReplaced && old.excludesType(c.Key.Type) && !old.attempted {
+		mustBeDeleted := isPending && old.isReplaced && old.excludesType(c.Key.Type)
+		if mustBeDeleted && !old.attempted {
 			return fmt.Errorf("external-dns does not delete the %s record that it replaces. %s", old.types[0], policyAdvice)
 		}
 	}
@@ -130,17 +139,19 @@ func (t *Tracker) CheckCreation(c Change) error {
 
 // hasOnlyUnmanagedFamily reports whether the replacement of a deleted record will never be written, because external-dns does not manage
 // its type. For example, the objects only have IPv6 addresses now, and external-dns deletes the A record, but creates no AAAA record.
-func (t *Tracker) hasOnlyUnmanagedFamily(d *Candidate, snapshot *zones.Snapshot) bool {
-	requests := func(typ string) bool { return t.requestsRRset(Key{d.View, d.Name, typ, d.SetID}) }
-	if slices.Contains(d.types, endpoint.RecordTypeCNAME) {
-		return false
+func (t *Tracker) hasOnlyUnmanagedFamily(candidate *Candidate, snapshot *zones.Snapshot) bool {
+	requests := func(typ string) bool {
+		return t.requestsRRset(Key{candidate.View, candidate.Name, typ, candidate.SetID})
+	}
+	if slices.Contains(candidate.types, endpoint.RecordTypeCNAME) {
+		return false // not a change from one address family to the other
 	}
 	requestsBothOrNeither := requests(endpoint.RecordTypeA) == requests(endpoint.RecordTypeAAAA)
 	if requestsBothOrNeither {
 		return false
 	}
-	for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {
-		if !slices.Contains(d.types, existing.Type) && !isOwnershipRecord(existing) {
+	for _, existing := range snapshot.RRsets(candidate.viewZone.View, candidate.Name) {
+		if !slices.Contains(candidate.types, existing.Type) && !isOwnershipRecord(existing) {
 			return false // this other record at the name may be why external-dns omits the replacement
 		}
 	}
@@ -155,18 +166,20 @@ const unwrittenReplacement = "not deleted, because its replacement is not writte
 func (t *Tracker) ReviewChanges(in Input, candidates []*Candidate) (map[Key]Verdict, []Refusal) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, d := range candidates {
-		d.isReplaced = false // DeletedBy has found no replacement, so the limit applies
+	for _, candidate := range candidates {
+		candidate.isReplaced = false // DeletedBy has found no replacement, so the deletion limit applies
 	}
 	r := &review{Tracker: t, Input: in}
 	refusals := r.decide(candidates)
 	verdicts := map[Key]Verdict{}
-	for _, d := range candidates {
-		v := r.verdict(d)
-		if v.Cause == retention.Replaced && !t.hasOnlyUnmanagedFamily(d, in.Snapshot) {
+	for _, candidate := range candidates {
+		v := r.verdict(candidate)
+		// The objects request a replacement, but it neither exists nor is among the changes. So the old record is kept, unless the objects
+		// have moved to an address family that external-dns will never write.
+		if v.Cause == retention.Replaced && !t.hasOnlyUnmanagedFamily(candidate, in.Snapshot) {
 			v.Action, v.Reason = Keep, unwrittenReplacement
 		}
-		verdicts[d.Key] = v
+		verdicts[candidate.Key] = v
 	}
 	return verdicts, refusals
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
+// A wrong change of the configuration can publish many names, for example internal ones in a public view. The deletion limit must not
+// keep them published after the change is corrected. So the names that each change has published are remembered, as hashes.
+
 const (
 	// publishingTime is how long after a change of the configuration new records count as its result.
 	publishingTime = time.Hour
@@ -74,7 +77,7 @@ func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], sna
 	return len(hashes) > 0
 }
 
-// joinsExistingRecord reports whether a new record only joins or replaces an existing one.
+// joinsExistingRecord reports whether a new record only joins or replaces an existing one, such as AAAA at a name that has A.
 func joinsExistingRecord(snapshot *zones.Snapshot, c Change) bool {
 	for _, existing := range snapshot.RRsets(c.View, c.Key.Name) {
 		if GroupOf(c.View, existing.Key) == GroupOf(c.View, c.Key) {
@@ -109,7 +112,7 @@ func (r *Revertible) add(view, zone string, hashes map[uint32]bool) {
 	r.shrink()
 }
 
-// shrink discards the hashes of the largest publications until the others fit.
+// shrink discards the hashes of the largest publications until the others fit. Each of those then stands for its whole zone.
 func (r *Revertible) shrink() {
 	slices.SortStableFunc(r.Published, func(a, b Publication) int { return cmp.Compare(len(a.Hashes), len(b.Hashes)) })
 	size := 0
@@ -140,22 +143,22 @@ func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 		hashes := p.decode()
 		coversWholeZone := len(hashes) == 0
 		hasPublished := func(k Key) bool { return coversWholeZone || hashes[hashOf(k)] }
-		for _, d := range candidates {
-			if r.isWithdrawn(d) && hasPublished(d.Key) {
-				d.isReverted = true
-				d.blockedShare, d.restoredShare = 0, 0 // lifts a block by the limit
+		for _, candidate := range candidates {
+			if r.isWithdrawn(candidate) && hasPublished(candidate.Key) {
+				candidate.isReverted = true
+				candidate.blockedShare, candidate.restoredShare = 0, 0 // lifts a block by the limit
 			}
 		}
 	}
 }
 
 // isWithdrawn reports whether a rule or a filter excludes a record. An edited filter that selects no object at all does not count.
-func (r *review) isWithdrawn(d *Candidate) bool {
-	if d.finding.Cause == retention.ExcludedByRule {
+func (r *review) isWithdrawn(candidate *Candidate) bool {
+	if candidate.finding.Cause == retention.ExcludedByRule {
 		return true
 	}
 	filterSelectsNothing := r.DanglingFilter != ""
-	return d.isFilteredOut() && !filterSelectsNothing
+	return candidate.isFilteredOut() && !filterSelectsNothing
 }
 
 // Reverted returns policy.Facts.Reverted: whether a change has published a record, and the configuration is exactly as before that change.

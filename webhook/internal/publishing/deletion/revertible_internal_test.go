@@ -6,11 +6,13 @@ import (
 	"time"
 )
 
+// The tracker remembers hashes of the records that a change of the configuration has published, so that reverting the change may delete
+// them. This state is stored in a Lease, so its size is limited. It is forgotten after revertTime.
 func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
 	tracker := NewTracker()
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	tracker.NoteConfiguration("first", now)
-	tracker.NoteConfiguration("second", now)
+	tracker.NoteConfiguration("second", now) // the change that publishes the records below
 	for zone, count := range map[string]uint32{"small": 30, "medium": 9000, "large": 100_000} {
 		hashes := map[uint32]bool{}
 		for hash := range count {
@@ -31,6 +33,7 @@ func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
 		t.Errorf("the state has %d bytes; error: %v", len(text), err)
 	}
 
+	// Each synchronization notes its configuration, which also removes what has expired. There is one publication for each zone.
 	tracker.NoteConfiguration("second", now.Add(revertTime))
 	before := len(tracker.Revertible().Published)
 	tracker.NoteConfiguration("second", now.Add(revertTime+time.Second))

@@ -7,22 +7,27 @@ import (
 )
 
 // review is one run that decides whether some records, the candidates, may be deleted. Its creator holds Tracker.mu.
+//
+// Two things can keep a candidate. It waits for a delay, which depends on the cause: why the record is no longer requested. And it is
+// blocked if the deletions in its zone exceed the limit, rails.maxDeleteShare. Its blockedShare is then that limit, and otherwise 0.
 type review struct {
 	*Tracker
 	Input
 	complete bool // the candidates are all records that are not requested, and not only the records that an Apply deletes
 }
 
-func (r *review) verdict(d *Candidate) Verdict { return d.verdict(d.Key, r.Now) }
+func (r *review) verdict(candidate *Candidate) Verdict {
+	return candidate.verdict(candidate.Key, r.Now)
+}
 
 // decide sets the delay and the effect of the limit for each candidate, and stores them.
 func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
 	byZone := map[zones.ViewZone][]*Candidate{}
-	for _, d := range candidates {
-		r.resumeProgress(d)
-		r.setDelay(d)
-		r.restoreBlock(d)
-		byZone[d.viewZone] = append(byZone[d.viewZone], d)
+	for _, candidate := range candidates {
+		r.resumeProgress(candidate)
+		r.setDelay(candidate)
+		r.restoreBlock(candidate)
+		byZone[candidate.viewZone] = append(byZone[candidate.viewZone], candidate)
 	}
 	for zone, inZone := range byZone {
 		r.markReverted(inZone, zone)
@@ -42,8 +47,8 @@ func (r *review) storeResults(candidates []*Candidate, refusals []Refusal) {
 		clear(r.limitMessages)
 		r.nextDue = time.Time{}
 	}
-	for _, d := range candidates {
-		r.store(d)
+	for _, candidate := range candidates {
+		r.store(candidate)
 	}
 	for _, refusal := range refusals {
 		r.limitMessages[zoneKey{refusal.View, refusal.Zone}] = refusal.Message
@@ -52,63 +57,66 @@ func (r *review) storeResults(candidates []*Candidate, refusals []Refusal) {
 }
 
 // store remembers a candidate for the next review, and when that review is due.
-func (r *review) store(d *Candidate) {
-	r.pending[d.Key] = d.pendingDeletion
-	isEarliest := r.nextDue.IsZero() || d.deleteAt.Before(r.nextDue)
-	if r.verdict(d).Action == Wait && isEarliest {
-		r.nextDue = d.deleteAt
+func (r *review) store(candidate *Candidate) {
+	r.pending[candidate.Key] = candidate.pendingDeletion
+	isEarliest := r.nextDue.IsZero() || candidate.deleteAt.Before(r.nextDue)
+	if r.verdict(candidate).Action == Wait && isEarliest {
+		r.nextDue = candidate.deleteAt
 	}
 }
 
 // resumeProgress continues the delay and the block that a candidate had in the last review. They begin again if the cause has changed, or
 // if the record was waiting for a zone that had just joined its view.
-func (r *review) resumeProgress(d *Candidate) {
-	before, wasPending := r.pending[d.Key]
-	hasSameCause := before.finding.Cause == d.finding.Cause
+func (r *review) resumeProgress(candidate *Candidate) {
+	before, wasPending := r.pending[candidate.Key]
+	hasSameCause := before.finding.Cause == candidate.finding.Cause
 	waitedForNewZone := before.newZone != ""
-	stillHasNoObject := !before.finding.HasObject() && !d.finding.HasObject()
+	stillHasNoObject := !before.finding.HasObject() && !candidate.finding.HasObject()
 	switch {
 	case wasPending && hasSameCause && !waitedForNewZone:
-		d.progress = before.progress
+		candidate.progress = before.progress
 	case wasPending && stillHasNoObject:
-		// A restored CRD changes the cause, but must not lift the block: its objects may follow one by one.
-		d.progress = progress{since: r.Now, blockedShare: before.blockedShare}
+		// For example, a deleted CRD is installed again. That changes the cause, so the delay begins again. The block stays, because the
+		// objects of the CRD may be restored one by one.
+		candidate.progress = progress{since: r.Now, blockedShare: before.blockedShare}
 	default:
-		d.progress = progress{since: r.Now}
+		candidate.progress = progress{since: r.Now}
 	}
-	if !r.complete { // the candidates are the deletions of an Apply
-		d.attempted = true
+	if !r.complete { // the review is for an Apply, so external-dns is trying to delete the record now
+		candidate.attempted = true
 	}
 }
 
 // setDelay sets when a candidate may be deleted, unless it is kept for as long as its cause lasts.
-func (r *review) setDelay(d *Candidate) {
-	wait, expires := r.delay(d.finding.Cause)
+func (r *review) setDelay(candidate *Candidate) {
+	wait, expires := r.delay(candidate.finding.Cause)
 	if !expires {
 		return
 	}
-	d.deleteAt = d.since.Add(wait)
+	candidate.deleteAt = candidate.since.Add(wait)
 
-	// The names of a zone that has just joined its view can be missing from a request, so their delay begins when the zone has settled.
-	membership := r.Zoning.Of[d.viewZone]
-	hasJustJoined := r.Now.Sub(membership.Since) < zones.Settled
-	isExcludedOrReplaced := d.finding.MustGo() // then it is certain that the record is not merely missing
+	// The names of a zone that has just joined its view can be missing from a request, so their delay begins after settlingTime.
+	const settlingTime = zones.Settled
+	membership := r.Zoning.Of[candidate.viewZone]
+	hasJustJoined := r.Now.Sub(membership.Since) < settlingTime
+	isExcludedOrReplaced := candidate.finding.MustGo() // then it is certain that the record is not merely missing
 	if hasJustJoined && !isExcludedOrReplaced {
-		d.progress = progress{since: membership.Since}
-		d.newZone = membership.Recently(d.viewZone)
-		d.deleteAt = membership.Since.Add(zones.Settled + wait)
+		candidate.progress = progress{since: membership.Since}
+		candidate.newZone = membership.Recently(candidate.viewZone) // the message that explains the longer delay
+		candidate.deleteAt = membership.Since.Add(settlingTime + wait)
 	}
 }
 
-// restoreBlock blocks a deletion that was blocked before the webhook's restart. A block is stored as the rails.maxDeleteShare that has
-// caused it, so a share of 0 means no block.
-func (r *review) restoreBlock(d *Candidate) {
-	before, wasPending := r.pending[d.Key]
-	d.restoredShare = before.restoredShare
-	if !wasPending && r.isNewlyReadable(zoneKey{d.View, d.viewZone.Zone}) {
-		d.restoredShare = r.shareBeforeRestart(d)
+// restoreBlock blocks a deletion that was blocked before the webhook's restart. The stored blocks are only looked up shortly after
+// the zone was first read. The result stays in restoredShare, because the limit may only apply to the candidate in a later review.
+func (r *review) restoreBlock(candidate *Candidate) {
+	before, wasPending := r.pending[candidate.Key]
+	candidate.restoredShare = before.restoredShare
+	if !wasPending && r.isNewlyReadable(zoneKey{candidate.View, candidate.viewZone.Zone}) {
+		candidate.restoredShare = r.shareBeforeRestart(candidate)
 	}
-	if d.blockedShare == 0 && d.isLimited() {
-		d.blockedShare = d.restoredShare
+	isBlocked := candidate.blockedShare != 0
+	if !isBlocked && candidate.isLimited() {
+		candidate.blockedShare = candidate.restoredShare
 	}
 }

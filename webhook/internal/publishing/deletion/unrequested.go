@@ -13,6 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
+// external-dns deletes a record that it owns if the response to its Adjust lacks that record. So the webhook keeps an unrequested record
+// by adding it to the response, and offers its deletion by leaving it out.
+
 // Reviewed is a record that external-dns does not request, with its verdict.
 type Reviewed struct {
 	Verdict
@@ -32,58 +35,60 @@ func (t *Tracker) Unrequested(in Input, requested []Key, began time.Time) ([]*Ca
 	return r.unrequested()
 }
 
-// ReviewUnrequested decides when external-dns may delete the candidates of Unrequested, which must have their findings.
+// ReviewUnrequested decides when external-dns may delete the candidates of Unrequested. The caller must first call SetFinding on each
+// candidate, with the reason why it is not requested.
 func (t *Tracker) ReviewUnrequested(in Input, candidates []*Candidate) (all []Reviewed, _ []Refusal) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := &review{Tracker: t, Input: in, complete: true}
 	refusals := r.decide(candidates)
-	for _, d := range candidates {
-		all = append(all, r.respond(d))
-		t.pending[d.Key] = d.pendingDeletion
+	for _, c := range candidates {
+		all = append(all, r.respond(c))
+		t.pending[c.Key] = c.pendingDeletion
 	}
 	return all, refusals
 }
 
 // respond decides whether a candidate is in the response to external-dns, and whether users get a notice. It stores both in the candidate.
-func (r *review) respond(d *Candidate) Reviewed {
-	out := Reviewed{Verdict: r.verdict(d), Label: d.object}
-	isKept := r.offerOrKeep(d, out.Verdict)
+func (r *review) respond(c *Candidate) Reviewed {
+	out := Reviewed{Verdict: r.verdict(c), Label: c.object}
+	isKept := r.offerOrKeep(c, out.Verdict)
 	if isKept {
-		out.Kept = d.remaining()
+		out.Kept = c.remaining()
 	}
 
 	isBlocked := out.Action == Block // a Refusal reports all blocked deletions together
 	isKeptForLong := isKept && !out.IsRecent() && !isBlocked
-	out.Announce = isKeptForLong || out.IsLeftOver()
-	if out.Announce && !d.announced && !isBlocked {
+	out.Announce = isKeptForLong || out.IsLeftOver() // a left-over record exists although the rules do not allow it
+	if out.Announce && !c.announced && !isBlocked {
 		out.First = true
-		d.announced = true
+		c.announced = true
 	}
 	return out
 }
 
 // offerOrKeep decides whether a candidate is kept in the response. If it is left out, external-dns can request its deletion. If its delay
 // is over, too, the deletion counts as offered, and offerOrKeep stores since when.
-func (r *review) offerOrKeep(d *Candidate, v Verdict) (isKept bool) {
+func (r *review) offerOrKeep(c *Candidate, v Verdict) (isKept bool) {
 	// Until external-dns has requested any deletion, blocked records are left out, to find out whether its --policy allows deletions.
 	testsPolicy := v.isReportedAsBlocked() && !r.sawDeletion
 	testsPolicyAfterDelay := testsPolicy && !v.IsDelayed()
 	if v.Action == Delete || testsPolicyAfterDelay {
-		if d.offeredAt.IsZero() {
-			d.offeredAt = r.Now
+		if c.offeredAt.IsZero() {
+			c.offeredAt = r.Now
 		}
 		return false
 	}
 
-	// While zones are emptied, the failed deletion in a zone that has just joined shows that the emptying is not finished.
-	zoneHasJustJoined := d.newZone != ""
+	// Nothing may be deleted yet in a zone that has just joined its view. While zones are emptied, the record is left out anyway:
+	// external-dns then requests the deletion, whose failure shows that the emptying is not finished.
+	zoneHasJustJoined := c.newZone != ""
 	showsUnfinished := zoneHasJustJoined && r.EmptiesZones()
-	if testsPolicy || showsUnfinished || d.isReplaced {
+	if testsPolicy || showsUnfinished || c.isReplaced {
 		return false
 	}
 
-	d.offeredAt = time.Time{}
+	c.offeredAt = time.Time{}
 	return true
 }
 
@@ -121,19 +126,19 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 			continue // some backends list the records of a child zone in its parent, too
 		}
 
-		d := byKey[key]
+		c := byKey[key]
 		labels := r.Snapshot.Labels(content, set.Key)
-		if d == nil {
+		if c == nil {
 			owner, object := r.ownerAndObject(key, labels)
-			d = r.newCandidate(key, content.ViewZone, owner, object)
-			byKey[key] = d
-			candidates = append(candidates, d)
+			c = r.newCandidate(key, content.ViewZone, owner, object)
+			byKey[key] = c
+			candidates = append(candidates, c)
 		}
-		d.add(set)
+		c.add(set)
 
 		isTakenOver := labels[ownership.TakenOver] != ""
-		if d.owner != "" && !isTakenOver {
-			r.markIfForeign(d, set)
+		if c.owner != "" && !isTakenOver {
+			r.markIfForeign(c, set)
 		}
 	}
 	return candidates
@@ -170,12 +175,12 @@ func (r *review) ownerAndObject(key Key, labels endpoint.Labels) (owner, object 
 }
 
 // markIfForeign marks a candidate if its RRset has the owner ID of external-dns, but was created by a user or another program.
-func (r *review) markIfForeign(d *Candidate, set *backend.RRset) {
-	created := r.originOf(d.viewZone.View, set.Key, d.object)
-	isInOtherNamespace := r.Registry.Elsewhere(d.object)
-	if err := created.deletionError(d.owner, d.object, isInOtherNamespace); err != nil {
-		d.Record.Foreign = err.Error()
-		d.Record.HasReturned = r.noteIfReturned(d.Key)
+func (r *review) markIfForeign(c *Candidate, set *backend.RRset) {
+	recordOrigin := r.originOf(c.viewZone.View, set.Key, c.object)
+	isInOtherNamespace := r.Registry.Elsewhere(c.object)
+	if err := recordOrigin.deletionError(c.owner, c.object, isInOtherNamespace); err != nil {
+		c.Record.Foreign = err.Error()
+		c.Record.HasReturned = r.noteIfReturned(c.Key)
 	}
 }
 
@@ -183,12 +188,13 @@ func (r *review) markIfForeign(d *Candidate, set *backend.RRset) {
 func (r *review) isOwned(v *zones.View, set *backend.RRset) bool {
 	owner := zones.OwnerOf(r.Snapshot.OwnershipRecord(v, set.Key))
 	switch {
-	case r.Registry.IgnoresZones():
+	case r.Registry.IgnoresZones(): // --registry=crd stores the ownership in Kubernetes objects
 		return owner == r.Registry.Owner() || r.Wrote(v, set)
 	case owner != "":
 		isOtherOwner := r.Registry.Doubts(owner)
 		return !isOtherOwner
 	}
+	// The record has no owner ID, so it is only owned if the registry needs no ownership records.
 	noOwnershipTexts := func(string) []string { return nil }
 	return r.Registry.Owns(set.Name, set.Type, noOwnershipTexts)
 }
