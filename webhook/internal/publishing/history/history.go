@@ -35,10 +35,10 @@ type History struct {
 	seed maphash.Seed
 
 	mu            sync.Mutex
-	recent, older map[uint64]*storedChange // the last change, by view and host. If recent is full, it replaces older
-	changes       int                      // number of changes in recent
-	common        map[commonFields]*commonFields
-	lastValues    []string // the values of the last change of any name; names that change together share this slice
+	recent, older map[uint64]*storedChange       // the last change, by view and host. If recent is full, it replaces older
+	changes       int                            // number of changes in recent
+	common        map[commonFields]*commonFields // the shared copies; only saves memory, so it can be cleared at any time
+	lastValues    []string                       // the values of the last change of any name; names that change together share this slice
 }
 
 // storedChange is a change of one name.
@@ -79,7 +79,9 @@ func (h *History) Note(view, host string, c Change) {
 		h.recent = map[uint64]*storedChange{}
 		h.changes = 0
 	}
-	h.changes -= h.recent[name].count() // before the list is trimmed, because last shares its elements
+
+	// Replace the name's old list by the new one. The old list is counted first, because it is the tail of the new one, which is trimmed.
+	h.changes -= h.recent[name].count()
 	last.trimTo(maxChangesPerName)
 	h.changes += last.count()
 	h.recent[name] = last
