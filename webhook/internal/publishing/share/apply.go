@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// A shared name has three kinds of records: "the TXT record" _shared.HOST lists what each cluster contributes, the answer is computed
+// from that list, and ownership records keep every external-dns from changing the answer.
+
 // batchAfterConflict is the number of names in one batch after a conflict: other clusters are writing the zone at the same time.
 const batchAfterConflict = 100
 
@@ -196,7 +199,7 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) ([]
 	// The rules share the host, but it is not shared yet.
 	unshared := z.unshared(host)
 	if !addsRecord(unit, unshared) {
-		return ifUnchanged(unshared, unit), nil // HeartbeatMonitor.Due shares existing records
+		return ifUnchanged(unshared, unit), nil // HeartbeatMonitor.Due converts the existing records to shared ones later
 	}
 	return z.sharedChangesFor(z.newName(host), unshared, unit, policies)
 }
@@ -220,7 +223,8 @@ func (z *Zone) sharedChangesFor(
 	}
 	switch {
 	case policy.Share:
-		own = n.withExclusion(own, nil, policy)
+		var noLostClusters []string
+		own = n.withExclusion(own, noLostClusters, policy) // sets Excluded and Priority from the rules and the readiness of the pods
 	case isDecided && n.hasReplacement(own, z.goneClusters()):
 		// The rules no longer share the name. stopSharing would exclude the records seconds later, but until then, a new CNAME could
 		// displace the other clusters.
@@ -229,6 +233,7 @@ func (z *Zone) sharedChangesFor(
 
 	clusters := n.replacing(own)
 	if leavesName := len(own.Records) == 0; leavesName {
+		// The name is deleted if all other clusters are gone. Otherwise, no cluster without a heartbeat may return to the answer.
 		if clusters, err = z.remaining(clusters); err != nil {
 			return nil, err
 		}
@@ -341,7 +346,8 @@ func (z *Zone) replaceClusters(n *Name, clusters []ClusterRecords) ([]backend.Ch
 func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnswer, newAnswer []backend.RRset) []backend.Change {
 	var changes []backend.Change
 	if oldTXT != nil || newTXT != nil {
-		// A changed TXT record is written first, and rejected if another cluster has changed it in the meantime.
+		// The unit must fail if another cluster has changed the TXT record in the meantime. A changed TXT record ensures this, because it
+		// is written first. Otherwise, Guard makes the backend check the record before it writes anything.
 		isDeletedOrUnchanged := newTXT == nil || newTXT.Same(oldTXT)
 		changes = append(changes, backend.Change{Old: oldTXT, New: newTXT, Unit: host, Guard: isDeletedOrUnchanged})
 	}
@@ -393,9 +399,10 @@ func (z *Zone) statesOwnerOf(ownershipRecord backend.Key, host string, r *backen
 	if ownershipRecord.SetID != r.SetID {
 		return false
 	}
-	if r.Name != host {
+	if isOwnershipRecord := r.Name != host; isOwnershipRecord {
 		return r.Name == ownershipRecord.Name
 	}
+	// Notes reports whether this can be the name of the ownership record for the host's record of a type, like a-www for www A.
 	isForType := func(typ string) bool { return z.registry.Notes(ownershipRecord.Name, host, typ) }
 	if mayBeAlias := r.Attrs != nil; mayBeAlias && isForType("CNAME") {
 		return true

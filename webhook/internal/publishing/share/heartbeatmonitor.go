@@ -9,6 +9,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// Each cluster that shares a name stores its records in the name's TXT record. The answer is what is published at the name: it is computed
+// from these records, and leaves out those of excluded clusters. A cluster is excluded if it has no ready pods, or if it is lost, which
+// means that its heartbeat has stopped.
+
 // HeartbeatMonitor tracks the heartbeats of the other clusters in a zone. It measures time by its own clock, from the moment at which it
 // has seen a heartbeat itself.
 type HeartbeatMonitor struct {
@@ -24,7 +28,8 @@ type HeartbeatMonitor struct {
 	lost           []string             // clusters without a heartbeat for Timeout, sorted
 	failedHosts    map[string]time.Time // when this cluster lost the ready pods of a host, if that is within failureWindow
 
-	// needsCurrentListing is true if a cluster seems lost, but the cache may lack its heartbeat. A heartbeat of this one renews the cache.
+	// needsCurrentListing is true if a cluster seems lost, but the cached listing may only lack its heartbeat. This cluster then
+	// writes its own heartbeat early, because that write renews the cache.
 	needsCurrentListing bool
 }
 
@@ -75,7 +80,7 @@ func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Tim
 	if policies == nil {
 		return append(withdrawals, m.heartbeatChange(z, now)...)
 	}
-	if !m.FailedRecently(now) {
+	if anyFailureIsLeft := m.FailedRecently(now); !anyFailureIsLeft { // the call has removed the old failures
 		m.failedHosts = map[string]time.Time{} // it may still be nil, and sharedNameChanges adds to it
 	}
 	changes := z.sharedNameChanges(m.lost, policies, m.failedHosts, now)
@@ -84,7 +89,8 @@ func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Tim
 }
 
 // withdrawals returns the changes that remove this cluster's records where they are neither wanted nor in the answer, and the hosts of such
-// records. Clients notice nothing, whereas the records could get into the answer while they wait for external-dns to delete them.
+// records. Removing them now does not change the answer. If they waited for external-dns to delete them, they could get into the answer
+// in the meantime.
 func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwanted map[string]bool) {
 	if m.IsUnwanted == nil {
 		return nil, nil
@@ -190,7 +196,7 @@ func (m *HeartbeatMonitor) readHeartbeats(z *Zone, now time.Time) {
 		last, known := m.lastHeartbeats[cluster]
 		if value := z.heartbeats.values[cluster]; !known || last.value != value {
 			last = lastHeartbeat{value: value, since: now, renewed: known && value != ""}
-			// The cluster's own heartbeat was written by the same clock, and may be much older than this check.
+			// This cluster's own heartbeat may be much older than this check. Unlike those of others, its timestamp is from our clock.
 			if writtenAt := z.heartbeats.lastOf(cluster); cluster == own && !writtenAt.After(now) {
 				last.since = writtenAt
 			}
@@ -206,8 +212,8 @@ func (z *Zone) clusters() map[string]bool {
 	unreadable := false
 	for _, n := range z.Names {
 		unreadable = unreadable || n.Err != nil
-		for _, p := range n.Clusters {
-			found[p.Cluster] = true
+		for _, records := range n.Clusters {
+			found[records.Cluster] = true
 		}
 	}
 	if unreadable {
@@ -219,8 +225,10 @@ func (z *Zone) clusters() map[string]bool {
 }
 
 // sharedNameChanges returns the changes of the names that this cluster shares or begins to share. If this cluster has lost the ready pods
-// of a host, the host is added to failed.
-func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, failed map[string]time.Time, now time.Time) []backend.Change {
+// of a host, the host is added to failedHosts.
+func (z *Zone) sharedNameChanges(
+	lost []string, policies map[string]Policy, failedHosts map[string]time.Time, now time.Time,
+) []backend.Change {
 	var changes []backend.Change
 	for _, host := range z.hosts() {
 		n := z.Names[host]
@@ -235,8 +243,8 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 			continue
 		}
 
-		_, policy.failedRecently = failed[host]
-		clusters, changed := n.reviewed(z.registry.Owner(), lost, policy)
+		_, policy.failedRecently = failedHosts[host]
+		clusters, changed := n.updatedClusters(z.registry.Owner(), lost, policy)
 		if !changed {
 			changes = append(changes, z.repairs(n)...)
 			continue
@@ -244,7 +252,7 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 		updated := Name{Clusters: clusters}
 		hasJustFailed := !own.Excluded && updated.recordsOf(own.Cluster).Excluded
 		if hasJustFailed {
-			failed[host] = now
+			failedHosts[host] = now
 		}
 		changes = append(changes, z.rewriteClusters(n, clusters)...)
 	}
@@ -259,8 +267,9 @@ func (z *Zone) beginSharing(lost []string, policies map[string]Policy) (changes 
 		if !policy.Share || z.Names[host] != nil || z.CanPublish(host, policy) != nil {
 			continue
 		}
+		// A name is unanswered if it has a TXT record with the records of clusters, but their answer is not published.
 		if unanswered := z.unanswered[host]; unanswered != nil && z.lacksOwnership(unanswered) {
-			changes = append(changes, z.repairs(unanswered)...)
+			changes = append(changes, z.repairs(unanswered)...) // the name was shared before, and only needs its ownership records again
 		} else {
 			changes = append(changes, z.shareExistingRecords(host, lost, policy)...)
 		}
@@ -276,7 +285,8 @@ func (z *Zone) shareExistingRecords(host string, lost []string, policy Policy) [
 		return nil
 	}
 	own := ClusterRecords{Cluster: z.registry.Owner(), Priority: policy.Priority, Records: existing}
-	n.Clusters = n.replacing(own) // they are in the answer already, so withExclusion must not treat the cluster as one that joins
+	// The records are published already. They are added to the name first, so that withExclusion does not treat them as new.
+	n.Clusters = n.replacing(own)
 	own = n.withExclusion(own, lost, policy)
 	written, err := z.replaceClusters(n, n.replacing(own))
 	if err != nil {
@@ -305,6 +315,7 @@ func (z *Zone) removeLeftovers(policies map[string]Policy) (changes []backend.Ch
 func (z *Zone) stopSharing(n *Name, lost []string) []backend.Change {
 	own := n.recordsOf(z.registry.Owner())
 	if !n.hasReplacement(own, lost) {
+		// The TXT record is deleted, and this cluster's records replace the answer.
 		return z.answerChanges(n.Host, n.txt, nil, n.Answer, own.Records)
 	}
 	if own.Excluded {
@@ -332,21 +343,22 @@ func (z *Zone) lacksOwnership(n *Name) bool {
 	return !slices.ContainsFunc(n.Answer, isUnexpected)
 }
 
-// reviewed returns the records of all clusters, with lost clusters excluded, and with this cluster updated as its rules and pods require.
-func (n *Name) reviewed(own string, lost []string, policy Policy) (clusters []ClusterRecords, changed bool) {
+// updatedClusters returns the records of all clusters, with lost clusters excluded, and with this cluster updated as its rules and pods
+// require.
+func (n *Name) updatedClusters(own string, lost []string, policy Policy) (clusters []ClusterRecords, changed bool) {
 	clusters = slices.Clone(n.Clusters)
-	anyRemains := slices.ContainsFunc(clusters, func(p ClusterRecords) bool {
-		isInUse := !p.Excluded && !slices.Contains(lost, p.Cluster)
-		return p.Cluster == own || isInUse
+	anyClusterRemains := slices.ContainsFunc(clusters, func(records ClusterRecords) bool {
+		isInUse := !records.Excluded && !slices.Contains(lost, records.Cluster)
+		return records.Cluster == own || isInUse
 	})
 	for i := range clusters {
-		p := &clusters[i]
-		if p.Cluster == own {
+		records := &clusters[i]
+		if records.Cluster == own {
 			if policy.Share { // otherwise the rules have not been evaluated yet
-				*p = n.withExclusion(*p, lost, policy)
+				*records = n.withExclusion(*records, lost, policy)
 			}
-		} else if anyRemains { // otherwise the last answer is kept
-			p.Excluded = p.Excluded || slices.Contains(lost, p.Cluster)
+		} else if anyClusterRemains { // if none remained, the name would have no answer, so the last one is kept
+			records.Excluded = records.Excluded || slices.Contains(lost, records.Cluster)
 		}
 	}
 	sameState := func(a, b ClusterRecords) bool { return a.Excluded == b.Excluded && a.Priority == b.Priority }
@@ -355,6 +367,7 @@ func (n *Name) reviewed(own string, lost []string, policy Policy) (clusters []Cl
 
 // repairs returns the changes that restore the answer of a name, or nil if the existing records already match the answer.
 func (z *Zone) repairs(n *Name) []backend.Change {
+	// With the same old and new state, answerChanges only corrects the existing records that differ from the answer.
 	// The first change is always there: it only checks that the TXT record is unchanged.
 	if changes := z.answerChanges(n.Host, n.txt, n.txt, n.Answer, n.Answer); len(changes) > 1 {
 		return changes

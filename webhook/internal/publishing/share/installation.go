@@ -11,9 +11,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// installationHeader begins a heartbeat that also describes its installation. Each owner ID has its own TXT record for it, because forty
-// values exceed the size of a record set in Azure, and their writers would overtake each other. The value has no quotes, which some
-// providers do not return as they were written.
+// A zone can have two kinds of heartbeats. Those for shared names are values of a TXT record that all clusters write. Those in this file
+// also describe an installation, and each owner ID has its own TXT record: in a common one, forty values would exceed the size of a record
+// set in Azure, and concurrent writes would conflict.
+
+// installationHeader begins the value of an installation's record: "spokedns-cluster/2 owner=… cluster=… version=… at=…". The value has no
+// quotes, which some providers do not return as they were written.
 const installationHeader = heartbeatKind + "2 "
 
 // Installation is what the last heartbeat of an owner ID says.
@@ -69,7 +72,7 @@ func decodeInstallation(txt *backend.RRset, zone string) (i Installation, ok boo
 	if len(txt.Values) != 1 {
 		return i, false
 	}
-	text, ok := strings.CutPrefix(txt.Values[0], installationHeader)
+	text, hasHeader := strings.CutPrefix(txt.Values[0], installationHeader)
 	fields := map[string]string{}
 	for field := range strings.FieldsSeq(text) {
 		name, value, _ := strings.Cut(field, "=")
@@ -77,7 +80,8 @@ func decodeInstallation(txt *backend.RRset, zone string) (i Installation, ok boo
 	}
 	at, err := time.Parse(time.RFC3339, fields["at"])
 	i = Installation{Owner: fields["owner"], Cluster: fields["cluster"], Version: fields["version"], LastSeen: at, txt: txt}
-	return i, ok && err == nil && i.Cluster != "" && txt.Key == installationKey(i.Owner, zone)
+	isComplete := hasHeader && err == nil && i.Cluster != ""
+	return i, isComplete && txt.Key == installationKey(i.Owner, zone)
 }
 
 // OwnInstallation returns the installation that has this cluster's owner ID, if it has its own TXT record. It can be another cluster.
@@ -89,6 +93,7 @@ func (z *Zone) OwnInstallation() (_ Installation, found bool) {
 // Installations returns all installations with a heartbeat in the zone, by their owner IDs.
 func (z *Zone) Installations() map[string]Installation {
 	all := maps.Clone(z.installations)
+	// A heartbeat for shared names also counts, if it is newer or the only one.
 	for owner := range z.heartbeats.values {
 		i := all[owner]
 		at := z.heartbeats.lastOf(owner)

@@ -81,13 +81,17 @@ func (c *cluster) restart(ready bool) {
 
 // ready reports whether the cluster has ready pods behind its hosts.
 func (c *cluster) ready() bool {
-	return !c.checksReadiness || c.pods.State(c.now, time.Time{}, cacheTime) != health.Down
+	var startedLongAgo time.Time
+	return !c.checksReadiness || c.pods.State(c.now, startedLongAgo, cacheTime) != health.Down
 }
 
 // registryOf returns the registry of an external-dns with this owner ID.
 func registryOf(owner string) ownership.Registry {
 	return ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: owner})
 }
+
+// observerRegistry returns the registry for reading the zone from outside, as none of the clusters.
+func observerRegistry() ownership.Registry { return ownership.Registry{} }
 
 // zone returns the zone as the cluster with this registry sees it.
 func (w *world) zone(registry ownership.Registry) *Zone {
@@ -96,7 +100,7 @@ func (w *world) zone(registry ownership.Registry) *Zone {
 
 // existing returns an existing record, or nil.
 func (w *world) existing(host, typ string) *backend.RRset {
-	return w.zone(ownership.Registry{}).existing(backend.Key{Name: host, Type: typ})
+	return w.zone(observerRegistry()).existing(backend.Key{Name: host, Type: typ})
 }
 
 func (w *world) listed() []backend.RRset {
@@ -108,16 +112,16 @@ func (w *world) listed() []backend.RRset {
 }
 
 // checkNoGap checks that a write removes no records of a cluster that still shares the name unchanged.
-func (w *world) checkNoGap(before []backend.RRset) {
-	zoneBefore := ReadZone(zoneName, before, ownership.Registry{}, nil)
-	zoneAfter := w.zone(ownership.Registry{})
+func (w *world) checkNoGap(listedBefore []backend.RRset) {
+	zoneBefore := ReadZone(zoneName, listedBefore, observerRegistry(), nil)
+	zoneAfter := w.zone(observerRegistry())
 	same := func(a, b backend.RRset) bool { return a.Same(&b) }
-	for host, n := range zoneBefore.Names {
+	for host, before := range zoneBefore.Names {
 		after := zoneAfter.Names[host]
 		if after == nil {
 			continue // no longer shared, which is checked at the end
 		}
-		for _, p := range n.Clusters {
+		for _, p := range before.Clusters {
 			stays := slices.ContainsFunc(after.Clusters, func(o ClusterRecords) bool {
 				return o.Cluster == p.Cluster && o.Excluded == p.Excluded && slices.EqualFunc(o.Records, p.Records, same)
 			})
@@ -130,27 +134,27 @@ func (w *world) checkNoGap(before []backend.RRset) {
 
 // checkExcludedStayExcluded checks that the records of a cluster without ready pods, or without a running webhook, do not return
 // to the answer while another cluster in the answer has a running webhook and keeps its records.
-func (w *world) checkExcludedStayExcluded(before []backend.RRset) {
-	zoneBefore := ReadZone(zoneName, before, ownership.Registry{}, nil)
-	zoneAfter := w.zone(ownership.Registry{})
-	for host, n := range zoneBefore.Names {
+func (w *world) checkExcludedStayExcluded(listedBefore []backend.RRset) {
+	zoneBefore := ReadZone(zoneName, listedBefore, observerRegistry(), nil)
+	zoneAfter := w.zone(observerRegistry())
+	for host, before := range zoneBefore.Names {
 		after := zoneAfter.Names[host]
-		if after == nil || !n.hasDistinctAddresses() || !after.hasDistinctAddresses() {
+		if after == nil || !before.hasDistinctAddresses() || !after.hasDistinctAddresses() {
 			continue
 		}
-		if !slices.ContainsFunc(w.clusters, func(c *cluster) bool { return c.keepsAnswering(n, after) }) {
+		if !slices.ContainsFunc(w.clusters, func(c *cluster) bool { return c.keepsAnswering(before, after) }) {
 			continue
 		}
 		for _, c := range w.clusters {
 			owner := c.registry.Owner()
-			hasReturned := n.recordsOf(owner).Excluded && !c.isInAnswer(n) && c.isInAnswer(after)
+			hasReturned := before.recordsOf(owner).Excluded && !c.isInAnswer(before) && c.isInAnswer(after)
 			_, hasJustFailed := c.monitor.failedHosts[host] // clusters that fail together may all be in the answer
 			if !hasReturned || hasJustFailed {
 				continue
 			}
 			if !c.running || !c.ready() {
 				panic(fmt.Sprintf("%s: %s has no ready pods, but is in the answer again. The clusters' records were\n%s\nand are\n%s",
-					host, owner, strings.Join(n.txt.Values, "\n"), strings.Join(after.txt.Values, "\n")))
+					host, owner, strings.Join(before.txt.Values, "\n"), strings.Join(after.txt.Values, "\n")))
 			}
 		}
 	}
@@ -163,7 +167,7 @@ func (c *cluster) isInAnswer(n *Name) bool {
 
 // keepsAnswering reports whether the cluster is active, was in the answer before a write, and still shares the name after it.
 func (c *cluster) keepsAnswering(before, after *Name) bool {
-	isActive := c.running && c.now.Sub(c.ranAt) < DefaultTimeout/2
+	isActive := c.running && c.now.Sub(c.ranAt) < DefaultTimeout/2 // far from the timeout of its heartbeat
 	return isActive && !c.unshared && c.isInAnswer(before) && after.hasRecordsOf(c.registry.Owner())
 }
 
@@ -358,7 +362,7 @@ func TestSharedNamesConvergeToTheAddressesOfRunningClusters(t *testing.T) {
 			}
 		}
 		for _, foreign := range []backend.Key{{Name: "theirs.example.org", Type: "A"}, {Name: "www.example.org", Type: "TXT"}} {
-			if w.zone(ownership.Registry{}).existing(foreign) == nil {
+			if w.zone(observerRegistry()).existing(foreign) == nil {
 				t.Errorf("%s was deleted, although no cluster owns it", foreign)
 			}
 		}
@@ -370,7 +374,9 @@ func TestSharedNamesConvergeToTheAddressesOfRunningClusters(t *testing.T) {
 // any answer passes.
 func (w *world) check(t *rapid.T, host string) {
 	for _, c := range w.clusters {
-		if z := w.zone(c.registry); !c.running && z.Names[host] == nil && len(z.unshared(host)) > 0 {
+		z := w.zone(c.registry)
+		isStoppedSoleOwner := !c.running && z.Names[host] == nil && len(z.unshared(host)) > 0
+		if isStoppedSoleOwner {
 			return
 		}
 	}

@@ -12,11 +12,11 @@ import (
 // Policy is how the rules of a cluster publish a host.
 type Policy struct {
 	Share    bool
-	Priority int
+	Priority int // a lower number is preferred
 	// Ready returns the state of the pods behind the host, whose records resolvers cache for ttl. It is nil if the rules do not check pods.
 	Ready func(ttl time.Duration) health.State
 
-	failedRecently bool // see HeartbeatMonitor.FailedRecently
+	failedRecently bool // this cluster has only just lost the ready pods of the host; see HeartbeatMonitor.FailedRecently
 }
 
 // podState returns the state of the pods behind these records.
@@ -34,7 +34,7 @@ func (p Policy) podState(records []backend.RRset) health.State {
 }
 
 // withExclusion returns this cluster's records with the Excluded and Priority that follow from its rules, its pods and the other clusters.
-// lost are the clusters without a heartbeat.
+// lost are the clusters without a heartbeat. A cluster is "in use" if it is not excluded from the answer.
 func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) ClusterRecords {
 	wasInUse := !n.recordsOf(own.Cluster).Excluded
 	others := n.without(own.Cluster)
@@ -45,11 +45,11 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 	switch policy.podState(own.Records) {
 	case health.Up:
 		isInUse = true
-	case health.Unknown:
+	case health.Unknown: // missing information changes nothing
 		isInUse = isAlone || wasInUse
 	case health.Recovering: // if no cluster is in use, the first one with ready pods returns without the usual delay
 		isInUse = wasInUse || !isOtherInUse
-	default: // no pod is ready
+	default: // no pod is ready, but the only cluster of a name is never excluded
 		isInUse = isAlone
 	}
 
@@ -64,13 +64,13 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 
 // priorityWhileAllFail returns the priority of this cluster while it and all other clusters are excluded or lost.
 //
-// The answer is then made from the clusters with the lowest priority. So the cluster whose pods failed last gets a priority below all
-// others, and its records stay in the answer. Clusters that fail together share that priority, because the cause may be the same, or the
+// The answer is then made from the clusters with the lowest priority number. So the cluster whose pods failed last gets the lowest
+// of all, and its records stay in the answer. Clusters that fail together share that priority, because the cause may be the same, or the
 // probes may be wrong.
 func (n *Name) priorityWhileAllFail(own ClusterRecords, lost []string, policy Policy) int {
 	others := n.without(own.Cluster)
 	lowest := slices.MinFunc(others, func(a, b ClusterRecords) int { return cmp.Compare(a.Priority, b.Priority) }).Priority
-	isLostWithLowest := func(p ClusterRecords) bool { return p.Priority == lowest && slices.Contains(lost, p.Cluster) }
+	isLostButPreferred := func(p ClusterRecords) bool { return p.Priority == lowest && slices.Contains(lost, p.Cluster) }
 
 	before := n.recordsOf(own.Cluster)
 	beginsSharing := len(before.Records) == 0
@@ -82,8 +82,10 @@ func (n *Name) priorityWhileAllFail(own ClusterRecords, lost []string, policy Po
 	switch {
 	case beginsSharing:
 		return max(priority, lowest+1) // behind the clusters in the answer
-	case hasJustFailed || slices.ContainsFunc(others, isLostWithLowest):
+	case hasJustFailed:
 		return min(priority, lowest-1) // ahead of all others
+	case slices.ContainsFunc(others, isLostButPreferred):
+		return min(priority, lowest-1) // this cluster still runs, so it displaces one without a heartbeat
 	case policy.failedRecently:
 		return min(priority, lowest) // together with the clusters in the answer
 	}
@@ -96,7 +98,7 @@ func (n *Name) hasReplacement(own ClusterRecords, lost []string) bool {
 		if p.Cluster == own.Cluster || slices.Contains(lost, p.Cluster) {
 			return false
 		}
-		precedesOwn := own.Excluded && p.Priority < own.Priority
+		precedesOwn := own.Excluded && p.Priority < own.Priority // among excluded clusters, the lower number is in the answer
 		return !p.Excluded || precedesOwn
 	})
 }

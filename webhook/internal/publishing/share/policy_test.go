@@ -10,14 +10,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
+// A cluster without ready pods excludes its records, unless it is alone. The lowest priority wins. If all clusters are excluded, the last
+// one to fail takes a priority just below the others, so that it stays in the answer.
+//
 // The records of a cluster are written as "name:priority" or "name:priority:excluded". The first are those of this cluster,
 // whose rules have priority 5. "new" means that this cluster has no records yet.
 func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		state    health.State
+		state    health.State // of this cluster's pods
 		clusters string
-		silent   []string
+		silent   []string // the clusters without a heartbeat
 		want     string
 	}{
 		{name: "ready", state: health.Up, clusters: "own:5:excluded blue:5", want: "own:5"},
@@ -103,9 +106,10 @@ func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 	}
 }
 
-// The pods of three clusters fail one after the other. Those that fail within failureWindow stay in the answer together.
+// The pods of three clusters fail one after the other. Those that fail within failureWindow (10 seconds) stay in the answer together.
+// Otherwise, only the last one stays, which is red.
 func TestClustersThatFailTogetherStay(t *testing.T) {
-	for between, want := range map[time.Duration]int{time.Second: 3, time.Minute: 1} {
+	for between, wantAddresses := range map[time.Duration]int{time.Second: 3, time.Minute: 1} {
 		w := newZone(t)
 		for i, name := range []string{"blue", "green", "red"} {
 			c := &cluster{
@@ -126,8 +130,8 @@ func TestClustersThatFailTogetherStay(t *testing.T) {
 		for range 3 {
 			w.runFor(5 * time.Minute)
 			r := w.existing("www.example.org", "A")
-			if len(r.Values) != want || r.Values[len(r.Values)-1] != "203.0.113.3" {
-				t.Errorf("failures %v apart: the answer is %q, want %d addresses including red's", between, r.Values, want)
+			if len(r.Values) != wantAddresses || r.Values[len(r.Values)-1] != "203.0.113.3" {
+				t.Errorf("failures %v apart: the answer is %q, want %d addresses including red's", between, r.Values, wantAddresses)
 			}
 		}
 	}

@@ -22,7 +22,8 @@ const (
 	Gone
 )
 
-// Presence returns the presence of all other clusters with records in the zone, as of the last check.
+// Presence returns the presence of all other clusters with records in the zone, as of the last check. Clusters whose presence is
+// Unknown, the zero value, have no entry.
 func (m *HeartbeatMonitor) Presence() map[string]Presence {
 	all := make(map[string]Presence, len(m.lastHeartbeats))
 	for cluster, h := range m.lastHeartbeats {
@@ -63,46 +64,51 @@ func (z *Zone) goneClusters() (gone []string) {
 // errUndecided is why the last records of a running cluster cannot be deleted yet.
 var errUndecided = errors.New("the deletion is postponed")
 
-// remaining returns the clusters that keep their records after this cluster has deleted its records: all clusters if any is running, and
-// nil if all are gone. An excluded cluster may lack ready pods, or may be gone. Only its heartbeats show the difference. Until they
-// do, the error is errUndecided.
+// remaining decides what happens to the records of the other clusters when this cluster deletes its own records of a name:
+//
+//   - If any of the clusters is running, all keep their records, and the result is clusters.
+//   - If all are gone, the name is deleted completely, and the result is nil.
+//   - If the heartbeats do not show either yet, the error is errUndecided.
 func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
-	var late []string
-	for _, p := range clusters {
-		presence := z.presence[p.Cluster]
-		seemsToRun := presence == Unknown && !p.Excluded
+	var undecided []string
+	for _, c := range clusters {
+		presence := z.presence[c.Cluster]
+		// A cluster that is excluded from the answer may lack ready pods, or may be gone. Only its heartbeats show the difference.
+		seemsToRun := presence == Unknown && !c.Excluded
 		switch {
-		case z.isRunning(p.Cluster) || seemsToRun:
+		case z.isRunning(c.Cluster) || seemsToRun:
 			return clusters, nil
 		case presence != Gone:
-			late = append(late, p.Cluster)
+			undecided = append(undecided, c.Cluster)
 		}
 	}
-	if len(late) > 0 {
+	if len(undecided) > 0 {
 		return nil, fmt.Errorf("%w until a heartbeat shows whether cluster %s is still running, or rails.leaveOutAfter has passed without one: "+
-			"without a running cluster, the name is deleted completely", errUndecided, strings.Join(late, ", "))
+			"without a running cluster, the name is deleted completely", errUndecided, strings.Join(undecided, ", "))
 	}
 	return nil, nil
 }
 
-// keepingOut adjusts the clusters that remain after another one has left the name, so that no silent cluster returns to the answer.
+// keepingOut adjusts the clusters that remain after another one has left the name, so that no silent cluster (one without recent
+// heartbeats) returns to the answer.
 //
-// That could only happen if all remaining clusters are excluded, because the answer is then made from those with the lowest priority.
-// So the silent clusters that are not in the answer now get a priority behind all others. If only such clusters remain, the result is nil.
+// That could only happen if all remaining clusters are excluded, because the answer is then made from those with the lowest Priority.
+// So each silent cluster that is outside the current answer gets a higher Priority number than all others. If only such clusters remain,
+// the result is nil.
 func (n *Name) keepingOut(clusters []ClusterRecords, isSilent func(cluster string) bool) []ClusterRecords {
-	if slices.ContainsFunc(clusters, func(p ClusterRecords) bool { return !p.Excluded }) {
+	if slices.ContainsFunc(clusters, func(c ClusterRecords) bool { return !c.Excluded }) {
 		return clusters
 	}
-	staysOut := func(p ClusterRecords) bool { return isSilent(p.Cluster) && !n.uses(p.Cluster) }
+	staysOut := func(c ClusterRecords) bool { return isSilent(c.Cluster) && !n.uses(c.Cluster) }
 	others := slices.DeleteFunc(slices.Clone(clusters), staysOut)
 	if len(others) == 0 {
 		return nil
 	}
-	last := slices.MaxFunc(others, func(a, b ClusterRecords) int { return cmp.Compare(a.Priority, b.Priority) })
+	leastPreferred := slices.MaxFunc(others, func(a, b ClusterRecords) int { return cmp.Compare(a.Priority, b.Priority) })
 	clusters = slices.Clone(clusters)
-	for i, p := range clusters {
-		if staysOut(p) {
-			clusters[i].Priority = max(p.Priority, last.Priority+1)
+	for i, c := range clusters {
+		if staysOut(c) {
+			clusters[i].Priority = max(c.Priority, leastPreferred.Priority+1)
 		}
 	}
 	return clusters

@@ -7,6 +7,8 @@ import (
 	"time"
 )
 
+// The other clusters all keep their records if one of them runs, and none does if all are gone. Otherwise the deletion waits. A cluster
+// that is excluded from the answer may lack ready pods, or be gone: only its heartbeat shows which.
 func TestOtherClustersAfterAClusterDeletesItsRecords(t *testing.T) {
 	included := ClusterRecords{Cluster: "blue"}
 	excluded := ClusterRecords{Cluster: "blue", Excluded: true}
@@ -81,7 +83,7 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 		restart bool
 	}{
 		"long ago":     {stopped: time.Hour},
-		"a moment ago": {stopped: 3 * time.Minute},
+		"a moment ago": {stopped: 3 * time.Minute}, // less than DefaultTimeout
 		"long ago, and the webhook has restarted": {stopped: time.Hour, restart: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -109,7 +111,7 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 				green.maintain()
 			}
 
-			green.wants[host] = ""
+			green.wants[host] = "" // deletes the object
 			for range 20 {
 				w.runFor(time.Minute)
 				if slices.Equal(answer(), []string{"203.0.113.1"}) {
@@ -143,14 +145,16 @@ func TestAnOldCachedListingLeavesNoClusterOut(t *testing.T) {
 	w.runFor(10 * time.Minute)
 	green.running = false
 	w.runFor(2 * time.Minute)
+	var noPolicies map[string]Policy
 	for age := time.Duration(0); age < 2*DefaultTimeout; age += 5 * time.Second {
-		blue.monitor.Due(w.zone(blue.registry), nil, w.now.Add(age)) // updates Lost; the outage prevents the changes
+		blue.monitor.Due(w.zone(blue.registry), noPolicies, w.now.Add(age)) // updates Lost; the outage prevents the changes
 		if lost := blue.monitor.Lost(); len(lost) > 0 {
 			t.Fatalf("a listing that is %v old leaves out %v", age, lost)
 		}
 	}
 }
 
+// Green's heartbeat has expired in blue's cached listing, but may have been renewed since. So only a current listing makes green lost.
 func TestACachedListingExcludesNoClusterThatHasReturned(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		w := newZone(t)

@@ -50,9 +50,14 @@ func (z *Zone) removalOf(n *Name, removed ClusterRecords, isRequested bool) (Rem
 	if r.Taken {
 		after.Clusters = after.replacing(z.takenOver(n.Host, removed))
 	}
-	if !isRequested && !n.uses(own) { // this cluster may have unused records that its webhook has not withdrawn yet
+	// This cluster may have leftover records that are neither requested nor used in the answer, because its webhook has not
+	// withdrawn them yet. They must not take the place of the removed ones.
+	if !isRequested && !n.uses(own) {
 		after.Clusters = after.without(own)
 	}
+
+	// If all remaining clusters are excluded from the answer, it falls back to their records. A cluster whose last heartbeat is even
+	// older than that of the removed one must not return in this way.
 	isSilentForLonger := func(cluster string) bool {
 		if cluster == own && isRequested {
 			return false
@@ -60,7 +65,7 @@ func (z *Zone) removalOf(n *Name, removed ClusterRecords, isRequested bool) (Rem
 		last := z.Heartbeat(cluster)
 		return !last.IsZero() && last.Before(z.Heartbeat(removed.Cluster))
 	}
-	after.Clusters = n.keepingOut(after.Clusters, isSilentForLonger) // these clusters must not return to the answer
+	after.Clusters = n.keepingOut(after.Clusters, isSilentForLonger)
 
 	for _, p := range after.Clusters {
 		isNewOwner := r.Taken && p.Cluster == own
@@ -128,5 +133,5 @@ func (z *Zone) ownershipValuesFor(r backend.RRset, former ClusterRecords) []stri
 		}
 		return values
 	}
-	return []string{z.registry.Text()}
+	return []string{z.registry.Text()} // only the owner ID, without an object
 }

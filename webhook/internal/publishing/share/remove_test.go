@@ -19,7 +19,7 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newZone(t)
 		addRandomClusters(rt, w)
-		w.runFor(5 * time.Minute)
+		w.runFor(5 * time.Minute) // all clusters publish their names
 
 		// Blue stops, and green removes it.
 		blue, green := w.clusters[0], w.clusters[1]
@@ -43,11 +43,14 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 			checkOnlyBlueIsRemoved(rt, w, old, after.Names[host], removals, requested(host))
 		}
 
+		// Where green has taken blue's record, it has exactly that record and its ownership record.
 		for _, r := range removals {
 			if !r.Taken {
 				continue
 			}
-			if own := after.Names[r.Host].recordsOf("green").Records; find(own, r.Records[0].Key) < 0 || len(own) != 2 {
+			own := after.Names[r.Host].recordsOf("green").Records
+			hasTakenRecord := find(own, r.Records[0].Key) >= 0
+			if !hasTakenRecord || len(own) != 2 {
 				rt.Errorf("%s: green has %v, want %v and its ownership record", r.Host, own, r.Records)
 			}
 		}

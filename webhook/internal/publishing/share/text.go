@@ -68,24 +68,24 @@ type recordJSON struct {
 	Attrs  map[string]string `json:"attrs,omitempty"`
 }
 
-// encodeClusters returns the TXT record with the records of all clusters for a host, or nil without clusters. A cluster whose entry is the
-// same as in read keeps its TXT value.
-func encodeClusters(host string, clusters []ClusterRecords, read ...ClusterRecords) (*backend.RRset, error) {
+// encodeClusters returns the TXT record with the records of all clusters for a host, or nil without clusters. decoded is an earlier
+// result of decodeClusters: a cluster that has not changed since then keeps its TXT value.
+func encodeClusters(host string, clusters []ClusterRecords, decoded ...ClusterRecords) (*backend.RRset, error) {
 	if len(clusters) == 0 {
 		return nil, nil
 	}
 	txt := &backend.RRset{Key: backend.Key{Name: recordsName(host), Type: "TXT"}}
-	for _, p := range clusters {
+	for _, cluster := range clusters {
 		unchanged := func(r ClusterRecords) bool {
-			return sameSlice(r.Records, p.Records) && r.txt == p.txt && r.Priority == p.Priority && r.Excluded == p.Excluded
+			return sameSlice(r.Records, cluster.Records) && r.txt == cluster.txt && r.Priority == cluster.Priority && r.Excluded == cluster.Excluded
 		}
-		if p.txt != "" && slices.ContainsFunc(read, unchanged) {
-			txt.Values = append(txt.Values, p.txt)
+		if cluster.txt != "" && slices.ContainsFunc(decoded, unchanged) {
+			txt.Values = append(txt.Values, cluster.txt)
 			continue
 		}
 
-		stored := clusterJSON{Cluster: p.Cluster, Priority: p.Priority, Away: p.Excluded}
-		for _, r := range p.Records {
+		stored := clusterJSON{Cluster: cluster.Cluster, Priority: cluster.Priority, Away: cluster.Excluded}
+		for _, r := range cluster.Records {
 			if slices.ContainsFunc(r.Values, func(v string) bool { return !utf8.ValidString(v) }) {
 				return nil, fmt.Errorf("%s holds text that is not UTF-8, which a shared name cannot", r.Key)
 			}
@@ -115,7 +115,7 @@ func encode(header string, v any) string {
 func decodeClusters(host string, txt *backend.RRset, registry ownership.Registry, before []ClusterRecords) ([]ClusterRecords, error) {
 	clusters := make([]ClusterRecords, 0, len(txt.Values))
 	for _, value := range txt.Values {
-		if i := slices.IndexFunc(before, func(p ClusterRecords) bool { return p.txt == value }); i >= 0 {
+		if i := slices.IndexFunc(before, func(cluster ClusterRecords) bool { return cluster.txt == value }); i >= 0 {
 			clusters = append(clusters, before[i])
 			continue
 		}
@@ -124,19 +124,19 @@ func decodeClusters(host string, txt *backend.RRset, registry ownership.Registry
 		if err := decode(recordsHeader, value, &stored); err != nil {
 			return nil, err
 		}
-		p := ClusterRecords{Cluster: stored.Cluster, Priority: stored.Priority, Excluded: stored.Away, txt: value}
-		p.Records = make([]backend.RRset, 0, len(stored.Records))
+		cluster := ClusterRecords{Cluster: stored.Cluster, Priority: stored.Priority, Excluded: stored.Away, txt: value}
+		cluster.Records = make([]backend.RRset, 0, len(stored.Records))
 		for _, r := range stored.Records {
-			p.Records = append(p.Records, backend.RRset{
+			cluster.Records = append(cluster.Records, backend.RRset{
 				Key: backend.Key{Name: cmp.Or(r.Name, host), Type: r.Type, SetID: r.SetID},
 				TTL: time.Duration(r.TTL) * time.Second, Values: r.Values, Attrs: r.Attrs,
 			})
 		}
 		invalid := func(r backend.RRset) bool { return !isRecordOf(host, r, registry) }
-		if p.Cluster == "" || len(p.Records) == 0 || slices.ContainsFunc(p.Records, invalid) {
+		if cluster.Cluster == "" || len(cluster.Records) == 0 || slices.ContainsFunc(cluster.Records, invalid) {
 			return nil, fmt.Errorf("%q lacks a cluster, records, or their type and values, or is about another name", value)
 		}
-		clusters = append(clusters, p)
+		clusters = append(clusters, cluster)
 	}
 
 	slices.SortFunc(clusters, byCluster)
@@ -156,7 +156,9 @@ func isRecordOf(host string, r backend.RRset, registry ownership.Registry) bool 
 	if r.Name == host {
 		return true
 	}
-	return r.Type == "TXT" && registry.Notes(r.Name, host, "")
+	const anyType = ""
+	isOwnershipRecord := r.Type == "TXT" && registry.Notes(r.Name, host, anyType)
+	return isOwnershipRecord
 }
 
 func decode(header, value string, to any) error {

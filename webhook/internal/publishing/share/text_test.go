@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// Decoding returns what was encoded, also in a second round, in which decodeClusters reuses its last result for the unchanged cluster.
 func TestRecordsOfClustersAreStoredUnchanged(t *testing.T) {
 	registry := registryOf("blue")
 	for _, host := range []string{"www.example.org", "*.apps.example.org", "example.org"} {
@@ -40,7 +41,7 @@ func TestRecordsOfClustersAreStoredUnchanged(t *testing.T) {
 			}
 			got := slices.Clone(read)
 			for i := range got {
-				got[i].txt = ""
+				got[i].txt = "" // only decoded entries remember their TXT value
 			}
 			if !reflect.DeepEqual(got, clusters) {
 				t.Errorf("%s %s: read %v\nwant %v", host, when, got, clusters)
@@ -66,7 +67,7 @@ func TestInvalidTXTValuesDoNotChangeTheName(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			values := []string{value}
-			if value == "by hand" {
+			if value == "by hand" { // this case has a valid value, too
 				values = append(values, `spokedns-share/1 {"cluster":"blue","records":[{"type":"A","values":["203.0.113.1"]}]}`)
 			}
 			listed := []backend.RRset{
@@ -83,13 +84,20 @@ func TestInvalidTXTValuesDoNotChangeTheName(t *testing.T) {
 			if err := z.CanPublish("www.example.org", policy); err == nil || !strings.Contains(err.Error(), "cannot read") {
 				t.Errorf("CanPublish returns %v, want an error about the unreadable record", err)
 			}
-			if changes := z.sharedNameChanges(nil, map[string]Policy{"www.example.org": policy}, nil, time.Time{}); len(changes) > 0 {
+			var (
+				noLostClusters []string
+				noFailedHosts  map[string]time.Time
+				anyTime        time.Time
+			)
+			policies := map[string]Policy{"www.example.org": policy}
+			if changes := z.sharedNameChanges(noLostClusters, policies, noFailedHosts, anyTime); len(changes) > 0 {
 				t.Errorf("got the changes %v, want no changes", changes)
 			}
 		})
 	}
 }
 
+// If encodeClusters gets the entries that were read, it reuses the TXT values of unchanged ones. The result must be the same as without.
 func TestOnlyUnchangedClustersKeepTheirText(t *testing.T) {
 	const host = "www.example.org"
 	address := func(value string) []backend.RRset {

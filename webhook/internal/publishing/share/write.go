@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Write makes the changes of removals. overtaken reports a conflict: the zone has changed since it was read.
+// Write is like Send, but separates conflicts from other errors: overtaken reports that the zone has changed since it was read.
 func (z *Zone) Write(ctx context.Context, log *slog.Logger, b backend.Backend, changes []backend.Change) (overtaken bool, err error) {
 	var failed []error
 	for _, e := range z.Send(ctx, log, b, changes) {

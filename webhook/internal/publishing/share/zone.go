@@ -12,7 +12,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// Name is a host name that clusters share.
+// Name is a host name that clusters share. Each cluster stores its own records in the TXT record _shared.HOST, and the records that
+// are published at the host, the answer, are computed from those.
 type Name struct {
 	Host     string
 	Clusters []ClusterRecords // sorted by cluster
@@ -62,7 +63,8 @@ type Zone struct {
 // ReadZone reads the listing of a backend. last is the previous result, or nil. If only other clusters have changed something, Own is the
 // same slice as before. Names in subzones are skipped, even if the service lists them here.
 func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones ...string) *Zone {
-	z := parseZone(name, listed, registry, last, subzones, nil)
+	var allHosts map[string]bool
+	z := parseZone(name, listed, registry, last, subzones, allHosts)
 	hasSharedRecords := z.Shared() || len(z.installations) > 0
 	isSameListing := z == last
 	if isSameListing || !hasSharedRecords {
@@ -76,9 +78,9 @@ func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, 
 	return z
 }
 
-// parseZone is like ReadZone, but leaves all records in Own. If only is not nil, the result is valid just for the hosts in it.
+// parseZone is like ReadZone, but leaves all records in Own. If onlyHosts is not nil, the result is valid just for the hosts in it.
 func parseZone(
-	name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones []string, only map[string]bool,
+	name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones []string, onlyHosts map[string]bool,
 ) *Zone {
 	if last != nil && slices.Equal(subzones, last.subzones) && sameSlice(listed, last.listed) {
 		return last
@@ -96,7 +98,7 @@ func parseZone(
 	})
 	for i := range listed {
 		if r := &listed[i]; r.Type == "TXT" && r.Name[0] == '_' && backend.Reserved(r.Name) {
-			z.readTXT(r, last, only)
+			z.readTXT(r, last, onlyHosts)
 		}
 	}
 	return z
@@ -107,9 +109,9 @@ func sameSlice(a, b []backend.RRset) bool { return len(a) == len(b) && (len(a) =
 
 // readTXT reads a TXT record with heartbeats or with the records of clusters. It ignores a TXT record that has an ownership record, because
 // an object has requested that TXT record.
-func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
-	host, isOfHost := HostOf(txt.Name)
-	if isOfHost && only != nil && !only[host] { // the caller does not need this host
+func (z *Zone) readTXT(txt *backend.RRset, last *Zone, onlyHosts map[string]bool) {
+	host, isOfHost := HostOf(txt.Name)                    // _shared.HOST
+	if isOfHost && onlyHosts != nil && !onlyHosts[host] { // the caller does not need this host
 		return
 	}
 
@@ -154,8 +156,8 @@ func (z *Zone) readName(host string, txt *backend.RRset, before *Name) *Name {
 	return n
 }
 
-// isShared reports whether the name has an ownership record with the owner ID Owner. That ownership record can be part of the answer, or be
-// left over from an interrupted change of the record type.
+// isShared reports whether the name has an ownership record with the owner ID of all shared names, the constant Owner. That ownership
+// record can be part of the answer, or be left over from an interrupted change of the record type.
 func (z *Zone) isShared(n *Name) bool {
 	for _, r := range n.Answer {
 		isOwnershipRecord := r.Name != n.Host
@@ -219,7 +221,7 @@ func (z *Zone) hosts() []string { return slices.Sorted(maps.Keys(z.Names)) }
 func (z *Zone) CanPublish(host string, policy Policy) error {
 	n := z.Names[host]
 	if policy.Share {
-		n = z.lookup(host)
+		n = z.lookup(host) // also finds a name whose answer is not published
 	}
 	switch {
 	case n == nil:
