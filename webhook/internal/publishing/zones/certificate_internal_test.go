@@ -12,6 +12,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// Timeouts and an expired certificate alternate, a second apart. They are one outage, which begins with the first timeout. The certificate
+// is its reason, and is logged only once.
 func TestAnInvalidCertificateBecomesTheReasonOfAnOutage(t *testing.T) {
 	var (
 		o      outages

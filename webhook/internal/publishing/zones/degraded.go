@@ -17,7 +17,7 @@ import (
 // when it is in use again.
 type degradedServers struct {
 	mu       sync.Mutex
-	reported map[viewServer]missingServer // by view and server
+	reported map[viewServer]excludedServer // by view and server
 }
 
 // viewServer is a server of a view.
@@ -27,13 +27,13 @@ func (s viewServer) compare(other viewServer) int {
 	return cmp.Or(cmp.Compare(s.view, other.view), cmp.Compare(s.server, other.server))
 }
 
-// missingServer is a server that is excluded from zones of a view.
-type missingServer struct {
+// excludedServer is a server that is excluded from zones of a view.
+type excludedServer struct {
 	backend.Absence     // the earliest of all zones
 	zones           int // from which it is excluded
 }
 
-func (s missingServer) String() string {
+func (s excludedServer) String() string {
 	zones := "a zone"
 	if s.zones > 1 {
 		zones = fmt.Sprintf("%d zones", s.zones)
@@ -50,52 +50,53 @@ func (zone ViewZone) excludedServers() []backend.Absence {
 	return nil
 }
 
-// missingServers returns the excluded servers of all views, by view and server.
-func (z *Lister) missingServers() map[viewServer]missingServer {
-	missing := map[viewServer]missingServer{}
-	for zone := range z.zoning.Load().Of {
+// allExcludedServers returns the excluded servers of all views, by view and server.
+func (z *Lister) allExcludedServers() map[viewServer]excludedServer {
+	excluded := map[viewServer]excludedServer{}
+	zonesOfAllViews := z.zoning.Load().Of
+	for zone := range zonesOfAllViews {
 		for _, a := range zone.excludedServers() {
 			key := viewServer{zone.View.Name, a.Server}
-			server, known := missing[key]
+			server, known := excluded[key]
 			if !known || a.Since.Before(server.Since) {
 				server.Absence = a
 			}
 			server.zones++
-			missing[key] = server
+			excluded[key] = server
 		}
 	}
-	return missing
+	return excluded
 }
 
 // report logs the servers that were excluded since the last call, and those that are in use again.
-func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metrics, current func() map[viewServer]missingServer) {
+func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metrics, current func() map[viewServer]excludedServer) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	missing := current()
+	excluded := current()
 	counts := map[[2]string]int{}
-	for key, server := range missing {
+	for key, server := range excluded {
 		counts[[2]string{key.view, key.server}] = server.zones
-		if d.reported[key].zones == 0 {
+		if wasExcluded := d.reported[key].zones > 0; !wasExcluded {
 			log.WarnContext(ctx, "degraded: a primary server is excluded until it responds and has received the missed changes",
 				"view", key.view, "server", key.server, "zones", server.zones, "error", server.Err)
 		}
 	}
 	for key, server := range d.reported {
-		if missing[key].zones == 0 {
+		if isExcluded := excluded[key].zones > 0; !isExcluded {
 			log.InfoContext(ctx, "a primary server has received the missed changes and is in use again",
 				"view", key.view, "server", key.server, "after", time.Since(server.Since).Round(time.Second))
 		}
 	}
-	d.reported = missing
-	Replace(m.Degraded, counts)
+	d.reported = excluded
+	Replace(m.Degraded, counts) // sets all series of the metric
 }
 
 // degradedNotes returns a message for each excluded server.
 func (z *Lister) degradedNotes() []string {
 	var notes []string
-	missing := z.missingServers()
-	for _, key := range slices.SortedFunc(maps.Keys(missing), viewServer.compare) {
-		notes = append(notes, fmt.Sprintf("view %s is %s", key.view, missing[key]))
+	excluded := z.allExcludedServers()
+	for _, key := range slices.SortedFunc(maps.Keys(excluded), viewServer.compare) {
+		notes = append(notes, fmt.Sprintf("view %s is %s", key.view, excluded[key]))
 	}
 	return notes
 }

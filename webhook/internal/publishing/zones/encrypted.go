@@ -19,7 +19,7 @@ func decrypted(records, previous []backend.RRset, registry ownership.Registry) [
 	for i := range previous {
 		if isOwnershipRecord(&previous[i]) {
 			readable := previous[i].Values[0]
-			known[ownership.Stored(readable)] = readable
+			known[ownership.Stored(readable)] = readable // a decrypted value still contains its ciphertext, which Stored extracts
 		}
 	}
 	decrypt := func(value string) string {
@@ -70,8 +70,8 @@ func converted(values []string, convert func(string) string) []string {
 func (r *Records) HasEncryptedOwner(view, name string) bool {
 	v := r.views.ByName[view]
 	for _, record := range r.RRsets(v, name) {
-		for _, text := range r.RRsets(v, r.registry.TextName(name, record.Type)) {
-			if isEncrypted(text) {
+		for _, ownershipRecord := range r.RRsets(v, r.registry.TextName(name, record.Type)) {
+			if isEncrypted(ownershipRecord) {
 				return true
 			}
 		}

@@ -9,17 +9,23 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 )
 
-// HasOtherOwners reports whether a zone has an ownership record or a heartbeat of another cluster.
+// HasOtherOwners reports whether a zone has an ownership record, a heartbeat or a shared name of another cluster.
 func (s *Snapshot) HasOtherOwners() bool {
-	hasOtherCluster := func(content Content) bool { return content.Shared != nil && content.Shared.HasOtherClusters() }
-	return s.hasOtherOwner() || slices.ContainsFunc(s.Contents, hasOtherCluster)
+	hasForeignHeartbeatOrSharedName := func(content Content) bool { return content.Shared != nil && content.Shared.HasOtherClusters() }
+	return s.hasForeignOwnershipRecord() || slices.ContainsFunc(s.Contents, hasForeignHeartbeatOrSharedName)
 }
 
-// findOtherOwner reports whether an ownership record has another owner ID than ours. hasOtherOwner caches the result.
-func (r *Records) findOtherOwner() bool {
+// scanForForeignOwnershipRecord reports whether an ownership record has another owner ID than ours. It reads all records, so callers use
+// hasForeignOwnershipRecord, which caches the result.
+func (r *Records) scanForForeignOwnershipRecord() bool {
 	for i := range r.contents {
 		for j := range r.contents[i].RRsets {
-			if owner, found := r.ownerIn(&r.contents[i].RRsets[j]); found && owner != r.registry.Owner() {
+			set := &r.contents[i].RRsets[j]
+			owner := OwnerOf(set)
+			if owner == "" && !r.isEncryptedWithOtherKey(set) {
+				continue // not an ownership record
+			}
+			if owner != r.registry.Owner() {
 				return true
 			}
 		}
@@ -27,20 +33,17 @@ func (r *Records) findOtherOwner() bool {
 	return false
 }
 
-// ownerIn returns the owner ID in an ownership record. It is "" if the record is encrypted with another key. Without any key, an encrypted
-// record is not found, because it may be ours.
-func (r *Records) ownerIn(text *backend.RRset) (owner string, found bool) {
-	owner = OwnerOf(text)
-	if owner != "" {
-		return owner, true
-	}
-	return "", r.registry.HasKey() && isEncrypted(text)
+// isEncryptedWithOtherKey reports whether a record without a readable owner ID is the encrypted ownership record of another cluster. If the
+// webhook has no key at all, it reports false, because the record may then be ours.
+func (r *Records) isEncryptedWithOtherKey(set *backend.RRset) bool {
+	return r.registry.HasKey() && isEncrypted(set)
 }
 
-// Holders returns the clusters that have a name in a view. The caller sets IsOwn.
+// Holders returns the clusters that have a name in a view. A shared name lists its clusters in one TXT record. For other names, the
+// ownership records show them. Holder.Text is the name of the TXT record in both cases. The caller sets Holder.IsOwn.
 func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
 	zone := s.SharedAt(v, host)
-	if zone == nil {
+	if isShared := zone != nil; !isShared {
 		return s.holdersInOwnershipRecords(v, host)
 	}
 	sharedName := zone.Names[host]
@@ -54,10 +57,13 @@ func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
 // holdersInOwnershipRecords returns a holder for each type and set identifier for which a name has an ownership record.
 func (s *Snapshot) holdersInOwnershipRecords(v *View, host string) (holders []exclusive.Holder) {
 	add := func(typ string, ownershipRecord *backend.RRset) {
-		owner, found := s.ownerIn(ownershipRecord)
+		owner := OwnerOf(ownershipRecord)
+		if owner == "" && !s.isEncryptedWithOtherKey(ownershipRecord) {
+			return // another kind of record has that name
+		}
 		key := backend.Key{Name: host, Type: typ, SetID: ownershipRecord.SetID}
 		hasSameKey := func(h exclusive.Holder) bool { return h.Key == key }
-		if !found || slices.ContainsFunc(holders, hasSameKey) {
+		if slices.ContainsFunc(holders, hasSameKey) {
 			return
 		}
 		holders = append(holders, exclusive.Holder{
@@ -69,7 +75,7 @@ func (s *Snapshot) holdersInOwnershipRecords(v *View, host string) (holders []ex
 		})
 	}
 	for _, record := range s.RRsets(v, host) {
-		// An ownership record in the oldest format has the name of its host, so it is also found for itself.
+		// In the oldest format, the ownership record of www is itself at www. It then occurs in this loop, and must not count as owned.
 		if ownershipRecord := s.OwnershipRecord(v, record.Key); ownershipRecord != nil && ownershipRecord != record {
 			add(record.Type, ownershipRecord)
 		}

@@ -11,8 +11,10 @@ import (
 )
 
 // Labelled yields all records except ownership records, each with the labels that the TXT registry of external-dns would read from its
-// ownership record. An endpoint is valid only until the next one is yielded. Labelled returns nil if only the registry can read the
-// ownership records (encrypted, with another prefix, or in the format before v0.12), or has to create one again.
+// ownership record. An endpoint is valid only until the next one is yielded.
+//
+// Labelled returns nil if the work must be left to that registry: an ownership record is encrypted, has another prefix or the format
+// before v0.12, or has to be created again.
 func (r *Records) Labelled() iter.Seq[*endpoint.Endpoint] {
 	owners, ok := r.owners() // the cached result of findOwners
 	if !ok {
@@ -29,20 +31,20 @@ func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpo
 		labels := endpoint.Labels{}
 		position := 0
 		for content, set := range r.each() {
-			var owner *backend.RRset
+			var ownershipRecord *backend.RRset
 			if owners != nil {
-				owner = owners[position]
+				ownershipRecord = owners[position]
 			}
 			position++
-			if owner == set { // set is an ownership record
+			if ownershipRecord == set { // this is how findOwners marks an ownership record
 				continue
 			}
 			*e = endpoint.Endpoint{}
 			r.fill(e, content, set)
-			if owner != nil {
+			if ownershipRecord != nil {
 				e.Labels = labels
 				clear(labels)
-				ownership.ReadLabels(labels, firstOwnershipValue(owner))
+				ownership.ReadLabels(labels, firstOwnershipValue(ownershipRecord))
 			}
 			if !yield(e) {
 				return
@@ -52,9 +54,9 @@ func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpo
 }
 
 // firstOwnershipValue returns the TXT value that external-dns reads.
-func firstOwnershipValue(owner *backend.RRset) string {
-	i := slices.IndexFunc(owner.Values, isOwnershipValue)
-	return owner.Values[i]
+func firstOwnershipValue(ownershipRecord *backend.RRset) string {
+	i := slices.IndexFunc(ownershipRecord.Values, isOwnershipValue)
+	return ownershipRecord.Values[i]
 }
 
 // findOwners returns the ownership record of every record, in the order of Records.each. The entry for an ownership record is that record
@@ -66,28 +68,28 @@ func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 	}
 	owners = make([]*backend.RRset, 0, r.Len())
 	for content, set := range r.each() {
-		owner, ok := r.findOwner(content, set)
+		ownershipRecord, ok := r.findOwner(content, set)
 		if !ok {
 			return nil, false
 		}
-		owners = append(owners, owner)
+		owners = append(owners, ownershipRecord)
 	}
 	return owners, true
 }
 
-// findOwner is findOwners for one record. owner is nil if the record has no ownership record.
-func (r *Records) findOwner(content *Content, set *backend.RRset) (owner *backend.RRset, ok bool) {
+// findOwner is findOwners for one record. ownershipRecord is nil if the record has none.
+func (r *Records) findOwner(content *Content, set *backend.RRset) (ownershipRecord *backend.RRset, ok bool) {
 	if isOwnershipRecord(set) {
 		return set, r.isUnderstood(content.View, set)
 	}
 	if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, resemblesOwnership) {
 		return nil, false // the registry may mistake this TXT record for an ownership record, and ignore the real ownership record
 	}
-	owner = r.ConfiguredOwnershipRecord(content.View, set.Key)
-	if owner == nil && len(content.LostLabels[set.Key]) > 0 {
+	ownershipRecord = r.ConfiguredOwnershipRecord(content.View, set.Key)
+	if ownershipRecord == nil && len(content.LostLabels[set.Key]) > 0 {
 		return nil, false // another program has deleted the ownership record, and the registry has to create it again
 	}
-	return owner, true
+	return ownershipRecord, true
 }
 
 // resemblesOwnership reports whether a TXT value looks encrypted, or can be parsed as labels of external-dns.
@@ -97,29 +99,29 @@ func resemblesOwnership(value string) bool {
 
 // isUnderstood reports whether it is certain what an ownership record describes. Read with the configured prefix or suffix, its name must
 // lead to an existing record. Or it is a leftover: it leads to a name without any records, and no other prefix or suffix explains it.
-func (r *Records) isUnderstood(v *View, owner *backend.RRset) bool {
+func (r *Records) isUnderstood(v *View, ownershipRecord *backend.RRset) bool {
 	matchesSettings, hasOtherRecords := false, false
-	for name, typ := range r.registry.NotedAt(owner.Name) { // such as www.example.org and A for a-www.example.org
+	for name, typ := range r.registry.NotedAt(ownershipRecord.Name) { // such as www.example.org and A for a-www.example.org
 		matchesSettings = true
 		for _, set := range r.RRsets(v, name) {
 			if isOwnershipRecord(set) {
 				continue
 			}
-			if set.Type == typ && set.SetID == owner.SetID {
+			if set.Type == typ && set.SetID == ownershipRecord.SetID {
 				return true
 			}
 			hasOtherRecords = true
 		}
 	}
-	return matchesSettings && !hasOtherRecords && !r.fitsOtherAffix(v, owner)
+	return matchesSettings && !hasOtherRecords && !r.fitsOtherAffix(v, ownershipRecord)
 }
 
 // fitsOtherAffix reports whether an ownership record would, with another prefix or suffix, describe an existing record that seems to have
 // no owner. external-dns may run with flags that differ from the configuration.
-func (r *Records) fitsOtherAffix(v *View, owner *backend.RRset) bool {
-	for name, typ := range ownership.WithAnyAffix(owner.Name) {
+func (r *Records) fitsOtherAffix(v *View, ownershipRecord *backend.RRset) bool {
+	for name, typ := range ownership.WithAnyAffix(ownershipRecord.Name) {
 		for _, set := range r.RRsets(v, name) {
-			wouldBeDescribed := set.Type == typ && set.SetID == owner.SetID
+			wouldBeDescribed := set.Type == typ && set.SetID == ownershipRecord.SetID
 			if wouldBeDescribed && r.ConfiguredOwnershipRecord(v, set.Key) == nil {
 				return true
 			}

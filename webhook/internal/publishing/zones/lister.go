@@ -32,7 +32,7 @@ type Content struct {
 	hasParent  bool                            // the view has a zone above this one
 	Failed     bool                            // the zone could not be listed; the records are those of the previous listing
 	LostLabels map[backend.Key]endpoint.Labels // of records whose ownership records another program has deleted
-	misnamed   misnamed
+	misnamed   misnamed                        // ownership records with a former prefix
 
 	listed, selected []backend.RRset // before and after the domain filter of the view
 }
@@ -76,7 +76,7 @@ type Lister struct {
 // New returns a Lister that has not listed any zone yet.
 func New(c Config) *Lister {
 	z := &Lister{Config: c, listing: make(chan struct{}, 1)}
-	z.zoning.Store(static(c.Views.All))
+	z.zoning.Store(configuredZoning(c.Views.All))
 	return z
 }
 
@@ -121,7 +121,7 @@ func (z *Lister) Begin(ctx context.Context) (*Snapshot, error) {
 	switch {
 	case err == nil:
 		z.listFailure.why = nil
-	case backend.IsOutage(err): // outages reports it
+	case backend.IsOutage(err): // an unreachable server is reported through z.outages
 	default:
 		if z.listFailure.why == nil {
 			z.listFailure.since = time.Now()
@@ -183,8 +183,8 @@ func (z *Lister) listSkipped(ctx context.Context, s *Snapshot, wanted func(ViewZ
 	}
 	errs := make([]error, len(skipped))
 	eachZone(skipped, func(i int) {
-		const brief = false
-		if err := z.listOne(ctx, round, &skipped[i], brief); err != nil {
+		const withShortTimeout = false
+		if err := z.listOne(ctx, round, &skipped[i], withShortTimeout); err != nil {
 			skipped[i].Failed = true
 			errs[i] = fmt.Errorf("view %s: %w", skipped[i].View.Name, err)
 		}
@@ -218,6 +218,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 		}
 		next.Zoning = found
 	}
+	// Each zone in use gets a Content without records, which listAll fills.
 	for _, zone := range next.Zoning.Places {
 		next.Contents = append(next.Contents, next.Zoning.content(zone))
 	}
@@ -302,7 +303,8 @@ type listAttempt struct {
 	err       error  // any other failure
 }
 
-// tryList lists one zone for listAll, or marks it as failed. m is its membership now, and before is that of the last synchronization.
+// tryList lists one zone for listAll, or marks it as failed. m says whether its view uses the zone now, and how it was found.
+// before says the same for the last synchronization.
 func (z *Lister) tryList(ctx context.Context, round *round, content *Content, m, before Membership, maySkip bool) listAttempt {
 	wasSkipped := maySkip && !before.isUpdated()
 	if wasSkipped && z.outages.knownError(content.ViewZone) != nil {
@@ -312,6 +314,7 @@ func (z *Lister) tryList(ctx context.Context, round *round, content *Content, m,
 		}
 	}
 
+	// A zone that is likely to fail gets a short timeout, so that it does not delay the others.
 	isUnready := maySkip && m.Found != nil && m.Found.State == zonesource.Unready
 	hasOwnTimeout := z.mayBeLate(content.ViewZone) // see listOne
 	mayStillHang := wasSkipped && !hasOwnTimeout
@@ -338,18 +341,18 @@ func eachZone(contents []Content, do func(i int)) {
 	InParallel(indexes, func(i int) *View { return contents[i].View }, do)
 }
 
-// listOne lists one zone of a round. Two timeouts can end the listing:
-//   - A zone that may be late is given up after a while, as soon as another zone of the round has been read.
-//   - With brief, the zone has only a few seconds, even if no other zone waits. The same applies during an outage, when the listing can
-//     wait behind the retries of a write.
-func (z *Lister) listOne(ctx context.Context, round *round, content *Content, brief bool) error {
+// listOne lists one zone of a round, which is the concurrent listing of several zones. Two timeouts can end the listing:
+//   - A zone without which the others can continue (mayBeLate) is given up after a while, as soon as another zone has been read.
+//   - withShortTimeout gives the zone only a few seconds, even if no other zone waits. The same applies during an outage, when the
+//     listing can wait behind the retries of a write.
+func (z *Lister) listOne(ctx context.Context, round *round, content *Content, withShortTimeout bool) error {
 	if z.mayBeLate(content.ViewZone) {
 		limited, cancel := round.withPatience(ctx, content.View, z.patienceWith(content.ViewZone))
 		defer cancel()
 		ctx = limited
 	}
-	if brief || z.outages.knownError(content.ViewZone) != nil {
-		limited, cancel := context.WithTimeout(ctx, unreadyTime)
+	if withShortTimeout || z.outages.knownError(content.ViewZone) != nil {
+		limited, cancel := context.WithTimeout(ctx, unreadyListTimeout)
 		defer cancel()
 		ctx = limited
 	}

@@ -39,7 +39,7 @@ func indexByName(contents []Content) map[*View]*nameIndex {
 			views[content.View] = x
 		}
 		for j := range content.RRsets {
-			if content.Holds(content.RRsets[j].Name) {
+			if content.Holds(content.RRsets[j].Name) { // not a name of a child zone
 				x.records = append(x.records, indexedRecord{content: int32(i), rrset: int32(j)})
 			}
 		}

@@ -269,7 +269,8 @@ func (o *outages) zonesOf(v *View) (troubled, others []ViewZone) {
 	return troubled, others
 }
 
-// Answered records the result of a change, if a server is unreachable. It returns the error to report, see classify.
+// Answered records an outage if err, the result of a write to a zone, shows that a server is unreachable. It returns the error to report,
+// which blames no server if ctx has ended first.
 func (z *Lister) Answered(ctx context.Context, zone ViewZone, err error) error {
 	err = classify(ctx, err)
 	if backend.IsOutage(err) {

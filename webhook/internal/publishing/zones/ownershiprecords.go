@@ -21,7 +21,7 @@ const anyType = ""
 
 // described returns the records that an ownership record may describe, such as the A record of www.example.org for a-www.example.org.
 func (r *Records) described(v *View, record *backend.RRset) (keys []backend.Key) {
-	for name, typ := range r.registry.NotedAt(record.Name) { // with the configured prefix or suffix
+	for name, typ := range r.registry.NotedAt(record.Name) { // what the name means with the configured prefix or suffix
 		keys = append(keys, backend.Key{Name: name, Type: typ, SetID: record.SetID})
 	}
 	if keys != nil {
@@ -30,11 +30,13 @@ func (r *Records) described(v *View, record *backend.RRset) (keys []backend.Key)
 	if keys = r.describedWithAnyPrefix(v, record); keys != nil {
 		return keys
 	}
+	// The name contains no type, so the ownership record has the old format.
 	return []backend.Key{{Name: record.Name, Type: anyType, SetID: record.SetID}}
 }
 
 // describedWithAnyPrefix is for an ownership record that another cluster has created, or external-dns when it had another prefix. Its name
-// has several possible meanings: the first record that exists is returned, or all of them if none exists.
+// can have several meanings: a-ns-1.example.org may describe the A record of ns-1.example.org, or the NS record of 1.example.org.
+// The first record that exists is returned, or all of them if none exists.
 func (r *Records) describedWithAnyPrefix(v *View, record *backend.RRset) (keys []backend.Key) {
 	for name, typ := range ownership.Records(record.Name) {
 		if typ == anyType {
@@ -51,24 +53,24 @@ func (r *Records) describedWithAnyPrefix(v *View, record *backend.RRset) (keys [
 	return keys
 }
 
-// unresolvedOwnership maps records to their ownership records, where these do not have the configured prefix or suffix.
-func (r *Records) unresolvedOwnership() map[viewKey]*backend.RRset {
-	unresolved := map[viewKey]*backend.RRset{}
+// findOwnershipWithOtherPrefix maps records to their ownership records, where these do not have the configured prefix or suffix.
+func (r *Records) findOwnershipWithOtherPrefix() map[viewKey]*backend.RRset {
+	byDescribedKey := map[viewKey]*backend.RRset{}
 	for content, record := range r.each() {
-		if !isOwnershipRecord(record) || r.isResolved(record.Name) {
+		if !isOwnershipRecord(record) || r.hasConfiguredAffix(record.Name) {
 			continue
 		}
 		for _, k := range r.described(content.View, record) {
-			if _, known := unresolved[viewKey{content.View, k}]; !known {
-				unresolved[viewKey{content.View, k}] = record
+			if _, known := byDescribedKey[viewKey{content.View, k}]; !known {
+				byDescribedKey[viewKey{content.View, k}] = record
 			}
 		}
 	}
-	return unresolved
+	return byDescribedKey
 }
 
-// isResolved reports whether the name of an ownership record matches the configured prefix or suffix of external-dns.
-func (r *Records) isResolved(name string) bool {
+// hasConfiguredAffix reports whether the name of an ownership record matches the configured prefix or suffix of external-dns.
+func (r *Records) hasConfiguredAffix(name string) bool {
 	for range r.registry.NotedAt(name) {
 		return true // one record that it can describe is enough
 	}
@@ -79,7 +81,8 @@ func (r *Records) isResolved(name string) bool {
 // another zone of the view: for a zone's apex, it is in the parent zone, unless the prefix of external-dns ends with a dot.
 func (r *Records) OwnershipRecord(v *View, k backend.Key) *backend.RRset {
 	record := r.ownershipRecordOfType(v, k)
-	if record == nil && r.isAlias(v, k) { // older releases of external-dns name the type CNAME, and later ones still accept that
+	if record == nil && r.isAlias(v, k) {
+		// Older releases of external-dns name the ownership record of an alias as if it were a CNAME, and later ones still accept that.
 		k.Type = endpoint.RecordTypeCNAME
 		return r.ownershipRecordOfType(v, k)
 	}
@@ -102,11 +105,11 @@ func (r *Records) ownershipRecordOfType(v *View, k backend.Key) *backend.RRset {
 			return record
 		}
 	}
-	unresolved := r.unresolved() // the cached result of unresolvedOwnership
-	if record := unresolved[viewKey{v, k}]; record != nil {
+	byDescribedKey := r.withOtherPrefix() // the cached result of findOwnershipWithOtherPrefix
+	if record := byDescribedKey[viewKey{v, k}]; record != nil {
 		return record
 	}
-	return unresolved[viewKey{v, backend.Key{Name: k.Name, Type: anyType, SetID: k.SetID}}]
+	return byDescribedKey[viewKey{v, backend.Key{Name: k.Name, Type: anyType, SetID: k.SetID}}]
 }
 
 // ConfiguredOwnershipRecord is like OwnershipRecord, but only finds a record with the configured prefix or suffix.
@@ -178,6 +181,7 @@ func (r *Records) restoreLostLabels(content, before *Content) {
 		former := formerSets()[set.Key]
 		return former != nil && former.Same(set)
 	}
+	// restore gives the labels to the unchanged records of this zone that k covers, and that have no ownership record now.
 	restore := func(k backend.Key, labels endpoint.Labels) {
 		for listedIn, set := range r.RRsets(content.View, k.Name) {
 			if listedIn != content || !keyCovers(k, set) {
@@ -194,7 +198,7 @@ func (r *Records) restoreLostLabels(content, before *Content) {
 	}
 	for i := range before.RRsets { // ownership records that were deleted since
 		former := &before.RRsets[i]
-		if content.hasAt(i, former) || !isOwnershipRecord(former) {
+		if content.isUnchangedAt(i, former) || !isOwnershipRecord(former) {
 			continue
 		}
 		if r.isAmbiguous(former.Name) {
@@ -215,9 +219,9 @@ func keyCovers(k backend.Key, set *backend.RRset) bool {
 	return set.SetID == k.SetID && coversType && !isOwnershipRecord(set)
 }
 
-// hasAt reports whether a record is still unchanged at index i. This fast test passes for nearly all records, if the backend keeps those
-// that have not changed.
-func (content *Content) hasAt(i int, former *backend.RRset) bool {
+// isUnchangedAt reports whether a record of the last listing is still unchanged at index i. It is only a shortcut that saves a lookup:
+// it passes for nearly all records if the backend reuses the memory of unchanged records.
+func (content *Content) isUnchangedAt(i int, former *backend.RRset) bool {
 	return i < len(content.RRsets) && content.RRsets[i].Key == former.Key && sameSlice(content.RRsets[i].Values, former.Values)
 }
 
@@ -231,7 +235,7 @@ func (content *Content) byKey() map[backend.Key]*backend.RRset {
 
 // isAmbiguous reports whether an ownership record can describe several records, because its name does not follow from the settings.
 func (r *Records) isAmbiguous(name string) bool {
-	if r.isResolved(name) {
+	if r.hasConfiguredAffix(name) {
 		return false
 	}
 	meanings := 0

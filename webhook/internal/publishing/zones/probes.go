@@ -48,7 +48,8 @@ func (p *probes) isResting(v *View) bool {
 	defer p.mu.Unlock()
 	last := p.last[v]
 	isSlow := last.took > time.Second
-	return isSlow && time.Since(last.at) < probeCostFactor*min(last.took, usualPatience)
+	pause := probeCostFactor * min(last.took, usualPatience)
+	return isSlow && time.Since(last.at) < pause
 }
 
 // CheckServers checks whether the DNS servers respond, so that an outage is known before external-dns's next synchronization. It connects
@@ -61,10 +62,10 @@ func (z *Lister) CheckServers(ctx context.Context) {
 		}
 	}
 	views.Wait()
-	z.degraded.report(ctx, z.Log, z.Metrics, z.missingServers)
+	z.degraded.report(ctx, z.Log, z.Metrics, z.allExcludedServers)
 }
 
-// checkView probes the troubled zones of a view, or any one zone if there are none.
+// checkView probes the zones of a view that are late or have an unreachable server, or any one zone if there are none.
 func (z *Lister) checkView(ctx context.Context, v *View, server backend.Prober) {
 	if _, isRunning := z.probes.running.LoadOrStore(v, nil); isRunning {
 		return

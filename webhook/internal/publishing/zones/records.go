@@ -25,19 +25,19 @@ type Records struct {
 	build    sync.Once                            // of byName
 
 	// These functions compute their results at the first call, see recordsOf.
-	unresolved    func() map[viewKey]*backend.RRset  // ownership records with another prefix, by the records that they describe
-	owners        func() ([]*backend.RRset, bool)    // the ownership record of every record
-	types         func() typeFilter                  // which types a name may have
-	hasOtherOwner func() bool                        // an ownership record has another owner ID than ours
-	ownedNames    func() map[ViewZone]map[string]int // the number of names, by zone and owner ID
+	withOtherPrefix           func() map[viewKey]*backend.RRset  // ownership records with another prefix, by the records that they describe
+	owners                    func() ([]*backend.RRset, bool)    // the ownership record of every record; false: external-dns must find them
+	types                     func() typeFilter                  // which types a name may have
+	hasForeignOwnershipRecord func() bool                        // an ownership record has another owner ID than ours
+	ownedNames                func() map[ViewZone]map[string]int // the number of names, by zone and owner ID
 }
 
 func recordsOf(contents []Content, views *Views, registry ownership.Registry) *Records {
 	r := &Records{contents: contents, views: views, registry: registry}
-	r.unresolved = sync.OnceValue(r.unresolvedOwnership)
+	r.withOtherPrefix = sync.OnceValue(r.findOwnershipWithOtherPrefix)
 	r.owners = sync.OnceValues(r.findOwners)
 	r.types = sync.OnceValue(r.newTypeFilter)
-	r.hasOtherOwner = sync.OnceValue(r.findOtherOwner)
+	r.hasForeignOwnershipRecord = sync.OnceValue(r.scanForForeignOwnershipRecord)
 	r.ownedNames = sync.OnceValue(r.countOwnedNames)
 	return r
 }
@@ -96,7 +96,8 @@ func (r *Records) each() iter.Seq2[*Content, *backend.RRset] {
 			content := &r.contents[i]
 			for j := range content.RRsets {
 				set := &content.RRsets[j]
-				if content.Holds(set.Name) && !yield(content, set) {
+				belongsToZone := content.Holds(set.Name) // a zone can also list records of a zone below it
+				if belongsToZone && !yield(content, set) {
 					return
 				}
 			}
@@ -104,7 +105,8 @@ func (r *Records) each() iter.Seq2[*Content, *backend.RRset] {
 	}
 }
 
-// fill makes e the endpoint of a record. It adds labels if external-dns does not find the ownership record of this record.
+// fill makes e the endpoint of a record. external-dns normally reads a record's labels from the ownership record itself. fill adds them
+// where external-dns cannot: if the ownership record was deleted, or if external-dns does not recognize its name.
 func (r *Records) fill(e *endpoint.Endpoint, content *Content, set *backend.RRset) {
 	Fill(e, set, r.views.SetID(content.View, set.SetID))
 	e.Labels = content.LostLabels[set.Key]

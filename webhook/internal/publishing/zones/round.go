@@ -43,13 +43,13 @@ func forEach[T any](items []T, do func(T)) {
 	_ = calls.Wait() // no call returns an error
 }
 
-// Patience is how long zones that have been read wait for the listing of another zone.
+// All zones are listed concurrently. A zone's patience is how long the others wait for it. After that, it is late, and is skipped.
 const (
 	// usualPatience is longer than the default timeout of the backends, after which they continue with another server of the zone.
 	usualPatience = 6 * time.Second
 	// maxPatience leaves time for the response to external-dns.
 	maxPatience = 10 * time.Second
-	// troubledPatience is for a zone that is late or unreachable. It is enough if the trouble is over.
+	// troubledPatience is for a zone that is late or unreachable. A server that has recovered responds within this time.
 	troubledPatience = 250 * time.Millisecond
 	// answersPerListing is how many answers the listing of a changed zone needs: its version, and the differences.
 	answersPerListing = 2
@@ -58,15 +58,17 @@ const (
 // errLate is the error of a zone that was not listed within its patience.
 var errLate = fmt.Errorf("its server has not responded yet, and the other zones do not wait any longer: %w", context.DeadlineExceeded)
 
-// mayBeLate reports whether the other zones can continue while a zone is still being listed. Without probes, a service that hangs cannot be
-// told from a large zone, which would be late every time. With some registries, external-dns needs all zones.
+// mayBeLate reports whether the other zones can continue while a zone is still being listed. That needs a backend with probes: without
+// them, a large zone looks like a service that hangs, and would be skipped every time. It also needs a registry with which external-dns
+// tolerates a missing zone.
 func (z *Lister) mayBeLate(zone ViewZone) bool {
 	_, hasProbes := zone.View.Backend.(backend.Prober)
 	needsAllZones := z.Registry.IgnoresZones() || z.Registry.Forgets()
 	return hasProbes && !needsAllZones
 }
 
-// patienceWith returns the patience with a zone. A slow server gets more, because nothing is deleted in a zone that was recently skipped.
+// patienceWith returns how long the other zones wait for a zone. A slow server gets more time, so that its zones are not skipped again and
+// again: nothing is deleted in a zone that was recently skipped.
 func (z *Lister) patienceWith(zone ViewZone) time.Duration {
 	if z.outages.isTroubled(zone) {
 		return troubledPatience

@@ -18,8 +18,8 @@ const (
 	// Settled is how long a zone must belong to its view before anything in it is deleted. It is longer than the time between
 	// external-dns's adjust request, which may not have included the zone, and the apply request that follows.
 	Settled = time.Minute
-	// unreadyTime is the timeout for listing a zone that probably cannot be read.
-	unreadyTime = 4 * time.Second
+	// unreadyListTimeout is the timeout for listing a zone that probably cannot be read.
+	unreadyListTimeout = 4 * time.Second
 )
 
 // ViewZone is a zone of a view.
@@ -31,16 +31,17 @@ type ViewZone struct {
 // In returns the zone of this view.
 func (v *View) In(zone string) ViewZone { return ViewZone{v, zone} }
 
-// Membership describes how a zone belongs to its view.
+// Membership describes how a zone belongs to its view. A zone is either configured, or found through a DNSZone or at the DNS service.
+// It is "updated" while the webhook lists and changes its records. Otherwise it waits, and its records are kept unchanged.
 type Membership struct {
 	Found *zonesource.Zone // nil if the zone is in the configuration
 	Waits string           // why the zone is not updated now; "" if it is
-	// Since is the beginning of the time in which the zone could always be listed. It is zero for a zone without a DNSZone that could be
-	// listed since the start.
+	// Since is when the zone joined its view, or became readable again. It is zero for a zone without a DNSZone that has been readable
+	// since the webhook started.
 	Since time.Time
 }
 
-// isUpdated reports whether the zone is in use now.
+// isUpdated reports whether the webhook lists and changes the records of the zone now.
 func (m Membership) isUpdated() bool { return m.Waits == "" }
 
 // isConfigured reports whether the configuration lists the zone. Other zones are found through DNSZones, or at the DNS service.
@@ -108,28 +109,28 @@ type Zoning struct {
 	inside map[ViewZone][]string // the view's zones below each zone, sorted, including those that are not updated
 }
 
-// static returns the zones of the configuration.
-func static(views []*View) *Zoning {
+// configuredZoning returns the zones of the configuration.
+func configuredZoning(views []*View) *Zoning {
 	z := &Zoning{Of: map[ViewZone]Membership{}}
 	for _, v := range views {
 		for _, zone := range v.Zones {
 			z.Of[ViewZone{v, zone}] = Membership{}
 		}
 	}
-	z.order(views)
+	z.buildIndexes(views)
 	return z
 }
 
-// order sets Places and inside.
-func (z *Zoning) order(views []*View) {
+// buildIndexes derives Places and inside from Of.
+func (z *Zoning) buildIndexes(views []*View) {
 	z.inside = map[ViewZone][]string{}
 	for viewZone, m := range z.Of {
 		if m.isUpdated() {
 			z.Places = append(z.Places, viewZone)
 		}
 		for rest := dnsname.Parent(viewZone.Zone); rest != ""; rest = dnsname.Parent(rest) {
-			if around := (ViewZone{viewZone.View, rest}); z.has(around) {
-				z.inside[around] = append(z.inside[around], viewZone.Zone)
+			if enclosing := (ViewZone{viewZone.View, rest}); z.has(enclosing) {
+				z.inside[enclosing] = append(z.inside[enclosing], viewZone.Zone)
 			}
 		}
 	}
@@ -171,7 +172,7 @@ func (z *Zoning) withFound(views []*View, found map[string][]zonesource.Zone) *Z
 			next.Of[viewZone] = m
 		}
 	}
-	next.order(views)
+	next.buildIndexes(views)
 	return next
 }
 
@@ -185,7 +186,7 @@ func (z *Zoning) withWaiting(views []*View, why map[ViewZone]string) *Zoning {
 		m.Waits = cmp.Or(m.Waits, why[viewZone])
 		next.Of[viewZone] = m
 	}
-	next.order(views)
+	next.buildIndexes(views)
 	return next
 }
 
@@ -194,9 +195,9 @@ func (z *Zoning) has(viewZone ViewZone) bool {
 	return ok
 }
 
-// setJoinTimes sets Membership.Since of the updated zones. last is the previous zoning, and isFirst says that this is the first listing.
+// setJoinTimes sets Membership.Since of the updated zones. last is the previous zoning.
 // Only the goroutine that created z may call it.
-func (z *Zoning) setJoinTimes(last *Zoning, beforeReload *joinTimes, isFirst bool, now time.Time) {
+func (z *Zoning) setJoinTimes(last *Zoning, beforeReload *joinTimes, isFirstListing bool, now time.Time) {
 	for viewZone, m := range z.Of {
 		if !m.isUpdated() {
 			continue
@@ -207,7 +208,7 @@ func (z *Zoning) setJoinTimes(last *Zoning, beforeReload *joinTimes, isFirst boo
 			m.Since = last.Of[viewZone].Since
 		case joinedBeforeReload:
 			m.Since = sinceBeforeReload
-		case isFirst && !m.hasObject():
+		case isFirstListing && !m.hasObject():
 			m.Since = time.Time{} // since the start
 		default:
 			m.Since = now
@@ -216,7 +217,8 @@ func (z *Zoning) setJoinTimes(last *Zoning, beforeReload *joinTimes, isFirst boo
 	}
 }
 
-// joinTimes contains Membership.Since of the updated zones from DNSZones. Its keys are the same in every configuration.
+// joinTimes contains Membership.Since of the updated zones from DNSZones. Its keys have the names of views instead of
+// pointers, so that they stay valid after a reload.
 type joinTimes map[zoneNames]time.Time
 
 type zoneNames struct{ view, zone string }
@@ -285,8 +287,8 @@ func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
 func (z *Lister) findZoning() (*Zoning, error) {
 	base := z.zoning.Load()
 	if z.Found == nil {
-		if len(base.Places) < len(base.Of) { // some zones were skipped, and are tried again
-			base = base.withFound(z.Views.All, nil)
+		if hasWaitingZones := len(base.Places) < len(base.Of); hasWaitingZones {
+			base = base.withFound(z.Views.All, nil) // clears their reasons to wait, so that they are tried again
 		}
 		return base, nil
 	}
@@ -297,7 +299,7 @@ func (z *Lister) findZoning() (*Zoning, error) {
 	return base.withFound(z.Views.All, found), nil
 }
 
-// activate makes next the zoning that all requests use, and logs the differences. Its caller must hold listing.
+// activate makes next the zoning that all requests use, and logs the differences. Its caller must hold the semaphore z.listing.
 func (z *Lister) activate(ctx context.Context, next *Zoning) {
 	last := z.zoning.Swap(next)
 	beforeReload := z.beforeReload.Swap(nil)

@@ -37,7 +37,7 @@ func FuzzZoneOf(f *testing.F) {
 		addZones(served, zonesource.Ready)
 		addZones(waiting, zonesource.Leaving)
 		views := []*View{v, other}
-		z := static(views).withFound(views, map[string][]zonesource.Zone{"a": found})
+		z := configuredZoning(views).withFound(views, map[string][]zonesource.Zone{"a": found})
 
 		want := ""
 		for zone := range waits {
