@@ -13,14 +13,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// diagnosisHandler serves what the webhook says about itself to doctor.
+// diagnosisHandler serves the webhook's report about its own state, which the command doctor reads.
 type diagnosisHandler struct {
 	server  *Server
 	metrics *diagnosis.Sampler
 
 	mu           sync.Mutex
 	openRequests int       // of external-dns
-	lastResponse time.Time // to external-dns
+	lastActivity time.Time // when a request of external-dns last began or ended
 }
 
 func newDiagnosisHandler(ctx context.Context, s *Server) *diagnosisHandler {
@@ -38,24 +38,25 @@ func (h *diagnosisHandler) observe(protocol http.Handler) http.Handler {
 	})
 }
 
-func (h *diagnosisHandler) addOpenRequests(requests int) {
+func (h *diagnosisHandler) addOpenRequests(delta int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.openRequests += requests
-	h.lastResponse = time.Now()
+	h.openRequests += delta
+	h.lastActivity = time.Now()
 }
 
+// lastRequest returns when external-dns was last connected, which is now while a request is open.
 func (h *diagnosisHandler) lastRequest() time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.openRequests > 0 {
 		return time.Now()
 	}
-	return h.lastResponse
+	return h.lastActivity
 }
 
-// beside returns a handler for the diagnosis and the other pages.
-func (h *diagnosisHandler) beside(pages http.Handler) http.Handler {
+// withPages returns a handler for the diagnosis and the other pages.
+func (h *diagnosisHandler) withPages(pages http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", pages)
 	mux.Handle("GET "+diagnosis.Path, h)
@@ -90,7 +91,7 @@ func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
 	state.Warnings = slices.Concat(state.Warnings, p.Warnings(), s.targets.Notes())
 	for _, reported := range diagnosis.ReportedStates() {
 		listing := p.Names(view.Query{State: reported})
-		state.Counts = listing.All
+		state.Counts = listing.All // counts the names of all states, so it is the same in each listing
 		state.Examples = append(state.Examples, listing.Names...)
 	}
 	state.Doubtful = p.Doubtful(view.DefaultLimit)

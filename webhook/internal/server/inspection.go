@@ -51,7 +51,7 @@ func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	find, err := s.zonesFromObjects(s.Configuration())
-	if find == nil {
+	if find == nil { // an error, or no view takes its zones from DNSZones
 		return nil, err
 	}
 	return find()
@@ -93,7 +93,8 @@ func (s *Server) ReadEdits(ctx context.Context) error {
 	return nil
 }
 
-// UnmatchedValues returns the edits that select no object, and the values that are probably misspelled.
+// UnmatchedValues returns values in the configuration that select no object: those that an edit of a rule has introduced (dangling), and
+// those that are probably misspelled.
 func (s *Server) UnmatchedValues() (dangling, misspelled []ruleedit.Dangling) {
 	claims := s.watcher.Snapshot()
 	return s.Current().Provider().DanglingEdits(claims), s.Configuration().Policy().Misspelled(claims)

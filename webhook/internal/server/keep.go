@@ -12,9 +12,11 @@ import (
 
 // keptFields determines which fields of objects the watcher keeps in memory. It drops those that nothing reads.
 type keptFields struct {
-	file       *config.File // nil before the first configuration
-	rules      *policy.Policy
-	formerKeys []string // of the labels and annotations that only earlier rules read; they show what an edit of the rules has changed
+	file  *config.File // nil before the first configuration
+	rules *policy.Policy
+	// formerKeys are the keys of the labels and annotations that only earlier rules read. They are needed to compare which objects the
+	// rules select before and after an edit.
+	formerKeys []string
 
 	isInspected func(key string) bool // see KeepMetadata
 }

@@ -232,8 +232,8 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 		Identity: identity,
 		Address:  pagesAddress,
 		Log:      s.log,
-		Sole:     settings.SingleReplica,
-		Hesitate: s.readyz.hesitate,
+		Sole:     settings.SingleReplica,   // keep leading without renewals, until another replica takes the Lease
+		Hesitate: s.readyz.extraLeaseDelay, // a replica that might not publish anything lets the others go first
 	}, s.prepareTerm, s.metrics.Forget)
 	return nil
 }
@@ -269,7 +269,7 @@ func (s *Server) readZonesOnStandby(ctx context.Context) {
 			_, took = p.CheckZones(limited)
 			cancel()
 		}
-		listwatch.Wait(ctx, max(standbyReadInterval, pollCostFactor*took))
+		listwatch.Wait(ctx, max(standbyReadInterval, pollCostFactor*took)) // slow zones are read less often
 	}
 }
 

@@ -224,7 +224,7 @@ func TestReplicaWithoutExternalDNSHesitates(t *testing.T) {
 		api := &leaseServer{}
 		a := api.replica(t.Context(), "a")
 		a.await(t.Context())
-		hesitant := api.replica(t.Context(), "hesitant", func(c *election.Config) { c.Hesitate = new(readyzHandler).hesitate })
+		hesitant := api.replica(t.Context(), "hesitant", func(c *election.Config) { c.Hesitate = new(readyzHandler).extraLeaseDelay })
 		time.Sleep(time.Minute)
 		a.stop()
 		time.Sleep(30 * time.Second)

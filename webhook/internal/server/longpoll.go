@@ -32,7 +32,8 @@ const (
 )
 
 // longPoll delays the response to external-dns's request for the records, with which a synchronization begins, until there is something to
-// do.
+// do. The delay is limited by one of three durations: usually maxWait, idleWait if nothing has changed for a while, and standbyWait
+// while another replica is the leader.
 type longPoll struct {
 	provider        func() *view.Provider // returns nil before the first configuration
 	changes         func() claim.Changes
@@ -64,7 +65,7 @@ func (l *longPoll) wait(request context.Context) {
 	}
 	defer func() {
 		hasDisconnected := request.Err() != nil
-		if hasDisconnected && l.background.Err() == nil {
+		if hasDisconnected && l.background.Err() == nil { // a shutdown of the webhook is no timeout
 			l.shortenWait(time.Since(start))
 		}
 	}()
@@ -151,7 +152,7 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 	stop := context.AfterFunc(ctx, cancel)
 	defer stop()
 
-	_, took := p.CheckZones(checking) // the first result is ignored, because external-dns itself has just changed the zones
+	_, listingTime := p.CheckZones(checking) // the first result is ignored, because external-dns itself has just changed the zones
 	records := p.LastLabelled()
 	l.prepareResponse(records)
 	for {
@@ -164,16 +165,16 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 				time.Sleep(informerLag - readTime) // lets external-dns receive the change before it reads its sources
 			}
 			return true
-		case <-time.After(max(zoneCheckInterval, pollCostFactor*took)):
+		case <-time.After(max(zoneCheckInterval, pollCostFactor*listingTime)):
 		}
 
 		var changedOrFailed bool
-		changedOrFailed, took = p.CheckZones(checking)
+		changedOrFailed, listingTime = p.CheckZones(checking)
 		zoneChanged := changedOrFailed && ctx.Err() == nil // a canceled check is no change
 		if zoneChanged || l.provider() != p || !p.Quiet(changes.Version) {
 			return true
 		}
-		if giveUp(took) {
+		if giveUp(listingTime) {
 			return false
 		}
 	}

@@ -116,7 +116,8 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 	})
 }
 
-// With 20,000 records, the wait takes 30 s after three synchronizations without a change. Each change ends it, and the next are short.
+// The usual wait takes 10 s. After three such waits without a change, the idle wait begins, which takes 30 s with 20,000 records. A change
+// ends the idle wait early, and the usual waits begin again.
 func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		claims := claim.NewIndex()
@@ -158,6 +159,8 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 
 		const usual, idle = 10, 30 // maxWait, and idleWaitPerRecord for 20,000 records
 		expectWaitSeconds("after the start", 0, usual, usual, usual, usual, idle)
+
+		// Each of the next two changes interrupts an idle wait, so its time is the first expected number.
 		time.AfterFunc(14500*time.Millisecond, func() { events.Add(1) })
 		expectWaitSeconds("an event that changes no claim", 15, usual, usual, usual) // events are checked once a second
 		time.AfterFunc(20*time.Second, func() { add("new.example.org") })
@@ -172,13 +175,13 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 	})
 }
 
-// After external-dns has timed out, the webhook responds earlier. A request that ends within a second is not a timeout.
+// After external-dns has timed out, the webhook responds after half of that time. A request that ends within a second is not a timeout.
 func TestWaitIsShortenedAfterTimeout(t *testing.T) {
 	for _, c := range []struct{ timeout, wait time.Duration }{
 		{timeout: 300 * time.Millisecond, wait: 10 * time.Second},
 		{timeout: time.Second, wait: 500 * time.Millisecond},
 		{timeout: 2 * time.Second, wait: time.Second},
-		{timeout: 15 * time.Second, wait: 10 * time.Second},
+		{timeout: 15 * time.Second, wait: 10 * time.Second}, // longer than maxWait, so it never times out
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			neverLeads := func(ctx context.Context) { <-ctx.Done() } // so each wait takes as long as it may
@@ -261,6 +264,8 @@ func publishedAddress(t *testing.T, zone *memory.Backend, host string) string {
 	return "no address"
 }
 
+// After a change, the webhook gives external-dns time to receive it, too. That is unnecessary for a new object without an address, for
+// which external-dns reports nothing. The cases build on each other.
 func TestOnlyANewObjectWithoutAnAddressNeedsNoDelay(t *testing.T) {
 	claims := claim.NewIndex()
 	hosts := []string{"www.example.org"}

@@ -13,11 +13,11 @@ import (
 // readyzHandler serves /readyz. With ?require=external-dns or ?require=drained, a probe can require more than a ready webhook. Older
 // releases ignore that parameter.
 type readyzHandler struct {
-	ready        func() (notes []string, err error) // see Server.Ready
+	ready        func() (notes []string, err error) // returns notes for the response, or why the webhook is not ready
 	drained      func() error                       // returns why external-dns may still have records to delete
-	readable     func() map[string]bool             // see view.Provider.Readable; nil without an election
-	replacement  replacementCheck
-	synchronized atomic.Bool // external-dns has begun a synchronization
+	readable     func() map[string]bool             // which views can be read, for other replicas; nil without an election
+	replacement  replacementCheck                   // keeps a new replica unready while it would work worse than the leader
+	synchronized atomic.Bool                        // external-dns has begun a synchronization
 }
 
 // observe returns a handler that notices the first synchronization of external-dns, which begins when external-dns can read its sources.
@@ -31,9 +31,9 @@ func (z *readyzHandler) observe(protocol http.Handler) http.Handler {
 	})
 }
 
-// hesitate returns how much longer than other replicas this replica waits before it takes the Lease. If its external-dns has never
+// extraLeaseDelay returns how much longer than other replicas this replica waits before it takes the Lease. If its external-dns has never
 // synchronized, or it cannot use a view, it might not publish anything as the leader.
-func (z *readyzHandler) hesitate() time.Duration {
+func (z *readyzHandler) extraLeaseDelay() time.Duration {
 	if z.synchronized.Load() && !z.replacement.hasFailed() {
 		return 0
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 )
 
+// The parameter require adds a condition to /readyz: that external-dns has requested the records, or that no records are left.
 func TestReadyzWithRequirements(t *testing.T) {
 	var readyErr, drainedErr error
 	z := &readyzHandler{
@@ -34,14 +35,18 @@ func TestReadyzWithRequirements(t *testing.T) {
 	}
 
 	expect("", http.StatusOK, "ok\na note\n")
-	request("/labels")
+
+	request("/labels") // only the negotiation
 	expect("?require=external-dns", http.StatusServiceUnavailable, "external-dns has not requested the records yet")
 	request("/labels/records")
 	expect("?require=external-dns", http.StatusOK, "ok")
+
 	expect("?require=drained", http.StatusOK, "ok")
 	drainedErr = errors.New("records are left")
 	expect("?require=drained", http.StatusServiceUnavailable, "records are left")
 	expect("?require=else", http.StatusServiceUnavailable, `require: "else": must be external-dns or drained`)
+
+	// A fulfilled requirement does not replace the ordinary readiness.
 	readyErr = errors.New("not ready")
 	expect("?require=external-dns", http.StatusServiceUnavailable, "not ready")
 }

@@ -19,6 +19,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 )
 
+// A replacement is a new replica in a rolling update. It makes trials, in which it reads from each DNS service, and stays unready while it
+// would work worse than the leader. A provider is a sidecar in its pod that forwards the requests to the service.
+
 // errorOfStoppedProvider returns the error of the real backend if its connections are refused.
 func errorOfStoppedProvider(t *testing.T) (err error) {
 	t.Helper()
@@ -26,9 +29,9 @@ func errorOfStoppedProvider(t *testing.T) (err error) {
 		peers := chain.Peers{Dial: func(context.Context, string, string) (net.Conn, error) {
 			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 		}}
-		b, invalid := peers.New(chain.Config{Provider: "pdns"}, nil, slog.New(slog.DiscardHandler))
-		if invalid != nil {
-			t.Fatal(invalid)
+		b, configErr := peers.New(chain.Config{Provider: "pdns"}, nil, slog.New(slog.DiscardHandler))
+		if configErr != nil {
+			t.Fatal(configErr)
 		}
 		defer b.Close()
 		_, err = b.List(t.Context(), "example.org")
@@ -36,24 +39,25 @@ func errorOfStoppedProvider(t *testing.T) (err error) {
 	return err
 }
 
+// An error blocks a replacement if its own pod is the cause, and not an outage. In unclear cases, the state of the leader decides.
 func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
-	states := []viewState{viewWorks, viewUnknown, viewFails}
+	anyState := []viewState{viewWorks, viewUnknown, viewFails}
 	refused := errorOfStoppedProvider(t)
 	denied := &backend.Error{Kind: backend.Denied, Err: errors.New("403")}
 	for name, c := range map[string]struct {
-		err      error
-		sidecar  bool
-		blocking []viewState
+		err            error
+		sidecar        bool
+		blocksIfLeader []viewState // the states of the leader's view in which err blocks; nil: never
 	}{
-		"the provider has crashed":    {err: refused, sidecar: true, blocking: states},
-		"the provider fails":          {err: errors.New("500"), sidecar: true, blocking: []viewState{viewWorks}},
-		"the provider is slow":        {err: context.DeadlineExceeded, sidecar: true, blocking: nil},
-		"the service is unreachable":  {err: refused, blocking: nil},
-		"the service fails":           {err: errors.New("500"), blocking: nil},
-		"the credentials are refused": {err: denied, blocking: []viewState{viewWorks, viewUnknown}},
+		"the provider has crashed":    {err: refused, sidecar: true, blocksIfLeader: anyState},
+		"the provider fails":          {err: errors.New("500"), sidecar: true, blocksIfLeader: []viewState{viewWorks}},
+		"the provider is slow":        {err: context.DeadlineExceeded, sidecar: true, blocksIfLeader: nil},
+		"the service is unreachable":  {err: refused, blocksIfLeader: nil},
+		"the service fails":           {err: errors.New("500"), blocksIfLeader: nil},
+		"the credentials are refused": {err: denied, blocksIfLeader: []viewState{viewWorks, viewUnknown}},
 	} {
-		for _, inLeader := range states {
-			want := slices.Contains(c.blocking, inLeader)
+		for _, inLeader := range anyState {
+			want := slices.Contains(c.blocksIfLeader, inLeader)
 			if got := blocksReplacement(c.err, c.sidecar, inLeader); got != want {
 				t.Errorf("%s, and the leader's state is %q: blocks: %t", name, inLeader, got)
 			}
@@ -61,14 +65,18 @@ func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
 	}
 }
 
+// While its trials fail, a replica is unready, lets others take the Lease first, and reports the failure once. That ends when a trial
+// succeeds, or when it becomes the leader nevertheless.
 func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
 	const noRequirement = ""
 	for _, becomesLeader := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			var z readyzHandler
-			z.synchronized.Store(true)
-			z.replacement.leaderAddress = func() string { return "leader" }
-			if z.check(noRequirement) == nil {
+			var readyz readyzHandler
+			readyz.synchronized.Store(true)
+			readyz.replacement.leaderAddress = func() string { return "leader" }
+			whyUnready := func() error { return readyz.check(noRequirement) }
+			leaseDelay := readyz.extraLeaseDelay
+			if whyUnready() == nil {
 				t.Error("the replica is ready before its first trial")
 			}
 
@@ -80,24 +88,25 @@ func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
 				}
 				return errors.New("denied")
 			}
-			go z.replacement.run(t.Context(), leads.Load, try, func(error) { reports.Add(1) })
+			go readyz.replacement.run(t.Context(), leads.Load, try, func(error) { reports.Add(1) })
 			time.Sleep(time.Hour)
-			holdsBack := z.check(noRequirement) != nil && z.hesitate() != 0
+			holdsBack := whyUnready() != nil && leaseDelay() != 0
 			if !holdsBack || reports.Load() != 1 {
-				t.Errorf("while it fails: %v, waits %s for the Lease, %d reports", z.check(noRequirement), z.hesitate(), reports.Load())
+				t.Errorf("while it fails: %v, waits %s for the Lease, %d reports", whyUnready(), leaseDelay(), reports.Load())
 			}
 
 			leads.Store(becomesLeader)
 			works.Store(!becomesLeader)
 			time.Sleep(time.Minute)
-			if z.check(noRequirement) != nil || z.hesitate() != 0 {
-				t.Errorf("afterwards: %v, waits %s for the Lease", z.check(noRequirement), z.hesitate())
+			if whyUnready() != nil || leaseDelay() != 0 {
+				t.Errorf("afterwards: %v, waits %s for the Lease", whyUnready(), leaseDelay())
 			}
 		})
 	}
 }
 
-// A provider that starts slowly refuses connections before its token is rejected.
+// A provider that starts slowly refuses connections before its token is rejected. Both errors are reported. The second one has
+// another text in each trial, so the reports end after maxReports, which is 3.
 func TestAReplacementReportsAFewDifferentFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		check := replacementCheck{leaderAddress: func() string { return "leader" }}
@@ -120,11 +129,13 @@ func TestAReplacementReportsAFewDifferentFailures(t *testing.T) {
 	})
 }
 
+// An outage is no reason to stay unready. But after a failed trial, or behind a provider, what looks like an outage may hide rejected
+// credentials. Then it must last for outageConfirmation before the replica is ready.
 func TestOneUnclearTrialDoesNotReplaceTheLeader(t *testing.T) {
 	denied := errors.New("denied")
 	for name, c := range map[string]struct {
-		results              []error // the last one is repeated
-		isReadySoon, isReady bool
+		results              []error // of successive trials; nil is a success, and the last one is repeated
+		isReadySoon, isReady bool    // before outageConfirmation has passed, and long after it
 	}{
 		"a timeout between rejections": {
 			results:     []error{denied, denied, errServiceOutage, denied},
@@ -163,17 +174,18 @@ func TestOneUnclearTrialDoesNotReplaceTheLeader(t *testing.T) {
 	}
 }
 
+// A view of the leader only counts as working if it can be read, and the leader's external-dns has synchronized.
 func TestAReplacementReadsTheViewsOfTheLeader(t *testing.T) {
-	z := &readyzHandler{
+	readyz := &readyzHandler{
 		ready:    func() ([]string, error) { return nil, nil },
 		readable: func() map[string]bool { return map[string]bool{"public": true, "internal": false} },
 	}
-	leader := httptest.NewServer(z)
+	leader := httptest.NewServer(readyz)
 	defer leader.Close()
-	for synchronized, public := range map[bool]viewState{true: viewWorks, false: viewFails} {
-		z.synchronized.Store(synchronized)
+	for synchronized, wantPublic := range map[bool]viewState{true: viewWorks, false: viewFails} {
+		readyz.synchronized.Store(synchronized)
 		got := viewsOfLeader(t.Context(), leader.Listener.Addr().String()+"/replicas/x")
-		if !maps.Equal(got, map[string]viewState{"public": public, "internal": viewFails}) {
+		if !maps.Equal(got, map[string]viewState{"public": wantPublic, "internal": viewFails}) {
 			t.Errorf("synchronized %t: %v", synchronized, got)
 		}
 	}

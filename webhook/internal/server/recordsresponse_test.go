@@ -57,6 +57,7 @@ func TestResponseIsReused(t *testing.T) {
 			t.Errorf("labelled %t: the same records were encoded again", labelled)
 		}
 
+		// A response that was encoded in advance is not sent if the records change afterwards.
 		response.prepare(p.LastLabelled())
 		name := fmt.Sprintf("new%d.example.org", i)
 		add(name, "A", "192.0.2.2")
@@ -64,6 +65,7 @@ func TestResponseIsReused(t *testing.T) {
 			t.Errorf("labelled %t: the new record is missing in %s", labelled, changed)
 		}
 
+		// Without a change, it is sent. The cache is emptied first, so that the buffer can only come from prepare.
 		response.encoded.Store(nil)
 		response.prepare(p.LastLabelled())
 		if prepared := response.encoded.Load().body; !isSameBuffer(get(labelled), prepared) {

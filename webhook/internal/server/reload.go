@@ -80,6 +80,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	}
 
 	// Nothing can fail from here on.
+	// The watcher must keep the fields of objects that the new rules read, and those that earlier rules have read.
 	edits := cmp.Or(s.Current().Provider(), p).Edits() // there is no current provider before the first configuration
 	s.keepFields(f, rules, edits.Rules)
 	s.logLevel.Set(f.Log.SlogLevel())
@@ -186,7 +187,7 @@ func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *
 	if f.Server.IdleWait > f.Server.MaxWait && !f.WatchesAllSources() {
 		s.log.Info("server.idleWait has no effect, because externalDNSFilters.sources is not set, or has a source that is not watched")
 	}
-	for _, doubt := range f.Policy().Doubts() {
-		s.log.Warn("a setting is probably a mistake", "error", doubt)
+	for _, warning := range f.Policy().Doubts() {
+		s.log.Warn("a setting is probably a mistake", "error", warning)
 	}
 }

@@ -24,9 +24,11 @@ func TestUnusedBackendIsClosedAfterLastCall(t *testing.T) {
 	s := &Server{log: slog.New(slog.DiscardHandler)}
 	b := &closeCounter{}
 	backends := []backendkind.Opened{{Backend: b}}
+	// Two reloads replace one configuration each. Its channel is closed when its calls have ended.
 	firstIdle, secondIdle := make(chan struct{}), make(chan struct{})
-	s.retire(firstIdle, nil, backends)
-	s.retire(secondIdle, backends, nil)
+	var none []backendkind.Opened
+	s.retire(firstIdle, none, backends)  // the first reload keeps the backend
+	s.retire(secondIdle, backends, none) // the second one drops it
 
 	close(secondIdle)
 	select {

@@ -67,14 +67,14 @@ type Server struct {
 	stopReadyServices context.CancelFunc // nil without readyServices
 	zoneSource        *follow.Source     // nil until a configuration takes zones from DNSZones
 	restored          savedState         // the state from before a restart
-	kept              keptFields
+	kept              keptFields         // the fields of objects that the watcher keeps in memory
 	backends          []backendkind.Opened
 	retired           <-chan struct{} // closed when the unused backends of all previous configurations have been closed
 }
 
 // Run serves external-dns until ctx ends. content is the configuration file that f was read from. Later changes of the file are applied.
 func Run(ctx context.Context, in *commandline.Invocation, f *config.File, content []byte, stderr io.Writer) error {
-	go program.Frugal(ctx, defaultMemoryLimit)
+	go program.Frugal(ctx, defaultMemoryLimit) // tunes the garbage collector to the memory limit
 	level := new(slog.LevelVar)
 	level.Set(f.Log.SlogLevel())
 	log := program.Logger(stderr, f.Log.Format, level)
@@ -164,7 +164,7 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 	defer stop()
 
 	diagnosis := newDiagnosisHandler(ctx, s)
-	ownPages := diagnosis.beside(page.Handler(s.PageSource, s.invocation.ProgramVersion))
+	ownPages := diagnosis.withPages(page.Handler(s.PageSource, s.invocation.ProgramVersion))
 	pages := s.leadership.leaderPages(ownPages)
 	protocol := diagnosis.observe(s.protocolHandler(ctx, f.Server, password))
 	return l.serve(ctx, protocol, operationsHandler(s.registry, &s.readyz), pages)
@@ -229,13 +229,14 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 	provider := leaderOnly{s}
 	records := &recordsResponse{records: provider.Labelled}
 	options := extdns.Options{
-		User:            settings.BasicAuth.Username,
-		Password:        password,
-		Observe:         s.metrics.Request,
-		Told:            alreadyLogged,
-		Records:         records.withOwnershipRecords,
-		Labelled:        records.withLabels,
-		AdjustParts:     provider.AdjustParts,
+		User:        settings.BasicAuth.Username,
+		Password:    password,
+		Observe:     s.metrics.Request,
+		Told:        alreadyLogged,
+		Records:     records.withOwnershipRecords,
+		Labelled:    records.withLabels,
+		AdjustParts: provider.AdjustParts,
+		// If a request can wait for longer than MaxWait, the time for working on it only begins after the wait.
 		BudgetAfterWait: max(settings.StandbyWait, settings.IdleWait) > settings.MaxWait,
 	}
 	if settings.MaxWait > 0 && s.watcher != nil {
@@ -269,6 +270,7 @@ func (s *Server) newProvider(
 		return nil, err
 	}
 
+	// ifTargetsOf makes the addresses of a target unknown to this provider once a reload has changed that target.
 	c := view.Config{
 		Policy:         rules,
 		Found:          found,
@@ -298,13 +300,13 @@ func (s *Server) newProvider(
 		})
 	}
 
-	if s.copies != nil {
-		c.Thorough = true
-		if s.copies.OfCluster {
+	if s.copies != nil { // a command such as plan, which only changes copies of the zones
+		c.Thorough = true // always search for outdated records that external-dns does not own, even if that takes long
+		if hasRealCluster := s.copies.OfCluster; hasRealCluster {
 			c.Cluster = s.ClusterID
 		}
 		if !s.copies.Delays {
-			c.DeleteAfter = 0
+			c.DeleteAfter = 0 // show the final result at once
 		}
 	} else {
 		c.DryRun = f.DryRun
@@ -320,7 +322,7 @@ func (s *Server) newProvider(
 	if f.Failover {
 		c.Moves = ifTargetsOf(s, f, s.addressMoves)
 	}
-	if f.Policy().Readies() {
+	if needsReadyEndpoints := f.Policy().Readies(); needsReadyEndpoints {
 		c.Ready = s.endpointHealth
 		c.ReadyUnknown = s.endpointsUnknown
 	}
@@ -346,7 +348,8 @@ func (s *Server) Close() {
 	if s.retired != nil { // nil if no configuration was ever applied
 		<-s.retired
 	}
-	backendkind.Close(s.backends, nil, s.log)
+	var keepNone []backendkind.Opened
+	backendkind.Close(s.backends, keepNone, s.log)
 }
 
 const serverCheckInterval = 3 * time.Second
