@@ -28,7 +28,7 @@ func (in *Internet) Find(ctx context.Context, zone string) (*Delegation, error) 
 
 	d := &Delegation{Parent: parent.String()}
 	child := parent.referral(response)
-	if child.zone != dns.Fqdn(zone) {
+	if isDelegated := child.zone == dns.Fqdn(zone); !isDelegated {
 		d.ParentServers = in.withAddresses(ctx, parent.servers)
 		return d, nil
 	}
@@ -38,7 +38,9 @@ func (in *Internet) Find(ctx context.Context, zone string) (*Delegation, error) 
 	if err != nil {
 		return nil, fmt.Errorf("the DS records: %w", err)
 	}
-	if response.Rcode == dns.RcodeNameError { // a server with both zones answers this query from the parent
+	// A server with both zones returns the NS records even without a delegation. But it answers the DS query from the parent zone, so
+	// NXDOMAIN shows that the delegation is missing.
+	if response.Rcode == dns.RcodeNameError {
 		d.ParentServers = in.withAddresses(ctx, parent.servers)
 		return d, nil
 	}
