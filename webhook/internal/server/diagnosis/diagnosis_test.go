@@ -127,6 +127,7 @@ func seriesFor(rule string) (all []Series) {
 	return all
 }
 
+// If the metrics of an alert have values that make it fire, doctor prints a line with the alert's name and severity.
 func TestEachAlertOfTheChartIsALine(t *testing.T) {
 	chart, err := os.ReadFile("../../../../charts/webhook/alerts.yaml")
 	rules := strings.Split(string(chart), "- alert: ")[1:] // without the text before the first alert
@@ -135,6 +136,7 @@ func TestEachAlertOfTheChartIsALine(t *testing.T) {
 	}
 	for _, rule := range rules {
 		s := healthy()
+		// Some alerts are only reported while their problem lasts, so the state needs a current failure and blocked deletions.
 		s.addFailure("apply", 0)
 		s.Health.Stopped = []string{"too many"}
 		s.Metrics = append(seriesFor(rule), s.Metrics...)
