@@ -72,6 +72,8 @@ const (
 	ttl      = time.Minute
 )
 
+// An object is as healthy as its healthiest Service, and Up if it has none. A Service is Down as soon as it has no ready endpoint, and Up
+// once it has had one for a TTL.
 func TestServices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := &apiServer{events: make(chan string), disconnect: make(chan struct{}), slices: []string{
@@ -137,7 +139,7 @@ func TestServices(t *testing.T) {
 
 		api.unreachable.Store(true)
 		close(api.disconnect)
-		time.Sleep(10 * time.Second)
+		time.Sleep(10 * time.Second) // less than listwatch.Patience, for which the last state stays valid
 		expect("10 s without the API server", health.Up, "web")
 		time.Sleep(2 * time.Minute)
 		expect("2 min without the API server", health.Unknown, "web")
