@@ -92,7 +92,8 @@ func withWorkingSetup(t *testing.T, test func(ctx context.Context, t *testing.T,
 // apply applies a configuration. external-dns restarts with the webhook if its flags change.
 func (r *editRun) apply(ctx context.Context, f *config.File, how delivery) error {
 	if r.file == nil || !slices.Equal(flagsFor(f), flagsFor(r.file)) {
-		next, err := externaldns.New(ctx, flagsFor(f), "", r.sources.Config(), r.client)
+		const latestRelease = ""
+		next, err := externaldns.New(ctx, flagsFor(f), latestRelease, r.sources.Config(), r.client)
 		if err != nil {
 			return err
 		}
@@ -110,11 +111,12 @@ func (r *editRun) apply(ctx context.Context, f *config.File, how delivery) error
 	}
 	r.webhook = r.startWebhook(ctx, r.network, f, r.log)
 	synctest.Wait()
-	r.connect(func() http.Handler { return r.webhook.handler }, 0)
+	const noLatency = 0
+	r.connect(func() http.Handler { return r.webhook.handler }, noLatency)
 	return nil
 }
 
-// settle synchronizes until all delays of workingSetup have passed.
+// settle synchronizes until all delays of workingSetup have passed: deleteAfter (10s), keepAddresses (3m) and leaveOutAfter (5m).
 func (r *editRun) settle(ctx context.Context) {
 	r.synchronizeAfter(ctx, 5*time.Second, 5*time.Second, 70*time.Second, 5*time.Minute, 15*time.Second, 5*time.Second)
 }

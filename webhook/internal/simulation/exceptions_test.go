@@ -19,7 +19,11 @@ import (
 //   - actual is the settled state for the objects as they are.
 //   - wanted is the settled state if no address, Gateway, class or status were missing.
 //
-// r.now is the index of the current moment. The moments from r.lastProcessed to r.now are called recent.
+// r.now is the index of the current moment. The moments from r.lastProcessed to r.now are called recent: the webhook and
+// external-dns may still act on any of them. "Just" in the name of a predicate usually refers to these moments.
+//
+// The argument at is a name: a host on the DNS server of one view. An object is dropped if the rules of that view do not publish it. It is
+// excluded if the history marks it as Excluded, and keeps it out of DNS by the means in r.Exclusion, such as a label filter.
 
 // exception is a situation in which properties are not meant to hold for a name.
 type exception struct {
@@ -86,7 +90,8 @@ func (r *run) hasException(p property, at name) bool {
 	return slices.ContainsFunc(exceptions(), func(e exception) bool { return slices.Contains(e.properties, p) && e.applies(r, at) })
 }
 
-// withoutDroppedAddress limits an exception to the choice between objects that the view publishes.
+// withoutDroppedAddress limits an exception to the choice between objects that the view publishes. If the name has the
+// address of a dropped object, that is still a leak.
 func withoutDroppedAddress(applies func(*run, name) bool) func(*run, name) bool {
 	return func(r *run, at name) bool {
 		isOfDropped := func(value string) bool { return r.isOnlyOfDroppedObjects(at, value) }
@@ -127,8 +132,9 @@ func (m moment) lacksAddress(o object, host string) bool {
 	return !o.hasAddressOrGateway() || m.lost(o.Name) || slices.ContainsFunc(o.references(), isLost)
 }
 
-// lately reports whether something is true of a moment whose effects may last until now: it is recent, or has ended within this time.
-func (r *run) lately(within time.Duration, is func(moment) bool) bool {
+// inRecentMomentOrWithin reports whether something is true of a moment that is recent, or has ended within this time before the
+// first recent one began.
+func (r *run) inRecentMomentOrWithin(within time.Duration, is func(moment) bool) bool {
 	first := r.lastProcessed
 	for first > 0 && r.moments[r.lastProcessed].start-r.moments[first].start < within {
 		first--
@@ -137,13 +143,13 @@ func (r *run) lately(within time.Duration, is func(moment) bool) bool {
 }
 
 // inRecentMoment reports whether something is true of a moment that the webhook or external-dns may still treat as current.
-func (r *run) inRecentMoment(is func(moment) bool) bool { return r.lately(0, is) }
+func (r *run) inRecentMoment(is func(moment) bool) bool { return r.inRecentMomentOrWithin(0, is) }
 
 // isExplainedAs reports whether a running webhook gives a name a certain state.
 func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
 	return slices.ContainsFunc(r.replicas, func(webhook *replica) bool {
-		return is(webhook.explain(r.moments[len(r.moments)-1].config, at.server, at.host)) ||
-			is(webhook.explain(r.moments[r.now].config, at.server, at.host))
+		finalConfig, currentConfig := r.moments[len(r.moments)-1].config, r.moments[r.now].config
+		return is(webhook.explain(finalConfig, at.server, at.host)) || is(webhook.explain(currentConfig, at.server, at.host))
 	})
 }
 
@@ -197,7 +203,7 @@ func (m moment) hidesAddressOf(kind, objectName string) bool {
 // isUntraceable reports whether nothing connects a record with its object: the name comes from a template, external-dns does not report the
 // object, and no ownership record names it.
 func (r *run) isUntraceable(at name) bool {
-	hasMoved := func(o object) bool {
+	hasChangedNamespace := func(o object) bool {
 		return slices.ContainsFunc(r.moments[:r.now], func(earlier moment) bool {
 			return slices.ContainsFunc(earlier.requesting(at.host), func(old object) bool { return old.Namespace != o.Namespace })
 		})
@@ -207,7 +213,7 @@ func (r *run) isUntraceable(at name) bool {
 			if !o.Templated || !m.lacksAddress(o, at.host) {
 				return false
 			}
-			return r.Installation.NoRegistry || hasMoved(o)
+			return r.Installation.NoRegistry || hasChangedNamespace(o)
 		})
 	})
 }
@@ -226,8 +232,8 @@ func (r *run) hasJustMovedWhileRefused(at name) bool {
 	if changed == nil || !changed.isRefusedByService() {
 		return false
 	}
-	hadOthers := func(o object) bool { return o.Name == changed.Name && !slices.Equal(o.Addresses, changed.Addresses) }
-	return slices.ContainsFunc(r.moments[r.now-1].requesting(at.host), hadOthers)
+	hadOtherAddresses := func(o object) bool { return o.Name == changed.Name && !slices.Equal(o.Addresses, changed.Addresses) }
+	return slices.ContainsFunc(r.moments[r.now-1].requesting(at.host), hadOtherAddresses)
 }
 
 // hasJustChangedPods reports whether the pods of a name have changed within server.maxWait. The webhook does not watch them.
@@ -277,10 +283,10 @@ func (r *run) getsNoDefaultTarget(at name) bool {
 
 // mayBeUnmanaged reports whether nothing shows that a record which external-dns does not delete is one of its own.
 func (r *run) mayBeUnmanaged(at name) bool {
-	forgets := func(m moment) bool {
+	mayEraseMemory := func(m moment) bool {
 		return m.Restart || m.Reload != nil || m.Restore != nil || m.has(apiDown, serverDown)
 	}
-	return r.Installation.NoRegistry && r.isKeptByPolicy(at) && slices.ContainsFunc(r.momentsSoFar(), forgets)
+	return r.Installation.NoRegistry && r.isKeptByPolicy(at) && slices.ContainsFunc(r.momentsSoFar(), mayEraseMemory)
 }
 
 func (r *run) isBlocked(at name) bool {
@@ -377,7 +383,10 @@ func (r *run) areRecentAddressesOf(source string, published records) bool {
 
 // lostForLong reports whether an address has been lost for longer than rails.keepAddresses.
 func (r *run) lostForLong(at name) bool {
-	isLost := func(m moment) bool { return m.actual != m.wanted && !m.actual.records[at].hasAddress() }
+	isLost := func(m moment) bool {
+		isSomethingMissing := m.actual != m.wanted
+		return isSomethingMissing && !m.actual.records[at].hasAddress()
+	}
 	indexInRecent := slices.IndexFunc(r.recentMoments(), isLost)
 	if indexInRecent < 0 {
 		return false
@@ -394,6 +403,7 @@ func (r *run) lostForLong(at name) bool {
 
 // mayBeJustFiltered reports whether external-dns filters objects, and an object of a name has changed its labels, annotations
 // or class in about the last minute.
+// For that minute, the webhook keeps the record, because another external-dns may request it.
 func (r *run) mayBeJustFiltered(at name) bool {
 	in := r.Installation
 	hasFilter := in.LabelFilter != "" || in.AnnotationFilter != "" || strings.Join(in.IngressClasses, "") != ""
@@ -424,8 +434,7 @@ func (r *run) contests(m moment, host string) bool {
 	isIgnored := r.Exclusion == byRefusal || isByKnownFilter
 	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && isIgnored })
 	return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
-		hasPod := o.Kind == "pod" || all[0].Kind == "pod" // external-dns reports pods without a namespace
-		isOnlyOneAPod := hasPod && o.Kind != all[0].Kind
+		isOnlyOneAPod := (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
 		return o.Namespace != all[0].Namespace || isOnlyOneAPod
 	})
 }
@@ -472,6 +481,7 @@ func (r *run) isRestoredAgain(at name) bool {
 }
 
 // hasUnknownFilter reports whether a name has an object that external-dns filters out, and the configuration does not say so.
+// Such a filter is unknown to the webhook: externalDNSFilters lacks it.
 func (r *run) hasUnknownFilter(at name) bool {
 	return r.Installation.FiltersUnknown && r.Exclusion == byLabelFilter && r.hasExcludedObject(at)
 }
@@ -595,7 +605,7 @@ func (r *run) hasAliasConflict(at name) bool {
 
 // hasSeveralCNAMEs reports whether the kept objects of a name request different CNAMEs. It then stays with the one that has it.
 func (r *run) hasSeveralCNAMEs(at name) bool {
-	hasRivals := func(s *settled) bool {
+	hasCompetingCNAMEs := func(s *settled) bool {
 		isCNAME := slices.ContainsFunc(s.records[at], func(record backend.RRset) bool { return record.Type == "CNAME" })
 		why := s.states[at].Why
 		all := moment{world: s.world}.requesting(at.host)
@@ -604,7 +614,7 @@ func (r *run) hasSeveralCNAMEs(at name) bool {
 		isConflict := strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted")
 		return isCNAME && (losesSetIDs || isConflict)
 	}
-	return r.inRecentMoment(func(m moment) bool { return hasRivals(m.actual) || hasRivals(m.wanted) })
+	return r.inRecentMoment(func(m moment) bool { return hasCompetingCNAMEs(m.actual) || hasCompetingCNAMEs(m.wanted) })
 }
 
 func (r *run) hasMixedSetIDs(at name) bool {
@@ -618,10 +628,11 @@ func (h *history) mixesSetIDs(w world, host string) bool {
 }
 
 // hasUnreadableObjects reports whether an object of an unreadable kind requests a name, whose records are labeled with another object.
+// Without the permission to read a kind, the webhook only knows the one object in external-dns's label.
 func (r *run) hasUnreadableObjects(at name) bool {
 	return r.inRecentMoment(func(m moment) bool {
 		unreadable := func(o object) bool {
-			hasUnreadableGateways := isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
+			hasUnreadableGateways := isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}] // "parent" is the kind of their Gateways
 			return m.faults[fault{forbidden, o.Kind}] || hasUnreadableGateways
 		}
 		all := m.requesting(at.host)
@@ -673,8 +684,8 @@ func (r *run) faultLastsSince(first int, kinds ...faultKind) bool {
 
 // hasSameObjects reports whether the objects of a host and their addresses are the same at two moments.
 func (m moment) hasSameObjects(other moment, host string) bool {
-	isSameFault := maps.Equal(m.actual.faults, other.actual.faults)
-	return isSameFault && reflect.DeepEqual(m.requesting(host), other.requesting(host)) && reflect.DeepEqual(m.addresses, other.addresses)
+	hasSameFaults := maps.Equal(m.actual.faults, other.actual.faults)
+	return hasSameFaults && reflect.DeepEqual(m.requesting(host), other.requesting(host)) && reflect.DeepEqual(m.addresses, other.addresses)
 }
 
 // reloadedWithFormerObjects reports whether a reload happened during an API server outage in which the objects of a name had changed, or
@@ -709,7 +720,7 @@ func (r *run) reloadedDuring(at name, kind faultKind) bool {
 // hasUnreadyObjects reports whether one of several objects of a name was not ready. Until the delays end, any other object
 // can have the name.
 func (r *run) hasUnreadyObjects(at name) bool {
-	return r.lately(time.Minute, func(m moment) bool {
+	return r.inRecentMomentOrWithin(time.Minute, func(m moment) bool {
 		all := m.requesting(at.host)
 		return r.checksReadiness(m) && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return o.Unready })
 	})
@@ -727,7 +738,8 @@ func (r *run) emptiesZones(at name) bool {
 // isLeftInParentZone reports whether a name is an ownership record of the child zone's name, and the parent zone has rejected updates.
 func (r *run) isLeftInParentZone(at name) bool {
 	const anyType = ""
-	isOfChildZone := zoneOf(at.server, at.host) == parentZone && r.registry.Notes(at.host, childZone, anyType)
+	isOwnershipNameOf := r.registry.Notes
+	isOfChildZone := zoneOf(at.server, at.host) == parentZone && isOwnershipNameOf(at.host, childZone, anyType)
 	parentRejects := func(m moment) bool { return m.faults[fault{updatesRejected, "zone " + parentZone}] }
 	return isOfChildZone && slices.ContainsFunc(r.momentsSoFar(), parentRejects)
 }

@@ -23,8 +23,8 @@ type fleet struct {
 	started time.Time
 
 	mu           sync.Mutex
-	step         int
-	stored       map[name]storedName
+	step         int                    // the number of the current step, for messages
+	stored       map[name]storedName    // each name as it was after its last change
 	presentSince map[presence]time.Time // since when each server has had records of each cluster
 	changedAt    time.Time              // when a name was last changed
 	failures     []violation
@@ -85,7 +85,8 @@ type writer struct {
 	hasRead   [fleetServers]records // the zones at the start of takeover
 }
 
-// networkOf returns a network in which each change of a zone is checked as one of this writer.
+// networkOf returns a network through which a writer reaches the fleet's zones. After each write, it checks whether that writer
+// was allowed to change the names that differ.
 func (f *fleet) networkOf(w writer) *network {
 	return f.zones.withSameZones(func(server int, _, zone records) {
 		f.mu.Lock()
@@ -116,6 +117,7 @@ func (f *fleet) execute(ctx context.Context, t *testing.T, step fleetStep) {
 	f.log.Info("STEP", "step", compact(step))
 
 	s := f.spoke(step.In)
+	// The cluster stops first, so that it does not publish what the rest of the step changes.
 	if step.Stop || step.Rebuild {
 		s.enter(ctx, s.state().after(fleetStep{Stop: true}))
 	}

@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// In this file, a spoke is a cluster, and a name is a host on the DNS server of one of the two views. The host challenge is
+// _acme-challenge.www, which belongs to the owners of the host www.
+
 // isTaken reports whether a cluster must not begin to publish a name, because another one has it.
 func (f *fleet) isTaken(at name, s *spoke, wantsToShare bool) bool {
 	if stored := f.stored[at]; stored.hasOwner() {

@@ -8,6 +8,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// This file simulates two clusters with the same owner ID: a rebuilt cluster and its predecessor, or a cluster and its copy. Only their
+// identities differ, by which a webhook distinguishes its own heartbeat in the zone from that of the other cluster.
+
 // heartbeatsOf returns the TXT records that the setting heartbeat has written for a cluster's owner ID.
 func (f *fleet) heartbeatsOf(s *spoke, server int) records {
 	return slices.DeleteFunc(f.zones.servers[server].records(), func(r backend.RRset) bool {
@@ -26,7 +29,8 @@ func (f *fleet) rebuild(s *spoke) {
 	}
 }
 
-// hasFormerHeartbeat reports whether the cluster may have had to treat its records as those of another one with the same owner ID.
+// hasFormerHeartbeat reports whether a server had a heartbeat of the cluster's predecessor when the cluster was rebuilt. The webhook may
+// then have treated its records there as those of another cluster.
 func (s *spoke) hasFormerHeartbeat(server int) bool { return len(s.formerHeartbeats[server]) > 0 }
 
 // deleteFormerHeartbeats does what the webhook of a rebuilt cluster advises, so that a history need not wait for an hour.
@@ -39,7 +43,8 @@ func (f *fleet) deleteFormerHeartbeats(s *spoke) {
 }
 
 // runCopy runs a cluster with the owner ID of a working one, for longer than all delays of a deletion. It has no objects, and its changes
-// are checked as those of any other cluster. Only a heartbeat protects the first cluster, so nothing happens without one.
+// are checked as those of any other cluster. Only a heartbeat keeps the copy from deleting the original's records, so no copy is started
+// without one.
 func (f *fleet) runCopy(ctx context.Context, original *spoke) {
 	if !original.state().works() {
 		return

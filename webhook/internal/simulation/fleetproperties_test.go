@@ -13,7 +13,8 @@ const (
 	converges       property = "the clusters converge"
 )
 
-// nameChange is one write of a name.
+// nameChange is one write of a name, by the webhook of a cluster (a spoke) or by the command takeover. In before and after, parts has
+// the stored records of each cluster, and answer is what clients get. A cluster is silent while it writes no heartbeats.
 type nameChange struct {
 	by            writer
 	at            name
@@ -58,8 +59,8 @@ func (f *fleet) takesNameOfOther(c nameChange) bool {
 	if !beginsToPublish || isTakeover {
 		return false
 	}
-	mayBeUnaware := f.mayMissOthers(s) || f.reliesOnHost(s, c.at)
-	if mayBeUnaware && !c.before.hasOwner() {
+	mayBeUnawareOfOthers := f.mayMissOthers(s) || f.reliesOnHost(s, c.at)
+	if mayBeUnawareOfOthers && !c.before.hasOwner() {
 		return false
 	}
 	wantsToShare := s.ever(s.recentStates(), c.at, request.shares)

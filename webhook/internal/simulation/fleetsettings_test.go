@@ -20,7 +20,8 @@ const (
 	fleetInterval                = 10 * time.Second // external-dns's --interval
 )
 
-// historyOf returns the settings of one cluster in the form that type cluster needs.
+// historyOf returns a history without steps that only carries the settings of one spoke, so that the fleet can reuse the simulation
+// of a single cluster.
 func (c fleetSettings) historyOf(s spokeSettings) *history {
 	in := installation{
 		Sources: []string{"ingress"}, Owner: s.Name, TXTPrefix: c.TXTPrefix, WildcardReplacement: "any",
@@ -33,6 +34,7 @@ func (c fleetSettings) historyOf(s spokeSettings) *history {
 	return &history{Installation: in}
 }
 
+// inRule converts a priority, "true", "false" or "" to the setting share of a rule, which is nil if the name is not shared.
 func (s sharing) inRule() *policy.Share {
 	if priority, err := strconv.Atoi(string(s)); err == nil {
 		return &policy.Share{Mode: policy.ShareFirst, Priority: priority}
@@ -111,6 +113,7 @@ type request struct {
 func (r request) exists() bool { return r.values != nil }
 func (r request) shares() bool { return r.share != nil }
 
+// requestIn returns what the cluster, in the given state, requests for a host name on one DNS server.
 func (s *spoke) requestIn(state spokeState, at name) request {
 	i := slices.IndexFunc(state.apps, func(a app) bool { return a.Host == at.host })
 	// The internal view drops the class onlyPublic, and the public view drops apps without a class.

@@ -11,6 +11,10 @@ import (
 
 // The histories in this file contain no expected records. simulate runs each one, and checks the properties that must hold in every
 // history, for example that a wanted name never vanishes. docs/design/simulation.md lists them.
+//
+// Every history has the Gateways inner, with a private address, and outer, with a public one. The subject of the fault addressLost is
+// an object ("o1"), a Gateway ("outer"), or a Route that one Gateway no longer accepts ("o1/outer"). The exclusion byAddressRule drops
+// the objects with an address like 10.66.0.2.
 
 const (
 	www    = "www.example.org"
@@ -71,7 +75,7 @@ func (o object) excluded() object {
 	return o
 }
 
-// withView adds a second view, and returns the history.
+// withView adds a second view on DNS server 1, and returns the history.
 func (h *history) withView(name string, rules ...policy.Rule) *history {
 	h.Config.Views = append(h.Config.Views, viewSettings{Name: name, Server: 1, TTL: 10 * time.Second, Rules: rules})
 	return h
@@ -437,7 +441,7 @@ func objectHistories() map[string]*history {
 // exposureHistories returns regression cases with views that restrict their addresses, or with rules that match by Gateway.
 func exposureHistories() map[string]*history {
 	onlyPublic := func(c *configuration) { c.Views[0].Addresses = policy.Addresses{"public"} }
-	public := func(h *history) { onlyPublic(&h.Config) }
+	startsOnlyPublic := func(h *history) { onlyPublic(&h.Config) }
 	route := wwwWithoutAddress("o1").ofKind("httproute")
 	route.Gateways = []string{"inner", "outer"}
 	loseAddress := func(subject string) step { return step{Begin: &fault{addressLost, subject}, Wait: time.Minute} }
@@ -477,7 +481,7 @@ func exposureHistories() map[string]*history {
 			then(loseAddress("o1/outer")),
 
 		"a name stays if only external-dns has read that its public Gateway rejects the route": withoutRules().
-			where(public).
+			where(startsOnlyPublic).
 			where(func(h *history) {
 				h.Installation.Latency = 900 * time.Millisecond
 				h.Installation.MaxWait = 10 * time.Second
@@ -487,7 +491,7 @@ func exposureHistories() map[string]*history {
 			then(step{Wait: 50 * time.Second}, step{Begin: &fault{addressLost, "o1/outer"}, Wait: time.Millisecond}),
 
 		"a name stays while its public Gateway rejects a route that cannot be read": withoutRules().
-			where(public).
+			where(startsOnlyPublic).
 			withSources("gateway-httproute").
 			withObjects(route).
 			then(begin(forbidden, "httproute"), loseAddress("o1/outer")),
@@ -502,18 +506,18 @@ func exposureHistories() map[string]*history {
 			then(loseAddress("o1/inner")),
 
 		"a name stays while its public Gateway has no address": withoutRules().
-			where(public).
+			where(startsOnlyPublic).
 			withSources("gateway-httproute").
 			withObjects(route).
 			then(loseAddress("outer")),
 
 		"a name stays while its public object has no address": withoutRules().
-			where(public).
+			where(startsOnlyPublic).
 			withObjects(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).
 			then(loseAddress("o1")),
 
 		"a name stays while its public router has no target": withoutRules().
-			where(public).
+			where(startsOnlyPublic).
 			withSources("traefik-proxy").
 			withObjects(ingress("o1", www, "198.51.100.1").ofKind("ingressroute"), ingress("o2", www, "10.1.0.2").ofKind("ingressroute")).
 			then(loseAddress("o1")),
@@ -528,7 +532,9 @@ func exposureHistories() map[string]*history {
 // Random histories rarely produce some of these cases, so make test runs the smallest history for each.
 func TestRegressionHistoriesKeepAllProperties(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	groups := []map[string]*history{viewHistories(), objectHistories(), exposureHistories(), unknownHistories(), excludedHistories()}
+	groups := []map[string]*history{
+		viewHistories(), objectHistories(), exposureHistories(), missingInformationHistories(), excludedHistories(),
+	}
 	for _, all := range groups {
 		for name, h := range all {
 			t.Run(name, func(t *testing.T) {

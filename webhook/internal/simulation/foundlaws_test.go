@@ -9,6 +9,12 @@ import (
 
 // TestRegressionHistoriesKeepAllProperties runs the histories in this file. They contain no expected records: each name says what
 // must be true, and the properties in docs/design/simulation.md check it.
+//
+// A history has rules, further settings (where), initial objects named o1, o2 and so on (withObjects), and steps (then). A step that
+// begins a fault names its subject: an object, a Gateway or a kind. All faults end after the last step. The histories share these fixtures:
+//   - The Gateways infra/outer (198.51.100.101) and infra/inner (10.2.0.101), whose classes are outer and inner. Both serve HTTP on two
+//     listeners: "HTTP", which the histories treat as public, and "office".
+//   - An object that is marked with excluded() is dropped by the history's Exclusion. byAddressRule drops addresses in 10.66.0.0/16.
 
 func routeOn(gateways ...string) object {
 	return object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: gateways}
@@ -45,7 +51,8 @@ func missingGatewayHistories() map[string]*history {
 		"gatewayLabelFilter": {GatewayLabelFilter: "gateway=outer"},
 		"targetCIDRs":        {TargetCIDRs: []string{"198.51.100.0/24"}},
 	} {
-		for _, f := range []fault{{objectMissing, "outer"}, {addressLost, "outer"}, {addressLost, "o1/outer"}} {
+		rejectsRoute := fault{addressLost, "o1/outer"}
+		for _, f := range []fault{{objectMissing, "outer"}, {addressLost, "outer"}, rejectsRoute} {
 			route := routeOn("inner", "outer")
 			missing := forAMinute(step{Begin: &f})
 			all[field+" keeps a name while "+f.String()] = onlyPublishing(m).withObjects(route).then(missing)
@@ -56,13 +63,15 @@ func missingGatewayHistories() map[string]*history {
 	return all
 }
 
-// unknownHistories returns regression cases in which something is missing, or a replacement is not written.
-func unknownHistories() map[string]*history {
+// missingInformationHistories returns regression cases in which something is missing, or a replacement is not written.
+func missingInformationHistories() map[string]*history {
 	public := ingress("o1", www, "198.51.100.1")
 	weighted := public.annotated("set-identifier", "blue")
 	weighted.Annotations[prefix+"webhook-weight"] = refusedWeight
 	nodePort := wwwWithoutAddress("o2").ofKind("service")
 	nodePort.NodePort = true
+	const gatewayKind = "parent"                                           // the kind "gateway" is that of Istio
+	publicListeners := policy.Match{Gateways: []string{"infra/outer/*t*"}} // http, tls and tcp, but not office
 	all := missingGatewayHistories()
 	maps.Copy(all, map[string]*history{
 		"a record stays if its weighted form is refused": withoutRules().
@@ -71,7 +80,7 @@ func unknownHistories() map[string]*history {
 			withObjects(public).
 			then(forAMinute(step{Put: &weighted})),
 
-		"a name stays while its route moves between public listeners": onlyPublishing(policy.Match{Gateways: []string{"infra/outer/*t*"}}).
+		"a name stays while its route moves between public listeners": onlyPublishing(publicListeners).
 			withObjects(routeOn("outer")).
 			then(begin(statusLags, ""), forAMinute(step{Put: new(routeOn("outer").onListener("HTTP"))})),
 
@@ -84,7 +93,7 @@ func unknownHistories() map[string]*history {
 			withSources("gateway-httproute").
 			where(deletesSoon).
 			withObjects(routeOn("outer")).
-			then(begin(addressLost, "outer"), begin(forbidden, "parent"), step{Restart: true, Wait: 5 * time.Minute}),
+			then(begin(addressLost, "outer"), begin(forbidden, gatewayKind), step{Restart: true, Wait: 5 * time.Minute}),
 
 		"a kept IPv6 address stays if the view does not allow the target": withRules(
 			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepIPv6: true},
@@ -136,10 +145,20 @@ func excludedHistories() map[string]*history {
 	becomesInternal := forAMinute(step{Put: &internal})
 	innerToHub := policy.Rule{Match: policy.Match{Gateways: []string{"*/inner"}}, Action: policy.Rewrite, Target: "hub", TTL: time.Minute}
 	dropOffice := policy.Rule{Match: policy.Match{Gateways: []string{"*/*/office"}}, Action: policy.Drop}
-	forcesDefault := func(h *history) {
+	forcesDefaultTarget := func(h *history) {
 		h.Installation.DefaultTarget = "198.51.100.240"
 		h.Installation.ForceDefault = true
 		h.Exclusion = byLabelRule
+	}
+	hasTemplateAndNoDelay := func(h *history) {
+		h.Installation.Template = true
+		h.Objects[0].Templated = true
+		h.Config.Rails.DeleteAfter = 0
+		h.Config.Rails.MaxDeleteShare = 0.5
+	}
+	prefersServiceToCRDWithTXT := func(h *history) {
+		h.Config.Views[0].Prefer = []string{"service"}
+		h.Objects[1].Text = "v=spf1 -all"
 	}
 	renamed := ingress("o1", "shop."+parentZone, "lb1.example.net")
 	renamed.Class = internal.Class
@@ -186,7 +205,7 @@ func excludedHistories() map[string]*history {
 			then(forAMinute(begin(forbidden, "ingress"))),
 
 		"the default target of a dropped Service with a host name is not published for another one": withoutRules().
-			where(forcesDefault).
+			where(forcesDefaultTarget).
 			withSources("service").
 			withObjects(wwwWithoutAddress("o1").ofKind("service"), ingress("o2", www, "lb.example.net").ofKind("service").excluded()),
 
@@ -201,7 +220,7 @@ func excludedHistories() map[string]*history {
 
 		"a restored name is internal by now": withRules(dropInternal()).
 			withObjects(public).
-			then(becomesInternal, step{Restart: true}, step{Restore: &restore{Age: 2}, Wait: 2 * time.Minute}),
+			then(becomesInternal, step{Restart: true}, step{Restore: &restore{Age: 2}, Wait: 2 * time.Minute}), // the backup is two steps old
 
 		"a name with a record that upsert-only keeps is not called published": withoutRules().
 			where(func(h *history) { h.Installation.Policy = "upsert-only" }).
@@ -219,12 +238,7 @@ func excludedHistories() map[string]*history {
 		"a name from a template stays if its address returns during a synchronization": withoutRules().
 			withObjects(public).
 			where(deletesSoon).
-			where(func(h *history) {
-				h.Installation.Template = true
-				h.Objects[0].Templated = true
-				h.Config.Rails.DeleteAfter = 0
-				h.Config.Rails.MaxDeleteShare = 0.5
-			}).
+			where(hasTemplateAndNoDelay).
 			then(begin(addressLost, "o1"), beginExternalDNSLag(), step{End: &fault{addressLost, "o1"}}),
 
 		"a missing Gateway of Istio does not match a rule for one of its listeners": withRules(toHub()).
@@ -236,31 +250,20 @@ func excludedHistories() map[string]*history {
 		"an object that cannot be read is still preferred": withoutRules().
 			withSources("crd", "service").
 			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
-			where(func(h *history) {
-				h.Config.Views[0].Prefer = []string{"service"}
-				h.Objects[1].Text = "v=spf1 -all"
-			}).
+			where(prefersServiceToCRDWithTXT).
 			then(forAMinute(begin(forbidden, "service"))),
 
 		"a name is held while the rule of its preferred object is unknown": withRules(toHub()).
 			withSources("crd", "service").
 			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
-			where(func(h *history) {
-				h.Config.Views[0].Prefer = []string{"service"}
-				h.Objects[1].Text = "v=spf1 -all"
-			}).
+			where(prefersServiceToCRDWithTXT).
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.AnnotationFilter = "team!=red" }).
 			then(forAMinute(begin(forbidden, "service"))),
 
 		"a name from a template stays if its address is lost while the watch is interrupted": withoutRules().
 			withObjects(public).
 			where(deletesSoon).
-			where(func(h *history) {
-				h.Installation.Template = true
-				h.Objects[0].Templated = true
-				h.Config.Rails.DeleteAfter = 0
-				h.Config.Rails.MaxDeleteShare = 0.5
-			}).
+			where(hasTemplateAndNoDelay).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, begin(addressLost, "o1")),
 
 		"a name from a template follows its object without waiting for maxWait": withoutRules().
@@ -280,7 +283,7 @@ func excludedHistories() map[string]*history {
 				step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1"))}),
 
 		"the default target of a deleted object is not published for another one": withRules(dropInternal()).
-			where(forcesDefault).
+			where(forcesDefaultTarget).
 			withObjects(internal, wwwWithoutAddress("o2")).
 			then(beginExternalDNSLag(), step{Delete: "o1"}),
 
@@ -290,13 +293,13 @@ func excludedHistories() map[string]*history {
 			withObjects(public.excluded(), wwwWithoutAddress("o2").annotated("set-identifier", "public")),
 
 		"an object that its address excludes gets no default target while it cannot be read": withoutRules().
-			where(forcesDefault).
+			where(forcesDefaultTarget).
 			where(func(h *history) { h.Exclusion = byAddressRule }).
 			withObjects(ingress("o1", www, "10.66.0.1").excluded()).
 			then(forAMinute(begin(forbidden, "ingress"))),
 
 		"an object gets no default target for an excluded address that it gets while it cannot be read": withoutRules().
-			where(forcesDefault).
+			where(forcesDefaultTarget).
 			where(func(h *history) { h.Exclusion = byAddressRule }).
 			withObjects(wwwWithoutAddress("o1")).
 			then(forAMinute(begin(forbidden, "ingress")), step{Put: new(ingress("o1", www, "10.66.0.1").excluded()), Wait: time.Minute}),
@@ -344,11 +347,11 @@ func excludedHistories() map[string]*history {
 			then(beginExternalDNSLag(), step{Put: new(ingress("o1", www, "10.1.0.7"))}),
 
 		"a dropped object does not replace the default target": withoutRules().
-			where(forcesDefault).
+			where(forcesDefaultTarget).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 
 		"the default target of a dropped object is not published for one without an address": withoutRules().
-			where(forcesDefault).
+			where(forcesDefaultTarget).
 			withObjects(wwwWithoutAddress("o1"), ingress("o2", www, "10.1.0.2").excluded()),
 	}
 }

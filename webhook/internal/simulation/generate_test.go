@@ -80,6 +80,7 @@ func (g *generator) object() *object {
 		g.change(o)
 	}
 
+	// A rule for addresses can only exclude objects with their own address. Routes and Istio's objects get theirs from another object.
 	ownAddress := !isRoute(o.Kind) && !isIstio(o.Kind) && o.Kind != "route"
 	isExcludable := g.Exclusion != byAddressRule || ownAddress
 	o.Excluded = g.Exclusion != "" && o.Kind != "pod" && g.chance(40) && isExcludable

@@ -10,30 +10,39 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// The checks in this file compare a run with the settled states of its moments. A settled state is what a new webhook would publish in
-// empty zones: m.actual for the objects as they are, m.wanted if no address or Gateway were missing, and m.unrestricted if
-// names.allow were not set either.
+// The checks in this file compare a run with the settled states of its moments. A moment is the period between two steps of the run. A
+// settled state is what a new webhook would publish in empty zones, and each moment m has three:
+//   - m.actual, for the objects as they are.
+//   - m.wanted, if no address or Gateway were missing.
+//   - m.unrestricted, if names.allow were not set either.
+//
+// The variable at is always a host name on one of the DNS servers, and explained is what the running webhook reports about it.
 
-// wants reports whether a name must keep its address at a moment: the settled state has one, or the DNS service refuses its only object.
+// wants reports whether a name must keep its address at a moment. It must if the settled state has one. It also must if the DNS service
+// refuses the new address record of its only object: an empty zone then gets no address, but an existing one must not be deleted.
 func (m moment) wants(at name) bool {
 	requesters := m.requesting(at.host)
-	isRefused := len(requesters) == 1 && requesters[0].isRefusedByService() && requesters[0].hasAddressOrGateway()
+	isOnlyObjectRefused := len(requesters) == 1 && requesters[0].isRefusedByService() && requesters[0].hasAddressOrGateway()
 	state := m.wanted.states[at]
-	isAddressRefused := isRefused && state.State == view.Refused && isAddressRefusal(state.Why)
+	isAddressRefused := isOnlyObjectRefused && state.State == view.Refused && isAddressRefusal(state.Why)
 	return m.wanted.records[at].hasAddress() || isAddressRefused
 }
 
 func (o object) hasAddressOrGateway() bool { return len(o.Addresses) > 0 || len(o.Gateways) > 0 }
 
-// isOfFormerSibling reports whether the existing records of a name are those of another object than its only one, which is refused.
-// For example, they have the set identifier blue, and the object has only ever had green. Its record would not have replaced them.
+// isOfFormerSibling reports whether the only object of a name is refused, and the existing records were published for another object.
+// For example, they have the set identifier blue, and the refused object has only ever had green. So it is no reason to keep them.
 func (r *run) isOfFormerSibling(m moment, at name, existing records) bool {
 	requesters := m.requesting(at.host)
-	if len(requesters) != 1 || m.wanted.records[at].hasAddress() || len(requesters[0].setIDs()) == 0 {
+	if len(requesters) != 1 || m.wanted.records[at].hasAddress() {
+		return false
+	}
+	refused := requesters[0]
+	if len(refused.setIDs()) == 0 {
 		return false
 	}
 	mayBeItsOwn := func(record backend.RRset) bool {
-		hasSetID := func(o object) bool { return o.Name == requesters[0].Name && slices.Contains(o.setIDs(), record.SetID) }
+		hasSetID := func(o object) bool { return o.Name == refused.Name && slices.Contains(o.setIDs(), record.SetID) }
 		hadSetID := func(earlier moment) bool { return slices.ContainsFunc(earlier.objects, hasSetID) }
 		return record.SetID == "" || slices.ContainsFunc(r.momentsSoFar(), hadSetID)
 	}
@@ -53,7 +62,9 @@ func (r *run) checkUnknown() {
 			requesters := m.requesting(at.host)
 			isOneRoute := len(requesters) == 1 && isRoute(requesters[0].Kind)
 			isDropped := strings.HasPrefix(m.wanted.states[at].Decision, "drop by")
-			if isOneRoute && isDropped && m.actual.records[at].hasAddress() && !r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite) {
+			isPublishedAnyway := isOneRoute && isDropped && m.actual.records[at].hasAddress()
+			// Views that publish by targetCIDRs are exempt: which of their rules applies depends on the addresses that the route has now.
+			if isPublishedAnyway && !r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite) {
 				r.fail(nothingNew, "after step %d, %s on server %d gets %v, although it is dropped", i, at.host, at.server, m.actual.records[at])
 			}
 		}
@@ -94,8 +105,10 @@ func (r *run) checkExcluded(at name, explained view.Name) {
 	}
 }
 
-// mustWaitForExternalDNS reports whether external-dns is behind, and the webhook cannot decide about a name without it. Only
-// external-dns shows which addresses it publishes and, without externalDNSFilters, which set identifiers it reads.
+// mustWaitForExternalDNS reports whether external-dns is behind, and the webhook cannot decide about a name without it. That has two
+// possible causes:
+//   - A rule matches by address, and only external-dns shows which addresses it publishes.
+//   - The set identifier decides, and the webhook is not configured with the prefixes of the annotations that external-dns reads.
 func (r *run) mustWaitForExternalDNS(m moment, at name) bool {
 	if !m.has(externalDNSLags) {
 		return false
@@ -105,8 +118,8 @@ func (r *run) mustWaitForExternalDNS(m moment, at name) bool {
 	return needsSetID || r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite, policy.Drop)
 }
 
-// checkNamespace checks that an exclusive name is not denied to an object for which alone it was published, and that has not changed since.
-// The caller must hold mu.
+// checkNamespace checks that an object keeps an exclusive name. Once the name was published for this object alone, it must not be denied to
+// the object without a valid reason (see mayTakeNameFrom). The caller must hold mu.
 func (r *run) checkNamespace(at name, explained view.Name) {
 	if !r.Installation.deletes() || r.Installation.NoRegistry {
 		return

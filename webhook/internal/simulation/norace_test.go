@@ -2,4 +2,5 @@
 
 package simulation
 
+// defaultHistories is how many random histories are simulated, unless a flag sets the number.
 const defaultHistories = 400

@@ -31,6 +31,7 @@ const (
 	clusterScoped  = "" // the namespace of objects that have none
 )
 
+// isRoute is about the routes of the Gateway API, and isRouter about those of Traefik. The kind "route" is OpenShift's, and is neither.
 func isRoute(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "gateway-") }
 func isRouter(kind string) bool { return claim.Source(kind) == "traefik-proxy" }
 func isIstio(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "istio-") }

@@ -14,9 +14,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// The checks in this file compare a run with the settled states of its moments, of which there is one for each step. A settled state is
-// what a new webhook would publish in empty zones: m.actual for the objects as they are, and m.wanted if no address, Gateway, class or
-// status were missing.
+// A run executes the steps of a random history. A moment is the period from one step to the next, and r.now is the index of the current
+// moment. The checks in this file compare the zones with settled states: what a new webhook would publish in empty zones. Each moment has
+// two of them: actual for the objects as they are, and wanted if no address, Gateway, class or status were missing.
 
 // property is something that must be true in every history, apart from the exceptions. docs/design/simulation.md describes each one.
 type property string
@@ -81,6 +81,7 @@ func (r *run) checkChange(at name, before, after records) {
 // checkRemoval checks that a name has lost its address for a reason: its view forbids all its values, or it was recently not wanted.
 func (r *run) checkRemoval(at name, removed records) {
 	isAllowed := func(value string) bool { return r.moments[r.now].config.allows(at.server, value) }
+	// Records of a former sibling belong to another object than the one that requests the name now, so they may be removed, too.
 	isUnwanted := func(m moment) bool { return !m.wants(at) || r.isOfFormerSibling(m, at, removed) }
 	if slices.ContainsFunc(removed.values(), isAllowed) && !slices.ContainsFunc(r.recentMoments(), isUnwanted) {
 		r.violated(noGap, at, "has lost its records %v", removed)
@@ -102,14 +103,14 @@ func (r *run) checkNewValue(at name, value string) {
 	if mayPrecedeReload && r.moments[r.now-1].config.allows(at.server, value) {
 		return
 	}
-	r.fail(inAddresses, "after step %d, %s on server %d has got %s", r.now, at.host, at.server, value) // without exceptions
+	r.fail(inAddresses, "after step %d, %s on server %d has got %s", r.now, at.host, at.server, value) // unlike violated, allows no exception
 }
 
 // allows reports whether the view on a server allows a value. It only supports the values that occur in histories.
 func (c configuration) allows(server int, value string) bool {
 	i := slices.IndexFunc(c.Views, func(v viewSettings) bool { return v.Server == server })
 	addr, err := netip.ParseAddr(value)
-	if i < 0 || c.Views[i].Addresses == nil || err != nil {
+	if i < 0 || c.Views[i].Addresses == nil || err != nil { // no view, no restriction, or a host name
 		return true
 	}
 	return slices.ContainsFunc(c.Views[i].Addresses, func(allowed string) bool {
@@ -250,15 +251,17 @@ func (r *run) checkDeadAddresses(at name, inZone records) {
 		if m.Begin == nil || m.Begin.Kind != addressDown || !slices.Contains(inZone.values(), m.Begin.Subject) {
 			continue
 		}
-		disturbed := func(later moment) bool {
-			return len(later.faults) != 1 || !later.faults[*m.Begin] || later.Restart || later.Reload != nil || later.Move != nil
+		failure := *m.Begin // the fault that begins with this step; its Subject is the address
+		hasOtherEvent := func(later moment) bool {
+			isOnlyFault := len(later.faults) == 1 && later.faults[failure]
+			return !isOnlyFault || later.Restart || later.Reload != nil || later.Move != nil
 		}
 		hadEarlierFault := slices.ContainsFunc(r.moments[:i], func(earlier moment) bool { return len(earlier.faults) > 0 })
-		if hadEarlierFault || slices.ContainsFunc(r.moments[i:r.now+1], disturbed) {
+		if hadEarlierFault || slices.ContainsFunc(r.moments[i:r.now+1], hasOtherEvent) {
 			continue // the address may never have passed its check, or the failure is not the only event since then
 		}
 		if r.elapsed()-m.start > detectionTime+r.reactionTime() {
-			r.violated(deadRemoved, at, "still has %s", m.Begin.Subject)
+			r.violated(deadRemoved, at, "still has %s", failure.Subject)
 		}
 	}
 }

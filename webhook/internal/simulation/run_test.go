@@ -194,10 +194,10 @@ func (r *run) restart(ctx context.Context, f *config.File) {
 
 // wait lets time pass. The extra 37 ms keep steps from coinciding with the timers of the webhook.
 func (r *run) wait(d time.Duration) {
-	beat := time.Now().Truncate(wanip.Heartbeat)
+	periodBefore := time.Now().Truncate(wanip.Heartbeat)
 	time.Sleep(d + 37*time.Millisecond)
 	synctest.Wait()
-	if !beat.Equal(time.Now().Truncate(wanip.Heartbeat)) {
+	if isHeartbeatDue := !periodBefore.Equal(time.Now().Truncate(wanip.Heartbeat)); isHeartbeatDue {
 		r.setWorld(r.moments[r.now].world) // ipcontroller confirms the site's address
 	}
 	r.advanceLastProcessed()

@@ -37,7 +37,8 @@ func notGenerated() map[string]string {
 	}
 }
 
-// collect adds the value of each setting in v to values, by its path without indexes and keys.
+// collect adds the value of each setting in v to values, by its path without indexes and keys. For example, values["views.ttl"] is
+// the set of the TTLs of all views.
 func collect(path string, v reflect.Value, values map[string]map[string]bool) {
 	t := v.Type()
 	if notGenerated()[path] != "" {
@@ -50,7 +51,7 @@ func collect(path string, v reflect.Value, values map[string]map[string]bool) {
 			name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 			collect(strings.Trim(path+"."+name, "."), value, values)
 		}
-	case hasElements && t.Elem().Kind() == reflect.Struct:
+	case hasElements && t.Elem().Kind() == reflect.Struct: // an optional section, or a list or map of sections
 		collect(path, reflect.Zero(t.Elem()), values) // lists the settings even if there is no element
 		if t.Kind() == reflect.Pointer && !v.IsNil() {
 			collect(path, v.Elem(), values)
@@ -59,7 +60,7 @@ func collect(path string, v reflect.Value, values map[string]map[string]bool) {
 				collect(path, element, values)
 			}
 		}
-	default:
+	default: // a single setting
 		if values[path] == nil {
 			values[path] = map[string]bool{}
 		}
@@ -71,11 +72,12 @@ func collect(path string, v reflect.Value, values map[string]map[string]bool) {
 func TestEverySettingIsGenerated(t *testing.T) {
 	values := map[string]map[string]bool{}
 	collect("", reflect.ValueOf(config.File{Options: config.Defaults()}), values)
-	for seed := range uint64(600) {
+	const histories uint64 = 600 // enough for rare settings to occur
+	for seed := range histories {
 		h := generate(seed)
 		collect("", reflect.ValueOf(*h.file(h.Config)), values)
 		several := generateFleet(seed)
-		collect("", reflect.ValueOf(*several.Settings.fileOf(several.Spokes[0], "")), values)
+		collect("", reflect.ValueOf(*several.Settings.fileOf(several.Spokes[0], shareUnset)), values)
 	}
 	for _, path := range slices.Sorted(maps.Keys(values)) {
 		if varies := len(values[path]) > 1; !varies {
@@ -114,7 +116,8 @@ func TestShrinkKeepsOnlyWhatFails(t *testing.T) {
 		seed++
 	}
 	h := shrink(generate(seed), restarts)
-	if !strings.HasSuffix(h.String(), "Server: 0}]}\nstep 1: the leader restarts\n") {
+	const endOfConfiguration = "Server: 0}]}\n"
+	if !strings.HasSuffix(h.String(), endOfConfiguration+"step 1: the leader restarts\n") {
 		t.Errorf("more than the restart is left:\n%s", h)
 	}
 }

@@ -114,6 +114,7 @@ func (h *history) file(c configuration) *config.File {
 	if c.Rails != nil {
 		f.Rails = *c.Rails
 	}
+	// Allow only the regular namespaces, so that the objects in excludedNamespace are refused.
 	if h.Exclusion == byRefusal && f.Names.Allow == nil {
 		f.Names.Allow = []policy.Grant{{Namespaces: namespaces(), Hosts: []string{"*"}}}
 	}
@@ -128,15 +129,15 @@ func (h *history) file(c configuration) *config.File {
 		f.Server.Lease = "leader"
 	}
 
-	own := &f.ExternalDNS
-	own.TXTOwnerID = cmp.Or(in.Owner, own.TXTOwnerID)
-	own.Namespace = in.Namespace
-	own.TXTEncryptAESKey = in.EncryptionKey
-	own.TXTPrefix = in.TXTPrefix
-	own.TXTSuffix = in.TXTSuffix
-	own.TXTWildcardReplacement = in.WildcardReplacement
+	externalDNS := &f.ExternalDNS
+	externalDNS.TXTOwnerID = cmp.Or(in.Owner, externalDNS.TXTOwnerID)
+	externalDNS.Namespace = in.Namespace
+	externalDNS.TXTEncryptAESKey = in.EncryptionKey
+	externalDNS.TXTPrefix = in.TXTPrefix
+	externalDNS.TXTSuffix = in.TXTSuffix
+	externalDNS.TXTWildcardReplacement = in.WildcardReplacement
 	if in.NoRegistry {
-		own.Registry = "noop"
+		externalDNS.Registry = "noop"
 	}
 
 	f.Kubernetes.Kinds = h.watchedKinds()
@@ -197,11 +198,11 @@ func (h *history) view(v viewSettings) config.View {
 	if v.ZonesFrom != nil {
 		out.Zones = []string{parentZone}
 	}
-	drops := map[exclusion]policy.Match{
+	dropMatches := map[exclusion]policy.Match{
 		byLabelRule:   {Labels: map[string]string{excludedLabel: "*"}},
 		byAddressRule: {TargetCIDRs: []string{excludedRange}},
 	}
-	if match, found := drops[h.Exclusion]; found && v.Server == permanentServer {
+	if match, found := dropMatches[h.Exclusion]; found && v.Server == permanentServer {
 		out.Rules = append([]policy.Rule{{Match: match, Action: policy.Drop}}, v.Rules...)
 	}
 	return out
@@ -218,7 +219,7 @@ func (h *history) check(c configuration) error {
 		return errors.New("external-dns would have to restart for other zones")
 	case hasViewOn(childZoneServer) && !strings.HasSuffix(h.Installation.TXTPrefix, "."):
 		return errors.New("the ownership record of the zone's own name would be outside the zone")
-	case f.Policy().Readies() && slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.TTL == 0 }):
+	case f.Policy().Readies() && slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.TTL == 0 }): // a rule has ready: true
 		return errors.New("a new webhook would need the default TTL of five minutes to settle")
 	case h.Installation.FiltersUnknown && f.Policy().IncludesWithoutAddress():
 		return errors.New("evenWithoutAddress requires externalDNSFilters")
@@ -242,13 +243,13 @@ func (h *history) valid() bool {
 	return len(h.Installation.Sources) > 0 && !slices.ContainsFunc(h.worlds(), invalid)
 }
 
-// excludes reports whether the Exclusion applies to an object.
+// excludes reports whether h.Exclusion, the history's mechanism for keeping objects out of DNS, applies to an object.
 func (h *history) excludes(o object) bool {
 	switch h.Exclusion {
 	case byRefusal:
 		return o.Namespace == excludedNamespace
 	case byAddressRule:
-		return len(o.Addresses) == 1 && strings.HasPrefix(o.Addresses[0], "10.66.")
+		return len(o.Addresses) == 1 && strings.HasPrefix(o.Addresses[0], "10.66.") // in excludedRange
 	}
 	return h.Exclusion != "" && o.Labels[excludedLabel] != ""
 }

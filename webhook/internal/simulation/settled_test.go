@@ -96,14 +96,15 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	f.Server.StateLease = ""
 	webhook := s.startWebhook(ctx, n, f, slog.New(slog.DiscardHandler))
 	defer webhook.stop()
-	s.connect(func() http.Handler { return webhook.handler }, 0)
-	time.Sleep(4 * time.Second) // until then, the webhook expects external-dns to lack objects
+	const noLatency = 0
+	s.connect(func() http.Handler { return webhook.handler }, noLatency)
+	time.Sleep(4 * time.Second) // for 3 seconds, the webhook assumes that external-dns may not have seen new objects yet
 	if checksReadiness := f.Policy().Readies(); checksReadiness {
-		time.Sleep(longestTTL + time.Second) // until then, an address may have failed just before the start
+		time.Sleep(longestTTL + time.Second) // for one TTL, the webhook assumes that an address may have failed just before its start
 	}
 
 	s.synchronizeUntilSettled(ctx, w)
-	must(s.client.Records(ctx)) // until the next synchronization, explain expects more changes
+	must(s.client.Records(ctx)) // begins another synchronization; without that, explain would still expect changes
 
 	state := &settled{world: w, records: map[name]records{}, states: map[name]view.Name{}}
 	for _, at := range namesIn(w.config, s.hosts) {

@@ -89,13 +89,14 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 		s := &settler{cluster: newCluster(ctx, h, log), hosts: h.hosts()}
 		r := &run{cluster: s.cluster, hosts: s.hosts, moments: s.settleMoments(ctx)}
 
-		r.checkUnknown()
+		r.checkUnknown() // a missing Gateway or address must not publish an excluded name
 		if isShort := len(h.Steps) <= 2; isShort {
-			s.checkAddressOnly(ctx, r.moments[len(h.Steps)].world)
+			afterLastStep := r.moments[len(h.Steps)].world
+			s.checkAddressOnly(ctx, afterLastStep) // compares what an object publishes with its address and without
 		}
 		r.execute(ctx, r.checkFinalState)
 		if !r.hasFailed() {
-			r.checkTwins(ctx)
+			r.checkTwins(ctx) // repeats the run without things that must have no effect
 		}
 		found = s.failures
 	})

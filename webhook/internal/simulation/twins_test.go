@@ -11,6 +11,9 @@ import (
 )
 
 // checkTwins compares a run with its twins. A twin repeats the run without something that must have no effect.
+//
+// A run consists of moments, which are the periods between its steps. The settled records of a moment (moment.actual) are those that a new
+// webhook would publish for its objects. The timeline of a name has the records that the run really published.
 func (r *run) checkTwins(ctx context.Context) {
 	r.checkTwinWithoutExcluded(ctx)
 	r.checkTwinWithoutOutage(ctx)
@@ -39,6 +42,7 @@ func (r *run) checkTwinWithoutExcluded(ctx context.Context) {
 
 // checkTwinWithoutOutage checks that the first outage of a DNS server does not affect the views on the other servers.
 func (r *run) checkTwinWithoutOutage(ctx context.Context) {
+	// Begin is the fault that the step of a moment starts, if any.
 	i := slices.IndexFunc(r.moments, func(m moment) bool { return m.has(serverDown) && len(m.config.Views) > 1 && m.Begin != nil })
 	if i < 0 || r.moments[i].Begin.Kind != serverDown {
 		return
@@ -83,7 +87,9 @@ func (r *run) compareTimelines(twin *run, at name, check twinCheck) {
 		inRun := r.recordsAt(at, now).String()
 		inTwin := twin.recordsAt(at, now).String()
 		switch {
-		case inRun == inTwin, r.isDisturbed(at.server, now), r.followsBriefState(at, now, inRun, inTwin), !r.hasView(at.server, now):
+		case inRun == inTwin:
+			lastAgreed = now
+		case r.isDisturbed(at.server, now), r.followsBriefState(at, now, inRun, inTwin), !r.hasView(at.server, now): // they may differ
 			lastAgreed = now
 		case check.property == independence && r.hasJustRestarted(now): // the new process waits for the server again
 			lastAgreed = now
@@ -100,6 +106,9 @@ func (r *run) hasJustRestarted(when time.Duration) bool {
 
 // followsBriefState reports whether one of two runs keeps the records of a state that was too brief for both to see it, and the name has
 // had no settled address since. Which run sees such a state only depends on when it synchronizes.
+//
+// For example, an Ingress gets a new address, and loses it a second later. The run that synchronizes in that second keeps the new address,
+// and the other run keeps the old one.
 func (r *run) followsBriefState(at name, when time.Duration, inRun, inTwin string) bool {
 	last := -1 // the last moment with an address
 	for i, m := range r.moments {
@@ -135,11 +144,11 @@ func (r *run) hadRecordsBriefly(at name, last int) bool {
 
 // isBrieflyWithoutObject reports whether a name has no object from a moment on, and gets one before each run must have noticed that.
 func (r *run) isBrieflyWithoutObject(at name, from int) bool {
-	next := slices.IndexFunc(r.moments[from:], func(m moment) bool { return len(m.requesting(at.host)) > 0 })
-	return next > 0 && r.moments[from+next].start-r.moments[from].start < r.reactionTime()
+	momentsWithout := slices.IndexFunc(r.moments[from:], func(m moment) bool { return len(m.requesting(at.host)) > 0 })
+	return momentsWithout > 0 && r.moments[from+momentsWithout].start-r.moments[from].start < r.reactionTime()
 }
 
-// hadException reports whether an exception applied when a difference began. The run must have ended.
+// hadException reports whether a documented exception to a property applied at any time between from and to. The run must have ended.
 func (r *run) hadException(p property, at name, from, to time.Duration) bool {
 	// Exceptions apply to the current moment, so the run is set back to each moment in turn.
 	now, lastProcessed := r.now, r.lastProcessed
