@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
+// While Route 53 denies the creation of a name, the webhook retries it rarely. Once it is allowed, the name is published within minutes.
 func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
 	c := newStrictRoute53(t, withRateLimit)
@@ -23,12 +24,12 @@ func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 		defer cancel()
 
 		n := &network{cloud: c, awaited: map[ingress]chan struct{}{}}
-		all, _ := start(ctx, t, "aws", n, w)
-		time.Sleep(2 * time.Minute)
+		running, _ := start(ctx, t, "aws", n, w)
+		time.Sleep(2 * time.Minute) // for the first synchronizations
 
 		service.Deny("ChangeResourceRecordSets")
-		all[0].apply(change{new: &denied})
-		time.Sleep(2 * time.Minute)
+		running[denied.spoke].apply(change{new: &denied})
+		time.Sleep(2 * time.Minute) // the first retries are not counted
 		before := c.requests()
 		time.Sleep(5 * time.Minute)
 		const maxRequests = 30 // one in ten seconds
