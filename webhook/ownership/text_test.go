@@ -15,6 +15,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
+// Registry.TextName returns the name of the ownership record for a record, such as a-www.example.org for www.example.org A. The way back
+// is ambiguous, so the functions for it yield several candidates.
+
 // Records finds the record of an ownership record, and Prefix its prefix.
 func TestRecordIsFoundByItsOwnershipRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -25,21 +28,21 @@ func TestRecordIsFoundByItsOwnershipRecord(t *testing.T) {
 			"www.example.org", "*.apps.example.org", "a.example.org", "cname-a.example.org", "example.org",
 		}).Draw(t, "name")
 		typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "TXT", "MX", "CAA"}).Draw(t, "type")
-		text := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
+		txtName := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
 		found := false
-		for foundName, foundType := range ownership.Records(text) {
+		for foundName, foundType := range ownership.Records(txtName) {
 			if foundName == name && foundType == typ {
 				found = true
 			}
 		}
 		if !found {
-			t.Errorf("%s does not lead to %s %s", text, name, typ)
+			t.Errorf("%s does not lead to %s %s", txtName, name, typ)
 		}
 
-		prefix = ownership.Prefix(text, name, typ)
+		prefix = ownership.Prefix(txtName, name, typ)
 		again := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
-		if again != text {
-			t.Errorf("the prefix found for %s is %q, which results in %s", text, prefix, again)
+		if again != txtName {
+			t.Errorf("the prefix found for %s is %q, which results in %s", txtName, prefix, again)
 		}
 	})
 }
@@ -51,13 +54,13 @@ func TestRecordIsFoundWithUnknownAffixes(t *testing.T) {
 		c.TXTSuffix = rapid.SampledFrom([]string{"", "-own", "_own", "-own-%{record_type}"}).Draw(t, "suffix")
 		name := rapid.SampledFrom([]string{"www.example.org", "*.apps.example.org", "a-b.example.org"}).Draw(t, "name")
 		typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "MX"}).Draw(t, "type")
-		text := ownership.New(c).TextName(name, typ)
-		for foundName, foundType := range ownership.WithAnyAffix(text) {
+		txtName := ownership.New(c).TextName(name, typ)
+		for foundName, foundType := range ownership.WithAnyAffix(txtName) {
 			if foundName == name && foundType == typ {
 				return
 			}
 		}
-		t.Errorf("%s does not lead to %s %s", text, name, typ)
+		t.Errorf("%s does not lead to %s %s", txtName, name, typ)
 	})
 }
 
@@ -103,6 +106,7 @@ func TestLabels(t *testing.T) {
 	}
 }
 
+// ReadLabels accepts the same TXT values as external-dns, and finds the same labels.
 func FuzzLabels(f *testing.F) {
 	f.Add(ours)
 	f.Add("heritage=external-dns,external-dns/owner=a,heritage=other")
@@ -119,13 +123,14 @@ func FuzzLabels(f *testing.F) {
 	})
 }
 
+// The name of each candidate is a suffix of the ownership record's name.
 func FuzzRecords(f *testing.F) {
 	f.Add("_owner-a.www.example.org")
 	f.Add("a-.-")
-	f.Fuzz(func(t *testing.T, text string) {
-		for name := range ownership.Records(text) {
-			if !strings.HasSuffix(text, name) {
-				t.Errorf("%q of %q", name, text)
+	f.Fuzz(func(t *testing.T, txtName string) {
+		for name := range ownership.Records(txtName) {
+			if !strings.HasSuffix(txtName, name) {
+				t.Errorf("%q of %q", name, txtName)
 			}
 		}
 	})
@@ -133,7 +138,8 @@ func FuzzRecords(f *testing.F) {
 
 // Clusters with a common zone can have different prefixes and suffixes.
 func TestOwnershipRecordsAreRecognizedWithAnyAffix(t *testing.T) {
-	registry := ownership.New(ownership.Config{Registry: "txt"})
+	const anyType = ""
+	isOwnershipName := ownership.New(ownership.Config{Registry: "txt"}).Notes
 	for _, c := range []ownership.Config{
 		{}, {TXTPrefix: "edns."}, {TXTPrefix: "edns-"}, {TXTPrefix: "extdns"},
 		{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"},
@@ -142,22 +148,22 @@ func TestOwnershipRecordsAreRecognizedWithAnyAffix(t *testing.T) {
 	} {
 		for _, host := range []string{"www.example.org", "a-b.example.org", "example.org", "*.apps.example.org"} {
 			for _, typ := range []string{"A", "AAAA", "CNAME", "MX"} {
-				text := ownership.New(c).TextName(host, typ)
-				if !registry.Notes(text, host, typ) || !registry.Notes(text, host, "") {
-					t.Errorf("%s is not recognized as the ownership record of %s %s", text, host, typ)
+				txtName := ownership.New(c).TextName(host, typ)
+				if !isOwnershipName(txtName, host, typ) || !isOwnershipName(txtName, host, anyType) {
+					t.Errorf("%s is not recognized as the ownership record of %s %s", txtName, host, typ)
 				}
 				for _, other := range []string{"w.example.org", "ww.example.org", "other.example.org", "www.apps.example.org", "org"} {
-					if registry.Notes(text, other, "") {
-						t.Errorf("%s is mistaken for the ownership record of %s", text, other)
+					if isOwnershipName(txtName, other, anyType) {
+						t.Errorf("%s is mistaken for the ownership record of %s", txtName, other)
 					}
 				}
 			}
 		}
 	}
 
-	for _, text := range []string{"_dmarc.example.org", "www.example.org", "example.org", "", "a", "-.example.org"} {
-		if registry.Notes(text, "www.example.org", "") {
-			t.Errorf("%q is mistaken for an ownership record", text)
+	for _, txtName := range []string{"_dmarc.example.org", "www.example.org", "example.org", "", "a", "-.example.org"} {
+		if isOwnershipName(txtName, "www.example.org", anyType) {
+			t.Errorf("%q is mistaken for an ownership record", txtName)
 		}
 	}
 }
