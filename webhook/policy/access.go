@@ -168,7 +168,8 @@ type Refusal struct {
 // String returns the reason.
 func (r Refusal) String() string {
 	host := baseHost(r.Host)
-	if r.Holder != nil && host != "" && !r.Holder.Names(r.Host) {
+	ownsOnlyBaseHost := r.Holder != nil && host != "" && !r.Holder.Names(r.Host)
+	if ownsOnlyBaseHost {
 		return fmt.Sprintf("%s belongs to the owner of %s, namespace %s, by %s", r.Host, host, r.Holder.Namespace, refText(r.Holder))
 	}
 	if r.Holder != nil {
@@ -178,7 +179,7 @@ func (r Refusal) String() string {
 }
 
 // enforceAccess refuses the requests that are not allowed to use the host, and marks those for which this is uncertain. covering are all
-// claims that the index has for the host.
+// claims that request the host, by its name or by a wildcard.
 func (r *run) enforceAccess(host string, covering []*claim.Claim) {
 	for i := range r.requests {
 		req := &r.requests[i]
@@ -189,7 +190,7 @@ func (r *run) enforceAccess(host string, covering []*claim.Claim) {
 			req.whyUncertain = "the labels of namespace " + req.claim.Namespace + ", which decide whether it may publish the name, are unknown"
 		}
 	}
-	if r.policy.exclusive {
+	if r.policy.exclusive { // each name belongs to one namespace
 		r.reserveForBaseHostOwner(host)
 		r.reserveForUnservedOwner(host, covering)
 		r.reserveForOwner(host)
@@ -240,6 +241,7 @@ func (r *run) ownerOf(host string) *request {
 	return oldestAllowed(separate.requests, anyRequest)
 }
 
+// refuse denies the host to a request. owner is the object that owns the host, or nil if no grant allows the host to the namespace.
 func (r *run) refuse(req *request, owner *claim.Claim, host string) {
 	req.refused = true
 	r.refused = append(r.refused, Refusal{Claim: req.claim, Holder: owner, Host: host})
@@ -253,7 +255,7 @@ func (r *run) reserveForUnservedOwner(host string, covering []*claim.Claim) {
 	}
 
 	owner := r.currentOwner(host, slices.Concat(r.requests, unserved))
-	isOwnerUnserved := owner != nil && !owner.claim.Names(host)
+	isOwnerUnserved := owner != nil && !owner.claim.Names(host) // Names only includes the hosts that a Gateway accepts
 	if !isOwnerUnserved {
 		return
 	}
@@ -269,7 +271,11 @@ func (r *run) reserveForUnservedOwner(host string, covering []*claim.Claim) {
 func (r *run) unservedRequests(host string, covering []*claim.Claim) (unserved []request) {
 	for _, c := range covering {
 		lacksGateway := !c.Names(host) && c.Wants(host)
-		if lacksGateway && r.policy.FilteredBy(c, host) == "" && r.mayPublish(c.Namespace, host) != no {
+		if !lacksGateway {
+			continue
+		}
+		passesFilters := r.policy.FilteredBy(c, host) == ""
+		if passesFilters && r.mayPublish(c.Namespace, host) != no {
 			unserved = append(unserved, request{claim: c})
 		}
 	}
@@ -351,8 +357,10 @@ func oldestAllowed(requests []request, isCandidate func(*request) bool) (first *
 }
 
 // currentOwner returns the oldest object in the namespace for which the host is published now, if that namespace still requests it.
-// If only age counted, a namespace could take the host by adding it to an old object. Addresses are considered before other records.
-// Views can name different namespaces while one of them keeps a former record. The oldest object of these namespaces then owns the host.
+// The existing records decide, because by age alone, a namespace could take the host by adding it to an old object.
+//
+// The host can be published for several namespaces, for example while one view keeps a former record. Then the namespaces of its addresses
+// take precedence over those of other records, and among them, the oldest object wins.
 func (r *run) currentOwner(host string, requests []request) *request {
 	oldestIn := func(namespaces []string) *request {
 		return oldestAllowed(requests, func(req *request) bool { return slices.Contains(namespaces, req.claim.Namespace) })

@@ -44,9 +44,10 @@ func refusedAt(r policy.Result, name string) (namespaces []string) {
 	return slices.Compact(namespaces)
 }
 
+// reportedFor returns the endpoints that external-dns reports: a TXT record for each txtClaim, and an A record for each Ingress.
 func reportedFor(claims []*claim.Claim) (in []*endpoint.Endpoint) {
 	for _, c := range claims {
-		for _, host := range c.Beside {
+		for _, host := range c.Beside { // the hosts for which it requests no address
 			in = append(in, ep(host+" TXT "+c.Namespace, from(c.Ref.String())))
 		}
 		if len(c.Beside) == 0 {
@@ -56,11 +57,12 @@ func reportedFor(claims []*claim.Claim) (in []*endpoint.Endpoint) {
 	return in
 }
 
+// A name such as _acme-challenge.www belongs to the namespace that owns www, even if another namespace has requested it earlier.
 func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
-	host := func(namespace, name string) *claim.Claim {
+	ingressWith := func(namespace, name string) *claim.Claim {
 		return createdAt(ownerCreated, ingress(namespace+"/www", "nginx", name, "10.0.0.1"))
 	}
-	keep := exclusive(oneView())
+	exclusiveNames := exclusive(oneView())
 	grant := func(namespaces, hosts string) policy.Grant {
 		return policy.Grant{Namespaces: strings.Split(namespaces, " "), Hosts: []string{hosts}}
 	}
@@ -74,95 +76,95 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 	}{
 		{
 			name:      "a certificate for a foreign host",
-			config:    keep,
-			owner:     host("a", shop),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(beforeOwner, "b", acme+shop),
 			message:   "_acme-challenge.www.example.org belongs to the owner of www.example.org, namespace a, by ingress/a/www",
 		},
 		{
 			name:      "several labels",
-			config:    keep,
-			owner:     host("a", shop),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(beforeOwner, "b", "_443._tcp."+shop),
 			message:   "belongs to",
 		},
 		{
 			name:      "a key for mail",
-			config:    keep,
-			owner:     host("a", shop),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(beforeOwner, "b", "key._domainkey."+shop),
 			message:   "belongs to",
 		},
-		{name: "its own host", config: keep, owner: host("a", shop), applicant: txtClaim(afterOwner, "a", acme+shop)},
+		{name: "its own host", config: exclusiveNames, owner: ingressWith("a", shop), applicant: txtClaim(afterOwner, "a", acme+shop)},
 		{
 			name:      "the zone's own name",
-			config:    keep,
-			owner:     host("a", "example.org"),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", "example.org"),
 			applicant: txtClaim(beforeOwner, "b", "_dmarc.example.org"),
 			message:   "belongs to",
 		},
 		{
 			name:      "a wildcard",
-			config:    keep,
-			owner:     host("a", "*.example.org"),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", "*.example.org"),
 			applicant: txtClaim(beforeOwner, "b", "_acme-challenge.example.org"),
 			message:   "belongs to",
 		},
 		{
 			name:      "below a wildcard, if no object has the host",
-			config:    keep,
-			owner:     host("a", "*.example.org"),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", "*.example.org"),
 			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 		{
 			name:      "no object has the host",
-			config:    keep,
-			owner:     host("a", "other.example.org"),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", "other.example.org"),
 			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 		{
 			name:      "an underscore within a host name",
-			config:    keep,
-			owner:     host("a", "example.org"),
+			config:    exclusiveNames,
+			owner:     ingressWith("a", "example.org"),
 			applicant: txtClaim(beforeOwner, "b", "my_app.example.org"),
 		},
-		{name: "not exclusive", config: oneView(), owner: host("a", shop), applicant: txtClaim(beforeOwner, "b", acme+shop)},
+		{name: "not exclusive", config: oneView(), owner: ingressWith("a", shop), applicant: txtClaim(beforeOwner, "b", acme+shop)},
 		{
 			name:      "a grant for the host",
-			config:    allowing(keep, grant("a", shop)),
-			owner:     host("a", shop),
+			config:    allowing(exclusiveNames, grant("a", shop)),
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(afterOwner, "a", acme+shop),
 		},
 		{
 			name:      "no grant for the host",
-			config:    allowing(keep, grant("a", shop)),
-			owner:     host("a", shop),
+			config:    allowing(exclusiveNames, grant("a", shop)),
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(afterOwner, "b", acme+shop),
 			message:   "namespace b is not allowed to publish",
 		},
 		{
 			name:      "a grant for all hosts",
-			config:    allowing(keep, grant("a b", "*")),
-			owner:     host("a", shop),
+			config:    allowing(exclusiveNames, grant("a b", "*")),
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(beforeOwner, "b", acme+shop),
 			message:   "belongs to",
 		},
 		{
 			name:      "a host that is shared",
-			config:    allowing(keep, policy.Grant{Namespaces: []string{"a", "b"}, Hosts: []string{shop}, Shared: true}),
-			owner:     host("a", shop),
+			config:    allowing(exclusiveNames, policy.Grant{Namespaces: []string{"a", "b"}, Hosts: []string{shop}, Shared: true}),
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 		{
 			name:      "a grant for keys of mail",
-			config:    allowing(keep, grant("a", "*"), grant("b", "*._domainkey.*")),
-			owner:     host("a", shop),
+			config:    allowing(exclusiveNames, grant("a", "*"), grant("b", "*._domainkey.*")),
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(beforeOwner, "b", "key._domainkey."+shop),
 		},
 		{
 			name:      "a grant for such names",
-			config:    allowing(keep, grant("a", "*"), grant("b", acme+"*")),
-			owner:     host("a", shop),
+			config:    allowing(exclusiveNames, grant("a", "*"), grant("b", acme+"*")),
+			owner:     ingressWith("a", shop),
 			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 	} {
@@ -229,6 +231,7 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 			return r
 		}
 
+		// The request for the name with an underscore must have the same result as a late request for the host itself.
 		got := refusedAt(adjusted(append(slices.Clone(existing), forUnderscoreName)), name)
 		want := refusedAt(adjusted(append(slices.Clone(existing), forHost)), shop)
 		isRefused := slices.Contains(got, asking)

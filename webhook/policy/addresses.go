@@ -128,7 +128,7 @@ func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
 		mayHaveAddress := len(r.requests[i].unclaimed) > 0 || slices.ContainsFunc(r.targetsOf(i), isAddress)
 		isPublished := !r.isDropped(i) && !r.requests[i].isAbsent()
 		if isPublished && mayHaveAddress && !r.lacksUsableTarget(v, i) {
-			return nil
+			return nil // this object may have an address, and has a target that the view allows
 		}
 	}
 	allowed := slices.DeleteFunc(r.ownTargets(recs, kind), func(target string) bool { return !v.addresses.allows(target) })
@@ -138,17 +138,19 @@ func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
 	return allowed
 }
 
-// restrict removes the addresses that the view must not contain from the endpoints of the name, which begin at the index first of the
-// result. If no address is left, it holds the name for an incomplete object, or else changes the verdict.
+// restrict removes the addresses that the view must not contain from the endpoints of the name, which are p.run.out.Endpoints[first:].
+// If no address is left, the name is held while one of its objects is incomplete, for example without a load balancer. Otherwise the
+// verdict says that the name has no address, and becomes Drop unless it has other records.
 func (p *publisher) restrict(first int) {
 	removed, hasAddress := p.removeForbidden(first)
 	if len(removed) > 0 {
 		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
 	}
-	if hasAddress || p.holds != holdsNothing {
+	if isAlreadyHeld := p.holds != holdsNothing; hasAddress || isAlreadyHeld {
 		return
 	}
 
+	// An address is unusable if the view forbids it, or if it belongs to none of the Gateways that the rule matches.
 	hasOnlyUnusableAddresses := len(removed) > 0 || p.withoutGateway
 	if !hasOnlyUnusableAddresses {
 		if p.verdict.action == Drop {

@@ -10,8 +10,9 @@ import (
 // awaitedGateway is a Gateway that an object names, and that gives it no address for the host now.
 type awaitedGateway struct {
 	claim.Gateway
-	// certainty is the result of a rule that matches this Gateway. It is later if the Gateway is expected to serve the host, and earlier
-	// if it may only have served the host in the past.
+	// certainty is the result of a rule that matches this Gateway. It is one of two constants, in the order no < earlier < later:
+	//   - earlier: the Gateway may have served the host in the past, which only matters for existing records.
+	//   - later: the Gateway is expected to serve the host.
 	certainty certainty
 	problem   string // the end of a message, such as "does not exist"
 }
@@ -57,7 +58,8 @@ func (p *Policy) appendAwaitedListeners(awaited []awaitedGateway, parent claim.G
 // awaitedParent describes a Gateway that an object of this kind names, and that does not serve the host.
 func awaitedParent(parent claim.Gateway, kind, host string) awaitedGateway {
 	if parent.Missing {
-		// For rules, Missing means that the Gateway may have any class and labels. A Gateway of Istio is only matched by its name.
+		// Missing makes rules assume that the Gateway has any class and labels that they require. The parent of a VirtualService is a Gateway
+		// of Istio, which is only matched by its name, so that assumption is turned off.
 		if kind == "virtualservice" {
 			parent.Missing = false
 		}
@@ -71,7 +73,8 @@ func awaitedParent(parent claim.Gateway, kind, host string) awaitedGateway {
 	return awaitedGateway{parent, earlier, "has no listener for it now"}
 }
 
-// missingListeners returns the listeners that rules name, and that a Gateway does not have now, if a route refers to all its listeners.
+// missingListeners returns the listeners that rules name, and that a Gateway does not have now: "https" if a rule matches infra/edge/https,
+// and that listener was removed. This only concerns a route that refers to the whole Gateway, because it would use such a listener, too.
 func (p *Policy) missingListeners(parent claim.Gateway) (names []string) {
 	refersToAllListeners := parent.Listeners == nil
 	areListenersKnown := parent.AllListeners != nil
@@ -111,7 +114,7 @@ func (req *request) awaitsGateway() bool {
 	return slices.ContainsFunc(req.awaited, func(g awaitedGateway) bool { return g.certainty == later })
 }
 
-// awaitedReason names the Gateway that the object most certainly waits for, or returns "".
+// awaitedReason describes an awaited Gateway, preferably one that is expected to serve the host. It returns "" if there is none.
 func (req *request) awaitedReason() string {
 	if len(req.awaited) == 0 {
 		return ""

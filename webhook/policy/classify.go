@@ -12,11 +12,11 @@ import (
 func (r *run) classify(req *request) retention.State {
 	c, host := req.claim, r.name
 	switch {
-	case req.isLabelOnly():
+	case req.isLabelOnly(): // the webhook has not read the object
 		return r.classifyByLabel(req)
 	case req.selection == notSelected:
 		return retention.FilteredOut
-	case c.OnlyBeside(host):
+	case c.OnlyBeside(host): // it requests records such as MX or TXT, but no address
 		return retention.OnlyOtherRecords
 	case r.isOutdated(req):
 		return retention.Outdated
@@ -87,8 +87,9 @@ func (r *run) classifyReportedLabel(req *request) retention.State {
 // classifyForType returns the state of an object for a record such as TXT, which does not depend on its address.
 func (r *run) classifyForType(req *request, typ string) retention.State {
 	isOfType := func(rc rec) bool { return rc.typ == typ }
+	isUnreadAndUnreported := req.isLabelOnly() && req.isAbsent()
 	switch {
-	case req.isLabelOnly() && req.isAbsent(), req.state == retention.FilteredOut:
+	case isUnreadAndUnreported, req.state == retention.FilteredOut: // these states are about the whole object, not only its address
 		return req.state
 	case req.isLabelOnly(), slices.ContainsFunc(r.reported, isOfType):
 		return retention.Reported
@@ -98,6 +99,7 @@ func (r *run) classifyForType(req *request, typ string) retention.State {
 
 // reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.
 func (r *run) reportsAddressOf(req *request) bool {
+	// unclaimed are reported addresses that no known object has, and that may be those of this object.
 	mayHaveUnclaimedAddress := len(req.unclaimed) > 0
 	if mayHaveUnclaimedAddress {
 		return true

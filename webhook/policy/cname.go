@@ -9,10 +9,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// keepCurrentCNAME publishes the load balancer that has a name now, if several objects request different CNAMEs for it. It reports whether
-// it has done so.
+// keepCurrentCNAME handles a host for which several objects request different CNAMEs. Only one target can be published, so the host stays
+// with the load balancer to which it points now. keepCurrentCNAME reports whether it has published that target.
 func (p *publisher) keepCurrentCNAME(recs []rec) bool {
-	if len(p.run.requests) < 2 || p.run.facts.Published == nil {
+	knowsExistingRecords := p.run.facts.Published != nil
+	if len(p.run.requests) < 2 || !knowsExistingRecords {
 		return false
 	}
 	targets := p.run.ownTargets(recs, anyKind)
@@ -33,7 +34,8 @@ func (p *publisher) keepCurrentCNAME(recs []rec) bool {
 	return true
 }
 
-// currentTarget returns the target that is published, or else the new one of the object in the ownership record, or "".
+// currentTarget chooses among the requested targets. It prefers the one that is published. If that one is no longer requested, for example
+// because a load balancer was replaced, it chooses the new target of the object in the ownership record. Otherwise it returns "".
 func (p *publisher) currentTarget(rc *rec, targets []string) string {
 	isRequested := func(target string) bool { return slices.Contains(targets, target) }
 	existing, _ := p.existing(rc, isAddressType) // the caller has checked that the existing records are known
@@ -52,10 +54,11 @@ func (p *publisher) currentTarget(rc *rec, targets []string) string {
 	return ""
 }
 
-// labelsOfCNAME returns the labels of a kept CNAME, so that they name an object that has its target.
+// labelsOfCNAME returns the labels of a kept CNAME. Its resource label must name an object that requests this target. If it names another
+// object, the first requester replaces that one.
 func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
 	labels := p.labels(rc)
-	var first *claim.Ref
+	var firstRequester *claim.Ref
 	for i := range p.run.requests {
 		req := &p.run.requests[i]
 		if p.run.isDropped(i) || req.isAbsent() || !slices.Contains(p.run.knownTargets(req), target) {
@@ -64,18 +67,18 @@ func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
 		if refIs(&req.claim.Ref, labels[endpoint.ResourceLabelKey]) {
 			return labels
 		}
-		if first == nil {
-			first = &req.claim.Ref
+		if firstRequester == nil {
+			firstRequester = &req.claim.Ref
 		}
 	}
-	if first == nil {
+	if firstRequester == nil {
 		return labels
 	}
-	return rc.withResource(first)
+	return rc.withResource(firstRequester)
 }
 
-// knownTargets returns the object's own targets or, if the webhook does not know them, the CNAMEs that have its label. external-dns does
-// not merge different CNAMEs.
+// knownTargets returns the object's own targets. If the webhook does not know them, it uses the reported CNAMEs whose resource label names
+// the object. Their targets belong to this object alone, because external-dns does not merge different CNAMEs.
 func (r *run) knownTargets(req *request) (targets []string) {
 	if req.targets != nil || req.claim.Name == "" {
 		return req.targets
@@ -88,7 +91,7 @@ func (r *run) knownTargets(req *request) (targets []string) {
 	return targets
 }
 
-// oneTarget returns only the first target of a CNAME.
+// oneTarget returns only the first target of a CNAME, and reports the others as a conflict.
 func (p *publisher) oneTarget(hosts []string) []string {
 	if len(hosts) < 2 {
 		return hosts

@@ -7,6 +7,12 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
+// external-dns merges the endpoints of all objects with the same host and set identifier, and names only one object in the label. This
+// file finds out which objects have contributed to such a merged record (rec), so that the targets of dropped objects can be removed.
+//
+// A claim is an object, and a request is a claim for the current host. It is kept unless the view drops it. It is absent if none of the
+// reported addresses can be its own. Its unclaimed addresses are reported ones that no object has, and that may be its own.
+
 // mayComeFrom reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
 // records with different set identifiers.
 func (r *run) mayComeFrom(recs []rec, isSelected func(i int) bool) bool {
@@ -23,7 +29,8 @@ func (r *run) contributes(req *request, recs []rec) bool {
 	switch {
 	case req.role == placeholder && req.isAbsent():
 		// A placeholder has no targets, so only its set identifier can be compared.
-		_, id := r.splitSetID(r.name, req.claim.SetIDsOf("")[0])
+		const noHost = "" // the annotation set-identifier applies to all hosts
+		_, id := r.splitSetID(r.name, req.claim.SetIDsOf(noHost)[0])
 		return req.hasSetID(&recs[0]) || recs[0].setID == id
 	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
@@ -54,6 +61,7 @@ func (r *run) isReportedWithOtherSetID(req *request, recs []rec) bool {
 	if slices.ContainsFunc(r.recs, requestsItsSetID) {
 		return true
 	}
+	// No record has a set identifier that the object requests. So it belongs to the records without one, unless the label of recs names it.
 	if recs[0].setID == "" || slices.ContainsFunc(recs, req.isInLabelOf) {
 		return false
 	}
@@ -148,7 +156,7 @@ func (r *run) whyContributorIsUncertain(recs []rec) (why string) {
 	return ""
 }
 
-// ownTargets returns the targets of the kept claims of a kind, or of all kinds if it is "". The result is empty if they are unknown. The
+// ownTargets returns the targets of the kept claims of a kind, or of all with anyKind. The result is empty if they are unknown. The
 // records contain the merged targets of all claims. So if a claim is dropped or has an override, the targets are taken from the claims that
 // remain.
 func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
@@ -174,10 +182,10 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 			isUnreported := func(t string) bool { return !hasTarget(recs, t) }
 			defaults := slices.DeleteFunc(slices.Clone(req.unclaimed), isUnreported)
 			targets = append(targets, defaults...)
-		case req.targets == nil || req.isResolvedIn(recs):
+		case req.targets == nil || req.isResolvedIn(recs): // the claim does not show which addresses it contributes
 			areKeptTargetsKnown = false
 		default:
-			excluded = append(excluded, req.statusTargets...)
+			excluded = append(excluded, req.statusTargets...) // only set if an annotation replaces them
 			targets, excluded = r.appendTargetsOf(i, recs, targets, excluded)
 		}
 	}

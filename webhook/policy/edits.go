@@ -12,7 +12,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Edits compares the rules with earlier ones, and returns the value for Facts.Dangling. It exists for package view.
+// An edit of a rule is dangling if one of its conditions then selects no object, for example after the class "nginx" was changed to
+// "ngnix". That is probably a mistake, so it is uncertain whether the rule is still meant for the objects of its former version.
+// A selection (ruleedit.Rule) is what a rule or externalDNSFilters selects, in the form that is stored for this comparison.
+
+// Edits compares the rules with earlier ones, and returns the dangling edits for Facts.Dangling, and the memory for the next call.
+// It exists for package view.
 func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
 	return earlier.Compare(p.selections, &inventory{p, claims})
 }
@@ -58,7 +63,7 @@ func keysOf(pairs []pair, selectors ...labels.Selector) (keys []string) {
 	return keys
 }
 
-// compileSelection compiles a rule. A stored one can be invalid, and then matches nothing.
+// compileSelection compiles a selection to a rule without a target. A stored selection can be invalid, and then matches nothing.
 func compileSelection(r ruleedit.Rule) *rule {
 	match := settingsOf[Match](r)
 	var errs setting.Errors
@@ -82,10 +87,11 @@ func compileEdits(all []ruleedit.Dangling) (edits []danglingEdit) {
 	return edits
 }
 
-// matchFormer returns whether the rule may have been meant for a request, which is at most maybe.
+// matchFormer returns maybe if the former version of the rule can match a request, and otherwise no. It is never certain, because the edit
+// may be intended.
 func (e *danglingEdit) matchFormer(req *request, host string, recs []rec) certainty {
 	if !canHave(req.claim.Kind, e.Field) {
-		return no
+		return no // even a correct value would not select it: a Service has no ingress class, for example
 	}
 	return min(maybe, e.former.match(req, host, recs))
 }
@@ -107,12 +113,13 @@ func canHave(kind, field string) bool {
 // matchEdited is rule.match for the current host. A rule with a dangling edit may also match the objects of its former version.
 func (r *run) matchEdited(v *view, edited *rule, req *request) certainty {
 	result := edited.match(req, r.name, r.recsInView)
-	for i := range r.edits {
-		e := &r.edits[i]
+	for i := range r.danglingEdits {
+		e := &r.danglingEdits[i]
 		if e.Rule.View != v.name || e.Rule.Index != edited.index {
 			continue
 		}
-		if former := e.matchFormer(req, r.name, r.recsInView); former > result {
+		former := e.matchFormer(req, r.name, r.recsInView)
+		if onlyFormerMayMatch := former > result; onlyFormerMayMatch {
 			result = former
 			req.danglingEdit = e
 		}
@@ -120,7 +127,7 @@ func (r *run) matchEdited(v *view, edited *rule, req *request) certainty {
 	return result
 }
 
-// isDangling reports whether a value in the rules is probably a mistake itself.
+// isDangling reports whether a value in the rules comes from a dangling edit, and so is probably a mistake.
 func (r *run) isDangling(value string) bool {
-	return slices.ContainsFunc(r.edits, func(e danglingEdit) bool { return e.Value == value })
+	return slices.ContainsFunc(r.danglingEdits, func(e danglingEdit) bool { return e.Value == value })
 }

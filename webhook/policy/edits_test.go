@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// shopAndWiki returns two Ingresses: one of class public in the namespace shop, and one of class internal in the namespace wiki.
 func shopAndWiki() claim.Facts {
 	index := claim.NewIndex()
 	for namespace, class := range map[string]string{"shop": "public", "wiki": "internal"} {
@@ -38,7 +39,8 @@ func keeping(t rapid.TB, matches string) policy.Config {
 	return policy.Config{Views: []policy.View{v}}
 }
 
-// problemsAfter returns the problems of the last of several configurations. The memory is stored after each one.
+// problemsAfter loads configurations in order, each as the matches for keeping, and returns the problems of the last one. What the
+// policy remembers about earlier rules passes through JSON in between, as in the Lease.
 func problemsAfter(t rapid.TB, configurations ...string) string {
 	t.Helper()
 	stored := []byte("{}")
@@ -73,6 +75,8 @@ const (
 	classProblem    = `ingressClasses: "pubilc" selects no object (did you mean "public"?)`
 )
 
+// An edit is reported if a rule selected objects before, and now has a value that selects none. Values and rules that are only added for
+// future objects, such as the class "next", are accepted.
 func TestEditsThatSelectNothing(t *testing.T) {
 	for _, c := range []struct {
 		name, want     string
@@ -111,6 +115,7 @@ func TestEditsThatSelectNothing(t *testing.T) {
 	}
 }
 
+// Loading the last configuration again changes no problem, and returning to the first configuration ends all problems.
 func TestARevertIsAcceptedAndASynchronizationChangesNothing(t *testing.T) {
 	match := rapid.SampledFrom([]string{
 		publicClass, misspelledClass, unusedGateway, "{ingressClasses: [internal]}", "{ingressClasses: [next]}", "{namespaces: [shop]}",
@@ -139,7 +144,7 @@ func TestMisspelledValuesAreFoundWithoutEarlierRules(t *testing.T) {
 	}
 }
 
-// Anybody who may edit the Lease can change the stored rules.
+// Anybody who may edit the Lease can change the stored rules, so any field and value in them must be harmless.
 func FuzzStoredRules(f *testing.F) {
 	for _, field := range []string{"gateways", "hosts", "labelFilter", "labels", "targetCIDRs", "wildcard", "kinds", "future"} {
 		f.Add(field, "((/ /")

@@ -24,6 +24,7 @@ const (
 // Excludes returns why a view ignores an object when it decides about a host. Every exclusion except AwaitsGateway is final: it does not
 // depend on an address or Gateway that the object may get later.
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
+	// The run is reused for all hosts. Reset it to this host, and evaluate the object's request apart from those of other objects.
 	r := p.run
 	r.gather(host, nil) // without endpoints from external-dns
 	r.recsInView = nil
@@ -36,16 +37,19 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	case !slices.Contains(r.policy.viewNames, view):
 		return NotExcluded
 	}
-	if req.targets != nil && c.Names(host) { // the caller asks what happens if external-dns reports the object as it is
+
+	// There are no real endpoints here. If the object has targets for exactly this host, assume that external-dns reports them.
+	if req.targets != nil && c.Names(host) {
 		req.state = retention.Reported
 		r.recs = append(r.recs, rec{targets: req.targets})
 	}
 
 	v := r.policy.view(view)
-	mayAwaitGateway := req.state == retention.Reported && len(req.awaited) > 0
+	hasGatewayWithoutAddress := len(req.awaited) > 0
+	mayAwaitGateway := req.state == retention.Reported && hasGatewayWithoutAddress
 	const typeWithoutAddresses = endpoint.RecordTypeTXT // View.Addresses does not apply to it, so only rules and overrides count
 	switch {
-	case mayAwaitGateway && r.ruling(v, &req, addressTypes).Result == retention.Unknown:
+	case mayAwaitGateway && r.ruling(v, &req, addressTypes).Result == retention.Unknown: // the rules cannot decide yet
 		return AwaitsGateway
 	case r.ruling(v, &req, typeWithoutAddresses).Result == retention.Excluded:
 		return ExcludedByRule

@@ -19,7 +19,7 @@ func FuzzGlob(f *testing.F) {
 		config := oneView(policy.Rule{Match: policy.Match{Hosts: []string{glob}}, Action: policy.Drop})
 		p, err := policy.New(config)
 		if err != nil {
-			return
+			return // the pattern is invalid
 		}
 		r, err := p.Adjust(eps(&endpoint.Endpoint{DNSName: host, RecordType: "TXT", Targets: []string{"x"}}), policy.Facts{})
 		if err != nil || len(r.Decisions) == 0 || r.Decisions[0].Action == policy.Hold {
@@ -27,28 +27,37 @@ func FuzzGlob(f *testing.F) {
 		}
 		name := r.Decisions[0].Host
 		if strings.Contains(name, "/") {
-			return
+			return // for path.Match, * does not match a slash
 		}
-		want, err := path.Match(strings.TrimSuffix(strings.ToLower(glob), "."), name)
+
+		canonicalGlob := strings.TrimSuffix(strings.ToLower(glob), ".")
+		want, err := path.Match(canonicalGlob, name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := len(r.Endpoints) == 0; got != want {
-			t.Errorf("%q matches %q: %v, want %v", glob, name, got, want)
+		matches := len(r.Endpoints) == 0 // the only rule drops what it matches
+		if matches != want {
+			t.Errorf("%q matches %q: %v, want %v", glob, name, matches, want)
 		}
 	})
 }
 
-// With any value of an annotation, the name is published, with valid targets.
+// Whatever values the override annotations of an Ingress have, its name stays published, with valid targets.
 func FuzzOverride(f *testing.F) {
 	for _, s := range []string{"keep", "hub", "192.0.2.1,2001:db8::1", "lb.example.net", "0x7f.1", "public", "5m", "99999999999", " , "} {
-		f.Add(s, s, s, s, s)
+		f.Add(s, s, s, s, s) // the same value for all five annotations
 	}
-	f.Fuzz(func(t *testing.T, to, view, ttl, hubTo, hubType string) {
-		c := www(newer+"webhook-target", to, newer+"webhook-view", view, newer+"webhook-ttl", ttl, hubTargetKey, hubTo, hubTypeKey, hubType)
-		in := ep("www.example.org A 10.0.0.1", from("ingress/a/www"))
-		facts := policy.Facts{Claims: objects(c), Published: records(ep("www.example.org A 203.0.113.10"))}
-		r := adjust(t, hubAndSpoke(), facts, in)
+	f.Fuzz(func(t *testing.T, targetValue, view, ttl, hubTarget, hubType string) {
+		annotatedIngress := www(
+			"external-dns.kubernetes.io/webhook-target", targetValue,
+			"external-dns.kubernetes.io/webhook-view", view,
+			"external-dns.kubernetes.io/webhook-ttl", ttl,
+			"hub-dns-operator.io/target-hostname", hubTarget,
+			"hub-dns-operator.io/record-type", hubType,
+		)
+		reported := ep("www.example.org A 10.0.0.1", from("ingress/a/www"))
+		facts := policy.Facts{Claims: objects(annotatedIngress), Published: records(ep("www.example.org A 203.0.113.10"))}
+		r := adjust(t, hubAndSpoke(), facts, reported)
 		if len(r.Endpoints) == 0 {
 			t.Fatalf("nothing is published: %v", r.Decisions)
 		}
@@ -62,35 +71,39 @@ func FuzzOverride(f *testing.F) {
 				}
 			}
 		}
+
+		// Adjusting the result again changes nothing.
 		again := adjust(t, hubAndSpoke(), facts, r.Endpoints...)
 		same(t, again.Endpoints, r.Endpoints)
 	})
 }
 
-// For any input, all valid records are published exactly once.
+// An arbitrary endpoint never keeps a valid one from being published, and no record is published twice.
 func FuzzEndpoint(f *testing.F) {
 	f.Add("www.example.org", "A", "10.0.0.1", "10.0.0.300", "blue", "ingress/a/b")
 	f.Add("\\052.EXAMPLE.org.", "CNAME", "lb.", "..", "public/", "//")
-	f.Fuzz(func(t *testing.T, name, typ, a, b, setID, label string) {
-		fuzzed := &endpoint.Endpoint{DNSName: name, RecordType: typ, Targets: []string{a, b}, SetIdentifier: setID,
-			Labels: map[string]string{"resource": label}}
+	f.Fuzz(func(t *testing.T, name, typ, target1, target2, setID, resource string) {
+		fuzzed := &endpoint.Endpoint{DNSName: name, RecordType: typ, Targets: []string{target1, target2}, SetIdentifier: setID,
+			Labels: map[string]string{"resource": resource}}
 		good := ep("good.corp.example A 10.0.0.9", from("service/a/good"))
 		facts := policy.Facts{Published: records()}
 		r := adjust(t, splitHorizon(), facts, fuzzed, good)
-		found := false
+		isGoodPublished := false
 		seen := map[endpoint.EndpointKey]bool{}
 		for _, e := range r.Endpoints {
-			if e.DNSName == good.DNSName && e.SetIdentifier == "internal" {
-				found = true
+			if e.DNSName == good.DNSName && e.SetIdentifier == "internal" { // the name of the only view with corp.example
+				isGoodPublished = true
 			}
 			if seen[e.Key()] {
 				t.Errorf("%v is there twice", e)
 			}
 			seen[e.Key()] = true
 		}
-		if !found {
+		if !isGoodPublished {
 			t.Errorf("the good endpoint is lost: %v", r.Endpoints)
 		}
+
+		// Adjusting the result again changes nothing.
 		again := adjust(t, splitHorizon(), facts, r.Endpoints...)
 		same(t, again.Endpoints, r.Endpoints)
 	})

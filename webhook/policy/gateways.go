@@ -24,7 +24,7 @@ func (c Config) ReadsGateways() bool {
 // gatewayPattern is a compiled element of Match.Gateways.
 type gatewayPattern struct {
 	namespace, name, listener pattern.Pattern
-	listenerText              string
+	listenerText              string // the listener pattern as text
 }
 
 // parseGatewayPattern parses NAMESPACE/NAME, NAMESPACE/NAME/LISTENER or "*". Upper case is accepted, and converted to lower case.
@@ -48,7 +48,11 @@ func parseGatewayPattern(text string) (gatewayPattern, error) {
 }
 
 func (p gatewayPattern) match(g claim.Gateway) bool {
-	return p.matchName(g) && (g.Listeners == nil || p.matchListeners(g.Listeners))
+	if !p.matchName(g) {
+		return false
+	}
+	servesOnAnyListener := g.Listeners == nil
+	return servesOnAnyListener || p.matchListeners(g.Listeners)
 }
 
 func (p gatewayPattern) matchName(g claim.Gateway) bool {
@@ -64,7 +68,8 @@ func (r *rule) selectsGateways() bool {
 	return len(r.gateways)+len(r.gatewayClasses) > 0 || !r.selectors.gatewayLabels.Empty()
 }
 
-// matchGateways compares the Gateways of a request. One matching Gateway is enough, even if others are unknown.
+// matchGateways returns how certain it is that one of a request's Gateways matches the rule. One matching Gateway is enough, even if others
+// are unknown.
 func (r *rule) matchGateways(req *request, host string) certainty {
 	if !r.selectsGateways() {
 		return yes
@@ -78,12 +83,13 @@ func (r *rule) matchGateways(req *request, host string) certainty {
 	areParentsKnown := len(c.Parents) > 0
 	onlyByClass := len(r.gateways) == 0 && r.selectors.gatewayLabels.Empty()
 	if !areParentsKnown && onlyByClass && matchAnyOf(r.gatewayClasses, c.ClassesOf(host)) {
-		return yes
+		return yes // a claim that does not list its Gateways still has their classes
 	}
 	if r.action == Drop && r.matchesEvery(c.Parents) { // the spec is enough to exclude a route, but not to publish it
 		return yes
 	}
 
+	// No Gateway is known to match now. One that cannot be read may match, or one that does not serve the host at the moment.
 	_, canHaveGateways := possibleClasses(c.Kind)
 	mayNameMatchingGateway := !areParentsKnown || slices.ContainsFunc(c.Parents, r.matchGateway)
 	if canHaveGateways && req.hasUnknownClassOrGateways() && mayNameMatchingGateway {
@@ -109,6 +115,7 @@ func (r *rule) matchGateway(g claim.Gateway) bool {
 func (r *rule) matchesEvery(parents []claim.Gateway) bool {
 	onlyByName := len(r.gatewayClasses) == 0 && r.selectors.gatewayLabels.Empty()
 	for _, g := range parents {
+		// matchGateway assumes that the unknown class and labels of a missing Gateway match. Here the match must be certain.
 		isDecidedByName := onlyByName && g.Name != ""
 		if g.Missing && !isDecidedByName {
 			return false
@@ -123,7 +130,8 @@ func (r *rule) matchesEvery(parents []claim.Gateway) bool {
 	return len(parents) > 0
 }
 
-// selects reports whether the outcome may publish the addresses of a Gateway.
+// selects reports whether the outcome may publish the addresses of a Gateway. byGateway is the outcome's rule if that rule matches by
+// Gateway, and otherwise nil.
 func (o *outcome) selects(g claim.Gateway) bool {
 	return o.byGateway == nil || o.byGateway.matchGateway(g)
 }
@@ -132,7 +140,8 @@ func (o *outcome) selects(g claim.Gateway) bool {
 // addresses of the matching Gateways.
 func (o *outcome) targetsOf(req *request, host string) []string {
 	gateways := req.claim.GatewaysOf(host)
-	if o.byGateway == nil || req.overrides.replacesStatus || len(gateways) < 2 {
+	areTargetsFromAnnotation := req.overrides.replacesStatus
+	if o.byGateway == nil || areTargetsFromAnnotation || len(gateways) < 2 {
 		return req.targets
 	}
 	return slices.DeleteFunc(slices.Clone(req.targets), func(target string) bool {
@@ -141,7 +150,7 @@ func (o *outcome) targetsOf(req *request, host string) []string {
 	})
 }
 
-// targetsOf returns the targets of request i that its rule may publish.
+// targetsOf returns the targets of request i that the first of its possible outcomes may publish.
 func (r *run) targetsOf(i int) []string { return r.outcomesOf(i)[0].targetsOf(&r.requests[i], r.name) }
 
 // narrowed reports whether the rule of request i matches only some of the object's Gateways, so that external-dns may report addresses that
@@ -152,6 +161,7 @@ func (r *run) narrowed(i int) bool {
 	if r.outcomesOf(i)[0].byGateway == nil {
 		return false
 	}
-	hasFurtherAddress := len(req.unclaimed) > 0 && r.reportsTargetOf(*req)
-	return len(r.targetsOf(i)) < len(req.targets) || hasFurtherAddress
+	reportsUnknownBesideKnown := len(req.unclaimed) > 0 && r.reportsTargetOf(*req)
+	omitsKnownAddress := len(r.targetsOf(i)) < len(req.targets)
+	return omitsKnownAddress || reportsUnknownBesideKnown
 }

@@ -36,6 +36,7 @@ func TestInvalidGatewaysAreRejected(t *testing.T) {
 			t.Errorf("%q: %v, want %q", value, found, want)
 		}
 	}
+	// An empty list is invalid, and so is a match for both Gateways and IngressClasses.
 	for _, m := range []policy.Match{{Gateways: []string{}}, {Gateways: []string{"a/b"}, IngressClasses: []string{"c"}}} {
 		if oneView(policy.Rule{Match: m, Action: policy.Keep}).Validate() == nil {
 			t.Errorf("%+v was accepted", m)
@@ -43,6 +44,8 @@ func TestInvalidGatewaysAreRejected(t *testing.T) {
 	}
 }
 
+// A view selects the Gateway external by name, by class, or by allowing only public addresses. While that Gateway has no address, the name
+// is held, and does not get the address of the Gateway internal.
 func TestAGatewayWithoutAnAddressIsNotReplacedByAnother(t *testing.T) {
 	byClass := policy.Rule{Match: policy.Match{GatewayClasses: []string{"outside"}}, Action: policy.Keep}
 	for _, c := range []policy.Config{oneView(keepExternal()), oneView(byClass), viewWith("public")} {
@@ -56,7 +59,8 @@ func TestAGatewayWithoutAnAddressIsNotReplacedByAnother(t *testing.T) {
 	}
 }
 
-// Both outcomes are keep, but they differ in their addresses.
+// The route is kept whether or not the rule matches it, but a match would keep only the address of the Gateway external. So the published
+// record stays unchanged while the Gateways cannot be read.
 func TestARouteWithUnknownGatewaysIsHeld(t *testing.T) {
 	route := object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Unknown = "gateway network/external: forbidden" })
 	facts := policy.Facts{Claims: objects(route), Published: records(ep("www.example.org A 198.51.100.1"))}
@@ -84,6 +88,7 @@ func TestTheClassOfARouterNeedsNoIngressClass(t *testing.T) {
 	same(t, adjust(t, c, facts, in).Endpoints, eps(in))
 }
 
+// external-dns already reports 10.0.0.1 of a second Gateway, which the webhook has not seen yet.
 func TestTheAddressOfAGatewayThatIsNotKnownYetIsNotKept(t *testing.T) {
 	route := routeOn("198.51.100.1", "")
 	route.Gateways = route.Gateways[:1] // only the Gateway external
@@ -114,6 +119,7 @@ func TestOnlyAGatewayThatMayServeTheHostHoldsIt(t *testing.T) {
 	}
 }
 
+// The name is published for a route that no Gateway serves now. A younger Ingress in another namespace must not get the name.
 func TestARouteWithoutItsGatewayKeepsAnExclusiveName(t *testing.T) {
 	route := createdAt(1, object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Hosts, c.Unserved = nil, c.Hosts }))
 	facts := policy.Facts{

@@ -9,12 +9,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// holdAddresses keeps the addresses of the name that are published now.
+// A name is held while information is missing that the rules need: its published records are added to the result as they are, so that
+// external-dns neither changes nor deletes them.
+
+// holdAddresses keeps the addresses of the name that are published now, with the set identifier and labels of the first of recs.
 func (p *publisher) holdAddresses(recs []rec, reason string) error {
 	p.verdict.reason = reason
 	return p.hold(&recs[0], isAddressType)
 }
 
+// isAddressType reports whether a type is A, AAAA or CNAME.
 func isAddressType(typ string) bool { return typeRank(typ) < rankOther }
 
 // hold keeps the published records that have these types and the set identifier of the requested record, and creates no records.
@@ -78,25 +82,26 @@ func (p *publisher) objectAwaitingGateway() (reason string, found bool) {
 func (p *publisher) retentionRecordOf(published *endpoint.Endpoint) *retention.Record {
 	record := &retention.Record{View: p.view.name, Name: p.name, Type: addressTypes, Values: published.Targets}
 	_, record.SetID, _ = SplitSetID(p.run.policy.viewNames, published.SetIdentifier)
-	if !isAddressType(published.RecordType) {
+	if !isAddressType(published.RecordType) { // only the address types are decided together
 		record.Type = published.RecordType
 	}
 	if p.run.facts.Object != nil {
-		object, known := p.run.facts.Object(p.view.name, p.name, published.RecordType)
+		object, hasOwnership := p.run.facts.Object(p.view.name, p.name, published.RecordType)
 		record.Object, _ = claim.ParseRef(object) // zero if the ownership record names no object
-		record.HasOwnership = known
+		record.HasOwnership = hasOwnership
 	}
 	return record
 }
 
-// keepRefused keeps the existing records of refused objects, because a restriction must not delete published names.
+// keepRefused keeps the existing records of refused objects, which are not allowed to use the name. A new restriction must not delete
+// published names.
 func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error {
 	if len(p.run.refused) == 0 {
 		return nil
 	}
 	existing, err := p.existing(requested, ofType)
 	for _, published := range existing {
-		req := p.refusedPublisher(p.retentionRecordOf(published))
+		req := p.refusedRequestOf(p.retentionRecordOf(published))
 		if req == nil {
 			continue
 		}
@@ -107,9 +112,9 @@ func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error 
 	return err
 }
 
-// refusedPublisher returns the refused request for which an existing record is kept, or nil. The view must not exclude the request, and
+// refusedRequestOf returns the refused request for which an existing record is kept, or nil. The view must not exclude the request, and
 // the record must belong to the request's namespace, unless its owner is unknown.
-func (p *publisher) refusedPublisher(record *retention.Record) *request {
+func (p *publisher) refusedRequestOf(record *retention.Record) *request {
 	isOwnerUnknown := record.Object == (claim.Ref{})
 	for i := range p.run.requests {
 		req := &p.run.requests[i]
@@ -132,7 +137,7 @@ func (p *publisher) keepPublished(requested *rec, published *endpoint.Endpoint, 
 		id = "" // the record is stored without a set identifier
 	}
 	out := p.run.newEndpoint(published)
-	out.Targets = finding.Remaining(published.Targets)
+	out.Targets = finding.Remaining(published.Targets) // without the values that the view excludes
 	out.DNSName = p.name
 	out.SetIdentifier = p.setID(id)
 	out.Labels = labels

@@ -96,6 +96,7 @@ func TestKeptClaimWithoutTargets(t *testing.T) {
 	r := adjust(t, config, facts, ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/a/int")))
 	same(t, r.Endpoints, eps(ep("www.example.org A 10.0.0.2", from("ingress/b/pub"))))
 
+	// If external-dns only reports the dropped address, the name keeps its published one.
 	r = adjust(t, config, facts, ep("www.example.org A 10.0.0.1", from("ingress/a/int")))
 	same(t, r.Endpoints, eps(ep("www.example.org A 198.51.100.9", from("ingress/b/pub"))))
 	if d := r.Decisions[0]; d.Action != policy.Hold || d.Detail == nil {
@@ -116,6 +117,7 @@ func TestWildcardClaim(t *testing.T) {
 		ep("*.apps.example.org A 203.0.113.10", from("ingress/a/any")),
 		ep("one.apps.example.org A 10.0.0.2", from("ingress/b/one"))))
 
+	// The wildcard does not stand in for an Ingress that the webhook has not read yet: its name keeps the published address.
 	facts.Published = records(ep("two.apps.example.org A 10.0.0.9"))
 	r = adjust(t, hubAndSpoke(), facts, ep("two.apps.example.org A 10.0.0.2", from("ingress/b/not-seen-yet")))
 	same(t, r.Endpoints, eps(ep("two.apps.example.org A 10.0.0.9", from("ingress/b/not-seen-yet"))))

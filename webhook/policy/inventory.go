@@ -15,7 +15,7 @@ type inventory struct {
 	claims claim.Facts
 }
 
-// requests yields each object with each of its hosts.
+// requests yields each object with each of its hosts, including the unserved ones: those of a Route that no Gateway accepts now.
 func (in *inventory) requests() iter.Seq2[*request, string] {
 	return func(yield func(*request, string) bool) {
 		for c := range claim.All(in.claims) {
@@ -30,6 +30,12 @@ func (in *inventory) requests() iter.Seq2[*request, string] {
 	}
 }
 
+// certainlyMatchesRequest reports whether the object alone shows that the rule applies, without any records from external-dns.
+func (r *rule) certainlyMatchesRequest(req *request, host string) bool {
+	var noRecords []rec
+	return r.match(req, host, noRecords) == yes
+}
+
 func (in *inventory) anyMatches(matches func(req *request, host string) bool) bool {
 	for req, host := range in.requests() {
 		if matches(req, host) {
@@ -39,20 +45,24 @@ func (in *inventory) anyMatches(matches func(req *request, host string) bool) bo
 	return false
 }
 
-// matcherOf returns a function that reports whether a rule certainly matches a request, or whether filters select it.
+// matcherOf returns a function that reports whether r selects a request. r stands either for a rule of a view, or for the setting
+// externalDNSFilters, whose edits are checked in the same way.
 func matcherOf(r ruleedit.Rule) func(req *request, host string) bool {
-	isRuleOfView := r.View != "" // externalDNSFilters belongs to no view
-	if isRuleOfView {
-		compiled := compileSelection(r)
-		return func(req *request, host string) bool { return compiled.match(req, host, nil) == yes }
+	if isRuleOfView := r.View != ""; isRuleOfView {
+		return compileSelection(r).certainlyMatchesRequest
 	}
+
 	settings := settingsOf[Filters](r)
 	settings.ListenerSets = true // the conditions do not store this setting, so it must exclude nothing
 	filtering := &Policy{filters: settings.compile()}
 	return func(req *request, host string) bool {
 		// A filter such as ingressClasses lets all Services pass, which does not show that its value selects anything.
 		isOnlyForOtherKinds := len(r.Conditions) == 1 && !canHave(req.claim.Kind, r.Conditions[0].Field)
-		return !isOnlyForOtherKinds && filtering.FilteredBy(req.claim, host) == ""
+		if isOnlyForOtherKinds {
+			return false
+		}
+		excludingFilter := filtering.FilteredBy(req.claim, host)
+		return excludingFilter == ""
 	}
 }
 
@@ -62,8 +72,8 @@ func (in *inventory) Selects(r ruleedit.Rule) bool {
 }
 
 // isUnwatched reports whether external-dns may have objects of a kind that the webhook never reads, such as pods.
-func (in *inventory) isUnwatched(word string) bool {
-	kind := claim.KindOf(word)
+func (in *inventory) isUnwatched(kindInRule string) bool {
+	kind := claim.KindOf(kindInRule)
 	isKindOfExternalDNS := slices.Contains(kinds(), kind)
 	isReadByDefault := slices.Contains(claim.Kinds(), kind)
 	if in.claims == nil || !isKindOfExternalDNS || isReadByDefault {
@@ -74,6 +84,7 @@ func (in *inventory) isUnwatched(word string) bool {
 }
 
 // Affects reports whether an edit may have taken an object out of its rule, or out of the filters.
+// The edit has turned d.Former into d.Rule, whose condition on d.Field selects no object.
 func (in *inventory) Affects(d ruleedit.Dangling) bool {
 	if in.claims == nil {
 		return false
@@ -93,8 +104,10 @@ func (in *inventory) Affects(d ruleedit.Dangling) bool {
 	edit := danglingEdit{d, compileSelection(d.Former)}
 	upToEdited := in.policy.view(d.Rule.View).rules[:d.Rule.Index+1]
 	return in.anyMatches(func(req *request, host string) bool {
-		applies := func(r rule) bool { return r.match(req, host, nil) == yes }
-		return edit.matchFormer(req, host, nil) > no && !slices.ContainsFunc(upToEdited, applies)
+		var noRecords []rec
+		mayHaveMatched := edit.matchFormer(req, host, noRecords) > no // any certainty but no
+		matchesNow := func(r rule) bool { return r.certainlyMatchesRequest(req, host) }
+		return mayHaveMatched && !slices.ContainsFunc(upToEdited, matchesNow)
 	})
 }
 

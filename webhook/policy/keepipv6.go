@@ -6,14 +6,18 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
+// A rule that rewrites a host to a target normally replaces all addresses. With keepIPv6, the host keeps the public IPv6 addresses of its
+// objects. Several objects can request one host, each with its own rule; run.requests has one request for each object.
+
 // ownIPv6 returns the objects' own public IPv6 addresses that keepIPv6 publishes instead of the target's IPv6 addresses.
 func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 	r := p.run
-	i := slices.IndexFunc(recs, func(rc rec) bool { return rc.typ == endpoint.RecordTypeAAAA })
-	if i < 0 || !p.verdict.winner.keepIPv6 || r.pending != "" { // the records of a pending host come from the zone, not from its objects
+	aaaa := slices.IndexFunc(recs, func(rc rec) bool { return rc.typ == endpoint.RecordTypeAAAA })
+	recsAreFromZone := r.pendingReason != "" // then they do not show the addresses of the objects
+	if aaaa < 0 || !p.verdict.winner.keepIPv6 || recsAreFromZone {
 		return nil
 	}
-	for _, address := range recs[i].targets {
+	for _, address := range recs[aaaa].targets {
 		if r.keepsIPv6Address(address) && !isPrivate(address) {
 			addresses = append(addresses, address)
 		}
@@ -21,25 +25,26 @@ func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 	return addresses
 }
 
-// keepsIPv6Address reports whether a reported address belongs to an object whose rule has keepIPv6.
+// keepsIPv6Address reports whether an address from external-dns belongs to an object whose rule has keepIPv6.
 func (r *run) keepsIPv6Address(address string) bool {
 	for i := range r.requests {
 		if r.hasKeepIPv6(i) && slices.Contains(r.targetsOf(i), address) {
 			return true
 		}
 	}
-	// external-dns merges the addresses of all objects, so this one can be that of any object.
+	// No such object is known to have the address. external-dns merges the addresses of all objects, so it can be from any of them,
+	// and is only kept if that would be right for each.
 	return r.keepsEveryIPv6Address()
 }
 
-// keepsEveryIPv6Address reports whether all objects that request an address have keepIPv6, and no rule is narrowed to some of an object's
-// Gateways.
+// keepsEveryIPv6Address reports whether all objects that request an address have keepIPv6, for all their addresses.
 func (r *run) keepsEveryIPv6Address() bool {
 	for i := range r.requests {
-		if r.hasKeepIPv6(i) && !r.narrowed(i) {
+		// A narrowed rule matches only some of the object's Gateways, so the addresses of the others must not be published.
+		if keepsAll := r.hasKeepIPv6(i) && !r.narrowed(i); keepsAll {
 			continue
 		}
-		addsOnlyOtherRecords := r.isBesideAddress(&r.requests[i])
+		addsOnlyOtherRecords := r.isBesideAddress(&r.requests[i]) // such as MX
 		if !addsOnlyOtherRecords {
 			return false
 		}

@@ -11,7 +11,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// This file decides whether external-dns is behind the webhook, or ahead of it.
+// This file decides whether external-dns is behind the webhook, or ahead of it. Both watch the same objects, each on its own. The
+// webhook's version of an object is its claim. external-dns's version only shows in the records that it reports: in their targets, and in
+// their resource label, which names an object.
+//
+// A reported value that no current claim accounts for is one of two things:
+//   - former: a claim had it until a few minutes ago, so external-dns is behind.
+//   - unknown: no claim had it recently. Either external-dns is ahead, or the value comes from elsewhere, such as one of its flags.
 
 // whyOutdated returns why the host must be held if external-dns and the webhook have read different versions of its objects. Rules would
 // otherwise attribute the former address of one object to another object. A difference between endpoints and claims is not enough evidence,
@@ -22,14 +28,14 @@ func (r *run) whyOutdated(host string) (why string) {
 		return ""
 	}
 	for i := range r.reported {
-		rc := &r.reported[i]
-		labeled, hasLabel := claim.ParseRef(rc.labels[endpoint.ResourceLabelKey])
-		isWatched, unreadableReason := r.facts.Claims.Watched(labeled.Kind)
+		record := &r.reported[i]
+		objectInLabel, hasLabel := claim.ParseRef(record.labels[endpoint.ResourceLabelKey])
+		isWatched, unreadableReason := r.facts.Claims.Watched(objectInLabel.Kind)
 		if !hasLabel || unreadableReason != "" {
 			continue
 		}
 
-		former, unknown := r.unexplainedInRecord(rc, labeled, host)
+		former, unknown := r.unexplainedInRecord(record, objectInLabel, host)
 		switch {
 		case former != "":
 			return "external-dns has not read the last change of its objects yet: it still reports " + former
@@ -40,21 +46,22 @@ func (r *run) whyOutdated(host string) (why string) {
 	return ""
 }
 
-// unexplainedInRecord looks for something in a reported record that no current claim accounts for: first among its targets, and then the
-// object in its label. The results are those of unexplained.
-func (r *run) unexplainedInRecord(rc *rec, labeled claim.Ref, host string) (former, unknown string) {
-	report := claim.Report{Kind: labeled.Kind, Host: host, SetID: rc.ep.SetIdentifier}
-	formerTarget, unknownTarget := r.unexplained(report, rc.targets)
-	if labeled.Kind == "service" && r.mayReportLostServiceAddress(host) {
+// unexplainedInRecord returns a former and an unknown value of a reported record, each "" if there is none. It checks the record's targets
+// first, and then the object in its label.
+func (r *run) unexplainedInRecord(record *rec, objectInLabel claim.Ref, host string) (former, unknown string) {
+	report := claim.Report{Kind: objectInLabel.Kind, Host: host, SetID: record.ep.SetIdentifier}
+	formerTarget, unknownTarget := r.unexplained(report, record.targets)
+	if objectInLabel.Kind == "service" && r.mayReportLostServiceAddress(host) {
 		formerTarget = cmp.Or(formerTarget, unknownTarget)
 	}
-	// If a template of external-dns gives the object the host, the label is right although the object does not name the host.
-	mayBeByTemplate := unknownTarget != "" && r.existsWithoutHost(labeled, host)
+
+	// With --fqdn-template, external-dns reports a host for an object that does not name it. The label then proves nothing.
+	mayBeByTemplate := unknownTarget != "" && r.existsWithoutHost(objectInLabel, host)
 	if formerTarget != "" || mayBeByTemplate {
 		return formerTarget, unknownTarget
 	}
 
-	formerObject, unknownObject := r.unexplained(report, []string{labeled.String()})
+	formerObject, unknownObject := r.unexplained(report, []string{objectInLabel.String()})
 	return formerObject, cmp.Or(unknownTarget, unknownObject)
 }
 
@@ -97,8 +104,11 @@ func (r *run) accountsFor(req *request, report claim.Report) bool {
 	if req.claim.Causes(report) {
 		return true
 	}
-	if r.facts.Interrupted != "" { // the value can also be that of a change which the webhook has missed
-		return false
+
+	// The claim does not have the value. But a headless or NodePort Service has the addresses of pods or nodes, which are in no claim. So it
+	// accounts for any value that has no other possible origin.
+	if mayHaveMissedChanges := r.facts.Interrupted != ""; mayHaveMissedChanges {
+		return false // the value can come from such a change
 	}
 	mayBeOfItsPodsOrNodes := req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
 	if !mayBeOfItsPodsOrNodes {
@@ -118,25 +128,27 @@ func (req *request) mayHaveAnyAddress(host string) bool {
 
 // isOutdated reports whether external-dns may report another version of an object than the webhook has read.
 func (r *run) isOutdated(req *request) bool {
-	isHostHeld := r.holdReason != ""
+	isHostHeld := r.holdReason != "" // for example, because of whyOutdated
 	if !isHostHeld {
-		return req.selection == justExcluded
+		return req.selection == justExcluded // external-dns still reports the version that the filters selected
 	}
+	// Any object that can contribute to the records of a held host may be the one whose versions differ.
 	mayHaveAddress := req.claim.Names(r.name) && !isWithoutAddress(req.claim, r.name)
 	return mayHaveAddress || slices.ContainsFunc(r.reported, req.isInLabelOf)
 }
 
 // isReportedAfterItsEnd reports whether the object of a record has given up the name, and external-dns has not read that yet.
 func (r *run) isReportedAfterItsEnd(record *retention.Record) bool {
-	return r.holdReason != "" && !r.gaveUpAt(record.Object.Kind, record).IsZero()
+	isHostHeld := r.holdReason != ""
+	return isHostHeld && !r.gaveUpAt(record.Object.Kind, record).IsZero()
 }
 
 // selectionOfReported returns the selection of an object that the filters exclude, and that external-dns reports nevertheless.
 func (r *run) selectionOfReported(c *claim.Claim) selection {
 	if claim.Deselected(r.facts.Claims, c.Ref) {
-		return justExcluded
+		return justExcluded // the filters selected it until recently, so external-dns is behind
 	}
-	return selected
+	return selected // external-dns evidently has other filters than the webhook assumes
 }
 
 // mayBeUnread reports whether an object got its address so recently that external-dns may not have seen the address yet.
@@ -145,7 +157,8 @@ func (r *run) mayBeUnread(c *claim.Claim) bool {
 	if gotAddressAt.IsZero() { // not recently
 		return false
 	}
-	if r.reviewed == nil { // only the record under review shows how far external-dns has read
+	// Only the existing record that is passed to Review shows how far external-dns has read. Adjust has no such record.
+	if r.reviewed == nil {
 		return true
 	}
 	// external-dns has seen the address if it has noticed anything later.
@@ -159,6 +172,7 @@ func (r *run) mayBeUnread(c *claim.Claim) bool {
 }
 
 // gaveUpAt returns when the object of a record stopped requesting it, if that was in the last minutes, and the object has this kind.
+// Otherwise it returns the zero time.
 func (r *run) gaveUpAt(kind string, record *retention.Record) time.Time {
 	return claim.CausedUntil(r.facts.Claims, claim.Report{Kind: kind, Host: record.Name, SetID: record.SetID, Value: record.Object.String()})
 }

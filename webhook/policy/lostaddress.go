@@ -8,8 +8,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// setPublishedValues sets request.published and run.wasPublished if an object awaits an address while the view still publishes the host.
-// If another object has an address, the published values may be that rival's. They then only count if the ownership record names req.
+// An object can lose its address for a while, for example while its load balancer is replaced. Rules with targetCIDRs then no longer
+// match it. This file infers from the published records which rule applied before.
+
+// setPublishedValues looks up the published addresses of an object that awaits an address. It sets r.wasPublished if the host has any,
+// and stores those of the object in req.published. If another object has an address, they may be that rival's. They then only count if
+// their ownership record names the object of req.
 func (r *run) setPublishedValues(v *view, req *request) {
 	req.published = nil
 	if req.state != retention.AwaitsAddress {
@@ -51,18 +55,19 @@ func (r *run) isPublishedFor(req *request, v *view, host string, e *endpoint.End
 	return refIs(&req.claim.Ref, object)
 }
 
-// outcomesWithAnyAddress returns the outcomes of the rules with targetCIDRs that publish a request, and would apply with a suitable
-// address.
+// outcomesWithAnyAddress returns the outcomes that a request could get from rules with targetCIDRs if its address were in their ranges.
+// Drops are omitted, because they cannot explain a published record.
 func (v *view) outcomesWithAnyAddress(req *request, host string) (all []outcome) {
 	for i := range v.rules {
-		r := &v.rules[i]
-		matches := r.matchObject(req, host)
-		dependsOnAddress := len(r.cidrs) > 0
+		rule := &v.rules[i]
+		matches := rule.matchObject(req, host)
+		dependsOnAddress := len(rule.cidrs) > 0
 		if matches == yes && !dependsOnAddress {
 			break // this rule applies with every address, so later rules are never reached
 		}
-		o := v.withOverrides(req, r.outcome())
-		if matches >= maybe && dependsOnAddress && o.action != Drop {
+		o := v.withOverrides(req, rule.outcome())
+		mayMatch := matches >= maybe
+		if mayMatch && dependsOnAddress && o.action != Drop {
 			all = append(all, o)
 		}
 	}
@@ -74,7 +79,7 @@ func (v *view) outcomesWithAnyAddress(req *request, host string) (all []outcome)
 func (r *run) outcomeBeforeAddressLoss(v *view, req *request, host string, current outcome) outcome {
 	possible := v.outcomesWithAnyAddress(req, host)
 	if len(possible) == 0 || current.evenWithoutAddress {
-		return current
+		return current // no rule with targetCIDRs can have published it, or its current rule needs no address
 	}
 	if current.action != Drop {
 		possible = append(possible, current)
@@ -91,7 +96,7 @@ func (r *run) outcomeBeforeAddressLoss(v *view, req *request, host string, curre
 		keepsAnyAddress := o.rule == nil || len(o.rule.cidrs) == 0
 		return keepsAnyAddress || o.rule.inRange(req.published)
 	}
-	rewrites := func(o outcome) bool { return o.action == Rewrite } // its target has another address now
+	rewrites := func(o outcome) bool { return o.action == Rewrite } // the target's address may have changed since it was published
 
 	// The explanations are tried from the most to the least specific.
 	for _, explains := range []func(outcome) bool{rewritesToPublished, keepsPublished, rewrites} {
@@ -103,12 +108,13 @@ func (r *run) outcomeBeforeAddressLoss(v *view, req *request, host string, curre
 }
 
 // valuesOf returns the known values of a target.
-func (r *run) valuesOf(a *answer) []string {
+func (r *run) valuesOf(target *answer) []string {
 	p := publisher{run: r} // only for reading the target; the messages that it collects are discarded
-	if a.follows {
-		a = p.followed(a)
-	} else if a.isOfSite() {
-		a, _, _ = p.site(a)
+	values := target
+	if followsObject := target.follows; followsObject {
+		values = p.followed(target)
+	} else if target.isOfSite() {
+		values, _, _ = p.site(target) // omits the families whose address is unknown
 	}
-	return slices.Concat(a.v4, a.v6, a.host)
+	return slices.Concat(values.v4, values.v6, values.host)
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// The published record shows which rule the lost address has matched. Only a rewritten name is returned: the view keeps all others.
+// An Ingress has lost its address, so rules with targetCIDRs have nothing to match. The published record then shows which rule applied.
+// A name that was rewritten gets the hub's current address. Any other name is held without an endpoint; package view keeps its record.
 func TestPublishedRecordSelectsTheRuleForALostAddress(t *testing.T) {
 	byAddress := func(cidr string, r policy.Rule) policy.Rule {
 		r.Match.TargetCIDRs = []string{cidr}

@@ -12,7 +12,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// certainty is how certain it is that a condition is true. Several conditions together have the lowest of their certainties.
+// certainty is how certain it is that a condition is true, in ascending order. Several conditions together have
+// the lowest of their certainties.
 type certainty int8
 
 const (
@@ -75,7 +76,7 @@ func (r *rule) matchServiceType(req *request) certainty {
 	switch {
 	case len(r.serviceTypes) == 0 || slices.Contains(r.serviceTypes, req.claim.ServiceType):
 		return yes
-	case req.claim.Kind == "service" && req.claim.ServiceType == "":
+	case req.claim.Kind == "service" && req.claim.ServiceType == "": // a Service whose type is unknown
 		return maybe
 	}
 	return no
@@ -105,7 +106,7 @@ func (r *rule) matchIngressClass(req *request) certainty {
 	switch {
 	case canHaveClass && req.hasUnknownClassOrGateways():
 		return maybe
-	case req.missing == defaultClassMissing:
+	case req.missing == defaultClassMissing: // the Ingress has no class, but may have had a default class that is deleted now
 		return earlier
 	}
 	return no
@@ -158,9 +159,10 @@ func hasPairs(pairs []pair, have map[string]string) bool {
 	return true
 }
 
-// matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
+// matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges of targetCIDRs.
+// req.targets are the object's own addresses. req.unclaimed are those that external-dns reports and no known object has.
 func (r *rule) matchTargets(req *request, recs []rec) certainty {
-	if req.hasOnlyOtherRecords() {
+	if req.hasOnlyOtherRecords() { // such as MX, but no address
 		return no
 	}
 	if !r.hasAddressInRange(req, recs) {
@@ -180,15 +182,15 @@ func (r *rule) hasAddressInRange(req *request, recs []rec) bool {
 		return r.inRange(req.targets) || r.inRange(req.unclaimed)
 	}
 	if req.isAbsent() || req.state == retention.Outdated {
-		return false
+		return false // the reported addresses belong to other objects, or to another version of this one
 	}
 	return slices.ContainsFunc(recs, func(rc rec) bool { return rc.isAddressOrCNAME() && r.inRange(rc.targets) })
 }
 
 // matchUnseenTargets is for a request without a known address in the ranges. It reports whether the object may have such an address
-// nevertheless, may have had one, or may get one from a Gateway.
+// nevertheless (maybe), may have had one (earlier), or may get one from a Gateway (later).
 func (r *rule) matchUnseenTargets(req *request, recs []rec) certainty {
-	// If rules publish objects without an address, it is no accident that a router has none.
+	// Some objects never get an address, such as Traefik's routers. If rules publish their hosts anyway, no address is missing.
 	needsNoAddress := req.state == retention.WithoutAddress && len(req.claim.WithoutAddress) > 0
 	hasAddressByAnnotation := req.overrides.replacesStatus
 	switch {
@@ -197,7 +199,7 @@ func (r *rule) matchUnseenTargets(req *request, recs []rec) certainty {
 	case req.mayHaveUnreportedTargets(recs):
 		return maybe
 	case req.state != retention.Reported, req.isUnreadable():
-		return earlier
+		return earlier // the existing records may come from an address that is not visible now
 	}
 	mayBeInRange := func(g claim.Gateway) bool { return len(g.Targets) == 0 || r.inRange(g.Targets) }
 	return req.matchAwaited(mayBeInRange)

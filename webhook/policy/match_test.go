@@ -7,7 +7,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Each field with an object that matches, and with one that does not.
+// Each field with an object that matches, and with one that does not. external-dns always reports the address 10.9.9.9, which is not
+// among the targets of any object.
 func TestMatch(t *testing.T) {
 	const matches, noMatch = true, false
 	shop := func(c *claim.Claim) {
@@ -110,6 +111,7 @@ func TestInvalidSelectorsAndServiceTypes(t *testing.T) {
 	}
 }
 
+// external-dns sets no resource label for pods and for Gloo's Proxy, so an endpoint without one matches only these kinds.
 func TestKindsMatchEndpointsWithoutALabel(t *testing.T) {
 	for kind, want := range map[string]int{"pod": 1, "proxy": 1, "*": 1, "ingress": 0, "node": 0} {
 		c := oneView(policy.Rule{Match: policy.Match{Kinds: []string{kind}}, Action: policy.Keep}, policy.Rule{Action: policy.Drop})

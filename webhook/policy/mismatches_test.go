@@ -7,6 +7,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// Each case has the matches of a list of keep rules. Mismatches explains the rules before the first one that matches the Ingress wiki/web,
+// which has the class internal, the label dns=internal and the address 10.0.0.1.
 func TestMismatchesNameTheField(t *testing.T) {
 	const host, prefix = "wiki.example.org", "rule 1 does not match ingress/wiki/web: it requires "
 	for matches, want := range map[string]string{

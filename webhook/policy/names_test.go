@@ -40,6 +40,7 @@ const (
 // In every case, www.example.org already has the records A 198.51.100.9 and TXT "before". A case that wants one of them expects a hold.
 // Unless a case sets other times, the object of team-a is older than that of team-b.
 func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
+	const annotationPrefix = newer
 	teamA := func(annotations ...string) *claim.Claim {
 		return annotated(createdAt(1, ingress("team-a/www", "nginx", shop, "10.0.0.1")), annotations...)
 	}
@@ -51,12 +52,12 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 	}
 	txtObject := func(namespace string, minute int, others ...string) *claim.Claim {
 		return createdAt(minute, object("crd/"+namespace+"/txt", shop, func(c *claim.Claim) {
-			c.Beside = []string{shop}
+			c.Beside = []string{shop} // it requests no address for the name
 			c.Others = map[string][]string{shop: others}
 		}))
 	}
 
-	keep := oneView()
+	keep := oneView() // publishes the addresses of the objects; hubAndSpoke replaces them with that of the hub
 	atHub := ep("www.example.org A 203.0.113.10", from(ours))
 	for _, tt := range []struct {
 		name       string
@@ -73,7 +74,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "a foreign target override",
 			config:  exclusive(hubAndSpoke()),
-			claims:  []*claim.Claim{teamA(), teamB(newer+"webhook-target", "198.51.100.66")},
+			claims:  []*claim.Claim{teamA(), teamB(annotationPrefix+"webhook-target", "198.51.100.66")},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/team-b/www"))),
 			want:    eps(atHub),
 			message: "not allowed for ingress/team-b/www: www.example.org belongs to namespace team-a, by ingress/team-a/www",
@@ -183,7 +184,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "a foreign set identifier",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{teamA(), teamB(newer+"set-identifier", "b")},
+			claims:  []*claim.Claim{teamA(), teamB(annotationPrefix+"set-identifier", "b")},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org A 10.0.0.2", id("b"), from("ingress/team-b/www"))),
 			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			message: "not allowed for ingress/team-b/www",

@@ -7,6 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// A name is rewritten to the last known addresses of the target's Service. If none is known, it is held at its published address, 10.9.0.7.
 func TestTargetThatFollowsAnObject(t *testing.T) {
 	config := oneView(policy.Rule{Action: policy.Rewrite, Target: "edge"})
 	config.Targets = map[string]policy.Target{"edge": {Service: &policy.Object{Namespace: "infra", Name: "edge"}}}

@@ -9,8 +9,8 @@ import (
 // Exclusive reports whether each name belongs to one namespace of one cluster.
 func (p *Policy) Exclusive() bool { return p.exclusive }
 
-// BaseHosts returns the hosts to whose owner a name such as _acme-challenge.www.example.org belongs. The first one that has an owner
-// applies. It returns nil for a host name.
+// BaseHosts returns the hosts whose owner also owns a name with an underscore label. For _acme-challenge.www.example.org, these are
+// www.example.org and *.www.example.org. The first one that has an owner applies. It returns nil for a plain host name.
 func BaseHosts(name string) []string {
 	if host := baseHost(name); host != "" {
 		return []string{host, "*." + host}
@@ -24,10 +24,13 @@ func (p Parts) Grants(namespace, name, otherNamespace, ownedName string) bool {
 	if p.run.mayShare(otherNamespace, namespace, name) {
 		return true
 	}
-	return ownedName != name && p.run.hasOwnGrant(namespace, name)
+	otherOnlyOwnsBaseHost := ownedName != name
+	return otherOnlyOwnsBaseHost && p.run.hasOwnGrant(namespace, name)
 }
 
-// hasOwnGrant reports whether a grant matches a name by a pattern with an underscore label, such as _acme-challenge.*.
+// hasOwnGrant reports whether names.allow gives a name to a namespace explicitly, by a pattern with an underscore label, such as
+// _acme-challenge.*. A grant that depends on unknown labels of the namespace is not certain, and is ignored.
 func (r *run) hasOwnGrant(namespace, name string) bool {
-	return slices.ContainsFunc(r.permissionsOf(namespace), func(p permission) bool { return p.certain && pattern.Any(p.underscored, name) })
+	grantsExplicitly := func(p permission) bool { return p.certain && pattern.Any(p.underscored, name) }
+	return slices.ContainsFunc(r.permissionsOf(namespace), grantsExplicitly)
 }

@@ -132,6 +132,7 @@ func (t *overrideTexts) fromAnnotations(annotations map[string]string) {
 	t.routeTarget = cmp.Or(newer.routeTarget, older.routeTarget)
 }
 
+// set stores an annotation, whose name is given without the prefix of external-dns.
 func (t *overrideTexts) set(name, value string) {
 	switch name {
 	case "webhook-target":
@@ -152,14 +153,14 @@ func (t *overrideTexts) set(name, value string) {
 		t.routeTarget = value
 	default:
 		// Only similar names are reported, because other webhooks have annotations with this prefix, too.
-		own, ok := strings.CutPrefix(name, "webhook-")
+		written, ok := strings.CutPrefix(name, "webhook-")
 		if !ok {
 			return
 		}
-		meant := spelling.Nearest(own, overrideNames())
+		meant := spelling.Nearest(written, overrideNames())
 		// Among several misspellings, max chooses the same one for every order of the annotations.
 		if meant != "" {
-			t.misspelt = max(t.misspelt, own)
+			t.misspelt = max(t.misspelt, written)
 		}
 		if meant == "view" {
 			t.misspeltView = max(t.misspeltView, value)
@@ -195,6 +196,7 @@ func (r *run) readOverrides(req *request) {
 
 	r.applyOverride(req, "webhook-target", req.texts.target, enabled.target, r.policy.parseTarget)
 	r.applyOverride(req, "webhook-view", req.texts.view, enabled.view, r.policy.parseView)
+	// With "webhook-veiw: internal", the name is held. If the annotation were only ignored, all views would publish the name.
 	isView := func(name string) bool { return slices.Contains(r.policy.viewNames, name) }
 	if enabled.view && req.texts.view == "" && slices.ContainsFunc(words(req.texts.misspeltView), isView) {
 		req.overrides.whyViewsUnknown = "a misspelt annotation names the view " + strconv.Quote(req.texts.misspeltView) +
@@ -204,10 +206,11 @@ func (r *run) readOverrides(req *request) {
 	r.applyOverride(req, "webhook-share", req.texts.share, enabled.share, parseShare)
 	r.applyOverride(req, "webhook-prefer", req.texts.prefer, enabled.prefer, parsePrefer)
 
-	if !req.usesProperties() {
-		var own overrideValues
-		_ = parseTTL(&own, req.texts.recordTTL) // external-dns reports errors in this annotation
-		req.ttl = own.ttl
+	// external-dns's own annotation ttl is no override, but has the same format.
+	if !req.usesProperties() { // neither a DNSEndpoint nor an unwatched object
+		var parsed overrideValues
+		_ = parseTTL(&parsed, req.texts.recordTTL) // external-dns reports errors in this annotation
+		req.ttl = parsed.ttl
 	}
 }
 
@@ -226,15 +229,15 @@ func (r *run) reportIneffective(req *request) {
 	}
 }
 
-// applyOverride parses one override with apply, or reports why it is ignored.
-func (r *run) applyOverride(req *request, name, text string, enabled bool, apply func(*overrideValues, string) string) {
+// applyOverride parses one override into req.overrides, or reports why it is ignored. parse returns why the text is invalid, or "".
+func (r *run) applyOverride(req *request, name, text string, enabled bool, parse func(*overrideValues, string) (why string)) {
 	switch {
 	case text == "":
 		return
 	case !enabled:
 		r.ignore(req, name, text, switchedOff)
 	default:
-		if why := apply(&req.overrides, text); why != "" {
+		if why := parse(&req.overrides, text); why != "" {
 			r.ignore(req, name, text, why)
 		}
 	}
@@ -293,7 +296,7 @@ func (p *Policy) parseView(values *overrideValues, text string) (why string) {
 	}
 	if values.views == nil {
 		values.whyViewsUnknown = "webhook-view " + strconv.Quote(text) + ": " + cmp.Or(why, "must be one of "+strings.Join(p.viewNames, ", "))
-		return ""
+		return "" // the annotation is not reported as ignored, because it holds the name
 	}
 	return why
 }

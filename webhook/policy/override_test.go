@@ -31,7 +31,7 @@ func wants(s ...string) (out []*endpoint.Endpoint) {
 }
 
 func TestOverrides(t *testing.T) {
-	rewritten := "A 203.0.113.10"
+	rewritten := "A 203.0.113.10" // the hub's address, which the rules publish without an override
 	for _, tt := range []struct {
 		name    string
 		claim   *claim.Claim
@@ -79,6 +79,7 @@ func TestOverrides(t *testing.T) {
 				t.Errorf("decision %q, want ignored: %q", got, tt.ignored)
 			}
 
+			// If overrides are disabled, no annotation has an effect.
 			off := false
 			config.Overrides = policy.Overrides{Target: &off, View: &off, TTL: &off}
 			r = adjust(t, config, policy.Facts{Claims: objects(tt.claim)}, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))

@@ -8,6 +8,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
+// Objects of several kinds can request one host, for example while an Ingress is replaced by an HTTPRoute. The setting prefer selects the
+// kind that is published. A run has a request for each object of the current host; i is always an index into run.requests.
+
 // kindOrder contains kinds of objects, the preferred one first.
 type kindOrder []string
 
@@ -54,7 +57,7 @@ func (r *run) kindOrderFor(v *view) kindOrder {
 // request, and no other request is healthier. Unless its rule has evenWithoutAddress, the request also needs an address that external-dns
 // reports and the view allows.
 func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) {
-	best := ready.best()
+	bestHealth := ready.best()
 	for i := range r.requests {
 		req := &r.requests[i]
 		if !r.affectsAddress(i) || r.isDropped(i) || r.lacksUsableTarget(v, i) {
@@ -62,7 +65,7 @@ func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) 
 		}
 		canServe := r.hasReportedAddress(v, i) || r.isIncludedWithoutAddress(i)
 		if state, known := ready[req]; known {
-			canServe = canServe && isHealthyEnough(state, best)
+			canServe = canServe && isHealthyEnough(state, bestHealth)
 		}
 		if !canServe || !slices.Contains(o, req.claim.Kind) {
 			continue
@@ -78,10 +81,11 @@ func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) 
 func (r *run) hasReportedAddress(v *view, i int) bool {
 	req := &r.requests[i]
 	hasAddress := len(req.targets) > 0
-	if !hasAddress && req.isUnreadable() {
+	if !hasAddress && req.isUnreadable() { // its targets are unknown, so the outcome of its rule decides
 		hasAddress = r.hasAllowedAddress(v, req, &r.outcomesOf(i)[0])
 	}
-	isReported := func(rc rec) bool { return rc.isIn(v.name) && req.appearsIn(rc) } // a merged record only has one of the labels
+	// appearsIn also compares targets, because a record that was merged from several objects has the label of only one.
+	isReported := func(rc rec) bool { return rc.isIn(v.name) && req.appearsIn(rc) }
 	return hasAddress && slices.ContainsFunc(r.reported, isReported)
 }
 
@@ -108,11 +112,11 @@ func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message str
 		return ""
 	}
 
-	before, _ := r.winner()
-	wasRewrittenToPublic := before.rewritesToPublic()
+	outcomeOfAll, _ := r.winner()
+	wasRewrittenToPublic := outcomeOfAll.rewritesToPublic()
 	r.reevaluateAs(v, standby, others)
-	after, _ := r.winner()
-	mayBecomePrivate := wasRewrittenToPublic && !after.rewritesToPublic() && !r.allPublic(recs)
+	outcomeOfPreferred, _ := r.winner()
+	mayBecomePrivate := wasRewrittenToPublic && !outcomeOfPreferred.rewritesToPublic() && !r.allPublic(recs)
 	if mayBecomePrivate {
 		r.reevaluateAs(v, regular, others) // undoes the preference
 		return refText(preferred.claim) + " comes first, but it is unknown whether it has a public address, so the name is still rewritten"
@@ -153,14 +157,15 @@ func (r *run) allPublic(recs []rec) bool {
 			}
 			continue
 		}
-		if len(req.targets) == 0 || req.isResolvedIn(recs) || slices.ContainsFunc(r.targetsOf(i), notPublic) {
+		hasUnknownAddresses := len(req.targets) == 0 || req.isResolvedIn(recs) // resolved by external-dns, from a host name
+		if hasUnknownAddresses || slices.ContainsFunc(r.targetsOf(i), notPublic) {
 			return false
 		}
 	}
 	return true
 }
 
-// parsePrefer parses kinds, the preferred one first.
+// parsePrefer parses the annotation webhook-prefer into values.order. It returns why the text is invalid, or "".
 func parsePrefer(values *overrideValues, text string) (why string) {
 	o, wrong, why := parseKindOrder(words(text))
 	switch {

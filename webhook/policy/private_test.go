@@ -19,7 +19,7 @@ import (
 )
 
 // Two Ingresses have one host: a rule rewrites the public one to the hub, and keeps the internal one. In any state of the public one, the
-// name has the hub's address.
+// name has the hub's address. An HTTPRoute of a preferred kind only replaces that address if the route is ready and has a public address.
 func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 	public := ingress("shop/front", "nginx", shop, "10.0.0.1")
 	internal := ingress("shop/inside", "nginx-internal", shop, "10.0.0.2")
@@ -140,7 +140,7 @@ func drawObjects(t *rapid.T) (all []drawnObject) {
 			annotated(o.Claim, newer+"webhook-target", value)
 			o.action = policy.Rewrite
 			if value == "keep" || value == "10.9.9.9" {
-				o.action = policy.Keep // its annotation requests a private address
+				o.action = policy.Keep // the annotation may request a private address, so the object does not count as rewritten
 			}
 		}
 		all = append(all, o)
@@ -159,10 +159,9 @@ func endpointsOf(t *rapid.T, all []drawnObject) (in []*endpoint.Endpoint) {
 			i := slices.IndexFunc(in, func(e *endpoint.Endpoint) bool {
 				return e.RecordType == typ && strings.HasPrefix(e.Labels[endpoint.ResourceLabelKey], o.Kind+"/")
 			})
-			switch {
-			case i < 0:
+			if i < 0 {
 				in = append(in, ep(shop+" "+typ+" "+target, from(o.Ref.String())))
-			default:
+			} else {
 				in[i].Targets = append(in[i].Targets, target)
 			}
 		}

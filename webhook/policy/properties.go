@@ -27,21 +27,25 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 		return withoutOverrides(rc.props, rewritten)
 	}
 
-	hasRecord := func(i int) bool {
+	// contributes reports whether the object of request i is published in this record.
+	contributes := func(i int) bool {
 		if p.run.isDropped(i) {
 			return false
 		}
-		return !rc.isAddressOrCNAME() || requests[i].role == placeholder || p.run.sharesRecord(&requests[i], targets, rewritten)
+		if !rc.isAddressOrCNAME() || requests[i].role == placeholder {
+			return true // the record or the object has no addresses to compare
+		}
+		return p.run.sharesRecord(&requests[i], targets, rewritten)
 	}
 	var ofObjects endpoint.ProviderSpecific
 	for i := range requests {
 		req := &requests[i]
-		if !req.isLabelOnly() && hasRecord(i) {
+		if !req.isLabelOnly() && contributes(i) { // of an object that is only known from a label, nothing can be read
 			ofObjects = append(ofObjects, p.propertiesOf(req.claim, rc)...)
 			ofObjects = append(ofObjects, p.run.fromDNSEndpoint(req.claim, rc)...)
 		}
 	}
-	byPrecedence := slices.Concat(ofObjects, p.reportedProperties(rc, hasRecord), ofUnreadable)
+	byPrecedence := slices.Concat(ofObjects, p.reportedProperties(rc, contributes), ofUnreadable)
 	return withoutOverrides(firstOfEachName(byPrecedence), rewritten)
 }
 
@@ -55,36 +59,38 @@ func mayHaveProperties(c *claim.Claim) bool {
 	return len(c.Annotations) > 0 || len(c.ProviderProperties) > 0
 }
 
-// reportedProperties returns the properties from external-dns that apply to a record, sorted by value. hasRecord reports whether the
-// record belongs to request i.
-func (p *publisher) reportedProperties(rc *rec, hasRecord func(i int) bool) (reported endpoint.ProviderSpecific) {
+// reportedProperties returns the properties from external-dns that apply to a record, sorted by value. contributes reports whether the
+// object of request i is published in the record.
+func (p *publisher) reportedProperties(rc *rec, contributes func(i int) bool) (reported endpoint.ProviderSpecific) {
 	requests := p.run.requests
-	setsPropertiesOfRecord := func(i int) bool { return requests[i].usesProperties() && hasRecord(i) }
-	for _, found := range p.run.reported {
-		if found.typ != rc.typ || found.setID != rc.setID || !found.isIn(p.view.name) {
+	setsPropertiesOfRecord := func(i int) bool { return requests[i].usesProperties() && contributes(i) }
+	for _, reportedRec := range p.run.reported {
+		if reportedRec.typ != rc.typ || reportedRec.setID != rc.setID || !reportedRec.isIn(p.view.name) {
 			continue
 		}
 		// An endpoint has the properties of the object in its label, which need not be published in this record.
-		labeled := p.labeledRequest(&found)
-		hasNoOtherSource := len(requests) == 1 || labeled < 0
-		if hasNoOtherSource || setsPropertiesOfRecord(labeled) {
-			reported = append(reported, found.props...)
+		// Among several objects, they only count for one that contributes, and whose properties are not read from its annotations.
+		labeled := p.labeledRequest(&reportedRec)
+		isOfUnknownObject := labeled < 0
+		if len(requests) == 1 || isOfUnknownObject || setsPropertiesOfRecord(labeled) {
+			reported = append(reported, reportedRec.props...)
 		} else {
-			reported = append(reported, p.propertiesByFlag(&requests[labeled], &found)...)
+			reported = append(reported, p.propertiesByFlag(&requests[labeled], &reportedRec)...)
 		}
 	}
+	// The first value of a property wins later, and must not depend on the order of the endpoints.
 	slices.SortFunc(reported, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Value, b.Value) })
 	return reported
 }
 
 // propertiesByFlag returns the reported properties that do not come from the object in the label, but from --prefer-alias. They apply to
 // all objects of the record.
-func (p *publisher) propertiesByFlag(labeled *request, found *rec) endpoint.ProviderSpecific {
+func (p *publisher) propertiesByFlag(labeled *request, reportedRec *rec) endpoint.ProviderSpecific {
 	alias := endpoint.ProviderSpecificProperty{Name: propAlias, Value: "true"}
-	if !slices.Contains(found.props, alias) || labeled.isLabelOnly() {
+	if !slices.Contains(reportedRec.props, alias) || labeled.isLabelOnly() {
 		return nil
 	}
-	own := slices.Concat(fromAnnotations(labeled.claim.Annotations), p.run.fromDNSEndpoint(labeled.claim, found))
+	own := slices.Concat(fromAnnotations(labeled.claim.Annotations), p.run.fromDNSEndpoint(labeled.claim, reportedRec))
 	if slices.Contains(own, alias) {
 		return nil
 	}
@@ -100,6 +106,7 @@ func (r *run) sharesRecord(req *request, published []string, rewritten bool) boo
 	if !rewritten && req.targets != nil && slices.ContainsFunc(r.requests, isPublished) {
 		return isPublished(*req)
 	}
+	// The values do not show whose record it is. So it is the object's, unless external-dns certainly reports none of its addresses.
 	return !req.isAbsent()
 }
 
@@ -112,9 +119,9 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 	}
 	sharesHost := len(p.run.requests) > 1
 	if _, id := p.run.splitSetID(p.name, ids[0]); id != rc.setID && sharesHost {
-		return nil
+		return nil // the record has the set identifier of another object
 	}
-	if c.Kind != "crd" {
+	if isDNSEndpoint := c.Kind == "crd"; !isDNSEndpoint {
 		return fromAnnotations(c.Annotations)
 	}
 	if !sharesHost || !p.isRecordOfDNSEndpoint(c, rc) {
@@ -151,7 +158,7 @@ func (p *publisher) labeledRequest(rc *rec) int {
 func withoutOverrides(props endpoint.ProviderSpecific, rewritten bool) endpoint.ProviderSpecific {
 	keptCount := 0
 	for _, p := range props {
-		if !isOverride(p.Name, rewritten) {
+		if !isUnpublishedProperty(p.Name, rewritten) {
 			keptCount++
 		}
 	}
@@ -163,14 +170,15 @@ func withoutOverrides(props endpoint.ProviderSpecific, rewritten bool) endpoint.
 	}
 	out := make(endpoint.ProviderSpecific, 0, keptCount)
 	for _, p := range props {
-		if !isOverride(p.Name, rewritten) {
+		if !isUnpublishedProperty(p.Name, rewritten) {
 			out = append(out, p)
 		}
 	}
 	return out
 }
 
-func isOverride(name string, rewritten bool) bool {
+// isUnpublishedProperty reports whether withoutOverrides removes a property.
+func isUnpublishedProperty(name string, rewritten bool) bool {
 	switch name {
 	case "": // external-dns sends an empty property in place of each property that it has removed from an object with several records
 		return true

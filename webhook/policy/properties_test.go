@@ -11,14 +11,20 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Since v0.22, external-dns passes none of these properties to a webhook.
+// In these tests, shop is a host name, and newer is the annotation prefix "external-dns.kubernetes.io/".
+
+// The webhook derives provider properties from the annotations of an object. Since v0.22, external-dns passes none of them to a webhook.
 func TestProviderAnnotationsArePropertiesWithAndWithoutAddress(t *testing.T) {
-	for name, want := range map[string][]string{
-		"cloudflare-proxied": {"cloudflare/proxied", newer + "cloudflare-proxied"},
-		"aws-weight":         {"aws/weight"}, "scw-priority": {"scw/priority"}, "coredns-group": {"coredns/group"},
-		"azure-tags": {"azure/tags"}, "webhook-aws-weight": {"webhook/aws-weight"}, "ingress-hostname-source": nil,
+	for annotation, want := range map[string][]string{
+		"cloudflare-proxied":      {"cloudflare/proxied", newer + "cloudflare-proxied"},
+		"aws-weight":              {"aws/weight"},
+		"scw-priority":            {"scw/priority"},
+		"coredns-group":           {"coredns/group"},
+		"azure-tags":              {"azure/tags"},
+		"webhook-aws-weight":      {"webhook/aws-weight"},
+		"ingress-hostname-source": nil,
 	} {
-		with := annotated(ingress("a/www", "nginx", shop, "10.0.0.1"), newer+name, "5")
+		with := annotated(ingress("a/www", "nginx", shop, "10.0.0.1"), newer+annotation, "5")
 		without := withoutAddress("ingress/a/www", func(c *claim.Claim) { c.Annotations = with.Annotations })
 		for state, r := range map[string]policy.Result{
 			"with":    adjust(t, oneView(including()), policy.Facts{Claims: objects(with)}, ep(shop+" A 10.0.0.1", from("ingress/a/www"))),
@@ -29,7 +35,7 @@ func TestProviderAnnotationsArePropertiesWithAndWithoutAddress(t *testing.T) {
 				got = append(got, p.Name)
 			}
 			if !cmp.Equal(got, want) {
-				t.Errorf("%s, %s an address: the properties are %v, want %v", name, state, got, want)
+				t.Errorf("%s, %s an address: the properties are %v, want %v", annotation, state, got, want)
 			}
 		}
 	}
@@ -67,6 +73,7 @@ func TestUnpublishedDNSEndpointAddsNoProperties(t *testing.T) {
 		c.Targets = []string{"10.0.0.2"}
 		c.HostProperties = map[string]map[string]string{shop: {"webhook/color": "green"}}
 	})
+	// Only the address of the older object is published.
 	older := ingress("a/www", "nginx", shop, "10.0.0.1")
 	older.Created = time.Unix(1, 0)
 	green.Created = time.Unix(2, 0)
@@ -78,6 +85,8 @@ func TestUnpublishedDNSEndpointAddsNoProperties(t *testing.T) {
 	}
 }
 
+// The annotations are unknown, so cloudflare/proxied is taken from the existing record. The other property is not kept: external-dns would
+// report it if the object still had it.
 func TestARecordKeepsItsProviderPropertiesWhileItsObjectCannotBeRead(t *testing.T) {
 	existing := ep(shop+" A 10.0.0.1").WithProviderSpecific("cloudflare/proxied", "false").WithProviderSpecific("webhook/colour", "green")
 	claims := claim.NewIndex()
@@ -91,6 +100,7 @@ func TestARecordKeepsItsProviderPropertiesWhileItsObjectCannotBeRead(t *testing.
 	}
 }
 
+// The weight of the existing record is kept, as if from the annotation aws-weight, unless external-dns reports another routing policy.
 func TestARecordKeepsItsWeightWhileItsObjectCannotBeRead(t *testing.T) {
 	claims := claim.NewIndex()
 	makeIngressesUnreadable(claims, "forbidden")
@@ -100,8 +110,8 @@ func TestARecordKeepsItsWeightWhileItsObjectCannotBeRead(t *testing.T) {
 	}
 	failover := endpoint.ProviderSpecific{{Name: "webhook/aws-failover", Value: "PRIMARY"}}
 	for _, c := range []struct{ reported, want endpoint.ProviderSpecific }{
-		{nil, endpoint.ProviderSpecific{{Name: "aws/weight", Value: "7"}}},
-		{failover, failover},
+		{reported: nil, want: endpoint.ProviderSpecific{{Name: "aws/weight", Value: "7"}}},
+		{reported: failover, want: failover},
 	} {
 		in := ep(shop+" A 10.0.0.2", from("ingress/a/www"))
 		in.ProviderSpecific = c.reported
@@ -126,17 +136,18 @@ func TestPreferAliasAppliesToAllObjectsOfAName(t *testing.T) {
 }
 
 func TestARecordFromNAT64HasThePropertiesOfItsDNSEndpoint(t *testing.T) {
-	const v6 = "64:ff9b::a00:1"
-	// The A record only comes from NAT64, and has the weight of the AAAA record, if the object has no IPv4 address.
-	for want, targets := range map[string][]string{"5": {v6}, "": {"10.0.0.1", v6}} {
+	const v6 = "64:ff9b::a00:1" // 10.0.0.1 in the prefix of NAT64
+	// If the object has only the IPv6 address, external-dns has derived the A record from it, so the A record gets the weight of the AAAA
+	// record. If the object also has the IPv4 address, the A record is its own, and has no weight.
+	for wantWeight, targets := range map[string][]string{"5": {v6}, "": {"10.0.0.1", v6}} {
 		weighted := object("crd/a/www", shop, func(c *claim.Claim) {
 			c.Targets = targets
 			c.ProviderProperties = map[string][]claim.Property{shop: {{Type: "AAAA", Name: "aws/weight", Value: "5"}}}
 		})
 		r := adjust(t, oneView(), policy.Facts{Claims: objects(weighted)},
 			ep(shop+" A 10.0.0.1", from("crd/a/www")), ep(shop+" AAAA "+v6, from("crd/a/www")))
-		if got, _ := r.Endpoints[0].GetProviderSpecificProperty("aws/weight"); got != want {
-			t.Errorf("with the targets %v, the A record has the weight %q, want %q", targets, got, want)
+		if got, _ := r.Endpoints[0].GetProviderSpecificProperty("aws/weight"); got != wantWeight {
+			t.Errorf("with the targets %v, the A record has the weight %q, want %q", targets, got, wantWeight)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func propertyName(key, name, value string) string {
 	case !found:
 		return ""
 	case provider == "cloudflare":
-		return key
+		return key // before external-dns v0.24, these properties have the names of their annotations
 	case provider == "webhook", provider == "aws", provider == "scw", provider == "coredns", name == "azure-tags":
 		return provider + "/" + attribute
 	}
@@ -49,15 +49,15 @@ func propertyName(key, name, value string) string {
 
 // fromDNSEndpoint returns the properties for providers that a DNSEndpoint has for a record.
 func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpecific) {
-	var legacy endpoint.ProviderSpecific // they come last, so that the current name takes precedence
+	var legacy endpoint.ProviderSpecific // with Cloudflare's names before v0.24; they come last, so that a current name takes precedence
 	for _, p := range c.ProviderProperties[r.name] {
 		view, id := r.splitSetID(r.name, p.SetID)
-		hasType := p.Type == rc.typ
-		if !hasType && isAddressType(p.Type) {
-			hasType = r.isDerived(c, rc)
+		appliesToType := p.Type == rc.typ
+		if !appliesToType && isAddressType(p.Type) {
+			appliesToType = r.isDerived(c, rc) // for example, an A record that was made from the AAAA record with this property
 		}
 		isInView := view == allViews || view == rc.view
-		if !hasType || id != rc.setID || !isInView {
+		if !appliesToType || id != rc.setID || !isInView {
 			continue
 		}
 
@@ -78,6 +78,7 @@ func (r *run) isDerived(c *claim.Claim, rc *rec) bool {
 }
 
 // appendProperty appends a property in the forms in which the providers of all releases read and list it.
+// Azure's tags are sorted, and a property such as …/cloudflare-proxied is also added with its newer name, cloudflare/proxied.
 func appendProperty(to endpoint.ProviderSpecific, name, value string) endpoint.ProviderSpecific {
 	if name == "azure/tags" {
 		value = cmp.Or(sortedTags(value), strings.TrimSpace(value)) // a value without any pair is passed on, so that the backend reports it

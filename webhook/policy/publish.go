@@ -12,6 +12,10 @@ import (
 )
 
 // publisher applies a verdict: it converts the records of one host in one view to endpoints.
+//
+// A rec is a record that external-dns reports, in which it may have merged the addresses of several objects. run.requests has one request
+// for each object (claim) of the host, and methods such as run.isDropped take an index into it. The action Keep publishes the addresses of
+// the objects, whereas Hold leaves the existing records unchanged.
 type publisher struct {
 	run     *run
 	view    *view
@@ -38,13 +42,14 @@ func (p *publisher) publish() (decided bool, err error) {
 	r, v := p.run, p.view
 	recs := r.enterView(v)
 	// An object without an address has no records. It still needs a decision if a rule may publish it, or if its name is still published.
-	if len(r.recs) == 0 && !slices.ContainsFunc(r.requests, func(req request) bool { return r.mayHavePlaceholder(&req) }) {
+	isReported := len(r.recs) > 0 // for any view
+	if !isReported && !slices.ContainsFunc(r.requests, func(req request) bool { return r.mayHavePlaceholder(&req) }) {
 		return false, nil
 	}
 
 	p.verdict = r.decide(v, p.name, recs)
 	p.holdHostIfNeeded(recs)
-	recs = r.addPlaceholders(v, p.name, recs, &p.verdict)
+	recs = r.addPlaceholders(v, p.name, recs, &p.verdict) // records without targets, for the objects that have no address
 	if len(recs) == 0 && p.verdict.action == Keep {
 		isHeld := p.holdForIncompleteObject()
 		return isHeld, nil
@@ -53,11 +58,11 @@ func (p *publisher) publish() (decided bool, err error) {
 		return false, nil
 	}
 
-	first := len(r.out.Endpoints)
+	firstAdded := len(r.out.Endpoints)
 	if err := p.publishAll(recs); err != nil {
 		return false, err
 	}
-	p.restrict(first)
+	p.restrict(firstAdded) // removes the addresses that the view does not allow
 	return true, nil
 }
 
@@ -111,7 +116,8 @@ func (p *publisher) publishSet(recs []rec) error {
 	return nil
 }
 
-// publishOther publishes a record that is never rewritten, such as MX.
+// publishOther publishes a record that is never rewritten, such as MX. If none of its values may be published, keepRefused still
+// keeps the existing records of objects that are not allowed to use the name.
 func (p *publisher) publishOther(rc *rec) error {
 	switch {
 	case p.verdict.action == Hold:
@@ -153,13 +159,13 @@ func (p *publisher) publishAddresses(recs []rec) error {
 		return p.holdAddresses(recs, p.verdict.reason)
 	}
 
-	// narrowed means that the records may contain addresses of Gateways that the rule does not match.
-	narrowed := action == Keep && p.run.mayComeFrom(recs, p.run.narrowed)
-	hasUnpublished := func(i int) bool { return p.run.isDropped(i) || p.run.requests[i].overrides.replacesStatus }
-	// mixed means that the records may contain addresses that must not be published, so the addresses are taken from the objects instead.
-	mixed := narrowed || p.run.mayComeFrom(recs, hasUnpublished)
+	// The records may contain addresses that must not be published: those of Gateways that the rule does not match, those of dropped
+	// objects, and those that an annotation replaces. The addresses are then taken from the objects instead.
+	mayHaveOtherGateways := action == Keep && p.run.mayComeFrom(recs, p.run.narrowed)
+	isDroppedOrReplaced := func(i int) bool { return p.run.isDropped(i) || p.run.requests[i].overrides.replacesStatus }
+	mayHaveUnwanted := mayHaveOtherGateways || p.run.mayComeFrom(recs, isDroppedOrReplaced)
 	isPublished := func(i int) bool { return !p.run.isDropped(i) }
-	if mixed && !p.run.mayComeFrom(recs, isPublished) {
+	if mayHaveUnwanted && !p.run.mayComeFrom(recs, isPublished) {
 		action = Drop // even if claims with other set identifiers are published
 	}
 
@@ -169,7 +175,7 @@ func (p *publisher) publishAddresses(recs []rec) error {
 	case Rewrite:
 		return p.rewriteAddresses(recs)
 	}
-	return p.keepAddresses(recs, narrowed, mixed)
+	return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted)
 }
 
 // rewriteAddresses publishes the values of the verdict's target instead of the records.
@@ -193,9 +199,10 @@ func (p *publisher) rewriteAddresses(recs []rec) error {
 	return nil
 }
 
-// keepAddresses publishes the objects' own addresses. See publishAddresses for narrowed and mixed.
-func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
-	if p.run.late { // the caller decides how long the objects' own addresses are kept; see Facts.Pending
+// publishOwnAddresses publishes the objects' own addresses. mayHaveUnwanted means that recs may contain further addresses, and
+// mayHaveOtherGateways that these may belong to Gateways that the rule does not match.
+func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHaveUnwanted bool) error {
+	if p.run.onlyRewritten { // the caller decides how long the objects' own addresses are kept; see Facts.Pending
 		return nil
 	}
 	for i := range recs {
@@ -206,7 +213,8 @@ func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
 	if why := p.run.whyOldestIsUnknown(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
-	if p.keepCurrentCNAME(recs) {
+	// If objects request different CNAMEs, the name stays with its current target.
+	if isDone := p.keepCurrentCNAME(recs); isDone {
 		return nil
 	}
 
@@ -214,22 +222,23 @@ func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
 	kind := anyKind
 	if oldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
 		kind = oldest.claim.Kind
-		mixed = true
+		mayHaveUnwanted = true
 		recs = relabeled(recs, &oldest.claim.Ref)
 		p.addConflict("the name has the address of " + refText(oldest.claim) + " until that object is deleted, so those of " +
 			strings.Join(others, ", ") + " are not published")
 	}
+	// Addresses that the view does not allow must not displace the CNAME of another object.
 	if aliases := p.run.onlyAllowedAliases(p.view, recs, kind); aliases != nil {
 		p.emitAnswer(recs, p.validAnswer(answerOf(aliases)))
 		return nil
 	}
 
-	if !mixed {
+	if !mayHaveUnwanted {
 		p.keep(recs)
 		return nil
 	}
 	own := p.run.ownTargets(recs, kind)
-	if len(own) == 0 && narrowed {
+	if len(own) == 0 && mayHaveOtherGateways {
 		p.withoutGateway = true
 		return nil
 	}
@@ -251,7 +260,7 @@ func relabeled(recs []rec, ref *claim.Ref) []rec {
 
 // resolve returns the values of a target for this name. If they cannot be used, why is the reason, and the name is held.
 func (p *publisher) resolve(a *answer) (values *answer, why string) {
-	if a.follows {
+	if a.follows { // the target takes its values from a Service or Gateway
 		a = p.followed(a)
 	}
 	if a.invalid != "" {
@@ -413,7 +422,7 @@ func (p *publisher) mayRepresent(i int, rc *rec) bool {
 		return true
 	case p.run.isDropped(i):
 		return false
-	case req.isAbsent() && req.role != placeholder:
+	case req.isAbsent() && req.role != placeholder: // none of the addresses is the object's, and no record was added for it
 		return false
 	case p.verdict.action == Keep && rc.isAddressOrCNAME():
 		return !p.run.lacksUsableTarget(p.view, i)

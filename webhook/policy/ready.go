@@ -28,26 +28,27 @@ func (r *run) readiness(v *view, host string, recs []rec) readiness {
 		return nil
 	}
 	states := readiness{}
-	required := false
+	anyRequiresReady := false
 	for i := range r.requests {
 		req := &r.requests[i]
 		if !r.affectsAddress(i) || r.isDropped(i) || r.lacksUsableTarget(v, i) {
-			continue
+			continue // it contributes no address, so its health does not matter
 		}
 		if !req.foundByExternalDNS(host, recs) && !r.isIncludedWithoutAddress(i) {
 			continue
 		}
-		states[req] = health.Up
-		if o := &r.outcomesOf(i)[0]; o.ready {
-			required = true
+		states[req] = health.Up  // unless its rule requires ready endpoints
+		o := &r.outcomesOf(i)[0] // the outcome of a request that affects the address is certain
+		if requiresReady := o.ready; requiresReady {
+			anyRequiresReady = true
 			states[req] = r.facts.Ready(req.claim, host, v.cacheTime(o, recs))
 		}
 	}
 
-	if !required {
+	if !anyRequiresReady {
 		return nil
 	}
-	r.delayUnseen(v, host, recs, states)
+	r.markUnpublishedAsRecovering(v, host, recs, states)
 	return states
 }
 
@@ -56,19 +57,27 @@ func (s readiness) best() health.State { return health.Best(slices.Collect(maps.
 // isHealthyEnough reports whether a request in this state is published: no other request is healthier, or its health is not checked. best
 // is the state of the healthiest request.
 func isHealthyEnough(state, best health.State) bool {
+	switch {
+	case state == best, state == health.Unchecked:
+		return true
+	case best == health.Down: // no other request could replace it
+		return true
+	}
 	mayBeAsHealthy := best == health.Up && state == health.Unknown
-	return state == best || state == health.Unchecked || best == health.Down || mayBeAsHealthy
+	return mayBeAsHealthy
 }
 
-// excludeUnready excludes requests without ready endpoints if another request with the same action has ready endpoints. So a rewritten
-// address is never replaced by another object's own address. needReady are the remaining claims, of which at least one must be ready.
-// message names the claims without ready endpoints.
+// excludeUnready excludes requests without ready endpoints, if another request has ready endpoints. It only compares requests with the
+// action of the winner, which is the outcome that decides for the host. So a rewritten address is never replaced by another object's own
+// address.
+//
+// needReady are the remaining claims, of which at least one must be ready. message names the claims without ready endpoints.
 func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, message string) {
 	winner, _ := r.winner()
 	if all == nil || winner == nil {
 		return nil, ""
 	}
-	states := readiness{}
+	states := readiness{} // of the requests with the winner's action
 	for i := range r.requests {
 		req := &r.requests[i]
 		if state, isReported := all[req]; isReported && r.hasActionOf(i, winner) {
@@ -125,9 +134,9 @@ func (r *run) unreadyMessage(states readiness) string {
 	return "no ready endpoints: " + strings.Join(failing, ", ") + ". The address is used only if no other object or cluster serves the name"
 }
 
-// delayUnseen delays a request of unknown health, by marking it as recovering, if another request's address is published and its own
-// address is not. Such a request is new, or was excluded before.
-func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
+// markUnpublishedAsRecovering keeps a request of unknown health out of the answer, if another request's address is published and its own
+// address is not. Such a request is new, or was excluded before, so it has to wait like one that recovers.
+func (r *run) markUnpublishedAsRecovering(v *view, host string, recs []rec, states readiness) {
 	if r.facts.Published == nil || len(states) < 2 {
 		return
 	}
@@ -152,8 +161,11 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 		})
 	}
 	for req, state := range states {
-		if state != health.Unknown || len(req.targets) == 0 || req.isResolvedIn(recs) {
+		if state != health.Unknown {
 			continue
+		}
+		if len(req.targets) == 0 || req.isResolvedIn(recs) {
+			continue // its targets are unknown, or external-dns replaces them by their addresses, so isPublished cannot find them
 		}
 		if !isPublished(req) && !isDisplacedCNAME(req) {
 			states[req] = health.Recovering
@@ -167,7 +179,9 @@ func (req *request) foundByExternalDNS(host string, recs []rec) bool {
 	if req.claim.Awaits(host) {
 		return false
 	}
-	return len(req.targets) == 0 || req.overrides.replacesStatus || req.isResolvedIn(recs) || slices.ContainsFunc(recs, req.appearsIn)
+	// The records cannot show targets that are unknown, that come from an override, or that external-dns has resolved to addresses.
+	isUnverifiable := len(req.targets) == 0 || req.overrides.replacesStatus || req.isResolvedIn(recs)
+	return isUnverifiable || slices.ContainsFunc(recs, req.appearsIn)
 }
 
 // cacheTime returns how long resolvers cache the records, as far as this is known before they are published; 0: the default.
@@ -200,8 +214,8 @@ func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
 // healthyOfFamily returns the addresses of an answer to publish in the record of one type, and adds messages about the others.
 func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, error) {
 	// An address that the view does not allow must not replace the last allowed address.
-	all := p.view.addresses.filter(typ, a.values(typ))
-	if len(all) < 2 {
+	allowed := p.view.addresses.filter(typ, a.values(typ))
+	if len(allowed) < 2 { // the last address is published even if its check fails
 		return a.values(typ), nil
 	}
 
@@ -216,8 +230,8 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 		ttl = max(ttl, time.Duration(ep.RecordTTL)*time.Second)
 	}
 
-	failing := map[string]string{}
-	chosen := health.Choose(all, published, func(address string) health.State {
+	failing := map[string]string{} // the text for the message, by address
+	chosen := health.Choose(allowed, published, func(address string) health.State {
 		state, err := p.run.facts.Check(a.name, address, ttl)
 		switch {
 		case err == nil && state != health.Down:
@@ -230,9 +244,9 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 		return state
 	})
 
-	allFail := len(failing) == len(all)
+	allFail := len(failing) == len(allowed)
 	p.reportFailing(a.name, failing, allFail)
-	for _, address := range all {
+	for _, address := range allowed {
 		if failing[address] == "" && !slices.Contains(chosen, address) {
 			p.addHealthNote(address + " of target " + a.name + " passes its health check again. " +
 				"It is published when it has done so for as long as resolvers cache answers")

@@ -67,14 +67,14 @@ func TestReadyObjectIsPublished(t *testing.T) {
 			}
 			r := adjust(t, oneView(policy.Rule{Action: policy.Keep, Ready: true, TTL: 90 * time.Second}),
 				policy.Facts{Claims: objects(blue, green), Ready: ready}, both)
-			tt.want.RecordTTL = 90
-			same(t, r.Endpoints, eps(tt.want))
+			want := *tt.want
+			want.RecordTTL = 90 // from the rule
+			same(t, r.Endpoints, eps(&want))
 			got := r.Decisions[0].String()
 			hasUnwantedMessage := tt.message == "" && strings.Contains(got, "no ready endpoints")
 			if !strings.Contains(got, tt.message) || hasUnwantedMessage {
 				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
-			tt.want.RecordTTL = 0 // some cases use the shared input as their wanted endpoint
 		})
 	}
 }

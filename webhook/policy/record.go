@@ -87,7 +87,8 @@ func (r *run) splitSetID(host, id string) (view, own string) {
 	return allViews, id
 }
 
-// merged returns one record for several endpoints. Their order does not matter.
+// merged returns one record for several endpoints. Of conflicting labels, properties or errors, it takes the one that sorts first, so
+// that the order of the endpoints does not matter.
 func merged(recs []rec) rec {
 	out := recs[0]
 	out.targets = nil
@@ -122,7 +123,7 @@ func lesserError(a, b error) error {
 	return cmp.Or(a, b)
 }
 
-// gatherRecs sets r.recs to the records of one host.
+// gatherRecs converts the endpoints of one host: r.reported gets one record for each, and r.recs the merged records.
 func (r *run) gatherRecs(group []entry) {
 	r.reported = r.reported[:0]
 	for _, e := range group {
@@ -162,7 +163,7 @@ func (r *run) recsOf(view string) []rec {
 	r.viewRecs = r.viewRecs[:0]
 	for _, rc := range r.recs {
 		if rc.isIn(view) {
-			rc.view = view
+			rc.view = view // so that a record for all views is merged with one for this view
 			r.viewRecs = append(r.viewRecs, rc)
 		}
 	}
@@ -189,7 +190,7 @@ func canonicalTargets(typ string, targets []string) ([]string, error) {
 	}
 
 	out := make([]string, 0, len(targets))
-	bad := ""
+	bad := "" // the invalid target that sorts first, so that the error does not depend on the order
 	for _, t := range targets {
 		parsedType, text, err := canonicalTarget(typ, t)
 		if err != nil || parsedType != typ {

@@ -8,28 +8,33 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
+// external-dns merges the endpoints of several objects into one record (rec), whose resource label names only one of them. Rules apply to
+// single objects, so this file finds out to which object each reported address belongs. A claim is an object as the webhook has read it,
+// and r.requests has one request for each claim of the current host. An address is unclaimed if it is not among the targets of a claim,
+// such as a node address that external-dns reports for a NodePort Service. The kind "crd" is a DNSEndpoint.
+
 // attributeUnclaimed finds the reported addresses that no claim has, and adds them to request.unclaimed of each request that they may
 // belong to.
 func (r *run) attributeUnclaimed() {
 	for i := range r.reported {
-		rc := &r.reported[i]
-		if !rc.isAddressOrCNAME() {
+		record := &r.reported[i]
+		if !record.isAddressOrCNAME() {
 			continue
 		}
-		unclaimed := r.unclaimedIn(rc, rc.kindInLabel())
+		unclaimed := r.unclaimedIn(record, record.kindInLabel())
 		if len(unclaimed) == 0 {
 			continue
 		}
-		if r.hasReplacedTargets(rc) {
+		if r.hasReplacedTargets(record) {
 			r.attributeReplaced(unclaimed)
 		} else {
-			r.attributeByLabel(rc, unclaimed)
+			r.attributeByLabel(record, unclaimed)
 		}
 	}
 }
 
-// attributeReplaced attributes addresses by which external-dns has replaced the targets of all objects that have some. The kind in the
-// label does not matter: the endpoints of all kinds are then equal, and external-dns reports only one of them.
+// attributeReplaced attributes addresses from --force-default-targets to every object that may have an address. The kind in the label
+// does not matter: the endpoints of all kinds are then equal, and external-dns reports only one of them.
 func (r *run) attributeReplaced(unclaimed []string) {
 	for i := range r.requests {
 		if req := &r.requests[i]; !isWithoutAddress(req.claim, r.name) {
@@ -40,18 +45,21 @@ func (r *run) attributeReplaced(unclaimed []string) {
 
 // attributeByLabel attributes the unclaimed addresses of a record to objects of the kind in its label, because external-dns only merges
 // endpoints of one kind.
-func (r *run) attributeByLabel(rc *rec, unclaimed []string) {
-	kind := rc.kindInLabel()
-	isUnlabeled := rc.labels[endpoint.ResourceLabelKey] == ""
+func (r *run) attributeByLabel(record *rec, unclaimed []string) {
+	kind := record.kindInLabel()
+	// A record without a label belongs to the anonymous request, which stands for an unknown object. If there is none, any object may have it.
+	isUnlabeled := record.labels[endpoint.ResourceLabelKey] == ""
 	isAnonymous := func(req request) bool { return req.claim.Kind == "" }
 	mayBeOfAnyKind := isUnlabeled && !slices.ContainsFunc(r.requests, isAnonymous)
 
 	// An object can account for the addresses in two ways: its own addresses are unknown, or external-dns has resolved its host name.
-	mayBeUnknownOnes := slices.ContainsFunc(r.requests, func(req request) bool {
+	someObjectHasUnknownAddresses := slices.ContainsFunc(r.requests, func(req request) bool {
 		return req.claim.Kind == kind && r.hasUnknownAddresses(&req)
 	})
-	mayBeResolved := slices.ContainsFunc(r.requests, func(req request) bool { return req.isInLabelOf(*rc) && req.isResolvedIn(r.reported) })
-	areAccountedFor := mayBeUnknownOnes || mayBeResolved
+	labeledObjectIsResolved := slices.ContainsFunc(r.requests, func(req request) bool {
+		return req.isInLabelOf(*record) && req.isResolvedIn(r.reported)
+	})
+	areAccountedFor := someObjectHasUnknownAddresses || labeledObjectIsResolved
 
 	for i := range r.requests {
 		req := &r.requests[i]
@@ -59,10 +67,10 @@ func (r *run) attributeByLabel(rc *rec, unclaimed []string) {
 			continue
 		}
 		if areAccountedFor && isWithoutAddress(req.claim, r.name) {
-			continue
+			continue // another object explains the addresses, and this one has none
 		}
-		if mayBeUnknownOnes && r.reportsTargetOf(*req) { // this object is reported with its known targets
-			continue
+		if someObjectHasUnknownAddresses && r.reportsTargetOf(*req) {
+			continue // another object explains the addresses, and this one is reported with its known targets
 		}
 		req.unclaimed = append(req.unclaimed, unclaimed...)
 	}
@@ -70,18 +78,19 @@ func (r *run) attributeByLabel(rc *rec, unclaimed []string) {
 
 // hasReplacedTargets reports whether a record has other addresses than its objects, as with --force-default-targets. Such a record can also
 // represent objects of other kinds.
-func (r *run) hasReplacedTargets(rc *rec) bool {
-	kind := rc.kindInLabel()
+func (r *run) hasReplacedTargets(record *rec) bool {
+	kind := record.kindInLabel()
 	isReplaced := func(req request) bool {
 		// A DNSEndpoint without targets can only have the default ones, so it does not matter which DNSEndpoint the label names.
-		isItsRecord := req.isInLabelOf(*rc)
+		isItsRecord := req.isInLabelOf(*record)
 		if !isItsRecord && kind == "crd" {
 			isItsRecord = req.claim.Kind == kind && !r.reportsTargetOf(req)
 		}
+		// If a load balancer has only host names, external-dns may report their addresses. That is no replacement.
 		mayBeResolved := kind == "service" && !slices.ContainsFunc(req.targets, isAddress)
 		return isItsRecord && req.targets != nil && !mayBeResolved
 	}
-	areAllUnclaimed := len(r.unclaimedIn(rc, kind)) == len(rc.targets)
+	areAllUnclaimed := len(r.unclaimedIn(record, kind)) == len(record.targets)
 	return areAllUnclaimed && slices.ContainsFunc(r.requests, isReplaced)
 }
 
@@ -92,23 +101,25 @@ func (r *run) reportsTargetOf(req request) bool {
 
 // hasUnknownAddresses reports whether external-dns takes the addresses of an object from pods, nodes or its flags.
 func (r *run) hasUnknownAddresses(req *request) bool {
-	hasDefaults := req.claim.Kind == "crd" && req.targets == nil && !req.claim.OnlyBeside(r.name)
-	return hasDefaults || req.mayHaveAnyAddress(r.name)
+	// A DNSEndpoint without targets gets --default-targets, unless it only requests records such as TXT or MX.
+	getsDefaultTargets := req.claim.Kind == "crd" && req.targets == nil && !req.claim.OnlyBeside(r.name)
+	return getsDefaultTargets || req.mayHaveAnyAddress(r.name)
 }
 
 // isWithoutAddress reports whether it is certain that an object has no address for a host.
 func isWithoutAddress(c *claim.Claim, host string) bool {
-	needsNone := c.LacksAddress(host) || claim.Source(c.Kind) == "traefik-proxy"
-	if !c.Names(host) || len(c.TargetsOf(host)) > 0 {
+	isServedWithoutAddress := c.LacksAddress(host) || claim.Source(c.Kind) == "traefik-proxy" // Traefik's routers have no status
+	requestsHost := c.Names(host)
+	if !requestsHost || len(c.TargetsOf(host)) > 0 {
 		return false
 	}
-	return c.Pending || needsNone
+	return c.Pending || isServedWithoutAddress
 }
 
-// hasAnonymousAddress reports whether an address has no label, and no claim has it. The source pod of external-dns sets no labels.
+// hasAnonymousAddress reports whether an address has no label, and no claim has it. external-dns's --source=pod sets no labels.
 func (r *run) hasAnonymousAddress() bool {
-	return slices.ContainsFunc(r.reported, func(rc rec) bool {
-		return rc.isAddressOrCNAME() && rc.labels[endpoint.ResourceLabelKey] == "" && len(r.unclaimedIn(&rc, anyKind)) > 0
+	return slices.ContainsFunc(r.reported, func(record rec) bool {
+		return record.isAddressOrCNAME() && record.labels[endpoint.ResourceLabelKey] == "" && len(r.unclaimedIn(&record, anyKind)) > 0
 	})
 }
 
@@ -117,8 +128,8 @@ const anyKind = ""
 
 // unclaimedIn returns the targets of a record that no claim of the kind has; "" is any kind. external-dns can resolve the host names of
 // load balancers, or take addresses from pods, nodes and its flags.
-func (r *run) unclaimedIn(rc *rec, kind string) (targets []string) {
-	for _, t := range rc.targets {
+func (r *run) unclaimedIn(record *rec, kind string) (targets []string) {
+	for _, t := range record.targets {
 		hasThisTarget := func(req request) bool {
 			isOfKind := kind == anyKind || req.claim.MergedWith(kind)
 			return isOfKind && slices.Contains(req.targets, t)
@@ -142,7 +153,7 @@ func (r *run) removeFiltered(host string) {
 	r.requests = slices.DeleteFunc(r.requests, filtered)
 	var evident []request
 	for _, req := range all {
-		provesRequest := func(rc rec) bool { return r.isEvidentIn(&req, host, &rc) }
+		provesRequest := func(record rec) bool { return r.isEvidentIn(&req, host, &record) }
 		if filtered(req) && slices.ContainsFunc(r.reported, provesRequest) {
 			req.selection = r.selectionOfReported(req.claim)
 			evident = append(evident, req)
@@ -153,12 +164,12 @@ func (r *run) removeFiltered(host string) {
 
 // isEvidentIn reports whether a record proves that external-dns reports the request's object: the record's label names the object, or the
 // record has a value of the object that no request in r.requests accounts for.
-func (r *run) isEvidentIn(req *request, host string, rc *rec) bool {
-	if req.isInLabelOf(*rc) {
+func (r *run) isEvidentIn(req *request, host string, record *rec) bool {
+	if req.isInLabelOf(*record) {
 		return true
 	}
-	return slices.ContainsFunc(rc.targets, func(value string) bool {
-		report := claim.Report{Kind: rc.kindInLabel(), Host: host, SetID: rc.ep.SetIdentifier, Value: value}
+	return slices.ContainsFunc(record.targets, func(value string) bool {
+		report := claim.Report{Kind: record.kindInLabel(), Host: host, SetID: record.ep.SetIdentifier, Value: value}
 		causesReport := func(other request) bool { return other.claim.Causes(report) }
 		return req.claim.Causes(report) && !slices.ContainsFunc(r.requests, causesReport)
 	})

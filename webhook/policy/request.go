@@ -11,11 +11,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// request is a claim that requests one host name.
+// request is what one claim, a Kubernetes object with its host names, requests for one of these names.
 type request struct {
 	claim     *claim.Claim
 	lastRead  *claim.Claim    // the object as it was before its kind became unreadable; nil if it is readable, or was never read
-	state     retention.State // see classify
+	state     retention.State // whether external-dns reports the object, or why it does not
 	selection selection
 
 	targets       []string         // the claim's own targets; nil if they are unknown
@@ -25,9 +25,9 @@ type request struct {
 	missing       missingInfo
 	missingReason string // why information is missing
 
-	ttl       endpoint.TTL // the value of the claim's annotation ttl; 0: none
-	texts     overrideTexts
-	overrides overrideValues
+	ttl       endpoint.TTL   // the value of the claim's annotation ttl; 0: none
+	texts     overrideTexts  // the overrides as they are written in annotations or properties
+	overrides overrideValues // the parsed overrides
 
 	refused      bool   // the claim is not allowed to use the name
 	whyUncertain string // why it is unknown whether the claim is allowed to use the name
@@ -43,7 +43,7 @@ type request struct {
 type selection int8
 
 const (
-	selected     selection = iota // the filters select it, or external-dns evidently has others
+	selected     selection = iota // the filters select it, or external-dns evidently has other filters
 	notSelected                   // the filters exclude it
 	justExcluded                  // the filters have only just begun to exclude it, and external-dns still reports it
 )
@@ -82,7 +82,8 @@ func (req *request) isLabelOnly() bool {
 
 // isUnreadable reports whether the claim's targets are unknown, because the webhook cannot read its object or its Gateways now.
 func (req *request) isUnreadable() bool {
-	return req.hasUnknownClassOrGateways() && req.targets == nil && req.missingReason != claim.NotWanted
+	isKindExcluded := req.missingReason == claim.NotWanted // by kubernetes.kinds
+	return req.hasUnknownClassOrGateways() && req.targets == nil && !isKindExcluded
 }
 
 // usesProperties reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which
@@ -94,12 +95,13 @@ func (req *request) usesProperties() bool {
 
 // gatherRequests sets r.requests and r.claims to all claims that count for the host, sorted. It sets r.holdReason if an object should be
 // known but is not, or if external-dns has read another state of it.
+// group has the endpoints that external-dns reports for the host.
 func (r *run) gatherRequests(host string, group []entry) {
 	r.requests = r.requests[:0]
 	r.claims = nil
 	r.ignored = nil
 	r.refused = nil
-	var covering []*claim.Claim
+	var covering []*claim.Claim // the claims with the host itself, or with a wildcard that covers it
 	if r.facts.Claims != nil {
 		covering = r.facts.Claims.ByHost(host)
 	}
@@ -117,6 +119,7 @@ func (r *run) gatherRequests(host string, group []entry) {
 		return
 	}
 
+	// Endpoints without a resource label, such as those of external-dns's source pod, get one request without an object.
 	hasOnlyUnlabeled := len(r.requests) == 0 && len(group) > 0
 	if hasOnlyUnlabeled || r.hasAnonymousAddress() {
 		r.requests = append(r.requests, anonymousRequest(group))
@@ -158,7 +161,7 @@ func (r *run) complete(req *request) {
 	}
 }
 
-// limitToViewsOfSetIDs keeps a request out of all other views if each of its set identifiers names a view.
+// limitToViewsOfSetIDs limits a request to the views that its set identifiers name. If one of them names no view, there is no limit.
 func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 	mayHaveSetID := len(req.claim.Annotations) > 0 || len(req.claim.SetIDs) > 0
 	if len(r.policy.views) == 1 || req.isLabelOnly() || !mayHaveSetID {
@@ -186,7 +189,7 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 // isSetIDIgnored reports whether external-dns reports an object without its set identifier. The annotation set-identifier then has a
 // prefix that external-dns does not read.
 func (r *run) isSetIDIgnored(req *request) bool {
-	if len(r.reported) == 0 || req.isAbsent() {
+	if len(r.reported) == 0 || req.isAbsent() { // external-dns does not report the object at all
 		return false
 	}
 	arePrefixesKnown := len(r.policy.filters.AnnotationPrefixes) > 0
@@ -229,7 +232,7 @@ func (r *run) markUnknownClass(req *request) {
 		req.missingReason = "class " + strconv.Quote(class) + ": " + why
 		return
 	}
-	r.ignore(req, "class", class, why)
+	r.ignore(req, "class", class, why) // only adds a message for the user
 }
 
 // whyClassIsDoubtful returns a message about a class that is neither in the cluster nor in a rule, or "" if nothing suggests a mistake.
@@ -258,6 +261,7 @@ func (r *run) whyClassIsDoubtful(class string) string {
 func (r *run) similarClass(class string) string {
 	meant, cached := r.suggestions[class]
 	if !cached {
+		// A dangling class in a rule is probably a mistake itself, so it is not suggested.
 		candidates := slices.DeleteFunc(slices.Concat(r.facts.IngressClasses, r.policy.classesInRules), r.isDangling)
 		meant = spelling.Nearest(class, candidates)
 		r.suggestions[class] = meant
@@ -341,12 +345,12 @@ func (r *run) requestByRef(ref claim.Ref, host string) (req request, ok bool) {
 	if c := r.facts.Claims.ByRef(ref); c != nil {
 		return r.knownRequest(c, host), true
 	}
-	watched, why := r.facts.Claims.Watched(ref.Kind)
+	watched, whyUnreadable := r.facts.Claims.Watched(ref.Kind)
 	switch {
 	case watched:
 		return request{}, false
-	case why != "":
-		return unreadableRequest(ref, why), true
+	case whyUnreadable != "":
+		return unreadableRequest(ref, whyUnreadable), true
 	}
 	return request{claim: &claim.Claim{Ref: ref}, missing: kindUnwatched}, true
 }

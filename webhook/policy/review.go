@@ -10,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// Review returns why an existing record is kept or deleted that is not in the result of Adjust. in are the endpoints that external-dns has
-// reported for its name. Like Adjust, it reuses the memory of the last result. It exists for package view.
+// Review decides about an existing record that is missing from the result of Adjust: it returns why the record is kept or deleted. in are
+// the endpoints that external-dns has reported for its name. Like Adjust, it reuses the memory of the last result. It is for package view.
 func (p Parts) Review(record *retention.Record, in []*endpoint.Endpoint) retention.Finding {
 	r := p.run
 	r.reset(len(in))
@@ -22,7 +22,9 @@ func (p Parts) Review(record *retention.Record, in []*endpoint.Endpoint) retenti
 	if slices.Contains(r.policy.viewNames, record.View) { // a view that the configuration lacks has no rules
 		pub.view = r.policy.view(record.View)
 	}
-	_, _ = pub.publish() // the only error is that the existing records are unknown, but the caller has passed one
+	// publish is only called for the verdict that it leaves in pub. Its only error is that the existing records are unknown, but the
+	// caller has passed the one that matters.
+	_, _ = pub.publish()
 	return pub.decideRetention(record)
 }
 
@@ -48,6 +50,8 @@ func (p *publisher) decideRetention(record *retention.Record) retention.Finding 
 		}
 	}
 
+	// The record's own object is the one for which it was published. If that object has just given up the name, and external-dns has not
+	// read this yet, the object is added as outdated, so that the record is held.
 	hasOwn := slices.ContainsFunc(objects, func(o retention.Object) bool { return o.Own })
 	if !hasOwn && r.isReportedAfterItsEnd(record) {
 		objects = append(objects, retention.Object{Ref: record.Object, Own: true, State: retention.Outdated, Ruling: heldBecause(r.holdReason)})
@@ -109,23 +113,23 @@ func (r *run) completeInactive(req request) request {
 
 // mayStillRequest reports whether the object in an ownership record may request the host, although the webhook does not know that. The host
 // can come from a listener, or from a template of external-dns.
-func (r *run) mayStillRequest(own *request, record *retention.Record) bool {
-	c := own.claim
+func (r *run) mayStillRequest(owner *request, record *retention.Record) bool {
+	c := owner.claim
 	hasGivenUpName := func() bool { return !r.gaveUpAt(c.Kind, record).IsZero() }
-	switch own.state {
+	switch owner.state {
 	case retention.Unreadable:
 		return true
 	case retention.KindMissing:
 		// Only the kinds count that the webhook would watch if their CRD existed.
 		isNeededOptionalKind := slices.Contains(claim.OptionalKinds(), c.Kind) && r.policy.includesWithoutAddress
 		return isNeededOptionalKind || slices.Contains(claim.Kinds(), c.Kind)
-	case retention.Omitted:
-		if own.isLabelOnly() {
+	case retention.Omitted: // external-dns does not report the object
+		if owner.isLabelOnly() { // only its name is known, so it only counts if external-dns reports no object of its kind
 			return record.Filter.OmitsKind()
 		}
-		mayHaveLostAddress := r.facts.Interrupted != ""
+		mayHaveLostAddress := r.facts.Interrupted != "" // unnoticed, while the watch is interrupted
 		return mayHaveLostAddress && !hasGivenUpName()
-	case retention.NotReportedYet:
+	case retention.NotReportedYet: // it has just got an address
 		return !hasGivenUpName()
 	}
 	return c.Pending || isUnserved(c, r.name)
@@ -147,11 +151,12 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		return o, true
 	}
 	isOfOtherNamespace := record.Object != (claim.Ref{}) && record.Object.Namespace != o.Namespace
-	isRefusedRival := req.refused && isOfOtherNamespace
+	isRefusedRival := req.refused && isOfOtherNamespace // it may not use the name, so it must not affect another namespace's record
 	if !requestsType || isRefusedRival {
 		return o, false
 	}
 
+	// The rules want the object and external-dns reports it, yet the record is not in the result. So the cause may concern the whole host.
 	if o.Ruling.Result == retention.Wanted && o.State == retention.Reported {
 		o.Ruling = p.rulingOfHost(record.Type)
 	}
@@ -177,6 +182,7 @@ func (r *run) isUnrelated(o *retention.Object, c *claim.Claim, record *retention
 func (r *run) objectOf(req *request, record *retention.Record) (o retention.Object, requestsType bool) {
 	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
 	if record.Type == addressTypes {
+		// An object of which only the name is known may request any type. OnlyBeside means that it only has records such as TXT or MX.
 		requestsType = req.isLabelOnly() || !req.claim.OnlyBeside(r.name)
 	} else {
 		o.Values = otherValues(req.claim, r.name, record.Type)
@@ -206,7 +212,8 @@ func (p *publisher) describeIncluded(o *retention.Object, req *request, record *
 	}
 }
 
-// rewrittenValues returns the addresses to which the view may rewrite an object. A dropped object can have the same ones of its own.
+// rewrittenValues returns the addresses to which the view may rewrite an object. They show that a record may be this object's, even if a
+// dropped object has the same addresses in its status.
 func (p *publisher) rewrittenValues(req *request) (values []string) {
 	for _, o := range p.run.appendPossibleOutcomes(p.view, req, nil) {
 		if o.action == Rewrite {

@@ -14,8 +14,8 @@ const excludedReason = "it is not to be published in this view any more"
 // addressTypes is the value of retention.Record.Type that stands for A, AAAA and CNAME.
 const addressTypes = ""
 
-// ruling returns whether a view wants the records of an object with a type, which can be addressTypes. It ignores whether the object
-// may use the name, and whether another one is preferred, because neither takes back an exclusion.
+// ruling returns whether a view wants an object's records of one type, which can be addressTypes. It ignores whether the object may use
+// the name, and whether another object is preferred: what the rules exclude stays excluded in both cases.
 func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
 	possible := r.appendPossibleOutcomes(v, req, nil)
 	if len(possible) > 1 {
@@ -28,7 +28,8 @@ func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
 			return retention.Ruling{Result: retention.Wanted}
 		}
 	}
-	// The object gets no address now. It counts as incomplete, not as excluded, if a rule that may have matched earlier would give it one.
+	// The object gets no address now. It counts as incomplete, not as excluded, if it would get one from a rule that may have matched
+	// before something was removed, such as the address of its Gateway.
 	for _, o := range r.appendRuleOutcomes(v, req, earlier, nil) {
 		if r.hasAllowedAddress(v, req, &o) || r.mayGetAllowedAddress(v, req, &o) {
 			return retention.Ruling{Result: retention.Unknown, Cause: retention.ObjectIncomplete, Reason: req.unknownReason()}
@@ -77,7 +78,8 @@ func (r *run) appendPossibleOutcomes(v *view, req *request, out []outcome) []out
 		out = r.appendRuleOutcomes(v, req, later, out[:start])
 	}
 
-	// external-dns names only one object. If its kind is unreadable, there may be further objects, to which other rules apply.
+	// An endpoint's label names only one object, even if external-dns has merged several. If the webhook cannot read objects of that kind,
+	// there may be further ones, to which other rules apply.
 	isCertain := len(out[start:]) == 1
 	if req.isOfUnreadableKind() && isCertain {
 		out = append(out, r.hiddenRivals(v, req, &out[start])...)
@@ -92,6 +94,12 @@ func (r *run) appendPossibleOutcomes(v *view, req *request, out []outcome) []out
 }
 
 // appendRuleOutcomes appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides.
+// The certainties, in ascending order, are:
+//   - no: the rule does not match.
+//   - earlier: it may have matched before something was removed.
+//   - later: it may match when an awaited Gateway is ready.
+//   - maybe: information is unavailable.
+//   - yes: it matches, so the rules after it are not considered.
 func (r *run) appendRuleOutcomes(v *view, req *request, atLeast certainty, out []outcome) []outcome {
 	start := len(out)
 	addIfNew := func(o outcome) {
@@ -100,12 +108,12 @@ func (r *run) appendRuleOutcomes(v *view, req *request, atLeast certainty, out [
 			out = append(out, o)
 		}
 	}
-	// An object without an address is not published yet if an earlier rule may drop it by the address that it gets.
+	// An object without an address is not published yet if a preceding rule may drop it by the address that it gets.
 	mayBeDroppedLater := false
 	for i := range v.rules {
 		rule := &v.rules[i]
-		matches := r.matchEdited(v, rule, req)
-		if matches < atLeast {
+		match := r.matchEdited(v, rule, req)
+		if match < atLeast {
 			mayBeDroppedLater = mayBeDroppedLater || r.mayDropLater(rule, req)
 			continue
 		}
@@ -114,7 +122,7 @@ func (r *run) appendRuleOutcomes(v *view, req *request, atLeast certainty, out [
 			o.evenWithoutAddress = false
 		}
 		addIfNew(o)
-		if matches == yes {
+		if match == yes {
 			return out
 		}
 	}
@@ -137,10 +145,11 @@ func (r *run) hasAllowedAddress(v *view, req *request, o *outcome) bool {
 	switch {
 	case req.state != retention.Reported:
 		return true // flags of external-dns can replace the object's own addresses
-	case req.overrides.replacesStatus:
+	case req.overrides.replacesStatus: // the addresses come from an annotation, so external-dns need not report them
 		return v.addresses.allowsAny(req.targets)
 	}
 	isUsable := func(target string) bool { return v.mayKeep(o, target) && hasTarget(r.recs, target) }
+	// The unclaimed addresses are reported by external-dns, but no object has them, so they may be this object's.
 	targets := slices.Concat(req.unclaimed, o.targetsOf(req, r.name))
 	return slices.ContainsFunc(targets, isUsable) || r.hasUnattributedAddress(v, req)
 }

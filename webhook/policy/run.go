@@ -12,59 +12,65 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// run is the state of one call of Adjust, or of Parts. Its slices are reused for each host or part.
+// run is the state of one call of Adjust, or of a Parts, which gets the endpoints in several batches (parts). It decides about one host
+// after the other, and about each host view by view. Its slices are reused for each host or part.
 type run struct {
-	policy *Policy
-	facts  Facts
-	edits  []danglingEdit
-	out    Result
+	policy        *Policy
+	facts         Facts
+	danglingEdits []danglingEdit // edits after which a rule selects no object; the names that they would change are held
+	out           Result
 
-	entries []entry
-	blocks  [][]endpoint.Endpoint // memory for the endpoints of the result
-	used    int                   // number of endpoints in blocks that are in use
+	entries       []entry               // the endpoints to decide about, with their canonical names
+	blocks        [][]endpoint.Endpoint // memory for the endpoints of the result
+	usedEndpoints int                   // number of endpoints in blocks that are in use
 
-	name        string // the current host
-	reported    []rec  // one record for each endpoint that external-dns reports for the host
-	recs        []rec  // the reported records, sorted and merged
-	viewRecs    []rec  // the records of one view, if they differ from recs
-	requests    []request
-	claims      []*claim.Claim             // the claim of each request
-	holdReason  string                     // why the host must be held in all views that do not exclude it
-	reviewed    *retention.Record          // the argument of Review; nil in Adjust
-	ignored     []string                   // messages about the ignored annotations and classes of the current host
-	refused     []Refusal                  // the claims that may not use the current host; a new slice for each host
+	// These lookups are kept for all hosts.
 	permissions map[string][]permission    // by namespace
 	suggestions map[string]string          // similar classes, by the unknown class
 	sites       map[string]Site            // by target, so that all names get the same addresses
 	objects     map[string]ObjectAddresses // by target, for the same reason
 	unreadable  map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
-	pending     string                     // why the endpoints of the current host come from its existing records; see Facts.Pending
-	late        bool                       // only the rewritten addresses of the pending host are published
+
+	// These fields belong to the current host.
+	name       string
+	reported   []rec             // one record for each endpoint that external-dns reports for the host
+	recs       []rec             // the reported records, sorted and merged
+	viewRecs   []rec             // memory for recsInView, if a view does not get all of recs
+	requests   []request         // what each object requests for the host
+	claims     []*claim.Claim    // the claim of each request
+	holdReason string            // why the host must be held in all views that do not exclude it
+	reviewed   *retention.Record // the argument of Review; nil in Adjust
+	ignored    []string          // messages about ignored annotations and classes
+	refused    []Refusal         // the claims that may not use the host; a new slice for each host
+
+	// A host is pending if its objects have no address at the moment, so that its endpoints come from its existing records.
+	pendingReason string // why the current host is pending; "" if it is not
+	onlyRewritten bool   // only the rewritten addresses of the pending host are published
 
 	// These fields belong to the current view.
-	recsInView   []rec
-	wasPublished bool // the host has an address, and one of its objects awaits an address
+	recsInView   []rec // the records that the view can publish
+	wasPublished bool  // the host has an address, and one of its objects awaits an address
 	outcomes     []outcome
 	spans        []int // outcomes[spans[i]:spans[i+1]] belong to requests[i]
 }
 
 func newRun(p *Policy, f Facts) *run {
 	return &run{
-		policy:      p,
-		facts:       f,
-		permissions: map[string][]permission{},
-		suggestions: map[string]string{},
-		sites:       map[string]Site{},
-		objects:     map[string]ObjectAddresses{},
-		unreadable:  p.unreadableKinds(f.Claims),
-		edits:       compileEdits(f.Dangling),
+		policy:        p,
+		facts:         f,
+		permissions:   map[string][]permission{},
+		suggestions:   map[string]string{},
+		sites:         map[string]Site{},
+		objects:       map[string]ObjectAddresses{},
+		unreadable:    p.unreadableKinds(f.Claims),
+		danglingEdits: compileEdits(f.Dangling),
 	}
 }
 
 // reset empties the result for a part with this number of endpoints.
 func (r *run) reset(endpoints int) {
 	size := endpoints * len(r.policy.views)
-	r.used = 0
+	r.usedEndpoints = 0
 	r.out = Result{Endpoints: emptied(r.out.Endpoints, size), Decisions: emptied(r.out.Decisions, size)}
 }
 
@@ -78,7 +84,7 @@ func emptied[T any](s []T, n int) []T {
 }
 
 // decideHost decides about one name in all views.
-func (r *run) decideHost(name string, group []entry) error {
+func (r *run) decideHost(name string, hostEntries []entry) error {
 	start := len(r.out.Endpoints)
 	gathered, covered := false, false
 	for i := range r.policy.views {
@@ -90,32 +96,32 @@ func (r *run) decideHost(name string, group []entry) error {
 		if r.isUnreadable(v, name) {
 			continue
 		}
-		if !gathered {
-			r.gather(name, group)
+		if !gathered { // once for all views, and only if a view needs it
+			r.gather(name, hostEntries)
 			gathered = true
 		}
 		pub := publisher{run: r, view: v, name: name}
-		decided, err := pub.publish()
+		hasVerdict, err := pub.publish()
 		if err != nil {
 			return err
 		}
-		if decided {
+		if hasVerdict {
 			r.report(&pub)
 		}
 	}
 
-	if !covered && len(group) > 0 {
-		r.passOnOutside(name, group)
+	if !covered && len(hostEntries) > 0 {
+		r.passOnOutside(name, hostEntries)
 	}
 	sortEndpoints(r.out.Endpoints[start:])
 	return nil
 }
 
 // passOnOutside adds the endpoints of a name outside all zones to the result, unchanged except for their overrides.
-func (r *run) passOnOutside(name string, group []entry) {
-	r.out.Outside = append(r.out.Outside, Outside{Host: name, Object: group[0].ep.Labels[endpoint.ResourceLabelKey]})
+func (r *run) passOnOutside(name string, hostEntries []entry) {
+	r.out.Outside = append(r.out.Outside, Outside{Host: name, Object: hostEntries[0].ep.Labels[endpoint.ResourceLabelKey]})
 	const isRewritten = false // no rule applies outside the zones
-	for _, e := range group {
+	for _, e := range hostEntries {
 		ep := r.newEndpoint(e.ep)
 		ep.ProviderSpecific = withoutOverrides(ep.ProviderSpecific, isRewritten)
 		r.out.Endpoints = append(r.out.Endpoints, ep)
@@ -136,15 +142,15 @@ func (r *run) isUnreadable(v *view, name string) bool {
 }
 
 // gather makes a name the current host, with the endpoints that external-dns reports for it.
-func (r *run) gather(name string, group []entry) {
+func (r *run) gather(name string, hostEntries []entry) {
 	r.name = name
-	r.pending = ""
-	r.late = false
+	r.pendingReason = ""
+	r.onlyRewritten = false
 	if r.facts.Pending != nil {
-		r.pending, r.late = r.facts.Pending(name)
+		r.pendingReason, r.onlyRewritten = r.facts.Pending(name)
 	}
-	r.gatherRecs(group)
-	r.gatherRequests(name, group)
+	r.gatherRecs(hostEntries)
+	r.gatherRequests(name, hostEntries)
 }
 
 // enterView makes v the current view, and returns the records that it can publish.
@@ -169,7 +175,7 @@ func (r *run) report(pub *publisher) {
 		Rule:       NoRule,
 		Claims:     r.claims,
 		Share:      decided.winner.share,
-		Behind:     decided.needReady,
+		Behind:     decided.needReady, // the objects of which one must have ready endpoints
 		Unreported: r.hasUnreportedTarget(),
 	}
 	isHeld := pub.holds != holdsNothing
@@ -177,13 +183,13 @@ func (r *run) report(pub *publisher) {
 	case isHeld:
 		out.Action = Hold
 	case decided.winner.rank == Refused, decided.winner.rank == Override, decided.winner.rank == NoAddress:
-		out.Rule = decided.winner.rank // no rule has decided, and these constants say what has
+		out.Rule = decided.winner.rank // no rule has decided, so Rule gets this negative constant instead of an index
 	case decided.winner.rule != nil:
 		out.Rule, out.Name = decided.winner.rule.index, decided.winner.rule.name
 	}
 
 	if decided.action == Rewrite {
-		out.Site = decided.winner.answer.dynamicTarget()
+		out.Site = decided.winner.answer.dynamicTarget() // the target's name, if its addresses can change at any time
 		if !isHeld {
 			out.Target = decided.winner.answer.name
 		}
@@ -191,10 +197,10 @@ func (r *run) report(pub *publisher) {
 	if out.Action == Drop && out.Rule == Override {
 		r.noteDropBySetID(decided)
 	}
-	hasOnlyExistingRecords := r.pending != ""
-	if hasOnlyExistingRecords && out.Action == Keep {
+	hasOnlyExistingRecords := r.pendingReason != ""
+	if hasOnlyExistingRecords && out.Action == Keep { // the objects have no address to keep, so the existing records stay
 		out.Action = Hold
-		decided.reason = r.pending
+		decided.reason = r.pendingReason
 	}
 	out.Detail = r.detailOf(decided)
 	r.out.Decisions = append(r.out.Decisions, out)
@@ -238,11 +244,11 @@ func (r *run) detailOf(decided *verdict) *Detail {
 // newEndpoint returns a copy, which shares the slices and maps of the original.
 func (r *run) newEndpoint(ep *endpoint.Endpoint) *endpoint.Endpoint {
 	const blockSize = 16
-	if r.used == blockSize*len(r.blocks) {
+	if r.usedEndpoints == blockSize*len(r.blocks) {
 		r.blocks = append(r.blocks, make([]endpoint.Endpoint, blockSize))
 	}
-	out := &r.blocks[r.used/blockSize][r.used%blockSize]
-	r.used++
+	out := &r.blocks[r.usedEndpoints/blockSize][r.usedEndpoints%blockSize]
+	r.usedEndpoints++
 	*out = *ep
 	return out
 }

@@ -10,9 +10,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
 )
 
-// This file decides what is unknown about an object whose kind cannot be read. A name that depends on none of it is not held.
+// If the webhook cannot read a kind, such as Ingresses, it only has the endpoints from external-dns. They lack some annotations, and their
+// label names only one of the objects that request a host. This file decides whether the missing information could change a name's
+// records. Only then must the name be held.
 
-// isOfUnreadableKind reports whether the object's kind cannot be read now. external-dns names only one of the objects that request a host.
+// isOfUnreadableKind reports whether the object's kind cannot be read now.
 func (req *request) isOfUnreadableKind() bool { return req.hasUnknownMetadata() && req.isUnreadable() }
 
 // hasUnknownOverrides reports whether an unreadable object may have overrides that external-dns does not pass on: annotations with another
@@ -21,18 +23,19 @@ func (r *run) hasUnknownOverrides(req *request) bool {
 	if !req.isOfUnreadableKind() {
 		return false
 	}
-	if r.policy.overrides.scout {
-		return true // the annotations of another operator are honored, and external-dns never passes them on
+	if honorsOtherOperator := r.policy.overrides.scout; honorsOtherOperator {
+		return true // external-dns never passes on that operator's annotations
 	}
-	last := claim.LastKnown(r.facts.Claims, req.claim.Kind)
-	if last == nil {
+	lastKnown := claim.LastKnown(r.facts.Claims, req.claim.Kind)
+	if lastKnown == nil {
 		return false // an installation that has read no object of the kind does not rely on such overrides
 	}
 	hadOtherOverrides := func(c *claim.Claim) bool {
-		return c.Kind == req.claim.Kind && c.Names(r.name) && req.texts.lacksOverridesOf(c)
+		isOfSameKindAndHost := c.Kind == req.claim.Kind && c.Names(r.name)
+		return isOfSameKindAndHost && req.texts.lacksOverridesOf(c)
 	}
 	wasNeverRead := req.lastRead == nil
-	return wasNeverRead || req.texts.lacksOverridesOf(req.lastRead) || slices.ContainsFunc(last.ByHost(r.name), hadOtherOverrides)
+	return wasNeverRead || req.texts.lacksOverridesOf(req.lastRead) || slices.ContainsFunc(lastKnown.ByHost(r.name), hadOtherOverrides)
 }
 
 // lastRead returns the object as it was before its kind became unreadable, or nil.
@@ -40,8 +43,8 @@ func (r *run) lastRead(req *request) *claim.Claim {
 	if !req.isOfUnreadableKind() {
 		return nil
 	}
-	if last := claim.LastKnown(r.facts.Claims, req.claim.Kind); last != nil {
-		return last.ByRef(req.claim.Ref)
+	if lastKnown := claim.LastKnown(r.facts.Claims, req.claim.Kind); lastKnown != nil {
+		return lastKnown.ByRef(req.claim.Ref)
 	}
 	return nil
 }
@@ -61,15 +64,16 @@ func (t *overrideTexts) lacksOverridesOf(c *claim.Claim) bool {
 	return withAnnotations != *t
 }
 
-// hiddenRivals returns the outcomes that other objects of an unreadable kind may have, and that would change the result for the one object
-// that external-dns names.
+// hiddenRivals considers that further objects of the unreadable kind may request the host, besides the one that external-dns names in req.
+// It returns their possible outcomes that would change own, the outcome of req. For example, a rule may drop one of these objects, whose
+// address is among the reported ones.
 func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
 	if own.action == Drop {
 		return nil
 	}
 	hidden := *req
-	hidden.missing = namespaceMissing // only the kind of the other objects is known
-	outcomesOfHidden := r.appendRuleOutcomes(v, &hidden, maybe, nil)
+	hidden.missing = namespaceMissing                                // only the kind of the other objects is known
+	outcomesOfHidden := r.appendRuleOutcomes(v, &hidden, maybe, nil) // of all rules that may match
 
 	// An object with a weaker outcome, such as a drop, only matters if its address would be published. That cannot happen with a rewrite,
 	// nor with a single reported address, which is that of the named object.
@@ -90,7 +94,9 @@ func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpeci
 		return nil
 	}
 	existing, _ := p.existing(rc, onlyType(rc.typ)) // the only error is that Published is nil
-	// An existing webhook/aws-weight is kept as aws/weight, unless external-dns reports current properties of that form.
+
+	// Backend route53 lists a weight as webhook/aws-weight. It is renamed to aws/weight, the name for external-dns's own provider, so that
+	// it is kept below. That is not done if external-dns reports webhook/aws-… properties, because those are current.
 	reportsRoute53Properties := slices.ContainsFunc(rc.props, func(property endpoint.ProviderSpecificProperty) bool {
 		return strings.HasPrefix(property.Name, route53Prefix)
 	})
@@ -99,7 +105,7 @@ func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpeci
 			if attribute, found := strings.CutPrefix(property.Name, route53Prefix); found && !reportsRoute53Properties {
 				property.Name = "aws/" + attribute
 			}
-			if intree.ProviderOf(property.Name) != "" {
+			if isForProvider := intree.ProviderOf(property.Name) != ""; isForProvider {
 				kept = append(kept, property)
 			}
 		}

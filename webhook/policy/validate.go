@@ -45,9 +45,9 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 	}
 	path += "." + name
 
-	kind, object := t.Follows()
-	followsTwo := t.Service != nil && t.Gateway != nil
-	hasFurtherSource := t.WANIP != nil || len(t.Static) > 0 || followsTwo
+	kind, object := t.Follows() // the Service or Gateway whose addresses the target has, if any
+	hasServiceAndGateway := t.Service != nil && t.Gateway != nil
+	hasFurtherSource := t.WANIP != nil || len(t.Static) > 0 || hasServiceAndGateway
 	switch {
 	case object != nil && hasFurtherSource:
 		errs.Add(path+"."+kind, "", "set only one of static, wanIP, service and gateway")
@@ -71,10 +71,10 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 }
 
 func (t Target) validateStatic(path string, errs *setting.Errors) {
-	if _, bad, err := parseAnswer(t.Static); err != nil {
-		isTolerated := len(t.Static) == 1 && looksLikeHost(t.Static[bad]) // Config.Doubts warns about this value
+	if _, invalidIndex, err := parseAnswer(t.Static); err != nil {
+		isTolerated := len(t.Static) == 1 && looksLikeHost(t.Static[invalidIndex]) // Config.Doubts warns about this value
 		if !isTolerated {
-			errs.Add(fmt.Sprintf("%s.static[%d]", path, bad), t.Static[bad], err.Error())
+			errs.Add(fmt.Sprintf("%s.static[%d]", path, invalidIndex), t.Static[invalidIndex], err.Error())
 		}
 	}
 	if t.Check != nil {
@@ -82,6 +82,7 @@ func (t Target) validateStatic(path string, errs *setting.Errors) {
 	}
 }
 
+// validate validates a target's health check. static are the target's fixed values, or nil if its addresses come from an object.
 func (c Check) validate(path string, static []string, errs *setting.Errors) {
 	a, _, err := parseAnswer(static)
 	hasValidStatic := err == nil && static != nil
@@ -214,7 +215,7 @@ func (t Target) isHostName() bool {
 }
 
 func (s *Share) validate(path string, action Action, errs *setting.Errors) {
-	if s.orNil() == nil {
+	if isOff := s.orNil() == nil; isOff {
 		return
 	}
 	switch {

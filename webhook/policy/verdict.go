@@ -10,7 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// outcome is what a view decides about one request.
+// outcome is what a view decides about one request, which is one object (its claim) that requests one host.
+// While information is missing, a request has several possible outcomes.
 type outcome struct {
 	action Action
 	rank   int // a lower rank wins: NoAddress, Refused, Override, a rule's index, or the number of rules if none matches
@@ -24,7 +25,7 @@ type outcome struct {
 	byGateway                    *rule // the rule, if it matches by Gateway; an annotation does not replace it
 }
 
-// hasSameEffect reports whether both have the same effect.
+// hasSameEffect reports whether both outcomes publish the same records.
 func (o *outcome) hasSameEffect(b *outcome) bool {
 	if o.action != b.action || o.ttl != b.ttl || o.evenWithoutAddress != b.evenWithoutAddress || o.keepIPv6 != b.keepIPv6 {
 		return false
@@ -47,7 +48,7 @@ func (o *outcome) contradicts(b *outcome) bool {
 // outranks orders rewrites: an override comes before rules, an earlier rule before a later one, then the name of the target decides. A
 // private address in the override of one object does not replace the public one of another object.
 func (o *outcome) outranks(b *outcome) bool {
-	areBothPrivate := o.answer.private && b.answer.private
+	areBothPrivate := o.answer.private && b.answer.private // possible even if one is assumed to be public
 	isOnlyOnePublic := o.rewritesToPublic() != b.rewritesToPublic()
 	if isOnlyOnePublic && !areBothPrivate {
 		return o.rewritesToPublic()
@@ -74,13 +75,13 @@ type verdict struct {
 	winner    outcome      // the outcome that decided
 	ttl       endpoint.TTL // 0: the records keep their TTL
 	reason    string       // why the host is held
-	conflict  string       // see Detail.Conflict
-	chosen    string       // see Detail.Chosen
-	failing   string       // see Detail.Failing
-	note      string       // see Detail.Note
-	needReady []claim.Ref  // see Decision.Behind
-	dropped   []claim.Ref  // see Detail.Dropped
-	isPaused  bool         // see Detail.Paused
+	conflict  string       // a message about claims that contradict each other
+	chosen    string       // a message that names the object of the preferred kind
+	failing   string       // a message about failed health checks, or objects without ready endpoints
+	note      string       // any other message
+	needReady []claim.Ref  // the objects of which at least one must have ready endpoints
+	dropped   []claim.Ref  // the objects that the view drops, although it publishes the host for another one
+	isPaused  bool         // the host is held by the annotation webhook-pause
 }
 
 // outcome returns the outcome for a request that the rule matches.
@@ -118,9 +119,12 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 func (r *run) decide(v *view, host string, recs []rec) verdict {
 	r.evaluate(v)
 	dropped := r.droppedBesideOthers()
+
+	// Requests of a less preferred kind, or without ready endpoints, give way to the others.
 	ready := r.readiness(v, host, recs)
 	chosen := r.applyPreference(v, recs, ready)
 	needReady, failing := r.excludeUnready(v, ready)
+
 	winner, differ := r.winner()
 	if reason := r.undecidedReason(v, winner); reason != "" {
 		return verdict{action: Hold, reason: reason}
@@ -135,12 +139,13 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 	}
 	out.ttl = cmp.Or(r.requestedTTL(), winner.ttl)
 	if share := r.requestedShare(); share != nil {
-		out.winner.share = share.orNil()
+		out.winner.share = share.orNil() // nil if the annotation turns sharing off
 	}
 	return out
 }
 
 // evaluate finds the possible outcomes of every request. A request is dropped if it is superseded by a preferred or healthier request.
+// The outcomes of all requests are stored one after the other in r.outcomes, and r.spans has the boundaries; see outcomesOf.
 func (r *run) evaluate(v *view) {
 	r.outcomes = r.outcomes[:0]
 	r.spans = append(r.spans[:0], 0) // the outcomes of the first request begin at index 0
@@ -149,15 +154,15 @@ func (r *run) evaluate(v *view) {
 		switch {
 		case req.role == standby:
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: superseded})
-		case req.refused:
+		case req.refused: // the claim is not allowed to use the name
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: Refused})
 		default:
 			r.outcomes = r.appendPossibleOutcomes(v, req, r.outcomes)
-			own := r.outcomes[r.spans[i]:]
-			isCertain := len(own) == 1 && req.overrides.whyViewsUnknown == ""
-			hasLostAddress := req.published != nil
+			possible := r.outcomes[r.spans[i]:]
+			isCertain := len(possible) == 1 && req.overrides.whyViewsUnknown == ""
+			hasLostAddress := req.published != nil // only set for an object that awaits an address
 			if isCertain && hasLostAddress {
-				own[0] = r.outcomeBeforeAddressLoss(v, req, r.name, own[0])
+				possible[0] = r.outcomeBeforeAddressLoss(v, req, r.name, possible[0])
 			}
 		}
 		r.spans = append(r.spans, len(r.outcomes))
@@ -175,7 +180,8 @@ func (r *run) isDropped(i int) bool {
 	return r.isCertain(i) && r.outcomesOf(i)[0].action == Drop
 }
 
-// affectsAddress reports whether request i certainly affects the address of the host.
+// affectsAddress reports whether request i certainly affects the address of the host. It does not if it only adds other records, such as
+// TXT, beside the address of another object.
 func (r *run) affectsAddress(i int) bool {
 	req := &r.requests[i]
 	return r.isCertain(i) && !req.refused && req.role != standby && !r.isBesideAddress(req)
@@ -251,7 +257,9 @@ func (r *run) mayChangeDecision(v *view, i int, winner *outcome) bool {
 	}
 	// A rewrite can only be replaced by a rewrite that outranks it, or by an object of a preferred kind.
 	req := &r.requests[i]
-	replacesWinner := func(o outcome) bool { return o.action == Rewrite && o.outranks(winner) && !o.hasSameEffect(winner) }
+	replacesWinner := func(o outcome) bool {
+		return o.action == Rewrite && o.outranks(winner) && !o.hasSameEffect(winner)
+	}
 	if slices.ContainsFunc(r.outcomesOf(i), replacesWinner) || r.mayBePreferred(v, req) {
 		return true
 	}
@@ -303,14 +311,15 @@ func (r *run) recordTTL(view string, ofAllClaims endpoint.TTL) (ttl endpoint.TTL
 // reportedTTL returns the lowest TTL that external-dns reports for the addresses of published claims. If a claim of the host is annotated
 // with a TTL, only the claims count whose TTL the webhook cannot read from annotations.
 func (r *run) reportedTTL(view string) (ttl endpoint.TTL) {
-	annotated := slices.ContainsFunc(r.requests, func(req request) bool { return req.ttl > 0 })
+	anyHasTTLAnnotation := slices.ContainsFunc(r.requests, func(req request) bool { return req.ttl > 0 })
 	for _, rc := range r.reported {
 		if !rc.isAddressOrCNAME() || !rc.isIn(view) || r.hasDroppedTTL(&rc) {
 			continue
 		}
 		for i := range r.requests {
 			req := &r.requests[i]
-			mayHaveSetTTL := req.usesProperties() || !annotated
+			hasTTLOutsideAnnotations := req.usesProperties() // a DNSEndpoint, or an unwatched object
+			mayHaveSetTTL := hasTTLOutsideAnnotations || !anyHasTTLAnnotation
 			if !r.isDropped(i) && mayHaveSetTTL && req.appearsIn(rc) {
 				ttl = lowerTTL(ttl, rc.ttl)
 			}

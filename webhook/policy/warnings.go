@@ -47,8 +47,8 @@ func (c Config) Doubts() []error {
 
 func (m Match) warnings(path string, errs *setting.Errors) {
 	for i, k := range m.Kinds {
-		if want := unknownKind(k); want != "" {
-			errs.Add(fmt.Sprintf("%s.kinds[%d]", path, i), k, want)
+		if problem := unknownKind(k); problem != "" {
+			errs.Add(fmt.Sprintf("%s.kinds[%d]", path, i), k, problem)
 		}
 	}
 	for _, list := range []struct {
@@ -89,34 +89,36 @@ func unknownKind(kind string) string {
 	if slices.Contains(known, bare) || strings.Contains(bare, "*") {
 		return ""
 	}
-	want := "no source of external-dns has this kind, except unstructured"
-	for _, source := range []string{"gateway-", "istio-", "openshift-", "contour-", "kong-", "skipper-", "ambassador-", "gloo-"} {
-		bare = strings.TrimPrefix(bare, source)
+	problem := "no source of external-dns has this kind, except unstructured"
+	// The name of a source, such as gateway-httproute, may have been used instead of its kind, httproute.
+	for _, prefix := range []string{"gateway-", "istio-", "openshift-", "contour-", "kong-", "skipper-", "ambassador-", "gloo-"} {
+		bare = strings.TrimPrefix(bare, prefix)
 	}
 	if slices.Contains(known, "f5-"+bare) {
-		return want + "; did you mean f5-" + bare + "?"
+		return problem + "; did you mean f5-" + bare + "?"
 	}
 	if meant := spelling.Nearest(bare, known); meant != "" && spelling.Edits(bare, meant) <= maxTypos {
-		want += "; did you mean " + meant + "?"
+		problem += "; did you mean " + meant + "?"
 	}
-	return want
+	return problem
 }
 
 // warnOfOpenKinds warns if a view drops Ingresses by their class, but publishes all objects of kinds that have no such class. sources are
 // those of external-dns; the list is empty if they are unknown.
 func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Errors) {
-	first := slices.IndexFunc(v.Rules, func(r Rule) bool { return len(r.Match.IngressClasses) > 0 })
+	firstByClass := slices.IndexFunc(v.Rules, func(r Rule) bool { return len(r.Match.IngressClasses) > 0 })
 	dropsIngresses := func(r Rule) bool {
 		selectsIngresses := len(r.Match.IngressClasses) > 0 || slices.EqualFunc(r.Match.Kinds, []string{"ingress"}, strings.EqualFold)
 		return r.Action == Drop && selectsIngresses
 	}
-	if first < 0 || !slices.ContainsFunc(v.Rules[first:], dropsIngresses) {
+	if firstByClass < 0 || !slices.ContainsFunc(v.Rules[firstByClass:], dropsIngresses) {
 		return
 	}
 
 	unrestricted := v.unrestrictedObjects(sources)
 	if len(unrestricted) > 0 {
-		errs.Add(fmt.Sprintf("%s.rules[%d].match.ingressClasses", path, first), strings.Join(v.Rules[first].Match.IngressClasses, ","),
+		field := fmt.Sprintf("%s.rules[%d].match.ingressClasses", path, firstByClass)
+		errs.Add(field, strings.Join(v.Rules[firstByClass].Match.IngressClasses, ","),
 			"view "+v.Name+" drops Ingresses by class, but publishes "+strings.Join(sortedSet(unrestricted), " and ")+", also internal ones; "+
 				"match what it should publish by ingressClasses and gateways, and end with {action: drop}")
 	}
@@ -147,16 +149,18 @@ func (v View) publishesAll(kind string) bool {
 	object, host := v.exampleObject(kind)
 	allowsAllAddresses := v.Addresses == nil
 	for i, config := range v.Rules {
-		r := compileRule(i, config, nil)
+		r := compileRule(i, config, nil) // without targets, which do not affect what a rule matches
 		if !r.canMatchClassless(kind) {
 			continue
 		}
 		if r.action == Drop {
 			return false
 		}
+		// A rule that keeps only some address ranges is assumed to select public ones, so later rules decide about internal objects.
 		mayPublishInternal := r.action == Rewrite || len(r.cidrs) == 0
-		if r.matchObject(&request{claim: object}, host) == yes && mayPublishInternal {
-			return r.action == Rewrite || allowsAllAddresses
+		matchesEveryObject := r.matchObject(&request{claim: object}, host) == yes
+		if matchesEveryObject && mayPublishInternal {
+			return r.action == Rewrite || allowsAllAddresses // after a rewrite, the object's own address does not matter
 		}
 	}
 	return allowsAllAddresses // without a matching rule, the object keeps its own address

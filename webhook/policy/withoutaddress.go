@@ -9,6 +9,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
+// external-dns omits objects without an address. A rewrite does not need that address, so such an object is still published if its rule
+// has evenWithoutAddress, or if it was rewritten before it lost its address. A placeholder, which is a record without targets, then
+// replaces the missing endpoint.
+
 // IncludesWithoutAddress reports whether a rule publishes objects that have no address.
 func (c Config) IncludesWithoutAddress() bool {
 	return slices.ContainsFunc(c.Views, func(v View) bool {
@@ -26,21 +30,23 @@ func (r *run) mayHavePlaceholder(req *request) bool {
 	return r.mayInclude(req) || r.hasLostAddress(req)
 }
 
-// needsPlaceholder reports whether request i needs a record although it has no address, if this is the action for the host.
+// needsPlaceholder reports whether request i needs a record although it has no address, given the action decided for the host.
 func (r *run) needsPlaceholder(i int, action Action) bool {
 	if !r.mayHavePlaceholder(&r.requests[i]) {
 		return false
 	}
-	isCertain := r.isCertain(i)
-	staysRewritten := r.hasLostAddress(&r.requests[i]) && isCertain && r.outcomesOf(i)[0].action == Rewrite
+	hasOneOutcome := r.isCertain(i)
+	staysRewritten := r.hasLostAddress(&r.requests[i]) && hasOneOutcome && r.outcomesOf(i)[0].action == Rewrite
 	isRewritten := r.isIncludedWithoutAddress(i) || staysRewritten
 	switch action {
 	case Rewrite:
 		return isRewritten
 	case Hold:
-		return isRewritten || !isCertain
+		return isRewritten || !hasOneOutcome // one of several outcomes may be a rewrite
+	case Drop:
+		return true // the placeholder represents the existing record that is dropped
 	}
-	return action == Drop
+	return false // Keep would publish the object's own address, and there is none
 }
 
 // isIncludedWithoutAddress reports whether request i has no address, but is published because its rule has evenWithoutAddress.
@@ -92,7 +98,11 @@ func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 // mayDropLater reports whether the rule drops by address, and may do so when the object of the request gets its address.
 func (r *run) mayDropLater(rule *rule, req *request) bool {
 	dropsByAddress := rule.action == Drop && len(rule.cidrs) > 0
-	return dropsByAddress && r.mayInclude(req) && req.claim.Pending && rule.matchObject(req, r.name) >= later
+	if !dropsByAddress || !r.mayInclude(req) || !req.claim.Pending {
+		return false
+	}
+	mayMatchNowOrLater := rule.matchObject(req, r.name) >= later
+	return mayMatchNowOrLater
 }
 
 // unreadableKinds returns why objects cannot be read, by kind. It returns nil unless a rule publishes objects without an address.
@@ -123,7 +133,7 @@ func (r *run) whyPublisherIsUnreadable(host string) (why string) {
 	}
 	for i := range r.policy.views {
 		for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
-			object, _ := r.facts.Object(r.policy.views[i].name, host, typ)
+			object, _ := r.facts.Object(r.policy.views[i].name, host, typ) // from the ownership record
 			kind := kindOf(object)
 			isOfKind := func(req request) bool { return req.claim.Kind == kind }
 			if r.unreadable[kind] != "" && !slices.ContainsFunc(r.requests, isOfKind) {
