@@ -20,13 +20,18 @@ const dryRunReason = "this is a dry run (dryRun), so the webhook changes no reco
 func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 	objects := k.claims(host)
 	if len(objects) == 0 { // there is nothing to apply the rules to, so their last decision counts
-		d, isDecided := k.decision(v, host)
-		return isDecided && d.action == policy.Drop && d.rule != policy.Refused
+		d, isDecided := k.decisionForHost(v, host)
+		if !isDecided {
+			return false
+		}
+		isNameForbidden := d.rule == policy.Refused // such a name is dropped too, but not by a rule
+		return d.action == policy.Drop && !isNameForbidden
 	}
-	_, dangling := k.ruleEdits.get()
-	rules := k.config.Policy.InParts(policy.Facts{Claims: k.facts, NamespaceLabels: k.config.NamespaceLabels, Dangling: dangling})
+	_, danglingEdits := k.ruleEdits.get() // edits after which a rule selects no object; they hold names instead of excluding them
+	facts := policy.Facts{Claims: k.facts, NamespaceLabels: k.config.NamespaceLabels, Dangling: danglingEdits}
+	rulesWithFacts := k.config.Policy.InParts(facts)
 	for _, c := range objects {
-		if rules.Excludes(v.Name, c, host) != policy.ExcludedByRule {
+		if rulesWithFacts.Excludes(v.Name, c, host) != policy.ExcludedByRule {
 			return false
 		}
 	}
@@ -37,7 +42,7 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 	return slices.ContainsFunc(k.existingRecords(v, host), func(e *endpoint.Endpoint) bool {
 		owner := k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey]
-		if !k.config.Registry.Written() {
+		if usesTXTRegistry := k.config.Registry.Written(); !usesTXTRegistry {
 			return true // the zone does not show who owns a record
 		}
 		isOtherOwner := k.config.Registry.Doubts(owner)
@@ -108,7 +113,7 @@ func filterHint(c *claim.Claim, field string) string {
 	if name == "sources" {
 		return c.String() + " needs the source " + claim.Source(c.Kind) + " (in the chart: webhook.externalDNS.sources)"
 	}
-	switch {
+	switch { // the chart has other names for these fields
 	case strings.HasPrefix(name, "gateway"):
 		name = "gateway"
 	case name == "namespaces":

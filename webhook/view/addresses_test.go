@@ -17,7 +17,7 @@ import (
 // external-dns may have planned its changes before the setting addresses was added.
 func TestApplyWritesOnlyAllowedAddresses(t *testing.T) {
 	s := one()
-	s.views[0].Addresses = policy.Addresses{"public"}
+	s.views[0].Addresses = policy.Addresses{"public"} // allows 198.51.100.1, but not 10.0.0.1
 	r := start(t, s)
 	err := r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{
 		a("db.example.org", "10.0.0.1"), owner("hub", "A", "db.example.org"), a("www.example.org", "10.0.0.1", "198.51.100.1"),
@@ -36,8 +36,11 @@ func TestNoFailoverToAnAddressThatIsNotAllowed(t *testing.T) {
 	s.views[0].Addresses = policy.Addresses{"8.0.0.0/8"}
 	r := start(t, s)
 	r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
-	for _, step := range []struct{ site, want string }{{"9.9.9.9", "8.8.8.8"}, {"8.8.4.4", "8.8.4.4"}} {
-		w.v4 = append(w.v4, step.site)
+	for _, step := range []struct{ site, want string }{
+		{site: "9.9.9.9", want: "8.8.8.8"}, // not allowed, so the old address stays
+		{site: "8.8.4.4", want: "8.8.4.4"},
+	} {
+		w.v4 = append(w.v4, step.site) // the last one is the site's current address
 		r.failOver(t)
 		check(t, "at "+step.site, r.addresses(t), "www.example.org A "+step.want)
 	}
@@ -45,7 +48,7 @@ func TestNoFailoverToAnAddressThatIsNotAllowed(t *testing.T) {
 
 func TestARecordThatWaitsForItsDeletionOnlyKeepsAllowedAddresses(t *testing.T) {
 	s := one()
-	s.views[0].Addresses = policy.Addresses{"public"}
+	s.views[0].Addresses = policy.Addresses{"public"} // allows 198.51.100.1, but not 10.0.0.1
 	s.change = func(c *view.Config) {
 		c.DeleteAfter = time.Hour
 		c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
@@ -61,6 +64,8 @@ func TestARecordThatWaitsForItsDeletionOnlyKeepsAllowedAddresses(t *testing.T) {
 	if err := r.backends[0].Apply(t.Context(), "example.org", existing); err != nil {
 		t.Fatal(err)
 	}
+
+	// external-dns reads the zone, and requests nothing. Adjust returns what is kept until DeleteAfter has passed.
 	r.records(t)
 	switch got := r.adjust(t); {
 	case len(got) != 1:

@@ -44,7 +44,7 @@ func (p *Provider) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 func (p *Provider) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {
-	p.settled.Store(nil)
+	p.settled.Store(nil) // not Settled until this Adjust has succeeded; see storeSettled
 	in := &request{registry: p.config.Registry}
 	for part, err := range parts {
 		if err != nil {
@@ -60,12 +60,12 @@ func (p *Provider) AdjustParts(
 // adjusting is the state of one Adjust, which handles the endpoints in parts. It collects what is still needed after a part is done.
 type adjusting struct {
 	*Provider
-	in       *request
-	known    policy.Facts // the same for all decisions of this Adjust
-	snapshot *zones.Snapshot
-	others   *otherClusters // nil if there are none
-	round    *decisionRound
-	compare  bool // whether the existing records are compared with the requested ones
+	in              *request
+	known           policy.Facts // the same for all decisions of this Adjust
+	snapshot        *zones.Snapshot
+	others          *otherClusters // nil if there are none
+	round           *decisionRound // logs the decisions
+	comparesRecords bool           // whether the existing records are compared with the requested ones
 
 	special     []policy.Decision // the decisions that later steps need; see isSpecial
 	outside     []policy.Outside
@@ -77,6 +77,8 @@ type adjusting struct {
 	awaitsDeletion bool // a record contradicts the rules, and it is not known yet whether external-dns deletes it
 }
 
+// adjust responds with the endpoints that the rules publish, and then with the existing records that must not be deleted yet:
+// external-dns deletes those of its records that the response lacks.
 func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endpoint.Endpoint)) error {
 	began := time.Now()
 	snapshot, err := p.currentRecords(ctx)
@@ -87,17 +89,18 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
-	p.acceptEdits(ctx, claims)
-	outdatedHosts := p.noteInSync(in.all(), claims, time.Now())
+	p.acceptEdits(ctx, claims)                                  // edits of the configuration
+	outdatedHosts := p.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
 	p.addresses.noteSynchronization(claims)
 
 	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
+	alwaysCompares := p.config.Thorough // otherwise, many records are only compared from time to time
 	a := &adjusting{
 		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(nameCount), requested: make([]deletion.Key, 0, nameCount),
 		in: in, known: p.facts(claims, snapshot), others: p.otherClustersIn(snapshot),
-		policies: p.lastSharePolicies(snapshot),
-		compare:  p.config.Thorough || p.ownershipMismatches.comparisonDue(nameCount, time.Now()),
+		policies:        p.lastSharePolicies(snapshot),
+		comparesRecords: alwaysCompares || p.ownershipMismatches.comparisonDue(nameCount, time.Now()),
 	}
 	if err := a.decide(ctx, in.parts(p.partSize, withoutAddress), respond); err != nil {
 		return err
@@ -109,11 +112,12 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	respond(kept)
 
-	if p.config.Registry.Written() && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
-		p.inSyncVersion.Store(nil) // external-dns may have to write ownership records
+	hasOwnershipRecords := p.config.Registry.Written()
+	if hasOwnershipRecords && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
+		p.inSyncVersion.Store(nil) // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
-	if p.config.Tell != nil {
-		p.config.Tell(ctx, append(notices, keptNotices...))
+	if notifyUsers := p.config.Tell; notifyUsers != nil {
+		notifyUsers(ctx, append(notices, keptNotices...))
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.progress.noteAdjust(claims, nameCount, outdatedHosts, time.Now())
@@ -128,7 +132,8 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 func (a *adjusting) storeSettled(claims claim.Facts, kept []*endpoint.Endpoint) {
 	p := a.Provider // the stored function must not keep a, and with it the request, in memory
 	hasPendingDeletions := len(kept) > 0 || a.awaitsDeletion
-	stable := !p.config.OtherSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+	watchesAllSources := !p.config.OtherSources
+	stable := watchesAllSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
 	settled := sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })
 	p.settled.Store(&settled)
@@ -169,8 +174,8 @@ func (a *adjusting) storeDecisions(ctx context.Context) {
 	a.others.addTo(ctx, decided)
 	a.setResult(decided)
 	a.round.end(ctx, a.log, a.config.Metrics)
-	if a.config.Refused != nil {
-		a.config.Refused(ctx, refusalsOf(a.special))
+	if reportRefusals := a.config.Refused; reportRefusals != nil {
+		reportRefusals(ctx, refusalsOf(a.special))
 	}
 }
 
@@ -198,10 +203,12 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	if err != nil {
 		return err
 	}
-	requested := a.requestedIn(converted, nil, nil)
+	var acceptedEarlier []deletion.Key
+	var refusedEarlier []refusal
 	if last { // the last part has the names that may conflict with ownership records of all other parts
-		requested = a.requestedIn(converted, a.requested, a.refused)
+		acceptedEarlier, refusedEarlier = a.requested, a.refused
 	}
+	requested := a.requestedIn(converted, acceptedEarlier, refusedEarlier)
 	out, notStorable, err := a.fitAll(converted, rejected, requested)
 	if err != nil {
 		return err
@@ -211,7 +218,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	a.refused = append(a.refused, notStorable...)
 	a.refused = append(a.refused, notOwned...)
 
-	if a.compare {
+	if a.comparesRecords {
 		differences, err := a.findDifferences(out)
 		if err != nil {
 			return err
@@ -240,12 +247,13 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 	if a.others != nil {
 		notices = append(notices, a.others.sortedNotices()...)
 	}
-	if a.compare {
+	if a.comparesRecords {
 		notices = append(notices, a.ownershipMismatches.report(ctx, a.log, a.config.Metrics, a.config.Registry, a.differences, a.snapshot)...)
 	}
 	return notices
 }
 
+// facts returns what the rules need to know about the objects and the zones.
 func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
 	facts := policy.Facts{
 		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
@@ -288,7 +296,7 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 //   - external-dns has received an older listing. It would create such a record, and become its owner.
 //   - Another record of the name has an ownership record, and could be displaced.
 func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
-	if !p.config.Registry.Written() {
+	if hasOwnershipRecords := p.config.Registry.Written(); !hasOwnershipRecords {
 		return snapshot.Published
 	}
 	isKnownToExternalDNS := snapshot.Told.Load()

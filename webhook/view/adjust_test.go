@@ -86,6 +86,7 @@ func TestAdjustFillsAndClampsTTL(t *testing.T) {
 		"negative.example.org A 1m0s 192.0.2.1", "none.example.org A 1m0s 192.0.2.1")
 }
 
+// The backend stores only the property weight, and no set identifiers. So other properties are dropped, and blue and green are merged.
 func TestAdjustStripsWhatTheBackendCannotStore(t *testing.T) {
 	s := one()
 	s.limits = memory.Everything()
@@ -149,6 +150,7 @@ func TestAdjustHoldsAddressesForARefusedAlias(t *testing.T) {
 		"z.example.org A 5m0s 192.0.2.9")
 }
 
+// Rules match the class of the Ingress in an endpoint's label. The Ingress "late" is not in the index yet, and must be looked up.
 func TestAdjustRewritesByClaim(t *testing.T) {
 	s := hub()
 	x := &index{
@@ -170,6 +172,7 @@ func TestAdjustRewritesByClaim(t *testing.T) {
 		t.Errorf("%v rewrites are counted", n)
 	}
 
+	// Each of the three decisions was logged, and an unchanged one is not logged again.
 	before := strings.Count(r.log.String(), "msg=decision")
 	r.adjust(t, labelled(a("www.example.org", "10.0.0.1"), "ingress/shop/front"))
 	if after := strings.Count(r.log.String(), "msg=decision"); before != 3 || after != before {
@@ -177,6 +180,7 @@ func TestAdjustRewritesByClaim(t *testing.T) {
 	}
 }
 
+// Adjust returns an error if the objects or the zone cannot be read.
 func TestAdjustWithoutFactsFails(t *testing.T) {
 	s := hub()
 	x := &index{syncErr: errors.New("ingresses: forbidden")}
@@ -187,24 +191,21 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 		return down
 	}
 	r := start(t, s)
-	want := func(what, part string) {
-		t.Helper()
-		out, err := r.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
-		switch {
-		case err == nil:
-			t.Errorf("%s: got %v, want an error", what, lines(out))
-		case !strings.Contains(err.Error(), part):
-			t.Errorf("%s: got %v, want %q", what, err, part)
-		case out != nil:
-			t.Errorf("%s: got %v beside the error", what, lines(out))
-		}
+	out, err := r.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
+	const wantErr = "ingresses: forbidden"
+	switch {
+	case err == nil:
+		t.Errorf("claims not synced: got %v, want an error", lines(out))
+	case !strings.Contains(err.Error(), wantErr):
+		t.Errorf("claims not synced: got %v, want %q", err, wantErr)
+	case out != nil:
+		t.Errorf("claims not synced: got %v beside the error", lines(out))
 	}
 
-	want("claims not synced", "ingresses: forbidden")
+	// A second provider has never read the zone. Starting it sets down to its backend.
+	second := start(t, setup{views: s.views, targets: s.targets, change: s.change, wrap: s.wrap})
 	down.failList(errDown)
-	r2 := start(t, setup{views: s.views, targets: s.targets, change: s.change, wrap: s.wrap})
-	down.failList(errDown) // the variable now holds the backend of r2
-	out, err := r2.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
+	out, err = second.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
 	if err == nil || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("with an unreadable zone: got %s, %v", lines(out), err)
 	}

@@ -48,7 +48,7 @@ func (k *knowledge) namesWithRecords() [][]listed {
 func (k *knowledge) namesWithoutRecords(zoning *zones.Zoning) [][]listed {
 	hosts := slices.Collect(claim.Hosts(k.facts))
 	if k.config.Claims == nil { // no objects are watched, so only the last Adjust shows what is requested
-		hosts = k.result.Load().unpublished
+		hosts = k.result.Load().unpublished // from unpublishedOf
 	}
 	return k.collectNames(len(hosts), func(i int, add addName) {
 		for _, v := range k.views.All {
@@ -105,26 +105,27 @@ const (
 
 // collectNames calls visit for each index below n, in parallel, and returns the names that visit adds, with their states.
 func (k *knowledge) collectNames(n int, visit func(i int, add addName)) [][]listed {
-	parts := make([][]listed, parallel.Chunks(n))
+	chunks := make([][]listed, parallel.Chunks(n))
 	states := States()
+	// InChunks only fails after a panic.
 	_ = parallel.InChunks(n, func(chunk, from, to int) {
-		part := make([]listed, 0, (to-from)/2) // about half of the items are ownership records, or already listed
+		names := make([]listed, 0, (to-from)/2) // about half of the items are ownership records, or already listed
 		for i := from; i < to; i++ {
 			visit(i, func(at *zones.ViewZone, host string, exists bool) {
 				state, _ := k.state(*at, host, exists)
-				part = append(part, listed{at, host, uint8(slices.Index(states, state))})
+				names = append(names, listed{at, host, uint8(slices.Index(states, state))})
 			})
 		}
-		parts[chunk] = part
+		chunks[chunk] = names
 	})
-	return parts
+	return chunks
 }
 
 // Hosts returns every host name that has a record in a zone of the views, or that an object requests there, sorted.
 func (p *Provider) Hosts() []string {
 	var hosts []string
-	for _, part := range p.allNames() {
-		for _, n := range part {
+	for _, names := range p.allNames() {
+		for _, n := range names {
 			hosts = append(hosts, n.host)
 		}
 	}

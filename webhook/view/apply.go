@@ -21,7 +21,7 @@ import (
 // maxBatch is how many changes a backend gets at a time. After each batch, an Apply whose time is over stops and reports what is missing.
 const maxBatch = 20_000
 
-// job is the changes of an Apply in one zone.
+// job is the changes of an Apply in one zone. An entry is the change of one RRset.
 type job struct {
 	view    *zones.View
 	zone    string
@@ -36,6 +36,7 @@ func (p *Provider) Apply(ctx context.Context, changes *plan.Changes) error {
 // ApplyParts is Apply for changes that arrive in parts. Each part is only valid until the next one is requested. If parts yields an error,
 // the changes are incomplete, and none is made.
 func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
+	// inSyncVersion is the version of the claims that is completely published. There is none until these changes have succeeded.
 	inSyncVersion := p.inSyncVersion.Swap(nil)
 	done := p.progress.noteApply()
 	complete, err := p.apply(ctx, parts)
@@ -50,7 +51,8 @@ func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes
 // apply makes the changes. complete reports whether the whole request was read, so that the names of all failed changes are known.
 func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) (complete bool, err error) {
 	// After a restart or a reload, this can be the first request. Without the found zones, their names would be written to a parent zone.
-	if p.config.Found != nil && p.zones.Last() == nil {
+	findsZones := p.config.Found != nil
+	if findsZones && p.zones.Last() == nil {
 		if _, err := p.zones.Current(ctx); err != nil {
 			return false, err
 		}
@@ -68,7 +70,7 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 
 	p.ownershipMismatches.forgetRequested(entries)
 	p.externalDNS.noteOwners(ctx, p.log, entries)
-	if p.config.Moves != nil {
+	if failsOver := p.config.Moves != nil; failsOver { // a failover only changes records with the configured owner ID
 		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, p.result.Load().siteTargets)
 	}
 
@@ -100,17 +102,19 @@ const (
 // everything that external-dns requests, so that earlier failures of other names can be forgotten.
 func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, isWholePlan bool) error {
 	out := outcome{isWholePlan: isWholePlan}
-	if !isWholePlan {
+	if !isWholePlan { // external-dns has not checked the owners, so the write requires unchanged ownership records
 		entries = append(entries, ownershipGuards(entries, snapshot)...)
 	}
 	entries = withoutImpliedOwnership(entries, p.config.Registry, snapshot)
 	p.restrictAddresses(entries)
-	refuseUnits(entries)
+	refuseUnits(entries) // a record and its ownership record are only refused together
 
 	jobs := p.jobsOf(entries, &out)
 	checkOwnership := checkOwnershipRecords(entries, snapshot)
 	checkNotOwned := func(x *entry) error { return x.notOwned }
 	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.isOwnership })
+
+	// Each step removes changes from the jobs, and adds the reasons to out.
 	removeBackedOff(entries, jobs, &out)
 	removeForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
 	removeForbidden(jobs, backend.Conflict, &out, inEveryJob(checkOwnership))
@@ -120,7 +124,7 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	for _, j := range jobs {
 		j.useExistingOwnership(snapshot)
 	}
-	p.saveRevertible(ctx, jobs, snapshot, &out)
+	p.saveRevertible(ctx, jobs, snapshot, &out) // before the write, during which the webhook may be killed
 	return p.write(ctx, entries, jobs, snapshot, &out)
 }
 
@@ -155,14 +159,14 @@ func (o *outcome) needsNoReport(x *entry) bool {
 func (p *Provider) jobsOf(entries []*entry, out *outcome) []*job {
 	byZone := map[zones.ViewZone]*job{}
 	var jobs []*job
-	departed := p.zones.Departed()
+	checkStillInView := p.zones.Departed()
 	for _, x := range entries {
 		if x.refused != nil {
 			out.fail(x, backend.Rejected, x.refused)
 			continue
 		}
 		zone := x.view.In(x.zone)
-		if err := departed(zone); err != nil {
+		if err := checkStillInView(zone); err != nil {
 			out.fail(x, backend.Temporary, err)
 			continue
 		}
@@ -187,25 +191,25 @@ func (p *Provider) run(ctx context.Context, jobs []*job, snapshot *zones.Snapsho
 func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *outcome) {
 	policies := p.sharePolicies(j.view)
 	log := p.log.With("view", j.view.Name)
-	for part := range batches(j.entries) {
+	for batch := range batches(j.entries) {
 		if err := context.Cause(ctx); err != nil {
-			out.addLate(part, err)
+			out.addLate(batch, err)
 			continue
 		}
-		changes := make([]backend.Change, len(part))
-		for i, x := range part {
+		changes := make([]backend.Change, len(batch))
+		for i, x := range batch {
 			changes[i] = backend.Change{Old: zones.Stored(x.old), New: x.new, Unit: x.unit, Guard: x.guard}
 		}
 		start := time.Now()
 		err := parallel.Caught(func() error {
-			if out.isSharedUpdate {
-				return withoutConflicts(part, zone.Send(ctx, log, j.view.Backend, changes))
+			if out.isSharedUpdate { // it is normal that another cluster has updated a shared name first
+				return withoutConflicts(batch, zone.Send(ctx, log, j.view.Backend, changes))
 			}
 			return zone.Apply(ctx, log, j.view.Backend, changes, policies)
 		})()
 		p.config.Metrics.zones.Operation(j.view, j.zone, "apply", time.Since(start), err)
-		err = p.zones.Answered(ctx, j.view.In(j.zone), err)
-		out.add(ctx, part, err)
+		err = p.zones.Answered(ctx, j.view.In(j.zone), err) // classifies the error, and notes an outage
+		out.add(ctx, batch, err)
 	}
 }
 
@@ -317,6 +321,7 @@ func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) e
 	return out.err(len(entries))
 }
 
+// logMade adds the successful changes to the log, the history and the metrics.
 func (p *Provider) logMade(ctx context.Context, entries []*entry, out *outcome) {
 	level := slog.LevelInfo
 	if len(entries) > maxLogLines {
@@ -336,7 +341,7 @@ func (p *Provider) logMade(ctx context.Context, entries []*entry, out *outcome) 
 			continue
 		}
 		if !x.isOwnership {
-			p.history.Note(x.view.Name, x.unit, x.change(now, reasons.why(x)))
+			p.history.Note(x.view.Name, x.unit, x.change(now, reasons.reasonForChange(x)))
 		}
 		if logged {
 			p.log.Log(ctx, level, "changed", x.logAttributes()...)
@@ -348,4 +353,5 @@ func (p *Provider) logMade(ctx context.Context, entries []*entry, out *outcome) 
 	}
 }
 
+// errUnreached is the error for the changes that were not attempted before the deadline.
 var errUnreached = errors.New("not reached in time")

@@ -16,6 +16,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// In these tests, one and twoViews are setups for the zone example.org. a(name, addresses...) is an A record, owner(id, type, name) is the
+// ownership record of a record, and in(view, record) puts a record into a view.
+
 type eps = []*endpoint.Endpoint
 
 func TestApplyCreatesUpdatesAndDeletes(t *testing.T) {
@@ -110,19 +113,19 @@ func TestApplyReportsConflicts(t *testing.T) {
 // is reused if it has the same owner. Otherwise, it is a conflict.
 func TestOrphanedOwnershipRecordIsReused(t *testing.T) {
 	r := start(t, one())
-	text := func(value string) {
+	putOwnershipRecord := func(value string) {
 		r.backends[0].Put("example.org",
 			backend.RRset{Key: backend.Key{Name: "a-www.example.org", Type: "TXT"}, TTL: 5 * time.Minute, Values: []string{value}})
 	}
 
-	text("heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/a/b")
+	putOwnershipRecord("heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/a/b")
 	create := plan.Changes{Create: eps{a("www.example.org", "192.0.2.1"), owner("me", "a", "www.example.org")}}
 	r.records(t)
 	r.apply(t, create)
 	check(t, "records", lines(r.records(t)),
 		"a-www.example.org TXT 5m0s heritage=external-dns,external-dns/owner=me", "www.example.org A 5m0s 192.0.2.1")
 
-	text("heritage=external-dns,external-dns/owner=stranger")
+	putOwnershipRecord("heritage=external-dns,external-dns/owner=stranger")
 	change := plan.Changes{
 		UpdateOld: eps{a("www.example.org", "192.0.2.1"), owner("me", "a", "www.example.org")},
 		UpdateNew: eps{a("www.example.org", "192.0.2.2"), owner("me", "a", "www.example.org")},
@@ -201,7 +204,8 @@ func ownedRecords(n int, format string) eps {
 	return out
 }
 
-// External-dns before v0.18 wrote a second ownership TXT for each record, and never removes it.
+// External-dns before v0.18 wrote a second ownership TXT for each record, and never removes it. The deletion limit must not count
+// these as records that remain.
 func TestMassDeletionWithOldOwnershipTexts(t *testing.T) {
 	r := start(t, one())
 	all := ownedRecords(30, "h%d.example.org")

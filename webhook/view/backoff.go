@@ -2,7 +2,8 @@ package view
 
 import "github.com/spokedns/spokedns/webhook/backend"
 
-// markBackedOff marks the creations that keep failing, and that their backends would not attempt now. Nothing is read for them.
+// markBackedOff marks the creations that keep failing, and that their backends would not attempt now. The mark is the error
+// of the last attempt. To save requests, the current owners of these names are not read.
 func markBackedOff(entries []*entry) {
 	for _, x := range entries {
 		if !x.createsRecord() {
@@ -15,7 +16,7 @@ func markBackedOff(entries []*entry) {
 }
 
 // removeBackedOff removes the marked changes, and reports their last errors. They must not be sent even if their delay has ended since,
-// because nobody has checked who has their names.
+// because the owners of their names were not checked.
 func removeBackedOff(entries []*entry, jobs []*job, out *outcome) {
 	kinds := map[backend.Kind]bool{}
 	for _, x := range entries {

@@ -185,7 +185,7 @@ func BenchmarkSynchronization(b *testing.B) {
 		}
 		r.adjust(b, decoded...)
 	}
-	readdress := func(want int) {
+	readdress := func(want int) { // publishes new addresses of objects, and expects that many changes
 		if changes, err := r.Readdress(b.Context()); changes != want || err != nil {
 			b.Fatalf("%d changes (%v), want %d", changes, err, want)
 		}
@@ -194,6 +194,7 @@ func BenchmarkSynchronization(b *testing.B) {
 	adjust()
 	r.apply(b, plan.Changes{Create: all})
 	readdress(0)
+
 	took := map[string]time.Duration{}
 	measure := func(what string, do func()) {
 		start := time.Now()
@@ -201,7 +202,7 @@ func BenchmarkSynchronization(b *testing.B) {
 		took[what] += time.Since(start)
 	}
 
-	i := 0
+	i := 0 // the next Ingress that gets a new address
 	for b.Loop() {
 		measure("list", func() {
 			labelled, err := r.Labelled(b.Context())
@@ -215,7 +216,8 @@ func BenchmarkSynchronization(b *testing.B) {
 			}
 		})
 		measure("adjust", adjust)
-		for _, what := range []string{"new-address", "next-address"} { // the second step starts with a changed zone
+		// Two Ingresses get a new address in turn. The second is measured separately, because the first has just changed the zone.
+		for _, what := range []string{"new-address", "next-address"} {
 			e := in[i%n]
 			ref, _ := claim.ParseRef(e.Labels["resource"])
 			x.Put(&claim.Claim{Ref: ref, Hosts: []string{e.DNSName}, IngressClass: "nginx", Targets: []string{"10.0.0.2"}})

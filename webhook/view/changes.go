@@ -82,6 +82,7 @@ type intake struct {
 	values   []string                       // the values of the previous RRset; see detach
 }
 
+// entriesOf returns an entry for each RRset in the changes of external-dns. Invalid ones are included, with the field refused.
 func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, error) {
 	in := intake{provider: p, zoning: p.zones.Zoning(), byKey: map[rrsetKey]map[string]*entry{}}
 	for part, err := range parts {
@@ -117,9 +118,10 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	if e == nil {
 		return
 	}
+	// Adjust adds this suffix to make external-dns create an address beside another program's record. It is never stored in a zone.
 	id, isBeside := strings.CutSuffix(e.SetIdentifier, besideSuffix)
 	if isBeside && as != roleNew {
-		return // such a record only exists in the cache of external-dns (--txt-cache-interval)
+		return // an old record with the suffix only exists in the cache of external-dns (--txt-cache-interval)
 	}
 	v, setID, ok := in.provider.views.ViewOf(id)
 	if !ok {
@@ -257,7 +259,7 @@ func (x *entry) setNew(r *backend.RRset) {
 	if x.new != nil && r.Type != endpoint.RecordTypeCNAME {
 		r.Values = union(x.new.Values, r.Values)
 	}
-	if x.isOwnership { // external-dns adds ownership records after Adjust
+	if x.isOwnership { // external-dns adds ownership records after Adjust, so their TTL has no default yet
 		r.TTL = x.view.Clamp(cmp.Or(r.TTL, x.view.Backend.Limits().OwnershipTTL))
 	}
 	r.TTL = x.view.ClampAdjusted(r.TTL)

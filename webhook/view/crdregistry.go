@@ -53,13 +53,15 @@ var (
 	errTaken     = errors.New("external-dns does not own the existing record, and requests the change again when that record changes")
 )
 
-// oldState returns the old state for a change, or why the change is refused. ours reports whether external-dns owns the existing RRset, and
-// refused whether the creation of this record was refused before.
-func (x *entry) oldState(existing *backend.RRset, ours, refused bool) (old *backend.RRset, err error) {
+// oldState returns the RRset that a change replaces or deletes, or why external-dns must not make the change. isOurs reports whether
+// external-dns owns the existing RRset.
+func (x *entry) oldState(existing *backend.RRset, isOurs, creationWasRefused bool) (old *backend.RRset, err error) {
+	isCreation, isDeletion := x.old == nil, x.new == nil
 	switch {
-	case x.new == nil && refused:
+	case isDeletion && creationWasRefused:
+		// The record may only seem obsolete to external-dns because withoutRefused has removed it from the desired records.
 		return nil, errExistsNow
-	case x.old == nil && existing != nil && !ours:
+	case isCreation && existing != nil && !isOurs:
 		return nil, fmt.Errorf("%s already exists, and its owner is unknown", strings.Join(existing.Values, ", "))
 	}
 	return cmp.Or(x.old, existing), nil
@@ -75,7 +77,7 @@ func (p *Provider) currentRecords(ctx context.Context) (*zones.Snapshot, error) 
 }
 
 // reconcileWithZones compares the changes with the existing records, and returns those that have not been made yet. If some changes affect
-// records that external-dns does not own, only the changes of their host names are returned. It overwrites the slice entries.
+// records that external-dns does not own, only the changes of their host names are returned. The result reuses the memory of entries.
 func (p *Provider) reconcileWithZones(entries []*entry, snapshot *zones.Snapshot) []*entry {
 	existing := existingRRsets(entries, snapshot)
 	p.crdRegistry.mu.Lock()
@@ -106,15 +108,15 @@ func (p *Provider) reconcileWithZones(entries []*entry, snapshot *zones.Snapshot
 // creation of a record that external-dns already owns into an update, and sets x.notOwned if external-dns does not own the record.
 // The caller must hold crdRegistry.mu.
 func (p *Provider) reconcileEntry(x *entry, existing *backend.RRset, snapshot *zones.Snapshot) (isDone bool) {
-	if x.refused != nil {
+	if isInvalid := x.refused != nil; isInvalid {
 		isDeletionOutsideZones := x.removed && x.new == nil && x.zone == ""
 		return isDeletionOutsideZones // counts as done, so that external-dns forgets the records of a removed zone
 	}
 
 	id := deletion.KeyOf(x.view, x.key)
 	isOurs := existing != nil && p.isWrittenOrMarked(x.view, existing, snapshot)
-	_, wasRefused := p.crdRegistry.refusedCreates[id]
-	old, err := x.oldState(existing, isOurs, wasRefused)
+	_, creationWasRefused := p.crdRegistry.refusedCreates[id]
+	old, err := x.oldState(existing, isOurs, creationWasRefused)
 	if errors.Is(err, errExistsNow) {
 		delete(p.crdRegistry.refusedCreates, id) // allows the next request to delete the record
 		x.notOwned = err
@@ -185,8 +187,8 @@ func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.
 	}
 }
 
-// nameHash hashes the existing records of a name, and its ownership record. If two states have the same hash, a refused record is not tried
-// again after that change.
+// nameHash hashes the existing records of a name, and its ownership record. A refused creation is tried again when this hash
+// changes. So a collision only delays the next attempt.
 func (p *Provider) nameHash(v *zones.View, k backend.Key, snapshot *zones.Snapshot) uint64 {
 	h := newHash(p.crdRegistry.seed)
 	for _, name := range []string{k.Name, p.config.Registry.TextName(k.Name, k.Type)} {
@@ -211,8 +213,8 @@ func (p *Provider) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snap
 		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 		key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 		id := deletion.KeyOf(v, key)
-		hashAtRefusal, wasRefused := p.crdRegistry.refusedCreates[id]
-		if wasRefused && hashAtRefusal == p.nameHash(v, key, snapshot) {
+		hashAtRefusal, creationWasRefused := p.crdRegistry.refusedCreates[id]
+		if creationWasRefused && hashAtRefusal == p.nameHash(v, key, snapshot) {
 			refused = append(refused, refusal{view: v, key: key, label: "taken", err: errTaken})
 			continue
 		}

@@ -8,6 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// With --registry=crd, external-dns does not read the zones, so it may request to create a record that exists. That becomes an update if
+// it owns the record, and is an error otherwise. Updates and deletions keep the old state that external-dns has sent.
 func TestOldStateWithCRDRegistry(t *testing.T) {
 	set := func(address string) *backend.RRset {
 		return &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{address}}
@@ -15,12 +17,13 @@ func TestOldStateWithCRDRegistry(t *testing.T) {
 	one, two := set("192.0.2.1"), set("192.0.2.2")
 
 	for _, c := range []struct {
-		name          string
-		old, new      *backend.RRset
-		existing      *backend.RRset
-		ours, refused bool
-		want          *backend.RRset // the old state
-		err           string
+		name     string
+		old, new *backend.RRset // the change that external-dns requests
+		existing *backend.RRset
+		ours     bool           // external-dns owns the existing record
+		refused  bool           // an earlier creation of the record was refused
+		want     *backend.RRset // the old state
+		err      string         // the beginning of the expected error
 	}{
 		{name: "create without an existing record", new: one},
 		{name: "repeated create after a lost response", new: one, existing: one, ours: true, want: one},

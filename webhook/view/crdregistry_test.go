@@ -23,8 +23,8 @@ import (
 // crd imitates external-dns's CRD registry: it stores the changes of successful requests only, and never reads the zones.
 type crd struct {
 	*externalDNS
-	stored map[endpoint.EndpointKey]*endpoint.Endpoint
-	lost   bool // whether the next response is lost
+	stored            map[endpoint.EndpointKey]*endpoint.Endpoint
+	losesNextResponse bool
 }
 
 func (c *crd) OwnerID() string { return c.config.TXTOwnerID }
@@ -41,11 +41,11 @@ func (c *crd) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
 		e.WithLabel(endpoint.OwnerLabelKey, c.OwnerID())
 	}
 	for _, e := range slices.Concat(changes.Create, changes.UpdateNew) {
-		delete(c.stored, e.Key())
+		delete(c.stored, e.Key()) // it is stored again only if the request succeeds
 	}
 	err := c.externalDNS.ApplyChanges(ctx, changes)
-	if c.lost {
-		c.lost = false
+	if c.losesNextResponse {
+		c.losesNextResponse = false
 		err = errors.New("the answer was lost")
 	}
 	if err != nil {
@@ -74,7 +74,7 @@ func newCRD(t *testing.T) (instance, *crd) {
 	return in, customRegistry
 }
 
-// changeManually changes the zone manually.
+// changeManually changes the zone like another client, without the webhook.
 func (in *instance) changeManually(t rapid.TB, c backend.Change) {
 	if err := in.zones["public"].Apply(context.Background(), "example.org", []backend.Change{c}); err != nil {
 		t.Fatal(err)
@@ -102,13 +102,14 @@ func TestCRDRegistryDoesNotTakeOwnership(t *testing.T) {
 			case "delete":
 				in.setObjects(rest)
 			case "lose a response":
-				customRegistry.lost = true
+				customRegistry.losesNextResponse = true
 			case "reload":
 				in.configure(t, one())
 			case "restart":
 				in.restart(t)
 			}
-			// The registry forgets the records of a failed request if their object is deleted before the next request.
+			// The registry forgets the records of a failed request if their object is deleted before the next request. So external-dns gets
+			// the time to repeat the request before the next step.
 			for range 3 {
 				in.synchronize(rt)
 			}
@@ -119,7 +120,7 @@ func TestCRDRegistryDoesNotTakeOwnership(t *testing.T) {
 
 		want := map[string]string{"x.example.org": "10.0.0.1"}
 		for _, o := range in.objects {
-			if host := o.claim.Hosts[0]; want[host] == "" {
+			if host := o.claim.Hosts[0]; want[host] == "" { // x keeps its manual record
 				want[host] = o.claim.Targets[0]
 			}
 		}
@@ -138,10 +139,10 @@ func TestCRDRegistryForgetsRemovedZones(t *testing.T) {
 		c.Registry = ownership.New(ownership.Config{Registry: "crd", TXTOwnerID: "spoke-1"})
 	}
 	r := start(t, s)
-	in := func(view, name string) *endpoint.Endpoint { return a(name, "192.0.2.1").WithSetIdentifier(view) }
+	inView := func(view, name string) *endpoint.Endpoint { return a(name, "192.0.2.1").WithSetIdentifier(view) }
 	r.apply(t, plan.Changes{
-		Delete: eps{in("public", "www.example.net"), in("gone", "www.example.org")},
-		Create: eps{in("public", "www.example.org")},
+		Delete: eps{inView("public", "www.example.net"), inView("gone", "www.example.org")}, // in a removed zone, and in a removed view
+		Create: eps{inView("public", "www.example.org")},
 	})
 	if got := lines(r.records(t)); !strings.Contains(got, "www.example.org A") {
 		t.Errorf("the published records are\n%s", got)

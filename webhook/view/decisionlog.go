@@ -19,6 +19,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// In each synchronization, external-dns calls Adjust with all records that it requests, and then Apply if it has planned any changes.
+// Adjust yields a decision for each name, and refusals of records that cannot be published. Apply yields failures of changes.
+
 // maxLogLines is how many records one call logs separately. Further records are only counted.
 const maxLogLines = 100
 
@@ -37,22 +40,25 @@ type decisionLog struct {
 
 	mu sync.Mutex
 	reasons
-	rulings        map[uint64]*ruling  // by their hash; most names share one
-	loggedFailures map[uint64]struct{} // hashes of the failures of the last Apply
-	failureNote    string              // a summary of these failures, for users
-	applied        bool                // there was an Apply since the synchronization started
-	dryRunChanges  map[uint64]struct{} // hashes of the changes that the last dry run logged
-	warnedOwner    string              // the owner ID in the last warning of warnOfOwner
+	rulings            map[uint64]*ruling  // by their hash; most names share one
+	loggedFailures     map[uint64]struct{} // hashes of the failures of the last Apply
+	failureNote        string              // a summary of these failures, for users
+	failuresAreCurrent bool                // an Apply has determined the failures since the synchronization started
+	dryRunChanges      map[uint64]struct{} // hashes of the changes that the last dry run logged
+	warnedOwner        string              // the owner ID in the last warning of warnOfOwner
 }
 
-// reasons explain the state of names, by decisionLog.hostHash: if two names have the same hash, one has a wrong explanation. The maps are
-// replaced, not changed, so that readers need no lock.
+// reasons explain the state of names. The key of each map is decisionLog.hostHash; a collision only gives a name a wrong explanation.
+// The maps are replaced, not changed, so that readers need no lock.
 type reasons struct {
 	decisions         map[uint64]decision
-	previousDecisions map[uint64]decision // decisions of the previous Adjust, for names that only another external-dns requests
+	previousDecisions map[uint64]decision // names that only the Adjust before the last one had; a second external-dns may request them
 	refusals          map[uint64]string   // why requested records cannot be published
 	failedChanges     map[uint64]string   // why changes of the last Apply failed
 }
+
+// hostHash identifies a host name in a view.
+func (l *decisionLog) hostHash(view, host string) uint64 { return hostKey{view, host}.hash(l.seed) }
 
 func (l *decisionLog) currentReasons() reasons {
 	l.mu.Lock()
@@ -67,15 +73,15 @@ type decision struct {
 	since int64 // when the decision was first made, in Unix time
 }
 
-// ruling is the part of a decision that many names have in common. doubts are warnings about ignored settings of the objects.
+// ruling is the part of a decision that many names have in common. It is stored once for all of them.
 type ruling struct {
-	action  policy.Action
-	rule    int
-	outcome string // policy.Decision.Outcome
-	detail  string
-	doubts  []string
-	denied  []Denial
-	dropped []claim.Ref
+	action          policy.Action
+	rule            int    // the index of the rule, or a constant such as policy.NoAddress
+	outcome         string // policy.Decision.Outcome
+	detail          string
+	ignoredSettings []string    // warnings about ignored settings of the objects
+	denied          []Denial    // the objects that are not allowed to use the name
+	dropped         []claim.Ref // the objects that a rule excludes
 
 	hasConflict bool // the objects of the name contradict each other
 }
@@ -96,9 +102,6 @@ func (h *hash) add(texts ...string) *hash {
 	}
 	return h
 }
-
-// hostHash identifies a host name in a view.
-func (l *decisionLog) hostHash(view, host string) uint64 { return hostKey{view, host}.hash(l.seed) }
 
 func (h *hash) addRuling(d *policy.Decision) *hash {
 	h.add(string(d.Action), d.Target)
@@ -133,7 +136,7 @@ type decisionRound struct {
 	currentRulings map[uint64]*ruling
 	counts         map[[2]string]int // number of names, by view and action
 	failing        map[string]int    // number of names with a failing health check, by view
-	changed        int
+	changed        int               // number of decisions that are new or have changed
 	dropped        []policy.Decision // new decisions that exclude a name, at most maxDroppedNotices
 }
 
@@ -149,15 +152,15 @@ func (l *decisionLog) newRound(names int) *decisionRound {
 }
 
 // sharedRuling returns the ruling of a decision. It reuses a ruling with the same hash from this round or the last one.
-func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *ruling {
-	if r := round.currentRulings[hash]; r != nil {
+func (round *decisionRound) sharedRuling(rulingHash uint64, d *policy.Decision) *ruling {
+	if r := round.currentRulings[rulingHash]; r != nil {
 		return r
 	}
-	r := round.rulingsBefore[hash]
+	r := round.rulingsBefore[rulingHash]
 	if r == nil {
 		r = newRuling(d)
 	}
-	round.currentRulings[hash] = r
+	round.currentRulings[rulingHash] = r
 	return r
 }
 
@@ -168,7 +171,7 @@ func newRuling(d *policy.Decision) *ruling {
 		return r
 	}
 	r.detail = strings.Clone(d.Detail.String())
-	r.doubts = d.Detail.Ignored
+	r.ignoredSettings = d.Detail.Ignored
 	// It is no conflict if the view drops one of the objects: an internal and a public object often have the same name.
 	r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0
 	for _, ref := range d.Detail.Dropped {
@@ -228,10 +231,12 @@ func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 	return isNew
 }
 
-// needsDroppedNotice reports whether a decision excludes a name. Refused objects are reported separately, through Config.Refused.
+// needsDroppedNotice reports whether the objects of a name get an Event because it is excluded. Objects that are not allowed to use the
+// name are reported separately, through Config.Refused.
 func needsDroppedNotice(d *policy.Decision) bool {
 	excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
-	return excludes && d.Rule != policy.Refused
+	isDenied := d.Rule == policy.Refused
+	return excludes && !isDenied
 }
 
 // end stores the decisions in the decisionLog, and their numbers in the metrics.
@@ -300,7 +305,7 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 
 	// Names that only the previous Adjust had may belong to another external-dns, so they keep their reasons.
 	for key, reason := range l.refusals {
-		if _, stillApplies := l.previousDecisions[key]; stillApplies && current[key] == "" {
+		if _, isOfPreviousAdjust := l.previousDecisions[key]; isOfPreviousAdjust && current[key] == "" {
 			current[key] = reason
 		}
 	}
@@ -326,6 +331,8 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 	l.noteFailedChanges(entries, out)
 	logged := l.logEachFailure(ctx, log, out.failures)
 
+	// external-dns's whole plan repeats every change that is still needed, so its failures replace the earlier ones. A failover only changes
+	// some names, so the earlier failures remain unless no name has one any more.
 	earlierFailuresAreObsolete := out.isWholePlan || len(l.failedChanges) == 0
 	if earlierFailuresAreObsolete {
 		l.loggedFailures = logged
@@ -333,7 +340,7 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 	}
 	hasFailures := len(out.failures) > 0
 	if out.isWholePlan || hasFailures {
-		l.applied = true
+		l.failuresAreCurrent = true
 	}
 	if hasFailures && !backend.IsOutage(out.failures[0].err) { // package zones reports outages
 		f := out.failures[0]
@@ -352,7 +359,8 @@ func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, fail
 		key := newHash(l.seed).add(f.viewName(), f.entry.op(), record, f.kind.String()).Sum64()
 		current[key] = struct{}{}
 		level := slog.LevelWarn
-		if _, known := l.loggedFailures[key]; known || backend.IsOutage(f.err) || errors.Is(f.err, errCompanion) {
+		_, wasLogged := l.loggedFailures[key]
+		if wasLogged || backend.IsOutage(f.err) || errors.Is(f.err, errCompanion) {
 			level = slog.LevelDebug
 		} else {
 			changed++
@@ -369,13 +377,14 @@ func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, fail
 	return current
 }
 
-// noteFailedChanges stores why the changes of each name have failed. The caller must hold mu.
-func (l *decisionLog) noteFailedChanges(entries []*entry, out *outcome) {
+// noteFailedChanges stores why the changes of each name have failed. out.entries are the failed ones among the attempted changes. The
+// unit of a change is its host name, also for an ownership record. The caller must hold mu.
+func (l *decisionLog) noteFailedChanges(attempted []*entry, out *outcome) {
 	earlier := l.failedChanges
 	l.failedChanges = make(map[uint64]string, len(out.entries))
 	if !out.isWholePlan && len(earlier) > 0 { // the names that were not attempted now keep their failures
 		maps.Copy(l.failedChanges, earlier)
-		for _, x := range entries {
+		for _, x := range attempted {
 			delete(l.failedChanges, l.hostHash(x.view.Name, x.unit))
 		}
 	}
@@ -391,10 +400,10 @@ func (l *decisionLog) noteFailedChanges(entries []*entry, out *outcome) {
 func (l *decisionLog) synchronizationStarted() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.applied {
+	if !l.failuresAreCurrent {
 		l.failureNote, l.failedChanges = "", nil
 	}
-	l.applied = false
+	l.failuresAreCurrent = false
 }
 
 // notes returns what users should know about the last synchronization.
@@ -426,11 +435,15 @@ func (l *decisionLog) logDryRun(ctx context.Context, log *slog.Logger, jobs []*j
 	l.dryRunChanges = current
 }
 
-// warnOfOwner warns if external-dns changes names at a site with another owner ID than the configured one: the webhook would not update
-// their addresses, because it would not know that external-dns owns them.
-func (l *decisionLog) warnOfOwner(ctx context.Context, log *slog.Logger, r ownership.Registry, entries []*entry, names siteTargets) {
+// warnOfOwner warns if external-dns has another owner ID than the configured one, and changes names that have a site's public address. When
+// that address changes, the webhook would not update these names, because it would not know that external-dns owns them.
+func (l *decisionLog) warnOfOwner(ctx context.Context, log *slog.Logger, r ownership.Registry, entries []*entry, siteNames siteTargets) {
 	i := slices.IndexFunc(entries, func(x *entry) bool {
-		return x.owner != "" && x.view != nil && r.Doubts(x.owner) && names[hostKey{x.view.Name, x.unit}] != ""
+		if x.owner == "" || x.view == nil {
+			return false
+		}
+		hasOtherOwnerID := r.Doubts(x.owner)
+		return hasOtherOwnerID && siteNames[hostKey{x.view.Name, x.unit}] != ""
 	})
 	if i < 0 {
 		return

@@ -67,7 +67,7 @@ func (dns *externalDNS) publishedFor(t *testing.T, host string) time.Duration {
 			return time.Since(begun)
 		}
 		if time.Since(begun) > 10*time.Minute {
-			step = time.Minute
+			step = time.Minute // long waits need less precision
 		}
 	}
 	return maxWait
@@ -92,6 +92,7 @@ func (o object) withClaim(change func(*claim.Claim)) object {
 	return object{claim: &c}
 }
 
+// When external-dns no longer requests a name, the time until its deletion depends on what the webhook knows about its object.
 func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 	route := func(o object) object {
 		o = o.withClaim(func(c *claim.Claim) { c.Kind = "httproute" })
@@ -166,7 +167,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		},
 		"its listener is gone": {
 			initial: route,
-			change:  unserved(""),
+			change:  unserved(""), // "" stands for the host names of the listener
 			want:    keepAddresses,
 			why:     "no Gateway accepts the route",
 		},
@@ -284,23 +285,24 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, warnings := withDefaultDelays(t, nil)
 		a, b := ingressesIn("a", 30), ingressesIn("b", 100)
-		count := func(when string, want int) {
+		wantNames := func(when string, want int) {
 			t.Helper()
 			dns.synchronize(t)
-			if strings.Count(dns.published(t), "\n")+1 != want {
-				t.Errorf("%s: %d names exist, want %d; log:\n%s", when, strings.Count(dns.published(t), "\n")+1, want, dns.rig.log)
+			if got := strings.Count(dns.published(t), "\n") + 1; got != want {
+				t.Errorf("%s: %d names exist, want %d; log:\n%s", when, got, want, dns.rig.log)
 			}
 		}
 
 		dns.setObjects(slices.Concat(a, b))
 		dns.settle(t)
+		// Namespace a deletes two objects, which is below the limit. Namespace b deletes all, which is blocked.
 		dns.setObjects(a[2:])
-		count("deleted", len(a)+len(b))
+		wantNames("deleted", len(a)+len(b))
 		if len(*warnings) > 0 || len(dns.rig.Health().Stopped) > 0 {
 			t.Errorf("warned at once: %q", *warnings)
 		}
 		time.Sleep(deleteAfter)
-		count("after the delay", len(a[2:])+len(b))
+		wantNames("after the delay", len(a[2:])+len(b))
 
 		const why = `refused to delete 100 records in view public, ` +
 			`zone example.org: that is more than 50% of the records of owner "me", for namespace b. `
@@ -317,20 +319,21 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		more := ingressesIn("c", 40)
 		dns.setObjects(slices.Concat(a[2:], more))
 		time.Sleep(time.Minute)
-		count("another namespace adds names", len(a[2:])+len(more)+len(b))
+		wantNames("another namespace adds names", len(a[2:])+len(more)+len(b))
 
+		// Most objects of b return one by one. The names of the other ten stay until the limit is raised.
 		const restored = 90
 		for i := range restored {
 			dns.setObjects(slices.Concat(a[2:], more, b[:i+1]))
 			dns.synchronize(t)
 			time.Sleep(5 * time.Second)
 		}
-		count("restored one after the other", len(a[2:])+len(more)+len(b))
+		wantNames("restored one after the other", len(a[2:])+len(more)+len(b))
 
 		s := one()
 		s.change = func(c *view.Config) { c.DeleteAfter, c.MaxDeleteShare = deleteAfter, 0.9 }
 		dns.configure(t, s)
-		count("the share is raised", len(a[2:])+len(more)+restored)
+		wantNames("the share is raised", len(a[2:])+len(more)+restored)
 		if stopped := dns.rig.Health().Stopped; len(stopped) > 0 {
 			t.Errorf("still reported: %q", stopped)
 		}
@@ -381,7 +384,8 @@ type partialIndex struct {
 
 func (u *partialIndex) Synced() error { return u.syncErr }
 
-// objectsInStates returns an object for each host whose state is not "gone".
+// objectsInStates returns an object for each host whose state is not "gone". A "served" object is a normal Ingress, a "pending" one has no
+// address, an "unserved" one is a route that no Gateway accepts, and an "unseen" one is filtered out by external-dns.
 func objectsInStates(states map[string]string) []object {
 	var objects []object
 	for host, state := range states {
@@ -470,7 +474,7 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 				action: rapid.SampledFrom([]string{
 					"served", "served", "gone", "gone", "pending", "unserved", "unseen", "forbid", "allow", "API down", "API up", "restart",
 				}).Draw(t, "what"),
-				seconds: rapid.SampledFrom([]int{1, 2, 10, 29, 31, 70}).Draw(t, "seconds"),
+				seconds: rapid.SampledFrom([]int{1, 2, 10, 29, 31, 70}).Draw(t, "seconds"), // below and above deleteAfter
 			}
 		}), 1, 25).Draw(rt, "steps")
 
@@ -478,9 +482,9 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			facts := &partialIndex{}
 			usePartialIndex := func(s *setup) {
-				first := s.change
+				setDelays := s.change
 				s.change = func(c *view.Config) {
-					first(c)
+					setDelays(c)
 					facts.Index = c.Claims.(complete).Index
 					c.Claims = facts
 				}
@@ -488,8 +492,8 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 
 			dns, _ := withDefaultDelays(t, usePartialIndex)
 			model := newRetentionModel()
-			for i, now := range steps {
-				switch now.action {
+			for i, current := range steps {
+				switch current.action {
 				case "forbid":
 					dns.index.Watch("ingress", kindIsUnread, "forbidden")
 				case "allow":
@@ -505,12 +509,12 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 					s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
 					usePartialIndex(&s)
 					dns.configure(t, s)
-				default:
-					model.setState(now.host, now.action)
+				default: // the action is the new state of the host's object
+					model.setState(current.host, current.action)
 				}
 				dns.setObjects(objectsInStates(model.states))
 
-				for range now.seconds {
+				for range current.seconds {
 					model.noteRequests()
 					if watched, _ := dns.index.Snapshot().Watched("ingress"); !watched || facts.syncErr != nil {
 						model.lastUnreadable = time.Now()
@@ -536,7 +540,7 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 	other := shop.withClaim(func(c *claim.Claim) { c.Name = "other" }).filteredOut()
 	for name, c := range map[string]struct {
 		before, after [][]object // successive states of the cluster; only those in before are synchronized
-		awaited       bool
+		awaited       bool       // the webhook assumes that external-dns has not seen the address yet
 	}{
 		"it was reported since": {
 			before:  [][]object{{shop.withoutAddress()}, {shop}},

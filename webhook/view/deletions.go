@@ -37,26 +37,28 @@ func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoin
 	if err != nil {
 		return nil, nil, err
 	}
+	// These two calls find out why each candidate is not requested. ReviewUnrequested then applies the delays and the deletion limit.
 	a.describe(candidates)
 	a.review(ctx, candidates, a.in, a.known, a.snapshot)
 	reviewed, refusals := a.deletions.ReviewUnrequested(in, candidates)
 	a.reportRefusals(ctx, refusals)
 
-	for _, k := range reviewed {
-		for _, r := range k.Kept {
-			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: k.Label}}
-			zones.Fill(e, r, a.views.SetID(a.views.ByName[k.View], r.SetID))
+	for _, record := range reviewed {
+		for _, set := range record.Kept {
+			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: record.Label}}
+			zones.Fill(e, set, a.views.SetID(a.views.ByName[record.View], set.SetID))
 			endpoints = append(endpoints, e)
 		}
-		contradictsRules := k.MustGo()
-		if contradictsRules && !k.IsIgnored { // IsIgnored: external-dns could have deleted it already, and has not tried
+		contradictsRules := record.MustGo()
+		externalDNSSkippedDeletion := record.IsIgnored // it could have deleted the record already, and has not tried
+		if contradictsRules && !externalDNSSkippedDeletion {
 			a.awaitsDeletion = true
 		}
-		if k.Announce {
-			notices = appendNotice(notices, k.Object.String(), k.View, k.Name, noticeStateOf(&k.Verdict), k.Explanation())
+		if record.Announce {
+			notices = appendNotice(notices, record.Object.String(), record.View, record.Name, noticeStateOf(&record.Verdict), record.Explanation())
 		}
-		if k.First { // the notice is repeated in every synchronization, the log line is not
-			a.logKept(ctx, &k.Verdict)
+		if record.First { // the notice is repeated in every synchronization, the log line is not
+			a.logKept(ctx, &record.Verdict)
 		}
 	}
 	return endpoints, notices, nil
@@ -104,9 +106,11 @@ func (p *Provider) checkOrigin(j *job) check {
 	}
 }
 
-// checkDeletions returns a check that forbids the deletions of a job that are not due, or are blocked.
+// checkDeletions returns a check that forbids the deletions of a job that are not due, or are blocked. It also forbids a new record
+// that cannot exist beside one that external-dns fails to delete. A unit is a host name with its records and ownership records.
 func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func() map[unitKey]bool, snapshot *zones.Snapshot) check {
-	noFailures := &outcome{}
+	// The last Adjust has found out why most of the records are deleted. For the undecided ones, review does that now.
+	noFailures := &outcome{} // nothing has been written yet
 	candidates, undecided := p.deletions.DeletedBy(recordChanges(j.entries, noFailures), snapshot)
 	var claims claim.Facts
 	if p.config.Claims != nil {
@@ -133,7 +137,7 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func
 
 		// The deletion limit blocks the change.
 		if reported {
-			return errCompanion
+			return errCompanion // a short error that refers to the first one
 		}
 		reported = true
 		return errors.New(strings.Join(p.deletions.Refusals(), "; "))

@@ -14,7 +14,7 @@ import (
 // Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added
 // later, the filter is empty and allows all names. Adjust and Records ignore names outside the zones. Filter never fails.
 func (p *Provider) Filter() (*endpoint.DomainFilter, error) {
-	p.externalDNS.restarted(p.filter)
+	p.externalDNS.restarted(p.filter) // the request shows that external-dns has just started, and will keep this filter
 	return endpoint.NewDomainFilter(p.filter), nil
 }
 
@@ -31,17 +31,17 @@ func restartAdvice(zones []string) string {
 
 // zonesOutsideFilter returns the zones that were added after external-dns had started.
 func (p *Provider) zonesOutsideFilter() []string {
-	filter := p.externalDNS.zones()
-	if len(filter) == 0 {
+	filterAtStart := p.externalDNS.filterAtStart()
+	if len(filterAtStart) == 0 { // it allows all names
 		return nil
 	}
 	all := p.filter
-	if p.config.Found != nil {
+	if findsZonesAtRuntime := p.config.Found != nil; findsZonesAtRuntime {
 		for _, place := range p.zones.Zoning().Places {
 			all = append(slices.Clip(all), place.Zone) // Clip protects the array of p.filter
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(zone string) bool { return within(zone, filter) })
+	return slices.DeleteFunc(slices.Clone(all), func(zone string) bool { return within(zone, filterAtStart) })
 }
 
 // within reports whether a name is one of the zones, or below one.
@@ -56,7 +56,8 @@ func (p *Provider) zonelessNotes() (notes []string) {
 		hasZone[zone.View] = true
 	}
 	for _, v := range p.views.All {
-		if v.Names != nil && !hasZone[v] && p.zones.Last() != nil {
+		hasDomainFilter := v.Names != nil
+		if hasDomainFilter && !hasZone[v] && p.zones.Last() != nil { // Last is nil until the zones have been listed
 			notes = append(notes, "view "+v.Name+" has found no zone: correct its domainFilter, or remove the view")
 		}
 	}

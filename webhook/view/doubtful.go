@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Doubtful returns the first requested names with a problem, although their state is often normal. Their objects contradict each other,
-// have ignored settings, or are not reported by external-dns without a known filter.
+// Doubtful returns up to limit requested names that have a problem which their state does not show; see isDoubtful. Names in a state
+// such as Failed or Held are omitted.
 func (p *Provider) Doubtful(limit int) (names []Name) {
 	k := p.knowledge()
 	zoning := p.zones.Zoning()
@@ -28,9 +28,13 @@ func (p *Provider) Doubtful(limit int) (names []Name) {
 	return names
 }
 
+// isDoubtful reports whether the objects of a host contradict each other, have ignored settings, may not use the name, or are missing
+// from external-dns's request for no known reason.
 func (k *knowledge) isDoubtful(v *zones.View, host string, rules policy.Parts) bool {
-	if d, isDecided := k.decision(v, host); isDecided {
-		return d.hasConflict || len(d.doubts) > 0 || len(d.denied) > 0
+	if d, isDecided := k.decisionForHost(v, host); isDecided {
+		hasIgnoredSettings := len(d.ignoredSettings) > 0
+		return d.hasConflict || hasIgnoredSettings || len(d.denied) > 0
 	}
+	// Without a decision, external-dns has not requested the host. That is only expected if all its objects are excluded.
 	return slices.ContainsFunc(k.claims(host), func(c *claim.Claim) bool { return rules.Excludes(v.Name, c, host) == policy.NotExcluded })
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+// Objects with the same host differ. That only counts as a conflict if no rule drops one of them.
 func TestADroppedObjectBesideAPublishedOneIsNoConflict(t *testing.T) {
 	hasConflict := func(dropped ...claim.Ref) bool {
 		const expectedNames, anyHash = 0, 0

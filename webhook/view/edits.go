@@ -12,13 +12,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
+// This file protects against wrong edits of the configuration. An edit is dangling if it gives a rule or filter a condition that selects no
+// object, such as a misspelled ingress class. To find such edits, the rules are compared with the earlier ones in a ruleedit.Memory.
+
 // Edits is what a Provider knows about earlier configurations. It is opaque, and is meant to be stored as JSON.
 type Edits struct {
 	Rules   ruleedit.Memory     `json:"rules,omitzero"`
 	Records deletion.Revertible `json:"records,omitzero"`
 }
 
-// ruleEdits has the earlier rules, and the edits that referred to nothing in the last synchronization.
+// ruleEdits has the earlier rules, and the edits that were dangling in the last synchronization.
 type ruleEdits struct {
 	mu       sync.Mutex
 	memory   ruleedit.Memory
@@ -49,28 +52,31 @@ func (p *Provider) RestoreEdits(stored Edits) {
 	p.deletions.RestoreRevertible(stored.Records)
 }
 
-// DanglingEdits returns the edits that refer to nothing. It does not rely on the last synchronization, which may have had other rules.
+// DanglingEdits finds the edits that are dangling now. It does not rely on the last synchronization, which may have had other rules.
 func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling {
 	dangling, _ := p.compareRules(claims)
 	return dangling
 }
 
+// compareRules returns the dangling edits, and the memory for the next comparison. It stores nothing.
 func (p *Provider) compareRules(claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
 	memory, _ := p.ruleEdits.get()
-	if p.config.MaxDeleteShare >= 1 { // a cluster is drained with a filter that selects nothing
+	// Before a cluster is removed, its records are deleted by turning the deletion limit off, and setting a filter that selects nothing. That
+	// filter is no mistake.
+	if mayDeleteEverything := p.config.MaxDeleteShare >= 1; mayDeleteEverything {
 		memory = p.config.Policy.AcceptFilters(memory)
 	}
 	return p.config.Policy.Edits(memory, claims)
 }
 
-// acceptEdits remembers the configuration of a synchronization, and warns of edits that refer to nothing.
+// acceptEdits remembers the configuration of a synchronization, and warns once of each dangling edit.
 func (p *Provider) acceptEdits(ctx context.Context, claims claim.Facts) {
 	p.deletions.NoteConfiguration(p.config.Policy.Fingerprint(), time.Now())
-	reported := p.danglingNotes()
-	dangling, next := p.compareRules(claims)
-	p.ruleEdits.set(next, dangling)
+	alreadyWarned := p.danglingNotes()
+	dangling, nextMemory := p.compareRules(claims)
+	p.ruleEdits.set(nextMemory, dangling)
 	for _, message := range p.danglingNotes() {
-		if slices.Contains(reported, message) {
+		if slices.Contains(alreadyWarned, message) {
 			continue
 		}
 		p.log.WarnContext(ctx, "an edit of the configuration selects no object", "reason", message)
@@ -80,7 +86,8 @@ func (p *Provider) acceptEdits(ctx context.Context, claims claim.Facts) {
 	}
 }
 
-// saveRevertible stores which names a recent edit publishes. They are stored before they are created, because the webhook may be killed.
+// saveRevertible stores which names are about to be created shortly after an edit, so that they are known if the edit is reverted. They are
+// stored before they are created, because the webhook may be killed in between.
 func (p *Provider) saveRevertible(ctx context.Context, jobs []*job, snapshot *zones.Snapshot, out *outcome) {
 	hasNew := false
 	for _, j := range jobs {
@@ -93,6 +100,7 @@ func (p *Provider) saveRevertible(ctx context.Context, jobs []*job, snapshot *zo
 	}
 }
 
+// danglingNotes returns the messages about the dangling edits of the last synchronization.
 func (p *Provider) danglingNotes() (notes []string) {
 	_, dangling := p.ruleEdits.get()
 	for _, d := range dangling {

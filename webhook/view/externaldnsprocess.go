@@ -22,7 +22,7 @@ type externalDNSProcess struct {
 	migration
 }
 
-func (p *externalDNSProcess) zones() []string {
+func (p *externalDNSProcess) filterAtStart() []string {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	return p.domainFilter
@@ -42,8 +42,8 @@ type migration struct {
 // labelledNames are the names whose records are reported with ownership.MayMigrate.
 type labelledNames map[hostKey]bool
 
-// perOwner is how many records of each owner have the label. One is enough, unless external-dns's flags exclude it.
-const perOwner = 100
+// maxLabelsPerOwner is how many records of each owner have the label. One is enough, unless external-dns's flags exclude it.
+const maxLabelsPerOwner = 100
 
 // restarted is called when external-dns starts and reads its domain filter. It forgets the owner IDs, because they may have changed.
 func (p *externalDNSProcess) restarted(filter []string) {
@@ -134,20 +134,22 @@ func (p *externalDNSProcess) updateMigrationLabels(snapshot *zones.Snapshot, isR
 	return true
 }
 
-// namesOfOtherOwners returns up to perOwner requested names for each owner ID that external-dns has not used. The caller must hold mu.
+// namesOfOtherOwners returns up to maxLabelsPerOwner requested names for each owner ID that external-dns has not used.
+// The caller must hold mu.
 func (p *externalDNSProcess) namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool) labelledNames {
 	names := labelledNames{}
 	count := map[string]int{}
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
 		for j := range content.RRsets {
-			text := &content.RRsets[j]
-			owner := zones.OwnerOf(text)
-			if owner == "" || p.owners[owner] || count[owner] == perOwner {
+			txt := &content.RRsets[j]
+			owner := zones.OwnerOf(txt) // "" unless the RRset is a readable ownership record
+			if owner == "" || p.owners[owner] || count[owner] == maxLabelsPerOwner {
 				continue
 			}
-			for name, typ := range ownership.Records(text.Name) { // the records that text may be the ownership record of
-				if typ != "" && isRequested(deletion.Key{View: content.View.Name, Name: name, Type: typ, SetID: text.SetID}) {
+			// The name of an ownership record suggests its record: a-www.example.org yields www.example.org and A. The old format has no type.
+			for name, typ := range ownership.Records(txt.Name) {
+				if typ != "" && isRequested(deletion.Key{View: content.View.Name, Name: name, Type: typ, SetID: txt.SetID}) {
 					names[hostKey{content.View.Name, name}] = true
 					count[owner]++
 					break

@@ -68,12 +68,13 @@ type Moved struct {
 	Put     bool // postponed until external-dns's next synchronization, because the address changes too often
 }
 
-// siteTargets are the names to which a rule gave a site's address in the last Adjust, each with its target.
+// siteTargets maps each name to which a rule gave a site's address in the last Adjust to the target of that rule, such as "hub".
 type siteTargets map[hostKey]string
 
-// siteOf returns the site target of a decision. A held name keeps its last target, so that a failover still replaces a dead address.
+// targetAfter returns the target of a name after a decision, or "".
+// A held name keeps its last target, so that a failover still replaces a dead address.
 // A paused name does not, because the operator may have chosen that address.
-func (t siteTargets) siteOf(d *policy.Decision) string {
+func (t siteTargets) targetAfter(d *policy.Decision) string {
 	lacksInformation := d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" && !d.Detail.Paused
 	if d.Site == "" && lacksInformation {
 		return t[hostKey{d.View, d.Host}]
@@ -81,37 +82,37 @@ func (t siteTargets) siteOf(d *policy.Decision) string {
 	return d.Site
 }
 
-// isUnchangedBy reports whether the decisions give a site's address to exactly the names in t, with the same targets. atSite is the number
-// of names to which they give one.
-func (t siteTargets) isUnchangedBy(decisions []policy.Decision) (isUnchanged bool, atSite int) {
+// isUnchangedBy reports whether the decisions give a site's address to exactly the names in t, with the same targets. withTarget is the
+// number of names to which they give one.
+func (t siteTargets) isUnchangedBy(decisions []policy.Decision) (isUnchanged bool, withTarget int) {
 	unchanged := 0
 	for i := range decisions {
 		d := &decisions[i]
-		site := t.siteOf(d)
-		if site == "" {
+		target := t.targetAfter(d)
+		if target == "" {
 			continue
 		}
-		atSite++
-		if t[hostKey{d.View, d.Host}] == site {
+		withTarget++
+		if t[hostKey{d.View, d.Host}] == target {
 			unchanged++
 		}
 	}
-	return atSite == unchanged && atSite == len(t), atSite
+	return withTarget == unchanged && withTarget == len(t), withTarget
 }
 
-// siteNames returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions share the
-// memory of a request.
-func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
-	isUnchanged, atSite := last.isUnchangedBy(decisions)
+// nextSiteTargets returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions
+// share the memory of a request.
+func nextSiteTargets(decisions []policy.Decision, last siteTargets) siteTargets {
+	isUnchanged, withTarget := last.isUnchangedBy(decisions)
 	if isUnchanged {
 		return last
 	}
 
-	names := make(siteTargets, atSite)
+	names := make(siteTargets, withTarget)
 	for i := range decisions {
 		d := &decisions[i]
-		if site := last.siteOf(d); site != "" {
-			names[hostKey{d.View, strings.Clone(d.Host)}] = site
+		if target := last.targetAfter(d); target != "" {
+			names[hostKey{d.View, strings.Clone(d.Host)}] = target
 		}
 	}
 	return names
@@ -120,8 +121,8 @@ func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 // siteTargetsOf returns which names have a site's address. Names in zones that cannot be read now are kept, because they have no decision.
 func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
 	last := p.result.Load().siteTargets
-	names := siteNames(decisions, last)
-	if !hasUnusedZones(snapshot.Zoning) {
+	names := nextSiteTargets(decisions, last)
+	if allZonesAreRead := !hasUnusedZones(snapshot.Zoning); allZonesAreRead {
 		return names
 	}
 	names = maps.Clone(names) // it may be last, which must not be modified
@@ -164,6 +165,7 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 		}
 	}
 
+	// If only some zones cannot be read, the records in the others are still changed.
 	snapshot, listErr := p.snapshotWithZonesOf(ctx, names)
 	if snapshot == nil {
 		return Moved{}, listErr
@@ -208,8 +210,9 @@ func (p *Provider) snapshotWithZonesOf(ctx context.Context, names siteTargets) (
 			zonesOfNames[v.In(zone)] = true
 		}
 	}
-	snapshot, wholeErr := p.zones.Whole(ctx, snapshot, func(at zones.ViewZone) bool { return zonesOfNames[at] })
-	return snapshot, errors.Join(listErr, wholeErr)
+	hasAnyName := func(at zones.ViewZone) bool { return zonesOfNames[at] }
+	snapshot, hiddenErr := p.zones.Whole(ctx, snapshot, hasAnyName)
+	return snapshot, errors.Join(listErr, hiddenErr)
 }
 
 // withHalfTime limits the time for reading the zones before a change. If one DNS service does not respond, there must be time left to
@@ -230,7 +233,7 @@ func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, mo
 			target := names[hostKey{content.View.Name, r.Name}]
 			move := moves[target].forType(r.Type) // a name without a target gets the zero Move, which changes nothing
 			values := move.newValues(r)
-			values = p.config.Policy.Allowed(content.View.Name, r.Type, values)
+			values = p.config.Policy.Allowed(content.View.Name, r.Type, values) // without the addresses that the view excludes
 			if len(values) == 0 || slices.Equal(values, r.Values) {
 				continue
 			}

@@ -72,7 +72,7 @@ func atSite(w *wan) setup {
 	return s
 }
 
-// synchronizeAs runs one synchronization of external-dns, which changes only records with its owner ID.
+// synchronizeAs runs one synchronization of external-dns, which gives each new record an ownership record with this owner ID.
 func (r *rig) synchronizeAs(t testing.TB, id string, sources ...*endpoint.Endpoint) {
 	t.Helper()
 	if c := r.plan(t, sources...); len(c.Create)+len(c.UpdateNew) > 0 {
@@ -169,7 +169,7 @@ func TestOnlyFormerAddressesMove(t *testing.T) {
 		a("hand.example.org", "1.1.1.1"), owner("hub", "A", "hand.example.org"),
 		a("two.example.org", "8.8.4.4", "8.8.8.8"), owner("hub", "A", "two.example.org"),
 	}})
-	// external-dns owns and requests all names, but two of them have addresses that are not the site's.
+	// external-dns owns and requests all names, but "hand" has an unrelated address, and "two" has more than one.
 	r.adjust(t, a("old.example.org", "10.0.0.1"), a("new.example.org", "10.0.0.1"),
 		a("hand.example.org", "10.0.0.1"), a("two.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
@@ -423,7 +423,7 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		r := start(t, s)
 		r.apply(t, plan.Changes{Create: r.adjust(t, a("www.example.org", "10.0.0.1"))})
 		r.records(t)
-		// the next write outdates this listing
+		// This write outdates the listing that was just made.
 		r.apply(t, plan.Changes{Create: []*endpoint.Endpoint{in("public", a("other.internal.example.org", "10.0.0.2"))}})
 		w.v4 = append(w.v4, "9.9.9.9")
 		down.Store(true)
@@ -470,7 +470,8 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	}
 
 	r.apply(t, plan.Changes{Create: created})
-	all[0].failAll(errDown)
+	publicServer := all[0]
+	publicServer.failAll(errDown)
 	r.records(t)
 	r.adjust(t, www())
 	w.v4 = append(w.v4, "203.0.113.2")
@@ -478,7 +479,7 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 		t.Errorf("got %+v while the server is down, want an error that causes a retry", moved)
 	}
 
-	all[0].repair()
+	publicServer.repair()
 	if moved := r.failOver(t); moved.Records != 1 {
 		t.Errorf("%+v, want the record of the public view", moved)
 	}
@@ -487,6 +488,7 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	}
 }
 
+// After a reload, a failover uses the decisions of the last synchronization, unless the view has moved to another server.
 func TestFailoverContinuesAfterAReload(t *testing.T) {
 	const sameServer = ""
 	for server, want := range map[string]int{sameServer: 1, "another server": 0} {
@@ -494,7 +496,7 @@ func TestFailoverContinuesAfterAReload(t *testing.T) {
 		s := atSite(w)
 		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
 		dns.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
-		s.views[0].TTL = time.Hour
+		s.views[0].TTL = time.Hour // an unrelated edit
 		s.change = func(c *view.Config) {
 			atSite(w).change(c)
 			c.Places = map[string]string{"public": server}

@@ -24,19 +24,20 @@ type refusal struct {
 	kept   []*endpoint.Endpoint // the existing records that the endpoint would have replaced
 }
 
-// fitAll calls fit for all endpoints. It returns what the views can publish, plus the existing records that are kept in place of refused
-// endpoints. rejected are the refusals of the DNS services, whose kept records are added, too.
+// fitAll converts endpoints to the form in which their views store them, and refuses those that a view cannot publish. In place of a
+// refused endpoint, it returns the existing records, so that external-dns does not delete them. It also adds the kept records of
+// refusedByServices, which are the refusals of the DNS services.
 func (a *adjusting) fitAll(
-	in []*endpoint.Endpoint, rejected []refusal, requested requestedRecords,
+	in []*endpoint.Endpoint, refusedByServices []refusal, requested requestedRecords,
 ) ([]*endpoint.Endpoint, []refusal, error) {
 	fitted := make([]*endpoint.Endpoint, len(in))
-	refusals := make([][]refusal, parallel.Chunks(len(in)))
+	refusedByChunk := make([][]refusal, parallel.Chunks(len(in)))
 	err := parallel.InChunks(len(in), func(chunk, from, to int) {
 		for i := from; i < to; i++ {
 			e, r := a.fit(in[i], requested)
 			fitted[i] = e
 			if r != nil {
-				refusals[chunk] = append(refusals[chunk], *r)
+				refusedByChunk[chunk] = append(refusedByChunk[chunk], *r)
 			}
 		}
 	})
@@ -45,10 +46,11 @@ func (a *adjusting) fitAll(
 	}
 
 	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
-	refused := slices.Concat(refusals...)
-	a.removeExcluded(rejected)
+	refused := slices.Concat(refusedByChunk...)
+	// An existing record is not kept if its view excludes it.
+	a.removeExcluded(refusedByServices)
 	a.removeExcluded(refused)
-	for _, r := range slices.Concat(rejected, refused) {
+	for _, r := range slices.Concat(refusedByServices, refused) {
 		fitted = append(fitted, r.kept...)
 	}
 	// Kept records, and records whose set identifier the view cannot store, may be out of order.
@@ -156,7 +158,7 @@ func (a *adjusting) checkAvailable(v *zones.View, r *backend.RRset, labels endpo
 	if err := a.policies.sharedByOthers(v, r.Name, a.snapshot); err != nil {
 		return err
 	}
-	if a.others == nil {
+	if a.others == nil { // there are no other clusters
 		return nil
 	}
 	record := exclusive.Record{Key: r.Key, View: v.Name, IsShared: a.policies[v.Name][r.Name].Share}
@@ -189,7 +191,8 @@ func (p *Provider) refuse(
 		areAddresses := zones.IsAddressOrCNAME(typ) && zones.IsAddressOrCNAME(key.Type)
 		return areAddresses && !requested.has(v, key.Name, typ)
 	}
-	for _, existing := range p.keepable(snapshot)(v.Name, key.Name) {
+	keepableRecordsAt := p.keepable(snapshot)
+	for _, existing := range keepableRecordsAt(v.Name, key.Name) {
 		wouldBeReplaced := replaces(existing.RecordType, key.Type) || isFormerAddress(existing.RecordType)
 		if wouldBeReplaced && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
 			existing.Labels = e.Labels
@@ -214,8 +217,10 @@ func replaces(existing, requested string) bool {
 	return isAddress && requested == endpoint.RecordTypeCNAME
 }
 
-// mergeDuplicates merges endpoints with the same key, which are adjacent. They have lost set identifiers that the view cannot store. A name
-// can only have one CNAME, so the endpoint that is most like the existing record wins, and then the first one.
+// mergeDuplicates merges endpoints with the same key, which are adjacent. They arise if a view cannot store set identifiers, such as blue
+// and green. Their targets are combined.
+//
+// A name can only have one CNAME, so the endpoint that is most like the existing record wins, and then the first one.
 func (a *adjusting) mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 	out := eps[:0]
 	for _, e := range eps {

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// check returns why a change must not be made, or nil.
+// check returns why a change must not be made, or nil. An entry is one change, and a job has the entries of one zone.
 type check func(*entry) error
 
 // inEveryJob returns an argument for removeForbidden that uses the same check for all jobs.
@@ -44,9 +44,9 @@ func unitsWith(entries []*entry, matches func(*entry) bool) func() map[unitKey]b
 	})
 }
 
-// removeForbidden removes the changes for which the check of their job returns an error. It also removes the related changes: of a record
-// of another type that would replace the kept record, and of the ownership record. It searches all jobs for them, because the ownership
-// record of a zone's apex can be in the parent zone.
+// removeForbidden removes the changes for which the check of their job returns an error. It also removes the related changes. For
+// example, if the A record of www must not be deleted, its ownership record is not deleted either, and no CNAME is created in its place.
+// It searches all jobs for them, because the ownership record of a zone's apex can be in the parent zone.
 func removeForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*job) check) {
 	blocked := map[relatedChanges]error{} // the error for the changes that are related to a forbidden one
 	for _, j := range jobs {

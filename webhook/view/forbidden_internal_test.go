@@ -51,6 +51,7 @@ func forbidDeleting(forbidden ...string) func(*entry) error {
 	}
 }
 
+// A forbidden deletion also stops the deletion of its ownership record, and the creation of its replacement. Other changes are made.
 func TestRelatedChangesAreKeptBack(t *testing.T) {
 	for _, c := range []struct {
 		name      string
@@ -104,14 +105,14 @@ func TestRelatedChangesAreKeptBack(t *testing.T) {
 func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var lines, forbidden []string
-		held := map[string]bool{}
+		hasForbiddenDeletion := map[string]bool{}
 		for _, record := range rapid.SliceOfDistinct(rapid.StringMatching(`[abc] (A|AAAA|CNAME)`), rapid.ID).Draw(t, "records") {
 			name, typ, _ := strings.Cut(record, " ")
 			op := rapid.SampledFrom([]string{"-", "+", "~"}).Draw(t, "op")
 			lines = append(lines, op+record, op+strings.ToLower(typ)+"."+name+" TXT "+name)
 			if rapid.Bool().Draw(t, "foreign record") {
 				forbidden = append(forbidden, record)
-				held[name] = held[name] || op == "-"
+				hasForbiddenDeletion[name] = hasForbiddenDeletion[name] || op == "-"
 			}
 		}
 
@@ -129,7 +130,7 @@ func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 				t.Errorf("%s is neither made nor reported", x.key)
 			case applied && forbidDeleting(forbidden...)(x) != nil:
 				t.Errorf("%s is deleted", x.key)
-			case !applied && !held[x.unit]:
+			case !applied && !hasForbiddenDeletion[x.unit]:
 				t.Errorf("%s is blocked", x.key)
 			case applied != slices.Contains(j.entries, record):
 				t.Errorf("%s is separated from its ownership record", record.key)
@@ -138,7 +139,7 @@ func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 	})
 }
 
-// The ownership record of a Route 53 alias is for a CNAME, and belongs to the alias.
+// An ownership record for a CNAME also describes an A record of that name, but only if the A record is an alias of Route 53.
 func TestOwnershipRecordOfAnAlias(t *testing.T) {
 	service, err := memory.New(memory.Config{Zones: []string{"example.org"}})
 	if err != nil {

@@ -43,6 +43,7 @@ func (dns *externalDNS) checkShopRecords(t *testing.T, foreign string, own ...st
 		}
 		var got []string
 		for _, r := range listed {
+			// Ownership records are compared by name. No record may have a set identifier, so appending one causes a mismatch.
 			if r.Name == shopHost {
 				got = append(got, r.Type+r.SetID+" "+strings.Join(r.Values, " "))
 			} else {
@@ -65,6 +66,7 @@ func (dns *externalDNS) checkShopState(t *testing.T, want view.State) {
 	}
 }
 
+// Another program's TXT or MX record does not keep a name from getting addresses, and is never changed.
 func TestAddressesArePublishedBesideForeignRecords(t *testing.T) {
 	for foreign, s := range map[string]setup{"TXT v=spf1 -all": one(), "MX 10 mx.example.net": twoViewsWith(policy.Names{})} {
 		onBothPaths(t, foreign, func(t *testing.T, readsOwnership bool) {
@@ -82,6 +84,7 @@ func TestAddressesArePublishedBesideForeignRecords(t *testing.T) {
 			dns.synchronize(t)
 			dns.checkShopRecords(t, foreign, "AAAA 2001:db8::1")
 
+			// A requested record of the same type does not replace the foreign one.
 			dns.setObjects([]object{shopOf("a", "A", "203.0.113.1"), shopOf("a", strings.Fields(foreign)[0], "20 other.example.net")})
 			dns.settle(t)
 			dns.checkShopRecords(t, foreign, "A 203.0.113.1")
@@ -143,7 +146,7 @@ func TestObjectsCannotUseTheSetIdentifierForForeignRecords(t *testing.T) {
 	dns.zones["public"] = zone
 	dns.configure(t, one())
 	o := shopOf("a", "A", "203.0.113.1")
-	o.claim.SetIDs = []string{"~spokedns-beside"}
+	o.claim.SetIDs = []string{"~spokedns-beside"} // reserved by the webhook: see besideSuffix
 	o.endpoints[0].SetIdentifier = o.claim.SetIDs[0]
 	dns.setObjects([]object{o})
 	dns.settle(t)

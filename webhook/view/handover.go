@@ -14,14 +14,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// handOver makes external-dns update the ownership records of names that have passed to another namespace, because the rules read from them
-// which namespace has a name. external-dns does not compare labels, so these endpoints get a property that no existing record has.
+// handOver makes external-dns update the ownership records of names that have passed to another namespace, for example from
+// ingress/old/www to ingress/new/www. That is necessary because the rules read from the ownership record which namespace has a name.
+//
+// external-dns plans no update if only a label differs, so these endpoints get a property that no existing record has.
 // The update is then subject to the owner ID and the --policy of external-dns, like any other.
 func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 	restrictsNamespaces := a.config.Policy.Fenced()
 	hasOwnershipRecords := a.config.Registry.Written()
 	readsNamespaces := restrictsNamespaces && hasOwnershipRecords && a.config.Claims != nil
-	if !readsNamespaces || !a.compare || a.config.DryRun {
+	isComparisonDue := a.comparesRecords // with many records, it is only due from time to time
+	if !readsNamespaces || !isComparisonDue || a.config.DryRun {
 		return nil
 	}
 
@@ -64,13 +67,14 @@ func (a *adjusting) withOutdatedNamespace(all []*endpoint.Endpoint) ([]*endpoint
 func (a *adjusting) hasOutdatedNamespace(e *endpoint.Endpoint) bool {
 	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	text := a.snapshot.ConfiguredOwnershipRecord(v, key)
+	ownershipRecord := a.snapshot.ConfiguredOwnershipRecord(v, key)
 	namespace := ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
-	if text == nil || namespace == "" || namespace == zones.NamespaceOf(text) {
+	if ownershipRecord == nil || namespace == "" || namespace == zones.NamespaceOf(ownershipRecord) {
 		return false
 	}
-	isPublished := a.isOwnID(zones.OwnerOf(text)) && a.snapshot.HasValues(v, key, e.Targets)
-	return isPublished && !a.repeats.isReverted(deletion.KeyOf(v, text.Key), namespace)
+	isPublished := a.isOwnID(zones.OwnerOf(ownershipRecord)) && a.snapshot.HasValues(v, key, e.Targets)
+	// Another cluster with our owner ID may keep writing its own namespace back. Then the update is not repeated.
+	return isPublished && !a.repeats.isReverted(deletion.KeyOf(v, ownershipRecord.Key), namespace)
 }
 
 // keptName is a name whose records are only in the response so that external-dns does not delete them.

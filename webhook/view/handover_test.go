@@ -18,7 +18,7 @@ func shopOf(namespace, typ, value string) object {
 	o := host(namespace, typ, shopHost, value)
 	o.claim.Created = time.Now()
 	if typ == "TXT" || typ == "MX" {
-		o.claim.Beside = o.claim.Hosts
+		o.claim.Beside = o.claim.Hosts // the object requests no address for the host
 	} else {
 		o.claim.Targets = []string{value}
 	}
@@ -60,6 +60,8 @@ func onBothPaths(t *testing.T, name string, test func(t *testing.T, readsOwnersh
 	}
 }
 
+// The object of namespace old is replaced by one of namespace new with the same host. The ownership record then names the new namespace,
+// but only if names are restricted by namespace, and the new object can be published. The name was published with the owner ID "me".
 func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 	exclusive := twoViewsWith(policy.Names{Exclusive: true})
 	allowing := func(g policy.Grant) setup {
@@ -72,7 +74,7 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 	for _, c := range []struct {
 		name, owner, address string
 		setup                setup
-		want                 string
+		want                 string // the namespace in the ownership record
 	}{
 		{name: "exclusive", owner: "me", address: "203.0.113.1", setup: exclusive, want: "new"},
 		{name: "allowed", owner: "me", address: "203.0.113.1", setup: allowing(policy.Grant{}), want: "new"},
@@ -81,7 +83,7 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 			name:    "held",
 			owner:   "me",
 			address: "203.0.113.1",
-			setup:   allowing(policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}}),
+			setup:   allowing(policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}}), // the labels of namespaces are unknown here
 			want:    "old",
 		},
 		{name: "invalid record", owner: "me", address: "203.0.113.256", setup: exclusive, want: "old"},
@@ -102,7 +104,7 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 
 func TestRefusedNamespaceDoesNotGetTheOwnershipRecord(t *testing.T) {
 	dns := withOldShop(t, twoViewsWith(policy.Names{}))
-	dns.configure(t, twoViewsWith(policy.Names{Allow: []policy.Grant{}}))
+	dns.configure(t, twoViewsWith(policy.Names{Allow: []policy.Grant{}})) // an empty list allows no namespace
 	dns.setObjects([]object{shopOf("new", "A", "203.0.113.1"), shopOf("old", "A", "203.0.113.1")})
 	dns.settle(t)
 	dns.checkShopNamespace(t, "old")
@@ -122,6 +124,7 @@ func TestFormerNamespaceDoesNotGetTheNameBack(t *testing.T) {
 func TestOwnershipRecordDoesNotFollowUnwatchedObjects(t *testing.T) {
 	dns := withOldShop(t, twoViewsWith(policy.Names{Allow: []policy.Grant{{Hosts: []string{"*"}}}}))
 	o := shopOf("new", "A", "203.0.113.1")
+	// No watched object requests the host. external-dns reports it for a pod.
 	o.claim.Hosts = nil
 	o.endpoints[0].Labels["resource"] = claim.Ref{Kind: "pod", Namespace: "new", Name: "shop"}.String()
 	dns.setObjects([]object{o})
@@ -129,6 +132,7 @@ func TestOwnershipRecordDoesNotFollowUnwatchedObjects(t *testing.T) {
 	dns.checkShopNamespace(t, "old")
 }
 
+// Both clusters take the ownership record for theirs, and write their own namespace into it. That must not continue forever.
 func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
 	s := twoViewsWith(policy.Names{Exclusive: true})
 	first := withOldShop(t, s)
@@ -151,6 +155,7 @@ func TestOwnershipRecordOfASharedNameFollowsTheNamespace(t *testing.T) {
 		s.names.Exclusive = true
 		s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 		all := sharingClusters(t, "blue", "green")
+		// Each pair has the namespaces of the objects in blue and green. First the object of blue moves, and then that of green.
 		for _, namespaces := range [][]string{{"old", "other"}, {"new", "other"}, {"new", "next"}} {
 			for i, address := range []string{"203.0.113.1", "203.0.113.2"} {
 				all[i].readsOwnership = readsOwnership

@@ -14,10 +14,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// heartbeats is the state of this installation's own heartbeats. The keys of its maps are a view and a zone.
+// heartbeats is the state of this installation's own heartbeats: a TXT record in each zone, which shows that this cluster runs and uses
+// its owner ID. In the keys of the maps, the name is that of a zone.
 type heartbeats struct {
-	announcers map[hostKey]*share.Announcer
-	listAfter  time.Time // the earliest time at which a failed listing is repeated
+	announcers map[hostKey]*share.Announcer // each decides when the heartbeat of its zone is due
+	listAfter  time.Time                    // the earliest time at which a failed listing is repeated
 
 	mu       sync.Mutex
 	problems map[hostKey]string // why the heartbeat of a zone is not written
@@ -59,13 +60,13 @@ func (p *Provider) updateHeartbeats(ctx context.Context) error {
 	}
 
 	// The last listing only shows whether there may be work. What is written follows from a new one.
-	limited, cancel := withHalfTime(ctx)
+	limited, cancel := withHalfTime(ctx) // the other half is left for the writes
 	defer cancel()
 	snapshot, err := p.zones.List(limited, sameZones)
 	if err != nil {
 		p.heartbeats.listAfter = time.Now().Add(time.Minute)
 	}
-	if snapshot != nil {
+	if snapshot != nil { // despite an error, some zones may have been listed
 		viewOf := func(u *sharedUpdate) *zones.View { return u.View }
 		zones.InParallel(p.reviewHeartbeats(ctx, snapshot), viewOf, func(u *sharedUpdate) { p.writeHeartbeat(ctx, u, snapshot) })
 	}
@@ -74,8 +75,8 @@ func (p *Provider) updateHeartbeats(ctx context.Context) error {
 
 // reviewHeartbeats reports the zones in which this cluster cannot have a heartbeat, and returns the changes that are due.
 func (p *Provider) reviewHeartbeats(ctx context.Context, snapshot *zones.Snapshot) (updates []*sharedUpdate) {
-	cluster, clusterErr := p.config.Cluster(ctx)
-	own := share.Installation{Owner: p.config.Registry.Owner(), Cluster: cluster, Version: p.config.Version, LastSeen: time.Now()}
+	clusterID, clusterErr := p.config.Cluster(ctx)
+	own := share.Installation{Owner: p.config.Registry.Owner(), Cluster: clusterID, Version: p.config.Version, LastSeen: time.Now()}
 	isDrained := p.config.rails().EmptiesZones() && p.recordsDrained() == nil // the cluster is being removed, and has no records left
 	wantsHeartbeat := p.config.Heartbeat && !isDrained
 	isUnlisted := func(zone hostKey) bool { return listingOf(snapshot, p.views.ByName[zone.view].In(zone.name)) == nil }
@@ -99,7 +100,7 @@ func (p *Provider) reviewHeartbeats(ctx context.Context, snapshot *zones.Snapsho
 		case ownerIDProblem != noHeartbeatProblem:
 			p.noteHeartbeat(ctx, content.ViewZone, reasonOwnerIDInUse, ownerIDProblem)
 		case time.Since(existing.LastSeen) < share.ShortestInterval: // a recent heartbeat of this cluster ends any earlier problem
-			p.noteHeartbeat(ctx, content.ViewZone, reasonOwnerIDInUse, noHeartbeatProblem)
+			p.heartbeats.forgetProblem(content.ViewZone)
 		}
 	}
 	return updates
@@ -130,11 +131,13 @@ func (p *Provider) whyOwnerIDIsInUse(ctx context.Context, content *zones.Content
 	if !found {
 		return ""
 	}
-	cluster, err := p.config.Cluster(ctx)
+	clusterID, err := p.config.Cluster(ctx)
 	switch {
 	case err != nil && p.config.Heartbeat:
 		return "nothing is deleted, because the heartbeat of this owner ID may be that of another cluster: " + err.Error()
-	case err != nil, cluster == existing.Cluster:
+	case err != nil: // with heartbeats turned off, an unknown identity of this cluster does not stop deletions
+		return ""
+	case clusterID == existing.Cluster:
 		return ""
 	}
 	return fmt.Sprintf("nothing is deleted, because another cluster has a heartbeat with the same owner ID %q. "+
@@ -180,6 +183,13 @@ func (h *heartbeats) announcer(at zones.ViewZone) *share.Announcer {
 		h.announcers[key] = &share.Announcer{}
 	}
 	return h.announcers[key]
+}
+
+// forgetProblem discards the problem of one zone.
+func (h *heartbeats) forgetProblem(at zones.ViewZone) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.problems, hostKey{at.View.Name, at.Zone})
 }
 
 // forgetProblems discards the problems of some zones.

@@ -31,6 +31,8 @@ func (s *spoke) owners() string {
 	return strings.Join(all, "\n")
 }
 
+// Each cluster sees the state of all owners: running with a recent heartbeat, late after an hour without one, silent after a day, and
+// unknown if it writes none. A heartbeat is written every 15 to 20 minutes.
 func TestEverySpokeListsAllOwners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startSpokes(t, "spoke-1", "spoke-2", "spoke-3")

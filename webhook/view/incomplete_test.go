@@ -12,54 +12,58 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// One view cannot be listed, a record was written since the last listing, and external-dns creates an ownership record that another owner
-// has.
+// A conflict about an ownership record does not prevent the other changes in its view, even while another view cannot be listed.
 func TestApplyWhileAnotherViewIsDown(t *testing.T) {
-	var all []*flaky
+	var backends []*flaky // of the views public and internal
 	s := twoViews()
 	s.wrap = func(b backend.Backend) backend.Backend {
-		all = append(all, &flaky{Backend: b})
-		return all[len(all)-1]
+		backends = append(backends, &flaky{Backend: b})
+		return backends[len(backends)-1]
 	}
 	r := start(t, s)
 	r.apply(t, plan.Changes{Create: eps{in("public", a("www.example.org", "192.0.2.1")), in("public", owner("them", "A", "www.example.org"))}})
-	r.records(t)
+	r.records(t) // lists the zones; the next write makes that listing outdated
 	r.apply(t, plan.Changes{Create: eps{in("public", a("x.example.org", "192.0.2.1"))}})
-	internal := all[1]
+
+	internal := backends[1]
 	internal.failAll(errDown)
 	_ = r.Apply(t.Context(), &plan.Changes{
 		Create:    []*endpoint.Endpoint{in("public", a("new.example.org", "192.0.2.9"))},
 		UpdateOld: []*endpoint.Endpoint{in("public", owner("us", "A", "www.example.org"))},
 		UpdateNew: []*endpoint.Endpoint{in("public", owner("us", "A", "www.example.org"))},
-	}) // the ownership record causes a conflict
+	}) // the ownership record causes a conflict, because its owner is "them"
 	internal.repair()
 	if got := lines(r.records(t)); !strings.Contains(got, "new.example.org") {
 		t.Errorf("the other changes were not made:\n%s", got)
 	}
 }
 
-// Addresses change twice while one view cannot be reached.
+// An object changes its address twice while the internal view is down. Readdress must still publish the last address in the public view.
 func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := withReaddressingSetup(t, twoViews())
+
+		// Reload with the same settings, but with an internal backend that can fail.
 		s := twoViews()
-		down := &flaky{Backend: in.zones["internal"]}
-		in.zones["internal"] = down
+		internal := &flaky{Backend: in.zones["internal"]}
+		in.zones["internal"] = internal
 		s.change = func(c *view.Config) {
 			c.Changes = in.index.Changes
 			c.Moves = func(string) view.Moves { return view.Moves{} }
 		}
 		in.configure(t, s)
+
 		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 		in.readdress(t)
 		in.synchronize(t)
-		in.rig.records(t)
-		down.failAll(errDown)
+		in.rig.records(t) // lists both views before the outage
+
+		internal.failAll(errDown)
 		for _, address := range []string{"203.0.113.2", "203.0.113.3"} {
 			in.replace([]object{in.ingress("www", "www.example.org", address)})
 			_, _ = in.webhook.Readdress(t.Context()) // the error is about the other view
 		}
-		down.repair()
+		internal.repair()
 		if got := lines(in.rig.records(t)); !strings.Contains(got, "203.0.113.3 (public)") {
 			t.Errorf("the reachable view has\n%s", got)
 		}

@@ -9,11 +9,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// Labelled are the existing records with the labels in their ownership records; see Provider.Labelled.
+// Labelled are the existing records in a shorter form for external-dns: the ownership records are omitted, and their content, such as the
+// owner ID, is in the labels of the records that they belong to. See Provider.Labelled.
 type Labelled struct {
 	views         *zones.Views
 	records       *zones.Records
-	replaced      *replaced      // the manually replaced records, or nil
+	replaced      *replaced      // the names at which a user has replaced an address by a CNAME or the reverse, or nil
 	migrating     *labelledNames // the names whose owner may have to be migrated, or nil
 	withOwnership bool           // All yields the ownership records instead of their labels
 }
@@ -26,8 +27,8 @@ func (p *Provider) labelled(s *zones.Snapshot) Labelled {
 
 // label adds the labels that are not in a record's ownership record.
 func (l Labelled) label(e *endpoint.Endpoint) {
-	l.replaced.label(l.views, e)
-	l.migrating.label(l.views, e)
+	l.replaced.label(l.views, e)  // those of the record that the user has replaced
+	l.migrating.label(l.views, e) // ownership.MayMigrate
 }
 
 // WithOwnershipRecords returns the same records as Provider.Records has them: with ownership records instead of their labels.

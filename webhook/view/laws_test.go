@@ -16,7 +16,7 @@ import (
 
 // desired draws endpoints of every type, in all valid non-canonical spellings.
 func desired() *rapid.Generator[eps] {
-	one := rapid.Custom(func(t *rapid.T) *endpoint.Endpoint {
+	anyEndpoint := rapid.Custom(func(t *rapid.T) *endpoint.Endpoint {
 		name := rapid.SampledFrom([]string{"a", "B", "c.d", "*.w", "_x._tcp", "münchen", "xn--mnchen-3ya", "deep.er.st"}).Draw(t, "name") +
 			rapid.SampledFrom([]string{".example.org", ".EXAMPLE.org.", ".sub.example.org"}).Draw(t, "zone")
 		typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "TXT", "MX", "SRV"}).Draw(t, "type")
@@ -34,7 +34,7 @@ func desired() *rapid.Generator[eps] {
 		e.Labels = endpoint.Labels{"resource": "crd/a/b"}
 		return e
 	})
-	return rapid.Map(rapid.SliceOfN(one, 0, 8), func(all eps) eps {
+	return rapid.Map(rapid.SliceOfN(anyEndpoint, 0, 8), func(all eps) eps {
 		seen := map[string]bool{} // external-dns sends each key once
 		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool {
 			key := e.RecordType + " " + e.DNSName
@@ -78,7 +78,6 @@ func TestSecondRunPlansNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
 				r := start(t, s())
-				var before eps
 				for range rapid.IntRange(1, 3).Draw(rt, "runs") {
 					want := desired().Draw(rt, "desired")
 					adjusted := r.adjust(t, clone(want)...)
@@ -89,15 +88,19 @@ func TestSecondRunPlansNothing(t *testing.T) {
 					if err := r.Apply(t.Context(), changes); err != nil {
 						rt.Fatalf("apply: %v\n%s", err, describe(changes))
 					}
-					before = r.records(t)
-					if rest := planned(before, r.adjust(t, clone(want)...)); rest.HasChanges() {
+
+					// The second run has nothing to do.
+					applied := r.records(t)
+					if rest := planned(applied, r.adjust(t, clone(want)...)); rest.HasChanges() {
 						rt.Fatalf("the second run plans\n%s", describe(rest))
 					}
+
+					// Repeating the changes is harmless.
 					if err := r.Apply(t.Context(), changes); err != nil {
 						rt.Fatalf("applying again: %v\n%s", err, describe(changes))
 					}
-					if lines(r.records(t)) != lines(before) {
-						rt.Fatalf("applying again gives\n%s\nafter\n%s", lines(r.records(t)), lines(before))
+					if lines(r.records(t)) != lines(applied) {
+						rt.Fatalf("applying again gives\n%s\nafter\n%s", lines(r.records(t)), lines(applied))
 					}
 				}
 			})
@@ -105,6 +108,8 @@ func TestSecondRunPlansNothing(t *testing.T) {
 	}
 }
 
+// external-dns only manages A records, so it never writes the type that the object requests instead. A CNAME still counts as a
+// replacement, for which the old address is kept. An AAAA record does not, so the address is deleted.
 func TestAnAddressWaitsForItsReplacementButNotForAnUnmanagedFamily(t *testing.T) {
 	const www, old = "www.example.org", "192.0.2.1"
 	for requested, want := range map[*endpoint.Endpoint][]string{

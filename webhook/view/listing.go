@@ -51,15 +51,15 @@ type Listing struct {
 
 // Names returns a page of the names that match a query.
 func (p *Provider) Names(q Query) Listing {
-	names, now := p.survey.Get(p.allNames)
+	chunks, determinedAt := p.survey.Get(p.allNames)
 	k := p.knowledge()
 	states := States()
 	matching, total := make([]int, len(states)), make([]int, len(states)) // numbers of names, by their index in states
 	namespaceHosts := k.hostsOf(q.Namespace)
 	chosen := page{views: k.views.All, after: q.After, limit: cmp.Or(q.Limit, DefaultLimit)}
-	for _, part := range names {
-		for i := range part {
-			n := &part[i]
+	for _, chunk := range chunks {
+		for i := range chunk {
+			n := &chunk[i]
 			total[n.state]++
 			if !k.matches(n, &q, namespaceHosts) {
 				continue
@@ -73,7 +73,7 @@ func (p *Provider) Names(q Query) Listing {
 	chosen.cut()
 
 	out := Listing{
-		At: now, Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
+		At: determinedAt, Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
 		States: countsByState(matching), All: countsByState(total), Names: make([]Name, len(chosen.names)),
 	}
 	for i, n := range chosen.names {
@@ -102,11 +102,12 @@ type page struct {
 	after string
 	limit int // maximum number of host names
 
-	found, before int
-	names         []*listed
-	last          string // the last host name that can still be on the page; "" if not known yet
-	lenAfterCut   int    // number of names after the last cut
-	more          bool   // there is a next page
+	found       int // number of added names
+	before      int // number of those that belong on previous pages
+	names       []*listed
+	last        string // the last host name that can still be on the page; "" if not known yet
+	lenAfterCut int    // number of names after the last cut
+	more        bool   // there is a next page
 }
 
 // pagesBetweenCuts is how many pages of names add collects before it sorts them and discards the surplus.
@@ -136,7 +137,7 @@ func (p *page) cut() {
 	hosts := 0
 	for i, n := range p.names {
 		if i > 0 && n.host == p.names[i-1].host {
-			continue
+			continue // the same host in another view
 		}
 		hosts++
 		if hosts > p.limit {

@@ -25,6 +25,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
+// The tests in this file check that no record is lost by mistake, and that intended deletions still happen. Their durations and numbers
+// follow from three protections, which withDefaultDelays sets up:
+//   - A name without an object is deleted after 30 seconds (deleteAfter). So two minutes show whether it is deleted at all.
+//   - A name whose object has lost its address is kept for an hour (keepAddresses).
+//   - The deletion limit blocks the deletion of more than half of an owner's records at once.
+//
+// ingressesIn("a", n) returns n Ingresses for h0.a.example.org, h1.a.example.org and so on. ingressFor takes a class and a host.
+
 // putManually writes a record like another client of the zone.
 func (dns *externalDNS) putManually(name, typ string, values ...string) {
 	dns.zones["public"].(*memory.Backend).Put("example.org",
@@ -50,7 +58,7 @@ func (dns *externalDNS) synchronizeFor(t *testing.T, duration, step time.Duratio
 	}
 }
 
-// restartWebhook starts the webhook again with another configuration.
+// restartWebhook starts the webhook again with the default delays. change can modify its configuration, or be nil.
 func (dns *externalDNS) restartWebhook(t *testing.T, change func(*view.Config)) {
 	s := one()
 	s.change = func(c *view.Config) {
@@ -119,19 +127,19 @@ func emptyZones(c *view.Config) {
 func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, _ := withDefaultDelays(t, nil)
-		found := func(c *view.Config) {
+		useDNSZone := func(c *view.Config) {
 			c.Views[0].Zones = nil
 			c.Found = func() (map[string][]zonesource.Zone, error) {
 				return map[string][]zonesource.Zone{"public": {{Name: "example.org", Object: "dns/example", State: zonesource.Ready}}}, nil
 			}
 		}
-		dns.restartWebhook(t, found)
+		dns.restartWebhook(t, useDNSZone)
 		dns.setObjects(ingressesIn("a", 5))
 		dns.settle(t)
 		time.Sleep(time.Hour)
 		dns.setObjects(nil)
 		dns.restartWebhook(t, func(c *view.Config) {
-			found(c)
+			useDNSZone(c)
 			emptyZones(c)
 		})
 		if changes := dns.synchronize(t); changes == nil && dns.count(t, "example.org") > 0 {
@@ -140,9 +148,10 @@ func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 	})
 }
 
-// A cluster is removed after its Gateway controller, or while its webhook cannot read a kind of objects.
+// A cluster is removed after its Gateway controller, or while its webhook cannot read a kind of objects. Both normally keep names, but
+// must not delay the removal.
 func TestDrainDeletesAtOnce(t *testing.T) {
-	for name, before := range map[string]func(*externalDNS, []object) []object{
+	for name, disrupt := range map[string]func(*externalDNS, []object) []object{
 		"no Gateway accepts the Routes": func(_ *externalDNS, all []object) []object { return notAccepted(all) },
 		"the kind cannot be read": func(dns *externalDNS, _ []object) []object {
 			dns.index.Watch("httproute", kindIsUnread, "forbidden")
@@ -155,7 +164,7 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 				all := withKind("httproute", ingressesIn("a", 3))
 				dns.setObjects(all)
 				dns.settle(t)
-				dns.setObjects(before(dns, all))
+				dns.setObjects(disrupt(dns, all))
 				dns.restartWebhook(t, emptyZones)
 				if got := dns.publishedFor(t, "h0.a.example.org"); got > time.Minute {
 					t.Errorf("a name is deleted after %v", got)
@@ -198,7 +207,7 @@ func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 }
 
 // A source is removed from the chart's values, from which kubernetes.kinds is derived. So neither external-dns nor the webhook reads its
-// objects.
+// objects. Their names are kept, although they are too few (12 of 42) for the deletion limit.
 func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, _ := withDefaultDelays(t, nil)
@@ -301,10 +310,10 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 		}
 
 		a, b := ingressesIn("a", 100), ingressesIn("z", 5)
-		for range 4 {
+		for range 4 { // until all names are published
 			synchronizeBoth(a, b)
 		}
-		for range 120 {
+		for range 120 { // for two minutes, the first owner lacks 25 of its objects, and the other one lacks 1
 			synchronizeBoth(a[25:], b[:4])
 			time.Sleep(time.Second)
 		}
@@ -327,8 +336,8 @@ func (s *interruptible) List(ctx context.Context, zone string) ([]backend.RRset,
 	return s.Backend.List(ctx, zone)
 }
 
-// The server of one view fails during a synchronization, after a write. In the other view, the ownership record of another owner exists: a
-// record that is published beside it could never be changed or deleted.
+// In the view public, www has the ownership record of another owner. So www must not be published: it could never be changed or deleted.
+// This also applies if, between Adjust and Apply, another name is written and the server of the second view fails.
 func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := one()
@@ -342,7 +351,7 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 		calls := 0
 		dns.beforeCall = func() {
 			calls++
-			if calls == 2 { // before Apply
+			if calls == 2 { // the first call is Adjust, and the second is Apply
 				other := endpoint.NewEndpoint("x.example.org", "A", "10.0.0.1").WithSetIdentifier("public")
 				if err := dns.webhook.Apply(t.Context(), &plan.Changes{Create: eps{other}}); err != nil {
 					t.Fatal(err)
@@ -368,12 +377,12 @@ func TestNoWarningsWithUpsertOnly(t *testing.T) {
 		dns.setObjects(ingressesIn("a", 60))
 		dns.settle(t)
 		dns.setObjects(ingressesIn("a", 5))
-		upserts, err := txt.New(&dns.config, dns)
+		txtRegistry, err := txt.New(&dns.config, dns)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range 40 {
-			if err := readAndAdjust(t.Context(), upserts, dns.sourceEndpoints()); err != nil {
+		for range 40 { // longer than deleteAfter
+			if err := readAndAdjust(t.Context(), txtRegistry, dns.sourceEndpoints()); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
@@ -389,6 +398,17 @@ func readAndAdjust(ctx context.Context, r registry.Registry, found eps) error {
 	_, err := r.Records(ctx)
 	_, adjustErr := r.AdjustEndpoints(found)
 	return errors.Join(err, adjustErr)
+}
+
+// inViews sets up two views: public drops the ingress class internal, and inside drops the class public.
+func inViews(s *setup) {
+	without := func(class string) []policy.Rule {
+		return []policy.Rule{{Match: policy.Match{IngressClasses: []string{class}}, Action: policy.Drop}}
+	}
+	s.views = []policy.View{
+		{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
+		{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
+	}
 }
 
 // The public and the internal Ingress of a host are each published in their own view. While the public one is replaced, external-dns still
@@ -477,19 +497,8 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 	})
 }
 
-// inViews adds a view for each class of Ingresses.
-func inViews(s *setup) {
-	without := func(class string) []policy.Rule {
-		return []policy.Rule{{Match: policy.Match{IngressClasses: []string{class}}, Action: policy.Drop}}
-	}
-	s.views = []policy.View{
-		{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
-		{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
-	}
-}
-
 // The public Ingress loses its address, or is replaced by an object that is not accepted yet, while the internal one of the same host is
-// unchanged.
+// unchanged. The public view keeps the address.
 func TestAddressIsKeptInEachView(t *testing.T) {
 	for name, change := range map[string]func(object) object{
 		"it has no address now": object.withoutAddress,
@@ -563,7 +572,7 @@ func TestNamesOfFailedLoadBalancersAreKept(t *testing.T) {
 // prefix than configured. Its load balancer gets another address.
 func TestExistingLongNameIsUpdated(t *testing.T) {
 	host := strings.Repeat("x", 62) + ".example.org" // with "a-", the label would exceed 63 characters
-	for name, c := range map[string]struct{ prefix, text string }{
+	for name, c := range map[string]struct{ prefix, ownershipName string }{
 		"an ownership record from before v0.12": {"", host},
 		"a prefix that is not configured":       {"_owner-%{record_type}.", "_owner-a." + host},
 	} {
@@ -573,7 +582,7 @@ func TestExistingLongNameIsUpdated(t *testing.T) {
 				dns.config.TXTPrefix = c.prefix
 				www := ingressFor("", host)
 				dns.putManually(host, "A", "10.0.0.1")
-				dns.putManually(c.text, "TXT", ownershipValue(www.claim.Name))
+				dns.putManually(c.ownershipName, "TXT", ownershipValue(www.claim.Name))
 				dns.setObjects([]object{www})
 				dns.settle(t)
 				dns.setObjects([]object{www.withAddress("A", "10.0.0.2")})
@@ -607,11 +616,11 @@ func TestLongNameIsKeptWithAnotherAddressFamily(t *testing.T) {
 }
 
 // Ownership records with another prefix, or from before v0.12, remain in the zone. They describe hosts whose names begin with a record
-// type.
+// type, here txt.mail.example.org. They must not be mistaken for ownership records of the manual TXT record of mail.example.org.
 func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 	for name, c := range map[string]struct {
-		text  string
-		flags ownership.Config
+		ownershipName string
+		flags         ownership.Config
 	}{
 		"of another prefix": {"_old-a.txt.mail.example.org", ownership.Config{TXTPrefix: "_owner-%{record_type}."}},
 		"without a prefix":  {"a-txt.mail.example.org", ownership.Config{}},
@@ -621,7 +630,7 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dns := withDefaultDelaysAndFlags(t, c.flags)
 				dns.putManually("mail.example.org", "TXT", "v=spf1 -all")
-				dns.putManually(c.text, "TXT", ownershipValue("txt"))
+				dns.putManually(c.ownershipName, "TXT", ownershipValue("txt"))
 				dns.setObjects(ingressesIn("b", 5))
 				dns.synchronizeFor(t, 2*time.Minute, time.Second)
 				if !strings.Contains(lines(dns.rig.records(t)), "mail.example.org TXT 5m0s v=spf1 -all") {
@@ -671,7 +680,7 @@ func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, _ := withDefaultDelays(t, nil)
 		shop := withKind("service", []object{ingressFor("", "shop.example.org")})[0]
-		shop.claim.Hosts = nil
+		shop.claim.Hosts = nil // only external-dns knows the name
 		dns.setObjects(append(ingressesIn("a", 5), shop))
 		dns.settle(t)
 		if !dns.isPublished(t, "shop.example.org") {
@@ -692,9 +701,9 @@ func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 		dns, _ := withDefaultDelays(t, func(s *setup) {
 			s.names.KnownClasses = true
 			s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}}
-			first := s.change
+			setDelays := s.change
 			s.change = func(c *view.Config) {
-				first(c)
+				setDelays(c)
 				c.IngressClasses = func() []string { return classes }
 			}
 		})
@@ -704,7 +713,7 @@ func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 			t.Fatalf("the published records are\n%s", dns.published(t))
 		}
 
-		classes = nil
+		classes = nil // they cannot be read
 		dns.synchronize(t)
 		if dns.isPublished(t, "secret.example.org") {
 			t.Error("the name is published")
@@ -765,21 +774,21 @@ func TestAliasIsKeptBesideARequestedTXT(t *testing.T) {
 
 // With --registry=crd, names are deleted after the same delay, and the deletion limit applies.
 func TestDeletionsWithCRDRegistry(t *testing.T) {
-	for _, n := range []int{1, 60} {
+	for _, deleted := range []int{1, 60} {
 		synctest.Test(t, func(t *testing.T) {
 			in, _ := newCRD(t)
 			in.restartWebhook(t, nil)
 			all := ingressesIn("a", 100)
 			in.setObjects(all)
 			in.settle(t)
-			in.setObjects(all[n:])
+			in.setObjects(all[deleted:])
 			in.synchronizeFor(t, 20*time.Second, time.Second)
 			if got := in.count(t, ".a.example.org"); got != 100 {
 				t.Errorf("%d names are left of 100 after 20 seconds", got)
 			}
 			in.synchronizeFor(t, 2*time.Minute, time.Second)
 			want := 99
-			if n > 50 { // more than half, so the deletions are blocked
+			if deleted > 50 { // more than half, so the deletions are blocked
 				want = 100
 			}
 			if got := in.count(t, ".a.example.org"); got != want {
@@ -789,16 +798,16 @@ func TestDeletionsWithCRDRegistry(t *testing.T) {
 	}
 }
 
-// The webhook restarts between two calls of a synchronization that deletes one name or all.
+// The webhook restarts between two calls of a synchronization that deletes one name or most. The delay and the deletion limit still apply.
 func TestRestartBetweenAdjustAndApply(t *testing.T) {
-	for _, n := range []int{1, 60} {
-		for _, restartsBeforeCalls := range [][]int{{1, 3, 5, 7}, {2, 4, 6}} {
+	for _, deleted := range []int{1, 60} {
+		for _, restartsBeforeCalls := range [][]int{{1, 3, 5, 7}, {2, 4, 6}} { // calls of Adjust and Apply, counted from 1
 			synctest.Test(t, func(t *testing.T) {
 				dns, _ := withDefaultDelays(t, nil)
 				all := ingressesIn("a", 100)
 				dns.setObjects(all)
 				dns.settle(t)
-				dns.setObjects(all[n:])
+				dns.setObjects(all[deleted:])
 				calls := 0
 				dns.beforeCall = func() {
 					calls++
@@ -806,18 +815,18 @@ func TestRestartBetweenAdjustAndApply(t *testing.T) {
 						dns.restartWebhook(t, nil)
 					}
 				}
-				dns.synchronizeFor(t, 25*time.Second, 5*time.Second)
+				dns.synchronizeFor(t, 25*time.Second, 5*time.Second) // shorter than deleteAfter
 				if got := dns.count(t, ".a.example.org"); got != 100 {
 					t.Errorf("%d names are left of 100 at first", got)
 				}
 
 				dns.synchronizeFor(t, 5*time.Minute, 10*time.Second)
 				want := 100
-				if n == 1 {
+				if deleted == 1 { // the deletion of 60 is blocked
 					want = 99
 				}
 				if got := dns.count(t, ".a.example.org"); got != want {
-					t.Errorf("%d names are left of 100, of which %d are not wanted", got, n)
+					t.Errorf("%d names are left of 100, of which %d are not wanted", got, deleted)
 				}
 			})
 		}

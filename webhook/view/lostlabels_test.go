@@ -14,6 +14,7 @@ import (
 // The name of an ownership record has several possible meanings if external-dns has a prefix that the configuration lacks. When a host is
 // deleted with its ownership record, a manual record with a similar name must not get its labels: external-dns would delete it.
 func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
+	// prefix is the --txt-prefix that external-dns really uses, and configured is the one that the webhook expects.
 	for name, c := range map[string]struct{ manual, host, prefix, configured string }{
 		"the zone's own name":    {manual: "example.org", host: "a.example.org", prefix: "_owner-%{record_type}."},
 		"a prefix with a dot":    {manual: "shop.example.org", host: "a.shop.example.org", prefix: "edns."},
@@ -48,6 +49,7 @@ func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 }
 
 // An ownership record without its host remains from an external-dns with another prefix, and is deleted manually.
+// Its name edns-a-a-shop belongs to the host a-shop, but could also be read as the prefix edns-a- for shop. shop must be kept.
 func TestManualRecordsAreKeptWithoutAnOldOwnershipRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}."})

@@ -30,6 +30,8 @@ func TestMetricsAreDocumented(t *testing.T) {
 	}
 	s.views[0].Rules = []policy.Rule{{Action: policy.Keep}}
 	r := start(t, s)
+
+	// A metric is only gathered once it has a value. So cause changes, a refused record, a blocked deletion, a failure and requests.
 	www := eps{a("www.example.org", "192.0.2.1"), a("w2.example.org", "192.0.2.1")}
 	for range 3 { // the third time counts as a repeated change
 		r.apply(t, plan.Changes{Create: www})

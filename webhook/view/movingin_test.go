@@ -13,18 +13,22 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// movedFrom returns an external-dns that manages addresses and CNAMEs with a --txt-prefix.
-func movedFrom(t *testing.T, prefix string) *externalDNS {
+// migratedWithTXTPrefix returns an external-dns that manages addresses and CNAMEs with a --txt-prefix.
+func migratedWithTXTPrefix(t *testing.T, prefix string) *externalDNS {
 	dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: prefix})
 	dns.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
 	return dns
 }
 
+const withoutTXTPrefix = ""
+
 const ownedByMe = "heritage=external-dns,external-dns/owner=me"
 
+// The filter only includes dev.example.org. That name is created and updated, although its ownership record a-dev.example.org is outside
+// the filter. Other names are neither created nor deleted, even if they have our owner ID.
 func TestNamesOutsideTheDomainFilterAreNotTouched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dns := movedFrom(t, "")
+		dns := migratedWithTXTPrefix(t, withoutTXTPrefix)
 		dns.putManually("other.example.org", "A", "10.0.0.9")
 		dns.putManually("a-other.example.org", "TXT", ownedByMe)
 		dns.restartWebhook(t, func(c *view.Config) { c.Views[0].Names = endpoint.NewDomainFilter([]string{"dev.example.org"}) })
@@ -33,7 +37,7 @@ func TestNamesOutsideTheDomainFilterAreNotTouched(t *testing.T) {
 			dns.synchronizeFor(t, 2*time.Hour, 10*time.Minute)
 			dns.wantRecord(t, "its ownership record is outside the filter", "dev.example.org", "A", address)
 		}
-		dns.restartWebhook(t, nil)
+		dns.restartWebhook(t, nil) // without the filter
 		dns.wantRecord(t, "it has our owner ID", "other.example.org", "A", "10.0.0.9")
 		dns.wantNoRecord(t, "it is requested, but outside the filter", "www.example.org", "A")
 	})
@@ -43,7 +47,7 @@ func TestNamesOutsideTheDomainFilterAreNotTouched(t *testing.T) {
 func TestTheZonesOwnNameFollowsWithAnOldOwnershipRecord(t *testing.T) {
 	for _, prefix := range []string{"", "k8s."} {
 		synctest.Test(t, func(t *testing.T) {
-			dns := movedFrom(t, prefix)
+			dns := migratedWithTXTPrefix(t, prefix)
 			dns.putManually("example.org", "A", "10.0.0.1")
 			dns.putManually(prefix+"example.org", "TXT", ownedByMe)
 			for _, addresses := range [][]string{{"10.0.0.2"}, nil, {"10.0.0.3"}} {
@@ -70,7 +74,7 @@ func shopAt(team, target string) object {
 func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shop = "shop.example.org"
-		dns := movedFrom(t, "")
+		dns := migratedWithTXTPrefix(t, withoutTXTPrefix)
 		rival := shopAt("a", "a.example.net")
 		for _, step := range []struct {
 			objects []object
@@ -89,10 +93,12 @@ func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 	})
 }
 
+// A RouteGroup, which the webhook only knows from the label of its endpoint, has the name first. It keeps the name while its target
+// changes, although the target of a rival sorts first.
 func TestANameStaysWithAnObjectThatTheWebhookDoesNotRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shop = "shop.example.org"
-		dns := movedFrom(t, "")
+		dns := migratedWithTXTPrefix(t, withoutTXTPrefix)
 		for i, target := range []string{"m.example.net", "y.example.net", "z.example.net"} {
 			o := shopAt("a", "a.example.net")
 			if i == 0 { // no rival yet, so that the RouteGroup gets the name
@@ -106,6 +112,7 @@ func TestANameStaysWithAnObjectThatTheWebhookDoesNotRead(t *testing.T) {
 	})
 }
 
+// The OwnershipTTL of a backend applies only to ownership records. Other records keep their TTL.
 func TestOwnershipRecordsHaveTheTTLThatTheFormerProviderExpects(t *testing.T) {
 	s := hub()
 	s.limits = memory.Everything()
@@ -115,14 +122,17 @@ func TestOwnershipRecordsHaveTheTTLThatTheFormerProviderExpects(t *testing.T) {
 	check(t, "records", lines(r.records(t)), "a-www.example.org TXT 5m0s "+ownedByMe, "www.example.org A 1m0s 10.0.0.1")
 }
 
+// The object z has the name. It keeps the name if its target changes in the same synchronization in which the rival a appears.
 func TestACNAMEFollowsItsObjectAmongSeveralOfAnUnwatchedKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shop = "shop.example.org"
-		of := func(name, target string) *endpoint.Endpoint {
+		cnameOf := func(name, target string) *endpoint.Endpoint {
 			return endpoint.NewEndpoint(shop, "CNAME", target).WithLabel(endpoint.ResourceLabelKey, "host/a/"+name)
 		}
-		dns := movedFrom(t, "")
-		for _, all := range []eps{{of("z", "m.example.net")}, {of("z", "n.example.net"), of("a", "a.example.net")}} {
+		dns := migratedWithTXTPrefix(t, withoutTXTPrefix)
+		alone := eps{cnameOf("z", "m.example.net")}
+		withRival := eps{cnameOf("z", "n.example.net"), cnameOf("a", "a.example.net")}
+		for _, all := range []eps{alone, withRival} {
 			want := all[0].Targets[0]
 			dns.ofOtherKinds = all
 			dns.synchronizeFor(t, 10*time.Minute, time.Minute)

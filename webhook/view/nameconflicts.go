@@ -23,18 +23,18 @@ func (requested requestedRecords) has(v *zones.View, name, typ string) bool {
 	return requested()[deletion.Key{View: v.Name, Name: name, Type: typ}]
 }
 
-// requestedIn returns all requested records: the endpoints in the slice in, and the records that were accepted or refused in earlier parts
-// of the request.
-func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) requestedRecords {
+// requestedIn returns all requested records. A large request is decided in parts: part has the endpoints of the current one, and accepted
+// and refused are the records of the earlier ones.
+func (p *Provider) requestedIn(part []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) requestedRecords {
 	return sync.OnceValue(func() map[deletion.Key]bool {
-		records := make(map[deletion.Key]bool, len(in)+len(accepted))
+		records := make(map[deletion.Key]bool, len(part)+len(accepted))
 		for _, key := range accepted {
 			records[deletion.Key{View: key.View, Name: key.Name, Type: key.Type}] = true
 		}
 		for _, r := range refused {
 			records[deletion.Key{View: r.view.Name, Name: r.key.Name, Type: r.key.Type}] = true
 		}
-		for _, e := range in {
+		for _, e := range part {
 			v, _, ok := p.views.ViewOf(e.SetIdentifier)
 			ascii, _ := idn.ASCII(e.DNSName)
 			if name, err := backend.Name(ascii); ok && err == nil {
@@ -61,7 +61,7 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 			return errReserved
 		}
 	}
-	if strings.HasSuffix(r.SetID, besideSuffix) {
+	if strings.HasSuffix(r.SetID, besideSuffix) { // the webhook adds this suffix itself, and removes it before it writes
 		return errReservedSetID
 	}
 	if isNewBesideCNAME(v, r, snapshot, requested) {
@@ -76,8 +76,10 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 // checkOwnershipName returns an error if r has the name that the ownership record of another record needs. The owner of r could otherwise
 // prevent that the other record is published.
 //
-// A name such as _owner-a.www.example.org is always reserved. A name such as a-www.example.org can be that of a host, too, so it is only
-// refused for a new CNAME or TXT record, and only if the A record of www.example.org exists or is requested.
+// Depending on external-dns's --txt-prefix, the ownership record for the A record of www.example.org has one of two kinds of names:
+//   - _owner-a.www.example.org cannot be the name of a host, so it is always reserved.
+//   - a-www.example.org can be the name of a host. It is only refused for a new CNAME or TXT record, and only if the A record of
+//     www.example.org exists or is requested.
 func (p *Provider) checkOwnershipName(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
 	isAlwaysReserved := p.config.Registry.HasUnderscoreNames()
 	collidesWithTXT := r.Type == endpoint.RecordTypeCNAME || r.Type == endpoint.RecordTypeTXT
@@ -112,12 +114,15 @@ func isNewBesideCNAME(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot,
 }
 
 // checkTypeChange returns an error if a name changes between A, AAAA and CNAME, and external-dns would delete the old record without
-// creating the new record r. It creates no CNAME beside other records, and nothing beside or in place of an address that it does not own.
+// creating the new record r, which would leave the name without an address. external-dns does not create r in two cases:
+//   - The name has a foreign address or CNAME, which is one that external-dns does not own.
+//   - r is a CNAME, and the name has other records, such as MX.
 func (p *Provider) checkTypeChange(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
 	if !zones.IsAddressOrCNAME(r.Type) || !snapshot.MayHaveOtherAddressType(r.Name, r.Type) {
 		return nil
 	}
-	// If r's type exists, r is usually just an update. The exception is a change from our A to an AAAA of another program, or vice versa.
+	// If r's type exists, r is usually just an update. The exception: the name has our A and a foreign AAAA record, and the object changes to
+	// IPv6 (or vice versa). external-dns would then delete the A record, but could not update the AAAA record.
 	typeExists := snapshot.Has(v, r.Name, r.Type)
 	if typeExists && !p.isForeignBesideOtherFamily(v, r.Key, snapshot) {
 		return nil
@@ -188,7 +193,8 @@ func isPlannedWith(existing *backend.RRset, requested backend.Key) bool {
 
 // lacksOwnershipRecord reports whether external-dns writes ownership records, and a record has none.
 func (p *Provider) lacksOwnershipRecord(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
-	return p.config.Registry.Written() && snapshot.OwnershipRecord(v, k) == nil
+	writesOwnershipRecords := p.config.Registry.Written()
+	return writesOwnershipRecords && snapshot.OwnershipRecord(v, k) == nil
 }
 
 // mustBeAlone reports whether r is a CNAME that allows no other record at its name.
@@ -202,9 +208,10 @@ func (p *Provider) isForeignBesideOtherFamily(v *zones.View, k backend.Key, snap
 	if !hasBothFamilies || !p.lacksOwnershipRecord(v, k, snapshot) {
 		return false
 	}
-	for content, existing := range snapshot.RRsets(v, k.Name) {
+	for zoneContent, existing := range snapshot.RRsets(v, k.Name) {
 		if existing.Key == k {
-			return content.LostLabels[k] == nil // a record whose ownership record was deleted stays owned
+			hasLostOwnershipRecord := zoneContent.LostLabels[k] != nil
+			return !hasLostOwnershipRecord // a record whose ownership record was deleted stays owned
 		}
 	}
 	return false

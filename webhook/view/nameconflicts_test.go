@@ -35,8 +35,10 @@ func withOwnershipNames(t *testing.T, names ownership.Config) *externalDNS {
 	return dns
 }
 
+// Team B must not block team A's host by requesting a name that is needed for its ownership record, or for sharing it. A's host is always
+// published, whether it existed before or not.
 func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
-	later := host("a", "A", "later.example.org", "192.0.2.1")
+	plainHost := host("a", "A", "later.example.org", "192.0.2.1")
 	wild := host("a", "A", "*.apps.example.org", "192.0.2.1")
 	template := ownership.Config{TXTPrefix: "_owner-%{record_type}."}
 	for _, c := range []struct {
@@ -44,118 +46,118 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 		names   ownership.Config
 		teamB   object
 		teamA   object
-		refused bool
+		refused bool // B's record is not published
 	}{
 		{
 			name:    "an alias",
 			names:   template,
 			teamB:   host("b", "CNAME", "_owner-a.later.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "another case",
 			names:   template,
 			teamB:   host("b", "CNAME", "_Owner-A.Later.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "a TXT record",
 			names:   template,
 			teamB:   host("b", "TXT", "_owner-a.later.example.org", "b"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "forged owner",
 			names:   template,
 			teamB:   host("b", "TXT", "_owner-a.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "an address, which may become an alias",
 			names:   template,
 			teamB:   host("b", "A", "_owner-a.later.example.org", "192.0.2.2"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "a name with an underscore",
 			names:   template,
 			teamB:   host("b", "CNAME", "_owner.later.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: false,
 		},
 		{
 			name:    "a fixed prefix",
 			names:   ownership.Config{TXTPrefix: "_owner."},
 			teamB:   host("b", "CNAME", "_owner.a-later.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "a prefix of host names",
 			names:   ownership.Config{TXTPrefix: "dns."},
 			teamB:   host("b", "CNAME", "dns.a-later.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "a suffix",
 			names:   ownership.Config{TXTSuffix: "-owner"},
 			teamB:   host("b", "CNAME", "a-later-owner.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "an alias without a prefix",
 			names:   ownership.Config{},
 			teamB:   host("b", "CNAME", "a-later.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "a TXT record without a prefix",
 			names:   ownership.Config{},
 			teamB:   host("b", "TXT", "a-later.example.org", "b"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "an address without a prefix",
 			names:   ownership.Config{},
 			teamB:   host("b", "A", "a-later.example.org", "192.0.2.2"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: false,
 		},
 		{
 			name:    "no host needs the name",
 			names:   ownership.Config{},
 			teamB:   host("b", "CNAME", "a-team.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: false,
 		},
 		{
 			name:    "the TXT record of a shared name",
 			names:   template,
 			teamB:   host("b", "TXT", "_shared.later.example.org", "b"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "a forged owner for the TXT record of a shared name",
 			names:   ownership.Config{},
 			teamB:   host("b", "TXT", "txt-_shared.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
 			name:    "an address at _shared",
 			names:   template,
 			teamB:   host("b", "A", "_Shared.later.example.org", "192.0.2.2"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
@@ -169,7 +171,7 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 			name:    "the name of the heartbeats",
 			names:   template,
 			teamB:   host("b", "CNAME", "_clusters.example.org", "b.example.net"),
-			teamA:   later,
+			teamA:   plainHost,
 			refused: true,
 		},
 		{
@@ -216,12 +218,13 @@ func TestExistingRecordsWithReservedNamesAreUpdated(t *testing.T) {
 		dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", TXTPrefix: prefix, ManagedDNSRecordTypes: []string{"A", "CNAME"}})
 		dns.setObjects([]object{host("b", "CNAME", name, "b.example.net")})
 		dns.synchronize(t)
+		// Only now does the webhook learn the names of ownership records.
 		dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: prefix})
 		dns.configure(t, one())
 		dns.setObjects([]object{host("b", "CNAME", name, "new.example.net"), host("a", "A", "later.example.org", "192.0.2.1")})
 		dns.synchronize(t)
 		want := name + " CNAME 5m0s new.example.net"
-		if prefix != "" {
+		if prefix != "" { // no host name has an underscore, so the record is not updated
 			want = name + " CNAME 5m0s b.example.net"
 		}
 		if got := lines(dns.rig.records(t)); !strings.Contains(got, want) {

@@ -166,11 +166,12 @@ type Change struct {
 // knowledge is the information from which the states of names follow, at one moment. Its maps have decisionLog.hostHash as their key.
 type knowledge struct {
 	*Provider
-	reasons
-	mismatches map[uint64]string           // why external-dns does not update a name
-	verdicts   map[uint64]deletion.Verdict // the pending deletion of each name; an address or CNAME takes precedence over other types
-	snapshot   *zones.Snapshot             // nil before the first list
-	facts      claim.Facts                 // the objects that request names; nil if the webhook does not watch them
+	reasons // the last decisions of the rules, the refusals, and the failed changes
+
+	whyNotUpdated map[uint64]string           // why external-dns does not update a name that it does not own
+	verdicts      map[uint64]deletion.Verdict // the pending deletion of each name; an address or CNAME takes precedence over other types
+	snapshot      *zones.Snapshot             // nil before the first list
+	facts         claim.Facts                 // the objects that request names; nil if the webhook does not watch them
 
 	publishedObjects claim.Facts         // the objects in external-dns's last complete synchronization
 	outdatedHosts    map[string]bool     // host names whose last change external-dns has not read yet
@@ -195,7 +196,7 @@ func (p *Provider) knowledge() knowledge {
 	}
 
 	p.ownershipMismatches.mu.Lock()
-	k.mismatches = p.ownershipMismatches.reported
+	k.whyNotUpdated = p.ownershipMismatches.reported
 	k.differingHosts = maps.Clone(p.ownershipMismatches.differing)
 	p.ownershipMismatches.mu.Unlock()
 	k.publishedObjects, k.outdatedHosts = p.progress.lastComplete(time.Now())
@@ -204,6 +205,15 @@ func (p *Provider) knowledge() knowledge {
 	}
 	return k
 }
+
+// hasSynchronized reports whether external-dns has synchronized since the webhook started.
+func (k *knowledge) hasSynchronized() bool { return k.decisions != nil }
+
+// runsOnCopies reports whether a command such as plan runs the webhook on copied zones, with one external-dns that it controls itself.
+func (k *knowledge) runsOnCopies() bool { return k.config.Thorough }
+
+// isOtherOwnerID reports whether an owner ID differs from that of this cluster's external-dns.
+func (k *knowledge) isOtherOwnerID(id string) bool { return k.config.Registry.Doubts(id) }
 
 // Explain returns the state of a host name in each view that has a zone for it.
 func (p *Provider) Explain(host string) []Name {
@@ -266,7 +276,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
 	n.DeletionBlocked = n.State == Failed && k.verdicts[k.decisionLog.hostHash(v.Name, host)].Action == deletion.Block
-	if d, decided := k.decision(v, host); decided {
+	if d, decided := k.decisionForHost(v, host); decided {
 		n.setDecision(d)
 	}
 	for _, c := range claims {
@@ -286,10 +296,11 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	}
 
 	isShared := len(n.Parts) > 0
-	hasOtherOwner := n.Owner != "" && k.config.Registry.Doubts(n.Owner)
+	hasOtherOwner := n.Owner != "" && k.isOtherOwnerID(n.Owner)
 	if n.State == Published && hasOtherOwner && !isShared {
 		n.addTakeoverAdvice()
 	}
+	// A name is contested if another cluster has it, too. Clip keeps append from writing into the warnings of the decision.
 	if why := k.result.Load().contested[hostKey{v.Name, host}]; why != "" {
 		n.Doubts = append(slices.Clip(n.Doubts), why)
 	}
@@ -303,7 +314,7 @@ func (n *Name) setDecision(d decision) {
 	if d.rule >= 0 { // negative values stand for decisions that no rule has made
 		n.Rule = d.rule + 1
 	}
-	n.Doubts = d.doubts
+	n.Doubts = d.ignoredSettings
 	n.Denied = d.denied
 	n.Dropped = d.dropped
 }
@@ -316,8 +327,8 @@ func (n *Name) addTakeoverAdvice() {
 		"If that no longer runs, use `spokedns takeover --from-owner=" + shell.Quote(n.Owner) + "`"
 }
 
-// decision returns the last decision about a name. If two external-dns instances share the webhook, the other one may have requested the
-// name.
+// decision returns the last decision about a name. If two external-dns instances share the webhook, they take turns, so the names of the
+// other instance are in previousDecisions.
 func (r *reasons) decision(key uint64) (d decision, decided bool) {
 	d, decided = r.decisions[key]
 	if !decided {
@@ -326,11 +337,12 @@ func (r *reasons) decision(key uint64) (d decision, decided bool) {
 	return d, decided
 }
 
-// why returns the reason for a change.
-func (k *knowledge) why(x *entry) string {
+// reasonForChange returns the reason for a change.
+func (k *knowledge) reasonForChange(x *entry) string {
 	key := k.decisionLog.hostHash(x.view.Name, x.unit)
-	if r, isPending := k.verdicts[key]; isPending && x.new == nil {
-		return r.Reason
+	isDeletion := x.new == nil
+	if verdict, isPending := k.verdicts[key]; isPending && isDeletion {
+		return verdict.Reason
 	}
 	if d, decided := k.reasons.decision(key); decided {
 		return d.outcome
@@ -338,7 +350,8 @@ func (k *knowledge) why(x *entry) string {
 	return "no object requests it any more"
 }
 
-func (k *knowledge) decision(v *zones.View, host string) (d decision, decided bool) {
+// decisionForHost is reasons.decision for a caller that does not have the hash of the name.
+func (k *knowledge) decisionForHost(v *zones.View, host string) (d decision, decided bool) {
 	return k.reasons.decision(k.decisionLog.hostHash(v.Name, host))
 }
 
@@ -359,7 +372,7 @@ func (k *knowledge) claims(host string) []*claim.Claim {
 
 // state returns the state of a name, and why. exists reports whether it has records.
 func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State, why string) {
-	s, why = k.stateByLastSynchronization(at, host, exists)
+	s, why = k.stateWithOutages(at, host, exists)
 	// A name does not wait for its publication if the next synchronization is going to exclude it.
 	if s == Waiting && k.isExcluded(at.View, host) {
 		if !k.hasOwnRecord(at.View, host) {
@@ -373,11 +386,11 @@ func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State,
 	return s, why
 }
 
-// stateByLastSynchronization is like state, but does not anticipate what the rules decide next.
-func (k *knowledge) stateByLastSynchronization(at zones.ViewZone, host string, exists bool) (s State, why string) {
-	s, why = k.stateByRules(at.View, host, exists)
+// stateWithOutages returns the state after the last synchronization, corrected for a zone that cannot be read now.
+func (k *knowledge) stateWithOutages(at zones.ViewZone, host string, exists bool) (s State, why string) {
+	s, why = k.stateWithoutOutages(at.View, host, exists)
 	if s != Waiting && s != Unasked && s != Published {
-		return s, why
+		return s, why // the other states have a cause of their own
 	}
 	outage, cause := k.zones.Trouble(at) // outage is a text such as "unreachable since …"
 	if outage == "" {
@@ -390,10 +403,11 @@ func (k *knowledge) stateByLastSynchronization(at zones.ViewZone, host string, e
 	return Waiting, problem
 }
 
-// stateByRules is like state, but ignores unreachable DNS servers.
-func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s State, why string) {
+// stateWithoutOutages returns the state after the last synchronization. A waiting zone, a failed change, a pending deletion and a changed
+// object take precedence over what the rules have decided.
+func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool) (s State, why string) {
 	if zoning := k.zones.Zoning(); hasUnusedZones(zoning) {
-		if zone, serves := zoning.ZoneOf(v, host); !serves {
+		if zone, isInUse := zoning.ZoneOf(v, host); !isInUse {
 			return Waiting, "zone " + zone + " waits: " + zoning.Of[v.In(zone)].Waits
 		}
 	}
@@ -401,8 +415,9 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 	changed := k.hasChangedObjects(host)
 	key := k.decisionLog.hostHash(v.Name, host)
 	verdict, hasVerdict := k.verdicts[key]
+	// The verdict is not shown if the records are gone, or if the next synchronization may request them again.
 	isDeletionPending := hasVerdict && exists && !changed && !k.otherMayRequest(verdict)
-	isKeptOnPurpose := isDeletionPending && verdict.Action != deletion.Delete
+	isKeptOnPurpose := isDeletionPending && verdict.Action != deletion.Delete // this explains more than an earlier failure
 	switch {
 	case k.failedChanges[key] != "" && !isKeptOnPurpose:
 		return Failed, k.failedChanges[key]
@@ -416,15 +431,17 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 
 // hasChangedObjects reports whether an object that requests a host has changed since the last synchronization.
 func (k *knowledge) hasChangedObjects(host string) bool {
-	if k.decisions == nil || k.config.Thorough {
+	if !k.hasSynchronized() || k.runsOnCopies() {
 		return false
 	}
 	return k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts)
 }
 
 // otherMayRequest reports whether another external-dns that shares the webhook may still request a record whose deletion is pending.
+// That is so if this external-dns does not select the object, and the other one may not have synchronized since. No other instance is
+// expected while the zones are being emptied for the removal of the cluster, or in a run on copies.
 func (k *knowledge) otherMayRequest(v deletion.Verdict) bool {
-	return v.Cause == retention.NotSelected && v.IsRecent() && !k.config.rails().EmptiesZones() && !k.config.Thorough
+	return v.Cause == retention.NotSelected && v.IsRecent() && !k.config.rails().EmptiesZones() && !k.runsOnCopies()
 }
 
 // stateByDecision returns the state that follows from the last decision about a name. key is its decisionLog.hostHash.
@@ -441,9 +458,9 @@ func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exis
 		return Refused, k.refusals[key]
 	case d.action == policy.Drop:
 		return Dropped, d.detail
-	case k.mismatches[key] != "":
-		return LeftAlone, k.mismatches[key]
-	case exists && k.differingHosts[key].requested != nil:
+	case k.whyNotUpdated[key] != "":
+		return LeftAlone, k.whyNotUpdated[key]
+	case exists && k.differingHosts[key].requested != nil: // external-dns has not tried to write some requested records
 		return Waiting, "external-dns has not updated its records yet. If it does not, check its --policy: create-only never updates"
 	case exists:
 		return Published, d.detail
@@ -457,7 +474,8 @@ func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d decision) 
 	case within(host, k.filteredZones):
 		return Waiting, restartAdvice(k.filteredZones)
 	case d.action == policy.Keep && d.detail == "" && !k.wasInLastResponse(v, host):
-		return k.stateOfUnrequested(v, host) // the decision is from an earlier synchronization
+		// A plain Keep passes the requested records on. The last response had none, so the decision is from an earlier synchronization.
+		return k.stateOfUnrequested(v, host)
 	case !k.wasInLastResponse(v, host):
 		return Dropped, cmp.Or(d.detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
 	}
@@ -468,17 +486,21 @@ func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d decision) 
 // stateOf returns the state of a name whose deletion is pending.
 func stateOf(v deletion.Verdict) State {
 	switch {
-	case v.Action == deletion.Block:
+	case v.Action == deletion.Block: // by the deletion limit
 		return Failed
-	case v.Action == deletion.Delete && v.IsReplaced && !v.IsIgnored:
+	case v.Action == deletion.Delete && v.IsReplaced && !v.IsIgnored: // another record takes its place, and external-dns has not skipped that
 		return Waiting
 	case v.Action == deletion.Delete:
 		return Leaving
-	case v.Cause == retention.ObjectIncomplete || v.Cause == retention.Held:
+	}
+
+	// The records are kept for now, and the state shows why.
+	switch v.Cause {
+	case retention.ObjectIncomplete, retention.Held:
 		return Held
-	case v.Cause == retention.ReplacementRefused:
+	case retention.ReplacementRefused:
 		return Refused
-	case v.Cause == retention.OtherPublisher:
+	case retention.OtherPublisher:
 		return LeftAlone
 	}
 	return Leaving
@@ -486,7 +508,7 @@ func stateOf(v deletion.Verdict) State {
 
 // stateOfUnrequested returns the state of a name that external-dns did not request in its last synchronization.
 func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why string) {
-	if k.decisions == nil {
+	if !k.hasSynchronized() {
 		return Waiting, "external-dns has not synchronized since the webhook started. If this stays, check external-dns's log"
 	}
 	existing := k.existingRecords(v, host)
@@ -499,7 +521,7 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 		return k.stateOfMissing(v, host)
 	case owner == "":
 		return Foreign, "the record has no ownership record, and external-dns does not request the name, so it is not changed"
-	case k.config.Registry.Doubts(owner):
+	case k.isOtherOwnerID(owner):
 		return Foreign, "external-dns does not own it: its owner ID is " + owner
 	}
 	return Leaving, k.findingFor(v, host).Reason
@@ -522,9 +544,11 @@ func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why str
 func (k *knowledge) findingFor(v *zones.View, host string) retention.Finding {
 	record := &retention.Record{View: v.Name, Name: host}
 	if len(k.decisions) == 0 && k.config.rails().EmptiesZones() {
-		record.Filter = retention.EmptyLabelFilter
+		record.Filter = retention.EmptyLabelFilter // external-dns requests nothing on purpose, before the cluster is removed
 	}
-	return k.config.Policy.InParts(policy.Facts{Claims: k.facts}).Review(record, nil)
+	rules := k.config.Policy.InParts(policy.Facts{Claims: k.facts})
+	var noEndpoints []*endpoint.Endpoint
+	return rules.Review(record, noEndpoints)
 }
 
 // lacksAddress reports whether an object requests the host without having an address for it.

@@ -17,7 +17,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// otherClusters checks requested records against the names of other clusters, in one Adjust or Apply.
+// otherClusters checks requested records against the names of other clusters, in one Adjust or Apply. The holders of a name are the
+// clusters that have it according to the ownership records, including this cluster.
 type otherClusters struct {
 	*Provider
 	snapshot *zones.Snapshot
@@ -31,7 +32,8 @@ type otherClusters struct {
 
 // otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
 func (p *Provider) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
-	if !p.config.Registry.Written() || !p.knowsOwnID() {
+	hasOwnershipRecords := p.config.Registry.Written()
+	if !hasOwnershipRecords || !p.knowsOwnID() {
 		return nil
 	}
 	if !p.hasSeenOtherOwners.Load() && !snapshot.HasOtherOwners() {
@@ -55,14 +57,14 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 		return nil
 	}
 	switch result {
-	case exclusive.Refused:
+	case exclusive.Refused: // another cluster has the name, and this one does not publish it in the view yet
 		o.noteOccupied(holders)
 		return errOfAnotherCluster(rival)
 	case exclusive.Contested: // both clusters already publish the name
 		o.noteContested(record, object, rival)
 		return nil
 	default:
-		return o.checkKnown(record.Name, holders)
+		return o.checkOwnerIsReadable(record.Name, holders)
 	}
 }
 
@@ -80,15 +82,16 @@ func (p *Provider) refuseNamesOfOthers(entries []*entry, snapshot *zones.Snapsho
 	}
 }
 
-// checkCreation returns an error for the creation of a name that belongs to another cluster. The listing can be newer than that of the
-// Adjust, and the owner ID of external-dns is certain now.
+// checkCreation returns an error for the creation of a name that belongs to another cluster. It repeats the check of Adjust during
+// Apply, because the listing can be newer, and the owner ID of external-dns is certain now.
 func (o *otherClusters) checkCreation(x *entry) error {
-	record := exclusive.Record{Key: x.key, View: x.view.Name, IsShared: o.sharePolicies(x.view)[x.unit].Share}
+	host := x.unit
+	record := exclusive.Record{Key: x.key, View: x.view.Name, IsShared: o.sharePolicies(x.view)[host].Share}
 	holders := o.holdersFor(record, x.namespace)
 	if result, rival := exclusive.Decide(record, holders); result == exclusive.Refused || result == exclusive.Occupied {
 		return errOfAnotherCluster(rival)
 	}
-	return o.checkKnown(record.Name, holders)
+	return o.checkOwnerIsReadable(record.Name, holders)
 }
 
 func errOfAnotherCluster(rival exclusive.Holder) error {
@@ -110,7 +113,8 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 			return false
 		}
 		rules := o.config.Policy.InParts(policy.Facts{NamespaceLabels: o.config.NamespaceLabels})
-		return rules.Grants(namespace, record.Name, h.Namespace, h.Name)
+		mayPublishBeside := rules.Grants(namespace, record.Name, h.Namespace, h.Name)
+		return mayPublishBeside
 	})
 }
 
@@ -124,8 +128,8 @@ func (o *otherClusters) holdersOf(host string) (holders []exclusive.Holder) {
 	return holders
 }
 
-// checkKnown returns an error if no cluster seems to have a name, but a zone that could show its owner cannot be read.
-func (o *otherClusters) checkKnown(host string, holders []exclusive.Holder) error {
+// checkOwnerIsReadable returns an error if no cluster seems to have a name, but a zone that could show its owner cannot be read.
+func (o *otherClusters) checkOwnerIsReadable(host string, holders []exclusive.Holder) error {
 	if len(holders) > 0 {
 		return nil
 	}
@@ -153,8 +157,9 @@ func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 	defer o.mu.Unlock()
 	for _, h := range holders {
 		v := o.views.ByName[h.View]
-		o.occupied[rrsetKey{v, backend.Key{Name: h.Text, Type: endpoint.RecordTypeTXT}}] = true
-		if h.Type != "" {
+		ownershipRecord := backend.Key{Name: h.Text, Type: endpoint.RecordTypeTXT}
+		o.occupied[rrsetKey{v, ownershipRecord}] = true
+		if h.Type != "" { // the holder of a shared name has no type
 			o.occupied[rrsetKey{v, backend.Key{Name: strings.Clone(h.Name), Type: h.Type}}] = true
 		}
 	}
@@ -163,7 +168,7 @@ func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 func (o *otherClusters) noteContested(record exclusive.Record, object string, rival exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	host := strings.Clone(record.Name)
+	host := strings.Clone(record.Name) // so that the whole request does not stay in memory
 	why := fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
 	o.contested[hostKey{record.View, host}] = why
 	o.notices = appendNotice(o.notices, object, record.View, host, Foreign, why)

@@ -142,25 +142,29 @@ func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 	r := start(t, one())
 	published := func(name, object string) eps { // as external-dns creates and deletes it
 		record := a(name, "192.0.2.1")
-		text := owner("spoke-1", "a", name)
+		ownershipRecord := owner("spoke-1", "a", name)
 		record.Labels = endpoint.Labels{"owner": "spoke-1", "resource": object}
-		return eps{record, text}
+		return eps{record, ownershipRecord}
 	}
 
 	theirs := published("b.example.org", "ingress/team-b/b")
 	ours := published("a.example.org", "ingress/team-a/a")
-	put := func() {
+	otherInstancePublishes := func() {
 		for _, e := range theirs {
 			key := backend.Key{Name: e.DNSName, Type: e.RecordType}
 			r.backends[0].Put("example.org", backend.RRset{Key: key, TTL: 5 * time.Minute, Values: []string{backend.Text(e.Targets[0])}})
 		}
 	}
 
-	put()
+	// Each synchronization consists of records, adjust and apply. The first deletion of their name is allowed, because it may be one of ours
+	// whose object was deleted before the webhook started.
+	otherInstancePublishes()
 	r.records(t)
 	r.adjust(t)
-	r.apply(t, plan.Changes{Delete: theirs}) // its object may have been deleted before the webhook started
-	put()
+	r.apply(t, plan.Changes{Delete: theirs})
+
+	// The name comes back, so it is kept from now on. Only the two changes of our record and its ownership record are made.
+	otherInstancePublishes()
 	for range 3 {
 		r.records(t)
 		r.adjust(t, a("a.example.org", "192.0.2.1"))

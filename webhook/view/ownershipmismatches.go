@@ -23,6 +23,9 @@ import (
 
 // ownershipMismatches finds names whose records differ from what external-dns requests, and that it does not update because it does not own
 // them. external-dns does not report them.
+//
+// Each Adjust finds the differences, one for each requested record. Apply forgets those that external-dns tries to correct. If the next
+// Adjust finds one of the others again, external-dns has ignored it, and its name is reported. The maps use difference.hostHash as keys.
 type ownershipMismatches struct {
 	seed maphash.Seed
 
@@ -41,11 +44,11 @@ const (
 	comparisonInterval = 10 * time.Second // time between two comparisons if there are more than manyRecords
 )
 
-// comparisonDue reports whether the existing records should be compared with the requested records now. names is their number.
-func (o *ownershipMismatches) comparisonDue(names int, now time.Time) bool {
+// comparisonDue reports whether the existing records should be compared with the requested records now.
+func (o *ownershipMismatches) comparisonDue(requestedCount int, now time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if names > manyRecords && now.Sub(o.lastComparison) < comparisonInterval {
+	if requestedCount > manyRecords && now.Sub(o.lastComparison) < comparisonInterval {
 		return false
 	}
 	o.lastComparison = now
@@ -60,7 +63,7 @@ type difference struct {
 	object   string // the object that requests the name
 
 	requestedType string
-	neighborhood  neighborhood // unobstructed if the requested record replaces the existing one
+	neighborhood  neighborhood // the effect of other programs' records at the name; unobstructed if existing is to be replaced
 }
 
 func (d *difference) hostHash(seed maphash.Seed) uint64 {
@@ -78,10 +81,10 @@ func (d *difference) existingHash(seed maphash.Seed) uint64 {
 }
 
 // findDifferences compares what external-dns requests with the existing records.
-func (a *adjusting) findDifferences(out []*endpoint.Endpoint) ([]difference, error) {
-	found := make([][]difference, parallel.Chunks(len(out)))
-	err := parallel.InChunks(len(out), func(chunk, from, to int) {
-		for _, e := range out[from:to] {
+func (a *adjusting) findDifferences(requested []*endpoint.Endpoint) ([]difference, error) {
+	found := make([][]difference, parallel.Chunks(len(requested)))
+	err := parallel.InChunks(len(requested), func(chunk, from, to int) {
+		for _, e := range requested[from:to] {
 			if d, differs := a.differenceOf(e); differs {
 				found[chunk] = append(found[chunk], d)
 			}
@@ -97,8 +100,8 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 	snapshot := a.snapshot
 	v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	isOfOther := a.others.owns(v, key)
-	if !isOfOther && snapshot.HasValues(v, key, e.Targets) {
+	isOfOtherCluster := a.others.owns(v, key)
+	if !isOfOtherCluster && snapshot.HasValues(v, key, e.Targets) {
 		return d, false // a shortcut for nearly all records, because Published allocates memory
 	}
 	published := snapshot.Published(v.Name, e.DNSName)
@@ -110,7 +113,7 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 	for _, s := range published {
 		switch {
 		case s.SetIdentifier != e.SetIdentifier: // external-dns plans each set identifier separately
-		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets) && !isOfOther:
+		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets) && !isOfOtherCluster:
 			return d, false
 		case replaces(s.RecordType, e.RecordType), replaces(e.RecordType, s.RecordType):
 			d.existing = s
@@ -122,7 +125,8 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 
 	// The requested record replaces nothing, but a record of another program may keep external-dns from creating it.
 	found, foreign := p.neighborhoodOf(v, key, snapshot)
-	if found != obstructed && found != firstAddress {
+	isMissingBesideForeign := found == obstructed || found == firstAddress
+	if !isMissingBesideForeign {
 		return d, false
 	}
 	d.neighborhood = found
@@ -137,67 +141,68 @@ func (o *ownershipMismatches) report(
 ) (notices []Notice) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	repeated, reported := o.storeDifferences(differences)
+	ignored, whyByHost := o.storeDifferences(differences)
 
 	o.replaced = replaced{}
-	counts := map[[2]string]int{}
-	logged := 0
-	for _, d := range repeated {
-		reason, why, labels := d.explain(snapshot, r)
-		counts[[2]string{d.view.Name, reason}]++
-		if labels != nil {
-			o.replaced[hostKey{d.view.Name, d.existing.DNSName}] = labels
+	namesByViewAndReason := map[[2]string]int{}
+	newNames := 0
+	for _, d := range ignored {
+		reason, why, originalLabels := d.explain(snapshot, r)
+		namesByViewAndReason[[2]string{d.view.Name, reason}]++
+		if originalLabels != nil {
+			o.replaced[hostKey{d.view.Name, d.existing.DNSName}] = originalLabels
 		}
 		host := d.hostHash(o.seed)
 		notices = appendNotice(notices, d.object, d.view.Name, d.existing.DNSName, LeftAlone, why)
-		reported[host] = why
+		whyByHost[host] = why
+
 		if wasLogged := o.reported[host] != ""; wasLogged {
 			continue
 		}
-		logged++
-		if logged <= maxLogLines {
+		newNames++
+		if newNames <= maxLogLines {
 			log.WarnContext(ctx, "external-dns does not update this record, because it does not own it: "+why,
 				"view", d.view.Name, "record", d.existing.DNSName+" "+d.existing.RecordType, "values", []string(d.existing.Targets))
 		}
 	}
-	if logged > maxLogLines {
-		log.WarnContext(ctx, "more records that external-dns does not own are outdated than are shown", "names", logged, "shown", maxLogLines)
+	if newNames > maxLogLines {
+		log.WarnContext(ctx, "more records that external-dns does not own are outdated than are shown", "names", newNames, "shown", maxLogLines)
 	}
 
-	o.reported = reported
-	o.notes = mismatchNotes(counts)
-	zones.Replace(m.namesNotOwned, counts)
+	o.reported = whyByHost
+	o.notes = mismatchNotes(namesByViewAndReason)
+	zones.Replace(m.namesNotOwned, namesByViewAndReason)
 	return notices
 }
 
 // storeDifferences replaces o.differing. It returns the first difference of each name that had the same existing record in the last Adjust,
 // and the entries of o.reported for the names that still differ. The caller must hold mu.
-func (o *ownershipMismatches) storeDifferences(differences []difference) (repeated []difference, stillReported map[uint64]string) {
+func (o *ownershipMismatches) storeDifferences(differences []difference) (ignored []difference, stillReported map[uint64]string) {
 	previous := o.differing
 	o.differing = make(map[uint64]mismatch, len(differences))
 	stillReported = make(map[uint64]string, len(o.reported))
 	for _, d := range differences {
 		host := d.hostHash(o.seed)
-		m, isKnownName := o.differing[host]
+		m, hasEarlierDifference := o.differing[host]
 		m.existing = cmp.Or(m.existing, d.existingHash(o.seed))
 		m.requested = append(m.requested, strings.Clone(d.requestedType))
 		o.differing[host] = m
 
-		willBeCreated := d.neighborhood == firstAddress // see separateFromForeign
-		if isKnownName || willBeCreated {
+		willBeCreated := d.neighborhood == firstAddress // separateFromForeign makes external-dns create such an address
+		if hasEarlierDifference || willBeCreated {
 			continue
 		}
 		if previous[host].existing == m.existing {
-			repeated = append(repeated, d)
+			ignored = append(ignored, d)
 		}
 		if why := o.reported[host]; why != "" {
 			stillReported[host] = why
 		}
 	}
-	return repeated, stillReported
+	return ignored, stillReported
 }
 
-// mismatchNotes returns a message for each number of names. The keys of counts are a view and a reason.
+// mismatchNotes returns one message for each view and reason. counts has the number of names for each such pair.
 func mismatchNotes(counts map[[2]string]int) (notes []string) {
 	byViewAndReason := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 	for _, key := range slices.SortedFunc(maps.Keys(counts), byViewAndReason) {
@@ -208,44 +213,57 @@ func mismatchNotes(counts map[[2]string]int) (notes []string) {
 	return notes
 }
 
-// explain returns why a difference lasts: reason is for metrics, why for users. labels is set if a manually replaced record is restored.
-func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (reason, why string, labels endpoint.Labels) {
-	if d.neighborhood != obstructed {
-		text, matches, labels := d.ownershipRecord(snapshot, r)
-		reason, why = mismatchReason(text, matches, labels != nil)
-		return reason, why, labels
+// The values of the label "reason" in the metric of names that external-dns does not own.
+const (
+	mismatchWithoutOwner = "without owner"
+	mismatchOtherOwner   = "another owner or prefix"
+	mismatchReplaced     = "replaced by hand"
+)
+
+// explain returns why a difference lasts: reason is for metrics, why for users. If a user has replaced a record that external-dns can
+// restore, originalLabels are the labels of that record.
+func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (reason, why string, originalLabels endpoint.Labels) {
+	if d.neighborhood == obstructed {
+		reason, why = d.explainObstruction(snapshot)
+		return reason, why, nil
 	}
-	text := snapshot.OwnershipRecord(d.view, backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID})
-	const matches, restored = true, false
-	reason, _ = mismatchReason(text, matches, restored)
+	txt, isForExisting, originalLabels := d.ownershipRecord(snapshot, r)
+	willBeRestored := originalLabels != nil
+	reason, why = mismatchReason(txt, isForExisting, willBeRestored)
+	return reason, why, originalLabels
+}
+
+// explainObstruction is explain for a requested record that is missing, because its name has a record of another type and owner.
+func (d *difference) explainObstruction(snapshot *zones.Snapshot) (reason, why string) {
+	txt := snapshot.OwnershipRecord(d.view, backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID})
 	why = fmt.Sprintf("external-dns creates no %[1]s record beside the %[2]s record, which it does not own. "+
 		"If %[1]s is in its --managed-record-types, delete the %[2]s record or choose another name", d.requestedType, d.existing.RecordType)
-	if text != nil {
-		why = fmt.Sprintf("ownership record %s names owner %q. %s", text.Name, zones.OwnerOf(text), why)
+	if txt == nil {
+		return mismatchWithoutOwner, why
 	}
-	return reason, why, nil
+	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. %s", txt.Name, zones.OwnerOf(txt), why)
 }
 
-// mismatchReason returns why external-dns does not update a name: reason is for metrics, why for users. text is the name's ownership
-// record, and matches reports whether it is for the existing record. restored reports whether external-dns will update the name after all.
-func mismatchReason(text *backend.RRset, matches, restored bool) (reason, why string) {
+// mismatchReason returns why external-dns does not update an existing record: reason is for metrics, why for users. txt is the name's
+// ownership record, or nil. It is either for the existing record, or for one of another type that a user has replaced.
+func mismatchReason(txt *backend.RRset, isForExisting, willBeRestored bool) (reason, why string) {
 	switch {
-	case text == nil:
-		return "without owner", "the record has no ownership record. To let external-dns manage it, run `spokedns takeover`"
-	case restored:
-		return "replaced by hand", fmt.Sprintf("the record was replaced manually; the one with ownership record %s is restored now", text.Name)
-	case !matches:
-		return "replaced by hand", fmt.Sprintf("the record was replaced manually with one of another type (ownership record %s, owner %q). "+
+	case txt == nil:
+		return mismatchWithoutOwner, "the record has no ownership record. To let external-dns manage it, run `spokedns takeover`"
+	case willBeRestored:
+		return mismatchReplaced, fmt.Sprintf("the record was replaced manually; the one with ownership record %s is restored now", txt.Name)
+	case !isForExisting:
+		return mismatchReplaced, fmt.Sprintf("the record was replaced manually with one of another type (ownership record %s, owner %q). "+
 			"If that external-dns still publishes the name, delete the new record, and it restores the original. "+
-			"Otherwise, run `spokedns takeover --from-owner=%s`", text.Name, zones.OwnerOf(text), shell.Quote(zones.OwnerOf(text)))
+			"Otherwise, run `spokedns takeover --from-owner=%s`", txt.Name, zones.OwnerOf(txt), shell.Quote(zones.OwnerOf(txt)))
 	}
-	return "another owner or prefix", fmt.Sprintf("ownership record %s names owner %q. "+
+	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. "+
 		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both. If that is another cluster, "+
 		"choose another name. If it no longer runs, use `spokedns takeover --from-owner=%s`",
-		text.Name, zones.OwnerOf(text), shell.Quote(zones.OwnerOf(text)))
+		txt.Name, zones.OwnerOf(txt), shell.Quote(zones.OwnerOf(txt)))
 }
 
-// forgetRequested removes the records that external-dns requests to write, because it owns them.
+// forgetRequested forgets the differences that the changes of an Apply correct: external-dns only changes records that it owns.
 func (o *ownershipMismatches) forgetRequested(entries []*entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -253,7 +271,7 @@ func (o *ownershipMismatches) forgetRequested(entries []*entry) {
 		if x.view == nil {
 			continue
 		}
-		key := hostKey{x.view.Name, x.unit}
+		key := hostKey{x.view.Name, x.unit} // unit is the host name, also for an ownership record
 		delete(o.replaced, key)
 		if x.new != nil && !x.isOwnership {
 			o.forgetType(key.hash(o.seed), x.key.Type)

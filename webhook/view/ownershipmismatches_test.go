@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// withExistingRecords starts external-dns with a zone that has some records of other programs.
+// withExistingRecords starts external-dns with a zone that has some records of other programs. Its owner ID defaults to "hub".
 func withExistingRecords(t *testing.T, config externaldns.Config, records ...*endpoint.Endpoint) *externalDNS {
 	t.Helper()
 	if config.TXTOwnerID == "" {
@@ -89,7 +89,7 @@ func heritage(owner, resource string) string {
 	return "heritage=external-dns,external-dns/owner=" + owner + ",external-dns/resource=" + resource
 }
 
-// external-dns does not find the ownership records of TXT records by their names.
+// external-dns does not find the ownership records of TXT records by their names. It must still be able to change and delete the records.
 func TestPublishedTXTRecordIsUpdated(t *testing.T) {
 	dns := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
 	dns.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.1 -all"))
@@ -101,6 +101,7 @@ func TestPublishedTXTRecordIsUpdated(t *testing.T) {
 	dns.wantNoRecord(t, "removed", "_owner-txt._spf.example.org", "TXT")
 }
 
+// An ownership value is also found if its TXT record has an unrelated value, which is kept.
 func TestOwnershipRecordWithOtherValues(t *testing.T) {
 	dns := withExistingRecords(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"),
 		record("TXT", "www.example.org", "google-site-verification=abc", heritage("hub", "crd/shop/www")))
@@ -186,6 +187,7 @@ func TestNameRestoredFromBackupIsDeleted(t *testing.T) {
 func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 	dns := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
 		a("nobodys.example.org", "192.0.2.1"),
+		// This ownership record lacks the prefix, so external-dns does not find it. The other two names have none.
 		a("moved.example.org", "192.0.2.1"), record("TXT", "a-moved.example.org", heritage("hub", "crd/shop/moved.example.org")),
 		record("CNAME", "alias.example.org", "elsewhere.example.net"))
 	dns.request(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"),
@@ -211,13 +213,15 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 		t.Errorf("notes: %s", got)
 	}
 
+	// A record without an owner is no problem if it already has the requested value.
 	dns.request(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
 	if got := dns.rig.Notes(); len(got) > 0 {
 		t.Errorf("the notes remain although no record is outdated: %q", got)
 	}
 }
 
-// With very many names, a webhook searches for outdated records only every ten seconds. `spokedns plan` has finished by then.
+// With very many names, a webhook searches for outdated records only every ten seconds. `spokedns plan` has finished by then, so
+// Config.Thorough makes the webhook search in every synchronization.
 func TestThoroughComparesInEveryAdjust(t *testing.T) {
 	s := one()
 	s.change = func(c *view.Config) { c.Thorough = true }
@@ -235,11 +239,12 @@ func TestThoroughComparesInEveryAdjust(t *testing.T) {
 
 // Names with ownership records of another prefix are reported at once, because external-dns would never find them.
 func TestAnotherPrefixIsReported(t *testing.T) {
+	// external-dns writes ownership records without a prefix, but the webhook is configured with one.
 	dns := withExistingRecords(t, externaldns.Config{})
 	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
 	dns.configure(t, one())
 	dns.request(t, a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1"))
-	dns.webhook = view.Switch{}
+	dns.webhook = view.Switch{} // restarts the webhook
 	dns.configure(t, one())
 	if _, err := dns.webhook.Records(t.Context()); err != nil {
 		t.Fatal(err)
@@ -252,6 +257,7 @@ func TestAnotherPrefixIsReported(t *testing.T) {
 		t.Errorf("notes: %q", notes)
 	}
 
+	// The correction: external-dns and the ownership records get the prefix, too.
 	dns.config.TXTPrefix = "_owner-%{record_type}."
 	dns.put("_owner-a.www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
 	dns.put("_owner-a.api.example.org", "TXT", heritage("hub", "crd/shop/api.example.org"))
@@ -276,7 +282,7 @@ func (u *unreadable) List(ctx context.Context, zone string) ([]backend.RRset, er
 	return u.Backend.List(ctx, zone)
 }
 
-// external-dns logs only the status of the response if a server cannot be read.
+// external-dns logs only the status of the response if a server cannot be read, so the notes and the page of zones must show the cause.
 func TestUnreadableServerIsInTheNotes(t *testing.T) {
 	server := &unreadable{err: errors.New("BADSIG")}
 	s := one()
@@ -317,20 +323,20 @@ func TestUnreadableServerIsInTheNotes(t *testing.T) {
 }
 
 // replace manually replaces a record with one of another type.
-func (dns *externalDNS) replace(t *testing.T, name, typ, with, value string) {
+func (dns *externalDNS) replace(t *testing.T, name, oldType, newType, value string) {
 	t.Helper()
 	sets, err := dns.zones["public"].List(t.Context(), "example.org")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range sets {
-		if sets[i].Name == name && sets[i].Type == typ {
+		if sets[i].Name == name && sets[i].Type == oldType {
 			if err := dns.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{Old: &sets[i]}}); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	dns.put(name, with, value)
+	dns.put(name, newType, value)
 }
 
 // A user replaces an address by a CNAME, or a CNAME by an address. That is reported once, and the requested record is restored if the
@@ -348,7 +354,7 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 		dns.replace(t, "alias.example.org", "CNAME", "A", "192.0.2.9")
 		dns.replace(t, "gone.example.org", "A", "CNAME", "elsewhere.example.net")
 		if restarted {
-			dns.webhook = view.Switch{}
+			dns.webhook = view.Switch{} // restarts the webhook
 			dns.configure(t, one())
 		}
 		dns.request(t, host, alias)

@@ -47,8 +47,8 @@ func (x *entry) mayReplaceOwnership(existing *backend.RRset, snapshot *zones.Sna
 	return wasRead || owner == zones.OwnerOf(x.old) || owner == zones.OwnerOf(x.new)
 }
 
-// checkOwnershipRecords returns a function that returns an error for new records with an existing ownership record of another owner:
-// external-dns would not replace the ownership record, and could never change the new records again.
+// checkOwnershipRecords returns a check that rejects the creation of a record if its ownership record already exists with another owner,
+// and no entry updates it. The new record would belong to that owner, so external-dns could never change it again.
 func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 	var updatedOwnership map[rrsetKey]bool // only needed for creations
 	if slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil }) {
@@ -59,13 +59,13 @@ func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 		if !isCreation || x.isOwnership || x.owner == "" {
 			return nil
 		}
-		text := snapshot.OwnershipRecord(x.view, x.key)
-		if text == nil || zones.OwnerOf(text) == x.owner || updatedOwnership[rrsetKey{x.view, text.Key}] {
+		txt := snapshot.OwnershipRecord(x.view, x.key)
+		if txt == nil || zones.OwnerOf(txt) == x.owner || updatedOwnership[rrsetKey{x.view, txt.Key}] {
 			return nil
 		}
 		return fmt.Errorf("ownership record %s already exists and names owner %q. If that instance no longer publishes the name, "+
 			"run `spokedns takeover --from-owner=%s`, or delete the TXT value that begins with heritage=external-dns",
-			text.Name, zones.OwnerOf(text), shell.Quote(zones.OwnerOf(text)))
+			txt.Name, zones.OwnerOf(txt), shell.Quote(zones.OwnerOf(txt)))
 	}
 }
 
@@ -82,10 +82,11 @@ func ownershipUpdatesIn(entries []*entry) map[rrsetKey]bool {
 
 var errOwnerChanged = errors.New("the name had another owner when external-dns read the zone, so it waits for the next synchronization")
 
-// refuseWithoutOwnership refuses new records for which external-dns has seen an ownership record of another owner, which the snapshot no
-// longer has. external-dns creates none in that case, and could never change the records again.
+// refuseWithoutOwnership refuses new records that would end up without an ownership record. That happens if another owner deletes its
+// ownership record between external-dns's listing and this Apply: external-dns assumes that it still exists, and creates none. It could
+// never change the new records again.
 func (p *Provider) refuseWithoutOwnership(entries []*entry, snapshot *zones.Snapshot) {
-	planned := p.plannedWith.Swap(nil)
+	planned := p.plannedWith.Swap(nil) // the listing that external-dns has received
 	if planned == nil || planned.Records == snapshot.Records {
 		return
 	}
@@ -112,8 +113,8 @@ func withoutImpliedOwnership(entries []*entry, registry ownership.Registry, snap
 	for _, x := range entries {
 		record := cmp.Or(x.new, x.old)
 		if record != nil && x.key.Name == x.zone && snapshot.ImpliesOwnership(x.view, record) {
-			text := backend.Key{Name: registry.TextName(x.key.Name, x.key.Type), Type: endpoint.RecordTypeTXT, SetID: x.key.SetID}
-			implied[rrsetKey{x.view, text}] = true
+			txt := backend.Key{Name: registry.TextName(x.key.Name, x.key.Type), Type: endpoint.RecordTypeTXT, SetID: x.key.SetID}
+			implied[rrsetKey{x.view, txt}] = true
 		}
 	}
 	return slices.DeleteFunc(entries, func(x *entry) bool { return isOutside(x) && implied[rrsetKey{x.view, x.key}] })

@@ -16,6 +16,9 @@ import (
 const planDuration = 3 * time.Second
 
 // progress stores which state of the objects external-dns has published.
+//
+// In a synchronization, external-dns calls Records, then Adjust, and then Apply if it has changes. Nothing marks the end. So the objects
+// of an Adjust count as published when its Apply ends, when the next synchronization starts, or after planDuration without an Apply.
 type progress struct {
 	mu            sync.Mutex
 	adjusted      claim.Facts     // the objects in the last Adjust; nil if it is unknown which of its changes were made
@@ -58,7 +61,8 @@ func (p *progress) synchronizationStarted() {
 // It is false while changes are being made, or if it is unknown which changes were made.
 func (p *progress) isOutcomeKnown() bool {
 	hasUnknownChanges := p.adjusted == nil && p.hasChanges
-	return p.applying == 0 && !p.adjustedAt.IsZero() && !hasUnknownChanges
+	hasSeenAdjust := !p.adjustedAt.IsZero()
+	return p.applying == 0 && hasSeenAdjust && !hasUnknownChanges
 }
 
 // noteApply is called at the start of an Apply, and done at its end. failuresKnown reports whether the names of all failed changes are
@@ -123,7 +127,9 @@ func (p *Provider) recordsDrained() error {
 		return errorWithNotes("external-dns has not deleted all its records yet", p.decisionLog.notes())
 	}
 	for _, b := range p.Health().Backends {
-		if b.Broken != "" || b.Waits > 0 {
+		hasUnreadableZone := b.Broken != ""
+		unavailableZones := b.Waits
+		if hasUnreadableZone || unavailableZones > 0 {
 			return fmt.Errorf("external-dns may have records in zones of view %s that cannot be read: %s",
 				b.View, cmp.Or(b.Why, "see /zones"))
 		}
@@ -132,12 +138,12 @@ func (p *Provider) recordsDrained() error {
 }
 
 // objectsDiffer reports whether the objects that request a host name differ in two snapshots. Objects without an address yet are ignored.
-func objectsDiffer(host string, since, now claim.Facts) bool {
-	if since == now || now == nil {
+func objectsDiffer(host string, before, now claim.Facts) bool {
+	if before == now || now == nil {
 		return false
 	}
 	current, requested := addressedObjectsOf(host, now)
-	published, _ := addressedObjectsOf(host, since)
+	published, _ := addressedObjectsOf(host, before)
 	return requested && !slices.Equal(current, published)
 }
 
@@ -148,7 +154,7 @@ func addressedObjectsOf(host string, f claim.Facts) (addressed []*claim.Claim, r
 		return nil, false
 	}
 	for _, c := range f.ByHost(host) {
-		if !c.Names(host) {
+		if !c.Names(host) { // it only requests a wildcard that covers the host
 			continue
 		}
 		requested = true

@@ -49,7 +49,7 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 	expect("www.example.org", view.Published, "")
 }
 
-// All records are deleted when external-dns requests nothing, finds nothing to delete, and could read all zones.
+// Drained returns an error until external-dns requests nothing, finds nothing to delete, and could read all zones.
 func TestDrained(t *testing.T) {
 	dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	expect := func(want string) {

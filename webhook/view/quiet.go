@@ -23,18 +23,20 @@ func (p *Provider) Quiet(version uint64) bool {
 // zone or the configuration does. It is false if a name is held, shared or waits for its deletion, or if its addresses come from a site, a
 // health check, pods, nodes or a DNS query of external-dns.
 func (p *Provider) Settled() bool {
-	settled := p.settled.Load()
+	isResultStable := p.settled.Load() // a function, because it reads all objects and therefore runs only on demand
 	last := p.zones.Last()
-	if settled == nil || last == nil {
+	if isResultStable == nil || last == nil {
 		return false
 	}
 	isKnownToExternalDNS := last.Told.Load()
-	return isKnownToExternalDNS && (*settled)()
+	return isKnownToExternalDNS && (*isResultStable)()
 }
 
 // dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.
 func dependsOnMoreThanObjects(d policy.Decision) bool {
-	return d.Action == policy.Hold || d.Site != "" || d.Share != nil || d.Behind != nil || d.Unreported
+	needsReadyEndpoints := d.Behind != nil
+	externalDNSOmitsAddress := d.Unreported
+	return d.Action == policy.Hold || d.Site != "" || d.Share != nil || needsReadyEndpoints || externalDNSOmitsAddress
 }
 
 // allDecided reports whether the last Adjust has decided about every host name in the zones for which external-dns should report records.
@@ -45,9 +47,9 @@ func (p *Provider) allDecided(facts claim.Facts) bool {
 	for c := range claim.All(facts) {
 		for _, host := range c.Hosts {
 			undecided := func(v *zones.View) bool {
-				_, inUse := zoning.ZoneOf(v, host)
+				_, isInZone := zoning.ZoneOf(v, host)
 				_, decided := decisions[p.decisionLog.hostHash(v.Name, host)]
-				return inUse && !decided
+				return isInZone && !decided
 			}
 			hasRecords := len(c.TargetsOf(host))+len(c.Others[host]) > 0
 			if hasRecords && slices.ContainsFunc(p.views.All, undecided) && p.config.Policy.FilteredBy(c, host) == "" {

@@ -16,6 +16,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// The webhook is settled if its result can only change with an object, a zone or the configuration. It is not if the result depends
+// on time, a site, pods or a DNS query, or if external-dns is behind.
 func TestSettled(t *testing.T) {
 	service := func(inStatus, reported string) []object {
 		ref := claim.Ref{Kind: "service", Namespace: "a", Name: "b"}
@@ -31,7 +33,7 @@ func TestSettled(t *testing.T) {
 	headless := []object{{claim: &claim.Claim{Ref: claim.Ref{Kind: "service", Namespace: "a", Name: "db"}, Hosts: []string{"db.example.org"}}}}
 	for name, c := range map[string]struct {
 		rule    policy.Rule
-		later   []object
+		later   []object // replace the ordinary Service after the first synchronizations
 		settled bool
 	}{
 		"its own address":                     {policy.Rule{Action: policy.Keep}, ordinary, settled},
@@ -100,6 +102,7 @@ func (b *observedBackend) Apply(ctx context.Context, zone string, changes []back
 	return b.Backend.Apply(ctx, zone, changes)
 }
 
+// A change that CheckZones reports starts a synchronization, which would slow down a running failover.
 func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 	w := &wan{v4: []string{"203.0.113.1"}}
 	observed := &observedBackend{applied: func() {}}
@@ -110,6 +113,8 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 	}
 	r := start(t, s)
 	r.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+
+	// During a failover, only errors are reported.
 	observed.applied = func() {
 		if changed, _ := r.CheckZones(t.Context()); changed {
 			t.Error("the failover's own change is reported before it ends")
@@ -122,6 +127,8 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 	}
 	w.v4 = append(w.v4, "203.0.113.2")
 	r.failOver(t)
+
+	// The change of a second failover is first listed after its end, and is reported.
 	observed.applied = func() {}
 	w.v4 = append(w.v4, "203.0.113.3")
 	r.failOver(t)
@@ -130,6 +137,7 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 	}
 }
 
+// Quiet means that the next synchronization has nothing to do. That ends when an unreadable zone can be read again.
 func TestAZoneThatIsBackEndsTheQuiet(t *testing.T) {
 	const version = 0 // of the objects, which never change
 	server := &flaky{}

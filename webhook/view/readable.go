@@ -7,11 +7,11 @@ func (p *Provider) Readable() map[string]bool {
 	if zoning == nil {
 		return readable
 	}
-	for _, zone := range zoning.Places {
+	for _, zone := range zoning.Places { // the zones of all views that are updated
 		readable[zone.View.Name] = true
 	}
 	for _, zone := range zoning.Places {
-		if since, _ := p.zones.Trouble(zone); since != "" { // the zone has been unreadable since that time
+		if unreadableSince, _ := p.zones.Trouble(zone); unreadableSince != "" {
 			readable[zone.View.Name] = false
 		}
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// addresses has the objects of the last Readdress and of the last synchronization, to find changed addresses.
-type addresses struct {
+// addressTracker has the objects of the last Readdress and of the last synchronization, to find changed addresses.
+type addressTracker struct {
 	mu           sync.Mutex
 	facts        claim.Facts              // the objects at the last Readdress; nil before the first Readdress or synchronization
 	version      uint64                   // the version of facts
@@ -36,7 +36,7 @@ const (
 )
 
 // allow reports whether the address of a host may change now, and counts that change against its rate limit.
-func (a *addresses) allow(host string) bool {
+func (a *addressTracker) allow(host string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.limits[host] == nil {
@@ -46,7 +46,7 @@ func (a *addresses) allow(host string) bool {
 }
 
 // pruneLimits removes the limits of hosts whose address has not changed recently.
-func (a *addresses) pruneLimits() {
+func (a *addressTracker) pruneLimits() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.limits == nil {
@@ -56,7 +56,7 @@ func (a *addresses) pruneLimits() {
 }
 
 // noteSynchronization stores the objects of a synchronization, so that Readdress can compare their later states with them.
-func (a *addresses) noteSynchronization(facts claim.Facts) {
+func (a *addressTracker) noteSynchronization(facts claim.Facts) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.synchronized = facts
@@ -67,46 +67,47 @@ func (a *addresses) noteSynchronization(facts claim.Facts) {
 
 // sameClass reports whether an object's IngressClass or GatewayClasses for a host are the same as in the last synchronization. If they have
 // changed, another external-dns may publish the host.
-func (a *addresses) sameClass(now *claim.Claim, host string) bool {
+func (a *addressTracker) sameClass(current *claim.Claim, host string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.synchronized == nil {
 		return false
 	}
-	then := a.synchronized.ByRef(now.Ref)
-	return then != nil && then.IngressClass == now.IngressClass && slices.Equal(then.ClassesOf(host), now.ClassesOf(host))
+	synchronized := a.synchronized.ByRef(current.Ref)
+	return synchronized != nil && synchronized.IngressClass == current.IngressClass &&
+		slices.Equal(synchronized.ClassesOf(host), current.ClassesOf(host))
 }
 
 // claimPair is the former and the current state of an object.
-type claimPair struct{ old, now *claim.Claim }
+type claimPair struct{ old, current *claim.Claim }
 
 // advanceTo stores the current objects.
 // It returns all objects as of the last call, and the former and the current state of each object that has changed since.
-func (a *addresses) advanceTo(changes claim.Changes, facts claim.Facts) (before claim.Facts, pairs []claimPair) {
+func (a *addressTracker) advanceTo(changes claim.Changes, facts claim.Facts) (before claim.Facts, pairs []claimPair) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	before = a.facts
-	newChanges := changes.Version - a.version
+	newChanges := changes.Version - a.version // each change raises the version by one
 	a.facts, a.version = facts, changes.Version
-	add := func(now *claim.Claim) {
-		if old := before.ByRef(now.Ref); old != nil && old != now {
-			pairs = append(pairs, claimPair{old, now})
+	add := func(current *claim.Claim) {
+		if old := before.ByRef(current.Ref); old != nil && old != current { // a changed object gets a new Claim
+			pairs = append(pairs, claimPair{old, current})
 		}
 	}
 	switch {
 	case before == nil: // there is nothing to compare with
 	case newChanges <= uint64(len(changes.Recent)):
-		refs := map[claim.Ref]bool{}
+		seen := map[claim.Ref]bool{}
 		firstNew := len(changes.Recent) - int(newChanges)
 		for _, c := range changes.Recent[firstNew:] {
-			if now := facts.ByRef(c.Ref); now != nil && !refs[c.Ref] {
-				refs[c.Ref] = true
-				add(now)
+			if current := facts.ByRef(c.Ref); current != nil && !seen[c.Ref] {
+				seen[c.Ref] = true
+				add(current)
 			}
 		}
 	default: // Recent does not reach back far enough
-		for now := range claim.All(facts) {
-			add(now)
+		for current := range claim.All(facts) {
+			add(current)
 		}
 	}
 	return before, pairs
@@ -141,54 +142,56 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 
 // canReaddress reports whether the configuration allows Readdress, and all objects have been read.
 func (p *Provider) canReaddress() bool {
-	return p.config.Changes != nil && p.config.Claims != nil && p.config.Moves != nil && p.config.Claims.Synced() == nil
+	watchesObjects := p.config.Changes != nil && p.config.Claims != nil
+	isFailoverOn := p.config.Moves != nil // that setting also covers Readdress
+	return watchesObjects && isFailoverOn && p.config.Claims.Synced() == nil
 }
 
 // changedEndpoints returns the endpoints that external-dns creates for names with changed addresses, with the former and with the new
 // addresses. Names that several objects request are left to external-dns.
-func (a *addresses) changedEndpoints(pairs []claimPair, facts claim.Facts) (formerEndpoints, newEndpoints []*endpoint.Endpoint) {
+func (a *addressTracker) changedEndpoints(pairs []claimPair, facts claim.Facts) (formerEndpoints, newEndpoints []*endpoint.Endpoint) {
 	a.pruneLimits()
 	for _, pair := range pairs {
-		old, now := pair.old, pair.now
-		if hasNewTargetAnnotation(old, now) {
+		old, current := pair.old, pair.current
+		if hasNewTargetAnnotation(old, current) {
 			continue
 		}
-		for _, host := range now.Hosts {
-			if !a.hasOnlyNewAddress(old, now, host) {
+		for _, host := range current.Hosts {
+			if !a.hasOnlyNewAddress(old, current, host) {
 				continue
 			}
-			isOtherRequester := func(c *claim.Claim) bool { return c != now && c.Names(host) }
+			isOtherRequester := func(c *claim.Claim) bool { return c != current && c.Names(host) }
 			if slices.ContainsFunc(facts.ByHost(host), isOtherRequester) || !a.allow(host) {
 				continue
 			}
-			formerEndpoints = append(formerEndpoints, endpointsFor(now.Ref, host, old.TargetsOf(host))...)
-			newEndpoints = append(newEndpoints, endpointsFor(now.Ref, host, now.TargetsOf(host))...)
+			formerEndpoints = append(formerEndpoints, endpointsFor(current.Ref, host, old.TargetsOf(host))...)
+			newEndpoints = append(newEndpoints, endpointsFor(current.Ref, host, current.TargetsOf(host))...)
 		}
 	}
 	return formerEndpoints, newEndpoints
 }
 
 // hasOnlyNewAddress reports whether an object has another address for a host, and nothing else has changed that affects its records.
-func (a *addresses) hasOnlyNewAddress(old, now *claim.Claim, host string) bool {
-	from, to := old.TargetsOf(host), now.TargetsOf(host)
+func (a *addressTracker) hasOnlyNewAddress(old, current *claim.Claim, host string) bool {
+	from, to := old.TargetsOf(host), current.TargetsOf(host)
 	wasRequested := old.Names(host)
 	if !wasRequested || slices.Equal(from, to) {
 		return false
 	}
-	return sameAddressKind(from, to) && a.sameClass(now, host) && sameRecord(old, now, host)
+	return sameAddressKind(from, to) && a.sameClass(current, host) && sameRecord(old, current, host)
 }
 
 // sameRecord reports whether an object has the same set identifiers and properties for a host as before. They can select other views, and
 // the endpoints of Readdress do not have them.
-func sameRecord(old, now *claim.Claim, host string) bool {
-	return slices.Equal(old.SetIDsOf(host), now.SetIDsOf(host)) && maps.Equal(old.HostProperties[host], now.HostProperties[host]) &&
-		slices.Equal(old.ProviderProperties[host], now.ProviderProperties[host])
+func sameRecord(old, current *claim.Claim, host string) bool {
+	return slices.Equal(old.SetIDsOf(host), current.SetIDsOf(host)) && maps.Equal(old.HostProperties[host], current.HostProperties[host]) &&
+		slices.Equal(old.ProviderProperties[host], current.ProviderProperties[host])
 }
 
 // hasNewTargetAnnotation reports whether a target annotation was added to an object. It is not known yet whether external-dns reads
 // annotations with that prefix.
-func hasNewTargetAnnotation(old, now *claim.Claim) bool {
-	for key := range now.Annotations {
+func hasNewTargetAnnotation(old, current *claim.Claim) bool {
+	for key := range current.Annotations {
 		if _, had := old.Annotations[key]; !had && strings.HasSuffix(key, "/target") {
 			return true
 		}
@@ -243,7 +246,7 @@ func (p *Provider) addressChanges(
 	if err != nil {
 		return nil, err
 	}
-	latter, err := p.config.Policy.Adjust(newEndpoints, facts)
+	current, err := p.config.Policy.Adjust(newEndpoints, facts)
 	if err != nil {
 		return nil, err
 	}
@@ -253,7 +256,7 @@ func (p *Provider) addressChanges(
 		formerTargets[e.Key()] = e.Targets
 	}
 	var entries []*entry
-	for _, e := range latter.Endpoints {
+	for _, e := range current.Endpoints {
 		if x := p.addressChange(e, formerTargets[e.Key()], snapshot); x != nil {
 			entries = append(entries, x)
 		}

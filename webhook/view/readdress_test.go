@@ -33,6 +33,7 @@ func withReaddressingSetup(t *testing.T, s setup) *instance {
 	return in
 }
 
+// readdress lets the webhook publish new addresses without external-dns, and returns the number of changes.
 func (in *instance) readdress(t *testing.T) int {
 	t.Helper()
 	n, err := in.webhook.Readdress(t.Context())
@@ -126,7 +127,7 @@ func TestNewAddressesOfAnotherClass(t *testing.T) {
 		in.synchronize(t)
 		for _, address := range []string{"203.0.113.1", "203.0.113.2"} { // at first, the status still has the old address
 			reclassified := ingressWith("partners", address)
-			reclassified.endpoints = nil
+			reclassified.endpoints = nil // this external-dns no longer requests the name
 			in.replace([]object{reclassified})
 			in.readdress(t)
 		}
@@ -158,12 +159,12 @@ func TestAFlappingAddressIsRateLimited(t *testing.T) {
 		in.synchronize(t)
 		writes := 0
 		addresses := []string{"203.0.113.2", "203.0.113.1"}
-		for i := range 600 {
+		const burst, minutes = 3, 10
+		for i := range minutes * 60 {
 			in.replace([]object{in.ingress("www", "www.example.org", addresses[i%2])})
 			writes += in.readdress(t)
 			time.Sleep(time.Second)
 		}
-		const burst, minutes = 3, 10
 		if writes < burst || writes > burst+minutes {
 			t.Errorf("%d writes in ten minutes, want 3 at once and one a minute at most", writes)
 		}
@@ -183,8 +184,7 @@ func (in *instance) replace(objects []object) {
 	in.objects = objects
 }
 
-// For any changes of addresses, the webhook writes only records that external-dns would request. The next synchronization makes the
-// remaining changes, and the one after it makes none.
+// For any changes of addresses, the webhook writes only records that external-dns would request: the next synchronization keeps them.
 func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 	addresses := []string{"203.0.113.1", "203.0.113.2", "203.0.113.200", "10.0.0.1", "10.0.0.2"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -230,7 +230,7 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 	})
 }
 
-// An object may request a name in no zone beside one that is published.
+// A new address changes nothing if its name is in no zone of any view.
 func TestANewAddressOutsideOfAllZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := one()

@@ -43,7 +43,8 @@ func sites(t *testing.T, names ...string) []*site {
 }
 
 func (s *site) hasReadyPods() bool {
-	return s.tracker.State(time.Now(), time.Time{}, resolverTTL) != health.Down
+	var startedLongAgo time.Time
+	return s.tracker.State(time.Now(), startedLongAgo, resolverTTL) != health.Down
 }
 
 // start restarts the webhook without its earlier state.
@@ -78,13 +79,13 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sites(t, "blue", "green")
 		blue, green := all[0], all[1]
-		for range 12 {
+		for range 12 { // two minutes, because health is unknown for the first resolverTTL
 			blue.runCycle(t)
 			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
 
-		want := func(when, addresses string) {
+		expectAnswer := func(when, addresses string) {
 			t.Helper()
 			if got := blue.answers(t, "www.example.org"); got != addresses {
 				t.Errorf("%s: the answer is %q, want %q", when, got, addresses)
@@ -96,33 +97,33 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 			}
 		}
 
-		want("all pods are ready", "203.0.113.1 203.0.113.2")
+		expectAnswer("all pods are ready", "203.0.113.1 203.0.113.2")
 		green.tracker.Record(podsUnready, time.Now())
 		green.updateSharedNames(t)
-		want("green has no ready pods", "203.0.113.1")
+		expectAnswer("green has no ready pods", "203.0.113.1")
 		if names := green.rig.Explain("www.example.org"); !strings.Contains(names[0].Why, "no ready endpoints: ingress/green/www") {
 			t.Errorf("the webhook reports %q", names[0].Why)
 		}
 
 		green.tracker.Record(podsReady, time.Now())
 		green.updateSharedNames(t)
-		want("green's pods have just recovered", "203.0.113.1")
+		expectAnswer("green's pods have just recovered", "203.0.113.1")
 		time.Sleep(resolverTTL)
 		green.updateSharedNames(t)
-		want("green's pods have been ready for one TTL", "203.0.113.1 203.0.113.2")
+		expectAnswer("green's pods have been ready for one TTL", "203.0.113.1 203.0.113.2")
 
 		green.tracker.Record(podsUnready, time.Now())
 		green.updateSharedNames(t)
 		blue.tracker.Record(podsUnready, time.Now())
 		blue.updateSharedNames(t)
-		want("no cluster has ready pods, so the last answer is kept", "203.0.113.1")
+		expectAnswer("no cluster has ready pods, so the last answer is kept", "203.0.113.1")
 
 		green.tracker.Record(podsReady, time.Now())
 		green.updateSharedNames(t)
-		want("only green has ready pods, so it rejoins at once", "203.0.113.2")
+		expectAnswer("only green has ready pods, so it rejoins at once", "203.0.113.2")
 		green.apiReachable = false
 		green.updateSharedNames(t)
-		want("green's API server is unreachable", "203.0.113.2")
+		expectAnswer("green's API server is unreachable", "203.0.113.2")
 	})
 }
 
@@ -131,7 +132,7 @@ func TestAClusterThatIsUninstalledDoesNotComeBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sites(t, "blue", "green")
 		blue, green := all[0], all[1]
-		for range 12 {
+		for range 12 { // two minutes, because health is unknown for the first resolverTTL
 			blue.runCycle(t)
 			green.runCycle(t)
 			time.Sleep(10 * time.Second)
@@ -140,7 +141,7 @@ func TestAClusterThatIsUninstalledDoesNotComeBack(t *testing.T) {
 		green.tracker.Record(podsUnready, time.Now())
 		green.updateSharedNames(t)
 		green.setObjects(nil)
-		for range 10 {
+		for range 10 { // 50 seconds, which is longer than DeleteAfter
 			green.runCycle(t)
 			if got := blue.answers(t, "www.example.org"); got != "203.0.113.1" {
 				t.Fatalf("the answer is %q, want 203.0.113.1", got)
@@ -158,7 +159,7 @@ func TestAFailedClusterStaysExcludedWhileOtherPodsRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sites(t, "blue", "green")
 		blue, green := all[0], all[1]
-		for i := range 120 {
+		for i := range 120 { // 20 minutes, in which blue's heartbeat expires
 			if i < 12 { // blue fails after two minutes
 				blue.runCycle(t)
 			}
@@ -220,7 +221,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 		}), 1, 25).Draw(rt, "steps")
 		synctest.Test(t, func(t *testing.T) {
 			all := sites(t, "blue", "green", "red")
-			for range 10 {
+			for range 10 { // until the first resolverTTL has passed
 				for _, s := range all {
 					s.runCycle(t)
 				}

@@ -12,13 +12,13 @@ import (
 // Records lists all zones of all views. It fails if one of them cannot be listed, because external-dns would create the missing records
 // again.
 func (p *Provider) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
-	l, err := p.Labelled(ctx)
+	response, err := p.Labelled(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all := l.records.Endpoints()
+	all := response.records.Endpoints()
 	for _, e := range all {
-		l.label(e)
+		response.label(e)
 	}
 	return all, nil
 }
@@ -26,18 +26,22 @@ func (p *Provider) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
 // Labelled is like Records, but omits the ownership records and attaches their labels to the owned records, as external-dns's registry
 // would after reading them.
 func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
+	// A new synchronization begins, so it is no longer known that everything is published.
 	p.inSyncVersion.Store(nil)
 	p.settled.Store(nil)
 	p.progress.synchronizationStarted()
-	s, err := p.startSynchronization(ctx)
+	snapshot, err := p.startSynchronization(ctx)
 	if err != nil {
 		return Labelled{}, err
 	}
-	s.Told.Store(true) // external-dns receives this snapshot
-	p.plannedWith.Store(s)
-	l := p.labelled(s)
-	l.replaced.protect(p.deletions, &p.views, s)
-	return l, nil
+
+	// external-dns plans its changes with this snapshot. The next Apply needs to know which ownership records it has seen.
+	snapshot.Told.Store(true)
+	p.plannedWith.Store(snapshot)
+	response := p.labelled(snapshot)
+	// The response labels manual replacements of external-dns's records as its own. It may only delete them to restore the originals.
+	response.replaced.protect(p.deletions, &p.views, snapshot)
+	return response, nil
 }
 
 // LastLabelled is like Labelled, but uses the last listing instead of listing the zones again.
@@ -50,13 +54,13 @@ func (p *Provider) LastLabelled() Labelled {
 
 // startSynchronization lists the zones at the start of a synchronization.
 func (p *Provider) startSynchronization(ctx context.Context) (*zones.Snapshot, error) {
-	s, err := p.zones.Begin(ctx)
+	snapshot, err := p.zones.Begin(ctx)
 	p.config.Metrics.ended("list", err)
 	if err != nil {
 		return nil, err
 	}
 	p.decisionLog.synchronizationStarted()
-	return s, nil
+	return snapshot, nil
 }
 
 // CheckServers checks whether the DNS servers respond, to detect an outage before external-dns's next synchronization. Calls may

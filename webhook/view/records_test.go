@@ -81,10 +81,11 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 		return all[len(all)-1]
 	}
 	r := start(t, s)
+	public, internal := all[0], all[1]
 	www := []*endpoint.Endpoint{a("www.example.org", "192.0.2.1")}
 	r.apply(t, plan.Changes{Create: r.adjust(t, www...)})
 	both := lines(r.records(t))
-	all[1].failAll(errDown)
+	internal.failAll(errDown)
 	if got := lines(r.records(t)); strings.Contains(got, "internal") || !strings.Contains(got, "public") {
 		t.Errorf("external-dns receives\n%s", got)
 	}
@@ -105,7 +106,7 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 		t.Errorf("the names are %+v", names)
 	}
 
-	all[0].failAll(errDown)
+	public.failAll(errDown)
 	eps, err := r.Records(t.Context())
 	switch {
 	case err == nil:
@@ -116,8 +117,8 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 		t.Errorf("the error does not name the view and the cause: %v", err)
 	}
 
-	all[0].repair()
-	all[1].repair()
+	public.repair()
+	internal.repair()
 	if got := lines(r.records(t)); got != both {
 		t.Errorf("both are back, and external-dns receives\n%s", got)
 	}
@@ -140,6 +141,8 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 		server.failAll(errDown)
 		dns.synchronize(t)
 		dns.synchronize(t)
+
+		// The ownership record of h0 is deleted directly in the zone, which the webhook cannot read now.
 		all, err := zone.List(t.Context(), "example.org")
 		if err != nil {
 			t.Fatal(err)
@@ -156,14 +159,15 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 		server.repair()
 		dns.settle(t)
 		time.Sleep(time.Hour)
-		dns.setObjects(ingressesIn("a", 5)[1:])
+		dns.setObjects(ingressesIn("a", 5)[1:]) // deletes the Ingress of h0
 		if got := dns.publishedFor(t, "h0.a.example.org"); got > time.Minute {
 			t.Errorf("the record without an ownership record is kept for %v", got)
 		}
 	})
 }
 
-// With --registry=dynamodb, external-dns deletes a record's owner from its table if the webhook does not list the record.
+// With --registry=dynamodb, external-dns deletes a record's owner from its table if the webhook does not list the record. So the
+// whole listing must fail while one zone cannot be read.
 func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 	var all []*flaky
 	s := twoViews()
@@ -175,14 +179,15 @@ func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 		c.Registry = ownership.New(ownership.Config{Registry: "dynamodb", TXTOwnerID: "me"})
 	}
 	r := start(t, s)
+	internal := all[1]
 	r.records(t)
-	all[1].failAll(errDown)
+	internal.failAll(errDown)
 	for range 2 {
 		if eps, err := r.Records(t.Context()); err == nil {
 			t.Errorf("external-dns receives %s", lines(eps))
 		}
 	}
-	all[1].repair()
+	internal.repair()
 	r.records(t)
 }
 

@@ -17,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// refresh lists the records for which a cached listing is not sufficient, because other clusters change them. A nil set means the whole
-// zone.
+// refresh contains, by zone, the records for which a cached listing is not sufficient, because other clusters change them. A nil set
+// means the whole zone.
 type refresh map[zones.ViewZone]map[backend.Key]bool
 
 func usesCache(v *zones.View) bool {
@@ -26,9 +26,10 @@ func usesCache(v *zones.View) bool {
 	return canRefresh && cache.UsesCache()
 }
 
+// add adds a record, unless there is no cached listing of it: its name is invalid or in no zone in use, or the view has no cache.
 func (r refresh) add(zoning *zones.Zoning, v *zones.View, key backend.Key) {
 	zone, inUse := zoning.ZoneAround(v, key.Name)
-	if _, invalid := backend.Name(key.Name); invalid != nil || !inUse || !usesCache(v) {
+	if _, err := backend.Name(key.Name); err != nil || !inUse || !usesCache(v) {
 		return
 	}
 	keys, hasZone := r[v.In(zone)]
@@ -48,7 +49,7 @@ func (r refresh) addZone(at zones.ViewZone) {
 
 // run reads the records, and returns the errors by zone.
 func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
-	ctx, cancel := withHalfTime(ctx)
+	ctx, cancel := withHalfTime(ctx) // the other half is left for the changes
 	defer cancel()
 	var mu sync.Mutex
 	failed := map[zones.ViewZone]error{}
@@ -56,8 +57,8 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 	zones.InParallel(slices.Collect(maps.Keys(r)), viewOf, func(at zones.ViewZone) {
 		cache, _ := at.View.Backend.(backend.Refresher)
 		keys := slices.Collect(maps.Keys(r[at]))
-		err := parallel.Caught(func() error { return cache.Refresh(ctx, at.Zone, keys) })()
-		if err != nil {
+		refreshWithoutPanic := parallel.Caught(func() error { return cache.Refresh(ctx, at.Zone, keys) })
+		if err := refreshWithoutPanic(); err != nil {
 			mu.Lock()
 			defer mu.Unlock()
 			failed[at] = err
@@ -71,18 +72,19 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 func (p *Provider) refreshedFor(
 	ctx context.Context, entries []*entry, snapshot *zones.Snapshot,
 ) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
-	if !p.config.Registry.Written() || p.config.DryRun {
+	hasOwnershipRecords := p.config.Registry.Written()
+	if !hasOwnershipRecords || p.config.DryRun {
 		return snapshot, nil
 	}
-	hasRivals := p.config.Policy.Exclusive() && p.otherClustersIn(snapshot) != nil
-	if !hasRivals && !slices.ContainsFunc(p.views.All, usesCache) {
+	competesWithOtherClusters := p.config.Policy.Exclusive() && p.otherClustersIn(snapshot) != nil
+	if !competesWithOtherClusters && !slices.ContainsFunc(p.views.All, usesCache) {
 		return snapshot, nil
 	}
 
 	needed := p.refreshNeededBy(entries, snapshot)
 	// Even without a cache, another cluster may have created a name since the synchronization began. The write itself would only detect
 	// that in its own view, so all views are listed again.
-	mayBeOvertaken := hasRivals && slices.ContainsFunc(entries, (*entry).createsRecord)
+	mayBeOvertaken := competesWithOtherClusters && slices.ContainsFunc(entries, (*entry).createsRecord)
 	if len(needed) == 0 && !mayBeOvertaken {
 		return snapshot, nil
 	}
@@ -96,7 +98,7 @@ func (p *Provider) refreshAndList(
 ) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
 	outdated = needed.run(ctx)
 
-	ctx, cancel := withHalfTime(ctx)
+	ctx, cancel := withHalfTime(ctx) // the other half is left for the changes
 	defer cancel()
 	listed, err := p.zones.List(ctx, sameZones)
 	allZones := slices.AppendSeq(slices.Clone(snapshot.Zoning.Places), maps.Keys(needed))
@@ -104,7 +106,7 @@ func (p *Provider) refreshAndList(
 		content := listingOf(listed, at)
 		// List returns the old snapshot if it could not begin a new listing.
 		if listed == snapshot || content == nil || content.Failed {
-			outdated[at] = errors.Join(outdated[at], err)
+			outdated[at] = errors.Join(outdated[at], err) // the key marks the zone, even if the error is nil
 		}
 	}
 	if listed == nil {
@@ -116,7 +118,8 @@ func (p *Provider) refreshAndList(
 // refreshNeededBy returns what must be read again to know the owners of the names that the entries create or share.
 func (p *Provider) refreshNeededBy(entries []*entry, snapshot *zones.Snapshot) refresh {
 	isShared := func(x *entry) bool {
-		return p.sharePolicies(x.view)[x.unit].Share || snapshot.SharedAt(x.view, x.unit) != nil
+		host := x.unit
+		return p.sharePolicies(x.view)[host].Share || snapshot.SharedAt(x.view, host) != nil
 	}
 	needed := refresh{}
 	for _, x := range entries {
@@ -131,6 +134,7 @@ func (p *Provider) refreshNeededBy(entries []*entry, snapshot *zones.Snapshot) r
 }
 
 // addOwnershipRecords adds the records that show whether another cluster has the addresses of a name or of its host, in all views.
+// The host of _acme-challenge.www.example.org is www.example.org.
 func (p *Provider) addOwnershipRecords(to refresh, zoning *zones.Zoning, name string) {
 	for _, host := range append(policy.BaseHosts(name), name) {
 		for _, typ := range exclusive.AddressTypes() {
@@ -149,13 +153,14 @@ func ownershipGuards(entries []*entry, snapshot *zones.Snapshot) (guards []*entr
 		if !usesCache(x.view) {
 			continue
 		}
-		text := snapshot.ConfiguredOwnershipRecord(x.view, x.key)
-		if text == nil || isGuarded[text] || !backend.InZone(text.Name, x.zone) {
+		ownershipRecord := snapshot.ConfiguredOwnershipRecord(x.view, x.key)
+		if ownershipRecord == nil || isGuarded[ownershipRecord] || !backend.InZone(ownershipRecord.Name, x.zone) {
 			continue
 		}
-		isGuarded[text] = true
+		isGuarded[ownershipRecord] = true
 		guards = append(guards, &entry{
-			view: x.view, zone: x.zone, key: text.Key, old: text, new: zones.Stored(text), unit: x.unit, isOwnership: true, guard: true,
+			view: x.view, zone: x.zone, key: ownershipRecord.Key, old: ownershipRecord, new: zones.Stored(ownershipRecord),
+			unit: x.unit, isOwnership: true, guard: true,
 		})
 	}
 	return guards
@@ -168,7 +173,7 @@ const occupiedReadInterval = time.Minute
 // cluster would otherwise be missing until the next complete listing.
 func (p *Provider) refreshOccupied(ctx context.Context) error {
 	needed := refresh{}
-	readAt := map[rrsetKey]time.Time{}
+	readAt := map[rrsetKey]time.Time{} // a new map, so that records that are no longer in the way are forgotten
 	now := time.Now()
 	for record := range p.result.Load().occupied {
 		readAt[record] = p.occupiedReadAt[record]

@@ -18,7 +18,7 @@ type lasting struct {
 	deletions   *deletion.Tracker
 	externalDNS externalDNSProcess
 	crdRegistry crdRegistry
-	addresses   addresses
+	addresses   addressTracker
 	history     *history.History
 	monitors    *share.HeartbeatMonitors
 	resultMu    sync.Mutex // for the writers of Provider.result and Provider.successor

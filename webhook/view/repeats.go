@@ -21,12 +21,13 @@ type repeats struct {
 	mu   sync.Mutex
 	last map[uint32]repeat // by a hash of the record. The hashes are short to save memory: collisions only affect a warning
 
-	reverted map[deletion.Key]string // the namespace in each ownership record whose last change is a suspicious repeat
+	// reverted has the ownership records that are written again and again, each with the namespace that is written to it.
+	reverted map[deletion.Key]string
 }
 
 // repeat is the last change of a record.
 type repeat struct {
-	hash  uint16
+	hash  uint16 // of the change; see entry.hash
 	times uint16 // how many times in a row the change was made
 }
 
@@ -70,10 +71,10 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 
 // isReverted reports whether a namespace has been written to an ownership record again and again. Another cluster with the same owner ID
 // may publish the name for another namespace.
-func (r *repeats) isReverted(text deletion.Key, namespace string) bool {
+func (r *repeats) isReverted(ownershipRecord deletion.Key, namespace string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.reverted[text] == namespace
+	return r.reverted[ownershipRecord] == namespace
 }
 
 // count stores a change, and returns how many times in a row it was made to its record.

@@ -24,37 +24,39 @@ func typesReplacedBy(typ string) []string {
 	return []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA}
 }
 
-// ownershipRecord returns the ownership record for the existing record, with matches = true. If there is none, it returns the ownership
-// record of the record that was replaced, and the result of labelsToRestore.
+// ownershipRecord finds the ownership record for d.existing. For an existing CNAME, for example, there are three results:
+//   - The CNAME has an ownership record: isOfExistingType is true, and there are no labels to restore.
+//   - Only the A or AAAA record that it has replaced has one: that is returned, with the result of labelsToRestore.
+//   - Neither has one: ownerTXT is nil.
 func (d *difference) ownershipRecord(
 	snapshot *zones.Snapshot, r ownership.Registry,
-) (text *backend.RRset, matches bool, labels endpoint.Labels) {
+) (ownerTXT *backend.RRset, isOfExistingType bool, labels endpoint.Labels) {
 	k := backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID}
-	text = snapshot.OwnershipRecord(d.view, k)
-	if text != nil {
-		return text, true, nil
+	ownerTXT = snapshot.OwnershipRecord(d.view, k)
+	if ownerTXT != nil {
+		return ownerTXT, true, nil
 	}
 
 	for _, typ := range typesReplacedBy(k.Type) {
 		original := backend.Key{Name: k.Name, Type: typ, SetID: k.SetID}
-		if text = snapshot.OwnershipRecord(d.view, original); text != nil {
-			return text, false, d.labelsToRestore(original, text, r)
+		if ownerTXT = snapshot.OwnershipRecord(d.view, original); ownerTXT != nil {
+			return ownerTXT, false, d.labelsToRestore(original, ownerTXT, r)
 		}
 	}
 	return nil, false, nil
 }
 
-// labelsToRestore returns the labels in text, the ownership record of a replaced record. It returns nil unless this external-dns created
+// labelsToRestore returns the labels in the ownership record of a replaced record. It returns nil unless this external-dns created
 // the original for the object that requests the name now.
-func (d *difference) labelsToRestore(original backend.Key, text *backend.RRset, r ownership.Registry) endpoint.Labels {
-	// Owns looks up the ownership record under its configured name, so it does not find text if that has another prefix.
+func (d *difference) labelsToRestore(original backend.Key, ownerTXT *backend.RRset, r ownership.Registry) endpoint.Labels {
+	// Owns looks up the ownership record under its configured name, so it does not find ownerTXT if that has another prefix.
 	lookUpTXT := func(name string) []string {
-		if text.Name == name {
-			return text.Values
+		if ownerTXT.Name == name {
+			return ownerTXT.Values
 		}
 		return nil
 	}
-	labels := zones.LabelsOf(text)
+	labels := zones.LabelsOf(ownerTXT)
 	if !r.Owns(original.Name, original.Type, lookUpTXT) || labels[endpoint.ResourceLabelKey] != d.object {
 		return nil
 	}
@@ -71,7 +73,8 @@ func (o *ownershipMismatches) currentReplaced() *replaced {
 	return new(maps.Clone(o.replaced))
 }
 
-// protect keeps external-dns from deleting manual records, except to restore the originals. The next response labels them as its own.
+// protect keeps external-dns from deleting the manual records, except to restore the originals. This is necessary because label makes
+// them look like its own records.
 func (r *replaced) protect(deletions *deletion.Tracker, views *zones.Views, snapshot *zones.Snapshot) {
 	if r == nil {
 		return

@@ -21,10 +21,11 @@ const defaultPartSize = 8192
 
 // request stores the endpoints that external-dns sends in an Adjust, in a fifth of the memory of endpoint.Endpoint with its map of labels.
 // No name can be decided before the request has ended, because the endpoints of a name can be anywhere in the request.
+// Afterwards, the request is decided in parts, and only the current part is converted back to endpoint.Endpoint.
 type request struct {
 	registry ownership.Registry
-	blocks   [][]reported
-	len      int
+	blocks   [][]reported // one for each call of add
+	len      int          // the number of endpoints in all blocks
 }
 
 // reported is an endpoint of a request. Its strings share the memory of the request.
@@ -33,7 +34,7 @@ type reported struct {
 	typ    string
 	ttl    endpoint.TTL
 	rare   *rareFields // nil if all these fields are empty
-	bucket uint32
+	bucket uint32      // see bucketOf
 }
 
 // rareFields are the fields that most endpoints do not have.
@@ -46,12 +47,12 @@ type rareFields struct {
 // add copies endpoints into the request, with their names in ASCII.
 func (r *request) add(endpoints []*endpoint.Endpoint) {
 	block := make([]reported, 0, len(endpoints))
-	targets := make([]string, 0, len(endpoints))
+	targets := make([]string, 0, len(endpoints)) // shared by the block, to save an allocation for each endpoint
 	for _, e := range endpoints {
 		if e == nil {
 			continue
 		}
-		host, _ := idn.ASCII(e.DNSName) // fit reports the error
+		host, _ := idn.ASCII(e.DNSName) // an invalid name is refused later, by the function fit
 		firstTarget := len(targets)
 		targets = append(targets, e.Targets...)
 		x := reported{typ: e.RecordType, ttl: e.RecordTTL, bucket: r.bucketOf(host)}
@@ -82,7 +83,7 @@ func (r *request) bucketOf(host string) uint32 {
 	if name, err := backend.Name(host); err == nil {
 		host = name
 	}
-	if !r.registry.HasUnderscoreNames() {
+	if !r.registry.HasUnderscoreNames() { // names such as _owner-a.www are always reserved, whatever else is requested
 		for range r.registry.NotedAt(host) { // yields at least once if host could be the name of an ownership record
 			return lastBucket
 		}
@@ -104,7 +105,7 @@ func (r *request) all() iter.Seq[*insync.Endpoint] {
 	}
 }
 
-// byHost returns the endpoints of some canonical host names.
+// byHost returns the endpoints of some canonical host names. The result also has other names that are in the same buckets.
 func (r *request) byHost(hosts []string) map[string][]*reported {
 	buckets := make(map[uint32]bool, len(hosts))
 	found := map[string][]*reported{}
@@ -165,10 +166,11 @@ func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart]
 					if partOf(block[i].bucket) != n {
 						continue
 					}
-					if len(reused) == len(endpoints) {
+					position := len(endpoints)
+					if position == len(reused) { // no earlier part was this long
 						reused = append(reused, &reusedEndpoint{objectLabel: endpoint.Labels{}})
 					}
-					endpoints = append(endpoints, reused[len(endpoints)].fill(&block[i]))
+					endpoints = append(endpoints, reused[position].fill(&block[i]))
 				}
 			}
 			if !yield(requestPart{endpoints: endpoints, withoutAddress: hosts[n], last: n == count-1}) {

@@ -2,8 +2,8 @@ package view
 
 // result contains the decisions of the last synchronization that are needed between synchronizations. It is never modified.
 type result struct {
-	siteTargets siteTargets
-	shares      policiesByView
+	siteTargets siteTargets    // the target that each name follows in a failover
+	shares      policiesByView // how each name is shared with other clusters
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
 	contested   map[hostKey]string // a warning for each published name that another cluster has, too
@@ -21,7 +21,7 @@ func (p *Provider) setResult(r *result) {
 	for {
 		next := current.successor.Load()
 		if next == nil || !next.result.Load().inherited {
-			return
+			return // there was no further reload, or the next Provider has a result of its own
 		}
 		r = r.afterReload(&current.config, &next.config)
 		next.result.Store(r)
@@ -42,16 +42,18 @@ func (p *Provider) passResultTo(next *Provider) {
 func (r *result) afterReload(before, after *Config) *result {
 	next := &result{siteTargets: siteTargets{}, shares: policiesByView{}, inherited: true}
 	for _, v := range after.Views {
-		if before.Places[v.Name] != after.Places[v.Name] || before.Registry.Owner() != after.Registry.Owner() {
-			continue
+		hasOtherService := before.Places[v.Name] != after.Places[v.Name]
+		if hasOtherService || before.Registry.Owner() != after.Registry.Owner() {
+			continue // the result is about records that the view no longer manages
 		}
-		for at, target := range r.siteTargets {
-			if at.view == v.Name {
-				next.siteTargets[at] = target
+		for host, target := range r.siteTargets {
+			if host.view == v.Name {
+				next.siteTargets[host] = target
 			}
 		}
-		losesReadiness := before.Ready != nil && after.Ready == nil
-		if after.Policy.Shares() && !losesReadiness {
+		// The former policies may require ready endpoints, so they only remain while the webhook can still check that.
+		stopsCheckingReadiness := before.Ready != nil && after.Ready == nil
+		if after.Policy.Shares() && !stopsCheckingReadiness {
 			next.shares[v.Name] = r.shares[v.Name]
 		}
 	}

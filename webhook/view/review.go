@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// review sets why each candidate is kept or deleted. in is what external-dns has reported.
+// review sets why each candidate, an existing record that may be deleted, is kept or deleted. in is what external-dns has reported.
 func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate, in *request, facts policy.Facts, s *zones.Snapshot) {
 	if len(candidates) == 0 {
 		return
@@ -24,7 +24,7 @@ func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate,
 		hosts[i] = candidate.Name
 	}
 	reported := in.byHost(hosts)
-	rules := p.config.Policy.InParts(facts)
+	rules := p.config.Policy.InParts(facts) // applies the rules to one name after the other
 	for _, candidate := range candidates {
 		candidate.Record.OwnerIDInUse = p.whyOwnerIDIsInUse(ctx, listingOf(s, candidate.Zone()))
 		candidate.SetFinding(rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name])))
@@ -44,7 +44,10 @@ func (a *adjusting) describe(candidates []*deletion.Candidate) {
 	}
 	for _, candidate := range candidates {
 		candidate.Record.Progress = progress
-		candidate.Record.Filter = sources.FilterOf(candidate.Label(), a.config.rails().EmptiesZones())
+		// Guess which filter of external-dns is the reason, in case it does not report the object of the record.
+		publishedFor := candidate.Label()
+		mayDeleteAll := a.config.rails().EmptiesZones()
+		candidate.Record.Filter = sources.FilterOf(publishedFor, mayDeleteAll)
 	}
 	a.noteReplacements(candidates)
 }
@@ -76,13 +79,16 @@ func (a *adjusting) noteReplacements(candidates []*deletion.Candidate) {
 
 // wouldReplace reports whether a refused record is the new form of an existing one.
 func (r *refusal) wouldReplace(candidate *deletion.Candidate) bool {
+	// A reserved name is invalid for the existing record, too. Types are compared by group: A, AAAA and CNAME count as one.
 	if errors.Is(r.err, errReserved) || deletion.GroupOf(r.view, r.key).Type != candidate.Type {
 		return false
 	}
-	return r.object == candidate.Label() || candidate.IsReplacedBy(r.key.Type, r.key.SetID)
+	isOfSameObject := r.object == candidate.Label()
+	return isOfSameObject || candidate.IsReplacedBy(r.key.Type, r.key.SetID)
 }
 
-// removeExcluded checks the records that are kept in place of refused ones, and removes the records and values that the view excludes.
+// removeExcluded applies the rules to refusal.kept. If a view cannot publish a requested record, the existing records are kept in its
+// place, except for the records and values that the view excludes.
 func (a *adjusting) removeExcluded(refused []refusal) {
 	var hosts []string
 	for _, r := range refused {
@@ -100,9 +106,9 @@ func (a *adjusting) removeExcluded(refused []refusal) {
 		r := &refused[i]
 		allowed := r.kept[:0]
 		for _, e := range r.kept {
-			found := rules.Review(a.keptRecord(r, e), endpointsOf(reported[e.DNSName]))
-			e.Targets = found.Remaining(e.Targets)
-			if found.Cause != retention.ExcludedByRule {
+			finding := rules.Review(a.keptRecord(r, e), endpointsOf(reported[e.DNSName]))
+			e.Targets = finding.Remaining(e.Targets)
+			if finding.Cause != retention.ExcludedByRule {
 				allowed = append(allowed, e)
 			}
 		}
@@ -117,8 +123,8 @@ func (a *adjusting) keptRecord(r *refusal, e *endpoint.Endpoint) *retention.Reco
 		View: r.view.Name, Name: key.Name, Type: deletion.GroupOf(r.view, key).Type, SetID: key.SetID, Values: e.Targets,
 		Replacement: retention.ReplacementNotStorable,
 	}
-	if text := a.snapshot.OwnershipRecord(r.view, key); text != nil {
-		record.Object, _ = claim.ParseRef(zones.LabelsOf(text)[endpoint.ResourceLabelKey])
+	if ownershipRecord := a.snapshot.OwnershipRecord(r.view, key); ownershipRecord != nil {
+		record.Object, _ = claim.ParseRef(zones.LabelsOf(ownershipRecord)[endpoint.ResourceLabelKey])
 		record.HasOwnership = true
 	}
 	return record

@@ -21,15 +21,17 @@ func dropsHidden(s *setup) {
 	s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
 }
 
+// If external-dns does not delete a record that a rule excludes, the webhook names --policy=upsert-only as the probable cause.
 func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, _ := withDefaultDelays(t, dropsHidden)
 		dns.setObjects([]object{ingressFor("", "www.example.org")})
 		dns.settle(t)
 		dns.setObjects([]object{ingressFor("hidden", "www.example.org")})
-		upserts, err := txt.New(&dns.config, dns)
+		// For 100 seconds, external-dns synchronizes without applying the deletion, as it does with that policy.
+		registry, err := txt.New(&dns.config, dns)
 		for range 20 {
-			err = errors.Join(err, readAndAdjust(t.Context(), upserts, dns.sourceEndpoints()))
+			err = errors.Join(err, readAndAdjust(t.Context(), registry, dns.sourceEndpoints()))
 			time.Sleep(5 * time.Second)
 		}
 		if err != nil {
@@ -62,7 +64,7 @@ func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
 		alias.endpoints[0].RecordType = "CNAME"
 		alias.endpoints[0].Targets = alias.claim.Targets
 		dns.setObjects([]object{alias})
-		if got := dns.publishedFor(t, "www.example.org"); got != maxWait {
+		if got := dns.publishedFor(t, "www.example.org"); got != maxWait { // publishedFor returns maxWait if the record is never deleted
 			t.Errorf("the record is deleted after %v", got)
 		}
 		dns.synchronize(t)
@@ -72,6 +74,7 @@ func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
 	})
 }
 
+// All 40 objects disappear together with the definition of their kind. It returns with only 25 of them, and no name may be deleted.
 func TestDeletionsStayBlockedWhenTheirDefinitionReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, _ := withDefaultDelays(t, nil)
@@ -90,6 +93,7 @@ func TestDeletionsStayBlockedWhenTheirDefinitionReturns(t *testing.T) {
 	})
 }
 
+// A router of Traefik has the host of an Ingress, but never gets an address. So the deletion only waits for the usual delay.
 func TestARouterDoesNotKeepTheAddressOfADeletedIngress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dns, _ := withDefaultDelays(t, nil)
@@ -118,7 +122,8 @@ func TestBothAliasesStayIfTheirChangeIsRefused(t *testing.T) {
 		})
 	}
 	r.records(t)
-	if kept := r.adjust(t, record("CNAME", "www.example.org", "10.0.0.300")); len(kept) != 2 {
+	const invalidTarget = "10.0.0.300"
+	if kept := r.adjust(t, record("CNAME", "www.example.org", invalidTarget)); len(kept) != 2 {
 		t.Errorf("the response is\n%s\nwant both aliases", lines(kept))
 	}
 }
@@ -126,17 +131,18 @@ func TestBothAliasesStayIfTheirChangeIsRefused(t *testing.T) {
 // Two clusters have the same owner ID and an object of the same name, which only one of them drops.
 func TestAnExcludedRecordThatReturnsIsLeftToItsPublisher(t *testing.T) {
 	both := twoInstances(t, noConfiguredNamespace)
+	dropping, publishing := both[0], both[1]
 	s := one()
 	dropsHidden(&s)
-	both[0].configure(t, s)
-	both[0].setObjects([]object{ingressFor("hidden", "www.example.org")})
-	both[1].setObjects([]object{ingressFor("", "www.example.org")})
-	both[0].synchronize(t)
+	dropping.configure(t, s)
+	dropping.setObjects([]object{ingressFor("hidden", "www.example.org")})
+	publishing.setObjects([]object{ingressFor("", "www.example.org")})
+	dropping.synchronize(t)
 	// The record is deleted once. When it returns, it is recognized as that of the other cluster.
 	for round, want := range []int{0, 1, 1} {
-		both[1].synchronize(t)
-		both[0].synchronize(t)
-		if got := both[0].existingHosts(t); len(got) != want {
+		publishing.synchronize(t)
+		dropping.synchronize(t)
+		if got := dropping.existingHosts(t); len(got) != want {
 			t.Errorf("round %d: the zone has %v, want %d names", round, got, want)
 		}
 	}
@@ -152,11 +158,12 @@ func TestALaterAddressShowsThatAnObjectIsFilteredOut(t *testing.T) {
 			dns, _ := withDefaultDelays(t, nil)
 			dns.setObjects(initial)
 			dns.settle(t)
+			// The webhook sees both objects without an address, and then with one: shop first, and blog a second later.
 			for _, o := range []object{shop.withoutAddress(), blog.withoutAddress(), shop, blog} {
 				time.Sleep(time.Second)
 				dns.index.Put(o.claim)
 			}
-			dns.objects = []object{blog}
+			dns.objects = []object{blog} // what external-dns reports
 			dns.synchronizeFor(t, 2*time.Minute, 10*time.Second)
 			if why := dns.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, want) {
 				t.Errorf("the reason is %q, want %q", why, want)

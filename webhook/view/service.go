@@ -30,15 +30,15 @@ func (p *Provider) inServiceForm(
 	var calls errgroup.Group
 	for _, a := range pending {
 		calls.Go(parallel.Caught(func() error {
-			sets, err := a.adjuster.Adjust(ctx, a.zone, a.sets)
-			rejected, err := a.refusals(p, err, snapshot)
+			sets, adjustErr := a.adjuster.Adjust(ctx, a.zone, a.sets)
+			rejected, err := a.refusals(p, adjustErr, snapshot)
 			if err != nil {
 				return err
 			}
-			answer := a.endpoints(p, sets)
+			adjusted := a.endpoints(p, sets)
 			mu.Lock()
 			defer mu.Unlock()
-			out = append(out, answer...)
+			out = append(out, adjusted...)
 			refused = append(refused, rejected...)
 			return nil
 		}))
@@ -69,7 +69,7 @@ const anyType = ""
 
 // adjustments returns the necessary calls of backend.Adjuster, and the endpoints that need no call.
 func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot) (pending []*adjustment, rest []*endpoint.Endpoint) {
-	byPlace := map[zones.ViewZone]*adjustment{}
+	byZone := map[zones.ViewZone]*adjustment{}
 	for _, e := range in {
 		v, setID, ok := p.views.ViewOf(e.SetIdentifier)
 		var adjuster backend.Adjuster
@@ -87,17 +87,17 @@ func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot
 		r, err := v.RRsetOf(e, setID)
 		zone, inside := snapshot.Zoning.ZoneOf(v, r.Name)
 		if err != nil || !inside {
-			rest = append(rest, e) // fit reports the error
+			rest = append(rest, e) // the next step, fitAll, reports the error
 			continue
 		}
 		if r.TTL == 0 {
 			r.TTL = v.TTL // the service may raise the TTL
 		}
 
-		a := byPlace[v.In(zone)]
+		a := byZone[v.In(zone)]
 		if a == nil {
 			a = &adjustment{view: v, adjuster: adjuster, zone: zone, from: map[answerKey]*endpoint.Endpoint{}}
-			byPlace[v.In(zone)] = a
+			byZone[v.In(zone)] = a
 			pending = append(pending, a)
 		}
 		a.sets = append(a.sets, r)
@@ -120,7 +120,7 @@ func (a *adjustment) source(k backend.Key) *endpoint.Endpoint {
 
 // endpoints converts the returned RRsets to endpoints, with the labels of the original ones.
 func (a *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.Endpoint {
-	block := make([]endpoint.Endpoint, len(sets))
+	block := make([]endpoint.Endpoint, len(sets)) // one allocation for all
 	out := make([]*endpoint.Endpoint, 0, len(sets))
 	for i := range sets {
 		e := a.source(sets[i].Key)
@@ -144,6 +144,7 @@ func (a *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) 
 	for i := range a.sets {
 		records[deletion.Key{View: a.view.Name, Name: a.sets[i].Name, Type: a.sets[i].Type}] = true
 	}
+	allRequested := func() map[deletion.Key]bool { return records }
 	for _, e := range backend.Errors(err) {
 		if e.Kind != backend.Rejected || e.Key == (backend.Key{}) {
 			return nil, err
@@ -152,7 +153,7 @@ func (a *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) 
 		if requested == nil {
 			return nil, errors.Join(errors.New("a rejected change that was not requested"), err)
 		}
-		out = append(out, p.refuse(a.view, requested, e.Key, "unsupported", e.Err, snapshot, func() map[deletion.Key]bool { return records }))
+		out = append(out, p.refuse(a.view, requested, e.Key, "unsupported", e.Err, snapshot, allRequested))
 	}
 	return out, nil
 }

@@ -42,8 +42,8 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 	for i := range decisions {
 		d := &decisions[i]
 		v := p.views.ByName[d.View]
-		last, decided := p.result.Load().shares[d.View][d.Host]
-		if d.Action == policy.Hold && decided && last.Ready != nil {
+		last, hadPolicy := p.result.Load().shares[d.View][d.Host]
+		if d.Action == policy.Hold && hadPolicy && last.Ready != nil { // a held name keeps its records, so their readiness check continues
 			policies[v.Name][strings.Clone(d.Host)] = last
 			continue
 		}
@@ -56,12 +56,13 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 			continue
 		}
 
-		// An annotation can set Share in any view. Unshared is the reason why a backend cannot share names.
+		// An annotation can request sharing in any view, even if its backend cannot share names. Unshared then has the reason.
 		sharePolicy := share.Policy{Share: d.Share != nil && v.Backend.Limits().Unshared == ""}
 		host := strings.Clone(d.Host) // d.Host shares the memory of a request
 		if sharePolicy.Share {
 			sharePolicy.Priority = d.Share.Priority
-			sharePolicy.Ready = p.readinessOf(d.Behind, host)
+			servingObjects := d.Behind
+			sharePolicy.Ready = p.readinessOf(servingObjects, host)
 		}
 		policies[v.Name][host] = sharePolicy
 	}
@@ -101,12 +102,13 @@ func (n *Name) addSharedParts(z *share.Zone) {
 
 	shared := z.Names[n.Host]
 	n.Records = ofHost(shared.Answer)
+	// A cluster is excluded if it has no heartbeat or no ready pods. If all are, the answer still uses their records as a last resort.
 	anyInUse := slices.ContainsFunc(shared.Clusters, func(p share.ClusterRecords) bool { return !p.Excluded })
-	for _, p := range shared.Clusters {
-		answered := shared.InAnswer(p.Cluster)
-		isLastResort := answered && !anyInUse
+	for _, c := range shared.Clusters {
+		isInAnswer := shared.InAnswer(c.Cluster)
+		isLastResort := isInAnswer && !anyInUse
 		n.Parts = append(n.Parts, Part{
-			Cluster: p.Cluster, Priority: p.Priority, Away: p.Excluded && !isLastResort, Answered: answered, Records: ofHost(p.Records),
+			Cluster: c.Cluster, Priority: c.Priority, Away: c.Excluded && !isLastResort, Answered: isInAnswer, Records: ofHost(c.Records),
 		})
 	}
 }
@@ -124,5 +126,5 @@ func (p *Provider) sharedIn(snapshot *zones.Snapshot, j *job) *share.Zone {
 	if content := listingOf(snapshot, j.view.In(j.zone)); content != nil && content.Shared != nil {
 		return content.Shared.WithPresence(p.monitors.Presence(j.view.Name, j.zone, time.Now()))
 	}
-	return share.ReadZone(j.zone, nil, p.config.Registry, nil)
+	return share.ReadZone(j.zone, nil, p.config.Registry, nil) // without records, and without a previous result
 }

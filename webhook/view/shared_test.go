@@ -19,7 +19,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// sharingClusters starts clusters that write one zone, each with an external-dns and an owner ID of its own.
+// Clusters that share a name publish their addresses together, and write heartbeats into the zone. After five minutes without a
+// heartbeat, the others remove a cluster's addresses. The tests let a cluster fail by no longer running its cycles.
+
+// sharingClusters starts clusters that write one zone, each with an external-dns and an owner ID of its own. They share all names.
 func sharingClusters(t *testing.T, names ...string) []instance {
 	var all []instance
 	for _, name := range names {
@@ -29,7 +32,7 @@ func sharingClusters(t *testing.T, names ...string) []instance {
 			dns.zones = all[0].zones
 		}
 		all = append(all, instance{dns, name})
-		all[len(all)-1].setShare(t, &policy.Share{Mode: policy.ShareAll})
+		all[len(all)-1].enableSharing(t)
 	}
 	return all
 }
@@ -40,6 +43,17 @@ func (in *instance) setShare(t *testing.T, share *policy.Share) {
 	s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: share}}
 	in.configure(t, s)
 }
+
+func (in *instance) enableSharing(t *testing.T) { in.setShare(t, &policy.Share{Mode: policy.ShareAll}) }
+
+func (in *instance) disableSharing(t *testing.T) { in.setShare(t, nil) }
+
+// requestWWWAt makes an Ingress for www.example.org with this address the only object of the cluster.
+func (in *instance) requestWWWAt(address string) {
+	in.setObjects([]object{in.ingress("www", "www.example.org", address)})
+}
+
+func (in *instance) deleteWWWIngress() { in.setObjects(nil) }
 
 // runCycle runs one synchronization, and the webhook's periodic work.
 func (in *instance) runCycle(t *testing.T) {
@@ -65,11 +79,12 @@ func (in *instance) answers(t *testing.T, host string) string {
 	return ""
 }
 
+// The answer follows the clusters as they join a name, change their addresses and priorities, fail, recover, and leave.
 func TestClustersShareAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharingClusters(t, "blue", "green", "red")
 		blue, green, red := &all[0], &all[1], &all[2]
-		want := func(when, addresses string) {
+		settleAndExpect := func(when, addresses string) {
 			t.Helper()
 			for range 3 {
 				for i := range all {
@@ -86,64 +101,57 @@ func TestClustersShareAName(t *testing.T) {
 				}
 			}
 		}
-		request := func(in *instance, addresses ...string) {
-			var objects []object
-			for _, address := range addresses {
-				objects = append(objects, in.ingress("www", "www.example.org", address))
-			}
-			in.setObjects(objects)
-		}
 
-		blue.setShare(t, nil)
-		red.setShare(t, nil)
-		request(blue, "203.0.113.1")
-		want("only blue requests the name", "203.0.113.1")
+		blue.disableSharing(t)
+		red.disableSharing(t)
+		blue.requestWWWAt("203.0.113.1")
+		settleAndExpect("only blue requests the name", "203.0.113.1")
 
-		request(green, "203.0.113.2")
-		want("blue does not share yet", "203.0.113.1")
-		blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
-		want("blue shares", "203.0.113.1 203.0.113.2")
+		green.requestWWWAt("203.0.113.2")
+		settleAndExpect("blue does not share yet", "203.0.113.1")
+		blue.enableSharing(t)
+		settleAndExpect("blue shares", "203.0.113.1 203.0.113.2")
 
-		request(red, "203.0.113.3")
-		want("red does not share", "203.0.113.1 203.0.113.2")
+		red.requestWWWAt("203.0.113.3")
+		settleAndExpect("red does not share", "203.0.113.1 203.0.113.2")
 		if why := red.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "clusters blue, green already share") {
 			t.Errorf("the third cluster reports %q", why)
 		}
 
-		red.setShare(t, &policy.Share{Mode: policy.ShareAll})
-		want("red shares", "203.0.113.1 203.0.113.2 203.0.113.3")
-		request(blue, "203.0.113.9")
-		want("blue's address changes", "203.0.113.2 203.0.113.3 203.0.113.9")
+		red.enableSharing(t)
+		settleAndExpect("red shares", "203.0.113.1 203.0.113.2 203.0.113.3")
+		blue.requestWWWAt("203.0.113.9")
+		settleAndExpect("blue's address changes", "203.0.113.2 203.0.113.3 203.0.113.9")
 
-		request(green)
-		want("green deletes its object", "203.0.113.3 203.0.113.9")
-		red.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 10})
+		green.deleteWWWIngress()
+		settleAndExpect("green deletes its object", "203.0.113.3 203.0.113.9")
+		red.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 10}) // the lower number wins
 		blue.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 20})
-		want("red has priority", "203.0.113.3")
+		settleAndExpect("red has priority", "203.0.113.3")
 
 		withRed := all
 		all = all[:2] // red fails, so its cycles no longer run
 		time.Sleep(time.Minute)
-		want("red's failure is not detected yet", "203.0.113.3")
-		for range 20 {
+		settleAndExpect("red's failure is not detected yet", "203.0.113.3")
+		for range 20 { // ten minutes, twice the timeout for heartbeats
 			time.Sleep(30 * time.Second)
 			blue.runCycle(t)
 			green.runCycle(t)
 		}
-		want("blue takes over", "203.0.113.9")
+		settleAndExpect("blue takes over", "203.0.113.9")
 		if notes := strings.Join(blue.rig.Notes(), "\n"); !strings.Contains(notes, "no heartbeat from cluster red") {
 			t.Errorf("the excluded cluster is not reported: %q", notes)
 		}
 
 		all = withRed
-		want("red recovers", "203.0.113.3")
-		request(red)
-		want("red deletes its object", "203.0.113.9")
+		settleAndExpect("red recovers", "203.0.113.3")
+		red.deleteWWWIngress()
+		settleAndExpect("red deletes its object", "203.0.113.9")
 
-		blue.setShare(t, nil)
-		want("blue stops sharing", "203.0.113.9")
-		request(blue)
-		want("blue deletes the last object", "")
+		blue.disableSharing(t)
+		settleAndExpect("blue stops sharing", "203.0.113.9")
+		blue.deleteWWWIngress()
+		settleAndExpect("blue deletes the last object", "")
 		if listed, _ := blue.zones["public"].List(t.Context(), "example.org"); len(listed) > 0 {
 			t.Errorf("records remain: %v", listed)
 		}
@@ -168,16 +176,16 @@ func TestClustersCanStopSharingAName(t *testing.T) {
 		}
 
 		for i := range all {
-			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
+			all[i].requestWWWAt(fmt.Sprintf("203.0.113.%d", i+1))
 		}
-		all[0].synchronize(t)
+		all[0].synchronize(t) // blue creates the name
 		runCycles()
 		if got := all[0].answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 			t.Fatalf("the answer is %q, want both", got)
 		}
 
 		for i := range all {
-			all[i].setShare(t, nil)
+			all[i].disableSharing(t)
 		}
 		runCycles()
 		listed, err := all[0].zones["public"].List(t.Context(), "example.org")
@@ -199,13 +207,14 @@ func TestClustersCanStopSharingAName(t *testing.T) {
 	})
 }
 
-// Blue stops sharing and leaves the name to green, but still requests it. Then green deletes its object.
+// Blue stops sharing and leaves the name to green, but still requests it. Then green deletes its object. The name must have an
+// answer at all times.
 func TestARequestedNameOutlivesItsLastSharingCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharingClusters(t, "blue", "green")
 		blue, green := &all[0], &all[1]
-		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
-		green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+		blue.requestWWWAt("203.0.113.1")
+		green.requestWWWAt("203.0.113.2")
 		runCycles := func() {
 			for range 6 {
 				blue.runCycle(t)
@@ -215,9 +224,9 @@ func TestARequestedNameOutlivesItsLastSharingCluster(t *testing.T) {
 		}
 
 		runCycles()
-		blue.setShare(t, nil)
+		blue.disableSharing(t)
 		runCycles()
-		green.setObjects(nil)
+		green.deleteWWWIngress()
 		for range 3 {
 			green.runCycle(t)
 			if got := blue.answers(t, "www.example.org"); got == "" {
@@ -229,20 +238,20 @@ func TestARequestedNameOutlivesItsLastSharingCluster(t *testing.T) {
 	})
 }
 
-// Green fails, and a minute later blue removes share from its rule.
+// Both clusters share a name for a minute. Then green fails, and blue stops sharing. In the end, the name must have blue's address.
 func TestANameIsNotLeftToAFailedCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharingClusters(t, "blue", "green")
 		blue, green := &all[0], &all[1]
-		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
-		green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+		blue.requestWWWAt("203.0.113.1")
+		green.requestWWWAt("203.0.113.2")
 		for range 6 {
 			blue.runCycle(t)
 			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
-		blue.setShare(t, nil)
-		for range 200 {
+		blue.disableSharing(t)
+		for range 200 { // 100 minutes without green
 			blue.runCycle(t)
 			time.Sleep(30 * time.Second)
 		}
@@ -257,31 +266,35 @@ func TestARunningWebhookWritesHeartbeats(t *testing.T) {
 	for name, disrupt := range map[string]func(t *testing.T, blue *instance, internal *flaky){
 		"another view is down": func(_ *testing.T, _ *instance, internal *flaky) { internal.failList(errors.New("down")) },
 		"a restart, and external-dns calls rarely": func(t *testing.T, blue *instance, _ *flaky) {
-			blue.webhook = view.Switch{}
-			blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
+			blue.webhook = view.Switch{} // a new process
+			blue.enableSharing(t)
 		},
-		"a reload that removes share": func(t *testing.T, blue *instance, _ *flaky) { blue.setShare(t, nil) },
+		"a reload that removes share": func(t *testing.T, blue *instance, _ *flaky) { blue.disableSharing(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				all := sharingClusters(t, "blue", "green")
 				blue, green := &all[0], &all[1]
+
+				// Blue gets a second view, whose backend can fail.
 				internal := &flaky{}
 				s := one()
 				s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 				s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
-				blue.configure(t, s) // makes the zone
+				blue.configure(t, s) // creates the backend
 				internal.Backend = blue.zones["internal"]
 				blue.zones["internal"] = internal
-				blue.configure(t, s)
-				blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
-				green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+				blue.configure(t, s) // uses the wrapped backend
+
+				blue.requestWWWAt("203.0.113.1")
+				green.requestWWWAt("203.0.113.2")
 				for range 3 {
 					blue.runCycle(t)
 					green.runCycle(t)
 				}
+
 				disrupt(t, blue, internal)
-				for range 240 {
+				for range 240 { // 20 minutes, four times the timeout for heartbeats
 					time.Sleep(5 * time.Second)
 					_ = blue.webhook.UpdateSharedNames(t.Context()) // may fail for the other view
 					green.runCycle(t)
@@ -312,8 +325,8 @@ func TestImpossibleRepairIsRarelyRetried(t *testing.T) {
 		zone := blue.zones["public"].(*memory.Backend)
 		service := &counted{Backend: zone}
 		blue.zones["public"] = service
-		blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
-		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+		blue.enableSharing(t) // reloads, to use the wrapped backend
+		blue.requestWWWAt("203.0.113.1")
 		for range 3 {
 			blue.runCycle(t)
 		}
@@ -324,7 +337,7 @@ func TestImpossibleRepairIsRarelyRetried(t *testing.T) {
 			Values: []string{"theirs.example.net"},
 		})
 		service.lists = 0
-		for range 120 {
+		for range 120 { // ten minutes
 			time.Sleep(5 * time.Second)
 			if err := blue.webhook.UpdateSharedNames(t.Context()); err != nil {
 				t.Error(err)
@@ -352,6 +365,7 @@ func (h hangingWrites) Apply(ctx context.Context, zone string, changes []backend
 	return err
 }
 
+// A shared record is lost, and an outage prevents its repair. The first update after the outage must restore it, without a pause.
 func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
 	outage := &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "ns1", Err: errors.New("connection refused")}}
 	for name, errs := range map[string]struct{ list, apply error }{
@@ -365,8 +379,8 @@ func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
 			zone := blue.zones["public"].(*memory.Backend)
 			service := &flaky{Backend: zone}
 			blue.zones["public"] = hangingWrites{service}
-			blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
-			blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+			blue.enableSharing(t) // reloads, to use the wrapped backend
+			blue.requestWWWAt("203.0.113.1")
 			for range 3 {
 				blue.runCycle(t)
 			}
@@ -413,7 +427,7 @@ func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 			all[i].setObjects([]object{all[i].ingress("www", "www.sub.example.org", fmt.Sprintf("203.0.113.%d", i))})
 		}
 		const lastJoiningRound = 3
-		for round := range 40 {
+		for round := range 40 { // 20 minutes, so that a missing heartbeat would be noticed
 			for i := range all {
 				all[i].runCycle(t)
 				if got := all[0].answers(t, "www.sub.example.org"); round > lastJoiningRound && got != "203.0.113.0 203.0.113.1" {
@@ -430,7 +444,7 @@ func TestTwoClustersWithOneOwnerIDAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharingClusters(t, "blue", "blue")
 		for i := range all {
-			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
+			all[i].requestWWWAt(fmt.Sprintf("203.0.113.%d", i+1))
 		}
 		for range 5 {
 			for i := range all {
@@ -451,12 +465,12 @@ func TestJoiningNeedsOneSynchronization(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharingClusters(t, "blue", "green")
 		blue, green := &all[0], &all[1]
-		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+		blue.requestWWWAt("203.0.113.1")
 		blue.runCycle(t)
 		blue.runCycle(t)
 		green.runCycle(t)
-		green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
-		green.rig.adjust(t)
+		green.requestWWWAt("203.0.113.2")
+		green.rig.adjust(t) // the other external-dns, which requests nothing
 		green.runCycle(t)
 		if got := green.answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 			t.Errorf("the answer is %q\n%s", got, green.rig.log)
@@ -464,15 +478,16 @@ func TestJoiningNeedsOneSynchronization(t *testing.T) {
 	})
 }
 
+// Green fails after it has joined the name. The latest entry in blue's history must be the removal of green's address.
 func TestTheExclusionOfAClusterIsInTheHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharingClusters(t, "blue", "green")
 		for i := range all {
-			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", fmt.Sprint("203.0.113.", i+1))})
+			all[i].requestWWWAt(fmt.Sprint("203.0.113.", i+1))
 			all[i].runCycle(t)
 		}
 		blue := &all[0]
-		for range 20 {
+		for range 20 { // ten minutes, twice the timeout for heartbeats
 			time.Sleep(30 * time.Second)
 			blue.runCycle(t)
 		}

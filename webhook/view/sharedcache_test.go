@@ -30,13 +30,16 @@ func (b *listedOnDemand) Refresh(ctx context.Context, zone string, _ []backend.K
 	return err
 }
 
-// The cache lacks the last heartbeat of the other cluster each time, so the first attempt always has a conflict.
+func (*listedOnDemand) UsesCache() bool { return true }
+
+// green's cache lacks the last heartbeat of blue each time, so green's first attempt to write its own always has a conflict.
 func TestAClusterWithACacheWritesEachHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharingClusters(t, "blue", "green")
-		cache := &listedOnDemand{Backend: all[0].zones["public"]}
-		all[1].zones = map[string]backend.Backend{"public": cache}
-		all[1].setShare(t, &policy.Share{Mode: policy.ShareAll})
+		blue, green := &all[0], &all[1]
+		cache := &listedOnDemand{Backend: blue.zones["public"]}
+		green.zones = map[string]backend.Backend{"public": cache}
+		green.setShare(t, &policy.Share{Mode: policy.ShareAll}) // configures green again, now with the cache
 		for i := range all {
 			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", "203.0.113.1")})
 			all[i].runCycle(t)
@@ -59,5 +62,3 @@ func TestAClusterWithACacheWritesEachHeartbeat(t *testing.T) {
 		}
 	})
 }
-
-func (*listedOnDemand) UsesCache() bool { return true }

@@ -66,16 +66,17 @@ func (p *Provider) trySharedUpdate(ctx context.Context, attempt int) (overtaken 
 
 	for _, u := range updates {
 		errs = append(errs, u.err)
-		// A retry helps if the conflict may be due to an old listing, or if our pods have just failed, perhaps with those of other clusters.
+		// After a conflict, a retry helps in two cases: our pods have just failed, so that other clusters may be writing the same names
+		// for the same reason, or the changes were based on an old listing.
 		expectsConflicts := attempt < maxSharedRetries && u.monitor.FailedRecently(time.Now())
-		wasCached := isFirstAttempt && usesCache(u.View)
-		wasOutdated := !relist || wasCached
-		mayRetry := wasOutdated || expectsConflicts
+		listingWasCached := isFirstAttempt && usesCache(u.View)
+		listingMayBeOld := !relist || listingWasCached
+		mayRetry := listingMayBeOld || expectsConflicts
 		switch {
 		case u.result == sharedSent: // needs neither a retry nor a pause
 		case u.result == sharedOvertaken && mayRetry:
 			overtaken = true
-		default:
+		default: // refused, or overtaken although a retry would not help
 			p.monitors.Pause(u.View.Name, u.Zone, time.Now(), interval)
 		}
 	}
@@ -94,7 +95,7 @@ func (p *Provider) needsNewListing(last *zones.Snapshot, maxAge time.Duration) b
 // listAnew lists the zones. It returns nil instead of a snapshot from before the call, and both a snapshot and an error if some zones fail.
 func (p *Provider) listAnew(ctx context.Context) (*zones.Snapshot, error) {
 	begun := time.Now()
-	ctx, cancel := withHalfTime(ctx)
+	ctx, cancel := withHalfTime(ctx) // leaves time for the writes
 	defer cancel()
 	listed, err := p.zones.List(ctx, sameZones)
 	if listed == nil || listed.ListedAt.Before(begun) {
@@ -135,7 +136,8 @@ type sharedUpdate struct {
 	result  sharedResult
 	err     error
 
-	// needsCurrentListing is true if a name becomes shared, and the cache may lack one of its records. No precondition would cover that one.
+	// needsCurrentListing is true if a name becomes shared, and the cache may lack one of its records.
+	// The write would not notice that record, because it only has preconditions for the records that are known.
 	needsCurrentListing bool
 }
 
@@ -159,7 +161,7 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 		}
 		monitor := p.monitors.Monitor(content.View.Name, content.Zone, timeout)
 		monitor.IsCached = usesCache(content.View)
-		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now())
+		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now()) // our own heartbeat has expired, or had a moment ago
 		policies := p.sharePolicies(content.View)
 		awaitsFirstAdjust := policies == nil
 		if wasJustSilent && awaitsFirstAdjust && p.awaitsObjects() {
@@ -218,7 +220,7 @@ func (p *Provider) writeShared(
 	switch {
 	case out.isRefused():
 		return sharedRefused, err
-	case slices.ContainsFunc(entries, func(x *entry) bool { return x.postponed }):
+	case slices.ContainsFunc(entries, func(x *entry) bool { return x.postponed }): // set by withoutConflicts
 		return sharedOvertaken, err
 	}
 	return sharedSent, err

@@ -41,6 +41,7 @@ func besideAFlakyView(t *testing.T) (blue *instance, internal *flaky, damage fun
 	}
 }
 
+// While the internal zone fails, each update still repairs the address in the public zone.
 func TestSharedNamesAreUpdatedBesideAZoneInTrouble(t *testing.T) {
 	refused := errors.New("refused")
 	for name, c := range map[string]struct {
@@ -73,7 +74,8 @@ func TestSharedNamesAreUpdatedBesideAZoneInTrouble(t *testing.T) {
 	}
 }
 
-// A server that has lost a zone can refuse a write before a listing shows the cause.
+// A server that has lost a zone can refuse a write before a listing shows the cause. The refusal pauses writes to the zone. If a
+// listing then fails and a later one succeeds, the zone is back, and the pause ends early.
 func TestPauseEndsWhenTheZoneIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		blue, internal, damage := besideAFlakyView(t)
@@ -83,9 +85,11 @@ func TestPauseEndsWhenTheZoneIsBack(t *testing.T) {
 		if blue.webhook.UpdateSharedNames(t.Context()) == nil {
 			t.Fatal("the update reports no error")
 		}
-		for _, listing := range []error{refused, nil} {
+
+		// The zone is lost, and returns. Writes are still refused, so that an error proves a new attempt.
+		for _, listErr := range []error{refused, nil} {
 			time.Sleep(time.Second)
-			internal.set(listing, refused)
+			internal.set(listErr, refused)
 			blue.rig.records(t)
 		}
 		if blue.webhook.UpdateSharedNames(t.Context()) == nil {

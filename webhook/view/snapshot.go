@@ -15,4 +15,7 @@ func listingOf(snapshot *zones.Snapshot, zone zones.ViewZone) *zones.Content {
 }
 
 // hasUnusedZones reports whether a view has a zone that is not updated now, for example because it cannot be read.
-func hasUnusedZones(zoning *zones.Zoning) bool { return len(zoning.Places) < len(zoning.Of) }
+func hasUnusedZones(zoning *zones.Zoning) bool {
+	updatedZones, allZones := zoning.Places, zoning.Of
+	return len(updatedZones) < len(allZones)
+}

@@ -10,6 +10,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
+// An entry is the change of one RRset, and a job has the entries of one zone. A unit is the entries of one host name in a view, including
+// its ownership records; they must succeed or fail together.
+
 // runInOrder makes the changes of jobs. The ownership record of a zone's apex can be in the parent zone, so that no backend can change it
 // together with the owned record. Like a backend, runInOrder then creates the ownership record first and deletes it last, and undoes that
 // creation if the record is rejected.
@@ -20,9 +23,11 @@ func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.
 		return
 	}
 
+	// Step 1: write the ownership records.
 	p.run(ctx, p.jobsOf(first, out), snapshot, out)
 	failed := failedUnits(first, out)
 
+	// Step 2: change the owned records, unless their ownership record has failed.
 	var records []*entry
 	for _, j := range jobs {
 		j.entries = failAndRemoveUnits(j.entries, failed, out)
@@ -31,6 +36,7 @@ func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.
 	p.run(ctx, jobs, snapshot, out)
 	maps.Copy(failed, failedUnits(records, out))
 
+	// Step 3: delete the ownership records of deleted records, and undo step 1 where step 2 has failed.
 	last = failAndRemoveUnits(last, failed, out)
 	last = append(last, revokeOwnershipChanges(first, records, failed, out)...)
 	p.run(ctx, p.jobsOf(last, out), snapshot, out)

@@ -17,24 +17,25 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// unwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted, which gets this cluster's records of a host and their ownership
-// records. They are unwanted if the last synchronization has found no object for them, or if the watched objects show this: after an
-// outage, the webhook writes before external-dns has synchronized.
+// unwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted, or nil if no record may count as unwanted. The function gets this
+// cluster's records of a host, and their ownership records. It reports whether no object requests them any more, according to either:
+//   - the last synchronization, or
+//   - the watched objects. They are needed after an outage, when the webhook writes before external-dns has synchronized.
 //
-// wasJustSilent means that the heartbeat of our owner ID had just expired, so that no other cluster with this ID was running.
+// heartbeatHadExpired means that the heartbeat of our owner ID had just expired, so that no other cluster with this ID was running.
 func (p *Provider) unwantedIn(
-	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, wasJustSilent bool,
+	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, heartbeatHadExpired bool,
 ) func(host string, records []backend.RRset) bool {
 	v := zone.View
-	if !wasJustSilent && p.whyOwnerIDIsInUse(ctx, zone) != "" {
+	if !heartbeatHadExpired && p.whyOwnerIDIsInUse(ctx, zone) != "" {
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
 	withoutObject := sync.OnceValue(p.recordsWithoutObject)
 	lostObjectCheck := sync.OnceValue(func() lostObject { return p.lostObjectIn(v, snapshot) })
 
 	return func(host string, records []backend.RRset) bool {
-		isForeign := func(r backend.RRset) bool { return r.Name == host && p.deletions.IsForeign(deletion.KeyOf(v, r.Key)) }
-		if slices.ContainsFunc(records, isForeign) {
+		isOfOtherProgram := func(r backend.RRset) bool { return r.Name == host && p.deletions.IsForeign(deletion.KeyOf(v, r.Key)) }
+		if slices.ContainsFunc(records, isOfOtherProgram) {
 			return false
 		}
 
@@ -43,7 +44,7 @@ func (p *Provider) unwantedIn(
 			if r.Name != host {
 				return false // an ownership record
 			}
-			key := deletion.GroupOf(v, r.Key)
+			key := deletion.GroupOf(v, r.Key) // the same for A, AAAA and CNAME, which replace each other
 			return p.deletions.IsRequested(key) || !withoutObject()[key]
 		}
 		if !slices.ContainsFunc(records, mayHaveObject) {
@@ -94,6 +95,7 @@ func (isLost lostObject) appliesToAll(host string, objects []claim.Ref) bool {
 	return true
 }
 
+// lostObjectIn returns the check for a view. While the objects are unknown, none counts as lost.
 func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObject {
 	if p.config.Claims == nil || p.awaitsObjects() {
 		return func(string, claim.Ref) bool { return false }

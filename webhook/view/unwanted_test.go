@@ -13,15 +13,15 @@ import (
 func TestUnusedRecordsAreOnlyWithdrawnWithoutTheirObject(t *testing.T) {
 	const host = "www.example.org"
 	for name, c := range map[string]struct {
-		label           string // replaces the object in the ownership record
-		isFromTemplate  bool
-		isDeleted       bool
-		remainingOwners int
+		label          string // replaces the object in the ownership record
+		isFromTemplate bool
+		isDeleted      bool
+		wantClusters   int // how many clusters still have records for the name
 	}{
-		"the object exists":              {remainingOwners: 2},
-		"the object is deleted":          {isDeleted: true, remainingOwners: 1},
-		"the host comes from a template": {isFromTemplate: true, remainingOwners: 2},
-		"the kind is not watched":        {label: "node//one", isFromTemplate: true, remainingOwners: 2},
+		"the object exists":              {wantClusters: 2},
+		"the object is deleted":          {isDeleted: true, wantClusters: 1},
+		"the host comes from a template": {isFromTemplate: true, wantClusters: 2},
+		"the kind is not watched":        {label: "node//one", isFromTemplate: true, wantClusters: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -29,16 +29,20 @@ func TestUnusedRecordsAreOnlyWithdrawnWithoutTheirObject(t *testing.T) {
 				blue, green := &all[0], &all[1]
 				blue.setObjects([]object{blue.ingress("www", host, "203.0.113.1")})
 				blue.runCycle(t)
+
+				// Green shares the name as a standby, so its records are stored, but are not in the answer.
 				green.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 20})
-				second := green.ingress("www", host, "203.0.113.2")
+				standby := green.ingress("www", host, "203.0.113.2")
 				if c.isFromTemplate {
-					second.claim.Hosts = nil
+					standby.claim.Hosts = nil // external-dns generates the host, so the object does not contain it
 				}
 				if c.label != "" {
-					second.endpoints[0].Labels[endpoint.ResourceLabelKey] = c.label
+					standby.endpoints[0].Labels[endpoint.ResourceLabelKey] = c.label
 				}
-				green.setObjects([]object{second})
+				green.setObjects([]object{standby})
 				green.runCycle(t)
+
+				// From now on, green's webhook runs without its external-dns.
 				if c.isDeleted {
 					green.setObjects(nil)
 				}
@@ -46,8 +50,8 @@ func TestUnusedRecordsAreOnlyWithdrawnWithoutTheirObject(t *testing.T) {
 					t.Fatal(err)
 				}
 				blue.runCycle(t)
-				if parts := blue.rig.Explain(host)[0].Parts; len(parts) != c.remainingOwners {
-					t.Errorf("the name has the records %v, want those of %d clusters", parts, c.remainingOwners)
+				if parts := blue.rig.Explain(host)[0].Parts; len(parts) != c.wantClusters {
+					t.Errorf("the name has the records %v, want those of %d clusters", parts, c.wantClusters)
 				}
 			})
 		})

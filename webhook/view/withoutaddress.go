@@ -8,8 +8,8 @@ import (
 )
 
 // hostsWithoutAddress returns policy.Facts.WithoutAddress: the hosts that rules may publish without an address, and published hosts whose
-// objects have lost their address. So a name with the address of a target is kept while a controller is upgraded or a load balancer is
-// replaced.
+// objects have lost their address. external-dns does not report these hosts, but a rule that rewrites them to a target needs no address
+// of the object. So such a name is kept while a controller is upgraded or a load balancer is replaced.
 func (p *Provider) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapshot) (hosts []string) {
 	for c := range claim.Pending(facts) {
 		for _, host := range c.Hosts {
@@ -23,7 +23,8 @@ func (p *Provider) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapsh
 	return slices.Compact(hosts)
 }
 
-// hasLostAddress reports whether an object waits for an address of a host that is published, and may stay so.
+// hasLostAddress reports whether an object waits for an address of a host that is published. It is false while the configuration
+// allows emptying the zones, because the cluster is then being removed.
 func (p *Provider) hasLostAddress(c *claim.Claim, host string, snapshot *zones.Snapshot) bool {
 	if !c.Awaits(host) || p.config.rails().EmptiesZones() {
 		return false

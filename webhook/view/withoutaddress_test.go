@@ -21,6 +21,8 @@ func (o object) withoutAddress() object {
 	return object{claim: &c}
 }
 
+// When an object loses its address, the view that published this address keeps it for KeepAddresses. The view that rewrites the name to
+// the hub keeps the name until a rule excludes it.
 func TestNameIsKeptWithoutAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := setup{
@@ -52,7 +54,7 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 
 		dns.setObjects([]object{www.withoutAddress(), fresh.withoutAddress()}) // www loses its address, and fresh never had an address
 		expect("without an address", inside, hub)
-		n := dns.rig.Explain("www.example.org")
+		n := dns.rig.Explain("www.example.org") // one result for each view: public, inside
 		if n[0].State != view.Published || !hasStateAndReason(n[1], view.Held, "no usable address") {
 			t.Errorf("%+v, want the name to be held in view inside, with a reason", n)
 		}
@@ -113,7 +115,7 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		)
 		dns.setObjects([]object{route("a", nil), route("b", nil), route("c", nil)})
 		after(24*time.Hour, "created", a, b, c)
-		n := dns.rig.Explain("a.example.org")
+		n := dns.rig.Explain("a.example.org") // one result for each view: public, inside
 		switch {
 		case n[0].State != view.Published:
 			t.Errorf("%+v, want the name published in view public", n)
@@ -126,6 +128,7 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 			t.Error("Drained returns no error, although records are still published")
 		}
 
+		// A new label makes the filter exclude c. Its name is kept for a few minutes.
 		dns.setObjects([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
 		after(time.Minute, "just filtered", a, b, c)
 		if why := dns.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "externalDNSFilters.labelFilter excludes it") {
@@ -137,13 +140,15 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 			t.Errorf("%+v, want the state Dropped", n)
 		}
 
+		// The name of the deleted object b is kept for the 30 seconds of DeleteAfter.
 		dns.setObjects([]object{route("a", nil)})
 		after(20*time.Second, "just deleted", a, b)
 		after(11*time.Second, "deleted", a)
 	})
 }
 
-// hubForAll returns an external-dns whose view public has these rules, followed by a rewrite of all objects to the hub.
+// hubForAll returns an external-dns whose view public has the rules first, followed by a rewrite of all objects to the hub, even
+// without an address. The view inside keeps all addresses. change edits the configuration, unless it is nil.
 func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), first ...policy.Rule) *externalDNS {
 	t.Helper()
 	s := setup{
@@ -182,7 +187,7 @@ func (o object) awaitingAddress() object {
 	return o
 }
 
-// publishes synchronizes the objects, and compares the published records.
+// publishes synchronizes the objects, and compares the published records. Without want, nothing may be published.
 func (dns *externalDNS) publishes(t *testing.T, when string, objects []object, want ...string) {
 	t.Helper()
 	dns.setObjects(objects)
@@ -192,6 +197,7 @@ func (dns *externalDNS) publishes(t *testing.T, when string, objects []object, w
 
 const wwwAtHub, wwwInside = "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
 
+// A name that the public view excludes must not be rewritten to the hub just because its object has no address.
 func TestInternalNameStaysInternalWithoutAddress(t *testing.T) {
 	t.Run("dropped by its address", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -215,6 +221,7 @@ func TestInternalNameStaysInternalWithoutAddress(t *testing.T) {
 	})
 }
 
+// The webhook can see the first address of an object before external-dns does. The name must not be deleted in between.
 func TestNameIsKeptWhileExternalDNSNoticesTheFirstAddress(t *testing.T) {
 	for name, change := range map[string]func(*view.Config){
 		"defaults": nil, "deleteAfter: 0s": func(c *view.Config) { c.DeleteAfter = 0 },
@@ -232,6 +239,8 @@ func TestNameIsKeptWhileExternalDNSNoticesTheFirstAddress(t *testing.T) {
 	}
 }
 
+// The older IngressRoute has the name. While its kind cannot be read, it seems to be gone, but an Ingress of another namespace must not
+// get the name.
 func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other := ingressFor("", "www.example.org")

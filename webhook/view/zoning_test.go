@@ -194,6 +194,7 @@ func TestUnknownZonesAreAnError(t *testing.T) {
 	r.adjust(t, inZone("static.test")) // Adjust uses the last successful listing
 }
 
+// A zone from a DNSZone waits if it cannot be listed, whatever the state of the DNSZone. The other zones are still published.
 func TestZoneThatCannotBeListed(t *testing.T) {
 	for label, row := range map[string]struct {
 		state zonesource.State
@@ -258,6 +259,7 @@ func TestChangesOfAZoneThatLeftAreNotMade(t *testing.T) {
 }
 
 // If external-dns called Adjust just before a zone joined, the response lacked that zone's names, so external-dns may try to delete them.
+// Deletions are therefore refused for a minute, each time the zone joins.
 func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, dynamic := withDynamicZones(t)
@@ -296,9 +298,9 @@ func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		age     time.Duration
-		servers []string // the view's DNS server after each reload
-		leaves  bool     // the zone is missing in the first listing after the reloads
+		age     time.Duration // of the zone at the reloads; deletions are refused in its first minute
+		servers []string      // the view's DNS server after each reload
+		leaves  bool          // the zone is missing in the first listing after the reloads
 		deleted bool
 	}{
 		{name: "one reload", age: time.Minute, servers: []string{"a"}, deleted: true},
@@ -370,10 +372,11 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 		r.apply(t, plan.Changes{Create: r.adjust(t, www)})
 		time.Sleep(time.Hour)
 		current := r.records(t)
-		all[1].failList(errDown)
+		internal := all[1]
+		internal.failList(errDown)
 		r.records(t) // called by the second instance
 		wanted := r.adjust(t, www)
-		all[1].repair()
+		internal.repair()
 		r.records(t) // called by the second instance
 		gone := slices.DeleteFunc(slices.Clone(current), func(e *endpoint.Endpoint) bool {
 			return slices.ContainsFunc(wanted, func(w *endpoint.Endpoint) bool { return w.Key() == e.Key() })
@@ -453,6 +456,7 @@ const (
 	zoneEventSync
 )
 
+// events draws a scenario. Values are repeated to make them more likely.
 func events(t *rapid.T) []event {
 	zone := rapid.SampledFrom([]string{"x.test", "x.test", "sub.x.test", "y.test"})
 	state := rapid.SampledFrom([]zonesource.State{
@@ -494,7 +498,7 @@ func play(t *testing.T, events []event) error {
 			dynamic.fail(e.zone, e.err)
 		case zoneEventSleep:
 			time.Sleep(time.Duration(e.seconds) * time.Second)
-		default:
+		case zoneEventSync:
 			active := &loops[e.syncLoop]
 			if active.stage == syncStageApply && time.Since(active.adjusted) >= time.Minute {
 				active.stage = syncStageRecords // no real synchronization lasts that long
