@@ -18,7 +18,7 @@ func (b Below) Hide(zone string, sets []backend.RRset) map[backend.Key]*v1alpha1
 	if len(b) == 0 {
 		return hidden
 	}
-	delegations := referrals(sets)
+	delegations := nameServersByName(sets)
 	for i := range sets {
 		if child := b.hiding(sets[i].Name, zone, delegations); child != nil {
 			hidden[sets[i].Key] = child
@@ -60,7 +60,7 @@ func hasDelegationAtOrAbove(name, zone string, delegations map[string][]string) 
 // sets has several RRsets with the same key, the last one is used.
 func (b Below) Undelegated(zone string, sets []backend.RRset) []*v1alpha1.DNSZone {
 	var all []*v1alpha1.DNSZone
-	delegations := referrals(sets)
+	delegations := nameServersByName(sets)
 	for name, z := range b {
 		_, above, _ := strings.Cut(name, ".")
 		_, isInOtherChild := b.closest(above, zone)
@@ -78,11 +78,11 @@ func (b Below) Undelegated(zone string, sets []backend.RRset) []*v1alpha1.DNSZon
 // NameServers returns the values of a DNSZone's own NS records. An invalid DNSZone has none.
 func NameServers(z *v1alpha1.DNSZone) []string {
 	sets, _ := Zone(z)
-	return referrals(sets)[z.Spec.ZoneName]
+	return nameServersByName(sets)[z.Spec.ZoneName]
 }
 
-// referrals returns the values of NS records by name.
-func referrals(sets []backend.RRset) map[string][]string {
+// nameServersByName returns the values of NS records by name.
+func nameServersByName(sets []backend.RRset) map[string][]string {
 	delegations := map[string][]string{}
 	for i := range sets {
 		if sets[i].Type == "NS" {

@@ -13,10 +13,10 @@ import (
 func TestOwnershipRecordsAreRecognized(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		txtName string
-		text    string
-		live    string // the name of an existing A record
-		owned   []string
+		txtName   string
+		text      string
+		existingA string // the name of an existing A record, to which the TXT record then belongs instead
+		owned     []string
 	}{
 		"without flags":                    {"a-www.example.org", heritage, "", []string{"A"}},
 		"in quotes":                        {"a-www.example.org", `"` + heritage + `"`, "", []string{"A"}},
@@ -40,8 +40,8 @@ func TestOwnershipRecordsAreRecognized(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			live := []backend.RRset{set(c.txtName, "TXT", 300, c.text)}
-			if c.live != "" {
-				live = append(live, set(c.live, "A", 300, "192.0.2.1"))
+			if c.existingA != "" {
+				live = append(live, set(c.existingA, "A", 300, "192.0.2.1"))
 			}
 			owner := content.ExternalDNS(live)
 			for _, typ := range []string{"A", "AAAA", "CNAME", "MX"} {
@@ -50,9 +50,9 @@ func TestOwnershipRecordsAreRecognized(t *testing.T) {
 					t.Errorf("%s: owned %v", typ, owned)
 				}
 			}
-			wantOwned := c.text != "v=spf1 -all" && c.text != "heritage=external-dnsmasq"
+			isOwnershipRecord := c.text != "v=spf1 -all" && c.text != "heritage=external-dnsmasq"
 			owned := owner(backend.Key{Name: c.txtName, Type: "TXT"}) != nil
-			if owned != wantOwned {
+			if owned != isOwnershipRecord {
 				t.Errorf("the TXT record itself: owned %v", owned)
 			}
 		})

@@ -24,6 +24,8 @@ func answered(r v1alpha1.DNSRecord) v1alpha1.DNSRecord {
 	return r
 }
 
+// The arguments of record are the object's name, the second of its creation, and the record's name, type and values. The zone is
+// example.org, with the default TTL 300 and the name server ns1.example.org.
 func TestRecordsBecomeCanonicalRRsets(t *testing.T) {
 	t.Parallel()
 	digest := strings.Repeat("0a", 32)
@@ -123,6 +125,7 @@ func TestRecordsBecomeCanonicalRRsets(t *testing.T) {
 	}
 }
 
+// Each RRset lists its DNSRecords, the oldest first. RRsets at or below a delegation are marked, even the zone's own glue.
 func TestRRsetsListTheirObjects(t *testing.T) {
 	t.Parallel()
 	z := zone()
@@ -183,11 +186,12 @@ func TestOnlyListedNamespacesMayAddRecords(t *testing.T) {
 // TestInvalidRecordsAreRefused has one invalid object in each case, with the name "bad". The others must not be affected.
 func TestInvalidRecordsAreRefused(t *testing.T) {
 	t.Parallel()
-	one := func(owner, typ string, values ...string) []v1alpha1.DNSRecord {
+	// bad returns the invalid object. It is created at second 5, after the others, so it loses every conflict.
+	bad := func(owner, typ string, values ...string) []v1alpha1.DNSRecord {
 		return []v1alpha1.DNSRecord{record("bad", 5, owner, typ, values...)}
 	}
-	with := func(bad []v1alpha1.DNSRecord, others ...v1alpha1.DNSRecord) []v1alpha1.DNSRecord {
-		return append(bad, others...)
+	with := func(refused []v1alpha1.DNSRecord, others ...v1alpha1.DNSRecord) []v1alpha1.DNSRecord {
+		return append(refused, others...)
 	}
 
 	const (
@@ -204,37 +208,37 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 		want          []string
 	}{
 		"a name outside": {
-			records: one("www.example.net.", "A", "192.0.2.1"),
+			records: bad("www.example.net.", "A", "192.0.2.1"),
 			reason:  v1alpha1.ReasonOutsideZone,
 			field:   "spec.name",
 			want:    []string{`"www.example.net." is outside the zone example.org`},
 		},
 		"a forgotten dot": {
-			records: one("www.example.org", "A", "192.0.2.1"),
+			records: bad("www.example.org", "A", "192.0.2.1"),
 			reason:  invalid,
 			field:   "spec.name",
 			want:    []string{`use "www"`},
 		},
 		"an unsupported type": {
-			records: one("www", "LOC", "x"),
+			records: bad("www", "LOC", "x"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`"LOC" is not a supported record type`, "SSHFP"},
 		},
 		"a name for shared records": {
-			records: one("_shared.www", "TXT", "x"),
+			records: bad("_shared.www", "TXT", "x"),
 			reason:  invalid,
 			field:   "spec.name",
 			want:    []string{`"_shared.www": is reserved`},
 		},
 		"a name for heartbeats": {
-			records: one("_clusters", "CNAME", "a.example.net"),
+			records: bad("_clusters", "CNAME", "a.example.net"),
 			reason:  invalid,
 			field:   "spec.name",
 			want:    []string{"choose another name"},
 		},
 		"no values": {
-			records: one("www", "A"),
+			records: bad("www", "A"),
 			reason:  invalid,
 			field:   "spec.values",
 			want:    []string{"at least one"},
@@ -246,181 +250,181 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 			want:    []string{"0: must be a TTL from 1"},
 		},
 		"an invalid address": {
-			records: one("www", "A", "192.0.2.1", "192.0.2.256"),
+			records: bad("www", "A", "192.0.2.1", "192.0.2.256"),
 			reason:  invalid,
 			field:   "spec.values[1]",
 			want:    []string{`"192.0.2.256" is not an A value`},
 		},
 		"another address family": {
-			records: one("www", "AAAA", "192.0.2.1"),
+			records: bad("www", "AAAA", "192.0.2.1"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`"192.0.2.1" is not an AAAA value`},
 		},
 		"MX to an address": {
-			records: one("@", "MX", "10 192.0.2.1"),
+			records: bad("@", "MX", "10 192.0.2.1"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`"10 192.0.2.1": an MX record points to a name, never to an address`, "10 mail.example.org."},
 		},
 		"MX to a wrong address": {
-			records: one("@", "MX", "10 192.0.2.300"),
+			records: bad("@", "MX", "10 192.0.2.300"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"never to an address"},
 		},
 		"CNAME to a range": {
-			records: one("a", "CNAME", "192.0.2.1/32"),
+			records: bad("a", "CNAME", "192.0.2.1/32"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"never to an address"},
 		},
 		"CNAME to a port": {
-			records: one("a", "CNAME", "192.0.2.1:443"),
+			records: bad("a", "CNAME", "192.0.2.1:443"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"never to an address"},
 		},
 		"MX to IPv6": {
-			records: one("@", "MX", "10 2001:db8::1"),
+			records: bad("@", "MX", "10 2001:db8::1"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"never to an address"},
 		},
 		"NS to an address": {
-			records: one("child", "NS", "192.0.2.1."),
+			records: bad("child", "NS", "192.0.2.1."),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"never to an address"},
 		},
 		"SRV to an address": {
-			records: one("_a._tcp", "SRV", "0 0 80 192.0.2.1"),
+			records: bad("_a._tcp", "SRV", "0 0 80 192.0.2.1"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"never to an address", "0 5 5060"},
 		},
 		"a short target": {
-			records: one("@", "MX", "10 mail"),
+			records: bad("@", "MX", "10 mail"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`names in values must be complete: add the domain to "mail", as in "10 mail.example.org."`},
 		},
 		"no preference": {
-			records: one("@", "MX", "mail.example.org"),
+			records: bad("@", "MX", "mail.example.org"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`"mail.example.org" is not an MX value`, `as in "10 mail.example.org."`},
 		},
 		"CAA": {
-			records: one("@", "CAA", "issue"),
+			records: bad("@", "CAA", "issue"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`"issue"`},
 		},
 		"an odd target": {
-			records: one("www", "CNAME", "a+b.example.net"),
+			records: bad("www", "CNAME", "a+b.example.net"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`"a+b.example.net": must be labels`},
 		},
 		"two CNAMEs": {
-			records: one("www", "CNAME", "a.example.net", "b.example.net"),
+			records: bad("www", "CNAME", "a.example.net", "b.example.net"),
 			reason:  invalid,
 			field:   "spec.values",
 			want:    []string{"2 names: must be one"},
 		},
 		"NS at a wildcard": {
-			records: one("*.a", "NS", "ns.example.net"),
+			records: bad("*.a", "NS", "ns.example.net"),
 			reason:  invalid,
 			field:   "spec.name",
 			want:    []string{"must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)"},
 		},
 		"DS at a wildcard": {
-			records: one("*.a", "DS", "1 13 2 "+strings.Repeat("0a", 32)),
+			records: bad("*.a", "DS", "1 13 2 "+strings.Repeat("0a", 32)),
 			reason:  invalid,
 			field:   "spec.name",
 			want:    []string{"must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)"},
 		},
 		"DS of the zone itself": {
-			records: one("@", "DS", "1 13 2 "+strings.Repeat("0a", 32)),
+			records: bad("@", "DS", "1 13 2 "+strings.Repeat("0a", 32)),
 			reason:  invalid,
 			field:   "spec.name",
 			want:    []string{"example.org itself must be in its parent zone"},
 		},
 		"a short digest": {
-			records: one("child", "DS", "1 13 2 0a0b"),
+			records: bad("child", "DS", "1 13 2 0a0b"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{`"1 13 2 0a0b": the digest has 2 bytes: must be 32`},
 		},
 		"DS without NS": {
-			records: with(one("child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "A", "192.0.2.1")),
+			records: with(bad("child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "A", "192.0.2.1")),
 			reason:  v1alpha1.ReasonNotDelegated,
 			field:   "spec.name",
 			want:    []string{"child.example.org has no NS records", "DNSRecord"},
 		},
 		"DS below a delegation": {
-			records: with(one("x.child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "NS", "ns.example.net")),
+			records: with(bad("x.child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "NS", "ns.example.net")),
 			reason:  delegated,
 			field:   "spec.name",
 			want:    []string{"child.example.org is delegated"},
 		},
 		"NAPTR to an address": {
-			records: one("@", "NAPTR", `1 1 "a" "x" "" 192.0.2.1`),
+			records: bad("@", "NAPTR", `1 1 "a" "x" "" 192.0.2.1`),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"an NAPTR record points to a name, never to an address", "_sip._udp"},
 		},
 		"half a NAPTR": {
-			records: one("@", "NAPTR", `1 1 "a" "x" .`),
+			records: bad("@", "NAPTR", `1 1 "a" "x" .`),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"is not a NAPTR value"},
 		},
 		"heritage": {
-			records: one("a-www", "TXT", "heritage=external-dns,external-dns/owner=x"),
+			records: bad("a-www", "TXT", "heritage=external-dns,external-dns/owner=x"),
 			reason:  invalid,
 			field:   "spec.values[0]",
 			want:    []string{"must not be used in a DNSRecord"},
 		},
 		"CNAME at the apex": {
-			records: one("@", "CNAME", "a.example.net"),
+			records: bad("@", "CNAME", "a.example.net"),
 			reason:  own,
 			field:   "spec.name",
 			want:    []string{"the name of the zone example.org has SOA and NS records", "A and AAAA"},
 		},
 		"NS at the apex": {
-			records: one("@", "NS", "ns9.example.net"),
+			records: bad("@", "NS", "ns9.example.net"),
 			reason:  own,
 			field:   "spec.name",
 			want:    []string{"spec.nameServers"},
 		},
 		"glue": {
-			records: one("ns1", "A", "192.0.2.99"),
+			records: bad("ns1", "A", "192.0.2.99"),
 			reason:  own,
 			field:   "spec.name",
 			want:    []string{"ns1.example.org A", "spec.nameServers of the DNSZone"},
 		},
 		"CNAME at glue": {
-			records: one("ns1", "CNAME", "a.example.net"),
+			records: bad("ns1", "CNAME", "a.example.net"),
 			reason:  own,
 			field:   "spec.name",
 			want:    []string{"ns1.example.org is a name server"},
 		},
 		"CNAME beside an older record": {
-			records: with(one("www", "CNAME", "a.example.net"), record("a", 1, "www", "A", "192.0.2.1")),
+			records: with(bad("www", "CNAME", "a.example.net"), record("a", 1, "www", "A", "192.0.2.1")),
 			reason:  taken,
 			field:   "spec.name",
 			want:    []string{"www.example.org CNAME of dns/bad", "older www.example.org A of dns/a"},
 		},
 		"beside older CNAME": {
-			records: with(one("www", "TXT", "x"), record("a", 1, "www", "CNAME", "a.example.net")),
+			records: with(bad("www", "TXT", "x"), record("a", 1, "www", "CNAME", "a.example.net")),
 			reason:  taken,
 			field:   "spec.name",
 			want:    []string{"www.example.org TXT of dns/bad", "older www.example.org CNAME of dns/a"},
 		},
 		"another CNAME": {
-			records: with(one("www", "CNAME", "b.example.net"), record("a", 1, "www", "CNAME", "a.example.net")),
+			records: with(bad("www", "CNAME", "b.example.net"), record("a", 1, "www", "CNAME", "a.example.net")),
 			reason:  taken,
 			field:   "spec.values",
 			want:    []string{`"a.example.net" of dns/a is older than "b.example.net" of dns/bad`},
@@ -432,49 +436,49 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 			want:    []string{"older"},
 		},
 		"MX to a CNAME": {
-			records: with(one("@", "MX", "10 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")),
+			records: with(bad("@", "MX", "10 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")),
 			reason:  alias,
 			field:   "spec.values",
 			want:    []string{`"mail.example.org" is a CNAME by dns/a`, `use its target, "host.example.net"`},
 		},
 		"SRV to a CNAME": {
-			records: with(one("_s._tcp", "SRV", "0 0 1 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")),
+			records: with(bad("_s._tcp", "SRV", "0 0 1 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")),
 			reason:  alias,
 			field:   "spec.values",
 			want:    []string{"SRV may not point to one"},
 		},
 		"CNAME at the target of an MX": {
-			records: with(one("mail", "CNAME", "host.example.net"), record("a", 1, "@", "MX", "10 mail.example.org")),
+			records: with(bad("mail", "CNAME", "host.example.net"), record("a", 1, "@", "MX", "10 mail.example.org")),
 			reason:  alias,
 			field:   "spec.name",
 			want:    []string{"older example.org MX of dns/a points to mail.example.org"},
 		},
 		"below a delegation": {
-			records: with(one("www.child", "A", "192.0.2.1"), record("a", 1, "child", "NS", "ns.example.net")),
+			records: with(bad("www.child", "A", "192.0.2.1"), record("a", 1, "child", "NS", "ns.example.net")),
 			reason:  delegated,
 			field:   "spec.name",
 			want:    []string{"child.example.org is delegated by the NS records of dns/a", "into the zone child.example.org"},
 		},
 		"far below": {
-			records: with(one("a.b.c.child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")),
+			records: with(bad("a.b.c.child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")),
 			reason:  delegated,
 			field:   "spec.name",
 			want:    []string{"child.example.org is delegated"},
 		},
 		"at a delegation": {
-			records: with(one("child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")),
+			records: with(bad("child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")),
 			reason:  delegated,
 			field:   "spec.name",
 			want:    []string{"child.example.org is delegated"},
 		},
 		"NS below a delegation": {
-			records: with(one("x.child", "NS", "ns.example.net"), record("a", 1, "child", "NS", "ns.example.net")),
+			records: with(bad("x.child", "NS", "ns.example.net"), record("a", 1, "child", "NS", "ns.example.net")),
 			reason:  delegated,
 			field:   "spec.name",
 			want:    []string{"child.example.org is delegated"},
 		},
 		"NS above an older record": {
-			records: with(one("child", "NS", "ns.example.net"), record("a", 1, "www.child", "A", "192.0.2.1")),
+			records: with(bad("child", "NS", "ns.example.net"), record("a", 1, "www.child", "A", "192.0.2.1")),
 			reason:  delegated,
 			field:   "spec.name",
 			want:    []string{"would delegate the older www.child.example.org A of dns/a"},
@@ -489,7 +493,7 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 			want:   []string{"would delegate the older www.child.example.org A of dns/a"},
 		},
 		"NS beside an older record": {
-			records: with(one("child", "NS", "ns.example.net"), record("a", 1, "child", "MX", "10 a.example.net")),
+			records: with(bad("child", "NS", "ns.example.net"), record("a", 1, "child", "MX", "10 a.example.net")),
 			reason:  delegated,
 			field:   "spec.name",
 			want:    []string{"would delegate the older child.example.org MX of dns/a"},
@@ -514,7 +518,7 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 		},
 		"an RRset that is too large": {
 			records: with(
-				one("@", "TXT", strings.Repeat("x", 20<<10)), record("a", 1, "@", "TXT", strings.Repeat("y", 20<<10)),
+				bad("@", "TXT", strings.Repeat("x", 20<<10)), record("a", 1, "@", "TXT", strings.Repeat("y", 20<<10)),
 				record("b", 2, "@", "TXT", strings.Repeat("z", 8<<10)),
 			),
 			reason: v1alpha1.ReasonTooLarge,

@@ -19,8 +19,8 @@ func TestSerialRisesOnlyWhenNecessary(t *testing.T) {
 	const maxSerial = 1<<32 - 1
 	for _, c := range []struct {
 		name          string
-		desired, live string
-		floor         uint32
+		desired, live string // from the objects, where serial 0 allows any; and on the server
+		floor         uint32 // the lowest allowed serial
 		want          string
 	}{
 		{name: "a new zone", desired: soa(0, 3600), want: soa(1, 3600)},
