@@ -13,8 +13,14 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/internal/archive"
 )
 
+// The archive keeps the RRsets of other programs in ConfigMaps when a zone is deleted from its last server. No object specifies these
+// RRsets, so they could not come back otherwise if the zone is created again.
+
+// origin identifies the copy of this server's zone in the archive.
 func (s *zoneServer) origin() archive.Origin {
-	return archive.Origin{ZoneName: s.zone.Spec.ZoneName, Namespace: s.zone.Namespace, DNSZone: s.zone.Name, Server: placeOf(s.object)}
+	return archive.Origin{
+		ZoneName: s.zone.Spec.ZoneName, Namespace: s.zone.Namespace, DNSZone: s.zone.Name, Server: serverIdentityOf(s.object),
+	}
 }
 
 // archiveLastCopies saves the RRsets of other programs if no primary continues to serve the zone. After a failure, the server keeps the
@@ -32,7 +38,7 @@ func (r *reconciliation) archiveLastCopies(ctx context.Context, leaving []*leavi
 // archiveCopies calls archiveCopy for the servers with a role that are about to lose the zone, and reports whether any of them has a copy.
 func (r *reconciliation) archiveCopies(ctx context.Context, leaving []*leavingServer, role v1alpha1.Role) (hasCopy bool) {
 	for _, l := range leaving {
-		keepsZone := l.err != nil || l.successor != nil
+		keepsZone := l.err != nil || l.successor != nil // the removal has failed, or another DNSZone takes the zone over
 		if l.role != role || keepsZone {
 			continue
 		}
@@ -52,7 +58,7 @@ func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) (has
 	}
 	live, soa, err := l.readZone(ctx)
 	if err != nil {
-		secondaryForbidsTransfer := l.role == v1alpha1.Secondary && refuses(err)
+		secondaryForbidsTransfer := l.role == v1alpha1.Secondary && isRejectedByServer(err)
 		mayHaveZone := l.hasServed() && classify(err) != notServed
 		if mayHaveZone && !secondaryForbidsTransfer {
 			l.noteError(fmt.Errorf("the records of other programs cannot be saved: %w", err))
@@ -65,7 +71,7 @@ func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) (has
 
 // archiveForeign saves the RRsets in live that other programs have created.
 func (r *reconciliation) archiveForeign(ctx context.Context, l *leavingServer, live []backend.RRset, serial uint32) error {
-	exact := l.verbatim(ctx, live)
+	exact := l.verbatim(ctx, live) // the form from which a server gets exactly the same records back
 	foreign := slices.DeleteFunc(slices.Clone(exact.live), func(set backend.RRset) bool {
 		isApexNS := set.Type == "NS" && set.Name == r.state.name
 		return set.Type == "SOA" || isApexNS || r.Ledger.Has(l.ledger, set.Key)
@@ -83,8 +89,8 @@ func (r *reconciliation) archiveForeign(ctx context.Context, l *leavingServer, l
 	return err
 }
 
-// withArchive adds the archived RRsets to the content for empty primaries.
-func (r *reconciliation) withArchive(ctx context.Context, from peerCopy, primaries []*primary) peerCopy {
+// withArchive adds the archived RRsets to initial, the content from other servers with which empty primaries are filled.
+func (r *reconciliation) withArchive(ctx context.Context, initial peerCopy, primaries []*primary) peerCopy {
 	var origins []archive.Origin
 	for _, p := range primaries {
 		origins = append(origins, p.origin())
@@ -100,16 +106,17 @@ func (r *reconciliation) withArchive(ctx context.Context, from peerCopy, primari
 	}
 	if len(copies) > 0 {
 		// Stop waiting for a secondary that is down: it has nothing newer than what was archived from the last primary.
-		from.err = nil
+		initial.err = nil
 	}
-	from.live = merge(from.live, sets)
-	from.archived = copies
-	return from
+	initial.live = merge(initial.live, sets)
+	initial.archived = copies
+	return initial
 }
 
 // dropArchived deletes the copies that a primary has got completely, so that records that are deleted later do not come back.
 func (r *reconciliation) dropArchived(ctx context.Context, copies []archive.Copy, primaries []*primary) {
-	if len(copies) == 0 || !slices.ContainsFunc(primaries, func(p *primary) bool { return p.filled && p.isRestored() }) {
+	hasGotEverything := func(p *primary) bool { return p.filled && p.isRestored() }
+	if len(copies) == 0 || !slices.ContainsFunc(primaries, hasGotEverything) {
 		return
 	}
 	if err := r.archive.Drop(ctx, copies...); err != nil {

@@ -83,11 +83,11 @@ func catalogsOf(servers []*zoneServer) []string {
 // addToCatalogs adds the zone to the catalog zones of its secondaries after a primary serves it, and returns the errors.
 // An existing entry is only written again after a primary was restored, because it may have lost its catalog zones, too.
 func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary, secondaries []*zoneServer) (problems []readiness) {
-	served := slices.ContainsFunc(primaries, func(p *primary) bool { return p.err == nil })
-	filled := slices.ContainsFunc(primaries, func(p *primary) bool { return p.filled })
+	isServed := slices.ContainsFunc(primaries, func(p *primary) bool { return p.err == nil })
+	wasRestored := slices.ContainsFunc(primaries, func(p *primary) bool { return p.filled })
 	for _, name := range catalogsOf(secondaries) {
-		isListed := r.state.catalogs[name] && !filled
-		if !served || isListed {
+		isListed := r.state.catalogs[name] && !wasRestored
+		if !isServed || isListed {
 			continue
 		}
 		err := r.catalog(name).change(ctx, r.state.joinRequest(), r.servers)
@@ -102,6 +102,7 @@ func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary
 // removeFromCatalogs removes the zone from catalog zones that its secondaries no longer use, and deletes catalog zones
 // from primaries that have none of their members.
 func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) {
+	// A server keeps the zone if its removal has failed, or if another DNSZone takes it over.
 	keepsZone := func(l *leavingServer) bool { return l.err != nil || l.successor != nil }
 	leaving = slices.DeleteFunc(slices.Clone(leaving), keepsZone)
 	r.leaveCatalogs(ctx, leaving, catalogsOf(secondaries))
@@ -140,7 +141,7 @@ func (r *reconciliation) deleteUnneededCatalogs(ctx context.Context, leaving []*
 			}
 			// The last producer keeps the catalog zone, because secondaries must read that it is empty.
 			isReplaced := len(producers) > 0 && !producers[l.name]
-			if isReplaced && zoneConflict(name, zones, l.name) == nil {
+			if isReplaced && zoneConflict(name, zones, l.name) == nil { // with a conflict, the zone there belongs to a DNSZone
 				l.err = r.catalog(name).removeFrom(ctx, l)
 			}
 		}
@@ -192,7 +193,8 @@ func (r *reconciliation) catalogConflict(ctx context.Context, selected selection
 	}
 	_, producers := catalogMembers(name, zones, r.servers)
 	for _, s := range selected.servers {
-		if producers[keyOf(s)] && r.state.servers[keyOf(s)] == nil {
+		isNewServer := r.state.servers[keyOf(s)] == nil
+		if producers[keyOf(s)] && isNewServer {
 			return fmt.Sprintf("%s is the catalog zone that DNSServer %s uses, and is on %s: choose another name in "+
 				"spec.control.catalog.zone of that DNSServer, or a serverSelector without %s",
 				name, keyOf(&r.servers[i]), keyOf(s), keyOf(s))
@@ -278,7 +280,7 @@ func (r *reconciliation) notifyAgain(ctx context.Context) {
 			continue
 		}
 		awaitsCatalog := s.state == v1alpha1.Provisioned || s.state == v1alpha1.Leaving
-		if awaitsCatalog && s.since.Before(r.now) {
+		if awaitsCatalog && s.since.Before(r.now) { // it has waited since an earlier reconciliation
 			r.catalog(name).notifyAgain(ctx)
 		}
 	}
@@ -294,7 +296,7 @@ func (c *catalog) notifyAgain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.Call)
 	defer cancel()
 	for name, conn := range c.connections.usable() {
-		if c.settings[name] != nil {
+		if isProducer := c.settings[name] != nil; isProducer {
 			conn.refreshZone(ctx, c.opts.Log, c.name)
 		}
 	}
@@ -328,7 +330,7 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 	}
 
 	producers, mayLackMembers, errs := c.readProducers(ctx, primaries, zones, servers)
-	maps.Copy(allowed, c.retainedMembers(ctx, zones, producers))
+	maps.Copy(allowed, c.retainedMembers(ctx, zones, producers)) // zones that are still served without a DNSZone
 	var members []backend.RRset
 	for zone := range c.members(allowed, producers, mayLackMembers, batch) {
 		members = append(members, nameserver.CatalogMember(c.name, zone))
@@ -343,8 +345,8 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 func (c *catalog) readProducers(
 	ctx context.Context, names map[types.NamespacedName]bool, zones []v1alpha1.DNSZone, servers []v1alpha1.DNSServer,
 ) (producers []*producer, mayLackMembers bool, errs []error) {
-	// A producer with an unknown or lower serial may be restored from a backup that lacks members, while secondaries have a higher serial.
 	highestBefore := c.serial
+	// Until this process has raised the serial, secondaries may have a higher one, with members that the producers have lost.
 	mayLackMembers = !c.isAheadOfSecondaries
 	for i := range servers {
 		p := &producer{name: keyOf(&servers[i])}
@@ -369,7 +371,7 @@ func (c *catalog) readProducers(
 			mayLackMembers = true
 			continue
 		}
-		if rfc2136.Newer(highestBefore, p.soa.Serial) {
+		if isBehind := rfc2136.Newer(highestBefore, p.soa.Serial); isBehind { // it may be restored from a backup that lacks members
 			c.isAheadOfSecondaries = false
 			mayLackMembers = true
 		}
@@ -384,18 +386,18 @@ func (c *catalog) updateProducers(
 	ctx context.Context, producers []*producer, members []backend.RRset, servers []v1alpha1.DNSServer,
 ) (errs []error) {
 	// A serial from the current time is higher than any earlier one, even if all primaries have lost the zone or restored a backup.
-	floor := laterSerial(nextSerial(c.serial), uint32(time.Now().Unix()))
+	freshSerial := laterSerial(nextSerial(c.serial), uint32(time.Now().Unix()))
 	settings := c.newSettings(ctx, servers)
 	for _, p := range producers {
 		serialBefore := p.soa.Serial
-		if err := c.updatePrimary(ctx, p, settings, members, floor); err != nil {
+		if err := c.updatePrimary(ctx, p, settings, members, freshSerial); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
 			continue
 		}
 		c.serial = laterSerial(c.serial, p.soa.Serial)
 		hasChanged := p.soa.Serial != serialBefore
 		if hasChanged && !c.isAheadOfSecondaries { // secondaries only transfer the change if its serial is higher than theirs
-			c.serial = laterSerial(c.serial, floor)
+			c.serial = laterSerial(c.serial, freshSerial)
 			c.isAheadOfSecondaries = true
 		}
 	}
@@ -449,14 +451,15 @@ func memberOf(catalog string, set *backend.RRset) (zone string, ours bool) {
 	return set.Values[0], own.Key == set.Key
 }
 
-// updatePrimary creates or updates the catalog zone on one primary.
+// updatePrimary creates or updates the catalog zone on one primary. A new zone starts with freshSerial.
 func (c *catalog) updatePrimary(
-	ctx context.Context, p *producer, settings *nameserver.ZoneConfig, members []backend.RRset, floor uint32,
+	ctx context.Context, p *producer, settings *nameserver.ZoneConfig, members []backend.RRset, freshSerial uint32,
 ) error {
 	if p.live == nil || !reflect.DeepEqual(c.settings[p.name], settings) {
 		_, err := p.conn.Ensure(ctx, *settings, func(context.Context) ([]backend.RRset, error) {
-			return append(nameserver.CatalogZone(c.name, floor), members...), nil
+			return append(nameserver.CatalogZone(c.name, freshSerial), members...), nil
 		})
+		// If the server does not support the settings but already has the zone, its members can still be written.
 		isUsableUnchanged := p.live != nil && errors.As(err, new(*nameserver.Unsupported))
 		if err != nil && !isUsableUnchanged {
 			return err

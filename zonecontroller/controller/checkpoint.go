@@ -116,6 +116,7 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 		next.Servers = append(next.Servers, server)
 	}
 	if err := r.state.checkpoint.Save(ctx, next, r.state.versions); err != nil {
+		// The zone is still served, so this problem leaves it ready.
 		return []readiness{{ready: true, reason: ReasonLedger, message: fmt.Sprintf("a backup would lack the state of the zone: %v", err)}}
 	}
 	return nil

@@ -28,7 +28,8 @@ func childZones(below []v1alpha1.DNSZone, selected selection) content.Below {
 	return children
 }
 
-// hiddenText describes the records that a child zone hides, or returns "".
+// hiddenText describes the records that a child zone hides, or returns "". For example, a server that also has the zone dev.example.org
+// answers www.dev.example.org from there, and ignores a record with that name in example.org.
 func (d *desired) hiddenText() string {
 	keys := slices.SortedFunc(maps.Keys(d.hidden), content.CompareKeys)
 	keys = slices.DeleteFunc(keys, d.concernsOnlyTenant)
@@ -42,8 +43,8 @@ func (d *desired) hiddenText() string {
 	return hiddenBy(keys[0], d.hidden[keys[0]]) + more
 }
 
-// concernsOnlyTenant reports whether another namespace hides an RRset of its own DNSRecords with its own child zone. That is no problem of
-// the parent zone, so only the statuses of these DNSRecords report it.
+// concernsOnlyTenant reports whether a hidden RRset and the child zone that hides it both come from one namespace, which is not that of the
+// parent zone. That is no problem of the parent zone, so only the statuses of the DNSRecords report it.
 func (d *desired) concernsOnlyTenant(key backend.Key) bool {
 	childNamespace := d.hidden[key].Namespace
 	records := d.records[key]
@@ -75,7 +76,10 @@ func (p *plan) hiddenForeignText(primaries []*primary) string {
 func withoutDelegations(sets []backend.RRset) []backend.RRset {
 	isGlue := map[backend.Key]bool{}
 	for i := range sets {
-		maps.Copy(isGlue, glue(sets[i].Name, sets[i:i+1])) // empty unless sets[i] has the type NS
+		if sets[i].Type == "NS" {
+			childZone, delegation := sets[i].Name, sets[i:i+1]
+			maps.Copy(isGlue, glue(childZone, delegation))
+		}
 	}
 	return slices.DeleteFunc(slices.Clone(sets), func(set backend.RRset) bool {
 		return set.Type == "NS" || set.Type == "DS" || isGlue[set.Key]

@@ -15,7 +15,7 @@ import (
 
 // toCompare returns the secondaries whose copies have not been compared since the only primary may have restarted.
 func toCompare(primaries []*primary, secondaries []*zoneServer) []*zoneServer {
-	if len(primaries) != 1 || primaries[0].live == nil {
+	if len(primaries) != 1 || primaries[0].live == nil { // without live, the primary's records are unknown
 		return nil
 	}
 	restart := primaries[0].conn.recoveredAt()
@@ -38,7 +38,7 @@ func compareCopies(ctx context.Context, primaries []*primary, secondaries []*zon
 		}
 	}
 	due := toCompare(primaries, secondaries)
-	if len(due) == 0 || primaries[0].rolledBack {
+	if len(due) == 0 || primaries[0].rolledBack { // a restore that is known already needs no comparison
 		return
 	}
 	for _, s := range due {
@@ -55,11 +55,12 @@ func (s *zoneServer) compareWith(ctx context.Context, p *primary) {
 	live, soa, err := s.readZone(ctx)
 	s.conn.DNS.Forget(s.zone.Spec.ZoneName) // drops the client's cached copy
 	switch {
-	case refuses(err): // a copy that may not be transferred counts as equal
-		s.noteComparison(p, nil)
+	case isRejectedByServer(err): // the secondary allows no transfer, so its copy cannot be compared, and counts as equal
+		var noDifferences []backend.Key
+		s.noteComparison(p, noDifferences)
 	case err == nil && soa.Serial == p.serial:
 		s.noteComparison(p, differences([]map[backend.Key]*backend.RRset{allSets(p.live), allSets(live)}))
-	default: // the comparison stays due
+	default: // the transfer has failed, or the serial has changed meanwhile: the comparison stays due
 	}
 }
 
@@ -72,7 +73,7 @@ func (s *zoneServer) noteComparison(p *primary, differ []backend.Key) {
 			"with `rndc retransfer` or `knotc zone-retransfer`", listKeys(differ))
 	default: // a new difference: assume that the primary was restored from a backup
 		p.rolledBack = true
-		p.settings = nil // the backup may have old settings, so they are written again
+		p.writtenSettings = nil // the backup may have old settings, so they are written again
 	}
 	s.comparedAt = time.Now()
 	s.diverged = len(differ) > 0

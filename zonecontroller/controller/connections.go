@@ -27,21 +27,22 @@ type connections struct {
 	byServer map[types.NamespacedName]*connection
 }
 
+// connection has the clients for one DNSServer, and what is known about reaching the server. It outlives their network connections.
 type connection struct {
 	Server
 	uid     types.UID
-	version string // generation and the versions of the Secrets
+	version string // the DNSServer's generation, followed by the versions of its Secrets
 	config  nameserver.Config
-	err     error // why the server cannot be used
-	polling sync.Mutex
+	err     error      // why the server cannot be used
+	polling sync.Mutex // held during a poll, so that polls of the server do not overlap
 
-	mu               sync.Mutex
-	down             error     // why the server is unreachable; a successful poll resets it
-	recovered        time.Time // when the server last became reachable again, or may have restarted
-	controlAfter     time.Time // time of the next attempt with its control channel
-	controlFailures  int
-	openedAtPoll     uint64 // the result of opened at the last poll
-	openedAtRecovery uint64 // the result of opened when the server's zones were last read again
+	mu              sync.Mutex
+	down            error     // why the server is unreachable; a successful poll resets it
+	recovered       time.Time // when the server last became reachable again, or may have restarted
+	controlAfter    time.Time // time of the next attempt with its control channel
+	controlFailures int
+	dialsAtPoll     uint64 // the result of dialCount at the last poll
+	dialsAtRecovery uint64 // the result of dialCount when the server's zones were last read again
 }
 
 func newConnections(secrets client.Reader, dial Dial) *connections {
@@ -64,6 +65,7 @@ func (c *connection) matchesSpec(s *v1alpha1.DNSServer) bool {
 	return c.uid == s.UID && strings.HasPrefix(c.version, generation(s))
 }
 
+// generation returns the text with which connection.version begins.
 func generation(s *v1alpha1.DNSServer) string { return strconv.FormatInt(s.Generation, 10) + ";" }
 
 // refresh reads the Secrets, and opens a new connection if they or the spec have changed.
@@ -76,7 +78,8 @@ func (c *connections) refresh(ctx context.Context, s *v1alpha1.DNSServer) (conn 
 		return old, false
 	}
 	isOldUsable := old != nil && old.matchesSpec(s) && old.Nameserver != nil
-	if isOldUsable && err != nil && !errors.As(err, new(*content.Fault)) {
+	isMisconfigured := errors.As(err, new(*content.Fault))
+	if isOldUsable && err != nil && !isMisconfigured {
 		return old, false // the API server could not be reached, and the keys are probably unchanged
 	}
 
@@ -191,7 +194,7 @@ func (c *connection) markUp() bool {
 	changed := c.down != nil
 	if changed {
 		c.recovered = time.Now()
-		c.openedAtRecovery = c.opened()
+		c.dialsAtRecovery = c.dialCount()
 	}
 	c.down = nil
 	c.controlAfter = time.Time{}
@@ -199,29 +202,29 @@ func (c *connection) markUp() bool {
 	return changed
 }
 
-// opened returns how many connections were opened for queries, or 0 if that is unknown.
-func (c *connection) opened() uint64 {
+// dialCount returns how many network connections were opened for queries, or 0 if that is unknown.
+func (c *connection) dialCount() uint64 {
 	if counter, counts := c.DNS.(interface{ Connections() uint64 }); counts {
 		return counter.Connections()
 	}
 	return 0
 }
 
-// detectRestart is called after each poll. If the server has closed a connection, it notes a possible restart and returns true.
+// detectRestart is called after each poll. If the client has had to dial again, it notes a possible restart and returns true.
 // Some servers close idle connections between all polls, which must not cause transfers each time. So a restart is only noted at the first
 // poll that needed no new connection.
 func (c *connection) detectRestart() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	before := c.openedAtPoll
-	c.openedAtPoll = c.opened()
-	isStable := c.openedAtPoll == before
-	hasReconnected := c.openedAtPoll > max(c.openedAtRecovery, 1) // the first connection is no sign of a restart
+	before := c.dialsAtPoll
+	c.dialsAtPoll = c.dialCount()
+	isStable := c.dialsAtPoll == before
+	hasReconnected := c.dialsAtPoll > max(c.dialsAtRecovery, 1) // the first connection is no sign of a restart
 	if !isStable || !hasReconnected {
 		return false
 	}
 	c.recovered = time.Now()
-	c.openedAtRecovery = c.openedAtPoll
+	c.dialsAtRecovery = c.dialsAtPoll
 	return true
 }
 

@@ -162,7 +162,7 @@ const (
 func Index(ctx context.Context, i client.FieldIndexer) error {
 	return errors.Join(
 		i.IndexField(ctx, &v1alpha1.DNSRecord{}, byZone, zoneOfRecord),
-		i.IndexField(ctx, &v1alpha1.DNSZone{}, bySelecting, selectsRecords),
+		i.IndexField(ctx, &v1alpha1.DNSZone{}, bySelecting, recordsFromIndexValues),
 		i.IndexField(ctx, &v1alpha1.DNSZone{}, byZoneName, nameOfZone),
 		i.IndexField(ctx, &v1alpha1.DNSZone{}, byZoneAbove, namesAboveZone),
 	)

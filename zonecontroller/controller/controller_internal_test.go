@@ -18,6 +18,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
+// In these tests, foreign records are those of other programs. recordObject takes a record's name, DNSZone, type and values, and names
+// the object after the record: www-a for the A record of www.
+
 const example = "example.org"
 
 // wantContent checks the records of the example zone on the servers.
@@ -99,6 +102,7 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 		time.Sleep(settled)
 		w.wantContent("mail MX=10 a.example.net; web A=192.0.2.1", a, b, c)
 
+		// Without changes, nothing is written.
 		before := w.zone("zone").ResourceVersion
 		steps := len(w.steps)
 		time.Sleep(time.Hour)
@@ -126,8 +130,9 @@ func TestForeignRecordsAreNotOverwritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
+		const serial = 7
 		for _, s := range []*fakeServer{a, b} {
-			s.put(example, 7, rrset("hand.example.org", "A", "192.0.2.9"),
+			s.put(example, serial, rrset("hand.example.org", "A", "192.0.2.9"),
 				rrset("same.example.org", "A", "192.0.2.2"), rrset(example, "NS", "old.example.net"))
 		}
 		a.write(example, "taken.example.org", "A", "192.0.2.3")
@@ -377,6 +382,7 @@ func TestOnlyPrimaryRecoversForeignRecordsFromASecondary(t *testing.T) {
 	}
 }
 
+// The primary always refuses the record "many". After it is restored to an old serial, the secondary must still get new records.
 func TestRefusedRecordDoesNotBlockTransfersAfterARestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)

@@ -78,7 +78,7 @@ func scenarios() map[string]scenario {
 			want:    "api A=192.0.2.2; www A=192.0.2.1",
 			wantOnB: zoneAbsent,
 		},
-		"empty": {
+		"empty": { // a loses its zones, and must also get back the record of another program from b
 			before: func(w *fixture) {
 				createZone(w)
 				time.Sleep(soon)
@@ -92,7 +92,7 @@ func scenarios() map[string]scenario {
 			},
 			want: "api A=192.0.2.2; foreign TXT=x; www A=192.0.2.1",
 		},
-		"restore": {
+		"restore": { // a is restored from an old backup without the records
 			before: createZone,
 			action: func(w *fixture) {
 				s := w.servers["dns/a"]
@@ -110,18 +110,19 @@ func scenarios() map[string]scenario {
 // soon is long enough for the controller to converge if nothing fails.
 const soon = 7 * time.Second
 
-// The controller is killed before and after each step of each scenario, and the next process must finish the work.
+// The controller is killed before and after each step of each scenario, and the next process must finish the work. The number of steps
+// is not known in advance, so killStep grows until the process finishes without being killed.
 func TestControllerRecoversFromACrashAtAnyStep(t *testing.T) {
 	for name, s := range scenarios() {
 		for _, after := range []bool{beforeStep, afterStep} {
 			t.Run(fmt.Sprintf("%s after=%t", name, after), func(t *testing.T) {
-				for kill := 1; ; kill++ {
-					if kill > 200 {
+				for killStep := 1; ; killStep++ {
+					if killStep > 200 {
 						t.Fatal("the scenario needs more than 200 steps")
 					}
-					if !s.killedAt(t, kill, after) {
-						if kill < 3 { // every scenario has at least two steps
-							t.Errorf("only %d steps were taken", kill-1)
+					if !s.killedAt(t, killStep, after) {
+						if killStep < 3 { // every scenario has at least two steps
+							t.Errorf("only %d steps were taken", killStep-1)
 						}
 						break
 					}
@@ -132,22 +133,26 @@ func TestControllerRecoversFromACrashAtAnyStep(t *testing.T) {
 }
 
 // killedAt runs the scenario once. It returns false if the test failed, or if the process finished in fewer steps.
-func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
+func (s scenario) killedAt(t *testing.T, killStep int, after bool) (killed bool) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.start()
 		s.before(w)
 		time.Sleep(soon)
+
+		// The action happens while no controller runs, so that the next process makes all steps.
 		w.process.stop()
 		w.steps = nil
 		s.action(w)
-		w.startAndKill(kill, after)
+		w.startAndKill(killStep, after)
 		time.Sleep(soon)
 		w.mu.Lock()
 		killed = w.process.killed
-		stepsUntilKill := w.steps[:min(kill, len(w.steps))]
+		stepsUntilKill := w.steps[:min(killStep, len(w.steps))]
 		w.mu.Unlock()
+
+		// A third process must finish the work.
 		w.restart()
 		time.Sleep(2 * soon)
 		wantOnB := s.want
@@ -171,7 +176,7 @@ func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 			w.wantLedger()
 		}
 		if t.Failed() {
-			t.Errorf("killed at step %d (after it: %t): %s", kill, after, strings.Join(stepsUntilKill, ", "))
+			t.Errorf("killed at step %d (after it: %t): %s", killStep, after, strings.Join(stepsUntilKill, ", "))
 		}
 	})
 	return killed && !t.Failed()
@@ -180,13 +185,13 @@ func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 // The controller is killed at each step of creating a zone, and the DNSZone is deleted before the next process starts.
 func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
 	killed := true // false once the process finishes before the step
-	for kill := 1; killed; kill++ {
+	for killStep := 1; killed; killStep++ {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t)
 			a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 			z := zoneObject("zone", example)
 			w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
-			w.startAndKill(kill, afterStep)
+			w.startAndKill(killStep, afterStep)
 			time.Sleep(soon)
 			killed = w.process.dead()
 			w.delete(z)
@@ -194,7 +199,7 @@ func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
 			time.Sleep(2 * soon)
 			w.wantContent(zoneAbsent, a, b, c)
 			if err := w.api.Get(t.Context(), keyOf(z), z); !apierrors.IsNotFound(err) {
-				t.Errorf("killed at step %d: %v, %+v; %q", kill, err, z.Status, w.steps)
+				t.Errorf("killed at step %d: %v, %+v; %q", killStep, err, z.Status, w.steps)
 			}
 		})
 	}

@@ -17,6 +17,8 @@ var errUnsigned = errors.New("it does not sign the zone: its log says why; a zon
 
 // signing is what the controller knows about the DNSSEC keys of a zone. A DS record is first listed in the zone's status. After a wait
 // it becomes announced, which means that the parent zone is assumed to have it.
+//
+// A move replaces the primaries of a zone. It lasts while a deselected primary, which is called leaving, still serves the zone.
 type signing struct {
 	checkpoint.Signing
 	listed map[string]time.Time // for each DS record that is not in Announced: since when the status lists it
@@ -57,9 +59,9 @@ func (r *reconciliation) updateDSRecords(ctx context.Context, primaries []*prima
 	needed := r.state.neededDSRecords(primaries)
 	r.reportNewKeys(needed)
 
-	// A DS record must have been listed for one TTL before a move started.
-	deadline := r.startOfMove().Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
-	r.state.signing = r.state.signing.announce(needed, r.now, deadline, r.state.hasLeavingPrimary())
+	// A DS record counts as announced after the status has listed it for one TTL. Time since the start of a move does not count.
+	listedBy := r.startOfMove().Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
+	r.state.signing = r.state.signing.announce(needed, r.now, listedBy, r.state.hasLeavingPrimary())
 	return needed
 }
 
@@ -124,21 +126,21 @@ func (p *primary) readKeys(ctx context.Context) {
 		p.err = err
 	case len(ds) == 0:
 		p.unsignedErr = errUnsigned
-		p.settings = nil // the next reconciliation writes the policy again
+		p.writtenSettings = nil // the next reconciliation writes the policy again
 	default:
 		p.ds = ds
 	}
 }
 
 // announce returns the state after the status lists the DS records in all. A DS record is announced (assumed to be in the parent zone) once
-// the status has listed it since the deadline. There is no such wait if all announced keys are gone and no primary is being removed.
-func (s signing) announce(all []string, now, deadline time.Time, isMoving bool) signing {
+// the status has listed it since listedBy or earlier. There is no such wait if all announced keys are gone and no move is in progress.
+func (s signing) announce(all []string, now, listedBy time.Time, isMoving bool) signing {
 	next := signing{Signing: s.Signing, listed: map[string]time.Time{}}
 	next.Announced = nil
 	needsNoWait := !isMoving && !shareKey(all, s.Announced)
 	for _, ds := range all {
 		since, isListed := s.listed[ds]
-		hasWaited := isListed && !since.After(deadline)
+		hasWaited := isListed && !since.After(listedBy)
 		switch {
 		case slices.Contains(s.Announced, ds), hasWaited, needsNoWait:
 			next.Announced = append(next.Announced, ds)
@@ -164,11 +166,12 @@ func (r *reconciliation) trusts(p *primary) bool {
 
 // followSigner returns the settings for secondaries. Secondaries of a signed zone keep transferring from primaries with the same keys,
 // because resolvers reject signatures of keys that they have not cached, or that the parent zone does not know yet.
-func (r *reconciliation) followSigner(want *settings, dsRecords []string, primaries []*primary) *settings {
+func (r *reconciliation) followSigner(want *desiredZoneSettings, dsRecords []string, primaries []*primary) *desiredZoneSettings {
 	followed := *want
 	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
 		return &followed
 	}
+	// anyKeys are the DS records of all primaries. keys are narrowed below to those of the primary that the secondaries follow.
 	followed.anyKeys, followed.keys = dsRecords, dsRecords
 	signer := r.chooseSigner(primaries)
 	if signer == nil || want.keepPrimaries {
@@ -219,13 +222,14 @@ func shareKey(a, b []string) bool {
 
 // keys returns the DS records of the keys in the server's copy of the zone.
 func (s *zoneServer) keys(ctx context.Context) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.Call)
+	callTimeout := s.Call
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return s.conn.DNS.DS(ctx, s.zone.Spec.ZoneName)
 }
 
 // checkKeys returns an error if resolvers that trust the DS records would reject the answers of a secondary.
-func (s *zoneServer) checkKeys(ctx context.Context, settings *settings) error {
+func (s *zoneServer) checkKeys(ctx context.Context, settings *desiredZoneSettings) error {
 	want := settings.keys
 	if !s.controlled() { // its own configuration says which primaries it follows
 		want = settings.anyKeys

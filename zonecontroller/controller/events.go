@@ -34,20 +34,20 @@ func NewEvents(recorder events.EventRecorder) *Events {
 	return &Events{recorder: recorder, written: map[string]time.Time{}}
 }
 
-// zone creates an Event about a zone. Events about changes are always created; for others, see repeats.
+// zone creates an Event about a zone. Events about changes are always created; those about a lasting state once an hour.
 func (e *Events) zone(z *v1alpha1.DNSZone, reason, format string, args ...any) {
 	if e == nil {
 		return
 	}
 	note := clip(fmt.Sprintf(format, args...))
-	if repeats(reason) && !e.isNew(string(z.UID)+"\n"+reason+"\n"+note, time.Now()) {
+	if isAboutLastingState(reason) && !e.isNew(string(z.UID)+"\n"+reason+"\n"+note, time.Now()) {
 		return
 	}
 	e.write(z, reason, note)
 }
 
-// repeats reports whether a reason is found in every reconciliation, and not only after a change.
-func repeats(reason string) bool {
+// isAboutLastingState reports whether a reason is found in every reconciliation, and not only after a change.
+func isAboutLastingState(reason string) bool {
 	return reason == EventDiffer || reason == EventNotAccepted || reason == EventLost || reason == EventNewKeys || reason == EventRefused
 }
 

@@ -70,8 +70,9 @@ func TestDeselectedServerIsCleanedUpWhenItReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary, withoutControl), w.server("b", v1alpha1.Primary, withoutControl)
+		const serial = 7
 		for _, s := range []*fakeServer{a, b} {
-			s.put(example, 7, rrset(example, "NS", "ns1.example.net"))
+			s.put(example, serial, rrset(example, "NS", "ns1.example.net"))
 		}
 		z := zoneObject("zone", example)
 		www := recordObject("www", "zone", "A", "192.0.2.1")
@@ -155,6 +156,7 @@ func TestZoneSettingsAreReappliedRegularly(t *testing.T) {
 		w.create(zoneObject("zone", example))
 		w.start()
 		time.Sleep(settled)
+		// ensured counts the writes of a zone's settings. There must be one in each resync interval.
 		first := map[*fakeServer]int{a: a.ensured[example], c: c.ensured[example]}
 		time.Sleep(3 * resync)
 		for s, before := range first {
@@ -162,6 +164,8 @@ func TestZoneSettingsAreReappliedRegularly(t *testing.T) {
 				t.Errorf("%s was given its settings %d times in %s, want once in %s", s.name, more, 3*resync, resync)
 			}
 		}
+
+		// The return of the primary also makes the controller write the settings of the secondary.
 		before := c.ensured[example]
 		a.goDown()
 		time.Sleep(settled)
@@ -192,6 +196,8 @@ func TestRecordIsNotReadyWhileAPrimaryLacksTheZone(t *testing.T) {
 		b.comeUp()
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "True Answered")
+
+		// b loses the zone, and the controller cannot create it again, because the control channel is down.
 		b.withLock(func() {
 			clear(b.zones)
 			b.controlErr = &nameserver.Unreachable{Server: b.name, Err: errIgnored}
@@ -205,6 +211,7 @@ func TestRecordIsNotReadyWhileAPrimaryLacksTheZone(t *testing.T) {
 	})
 }
 
+// A deleted DNSZone does not leave its zone to another DNSZone with the same name if that one is invalid.
 // If the zone were kept, nothing would ever remove it from the server.
 func TestZoneIsNotKeptForAnInvalidSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -212,7 +219,7 @@ func TestZoneIsNotKeptForAnInvalidSuccessor(t *testing.T) {
 		a := w.server("a", v1alpha1.Primary)
 		z, successor := zoneObject("zone", example), zoneObject("heir", example)
 		successor.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
-		successor.Spec.NameServers[0].Hostname = "192.0.2.1"
+		successor.Spec.NameServers[0].Hostname = "192.0.2.1" // invalid: an address instead of a host name
 		w.create(z, successor, recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
@@ -267,7 +274,7 @@ func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 		a.withLock(func() {
 			a.refuses = func(c backend.Change) error {
 				if c.Key().Name == "child.example.org" {
-					return errIgnored
+					return errIgnored // the server reports success, but does not make the change
 				}
 				return nil
 			}
@@ -278,6 +285,7 @@ func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 		w.create(recordObject("child", "zone", "NS", "ns.example.net"))
 		time.Sleep(settled)
 		r := w.wantRecord("child-ns", "False NotAnswered")
+		// The message must name the record, and must not print a nil error.
 		if text := r.Status.Conditions[0].Message; strings.Contains(text, "nil") || !strings.Contains(text, "child.example.org NS") {
 			t.Error(text)
 		}
@@ -319,6 +327,8 @@ func TestFailedCatalogWriteIsRetried(t *testing.T) {
 		w.create(zoneObject("zone", example))
 		w.start()
 		time.Sleep(settled)
+
+		// a loses all zones. The controller can restore example.org, but not the catalog zone.
 		a.withLock(func() {
 			clear(a.zones)
 			a.fails = map[string]error{catalogZone: &nameserver.Unfetched{Server: a.name, Zone: catalogZone, Err: errIgnored}}
@@ -393,6 +403,8 @@ func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 		w.create(z, zoneObject("first", "first.example"))
 		w.start()
 		time.Sleep(settled)
+
+		// While b is down, the zone selects the secondary, and so becomes a member of the catalog.
 		b.goDown()
 		time.Sleep(settled)
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a", "b", "c") })
@@ -401,6 +413,7 @@ func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 			t.Fatal("want the zone only in the catalog of the reachable primary")
 		}
 
+		// b returns. Then only b gets a further member, so that its catalog zone is the newest one.
 		b.comeUp()
 		time.Sleep(time.Minute)
 		a.goDown()

@@ -18,21 +18,23 @@ import (
 
 // fakeServer is a DNS server in memory.
 type fakeServer struct {
-	name             string
-	role             v1alpha1.Role
-	transfers        sync.Mutex // one at a time
-	mu               sync.Mutex
-	up               bool
-	hasControl       bool                       // zones can be created on it
-	controlErr       error                      // the error of its control channel
-	denied           bool                       // it rejects the TSIG key
-	loading          bool                       // it answers for no zone until the next command
-	ds               []string                   // the DS records of its zones; nil: the same as on all other servers
-	skew             time.Duration              // the offset of its clock; measurements vary by a second
-	refuses          func(backend.Change) error // returns an error for changes that it rejects
-	zones            map[string]*fakeZone
-	catalogPrimaries []*fakeServer // primaries of a catalog zone
-	catalog          string
+	name       string
+	role       v1alpha1.Role
+	transfers  sync.Mutex // one at a time
+	mu         sync.Mutex
+	up         bool
+	hasControl bool                       // zones can be created on it
+	controlErr error                      // the error of its control channel
+	denied     bool                       // it rejects the TSIG key
+	loading    bool                       // it answers for no zone until the next command
+	ds         []string                   // the DS records of its zones; nil: the same as on all other servers
+	skew       time.Duration              // the offset of its clock; measurements vary by a second
+	refuses    func(backend.Change) error // returns an error for changes that it rejects
+	zones      map[string]*fakeZone
+
+	// The state of a secondary.
+	catalogPrimaries []*fakeServer                 // primaries of a catalog zone
+	catalog          string                        // name of the catalog zone, which lists the zones to serve; "" if there is none
 	entries          map[backend.Key]backend.RRset // the RRsets of the last transferred catalog zone
 	catalogSerial    uint32
 	dropped          int           // zones that it deleted because they left the catalog zone
@@ -40,14 +42,17 @@ type fakeServer struct {
 	missedNotify     bool          // ignores changes until the next Refresh
 	slow             time.Duration // the minimum time between two transfers
 	fetched          time.Time     // the time of the last transfer
-	refreshed        int           // calls of Refresh that reached it
-	requests         int
-	given            map[string]nameserver.ZoneConfig // the last settings of each zone
-	ensured          map[string]int                   // calls of Ensure, by zone
-	forgotten        []string                         // arguments of Forget
-	fails            map[string]error                 // errors of Ensure, by zone
-	controls         string                           // the control.conf that it has loaded
-	mounted          string                           // the control.conf that it would load now
+
+	// The calls that it has received.
+	refreshed int // calls of Refresh that reached it
+	requests  int
+	given     map[string]nameserver.ZoneConfig // the last settings of each zone
+	ensured   map[string]int                   // calls of Ensure, by zone
+	forgotten []string                         // arguments of Forget
+
+	fails    map[string]error // errors of Ensure, by zone
+	controls string           // the control.conf that it has loaded
+	mounted  string           // the control.conf that it would load now
 }
 
 // errIgnored makes a fakeServer report success for a change that it does not apply.
@@ -155,6 +160,7 @@ type fakeConn struct {
 	config  nameserver.Config
 }
 
+// reach counts a request, and returns an error if the process was killed, or the server is down or rejects the key.
 func (conn *fakeConn) reach() error {
 	if conn.process.dead() {
 		return errKilled
@@ -254,6 +260,7 @@ func (s *fakeServer) fetchFromPrimaries(zone string, z *fakeZone) {
 	}
 }
 
+// find returns a zone that the server answers for. A secondary transfers it first, because the fake does nothing in the background.
 func (conn *fakeConn) find(zone string) (*fakeZone, error) {
 	if err := conn.reach(); err != nil {
 		return nil, err
@@ -443,9 +450,9 @@ func (conn *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill 
 	}
 	conn.server.mu.Unlock()
 
-	has := z != nil && !z.empty
+	hasContent := z != nil && !z.empty
 	switch {
-	case !hasControl && has:
+	case !hasControl && hasContent:
 		return false, nil
 	case !hasControl:
 		return false, &nameserver.Unsupported{Server: conn.server.name, Zone: c.Zone, Reason: "it does not have it", Remedy: "make it"}
@@ -459,7 +466,7 @@ func (conn *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill 
 		return true, conn.addSecondaryZone(c.Zone)
 	}
 
-	if !has {
+	if !hasContent {
 		return conn.addPrimaryZone(ctx, c, fill)
 	}
 	if z.sealed { // an earlier process was killed before the last step
@@ -540,7 +547,7 @@ func (conn *fakeConn) Refresh(context.Context, string) error {
 		return &nameserver.Unreachable{Server: conn.server.name, Err: err}
 	}
 	notified := []*fakeServer{conn.server}
-	if conn.server.role == v1alpha1.Primary {
+	if conn.server.role == v1alpha1.Primary { // it sends a NOTIFY to all servers
 		notified = slices.Collect(maps.Values(conn.process.fixture.servers))
 	}
 	for _, s := range notified {

@@ -70,7 +70,9 @@ func sameSet(a, b *backend.RRset) bool { return a.TTL == b.TTL && a.Same(b) }
 // completePrimaries returns the primaries that have all foreign RRsets.
 func completePrimaries(primaries []*primary) []*primary {
 	return slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool {
-		return p.live == nil || p.rolledBack || p.filled || p.incomplete
+		isUnreadOrEmpty := p.live == nil
+		wasJustCreated := p.filled
+		return isUnreadOrEmpty || p.rolledBack || wasJustCreated || p.incomplete
 	})
 }
 
@@ -118,19 +120,20 @@ func merge(sets, more []backend.RRset) []backend.RRset {
 func (r *reconciliation) copyForEmpty(
 	ctx context.Context, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
 ) peerCopy {
-	if !slices.ContainsFunc(primaries, (*primary).empty) {
+	if !slices.ContainsFunc(primaries, (*primary).lacksZone) {
 		return peerCopy{}
 	}
 	others := slices.Clone(secondaries)
 	for _, l := range leaving {
 		others = append(others, &l.zoneServer)
 		if l.role == v1alpha1.Primary {
-			l.beforeFill, _, _ = l.readZone(ctx) // handOver reports errors
+			// noteShared later compares this content with that of the new primaries. If it cannot be read, handOver reports that.
+			l.beforeFill, _, _ = l.readZone(ctx)
 		}
 	}
 	from := r.findCopy(ctx, primaries, others)
 	for _, p := range primaries {
-		from.live = merge(p.inherited, from.live)
+		from.live = merge(p.inherited, from.live) // inherited is the zone at the primary's former address
 	}
 	if len(completePrimaries(primaries)) > 0 {
 		return from
@@ -170,7 +173,7 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 			continue
 		}
 		live, soa, err := s.readZone(ctx)
-		isRolledBack := rfc2136.Newer(s.serial, soa.Serial)
+		isRolledBack := rfc2136.Newer(s.serial, soa.Serial) // the server had a later serial before
 		if err == nil && !isRolledBack {
 			r.state.noteSerial(soa.Serial)
 			return s.verbatim(ctx, live)
@@ -228,7 +231,8 @@ func (s *zoneServer) readZone(ctx context.Context) ([]backend.RRset, rfc2136.SOA
 	if s.err != nil {
 		return nil, rfc2136.SOA{}, s.err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.Call)
+	callTimeout := s.Call
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return transfer(ctx, s.conn.DNS, s.zone.Spec.ZoneName)
 }
@@ -261,7 +265,7 @@ func (r *reconciliation) planRestorationFrom(from peerCopy, p *primary, plan *pl
 		return
 	}
 	p.toRestore = p.additionsFrom(from.live, plan)
-	p.incomplete = from.live == nil && hasUnreadPrimary
+	p.incomplete = from.live == nil && hasUnreadPrimary // no copy was found, but the unread primary may have one
 	if p.rolledBack && len(p.toRestore) > 0 {
 		// A higher serial would replace the copies on the secondaries. So for a limited time, the restoration must succeed first.
 		end := r.state.startWaiting(r.now)

@@ -21,8 +21,8 @@ func anySets(t *rapid.T, label string) sets {
 	return all
 }
 
-func apply(has sets, changes []backend.Change) sets {
-	next := maps.Clone(has)
+func apply(existing sets, changes []backend.Change) sets {
+	next := maps.Clone(existing)
 	for _, c := range changes {
 		if c.New == nil {
 			delete(next, c.Key())
@@ -33,11 +33,12 @@ func apply(has sets, changes []backend.Change) sets {
 	return next
 }
 
+// A server gets the RRsets that only its peer has. Its existing RRsets are kept, even if those of the peer differ.
 func TestRestorationAddsOnlyMissingRRsets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		has, peer := anySets(t, "has"), anySets(t, "peer")
-		after := apply(has, restoration(has, peer))
-		for key, set := range has {
+		existing, peer := anySets(t, "has"), anySets(t, "peer")
+		after := apply(existing, restoration(existing, peer))
+		for key, set := range existing {
 			if after[key] != set {
 				t.Errorf("%s was changed", key)
 			}

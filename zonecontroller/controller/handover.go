@@ -28,27 +28,27 @@ var errNothingToKeep = errors.New("it has nothing to keep")
 // zone can be removed. The other leaving servers keep the zone until a selected primary serves all records, with keys whose DS records can
 // be in the parent zone.
 func (r *reconciliation) handOver(
-	ctx context.Context, plan *plan, want *settings, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
+	ctx context.Context, plan *plan, want *desiredZoneSettings, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
 ) (released []*leavingServer, problems []readiness) {
 	selected := allServers(primaries, secondaries)
 	serving := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return p.err != nil })
-	keepReason := r.checkReplacement(primaries, serving)
+	whyNotReplaced := r.checkReplacement(primaries, serving)
 	needsReplacement := len(primaries) == 0 || r.state.hasLeavingPrimary()
-	if needsReplacement && keepReason != nil {
-		want.keepPrimaries = true
+	if needsReplacement && whyNotReplaced != nil {
+		want.keepPrimaries = true // the secondaries continue to transfer the zone from their current primaries
 	}
 
 	for _, l := range leaving {
-		deleted := l.object.DeletionTimestamp != nil
-		deletedWithoutPrimary := deleted && len(primaries) == 0
-		mistake := r.whyServerIsHeld(l.object)
-		var err error
+		isObjectDeleted := l.object.DeletionTimestamp != nil
+		deletedWithoutPrimary := isObjectDeleted && len(primaries) == 0
+		mistake := r.whyServerIsHeld(l.object) // such as a misspelled label; "" if there is none
+		var err error                          // why the zone must not be removed from l now
 		switch {
 		case slices.ContainsFunc(selected, func(s *zoneServer) bool { return isSameServer(l.object, s.object) }):
 			err = errSameServer
 		case mistake != "" && l.hasServed():
 			err = keepError{errors.New("it keeps the zone unchanged: " + mistake)}
-			if keepReason == nil { // the mistake is the only reason to keep the zone
+			if whyNotReplaced == nil { // the mistake is the only reason to keep the zone
 				problems = []readiness{{reason: ReasonHeld, message: "a server was deselected, probably by mistake"}}
 			}
 		case deletedWithoutPrimary && r.zone.Spec.DeletionPolicy == v1alpha1.Retain: // forget the server, and leave the zone on it
@@ -56,14 +56,14 @@ func (r *reconciliation) handOver(
 			continue
 		case deletedWithoutPrimary: // there is nothing to wait for
 		case l.role == v1alpha1.Primary:
-			err = l.handOverPrimary(ctx, plan, serving, keepReason)
-		case !deleted: // a deselected secondary; one whose DNSServer is deleted waits for no replacement
-			err = l.checkSecondaryReplaced(ctx, secondaries, keepReason)
+			err = l.handOverPrimary(ctx, plan, serving, whyNotReplaced)
+		case !isObjectDeleted: // a deselected secondary; one whose DNSServer is deleted waits for no replacement
+			err = l.checkSecondaryReplaced(ctx, secondaries, whyNotReplaced)
 		}
-		if err == nil {
+		if err == nil { // despite its other address, l can be one of the selected servers
 			err = l.checkDistinct(ctx, selected)
 		}
-		if r.noteHandOver(l, err) {
+		if isReleased := r.noteHandOver(l, err); isReleased {
 			released = append(released, l)
 		}
 	}
@@ -84,7 +84,7 @@ func allServers(primaries []*primary, secondaries []*zoneServer) []*zoneServer {
 // noteHandOver stores the result of a server's handover, and reports whether the removal of the zone from it continues.
 func (r *reconciliation) noteHandOver(l *leavingServer, err error) (isReleased bool) {
 	switch {
-	case errors.Is(err, errSameServer):
+	case errors.Is(err, errSameServer): // the zone stays there, and only the old name is forgotten
 		delete(r.state.servers, l.name)
 		return false
 	case errors.As(err, new(keepError)) && l.object.DeletionTimestamp == nil:
@@ -92,23 +92,24 @@ func (r *reconciliation) noteHandOver(l *leavingServer, err error) (isReleased b
 		l.set(v1alpha1.Leaving, err.Error(), r.now)
 		return false
 	}
+	// Any other error is passed on to the removal. So is the keepError of a deleted DNSServer.
 	l.err = cmp.Or(err, l.err)
 	return true
 }
 
 // checkSecondaryReplaced returns why a leaving secondary must keep the zone, or nil.
-func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries []*zoneServer, keepReason error) error {
+func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries []*zoneServer, whyNotReplaced error) error {
 	isNew := func(s *zoneServer) bool { return !s.hasServed() }
-	if keepReason == nil && slices.ContainsFunc(secondaries, isNew) {
-		keepReason = keepError{errors.New("it keeps the zone until the new secondaries have it")}
+	if whyNotReplaced == nil && slices.ContainsFunc(secondaries, isNew) {
+		whyNotReplaced = keepError{errors.New("it keeps the zone until the new secondaries have it")}
 	}
-	if keepReason == nil {
+	if whyNotReplaced == nil {
 		return nil
 	}
 	if _, err := l.read(ctx); errors.Is(err, errNothingToKeep) {
 		return nil
 	}
-	return keepReason
+	return whyNotReplaced
 }
 
 // ownKeysAfter is how long a promoted secondary may still answer with the keys of its former primary.
@@ -116,16 +117,17 @@ const ownKeysAfter = 5 * time.Second
 
 // checkReplacement returns why no selected primary can replace a leaving server, or nil.
 func (r *reconciliation) checkReplacement(primaries, serving []*primary) error {
-	trusted := func(p *primary) bool {
+	hasTrustedKeys := func(p *primary) bool {
 		mayHaveFormerKeys := len(p.ds) > 0 && r.now.Sub(p.since) < ownKeysAfter
-		return r.trusts(p) && !mayHaveFormerKeys
+		parentAcceptsKeys := r.trusts(p) // the parent zone is assumed to have their DS records, or needs none
+		return parentAcceptsKeys && !mayHaveFormerKeys
 	}
 	switch {
 	case len(primaries) == 0:
 		return keepError{errors.New("it keeps the zone unchanged until a primary is selected, or the DNSZone is deleted")}
 	case len(serving) == 0:
 		return keepError{errors.New("it keeps the zone unchanged until a selected primary serves it")}
-	case r.state.hasLeavingPrimary() && !slices.ContainsFunc(serving, trusted):
+	case r.state.hasLeavingPrimary() && !slices.ContainsFunc(serving, hasTrustedKeys):
 		return keepError{errors.New("it keeps the zone unchanged, because the selected primaries sign with other keys: select the old " +
 			"primary again, too; add status.dsRecords to the parent zone; wait for their TTL, and at least spec.ttl; and then deselect it")}
 	}
@@ -137,7 +139,7 @@ func (l *leavingServer) read(ctx context.Context) ([]backend.RRset, error) {
 	live, soa, err := l.readZone(ctx)
 	mayHaveLostRecords := err != nil || rfc2136.Newer(l.serial, soa.Serial)
 	if mayHaveLostRecords {
-		l.resetAt = l.now
+		l.resetAt = l.now // otherwise, lost RRsets would count as deleted, and be deleted on the selected primaries, too
 	}
 	if err == nil {
 		l.serial = soa.Serial
@@ -151,9 +153,9 @@ func (l *leavingServer) read(ctx context.Context) ([]backend.RRset, error) {
 	return nil, err
 }
 
-// handOverPrimary copies the RRsets of other programs from a leaving primary to the serving primaries. It returns why the leaving primary
-// must keep the zone, or nil. keepReason is the result of checkReplacement.
-func (l *leavingServer) handOverPrimary(ctx context.Context, plan *plan, serving []*primary, keepReason error) error {
+// handOverPrimary copies the foreign RRsets, those of other programs, from a leaving primary to the serving primaries. It returns why the
+// leaving primary must keep the zone, or nil. whyNotReplaced is the result of checkReplacement.
+func (l *leavingServer) handOverPrimary(ctx context.Context, plan *plan, serving []*primary, whyNotReplaced error) error {
 	// The RRsets with which the zone was just created on a selected primary count as handed over.
 	if i := slices.IndexFunc(serving, func(p *primary) bool { return p.filled }); i >= 0 && l.handedOver == nil {
 		l.handedOver = foreignSets(serving[i].live, plan.ours)
@@ -163,9 +165,9 @@ func (l *leavingServer) handOverPrimary(ctx context.Context, plan *plan, serving
 	case errors.Is(err, errNothingToKeep):
 		return nil
 	case err != nil:
-		return cmp.Or(keepReason, err)
+		return cmp.Or(whyNotReplaced, err)
 	case live == nil || len(serving) == 0:
-		return keepReason
+		return whyNotReplaced
 	}
 
 	lacking, hasNewWrites, err := l.copyTo(ctx, plan, serving, live)
@@ -177,10 +179,10 @@ func (l *leavingServer) handOverPrimary(ctx context.Context, plan *plan, serving
 		slices.SortFunc(lacking, content.CompareKeys)
 		return keepError{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
 			"make them the same, or delete them on this server", listKeys(slices.Compact(lacking)))}
-	case hasNewWrites && keepReason == nil: // an update between the last transfer and the deletion would be lost
+	case hasNewWrites && whyNotReplaced == nil: // an update between the last transfer and the deletion would be lost
 		return keepError{errors.New("it keeps the zone while other programs write to it: let them write to the selected primaries")}
 	}
-	return keepReason
+	return whyNotReplaced
 }
 
 // copyTo copies the foreign RRsets in live to the serving primaries. It returns the RRsets that any of them still lacks, and whether any
@@ -188,22 +190,23 @@ func (l *leavingServer) handOverPrimary(ctx context.Context, plan *plan, serving
 func (l *leavingServer) copyTo(
 	ctx context.Context, plan *plan, serving []*primary, live []backend.RRset,
 ) (lacking []backend.Key, sentChanges bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, l.Call)
+	callTimeout := l.Call
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	exact := l.verbatim(ctx, live)
+	exact := l.verbatim(ctx, live) // the form in which another server gets exactly the same records
 	if exact.err != nil {
 		return nil, false, exact.err
 	}
 
 	foreign := foreignSets(exact.live, plan.ours)
 	for _, p := range serving {
-		differing, copied, err := p.takeOver(ctx, plan, l, foreign)
+		differing, sent, err := p.takeOver(ctx, plan, l, foreign)
 		if err != nil {
 			return nil, false, err
 		}
 		lacking = append(lacking, differing...)
 		lacking = append(lacking, p.refusedToCreate(plan, live)...)
-		sentChanges = sentChanges || copied
+		sentChanges = sentChanges || sent
 	}
 
 	for _, key := range lacking {
@@ -236,7 +239,7 @@ func (p *primary) has(key backend.Key) bool {
 // It returns the RRsets that still differ, and whether it has sent any changes.
 func (p *primary) takeOver(
 	ctx context.Context, plan *plan, from *leavingServer, onLeaving map[backend.Key]*backend.RRset,
-) (lacking []backend.Key, copied bool, err error) {
+) (lacking []backend.Key, sentChanges bool, err error) {
 	zone := p.zone.Spec.ZoneName
 	live, soa, err := transfer(ctx, p.conn.DNS, zone)
 	// p was read before and after the leaving primary. If both are one server, then p.serial <= from.serial <= soa.Serial.
@@ -280,27 +283,29 @@ func (p *primary) takeOver(
 }
 
 // handOverChanges returns the changes for the foreign RRsets of a selected primary, and the RRsets that conflict with those of a leaving
-// primary. Values are only replaced if they were handed over before, and only deleted if both primaries had them.
+// primary. Values are only replaced if they were handed over before, and only deleted if they are in shared: both primaries had them.
 func handOverChanges(leaving, selected, handedOver, shared map[backend.Key]*backend.RRset) ([]backend.Change, []backend.Key) {
 	// An unchanged RRset is copied only once, because later edits or deletions on the new primary are intended.
 	pending := maps.Clone(leaving)
 	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool { return sameValues(handedOver[key], set) })
-	for _, set := range deletedOn(selected, leaving, shared) {
+	deletedOnSelected := deletedOn(selected, leaving, shared)
+	for _, set := range deletedOnSelected {
 		delete(pending, set.Key)
 	}
 
-	changes := restoration(selected, pending)
+	changes := restoration(selected, pending) // creates the pending RRsets that the selected primary lacks
 	var conflicts []backend.Key
 	for key, set := range pending {
 		switch old := selected[key]; {
 		case old == nil || sameValues(old, set): // created above, or equal
-		case sameValues(handedOver[key], old):
+		case sameValues(handedOver[key], old): // since the last copy, it has changed only on the leaving primary
 			changes = append(changes, backend.Change{Old: old, New: set})
 		default:
 			conflicts = append(conflicts, key)
 		}
 	}
-	for _, set := range deletedOn(leaving, selected, shared) {
+	deletedOnLeaving := deletedOn(leaving, selected, shared)
+	for _, set := range deletedOnLeaving {
 		changes = append(changes, backend.Change{Old: set})
 	}
 	return content.Units(changes), conflicts

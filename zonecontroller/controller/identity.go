@@ -28,8 +28,8 @@ func canonicalAddress(address, defaultPort string) string {
 	return net.JoinHostPort(strings.ToLower(strings.TrimSuffix(host, ".")), port)
 }
 
-// placeOf returns the address and the control channel of a server in canonical form, or "" if it has no control channel.
-func placeOf(s *v1alpha1.DNSServer) string {
+// serverIdentityOf returns the address and the control channel of a server in canonical form, or "" if it has no control channel.
+func serverIdentityOf(s *v1alpha1.DNSServer) string {
 	address := canonicalAddress(s.Spec.Address, "53")
 	switch control := s.Spec.Control; {
 	case control == nil:
@@ -43,16 +43,18 @@ func placeOf(s *v1alpha1.DNSServer) string {
 }
 
 // isSameServer reports whether two DNSServers have the same address and control channel, and so the same zones.
-func isSameServer(a, b *v1alpha1.DNSServer) bool { return placeOf(a) != "" && placeOf(a) == placeOf(b) }
+func isSameServer(a, b *v1alpha1.DNSServer) bool {
+	return serverIdentityOf(a) != "" && serverIdentityOf(a) == serverIdentityOf(b)
+}
 
-// aliases are the DNSServers of one server.
+// aliases are the DNSServer objects that describe the same name server.
 type aliases []v1alpha1.DNSServer
 
 func aliasesOf(s *v1alpha1.DNSServer, all []v1alpha1.DNSServer) aliases {
 	same := aliases{*s}
-	place := placeOf(s)
+	place := serverIdentityOf(s)
 	for i := range all {
-		if other := &all[i]; place != "" && keyOf(other) != keyOf(s) && placeOf(other) == place {
+		if other := &all[i]; place != "" && keyOf(other) != keyOf(s) && serverIdentityOf(other) == place {
 			same = append(same, *other)
 		}
 	}
@@ -78,7 +80,8 @@ func (s *zoneServer) controls(ctx context.Context, other *zoneServer) (bool, err
 	if !s.conn.controlDue(s.now) {
 		return false, errControlPaused
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.Call)
+	callTimeout := s.Call
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	isSame, err := server.Controls(ctx, other.conn.DNS)
 	if errors.As(err, new(*rndc.Unreachable)) {
@@ -100,6 +103,7 @@ func (l *leavingServer) checkDistinct(ctx context.Context, selected []*zoneServe
 			return errSameServer
 		case errors.Is(err, errControlPaused), errors.As(err, new(*rndc.Unreachable)):
 			return err
+		default: // the servers differ, or the test has failed for another reason, for example because it is not supported
 		}
 	}
 	return nil

@@ -13,13 +13,17 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
+// In a served fixture, the DNSZone "zone" with the record www is on the primary "a" and on a secondary. The tests write the record dhcp
+// directly to the primary, as another program would. No object has that foreign record, so its last copy must be archived.
+
+// The controller is killed after step 1 of a deletion, in the next run after step 2, and so on.
 func TestForeignRecordsSurviveAKillDuringDeletion(t *testing.T) {
 	killed := true // false once the process finishes before the step
 	for step := 1; killed; step++ {
 		synctest.Test(t, func(t *testing.T) {
 			killed = false // also ends the loop if this run is aborted
-			w, a, _ := newServedFixture(t)
-			a.write(example, "dhcp."+example, "A", "192.0.2.99")
+			w, primary, _ := newServedFixture(t)
+			primary.write(example, "dhcp."+example, "A", "192.0.2.99")
 			w.process.stop()
 			zone := zoneObject("zone", example)
 			w.delete(zone)
@@ -28,21 +32,21 @@ func TestForeignRecordsSurviveAKillDuringDeletion(t *testing.T) {
 			killed = w.process.dead()
 			w.restart()
 			time.Sleep(editSettled)
-			w.wantContent(zoneAbsent, a)
+			w.wantContent(zoneAbsent, primary)
 
 			// A new DNSZone with the same name gets the foreign record back from the archive.
 			zone.UID = "again"
 			w.create(zone)
 			time.Sleep(editSettled)
-			w.wantContent("dhcp A=192.0.2.99; www A=192.0.2.1", a)
+			w.wantContent("dhcp A=192.0.2.99; www A=192.0.2.1", primary)
 		})
 	}
 }
 
 func TestZoneStaysWhileTheArchiveFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedFixture(t)
-		a.write(example, "dhcp."+example, "A", "192.0.2.99")
+		w, primary, _ := newServedFixture(t)
+		primary.write(example, "dhcp."+example, "A", "192.0.2.99")
 		time.Sleep(editSettled)
 
 		// This is the name of the archive's index. Without data, it cannot be read.
@@ -50,31 +54,35 @@ func TestZoneStaysWhileTheArchiveFails(t *testing.T) {
 		if err := w.stored.Create(t.Context(), damaged); err != nil {
 			t.Fatal(err)
 		}
-		a.withLock(func() { delete(a.zones, example) }) // a lost zone does not wait for the archive
+
+		// The primary loses the zone. It is restored from the secondary, although the archive cannot be read.
+		primary.withLock(func() { delete(primary.zones, example) })
 		w.restart()
 		time.Sleep(editSettled)
+
 		w.delete(zoneObject("zone", example)) // the deletion must wait, because dhcp cannot be archived
 		time.Sleep(editSettled)
-		w.wantContent("dhcp A=192.0.2.99; www A=192.0.2.1", a)
+		w.wantContent("dhcp A=192.0.2.99; www A=192.0.2.1", primary)
 	})
 }
 
 func TestAnArchivedZoneDoesNotWaitForASecondary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, b := newServedFixture(t)
-		a.write(example, "dhcp."+example, "A", "192.0.2.99")
+		w, primary, secondary := newServedFixture(t)
+		primary.write(example, "dhcp."+example, "A", "192.0.2.99")
 		time.Sleep(editSettled)
 
 		// Deleting the only primary archives dhcp. Its empty replacement gets the record while the secondary is still down.
-		b.goDown()
+		secondary.goDown()
 		w.delete(serverNamed("a"))
 		time.Sleep(editSettled)
-		a = w.server("a", v1alpha1.Primary)
+		primary = w.server("a", v1alpha1.Primary)
 		time.Sleep(settled)
-		w.wantContent("dhcp A=192.0.2.99; www A=192.0.2.1", a)
+		w.wantContent("dhcp A=192.0.2.99; www A=192.0.2.1", primary)
 	})
 }
 
+// The DNSZone of a signed zone is replaced by one without a DNSSEC policy. The handover waits until the new object has the policy, too.
 func TestASignedZoneWaitsForThePolicyOfItsNewObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, _ := newServedFixture(t)
@@ -95,6 +103,8 @@ func TestASignedZoneWaitsForThePolicyOfItsNewObject(t *testing.T) {
 	})
 }
 
+// If a DNSServer gets another address, the foreign records are copied from its former machine as soon as that can be read.
+// The objects of this test and the next are in testdata/edits.yaml.
 func TestFormerMachineIsReadWhenItIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newEditFixture(t, readSchemas(t), readSetup(t))
@@ -133,7 +143,8 @@ func TestHeldRecordsCanBeRemovedOnPurpose(t *testing.T) {
 		time.Sleep(editSettled)
 		w.wantFirstReason("public", ReasonServing)
 		wantRemoved := []string{"first example.org app A=203.0.113.5", "first example.org signatures"} // server, zone and record
-		if kept := lacking(wantRemoved, w.lost()); len(kept) > 0 {
+		removed := w.lost()
+		if kept := lacking(wantRemoved, removed); len(kept) > 0 {
 			t.Errorf("%q are still answered", kept)
 		}
 	})

@@ -20,7 +20,10 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// selectServers changes the servers of the DNSZone zone, and waits.
+// Most tests begin with newServedFixture: the primary a and the secondary c serve the DNSZone "zone", with the DNSRecord "www-a" for
+// www A=192.0.2.1. The method write of a server adds a record as another program would, so no object can restore that record.
+
+// selectServers changes the servers of the DNSZone "zone", and waits.
 func (w *fixture) selectServers(servers ...string) {
 	w.t.Helper()
 	change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting(servers...) })
@@ -51,6 +54,7 @@ func restored[T client.Object](o T) T {
 	return o
 }
 
+// Deselected servers keep the zone until a selected primary serves it, however long that takes.
 func TestTheLastCopyIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const all = "dhcp A=192.0.2.9; www A=192.0.2.1"
@@ -109,6 +113,7 @@ func TestDeselectedPrimaryHandsOverRecordsWhenItReturns(t *testing.T) {
 	})
 }
 
+// A DNSRecord that conflicts with another program's record does not replace it when the zone moves to a new primary.
 func TestMoveKeepsAConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
@@ -156,6 +161,8 @@ func TestEditDuringOurUpdateIsReverted(t *testing.T) {
 	})
 }
 
+// After a refused edit, the former record stays published until its DNSRecord is deleted, even if the controller restarts and the primary
+// loses the zone. The keys of the table are the reasons for the refusal.
 func TestRefusedEditsKeepTheRecord(t *testing.T) {
 	for want, edit := range map[string]func(*v1alpha1.DNSRecord){
 		"Conflict":     func(r *v1alpha1.DNSRecord) { r.Spec.Name = "dhcp" },
@@ -207,7 +214,7 @@ func TestInvalidEditKeepsTheRecordWhileAnotherFails(t *testing.T) {
 	})
 }
 
-// Release 857c088c had no checkpoints.
+// Release 857c088c had no checkpoints. Deleting their ConfigMaps simulates an upgrade from it.
 func TestInvalidEditKeepsTheRecordWithoutACheckpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
@@ -294,6 +301,7 @@ func TestAPrimaryIsRestoredTogetherWithTheObjects(t *testing.T) {
 	}
 }
 
+// While a deletion waits for a server that is down, the status suggests a patch. It ends the deletion, and no record is lost.
 func TestTheAdviceEndsADeletionThatWaitsForAServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
@@ -370,6 +378,7 @@ func TestWrongNewAndMissingDNSSECKeysAreReported(t *testing.T) {
 	})
 }
 
+// A signed zone only leaves its former primary if the status had listed the keys of the new primary for one TTL before the move.
 func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
@@ -409,6 +418,7 @@ func TestPromotedServerGetsItsOwnKeysLater(t *testing.T) {
 	})
 }
 
+// A secondary that loses the zone gets it again. When it is deselected, it keeps the zone until its replacement is up.
 func TestSecondariesAreReplacedInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, c := newServedFixture(t)

@@ -25,34 +25,38 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 			time.Sleep(settled)
 		}
 
+		// zone is in the server's namespace, "dns". tenant puts the others into "team", for which the rule allows only team.example.org.
 		zone := zoneObject("zone", example)
-		own := tenant(zoneObject("own", "team.example.org"))
+		teamZone := tenant(zoneObject("own", "team.example.org"))
 		intruder := tenant(zoneObject("thief", example))
 		zone.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Second)) // the intruder is older
-		own.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
+		teamZone.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		r := recordObject("www", "own", "A", "192.0.2.1")
-		w.create(zone, own, intruder, tenant(r))
+		w.create(zone, teamZone, intruder, tenant(r))
 		w.start()
 		time.Sleep(settled)
 		w.wantCondition(intruder, v1alpha1.Accepted, "False NameNotAllowed", `"team.example.org"`, "dns/a")
 		w.wantCondition(zone, v1alpha1.Ready, "True Serving")
-		w.wantCondition(own, v1alpha1.Accepted, "False NameNotAllowed", `add the namespace "team" to its spec.childNamespaces`)
+		w.wantCondition(teamZone, v1alpha1.Accepted, "False NameNotAllowed", `add the namespace "team" to its spec.childNamespaces`)
 
+		// The team's zone also needs the permission of its parent zone.
 		change(w, zone, func(z *v1alpha1.DNSZone) { z.Spec.ChildNamespaces = []string{"*"} })
 		time.Sleep(settled)
-		w.wantCondition(own, v1alpha1.Ready, "True Serving")
+		w.wantCondition(teamZone, v1alpha1.Ready, "True Serving")
 		w.wantCondition(r, v1alpha1.Ready, "True Answered")
 
-		allowNames("{{namespace}}.example.com")
-		w.wantCondition(own, v1alpha1.Accepted, "False NameNotAllowed", "team.example.com")
+		allowNames("{{namespace}}.example.com") // the typo: .com for .org
+		w.wantCondition(teamZone, v1alpha1.Accepted, "False NameNotAllowed", "team.example.com")
 		if got := a.records("team.example.org"); got != "www A=192.0.2.1" {
 			t.Errorf("a mistyped name rule left %q", got)
 		}
 
 		allowNames("{{namespace}}.example.org")
-		w.wantCondition(own, v1alpha1.Ready, "True Serving")
+		w.wantCondition(teamZone, v1alpha1.Ready, "True Serving")
+
+		// A zone can be deleted while its name is not allowed.
 		allowNames("nobody")
-		w.delete(own)
+		w.delete(teamZone)
 		w.delete(zone)
 		time.Sleep(settled)
 		if got := a.records("team.example.org") + a.records(example); got != zoneAbsent+zoneAbsent { // the intruder does not take over
@@ -125,6 +129,7 @@ func TestNewNameRulesKeepPublishedRecords(t *testing.T) {
 			`"www" is not allowed for DNSRecords of the namespace "team"`, `["team" "*.team"]`)
 		w.wantContent("api A=192.0.2.2; www A=192.0.2.1", a)
 
+		// A record of the zone's own namespace replaces www, api is deleted, and the new record gets an allowed name.
 		w.create(recordObject("www", "zone", "A", "192.0.2.9"))
 		w.delete(api)
 		change(w, fresh, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "new.team" })

@@ -14,9 +14,11 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// The zone moves from a to b, which both have the record of another program.
+// The zone moves from a to b, which both have the record of another program, pc. If pc disappears from a running server, it was deleted
+// on purpose, and the move deletes it. If it disappears while the server is down, it was lost, and the move keeps it.
 func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 	const kept, deleted = "pc A=192.0.2.7; www A=192.0.2.1", "www A=192.0.2.1"
+	const changed = "pc A=192.0.2.8; www A=192.0.2.1"
 	write := func(s *fakeServer, values ...string) {
 		s.write(example, "pc."+example, "A", values...)
 		time.Sleep(editSettled)
@@ -39,7 +41,7 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 		"lost on the new primary":    {func(_, b *fakeServer) { lose(b) }, kept},
 		"added again":                {func(a, b *fakeServer) { remove(a); remove(b); write(b, "192.0.2.7") }, kept},
 		"a conflict is resolved":     {func(a, _ *fakeServer) { write(a, "192.0.2.8"); remove(a) }, kept},
-		"changed on the new primary": {func(a, b *fakeServer) { remove(a); write(b, "192.0.2.8") }, "pc A=192.0.2.8; " + deleted},
+		"changed on the new primary": {func(a, b *fakeServer) { remove(a); write(b, "192.0.2.8") }, changed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -56,6 +58,7 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 	}
 }
 
+// If another program's record is deleted on one of two primaries, the status warns that a move would delete it.
 func TestAMoveAnnouncesDeletions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
@@ -69,6 +72,8 @@ func TestAMoveAnnouncesDeletions(t *testing.T) {
 	})
 }
 
+// A new child zone gets a copy of other programs' records from its parent. shop gets none, because it is in another namespace, which
+// the parent does not list in childNamespaces.
 func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lab, shop = "lab." + example, "shop." + example
@@ -77,7 +82,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		w.create(zoneObject("zone", example), recordObject("ours.lab", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(editSettled)
-		a.write(example, lab, "CNAME", "host.example.net")
+		a.write(example, lab, "CNAME", "host.example.net") // not copied: the apex of a zone cannot have a CNAME
 		a.write(example, "pc."+lab, "A", "192.0.2.7")
 		a.write(example, "pc."+shop, "A", "192.0.2.8")
 		w.create(zoneObject("lab", lab), tenant(zoneObject("shop", shop)))
@@ -88,8 +93,9 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		if got := a.records(shop); got != "" {
 			t.Errorf("a zone outside of childNamespaces has %q", got)
 		}
-		w.wantDegraded("lab.example.org CNAME, pc.lab.example.org A")
+		w.wantDegraded("lab.example.org CNAME, pc.lab.example.org A") // the child zone hides these records of the parent
 
+		// The records are only copied once, and not again when the server loses the child zone.
 		a.deleteRRset(lab, "pc."+lab, "A")
 		a.withLock(func() { delete(a.zones, lab) })
 		time.Sleep(editSettled)
@@ -99,6 +105,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 	})
 }
 
+// A child zone is deleted and created again. It gets both its archived records and those that were added to the parent in between.
 func TestSecondSplitHidesNoName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lab = "lab." + example

@@ -13,18 +13,18 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// plan contains the RRsets to publish: all desired ones without conflicts.
+// plan contains the RRsets to publish: all desired ones without conflicts. The ledger is the list of the RRsets that we have published.
 type plan struct {
 	*desired
 	inLedger  func(backend.Key) bool
 	withheld  map[backend.Key]error // not published, because another program has created the RRset on a primary
-	takenOver []backend.Key         // in the ledger (the list of our published RRsets), but now managed by another program
+	takenOver []backend.Key         // in the ledger, but now managed by another program
 	compared  bool                  // the plan was compared with the content of at least one server
 }
 
 // ours reports whether we publish an RRset, or have published it.
 func (p *plan) ours(key backend.Key) bool {
-	if p.has(key) {
+	if isDesired := p.has(key); isDesired {
 		return p.withheld[key] == nil
 	}
 	return p.inLedger(key)
@@ -43,34 +43,35 @@ func (p *plan) obstacle(key backend.Key) *readiness {
 	return nil
 }
 
-// plan determines the changes for each primary, and adds new RRsets to the ledger before they are published. source is the content
-// from which primaries without the zone get the RRsets of other programs.
+// plan determines the changes for each primary, and adds new RRsets to the ledger before they are published. source is a copy of the zone,
+// or nil. A primary that lacks the zone gets the RRsets of other programs from that copy.
 func (r *reconciliation) plan(ctx context.Context, selected selection, primaries []*primary, source []backend.RRset) (*plan, error) {
-	readable := slices.DeleteFunc(slices.Clone(primaries), func(s *primary) bool { return s.live == nil })
+	isMissingOrUnreadable := func(s *primary) bool { return s.live == nil }
+	readable := slices.DeleteFunc(slices.Clone(primaries), isMissingOrUnreadable)
 	var contents [][]backend.RRset // in the order of readable
 	for _, s := range readable {
 		contents = append(contents, s.live)
 	}
 	if len(contents) == 0 && source != nil {
-		contents = append(contents, source)
+		contents = append(contents, source) // it is compared in place of a primary, but the changes for it are not used
 	}
 
 	p, changes := r.compareUntilStable(childZones(r.below, selected), contents)
 
-	moves := p.moves(r.state.versions)
+	renames := p.moves(r.state.versions) // the old and the new RRset of each DNSRecord whose name or type has changed
 	for i, s := range readable {
 		s.changes = slices.DeleteFunc(changes[i], func(c backend.Change) bool { return p.withheld[c.Key()] != nil })
-		content.Together(s.changes, moves) // a renamed RRset is only deleted if the server accepts the new one
+		content.Together(s.changes, renames) // a renamed RRset is only deleted if the server accepts the new one
 	}
-	unready := r.state.unready(r.records, p.desired)
+	unready := r.state.unready(r.records, p.desired) // the RRsets of DNSRecords that are not ready yet
 	for _, s := range primaries {
 		s.toVerify = maps.Clone(unready)
 	}
 	if len(readable) == 0 {
-		// Claim nothing yet: a server that is still loading the zone may have RRsets of other programs with these names.
+		// Add nothing to the ledger yet: a server that is still loading the zone may have RRsets of other programs with these names.
 		return p, nil
 	}
-	return p, r.claim(ctx, p, p.sets)
+	return p, r.addToLedger(ctx, p, p.sets)
 }
 
 // compareUntilStable compares the desired RRsets with the servers. The result can change what is desired: a DNSRecord that was renamed to
@@ -82,11 +83,12 @@ func (r *reconciliation) compareUntilStable(children content.Below, contents [][
 		if corrected := r.correctHistory(history, p, contents); !corrected {
 			return p, changes
 		}
+		// correctHistory has changed the maps in history, so the next round has other desired RRsets.
 	}
 }
 
-// claim adds RRsets to the ledger if we publish them for the first time.
-func (r *reconciliation) claim(ctx context.Context, p *plan, sets []backend.RRset) error {
+// addToLedger adds RRsets to the ledger if we publish them for the first time.
+func (r *reconciliation) addToLedger(ctx context.Context, p *plan, sets []backend.RRset) error {
 	var fresh []backend.Key
 	for i := range sets {
 		key := sets[i].Key
@@ -113,7 +115,7 @@ func (r *reconciliation) compare(want *desired, contents [][]backend.RRset) (*pl
 		var conflicts map[backend.Key]error
 		changes[i], conflicts = content.Changes(p.sets, p.inLedger, live)
 		for key, err := range conflicts {
-			if p.has(key) {
+			if isDesired := p.has(key); isDesired {
 				p.withheld[key] = err
 			} else {
 				p.takenOver = append(p.takenOver, key)

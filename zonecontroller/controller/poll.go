@@ -34,7 +34,7 @@ func (c *Controller) poll(ctx context.Context) {
 			if !isDue {
 				continue
 			}
-			if conn.polling.TryLock() {
+			if conn.polling.TryLock() { // fails while the server's previous round is still running
 				wait.Go(func() {
 					defer conn.polling.Unlock()
 					c.pollServer(ctx, name, conn)
@@ -120,20 +120,22 @@ func (z *zoneState) updateFromPoll(s *serverState, response answer, serial uint3
 		return s.startedOrStoppedServing(response)
 	}
 
+	previous := s.answer
 	if response != served {
 		if s.role == v1alpha1.Secondary {
-			s.settings = nil // the server has lost the settings together with the zone
+			s.writtenSettings = nil // the server has lost the settings together with the zone
 		}
-		return response != s.answer
+		return response != previous
 	}
-	if s.answer != served { // it did not serve the zone before
+	if previous != served {
 		return true
 	}
 
-	hasNewContent := serial != s.serial || s.unread
+	hasNewContent := serial != s.serial || s.unread // unread: another program may have written together with our last update
 	if s.role != v1alpha1.Secondary {
 		return hasNewContent
 	}
+	// A secondary that is catching up needs no reconciliation, unless it has been stuck for so long that it must be told to transfer.
 	if hasNewContent && !s.isCatchingUp(serial, z.serial) {
 		return true
 	}
@@ -155,6 +157,7 @@ func (s *serverState) isCatchingUp(polled, latest uint32) bool {
 	return s.state == v1alpha1.Serving && rfc2136.Newer(polled, s.serial) && !rfc2136.Newer(polled, latest)
 }
 
+// serial queries the SOA record of a zone, which has its serial. opts.Call is the timeout of one call to a server.
 func (c *Controller) serial(ctx context.Context, conn *connection, zone string) (rfc2136.SOA, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.Call)
 	defer cancel()

@@ -37,13 +37,13 @@ type primary struct {
 
 // readPrimaries reads the zone from all primaries. If a server has the zone but refuses its transfer, an earlier process
 // may have been interrupted, or another program has changed the settings. Then the settings are written first.
-func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary, secondaries []*zoneServer, want *settings) {
+func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary, secondaries []*zoneServer, want *desiredZoneSettings) {
 	forEach(primaries, func(p *primary) {
 		if p.err != nil {
 			return
 		}
 		p.read(ctx)
-		if !refuses(p.err) {
+		if !isRejectedByServer(p.err) {
 			return
 		}
 		if err := p.ensure(ctx, want, noContent); err == nil { // otherwise p.err keeps the refusal
@@ -63,7 +63,8 @@ func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary
 
 // read transfers the zone, or finds out that it does not exist.
 func (p *primary) read(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, p.Call)
+	callTimeout := p.Call
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	live, soa, err := transfer(ctx, p.conn.DNS, p.zone.Spec.ZoneName)
 	switch {
@@ -74,10 +75,10 @@ func (p *primary) read(ctx context.Context) {
 	default:
 		p.live = live
 		p.answer = served
-		p.unread = false
+		p.unread = false // live includes all that other programs have written so far
 		p.rolledBack = p.hasServed() && rfc2136.Newer(p.serial, soa.Serial)
 		if p.rolledBack {
-			p.settings = nil // the settings may be old, too
+			p.writtenSettings = nil // the settings on the server may be old, too, so forget that they were written
 		} else {
 			p.serial = soa.Serial
 		}
@@ -90,7 +91,7 @@ func (r *reconciliation) noteLoss(p *primary) {
 	switch {
 	case p.rolledBack:
 		message = fmt.Sprintf("the server has lost changes up to serial %d; missing records are restored, and existing ones are kept", p.serial)
-	case p.empty() && p.hasServed():
+	case p.lacksZone() && p.hasServed():
 		message = "the server has lost the zone; it is created again"
 	default:
 		return
@@ -108,14 +109,15 @@ func (r *reconciliation) noteLoss(p *primary) {
 // accepts only 100 records in an RRset by default, and would reject the whole zone.
 const maxValuesToFill = 100
 
-// empty reports whether the server has responded, and does not have the zone.
-func (p *primary) empty() bool { return p.err == nil && p.live == nil }
+// lacksZone reports whether the server has responded, and does not have the zone.
+func (p *primary) lacksZone() bool { return p.err == nil && p.live == nil }
 
 // fill creates the zone on primaries that do not have it, and reports whether any of them has it now.
+// from is a copy of the zone that provides the foreign RRsets: those of other programs.
 func (r *reconciliation) fill(
-	ctx context.Context, plan *plan, want *settings, from peerCopy, primaries []*primary, secondaries []*zoneServer,
+	ctx context.Context, plan *plan, want *desiredZoneSettings, from peerCopy, primaries []*primary, secondaries []*zoneServer,
 ) (filled bool) {
-	empty := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return !p.empty() })
+	empty := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return !p.lacksZone() })
 	if len(empty) == 0 {
 		return false
 	}
@@ -123,19 +125,20 @@ func (r *reconciliation) fill(
 	defer unlock()
 
 	foreign := foreignSets(from.live, plan.ours)
-	first, contentErr := r.contentToFill(ctx, plan, from, foreign, secondaries)
+	initial, contentErr := r.contentToFill(ctx, plan, from, foreign, secondaries)
 	forEach(empty, func(p *primary) {
 		if contentErr != nil {
 			p.err = contentErr
 			return
 		}
-		p.createAndRead(ctx, want, r.state, first)
+		p.createAndRead(ctx, want, r.state, initial)
 		if p.err != nil {
 			return
 		}
 		p.filled = true
 		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreign) // such as RRsets that were too large for the initial content
-		p.incomplete = from.live == nil && r.state.wasServed()
+		foundNoCopy := from.live == nil
+		p.incomplete = foundNoCopy && r.state.wasServed()
 	})
 
 	for _, p := range empty {
@@ -152,22 +155,22 @@ func (r *reconciliation) contentToFill(
 	if from.err != nil {
 		return nil, from.err
 	}
-	floor := r.lowestFirstSerial(ctx, secondaries)
-	sets, err := r.firstContent(plan, foreign, floor)
+	minSerial := r.lowestFirstSerial(ctx, secondaries)
+	sets, err := r.initialContent(plan, foreign, minSerial)
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context) ([]backend.RRset, error) { return sets, r.claim(ctx, plan, sets) }, nil
+	return func(ctx context.Context) ([]backend.RRset, error) { return sets, r.addToLedger(ctx, plan, sets) }, nil
 }
 
 // createAndRead creates the zone on the primary, and transfers it back. It stores a failure in p.err.
-func (p *primary) createAndRead(ctx context.Context, want *settings, zone *zoneState, first nameserver.Content) {
-	p.err = p.create(ctx, want, zone, first)
+func (p *primary) createAndRead(ctx context.Context, want *desiredZoneSettings, zone *zoneState, initial nameserver.Content) {
+	p.err = p.create(ctx, want, zone, initial)
 	if p.err != nil {
 		return
 	}
 	p.read(ctx)
-	if p.empty() {
+	if p.lacksZone() {
 		p.err = errors.New("the server accepted the zone and does not answer for it yet")
 	}
 }
@@ -186,8 +189,8 @@ func (r *reconciliation) lowestFirstSerial(ctx context.Context, secondaries []*z
 
 // create creates the zone on a primary. If that fails for a zone that was served with another DNSSEC policy, it retries with the former
 // policy, so that a misspelled policy does not keep a lost zone from being restored.
-func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, first nameserver.Content) error {
-	err := p.ensure(ctx, want, first)
+func (p *primary) create(ctx context.Context, want *desiredZoneSettings, zone *zoneState, initial nameserver.Content) error {
+	err := p.ensure(ctx, want, initial)
 	if !errors.As(err, new(*nameserver.Unsupported)) {
 		return err
 	}
@@ -197,18 +200,21 @@ func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, f
 	isFormerPolicyUnknown := former.DNSSECPolicy == "" && len(zone.signing.Announced) > 0
 	hadOtherPolicy := zone.wasServed() && former.DNSSECPolicy != want.DNSSECPolicy && !isFormerPolicyUnknown
 	if hadOtherPolicy {
-		return p.ensure(ctx, &former, first)
+		return p.ensure(ctx, &former, initial)
 	}
 	return err
 }
 
-// firstContent returns the initial content of a zone: our RRsets, those of other programs, and an SOA whose serial is at least floor.
+// initialContent returns the initial content of a zone: our RRsets, those of other programs, and an SOA whose serial is at least minSerial.
 // If the zone has published records, only their published versions are included. Newer versions follow as updates, because one record that
 // the server rejects would fail the whole zone.
-func (r *reconciliation) firstContent(p *plan, foreign map[backend.Key]*backend.RRset, floor uint32) ([]backend.RRset, error) {
+func (r *reconciliation) initialContent(p *plan, foreign map[backend.Key]*backend.RRset, minSerial uint32) ([]backend.RRset, error) {
 	sets := p.sets
 	if len(r.state.versions) > 0 {
-		sets = newDesired(r.zone, nil, content.History{Published: r.state.versions, Held: r.held}, nil).sets
+		var noCurrentRecords []v1alpha1.DNSRecord
+		var noChildZones content.Below
+		published := content.History{Published: r.state.versions, Held: r.held}
+		sets = newDesired(r.zone, noCurrentRecords, published, noChildZones).sets
 	}
 	sets = slices.DeleteFunc(slices.Clone(sets), func(s backend.RRset) bool { return p.withheld[s.Key] != nil || foreign[s.Key] != nil })
 	for _, set := range foreign {
@@ -216,7 +222,8 @@ func (r *reconciliation) firstContent(p *plan, foreign map[backend.Key]*backend.
 	}
 	sets = slices.DeleteFunc(sets, func(s backend.RRset) bool { return len(s.Values) > maxValuesToFill })
 	soa := p.soa
-	value, err := content.SOA(soa.Values[0], "", floor)
+	const noSOAFromServer = ""
+	value, err := content.SOA(soa.Values[0], noSOAFromServer, minSerial)
 	soa.Values = []string{value}
 	return append(sets, soa), err
 }

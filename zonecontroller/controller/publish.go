@@ -10,17 +10,19 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// publish writes the changes to one primary, raises its serial to at least highest, and verifies the answers.
-func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highest uint32) {
+// publish writes the changes to one primary, raises its serial to at least highestSerial, and verifies the answers.
+//
+// The errors are stored in p. p.failed has those of single RRsets. p.err is about the whole primary, and makes apply skip later writes.
+func (p *primary) publish(ctx context.Context, plan *plan, want *desiredZoneSettings, highestSerial uint32) {
 	if p.err != nil {
 		return
 	}
-	p.warning = p.ensure(ctx, want, noContent)
+	p.warning = p.ensure(ctx, want, noContent) // updates the zone's settings; the records are written even if that fails
 	ctx, cancel := context.WithTimeout(ctx, p.Call)
 	defer cancel()
 
-	floor := highest
-	if p.rolledBack {
+	floor := highestSerial
+	if p.rolledBack { // the primary has an older version of the zone than before
 		floor = nextSerial(floor) // secondaries may have the highest serial with other content
 	}
 	soaChanges, err := soaChange(p.live, &plan.soa, floor)
@@ -28,9 +30,11 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 		p.failed[plan.soa.Key] = err
 	}
 
-	// Lost RRsets are restored before the serial is raised, because secondaries only have them until they transfer a higher serial.
+	// RRsets of other programs that the primary has lost are restored before the serial is raised, because secondaries only have them until
+	// they transfer a higher serial.
 	p.apply(ctx, plan, p.toRestore)
-	if p.err != nil && p.restoreFirst {
+	secondariesMayHaveOnlyCopy := p.restoreFirst
+	if p.err != nil && secondariesMayHaveOnlyCopy {
 		return
 	}
 	p.err = nil // otherwise, a failed restoration must not block our own records
@@ -55,7 +59,7 @@ func (p *primary) readSerialAfterUpdate(ctx context.Context) {
 	if err != nil || rfc2136.Newer(p.serial, soa.Serial) {
 		return
 	}
-	// If the serial has risen by more than one, another program may have written, too.
+	// If the serial has risen by more than one, another program may have written, too. The zone then has content that we have not read.
 	p.unread = rfc2136.Newer(soa.Serial, nextSerial(p.serial))
 	p.serial = soa.Serial
 }
@@ -102,7 +106,7 @@ func serialChange(live []backend.RRset, floor uint32) ([]backend.Change, error) 
 }
 
 // apply writes changes to one primary, unless the primary has already failed. A rejected change only affects its own RRset, and is stored
-// in p.failed. apply reports whether all other changes were made.
+// in p.failed. apply returns false if the update was not sent, or has failed as a whole.
 func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Change) bool {
 	if p.err != nil {
 		return false
@@ -133,7 +137,8 @@ func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Chang
 	return true
 }
 
-// verify queries the changed RRsets. Those that are only part of referrals are read by a transfer instead.
+// verify queries the changed RRsets. Delegations and their glue are read by a transfer instead, because a query for them only gets a
+// referral.
 func (p *primary) verify(ctx context.Context, plan *plan) {
 	var queries, referred []backend.RRset
 	for key := range p.toVerify {
@@ -161,10 +166,10 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 
 func (p *primary) verifyByTransfer(ctx context.Context, referred []backend.RRset) {
 	live, _, err := p.conn.DNS.Transfer(ctx, p.zone.Spec.ZoneName)
-	has := allSets(live)
+	liveByKey := allSets(live)
 	for i := range referred {
 		key := referred[i].Key
-		set := has[key]
+		set := liveByKey[key]
 		if err != nil {
 			p.wrongAnswers[key] = err
 		} else if set == nil || !sameSet(set, &referred[i]) {

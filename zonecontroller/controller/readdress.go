@@ -12,6 +12,8 @@ import (
 
 // If a DNSServer gets another address, it may be another machine. A primary then gets the RRsets of other programs from its former
 // address. Nothing is deleted there, so that the edit can be reverted.
+//
+// object.Spec.Address is the new address of a server. location keeps the former one until the zone is complete at the new address.
 
 const (
 	// formerTimeout is short, because the former machine is often switched off, and the zone's records wait in the meantime.
@@ -35,7 +37,9 @@ func (s *zoneServer) hasNewAddress() bool {
 // checkNewAddress returns an error if the server at a new address must not be used, because it may have another zone with this name.
 func (r *reconciliation) checkNewAddress(ctx context.Context, s *zoneServer) error {
 	address := s.object.Spec.Address
-	for _, other := range claimsOn(aliasesOf(s.object, r.servers), r.above) {
+	sameServer := aliasesOf(s.object, r.servers) // several DNSServers can describe one server
+	parentsAndNamesakes := r.above
+	for _, other := range claimsOn(sameServer, parentsAndNamesakes) {
 		isOnServer := other.There
 		if isOnServer && other.Spec.ZoneName == r.state.name && other.UID != r.zone.UID {
 			return fmt.Errorf("the server at spec.address %s has the zone of DNSZone %s: delete that, or set the address to %s again",
@@ -57,14 +61,14 @@ func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*pr
 			continue
 		}
 		// If the server at the new address lacks the zone, or has an older version, it is not the same machine.
-		isOtherMachine := p.live == nil || p.rolledBack
-		if isOtherMachine && !p.hasChangedMachine() {
-			p.location.LeftAt = r.now
+		lacksCurrentZone := p.live == nil || p.rolledBack
+		if lacksCurrentZone && !p.hasChangedMachine() {
+			p.location.LeftAt = r.now // only when the change is first noticed
 		}
 		r.inheritFromFormer(ctx, p)
 
 		// For the same machine, LeftAt is zero. Then the deadline has passed, and the primary does not wait.
-		until := p.location.LeftAt.Add(orphanTime(r.zone))
+		until := p.location.LeftAt.Add(orphanAfterOf(r.zone))
 		p.awaitsFormer = p.formerErr != nil && r.now.Before(until) && !r.state.hasUnmovedPeer(p.serverState)
 		if p.awaitsFormer {
 			problems = append(problems, readiness{reason: ReasonServersFailing, message: fmt.Sprintf(

@@ -57,6 +57,7 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	r := &reconciliation{Controller: c, task: task{Options: &c.opts, zone: &v1alpha1.DNSZone{}, now: time.Now()}}
 	err := c.client.Get(ctx, req.NamespacedName, r.zone)
 	if apierrors.IsNotFound(err) {
+		// The DNSZone may be created a moment after its DNSRecords, so they get no error at first.
 		if wait := c.memory.waitForZone(req.NamespacedName, r.now); wait > 0 {
 			return reconcile.Result{RequeueAfter: wait}, nil
 		}
@@ -104,7 +105,7 @@ func (r *reconciliation) storeState(ctx context.Context, zone types.NamespacedNa
 		r.state.pauseUntil = time.Now().Add(pause)
 	}
 	r.memory.end(r.state)
-	if r.state.hasSelectedResults {
+	if r.state.hasSelectedResults { // there are results for DNSRecords without spec.zone, whose statuses are written separately
 		r.reconcileSoon(ctx, noZone)
 	}
 }
@@ -177,16 +178,16 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	settings := newSettings(r.zone, primaries, secondaries)
 	r.readPrimaries(ctx, primaries, secondaries, settings)
 	addressProblems := r.readFormerMachines(ctx, primaries)
-	r.state.overtake(secondaries)
+	r.state.overtake(secondaries) // raises the serial if a secondary is ahead, because it would ignore our changes
 	if err := r.register(ctx); err != nil {
 		return result{}, err
 	}
 
 	// Plan the changes, and create the zone on the primaries that lack it.
-	from := r.copyForEmpty(ctx, primaries, secondaries, leaving)
-	plan, err := r.plan(ctx, selected, primaries, from.live)
+	source := r.copyForEmpty(ctx, primaries, secondaries, leaving) // has the records of other programs
+	plan, err := r.plan(ctx, selected, primaries, source.live)
 	if err == nil {
-		if filled := r.fill(ctx, plan, settings, from, primaries, secondaries); filled {
+		if filled := r.fill(ctx, plan, settings, source, primaries, secondaries); filled {
 			plan, err = r.plan(ctx, selected, primaries, nil) // with the content of the new zones
 		}
 	}
@@ -197,24 +198,24 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	}
 
 	// Update the primaries.
-	r.noteShared(plan, primaries, leaving)
+	r.noteShared(plan, primaries, leaving) // which records of other programs the primaries have in common
 	r.planRestoration(ctx, plan, primaries, secondaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
 	r.state.notePublished(plan, primaries)
 	r.state.notePolicy(r.zone.Spec.DNSSECPolicy, primaries)
 	dsRecords := r.updateDSRecords(ctx, primaries)
-	healed := r.setStates(primaries)
+	restoredLostZone := r.setStates(primaries)
 	r.reportRecords(plan, primaries)
 
 	// Update the secondaries, remove the zone from deselected servers, and clean up.
 	catalogProblems := r.addToCatalogs(ctx, primaries, secondaries)
 	released, serverProblems := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
-	secondarySettings := r.followSigner(settings, dsRecords, primaries)
+	secondarySettings := r.followSigner(settings, dsRecords, primaries) // a signed zone must come from primaries with the same keys
 	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, secondarySettings, r.state.serial, primaries) })
 	mustRaiseSerial := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
 	r.pruneLedger(ctx, plan, primaries)
-	r.dropArchived(ctx, from.archived, primaries)
+	r.dropArchived(ctx, source.archived, primaries)
 	r.noteLocations(primaries, secondaries)
 
 	// Save the checkpoint, and write the status.
@@ -231,7 +232,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	hasServerLeft := len(r.state.servers) < len(primaries)+len(secondaries)+len(leaving)
 	keepsFormerRecords := absentRecords.moving || len(r.held) > 0
 	return result{
-		again:       healed || mustRaiseSerial || hasServerLeft,
+		again:       restoredLostZone || mustRaiseSerial || hasServerLeft,
 		due:         absentRecords.until,
 		incomplete:  keepsFormerRecords || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),

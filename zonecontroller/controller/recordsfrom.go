@@ -24,7 +24,8 @@ var noZone types.NamespacedName //nolint:gochecknoglobals // the zero name, neve
 // hasRecordsFrom is the only value in the index bySelecting.
 const hasRecordsFrom = "yes"
 
-func selectsRecords(o client.Object) []string {
+// recordsFromIndexValues returns the values of a DNSZone in the index bySelecting.
+func recordsFromIndexValues(o client.Object) []string {
 	if len(o.(*v1alpha1.DNSZone).Spec.RecordsFrom) == 0 {
 		return nil
 	}
@@ -43,6 +44,7 @@ func (c *Controller) selectingZones(ctx context.Context) ([]selectingZone, error
 	return all, err
 }
 
+// selectingZone is a zone with recordsFrom.
 type selectingZone struct {
 	*v1alpha1.DNSZone
 	contains func(*v1alpha1.DNSRecord) bool
@@ -54,23 +56,24 @@ func (c *Controller) recordsIn(ctx context.Context, z *v1alpha1.DNSZone) ([]v1al
 	if err != nil || len(z.Spec.RecordsFrom) == 0 {
 		return records, err
 	}
-	chosen, err := c.listRecords(ctx, noZone)
+	withoutZone, err := c.listRecords(ctx, noZone)
 	contains, _ := content.Members(z) // after an error, the zone is not accepted
-	return append(records, slices.DeleteFunc(chosen, func(o v1alpha1.DNSRecord) bool { return !contains(&o) })...), err
+	return append(records, slices.DeleteFunc(withoutZone, func(o v1alpha1.DNSRecord) bool { return !contains(&o) })...), err
 }
 
-// zonesOfRecord returns the zones that a record belongs to.
+// zonesOfRecord returns a request for each zone that a record belongs to. For a record without spec.zone, the first request is for
+// noZone, which updates its status.
 func (c *Controller) zonesOfRecord(ctx context.Context, o client.Object) []reconcile.Request {
 	r := o.(*v1alpha1.DNSRecord)
 	requests := []reconcile.Request{{NamespacedName: content.ZoneOf(r)}}
 	if requests[0].NamespacedName != noZone {
 		return requests
 	}
-	selectors, err := c.selectingZones(ctx)
+	zones, err := c.selectingZones(ctx)
 	if err != nil {
 		c.opts.Log.Error("DNSZones cannot be listed", "error", err)
 	}
-	for _, z := range selectors {
+	for _, z := range zones {
 		if z.contains(r) {
 			requests = append(requests, reconcile.Request{NamespacedName: keyOf(z)})
 		}
@@ -80,13 +83,13 @@ func (c *Controller) zonesOfRecord(ctx context.Context, o client.Object) []recon
 
 // recordsOfZone requests an update of the selected records after a change of a zone with recordsFrom.
 func recordsOfZone(_ context.Context, o client.Object) []reconcile.Request {
-	if selectsRecords(o) == nil {
+	if recordsFromIndexValues(o) == nil {
 		return nil
 	}
 	return []reconcile.Request{{NamespacedName: noZone}}
 }
 
-// statusIn returns the part of a record's status that is about one zone.
+// statusIn returns the part of a record's status that is about one zone, without that zone's name.
 func statusIn(zone types.NamespacedName, r *v1alpha1.DNSRecord) v1alpha1.RecordZone {
 	if content.ZoneOf(r) != noZone {
 		return statusOf(r)
@@ -109,7 +112,7 @@ func (m *memory) lastStatus(zone types.NamespacedName, r *v1alpha1.DNSRecord) v1
 // reportSelectedRecords updates the statuses of records without spec.zone.
 func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (reconcile.Result, error) {
 	records, err := c.listRecords(ctx, noZone)
-	selectors, zonesErr := c.selectingZones(ctx)
+	zones, zonesErr := c.selectingZones(ctx)
 	if err := errors.Join(err, zonesErr); err != nil {
 		return reconcile.Result{}, err
 	}
@@ -120,19 +123,22 @@ func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (
 		if r.DeletionTimestamp != nil {
 			continue
 		}
-		results, known := c.zonesWith(r, selectors)
+		results, known := c.resultsOfSelectingZones(r, zones)
 		switch {
 		case !known: // the zone requests another update after its reconciliation
 		case len(results) > 0:
-			first := slices.IndexFunc(selectors, func(z selectingZone) bool { return keyOf(z).String() == results[0].Name })
-			c.reportRecord(r, statusOf(r), summary(results), selectors[first].Spec.ZoneName, now, results...)
+			// The status has room for one zone name and one FQDN: those of the first zone that selects the record.
+			first := slices.IndexFunc(zones, func(z selectingZone) bool { return keyOf(z).String() == results[0].Name })
+			c.reportRecord(r, statusOf(r), combineZoneResults(results), zones[first].Spec.ZoneName, now, results...)
 		case now.Sub(r.CreationTimestamp.Time) < 2*missingGrace: // its zone may be created at the same time
 			awaitsZone = true
 		default:
-			c.reportRecord(r, statusOf(r), v1alpha1.RecordZone{
+			const noZoneName = ""
+			notSelected := v1alpha1.RecordZone{
 				ObservedGeneration: r.Generation, Reason: ReasonZoneNotFound,
 				Message: "no DNSZone selects it: specify spec.zone, or labels that match recordsFrom of a DNSZone",
-			}, "", now)
+			}
+			c.reportRecord(r, statusOf(r), notSelected, noZoneName, now)
 		}
 	}
 	if awaitsZone {
@@ -141,10 +147,10 @@ func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (
 	return reconcile.Result{}, nil
 }
 
-// zonesWith returns the results of all zones that select a record. They are unknown until each zone has processed the
+// resultsOfSelectingZones returns the results of all zones that select a record. They are unknown until each zone has processed the
 // current version of the record.
-func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, selectors []selectingZone) (results []v1alpha1.RecordZone, known bool) {
-	for _, z := range selectors {
+func (c *Controller) resultsOfSelectingZones(r *v1alpha1.DNSRecord, zones []selectingZone) (results []v1alpha1.RecordZone, known bool) {
+	for _, z := range zones {
 		if !z.contains(r) {
 			continue
 		}
@@ -158,8 +164,9 @@ func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, selectors []selectingZone)
 	return results, true
 }
 
-// summary combines the results of all zones. The record is ready if it is ready in each of them.
-func summary(results []v1alpha1.RecordZone) v1alpha1.RecordZone {
+// combineZoneResults combines the results of all zones. The record is ready if it is ready in each of them. Otherwise it gets the
+// reason and the message of the first zone in which it is not ready.
+func combineZoneResults(results []v1alpha1.RecordZone) v1alpha1.RecordZone {
 	combined := results[0]
 	if i := slices.IndexFunc(results, func(z v1alpha1.RecordZone) bool { return !z.Ready }); i >= 0 {
 		combined = results[i]

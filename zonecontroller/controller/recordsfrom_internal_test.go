@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
+// In these tests, recordObject("www", zone, "A", …) is the DNSRecord www-a, and wantContent checks example.org, the zone of the DNSZone
+// "first".
+
 // withoutSpecZone is the zone of a DNSRecord that only labels can add to zones.
 const withoutSpecZone = ""
 
@@ -39,7 +42,7 @@ func (w *fixture) wantIn(name string, want ...string) {
 	}
 }
 
-// The record is removed from a zone that no longer selects it.
+// A record without spec.zone is published in each zone whose recordsFrom matches its labels, and removed from a zone that no longer does.
 func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
@@ -47,11 +50,11 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		outside, shop := map[string]string{"dns": "outside"}, map[string]string{"app": "shop"}
 		first := withRecordsFrom(zoneObject("first", example), outside, shop)
 		second := withRecordsFrom(zoneObject("second", "example.com"), shop)
-		named := labelled(recordObject("named", "first", "A", "192.0.2.9"), shop)
-		both := labelled(recordObject("both", withoutSpecZone, "A", "192.0.2.1"), shop)
-		one := labelled(recordObject("one", withoutSpecZone, "A", "192.0.2.2"), outside)
-		none := recordObject("none", withoutSpecZone, "A", "192.0.2.3")
-		w.create(first, second, named, both, one, none)
+		withSpecZone := labelled(recordObject("named", "first", "A", "192.0.2.9"), shop)
+		inBoth := labelled(recordObject("both", withoutSpecZone, "A", "192.0.2.1"), shop)
+		inFirst := labelled(recordObject("one", withoutSpecZone, "A", "192.0.2.2"), outside)
+		unlabeled := recordObject("none", withoutSpecZone, "A", "192.0.2.3")
+		w.create(first, second, withSpecZone, inBoth, inFirst, unlabeled)
 		w.start()
 		time.Sleep(settled)
 		w.wantContent("both A=192.0.2.1; named A=192.0.2.9; one A=192.0.2.2", a)
@@ -61,6 +64,7 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		w.wantIn("both-a", "dns/first both.example.org Answered", "dns/second both.example.com Answered")
 		w.wantIn("one-a", "dns/first one.example.org Answered")
 		w.wantIn("named-a") // a record with spec.zone lists no zones, and its labels are ignored
+		// The top-level status of a record in several zones shows the first of them.
 		if r := w.wantRecord("both-a", "True Answered"); r.Status.FQDN != "both.example.org" || r.Status.Zone != example {
 			t.Errorf("%+v", r.Status)
 		}
@@ -70,29 +74,31 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 			t.Errorf("%d records, want 3", z.Status.Records)
 		}
 
-		change(w, one, func(r *v1alpha1.DNSRecord) { r.Labels = nil })
+		// "one" loses its label, the second zone stops selecting "both", and "none" names the second zone in its spec.
+		change(w, inFirst, func(r *v1alpha1.DNSRecord) { r.Labels = nil })
 		change(w, second, func(z *v1alpha1.DNSZone) { z.Spec.RecordsFrom = nil })
-		change(w, none, func(r *v1alpha1.DNSRecord) { r.Spec.Zone.Name = "second" })
+		change(w, unlabeled, func(r *v1alpha1.DNSRecord) { r.Spec.Zone.Name = "second" })
 		time.Sleep(settled)
 		w.wantContent("both A=192.0.2.1; named A=192.0.2.9", a)
 		if got := a.records("example.com"); got != "none A=192.0.2.3" {
 			t.Errorf("example.com has %q", got)
 		}
 		w.wantIn("both-a", "dns/first both.example.org Answered")
-		w.wantIn("one-a")
+		w.wantIn("one-a") // in no zone
 		w.wantRecord("one-a", "False ZoneNotFound")
 		w.wantRecord("none-a", "True Answered")
 
-		before, steps := w.record("both-a").ResourceVersion, len(w.steps)
-		w.restart() // a restart must change nothing
+		// Neither a restart nor the periodic reconciliation after it writes anything. w.steps lists the controller's side effects.
+		versionBefore, stepsBefore := w.record("both-a").ResourceVersion, len(w.steps)
+		w.restart()
 		time.Sleep(resync + settled)
-		if w.record("both-a").ResourceVersion != before || len(w.steps) != steps {
-			t.Errorf("unexpected writes: %q", w.steps[steps:])
+		if w.record("both-a").ResourceVersion != versionBefore || len(w.steps) != stepsBefore {
+			t.Errorf("unexpected writes: %q", w.steps[stepsBefore:])
 		}
 	})
 }
 
-// The status names the zone with the error. A zone selects only records of the namespaces that it allows.
+// A record that one of its zones rejects is still published in the other. It is not ready, and its status names the zone with the error.
 func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
@@ -117,23 +123,26 @@ func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 		w.wantIn("www-a", "dns/first www.example.org Answered", "dns/second  NameTaken") // a rejected record has no FQDN
 		w.wantRecord("www-a", "False NameTaken")
 
+		// The status of guest lists only the second zone, because the first selects no records of the namespace "team".
 		err := w.api.Get(t.Context(), keyOf(guest), guest)
 		if err != nil || len(guest.Status.Zones) != 1 || guest.Status.Zones[0].Reason != v1alpha1.ReasonNameNotAllowed {
 			t.Errorf("%v, %+v", err, guest.Status)
 		}
 
+		// Without the zone that rejects it, www is ready.
 		w.delete(second)
 		time.Sleep(settled)
 		w.wantRecord("www-a", "True Answered")
 		w.wantIn("www-a", "dns/first www.example.org Answered")
 
+		// There is no operator Like. An invalid selector is reported, and deletes nothing.
 		change(w, first, func(z *v1alpha1.DNSZone) {
 			z.Spec.RecordsFrom[0].Selector = v1alpha1.RecordSelector{
 				MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "Like"}},
 			}
 		})
 		time.Sleep(settled)
-		w.wantContent("www A=192.0.2.1", a) // an invalid selector deletes nothing
+		w.wantContent("www A=192.0.2.1", a)
 		if got := reason(w.zone("first").Status.Conditions, v1alpha1.Accepted); got != "False Invalid" {
 			t.Error(got)
 		}

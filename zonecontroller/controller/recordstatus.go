@@ -21,7 +21,7 @@ type readiness struct {
 	reason, message string
 }
 
-// statusOf returns the status of a record as a RecordZone without a name.
+// statusOf returns the status of a record as a RecordZone: the result for a record in one zone. The name of the DNSZone stays empty.
 func statusOf(r *v1alpha1.DNSRecord) v1alpha1.RecordZone {
 	s := v1alpha1.RecordZone{ObservedGeneration: r.Status.ObservedGeneration, FQDN: r.Status.FQDN}
 	if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.Ready); c != nil {
@@ -78,7 +78,8 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 				hints[r.Namespace] = suggestZone(zone, r.Namespace, zones)
 			}
 			next := v1alpha1.RecordZone{ObservedGeneration: r.Generation, Reason: ReasonZoneNotFound, Message: message + hints[r.Namespace]}
-			c.reportRecord(r, statusOf(r), next, "", time.Now())
+			const noZoneName = ""
+			c.reportRecord(r, statusOf(r), next, noZoneName, time.Now())
 		}
 	}
 	return nil
@@ -88,13 +89,13 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
 	r.state.published = len(plan.sets) - len(plan.withheld)
 	r.reportWith(func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (readiness, string) {
-		part, published := plan.parts[keyOf(record)]
+		rrset, hasPublishedVersion := plan.parts[keyOf(record)] // for a refused record, this is its last published version
 		f, refused := plan.faults[keyOf(record)]
 		switch {
 		case !refused:
-			return plan.readiness(part.Key, primaries), part.Name
-		case published:
-			return readiness{reason: f.Reason, message: fmt.Sprintf("%v; its earlier version (%s) stays in DNS", f, part.Key)}, part.Name
+			return plan.readiness(rrset.Key, primaries), rrset.Name
+		case hasPublishedVersion:
+			return readiness{reason: f.Reason, message: fmt.Sprintf("%v; its earlier version (%s) stays in DNS", f, rrset.Key)}, rrset.Name
 		case plan.compared: // the servers were read, and no published version was found
 			return readiness{reason: f.Reason, message: f.Error()}, ""
 		}
@@ -112,8 +113,8 @@ func (r *reconciliation) reportAllRecords(answered bool, outcome readiness) {
 	})
 }
 
-// reportWith updates the statuses of all records with the readiness and name that evaluate returns. Results that are not
-// part of the status yet are stored.
+// reportWith updates the statuses of all records with the readiness and name that evaluate returns. Results that the
+// objects do not show yet are kept in r.state.reported, where lastStatus finds them.
 func (r *reconciliation) reportWith(
 	evaluate func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (outcome readiness, fqdn string),
 ) {
@@ -215,12 +216,12 @@ func (z *zoneState) unready(records []v1alpha1.DNSRecord, want *desired) map[bac
 	keys := map[backend.Key]bool{}
 	for i := range records {
 		id := keyOf(&records[i])
-		part, wanted := want.parts[id]
+		rrset, wanted := want.parts[id]
 		if _, refused := want.faults[id]; refused || !wanted {
 			continue
 		}
 		if s := z.lastStatus(&records[i]); !s.Ready || s.ObservedGeneration != records[i].Generation {
-			keys[part.Key] = true
+			keys[rrset.Key] = true
 		}
 	}
 	return keys

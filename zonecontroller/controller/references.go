@@ -40,7 +40,8 @@ func (r *reconciliation) whyServerIsHeld(s *v1alpha1.DNSServer) string {
 	if s.DeletionTimestamp != nil {
 		return ""
 	}
-	if selected, _ := chooseServers(r.zone, []v1alpha1.DNSServer{*s}); len(selected.forbidden) > 0 {
+	selected, _ := chooseServers(r.zone, []v1alpha1.DNSServer{*s})
+	if forbidsZoneNamespace := len(selected.forbidden) > 0; forbidsZoneNamespace {
 		return misspelledNamespace(s, r.zone.Namespace)
 	}
 	var all []metav1.Object
@@ -67,8 +68,8 @@ func misspelledNamespace(s *v1alpha1.DNSServer, namespace string) string {
 
 // holdRecords finds the published DNSRecords that have left the zone because of a mistake, and returns the problem for its status.
 func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
-	left, err := r.formerMembers(ctx)
-	if err != nil || len(left) == 0 {
+	former, err := r.formerMembers(ctx)
+	if err != nil || len(former) == 0 {
 		return nil, err
 	}
 
@@ -83,7 +84,7 @@ func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
 	unmatchedSelectors := references.Unresolved(applied, selectable)
 	r.held = map[types.NamespacedName]bool{}
 	var texts []string
-	for _, record := range left {
+	for _, record := range former {
 		var why string
 		if r.allows(record.Namespace) { // so it has left because of a selector or a label
 			why = cmp.Or(unmatchedSelectors.Explain("DNSRecord", record), references.Misspelled(applied, record))
@@ -98,6 +99,7 @@ func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
 	if len(texts) == 0 {
 		return nil, nil
 	}
+	// Each text can complete this sentence. The first in alphabetical order is used, so that the message is the same each time.
 	message := fmt.Sprintf("the records of %d DNSRecords, such as %s", len(texts), slices.Min(texts))
 	return []readiness{{reason: ReasonHeld, message: message}}, nil
 }
@@ -123,13 +125,14 @@ func (r *reconciliation) allows(namespace string) bool {
 }
 
 // formerMembers returns the published DNSRecords that still exist, but that the zone no longer selects or allows.
-func (r *reconciliation) formerMembers(ctx context.Context) (left []*v1alpha1.DNSRecord, err error) {
-	members := make(map[types.NamespacedName]bool, len(r.records))
+func (r *reconciliation) formerMembers(ctx context.Context) (former []*v1alpha1.DNSRecord, err error) {
+	isMember := make(map[types.NamespacedName]bool, len(r.records))
 	for i := range r.records {
-		members[keyOf(&r.records[i])] = r.allows(r.records[i].Namespace)
+		isMember[keyOf(&r.records[i])] = r.allows(r.records[i].Namespace)
 	}
-	for id := range r.state.versions {
-		if members[id] {
+	publishedRecords := r.state.versions
+	for id := range publishedRecords {
+		if isMember[id] {
 			continue
 		}
 		record := &v1alpha1.DNSRecord{}
@@ -139,10 +142,10 @@ func (r *reconciliation) formerMembers(ctx context.Context) (left []*v1alpha1.DN
 		}
 		namesOtherZone := content.ZoneOf(record) != noZone && content.ZoneOf(record) != r.state.key
 		if err == nil && record.DeletionTimestamp == nil && !namesOtherZone {
-			left = append(left, record)
+			former = append(former, record)
 		}
 	}
-	return left, nil
+	return former, nil
 }
 
 // appliedReferences returns the references for the checkpoint. They stay as they were until every removal is complete.
@@ -152,7 +155,8 @@ func (r *reconciliation) appliedReferences() (servers, records []string) {
 	if _, selected := r.state.countServers(); selected == len(r.state.servers) { // no server is leaving
 		servers = serverReferences(r.zone).IDs()
 	}
-	if len(r.held) == 0 && len(r.state.awaited.objects) == 0 {
+	awaitsRestoredRecords := len(r.state.awaited.objects) > 0 // DNSRecords of a backup are still missing
+	if len(r.held) == 0 && !awaitsRestoredRecords {
 		records = slices.Concat(namespaceReferences(r.zone), recordReferences(r.zone)).IDs()
 	}
 	return servers, records

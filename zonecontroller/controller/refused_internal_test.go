@@ -28,29 +28,30 @@ func (w *fixture) goneAfter(name string) time.Duration {
 	return time.Since(start)
 }
 
-// If the server may have the zone, its deletion waits for orphanAfter, and published records are kept.
+// An invalid selector makes the controller reject a zone, and then the DNSServer b is deleted. If b may have the zone, its deletion waits
+// for orphanAfter, and published records are kept.
 func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 	for name, c := range map[string]struct {
-		before, after    func(*fakeServer)
-		minWait, maxWait time.Duration
-		wantRecords      string
+		atStart, atDeletion func(*fakeServer) // change the server b
+		minWait, maxWait    time.Duration
+		wantRecords         string
 	}{
 		"unreachable at first": {
-			before:      func(s *fakeServer) { s.up = false },
-			after:       func(s *fakeServer) { s.up = true },
+			atStart:     func(s *fakeServer) { s.up = false },
+			atDeletion:  func(s *fakeServer) { s.up = true },
 			maxWait:     settled,
 			wantRecords: zoneAbsent,
 		},
 		"permanently unreachable": {
-			before:      func(s *fakeServer) { s.up = false },
-			after:       func(*fakeServer) {},
+			atStart:     func(s *fakeServer) { s.up = false },
+			atDeletion:  func(*fakeServer) {},
 			minWait:     orphanAfter,
 			maxWait:     orphanAfter + time.Minute,
 			wantRecords: zoneAbsent,
 		},
 		"published": {
-			before:      func(*fakeServer) {},
-			after:       func(*fakeServer) {},
+			atStart:     func(*fakeServer) {},
+			atDeletion:  func(*fakeServer) {},
 			minWait:     orphanAfter,
 			maxWait:     orphanAfter + time.Minute,
 			wantRecords: "www A=192.0.2.1",
@@ -60,7 +61,7 @@ func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newFixture(t)
 				a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
-				b.withLock(func() { c.before(b) })
+				b.withLock(func() { c.atStart(b) })
 				z := zoneObject("zone", example)
 				w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
 				w.start()
@@ -70,7 +71,7 @@ func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 				})
 				time.Sleep(settled)
 				w.wantZone("zone", zoneConditions{ready: "False NotAccepted", accepted: "False InvalidSelector", degraded: "none"})
-				b.withLock(func() { c.after(b) })
+				b.withLock(func() { c.atDeletion(b) })
 				w.delete(serverNamed("b"))
 				if took := w.goneAfter("b"); took < c.minWait || took > c.maxWait {
 					t.Errorf("the DNSServer was deleted after %s, want from %s to %s", took, c.minWait, c.maxWait)
@@ -82,7 +83,8 @@ func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 	}
 }
 
-// The zone that exists on the primary keeps the name, and the other one reports the owner.
+// The DNSZone "namesake" has the name of the catalog zone. Whichever of the two is on the primary a first keeps the name, and the other
+// one reports the owner.
 func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 	wantMessage := func(t *testing.T, conditions []metav1.Condition, kind string, parts ...string) {
 		t.Helper()
@@ -135,12 +137,14 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			got := w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True ServersFailing"})
 			wantMessage(t, got.Status.Conditions, v1alpha1.Degraded, "catalog zone "+catalogZone, "dns/a", "DNSZone dns/namesake")
 
+			// The namesake is only on a, so the catalog zone on b can list the member.
 			change(w, member, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("b", "c") })
 			time.Sleep(settled)
 			if got := a.records(catalogZone); got != "www A=192.0.2.1" || !b.lists(example) {
 				t.Errorf("a has %q, b lists it: %t", got, b.lists(example))
 			}
 
+			// Without the namesake, a gets the catalog zone, too.
 			w.delete(z)
 			change(w, member, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a", "b", "c") })
 			time.Sleep(time.Minute)

@@ -22,7 +22,7 @@ const orphanAfter = time.Hour
 // deadlineLayout is the format of times in messages.
 const deadlineLayout = "15:04 UTC on 2 January"
 
-func orphanTime(z *v1alpha1.DNSZone) time.Duration {
+func orphanAfterOf(z *v1alpha1.DNSZone) time.Duration {
 	if z.Spec.OrphanAfter != nil {
 		return z.Spec.OrphanAfter.Duration
 	}
@@ -32,7 +32,7 @@ func orphanTime(z *v1alpha1.DNSZone) time.Duration {
 // leavingServer is a server from which the zone is being removed.
 type leavingServer struct {
 	zoneServer
-	ledger        types.UID
+	ledger        types.UID  // identifies the list of the RRsets that we have published in the zone
 	successor     *successor // the DNSZone that takes over the zone on this server, or nil
 	keptByCatalog string     // catalog zone because of which the server keeps the zone
 
@@ -48,9 +48,10 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 	for _, s := range r.state.servers {
 		s.startLeaving(r.now)
 	}
-	const answered = false
-	r.reportAllRecords(answered, readiness{reason: ReasonZoneNotReady, message: fmt.Sprintf("DNSZone %s is being deleted", r.state.key)})
-	r.release(ctx, r.openLeaving(ctx), nil)
+	const stillAnswered = false // so no DNSRecord stays ready
+	r.reportAllRecords(stillAnswered, readiness{reason: ReasonZoneNotReady, message: fmt.Sprintf("DNSZone %s is being deleted", r.state.key)})
+	var noRemainingSecondaries []*zoneServer
+	r.release(ctx, r.openLeaving(ctx), noRemainingSecondaries)
 	r.notifyAgain(ctx)
 	if len(r.state.servers) > 0 {
 		r.writeStatus(r.removalStatus())
@@ -81,7 +82,7 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 }
 
 // release removes the zone from servers that are no longer selected. A zone that we did not create remains, without our records. It
-// reports whether the remaining servers must raise their serial above that of a removed primary.
+// reports whether the remaining servers must raise their serial above that of a removed primary. secondaries are those that stay.
 func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (mustRaiseSerial bool) {
 	r.archiveLastCopies(ctx, leaving)
 	if r.zone.DeletionTimestamp != nil {
@@ -111,7 +112,8 @@ func workingServers(leaving []*leavingServer, role v1alpha1.Role) []*leavingServ
 func withdrawRecords(ctx context.Context, leaving []*leavingServer) {
 	forEach(workingServers(leaving, v1alpha1.Primary), func(l *leavingServer) {
 		l.err = l.deleteOwnRecords(ctx)
-		if !refuses(l.err) || l.successor != nil {
+		isUpdateRejected := isRejectedByServer(l.err)
+		if !isUpdateRejected || l.successor != nil { // a successor still needs the zone
 			return
 		}
 		// A server that rejects the update may still delete the whole zone, for example one that has no content yet.
@@ -145,11 +147,12 @@ func (z *zoneState) overtakeLeaving(leaving []*leavingServer) (raised bool) {
 	return raised
 }
 
-// releaseDeleted removes servers that are being deleted from a zone that is not accepted, and reports whether any remain.
-// It deletes nothing in DNS: a server that still has the zone is given up like one that cannot be reached.
+// releaseDeleted is for a DNSZone that is not accepted. It removes the DNSServers that are being deleted from the zone's state, and reports
+// whether any of them remain. It deletes no records: a server that still has the zone is given up like one that cannot be reached.
 func (r *reconciliation) releaseDeleted(ctx context.Context) (remain bool) {
 	for _, s := range r.state.sortedServers() {
-		if !slices.ContainsFunc(r.servers, func(o v1alpha1.DNSServer) bool { return keyOf(&o) == s.name && o.DeletionTimestamp != nil }) {
+		isBeingDeleted := func(o v1alpha1.DNSServer) bool { return keyOf(&o) == s.name && o.DeletionTimestamp != nil }
+		if !slices.ContainsFunc(r.servers, isBeingDeleted) {
 			continue
 		}
 		s.startLeaving(r.now)
@@ -175,7 +178,7 @@ func (l *leavingServer) ensureUnserved(ctx context.Context) error {
 	case served:
 		return errors.New("it serves the zone, which stays as long as the DNSZone is not accepted")
 	case notServed:
-		if l.hasServed() { // it may still have its records
+		if l.hasServed() { // the server may still store records of the zone, so the zone is not deleted
 			return nil
 		}
 		return l.removeZone(ctx)
@@ -224,7 +227,8 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 
 	needed := glue(l.zone.Spec.ZoneName, live)
 	isDeletable := func(key backend.Key) bool { return !needed[key] && l.Ledger.Has(l.ledger, key) }
-	changes, _ := content.Changes(nil, isDeletable, live)
+	var nothingWanted []backend.RRset
+	changes, _ := content.Changes(nothingWanted, isDeletable, live)
 	if l.successor != nil {
 		changes = l.changesForSuccessor(changes)
 	}
@@ -235,7 +239,7 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 	err = l.conn.DNS.Apply(ctx, l.zone.Spec.ZoneName, changes)
 	l.Metrics.changed(changes, nil, err)
 	if soa, err := l.conn.DNS.SOA(ctx, l.zone.Spec.ZoneName); err == nil {
-		l.serial = soa.Serial
+		l.serial = soa.Serial // overtakeLeaving needs the serial after the deletions
 	}
 	if err != nil && backend.KindOf(err) == backend.Rejected { // another attempt would also fail
 		l.Log.Warn("a server does not delete a record", "zone", l.zone.Spec.ZoneName, "server", l.name, "error", err)
@@ -260,9 +264,10 @@ func glue(zone string, live []backend.RRset) map[backend.Key]bool {
 	return keys
 }
 
-// finishLeaving reports whether the removal is complete, or was given up after a timeout.
+// finishLeaving announces the result of the removal in an Event or in the server's state. It returns true if the removal is complete, or
+// was given up after a timeout.
 func (l *leavingServer) finishLeaving() bool {
-	wait := orphanTime(l.zone)
+	wait := orphanAfterOf(l.zone)
 	until := l.since.Add(wait)
 	if l.keptAt.After(l.since) { // the time during which the server had to keep the zone does not count
 		until = l.keptAt.Add(wait)

@@ -9,15 +9,16 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// retainedMembers returns the members without a DNSZone that a producer may still serve. Their DNSZones were deleted with the policy
-// Retain, or are not restored yet. A producer with an old serial is ignored, because it lists deleted zones.
+// retainedMembers returns the zones that the catalog zone lists (its members), that have no DNSZone, and that a producer may still serve.
+// Their DNSZones were deleted with the policy Retain, or are not restored yet. A producer is a primary of the catalog zone. One with an
+// old serial is ignored, because it lists deleted zones.
 func (c *catalog) retainedMembers(ctx context.Context, zones []v1alpha1.DNSZone, producers []*producer) map[string]bool {
 	retained := map[string]bool{}
 	for _, p := range producers {
-		hasObject := managedOn(p.name, zones)
+		hasDNSZone := managedOn(p.name, zones)
 		for i := range p.live {
-			zone, ours := memberOf(c.name, &p.live[i])
-			if !ours || hasObject[zone] || rfc2136.Newer(c.serial, p.soa.Serial) {
+			zone, isOurEntry := memberOf(c.name, &p.live[i])
+			if !isOurEntry || hasDNSZone[zone] || rfc2136.Newer(c.serial, p.soa.Serial) {
 				continue
 			}
 			if _, err := p.conn.DNS.SOA(ctx, zone); classify(err) != notServed {

@@ -42,16 +42,18 @@ func (c *Controller) rotationDue(s *v1alpha1.DNSServer, now time.Time) bool {
 	}
 	const patience, slowInterval = 5 * time.Minute, 10 * time.Minute
 	waited := now.Sub(condition.LastTransitionTime.Time)
-	startsInterval := waited%slowInterval < 2*c.opts.Probe // this window is long enough to contain a probe
-	return waited < patience || startsInterval
+	// This is called at each probe of the server. A window of two probe intervals at the start of each slowInterval contains a call.
+	window := 2 * c.opts.Probe
+	isInWindow := waited%slowInterval < window
+	return waited < patience || isInWindow
 }
 
 // rotate takes the next step of a key rotation if there is one, and returns the state of the key.
 func (c *Controller) rotate(ctx context.Context, s *v1alpha1.DNSServer, now time.Time) readiness {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.Call)
 	defer cancel()
-	after := s.Spec.Control.RNDC.RotateAfter.Duration
-	err := c.rotateKey(ctx, types.NamespacedName{Namespace: s.Namespace, Name: s.Spec.Control.RNDC.Key.Name}, after, now)
+	maxKeyAge := s.Spec.Control.RNDC.RotateAfter.Duration
+	err := c.rotateKey(ctx, types.NamespacedName{Namespace: s.Namespace, Name: s.Spec.Control.RNDC.Key.Name}, maxKeyAge, now)
 	f, isFault := errors.AsType[*content.Fault](err)
 	switch {
 	case isFault:
@@ -64,10 +66,11 @@ func (c *Controller) rotate(ctx context.Context, s *v1alpha1.DNSServer, now time
 	case err != nil:
 		return readiness{reason: ReasonKeyNotTaken, message: err.Error()}
 	}
-	return readiness{ready: true, reason: ReasonKeyInTime, message: fmt.Sprintf("the key is changed every %s", after)}
+	return readiness{ready: true, reason: ReasonKeyInTime, message: fmt.Sprintf("the key is changed every %s", maxKeyAge)}
 }
 
-func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, after time.Duration, now time.Time) error {
+// rotateKey writes the next step of a rotation into a Secret, if a step is due and the servers are ready for it.
+func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, maxKeyAge time.Duration, now time.Time) error {
 	var secret corev1.Secret
 	if err := c.opts.Secrets.Get(ctx, name, &secret); err != nil {
 		return err
@@ -82,30 +85,30 @@ func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, a
 		since = at
 	}
 	untilClientsUseKey := 3 * c.opts.Probe // every probe reads the Secret again
-	next, err := keyfile.Rotate(secret.Data, keyfile.Ages{Since: since, Now: now, Longest: after, Heard: untilClientsUseKey})
+	step, err := keyfile.Rotate(secret.Data, keyfile.Ages{Since: since, Now: now, Longest: maxKeyAge, Heard: untilClientsUseKey})
 	if err != nil {
 		return &content.Fault{Reason: ReasonSecretMalformed, Message: fmt.Sprintf("Secret %s: %v", name, err)}
 	}
-	if next == nil { // no step is due
+	if step == nil { // no step is due
 		return nil
 	}
-	if dependsOnServers := next.Await != (keyfile.Key{}); dependsOnServers {
-		if err := c.syncServerKeys(ctx, channels, next); err != nil {
+	if dependsOnServers := step.Await != (keyfile.Key{}); dependsOnServers {
+		if err := c.syncServerKeys(ctx, channels, step); err != nil {
 			return err
 		}
 	}
 
-	replacesKey := next.Changes
+	replacesKey := step.Changes
 	if replacesKey {
 		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, keySince, now.UTC().Format(time.RFC3339))
 	}
-	secret.Data = next.Data
+	secret.Data = step.Data
 	err = c.client.Update(ctx, &secret)
 	if apierrors.IsConflict(err) { // the Secret was already updated for another DNSServer with this key
 		return nil
 	}
 	if err == nil && replacesKey {
-		c.opts.Log.Info("control key changed", "secret", name, "was", next.Used.Name, "is", next.Await.Name)
+		c.opts.Log.Info("control key changed", "secret", name, "was", step.Used.Name, "is", step.Await.Name)
 	}
 	return err
 }
@@ -156,11 +159,11 @@ func (c *Controller) syncServerKeys(ctx context.Context, channels []nameserver.R
 		if err != nil && !isRejected {
 			return err
 		}
-		if isRejected == mustBeRejected {
+		if isRejected == mustBeRejected { // this server is ready
 			continue
 		}
 
-		// named then reads its keys again, including those in included files.
+		// BIND then reads its keys again, including those in included files.
 		if err := control.Reconfig(ctx); err != nil {
 			return err
 		}

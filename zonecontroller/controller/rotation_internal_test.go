@@ -138,13 +138,14 @@ func TestKeyIsRotatedWithoutLosingControl(t *testing.T) {
 		w := newFixture(t)
 		_, servers := w.serversWithSharedKey(70 * time.Second)
 		w.start()
-		time.Sleep(50 * time.Second)
+		time.Sleep(50 * time.Second) // the key is due after a minute
 		if w.secret().Data["next"] != nil {
 			t.Errorf("the next key exists too early: %q", w.secret().Data)
 		}
 		if w.serverCondition("a", v1alpha1.KeyCurrent) != "True KeyInTime" || w.serverCondition("b", v1alpha1.KeyCurrent) != "none" {
 			t.Errorf("too early: %q", w.secret().Data)
 		}
+		// For ten minutes, both servers must stay under control. KeyNotTaken must be reported while the new key is not mounted yet.
 		reported := false
 		for range 600 {
 			time.Sleep(time.Second)
@@ -224,7 +225,7 @@ func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 		want       string
 	}{
 		"named includes nothing": {
-			mountDelay: 10000 * time.Hour,
+			mountDelay: 10000 * time.Hour, // the new key never reaches the servers
 			change:     func(*fixture, *corev1.Secret) {},
 			want:       "False KeyNotTaken",
 		},

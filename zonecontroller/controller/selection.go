@@ -54,31 +54,32 @@ func (c *selection) has(server types.NamespacedName) bool {
 
 // admit returns why a zone may not be published, or nil. If an existing zone only adds servers to its selection, admit omits the new
 // servers on which another DNSZone has the name. This keeps the other DNSZone from blocking all updates of the existing zone.
-func (c *selection) admit(z *v1alpha1.DNSZone, current map[types.NamespacedName]*serverState, above []v1alpha1.DNSZone) *content.Fault {
+// current are the servers that have the zone now. related are the DNSZones with the same name, and those of parent domains.
+func (c *selection) admit(z *v1alpha1.DNSZone, current map[types.NamespacedName]*serverState, related []v1alpha1.DNSZone) *content.Fault {
 	onlyAddsServers := len(current) > 0
 	for name := range current {
 		onlyAddsServers = onlyAddsServers && c.has(name)
 	}
-	var free []*v1alpha1.DNSServer
+	var admitted []*v1alpha1.DNSServer
 	for _, s := range c.servers {
-		server := aliasesOf(s, c.all)
-		isOnServer := server.anyName(func(name types.NamespacedName) bool { return current[name] != nil })
-		f := content.Admit(s, content.Claim{DNSZone: z, There: isOnServer}, claimsOn(server, above))
+		sameServer := aliasesOf(s, c.all) // all DNSServers that describe this server
+		isOnServer := sameServer.anyName(func(name types.NamespacedName) bool { return current[name] != nil })
+		fault := content.Admit(s, content.Claim{DNSZone: z, There: isOnServer}, claimsOn(sameServer, related))
 		switch {
-		case f == nil:
-			free = append(free, s)
-		case f.Reason == v1alpha1.ReasonDuplicateZone && !isOnServer && onlyAddsServers:
-			c.taken = append(c.taken, fmt.Sprintf("%s: %v", keyOf(s), f))
+		case fault == nil:
+			admitted = append(admitted, s)
+		case fault.Reason == v1alpha1.ReasonDuplicateZone && !isOnServer && onlyAddsServers:
+			c.taken = append(c.taken, fmt.Sprintf("%s: %v", keyOf(s), fault))
 		default:
-			return f
+			return fault
 		}
 	}
-	c.servers = free
+	c.servers = admitted
 	return nil
 }
 
-// omitDuplicateServers removes secondaries that are the same server as a primary of the zone, selected or not. A server has a zone
-// in one role, and a DNSServer's role is changed by creating another object.
+// omitDuplicateServers removes secondaries that are the same server as a primary of the zone, selected or not. This happens while
+// a server changes its role, which needs a second DNSServer. But a server can have a zone in only one role.
 func (c *selection) omitDuplicateServers(all []v1alpha1.DNSServer, current map[types.NamespacedName]*serverState) {
 	isAlsoPrimary := func(s *v1alpha1.DNSServer) bool {
 		for i := range all {
@@ -100,12 +101,12 @@ func (c *selection) omitDuplicateServers(all []v1alpha1.DNSServer, current map[t
 // claimsOn returns the zones that select a server or exist on it. Zones with the same name on different servers are
 // independent, for example to publish different answers inside and outside. A zone that is being deleted keeps its servers
 // until it is removed from them.
-func claimsOn(server aliases, zones []v1alpha1.DNSZone) []content.Claim {
+func claimsOn(sameServer aliases, zones []v1alpha1.DNSZone) []content.Claim {
 	var all []content.Claim
 	for i := range zones {
 		z := &zones[i]
-		isOnServer := server.anyName(func(name types.NamespacedName) bool { return isOn(z, name) })
-		selected, err := chooseServers(z, server)
+		isOnServer := sameServer.anyName(func(name types.NamespacedName) bool { return isOn(z, name) })
+		selected, err := chooseServers(z, sameServer)
 		selectsServer := err == nil && z.DeletionTimestamp == nil && len(selected.servers) > 0
 		if isOnServer || selectsServer {
 			all = append(all, content.Claim{DNSZone: z, There: isOnServer})

@@ -56,11 +56,11 @@ func (c *Controller) ReconcileServer(ctx context.Context, req reconcile.Request)
 	}
 
 	c.updateServerStatus(ctx, &s, conn, len(zones))
-	wait := c.opts.Probe
+	probeInterval := c.opts.Probe
 	if s.DeletionTimestamp != nil {
-		wait = min(wait, time.Second) // its zones are being removed
+		probeInterval = min(probeInterval, time.Second) // its zones are being removed
 	}
-	return reconcile.Result{RequeueAfter: wait}, nil
+	return reconcile.Result{RequeueAfter: probeInterval}, nil
 }
 
 // updateServerStatus probes a server, rotates its control key if that is due, and writes its status.
@@ -106,7 +106,7 @@ func describe(s *v1alpha1.DNSServer, health nameserver.Health, err error, zones 
 	status.Zones = int32(zones)
 	status.ClockSkew = nil
 	status.Version = cmp.Or(health.Version, status.Version)
-	keepSkew(s, &health)
+	keepReportedSkew(s, &health)
 	if health.Skew.Abs() >= noticedSkew {
 		status.ClockSkew = &metav1.Duration{Duration: health.Skew.Round(time.Second)}
 	}
@@ -118,7 +118,7 @@ func describe(s *v1alpha1.DNSServer, health nameserver.Health, err error, zones 
 	reachable := readiness{ready: true, reason: ReasonAnswers, message: "it answers"}
 	f, isFault := errors.AsType[*content.Fault](err)
 	switch {
-	case isFault:
+	case isFault: // the DNSServer's settings or keys cannot be used
 		addProblem(f.Reason, "%v", f)
 		reachable = readiness{reason: f.Reason, message: "it was not queried"}
 	case classify(err) == denied:
@@ -132,8 +132,8 @@ func describe(s *v1alpha1.DNSServer, health nameserver.Health, err error, zones 
 		addProblem(ReasonClockSkewed, "its clock differs by %s from the controller's, and signatures are valid for %s: synchronize both clocks",
 			health.Skew.Round(time.Second), fatalSkew)
 	}
-	controlled := controlOf(s.Spec.Control, health)
-	if health.Control != nil {
+	controlled := controlledCondition(s.Spec.Control, health)
+	if controlFails := health.Control != nil; controlFails {
 		problems = append(problems, controlled)
 	}
 
@@ -153,8 +153,9 @@ func describe(s *v1alpha1.DNSServer, health nameserver.Health, err error, zones 
 	return status
 }
 
-// keepSkew keeps the reported clock difference if it has changed only slightly, because it is measured in whole seconds.
-func keepSkew(s *v1alpha1.DNSServer, health *nameserver.Health) {
+// keepReportedSkew replaces the measured clock difference in health with the one in the status if they are close. It is measured in
+// whole seconds, so the status would otherwise keep changing.
+func keepReportedSkew(s *v1alpha1.DNSServer, health *nameserver.Health) {
 	was := s.Status.ClockSkew
 	if was == nil || (health.Skew-was.Duration).Abs() >= noticedSkew {
 		return
@@ -165,8 +166,8 @@ func keepSkew(s *v1alpha1.DNSServer, health *nameserver.Health) {
 	}
 }
 
-// controlOf returns whether zones can be created on a server.
-func controlOf(control *v1alpha1.Control, health nameserver.Health) readiness {
+// controlledCondition returns whether zones can be created on a server.
+func controlledCondition(control *v1alpha1.Control, health nameserver.Health) readiness {
 	switch {
 	case control == nil:
 		return readiness{reason: ReasonMadeElsewhere, message: "there is no control: zones must be created outside the controller"}

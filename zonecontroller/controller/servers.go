@@ -17,9 +17,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// zoneServer is a server of the zone in this reconciliation.
+// zoneServer is a server of the zone in this reconciliation. Its serverState outlives the reconciliation.
 type zoneServer struct {
-	task
+	task // the zone, the current time, and the controller's options
 	*serverState
 	object  *v1alpha1.DNSServer
 	conn    *connection
@@ -36,22 +36,22 @@ func (r *reconciliation) server(ctx context.Context, state *serverState, object 
 // openServers returns the selected servers, and starts the removal of the zone from its other servers.
 func (r *reconciliation) openServers(ctx context.Context, selected selection) (primaries []*primary, secondaries []*zoneServer) {
 	for _, object := range selected.servers {
-		state := r.state.servers[keyOf(object)]
-		if state == nil {
-			state = &serverState{name: keyOf(object)}
-			r.state.servers[state.name] = state
+		stored := r.state.servers[keyOf(object)]
+		if stored == nil {
+			stored = &serverState{name: keyOf(object)}
+			r.state.servers[stored.name] = stored
 		}
-		if state.state == "" || state.state == v1alpha1.Leaving { // it is new, or selected again
-			state.set(v1alpha1.Pending, "", r.now)
-			state.settings = nil
-			state.behindSince = time.Time{}
+		if stored.state == "" || stored.state == v1alpha1.Leaving { // it is new, or selected again
+			stored.set(v1alpha1.Pending, "", r.now)
+			stored.writtenSettings = nil
+			stored.behindSince = time.Time{}
 		}
-		state.role = object.Spec.Role
-		s := r.server(ctx, state, object)
+		stored.role = object.Spec.Role
+		s := r.server(ctx, stored, object)
 		if s.err == nil && s.hasNewAddress() {
 			s.err = r.checkNewAddress(ctx, &s)
 		}
-		if state.role == v1alpha1.Primary {
+		if stored.role == v1alpha1.Primary {
 			primaries = append(primaries, &primary{zoneServer: s, failed: map[backend.Key]error{}, wrongAnswers: map[backend.Key]error{}})
 		} else {
 			secondaries = append(secondaries, &s)
@@ -80,9 +80,14 @@ func forEach[S interface{ fail(err error) }](servers []S, do func(S)) {
 
 func (s *zoneServer) fail(err error) { s.err = err }
 
+// withCallTimeout limits the duration of one request to the server.
+func (s *zoneServer) withCallTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, s.Call)
+}
+
 // soa queries the zone's SOA record.
 func (s *zoneServer) soa(ctx context.Context) (rfc2136.SOA, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.Call)
+	ctx, cancel := s.withCallTimeout(ctx)
 	defer cancel()
 	return s.conn.DNS.SOA(ctx, s.zone.Spec.ZoneName)
 }
@@ -117,7 +122,8 @@ type transferError struct{ error }
 
 func (f *transferError) Unwrap() error { return f.error }
 
-// classify returns what a DNS error means for the zones of a server.
+// classify returns what a DNS error means for the zones of a server. A failed transfer counts as denied, not as unreachable, because the
+// server still responds to other queries.
 func classify(err error) answer {
 	switch {
 	case err == nil:
@@ -130,12 +136,14 @@ func classify(err error) answer {
 	return unreachable
 }
 
-// refuses reports whether a server has rejected a request.
-func refuses(err error) bool { return classify(err) == denied && !errors.As(err, new(*transferError)) }
+// isRejectedByServer reports whether a server has rejected a request. A transfer that only broke off or timed out is no rejection.
+func isRejectedByServer(err error) bool {
+	return classify(err) == denied && !errors.As(err, new(*transferError))
+}
 
-// settings are the settings of a zone for all servers. Primaries notify the zone's secondaries, and allow them to transfer
+// desiredZoneSettings are the settings of a zone for all servers. Primaries notify the zone's secondaries, and allow them to transfer
 // it.
-type settings struct {
+type desiredZoneSettings struct {
 	nameserver.ZoneConfig
 	// keepPrimaries means that secondaries with the zone keep their current primaries, because a primary's key cannot be read, or because
 	// the selected primaries cannot replace the deselected primaries yet.
@@ -147,8 +155,8 @@ type settings struct {
 	invalidatedAt time.Time
 }
 
-func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneServer) *settings {
-	s := &settings{ZoneConfig: nameserver.ZoneConfig{
+func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneServer) *desiredZoneSettings {
+	s := &desiredZoneSettings{ZoneConfig: nameserver.ZoneConfig{
 		Zone: z.Spec.ZoneName, DNSSECPolicy: z.Spec.DNSSECPolicy,
 		AllowTransfer: slices.Clone(z.Spec.AllowTransfer), AlsoNotify: slices.Clone(z.Spec.AlsoNotify),
 	}}
@@ -195,13 +203,13 @@ func allowSecondary(z *nameserver.ZoneConfig, secondary *connection) {
 }
 
 // hasSettings reports whether the server has the current settings.
-func (s *serverState) hasSettings(want *settings) bool {
-	return s.answer == served && s.settings != nil && reflect.DeepEqual(s.settings, &want.ZoneConfig)
+func (s *serverState) hasSettings(want *desiredZoneSettings) bool {
+	return s.answer == served && s.writtenSettings != nil && reflect.DeepEqual(s.writtenSettings, &want.ZoneConfig)
 }
 
 // settingsAreFresh reports whether the settings were written recently, and after they were last invalidated: host names
 // can get other addresses, and users can edit zones on the server. They can also add a missing key at any time.
-func (s *serverState) settingsAreFresh(want *settings, now time.Time) bool {
+func (s *serverState) settingsAreFresh(want *desiredZoneSettings, now time.Time) bool {
 	return now.Sub(s.settingsAt) < resync && !want.invalidatedAt.After(s.settingsAt) && len(s.unknownKeys) == 0
 }
 
@@ -214,30 +222,30 @@ func noContent(context.Context) ([]backend.RRset, error) {
 	return nil, errors.New("there is no content for it")
 }
 
-// ensure configures the zone on a server. first is the content for a new zone. It does nothing if the server has the
+// ensure configures the zone on a server. initial is the content for a new zone. It does nothing if the server has the
 // settings, and nothing is known to be missing.
-func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserver.Content) error {
-	configured := s.hasSettings(want)
+func (s *zoneServer) ensure(ctx context.Context, want *desiredZoneSettings, initial nameserver.Content) error {
+	wasConfigured := s.hasSettings(want)
 	hasZone := s.hasServed() && s.answer != notServed
 	keepsItsPrimaries := want.keepPrimaries && s.role == v1alpha1.Secondary && hasZone
-	isCurrent := configured && s.settingsAreFresh(want, s.now)
+	isCurrent := wasConfigured && s.settingsAreFresh(want, s.now)
 	if keepsItsPrimaries || isCurrent {
 		return nil
 	}
-	if !s.conn.controlDue(s.now) {
-		if configured {
-			return nil
+	if isControlPaused := !s.conn.controlDue(s.now); isControlPaused {
+		if wasConfigured {
+			return nil // writing the same settings again can wait
 		}
 		return errControlPaused
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.Call)
+	ctx, cancel := s.withCallTimeout(ctx)
 	defer cancel()
-	changed, err := s.writeSettings(ctx, want, first)
+	changed, err := s.writeSettings(ctx, want, initial)
 	if err != nil {
-		return s.noteSettingsError(err, configured)
+		return s.noteSettingsError(err, wasConfigured)
 	}
 
-	s.settings = &want.ZoneConfig
+	s.writtenSettings = &want.ZoneConfig
 	s.settingsAt = s.now
 	s.conn.controlWorked()
 	if changed {
@@ -248,41 +256,42 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 
 // noteSettingsError stores that the settings could not be written. It returns nil if that does not affect the zone.
 func (s *zoneServer) noteSettingsError(err error, wasConfigured bool) error {
-	isChannelDown := !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable
-	if isChannelDown {
-		s.conn.controlFailed(s.now)
+	gotNoResponse := !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable
+	if gotNoResponse {
+		s.conn.controlFailed(s.now) // pauses the control channel for all zones
 	}
-	if wasConfigured && isControlError(err) {
+	if wasConfigured && affectsWholeControlChannel(err) {
 		return nil // the DNSServer's status reports it, and the zone lacks nothing
 	}
-	s.settings = nil // the settings may be partly applied
+	s.writtenSettings = nil // the settings may be partly applied
 	return err
 }
 
-// isControlError reports whether an error is about the server's control channel, and not about one zone.
-func isControlError(err error) bool {
+// affectsWholeControlChannel reports whether an error is about the server's control channel, and not about one zone.
+func affectsWholeControlChannel(err error) bool {
 	return errors.As(err, new(*nameserver.Unreachable)) || errors.As(err, new(*nameserver.Denied)) ||
 		errors.As(err, new(*nameserver.ClockSkew))
 }
 
-// setFailed sets the state of a server that does not serve the zone as specified.
-func (s *zoneServer) setFailed(err error) {
+// setFailed sets the state of a server that does not serve the zone as specified. cause becomes its message. s.err may be nil: for
+// example, a server can respond, but have the wrong DNSSEC keys.
+func (s *zoneServer) setFailed(cause error) {
 	if s.state == v1alpha1.Serving || s.state == v1alpha1.Pending {
-		s.Events.zone(s.zone, EventLost, "%s: %v", s.name, err)
+		s.Events.zone(s.zone, EventLost, "%s: %v", s.name, cause)
 	}
-	s.set(v1alpha1.Failed, err.Error(), s.now)
+	s.set(v1alpha1.Failed, cause.Error(), s.now)
 	if s.err != nil {
 		s.behindSince = time.Time{} // allow some time for transfers after it can be reached again
 	}
 }
 
-// setServing sets the state of a server that serves the zone. filled: the zone was created in this reconciliation.
-func (s *zoneServer) setServing(filled bool) {
+// setServing sets the state of a server that serves the zone. justCreated means that this reconciliation has created it there.
+func (s *zoneServer) setServing(justCreated bool) {
 	switch {
 	case s.lost:
 		s.Events.zone(s.zone, EventHealed, "%s serves the zone again, with serial %d", s.name, s.serial)
 		s.Metrics.heals.Inc()
-	case filled || !s.serves():
+	case justCreated || !s.serves():
 		s.Events.zone(s.zone, EventProvisioned, "%s serves the zone", s.name)
 	}
 	s.lost = false

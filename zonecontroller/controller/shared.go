@@ -11,8 +11,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// If only one of two primaries has an RRset, another program has either added it there, or deleted it on the other one. A move must
-// distinguish these, so the controller remembers the RRsets that it has seen on both.
+// When a zone moves from one primary to another, the RRsets of other programs (foreign RRsets) move with it. If only one of the two
+// primaries has such an RRset, a program has either added it there, or deleted it on the other one. To distinguish these cases, the
+// controller remembers the foreign RRsets that it has seen on both, and calls them shared.
 
 // sharedSets are the RRsets of other programs that two primaries had with the same values. It is immutable.
 type sharedSets struct {
@@ -22,8 +23,9 @@ type sharedSets struct {
 
 // epoch changes whenever a primary may have lost RRsets, or may be another machine. A missing RRset then proves no deletion.
 type epoch struct {
-	conn                 *connection
-	recoveredAt, resetAt time.Time
+	conn        *connection
+	recoveredAt time.Time
+	resetAt     time.Time // when the zone was last created or found damaged on the primary
 }
 
 func (s *zoneServer) epoch() epoch { return epoch{s.conn, s.conn.recoveredAt(), s.resetAt} }
@@ -48,28 +50,35 @@ func (s *zoneServer) updateShared(p *primary, here, there map[backend.Key]*backe
 // noteShared updates the shared RRsets of all primaries that were read.
 func (r *reconciliation) noteShared(plan *plan, primaries []*primary, leaving []*leavingServer) {
 	for _, p := range primaries {
-		if p.lost || p.filled || !p.serves() {
-			p.resetAt = r.now
-		}
-	}
-	note := func(s *zoneServer, live []backend.RRset) {
-		s.shared = maps.Clone(s.shared) // the stored state of the last reconciliation has the same map
-		maps.DeleteFunc(s.shared, func(name types.NamespacedName, _ sharedSets) bool { return r.state.servers[name] == nil })
-		for _, p := range primaries {
-			if p.name != s.name && live != nil && p.live != nil {
-				s.updateShared(p, foreignSets(live, plan.ours), foreignSets(p.live, plan.ours))
-			}
+		wasJustCreated := p.filled
+		if mayHaveLostRRsets := p.lost || wasJustCreated || !p.serves(); mayHaveLostRRsets {
+			p.resetAt = r.now // begins a new epoch
 		}
 	}
 	for _, p := range primaries {
-		note(&p.zoneServer, p.live)
+		r.noteSharedOfServer(&p.zoneServer, p.live, plan, primaries)
 	}
 	for _, l := range leaving {
-		note(&l.zoneServer, l.beforeFill)
+		// beforeFill is what the server had before this reconciliation created the zone on other primaries.
+		r.noteSharedOfServer(&l.zoneServer, l.beforeFill, plan, primaries)
+	}
+}
+
+// noteSharedOfServer updates what s shares with each other primary. live is the zone's content on s, or nil if it was not read.
+func (r *reconciliation) noteSharedOfServer(s *zoneServer, live []backend.RRset, plan *plan, primaries []*primary) {
+	s.shared = maps.Clone(s.shared) // the stored state of the last reconciliation has the same map
+	isFormerServer := func(name types.NamespacedName, _ sharedSets) bool { return r.state.servers[name] == nil }
+	maps.DeleteFunc(s.shared, isFormerServer)
+	for _, p := range primaries {
+		bothWereRead := live != nil && p.live != nil
+		if p.name != s.name && bothWereRead {
+			s.updateShared(p, foreignSets(live, plan.ours), foreignSets(p.live, plan.ours))
+		}
 	}
 }
 
 // nextShared returns the RRsets that two servers have, and the formerly shared ones that one has deleted and the other has not changed.
+// If the latter were forgotten, they would look like additions on the server that still has them.
 func nextShared(before, a, b map[backend.Key]*backend.RRset) map[backend.Key]*backend.RRset {
 	next := map[backend.Key]*backend.RRset{}
 	for key, set := range a {

@@ -17,7 +17,7 @@ import (
 func (r *reconciliation) copyFromParent(ctx context.Context, primaries []*primary) (from peerCopy) {
 	for _, p := range primaries {
 		parent := r.parentOn(p)
-		if parent == nil || !p.empty() || !content.Allows(parent.Namespace, parent.Spec.ChildNamespaces, r.zone.Namespace) {
+		if parent == nil || !p.lacksZone() || !content.Allows(parent.Namespace, parent.Spec.ChildNamespaces, r.zone.Namespace) {
 			continue
 		}
 		sets, err := r.readParent(ctx, p, parent)
@@ -70,7 +70,8 @@ func (r *reconciliation) readParent(ctx context.Context, p *primary, parent *v1a
 	if err != nil {
 		return nil, err
 	}
-	exact := source.verbatim(ctx, slices.DeleteFunc(after, func(set backend.RRset) bool { return foreign[set.Key] == nil }))
+	stillForeign := slices.DeleteFunc(after, func(set backend.RRset) bool { return foreign[set.Key] == nil })
+	exact := source.verbatim(ctx, stillForeign) // in a form that creates exactly the same records
 	return exact.live, exact.err
 }
 
@@ -88,9 +89,9 @@ func (r *reconciliation) loadLedgerOf(ctx context.Context, z *v1alpha1.DNSZone) 
 
 // setsForChild returns the RRsets of a parent zone that one of its children hides, and can have itself.
 func setsForChild(parent string, live []backend.RRset, children content.Below, child *v1alpha1.DNSZone) []backend.RRset {
-	hidden := children.Hide(parent, live)
+	hiddenBy := children.Hide(parent, live)
 	return slices.DeleteFunc(slices.Clone(live), func(set backend.RRset) bool {
 		isInvalidAtApex := set.Name == child.Spec.ZoneName && slices.Contains([]string{"CNAME", "DS"}, set.Type)
-		return hidden[set.Key] != child || isInvalidAtApex
+		return hiddenBy[set.Key] != child || isInvalidAtApex
 	})
 }

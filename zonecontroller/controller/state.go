@@ -58,10 +58,10 @@ type serverState struct {
 	// behindSince is since when a secondary lacks the zone's latest serial. It is zero if the secondary is up to date or making progress.
 	behindSince time.Time
 	refreshAt   time.Time // when to trigger the secondary's next refresh
-	// settings were last written to the server by this process.
-	settings    *nameserver.ZoneConfig
-	settingsAt  time.Time // when the settings were written
-	unknownKeys []string  // the keys of updateKeys that the server did not have then
+	// writtenSettings were last written to the server by this process.
+	writtenSettings *nameserver.ZoneConfig
+	settingsAt      time.Time // when the settings were written
+	unknownKeys     []string  // the keys of updateKeys that the server did not have then
 	// incomplete: the zone was created while no server with the RRsets of other programs could be read.
 	incomplete bool
 	// lost: the server has served the zone, and does not any more.

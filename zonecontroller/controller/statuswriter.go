@@ -75,6 +75,7 @@ func (w *statusWriter) writeNow(ctx context.Context, k kind, o metav1.Object, st
 	}
 }
 
+// enqueue replaces an object's pending status. Callers that wait for the old status then wait for the new one.
 func (w *statusWriter) enqueue(key statusKey, next *pendingStatus) {
 	w.mu.Lock()
 	if old := w.pending[key]; old != nil && old.uid == next.uid {
@@ -115,13 +116,13 @@ func (w *statusWriter) writeNext(ctx context.Context, key statusKey) {
 	}
 	err := w.patch(ctx, key, next)
 	w.metrics.wroteStatus(key.kind, err)
-	// If the test of the patch fails, the object was replaced by another one with this name.
-	if err == nil || apierrors.IsNotFound(err) || apierrors.IsInvalid(err) {
+	isReplaced := apierrors.IsInvalid(err) // the patch tests the UID, which fails for another object with this name
+	if err == nil || apierrors.IsNotFound(err) || isReplaced {
 		w.queue.Forget(key)
 	} else {
 		w.log.Debug("a status could not be written and is tried again", "kind", key.kind, "object", key.object, "error", err)
 		w.mu.Lock()
-		if w.pending[key] == nil {
+		if hasNewerStatus := w.pending[key] != nil; !hasNewerStatus {
 			w.pending[key] = &pendingStatus{uid: next.uid, status: next.status}
 		}
 		w.mu.Unlock()

@@ -31,36 +31,40 @@ func TestLocalAddressesAreRemovedFromMessages(t *testing.T) {
 
 // While a problem persists unchanged, the controller writes no status and creates no Event.
 func TestFaultsAreWrittenOnce(t *testing.T) {
-	for name, fail := range map[string]func(w *fixture, a, c *fakeServer){
-		"down":      func(_ *fixture, a, _ *fakeServer) { a.goDown() },
-		"secondary": func(_ *fixture, _, c *fakeServer) { c.goDown() },
-		"wrong key": func(_ *fixture, a, _ *fakeServer) { a.withLock(func() { a.denied = true }) },
-		"no control": func(_ *fixture, a, _ *fakeServer) {
-			a.withLock(func() { a.controlErr = &nameserver.Unreachable{Server: a.name, Err: errIgnored} })
+	for name, fail := range map[string]func(w *fixture, primary, secondary *fakeServer){
+		"down":      func(_ *fixture, primary, _ *fakeServer) { primary.goDown() },
+		"secondary": func(_ *fixture, _, secondary *fakeServer) { secondary.goDown() },
+		"wrong key": func(_ *fixture, primary, _ *fakeServer) { primary.withLock(func() { primary.denied = true }) },
+		"no control": func(_ *fixture, primary, _ *fakeServer) {
+			primary.withLock(func() { primary.controlErr = &nameserver.Unreachable{Server: primary.name, Err: errIgnored} })
 		},
-		"skewed": func(_ *fixture, a, _ *fakeServer) {
-			a.withLock(func() {
-				a.skew = 6 * time.Minute
-				a.controlErr = &nameserver.ClockSkew{Server: a.name, Skew: 6 * time.Minute}
+		"skewed": func(_ *fixture, primary, _ *fakeServer) {
+			primary.withLock(func() {
+				primary.skew = 6 * time.Minute
+				primary.controlErr = &nameserver.ClockSkew{Server: primary.name, Skew: 6 * time.Minute}
 			})
 		},
-		"leaving": func(w *fixture, a, _ *fakeServer) {
-			a.goDown()
+		"leaving": func(w *fixture, primary, _ *fakeServer) {
+			primary.goDown()
 			w.delete(serverNamed("a"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newFixture(t)
-				a, c := w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
+				primary, secondary := w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 				w.server("b", v1alpha1.Primary)
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 				w.start()
 				time.Sleep(settled)
-				fail(w, a, c)
+
+				// The problem begins, and also affects a new record. The controller gets time to report both.
+				fail(w, primary, secondary)
 				time.Sleep(time.Minute)
 				w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 				time.Sleep(2 * time.Minute)
+
+				// From now on nothing is reported, not even by the periodic reconciliation.
 				steps, events := len(w.steps), len(w.events)
 				time.Sleep(resync + time.Minute)
 				again := slices.DeleteFunc(slices.Clone(w.steps[steps:]), func(s string) bool { return !strings.HasPrefix(s, "status") })

@@ -8,7 +8,7 @@ import (
 )
 
 // writeSettings configures the zone on the server, and reports the TSIG keys that have no access afterwards.
-func (s *zoneServer) writeSettings(ctx context.Context, want *settings, first nameserver.Content) (changed bool, err error) {
+func (s *zoneServer) writeSettings(ctx context.Context, want *desiredZoneSettings, first nameserver.Content) (changed bool, err error) {
 	server, canReport := s.conn.Nameserver.(interface {
 		EnsureAndReport(context.Context, nameserver.ZoneConfig, nameserver.Content) (bool, nameserver.KeyReport, error)
 	})

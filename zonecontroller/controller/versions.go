@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
+// A version is the RRset that one DNSRecord contributes to the zone. zoneState.versions has the published ones, plan.parts the next ones.
 // The published version of a DNSRecord stays in DNS until the object is deleted, or the primaries have its next version.
 
 // absence describes the published versions that are kept although their objects are not in the zone.
@@ -38,7 +39,7 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err e
 	}
 
 	for id := range r.state.versions {
-		if present[id] || r.held[id] {
+		if present[id] || r.held[id] { // a held DNSRecord has left the zone by mistake
 			continue
 		}
 		isMoving, err := r.isMovingToOtherZone(ctx, id)
@@ -77,12 +78,12 @@ func (a absence) problems(missing []types.NamespacedName) []readiness {
 }
 
 // correctHistory updates the history with conflicts and published RRsets found on the servers, and reports whether to plan again.
-func (r *reconciliation) correctHistory(history content.History, p *plan, zones [][]backend.RRset) (corrected bool) {
+func (r *reconciliation) correctHistory(history content.History, p *plan, serverContents [][]backend.RRset) (corrected bool) {
 	hasRefused := refuseBlockedMoves(history, p)
-	if len(zones) == 0 { // no server was read
+	if len(serverContents) == 0 { // no server was read
 		return hasRefused
 	}
-	hasRecovered := r.recoverPublishedVersions(history, p, zones[0])
+	hasRecovered := r.recoverPublishedVersions(history, p, serverContents[0])
 	return hasRefused || hasRecovered
 }
 

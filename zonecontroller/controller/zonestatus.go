@@ -18,6 +18,7 @@ import (
 )
 
 // problems returns the problems of a zone besides the states of its servers. The first one becomes the reason of Degraded.
+// Each problem is a readiness, the type that has the reason and the message of a condition.
 func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	var all []readiness
 	add := func(reason, text string) { all = append(all, readiness{reason: reason, message: text}) }
@@ -26,7 +27,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 		all = append(all, warnings(&s.zoneServer)...)
 	}
 	for _, key := range p.inZoneSpec {
-		if err := p.withheld[key]; err != nil {
+		if err := p.withheld[key]; err != nil { // another program has created an RRset that the DNSZone itself specifies
 			add(ReasonZoneRefused, err.Error())
 		}
 	}
@@ -42,7 +43,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 		)
 	}
 
-	for _, text := range selected.taken {
+	for _, text := range selected.taken { // servers on which another DNSZone has the zone's name
 		add(v1alpha1.ReasonDuplicateZone, text)
 	}
 	if text := p.hiddenForeignText(primaries); text != "" {
@@ -114,38 +115,40 @@ func (r *reconciliation) reportUnread(err error) {
 	r.writeStatus(status)
 }
 
-// status returns the status of an accepted zone. undelegated is added to the message of a zone without problems.
-func (r *reconciliation) status(selected selection, problems []readiness, undelegated string) *v1alpha1.DNSZoneStatus {
+// status returns the status of an accepted zone. delegationNote describes missing or wrong NS records for child zones, if any.
+// It is only added to the message of a zone that is ready.
+func (r *reconciliation) status(selected selection, problems []readiness, delegationNote string) *v1alpha1.DNSZoneStatus {
 	status := r.state.status.DeepCopy()
 	r.setTrue(status, v1alpha1.Accepted, ReasonAccepted, "no problems were found")
 	serving, wanted := r.state.countServers()
 	servers := r.summarizeServers()
-	reason := ReasonServersFailing
+	problemReason := ReasonServersFailing
 	if len(problems) > 0 {
-		reason = problems[0].reason
+		problemReason = problems[0].reason
 	}
-	var texts []string
+	var problemMessages []string
 	for _, p := range problems {
-		texts = append(texts, p.message)
+		problemMessages = append(problemMessages, p.message)
 	}
 
 	switch {
 	case !servers.hasPrimary:
 		outcome := selected.withoutPrimary(r.zone.Namespace)
 		r.setFalse(status, v1alpha1.Ready, outcome.reason, servers.text(outcome.message))
-		texts = slices.Insert(texts, 0, outcome.message)
+		problemMessages = slices.Insert(problemMessages, 0, outcome.message)
 	case serving < wanted:
 		r.setFalse(status, v1alpha1.Ready, ReasonNotServing, servers.text(r.state.servingText()))
 	case len(problems) > 0 && makesZoneUnready(problems[0]):
-		r.setFalse(status, v1alpha1.Ready, reason, strings.Join(texts, "; "))
+		r.setFalse(status, v1alpha1.Ready, problemReason, strings.Join(problemMessages, "; "))
 	default:
-		r.setTrue(status, v1alpha1.Ready, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+undelegated)
+		r.setTrue(status, v1alpha1.Ready, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+delegationNote)
 	}
 
-	all := slices.Concat(servers.failing, texts, servers.underway)
+	// Degraded means that the zone is served, but not as specified. If no server serves it, Ready already says so.
+	all := slices.Concat(servers.failing, problemMessages, servers.underway)
 	isServed := serving > 0 || servers.kept
 	if len(all) > 0 && isServed {
-		r.setTrue(status, v1alpha1.Degraded, reason, strings.Join(all, "; "))
+		r.setTrue(status, v1alpha1.Degraded, problemReason, strings.Join(all, "; "))
 	} else {
 		r.setFalse(status, v1alpha1.Degraded, ReasonAsWished, "the served zones have no problems")
 	}
@@ -176,7 +179,8 @@ func (s serverSummary) text(first string) string {
 func (r *reconciliation) summarizeServers() (sum serverSummary) {
 	for _, s := range r.state.sortedServers() {
 		if s.state == v1alpha1.Leaving {
-			sum.kept = sum.kept || s.keptAt.Equal(r.now)
+			isKeptByThisReconciliation := s.keptAt.Equal(r.now)
+			sum.kept = sum.kept || isKeptByThisReconciliation
 			if s.message != "" {
 				sum.underway = append(sum.underway, fmt.Sprintf("%s still has the zone: %s", s.name, s.message))
 			}
