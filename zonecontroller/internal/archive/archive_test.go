@@ -14,9 +14,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
+// Saved records return to a zone with the same name and namespace, if it also has the same DNSZone or the same server.
 func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, api := t.Context(), fake.NewClientBuilder().Build()
+		// Unusual names, bytes and attributes must be stored unchanged.
 		sets := []backend.RRset{
 			{Key: backend.Key{Name: "a b.example", Type: "TXT"}, TTL: time.Minute, Values: []string{"", "\xff\n\"", strings.Repeat("x", partSize)}},
 			{Key: backend.Key{Name: "example", Type: "TXT"}, Values: []string{"ab"}, Attrs: map[string]string{rfc2136.AttrData: "01610162"}},
@@ -27,8 +29,8 @@ func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 			t.Fatal(saved, err)
 		}
 		time.Sleep(Retention - time.Minute)
-		a := New(api, "dns")
-		if err := a.Drop(ctx); err != nil {
+		a := New(api, "dns")                // as after a restart
+		if err := a.Drop(ctx); err != nil { // deletes only expired copies, so none yet
 			t.Fatal(err)
 		}
 
