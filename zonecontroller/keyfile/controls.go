@@ -21,21 +21,21 @@ func (c Controls) With(k Key, beside string) (Controls, error) {
 		return c, err
 	}
 	var edits []edit
-	accepted := false
+	foundBeside := false
 	for _, l := range found.lists {
 		if !hasKey(l.names, beside) {
 			continue
 		}
-		accepted = true
+		foundBeside = true
 		if !hasKey(l.names, k.Name) {
-			edits = append(edits, edit{l.begin, l.begin, fmt.Sprintf(" %q;", k.Name)})
+			edits = append(edits, edit{begin: l.begin, end: l.begin, text: fmt.Sprintf(" %q;", k.Name)})
 		}
 	}
-	if !accepted {
+	if !foundBeside {
 		return c, fmt.Errorf("no controls statement has the key %q in its keys", beside)
 	}
 	if !hasKey(found.keys, k.Name) {
-		edits = append(edits, edit{text: k.Statement()})
+		edits = append(edits, edit{text: k.Statement()}) // inserted at the beginning of the file
 	}
 	return c.apply(edits), nil
 }
@@ -86,7 +86,7 @@ func (n name) matches(key string) bool {
 
 // list is the content of `keys { … }`.
 type list struct {
-	begin int
+	begin int // the position after the opening brace
 	names []name
 }
 
@@ -95,7 +95,7 @@ func hasKey(names []name, key string) bool {
 }
 
 type foundKeys struct {
-	keys  []name
+	keys  []name // of the key statements
 	lists []list
 }
 
@@ -110,7 +110,7 @@ func (c Controls) read() (foundKeys, error) {
 		if err != nil {
 			return f.found, err
 		}
-		end := len(c) - words.Left()
+		end := len(c) - words.Left() // the position after this token
 
 		switch kind {
 		case namedconf.Word:
@@ -119,7 +119,7 @@ func (c Controls) read() (foundKeys, error) {
 			}
 		case namedconf.Open:
 			f.openBlock(end)
-		case namedconf.Shut:
+		case namedconf.Shut: // a closing brace
 			if f.depth == 0 {
 				return f.found, errStatements
 			}

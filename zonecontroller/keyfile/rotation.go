@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// The key of a control channel is rotated in several steps, each of which only changes its Secret. The data of the
-// Secret defines the next step, so any leader can continue:
+// The key of a control channel is rotated in several steps, each of which only changes its Secret. The next step depends only on
+// which of these entries the Secret has, so any leader can continue:
 //
 //	next      Add this key to all servers. When all accept it, it becomes the current key.
 //	previous  Wait until all clients use the current key. Then remove this key from all servers, and from the Secret.
 //	neither   Wait until the current key is too old.
 const (
-	entryControls = "control.conf" // included by named, see Controls
+	entryControls = "control.conf" // the servers' file: named includes it, and accepts the keys in it
 	entryNext     = "next"
 	entryPrevious = "previous"
 )
@@ -33,35 +33,42 @@ type Ages struct {
 type Turn struct {
 	Data map[string][]byte // new data of the Secret
 	Used Key               // current key of the Secret
-	// Await is a key that all servers must accept before the Secret is changed, or reject if Refused is true. The zero Key means that
-	// there is no condition.
+
+	// Await is a key to try on all servers before Data is written to the Secret. With the zero Key, Data can be written at once.
 	Await   Key
-	Refused bool
-	Changes bool // Await becomes the key of the Secret
+	Refused bool // true: all servers must reject Await; false: all must accept it
+	Changes bool // this step makes Await the current key
 }
+
+// switchOnceAccepted marks the step as the one that switches to the key, for which all servers must accept it.
+func (t *Turn) switchOnceAccepted(key Key) { t.Await, t.Changes = key, true }
+
+// waitUntilRejected makes the step wait until no server accepts the key any more.
+func (t *Turn) waitUntilRejected(key Key) { t.Await, t.Refused = key, true }
 
 // Rotate returns the next step of the rotation, or nil if it is not due yet.
 func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
-	key, err := Parse(data)
+	current, err := Parse(data)
 	if err != nil {
 		return nil, err
 	}
-	t := &Turn{Data: maps.Clone(data), Used: key}
+	t := &Turn{Data: maps.Clone(data), Used: current}
 	keyAge := ages.Now.Sub(ages.Since)
+	maxKeyAge, timeForClientsToSwitch := ages.Longest, ages.Heard
 
 	switch {
 	case data[entryNext] != nil:
-		err = t.promoteNext()
+		err = t.promoteNext(current)
 	case data[entryPrevious] != nil:
-		if mayStillBeUsed := keyAge < ages.Heard; mayStillBeUsed {
+		if keyAge < timeForClientsToSwitch {
 			return nil, nil
 		}
 		err = t.retirePrevious()
 	default:
-		if keyAge < ages.Longest {
+		if keyAge < maxKeyAge {
 			return nil, nil
 		}
-		err = t.addNext(successor(key, ages.Now))
+		err = t.addNext(current, successor(current, ages.Now))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", entryControls, err)
@@ -70,8 +77,8 @@ func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
 }
 
 // addNext begins a rotation: it adds the next key to the Secret and to the servers' file.
-func (t *Turn) addNext(next Key) error {
-	withNext, err := Controls(t.Data[entryControls]).With(next, t.Used.Name)
+func (t *Turn) addNext(current, next Key) error {
+	withNext, err := Controls(t.Data[entryControls]).With(next, current.Name)
 	if err != nil {
 		return err
 	}
@@ -81,25 +88,25 @@ func (t *Turn) addNext(next Key) error {
 }
 
 // promoteNext makes the next key the current one. If the servers' file lacks the key, this step only adds it there.
-func (t *Turn) promoteNext() error {
+func (t *Turn) promoteNext(current Key) error {
 	controls := Controls(t.Data[entryControls])
 	next, parseErr := parseStatement(t.Data[entryNext])
-	withNext, editErr := controls.With(next, t.Used.Name)
+	withNext, editErr := controls.With(next, current.Name)
 	if err := errors.Join(parseErr, editErr); err != nil {
 		return err
 	}
 	t.Data[entryControls] = []byte(withNext)
-	if withNext != controls {
+	if fileLackedKey := withNext != controls; fileLackedKey {
 		return nil
 	}
 
-	t.Await, t.Changes = next, true
+	t.switchOnceAccepted(next)
 	// The new key is stored as a statement, which must not be combined with separate entries for name, algorithm and secret.
 	for _, entry := range []string{entryName, entryAlgorithm, entrySecret, entryNext} {
 		delete(t.Data, entry)
 	}
 	t.Data[entryKey] = []byte(next.Statement())
-	t.Data[entryPrevious] = []byte(t.Used.Statement())
+	t.Data[entryPrevious] = []byte(current.Statement())
 	return nil
 }
 
@@ -112,11 +119,11 @@ func (t *Turn) retirePrevious() error {
 		return err
 	}
 	t.Data[entryControls] = []byte(withoutPrevious)
-	if withoutPrevious != controls {
+	if fileHadKey := withoutPrevious != controls; fileHadKey {
 		return nil
 	}
 
-	t.Await, t.Refused = previous, true
+	t.waitUntilRejected(previous)
 	delete(t.Data, entryPrevious)
 	return nil
 }
