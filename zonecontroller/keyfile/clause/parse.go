@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/program/namedconf"
 )
 
-// Parse parses statements.
+// Parse parses statements in the syntax of BIND's named.conf, such as `allow-update { key a; };`.
 func Parse(text string) ([]Statement, error) {
 	return parser{namedconf.Read(text)}.statements(0)
 }
@@ -21,24 +21,24 @@ func Same(a, b []Statement) bool {
 	return slices.Equal(canonical(a, areOptions), canonical(b, areOptions))
 }
 
-// canonical returns each statement as text with quoted words. Options are sorted.
-func canonical(all []Statement, options bool) []string {
+// canonical returns each statement as text with quoted words. If the statements are options, and not the items of a list, they are sorted.
+func canonical(all []Statement, areOptions bool) []string {
 	var out []string
 	for _, s := range all {
 		var t strings.Builder
 		for i, w := range s.Words {
-			if i == 0 {
+			if i == 0 { // the keyword
 				w = strings.ToLower(w)
 			}
 			fmt.Fprintf(&t, "%q ", w)
 		}
 		if s.Block != nil {
-			// The block of an option is a list, whose order matters.
-			fmt.Fprintf(&t, "%q", canonical(s.Block, !options))
+			// The levels alternate: the block of an option is treated as a list, whose order matters, and a block in a list as options.
+			fmt.Fprintf(&t, "%q", canonical(s.Block, !areOptions))
 		}
 		out = append(out, t.String())
 	}
-	if options {
+	if areOptions {
 		slices.Sort(out)
 	}
 	return out
@@ -50,7 +50,7 @@ func (p parser) statements(depth int) ([]Statement, error) {
 	if depth > maxDepth {
 		return nil, errors.New("blocks are nested too deep")
 	}
-	all := []Statement{}
+	all := []Statement{} // not nil, so that an empty block differs from no block
 	var s Statement
 	for {
 		kind, text, err := p.Next()
@@ -73,7 +73,7 @@ func (p parser) statements(depth int) ([]Statement, error) {
 				all = append(all, s)
 				s = Statement{}
 			}
-		case namedconf.Shut, namedconf.End:
+		case namedconf.Shut, namedconf.End: // a closing brace, or the end of the text
 			isUnclosed := kind == namedconf.End && depth > 0
 			isUnopened := kind == namedconf.Shut && depth == 0
 			if isUnclosed || isUnopened {
