@@ -140,10 +140,12 @@ func (l *Ledger) Add(ctx context.Context, uid types.UID, keys []backend.Key) err
 	return l.write(ctx, uid, keys, func(i int, s *shard, keys []backend.Key) error {
 		for try := 1; ; try++ {
 			wanted := with(s.keys, keys)
-			if len(wanted) == len(s.keys) && s.version != "" {
+			hasAllKeys := len(wanted) == len(s.keys)
+			configMapExists := s.version != ""
+			if hasAllKeys && configMapExists {
 				return nil
 			}
-			err := l.put(ctx, uid, i, s, wanted)
+			err := l.put(ctx, uid, i, s, wanted) // after a conflict, put updates s for the next try
 			if !errors.Is(err, errConflict) || try == maxTries {
 				return err
 			}
