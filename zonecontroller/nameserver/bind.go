@@ -33,12 +33,12 @@ const maxSteps = 12
 // ensure inspects the zone and performs the next step, until the zone is as specified. For example, a new primary takes two steps: fill
 // transfers its initial content as a secondary zone, and promote changes that to a primary.
 func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (changed bool, err error) {
-	p, err := b.server.resolve(ctx, z)
+	resolved, err := b.server.resolve(ctx, z)
 	if err != nil {
 		return false, fmt.Errorf("%s: zone %s: %w", b.server.cfg.Name, z.Zone, err)
 	}
 	desired := func(file string) []clause.Statement {
-		return zoneStatements(file, z, b.server.cfg.Role, b.server.cfg.TSIG, p)
+		return zoneStatements(file, z, b.server.cfg.Role, b.server.cfg.TSIG, resolved)
 	}
 	transfer := contentTransfer{bind: b, config: z, content: content, desired: desired}
 	defer transfer.release()
@@ -49,7 +49,7 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 			return changed, b.withRemedy(z.Zone, err)
 		}
 		next := plan(current, z, b.server.cfg.Role, b.view, desired)
-		if next == keep {
+		if next == keep { // we have not created the zone
 			return changed, notOurs(b.server.cfg.Name, z.Zone, current.serving)
 		}
 		if err := checkSupported(b.server.cfg, z); err != nil {
@@ -58,7 +58,7 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 		switch next {
 		case nothing: // the zone is as specified, but may not be signed yet
 			return changed, b.server.awaitKeys(ctx, z, func() error { return b.rndc.LoadKeys(ctx, b.zone(z.Zone)) })
-		case stuck:
+		case stuck: // the zone is not served, but its content may be recoverable
 			return changed, b.stuckError(z.Zone, current)
 		}
 		if transfer.changesRole(current) {
@@ -71,7 +71,7 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 		if err := b.do(ctx, next, &transfer, current); err != nil {
 			return changed, b.stepError(next, z, current, err)
 		}
-		keys.noteReplaced(keysIn(current.conf), z, b.server.cfg.TSIG)
+		keys.noteReplaced(keysIn(current.conf), z, b.server.cfg.TSIG) // records the update keys that the zone no longer has
 		if err := b.awaitStep(ctx, next, z); err != nil {
 			return changed, err
 		}
@@ -92,11 +92,11 @@ func (t *contentTransfer) changesRole(current bindZone) bool {
 
 // stepError explains why a step has failed. For an unknown DNSSEC policy, BIND only responds "not found".
 func (b *bind) stepError(failed step, z ZoneConfig, current bindZone, err error) error {
-	inForce, _ := clause.Find(current.conf, "dnssec-policy")
+	currentPolicy, _ := clause.Find(current.conf, "dnssec-policy")
 	configuresPrimary := failed == promote || isPrimary(current.conf)
-	if rndc.Is(err, rndc.NotFound) && configuresPrimary && isNewPolicy(z.DNSSECPolicy, inForce.Value()) {
+	if rndc.Is(err, rndc.NotFound) && configuresPrimary && isNewPolicy(z.DNSSECPolicy, currentPolicy.Value()) {
 		existsAsPrimary := failed != promote
-		return refusePolicy(b.server.cfg.Name, z, existsAsPrimary, inForce.Value(), err)
+		return refusePolicy(b.server.cfg.Name, z, existsAsPrimary, currentPolicy.Value(), err)
 	}
 	return b.withRemedy(z.Zone, err)
 }
@@ -104,7 +104,7 @@ func (b *bind) stepError(failed step, z ZoneConfig, current bindZone, err error)
 // awaitStep waits for the zone after the steps where the server does the rest by itself.
 func (b *bind) awaitStep(ctx context.Context, done step, z ZoneConfig) error {
 	switch done {
-	case add:
+	case add: // a new secondary zone
 		_ = b.server.awaitZone(ctx, z.Zone, min(b.server.cfg.Timeout, 2*time.Second)) // after a timeout, the next step is fetch
 	case promote, fetch:
 		if err := b.server.awaitZone(ctx, z.Zone, b.server.cfg.Timeout); err != nil {
@@ -114,6 +114,7 @@ func (b *bind) awaitStep(ctx context.Context, done step, z ZoneConfig) error {
 	return nil
 }
 
+// do performs one step of ensure.
 func (b *bind) do(ctx context.Context, next step, transfer *contentTransfer, current bindZone) error {
 	zone := b.zone(transfer.config.Zone)
 	switch next {
@@ -199,7 +200,7 @@ func (b *bind) inspect(ctx context.Context, zone string) (bindZone, error) {
 
 	_, soaErr := b.server.dns.SOA(ctx, zone)
 	state := bindZone{conf: conf, serving: soaErr == nil}
-	if err := b.server.dnsError(soaErr); err != nil {
+	if err := b.server.dnsError(soaErr); err != nil { // a response that the zone is not served is no error here
 		return state, err
 	}
 
@@ -241,7 +242,7 @@ func (b *bind) inspectUnshown(ctx context.Context, zone string, showErr error) (
 		return bindZone{}, &Unsupported{b.server.cfg.Name, zone, "the server serves this zone empty by itself (RFC 6303)",
 			fmt.Sprintf("set `disable-empty-zone \"%s\";` in the options of its configuration", zone)}
 	default: // without allow-new-zones, the server does not show the zones of its own configuration
-		return bindZone{conf: []clause.Statement{}, serving: true}, nil
+		return bindZone{conf: []clause.Statement{}, serving: true}, nil // conf is not nil, because the zone exists
 	}
 }
 

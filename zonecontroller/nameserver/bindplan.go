@@ -35,7 +35,9 @@ const (
 )
 
 // plan returns the next step. It only changes zones that we have created, and only discards the content of a primary if
-// the server reports that it is lost.
+// the server reports that it is lost. desired returns the specified configuration for a zone with that file.
+//
+// A new primary takes two steps: fill creates it as a secondary, which transfers the initial content, and promote makes it a primary.
 func plan(current bindZone, z ZoneConfig, role v1alpha1.Role, view string, desired func(file string) []clause.Statement) step {
 	wantPrimary := role == v1alpha1.Primary
 	if !current.exists() {
@@ -53,13 +55,13 @@ func plan(current bindZone, z ZoneConfig, role v1alpha1.Role, view string, desir
 		if hasContent := current.serving || current.fetched; hasContent {
 			return promote
 		}
-		return discard
+		return discard // the next step is fill
 	case wantPrimary && current.unapplied:
 		return reopen
 	case wantPrimary && !current.serving:
 		return repairStep(current.loadError)
 	case !wantPrimary && isPrimary(current.conf):
-		return discard
+		return discard // the next step is add
 	}
 	if !clause.Same(current.conf, withExistingState(desired(file), current.conf, z)) {
 		return modify
@@ -77,8 +79,8 @@ func isPrimary(conf []clause.Statement) bool {
 
 // repairStep returns the step for a primary zone that fails to load with the given error. Other errors than the listed ones are temporary
 // or need an administrator: a limit, a missing permission, a full disk, an unknown record type, or a mistake in a manually edited file.
-func repairStep(result string) step {
-	switch result {
+func repairStep(loadError string) step {
+	switch loadError {
 	case rndc.FileNotFound, "unexpected end of input", "unbalanced parentheses": // the file is incomplete
 		return discard
 	case rndc.Dynamic: // the zone is complete, but its signed copy is not

@@ -14,6 +14,9 @@ import (
 
 const zone = "example.org"
 
+// noBINDView is the view of a server without views.
+const noBINDView = ""
+
 func key() keyfile.Key {
 	return keyfile.Key{Name: "k", Algorithm: "hmac-sha256", Secret: "c2VjcmV0"}
 }
@@ -28,9 +31,12 @@ func parseConf(t testing.TB, text string) []clause.Statement {
 	return all
 }
 
+// plan recognizes our zones by the name of their file, and keeps all others. A new primary zone is first filled, as a secondary of the
+// controller, and then promoted. For a damaged zone, discard deletes it, reopen creates it again from its file, restart drops its journal,
+// and stuck leaves it as it is.
 func TestNextStepDependsOnTheZoneState(t *testing.T) {
 	const asPrimary, asSecondary = v1alpha1.Primary, v1alpha1.Secondary
-	file := newFile(zone, "")
+	file := newFile(zone, noBINDView)
 	z := ZoneConfig{Zone: zone}
 	desired := func(role v1alpha1.Role) func(string) []clause.Statement {
 		return func(file string) []clause.Statement { return zoneStatements(file, z, role, key(), peers{}) }
@@ -38,9 +44,9 @@ func TestNextStepDependsOnTheZoneState(t *testing.T) {
 	primary, secondary := desired(asPrimary)(file), desired(asSecondary)(file)
 	signed := parseConf(t, `type primary; file "`+file+`"; dnssec-policy default;`)
 	other := parseConf(t, `type primary; file "`+file+`"; allow-update { any; };`)
-	seeded := fetchingZone(file, peer{})
-	users := parseConf(t, `type primary; file "example.org.db"; allow-update { key "k"; };`)
-	elsewhere := parseConf(t, `type primary; file "`+newFile("example.net", "")+`";`)
+	beingFilled := fetchingZone(file, peer{})
+	inNamedConf := parseConf(t, `type primary; file "example.org.db"; allow-update { key "k"; };`)
+	anotherZone := parseConf(t, `type primary; file "`+newFile("example.net", noBINDView)+`";`)
 	anotherView := parseConf(t, `type primary; file "`+newFile(zone, "inside")+`";`)
 
 	for _, tt := range []struct {
@@ -59,30 +65,30 @@ func TestNextStepDependsOnTheZoneState(t *testing.T) {
 		{"a damaged journal", bindZone{conf: primary, loadError: "no more"}, asPrimary, restart},
 		{"invalid content", bindZone{conf: primary, loadError: "too many records"}, asPrimary, stuck},
 		{"loaded, but not served", bindZone{conf: primary}, asPrimary, stuck},
-		{"transferred, not promoted", bindZone{conf: seeded, serving: true}, asPrimary, promote},
-		{"not transferred", bindZone{conf: seeded}, asPrimary, discard},
+		{"transferred, not promoted", bindZone{conf: beingFilled, serving: true}, asPrimary, promote},
+		{"not transferred", bindZone{conf: beingFilled}, asPrimary, discard},
 		{"an expired secondary that is to be a primary", bindZone{conf: secondary, fetched: true}, asPrimary, promote},
 		{"a secondary as specified", bindZone{conf: secondary, serving: true}, asSecondary, nothing},
 		{"a secondary without data", bindZone{conf: secondary}, asSecondary, fetch},
 		{"a secondary that was a primary", bindZone{conf: primary, serving: true}, asSecondary, discard},
-		{"a zone in named.conf", bindZone{conf: users, serving: true}, asPrimary, keep},
-		{"a broken zone in named.conf", bindZone{conf: users, loadError: rndc.FileNotFound}, asPrimary, keep},
-		{"a zone in named.conf on a secondary", bindZone{conf: users, serving: true}, asSecondary, keep},
-		{"a file of another zone", bindZone{conf: elsewhere, serving: true}, asPrimary, keep},
+		{"a zone in named.conf", bindZone{conf: inNamedConf, serving: true}, asPrimary, keep},
+		{"a broken zone in named.conf", bindZone{conf: inNamedConf, loadError: rndc.FileNotFound}, asPrimary, keep},
+		{"a zone in named.conf on a secondary", bindZone{conf: inNamedConf, serving: true}, asSecondary, keep},
+		{"a file of another zone", bindZone{conf: anotherZone, serving: true}, asPrimary, keep},
 		{"a file of another view", bindZone{conf: anotherView, serving: true}, asPrimary, keep},
 	} {
-		if got := plan(tt.found, z, tt.role, "", desired(tt.role)); got != tt.want {
+		if got := plan(tt.found, z, tt.role, noBINDView, desired(tt.role)); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
 		}
 	}
 }
 
-// TestPlanChangesOnlyOwnZones checks with random states that zones without our mark are kept, and that a primary zone
+// TestPlanChangesOnlyOwnZones checks with random states that zones without our file name are kept, and that a primary zone
 // is neither deleted nor created again if it is served, or not loaded for an unknown reason.
 func TestPlanChangesOnlyOwnZones(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		file := rapid.OneOf(
-			rapid.StringMatching(`[a-z/.]{0,20}`), rapid.Just(newFile(zone, "")), rapid.Just("/var/lib/"+newFile(zone, "")),
+			rapid.StringMatching(`[a-z/.]{0,20}`), rapid.Just(newFile(zone, noBINDView)), rapid.Just("/var/lib/"+newFile(zone, noBINDView)),
 		).Draw(r, "file")
 		typ := rapid.SampledFrom([]string{"primary", "master", "secondary", "slave", "forward", ""}).Draw(r, "type")
 		f := bindZone{
@@ -91,8 +97,8 @@ func TestPlanChangesOnlyOwnZones(t *testing.T) {
 			fetched:   rapid.Bool().Draw(r, "fetched"),
 			loadError: rapid.String().Draw(r, "why"),
 		}
-		got := plan(f, ZoneConfig{Zone: zone}, v1alpha1.Primary, "", func(string) []clause.Statement { return nil })
-		gotKeep, wantKeep := got == keep, !ours(file, zone, "")
+		got := plan(f, ZoneConfig{Zone: zone}, v1alpha1.Primary, noBINDView, func(string) []clause.Statement { return nil })
+		gotKeep, wantKeep := got == keep, !ours(file, zone, noBINDView)
 		if gotKeep != wantKeep {
 			r.Fatalf("file %q: %s", file, got)
 		}
@@ -113,7 +119,7 @@ func TestFileNamesAreUniqueAndSafe(t *testing.T) {
 		if !ours(file, a, view) || belongsToOtherZone || ours(file, a, view+"x") {
 			r.Fatalf("%q does not belong to %q only", file, a)
 		}
-		if file == newFile(a, view) {
+		if file == newFile(a, view) { // each name has a random part
 			r.Fatal("the same name twice")
 		}
 		if rest := strings.Trim(file, "abcdefghijklmnopqrstuvwxyz0123456789.-_"); rest != "" || !clause.Plain(file) {
@@ -126,6 +132,8 @@ func TestFileNamesAreUniqueAndSafe(t *testing.T) {
 	})
 }
 
+// The desired configuration keeps the journal of the existing one, conf. A signed zone that should no longer be signed gets the policy
+// insecure.
 func TestWithExistingState(t *testing.T) {
 	z := ZoneConfig{Zone: zone}
 	signed := parseConf(t, `dnssec-policy default;`)

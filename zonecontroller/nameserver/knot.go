@@ -12,8 +12,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/knot"
 )
 
-// knotd creates zones with Knot's control tool. In Knot, a zone with the item master is a secondary, and otherwise a
-// primary that keeps its content. So the initial content is transferred from a master, which is removed afterwards.
+// knotd creates zones with Knot's control tool. In Knot, a zone is a secondary as long as its configuration has the item "master". Without
+// the item, it becomes a primary and keeps its content. So a new primary begins as a secondary, to receive its initial content (see fill).
 type knotd struct {
 	server *Server
 	tool   *knot.Tool
@@ -112,7 +112,7 @@ func (current knotZone) fileOrNew(zone string) string {
 
 // ensure creates or updates a zone, and reports whether it has changed anything.
 func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (bool, error) {
-	p, err := k.server.resolve(ctx, z)
+	peerAddresses, err := k.server.resolve(ctx, z)
 	if err != nil {
 		return false, fmt.Errorf("%s: zone %s: %w", k.server.cfg.Name, z.Zone, err)
 	}
@@ -137,7 +137,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 	if err != nil {
 		return false, err
 	}
-	desired := newKnotConf(current.fileOrNew(z.Zone), z, k.server.cfg.Role, k.server.cfg.TSIG, p)
+	desired := newKnotConf(current.fileOrNew(z.Zone), z, k.server.cfg.Role, k.server.cfg.TSIG, peerAddresses)
 	if err := k.checkStaysSigned(z, current); err != nil {
 		return false, err
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
 )
 
-// knotConf is the configuration of a zone in Knot, in the order of the commands. The identifiers of all other sections
-// begin with id.
+// knotConf is the configuration of a zone in Knot. It consists of the zone's own section, and of the sections for remotes (other servers)
+// and ACLs to which the zone refers by their identifiers. A setting in a section is called an item.
 type knotConf struct {
-	id    string      // prefix of the identifiers
-	zone  string      // "zone[example.org]"
-	items [][2]string // the zone's items: the name, and the values separated by blanks
-	other [][]string  // commands that create the sections to which the items refer
+	id              string      // prefix of the identifiers of remotes and ACLs
+	zone            string      // "zone[example.org]"
+	items           [][2]string // the zone's items: the name, and the values separated by blanks
+	sectionCommands [][]string  // commands that create the sections to which the items refer
 }
 
 // knotMark is the prefix of the comment in all our zones. It is followed by a hash of the configuration.
@@ -33,7 +33,7 @@ func knotID(zone string) string {
 // knotSeed returns the remote from which a zone transfers its initial content.
 func knotSeed(id string) string { return id + "-seed" }
 
-// newKnotConf returns the final configuration of a zone.
+// newKnotConf returns the configuration of a zone without a seed; see withSeed.
 func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key, p peers) knotConf {
 	const notifyPrefix, primaryPrefix = "n", "p" // in the identifiers of remotes
 	c := knotConf{id: knotID(z.Zone), zone: "zone[" + z.Zone + "]"}
@@ -45,7 +45,8 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 		for _, r := range p.primaries {
 			primaries = append(primaries, r.addr.Addr().String())
 		}
-		acls = append(acls, c.addACL("told", "address", primaries, "notify")) // notifications are only accepted from our primaries
+		const idSuffix = "told"
+		acls = append(acls, c.addACL(idSuffix, "address", primaries, "notify")) // notifications are only accepted from our primaries
 		master = c.addRemotes(primaryPrefix, p.primaries)
 	}
 	signing, policy := knotSigning(z, role)
@@ -57,7 +58,7 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 	c.addItem("dnssec-signing", signing)
 	c.addItem("dnssec-policy", policy)
 
-	sum := sha256.Sum256(fmt.Append(nil, c.items, c.other))
+	sum := sha256.Sum256(fmt.Append(nil, c.items, c.sectionCommands))
 	c.addItem("comment", knotMark+hex.EncodeToString(sum[:8]))
 	return c
 }
@@ -66,11 +67,11 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 func (c knotConf) withSeed(addr netip.AddrPort, keyName string) knotConf {
 	c.items = append(slices.Clone(c.items), [2]string{"master", knotSeed(c.id)})
 	remote := "remote[" + knotSeed(c.id) + "]"
-	c.other = append([][]string{
+	c.sectionCommands = append([][]string{
 		{"conf-set", remote},
 		{"conf-set", remote + ".address", knotAddr(addr)},
 		{"conf-set", remote + ".key", keyName},
-	}, c.other...)
+	}, c.sectionCommands...)
 	return c
 }
 
@@ -83,14 +84,14 @@ func (c *knotConf) addItem(name, values string) {
 
 // set adds a command for another section than the zone.
 func (c *knotConf) set(path string, values ...string) {
-	c.other = append(c.other, append([]string{"conf-set", path}, values...))
+	c.sectionCommands = append(c.sectionCommands, append([]string{"conf-set", path}, values...))
 }
 
 // addRemotes adds a remote for each peer, and returns their identifiers, separated by blanks.
-func (c *knotConf) addRemotes(kind string, all []peer) string {
+func (c *knotConf) addRemotes(idPrefix string, all []peer) string {
 	var ids []string
 	for i, r := range all {
-		id := fmt.Sprintf("%s-%s%d", c.id, kind, i)
+		id := fmt.Sprintf("%s-%s%d", c.id, idPrefix, i)
 		c.set("remote[" + id + "]")
 		c.set("remote["+id+"].address", knotAddr(r.addr))
 		if r.key != "" {
@@ -151,7 +152,8 @@ func knotSigning(z ZoneConfig, role v1alpha1.Role) (signing, policy string) {
 
 func knotAddr(a netip.AddrPort) string { return fmt.Sprintf("%s@%d", a.Addr(), a.Port()) }
 
-// same reports whether the zone has this configuration. The comment contains a hash of the other sections.
+// same reports whether the existing section of the zone has this configuration. Remotes and ACLs need no comparison, because the item
+// "comment" contains their hash.
 func (c knotConf) same(section map[string][]string) bool {
 	if len(section) != len(c.items) {
 		return false
@@ -174,7 +176,7 @@ func (c knotConf) commands(section map[string][]string, remotes, acls []string) 
 	}
 	out = append(out, knotUnsetSections(remotes, acls)...)
 
-	out = append(out, c.other...)
+	out = append(out, c.sectionCommands...)
 	if section == nil {
 		out = append(out, []string{"conf-set", c.zone})
 	}

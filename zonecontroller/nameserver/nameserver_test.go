@@ -39,6 +39,7 @@ func TestNewRejectsInvalidConfigs(t *testing.T) {
 
 // TestHostNamesAreResolved checks that host names are resolved, and that equal lists have the same configuration.
 func TestHostNamesAreResolved(t *testing.T) {
+	// later.example.org does not exist yet, which is only an error for a primary. A failed lookup, as for nowhere, is always an error.
 	s := &Server{lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
 		switch host {
 		case "later.example.org":
@@ -153,7 +154,7 @@ func TestKnotTransactions(t *testing.T) {
 	}
 	c := newKnotConf("spokedns.db", z, v1alpha1.Primary, key(), p)
 	id := knotID(zone)
-	commands := c.commands(nil, nil, nil)
+	commands := c.commands(nil, nil, nil) // for a new zone: there is no section, remote or ACL to remove
 
 	for _, want := range []string{
 		"conf-set zone[example.org]",
@@ -169,6 +170,7 @@ func TestKnotTransactions(t *testing.T) {
 		}
 	}
 
+	// The zone's section as the server has it after these commands.
 	section := map[string][]string{}
 	for _, item := range c.items {
 		name, values := item[0], item[1]
@@ -188,7 +190,9 @@ func TestKnotTransactions(t *testing.T) {
 		t.Error("an additional item is not noticed")
 	}
 
-	again := fmt.Sprint(c.commands(section, []string{id + "-n0"}, []string{id + "-key"}))
+	// For an existing zone, the commands remove the old configuration.
+	oldRemotes, oldACLs := []string{id + "-n0"}, []string{id + "-key"}
+	again := fmt.Sprint(c.commands(section, oldRemotes, oldACLs))
 	for _, want := range []string{
 		"conf-unset zone[example.org].master", "conf-unset acl[" + id + "-key]", "conf-unset remote[" + id + "-n0]",
 	} {

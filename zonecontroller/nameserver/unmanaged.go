@@ -14,26 +14,27 @@ import (
 // them and checks them.
 type unmanaged struct{ server *Server }
 
-func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyReport) (bool, error) {
-	name := e.server.cfg.Name
-	catalog := e.server.cfg.Control.Catalog
+// ensure checks that the server has the zone, or waits until it has added the zone from its catalog. It never reports a change.
+func (u *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyReport) (bool, error) {
+	name := u.server.cfg.Name
+	catalog := u.server.cfg.Control.Catalog
 	if catalog != "" {
-		if err := e.server.awaitZone(ctx, z.Zone, e.server.cfg.Timeout); err != nil {
+		if err := u.server.awaitZone(ctx, z.Zone, u.server.cfg.Timeout); err != nil {
 			return false, &Unfetched{name, z.Zone, addresses(z.Primaries), fmt.Errorf("by catalog zone %s: %w", catalog, err)}
 		}
 		return false, nil
 	}
-	state, err := e.server.State(ctx, z.Zone)
+	state, err := u.server.State(ctx, z.Zone)
 	switch {
 	case err != nil:
-		return false, e.server.dnsError(err)
+		return false, u.server.dnsError(err)
 	case state.Is == Serving:
 		return false, nil
 	}
 
 	remedy := "add the zone to the server's configuration as a primary that allows the TSIG key to update and transfer " +
 		"it, or set spec.control of the DNSServer"
-	if e.server.cfg.Role != v1alpha1.Primary && len(z.Primaries) > 0 { // a primary gets the list, too, and is in it
+	if u.server.cfg.Role != v1alpha1.Primary && len(z.Primaries) > 0 { // z.Primaries is also set for a primary
 		remedy = fmt.Sprintf(
 			"add the zone to the server's configuration as a secondary of %v, or set spec.control of the DNSServer",
 			addresses(z.Primaries),
@@ -42,29 +43,29 @@ func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyR
 	return false, &Unsupported{name, z.Zone, "the server does not serve it, and there is no control to create it", remedy}
 }
 
-func (e *unmanaged) refresh(context.Context, string) error { return nil }
+func (u *unmanaged) refresh(context.Context, string) error { return nil }
 
-func (e *unmanaged) retransfer(context.Context, string) error { return nil }
+func (u *unmanaged) retransfer(context.Context, string) error { return nil }
 
 // remove returns an error until a server that uses a catalog zone has deleted the zone. A server without a catalog zone keeps the zone.
-func (e *unmanaged) remove(ctx context.Context, zone string) error {
-	if e.server.cfg.Control.Catalog == "" {
+func (u *unmanaged) remove(ctx context.Context, zone string) error {
+	if u.server.cfg.Control.Catalog == "" {
 		return nil
 	}
-	state, err := e.server.State(ctx, zone)
+	state, err := u.server.State(ctx, zone)
 	switch {
 	case err != nil:
-		return e.server.dnsError(err)
+		return u.server.dnsError(err)
 	case state.Is == Absent:
 		return nil
 	}
 	return fmt.Errorf(
-		"%s: zone %s still exists: the server deletes it after reading catalog zone %s without it", e.server.cfg.Name, zone,
-		e.server.cfg.Control.Catalog,
+		"%s: zone %s still exists: the server deletes it after reading catalog zone %s without it", u.server.cfg.Name, zone,
+		u.server.cfg.Control.Catalog,
 	)
 }
 
-func (e *unmanaged) status(context.Context) (string, error) { return "", nil }
+func (u *unmanaged) status(context.Context) (string, error) { return "", nil }
 
 func addresses(all []Endpoint) []string {
 	out := []string{}
