@@ -20,7 +20,8 @@ func TestItemsAreParsed(t *testing.T) {
 	}
 }
 
-// tool returns a Tool with a shell script instead of knotc. The script logs its arguments.
+// tool returns a Tool with a shell script instead of knotc. script has the branches of a case statement for knotc's command.
+// The returned function reads the log of all calls: their arguments, without the leading -s SOCKET.
 func tool(t *testing.T, script string) (*Tool, func() string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -82,7 +83,9 @@ func TestTransactionsAreCommittedOrAborted(t *testing.T) {
 
 // TestForeignTransactionsAreKept checks that Change waits for an open transaction, and aborts it only if it is empty or ours.
 func TestForeignTransactionsAreKept(t *testing.T) {
-	for diff, wantAborted := range map[string]bool{"+zone[own.test.].file = own.db": false, "+acl.id = spokedns-1-key": true, "": true} {
+	const foreignDiff, ourDiff, emptyDiff = "+zone[own.test.].file = own.db", "+acl.id = spokedns-1-key", ""
+	for diff, wantAborted := range map[string]bool{foreignDiff: false, ourDiff: true, emptyDiff: true} {
+		// The transaction is open for as long as this file exists.
 		lockFile := filepath.Join(t.TempDir(), "held")
 		if err := os.WriteFile(lockFile, nil, 0o600); err != nil {
 			t.Fatal(err)
