@@ -34,7 +34,7 @@ func (c *channel) dial(context.Context, string, string) (net.Conn, error) {
 			}
 			answer := c.answer(n, request)
 			if answer == nil {
-				<-time.After(time.Hour)
+				<-time.After(time.Hour) // the connection stays open without a response
 				return
 			}
 			if _, err := serverConn.Write(answer); err != nil {
@@ -45,9 +45,11 @@ func (c *channel) dial(context.Context, string, string) (net.Conn, error) {
 	return clientConn, nil
 }
 
+// serverNonce is sent in response to the greeting, a message of the type "null" with which a client begins each connection.
 const serverNonce = "77"
 
-// reply returns a valid response, with the changes in edit.
+// reply returns a valid response, with the changes in edit. Its section _ctrl has the request's serial (_ser), the mark of a reply (_rpl),
+// the connection's nonce, and the times at which the message was sent (_tim) and expires (_exp).
 func reply(s *signer, request table, data table, edit map[string]string) []byte {
 	ctrl := table{}
 	for key, value := range map[string]string{
