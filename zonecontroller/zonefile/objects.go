@@ -85,10 +85,10 @@ func checkRecords(
 		set, want := publishedSets[key], sets[key]
 		for i := range rs {
 			r := &rs[i]
-			f, ok := faults[types.NamespacedName{Namespace: r.Namespace, Name: r.Name}]
+			fault, isInvalid := faults[types.NamespacedName{Namespace: r.Namespace, Name: r.Name}]
 			switch {
-			case ok:
-				problems[key] = f.Error()
+			case isInvalid:
+				problems[key] = fault.Error()
 			case slices.ContainsFunc(r.Spec.Values, func(v string) bool { return len(v) > v1alpha1.MaxValueLength }):
 				problems[key] = fmt.Sprintf("a value has more than %d characters", v1alpha1.MaxValueLength)
 			case !set.Same(&want) || set.TTL != want.TTL:
@@ -114,9 +114,10 @@ func dnsZone(zone string, sets map[backend.Key]backend.RRset, o Options) (*v1alp
 		return nil, err
 	}
 
+	const noType, firstPart = "", 1 // so the name gets no suffix
 	z := &v1alpha1.DNSZone{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion().String(), Kind: "DNSZone"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: objectName(zone, "", 1)},
+		ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: objectName(zone, noType, firstPart)},
 		Spec: v1alpha1.DNSZoneSpec{
 			ZoneName: zone, SOA: soa, TTL: seconds(ns.TTL), ServerSelector: metav1.LabelSelector{MatchLabels: o.Selector},
 		},
@@ -175,7 +176,8 @@ func dnsRecords(z *v1alpha1.DNSZone, set *backend.RRset) []v1alpha1.DNSRecord {
 	if set.Name != z.Spec.ZoneName {
 		name = strings.TrimSuffix(set.Name, "."+z.Spec.ZoneName)
 		if backend.InZone(name, z.Spec.ZoneName) {
-			name = set.Name + "." // a relative name like this is rejected, because it usually lacks a trailing dot
+			// For www.example.org.example.org, the relative name www.example.org would be rejected, because it looks like a forgotten dot.
+			name = set.Name + "."
 		}
 	}
 	var recs []v1alpha1.DNSRecord
@@ -199,7 +201,7 @@ func dnsRecords(z *v1alpha1.DNSZone, set *backend.RRset) []v1alpha1.DNSRecord {
 // valueOf returns a value in the format of a DNSRecord.
 func valueOf(typ, value string) string {
 	if typ != "TXT" {
-		return data(typ, value)
+		return zoneFileValue(typ, value)
 	}
 	if strings.ContainsFunc(value, notInYAML) {
 		return backend.ASCIIStrings(value)

@@ -217,18 +217,25 @@ func (r *reader) checkRepeatedSOA(soa *dns.SOA) error {
 }
 
 // joinGroup determines the TTL of a record's RRset like BIND. Consecutive records with one name form a group. The RRset's first record in
-// a group sets the TTL, and the TTLs of its further records in that group are ignored. Each record of $GENERATE has its own groupNumber,
-// but does not override a TTL that the current group has set.
+// a group sets the TTL, and a later group replaces it:
+//
+//	www  10 A 192.0.2.1 ; www gets the TTL 10
+//	mail 20 A 192.0.2.2
+//	www  30 A 192.0.2.3 ; a new group: www gets the TTL 30
+//	www  40 A 192.0.2.4 ; the same group: 40 is ignored
+//
+// groupNumber is r.currentGroup, except that each record of $GENERATE has a number of its own. Such a record does not replace a TTL that
+// the current group has set.
 func (r *reader) joinGroup(key setKey, groupNumber int) {
-	last, exists := r.sets[key]
-	hasEnded := last.number != groupNumber && last.number != r.currentGroup
-	if !exists || hasEnded {
-		last = group{number: groupNumber, ttl: *r.lastTTL}
-		r.sets[key] = last
+	lastGroup, exists := r.sets[key]
+	lastGroupHasEnded := lastGroup.number != groupNumber && lastGroup.number != r.currentGroup
+	if !exists || lastGroupHasEnded {
+		lastGroup = group{number: groupNumber, ttl: *r.lastTTL}
+		r.sets[key] = lastGroup
 	}
 	isGenerated := groupNumber != r.currentGroup
 	if !isGenerated && dns.IsSubDomain(r.zone, key.name) {
-		r.lastTTL = &last.ttl // the next record inherits the group's TTL, not an ignored one
+		r.lastTTL = &lastGroup.ttl // the next record inherits the group's TTL, not an ignored one
 	}
 }
 

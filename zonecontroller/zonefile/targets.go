@@ -38,8 +38,8 @@ func (r *reader) noteTarget(p *position, text string) {
 	}
 }
 
-// warnOfMissingDots warns of relative targets in a subdomain without any record: shop.example.com is meant as a full name, unless the
-// zone has names below "com", or delegates it.
+// warnOfMissingDots warns of targets that probably lack their final dot. In the zone example.org, shop.example.com is read as
+// shop.example.com.example.org. That is only plausible if the zone has names below com.example.org, or delegates that name.
 func (r *reader) warnOfMissingDots() {
 	if len(r.targets) == 0 {
 		return
@@ -48,8 +48,9 @@ func (r *reader) warnOfMissingDots() {
 	for _, rec := range r.records {
 		name := rec.Header().Name
 		coversSubdomains := rec.Header().Rrtype == dns.TypeNS || rec.Header().Rrtype == dns.TypeDNAME
-		for _, start := range dns.Split(name) {
-			if start > 0 || coversSubdomains {
+		for _, start := range dns.Split(name) { // the offset of each label
+			isParent := start > 0
+			if isParent || coversSubdomains {
 				hasNamesBelow[name[start:]] = true
 			}
 		}

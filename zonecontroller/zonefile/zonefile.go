@@ -31,7 +31,7 @@ func Write(w io.Writer, zone string, sets []backend.RRset) error {
 			owner = strings.TrimSuffix(set.Name, "."+zone)
 		}
 		for _, value := range set.Values {
-			fmt.Fprintf(b, "%s\t%d\tIN\t%s\t%s\n", owner, set.TTL/time.Second, set.Type, data(set.Type, value))
+			fmt.Fprintf(b, "%s\t%d\tIN\t%s\t%s\n", owner, set.TTL/time.Second, set.Type, zoneFileValue(set.Type, value))
 		}
 	}
 	return b.Flush()
@@ -55,8 +55,8 @@ func typeRank(typ string) int {
 	return 2
 }
 
-// data returns a value in the format of a zone file.
-func data(typ, value string) string {
+// zoneFileValue returns a value in the format of a zone file.
+func zoneFileValue(typ, value string) string {
 	switch typ {
 	case "TXT":
 		return backend.ASCIIStrings(value)
