@@ -22,7 +22,7 @@ func leaseOf(holder string, seconds, transitions int32) *coordinationv1.Lease {
 func TestWaitForExpiry(t *testing.T) {
 	const period = 2 * time.Second
 	const justExpired = 15*time.Second + time.Nanosecond
-	const afterOneSecond = time.Second + time.Millisecond // the attempt is made just after the expiry
+	const afterExpiry = time.Second + time.Millisecond // the attempt is made just after the expiry
 	heldBy := func(holder string, seconds int32) *coordinationv1.Lease { return leaseOf(holder, seconds, 1) }
 	now := time.Now()
 	for name, c := range map[string]struct {
@@ -33,13 +33,13 @@ func TestWaitForExpiry(t *testing.T) {
 	}{
 		"unknown":                          {lease: nil, want: period},
 		"just renewed":                     {lease: heldBy("b", 15), want: period},
-		"about to expire":                  {lease: heldBy("b", 15), age: 14 * time.Second, want: afterOneSecond},
+		"about to expire":                  {lease: heldBy("b", 15), age: 14 * time.Second, want: afterExpiry},
 		"expired":                          {lease: heldBy("b", 15), age: justExpired, want: period, available: true},
-		"released":                         {lease: heldBy("", 1), want: afterOneSecond, available: true},
+		"released":                         {lease: heldBy("", 1), want: afterExpiry, available: true},
 		"of this replica before a restart": {lease: heldBy("a", 15), want: period, available: true},
 
 		// A duration below a second counts as a second, and one above a minute as a minute.
-		"without a duration":          {lease: heldBy("b", 0), want: afterOneSecond},
+		"without a duration":          {lease: heldBy("b", 0), want: afterExpiry},
 		"very long duration":          {lease: heldBy("b", math.MaxInt32), age: 61 * time.Second, want: period, available: true},
 		"very long duration, renewed": {lease: heldBy("b", math.MaxInt32), age: 30 * time.Second, want: period},
 		"negative duration":           {lease: heldBy("b", -5), age: 2 * time.Second, want: period, available: true},
