@@ -35,8 +35,8 @@ func zoneNames(n int) []string {
 // conformanceZones is enough for two zones in every test of the suite.
 const conformanceZones = 400
 
-// backendTimeout is for PowerDNS, which needs seconds for a thousand changes when the machine is busy.
-const backendTimeout = time.Minute
+// backendTimeout is for PowerDNS, which can need over a minute for a thousand changes beside the unit tests.
+const backendTimeout = stack.Patience
 
 func TestRFC2136ConformanceOnBIND(t *testing.T) {
 	t.Parallel()
