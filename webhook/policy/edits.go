@@ -87,7 +87,7 @@ func compileEdits(all []ruleedit.Dangling) (edits []danglingEdit) {
 	return edits
 }
 
-// matchFormer returns maybe if the former version of the rule can match a request, and otherwise no. It is never certain, because the edit
+// matchFormer returns how certainly the former version of the rule matches a request. The result is at most maybe, because the edit
 // may be intended.
 func (e *danglingEdit) matchFormer(req *request, host string, recs []rec) certainty {
 	if !canHave(req.claim.Kind, e.Field) {

@@ -35,7 +35,7 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 		if r.verdict(candidate).isReportedAsBlocked() {
 			refusal.Records += len(candidate.rrsets)
 			refusal.ByNamespace[ownership.Namespace(candidate.object)] += len(candidate.rrsets)
-			// Prefer a record that externalDNSFilters excludes: the message below can then name a wrong filter as the cause.
+			// Prefer a record whose object external-dns does not select: the message below can then name a wrong filter as the cause.
 			if example == nil || candidate.finding.Cause == retention.NotSelected {
 				example = candidate
 			}
