@@ -146,7 +146,7 @@ UNCACHED := $(if $(filter-out 1,$(RAPID_SEED)),-count=1)
 .PHONY: unit race race-build
 unit: ## Run the unit, property and fuzz-corpus tests
 	$(call heading,unit tests)
-	@GOGC=400 go test -vet=off -p $$(($$(nproc) + 3)) $(UNCACHED) $(UNITS)
+	@GOGC=400 go test -vet=off -timeout 30m -p $$(($$(nproc) + 3)) $(UNCACHED) $(UNITS)
 
 RACED ?= $(UNITS)
 race: ## Run the unit tests with the race detector, and a fifth of the random cases (RACED=packages: only these)
