@@ -53,12 +53,10 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 		return nil, err
 	}
 	defer lock.Close() // the child process inherits the lock
-	// Listen for a moment, to find out whether an unrelated program uses the port.
-	l, err := net.Listen("tcp", webhookServerAddress)
-	if err != nil {
+	// The lock does not keep unrelated programs from using the port.
+	if err := checkUnused(webhookServerAddress); err != nil {
 		return nil, fmt.Errorf("external-dns --webhook-server must listen on %s, which is in use: %w", webhookServerAddress, err)
 	}
-	_ = l.Close()
 
 	port, err := FreePort()
 	if err != nil {
