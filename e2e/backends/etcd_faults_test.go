@@ -79,7 +79,11 @@ func TestEtcdCrashLeavesOnlyCompleteUnits(t *testing.T) {
 	written := client.Watch(t.Context(), "/skydns/org/example/", clientv3.WithPrefix())
 	failed := make(chan error, 1)
 	go func() { failed <- b.Apply(t.Context(), etcdZone, changes) }()
-	<-written // the first transaction is committed
+	select {
+	case <-written: // the first transaction is committed
+	case <-time.After(stack.Patience):
+		t.Fatal("the apply commits no transaction")
+	}
 	e.Kill()
 	err = <-failed
 	if !isTemporaryWith(err, e.Endpoint) {

@@ -244,7 +244,11 @@ func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 		defer close(ended)
 		elector.Run(ctx)
 	}()
-	<-led
+	select {
+	case <-led:
+	case <-time.After(waitTimeout):
+		t.Fatal("client-go does not become the leader")
+	}
 
 	a := h.startReplica("a")
 	h.until("the replica logs the leader", func() error {

@@ -242,14 +242,6 @@ func cloudDNS(t *testing.T) string {
 		}
 		_ = w.WriteMsg(m)
 	})
-
-	for _, network := range []string{"udp", "tcp"} {
-		s := &dns.Server{Addr: addr, Net: network, Handler: handler}
-		started := make(chan struct{})
-		s.NotifyStartedFunc = func() { close(started) }
-		go func() { _ = s.ListenAndServe() }()
-		<-started
-		t.Cleanup(func() { _ = s.Shutdown() })
-	}
+	stack.ServeDNS(t, addr, handler)
 	return addr
 }

@@ -117,28 +117,15 @@ func (pc *podCluster) resolve(ctx context.Context, name string) (string, error) 
 
 // upstream is a DNS server with a few addresses, and a SOA for the base domain.
 type upstream struct {
-	addr    netip.AddrPort
-	servers []*dns.Server
+	addr netip.AddrPort
+	stop func()
 }
 
 func startUpstream(t *testing.T, addr netip.AddrPort, addresses map[string]string) *upstream {
 	t.Helper()
-	u := &upstream{addr: addr}
 	handler := dns.HandlerFunc(func(w dns.ResponseWriter, req *dns.Msg) { _ = w.WriteMsg(upstreamReply(req, addresses)) })
-	for _, network := range []string{"udp", "tcp"} {
-		started := make(chan struct{})
-		s := &dns.Server{Addr: addr.String(), Net: network, Handler: handler, NotifyStartedFunc: func() { close(started) }}
-		failed := make(chan error, 1)
-		go func() { failed <- s.ListenAndServe() }()
-		select {
-		case <-started:
-		case err := <-failed:
-			t.Fatalf("DNS server on %s: %v", addr, err)
-		}
-		u.servers = append(u.servers, s)
-	}
-	t.Cleanup(u.stop)
-	return u
+	stop := stack.ServeDNS(t, addr.String(), handler)
+	return &upstream{addr: addr, stop: stop}
 }
 
 // upstreamReply answers a query from the addresses, which are keyed by name. Apart from those, only the apexes of two zones exist.
@@ -168,13 +155,6 @@ func mustParseRR(text string) dns.RR {
 		panic(err)
 	}
 	return rr
-}
-
-func (u *upstream) stop() {
-	for _, s := range u.servers {
-		_ = s.Shutdown()
-	}
-	u.servers = nil
 }
 
 // newEngine logs to the test.
