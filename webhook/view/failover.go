@@ -122,7 +122,7 @@ func nextSiteTargets(decisions []policy.Decision, last siteTargets) siteTargets 
 func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
 	last := p.result.Load().siteTargets
 	names := nextSiteTargets(decisions, last)
-	if allZonesAreRead := !hasUnusedZones(snapshot.Zoning); allZonesAreRead {
+	if !hasUnusedZones(snapshot.Zoning) {
 		return names
 	}
 	names = maps.Clone(names) // it may be last, which must not be modified

@@ -14,7 +14,7 @@ const (
 	typePTR
 	typeSRV
 	typeTXT
-	// typeFill is not a record type: it completes the weights of a name's SRV records, see weightFills.
+	// typeFill is not a record type: it completes the weights of a name's SRV records, see weightFillers.
 	typeFill
 )
 
