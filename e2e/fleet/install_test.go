@@ -95,6 +95,7 @@ func newInstallFixture(t *testing.T) *installFixture {
 		Chart:     f.chart,
 		Platform:  platform,
 		Namespace: "dns",
+		Call:      stack.Patience, // the API server gets little CPU time while another test runs a cluster with pods
 		Now:       func() time.Time { return time.Now().Add(f.clockOffset) },
 	})
 	f.createNamespace("dns")
