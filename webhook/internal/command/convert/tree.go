@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"io"
 	"reflect"
 	"slices"
@@ -68,14 +69,7 @@ func (t tree) write(to io.Writer) error {
 // format moves the keys that readers look for to the front, and puts short collections on one line. It returns their width.
 func format(n *yaml.Node) (width int) {
 	if n.Kind == yaml.MappingNode {
-		byRisingPriority := []string{
-			"kinds", "match", "domainFilter", "zones", "providers", "secrets", "externalDNS", "secretName", "image", "name",
-		}
-		// Content has keys and values in turn. Keys that are not in the list come last.
-		priority := func(pair []*yaml.Node) int { return slices.Index(byRisingPriority, pair[0].Value) }
-		pairs := slices.Collect(slices.Chunk(n.Content, 2))
-		slices.SortStableFunc(pairs, func(a, b []*yaml.Node) int { return priority(b) - priority(a) })
-		n.Content = slices.Concat(pairs...)
+		sortKeys(n)
 	}
 	for _, child := range n.Content {
 		width += format(child) + len(", ")
@@ -85,4 +79,18 @@ func format(n *yaml.Node) (width int) {
 		n.Style = yaml.FlowStyle
 	}
 	return width + len(n.Value)
+}
+
+// sortKeys moves the keys that readers look for to the front of a mapping. The other keys keep their order.
+func sortKeys(mapping *yaml.Node) {
+	firstKeys := []string{"name", "image", "secretName", "externalDNS", "secrets", "providers", "zones", "domainFilter", "match", "kinds"}
+	position := func(pair []*yaml.Node) int {
+		if i := slices.Index(firstKeys, pair[0].Value); i >= 0 {
+			return i
+		}
+		return len(firstKeys)
+	}
+	pairs := slices.Collect(slices.Chunk(mapping.Content, 2)) // Content has keys and values in turn
+	slices.SortStableFunc(pairs, func(a, b []*yaml.Node) int { return cmp.Compare(position(a), position(b)) })
+	mapping.Content = slices.Concat(pairs...)
 }
