@@ -93,7 +93,8 @@ func (a *adjusting) addSuffixIfNeeded(e *endpoint.Endpoint) {
 	case firstAddress:
 		// external-dns first gets one synchronization to create the record without the suffix, which works in most installations.
 		// The suffix has a risk: if external-dns has a registry outside the zone, unknown to the webhook, that registry would store it.
-		if a.deletions.WasRequested(deletion.KeyOf(v, key)) {
+		triedWithoutSuffix := a.deletions.WasDesired(deletion.KeyOf(v, key))
+		if triedWithoutSuffix {
 			e.SetIdentifier += besideSuffix
 		} else {
 			a.inSyncVersion.Store(nil) // the next synchronization must not wait for a change

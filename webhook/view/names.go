@@ -560,6 +560,6 @@ func (k *knowledge) lacksAddress(object claim.Ref, host string) bool {
 // wasInLastResponse reports whether the last response to external-dns had a record for the name.
 func (k *knowledge) wasInLastResponse(v *zones.View, host string) bool {
 	return slices.ContainsFunc(v.Backend.Limits().Types, func(typ string) bool {
-		return k.deletions.WasRequested(deletion.Key{View: v.Name, Name: host, Type: typ})
+		return k.deletions.WasDesired(deletion.Key{View: v.Name, Name: host, Type: typ})
 	})
 }

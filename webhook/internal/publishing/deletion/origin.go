@@ -153,8 +153,8 @@ func (t *Tracker) IsRequested(k Key) bool {
 	return t.requests(k.group())
 }
 
-// WasRequested reports whether external-dns has requested a record, and has not deleted it since.
-func (t *Tracker) WasRequested(k Key) bool { return t.hasOrigin(k, originRequested) }
+// WasDesired reports whether external-dns has requested a record, and has not deleted it since.
+func (t *Tracker) WasDesired(k Key) bool { return t.hasOrigin(k, originRequested) }
 
 // IsForeign reports whether a record that exists now was created by another program, for example after external-dns had deleted its own.
 func (t *Tracker) IsForeign(k Key) bool { return t.hasOrigin(k, originOther) }
