@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // A conflict about an ownership record does not prevent the other changes in its view, even while another view cannot be listed.
@@ -41,30 +40,27 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 // An object changes its address twice while the internal view is down. Readdress must still publish the last address in the public view.
 func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in := withReaddressingSetup(t, twoViews())
+		site := withReaddressingSetup(t, twoViews())
 
 		// Reload with the same settings, but with an internal backend that can fail.
 		s := twoViews()
-		internal := &flaky{Backend: in.zones["internal"]}
-		in.zones["internal"] = internal
-		s.change = func(c *view.Config) {
-			c.Changes = in.index.Changes
-			c.Moves = func(string) view.Moves { return view.Moves{} }
-		}
-		in.configure(t, s)
+		internal := &flaky{Backend: site.zones["internal"]}
+		site.zones["internal"] = internal
+		s.change = site.enableReaddressing
+		site.configure(t, s)
 
-		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
-		in.readdress(t)
-		in.synchronize(t)
-		in.rig.records(t) // lists both views before the outage
+		site.setObjects([]object{site.ingress("www", "www.example.org", "203.0.113.1")})
+		site.readdress(t)
+		site.synchronize(t)
+		site.rig.records(t) // lists both views before the outage
 
 		internal.failAll(errDown)
 		for _, address := range []string{"203.0.113.2", "203.0.113.3"} {
-			in.replace([]object{in.ingress("www", "www.example.org", address)})
-			_, _ = in.webhook.Readdress(t.Context()) // the error is about the other view
+			site.updateObjects([]object{site.ingress("www", "www.example.org", address)})
+			_, _ = site.webhook.Readdress(t.Context()) // the error is about the other view
 		}
 		internal.repair()
-		if got := lines(in.rig.records(t)); !strings.Contains(got, "203.0.113.3 (public)") {
+		if got := lines(site.rig.records(t)); !strings.Contains(got, "203.0.113.3 (public)") {
 			t.Errorf("the reachable view has\n%s", got)
 		}
 	})

@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,8 +17,11 @@ import (
 func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 	// prefix is the --txt-prefix that external-dns really uses, and configured is the one that the webhook expects.
 	for name, c := range map[string]struct{ manual, host, prefix, configured string }{
-		"the zone's own name":    {manual: "example.org", host: "a.example.org", prefix: "_owner-%{record_type}."},
-		"a prefix with a dot":    {manual: "shop.example.org", host: "a.shop.example.org", prefix: "edns."},
+		// _owner-a.a.example.org could also be a longer prefix before example.org.
+		"the zone's own name": {manual: "example.org", host: "a.example.org", prefix: "_owner-%{record_type}."},
+		// edns.a-a.shop.example.org could also be a longer prefix before shop.example.org.
+		"a prefix with a dot": {manual: "shop.example.org", host: "a.shop.example.org", prefix: "edns."},
+		// edns-a-a-shop.example.org could also be the prefix edns-a-, the type a, and shop.example.org.
 		"a prefix with a hyphen": {manual: "shop.example.org", host: "a-shop.example.org", prefix: "edns-"},
 		"the configured prefix": {
 			manual:     "shop.example.org",
@@ -33,12 +37,13 @@ func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 				dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: c.configured})
 				dns.config.TXTPrefix = c.prefix
 				dns.putManually(c.manual, "A", "10.9.9.9")
-				dns.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
+				bystanders := ingressesIn("b", 5) // so that the deletion affects only a small part of the zone
+				dns.setObjects(append(slices.Clone(bystanders), ingressFor("", c.host)))
 				dns.synchronizeFor(t, 2*time.Minute, time.Second)
 				if !dns.isPublished(t, c.host) {
 					t.Fatalf("%s was never published:\n%s", c.host, dns.published(t))
 				}
-				dns.setObjects(ingressesIn("b", 5))
+				dns.setObjects(bystanders)
 				dns.synchronizeFor(t, 5*time.Minute, time.Second)
 				if !strings.Contains(lines(dns.rig.records(t)), c.manual+" A 5m0s 10.9.9.9") {
 					t.Error("the manual record was deleted")

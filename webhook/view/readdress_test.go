@@ -25,12 +25,15 @@ func withReaddressingSetup(t *testing.T, s setup) *instance {
 	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "default", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}})
 	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
 	in := &instance{dns, "shop"}
-	s.change = func(c *view.Config) {
-		c.Changes = dns.index.Changes
-		c.Moves = func(string) view.Moves { return view.Moves{} }
-	}
+	s.change = in.enableReaddressing
 	in.configure(t, s)
 	return in
+}
+
+// enableReaddressing sets the two sources without which Readdress does nothing. Only objects change their addresses, targets never do.
+func (in *instance) enableReaddressing(c *view.Config) {
+	c.Changes = in.index.Changes
+	c.Moves = func(string) view.Moves { return view.Moves{} }
 }
 
 // readdress lets the webhook publish new addresses without external-dns, and returns the number of changes.
@@ -100,7 +103,7 @@ func TestNewAddressesOfObjects(t *testing.T) {
 				in.readdress(t)
 				in.synchronize(t)
 				after := tt.after(in)
-				in.replace(after)
+				in.updateObjects(after)
 				in.readdress(t)
 				if got := in.answers(t, "www.example.org"); got != tt.want {
 					t.Errorf("the answer is %q, want %q", got, tt.want)
@@ -128,7 +131,7 @@ func TestNewAddressesOfAnotherClass(t *testing.T) {
 		for _, address := range []string{"203.0.113.1", "203.0.113.2"} { // at first, the status still has the old address
 			reclassified := ingressWith("partners", address)
 			reclassified.endpoints = nil // this external-dns no longer requests the name
-			in.replace([]object{reclassified})
+			in.updateObjects([]object{reclassified})
 			in.readdress(t)
 		}
 		if got := in.answers(t, "www.example.org"); got != "203.0.113.1" {
@@ -143,7 +146,7 @@ func TestTheFirstNewAddress(t *testing.T) {
 		in := withReaddressing(t)
 		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 		in.synchronize(t)
-		in.replace([]object{in.ingress("www", "www.example.org", "203.0.113.2")})
+		in.updateObjects([]object{in.ingress("www", "www.example.org", "203.0.113.2")})
 		in.readdress(t)
 		if got := in.answers(t, "www.example.org"); got != "203.0.113.2" {
 			t.Errorf("the answer is %q, want 203.0.113.2", got)
@@ -161,7 +164,7 @@ func TestAFlappingAddressIsRateLimited(t *testing.T) {
 		addresses := []string{"203.0.113.2", "203.0.113.1"}
 		const burst, minutes = 3, 10
 		for i := range minutes * 60 {
-			in.replace([]object{in.ingress("www", "www.example.org", addresses[i%2])})
+			in.updateObjects([]object{in.ingress("www", "www.example.org", addresses[i%2])})
 			writes += in.readdress(t)
 			time.Sleep(time.Second)
 		}
@@ -171,8 +174,8 @@ func TestAFlappingAddressIsRateLimited(t *testing.T) {
 	})
 }
 
-// replace updates the objects in place, like a watch event.
-func (in *instance) replace(objects []object) {
+// updateObjects updates the objects in place, like a watch event.
+func (in *instance) updateObjects(objects []object) {
 	for _, o := range in.objects {
 		if !slices.ContainsFunc(objects, func(n object) bool { return n.claim.Ref == o.claim.Ref }) {
 			in.index.Delete(o.claim.Ref)
@@ -211,7 +214,7 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 					objects = append(objects, in.ingress(name, name+".example.org", addresses[a]))
 					requested[name+".example.org"] = addresses[a]
 				}
-				in.replace(objects)
+				in.updateObjects(objects)
 				in.readdress(t)
 				written := in.existingHosts(t)
 				if !s.synchronizes {
@@ -239,7 +242,7 @@ func TestANewAddressOutsideOfAllZones(t *testing.T) {
 		in.setObjects([]object{in.ingress("www", "www.elsewhere.net", "203.0.113.1")})
 		in.readdress(t)
 		in.synchronize(t)
-		in.replace([]object{in.ingress("www", "www.elsewhere.net", "203.0.113.2")})
+		in.updateObjects([]object{in.ingress("www", "www.elsewhere.net", "203.0.113.2")})
 		if n := in.readdress(t); n != 0 {
 			t.Errorf("%d records are changed", n)
 		}

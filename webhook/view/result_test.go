@@ -49,13 +49,10 @@ func TestANewAddressOfAnObjectIsPublishedDirectlyAfterAReload(t *testing.T) {
 
 		// Reload with the same settings as those of withReaddressing.
 		s := one()
-		s.change = func(c *view.Config) {
-			c.Changes = in.index.Changes
-			c.Moves = func(string) view.Moves { return view.Moves{} }
-		}
+		s.change = in.enableReaddressing
 		in.configure(t, s)
 
-		in.replace([]object{in.ingress("www", "www.example.org", "203.0.113.2")})
+		in.updateObjects([]object{in.ingress("www", "www.example.org", "203.0.113.2")})
 		in.readdress(t)
 		if got := in.answers(t, "www.example.org"); got != "203.0.113.2" {
 			t.Errorf("the answer is %q, want 203.0.113.2", got)
