@@ -82,9 +82,8 @@ func (p *Peer) apply(ctx context.Context, c Changes, respond func(status int)) i
 // applyAtomically restores the records if a step is rejected.
 func (p *Peer) applyAtomically(ctx context.Context, steps []step) int {
 	// Other requests are served during a sleep. So the time of all steps passes first, and no request sees only some of them.
-	heldBefore, writtenBefore := p.held, p.written
 	p.sleep(time.Duration(len(steps)) * p.ChangeTime)
-	heldBefore, writtenBefore = maps.Clone(heldBefore), maps.Clone(writtenBefore)
+	heldBefore, writtenBefore := maps.Clone(p.held), maps.Clone(p.written)
 
 	for _, s := range steps {
 		if p.StopsOnDisconnect && ctx.Err() != nil {
