@@ -66,6 +66,8 @@ const pendingTimeout = 5 * time.Minute
 // A release that another program installed is never changed. Interrupted actions are completed or rolled back first. A
 // release is only uninstalled after its records are withdrawn, or after the timeout for that.
 func Decide(wanted string, f Found, drainTimeout time.Duration) (Step, string) {
+	wasOnceDeployed := f.Good > 0
+	isWantedAgain := wanted != "" && f.Drains // the upgrade ends the withdrawal of its records
 	switch {
 	case f.Status == Absent && wanted == "":
 		return DoNothing, "there is no release"
@@ -83,7 +85,7 @@ func Decide(wanted string, f Found, drainTimeout time.Duration) (Step, string) {
 			"an attempt began %s ago and is still running; corednsconfig waits until it is %s old", f.Age.Round(time.Second),
 			pendingTimeout,
 		)
-	case f.Status == Pending && f.Good > 0:
+	case f.Status == Pending && wasOnceDeployed:
 		return Rollback, fmt.Sprintf(
 			"an attempt began %s ago and was not completed: rolling back to revision %d", f.Age.Round(time.Second), f.Good,
 		)
@@ -93,7 +95,7 @@ func Decide(wanted string, f Found, drainTimeout time.Duration) (Step, string) {
 		return decideRemoval(f, drainTimeout)
 	case f.Status == Broken:
 		return Retry, "the last attempt failed"
-	case f.Digest != wanted || f.Drains:
+	case f.Digest != wanted || isWantedAgain:
 		return Upgrade, "the specification has changed since it was installed"
 	case f.Drifted:
 		return Repair, "its objects were changed or deleted"
