@@ -79,10 +79,10 @@ func (h *suite) newOwnerID() {
 
 // childZoneAndEditedRole makes two mistakes that the running webhook cannot notice, and undoes them.
 func (h *suite) childZoneAndEditedRole() {
-	const role = "clusterrole/" + release.Fresh + ":dns-webhook:external-dns"
+	const role = "clusterrole/" + release.NothingYet + ":dns-webhook:external-dns"
 
 	// The first mistake is a child zone that hides the published name shop.
-	h.runInNamespace(release.Fresh, `kubectl -n dns create -f - <<END
+	h.runInNamespace(release.NothingYet, `kubectl -n dns create -f - <<END
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSZone
 metadata: {name: child}
@@ -93,11 +93,11 @@ spec:
   nameServers: [{hostname: ns1.example.org}]
 END`)
 	// The second is a manual edit of the release's ClusterRole.
-	h.kubectlInFresh("patch", role, "--type=json", `--patch=[{"op": "add", "path": "/rules/0/verbs/0", "value": "get"}]`)
+	h.kubectlInNothingYet("patch", role, "--type=json", `--patch=[{"op": "add", "path": "/rules/0/verbs/0", "value": "get"}]`)
 
-	report := h.runSpokedns("spokedns doctor -n " + release.Fresh)
+	report := h.runSpokedns("spokedns doctor -n " + release.NothingYet)
 	h.expectContains(report, "/child ("+shop+") hides", "external-dns was edited with kubectl: .rules")
 
-	h.kubectlInFresh("patch", role, "--type=json", `--patch=[{"op": "remove", "path": "/rules/0/verbs/0"}]`)
-	h.kubectlInFresh("delete", "dnszone", "child")
+	h.kubectlInNothingYet("patch", role, "--type=json", `--patch=[{"op": "remove", "path": "/rules/0/verbs/0"}]`)
+	h.kubectlInNothingYet("delete", "dnszone", "child")
 }

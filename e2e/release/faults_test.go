@@ -33,7 +33,7 @@ func (h *suite) survivesCrashes() {
 	} {
 		began := time.Now()
 		fault.do()
-		for _, namespace := range h.order {
+		for _, namespace := range h.namespaces {
 			h.awaitReady(namespace)
 		}
 		h.Logf("%s: recovered within %s", fault.what, time.Since(began).Round(100*time.Millisecond))

@@ -99,7 +99,7 @@ func (h *suite) passesHelmTest(namespace string) {
 
 func (h *suite) allPassHelmTest() {
 	subtests := map[string]func(*suite){}
-	for _, namespace := range h.order {
+	for _, namespace := range h.namespaces {
 		if namespace != release.Center { // it has no webhook
 			subtests[namespace] = func(h *suite) { h.passesHelmTest(namespace) }
 		}
@@ -157,24 +157,24 @@ func (h *suite) wrongKey() {
 // newKey replaces the TSIG key of the release's own name servers. Until the servers restart, helm test fails, but an upgrade only warns.
 func (h *suite) newKey() {
 	key := fmt.Appendf(nil, `key "tsig" { algorithm hmac-sha256; secret %q; };`, otherKey)
-	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
-	h.expectContains(h.upgradeScenario(release.Fresh), "WARNING: view public", "BADSIG")
-	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
+	h.must(h.Secret(h.Context(), release.NothingYet, "public-dns-tsig", map[string][]byte{"key": key}))
+	h.expectContains(h.upgradeScenario(release.NothingYet), "WARNING: view public", "BADSIG")
+	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.NothingYet)
 
 	// Scaling to 0 provokes the advice for a stopped zonecontroller. Its command must start the controller again.
-	h.kubectlInFresh("scale", "deploy/dns-zonecontroller", "--replicas=0")
-	scaleUp := h.adviceOf(release.Fresh, "zonecontroller is scaled to 0")
-	h.runInNamespace(release.Fresh, scaleUp)
+	h.kubectlInNothingYet("scale", "deploy/dns-zonecontroller", "--replicas=0")
+	scaleUp := h.adviceOf(release.NothingYet, "zonecontroller is scaled to 0")
+	h.runInNamespace(release.NothingYet, scaleUp)
 
 	// The advice for the new key must be the restart that the chart's README has.
-	restart := h.adviceOf(release.Fresh, "only read their keys when they start")
+	restart := h.adviceOf(release.NothingYet, "only read their keys when they start")
 	h.expectContains(restart, h.documented("charts/nameserver/README.md", `kubectl .* (rollout restart .*)`))
-	h.runInNamespace(release.Fresh, restart)
-	h.kubectlInFresh("rollout", "status", "statefulset/internal-dns", "--timeout=5m")
-	h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
-	h.kubectlInFresh("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
-	h.awaitHealthyLeader(release.Fresh)
-	h.passesHelmTest(release.Fresh)
+	h.runInNamespace(release.NothingYet, restart)
+	h.kubectlInNothingYet("rollout", "status", "statefulset/internal-dns", "--timeout=5m")
+	h.kubectlInNothingYet("rollout", "status", "statefulset/public-dns", "--timeout=5m")
+	h.kubectlInNothingYet("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
+	h.awaitHealthyLeader(release.NothingYet)
+	h.passesHelmTest(release.NothingYet)
 }
 
 // limited is a namespace whose quota admits none of our pods.

@@ -12,25 +12,28 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
-func (h *suite) installScenarios() {
-	h.applyIngress("shop", "public", shop, "10.1.0.10")
-	for _, namespace := range h.order {
-		began := time.Now()
-		h.must(h.Install(h.Context(), h.scenarios[namespace]))
-		h.awaitReady(namespace)
-		if namespace == release.Fresh {
-			h.awaitAnswer(h.serviceAddr(namespace, "public-dns"), shop, "A", hub)
-		}
-		h.Logf("%s: from helm install to the last pod ready: %s", h.scenarios[namespace].Example, time.Since(began).Round(100*time.Millisecond))
-	}
-}
-
 const (
 	hub    = "203.0.113.10" // in the examples
 	shop   = "shop.example.org"
 	bank   = "bank.default.workload01.openmcp.cluster"
 	camera = "camera.home.example.org"
 )
+
+func (h *suite) installScenarios() {
+	h.applyIngress("shop", "public", shop, "10.1.0.10")
+	for _, namespace := range h.namespaces {
+		began := time.Now()
+		h.must(h.Install(h.Context(), h.scenarios[namespace]))
+		h.awaitReady(namespace)
+		if namespace == release.NothingYet {
+			h.awaitAnswer(h.serviceAddr(namespace, "public-dns"), shop, "A", hub)
+		}
+		h.Logf("%s: from helm install to the last pod ready: %s", h.scenarios[namespace].Example, time.Since(began).Round(100*time.Millisecond))
+	}
+}
+
+// isInstalled reports whether the installed charts have the scenario of a namespace.
+func (h *suite) isInstalled(namespace string) bool { return slices.Contains(h.namespaces, namespace) }
 
 // applyIngress makes an Ingress with an address.
 func (h *suite) applyIngress(name, class, host, address string) {
@@ -54,10 +57,10 @@ func (h *suite) centralAddr() string {
 // nameServerAddrs returns the address of a name server Service in the cluster, or nil if the installed charts have no name servers.
 func (h *suite) nameServerAddrs(service string) []string {
 	h.Helper()
-	if !slices.Contains(h.order, release.Fresh) {
+	if !h.isInstalled(release.NothingYet) {
 		return nil
 	}
-	return []string{h.serviceAddr(release.Fresh, service)}
+	return []string{h.serviceAddr(release.NothingYet, service)}
 }
 
 // serviceAddr returns the address at which the host reaches a DNS Service.
@@ -78,7 +81,7 @@ func (h *suite) publishesNames() {
 	h.must(h.Address(h.Context(), "default", "service/bank", "10.2.0.10"))
 
 	public := append(h.nameServerAddrs("public-dns"), h.Public.Addr, h.OnPremises.Addr)
-	if slices.Contains(h.order, release.PowerDNS) {
+	if h.isInstalled(release.PowerDNS) {
 		public = append(public, h.PowerDNS.Addr)
 	}
 	for _, server := range public {

@@ -19,39 +19,39 @@ const otherBINDRef = "localhost/bind:1"
 
 // survivesNameServerReplacement deletes the primary's volume and changes the version of BIND, while a client queries continuously.
 func (h *suite) survivesNameServerReplacement() {
-	server := h.serviceAddr(release.Fresh, "public-dns")
-	scenario := h.scenarios[release.Fresh]
+	server := h.serviceAddr(release.NothingYet, "public-dns")
+	scenario := h.scenarios[release.NothingYet]
 	repository, tag, _ := strings.Cut(otherBINDRef, ":")
 	for _, step := range []struct {
 		what string
 		do   func()
 	}{
 		{"the primary's pod is deleted with its volume", func() {
-			h.kubectlInFresh("delete", "pvc", "zones-public-dns-0", "--wait=false")
-			h.kubectlInFresh("delete", "pod", "public-dns-0")
+			h.kubectlInNothingYet("delete", "pvc", "zones-public-dns-0", "--wait=false")
+			h.kubectlInNothingYet("delete", "pod", "public-dns-0")
 		}},
 		{"all get another version of BIND", func() {
 			h.helm(h.Args("upgrade", scenario,
 				"--set-json", fmt.Sprintf(`publicDNS.image={"repository":%q,"tag":%q}`, repository, tag))...)
 		}},
 		{"the version of BIND is rolled back", func() {
-			h.helm("rollback", release.Release, "--namespace", release.Fresh)
+			h.helm("rollback", release.Release, "--namespace", release.NothingYet)
 		}},
 	} {
 		start := time.Now()
 		lookups := h.startLookups(server, shop)
 		step.do()
-		h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
+		h.kubectlInNothingYet("rollout", "status", "statefulset/public-dns", "--timeout=5m")
 		h.eventually(func(ctx context.Context) error { return h.eachAnswers(ctx, "public-dns", hub) })
 		h.Logf("%s: all answer after %s", step.what, time.Since(start).Round(100*time.Millisecond))
 		h.expectNoFailures(step.what, h.stopLookups(lookups))
 	}
 }
 
-// kubectlInFresh runs kubectl in the namespace of the scenario nothing-yet.
-func (h *suite) kubectlInFresh(args ...string) string {
+// kubectlInNothingYet runs kubectl in the namespace of the scenario nothing-yet.
+func (h *suite) kubectlInNothingYet(args ...string) string {
 	h.Helper()
-	out, err := h.Kubectl(h.Context(), append([]string{"--namespace", release.Fresh}, args...)...)
+	out, err := h.Kubectl(h.Context(), append([]string{"--namespace", release.NothingYet}, args...)...)
 	h.must(err)
 	return out
 }
@@ -68,7 +68,7 @@ func (h *suite) eachAnswers(ctx context.Context, statefulSet, address string) er
 
 // podAnswers returns an error unless the pod resolves the name to the address.
 func (h *suite) podAnswers(ctx context.Context, pod, name, address string) error {
-	found, err := h.api.CoreV1().Pods(release.Fresh).Get(ctx, pod, metav1.GetOptions{})
+	found, err := h.api.CoreV1().Pods(release.NothingYet).Get(ctx, pod, metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ spec:
   name: %s
   type: %s
   values: [%q]
-`, name, release.Fresh, zone, name, typ, value)))
+`, name, release.NothingYet, zone, name, typ, value)))
 	}
 	awaitAddress := func(name, address string) {
 		h.eventually(func(ctx context.Context) error { return h.podAnswers(ctx, pod, name+"."+zone, address) })
@@ -115,7 +115,7 @@ spec:
 	}
 	applyRecord("large", "TXT", strings.Repeat("x", 4000))
 	h.eventually(func(context.Context) error {
-		output := h.kubectlInFresh("get", "dnsrecord", "large", "--output=jsonpath={.status.conditions[*].message}")
+		output := h.kubectlInNothingYet("get", "dnsrecord", "large", "--output=jsonpath={.status.conditions[*].message}")
 		if !strings.Contains(output, "refused by") {
 			return fmt.Errorf("the record that does not fit has the status %q", output)
 		}
@@ -123,15 +123,15 @@ spec:
 	})
 
 	// The existing record also survives a restart with the full volume.
-	h.kubectlInFresh("delete", "pod", pod)
+	h.kubectlInNothingYet("delete", "pod", pod)
 	awaitAddress("before", "10.1.0.1")
 
 	h.must(runOnNode("rm", dir+"/ballast"))
-	h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
+	h.kubectlInNothingYet("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
 
-	h.kubectlInFresh("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
-	h.helm("uninstall", "tiny", "--namespace", release.Fresh)
-	h.kubectlInFresh("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig",
+	h.kubectlInNothingYet("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
+	h.helm("uninstall", "tiny", "--namespace", release.NothingYet)
+	h.kubectlInNothingYet("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig",
 		"secret/tiny-nameserver-control", "pvc/zones-tiny-nameserver-0", "pv/tiny")
 }
 
@@ -147,7 +147,7 @@ spec:
   local: {path: %q}
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}
 `, dir, h.Cluster.Name)))
-	h.helm("install", "tiny", filepath.Join(stack.Root(), "charts", "nameserver"), "--namespace", release.Fresh,
+	h.helm("install", "tiny", filepath.Join(stack.Root(), "charts", "nameserver"), "--namespace", release.NothingYet,
 		"--set", "replicas=1,storage.storageClassName=tiny",
 		"--set-json", `zones={"tiny.example":{"nameServers":[{"hostname":"ns1.example.net"}]}}`)
 }

@@ -22,7 +22,7 @@ const (
 	OnPremises = "on-premises" // bind-on-premises
 	PowerDNS   = "powerdns"    // powerdns
 	Home       = "home"        // changing-address
-	Fresh      = "fresh"       // nothing-yet
+	NothingYet = "fresh"       // nothing-yet: brings its own name servers
 )
 
 // AddedZone is a zone of the public BIND that no example has.
@@ -117,7 +117,7 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 			},
 		},
 		{
-			Namespace: Fresh,
+			Namespace: NothingYet,
 			Example:   "nothing-yet",
 			Set: []string{ // in this cluster, the example's address is that of the central DNS
 				`publicDNS.zones={"example.org":{"nameServers":[{"hostname":"ns1.example.org","ipv4Addresses":["203.0.113.53"]}]}}`,

@@ -36,7 +36,7 @@ type suite struct {
 	gandi          *ganditest.Server
 	lookupsProgram string // path of the client that queries continuously
 	scenarios      map[string]release.Scenario
-	order          []string          // the scenarios' namespaces, in installation order
+	namespaces     []string          // of the scenarios, in installation order
 	earlier        []release.Package // the charts of earlier commits
 }
 
@@ -113,7 +113,7 @@ func newSuite(t *testing.T, commits ...string) *suite {
 	h.must(err)
 	for _, s := range h.Scenarios(h.startGandi()) {
 		h.scenarios[s.Namespace] = s
-		h.order = append(h.order, s.Namespace)
+		h.namespaces = append(h.namespaces, s.Namespace)
 	}
 	return h
 }
@@ -270,7 +270,7 @@ func (h *suite) describe() {
 		out, err := h.Kubectl(ctx, args...)
 		h.Log(out, err)
 	}
-	for _, namespace := range h.order {
+	for _, namespace := range h.namespaces {
 		out, _ := h.Kubectl(ctx, "logs", "--namespace", namespace, "--selector=app.kubernetes.io/instance="+release.Release,
 			"--all-containers", "--prefix", "--tail=4", "--max-log-requests=30")
 		h.Log(out)

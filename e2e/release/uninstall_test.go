@@ -29,7 +29,7 @@ func (h *suite) uninstalls() {
 		release.Spoke:      {"leases.coordination.k8s.io dns-webhook", "secrets etcd-client", "secrets tsig"},
 		release.OnPremises: {"leases.coordination.k8s.io dns-webhook", "secrets dns-ca", "secrets tsig"},
 		release.PowerDNS:   {"leases.coordination.k8s.io dns-webhook", "secrets powerdns"},
-		release.Fresh: {
+		release.NothingYet: {
 			"leases.coordination.k8s.io dns-webhook",
 			"leases.coordination.k8s.io spokedns-zonecontroller",
 			"persistentvolumeclaims zones-internal-dns-0",
@@ -48,7 +48,7 @@ func (h *suite) uninstalls() {
 	h.expectNoAddress(h.OnPremises.Addr, shop) // no address after the drain
 
 	// In reverse order, because later releases depend on earlier ones.
-	for _, namespace := range slices.Backward(h.order) {
+	for _, namespace := range slices.Backward(h.namespaces) {
 		h.helm("uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
 		// docs/zones.md, "Uninstalling"
 		_, err := h.Kubectl(h.Context(), "delete", "configmaps", "--selector=dns.spokedns.io/ledger-of", "--namespace", namespace)

@@ -29,15 +29,15 @@ func TestUpgrade(t *testing.T) {
 	}
 	h := newSuite(t, from)
 	current := h.Package
-	h.Package = h.earlier[0]                                           // helm installs the chart in this field
-	h.order = slices.DeleteFunc(h.order, func(namespace string) bool { // the older release may have fewer examples
+	h.Package = h.earlier[0]                                                     // helm installs the chart in this field
+	h.namespaces = slices.DeleteFunc(h.namespaces, func(namespace string) bool { // the older release may have fewer examples
 		_, err := os.Stat(filepath.Join(h.Package.Dir, "examples", h.scenarios[namespace].Example+".yaml"))
 		return err != nil
 	})
 
 	h.installScenarios()
 	h.publishesNames()
-	if slices.Contains(h.order, release.Fresh) {
+	if h.isInstalled(release.NothingYet) {
 		h.createRecords()
 	}
 	h.applyIngress("first", "public", "first.example.org", "10.1.0.50")
@@ -83,7 +83,7 @@ func (h *suite) changeVersion(answersBefore map[string]string, change versionCha
 	h.must(err)
 	h.applyIngress(change.addedIngress, "public", change.addedIngress+".example.org", "10.1.0.50")
 	var group errgroup.Group
-	for _, namespace := range h.order {
+	for _, namespace := range h.namespaces {
 		group.Go(func() error {
 			if _, err := h.Helm(h.Context(), change.helmArgs(namespace)...); err != nil {
 				return err
@@ -101,7 +101,7 @@ func (h *suite) changeVersion(answersBefore map[string]string, change versionCha
 	if diff := cmp.Diff(answersBefore, h.queryAll()); diff != "" {
 		h.Errorf("%s: answers before and after:\n%s", change.name, diff)
 	}
-	h.Logf("%s of %d releases took %s", change.name, len(h.order), time.Since(began).Round(time.Second))
+	h.Logf("%s of %d releases took %s", change.name, len(h.namespaces), time.Since(began).Round(time.Second))
 }
 
 // updateCRDs runs the commands for CRDs from docs/upgrading.md.
@@ -143,8 +143,8 @@ spec:
   name: %s
   type: %s
   values: [%q]
-`, name, release.Fresh, name, typ, value)))
-		h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/"+name, "--timeout=2m")
+`, name, release.NothingYet, name, typ, value)))
+		h.kubectlInNothingYet("wait", "--for=condition=Ready", "dnsrecord/"+name, "--timeout=2m")
 	}
 }
 
