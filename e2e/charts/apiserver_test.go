@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/discovery/cached/memory"
 	"k8s.io/client-go/dynamic"
@@ -229,7 +230,7 @@ func (s server) refusesUnknownFields(t *testing.T) {
 	tried := 0
 	for _, u := range r.objects {
 		spec, ok := u.Object["spec"].(map[string]any)
-		if !ok || u.GetKind() == "ServiceAccount" {
+		if !ok {
 			continue
 		}
 		tried++
@@ -371,17 +372,29 @@ func expectReadPermissionsInUse(t *testing.T, r release, output string) {
 		if strings.HasSuffix(role.Name, ":external-dns") {
 			continue
 		}
-		for _, permission := range flattenRules(role.Rules) {
-			// For example, "list ingresses.networking.k8s.io *", or "list services. *" in the core group.
-			verb, rest, _ := strings.Cut(permission, " ")
-			if verb == "create" {
-				continue
+		for _, resource := range readableResources(role.Rules) {
+			if strings.HasSuffix(resource, ".x-k8s.io") {
+				continue // the Gateway API has moved these kinds to another group, so the server has no CRD for them
 			}
-			resource := strings.TrimSuffix(strings.Fields(rest)[0], ".")
-			hasCRD := !strings.HasSuffix(resource, ".x-k8s.io") // the Gateway API has moved these kinds to another group
-			if hasCRD && !strings.Contains(output, "resource="+resource+" state=") {
+			if !strings.Contains(output, "resource="+resource+" state=") {
 				t.Errorf("the webhook may read %s, and does not:\n%s", resource, output)
 			}
 		}
 	}
+}
+
+// readableResources returns the resources for which the rules allow more than creating, such as "services" or
+// "ingresses.networking.k8s.io".
+func readableResources(rules []rbacv1.PolicyRule) (resources []string) {
+	for _, rule := range rules {
+		if slices.Equal(rule.Verbs, []string{"create"}) {
+			continue
+		}
+		for _, group := range rule.APIGroups {
+			for _, resource := range rule.Resources {
+				resources = append(resources, schema.GroupResource{Group: group, Resource: resource}.String())
+			}
+		}
+	}
+	return resources
 }
