@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coredns/corefile-migration/migration"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
@@ -51,8 +52,9 @@ func (l *localCluster) appliesAndRemoves(t *testing.T) {
 	if got := l.corefile(t); got != l.original {
 		t.Errorf("want the original, got\n%s", got)
 	}
-	if _, err := l.api.CoreV1().Secrets("kube-system").Get(t.Context(), rollout.SecretName, metav1.GetOptions{}); err == nil {
-		t.Error("the state Secret still exists")
+	_, err = l.api.CoreV1().Secrets("kube-system").Get(t.Context(), rollout.SecretName, metav1.GetOptions{})
+	if !apierrors.IsNotFound(err) {
+		t.Errorf("reading the state Secret returns %v, want that it does not exist", err)
 	}
 }
 
