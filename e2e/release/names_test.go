@@ -32,8 +32,8 @@ func (h *suite) installScenarios() {
 	}
 }
 
-// isInstalled reports whether the installed charts have the scenario of a namespace.
-func (h *suite) isInstalled(namespace string) bool { return slices.Contains(h.namespaces, namespace) }
+// hasScenario reports whether the installed charts have the scenario of a namespace.
+func (h *suite) hasScenario(namespace string) bool { return slices.Contains(h.namespaces, namespace) }
 
 // applyIngress makes an Ingress with an address.
 func (h *suite) applyIngress(name, class, host, address string) {
@@ -57,7 +57,7 @@ func (h *suite) centralAddr() string {
 // nameServerAddrs returns the address of a name server Service in the cluster, or nil if the installed charts have no name servers.
 func (h *suite) nameServerAddrs(service string) []string {
 	h.Helper()
-	if !h.isInstalled(release.NothingYet) {
+	if !h.hasScenario(release.NothingYet) {
 		return nil
 	}
 	return []string{h.serviceAddr(release.NothingYet, service)}
@@ -81,7 +81,7 @@ func (h *suite) publishesNames() {
 	h.must(h.Address(h.Context(), "default", "service/bank", "10.2.0.10"))
 
 	public := append(h.nameServerAddrs("public-dns"), h.Public.Addr, h.OnPremises.Addr)
-	if h.isInstalled(release.PowerDNS) {
+	if h.hasScenario(release.PowerDNS) {
 		public = append(public, h.PowerDNS.Addr)
 	}
 	for _, server := range public {

@@ -37,7 +37,7 @@ func TestUpgrade(t *testing.T) {
 
 	h.installScenarios()
 	h.publishesNames()
-	if h.isInstalled(release.NothingYet) {
+	if h.hasScenario(release.NothingYet) {
 		h.createRecords()
 	}
 	h.applyIngress("first", "public", "first.example.org", "10.1.0.50")
