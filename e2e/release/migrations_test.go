@@ -105,7 +105,7 @@ func (s *spoke) replacesTwoReleases() {
 	s.expectContains(s.runDocumented(guide, `(spokedns explain .*)`, replace("www.example.org", www)), movedAddress)
 
 	// The way back: the internal instance gets the owner ID and prefix of the public one, and both are scaled up again.
-	s.runDocumented(guide, `(helm uninstall .*)`, replace("uninstall", "uninstall --wait --cascade=foreground"))
+	s.runDocumented(guide, `(helm uninstall .*)`, replace("uninstall", "uninstall "+untilPodsAreGone))
 	s.apply(s.replaced(internalDeployment,
 		replace("--txt-owner-id=internal", "--txt-owner-id=public"+nextContainerArg+"--txt-prefix=public-%{record_type}.")))
 	s.runDocumented(guide, `(kubectl .* --replicas=1)`)

@@ -28,6 +28,10 @@ type procedure struct {
 	do   func(*suite)
 }
 
+// untilPodsAreGone are the flags with which `helm uninstall` waits for the release's pods. Helm's default strategy can stop waiting at
+// once, because it takes resources that it has not listed yet for deleted ones.
+const untilPodsAreGone = "--wait=legacy --cascade=foreground"
+
 // TestProcedures runs the procedures of the manual that TestCharts and TestUpgrade do not, with the commands from the pages, while a client
 // queries. The groups share no release, and run at the same time.
 func TestProcedures(t *testing.T) {

@@ -60,7 +60,7 @@ func (s *spoke) upgrade(replacements ...replacement) {
 
 // uninstall returns when the webhook has stopped.
 func (s *spoke) uninstall() {
-	s.helm("uninstall", release.Release, "--namespace", s.namespace, "--wait", "--cascade=foreground")
+	s.run("helm uninstall " + release.Release + " --namespace " + s.namespace + " " + untilPodsAreGone)
 }
 
 func (s *spoke) remove() {

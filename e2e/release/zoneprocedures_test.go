@@ -204,7 +204,7 @@ func (z *zoneTest) restoresObjects() {
 	backups := []string{z.backup(kinds), z.backup("configmaps", ledgers)}
 
 	// The controller, its objects and its ledgers are lost.
-	z.runDocumented(zonesPage, `(helm uninstall zones .*)`, replace("zones", "zones --wait --cascade=foreground"))
+	z.runDocumented(zonesPage, `(helm uninstall zones .*)`, replace("zones", "zones "+untilPodsAreGone))
 	z.kubectlInNamespace("delete", kinds, "--all")
 	z.runDocumented(zonesPage, "`(kubectl .* delete configmaps .*?)`")
 
