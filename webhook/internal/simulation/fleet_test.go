@@ -102,6 +102,7 @@ func (f *fleet) networkOf(w writer) *network {
 			}
 		}
 		f.notePresence(server)
+		f.noteHeartbeats(server, zone)
 	})
 }
 

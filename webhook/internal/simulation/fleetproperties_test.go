@@ -96,7 +96,8 @@ func (c nameChange) mayTakeOverFrom(s *spoke) bool {
 // or marked as Away, which keeps them stored but out of the answer.
 func (c nameChange) leavesOutSilent(s *spoke) bool {
 	before, after := c.before.parts[s.Name], c.after.parts[s.Name]
-	if !before.Away && !s.mayBeSilent() {
+	isMissed := before.Away || s.mayBeSilent() || s.isStillMissed(c.at.server)
+	if !isMissed {
 		return false
 	}
 	isDeleted := after.Values == nil

@@ -21,6 +21,7 @@ type spoke struct {
 	// releasedAt is when it last deleted its records of a host. The views of one synchronization are written in any order.
 	releasedAt      map[string]time.Time
 	startedAt       time.Time // of the webhook
+	heartbeats      [fleetServers]heartbeats
 	network         *network
 	caches          [fleetServers]*cachedServer
 	webhook         *replica // nil while the cluster is stopped
