@@ -16,19 +16,28 @@ type heartbeats struct {
 	resumedAt time.Time // when the last gap of at least leaveOutAfter ended
 }
 
+// sharingHeartbeatIn returns the heartbeat that the cluster has written into a zone for its shared names.
+func (s *spoke) sharingHeartbeatIn(zone records) (value string, exists bool) {
+	for _, value := range zone.valuesOf("_clusters."+parentZone, "TXT") {
+		if strings.Contains(value, s.Name) {
+			return value, true
+		}
+	}
+	return "", false
+}
+
 // noteHeartbeats updates the heartbeats of all clusters after a write to a server. The caller must hold mu.
 func (f *fleet) noteHeartbeats(server int, zone records) {
-	values := zone.valuesOf("_clusters."+parentZone, "TXT")
 	for _, s := range f.spokes {
 		h := &s.heartbeats[server]
-		i := slices.IndexFunc(values, func(value string) bool { return strings.Contains(value, s.Name) })
-		if i < 0 || values[i] == h.last {
+		current, exists := s.sharingHeartbeatIn(zone)
+		if !exists || current == h.last {
 			continue
 		}
 		if h.hasExpired() {
 			h.resumedAt = time.Now()
 		}
-		h.last = values[i]
+		h.last = current
 		h.writtenAt = time.Now()
 	}
 }

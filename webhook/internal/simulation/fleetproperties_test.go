@@ -3,7 +3,6 @@ package simulation
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -86,8 +85,7 @@ func (c nameChange) respects(s *spoke) bool {
 // mayTakeOverFrom reports whether the command takeover may change the records of a cluster. It must not if the name is shared, the
 // cluster works, and the command has read its heartbeat.
 func (c nameChange) mayTakeOverFrom(s *spoke) bool {
-	heartbeats := c.by.hasRead[c.at.server].valuesOf("_clusters."+parentZone, "TXT")
-	hasReadHeartbeat := strings.Contains(strings.Join(heartbeats, " "), s.Name)
+	_, hasReadHeartbeat := s.sharingHeartbeatIn(c.by.hasRead[c.at.server])
 	mustRefuse := c.before.shared && !s.mayBeSilent() && hasReadHeartbeat
 	return !mustRefuse
 }
