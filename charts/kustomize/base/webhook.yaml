@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   podSelector:
@@ -32,7 +32,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 ---
 apiVersion: v1
@@ -43,7 +43,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 data:
   config.yaml: |
@@ -106,7 +106,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [services], verbs: [get, list, watch]}
@@ -120,7 +120,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [services], verbs: [get, list, watch]}
@@ -136,7 +136,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook"}
 subjects:
@@ -149,7 +149,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook:external-dns"}
 subjects:
@@ -164,7 +164,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
@@ -179,7 +179,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [events], verbs: [create]}
@@ -192,7 +192,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-lease}
 subjects:
@@ -206,7 +206,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-events}
 subjects:
@@ -221,7 +221,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   clusterIP: None
@@ -240,7 +240,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   replicas: 1
@@ -255,7 +255,7 @@ spec:
       labels:
         app.kubernetes.io/name: spokedns-webhook
         app.kubernetes.io/instance: spokedns
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0"
         app.kubernetes.io/part-of: spokedns
       annotations:
         kubectl.kubernetes.io/default-container: webhook
@@ -275,7 +275,7 @@ spec:
         # A sidecar: it starts before external-dns, and stops after it.
         - name: webhook
           restartPolicy: Always
-          image: spokedns/webhook:0.5.0
+          image: spokedns/webhook:0.6.0
           imagePullPolicy: IfNotPresent
           args:
             - --config=/etc/spokedns/config.yaml
