@@ -30,7 +30,7 @@ TOOLS := kube-apiserver etcd kube-apiserver-v1.31 external-dns-v0.24 coredns con
 LINT  := golangci-lint
 # Programs that the demo needs with REAL, WAN or ZONES.
 DEMO  := kube-apiserver etcd coredns-small external-dns-small
-# Programs that `make cluster` needs, for the node and for the charts' third-party images.
+# Programs that a cluster with pods needs, for the node and for the charts' third-party images.
 CLUSTER_TOOLS := kube-apiserver etcd external-dns-v0.24 coredns helm etcd-v3.6 kube-controller-manager kube-scheduler kubelet kube-proxy \
                  kubectl
 
@@ -84,24 +84,15 @@ endif
 	@exec bin/demo $(if $(WAN),-wan) $(if $(FLEET),-fleet) $(if $(ZONES),-zones) $(if $(CLUSTER),-cluster) $(if $(ONCE),-once)
 endif
 
-.PHONY: test test-all test-more
+.PHONY: test test-all
 test: server-packages build ## Run the unit tests, the conformance tests and the demo (takes minutes)
 	@$(MAKE) -j 2 -o server-packages unit conformance
 	@$(MAKE) demo ONCE=1
 	$(call elapsed,tests have passed)
 
-test-all: test test-more upgrade procedures ## Run test, check, e2e, race, oldest, most demos, upgrade and procedures (takes two hours)
-
-# Downloads, linkers and the end-to-end tests often leave processors idle. Linters and compilers use that time, because they have no
-# timeouts.
-test-more:
-	@$(MAKE) tools & tools=$$!; \
-	  $(MAKE) packages || { wait; exit 1; }; \
-	  nice -n 19 $(MAKE) check race-build .tools/coredns-small .tools/external-dns-small & checks=$$!; \
-	  status=0; wait $$tools && $(MAKE) e2e || status=$$?; \
-	  wait $$checks; exit $$status
-	@$(MAKE) -j 2 race oldest demo-once
-	$(call elapsed,checks and end-to-end tests have passed)
+test-all: ## Run .ci/run and all suites, also after one has failed (takes hours; needs root)
+	@status=0; .ci/run || status=$$?; $(MAKE) --keep-going e2e procedures race oldest demos || status=$$?; exit $$status
+	$(call elapsed,all suites have passed)
 
 .PHONY: build
 build: $(PROGRAMS:%=bin/%) ## Build the programs into bin/
@@ -143,18 +134,14 @@ UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller .
 # The cache of test results does not notice another seed.
 UNCACHED := $(if $(filter-out 1,$(RAPID_SEED)),-count=1)
 
-.PHONY: unit race race-build
+.PHONY: unit race
 unit: ## Run the unit, property and fuzz-corpus tests
 	$(call heading,unit tests)
 	@GOGC=400 go test -vet=off -timeout 30m -p $$(($$(nproc) + 3)) $(UNCACHED) $(UNITS)
 
-RACED ?= $(UNITS)
-race: ## Run the unit tests with the race detector, and a fifth of the random cases (RACED=packages: only these)
+race: ## Run the unit tests with the race detector, and a fifth of the random cases (AREA=webhook/view: only those below this folder)
 	$(call heading,unit tests with the race detector)
-	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 30m $(PARALLEL) $(UNCACHED) $(RACED)
-
-race-build:
-	@CGO_ENABLED=1 GOGC=400 go list -race -export -test $(RACED) >/dev/null
+	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 30m $(PARALLEL) $(UNCACHED) $(or $(AREA:%=./%/...),$(UNITS))
 
 # The other files of that package would compile the clouds' backends a second time.
 .PHONY: conformance
@@ -162,15 +149,34 @@ conformance: server-packages ## Run the backend conformance tests on Debian's BI
 	$(call heading,conformance tests)
 	@cd e2e && GOGC=400 go test -vet=off -count=1 backends/rfc2136_test.go
 
-# The slowest packages come first here, too. The upgrade and the procedures need the whole machine, so they have their own targets, like
+# The servers that the tests start keep their own GOGC.
+E2E := cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags='-s -w' -count=1 -timeout 45m
+
+.PHONY: cluster-setup
+cluster-setup: export AFTER := $(CLUSTER_TOOLS)
+cluster-setup: node-packages image-packages $(CLUSTER_TOOLS:%=.tools/%)
+
+# The main journeys of the README's installation, corednsconfig, the webhook, ipcontroller and zonecontroller.
+JOURNEY_DIRS  := release fleet/landscape journey zones
+JOURNEY_TESTS := TestReadme TestClustersResolveEachOther TestOnlyPublicIngressesGetTheHubAddress \
+                 TestOneExternalDNSUpdatesTwoViewsIndependently TestAddressIsKeptWhileTheRouterHasNone TestChangesReachAllServers
+.PHONY: journeys
+journeys: cluster-setup ## Run the main journey of each program on real servers, and the README's installation with pods
+	$(call heading,main journeys)
+	@$(E2E) $(PARALLEL) -run $(call select,$(JOURNEY_TESTS),$(JOURNEY_DIRS:%=e2e/%)) $(JOURNEY_DIRS:%=./%)
+	$(call elapsed,the main journeys have passed)
+
+# Each folder of e2e with tests is a suite. The upgrade and the procedures need the whole machine, so they have their own targets, like
 # the conformance tests.
+AREAS    = $(sort $(shell find e2e -mindepth 2 -name '*_test.go' | cut -d / -f 2))
 SEPARATE := TestUpgrade TestProcedures TestRFC2136ConformanceOnBIND TestRFC2136ConformanceOnKnot TestRFC2136ConformanceOnPowerDNS
-LONGEST  := ./fleet/rollout ./release ./backends ./fleet ./charts ./journey ./zones/... ./fleet/landscape ./webhook/... ./page
 .PHONY: e2e
-e2e: tools packages build ## Run the end-to-end tests: with real servers and external-dns, and with the charts in a real cluster
-	$(call heading,end-to-end tests)
-	@cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) \
-	  -skip $(call select,$(SEPARATE),e2e/backends e2e/release) $(LONGEST) ./...
+e2e: tools packages build ## Run the suites of end-to-end tests, one after another (AREA=zones: only those below this folder of e2e)
+	@failed=; for area in $(or $(AREA),$(AREAS)); do \
+	  printf '\033[1m==> suite %s\033[0m\n' $$area; SECONDS=0; \
+	  ($(E2E) $(PARALLEL) -skip $(call select,$(SEPARATE),e2e/backends e2e/release) ./$$area/...) || failed+=" $$area"; \
+	  echo "    suite $$area took $$SECONDS s"; \
+	done; [ -z "$$failed" ] || { echo "to repeat the suites that have failed: make e2e AREA='$${failed# }'" >&2; exit 1; }
 
 OLDEST_DIRS  := charts fleet zones/objects journey
 OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice TestEveryExternalDNS TestAnswersFollowReadiness \
@@ -178,21 +184,21 @@ OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice T
 .PHONY: oldest
 oldest: tools packages build ## Test CRDs, charts, permissions, names, Leases and EndpointSlices on the oldest supported API server
 	$(call heading,the oldest supported API server)
-	@cd e2e && KUBE_APISERVER=kube-apiserver-v1.31 go test -vet=off -ldflags="-s -w" -count=1 $(PARALLEL) \
-	  -run $(call select,$(OLDEST_TESTS),$(OLDEST_DIRS:%=e2e/%)) $(OLDEST_DIRS:%=./%)
+	@export KUBE_APISERVER=kube-apiserver-v1.31; \
+	  $(E2E) $(PARALLEL) -run $(call select,$(OLDEST_TESTS),$(OLDEST_DIRS:%=e2e/%)) $(OLDEST_DIRS:%=./%)
 
 .PHONY: upgrade
-upgrade: tools packages ## Test an upgrade from the last release and its rollback in a real cluster (FROM=commit: from another release)
+upgrade: cluster-setup ## Test an upgrade from the last release and its rollback in a real cluster (FROM=commit: from another release)
 	$(call heading,upgrade)
-	@cd e2e && go test -vet=off -count=1 -timeout 30m -v -run $(call select,TestUpgrade,e2e/release) ./release
+	@$(E2E) -v -run $(call select,TestUpgrade,e2e/release) ./release
 
 .PHONY: procedures
 procedures: tools packages ## Run the commands of the runbooks in a real cluster, while a client queries
 	$(call heading,procedures)
-	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 45m -v -run $(call select,TestProcedures,e2e/release) ./release
+	@$(E2E) -v -run $(call select,TestProcedures,e2e/release) ./release
 
-.PHONY: demo-once
-demo-once:
+.PHONY: demos
+demos: ## Run the demos with real servers once
 	@$(MAKE) demo ONCE=1 REAL=1
 	@$(MAKE) demo ONCE=1 WAN=1
 	@$(MAKE) demo ONCE=1 ZONES=1

@@ -6,9 +6,17 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"testing"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
+
+// TestReadme follows the README in a new cluster.
+func TestReadme(t *testing.T) {
+	h := newSuite(t)
+	defer h.describeFailure("dns")
+	h.runsReadmeCommands()
+}
 
 // runsReadmeCommands runs the README's section "Into a cluster" verbatim. It skips `make images` and `make cluster`, because the test's
 // cluster is equivalent.

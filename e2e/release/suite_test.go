@@ -72,7 +72,7 @@ func TestCharts(t *testing.T) {
 		{"helm reports whether a release can work", (*suite).helmReportsProblems},
 		{"cluster names resolve while the cluster's DNS is edited and restored", (*suite).forwardsClusterDNS},
 		{"uninstalling leaves only the documented objects", (*suite).uninstalls},
-		{"the README's commands work", (*suite).runsReadmeCommands},
+		{"the README's commands work beside what has been left", (*suite).runsReadmeCommands},
 	} {
 		began := time.Now()
 		if !t.Run(subtest.name, func(t *testing.T) { subtest.do(h.on(t)) }) {
