@@ -20,8 +20,17 @@ nightly:
   extends: .privileged
   rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE == "schedule"}]
   parallel:
-    matrix: [{TARGET: [test-all, govulncheck, fuzz, new-seeds]}]
-  script: [make $TARGET]
+    matrix: [{TARGET: [test-all, chaos, govulncheck, fuzz, new-seeds]}]
+  script:
+    # The root filesystems of the test cluster's containers cannot be on that of another container. The builds directory is a volume.
+    - export TMPDIR=$CI_BUILDS_DIR/tmp && install -d -m 1777 "$TMPDIR"
+    # A job cannot request the host's cgroup namespace. Its own root group can only pass on controllers once it has no processes.
+    - |
+      if [ -e /sys/fs/cgroup/cgroup.type ]; then
+        mkdir /sys/fs/cgroup/job
+        for pid in $(cat /sys/fs/cgroup/cgroup.procs); do echo "$pid" >/sys/fs/cgroup/job/cgroup.procs || true; done
+      fi
+    - make $TARGET
 
 release:
   extends: .privileged

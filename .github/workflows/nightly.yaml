@@ -7,10 +7,11 @@ jobs:
   nightly:
     strategy:
       fail-fast: false
-      matrix: {target: [test-all, govulncheck, fuzz, new-seeds]}
+      matrix: {target: [test-all, chaos, govulncheck, fuzz, new-seeds]}
     runs-on: ubuntu-latest
     timeout-minutes: 180
-    container: {image: "golang:1.27-bookworm", options: --privileged}
+    # The test cluster creates control groups, and its containers' root filesystems cannot be on that of another container.
+    container: {image: "golang:1.27-bookworm", options: --privileged --cgroupns=host, volumes: [/tmp]}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {fetch-depth: 0}
