@@ -112,7 +112,11 @@ func (z *Zones) Apply(ctx context.Context, zone string, changes []backend.Change
 		return s.applyWithSOA(ctx, units, soaChanges)
 	})
 	if !started { // ctx has ended before the session could be locked
-		err = backend.Unfinished(ctx, opUpdate, zone, changes, 0)
+		permitted := changesOf(units)
+		for _, change := range soaChanges {
+			permitted = append(permitted, change.requested)
+		}
+		err = backend.Unfinished(ctx, opUpdate, zone, permitted, 0)
 	}
 	return errors.Join(append(errs, err)...)
 }
@@ -152,19 +156,37 @@ func (z *Zones) splitSOA(zone string, changes []backend.Change) (soaChanges []so
 
 // withSession locks the zone's session and calls use, which may connect it.
 func (z *Zones) withSession(ctx context.Context, zone string, use func(*session) error) error {
-	z.mu.Lock()
-	s, ok := z.sessions[zone]
-	if !ok {
-		s = newSession(z.server, zone, z.scope)
-		z.sessions[zone] = s
-	}
-	z.mu.Unlock()
-	if err := s.acquire(ctx); err != nil {
+	s, err := z.lockSession(ctx, zone)
+	if err != nil {
 		return err
 	}
 	defer s.release()
 	defer z.limitConns(s)
 	return use(s)
+}
+
+// lockSession returns the zone's session, which the caller must release. If Forget removes the session during the wait, it takes a new one.
+func (z *Zones) lockSession(ctx context.Context, zone string) (*session, error) {
+	for {
+		s := z.sessionOf(zone)
+		if err := s.acquire(ctx); err != nil {
+			return nil, err
+		}
+		if s == z.sessionOf(zone) {
+			return s, nil
+		}
+		s.release()
+	}
+}
+
+// sessionOf returns the zone's session, and creates it if there is none.
+func (z *Zones) sessionOf(zone string) *session {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	if z.sessions[zone] == nil {
+		z.sessions[zone] = newSession(z.server, zone, z.scope)
+	}
+	return z.sessions[zone]
 }
 
 // limitConns updates openConns after a session was used: a closed connection returns its slot, and a new one takes a slot. If none is free,
@@ -191,11 +213,13 @@ func (z *Zones) Connections() uint64 { return z.querier.opened.Load() }
 
 // Forget releases the copy and the connection of a zone that is no longer managed.
 func (z *Zones) Forget(zone string) {
-	z.mu.Lock()
-	s := z.sessions[zone]
-	delete(z.sessions, zone)
-	z.mu.Unlock()
-	z.disconnect(s)
+	_ = z.withSession(context.Background(), zone, func(s *session) error { // only a context that ends causes an error
+		s.close()
+		z.mu.Lock()
+		defer z.mu.Unlock()
+		delete(z.sessions, zone)
+		return nil
+	})
 }
 
 // Close closes the connections. Zones can still be used afterwards and connects again.
@@ -211,7 +235,7 @@ func (z *Zones) Close() error {
 }
 
 func (z *Zones) disconnect(s *session) {
-	if s != nil && s.acquire(context.Background()) == nil {
+	if s.acquire(context.Background()) == nil {
 		s.close()
 		z.limitConns(s)
 		s.release()

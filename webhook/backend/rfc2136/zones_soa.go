@@ -49,7 +49,7 @@ func soaRRset(r *wire.Record) (backend.RRset, error) {
 
 // soaChange is a parsed change of the SOA.
 type soaChange struct {
-	key        backend.Key
+	requested  backend.Change
 	old, new   SOA
 	oldUnknown bool // the change has no Old
 	ttl        uint32
@@ -63,9 +63,9 @@ var (
 )
 
 func readSOAChange(zone string, c backend.Change) (sc soaChange, err error) {
-	sc = soaChange{key: c.Key(), oldUnknown: c.Old == nil}
+	sc = soaChange{requested: c, oldUnknown: c.Old == nil}
 	switch {
-	case sc.key.Name != zone:
+	case c.Key().Name != zone:
 		return sc, errSOAName
 	case c.New == nil:
 		return sc, errSOADeleted
@@ -84,7 +84,7 @@ func readSOAChange(zone string, c backend.Change) (sc soaChange, err error) {
 }
 
 func (sc soaChange) failure(kind backend.Kind, zone string, err error) error {
-	return &backend.Error{Kind: kind, Op: opUpdate, Zone: zone, Key: sc.key, Err: err}
+	return &backend.Error{Kind: kind, Op: opUpdate, Zone: zone, Key: sc.requested.Key(), Err: err}
 }
 
 // decide compares the change with the existing SOA. It returns the SOA to be written, nil if none is necessary, or backend.ErrConflict.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -304,6 +305,61 @@ func TestFewConnectionsAreKept(t *testing.T) {
 	}
 	if n := f.maxConnected.Load(); n > 20 { // the fake may notice closed connections late
 		t.Errorf("%d connections were open at once", n)
+	}
+}
+
+// interruptedContext calls interrupt when a call first waits with it.
+type interruptedContext struct {
+	context.Context
+	interrupt func()
+}
+
+func (c interruptedContext) Done() <-chan struct{} {
+	c.interrupt()
+	return c.Context.Done()
+}
+
+// Each zone is forgotten after a call has found its session, and before the call locks it. A connection that Zones no longer knew would
+// stay open, and count against the limit forever.
+func TestForgetDuringACallLeaksNoConnection(t *testing.T) {
+	t.Parallel()
+	f := startFake(t, func(q *dns.Msg) []*dns.Msg { return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")} })
+	z := f.zones()
+	transfer := func(ctx context.Context) {
+		if _, _, err := z.Transfer(ctx, zone); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const moreThanAreKept = 10
+	for range moreThanAreKept {
+		transfer(interruptedContext{t.Context(), sync.OnceFunc(func() { z.Forget(zone) })})
+		z.Forget(zone)
+	}
+
+	transfer(t.Context())
+	transfer(t.Context())
+	if got, want := f.questions()[moreThanAreKept:], []string{"AXFR", "SOA"}; !slices.Equal(got, want) {
+		t.Errorf("the queries are %v, want %v on a connection that is kept", got, want)
+	}
+}
+
+func TestARejectedChangeIsNotAlsoTemporaryAfterATimeout(t *testing.T) {
+	t.Parallel()
+	f := startFake(t, func(q *dns.Msg) []*dns.Msg { return rcode(q, dns.RcodeSuccess) })
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	soa := rfc2136.SOA{MName: "ns.example.org", RName: "hostmaster.example.org", Refresh: 3600, Retry: 77, Expire: 604800, Minimum: 60}
+	err := f.zones().Apply(ctx, zone, []backend.Change{create("@ CNAME 60 example.net"), create("www A 60 192.0.2.1"), soaChange(soa, soa)})
+
+	var got []string
+	for _, e := range backend.Errors(err) {
+		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
+			got = append(got, e.Kind.String()+" "+key.String())
+		}
+	}
+	want := []string{"rejected example.org CNAME", "temporary www.example.org A", "temporary example.org SOA"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("the failed changes (-want +got):\n%s", diff)
 	}
 }
 
