@@ -255,14 +255,15 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 
 // facts returns what the rules need to know about the objects and the zones.
 func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
+	zoneOf := func(view, name string) string {
+		zone, _ := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
+		return zone
+	}
 	facts := policy.Facts{
 		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
 		Published: p.keepable(snapshot), Encrypted: snapshot.HasEncryptedOwner, NamespaceLabels: p.config.NamespaceLabels,
-		Dangling: p.DanglingEdits(claims), Reverted: p.deletions.Reverted(),
-		Covers: func(view, name string) bool {
-			zone, _ := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
-			return zone != ""
-		},
+		Dangling: p.DanglingEdits(claims), Reverted: p.deletions.Reverted(zoneOf),
+		Covers: func(view, name string) bool { return zoneOf(view, name) != "" },
 		Object: func(view, name, typ string) (string, bool) {
 			labels := snapshot.LabelsOf(view, name, typ)
 			return labels[endpoint.ResourceLabelKey], labels != nil

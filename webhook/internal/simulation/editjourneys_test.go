@@ -148,6 +148,27 @@ func TestTheLimitOnlySparesWhatAnEditHasPublished(t *testing.T) {
 	})
 }
 
+// If an edit has published too many names, the webhook stores no hashes of them. The revert of names.allow must still remove the names.
+func TestARevertRemovesNamesThatWereTooManyToStore(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		notAllowed := name{publicServer, "not-allowed.example.org"}
+		r.commit(ctx, func(f *config.File) { f.Names.Allow = nil })
+		r.wantAnswer(t, "all names are allowed", notAllowed, hubAddresses()...)
+
+		provider := r.webhook.Current().Provider()
+		stored := provider.Edits()
+		for i := range stored.Records.Published {
+			stored.Records.Published[i].Hashes = nil
+		}
+		provider.RestoreEdits(stored)
+
+		mustSucceed(r.apply(ctx, must(fileOf(workingSetup())), byReload))
+		r.settle(ctx)
+		r.wantNoAnswer(t, "the edit is reverted", notAllowed)
+		r.wantAnswer(t, "the edit is reverted", name{publicServer, www}, hubAddresses()...)
+	})
+}
+
 func TestAMisspelledNamespaceRemovesNothing(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
 		r.commit(ctx, func(f *config.File) { f.ExternalDNS.Namespace, f.Filters.Namespaces = "aa", []string{"aa"} })

@@ -132,6 +132,13 @@ func (p *Publication) decode() map[uint32]bool {
 	return hashes
 }
 
+// matcher returns a function that reports whether the publication stands for a record of its zone.
+func (p *Publication) matcher() func(Key) bool {
+	hashes := p.decode()
+	coversWholeZone := len(hashes) == 0
+	return func(k Key) bool { return coversWholeZone || hashes[hashOf(k)] }
+}
+
 // markReverted marks the candidates of a zone that an earlier configuration has published, and that the current one does not select.
 func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 	for _, p := range r.revertible.Published {
@@ -140,9 +147,7 @@ func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 		if p.Zone != zone.Zone || !mayBeItsView || isOfCurrentConfiguration {
 			continue
 		}
-		hashes := p.decode()
-		coversWholeZone := len(hashes) == 0
-		hasPublished := func(k Key) bool { return coversWholeZone || hashes[hashOf(k)] }
+		hasPublished := p.matcher()
 		for _, candidate := range candidates {
 			if r.isWithdrawn(candidate) && hasPublished(candidate.Key) {
 				candidate.isReverted = true
@@ -162,28 +167,25 @@ func (r *review) isWithdrawn(candidate *Candidate) bool {
 }
 
 // Reverted returns policy.Facts.Reverted: whether a change has published a record, and the configuration is exactly as before that change.
-func (t *Tracker) Reverted() func(view, name, typ, setID string) bool {
-	byView := sync.OnceValue(t.revertedHashesByView)
+func (t *Tracker) Reverted(zoneOf func(view, name string) string) func(view, name, typ, setID string) bool {
+	undone := sync.OnceValue(t.undonePublications)
 	return func(view, name, typ, setID string) bool {
-		hashes := byView()[view]
-		return hashes[hashOf(Key{view, name, typ, setID})]
+		inZone := undone()[zoneKey{view, zoneOf(view, name)}]
+		return slices.ContainsFunc(inZone, func(hasPublished func(Key) bool) bool { return hasPublished(Key{view, name, typ, setID}) })
 	}
 }
 
-// revertedHashesByView returns the hashes of the records that were published by changes which have been undone since.
-func (t *Tracker) revertedHashesByView() map[string]map[uint32]bool {
-	byView := map[string]map[uint32]bool{}
+// undonePublications returns the matchers of the publications whose changes have been undone since.
+func (t *Tracker) undonePublications() map[zoneKey][]func(Key) bool {
+	byZone := map[zoneKey][]func(Key) bool{}
 	current := t.Revertible()
 	for _, p := range current.Published {
-		if isUndone := p.Previous == current.Configuration; !isUndone {
-			continue
+		if isUndone := p.Previous == current.Configuration; isUndone {
+			zone := zoneKey{p.View, p.Zone}
+			byZone[zone] = append(byZone[zone], p.matcher())
 		}
-		if byView[p.View] == nil {
-			byView[p.View] = map[uint32]bool{}
-		}
-		maps.Copy(byView[p.View], p.decode())
 	}
-	return byView
+	return byZone
 }
 
 // Revertible returns what must be stored for the next start.
