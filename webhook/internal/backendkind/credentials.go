@@ -37,16 +37,18 @@ func IsRefusal(err error) bool {
 	return !lacksFile && !lacksCA
 }
 
-// TryCredentials makes a read-only request with the credentials of a view. It returns errors.ErrUnsupported if they cannot be tried.
+// TryCredentials makes a read-only request with the credentials of a view. If they cannot be tried, the error says why.
 func TryCredentials(ctx context.Context, v config.View) error {
 	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
 		firstZone := cmp.Or(v.CanonicalZones()...)
 		const rootZone = "."
 		return tryKey(ctx, *c, cmp.Or(firstZone, rootZone))
 	}
-	canReadZones := len(v.Zones) > 0 || v.FindsZonesAtService()
-	if !canReadZones || !hasCredentials(v.Backend.Settings) {
-		return errors.ErrUnsupported
+	if !hasCredentials(v.Backend.Settings) {
+		return errors.New("the configuration has no key, password or token that works outside the webhook's pod")
+	}
+	if canReadZones := len(v.Zones) > 0 || v.FindsZonesAtService(); !canReadZones {
+		return errors.New("the configuration has no zone to read")
 	}
 	return tryReading(ctx, v)
 }

@@ -44,7 +44,7 @@ func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
 		}
 		switch {
 		case !backendkind.IsRefusal(err):
-			fmt.Fprintf(stdout, "The credentials of view %s were not checked. Run helm test afterwards.\n", v.Name)
+			fmt.Fprintf(stdout, "The credentials of view %s were not checked: %v. Run helm test afterwards.\n", v.Name, err)
 		case mode == "warn" || backendkind.UsesServer(v.Backend.Settings, strings.Fields(os.Getenv("RELEASE_SERVERS"))):
 			fmt.Fprintf(stdout, "WARNING: view %s: %v. This release may correct that. Run helm test afterwards.\n", v.Name, err)
 		default:

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -45,6 +46,25 @@ views:
 		}
 		if !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got\n%s", c, got)
+		}
+	}
+}
+
+func TestUncheckedCredentialsAreReportedWithTheCause(t *testing.T) {
+	t.Setenv("CHECK_ACCESS", "fail")
+	untrusted := httptest.NewTLSServer(http.NotFoundHandler())
+	defer untrusted.Close()
+	missingFile := t.TempDir() + "/token"
+
+	for settings, cause := range map[string]string{
+		fmt.Sprintf("gandi: {endpoint: %q, personalAccessToken: right}", untrusted.URL):               "x509: ",
+		fmt.Sprintf("gandi: {endpoint: %q, personalAccessTokenFile: %s}", untrusted.URL, missingFile): missingFile,
+		fmt.Sprintf("rfc2136: {servers: [%q]}", untrusted.Listener.Addr()):                            "no key, password or token",
+	} {
+		output, err := checked(t, "views: [{name: public, zones: [example.org], backend: {"+settings+"}}]")
+		_, reported, _ := strings.Cut(output, "The credentials of view public were not checked: ")
+		if err != nil || !strings.Contains(reported, cause) {
+			t.Errorf("%s: want the cause %q, got the error %v and\n%s", settings, cause, err, output)
 		}
 	}
 }
