@@ -46,8 +46,7 @@ Times are the slowest of the run.
 - The webhooks run in simulated time on fakes of the services, which respond after 100 to 200 ms. The hour begins when all spokes are
   ready; requests are throttled before that. Requests for credentials are not counted.
 - Half of the changes are new names, a quarter new addresses, and a quarter deletions. Somebody also deletes a record of each spoke.
-- The fake of Route 53 has the token bucket that AWS documents for an account: 50 requests, and 10 more a second. The strict one allows five
-  in each second, and no burst. Spokes do not coordinate their requests, so it throttles some, which are repeated.
+- The fake of Route 53 has the token bucket that AWS documents for an account: 50 requests, and 10 more a second.
 - That of Azure allows 60 pages a minute for each zone, and 10 reads, writes and deletes a second. That of Google has no rate limit.
 - The peer is the provider of external-dns v0.22 with its default interval, for each spoke and zone, on a fake without a rate limit. It
   makes all changes. Its listing is counted once, and multiplied by the number of synchronizations.

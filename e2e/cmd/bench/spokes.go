@@ -45,7 +45,7 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 	}
 
 	var rows []row
-	clouds := []struct{ test, name string }{{"aws", "Route 53"}, {"aws-strict", "Route 53, strict"}, {"azure", "Azure"}, {"google", "Google"}}
+	clouds := []struct{ test, name string }{{"aws", "Route 53"}, {"azure", "Azure"}, {"google", "Google"}}
 	for _, cloud := range clouds {
 		content, err := os.ReadFile(filepath.Join(dir, cloud.test+".json"))
 		if err != nil {

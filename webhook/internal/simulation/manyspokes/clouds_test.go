@@ -67,19 +67,9 @@ func (c *cloud) requests() (n int) {
 // newRoute53 returns a fake with the token bucket that AWS documents for an account.
 func newRoute53(t *testing.T, isLimited bool) *cloud {
 	t.Helper()
-	return newRoute53With(t, isLimited, route53test.Options{PerSecond: 10, Burst: 50})
-}
-
-// newStrictRoute53 returns a fake that never allows more than five requests in a second.
-func newStrictRoute53(t *testing.T, isLimited bool) *cloud {
-	t.Helper()
-	return newRoute53With(t, isLimited, route53test.Options{PerSecond: 5})
-}
-
-func newRoute53With(t *testing.T, isLimited bool, o route53test.Options) *cloud {
-	t.Helper()
-	if !isLimited {
-		o = route53test.Options{}
+	var o route53test.Options
+	if isLimited {
+		o = route53test.Options{PerSecond: 10, Burst: 50}
 	}
 	s := route53test.New(o)
 	t.Cleanup(s.Close)

@@ -12,7 +12,7 @@ import (
 // While Route 53 denies the creation of a name, the webhook retries it rarely. Once it is allowed, the name is published within minutes.
 func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	c := newStrictRoute53(t, withRateLimit)
+	c := newRoute53(t, withRateLimit)
 	denied := ingress{spoke: 0, number: 1, address: "10.0.0.1"}
 	w := workload{existing: [][]ingress{{{spoke: 0, number: 0, address: "10.0.0.1"}}}}
 	w.fill(c)

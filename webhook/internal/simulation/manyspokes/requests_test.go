@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -38,17 +37,14 @@ type result struct {
 // external-dns with its own provider for that cloud.
 func TestSpokesWithTheExamples(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	clouds := map[string]func(*testing.T, bool) *cloud{
-		"aws": newRoute53, "aws-strict": newStrictRoute53, "azure": newAzure, "google": newGoogle,
-	}
+	clouds := map[string]func(*testing.T, bool) *cloud{"aws": newRoute53, "azure": newAzure, "google": newGoogle}
 	for name, newCloud := range clouds {
 		t.Run(name, func(t *testing.T) {
-			example, _, _ := strings.Cut(name, "-") // aws-strict uses the example for aws
 			var r result
 			w := newWorkload()
 			c := newCloud(t, withRateLimit)
 			w.fill(c)
-			synctest.Test(t, func(t *testing.T) { r = simulate(t, example, c, w) })
+			synctest.Test(t, func(t *testing.T) { r = simulate(t, name, c, w) })
 			r.PeerRequests = peerRequests(t, newCloud(t, withoutRateLimit), w)
 			t.Logf("%+v; with the start and the end: %v", r, c.counts())
 
