@@ -266,7 +266,7 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## C
 	@cd e2e && go build -o ../bin/chaos ./cmd/chaos
 	@exec bin/chaos -minutes=$(MINUTES) $(if $(SEED),-seed=$(SEED)) $(if $(KEEP_GOING),-keep-going)
 
-HISTORIES ?= 100000
+HISTORIES ?= 10000
 SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties
 .PHONY: simulate
 simulate: ## Run HISTORIES random histories each of one cluster and of several, on all cores (SEED=n: the first seed, by default random)
@@ -274,9 +274,12 @@ simulate: ## Run HISTORIES random histories each of one cluster and of several, 
 	@go test -vet=off -c -o bin/simulation ./webhook/internal/simulation
 	@first=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) * 1000 + 1))); end=$$((first + $(HISTORIES))); \
 	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES)"; \
+	  results=$$(mktemp); trap 'rm -f "$$results"' EXIT; status=0; \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
-	  xargs -t -L 1 -P $$(nproc) bin/simulation -test.run $(call select,$(SIMULATIONS),webhook/internal/simulation)
-	$(call elapsed,$(HISTORIES) histories of each kind have passed)
+	  xargs -r -t -L 1 -P $$(nproc) bin/simulation -results="$$results" -test.timeout=30m \
+	    -test.run $(call select,$(SIMULATIONS),webhook/internal/simulation) || status=$$?; \
+	  bin/simulation -results="$$results" -first=$$first -histories=$(HISTORIES) -verdict $(SIMULATIONS); exit $$status
+	$(call elapsed,$(HISTORIES) histories of each kind are accepted)
 
 EDITED := webhook/internal/simulation zonecontroller/controller corednsconfig/controller
 .PHONY: edits

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"sync"
 	"testing/synctest"
 	"time"
@@ -53,10 +54,11 @@ func (c *cluster) fail(p property, format string, args ...any) {
 	c.failures = append(c.failures, violation{p, fmt.Sprintf(format, args...)})
 }
 
-func (c *cluster) hasFailed() bool {
+// hasLostOrLeaked reports whether the history can end early. It continues after other violations, so that they hide no loss or leak.
+func (c *cluster) hasLostOrLeaked() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.failures) > 0
+	return slices.ContainsFunc(c.failures, violation.isLossOrLeak)
 }
 
 // startupTime is longer than external-dns needs to start. That time varies, because it polls its informers.

@@ -43,7 +43,7 @@ func (f *fleet) expireCaches() {
 }
 
 // checkProgress records violations if the clusters have not converged within convergenceTime after start. done is true once they have
-// converged, or any property is violated.
+// converged, that time has passed, or a name is lost or leaked.
 func (f *fleet) checkProgress(start time.Time) (done bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -52,13 +52,16 @@ func (f *fleet) checkProgress(start time.Time) (done bool) {
 	for server := range fleetServers {
 		for _, host := range f.hosts {
 			at := name{server, host}
-			why := f.whyNotFinal(at)
+			why, isHarmful := f.whyNotFinal(at)
 			if why == "" {
 				continue
 			}
 			allFinal = false
 			if isLate {
 				f.violated(converges, at, "%s: it has %v", why, f.stored[at])
+			}
+			if isLate && isHarmful {
+				f.violated(noHarm, at, "%s: it still has %v", why, f.stored[at])
 			}
 		}
 	}
@@ -68,18 +71,19 @@ func (f *fleet) checkProgress(start time.Time) (done bool) {
 		f.failures = append(f.failures, violation{converges, "the names still change"})
 	}
 	hasConverged := allFinal && isQuiet
-	return hasConverged || len(f.failures) > 0
+	return hasConverged || isLate || slices.ContainsFunc(f.failures, violation.isLossOrLeak)
 }
 
-// whyNotFinal returns what a running cluster still has to change at a name, or "".
-func (f *fleet) whyNotFinal(at name) string {
+// whyNotFinal returns what a running cluster still has to change at a name, or "". isHarmful is true if the name is lost or leaked.
+func (f *fleet) whyNotFinal(at name) (why string, isHarmful bool) {
 	stored := f.stored[at]
 	involved := f.involvedIn(at)
 	var sharers []request
 	for _, s := range involved {
 		requested := s.requestIn(s.state(), at)
-		if !slices.Equal(stored.parts[s.Name].Values, requested.values) {
-			return fmt.Sprintf("should have %v for %s", requested.values, s.Name)
+		if got := stored.parts[s.Name].Values; !slices.Equal(got, requested.values) {
+			why = cmp.Or(why, fmt.Sprintf("should have %v for %s", requested.values, s.Name))
+			isHarmful = isHarmful || losesOrLeaks(got, requested.values)
 		}
 		if requested.shares() {
 			sharers = append(sharers, requested)
@@ -88,14 +92,15 @@ func (f *fleet) whyNotFinal(at name) string {
 
 	if len(sharers) == 0 {
 		if len(involved) > 0 && stored.shared {
-			return "should not be shared"
+			why = cmp.Or(why, "should not be shared")
 		}
-		return ""
+		return why, isHarmful
 	}
 	if want := sharedAnswer(sharers); !stored.shared || !slices.Equal(stored.answer, want) {
-		return fmt.Sprintf("should be shared with the answer %v", want)
+		why = cmp.Or(why, fmt.Sprintf("should be shared with the answer %v", want))
+		isHarmful = isHarmful || losesOrLeaks(stored.answer, want)
 	}
-	return ""
+	return why, isHarmful
 }
 
 // involvedIn returns the running clusters that have records at a name, or should get some, in the order of their owner IDs.

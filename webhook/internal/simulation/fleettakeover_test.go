@@ -81,7 +81,7 @@ func (f *fleet) checkTakeover(s *spoke, how takeOver, zones [fleetServers]record
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if mustRefuse && err == nil {
-		f.failures = append(f.failures, violation{takesOver, fmt.Sprintf("step %d ignores the heartbeat of %s", f.step, how.From)})
+		f.failures = append(f.failures, violation{othersUnchanged, fmt.Sprintf("step %d ignores the heartbeat of %s", f.step, how.From)})
 	}
 	if err != nil {
 		ranRecently := slices.ContainsFunc(f.spoke(how.From).statesWithin(untilLost), func(state spokeState) bool { return !state.stopped })

@@ -37,7 +37,24 @@ const (
 	nothingNew      property = "unknown publishes nothing new"
 	excludedWins    property = "excluded wins"
 	keepsNamespace  property = "a name stays with its namespace"
+	noHarm          property = "no difference loses or leaks a name"
+	foreignIntact   property = "records of other programs are unchanged"
 )
+
+// isLossOrLeak reports whether a violation means that a name is lost or leaked. That is true of a new property until it is listed here.
+func (v violation) isLossOrLeak() bool {
+	harmless := []property{
+		ownershipIntact, agreement, truthful, settles, deadRemoved, takesOver,
+		noMemory, independence, noEffect, addressOnly, converges, // their checks also report noHarm if it is violated
+	}
+	return !slices.Contains(harmless, v.property)
+}
+
+// losesOrLeaks reports whether a name is missing, or has a value that is not wanted.
+func losesOrLeaks(got, want []string) bool {
+	isLost := len(got) == 0 && len(want) > 0
+	return isLost || slices.ContainsFunc(got, func(value string) bool { return !slices.Contains(want, value) })
+}
 
 // violated reports the violation of a property for a name, unless an exception applies. The caller must hold mu.
 func (r *run) violated(p property, at name, format string, args ...any) {
@@ -200,7 +217,7 @@ func (r *run) checkForeignRecords(server int, all records) {
 			return record.Key == backend.Key{Name: f.Host, Type: f.Type} && slices.Equal(record.Values, []string{f.Value})
 		}
 		if f.Server == server && !slices.ContainsFunc(all, isUnchanged) {
-			r.fail(ownershipIntact, "after step %d, the record %s of another program was changed", r.now, compact(f))
+			r.fail(foreignIntact, "after step %d, the record %s of another program was changed", r.now, compact(f))
 		}
 	}
 }
@@ -289,7 +306,7 @@ func (r *run) timeToAppear(at name) time.Duration {
 func (r *run) checkFinalState() {
 	start := r.elapsed()
 	pause := r.Installation.interval()
-	for !r.hasFailed() {
+	for !r.hasLostOrLeaked() {
 		r.wait(pause)
 		if done := r.checkProgress(start); done {
 			r.checkAfterStep()
@@ -310,8 +327,8 @@ func (r *run) checkProgress(start time.Duration) (done bool) {
 	done = r.lastProcessed == r.now
 	for _, at := range namesIn(r.moments[r.now].config, r.hosts) {
 		isAllowed := r.checkFinalAddresses(at, waited)
-		isSettled := r.checkFinalRecords(at, waited)
-		done = done && isAllowed && isSettled
+		isFinal := r.checkFinalRecords(at, waited)
+		done = done && isAllowed && isFinal
 	}
 	return done
 }
@@ -328,7 +345,8 @@ func (r *run) checkFinalAddresses(at name, waited time.Duration) bool {
 	return false
 }
 
-// checkFinalRecords reports whether a name has the records of the settled state. A difference is a violation once its time is up.
+// checkFinalRecords reports whether a name has the records of the settled state, or all delays have passed. A difference is a violation
+// once its time is up. The wait for a late name continues, because only a name that never appears is lost.
 func (r *run) checkFinalRecords(at name, waited time.Duration) bool {
 	final := r.moments[r.now]
 	got, want := r.recordsInZone(at), final.actual.records[at]
@@ -336,9 +354,13 @@ func (r *run) checkFinalRecords(at name, waited time.Duration) bool {
 		return true
 	}
 	isMissingForTooLong := len(got) == 0 && waited > r.timeToAppear(at)
-	if waited > longestDelay || isMissingForTooLong {
+	isLasting := waited > longestDelay
+	if isLasting || isMissingForTooLong {
 		explained := r.replicas[0].explain(final.config, at.server, at.host)
 		r.violated(noMemory, at, "has %v instead of %v (%s: %s)", got, want, explained.State, cmp.Or(explained.Why, explained.Decision))
 	}
-	return false
+	if isLasting && losesOrLeaks(got.values(), want.values()) {
+		r.violated(noHarm, at, "still has %v instead of %v", got, want)
+	}
+	return isLasting
 }

@@ -98,11 +98,11 @@ func (r *run) execute(ctx context.Context, conclude func()) {
 	externalDNS.Go(func() { r.synchronize(synchronizing, r.Installation.interval()) })
 
 	for i := range r.moments {
-		if !r.hasFailed() {
+		if !r.hasLostOrLeaked() {
 			r.executeStep(ctx, i)
 		}
 	}
-	if !r.hasFailed() {
+	if !r.hasLostOrLeaked() {
 		conclude()
 	}
 	r.duration = r.elapsed()

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -9,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/config"
 )
@@ -131,5 +134,61 @@ func TestAWrongFilterIsNoticed(t *testing.T) {
 	found := simulate(t, h, slog.New(slog.DiscardHandler))
 	if len(found) == 0 || found[0].property != addressOnly {
 		t.Errorf("the violations are %v, want one of %q", found, addressOnly)
+	}
+}
+
+// Each run begins with a harmless violation. Then wrong settled states make the correct webhook look as if it lost or leaked a name.
+func TestAHarmlessViolationHidesNoLossOrLeak(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "dns")
+	const absent = "absent." + parentZone
+	for description, c := range map[string]struct {
+		falsify func(settledRecords map[name]records)
+		want    property // of the worst violation
+	}{
+		"a value is in no settled state": {func(all map[name]records) { clear(all) }, noLeak},
+		"a name never appears":           {func(all map[name]records) { all[name{0, absent}] = all[name{0, www}] }, noHarm},
+		"only a TTL stays wrong":         {func(all map[name]records) { all[name{0, www}][0].TTL++ }, agreement},
+	} {
+		t.Run(description, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
+				defer cancel()
+
+				h := withoutRules().withObjects(ingress("o1", www, "10.1.0.1"))
+				s := &settler{cluster: newCluster(ctx, h, slog.New(slog.DiscardHandler)), hosts: []string{absent, www}}
+				r := &run{cluster: s.cluster, hosts: s.hosts, moments: s.settleMoments(ctx)}
+				for _, state := range s.known {
+					c.falsify(state.records)
+				}
+				s.fail(agreement, "a harmless violation")
+
+				r.execute(ctx, r.checkFinalState)
+				if len(s.failures) < 2 || worstOf(s.failures).property != c.want {
+					t.Errorf("the violations are %v, want several, and %q as the worst", s.failures, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestADifferenceFromATwinIsHarmlessIfItIsADelay(t *testing.T) {
+	const compared, end = 10 * time.Second, time.Minute
+	to := func(at time.Duration, values ...string) change { return change{at, records{{Values: values}}} }
+	twin := &run{timelines: map[name][]change{{}: {to(0, "old"), to(time.Second, "new")}}}
+	for description, c := range map[string]struct {
+		timeline  []change
+		isHarmful bool
+	}{
+		"the name appears late":        {[]change{to(end, "new")}, false},
+		"the name changes late":        {[]change{to(0, "old"), to(end, "new")}, false},
+		"the name never appears":       {nil, true},
+		"the name never changes":       {[]change{to(0, "old")}, true},
+		"the twin never has the value": {[]change{to(0, "excluded"), to(end, "new")}, true},
+	} {
+		r := &run{timelines: map[name][]change{{}: c.timeline}, duration: end}
+		if got := r.isHarmedComparedWith(twin, name{}, compared); got != c.isHarmful {
+			t.Errorf("%s: harmful: %v, want %v", description, got, c.isHarmful)
+		}
 	}
 }

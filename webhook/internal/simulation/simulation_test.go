@@ -21,6 +21,8 @@ var (
 	noShrink  = flag.Bool("quick", false, "do not shrink failing histories")
 	only      = flag.String("property", "", "report only the violations of this property")
 	trace     = flag.Bool("trace", false, "repeat a shrunk history with the webhook's log and all changes of zones")
+	results   = flag.String("results", "", "file to which the result of each history is appended; a violation then fails no test")
+	verdict   = flag.Bool("verdict", false, "run no test, but judge the results of the tests that the arguments name")
 )
 
 func TestRandomHistoriesKeepAllProperties(t *testing.T) {
@@ -32,7 +34,8 @@ func TestRandomFleetsKeepAllProperties(t *testing.T) {
 	runSeeds(t, cmp.Or(*histories, defaultFleets), generateFleet, simulateFleet)
 }
 
-// runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them.
+// runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them. With -results, it only
+// stores the results.
 func runSeeds[T any, H anyHistory[T]](
 	t *testing.T, count uint64, generate func(seed uint64) H, simulate func(*testing.T, H, *slog.Logger) []violation,
 ) {
@@ -48,16 +51,17 @@ func runSeeds[T any, H anyHistory[T]](
 	for seed := *firstSeed; seed < *firstSeed+count && reported < *failures; seed++ {
 		h := generate(seed)
 		found := simulate(t, h, silent)
-		if len(found) == 0 {
+		if *results != "" {
+			mustSucceed(appendResult(*results, resultOf(t.Name(), seed, found)))
 			continue
 		}
-		isOtherProperty := *only != "" && string(found[0].property) != *only
-		if isOtherProperty {
+		found = slices.DeleteFunc(found, func(v violation) bool { return *only != "" && string(v.property) != *only })
+		if len(found) == 0 {
 			continue
 		}
 
 		reported++
-		first := found[0]
+		first := worstOf(found)
 		if *noShrink {
 			t.Errorf("seed %d violates %q: %s", seed, first.property, first.message)
 			continue
@@ -65,17 +69,22 @@ func runSeeds[T any, H anyHistory[T]](
 
 		h = shrink(h, func(smaller H) bool {
 			found := simulate(t, smaller, silent)
-			if len(found) > 0 && found[0].property == first.property {
-				first = found[0] // the report needs the message of the smallest history
-				return true
+			i := slices.IndexFunc(found, func(v violation) bool { return v.property == first.property })
+			if i >= 0 {
+				first = found[i] // the report needs the message of the smallest history
 			}
-			return false
+			return i >= 0
 		})
 		t.Errorf("seed %d violates %q: %s\n%s", seed, first.property, first.message, h)
 		if *trace {
 			simulate(t, h, slog.New(slog.NewTextHandler(os.Stdout, nil)))
 		}
 	}
+}
+
+// worstOf returns the first loss or leak, or else the first violation.
+func worstOf(found []violation) violation {
+	return found[max(0, slices.IndexFunc(found, violation.isLossOrLeak))]
 }
 
 // simulate runs a history, and returns the violations of properties.
@@ -95,7 +104,7 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 			s.checkAddressOnly(ctx, afterLastStep) // compares what an object publishes with its address and without
 		}
 		r.execute(ctx, r.checkFinalState)
-		if !r.hasFailed() {
+		if !r.hasLostOrLeaked() {
 			r.checkTwins(ctx) // repeats the run without things that must have no effect
 		}
 		found = s.failures

@@ -83,7 +83,7 @@ func (r *run) compareWithTwin(ctx context.Context, check twinCheck) {
 func (r *run) compareTimelines(twin *run, at name, check twinCheck) {
 	tolerance := r.reactionTime() + r.Installation.MaxWait
 	var lastAgreed time.Duration // the last time at which the runs were equal, or allowed to differ
-	for now := time.Second; now < r.duration && !r.hasFailed(); now += time.Second {
+	for now := time.Second; now < r.duration && !r.hasLostOrLeaked(); now += time.Second {
 		inRun := r.recordsAt(at, now).String()
 		inTwin := twin.recordsAt(at, now).String()
 		switch {
@@ -96,8 +96,24 @@ func (r *run) compareTimelines(twin *run, at name, check twinCheck) {
 		case now-lastAgreed > tolerance && !r.hadException(check.property, at, lastAgreed, now):
 			r.fail(check.property, "from %v to %v, %s on server %d has %s, but without %s %s",
 				lastAgreed, now, at.host, at.server, inRun, check.without, inTwin)
+			if r.isHarmedComparedWith(twin, at, now) {
+				r.fail(noHarm, "at %v, %s on server %d has %s, but without %s %s", now, at.host, at.server, inRun, check.without, inTwin)
+			}
+			lastAgreed = now // a later difference is compared on its own
 		}
 	}
+}
+
+// isHarmedComparedWith reports whether the difference of a name from a twin at a time is more than a delay: the name has a value that it
+// never has in the twin, or it is lost or leaked and both runs end like that.
+func (r *run) isHarmedComparedWith(twin *run, at name, when time.Duration) bool {
+	got, want := r.recordsAt(at, when).values(), twin.recordsAt(at, when).values()
+	isNeverInTwin := func(value string) bool {
+		return !slices.ContainsFunc(twin.timelines[at], func(c change) bool { return slices.Contains(c.records.values(), value) })
+	}
+	isLasting := slices.Equal(got, r.recordsAt(at, r.duration).values()) && slices.Equal(want, twin.recordsAt(at, r.duration).values())
+	staysLostOrLeaked := isLasting && losesOrLeaks(got, want)
+	return staysLostOrLeaked || slices.ContainsFunc(got, isNeverInTwin)
 }
 
 func (r *run) hasJustRestarted(when time.Duration) bool {
@@ -246,6 +262,9 @@ func (s *settler) compareWithoutAddress(v policy.View, o object, withAddress, wi
 		}
 		if got.String() != want.String() {
 			s.fail(addressOnly, "%s on server %d has %v, but %v while %s has no address", at.host, at.server, want, got, o.Name)
+		}
+		if losesOrLeaks(got.values(), want.values()) {
+			s.fail(noHarm, "%s on server %d has %v instead of %v while %s has no address", at.host, at.server, got, want, o.Name)
 		}
 	}
 }
