@@ -239,6 +239,51 @@ func TestInvalidSettings(t *testing.T) {
 	}
 }
 
+func TestNoTwoListenersShareAPort(t *testing.T) {
+	const shared = 4000
+	settings := []struct {
+		field, value string
+		set          func(*central.Server)
+	}{
+		{"port", "4000", func(s *central.Server) { s.Port = shared }},
+		{"tls.port", "4000", func(s *central.Server) { s.TLS.Port = shared }},
+		{"tls.httpsPort", "4000", func(s *central.Server) { s.TLS.HTTPSPort = shared }},
+		{"wildcardPort", "4000", func(s *central.Server) { s.WildcardPort = shared }},
+		{"health", ":4000", func(s *central.Server) { s.Health = ":4000" }},
+		{"ready", "127.0.0.1:4000", func(s *central.Server) { s.Ready = "127.0.0.1:4000" }},
+		{"metrics", "[::]:4000", func(s *central.Server) { s.Metrics = "[::]:4000" }},
+	}
+	for i, later := range settings {
+		for _, earlier := range settings[:i] {
+			s := server()
+			s.TLS = central.TLS{CertFile: "/a", KeyFile: "/b"}
+			earlier.set(&s)
+			later.set(&s)
+			want := later.field + ` is "` + later.value + `": must be another port than that of ` + earlier.field
+			if err := s.Validate(); err == nil || err.Error() != want {
+				t.Errorf("the error is %v, want %s", err, want)
+			}
+		}
+	}
+}
+
+func TestEqualPortsWithoutConflictAreValid(t *testing.T) {
+	for name, change := range map[string]func(*central.Server){
+		"TLS is off":         func(s *central.Server) { s.WildcardPort = 853 },
+		"wildcards are off":  func(s *central.Server) { s.Wildcards, s.Port = false, 5301 },
+		"separate addresses": func(s *central.Server) { s.Health, s.Ready = "127.0.0.1:8080", "10.0.0.53:8080" },
+		"TLS is not on the loopback address": func(s *central.Server) {
+			s.TLS, s.Bind, s.WildcardPort = central.TLS{CertFile: "/a", KeyFile: "/b"}, []string{"10.0.0.53"}, 853
+		},
+	} {
+		s := server()
+		change(&s)
+		if err := s.Validate(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 // TestLandscapeProperties checks for random landscapes that no cluster can write in the zone of another one, that
 // CoreDNS can read all keys of the zones, and that the Corefile has the expected server blocks.
 func TestLandscapeProperties(t *testing.T) {

@@ -116,14 +116,67 @@ func (s Server) validatePorts() (errs fieldErrors) {
 			errs.add(field, strconv.Itoa(port), "a port from 1 to 65535")
 		}
 	}
-	if s.Wildcards && s.Port == s.WildcardPort {
-		errs.add("wildcardPort", strconv.Itoa(s.WildcardPort), "another port than that of the zones")
-	}
-	sharesPort := s.TLS.Port == s.Port || s.TLS.HTTPSPort == s.Port || s.TLS.Port == s.TLS.HTTPSPort
-	if s.TLS.CertFile != "" && sharesPort {
-		errs.add("tls.port", strconv.Itoa(s.TLS.Port), "a separate port for each of DNS, DNS over TLS and DNS over HTTPS")
+	listeners := s.listeners()
+	for i, l := range listeners {
+		if earlier := slices.IndexFunc(listeners[:i], l.conflictsWith); earlier >= 0 {
+			errs.add(l.field, l.value, "another port than that of "+listeners[earlier].field)
+		}
 	}
 	return errs
+}
+
+// listener is a port that CoreDNS opens, and the setting that specifies it.
+type listener struct {
+	field, value string
+	port         int
+	hosts        []string // empty for all addresses
+}
+
+// listeners returns the ports of the features that are enabled.
+func (s Server) listeners() (all []listener) {
+	addPort := func(field string, port int, hosts ...string) {
+		all = append(all, listener{field: field, value: strconv.Itoa(port), port: port, hosts: hosts})
+	}
+	addAddress := func(field, address string) {
+		host, portText, _ := net.SplitHostPort(address)
+		if port, err := strconv.Atoi(portText); err == nil { // otherwise the address is empty, or Validate reports it
+			all = append(all, listener{field: field, value: address, port: port, hosts: strings.Fields(host)})
+		}
+	}
+
+	addPort("port", s.Port, s.Bind...)
+	if s.TLS.CertFile != "" {
+		addPort("tls.port", s.TLS.Port, s.Bind...)
+		addPort("tls.httpsPort", s.TLS.HTTPSPort, s.Bind...)
+	}
+	if s.Wildcards {
+		addPort("wildcardPort", s.WildcardPort, "127.0.0.1")
+	}
+	addAddress("health", s.Health)
+	addAddress("ready", s.Ready)
+	addAddress("metrics", s.Metrics)
+	return all
+}
+
+// conflictsWith reports whether both listeners have the same port on at least one address.
+func (l listener) conflictsWith(other listener) bool {
+	if l.port != other.port {
+		return false
+	}
+	own, others := l.addresses(), other.addresses()
+	return own == nil || others == nil || slices.ContainsFunc(own, func(a netip.Addr) bool { return slices.Contains(others, a) })
+}
+
+// addresses returns nil if the listener uses all addresses, or if one of them is invalid.
+func (l listener) addresses() (all []netip.Addr) {
+	for _, host := range l.hosts {
+		a, err := netip.ParseAddr(host)
+		if err != nil || a.Unmap().IsUnspecified() {
+			return nil
+		}
+		all = append(all, a.Unmap())
+	}
+	return all
 }
 
 func (s Server) validateUpstreams() (errs fieldErrors) {
