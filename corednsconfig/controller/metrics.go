@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -23,12 +24,31 @@ type Metrics struct {
 	jobs      *prometheus.HistogramVec // by kind
 	probe     *prometheus.GaugeVec     // by cluster
 	success   *prometheus.GaugeVec     // by cluster
-	expiry    *prometheus.GaugeVec     // by cluster
+	expiry    *replacedGauge           // by cluster
 	installs  *prometheus.CounterVec   // by result
-	installed *prometheus.GaugeVec     // by reason
+	installed *replacedGauge           // by reason
 
 	mu    sync.Mutex
 	known map[string]bool // clusters with series
+}
+
+// replacedGauge is a gauge with one label, all of whose series are set together. Only Reconcile sets them.
+type replacedGauge struct {
+	vec    *prometheus.GaugeVec
+	values map[string]float64 // by label
+}
+
+// replace sets the series, and deletes all others. A scrape during the call finds every series that remains, which Reset would not ensure.
+func (g *replacedGauge) replace(values map[string]float64) {
+	for label, value := range values {
+		g.vec.WithLabelValues(label).Set(value)
+	}
+	for label := range g.values {
+		if _, remains := values[label]; !remains {
+			g.vec.DeleteLabelValues(label)
+		}
+	}
+	g.values = values
 }
 
 // NewMetrics registers the metrics.
@@ -56,19 +76,20 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 			Buckets: []float64{.1, .3, 1, 3, 10, 30, 60, 120, 180, 300, 600}}, []string{"kind"}),
 		probe:    gauge("probe_seconds", "Time in which the zones were last answered in the cluster.", "cluster"),
 		installs: counter("external_dns_steps_total", "Actions for external-dns in clusters, by action or reason.", "result"),
-		installed: gauge(
+		installed: &replacedGauge{vec: gauge(
 			"external_dns_clusters",
 			"Clusters in which external-dns is specified or still installed, by the reason of their condition ExternalDNS.",
 			"reason",
-		),
+		)},
 		success: gauge("last_success", "When the cluster was last seen to resolve the zones, in seconds since 1970.", "cluster"),
-		expiry: gauge(
+		expiry: &replacedGauge{vec: gauge(
 			"certificate_expiry_timestamp_seconds",
 			"When the client certificate for the cluster expires, in seconds since 1970.", "cluster",
-		),
+		)},
 		known: map[string]bool{},
 	}
-	r.MustRegister(m.clusters, m.applies, m.rollbacks, m.drifts, m.events, m.jobs, m.probe, m.success, m.installs, m.installed, m.expiry)
+	r.MustRegister(m.clusters, m.applies, m.rollbacks, m.drifts, m.events, m.jobs, m.probe, m.success, m.installs,
+		m.installed.vec, m.expiry.vec)
 	return m
 }
 
@@ -143,14 +164,16 @@ func (m *Metrics) setCertificateExpiry(l fleet.Listing) {
 	if m == nil {
 		return
 	}
-	if len(l.Failed) == 0 {
-		m.expiry.Reset()
+	ends := map[string]float64{}
+	if len(l.Failed) > 0 {
+		maps.Copy(ends, m.expiry.values)
 	}
 	for _, c := range l.Clusters {
 		if end, ok := fleet.CertificateEnd(c.Config); ok {
-			m.expiry.WithLabelValues(c.ID).Set(float64(end.Unix()))
+			ends[c.ID] = float64(end.Unix())
 		}
 	}
+	m.expiry.replace(ends)
 }
 
 func (m *Metrics) countEvent(e rollout.Event) {
@@ -169,15 +192,16 @@ func (m *Metrics) update(c *Controller) {
 		return
 	}
 	count := map[v1alpha1.State]int{}
-	m.installed.Reset()
+	installed := map[string]float64{}
 	for _, fwd := range c.forwardings {
 		for _, rec := range fwd.clusters {
 			count[rec.State]++
 			if condition := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled); condition != nil {
-				m.installed.WithLabelValues(condition.Reason).Inc()
+				installed[condition.Reason]++
 			}
 		}
 	}
+	m.installed.replace(installed)
 	for _, state := range states() {
 		m.clusters.WithLabelValues(string(state)).Set(float64(count[state]))
 	}
