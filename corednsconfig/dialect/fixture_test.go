@@ -18,8 +18,17 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
-// cluster returns a client for the objects in testdata/<name>.yaml.
-func cluster(t *testing.T, name string) client.Client {
+// cluster returns a client for the objects in testdata/<name>.yaml, and in testdata/additions/<addition>.yaml.
+func cluster(t *testing.T, name string, additions ...string) client.Client {
+	t.Helper()
+	objects := objectsOf(t, name)
+	for _, addition := range additions {
+		objects = append(objects, objectsOf(t, filepath.Join("additions", addition))...)
+	}
+	return fake.NewClientBuilder().WithObjects(objects...).WithReturnManagedFields().Build()
+}
+
+func objectsOf(t *testing.T, name string) []client.Object {
 	t.Helper()
 	file, err := os.Open(filepath.Join("testdata", name+".yaml"))
 	if err != nil {
@@ -41,7 +50,7 @@ func cluster(t *testing.T, name string) client.Client {
 			objects = append(objects, &u)
 		}
 	}
-	return fake.NewClientBuilder().WithObjects(objects...).WithReturnManagedFields().Build()
+	return objects
 }
 
 // detect reads the cluster's objects and returns its dialect.

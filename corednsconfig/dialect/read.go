@@ -1,8 +1,8 @@
 package dialect
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,19 +24,25 @@ import (
 func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	rd := &reader{ctx: ctx, Reader: r}
 	var f Facts
-	f.Services = rd.services(systemNamespace)
+	// On OpenShift, we may have no role in kube-system.
+	systemErr := rd.tolerateForbidden(func() { f.Services = rd.services(systemNamespace) })
 	// Without OpenShift, we have no role in its namespace. Listing Services there would be forbidden, so the namespace is checked first.
 	if f.Service() == nil && rd.namespaceExists(openshiftNamespace) {
 		f.Services = append(f.Services, rd.services(openshiftNamespace)...)
 	}
 	f.HasEKSAutoMode = rd.hasEKSAutoMode()
 	service := f.Service()
-	if service == nil || rd.err != nil {
+	if rd.err != nil && !apierrors.IsForbidden(rd.err) {
 		return f, rd.err
+	}
+	if service == nil {
+		return f, cmp.Or(systemErr, rd.err)
 	}
 
 	f.Pods = rd.pods(service.Namespace, service.Spec.Selector)
-	f.NodeLocalPods = rd.nodeCachePods()
+	if systemErr == nil {
+		f.NodeLocalPods = rd.nodeCachePods()
+	}
 	const ofClusterDNS, ofNodeCache = false, true
 	rd.addConfigMaps(&f, f.Pods, ofClusterDNS)
 	rd.addConfigMaps(&f, f.NodeLocalPods, ofNodeCache)
@@ -44,8 +50,24 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	if service.Namespace == openshiftNamespace {
 		f.DNSOperator = rd.object(dnsKind(), "", "default", "dnses")
 	}
-	f.HelmChart, f.HelmChartConfig = rd.helmObjects(f.ConfigMaps)
+	if release := releaseOfCorefile(f); release != "" {
+		rd.addHelmObjects(&f, service.Namespace, release)
+	}
 	return f, rd.err
+}
+
+// releaseOfCorefile returns the Helm release that has installed the Corefile of the cluster DNS, if the zones have to be added to that
+// Corefile. Otherwise it returns "". No other release affects the dialect, and no role can list the names of all releases in advance.
+func releaseOfCorefile(f Facts) string {
+	server, err := serverOf(f, running(f.Pods))
+	if err != nil || server == nil { // Detect reports both cases
+		return ""
+	}
+	cm := f.configMap(server.Source.Namespace, server.Source.Name)
+	if _, hasCustom := (&Dialect{Cluster: *server}).findCustom(); hasCustom || cm == nil {
+		return ""
+	}
+	return cm.Annotations[helmReleaseAnnotation]
 }
 
 // podPage is the page size of lists. A cache on the nodes has a pod on each of them.
@@ -102,18 +124,30 @@ func (r *reader) namespaceExists(name string) bool {
 	return r.get(&corev1.Namespace{}, "", name, corev1.GroupName, "namespaces")
 }
 
-// helmObjects returns the first HelmChart that has installed one of the ConfigMaps, and its HelmChartConfig. Both can be nil.
-func (r *reader) helmObjects(configMaps []corev1.ConfigMap) (helmChart, config *unstructured.Unstructured) {
-	for _, m := range configMaps {
-		release := m.Annotations[helmReleaseAnnotation]
-		if release == "" {
-			continue
-		}
-		if helmChart = r.object(helmChartKind(), m.Namespace, release, "helmcharts"); helmChart != nil {
-			return helmChart, r.object(helmChartConfigKind(), m.Namespace, release, "helmchartconfigs")
-		}
+// tolerateForbidden calls read. If read lacks a permission, that error is returned instead of stored, so that reading continues.
+func (r *reader) tolerateForbidden(read func()) (forbidden error) {
+	if r.err != nil {
+		return nil
 	}
-	return nil, nil
+	read()
+	if apierrors.IsForbidden(r.err) {
+		forbidden, r.err = r.err, nil
+	}
+	return forbidden
+}
+
+// addHelmObjects adds the HelmChart of a release and its HelmChartConfig to f. The roles only cover the release of RKE2. For another
+// release, a missing permission to get the HelmChart is noted in f, and not an error.
+func (r *reader) addHelmObjects(f *Facts, namespace, release string) {
+	addChart := func() { f.HelmChart = r.object(helmChartKind(), namespace, release, "helmcharts") }
+	if release == rke2Chart {
+		addChart()
+	} else if r.tolerateForbidden(addChart) != nil {
+		f.HiddenHelmChart = namespace + "/" + release
+	}
+	if f.HelmChart != nil {
+		f.HelmChartConfig = r.object(helmChartConfigKind(), namespace, release, "helmchartconfigs")
+	}
 }
 
 // services returns the Services that may be the cluster's DNS.
@@ -157,14 +191,16 @@ func (r *reader) addConfigMaps(f *Facts, pods []corev1.Pod, nodeLocal bool) {
 				continue
 			}
 			seen[full] = true
-			var m corev1.ConfigMap
-			if r.get(&m, p.Namespace, name, corev1.GroupName, "configmaps") {
-				f.ConfigMaps = append(f.ConfigMaps, m)
+			add := func() {
+				var m corev1.ConfigMap
+				if r.get(&m, p.Namespace, name, corev1.GroupName, "configmaps") {
+					f.ConfigMaps = append(f.ConfigMaps, m)
+				}
 			}
-			_, forbidden := errors.AsType[*Forbidden](r.err)
-			if nodeLocal && forbidden && !slices.Contains(knownConfigMaps(), name) {
+			if isRequired := !nodeLocal || slices.Contains(knownConfigMaps(), name); isRequired {
+				add()
+			} else if r.tolerateForbidden(add) != nil {
 				f.Hidden = append(f.Hidden, full)
-				r.err = nil
 			}
 		}
 	}

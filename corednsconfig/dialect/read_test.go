@@ -75,40 +75,60 @@ func (limited restricted) List(ctx context.Context, l client.ObjectList, opts ..
 
 // TestListedRightsSuffice checks for every distribution that ReadRights and WriteRights are sufficient.
 func TestListedRightsSuffice(t *testing.T) {
+	clusters := map[string]client.Client{"k3s with chart-custom": cluster(t, "k3s", "chart-custom")}
 	for _, name := range supported(t) {
-		c := cluster(t, name)
-		d, err := detect(t, restricted{c, dialect.ReadRights()})
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
+		clusters[name] = cluster(t, name)
+		if !strings.Contains(name, "nodelocal") {
+			clusters[name+" with chart-cache"] = cluster(t, name, "chart-cache")
+			clusters[name+" with renamed-chart-cache"] = cluster(t, name, "renamed-chart-cache")
+		}
+	}
+	for name, c := range clusters {
+		t.Run(name, func(t *testing.T) { checkListedRights(t, c) })
+	}
+}
+
+func checkListedRights(t *testing.T, c client.Client) {
+	t.Helper()
+	d := mustDetect(t, restricted{c, dialect.ReadRights()})
+	if want := mustDetect(t, c).Kind; d.Kind != want {
+		t.Errorf("%s with the listed permissions, %s with all", d.Kind, want)
+	}
+	for _, e := range mustPlan(t, d, openmcp()).Edits {
+		if e.How == dialect.Report {
 			continue
 		}
-		if want := mustDetect(t, c).Kind; d.Kind != want {
-			t.Errorf("%s: %s with the listed permissions, %s with all", name, d.Kind, want)
-		}
-		for _, e := range mustPlan(t, d, openmcp()).Edits {
-			if e.How == dialect.Report {
-				continue
-			}
-			for what, rights := range map[string][]dialect.Right{
-				"the dialect's rights": d.WriteRights(), "the rights of the kind": dialect.WriteRights(d.Kind, d.NodeLocal != nil),
-			} {
-				limited := restricted{c, rights}
-				verb := map[dialect.How]string{dialect.Update: "update", dialect.Apply: "patch"}[e.How]
-				if err := limited.allow(verb, e.Ref.Namespace, e.Ref.Name, e.Object); err != nil {
-					t.Errorf("%s: %s: %v", name, what, err)
-				}
+		for what, rights := range map[string][]dialect.Right{
+			"the dialect's rights": d.WriteRights(), "the rights of the kind": dialect.WriteRights(d.Kind, d.NodeLocal != nil),
+		} {
+			limited := restricted{c, rights}
+			verb := map[dialect.How]string{dialect.Update: "update", dialect.Apply: "patch"}[e.How]
+			if err := limited.allow(verb, e.Ref.Namespace, e.Ref.Name, e.Object); err != nil {
+				t.Errorf("%s: %v", what, err)
 			}
 		}
 	}
 }
 
+func TestOpenShiftNeedsNoRightsInKubeSystem(t *testing.T) {
+	rights := slices.DeleteFunc(dialect.ReadRights(), func(r dialect.Right) bool { return r.Namespace == "kube-system" })
+	if d := mustDetect(t, restricted{cluster(t, "openshift"), rights}); d.Kind != dialect.OpenShift {
+		t.Errorf("the dialect is %s", d.Kind)
+	}
+	const missing = "the permission to list services in namespace kube-system is missing"
+	if _, err := dialect.Read(t.Context(), restricted{cluster(t, "kubeadm"), rights}); !strings.Contains(fmt.Sprint(err), missing) {
+		t.Errorf("without OpenShift: got %v, want %q", err, missing)
+	}
+}
+
 func TestMissingRightIsNamed(t *testing.T) {
 	for name, missing := range map[string]struct{ resource, message string }{
-		"kubeadm":           {"pods", "the permission to list pods in namespace kube-system is missing"},
-		"aks":               {"configmaps", "the permission to get configmaps coredns in namespace kube-system is missing"},
-		"kubeadm-nodelocal": {"services", "the permission to list services in namespace kube-system is missing"},
-		"openshift":         {"dnses", "the permission to get dnses.operator.openshift.io default in the cluster is missing"},
-		"rke2":              {"helmcharts", "the permission to get helmcharts.helm.cattle.io rke2-coredns in namespace kube-system is missing"},
+		"kubeadm":            {"pods", "the permission to list pods in namespace kube-system is missing"},
+		"aks":                {"configmaps", "the permission to get configmaps coredns in namespace kube-system is missing"},
+		"kubeadm-nodelocal":  {"services", "the permission to list services in namespace kube-system is missing"},
+		"gardener-nodelocal": {"configmaps", "the permission to get configmaps coredns in namespace kube-system is missing"},
+		"openshift":          {"dnses", "the permission to get dnses.operator.openshift.io default in the cluster is missing"},
+		"rke2":               {"helmcharts", "the permission to get helmcharts.helm.cattle.io rke2-coredns in namespace kube-system is missing"},
 	} {
 		rights := dialect.ReadRights()
 		for i := range rights {
@@ -136,6 +156,18 @@ func TestHiddenNodeLocalConfigMapIsAWarning(t *testing.T) {
 	change := mustPlan(t, d, openmcp())
 	if len(change.Edits) != 1 ||
 		!strings.Contains(fmt.Sprint(change.Warnings), "the permission to get ConfigMap kube-system/node-local-dns-1a2b3c4d is missing") {
+		t.Errorf("warnings %q, edits\n%s", change.Warnings, show(change))
+	}
+}
+
+func TestHiddenHelmChartIsAWarning(t *testing.T) {
+	const warning = "the permission to get HelmChart kube-system/coredns is missing"
+	c := cluster(t, "coredns-chart")
+	if change := mustPlan(t, mustDetect(t, c), openmcp()); len(change.Warnings) > 0 {
+		t.Errorf("with all permissions: warnings %q", change.Warnings)
+	}
+	change := mustPlan(t, mustDetect(t, restricted{c, dialect.ReadRights()}), openmcp())
+	if len(change.Edits) != 1 || !strings.Contains(fmt.Sprint(change.Warnings), warning) {
 		t.Errorf("warnings %q, edits\n%s", change.Warnings, show(change))
 	}
 }

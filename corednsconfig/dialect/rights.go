@@ -17,7 +17,7 @@ type Right struct {
 
 // ReadRights returns the permissions that [Read] needs in any cluster: to list Services and Pods in the namespaces of
 // cluster DNS, and to get the objects with which distributions configure it. Permissions are not needed in namespaces that
-// do not exist.
+// do not exist. On OpenShift, those in kube-system are only needed to find a cache on the nodes.
 func ReadRights() []Right {
 	return []Right{
 		{Rules: []rbacv1.PolicyRule{
@@ -72,7 +72,7 @@ func WriteRights(k Kind, nodeLocal bool) []Right {
 		rights = append(rights, ownChartConfig(systemNamespace, rke2Chart))
 	case EKSAddon: // nothing is written in the cluster
 	}
-	if nodeLocal && k != StubDomains {
+	if nodeLocal {
 		rights = append(rights, updateConfigMaps(systemNamespace, nodeLocalApp, "nodelocaldns"))
 	}
 	return merge(rights)
