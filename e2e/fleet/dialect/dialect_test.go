@@ -55,6 +55,7 @@ func TestEveryDistributionIsChangedAndRestored(t *testing.T) {
 	} {
 		t.Run(d.name, func(t *testing.T) { testLifecycle(t, api, d) })
 	}
+	t.Run("printed permissions", func(t *testing.T) { testPrintedPermissions(t, api) })
 	t.Run("conflicts", func(t *testing.T) { testConflicts(t, api) })
 }
 

@@ -3,6 +3,7 @@
 package dialect_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -55,10 +56,14 @@ func moduleFile(t *testing.T, module, path string) string {
 	return path
 }
 
+func fixturePath(name string) string {
+	return filepath.Join(stack.Root(), "corednsconfig", "dialect", "testdata", name+".yaml")
+}
+
 // fixture reads the objects of a distribution from the testdata of package dialect.
 func fixture(t *testing.T, name string) []*unstructured.Unstructured {
 	t.Helper()
-	file, err := os.Open(filepath.Join(stack.Root(), "corednsconfig", "dialect", "testdata", name+".yaml"))
+	file, err := os.Open(fixturePath(name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +82,7 @@ func fixture(t *testing.T, name string) []*unstructured.Unstructured {
 			t.Fatal(err)
 		}
 		if u.Object != nil {
-			objects = append(objects, forServer(&u))
+			objects = append(objects, &u)
 		}
 	}
 }
@@ -102,9 +107,20 @@ func forServer(u *unstructured.Unstructured) *unstructured.Unstructured {
 // createObjects creates the objects of a distribution, and deletes them when the test ends.
 func createObjects(t *testing.T, api *stack.APIServer, name string) {
 	t.Helper()
-	for _, u := range fixture(t, name) {
+	for _, original := range fixture(t, name) {
+		u := forServer(original.DeepCopy())
 		for _, o := range append(prerequisites(u), u) {
 			if err := api.Apply(t.Context(), o); err != nil {
+				t.Fatal(err)
+			}
+		}
+		// The add-on of EKS is recognized by the field manager that has applied its Corefile.
+		for _, m := range original.GetManagedFields() {
+			if m.Operation != metav1.ManagedFieldsOperationApply {
+				continue
+			}
+			fields := client.ApplyConfigurationFromUnstructured(u.DeepCopy())
+			if err := clientOf(t, api, asAdmin).Apply(t.Context(), fields, client.FieldOwner(m.Manager)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -142,10 +158,11 @@ func prerequisites(u *unstructured.Unstructured) []runtime.Object {
 			ObjectMeta: metav1.ObjectMeta{Name: namespace},
 		})
 	}
-	if account, found, _ := unstructured.NestedString(u.Object, "spec", "serviceAccountName"); found {
+	if u.GetKind() == "Pod" {
+		account, _, _ := unstructured.NestedString(u.Object, "spec", "serviceAccountName")
 		objects = append(objects, &corev1.ServiceAccount{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: account},
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: cmp.Or(account, "default")},
 		})
 	}
 	return objects
@@ -174,6 +191,12 @@ func clientOf(t *testing.T, api *stack.APIServer, kubeconfig string) client.Clie
 // clientWith returns the client of a service account with exactly these permissions.
 func clientWith(t *testing.T, api *stack.APIServer, name string, permissions []dialect.Right) client.Client {
 	t.Helper()
+	return clientOf(t, api, accountWith(t, api, name, permissions))
+}
+
+// accountWith returns the kubeconfig file of a service account with exactly these permissions.
+func accountWith(t *testing.T, api *stack.APIServer, name string, permissions []dialect.Right) string {
+	t.Helper()
 	kubeconfig, err := api.Account(t.Context(), "spokedns", &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: name}})
 	if err != nil {
 		t.Fatal(err)
@@ -190,7 +213,7 @@ func clientWith(t *testing.T, api *stack.APIServer, name string, permissions []d
 			t.Fatal(err)
 		}
 	}
-	return clientOf(t, api, kubeconfig)
+	return kubeconfig
 }
 
 // roleAndBinding returns the objects that grant the rules in the namespace of roleMeta, or in the whole cluster if it has none.
