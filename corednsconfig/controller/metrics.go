@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"maps"
 	"sync"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/install"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
+	"github.com/spokedns/spokedns/internal/gauge"
 )
 
 // Metrics are the controller's metrics. Series with the label cluster are deleted together with the cluster.
@@ -24,37 +24,18 @@ type Metrics struct {
 	jobs      *prometheus.HistogramVec // by kind
 	probe     *prometheus.GaugeVec     // by cluster
 	success   *prometheus.GaugeVec     // by cluster
-	expiry    *replacedGauge           // by cluster
+	expiry    *prometheus.GaugeVec     // by cluster
 	installs  *prometheus.CounterVec   // by result
-	installed *replacedGauge           // by reason
+	installed *prometheus.GaugeVec     // by reason
 
 	mu    sync.Mutex
 	known map[string]bool // clusters with series
 }
 
-// replacedGauge is a gauge with one label, all of whose series are set together. Only Reconcile sets them.
-type replacedGauge struct {
-	vec    *prometheus.GaugeVec
-	values map[string]float64 // by label
-}
-
-// replace sets the series, and deletes all others. A scrape during the call finds every series that remains, which Reset would not ensure.
-func (g *replacedGauge) replace(values map[string]float64) {
-	for label, value := range values {
-		g.vec.WithLabelValues(label).Set(value)
-	}
-	for label := range g.values {
-		if _, remains := values[label]; !remains {
-			g.vec.DeleteLabelValues(label)
-		}
-	}
-	g.values = values
-}
-
 // NewMetrics registers the metrics.
 func NewMetrics(r prometheus.Registerer) *Metrics {
 	const prefix = "spokedns_corednsconfig_"
-	gauge := func(name, help, label string) *prometheus.GaugeVec {
+	newGauge := func(name, help, label string) *prometheus.GaugeVec {
 		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: prefix + name, Help: help}, []string{label})
 	}
 	counter := func(name, help, label string) *prometheus.CounterVec {
@@ -62,7 +43,7 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 	}
 
 	m := &Metrics{
-		clusters: gauge("clusters", "Clusters by state, counted once for every DNSForwarding that selects them.", "state"),
+		clusters: newGauge("clusters", "Clusters by state, counted once for every DNSForwarding that selects them.", "state"),
 		applies:  counter("apply_total", "Changes of clusters, by the state afterwards.", "result"),
 		rollbacks: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: prefix + "rollback_total", Help: "Rollbacks of clusters to the last working configuration.",
@@ -74,22 +55,21 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 		events: counter("events_total", "Events of clusters.", "reason"),
 		jobs: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: prefix + "job_duration_seconds", Help: "Time for a job in one cluster.",
 			Buckets: []float64{.1, .3, 1, 3, 10, 30, 60, 120, 180, 300, 600}}, []string{"kind"}),
-		probe:    gauge("probe_seconds", "Time in which the zones were last answered in the cluster.", "cluster"),
+		probe:    newGauge("probe_seconds", "Time in which the zones were last answered in the cluster.", "cluster"),
 		installs: counter("external_dns_steps_total", "Actions for external-dns in clusters, by action or reason.", "result"),
-		installed: &replacedGauge{vec: gauge(
+		installed: newGauge(
 			"external_dns_clusters",
 			"Clusters in which external-dns is specified or still installed, by the reason of their condition ExternalDNS.",
 			"reason",
-		)},
-		success: gauge("last_success", "When the cluster was last seen to resolve the zones, in seconds since 1970.", "cluster"),
-		expiry: &replacedGauge{vec: gauge(
+		),
+		success: newGauge("last_success", "When the cluster was last seen to resolve the zones, in seconds since 1970.", "cluster"),
+		expiry: newGauge(
 			"certificate_expiry_timestamp_seconds",
 			"When the client certificate for the cluster expires, in seconds since 1970.", "cluster",
-		)},
+		),
 		known: map[string]bool{},
 	}
-	r.MustRegister(m.clusters, m.applies, m.rollbacks, m.drifts, m.events, m.jobs, m.probe, m.success, m.installs,
-		m.installed.vec, m.expiry.vec)
+	r.MustRegister(m.clusters, m.applies, m.rollbacks, m.drifts, m.events, m.jobs, m.probe, m.success, m.installs, m.installed, m.expiry)
 	return m
 }
 
@@ -164,16 +144,15 @@ func (m *Metrics) setCertificateExpiry(l fleet.Listing) {
 	if m == nil {
 		return
 	}
-	ends := map[string]float64{}
-	if len(l.Failed) > 0 {
-		maps.Copy(ends, m.expiry.values)
-	}
+	expiry := gauge.NewUpdate(m.expiry)
 	for _, c := range l.Clusters {
 		if end, ok := fleet.CertificateEnd(c.Config); ok {
-			ends[c.ID] = float64(end.Unix())
+			expiry.Set(float64(end.Unix()), c.ID)
 		}
 	}
-	m.expiry.replace(ends)
+	if len(l.Failed) == 0 {
+		expiry.DeleteOthers()
+	}
 }
 
 func (m *Metrics) countEvent(e rollout.Event) {
@@ -192,16 +171,20 @@ func (m *Metrics) update(c *Controller) {
 		return
 	}
 	count := map[v1alpha1.State]int{}
-	installed := map[string]float64{}
+	byReason := map[string]int{}
 	for _, fwd := range c.forwardings {
 		for _, rec := range fwd.clusters {
 			count[rec.State]++
 			if condition := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled); condition != nil {
-				installed[condition.Reason]++
+				byReason[condition.Reason]++
 			}
 		}
 	}
-	m.installed.replace(installed)
+	installed := gauge.NewUpdate(m.installed)
+	for reason, n := range byReason {
+		installed.Set(float64(n), reason)
+	}
+	installed.DeleteOthers()
 	for _, state := range states() {
 		m.clusters.WithLabelValues(string(state)).Set(float64(count[state]))
 	}

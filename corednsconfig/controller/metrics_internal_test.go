@@ -108,7 +108,7 @@ func TestScrapeDuringAnUpdateIsComplete(t *testing.T) {
 	}
 	c := &Controller{forwardings: map[string]*forwarding{"landscape": fwd}}
 
-	for name, gauge := range map[string]struct {
+	for name, metric := range map[string]struct {
 		update func(*Metrics)
 		want   map[string]float64
 	}{
@@ -118,17 +118,17 @@ func TestScrapeDuringAnUpdateIsComplete(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			registry := prometheus.NewRegistry()
 			m := NewMetrics(registry)
-			gauge.update(m)
+			metric.update(m)
 			var updates sync.WaitGroup
 			t.Cleanup(updates.Wait)
 			updates.Go(func() {
 				for t.Context().Err() == nil {
-					gauge.update(m)
+					metric.update(m)
 					runtime.Gosched()
 				}
 			})
 			for range 500 {
-				if diff := cmp.Diff(gauge.want, scrape(t, registry, name)); diff != "" {
+				if diff := cmp.Diff(metric.want, scrape(t, registry, name)); diff != "" {
 					t.Fatalf("want -, got +:\n%s", diff)
 				}
 			}

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -255,10 +256,11 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 	}
 	l.decisions, l.rulings = round.current, round.currentRulings
 	zones.Replace(m.decisions, round.counts)
-	m.failing.Reset()
+	failing := gauge.NewUpdate(m.failing)
 	for view, n := range round.failing {
-		m.failing.WithLabelValues(view).Set(float64(n))
+		failing.Set(float64(n), view)
 	}
+	failing.DeleteOthers()
 }
 
 // levelOf returns slog.LevelWarn for decisions that users should check.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -108,16 +109,11 @@ func (p *Provider) silentOwnerNotes() []string {
 	return []string{"these owners still have names, but have been silent for a day: " + strings.Join(slices.Sorted(maps.Keys(ids)), ", ")}
 }
 
-// countSilentOwners updates the metric of silent owners. It only does so after a change, because a scrape that finds the metric empty
-// would restart the delay of its alert.
+// countSilentOwners updates the metric of silent owners.
 func (p *Provider) countSilentOwners() {
-	silent := p.silentOwners()
-	if slices.Equal(silent, p.reportedSilent) {
-		return
+	silent := gauge.NewUpdate(p.config.Metrics.silentOwners)
+	for _, o := range p.silentOwners() {
+		silent.Set(float64(o.Names), o.View, o.Zone, o.ID)
 	}
-	p.reportedSilent = silent
-	p.config.Metrics.silentOwners.Reset()
-	for _, o := range silent {
-		p.config.Metrics.silentOwners.WithLabelValues(o.View, o.Zone, o.ID).Set(float64(o.Names))
-	}
+	silent.DeleteOthers()
 }

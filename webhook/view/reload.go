@@ -25,7 +25,6 @@ type lasting struct {
 
 	ruleEdits          ruleEdits
 	heartbeats         heartbeats
-	reportedSilent     []Owner // the silent owners that the metric shows now
 	hasSeenOtherOwners atomic.Bool
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
@@ -392,14 +393,12 @@ func (content *Content) Holds(name string) bool {
 // assemble sets the records that external-dns receives. If nothing has changed, they are the same object as before, so that callers can
 // compare pointers instead of records.
 func (z *Lister) assemble(next, last *Snapshot) {
-	if last == nil {
-		z.Metrics.Records.Reset() // the previous configuration may have had other zones
-	}
 	next.Records = recordsOf(next.Contents, &z.Views, z.Registry)
 	if last != nil {
 		next.reuseIndex(last.Records)
 	}
 
+	counts := gauge.NewUpdate(z.Metrics.Records)
 	anyChanged := last == nil || len(last.Contents) != len(next.Contents)
 	for i := range next.Contents {
 		content := &next.Contents[i]
@@ -407,11 +406,14 @@ func (z *Lister) assemble(next, last *Snapshot) {
 		z.setLostLabels(next, content, cmp.Or(before, z.unread[content.ViewZone]))
 		if before == nil || !content.hasSameRecords(before) {
 			anyChanged = true
-			z.Metrics.Records.WithLabelValues(content.View.Name, content.Zone).Set(float64(len(content.RRsets)))
+			counts.Set(float64(len(content.RRsets)), content.View.Name, content.Zone)
 		}
 		if content.isSharing() {
 			next.Sharing = append(next.Sharing, content)
 		}
+	}
+	if last == nil {
+		counts.DeleteOthers() // the previous configuration may have had other zones
 	}
 	if !anyChanged {
 		next.Records = last.Records

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -44,8 +45,9 @@ func (m *Metrics) countZones(views []*View, z *Zoning) {
 
 // Replace sets all values of a gauge with two labels.
 func Replace(g *prometheus.GaugeVec, counts map[[2]string]int) {
-	g.Reset()
+	update := gauge.NewUpdate(g)
 	for labels, n := range counts {
-		g.WithLabelValues(labels[0], labels[1]).Set(float64(n))
+		update.Set(float64(n), labels[:]...)
 	}
+	update.DeleteOthers()
 }
