@@ -306,12 +306,13 @@ new-seeds: ## Run the property tests, simulate, edits and compare with new rando
 # A pipeline keeps no files, so the input of a failure is printed.
 FUZZTIME ?= 30s
 .PHONY: fuzz
-fuzz: ## Run every fuzz target for FUZZTIME (30s each)
-	@git grep --no-line-number --no-column --no-color -o '^func Fuzz[A-Za-z0-9_]*' -- '*_test.go' | \
-	while IFS=': ' read -r file _ target; do \
-	  dir=$$(dirname $$file); echo "==> $$dir $$target"; \
-	  go test -C $$dir -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) || { tail -v $$dir/testdata/fuzz/$$target/*; exit 1; }; \
-	done
+fuzz: ## Run every fuzz target for FUZZTIME (30s each; AREA=webhook/policy: only those below this folder)
+	@git grep --no-line-number --no-column --no-color -o '^func Fuzz[A-Za-z0-9_]*' -- $(or $(AREA:%='%/*_test.go'),'*_test.go') | { \
+	  failed=; while IFS=': ' read -r file _ target; do \
+	    dir=$$(dirname $$file); echo "==> $$dir $$target"; \
+	    GOGC=400 go test -C $$dir -vet=off -ldflags='-s -w' -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) || \
+	      { failed+=" $$target"; tail -v $$dir/testdata/fuzz/$$target/* || true; }; \
+	  done; [ -z "$$failed" ] || { echo "these targets have failed:$$failed" >&2; exit 1; }; }
 
 .PHONY: bench
 bench: tools .tools/external-dns-full packages build ## Benchmark spokedns and comparable programs, and write docs/performance.md
