@@ -204,6 +204,7 @@ func TestAPIServerAcceptsCharts(t *testing.T) {
 	t.Run("every release", func(t *testing.T) { s.on(t).acceptsEveryRelease(t) })
 	t.Run("unknown fields", func(t *testing.T) { s.on(t).refusesUnknownFields(t) })
 	t.Run("documented values", func(t *testing.T) { s.on(t).acceptsDocumentedValues(t) })
+	t.Run("kustomize overlays", func(t *testing.T) { s.on(t).acceptsKustomizeOverlays(t) })
 	t.Run("kubeconform", func(t *testing.T) { s.on(t).agreesWithKubeconform(t) })
 }
 

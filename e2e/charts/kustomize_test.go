@@ -12,13 +12,12 @@ import (
 )
 
 // The output of kubectl kustomize must pass the same checks as a Helm release.
-func TestKustomizeBuildsTheOverlays(t *testing.T) {
+func (s server) acceptsKustomizeOverlays(t *testing.T) {
 	kubectl, err := stack.Tool("kubectl")
 	if err != nil {
 		t.Fatal(err)
 	}
 	program := stack.WebhookProgram(t)
-	s := startServer(t)
 	version := version(t)
 
 	for overlay, want := range map[string]struct{ image, dryRun, priority string }{

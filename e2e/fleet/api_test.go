@@ -71,6 +71,8 @@ func TestAPI(t *testing.T) {
 		}
 	})
 
+	t.Run("documented examples", func(t *testing.T) { testDocumentedExamples(t, api) })
+
 	t.Run("defaults", func(t *testing.T) {
 		manifest := "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: d}\nspec:\n" + indent(validSpecs()["minimal"])
 		if err := api.ApplyYAML(ctx, manifest); err != nil {

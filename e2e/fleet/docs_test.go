@@ -57,16 +57,8 @@ func documentedAccount(t *testing.T, program string, platform *stack.APIServer) 
 }
 
 // The API server accepts the examples, and kubectl prints the documented columns.
-func TestDocumentedExamplesAreValid(t *testing.T) {
+func testDocumentedExamples(t *testing.T, api *stack.APIServer) {
 	ctx := t.Context()
-	api, err := stack.ForTest(t).APIServer(ctx, stack.APIServerConfig{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := api.ApplyCRDs(ctx, crdPath()); err != nil {
-		t.Fatal(err)
-	}
-
 	apply(t, api, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
 	for _, block := range append(documented(t, "kind: DNSForwarding"), documented(t, "kind: Secret")...) {
 		apply(t, api, block)

@@ -81,8 +81,7 @@ func run(t *testing.T, api *stack.APIServer, script string) {
 	}
 }
 
-func TestDocumentedExamplesAreValid(t *testing.T) {
-	api := documentedCluster(t)
+func testDocumentedExamples(t *testing.T, api *stack.APIServer) {
 	files, err := filepath.Glob(filepath.Join(stack.Root(), "docs", "examples", "zones", "*.yaml"))
 	if err != nil || len(files) < 2 {
 		t.Fatalf("%q, %v: want the examples", files, err)
@@ -135,6 +134,8 @@ func dryRun(t *testing.T, api *stack.APIServer, name, manifest string) {
 func TestQuickstartPublishesRecords(t *testing.T) {
 	ctx := t.Context()
 	api := documentedCluster(t)
+	t.Run("all examples are valid", func(t *testing.T) { testDocumentedExamples(t, api) })
+
 	s := stack.ForTest(t)
 	program, err := stack.Program(ctx, "zonecontroller")
 	if err != nil {
