@@ -259,11 +259,21 @@ func TestNoTwoListenersShareAPort(t *testing.T) {
 			s.TLS = central.TLS{CertFile: "/a", KeyFile: "/b"}
 			earlier.set(&s)
 			later.set(&s)
-			want := later.field + ` is "` + later.value + `": must be another port than that of ` + earlier.field
+			want := later.field + ` is "` + later.value + `": must be a port of its own, but the setting "` + earlier.field + `" also has 4000`
 			if err := s.Validate(); err == nil || err.Error() != want {
 				t.Errorf("the error is %v, want %s", err, want)
 			}
 		}
+	}
+}
+
+// CoreDNS does not start if it has to listen twice on an address.
+func TestRepeatedBindAddressIsRejected(t *testing.T) {
+	s := server()
+	s.Bind = []string{"2001:db8::53", "10.0.0.53", "2001:DB8:0::53"}
+	const want = `bind[2] is "2001:DB8:0::53": must be an address of this host that is listed only once`
+	if err := s.Validate(); err == nil || err.Error() != want {
+		t.Errorf("the error is %v, want %s", err, want)
 	}
 }
 

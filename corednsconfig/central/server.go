@@ -89,10 +89,13 @@ func (s Server) Validate() error {
 	if s.ACMEDomain != "" && !isZone(s.ACMEDomain) {
 		errs.add("acmeDomain", s.ACMEDomain, validZone)
 	}
-	for i, a := range s.Bind {
-		if _, err := netip.ParseAddr(a); err != nil {
-			errs.add(fmt.Sprintf("bind[%d]", i), a, "an address of this host")
+	bound := map[netip.Addr]bool{}
+	for i, text := range s.Bind {
+		a, err := netip.ParseAddr(text)
+		if err != nil || bound[a.Unmap()] {
+			errs.add(fmt.Sprintf("bind[%d]", i), text, "an address of this host that is listed only once")
 		}
+		bound[a.Unmap()] = true
 	}
 	for field, d := range map[string]time.Duration{"maxTTL": s.MaxTTL, "staleFor": s.StaleFor} {
 		if d < time.Second || d > 24*time.Hour || d%time.Second != 0 {
@@ -119,7 +122,7 @@ func (s Server) validatePorts() (errs fieldErrors) {
 	listeners := s.listeners()
 	for i, l := range listeners {
 		if earlier := slices.IndexFunc(listeners[:i], l.conflictsWith); earlier >= 0 {
-			errs.add(l.field, l.value, "another port than that of "+listeners[earlier].field)
+			errs.add(l.field, l.value, fmt.Sprintf("a port of its own, but the setting %q also has %d", listeners[earlier].field, l.port))
 		}
 	}
 	return errs
