@@ -20,7 +20,8 @@ nightly:
   extends: .privileged
   rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE == "schedule"}]
   parallel:
-    matrix: [{TARGET: [test-all, chaos, govulncheck, fuzz, new-seeds]}]
+    matrix:
+      - TARGETS: ["test check journeys upgrade", e2e, "procedures oldest demos", race, chaos, govulncheck, fuzz, new-seeds]
   script:
     # The root filesystems of the test cluster's containers cannot be on that of another container. The builds directory is a volume.
     - export TMPDIR=$CI_BUILDS_DIR/tmp && install -d -m 1777 "$TMPDIR"
@@ -30,7 +31,7 @@ nightly:
         mkdir /sys/fs/cgroup/job
         for pid in $(cat /sys/fs/cgroup/cgroup.procs); do echo "$pid" >/sys/fs/cgroup/job/cgroup.procs || true; done
       fi
-    - make $TARGET
+    - make --keep-going $TARGETS
 
 release:
   extends: .privileged

@@ -53,6 +53,9 @@ heading = @printf '\033[1m==> %s\033[0m\n' "$(1)"
 # $(call select,TestA TestB,directories) is a pattern for -run or -skip. It stops make if one of the tests does not exist.
 select = '$(or $(shell e2e/scripts/select-tests '$(1)' $(2)),$(error target $@ selects a test that does not exist))'
 
+# $(call areas,e2e,Test) is the folders of AREA below e2e, or all that have tests. It stops make if one of them has no such function.
+areas = $(or $(shell e2e/scripts/select-areas $(1) $(2) $(AREA)),$(error target $@ selects no test))
+
 .PHONY: help
 help: ## Show this list
 	@echo "spokedns: DNS for Kubernetes behind hubs, firewalls and changing addresses"
@@ -90,8 +93,10 @@ test: server-packages build ## Run the unit tests, the conformance tests and the
 	@$(MAKE) demo ONCE=1
 	$(call elapsed,tests have passed)
 
-test-all: ## Run .ci/run and all suites, also after one has failed (takes hours; needs root)
-	@status=0; .ci/run || status=$$?; $(MAKE) --keep-going e2e procedures race oldest demos || status=$$?; exit $$status
+# The nightly jobs divide these targets among themselves, because a job may take only three hours.
+ALL_TESTS := test check journeys upgrade e2e procedures oldest demos race
+test-all: ## Run everything of .ci/run and all suites, also after one has failed (takes hours; needs root)
+	@$(MAKE) --keep-going $(ALL_TESTS)
 	$(call elapsed,all suites have passed)
 
 .PHONY: build
@@ -141,7 +146,8 @@ unit: ## Run the unit, property and fuzz-corpus tests
 
 race: ## Run the unit tests with the race detector, and a fifth of the random cases (AREA=webhook/view: only those below this folder)
 	$(call heading,unit tests with the race detector)
-	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 30m $(PARALLEL) $(UNCACHED) $(or $(AREA:%=./%/...),$(UNITS))
+	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 30m $(PARALLEL) $(UNCACHED) \
+	  $(if $(AREA),$(patsubst %,./%/...,$(call areas,.,Test)),$(UNITS))
 
 # The other files of that package would compile the clouds' backends a second time.
 .PHONY: conformance
@@ -168,15 +174,16 @@ journeys: cluster-setup ## Run the main journey of each program on real servers,
 
 # Each folder of e2e with tests is a suite. The upgrade and the procedures need the whole machine, so they have their own targets, like
 # the conformance tests.
-AREAS    = $(sort $(shell find e2e -mindepth 2 -name '*_test.go' | cut -d / -f 2))
-SEPARATE := TestUpgrade TestProcedures TestRFC2136ConformanceOnBIND TestRFC2136ConformanceOnKnot TestRFC2136ConformanceOnPowerDNS
+SKIP_release  = -skip $(call select,TestUpgrade TestProcedures,e2e/release)
+SKIP_backends = -skip $(call select,$(addprefix TestRFC2136ConformanceOn,BIND Knot PowerDNS),e2e/backends)
 .PHONY: e2e
 e2e: tools packages build ## Run the suites of end-to-end tests, one after another (AREA=zones: only those below this folder of e2e)
-	@failed=; for area in $(or $(AREA),$(AREAS)); do \
-	  printf '\033[1m==> suite %s\033[0m\n' $$area; SECONDS=0; \
-	  ($(E2E) $(PARALLEL) -skip $(call select,$(SEPARATE),e2e/backends e2e/release) ./$$area/...) || failed+=" $$area"; \
-	  echo "    suite $$area took $$SECONDS s"; \
-	done; [ -z "$$failed" ] || { echo "to repeat the suites that have failed: make e2e AREA='$${failed# }'" >&2; exit 1; }
+	@failed=; suite() { \
+	  printf '\033[1m==> suite %s\033[0m\n' $$1; SECONDS=0; \
+	  ($(E2E) $(PARALLEL) "$${@:2}" ./$$1/...) || failed+=" $$1"; \
+	  echo "    suite $$1 took $$SECONDS s"; \
+	}; $(foreach area,$(call areas,e2e,Test),suite $(area) $(SKIP_$(area));) \
+	[ -z "$$failed" ] || { echo "to repeat the suites that have failed: make e2e AREA='$${failed# }'" >&2; exit 1; }
 
 OLDEST_DIRS  := charts fleet zones/objects journey
 OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice TestEveryExternalDNS TestAnswersFollowReadiness \
@@ -199,9 +206,7 @@ procedures: tools packages ## Run the commands of the runbooks in a real cluster
 
 .PHONY: demos
 demos: ## Run the demos with real servers once
-	@$(MAKE) demo ONCE=1 REAL=1
-	@$(MAKE) demo ONCE=1 WAN=1
-	@$(MAKE) demo ONCE=1 ZONES=1
+	@status=0; for demo in REAL WAN ZONES; do $(MAKE) demo ONCE=1 $$demo=1 || status=$$?; done; exit $$status
 
 .PHONY: check-api
 check-api: .tools/apidiff ## Check that the exported Go API is compatible with the last release
@@ -307,7 +312,8 @@ new-seeds: ## Run the property tests, simulate, edits and compare with new rando
 FUZZTIME ?= 30s
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s each; AREA=webhook/policy: only those below this folder)
-	@git grep --no-line-number --no-column --no-color -o '^func Fuzz[A-Za-z0-9_]*' -- $(or $(AREA:%='%/*_test.go'),'*_test.go') | { \
+	@git grep --untracked --no-line-number --no-column --no-color -o '^func Fuzz[A-Za-z0-9_]*' -- \
+	  $(patsubst %,'%/*_test.go',$(call areas,.,Fuzz)) | { \
 	  failed=; while IFS=': ' read -r file _ target; do \
 	    dir=$$(dirname $$file); echo "==> $$dir $$target"; \
 	    GOGC=400 go test -C $$dir -vet=off -ldflags='-s -w' -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) || \

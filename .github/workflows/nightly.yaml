@@ -7,7 +7,8 @@ jobs:
   nightly:
     strategy:
       fail-fast: false
-      matrix: {target: [test-all, chaos, govulncheck, fuzz, new-seeds]}
+      matrix:
+        targets: ["test check journeys upgrade", e2e, "procedures oldest demos", race, chaos, govulncheck, fuzz, new-seeds]
     runs-on: ubuntu-latest
     timeout-minutes: 180
     # The test cluster creates control groups, and its containers' root filesystems cannot be on that of another container.
@@ -16,4 +17,4 @@ jobs:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {fetch-depth: 0}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make ${{ matrix.target }}
+      - run: make --keep-going ${{ matrix.targets }}

@@ -1,0 +1,75 @@
+package tools_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The nightly jobs divide the targets of `make test-all` among themselves.
+func TestNightlyJobsRunAllSuites(t *testing.T) {
+	wordsIn := func(file, pattern string) []string {
+		content, err := os.ReadFile(filepath.Join("..", "..", file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		match := regexp.MustCompile(pattern).FindSubmatch(content)
+		if match == nil {
+			t.Fatalf("%s has no line that matches %s", file, pattern)
+		}
+		return regexp.MustCompile(`[\w-]+`).FindAllString(string(match[1]), -1)
+	}
+	for _, pipeline := range []string{".github/workflows/nightly.yaml", ".gitlab-ci.yml"} {
+		nightly := wordsIn(pipeline, `(?i)targets: (\[.*\])`)
+		for _, target := range wordsIn("Makefile", `(?m)^ALL_TESTS := (.+)`) {
+			if !slices.Contains(nightly, target) {
+				t.Errorf("no job of %s runs make %s", pipeline, target)
+			}
+		}
+	}
+}
+
+func TestAreasAreTheFoldersWithTests(t *testing.T) {
+	script, err := filepath.Abs(filepath.Join("..", "scripts", "select-areas"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkout := t.TempDir()
+	const test, fuzz = "func TestA(", "func FuzzA("
+	for name, content := range map[string]string{
+		".gitignore": "/bin/", "bin/a_test.go": fuzz, "webhook/policy/a_test.go": fuzz, "program/a_test.go": test,
+		"e2e/go.mod": "", "e2e/zones/a_test.go": test, "e2e/fleet/central/a_test.go": test, "e2e/fleet/demo/main.go": "",
+	} {
+		path := filepath.Join(checkout, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(content+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if out, err := exec.CommandContext(t.Context(), "git", "init", checkout).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+
+	const mustBe = ": must be one of these folders, or a folder with Test functions below them: "
+	for args, want := range map[string]string{
+		"e2e Test":                            "fleet zones",
+		"e2e Test ./zones e2e/fleet/central/": "zones fleet/central",
+		"e2e Test zones zone":                 `AREA is "zone"` + mustBe + "fleet zones",
+		"e2e Test fleet/demo":                 `AREA is "fleet/demo"` + mustBe + "fleet zones",
+		". Test e2e/zones":                    `AREA is "e2e/zones"` + mustBe + "program",
+		". Fuzz":                              "webhook",
+	} {
+		cmd := exec.CommandContext(t.Context(), script, strings.Fields(args)...)
+		cmd.Dir = checkout
+		out, err := cmd.CombinedOutput()
+		if strings.TrimSpace(string(out)) != want || (err != nil) != strings.HasPrefix(want, "AREA") {
+			t.Errorf("select-areas %s: %q, %v; want %q", args, out, err, want)
+		}
+	}
+}
