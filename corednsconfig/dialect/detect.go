@@ -29,10 +29,7 @@ func Detect(f Facts) (*Dialect, error) {
 	if f.HasEKSAutoMode {
 		d.warnings = append(d.warnings, "the rules only apply to other nodes, because "+autoModeAdvice)
 	}
-	if f.HiddenHelmChart != "" {
-		d.warnings = append(d.warnings, "the permission to get HelmChart "+f.HiddenHelmChart+" is missing, so the Corefile is edited directly. "+
-			"If that HelmChart exists, grant this permission, and those to get, create, patch, update and delete its HelmChartConfig")
-	}
+	d.warnings = append(d.warnings, f.Warnings...)
 	d.setNodeLocal()
 	if err := d.rejectCloudDNS(); err != nil {
 		return nil, err

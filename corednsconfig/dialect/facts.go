@@ -27,8 +27,8 @@ type Facts struct {
 	// HelmChart is the HelmChart of helm.cattle.io that installs CoreDNS. HelmChartConfig has additional values for it.
 	HelmChart       *unstructured.Unstructured `json:"helmChart,omitempty"`
 	HelmChartConfig *unstructured.Unstructured `json:"helmChartConfig,omitempty"`
-	// HiddenHelmChart is the HelmChart, as namespace/name, that may have installed CoreDNS and may not be read.
-	HiddenHelmChart string `json:"hiddenHelmChart,omitempty"`
+	// Warnings name optional permissions that are missing, and what is different without them.
+	Warnings []string `json:"warnings,omitempty"`
 	// HasEKSAutoMode is true if the cluster can have nodes of EKS Auto Mode.
 	HasEKSAutoMode bool `json:"hasEKSAutoMode,omitempty"`
 }

@@ -40,8 +40,11 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	}
 
 	f.Pods = rd.pods(service.Namespace, service.Spec.Selector)
+	addCachePods := func() { f.NodeLocalPods = rd.nodeCachePods() }
 	if systemErr == nil {
-		f.NodeLocalPods = rd.nodeCachePods()
+		addCachePods()
+	} else if err := rd.tolerateForbidden(addCachePods); err != nil {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("a DNS cache on the nodes would not get the zones: %v", err))
 	}
 	const ofClusterDNS, ofNodeCache = false, true
 	rd.addConfigMaps(&f, f.Pods, ofClusterDNS)
@@ -143,7 +146,9 @@ func (r *reader) addHelmObjects(f *Facts, namespace, release string) {
 	if release == rke2Chart {
 		addChart()
 	} else if r.tolerateForbidden(addChart) != nil {
-		f.HiddenHelmChart = namespace + "/" + release
+		f.Warnings = append(f.Warnings, fmt.Sprintf("the permission to get HelmChart %s/%s is missing, so the Corefile is edited directly. "+
+			"If that HelmChart exists, grant this permission, and those to get, create, patch, update and delete its HelmChartConfig",
+			namespace, release))
 	}
 	if f.HelmChart != nil {
 		f.HelmChartConfig = r.object(helmChartConfigKind(), namespace, release, "helmchartconfigs")

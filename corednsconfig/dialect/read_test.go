@@ -112,8 +112,13 @@ func checkListedRights(t *testing.T, c client.Client) {
 
 func TestOpenShiftNeedsNoRightsInKubeSystem(t *testing.T) {
 	rights := slices.DeleteFunc(dialect.ReadRights(), func(r dialect.Right) bool { return r.Namespace == "kube-system" })
-	if d := mustDetect(t, restricted{cluster(t, "openshift"), rights}); d.Kind != dialect.OpenShift {
+	d := mustDetect(t, restricted{cluster(t, "openshift"), rights})
+	if d.Kind != dialect.OpenShift {
 		t.Errorf("the dialect is %s", d.Kind)
+	}
+	const warning = "a DNS cache on the nodes would not get the zones: the permission to list pods in namespace kube-system is missing"
+	if got := mustPlan(t, d, openmcp()).Warnings; !strings.Contains(fmt.Sprint(got), warning) {
+		t.Errorf("the warnings are %q, want %q", got, warning)
 	}
 	const missing = "the permission to list services in namespace kube-system is missing"
 	if _, err := dialect.Read(t.Context(), restricted{cluster(t, "kubeadm"), rights}); !strings.Contains(fmt.Sprint(err), missing) {
