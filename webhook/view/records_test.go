@@ -243,3 +243,37 @@ func twoViews() setup {
 
 // in puts an endpoint into a view.
 func in(view string, e *endpoint.Endpoint) *endpoint.Endpoint { return e.WithSetIdentifier(view) }
+
+// The alert for waiting zones must end if a reload removes the view, or if the server has returned during the reload.
+func TestZonesAreCountedAgainAfterAReload(t *testing.T) {
+	for name, next := range map[string]setup{"the same views": twoViews(), "one view less": one()} {
+		t.Run(name, func(t *testing.T) {
+			var internal *flaky
+			var metrics *view.Metrics
+			s := twoViews()
+			s.wrap = func(b backend.Backend) backend.Backend {
+				internal = &flaky{Backend: b}
+				return internal
+			}
+			s.change = func(c *view.Config) { metrics = c.Metrics }
+			before := start(t, s)
+			var webhook view.Switch
+			webhook.Replace(before.Provider)
+			internal.failAll(errDown)
+			before.records(t)
+			if got := before.counter(t, "spokedns_zones", "state", "waiting"); got != 1 {
+				t.Fatalf("%v zones wait during the outage, want 1", got)
+			}
+
+			next.change = func(c *view.Config) { c.Metrics = metrics }
+			after := start(t, next)
+			webhook.Replace(after.Provider)
+			after.records(t)
+			waiting := before.counter(t, "spokedns_zones", "state", "waiting")
+			published := before.counter(t, "spokedns_zones", "state", "published")
+			if waiting != 0 || int(published) != len(next.views) {
+				t.Errorf("%v zones wait and %v are published, want 0 and %d", waiting, published, len(next.views))
+			}
+		})
+	}
+}

@@ -303,6 +303,7 @@ func (z *Lister) findZoning() (*Zoning, error) {
 func (z *Lister) activate(ctx context.Context, next *Zoning) {
 	last := z.zoning.Swap(next)
 	beforeReload := z.beforeReload.Swap(nil)
+	z.Metrics.countZones(z.Views.All, next) // also without a difference, because the counts may be those of the previous configuration
 	if last == next {
 		return
 	}
@@ -321,7 +322,6 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 			z.logFoundZone(ctx, zone, m, last, beforeReload)
 		}
 	}
-	z.Metrics.countZones(z.Views.All, next)
 }
 
 // logDeparture logs that a found zone is no longer updated.
