@@ -129,11 +129,9 @@ func (r *reader) namespaceExists(name string) bool {
 
 // tolerateForbidden calls read. If read lacks a permission, that error is returned instead of stored, so that reading continues.
 func (r *reader) tolerateForbidden(read func()) (forbidden error) {
-	if r.err != nil {
-		return nil
-	}
+	hadFailed := r.err != nil
 	read()
-	if apierrors.IsForbidden(r.err) {
+	if !hadFailed && apierrors.IsForbidden(r.err) {
 		forbidden, r.err = r.err, nil
 	}
 	return forbidden
