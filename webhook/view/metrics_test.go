@@ -58,7 +58,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const registered = 15 // the metrics to which the calls above give a value
+	const registered = 16 // the metrics to which the calls above give a value
 	if len(families) != registered {
 		t.Errorf("%d metrics have values, want all %d", len(families), registered)
 	}
