@@ -1,3 +1,8 @@
+global:
+  # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
+  # @schema {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
+  spokednsRegistry: ""
+
 # Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 45}
 fullnameOverride: ""
@@ -189,7 +194,7 @@ setup:
   # Run "corednsconfig central-setup" (docs/central-dns.md) in a Job after installations and upgrades. Otherwise, run it yourself.
   enabled: true
   image:
-    # Image repository, such as registry.example.org/spokedns/corednsconfig. Required: push the image first (docs/install.md).
+    # Image repository. Default: corednsconfig in global.spokednsRegistry.
     repository: ""
     # Tag of corednsconfig's image. Default: the chart's appVersion.
     tag: ""

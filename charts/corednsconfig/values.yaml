@@ -1,9 +1,14 @@
+global:
+  # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
+  # @schema {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
+  spokednsRegistry: ""
+
 # Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 45}
 fullnameOverride: ""
 
 image:
-  # Image repository, such as registry.example.org/spokedns/corednsconfig. Required: push the image first (docs/install.md).
+  # Image repository. Default: corednsconfig in global.spokednsRegistry.
   repository: ""
   # Tag of the image. Default: the chart's appVersion.
   tag: ""

@@ -1,3 +1,8 @@
+global:
+  # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
+  # @schema {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
+  spokednsRegistry: ""
+
 install:
   # Install external-dns with the webhook, which publishes this cluster's names.
   webhook: true

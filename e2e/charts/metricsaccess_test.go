@@ -26,31 +26,21 @@ func openPolicies(r release) (names []string) {
 	return names
 }
 
-// In the examples, only monitoring pods may read metrics.
-func TestExamplesRestrictAccessToMetrics(t *testing.T) {
+// With the values for production, only monitoring pods may read metrics.
+func TestProductionRestrictsAccessToMetrics(t *testing.T) {
 	umbrella := chartDir(t, "spokedns")
+	production := filepath.Join(stack.Root(), "charts", "spokedns", "values-production.yaml")
 	examples, err := filepath.Glob(filepath.Join(stack.Root(), "charts", "spokedns", "examples", "*.yaml"))
 	if err != nil || len(examples) == 0 {
 		t.Fatalf("%q, %v", examples, err)
 	}
 	for _, example := range examples {
-		if names := openPolicies(render(t, umbrella, example)); len(names) > 0 {
+		if names := openPolicies(render(t, umbrella, example+","+production)); len(names) > 0 {
 			t.Errorf("%s: every pod may reach %q", filepath.Base(example), names)
 		}
 	}
 
-	// The same applies to the values that the documentation shows for our charts.
-	for _, sn := range snippets(t) {
-		chart, _, _ := strings.Cut(sn.chart, " ") // without a variant, as in "webhook companion"
-		if chart == "external-dns" {
-			continue
-		}
-		if names := openPolicies(render(t, chartDir(t, chart), valuesFile(t, sn.text))); len(names) > 0 {
-			t.Errorf("%s, %s: every pod may reach %q", sn.page, sn.chart, names)
-		}
-	}
-
-	// The production overlay restricts access to all programs.
+	// This applies to all programs.
 	const everything = `
 install: {ipcontroller: true, corednsconfig: true, zonecontroller: true, centralDNS: true}
 ipcontroller:
@@ -64,7 +54,6 @@ centralDNS:
   setup:
     image: {repository: r/c}
 `
-	production := filepath.Join(stack.Root(), "charts", "spokedns", "values-production.yaml")
 	r := render(t, umbrella, examples[0]+","+valuesFile(t, everything)+","+production)
 	if names := openPolicies(r); len(names) > 0 {
 		t.Errorf("production: every pod may reach %q", names)
@@ -75,41 +64,16 @@ centralDNS:
 	}
 }
 
-// The warning appears only if the values do not restrict access.
-func TestNotesWarnOfUnrestrictedMetrics(t *testing.T) {
-	const everyPod = "Every pod in the cluster can read"
-	notesOf := func(dir, values string, args ...string) string {
-		t.Helper()
-		return notes(t, append([]string{"edge", dir, "--namespace", namespace, "--dry-run=client", "--values", values}, args...)...)
-	}
-
+// A first installation has no monitoring yet, so the notes do not ask for it.
+func TestNotesDoNotAskForRestrictedMetrics(t *testing.T) {
 	for _, chart := range chartNames(t) {
-		if chart == "spokedns" || chart == "nameserver" { // these have no metrics of their own
-			continue
+		values := filepath.Join("testdata", chart, "least.yaml")
+		if chart == "spokedns" {
+			values = filepath.Join(stack.Root(), "charts", "spokedns", "examples", "changing-address.yaml")
 		}
-		key := "metricsFrom"
-		least := filepath.Join("testdata", chart, "least.yaml")
-		if chart == "ipcontroller" {
-			key = "from"
+		output := notes(t, "edge", chartDir(t, chart), "--namespace", namespace, "--dry-run=client", "--values", values)
+		if output == "" || strings.Contains(output, "networkPolicy") {
+			t.Errorf("%s: want notes without networkPolicy:\n%s", chart, output)
 		}
-		output := notesOf(chartDir(t, chart), least)
-		if !strings.Contains(output, everyPod) || !strings.Contains(output, "networkPolicy (enabled, "+key+")") {
-			t.Errorf("%s: want it to say that every pod may read, and %s:\n%s", chart, key, output)
-		}
-		output = notesOf(chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`)
-		if strings.Contains(output, everyPod) {
-			t.Errorf("%s, with %s:\n%s", chart, key, output)
-		}
-	}
-
-	umbrella := chartDir(t, "spokedns")
-	example := filepath.Join(stack.Root(), "charts", "spokedns", "examples", "changing-address.yaml")
-	if output := notesOf(umbrella, example); strings.Contains(output, everyPod) {
-		t.Errorf("the example:\n%s", output)
-	}
-	output := notesOf(umbrella, example, "--set", "ipcontroller.networkPolicy.from=null", "--set", "webhook.networkPolicy.enabled=false")
-	if !strings.Contains(output,
-		"monitoring, set: ipcontroller.networkPolicy (enabled, from), webhook.networkPolicy (enabled, metricsFrom).") {
-		t.Errorf("the example without its peers:\n%s", output)
 	}
 }

@@ -131,6 +131,9 @@ func isForSubchart(t *testing.T, dir, path string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if strings.HasPrefix(path, "global.") {
+		return strings.Contains(string(text), "\ndependencies:")
+	}
 	return regexp.MustCompile(`(?m)^ *(- )?(name|alias|condition): ` + regexp.QuoteMeta(path) + `$`).Match(text)
 }
 

@@ -32,7 +32,9 @@ helm.sh/chart: {{ printf "%s-%s" $.Chart.Name $.Chart.Version | replace "+" "_" 
 
 {{- /* The image of corednsconfig. */ -}}
 {{- define "central.setupImage" -}}
-{{- $image := dict "repository" (required "setup.image.repository: must be corednsconfig's image in your registry, such as registry.example.org/spokedns/corednsconfig" .Values.setup.image.repository) "tag" (.Values.setup.image.tag | default .Chart.AppVersion) "digest" .Values.setup.image.digest -}}
+{{- $registry := .Values.global.spokednsRegistry | default "" | trimSuffix "/" -}}
+{{- $repository := .Values.setup.image.repository | default (and $registry (print $registry "/corednsconfig")) | required "global.spokednsRegistry: must be the registry to which you have pushed the images, such as registry.example.org/spokedns, unless you set setup.image.repository" -}}
+{{- $image := dict "repository" $repository "tag" (.Values.setup.image.tag | default .Chart.AppVersion) "digest" .Values.setup.image.digest -}}
 {{- include "central.image" $image -}}
 {{- end }}
 

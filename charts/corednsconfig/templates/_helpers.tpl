@@ -27,7 +27,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
 {{- define "corednsconfig.image" -}}
-{{- $repository := required "image.repository: must be corednsconfig's image in your registry, such as registry.example.org/spokedns/corednsconfig" .Values.image.repository -}}
+{{- $registry := .Values.global.spokednsRegistry | default "" | trimSuffix "/" -}}
+{{- $repository := .Values.image.repository | default (and $registry (print $registry "/corednsconfig")) | required "global.spokednsRegistry: must be the registry to which you have pushed the images, such as registry.example.org/spokedns, unless you set image.repository" -}}
 {{- if .Values.image.digest -}}
 {{- printf "%s@%s" $repository .Values.image.digest -}}
 {{- else -}}

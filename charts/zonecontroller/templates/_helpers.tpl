@@ -27,7 +27,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
 {{- define "zonecontroller.image" -}}
-{{- $repository := required "image.repository: must be zonecontroller's image in your registry, such as registry.example.org/spokedns/zonecontroller" .Values.image.repository -}}
+{{- $registry := .Values.global.spokednsRegistry | default "" | trimSuffix "/" -}}
+{{- $repository := .Values.image.repository | default (and $registry (print $registry "/zonecontroller")) | required "global.spokednsRegistry: must be the registry to which you have pushed the images, such as registry.example.org/spokedns, unless you set image.repository" -}}
 {{- if .Values.image.digest -}}
 {{- printf "%s@%s" $repository .Values.image.digest -}}
 {{- else -}}

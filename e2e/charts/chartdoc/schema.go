@@ -19,8 +19,12 @@ func Schema(values []Value) ([]byte, error) {
 		return nil, err
 	}
 	properties := root["properties"].(map[string]any)
-	// Helm passes the parent's global values to every subchart.
-	properties["global"] = map[string]any{"type": "object", "description": "Values of the chart above, which this one does not use."}
+	// Helm passes all global values of the parent to every subchart.
+	if global, ok := properties["global"].(map[string]any); ok {
+		delete(global, "additionalProperties")
+	} else {
+		properties["global"] = map[string]any{"type": "object", "description": "Values of the chart above, which this one does not use."}
+	}
 	root["$schema"] = "http://json-schema.org/draft-07/schema#"
 	if len(types) > 0 {
 		root["definitions"] = types

@@ -15,7 +15,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -140,9 +139,6 @@ func copySource(root, dir, version string) error {
 	return writeVersion(dir, version)
 }
 
-// unsetImage is an image in a chart's values whose repository has no default.
-var unsetImage = regexp.MustCompile(`(image:\n(?: +#.*\n)* +repository: )""`)
-
 // relocate makes the images of this release's registry the default of the charts, and names them in the examples.
 func relocate(dir, registry string) error {
 	if registry == images.Registry {
@@ -158,19 +154,10 @@ func relocate(dir, registry string) error {
 		}
 		text = bytes.ReplaceAll(text, []byte(images.Registry), []byte(registry))
 		if filepath.Base(path) == "values.yaml" {
-			chart := filepath.Base(filepath.Dir(path))
-			text = unsetImage.ReplaceAll(text, []byte("${1}"+registry+"/"+programOf(chart)))
+			text = bytes.Replace(text, []byte(`spokednsRegistry: ""`), []byte("spokednsRegistry: "+registry), 1)
 		}
 		return os.WriteFile(path, text, 0o644)
 	})
-}
-
-// programOf is the program that a chart runs, whose image is the default.
-func programOf(chart string) string {
-	if chart == "central-dns" {
-		return "corednsconfig" // which prepares etcd
-	}
-	return chart
 }
 
 func copyFile(from, to string) error {
