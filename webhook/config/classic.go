@@ -2,12 +2,14 @@ package config
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Classic is the configuration by flags, without a file: one view with one backend, which publishes a custom address for all names except
@@ -17,7 +19,8 @@ type Classic struct {
 	Zones                 []string `name:"zone" env:"ZONE,AZURE_DNS_ZONE,GCP_DNS_ZONE,AWS_DNS_ZONE,TARGET_DOMAIN_FQDN" placeholder:"NAME" help:"Zone to publish into, like example.org; repeat the flag or separate several by commas."`
 	RecordNameRoot        string   `name:"record-name-root" placeholder:"NAME" help:"Publish only at and below this name of each zone, for example home; @ is the whole zone. The service must find home.example.org in its zone example.org, as backend gandi does."`
 	Backend               string   `env:"BACKEND,CLOUD_PROVIDER" placeholder:"KIND" help:"Where the zones live: ${backends}."`
-	CustomIP              []string `name:"custom-ip" placeholder:"ADDRESS" help:"What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both with a comma between, or a host name. Without it nothing is rewritten."`
+	CustomIP              []string `name:"custom-ip" placeholder:"ADDRESS" help:"What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both with a comma between, a host name, or wan for the site's changing public address. Without it nothing is rewritten."`
+	Hosts                 []string `name:"custom-ip-host" placeholder:"NAME" help:"Name that gets the custom address although no object requests it; several with commas."`
 	CustomTTL             TTL      `name:"custom-ttl" env:"CUSTOM_TTL,RECORD_TTL" default:"300" placeholder:"TTL" help:"TTL of the records, in seconds, or with a unit like 5m."`
 	ExclusiveNames        bool     `name:"exclusive-names" help:"A name belongs to one namespace: the one that published it, or else that of the oldest object that requests it."`
 	ExcludeIngressClasses []string `name:"exclude-ingress-class" default:"nginx-internal" placeholder:"CLASS" help:"Ingress class whose names keep their own addresses; several with commas, none with an empty value."`
@@ -48,6 +51,9 @@ const (
 	classicView   = "default"
 )
 
+// wanKeyword is the value of CustomIP that selects the site's public address.
+const wanKeyword = "wan"
+
 // File returns the configuration. It keeps the addresses of the excluded ingress classes, and rewrites all other addresses. settings
 // configures the selected backend. Errors contain the names of the flags.
 func (c Classic) File(settings Settings) (*File, error) {
@@ -56,17 +62,36 @@ func (c Classic) File(settings Settings) (*File, error) {
 		Backend: Section{Kind: c.Backend, Settings: settings},
 	}
 	f := &File{Options: Defaults(), Names: policy.Names{Exclusive: c.ExclusiveNames}}
+	hosts := nonEmpty(c.Hosts)
 	if addresses := nonEmpty(c.CustomIP); len(addresses) > 0 {
-		f.Targets = map[string]policy.Target{classicTarget: {Static: addresses}}
+		f.Targets = map[string]policy.Target{classicTarget: customTarget(addresses)}
 		if classes := nonEmpty(c.ExcludeIngressClasses); len(classes) > 0 {
 			view.Rules = append(view.Rules, policy.Rule{
 				Name: "excluded", Match: policy.Match{IngressClasses: classes}, Action: policy.Keep,
 			})
 		}
+		if len(hosts) > 0 {
+			view.Rules = append(view.Rules, policy.Rule{
+				Name: "hosts", Match: policy.Match{Hosts: hosts}, Action: policy.Rewrite, Target: classicTarget, EvenWithoutObject: true,
+			})
+		}
 		view.Rules = append(view.Rules, policy.Rule{Name: "everything", Action: policy.Rewrite, Target: classicTarget})
+	} else if len(hosts) > 0 {
+		return f, &setting.Error{Field: "--custom-ip-host", Value: strings.Join(hosts, ","), Want: "requires --custom-ip, their address"}
 	}
 	f.Views = []View{view}
-	return f, flagErrors(f.Validate(), c.Backend)
+	return f, flagErrors(f.Validate(), c.Backend, view.Rules)
+}
+
+// customTarget returns the target for the values of CustomIP.
+func customTarget(addresses []string) policy.Target {
+	if len(addresses) > 1 || !strings.EqualFold(addresses[0], wanKeyword) {
+		return policy.Target{Static: addresses}
+	}
+	site := &policy.WANIP{Detect: &policy.Detect{}}
+	setting.Defaults(site)
+	setting.Defaults(site.Detect)
+	return policy.Target{WANIP: site}
 }
 
 // zones returns the configured zones, or RecordNameRoot in each of them.
@@ -81,12 +106,14 @@ func (c Classic) zones() []string {
 }
 
 // flagErrors replaces the fields in errors by the names of the flags.
-func flagErrors(err error, kind string) error {
+func flagErrors(err error, kind string, rules []policy.Rule) error {
+	hostsRule := slices.IndexFunc(rules, func(r policy.Rule) bool { return r.EvenWithoutObject })
 	prefixes := []struct{ field, flag string }{
 		{"views[0].backend." + kind, "--" + kind},
 		{"views[0].zones", "--zone"},
 		{"views[0].ttl", "--custom-ttl"},
 		{"views[0].rules[0].match.ingressClasses", "--exclude-ingress-class"},
+		{"views[0].rules[" + strconv.Itoa(hostsRule) + "].match.hosts", "--custom-ip-host"},
 		{"targets." + classicTarget + ".static", "--custom-ip"},
 	}
 	var out []error

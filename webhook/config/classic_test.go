@@ -35,6 +35,22 @@ targets:
 `,
 		},
 		{
+			"dynamic DNS",
+			config.Classic{
+				Zones: []string{"example.org"}, Backend: "memory", CustomIP: []string{"WAN"}, Hosts: []string{"home.example.org", ""},
+			}, `
+views:
+  - name: default
+    zones: [example.org]
+    backend: {memory: {}}
+    rules:
+      - {name: hosts, match: {hosts: [home.example.org]}, action: rewrite, target: custom-ip, evenWithoutObject: true}
+      - {name: everything, action: rewrite, target: custom-ip}
+targets:
+  custom-ip: {wanIP: {detect: {}}}
+`,
+		},
+		{
 			"two families, two zones, several classes",
 			config.Classic{
 				Zones: []string{"example.org", " example.net ", ""}, Backend: "memory", CustomIP: []string{"203.0.113.10", "2001:db8::10"},

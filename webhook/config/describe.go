@@ -103,6 +103,9 @@ func (f *File) describeOutcome(r policy.Rule) string {
 	if r.EvenWithoutAddress {
 		what += ", even without an address"
 	}
+	if r.EvenWithoutObject {
+		what += ", even without an object"
+	}
 	if r.TTL != 0 {
 		what += ", TTL " + shortDuration(r.TTL)
 	}

@@ -38,6 +38,7 @@ type Rule struct {
 	Ready  bool          `yaml:"ready" help:"an object is published only while it has ready endpoints, if another object or cluster has some"`
 
 	EvenWithoutAddress bool `yaml:"evenWithoutAddress" help:"also publish objects that have no address of their own, such as IngressRoutes; only with rewrite"`
+	EvenWithoutObject  bool `yaml:"evenWithoutObject" help:"also publish the names in match.hosts if no object requests them; only with rewrite"`
 	KeepIPv6           bool `yaml:"keepIPv6" help:"publish the public IPv6 addresses of an object that has some, instead of the target's; only with rewrite"`
 }
 

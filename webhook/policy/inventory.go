@@ -68,7 +68,7 @@ func matcherOf(r ruleedit.Rule) func(req *request, host string) bool {
 
 // Selects reports whether a rule selects any object. That is assumed if it names a kind that the webhook does not read.
 func (in *inventory) Selects(r ruleedit.Rule) bool {
-	return slices.ContainsFunc(r.Values("kinds"), in.isUnwatched) || in.anyMatches(matcherOf(r))
+	return slices.ContainsFunc(r.Values("kinds"), in.isUnwatched) || in.policy.selectsListedHost(r) || in.anyMatches(matcherOf(r))
 }
 
 // isUnwatched reports whether external-dns may have objects of a kind that the webhook never reads, such as pods.

@@ -33,7 +33,8 @@ type Policy struct {
 	grants          []grant          // nil: every namespace may publish every name
 	filters         *filters
 
-	includesWithoutAddress bool // a rule has evenWithoutAddress
+	includesWithoutAddress bool                // a rule has evenWithoutAddress
+	listed                 map[string][]string // the views in which rules with evenWithoutObject list a host
 
 	selections  []ruleedit.Rule
 	fingerprint string

@@ -129,7 +129,7 @@ func (r *run) gatherRequests(host string, group []entry) {
 		r.attributeUnclaimed()
 		r.holdReason = r.whyPublisherIsUnreadable(host)
 	}
-	r.enforceAccess(host, covering)
+	r.enforceAccessOfObjects(host, covering)
 	for i := range r.requests {
 		r.complete(&r.requests[i])
 	}
@@ -156,6 +156,7 @@ func (r *run) complete(req *request) {
 	r.markUnknownClass(req)
 	r.readOverrides(req)
 	r.limitToViewsOfSetIDs(req, r.name)
+	r.limitToListingViews(req)
 	if req.selection == justExcluded {
 		req.overrides.whyViewsUnknown = "externalDNSFilters excludes it now, but external-dns has not read that change yet"
 	}

@@ -65,6 +65,7 @@ func compile(c Config) *Policy {
 		grants:                 compileGrants(c.Names.Allow),
 		filters:                c.Filters.compile(),
 		includesWithoutAddress: c.IncludesWithoutAddress(),
+		listed:                 c.listedHosts(),
 		selections:             c.selections(),
 		fingerprint:            c.fingerprint(),
 	}

@@ -199,6 +199,9 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	if r.EvenWithoutAddress && r.Action != Rewrite {
 		errs.Add(path+".evenWithoutAddress", "true", "requires action rewrite, because there is no other address to publish")
 	}
+	if r.EvenWithoutObject {
+		r.validateListing(path, errs)
+	}
 
 	rewritesToAddresses := r.Action == Rewrite && !targets[r.Target].isHostName()
 	if r.KeepIPv6 && !rewritesToAddresses {

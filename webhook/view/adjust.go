@@ -93,6 +93,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	outdatedHosts := p.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
 	p.addresses.noteSynchronization(claims)
 
+	in.add(p.config.Policy.ListedEndpoints())
 	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
 	alwaysCompares := p.config.Thorough // otherwise, many records are only compared from time to time

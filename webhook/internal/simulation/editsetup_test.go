@@ -50,6 +50,7 @@ rules:
   - {match: {namespaces: [b], hosts: [shop.example.org, "*.shop.example.org"]}, action: rewrite, target: hub, share: true}
   - {match: {labelFilter: "tier=front", annotationFilter: "team=red"}, action: rewrite, target: outer}
   - {match: {serviceTypes: [LoadBalancer], targetCIDRs: [198.51.100.0/28]}, action: keep}
+  - {match: {hosts: [listed.example.org]}, action: rewrite, target: hub, evenWithoutObject: true}
   - {action: drop}`),
 		part(viewKind, "internal", `
 zones: [example.org]

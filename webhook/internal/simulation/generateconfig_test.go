@@ -204,6 +204,12 @@ func (g *generator) rules(c *configuration) (rules []policy.Rule) {
 	for range pick(g, 0, 1, 1, 1, 2) {
 		rules = append(rules, g.rule(c, g.match()))
 	}
+	if e := g.exposure; e.chance(6) {
+		rules = append(rules, policy.Rule{
+			Match: policy.Match{Hosts: []string{pick(e, g.hosts...)}}, Action: policy.Rewrite,
+			Target: pick(e, slices.Sorted(maps.Keys(c.Targets))...), EvenWithoutObject: true,
+		})
+	}
 	if g.chance(60) {
 		rules = append(rules, g.rule(c, policy.Match{}))
 	}

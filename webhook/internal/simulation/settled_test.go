@@ -34,6 +34,13 @@ func (h *history) hosts() (all []string) {
 		for _, o := range w.objects {
 			all = append(all, o.hosts()...)
 		}
+		for _, v := range w.config.Views {
+			for _, r := range v.Rules {
+				if r.EvenWithoutObject {
+					all = append(all, r.Match.Hosts...)
+				}
+			}
+		}
 	}
 	slices.Sort(all)
 	return slices.Compact(all)

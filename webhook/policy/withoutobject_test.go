@@ -1,0 +1,33 @@
+package policy_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func TestRulesWithoutObjectAreValidated(t *testing.T) {
+	const needsHosts = `views[0].rules[0].evenWithoutObject: "true": requires action rewrite, and a match that has hosts and nothing else`
+	hosts := func(host string) policy.Match { return policy.Match{Hosts: []string{host}} }
+	for name, c := range map[string]struct {
+		match policy.Match
+		want  string
+	}{
+		"a host":              {match: hosts("Home.example.org.")},
+		"a wildcard":          {match: hosts("*.example.org")},
+		"no hosts":            {want: needsHosts},
+		"a further condition": {match: policy.Match{Hosts: []string{"a.example.org"}, Namespaces: []string{"a"}}, want: needsHosts},
+		"a pattern":           {match: hosts("a-*.example.org"), want: `match.hosts[0]: "a-*.example.org": must be a host name to publish`},
+		"a URL":               {match: hosts("https://a.example.org"), want: `match.hosts[0]: "https://a.example.org": must be`},
+	} {
+		rule := policy.Rule{Match: c.match, Action: policy.Rewrite, Target: "hub", EvenWithoutObject: true}
+		err := policy.Config{
+			Views:   []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{rule}}},
+			Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+		}.Validate()
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+	}
+}
