@@ -42,7 +42,7 @@ func (c *changes) record(old, current *Claim) {
 	}
 	change := Change{Ref: cmp.Or(current, old).Ref, At: time.Now()}
 	if isNew := old == nil; isNew {
-		hasNoAddress := slices.Equal(current.Hosts, current.WithoutAddress)
+		hasNoAddress := len(current.Hosts) > 0 && slices.Equal(current.Hosts, current.WithoutAddress)
 		hasOtherRecords := len(current.Others) > 0 // such as TXT or MX
 		change.Unreported = hasNoAddress && !hasOtherRecords
 	} else {
@@ -57,7 +57,8 @@ func isRelevantChange(old, current *Claim) bool {
 	if isNew := old == nil; isNew {
 		// A new object usually gets its address within a moment. A synchronization before that would create no record, and would delay the
 		// synchronization for the address.
-		return hasPublishableHost(current)
+		mayGetTemplateName := len(current.Hosts) == 0 && len(current.Targets) > 0
+		return hasPublishableHost(current) || mayGetTemplateName
 	}
 	affectsRecords := mayHaveRecords(old) || mayHaveRecords(current)
 	return affectsRecords && !reflect.DeepEqual(old, current)

@@ -25,7 +25,32 @@ type Endpoint struct {
 // last changes of claims. behind are the host names whose last change external-dns has not seen yet.
 func Complete(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) (complete bool, behind []string) {
 	behind = outdated(endpoints, claims, changes, now)
-	return len(behind) == 0 && allKnown(endpoints, claims), behind
+	return len(behind) == 0 && allKnown(endpoints, claims) && hasTemplateNames(endpoints, claims, changes, now), behind
+}
+
+// hasTemplateNames reports whether external-dns has the current targets of each object that has just changed and names no host. A template
+// of external-dns can give such an object a name.
+func hasTemplateNames(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) bool {
+	requested, found := map[string][]string{}, map[string][]string{} // by object
+	for _, change := range changes {
+		if c := claims.ByRef(change.Ref); c != nil && len(c.Hosts) == 0 && now.Sub(change.At) < maxInformerLag {
+			requested[c.Ref.String()] = c.Targets
+		}
+	}
+	if len(requested) == 0 {
+		return true
+	}
+	for e := range endpoints {
+		if _, hasChanged := requested[e.Object]; hasChanged {
+			found[e.Object] = append(found[e.Object], e.Targets...)
+		}
+	}
+	for object, targets := range requested {
+		if !containsAll(found[object], targets) || !containsAll(targets, found[object]) {
+			return false
+		}
+	}
+	return true
 }
 
 // allKnown reports whether the claims would show every change of the endpoints' objects. They do not for a NodePort Service, for example.
