@@ -213,12 +213,15 @@ func (r *Reader) updateMemory(change func(*memory, time.Time)) {
 	before := problem()
 	change(m, now)
 	after := problem()
+	hasNoWriter := r.config.Fallback != nil && m.readAt.IsZero() && m.watchProblem == ""
 	r.mu.Unlock()
 
 	switch {
 	case before == after: // already logged
 	case after == "":
 		r.config.Logger.Info("reading the WAN address", "configmap", r.fullName)
+	case hasNoWriter: // a site can do without ipcontroller
+		r.config.Logger.Info("detecting the WAN address here", "reason", after)
 	default:
 		r.config.Logger.Warn("reading the WAN address", "configmap", r.fullName, "problem", after)
 	}
