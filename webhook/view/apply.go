@@ -36,10 +36,14 @@ func (p *Provider) Apply(ctx context.Context, changes *plan.Changes) error {
 // ApplyParts is Apply for changes that arrive in parts. Each part is only valid until the next one is requested. If parts yields an error,
 // the changes are incomplete, and none is made.
 func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
+	return p.applyIn(ctx, allViews, parts)
+}
+
+func (p *Provider) applyIn(ctx context.Context, scope viewScope, parts iter.Seq2[*plan.Changes, error]) error {
 	// inSyncVersion is the version of the claims that is completely published. There is none until these changes have succeeded.
 	inSyncVersion := p.inSyncVersion.Swap(nil)
 	done := p.progress.noteApply()
-	complete, err := p.apply(ctx, parts)
+	complete, err := p.apply(ctx, scope, parts)
 	done(complete)
 	if err == nil {
 		p.inSyncVersion.Store(inSyncVersion) // all requested records exist now
@@ -49,7 +53,7 @@ func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes
 }
 
 // apply makes the changes. complete reports whether the whole request was read, so that the names of all failed changes are known.
-func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) (complete bool, err error) {
+func (p *Provider) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*plan.Changes, error]) (complete bool, err error) {
 	// After a restart or a reload, this can be the first request. Without the found zones, their names would be written to a parent zone.
 	findsZones := p.config.Found != nil
 	if findsZones && p.zones.Last() == nil {
@@ -61,6 +65,7 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 	if err != nil {
 		return false, err
 	}
+	entries = scope.limit(entries)
 	if len(entries) == 0 {
 		return true, nil
 	}

@@ -35,6 +35,7 @@ type View struct {
 	TTL         time.Duration // the TTL of records that specify no TTL; 0 means the backend's default
 
 	Names *endpoint.DomainFilter // the only names of the zones that are read and changed; nil: all
+	Local bool                   // each replica has its own copy of the zones, and writes it also on standby
 }
 
 // String is the view's name and zones, for messages.

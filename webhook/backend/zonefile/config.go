@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/validation"
+
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
@@ -12,6 +14,8 @@ import (
 type Config struct {
 	Directory string `yaml:"directory" name:"directory" help:"Directory of the zone files." placeholder:"DIR"`
 	Name      string `yaml:"name"      name:"name"      help:"Name of a zone's file; * is replaced by the zone." default:"db.*"`
+
+	LocalServer string `yaml:"localServer" name:"local-server" help:"Host name of a server that runs beside each replica and reads only its files; * is replaced by the zone. Every replica then writes, and creates missing files with this name in SOA and NS." placeholder:"NAME"`
 }
 
 // defaultName is the default of CoreDNS's plugin auto.
@@ -32,5 +36,12 @@ func (c Config) Validate() error {
 	if c.Name != "" && !isFilePattern {
 		errs.Add("name", c.Name, "must be a file name with one * in the place of the zone, for example "+defaultName)
 	}
+	if c.LocalServer != "" && !isHostName(strings.Replace(c.LocalServer, "*", "example.org", 1)) {
+		errs.Add("localServer", c.LocalServer, "must be the host name of the server, in which * stands for the zone, for example ns.*")
+	}
 	return errors.Join(errs...)
+}
+
+func isHostName(text string) bool {
+	return len(validation.IsDNS1123Subdomain(strings.ToLower(strings.TrimSuffix(text, ".")))) == 0
 }

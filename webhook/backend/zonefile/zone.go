@@ -40,6 +40,9 @@ func (z *zone) read(ctx context.Context) (*content, error) {
 	var last []byte
 	for {
 		file, err := textfile.Raw(z.path)
+		if errors.Is(err, fs.ErrNotExist) && z.cfg.LocalServer != "" { // only Create and Send write, so that plan changes nothing
+			file, err = z.firstContent(), nil
+		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("%w; %s", err, minimalZone)
 		}
@@ -95,6 +98,9 @@ func (z *zone) Cost(edit) batchwrite.Cost { return batchwrite.Cost{} }
 
 // Send implements batchwrite.Service. The RRsets to be replaced must still be in the file. Other records may have changed.
 func (z *zone) Send(ctx context.Context, edits []edit) error {
+	if err := z.Create(ctx, z.name); err != nil {
+		return err
+	}
 	return replace(ctx, z.path, func() (old, text []byte, err error) {
 		current, err := z.read(ctx)
 		if err != nil {

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"iter"
 	"os"
 	"sync"
 	"time"
@@ -14,15 +13,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/rest"
-	"sigs.k8s.io/external-dns/endpoint"
-	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/program/election"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
 	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -297,78 +293,13 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 	views := new(view.Switch)
 	views.Replace(p)
 	s.views.Store(views)
+	if s.hasLocalView() {
+		go func() { // external-dns can synchronize before the term begins, and would then wait with the changes of the other views
+			s.leadership.await(ctx)
+			s.watcher.Stir()
+		}()
+	}
 	return nil
-}
-
-// leaderOnly passes the requests of external-dns to the views while this replica may write. Only Filter always works, because external-dns
-// exits if it does not receive the domain filter at startup.
-type leaderOnly struct{ *Server }
-
-var _ extdns.PartApplier = leaderOnly{}
-
-// Filter implements extdns.Provider.
-func (l leaderOnly) Filter() (*endpoint.DomainFilter, error) { return l.Current().Filter() }
-
-// Records implements extdns.Provider.
-func (l leaderOnly) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
-	ctx, done, err := l.leadership.begin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	return l.Current().Records(ctx)
-}
-
-// Labelled returns the records with their owners as labels.
-func (l leaderOnly) Labelled(ctx context.Context) (view.Labelled, error) {
-	ctx, done, err := l.leadership.begin(ctx)
-	if err != nil {
-		return view.Labelled{}, err
-	}
-	defer done()
-	return l.Current().Labelled(ctx)
-}
-
-// Adjust implements extdns.Provider.
-func (l leaderOnly) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	ctx, done, err := l.leadership.begin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	return l.Current().Adjust(ctx, in)
-}
-
-// AdjustParts implements AdjustParts of extdns.Options.
-func (l leaderOnly) AdjustParts(
-	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
-) error {
-	ctx, done, err := l.leadership.begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	return l.Current().AdjustParts(ctx, parts, respond)
-}
-
-// Apply implements extdns.Provider.
-func (l leaderOnly) Apply(ctx context.Context, changes *plan.Changes) error {
-	ctx, done, err := l.leadership.begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	return l.Current().Apply(ctx, changes)
-}
-
-// ApplyParts implements extdns.PartApplier.
-func (l leaderOnly) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
-	ctx, done, err := l.leadership.begin(ctx)
-	if err != nil {
-		return err
-	}
-	defer done()
-	return l.Current().ApplyParts(ctx, parts)
 }
 
 // leases returns a client for the Leases in the webhook's namespace.

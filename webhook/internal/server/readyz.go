@@ -10,14 +10,16 @@ import (
 	"time"
 )
 
-// readyzHandler serves /readyz. With ?require=external-dns or ?require=drained, a probe can require more than a ready webhook. Older
+// readyzHandler serves /readyz. With ?require=external-dns, published or drained, a probe can require more than a ready webhook. Older
 // releases ignore that parameter.
 type readyzHandler struct {
 	ready        func() (notes []string, err error) // returns notes for the response, or why the webhook is not ready
 	drained      func() error                       // returns why external-dns may still have records to delete
+	published    func() error                       // returns why the local views may lack names
 	readable     func() map[string]bool             // which views can be read, for other replicas; nil without an election
 	replacement  replacementCheck                   // keeps a new replica unready while it would work worse than the leader
 	synchronized atomic.Bool                        // external-dns has begun a synchronization
+	hasPublished atomic.Bool                        // the requirement published has been met
 }
 
 // observe returns a handler that notices the first synchronization of external-dns, which begins when external-dns can read its sources.
@@ -44,9 +46,13 @@ func (z *readyzHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if z.readable != nil {
 		w.Header().Set(viewsHeader, encodeViews(z.readable(), z.synchronized.Load()))
 	}
+	requirement := r.URL.Query().Get("require")
 	notes, err := z.ready()
 	if err == nil {
-		err = z.check(r.URL.Query().Get("require"))
+		err = z.check(requirement)
+	}
+	if err != nil && requirement == "published" && z.hasPublished.Load() {
+		notes, err = append(notes, err.Error()), nil // an older answer of the local name server is better than none
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -66,9 +72,15 @@ func (z *readyzHandler) check(requirement string) error {
 			return errors.New("external-dns has not requested the records yet: see its log")
 		}
 		return nil
+	case "published":
+		err := errors.Join(z.replacement.err(), z.published())
+		if err == nil {
+			z.hasPublished.Store(true)
+		}
+		return err
 	case "drained":
 		return z.drained()
 	default:
-		return fmt.Errorf("require: %q: must be external-dns or drained", requirement)
+		return fmt.Errorf("require: %q: must be external-dns, published or drained", requirement)
 	}
 }

@@ -44,9 +44,35 @@ func TestReadyzWithRequirements(t *testing.T) {
 	expect("?require=drained", http.StatusOK, "ok")
 	drainedErr = errors.New("records are left")
 	expect("?require=drained", http.StatusServiceUnavailable, "records are left")
-	expect("?require=else", http.StatusServiceUnavailable, `require: "else": must be external-dns or drained`)
+	expect("?require=else", http.StatusServiceUnavailable, `require: "else": must be external-dns, published or drained`)
 
 	// A fulfilled requirement does not replace the ordinary readiness.
 	readyErr = errors.New("not ready")
 	expect("?require=external-dns", http.StatusServiceUnavailable, "not ready")
+}
+
+// A pod with a name server gets queries after its first synchronization, and keeps them during later problems.
+func TestReadyzStaysReadyOncePublished(t *testing.T) {
+	var readyErr, publishedErr error
+	z := &readyzHandler{ready: func() ([]string, error) { return nil, readyErr }, published: func() error { return publishedErr }}
+	problem := errors.New("a problem")
+	for _, step := range []struct {
+		ready, published error
+		query            string
+		want             int
+	}{
+		{nil, problem, "?require=published", http.StatusServiceUnavailable},
+		{problem, nil, "?require=published", http.StatusServiceUnavailable},
+		{nil, nil, "?require=published", http.StatusOK},
+		{nil, problem, "?require=published", http.StatusOK},
+		{problem, nil, "?require=published", http.StatusOK},
+		{problem, nil, "", http.StatusServiceUnavailable},
+	} {
+		readyErr, publishedErr = step.ready, step.published
+		w := httptest.NewRecorder()
+		z.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz"+step.query, nil))
+		if w.Code != step.want {
+			t.Errorf("%+v: got %d %q", step, w.Code, w.Body)
+		}
+	}
 }

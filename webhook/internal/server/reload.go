@@ -70,6 +70,12 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		closeNewBackends()
 		return err
 	}
+	if s.copies == nil { // also with dryRun, because a local server needs a zone to answer
+		if err := backendkind.CreateLocalZones(ctx, backends); err != nil {
+			closeNewBackends()
+			return err
+		}
+	}
 	previous := s.Configuration()
 	if previous == nil { // the first configuration continues with the state from before the restart
 		s.restore(p, backends, s.restored)

@@ -188,6 +188,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 	}
 	s.startReplacementCheck(ctx)
 	s.readyz.drained = func() error { return s.Current().Provider().Drained() }
+	s.readyz.published = func() error { return s.Current().Provider().Published() }
 
 	return func() {
 		s.saveState(context.WithoutCancel(ctx))
@@ -244,7 +245,7 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 			provider:        func() *view.Provider { return s.Current().Provider() },
 			changes:         s.watcher.Changes,
 			events:          s.watcher.Events,
-			awaitLeadership: s.leadership.await,
+			awaitLeadership: provider.await,
 			prepareResponse: records.prepare,
 			background:      ctx,
 			log:             s.log,
@@ -297,6 +298,7 @@ func (s *Server) newProvider(
 			TTL:         v.TTL,
 			Backend:     s.copies.backendFor(i, backends[i].Backend),
 			BackendName: v.Backend.Kind,
+			Local:       backendkind.IsLocal(v),
 		})
 	}
 

@@ -160,6 +160,10 @@ func (d *doctor) check(ctx context.Context) *report {
 	for _, v := range d.file.Views {
 		r := &report{view: v.Name}
 		parts = append(parts, r)
+		if backendkind.IsLocal(v) {
+			r.add(skipped, "access", "each replica has its own zone files, which only the running webhook can check", "")
+			continue
+		}
 		opened, err := opener.OpenAll([]config.View{v}, nil, metrics, d.settings.Log)
 		if err != nil {
 			r.add(failed, "access", err.Error(), d.fixForSettings())

@@ -20,6 +20,7 @@ type View struct {
 	TTL         time.Duration // for records without a TTL; 0: the backend's default
 
 	Names *endpoint.DomainFilter // the only names of the zones that are read and changed; nil: all
+	Local bool                   // each replica has its own copy of the zones, and writes it also on standby
 }
 
 // String returns the name and the zones of the view, for messages.

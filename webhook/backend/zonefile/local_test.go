@@ -1,0 +1,46 @@
+package zonefile_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/zonefile"
+)
+
+func TestMissingFileOfALocalServerIsCreated(t *testing.T) {
+	t.Parallel()
+	directory := t.TempDir()
+	b, err := zonefile.New(zonefile.Config{Directory: directory, LocalServer: "ns.*"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = b.Close() })
+	expectInFile := func(zone, want string) {
+		t.Helper()
+		if text, err := os.ReadFile(filepath.Join(directory, "db."+zone)); !strings.Contains(string(text), want) {
+			t.Errorf("%s: got %q, %v; want %q", zone, text, err, want)
+		}
+	}
+
+	if _, err := b.List(t.Context(), "a.example"); err != nil {
+		t.Fatal(err)
+	}
+	if files, err := os.ReadDir(directory); len(files) > 0 || err != nil {
+		t.Errorf("a listing has written %v, %v", files, err)
+	}
+
+	www := &backend.RRset{Key: backend.Key{Name: "www.a.example", Type: "A"}, Values: []string{"10.0.0.1"}}
+	if err := b.Apply(t.Context(), "a.example", []backend.Change{{New: www}}); err != nil {
+		t.Fatal(err)
+	}
+	for _, zone := range []string{"a.example", "b.example"} {
+		if err := b.Create(t.Context(), zone); err != nil {
+			t.Fatal(err)
+		}
+		expectInFile(zone, "IN NS ns."+zone+".\n")
+	}
+	expectInFile("a.example", "www.a.example. 300 IN A 10.0.0.1\n")
+}

@@ -1,0 +1,46 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/external-dns/plan"
+)
+
+// viewScope is the set of views that an Apply changes.
+type viewScope int8
+
+const (
+	allViews viewScope = iota
+	localViews
+)
+
+// limit removes the changes of other views.
+func (s viewScope) limit(entries []*entry) []*entry {
+	if s == allViews {
+		return entries
+	}
+	return slices.DeleteFunc(entries, func(x *entry) bool { return x.view == nil || !x.view.Local })
+}
+
+// ApplyLocally is ApplyParts for a replica on standby. It leaves the changes of views that are not local to the leader.
+func (s *Switch) ApplyLocally(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
+	return s.do(func(p *Provider) error { return p.applyIn(ctx, localViews, parts) })
+}
+
+// Published returns why the local views may lack names, or nil if they have the result of a complete synchronization.
+func (p *Provider) Published() error {
+	if objects, _ := p.progress.lastComplete(time.Now()); objects == nil {
+		return errors.New("external-dns has not completed a synchronization yet: see its log")
+	}
+	for _, b := range p.Health().Backends {
+		if p.views.ByName[b.View].Local && b.Broken != "" {
+			return fmt.Errorf("view %s: %s", b.View, b.Why)
+		}
+	}
+	return nil
+}
