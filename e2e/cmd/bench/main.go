@@ -52,6 +52,7 @@ type subject struct {
 func subjects() []subject {
 	return []subject{
 		{"endtoend", (*bench).endToEnd},
+		{"ownnames", (*bench).ownNames},
 		{"sharing", (*bench).sharing},
 		{"central", (*bench).central},
 		{"failover", (*bench).failover},
