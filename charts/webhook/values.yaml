@@ -3,6 +3,32 @@ global:
   # @schema {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
   spokednsRegistry: ""
 
+# Zones to publish into. With backend and the next four values, this is the short form of a config with one view (docs/install.md).
+# @schema {items: {type: string, minLength: 1}}
+zones: []
+
+# The DNS service with its settings (docs/backends.md), such as route53: {}. Its setting secretName names the Secret with the credential.
+# coredns: {} runs a name server in the pod.
+# @schema {maxProperties: 1, additionalProperties: {type: [object, "null"]}}
+backend: {}
+
+# What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, or wan for the site's
+# changing public address.
+# @schema {type: [string, array], items: {type: string}}
+customIP: ""
+
+# Ingress classes whose names keep their own addresses instead of customIP.
+# @schema {items: {type: string, minLength: 1}}
+excludeIngressClasses: [nginx-internal]
+
+# Names that get customIP although no object requests them.
+# @schema {items: {type: string, minLength: 1}}
+hosts: []
+
+# TTL of the records, in seconds or with a unit.
+# @schema {type: [string, integer], minimum: 0, pattern: "^([0-9]+|([0-9]+(s|m|h))+)$"}
+ttl: 5m
+
 # Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 50}
 fullnameOverride: ""
@@ -40,7 +66,7 @@ imagePullSecrets: []
 
 # The webhook's configuration file (docs/configuration.md), without the section externalDNS, which the chart creates from the
 # values of that name. The default of kubernetes.kinds follows externalDNS.sources. views can also be a map by name, in
-# which a later values file changes single settings, or removes a view with null. Required.
+# which a later values file changes single settings, or removes a view with null. views replaces the short form.
 # @schema {additionalProperties: false, properties: {views: {type: [array, object], minItems: 1, items: {type: object}, minProperties: 1, additionalProperties: {type: [object, "null"], propertyNames: {not: {const: name}}}}, targets: {type: object, additionalProperties: {properties: {static: {items: {type: string}}}}}, overrides: {type: object}, names: {type: object}, heartbeat: {type: boolean}, dryRun: {type: boolean}, rails: {type: object}, failover: {type: boolean}, kubernetes: {type: object}, log: {type: object}}}
 config: {}
 
@@ -48,6 +74,47 @@ config: {}
 # backend.chain.provider.
 # @schema {propertyNames: {pattern: "^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$"}, additionalProperties: {type: object, additionalProperties: false, dependencies: {port: [image]}, properties: {args: {type: array, items: {type: string, pattern: "^-"}, description: "Flags for the service."}, env: {$ref: "#/properties/webhook/properties/env"}, envFrom: {$ref: "#/properties/webhook/properties/envFrom"}, secrets: {$ref: "#/properties/secrets"}, resources: {$ref: "#/properties/webhook/properties/resources"}, image: {type: string, minLength: 1, description: "Image of another webhook, with its tag."}, port: {type: integer, minimum: 1, maximum: 65535, not: {enum: [7979, 7980, 8080, 8887]}, description: "Port of that webhook. Default: 8888."}}}}
 providers: {}
+
+coredns:
+  image:
+    # Image repository of CoreDNS, which runs in the pod for backend coredns.
+    # @schema {minLength: 1}
+    repository: docker.io/coredns/coredns
+    # CoreDNS's image tag, 1.15.0 or newer.
+    # @schema {minLength: 1}
+    tag: 1.15.0
+    # Image digest, which overrides the tag.
+    # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
+    digest: ""
+    # Image pull policy.
+    # @schema {enum: [Always, IfNotPresent, Never]}
+    pullPolicy: IfNotPresent
+  service:
+    # Type of the Service for port 53 (UDP and TCP).
+    # @schema {enum: [LoadBalancer, NodePort, ClusterIP]}
+    type: LoadBalancer
+    # Annotations of the Service. Most clouds have one that makes the load balancer internal.
+    # @schema {additionalProperties: {type: string}}
+    annotations: {}
+    # The Service's cluster IP. Default: assigned by Kubernetes.
+    # @schema {pattern: "^[0-9a-fA-F:.]*$"}
+    clusterIP: ""
+    # The Service's address, if the load balancer supports that.
+    # @schema {pattern: "^[0-9a-fA-F:.]*$"}
+    loadBalancerIP: ""
+    # Class of the load balancer. Default: the cluster's.
+    loadBalancerClass: ""
+    # Networks that may send queries. Default: all that the load balancer admits.
+    # @schema {items: {type: string, pattern: "^[0-9a-fA-F:.]+/[0-9]+$"}}
+    loadBalancerSourceRanges: []
+    # Whether the Service has one IP family or both.
+    # @schema {enum: [SingleStack, PreferDualStack, RequireDualStack]}
+    ipFamilyPolicy: SingleStack
+  # CPU and memory of CoreDNS.
+  # @schema {kubernetes: ResourceRequirements}
+  resources:
+    requests: {cpu: 20m, memory: 48Mi}
+    limits: {memory: 512Mi}
 
 check:
   # Check the configuration and its keys in a Job before installations and upgrades (docs/install.md). Also adds the pod of helm test.
@@ -122,7 +189,8 @@ externalDNS:
   # Where external-dns stores which records it owns. crd requires v0.23 or newer, and its CRD DNSRecord.
   # @schema {enum: [txt, noop, dynamodb, aws-sd, crd]}
   registry: txt
-  # This cluster's ID in ownership records. It must be unique among the clusters of a zone. Required with registry txt and crd.
+  # This cluster's ID in ownership records. It must be unique among the clusters of a zone. Required with registry txt and crd,
+  # unless the only backend is coredns.
   # @schema {pattern: "^[^\\s,=\"]*$"}
   txtOwnerId: ""
   # Prefix of ownership records' names. The default also works for the zone's own name.

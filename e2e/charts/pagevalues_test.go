@@ -13,12 +13,15 @@ import (
 )
 
 // valuesSchema is the part of a JSON schema that names the values.
-type valuesSchema struct{ Properties map[string]valuesSchema }
+type valuesSchema struct {
+	Type       any
+	Properties map[string]valuesSchema
+}
 
 // has reports whether a path such as webhook.image.tag is a value, or is below one whose keys the schema does not list.
 func (s valuesSchema) has(path string) bool {
 	if path == "" || len(s.Properties) == 0 {
-		return true
+		return path == "" || s.Type != "array"
 	}
 	first, rest, _ := strings.Cut(path, ".")
 	below, exists := s.Properties[first]

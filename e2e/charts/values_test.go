@@ -93,7 +93,10 @@ func TestValuesMatchTemplates(t *testing.T) {
 			}
 		}
 		for _, usedPath := range used {
-			isKnown := slices.ContainsFunc(known, func(knownPath string) bool { return isAtOrBelow(usedPath, knownPath) })
+			isKnown := slices.ContainsFunc(known, func(knownPath string) bool {
+				isItsSection := isAtOrBelow(knownPath, usedPath)
+				return isAtOrBelow(usedPath, knownPath) || isItsSection
+			})
 			if !isKnown {
 				t.Errorf("%s: a template uses %s, which values.yaml does not have", chart, usedPath)
 			}

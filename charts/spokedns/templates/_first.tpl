@@ -15,6 +15,15 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
+{{- with .Subcharts.webhook -}}
+{{- $values := .Values -}}
+{{- if and .coreDNS (ne $values.coredns.service.type "ClusterIP") -}}
+{{- $labels := printf "app.kubernetes.io/instance=%s,app.kubernetes.io/name=spokedns-webhook" .Release.Name -}}
+{{- $pod := printf "$(kubectl -n %s get pods -l %s -o name)" .Release.Namespace $labels -}}
+{{- $servers = prepend $servers (print (include "webhook.coreDNSName" .) " " $pod) -}}
+{{- $zones = concat .coreDNS.zones $zones -}}
+{{- end -}}
+{{- end -}}
 {{- if $servers -}}
 {{- $is := dict "namespace" .Release.Namespace "servers" $servers -}}
 {{- $webhook := get .Subcharts "webhook" -}}

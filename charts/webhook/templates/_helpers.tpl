@@ -245,7 +245,7 @@ namespace: {{ . | quote }}
 {{- /* The webhook's configuration file. */ -}}
 {{- define "webhook.config" -}}
 {{- if not .Values.config -}}
-{{- fail "config: must be the webhook's configuration, at least one view with a zone and a backend (docs/configuration.md)" -}}
+{{- fail "config: must be the webhook's configuration, unless you set zones and backend (docs/install.md#the-short-form)" -}}
 {{- end -}}
 {{- $ownership := include "webhook.ownership" . | fromYaml -}}
 {{- $defaults := dict "kubernetes" (include "webhook.kubernetes" . | fromJson) -}}
@@ -267,6 +267,7 @@ namespace: {{ . | quote }}
 {{- $own := dict "externalDNS" $ownership -}}
 {{- if .Values.drain -}}
 {{- /* All records are to be deleted, without delay. */ -}}
+{{- range $config.views -}}{{- range .rules -}}{{- $_ := unset . "evenWithoutObject" -}}{{- end -}}{{- end -}}
 {{- $_ := set $own "rails" (dict "maxDeleteShare" 1 "deleteAfter" "0s" "keepAddresses" "0s") -}}
 {{- if include "webhook.knowsFilters" . -}}
 {{- $_ := set $own "externalDNSFilters" (dict "labelFilter" "dns.spokedns.io/drain,!dns.spokedns.io/drain") -}}

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if and .Values.check.enabled (not .Values.companionOnly) }}
 {{- /* Runs before the upgrade, without the release's new objects, and reads the existing Secrets and ConfigMaps. It does not run before
 a rollback: after a failed hook, the release would stay pending-rollback. */ -}}

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- /* The running webhook takes a change. What it cannot take is in the checksum of the pod's template. */ -}}
 apiVersion: v1
 kind: ConfigMap
@@ -9,3 +10,11 @@ metadata:
 data:
   config.yaml: |
     {{- include "webhook.config" . | nindent 4 }}
+  {{- if .coreDNS }}
+  Corefile: |
+    {{- include "webhook.corefile" . | trim | nindent 4 }}
+  {{- end }}
+  {{- with .longForm }}
+  long-form: |
+    {{- . | nindent 4 }}
+  {{- end }}

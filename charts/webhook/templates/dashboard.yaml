@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if .Values.dashboard.enabled }}
 apiVersion: v1
 kind: ConfigMap

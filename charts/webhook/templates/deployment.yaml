@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if and .Values.companionOnly .Values.providers }}
 {{- fail (printf "providers: %s: must be empty with companionOnly; add the containers to the other chart's pod, and set backend.chain.url instead of provider" (keys .Values.providers | sortAlpha | join ", ")) }}
 {{- end }}
@@ -46,6 +47,9 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: webhook
         checksum/startup: {{ include "webhook.startup" . | sha256sum | trunc 16 | quote }}
+        {{- if .coreDNS }}
+        checksum/corefile: {{ include "webhook.corefile" . | sha256sum | trunc 16 | quote }}
+        {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -127,8 +131,15 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
           readinessProbe:
+            {{- if and .coreDNS (not .Values.drain) }}
+            # The pod gets queries when the zones are complete, and CoreDNS has had two seconds to load them.
+            httpGet: {path: "/readyz?require=published", port: 8080}
+            periodSeconds: 1
+            successThreshold: 3
+            {{- else }}
             httpGet: {path: {{ ternary "/readyz?require=drained" "/readyz" .Values.drain | quote }}, port: 8080}
             periodSeconds: 5
+            {{- end }}
             timeoutSeconds: 5
           securityContext:
             {{- toYaml $sealed | nindent 12 }}
@@ -139,6 +150,9 @@ spec:
             - {name: config, mountPath: /etc/spokedns, readOnly: true}
             {{- range $i, $secret := .Values.secrets }}
             - {name: secret-{{ $i }}, mountPath: {{ $secret.mountPath }}, readOnly: true}
+            {{- end }}
+            {{- if .coreDNS }}
+            - {name: coredns-zones, mountPath: /var/lib/spokedns-zones}
             {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -243,6 +257,9 @@ spec:
         {{- with include "webhook.providers" (dict "root" . "sealed" $sealed "own" false) | trim }}
         {{- . | nindent 8 }}
         {{- end }}
+        {{- if .coreDNS }}
+        {{- include "webhook.coreDNSContainer" . | nindent 8 }}
+        {{- end }}
         {{- with .Values.extraContainers }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -268,6 +285,11 @@ spec:
         - name: provider-{{ $name }}-{{ $i }}
           secret: {{ merge (dict "secretName" $secret.secretName "defaultMode" 0440) (pick $secret "items" "optional") | toJson }}
         {{- end }}
+        {{- end }}
+        {{- if .coreDNS }}
+        - {name: coredns-zones, emptyDir: {}}
+        - name: coredns-config
+          configMap: {name: {{ include "webhook.fullname" . }}, items: [{key: Corefile, path: Corefile}]}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- range .Values.externalSecrets }}
 ---
 apiVersion: external-secrets.io/v1

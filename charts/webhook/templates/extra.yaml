@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- range .Values.extraObjects }}
 ---
 {{ tpl (toYaml .) $ }}

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -38,12 +39,24 @@ spec:
         {{- else }}
         - namespaceSelector: {}
         {{- end }}
+    {{- if .coreDNS }}
+    # Queries.
+    - ports:
+        - {port: 1053, protocol: UDP}
+        - {port: 1053, protocol: TCP}
+    {{- end }}
   {{- if .Values.networkPolicy.egress.enabled }}
   egress:
     # Names.
     - ports:
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+    {{- range .coreDNS.forward }}
+    {{- with regexFind "(^[^:]*|\\]):[0-9]+$" . | regexFind "[0-9]+$" }}
+        - {port: {{ . }}, protocol: UDP}
+        - {port: {{ . }}, protocol: TCP}
+    {{- end }}
+    {{- end }}
     # The API server.
     - ports:
         {{- range .Values.networkPolicy.egress.apiServerPorts }}

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if and (or .Values.podDisruptionBudget.enabled (gt (int .Values.replicas) 1)) (not .Values.companionOnly) }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- define "webhook.alert" }}
 {{- $root := index . 0 }}
 {{- $alert := index . 1 }}

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if .Values.rbac.create }}
 {{- $subject := printf "{kind: ServiceAccount, name: %s, namespace: %s}" (include "webhook.serviceAccountName" . | toYaml) (.Release.Namespace | toYaml) }}
 {{- $name := include "webhook.fullname" . }}

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if not .Values.companionOnly }}
 # Only for metrics. targetPort is a number, because older versions of Kubernetes do not find a sidecar's ports by name.
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if and .Values.serviceAccount.create (not .Values.companionOnly) }}
 apiVersion: v1
 kind: ServiceAccount

@@ -1,3 +1,4 @@
+{{- include "webhook.expand" . -}}
 {{- if and .Values.serviceMonitor.enabled (not .Values.companionOnly) }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

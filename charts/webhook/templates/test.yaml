@@ -1,5 +1,6 @@
+{{- include "webhook.expand" . -}}
 {{- if and .Values.check.enabled (not .Values.companionOnly) }}
-{{- /* "helm test" runs doctor in a copy of the webhook's pod, without external-dns. All other containers become sidecars. */ -}}
+{{- /* "helm test" runs doctor in a copy of the webhook's pod, without external-dns and CoreDNS. All other containers become sidecars. */ -}}
 {{- $template := (include (print .Template.BasePath "/deployment.yaml") . | fromYaml).spec.template }}
 {{- $pod := omit $template.spec "topologySpreadConstraints" }}
 {{- $sidecars := list }}
@@ -7,7 +8,7 @@
 {{- if eq .name "webhook" }}
 {{- $doctor := pick . "name" "image" "imagePullPolicy" "env" "envFrom" "securityContext" "resources" "volumeMounts" }}
 {{- $_ := set $pod "containers" (list (set $doctor "args" (concat (list "doctor" "--write") .args))) }}
-{{- else if ne .name "external-dns" }}
+{{- else if not (or (eq .name "external-dns") (and $.coreDNS (eq .name "coredns"))) }}
 {{- $sidecars = append $sidecars (set . "restartPolicy" "Always") }}
 {{- end }}
 {{- end }}

@@ -77,10 +77,10 @@ func up(ctx context.Context, dir, name string) (*cluster.Cluster, error) {
 }
 
 // install contains the first commands of README.md.
-const install = `Install name servers and the programs that publish names, with the images of ` + "`make images`" + `:
+const install = `Install a pod that answers for the cluster's names, with the images of ` + "`make images`" + `:
 
   helm dependency build charts/spokedns
-  helm install dns charts/spokedns --namespace dns --create-namespace --values charts/spokedns/examples/nothing-yet.yaml --wait
+  helm install dns charts/spokedns --namespace dns --create-namespace --values charts/spokedns/examples/own-names.yaml --wait
 
 `
 
@@ -90,10 +90,11 @@ func instructions() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	const nameServer = "dns-webhook-dns $(kubectl -n dns get pods -l app.kubernetes.io/name=spokedns-webhook -o name)"
 	text := strings.Builder{}
 	text.WriteString(install)
 	err = notes.Option("missingkey=error").Execute(&text, map[string]any{
-		"namespace": "dns", "servers": []string{"internal-dns", "public-dns"}, "zone": "example.org",
+		"namespace": "dns", "servers": []string{nameServer}, "zone": "example.org",
 		"webhook": "deploy/dns-webhook", "annotations": "external-dns.kubernetes.io/",
 	})
 	return text.String(), err

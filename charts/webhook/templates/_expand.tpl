@@ -1,0 +1,65 @@
+{{- /*
+Replaces the abbreviations in the values with what they stand for, so that all other templates read only config, secrets and externalDNS.
+Every file of this chart calls it first, and only the first call has an effect. It adds two entries to the chart's context:
+
+  .longForm  the values that replace the short form, as YAML; empty without the short form
+  .coreDNS   zones and forward of the view with backend coredns; empty without one
+*/ -}}
+{{- define "webhook.expand" -}}
+{{- if not (hasKey . "longForm") -}}
+{{- $_ := set .Values "config" (deepCopy (.Values.config | default dict)) -}}
+{{- $_ := set .Values "externalDNS" (deepCopy .Values.externalDNS) -}}
+{{- $_ := set . "coreDNS" dict -}}
+{{- $_ := set . "longForm" (include "webhook.expandShortForm" .) -}}
+{{- $count := 0 -}}
+{{- $isMap := kindIs "map" .Values.config.views -}}
+{{- range $key, $view := .Values.config.views -}}
+{{- if kindIs "map" $view -}}
+{{- $count = add1 $count -}}
+{{- $at := ternary "" (printf (ternary "config.views.%v." "config.views[%v]." $isMap) $key) (not (empty $.longForm)) -}}
+{{- include "webhook.expandCoreDNS" (dict "root" $ "view" $view "at" $at) -}}
+{{- include "webhook.expandSecretName" (dict "root" $ "view" $view "at" $at) -}}
+{{- end -}}
+{{- end -}}
+{{- if and .coreDNS (eq $count 1) -}}
+{{- /* Nobody else writes these zones, and each new pod builds them again. So they need neither a unique owner nor deletion limits. */ -}}
+{{- $_ := set .Values.externalDNS "txtOwnerId" (.Values.externalDNS.txtOwnerId | default .Release.Name) -}}
+{{- $_ := set .Values.config "rails" (mergeOverwrite (dict "deleteAfter" "0s" "maxDeleteMin" 999999) (.Values.config.rails | default dict)) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- /* Replaces a backend's secretName with the setting for the file of its credential, and mounts the Secret. */ -}}
+{{- define "webhook.expandSecretName" -}}
+{{- /* For each backend: the key in the Secret, the section of the setting, and the setting. */ -}}
+{{- $files := dict
+  "azuredns" (list "clientSecret" "auth" "clientSecretFile") "chain" (list "password" "" "passwordFile")
+  "clouddns" (list "key.json" "" "credentialsFile") "etcd" (list "password" "" "passwordFile")
+  "gandi" (list "token" "" "personalAccessTokenFile") "rfc2136" (list "secret" "tsig" "secretFile")
+  "route53" (list "secretKey" "" "secretKeyFile") -}}
+{{- range $kind, $settings := .view.backend -}}
+{{- if and (kindIs "map" $settings) (hasKey $files $kind) (hasKey $settings "secretName") -}}
+{{- $name := toString $settings.secretName -}}
+{{- $at := printf "%sbackend.%s.secretName" $.at $kind -}}
+{{- if not (regexMatch "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$" $name) -}}
+{{- /* Without the value, which may be the credential itself. */ -}}
+{{- fail (printf "%s: must be the name of a Secret in the release's namespace that has the key %s" $at (first (get $files $kind))) -}}
+{{- end -}}
+{{- $key := index (get $files $kind) 0 -}}
+{{- $section := index (get $files $kind) 1 -}}
+{{- $setting := index (get $files $kind) 2 -}}
+{{- $holder := $settings -}}
+{{- if $section -}}
+{{- $holder = get $settings $section | default dict -}}
+{{- $_ := set $settings $section $holder -}}
+{{- end -}}
+{{- if get $holder $setting -}}
+{{- fail (printf "%s: %q: must not be combined with %s" $at $name (compact (list $section $setting) | join ".")) -}}
+{{- end -}}
+{{- $secret := dict "secretName" $name "mountPath" (print "/etc/spokedns-secrets/" $name) -}}
+{{- $_ := set $holder $setting (print $secret.mountPath "/" $key) -}}
+{{- $_ := unset $settings "secretName" -}}
+{{- $_ := set $.root.Values "secrets" (append ($.root.Values.secrets | default list) $secret | uniq) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}

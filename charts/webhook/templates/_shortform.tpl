@@ -1,0 +1,85 @@
+{{- /* Adds the view of the short form to the values, and prints the values that say the same without it. The program's flags --zone,
+--backend and --custom-ip create the same view. */ -}}
+{{- define "webhook.expandShortForm" -}}
+{{- $given := dict "zones" .Values.zones "backend" .Values.backend "customIP" .Values.customIP "hosts" .Values.hosts
+  "ttl" (ne (toString .Values.ttl) "5m") "excludeIngressClasses" (ne (toJson .Values.excludeIngressClasses) `["nginx-internal"]`) -}}
+{{- $names := list -}}
+{{- range $name, $value := $given -}}{{- if $value -}}{{- $names = append $names $name -}}{{- end -}}{{- end -}}
+{{- if $names -}}
+{{- if .Values.config.views -}}
+{{- fail (printf "config.views: must not be combined with the short form (%s), which stands for one view; remove one of the two forms (docs/install.md#the-short-form)" (join ", " $names)) -}}
+{{- else if not .Values.zones -}}
+{{- fail "zones: must be the zones to publish into, such as [example.org]" -}}
+{{- else if not .Values.backend -}}
+{{- fail "backend: must be a DNS service with its settings, such as {route53: {}} (docs/backends.md), or {coredns: {}} for a name server in the pod" -}}
+{{- end -}}
+{{- $view := dict "zones" .Values.zones "backend" (deepCopy .Values.backend) -}}
+{{- $ttl := ternary (printf "%d" (int .Values.ttl)) (toString .Values.ttl) (not (kindIs "string" .Values.ttl)) -}}
+{{- $_ := set $view "ttl" (regexReplaceAll "^[0-9]+$" $ttl "${0}s") -}}
+{{- $long := dict "config" (dict "views" (dict "default" $view)) -}}
+{{- include "webhook.addCustomIP" (dict "root" . "config" $long.config) -}}
+{{- if hasKey .Values.backend "coredns" -}}
+{{- include "webhook.addOwnNames" (dict "root" . "long" $long) -}}
+{{- end -}}
+{{- $_ := set .Values "config" (mergeOverwrite (deepCopy $long.config) (omit .Values.config "views")) -}}
+{{- $_ := set .Values "externalDNS" (mergeOverwrite .Values.externalDNS ($long.externalDNS | default dict)) -}}
+{{- $_ := set $long "config" .Values.config -}}
+{{- toYaml (ternary $long (dict "webhook" $long) .Chart.IsRoot) -}}
+{{- end -}}
+{{- end }}
+
+{{- /* Adds the target of customIP, and the rules that rewrite to it. */ -}}
+{{- define "webhook.addCustomIP" -}}
+{{- $values := .root.Values -}}
+{{- $addresses := join "," .root.Values.customIP | nospace | splitList "," | compact -}}
+{{- if $addresses -}}
+{{- $isWAN := eq (join "," $addresses | lower) "wan" -}}
+{{- $_ := set .config "targets" (dict "custom-ip" (ternary (dict "wanIP" (dict "detect" dict)) (dict "static" $addresses) $isWAN)) -}}
+{{- $rules := list -}}
+{{- with $values.excludeIngressClasses -}}
+{{- $rules = append $rules (dict "name" "excluded" "match" (dict "ingressClasses" .) "action" "keep") -}}
+{{- end -}}
+{{- range $host := $values.hosts -}}
+{{- $isInZone := false -}}
+{{- range $values.zones -}}
+{{- $isInZone = or $isInZone (hasSuffix (print "." . | lower | trimSuffix ".") (print "." $host | lower | trimSuffix ".")) -}}
+{{- end -}}
+{{- if not $isInZone -}}
+{{- fail (printf "hosts: %q: must be a complete name in one of the zones, such as home.%s" $host (first $values.zones)) -}}
+{{- end -}}
+{{- end -}}
+{{- with $values.hosts -}}
+{{- $rules = append $rules (dict "name" "hosts" "match" (dict "hosts" .) "action" "rewrite" "target" "custom-ip" "evenWithoutObject" true) -}}
+{{- end -}}
+{{- $_ := set .config.views.default "rules" (append $rules (dict "name" "everything" "action" "rewrite" "target" "custom-ip")) -}}
+{{- else if $values.hosts -}}
+{{- fail (printf "customIP: must be the address of the hosts %s, or wan" (join ", " $values.hosts)) -}}
+{{- end -}}
+{{- end }}
+
+{{- /* Adds the names that a cluster's own name server answers: those of its routes, and NAME.NAMESPACE of its load balancers. Values of
+externalDNS that differ from their defaults are kept. */ -}}
+{{- define "webhook.addOwnNames" -}}
+{{- $given := .root.Values.externalDNS -}}
+{{- $added := dict -}}
+{{- if eq (toJson $given.sources) `["ingress","service"]` -}}
+{{- $sources := $given.sources -}}
+{{- range list "HTTPRoute" "GRPCRoute" "TLSRoute" -}}
+{{- if $.root.Capabilities.APIVersions.Has (print "gateway.networking.k8s.io/v1/" .) -}}
+{{- $sources = append $sources (print "gateway-" (lower .)) -}}
+{{- end -}}
+{{- end -}}
+{{- $_ := set $added "sources" $sources -}}
+{{- end -}}
+{{- if not $given.serviceTypes -}}
+{{- $_ := set $added "serviceTypes" (list "LoadBalancer") -}}
+{{- end -}}
+{{- if not $given.fqdnTemplate -}}
+{{- $names := list -}}
+{{- range .root.Values.zones -}}{{- $names = append $names (print "{{.Name}}.{{.Namespace}}." (lower . | trimSuffix ".")) -}}{{- end -}}
+{{- $_ := set $added "fqdnTemplate" (printf `{{if and (eq .Kind "Service") (eq .Spec.Type "LoadBalancer")}}%s{{end}}` (join "," $names)) -}}
+{{- $_ := set $added "extraArgs" (append $given.extraArgs "--combine-fqdn-annotation" | uniq) -}}
+{{- end -}}
+{{- $_ := set .long "externalDNS" $added -}}
+{{- $_ := set .long.config.views.default "prefer" (list "ingress" "httproute" "grpcroute" "tlsroute" "service") -}}
+{{- end }}
