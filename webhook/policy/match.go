@@ -37,7 +37,8 @@ func (r *rule) match(req *request, host string, recs []rec) certainty {
 // matchObject is match without regard to addresses.
 func (r *rule) matchObject(req *request, host string) certainty {
 	c := req.claim
-	if !r.matchesKind(c.Kind) || !r.matchesHost(host) {
+	isForObjectsOnly := !r.evenWithoutObject && req.isOfConfiguration()
+	if isForObjectsOnly || !r.matchesKind(c.Kind) || !r.matchesHost(host) {
 		return no
 	}
 	return min(

@@ -36,7 +36,7 @@ type rule struct {
 	share  *Share // nil: names are not shared
 	ready  bool
 
-	evenWithoutAddress, keepIPv6 bool
+	evenWithoutAddress, evenWithoutObject, keepIPv6 bool
 
 	wildcard                 *bool
 	kinds, namespaces, hosts []pattern.Pattern
@@ -130,6 +130,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 		share:              r.Share.orNil(),
 		ready:              r.Ready,
 		evenWithoutAddress: r.EvenWithoutAddress,
+		evenWithoutObject:  r.EvenWithoutObject,
 		keepIPv6:           r.KeepIPv6,
 		wildcard:           r.Match.Wildcard,
 		namespaces:         pattern.ParseAll(r.Match.Namespaces),

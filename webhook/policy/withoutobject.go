@@ -17,7 +17,7 @@ import (
 )
 
 // A rule with evenWithoutObject makes the configuration itself request the hosts that the rule lists. The configuration then takes part in
-// all decisions like an object of an unwatched kind, which has no address of its own.
+// all decisions like an object of an unwatched kind, which has no address of its own, and which only such rules match.
 
 // configurationRef returns the object that stands for the configuration in labels and messages.
 func configurationRef() claim.Ref { return claim.Ref{Kind: "config", Name: "hosts"} }
@@ -47,14 +47,18 @@ func listedHost(text string) (host string, ok bool) {
 	return host, err == nil && canHaveAddress(host) && !strings.Contains(strings.TrimPrefix(host, "*."), "*")
 }
 
-// ListedEndpoints returns the endpoints that the configuration requests. The caller adds them to those of external-dns.
-func (p *Policy) ListedEndpoints() (endpoints []*endpoint.Endpoint) {
+// ListedEndpoints returns the endpoints that the configuration requests. The caller adds them to those of external-dns. covers is
+// Facts.Covers.
+func (p *Policy) ListedEndpoints(covers func(view, name string) bool) (endpoints []*endpoint.Endpoint) {
 	for _, host := range slices.Sorted(maps.Keys(p.listed)) {
 		for _, view := range p.listed[host] {
 			e := &endpoint.Endpoint{
 				DNSName: host, RecordType: endpoint.RecordTypeA, Labels: endpoint.Labels{endpoint.ResourceLabelKey: configurationRef().String()},
 			}
 			if len(p.views) > 1 {
+				if !covers(view, host) {
+					continue // other views would take the view's name for the host's own set identifier
+				}
 				e.SetIdentifier = SetID(view, "")
 			}
 			endpoints = append(endpoints, e)

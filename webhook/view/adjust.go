@@ -93,13 +93,14 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	outdatedHosts := p.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
 	p.addresses.noteSynchronization(claims)
 
-	in.add(p.config.Policy.ListedEndpoints())
+	known := p.facts(claims, snapshot)
+	in.add(p.config.Policy.ListedEndpoints(known.Covers))
 	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
 	alwaysCompares := p.config.Thorough // otherwise, many records are only compared from time to time
 	a := &adjusting{
 		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(nameCount), requested: make([]deletion.Key, 0, nameCount),
-		in: in, known: p.facts(claims, snapshot), others: p.otherClustersIn(snapshot),
+		in: in, known: known, others: p.otherClustersIn(snapshot),
 		policies:        p.lastSharePolicies(snapshot),
 		comparesRecords: alwaysCompares || p.ownershipMismatches.comparisonDue(nameCount, time.Now()),
 	}

@@ -38,6 +38,10 @@ func withoutRules() *history { return withRules() }
 
 func toHub() policy.Rule { return policy.Rule{Action: policy.Rewrite, Target: "hub"} }
 
+func toHubEvenWithoutObject(host string) policy.Rule {
+	return policy.Rule{Match: policy.Match{Hosts: []string{host}}, Action: policy.Rewrite, Target: "hub", EvenWithoutObject: true}
+}
+
 func toHubEvenWithoutAddress() policy.Rule {
 	return policy.Rule{Action: policy.Rewrite, Target: "hub", EvenWithoutAddress: true}
 }
@@ -350,6 +354,18 @@ func objectHistories() map[string]*history {
 			where(func(h *history) { h.Config.Names.KnownClasses = true }).
 			withObjects(internal.ofClass("")).
 			then(begin(classMissing, "")),
+
+		"a rule for the address of an object does not drop a listed host": withRules(toHubEvenWithoutObject(www)).
+			where(exclude(byAddressRule)).
+			withObjects(ingress("o1", www, "10.66.0.3").excluded()),
+
+		"a view without a zone for its listed host does not affect other views": withRules(toHub()).
+			withView("lab", toHubEvenWithoutObject(www)).
+			withObjects(public).
+			where(func(h *history) {
+				h.Installation.SetIDs, h.Installation.TXTPrefix = true, "_owner-%{record_type}."
+				h.Config.Views[1].Server = 3
+			}),
 
 		"properties that external-dns has removed cause no updates": withoutRules().
 			withObjects(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.
