@@ -624,7 +624,8 @@ func (r *run) hasMixedSetIDs(at name) bool {
 // mixesSetIDs reports whether objects may request a host with and without a set identifier, which the DNS service rejects.
 func (h *history) mixesSetIDs(w world, host string) bool {
 	all := moment{world: w}.requesting(host)
-	return h.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return len(o.setIDs()) > 0 })
+	hasSeveralRequests := len(all) > 1 || w.lists(host)
+	return h.Installation.SetIDs && hasSeveralRequests && slices.ContainsFunc(all, func(o object) bool { return len(o.setIDs()) > 0 })
 }
 
 // hasUnreadableObjects reports whether an object of an unreadable kind requests a name, whose records are labeled with another object.

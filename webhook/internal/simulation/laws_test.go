@@ -147,7 +147,7 @@ func (r *run) mayTakeNameFrom(objectName string, i int) bool {
 func (r *run) wasSoleOwnerBefore(objectName string, at name, i int) bool {
 	m, before := r.moments[i], r.moments[i-1]
 	requesters := before.requesting(at.host)
-	wasAlone := len(requesters) == 1 && requesters[0].Name == objectName
+	wasAlone := len(requesters) == 1 && requesters[0].Name == objectName && !before.lists(at.host)
 	wasPublished := before.wasProcessed && before.wanted.records[at].hasAddress() && r.recordsAt(at, m.start).hasAddress()
 	hasLasted := m.start-before.start > longestDeleteAfter+r.reactionTime()
 	return wasAlone && wasPublished && hasLasted

@@ -34,17 +34,25 @@ func (h *history) hosts() (all []string) {
 		for _, o := range w.objects {
 			all = append(all, o.hosts()...)
 		}
-		for _, v := range w.config.Views {
-			for _, r := range v.Rules {
-				if r.EvenWithoutObject {
-					all = append(all, r.Match.Hosts...)
-				}
-			}
-		}
+		all = append(all, w.listedHosts()...)
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }
+
+// listedHosts returns the hosts that the configuration itself requests, like one more object.
+func (w world) listedHosts() (all []string) {
+	for _, v := range w.config.Views {
+		for _, r := range v.Rules {
+			if r.EvenWithoutObject {
+				all = append(all, r.Match.Hosts...)
+			}
+		}
+	}
+	return all
+}
+
+func (w world) lists(host string) bool { return slices.Contains(w.listedHosts(), host) }
 
 // hosts returns the host names that an object may request.
 func (o object) hosts() []string {

@@ -217,6 +217,9 @@ func (s *settler) checkAddressOnly(ctx context.Context, w world) {
 	if i < 0 || !s.file(w.config).Policy().IncludesWithoutAddress() {
 		return
 	}
+	if isAlone := !slices.ContainsFunc(w.objects[i].hosts(), w.lists); !isAlone {
+		return
+	}
 
 	o := w.objects[i]
 	if len(o.Addresses) == 0 && !isRoute(o.Kind) {
