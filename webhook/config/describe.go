@@ -100,6 +100,9 @@ func (f *File) describeOutcome(r policy.Rule) string {
 	if r.KeepIPv6 {
 		what += ", except public IPv6 addresses"
 	}
+	if r.KeepAliases {
+		what += ", except aliases to other services"
+	}
 	if r.EvenWithoutAddress {
 		what += ", even without an address"
 	}

@@ -36,7 +36,7 @@ type rule struct {
 	share  *Share // nil: names are not shared
 	ready  bool
 
-	evenWithoutAddress, evenWithoutObject, keepIPv6 bool
+	evenWithoutAddress, evenWithoutObject, keepIPv6, keepAliases bool
 
 	wildcard                 *bool
 	kinds, namespaces, hosts []pattern.Pattern
@@ -132,6 +132,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 		evenWithoutAddress: r.EvenWithoutAddress,
 		evenWithoutObject:  r.EvenWithoutObject,
 		keepIPv6:           r.KeepIPv6,
+		keepAliases:        r.KeepAliases,
 		wildcard:           r.Match.Wildcard,
 		namespaces:         pattern.ParseAll(r.Match.Namespaces),
 		ingressClasses:     pattern.ParseAll(r.Match.IngressClasses),

@@ -121,7 +121,13 @@ func (r *run) appendRuleOutcomes(v *view, req *request, atLeast certainty, out [
 		if mayBeDroppedLater {
 			o.evenWithoutAddress = false
 		}
-		addIfNew(o)
+		keepsAlias := r.keepsAlias(v, rule, req)
+		if keepsAlias != yes {
+			addIfNew(o)
+		}
+		if keepsAlias != no {
+			addIfNew(o.keptAlias())
+		}
 		if match == yes {
 			return out
 		}

@@ -207,6 +207,9 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	if r.KeepIPv6 && !rewritesToAddresses {
 		errs.Add(path+".keepIPv6", "true", "requires action rewrite, and a target with addresses: a CNAME cannot have others beside it")
 	}
+	if r.KeepAliases && r.Action != Rewrite {
+		errs.Add(path+".keepAliases", "true", "requires action rewrite, because no other action replaces a CNAME")
+	}
 	validateTTL(path+".ttl", r.TTL, errs)
 	r.Match.validate(path+".match", errs)
 }

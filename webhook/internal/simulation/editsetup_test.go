@@ -46,7 +46,7 @@ rules:
   - {match: {kinds: [ingress], ingressClasses: [nginx]}, action: rewrite, target: hub, evenWithoutAddress: true, keepIPv6: true}
   - {name: routes, match: {gateways: [infra/outer]}, action: rewrite, target: edge, ttl: 20s}
   - {match: {gateways: [`+unusedGateway+`]}, action: rewrite, target: hub}
-  - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site}
+  - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site, keepAliases: true}
   - {match: {namespaces: [b], hosts: [shop.example.org, "*.shop.example.org"]}, action: rewrite, target: hub, share: true}
   - {match: {labelFilter: "tier=front", annotationFilter: "team=red"}, action: rewrite, target: outer}
   - {match: {serviceTypes: [LoadBalancer], targetCIDRs: [198.51.100.0/28]}, action: keep}

@@ -196,6 +196,7 @@ func (g *generator) rule(c *configuration, m policy.Match) policy.Rule {
 		r.Target = pick(g, slices.Sorted(maps.Keys(c.Targets))...)
 		r.EvenWithoutAddress = g.chance(45)
 		r.KeepIPv6 = g.chance(10)
+		r.KeepAliases = g.chance(40)
 	}
 	return r
 }
