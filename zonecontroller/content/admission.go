@@ -18,6 +18,8 @@ type admission struct {
 	ttl  time.Duration        // the default for DNSRecords
 	own  map[backend.Key]bool // SOA, NS and glue
 	sets map[backend.Key]*rrset
+	// nameServers are the values of the zone's own NS records.
+	nameServers []string
 	// parts contains the accepted entries.
 	parts map[types.NamespacedName]backend.RRset
 
@@ -46,7 +48,7 @@ func newAdmission(own []backend.RRset, entries int) *admission {
 	for _, set := range own {
 		a.own[set.Key] = true
 		if set.Type == "NS" { // the NS records at the apex have the zone's name and default TTL
-			a.zone, a.ttl = set.Name, set.TTL
+			a.zone, a.ttl, a.nameServers = set.Name, set.TTL, set.Values
 		}
 	}
 	return a
@@ -117,18 +119,13 @@ func (a *admission) checkOwn(e *entry) *Fault {
 			v1alpha1.ReasonZonesOwn, "spec.name",
 			"%s is the address of a name server of the zone: specify it in spec.nameServers of the DNSZone", e.key,
 		)
-	case e.key.Type == "CNAME" && a.hasOwnAddress(e.key.Name):
+	case e.key.Type == "CNAME" && slices.Contains(a.nameServers, e.key.Name):
 		return fault(
 			v1alpha1.ReasonZonesOwn, "spec.name",
-			"%s is a name server of the zone with its addresses: choose another name for the CNAME", e.key.Name,
+			"%s is a name server of the zone, and must have addresses: choose another name for the CNAME", e.key.Name,
 		)
 	}
 	return nil
-}
-
-// hasOwnAddress reports whether the DNSZone specifies glue for a name.
-func (a *admission) hasOwnAddress(name string) bool {
-	return a.own[backend.Key{Name: name, Type: "A"}] || a.own[backend.Key{Name: name, Type: "AAAA"}]
 }
 
 // checkTolerated rejects a tolerated entry once an allowed object has the same RRset. An entry is tolerated if it is still published,

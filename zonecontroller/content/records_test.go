@@ -544,7 +544,7 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 func TestInvalidZoneHasNoRecords(t *testing.T) {
 	t.Parallel()
 	z := zone()
-	z.Spec.NameServers = nil
+	z.Spec.NameServers[0].Hostname = "ns1"
 	wanted, faults := content.Records(z, []v1alpha1.DNSRecord{record("a", 1, "www", "A", "192.0.2.1")})
 	if len(wanted.Sets) > 0 || len(faults) > 0 {
 		t.Errorf("%v, %v: want nothing, because only the zone is invalid", wanted, faults)

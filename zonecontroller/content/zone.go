@@ -32,6 +32,10 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 	soaTTL := optionalTTL(z.Spec.SOA.TTL, ttl, "spec.soa.ttl", &faults)
 	soa := backend.RRset{Key: backend.Key{Name: zone, Type: "SOA"}, TTL: soaTTL, Values: []string{soaValue(&z.Spec.SOA, &faults)}}
 	ns, glue := nameServerSets(z.Spec.NameServers, zone, ttl, &faults)
+	if len(z.Spec.NameServers) == 0 {
+		primary, _ := hostname(z.Spec.SOA.PrimaryNS) // soaValue has reported an error
+		ns.Values = []string{primary}
+	}
 
 	// The selectors in recordsFrom and the update keys result in no RRsets, but must be valid, too.
 	if _, err := Members(z); err != nil {
@@ -57,9 +61,6 @@ func (l *faultList) add(field, format string, args ...any) {
 func nameServerSets(
 	servers []v1alpha1.NameServer, zone string, ttl time.Duration, faults *faultList,
 ) (ns backend.RRset, glue []backend.RRset) {
-	if len(servers) == 0 {
-		faults.add("spec.nameServers", "must have at least one name server")
-	}
 	ns = backend.RRset{Key: backend.Key{Name: zone, Type: "NS"}, TTL: ttl}
 	for i, server := range servers {
 		field := fmt.Sprintf("spec.nameServers[%d]", i)

@@ -138,10 +138,10 @@ func TestInvalidZonesAreRefused(t *testing.T) {
 			field:  "spec.soa.adminEmail",
 			want:   []string{`"root"`},
 		},
-		"no servers": {
-			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers = nil },
-			field:  "spec.nameServers",
-			want:   []string{"at least one"},
+		"no servers and no primary": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers, s.SOA.PrimaryNS = nil, "ns1" },
+			field:  "spec.soa.primaryNS",
+			want:   []string{"complete name"},
 		},
 		"server address": {
 			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "2001:db8::1" },

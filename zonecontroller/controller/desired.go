@@ -1,6 +1,11 @@
 package controller
 
 import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -21,6 +26,8 @@ type desired struct {
 	faults     map[types.NamespacedName]content.Fault // rejected DNSRecords; parts has their last published version, if any
 	children   content.Below                          // child zones that share a server with this zone
 	hidden     map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from a child zone instead
+
+	unspecified []backend.RRset // the address of the name server, if no object specifies it
 }
 
 // newDesired combines the RRsets of a zone and of its records.
@@ -47,6 +54,31 @@ func newDesired(z *v1alpha1.DNSZone, records []v1alpha1.DNSRecord, history conte
 	// Hidden records are published nevertheless, because they are needed after the zone below is deleted.
 	d.hidden = children.Hide(z.Spec.ZoneName, d.sets)
 	return d
+}
+
+// withPrimaryAddress returns a copy that also has the result of content.PrimaryAddress.
+func (d *desired) withPrimaryAddress(address []backend.RRset) *desired {
+	if len(address) == 0 {
+		return d
+	}
+	with := *d
+	with.sets, with.index, with.inZoneSpec = slices.Concat(d.sets, address), maps.Clone(d.index), slices.Clone(d.inZoneSpec)
+	for i, set := range address {
+		with.index[set.Key] = len(d.sets) + i
+		with.inZoneSpec = append(with.inZoneSpec, set.Key)
+	}
+	with.unspecified = address
+	return &with
+}
+
+// unspecifiedAddress describes the address of a name server that no object specifies, or returns "".
+func (d *desired) unspecifiedAddress() string {
+	if len(d.unspecified) == 0 {
+		return ""
+	}
+	set := d.unspecified[0]
+	return fmt.Sprintf("; specify the address of the name server %s in a DNSRecord, so that resolvers find it: until then it has %s",
+		set.Name, strings.Join(set.Values, ", "))
 }
 
 func (d *desired) has(key backend.Key) bool {

@@ -106,10 +106,9 @@ func (r *reconciliation) addToLedger(ctx context.Context, p *plan, sets []backen
 // compare returns the conflicts of the desired RRsets with the content of the servers, and the changes for each.
 func (r *reconciliation) compare(want *desired, contents [][]backend.RRset) (*plan, [][]backend.Change) {
 	ledger := r.state.ledger()
-	p := &plan{
-		desired: want, withheld: map[backend.Key]error{}, compared: len(contents) > 0,
-		inLedger: func(key backend.Key) bool { return r.Ledger.Has(ledger, key) },
-	}
+	inLedger := func(key backend.Key) bool { return r.Ledger.Has(ledger, key) }
+	want = want.withPrimaryAddress(content.PrimaryAddress(r.zone, want.sets, inLedger, contents...))
+	p := &plan{desired: want, withheld: map[backend.Key]error{}, compared: len(contents) > 0, inLedger: inLedger}
 	changes := make([][]backend.Change, len(contents))
 	for i, live := range contents {
 		var conflicts map[backend.Key]error

@@ -225,7 +225,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	)
 	problems = append(problems, r.saveCheckpoint(ctx)...)
 	r.reportProblems(problems)
-	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries))
+	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries)+plan.unspecifiedAddress())
 	status.DSRecords = dsRecords
 	r.writeStatus(status)
 

@@ -115,9 +115,9 @@ func (r *reconciliation) reportUnread(err error) {
 	r.writeStatus(status)
 }
 
-// status returns the status of an accepted zone. delegationNote describes missing or wrong NS records for child zones, if any.
+// status returns the status of an accepted zone. advice describes records that are missing, such as the NS records for child zones.
 // It is only added to the message of a zone that is ready.
-func (r *reconciliation) status(selected selection, problems []readiness, delegationNote string) *v1alpha1.DNSZoneStatus {
+func (r *reconciliation) status(selected selection, problems []readiness, advice string) *v1alpha1.DNSZoneStatus {
 	status := r.state.status.DeepCopy()
 	r.setTrue(status, v1alpha1.Accepted, ReasonAccepted, "no problems were found")
 	serving, wanted := r.state.countServers()
@@ -141,7 +141,7 @@ func (r *reconciliation) status(selected selection, problems []readiness, delega
 	case len(problems) > 0 && makesZoneUnready(problems[0]):
 		r.setFalse(status, v1alpha1.Ready, problemReason, strings.Join(problemMessages, "; "))
 	default:
-		r.setTrue(status, v1alpha1.Ready, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+delegationNote)
+		r.setTrue(status, v1alpha1.Ready, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+advice)
 	}
 
 	// Degraded means that the zone is served, but not as specified. If no server serves it, Ready already says so.

@@ -139,8 +139,9 @@ spec:
                     in named.conf, or default'''
                   rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')
               nameServers:
-                description: NameServers are the zone's NS records, with glue for
-                  names inside the zone.
+                description: |-
+                  NameServers are the zone's NS records, with glue for names inside the zone. Default: soa.primaryNS. If that name is inside the
+                  zone, specify its address in a DNSRecord.
                 items:
                   description: NameServer is one NS record, with its glue.
                   properties:
@@ -594,7 +595,6 @@ spec:
                     + ''": create another DNSZone, because a zone cannot be renamed'''
                   rule: self == oldSelf
             required:
-            - nameServers
             - serverSelector
             - soa
             - zoneName
@@ -607,11 +607,11 @@ spec:
                 > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0]
                 + ''" is in the zone: its addresses must be in ipv4Addresses or ipv6Addresses,
                 otherwise resolvers cannot find it'''
-              rule: self.nameServers.filter(n, (('.' + n.hostname.lowerAscii()).endsWith('.'
-                + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' +
-                self.zoneName + '.')) && !(has(n.ipv4Addresses) && n.ipv4Addresses.size()
-                > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size()
-                == 0
+              rule: '!has(self.nameServers) || self.nameServers.filter(n, ((''.''
+                + n.hostname.lowerAscii()).endsWith(''.'' + self.zoneName) || (''.''
+                + n.hostname.lowerAscii()).endsWith(''.'' + self.zoneName + ''.''))
+                && !(has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses)
+                && n.ipv6Addresses.size() > 0)).size() == 0'
             - fieldPath: .nameServers
               messageExpression: '''"'' + self.nameServers.map(n, !((''.'' + n.hostname.lowerAscii()).endsWith(''.''
                 + self.zoneName) || (''.'' + n.hostname.lowerAscii()).endsWith(''.''
@@ -619,11 +619,11 @@ spec:
                 > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0]
                 + ''" is outside the zone '' + self.zoneName + '': must have no addresses,
                 which belong into the zone of the name'''
-              rule: self.nameServers.filter(n, !(('.' + n.hostname.lowerAscii()).endsWith('.'
-                + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' +
-                self.zoneName + '.')) && (has(n.ipv4Addresses) && n.ipv4Addresses.size()
-                > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size()
-                == 0
+              rule: '!has(self.nameServers) || self.nameServers.filter(n, !((''.''
+                + n.hostname.lowerAscii()).endsWith(''.'' + self.zoneName) || (''.''
+                + n.hostname.lowerAscii()).endsWith(''.'' + self.zoneName + ''.''))
+                && (has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses)
+                && n.ipv6Addresses.size() > 0)).size() == 0'
           status:
             default:
               observedGeneration: 0

@@ -60,6 +60,8 @@ func validSpecs() map[string]map[string]string {
 			"many names": primary("zoneNames: [" + numbered(32, "{namespaces: [team-%d], names: [a"+longestLabel+"]}") + "]"),
 		},
 		"DNSZone": {
+			"no name servers": "zoneName: example.org\nsoa: {primaryNS: ns1.example.org, adminEmail: hostmaster@example.org}\n" +
+				"serverSelector: {matchLabels: {dns: main}}",
 			"minimal": minimal,
 			"glue": zone("example.org", "hostname: ns1.example.org, ipv4Addresses: [192.0.2.53], ipv6Addresses: ['2001:DB8::53']",
 				"hostname: NS2.Example.org., ipv4Addresses: [192.0.2.54], ttl: 86400"),

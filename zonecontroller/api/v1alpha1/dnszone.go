@@ -39,8 +39,8 @@ type DNSZoneList struct {
 
 // DNSZoneSpec is the desired zone.
 //
-// +kubebuilder:validation:XValidation:rule="self.nameServers.filter(n, (('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && !(has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size() == 0",messageExpression="'\"' + self.nameServers.map(n, (('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && !(has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0] + '\" is in the zone: its addresses must be in ipv4Addresses or ipv6Addresses, otherwise resolvers cannot find it'",fieldPath=".nameServers"
-// +kubebuilder:validation:XValidation:rule="self.nameServers.filter(n, !(('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && (has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size() == 0",messageExpression="'\"' + self.nameServers.map(n, !(('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && (has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0] + '\" is outside the zone ' + self.zoneName + ': must have no addresses, which belong into the zone of the name'",fieldPath=".nameServers"
+// +kubebuilder:validation:XValidation:rule="!has(self.nameServers) || self.nameServers.filter(n, (('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && !(has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size() == 0",messageExpression="'\"' + self.nameServers.map(n, (('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && !(has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0] + '\" is in the zone: its addresses must be in ipv4Addresses or ipv6Addresses, otherwise resolvers cannot find it'",fieldPath=".nameServers"
+// +kubebuilder:validation:XValidation:rule="!has(self.nameServers) || self.nameServers.filter(n, !(('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && (has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size() == 0",messageExpression="'\"' + self.nameServers.map(n, !(('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && (has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0] + '\" is outside the zone ' + self.zoneName + ': must have no addresses, which belong into the zone of the name'",fieldPath=".nameServers"
 type DNSZoneSpec struct {
 	// ZoneName is the zone's name, forward ("example.org") or reverse ("2.0.192.in-addr.arpa").
 	//
@@ -62,13 +62,15 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	TTL int64 `json:"ttl,omitempty"`
 
-	// NameServers are the zone's NS records, with glue for names inside the zone.
+	// NameServers are the zone's NS records, with glue for names inside the zone. Default: soa.primaryNS. If that name is inside the
+	// zone, specify its address in a DNSRecord.
 	//
+	// +optional
 	// +listType=map
 	// +listMapKey=hostname
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
-	NameServers []NameServer `json:"nameServers"`
+	NameServers []NameServer `json:"nameServers,omitempty"`
 
 	// ServerSelector selects DNSServers in any namespace by label. They must allow this zone's namespace.
 	//
