@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -104,8 +105,8 @@ func (c *conversion) convert() {
 		}
 		in.convertPod()
 	}
-	for _, v := range c.views {
-		c.values.add("config.views", v.values())
+	for _, v := range c.views { // by name, so that another values file can change single settings
+		c.values.set("config.views."+v.name, v.values())
 	}
 	c.convertResources()
 	c.checkRegistry()
@@ -114,7 +115,11 @@ func (c *conversion) convert() {
 }
 
 func (c *conversion) validateConfiguration() {
-	text, err := json.Marshal(c.values["config"])
+	file := tree{}
+	settings, _ := c.values["config"].(tree)
+	maps.Copy(file, settings)
+	file["views"] = c.viewList()
+	text, err := json.Marshal(file)
 	if err == nil && len(c.problems) == 0 { // validation would report the known problems a second time
 		_, err = config.Decode("config", text, backendkind.All())
 	}

@@ -78,7 +78,7 @@ func (c *conversion) addView(v *newView) {
 			"Make that equal, select different zones, or %s.",
 			earlier.instances[0].object, difference, ownRelease)
 	}
-	if slices.ContainsFunc(c.views, func(earlier *newView) bool { return earlier.name == v.name }) {
+	for slices.ContainsFunc(c.views, func(earlier *newView) bool { return earlier.name == v.name }) {
 		v.name += strconv.Itoa(len(c.views) + 1)
 	}
 	c.views = append(c.views, v)
@@ -171,9 +171,19 @@ func (in *instance) ownExclusions(ofView scope) []string {
 	return slices.DeleteFunc(slices.Clone(in.scope.filter.Exclude), func(domain string) bool { return !ofView.contains(domain) })
 }
 
-// values returns the view as an entry of the configuration.
+// viewList returns the views as the chart passes them to the webhook.
+func (c *conversion) viewList() (list []tree) {
+	for _, v := range c.views {
+		entry := v.values()
+		entry["name"] = v.name
+		list = append(list, entry)
+	}
+	return list
+}
+
+// values returns the settings of the view, without its name.
 func (v *newView) values() tree {
-	out := tree{"name": v.name, "backend": tree{v.kind: v.backend}}
+	out := tree{"backend": tree{v.kind: v.backend}}
 	maps.Copy(out, v.settings)
 	v.scope.writeTo(out)
 	for _, in := range v.instances {
