@@ -65,6 +65,9 @@ const (
 	clientCertificate = "clientCertificate"
 )
 
+// HasOnlyPublicZones reports whether the settings exclude the zones of Private DNS.
+func (c Config) HasOnlyPublicZones() bool { return c.Type == string(public) }
+
 // Places identifies where the zones are. Views with a common place publish into the same zones.
 func (c Config) Places() []string {
 	return []string{fmt.Sprintf("%q", []any{

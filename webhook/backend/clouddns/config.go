@@ -32,6 +32,9 @@ const (
 	private = "private"
 )
 
+// HasOnlyPublicZones reports whether the settings exclude private zones.
+func (c Config) HasOnlyPublicZones() bool { return c.Visibility == public }
+
 // Places identifies where the zones are. Views with a common place publish into the same zones.
 func (c Config) Places() []string {
 	projectSource := any(c.Projects)

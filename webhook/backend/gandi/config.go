@@ -29,6 +29,9 @@ type Config struct {
 	ZoneCache               time.Duration   `yaml:"zoneCache"               name:"zone-cache"                 help:"How long it is remembered which domain holds a zone." default:"5m"`
 }
 
+// HasOnlyPublicZones is always true, because LiveDNS has no private zones.
+func (Config) HasOnlyPublicZones() bool { return true }
+
 // Places identifies where the zones are. Views whose settings share a place publish into the same zones.
 func (c Config) Places() []string {
 	return []string{c.Endpoint}

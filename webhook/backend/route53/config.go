@@ -51,6 +51,9 @@ type WebIdentity struct {
 	TokenFile string `yaml:"tokenFile" name:"token-file" help:"File with the token." placeholder:"FILE"`
 }
 
+// HasOnlyPublicZones reports whether the settings exclude private hosted zones.
+func (c Config) HasOnlyPublicZones() bool { return c.ZoneType == typePublic }
+
 // Places identifies where the zones are. Views with a common place publish into the same zones.
 func (c Config) Places() []string {
 	return []string{fmt.Sprintf("%q", []any{

@@ -104,7 +104,7 @@ func (s *Session) addWarnings(p *preview.Plan) {
 	p.Warnings = slices.Concat(p.Warnings, s.viewsWithoutZones(), s.keptByPolicy(p),
 		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
-	for _, warning := range s.Configuration().Policy().Doubts() {
+	for _, warning := range s.Configuration().Doubts() {
 		p.Warnings = append(p.Warnings, warning.Error())
 	}
 	if p.Count(preview.Delete) > 0 { // the names may have moved to objects of an ignored kind

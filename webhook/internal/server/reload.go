@@ -193,7 +193,7 @@ func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *
 	if f.Server.IdleWait > f.Server.MaxWait && !f.WatchesAllSources() {
 		s.log.Info("server.idleWait has no effect, because externalDNSFilters.sources is not set, or has a source that is not watched")
 	}
-	for _, warning := range f.Policy().Doubts() {
+	for _, warning := range f.Doubts() {
 		s.log.Warn("a setting is probably a mistake", "error", warning)
 	}
 }

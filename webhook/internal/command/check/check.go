@@ -28,7 +28,7 @@ func Run(f *config.File, stdout io.Writer) error {
 	for _, file := range absent {
 		fmt.Fprintln(stdout, describeAbsent(file, os.Getenv("SECRET_MOUNTS")))
 	}
-	for _, warning := range f.Policy().Doubts() {
+	for _, warning := range f.Doubts() {
 		fmt.Fprintf(stdout, "WARNING: %v\n", warning)
 	}
 	for _, v := range f.Views {

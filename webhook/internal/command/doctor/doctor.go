@@ -146,7 +146,7 @@ func (d *doctor) check(ctx context.Context) *report {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	all := &report{}
-	for _, probableMistake := range d.file.Policy().Doubts() {
+	for _, probableMistake := range d.file.Doubts() {
 		all.add(warning, "rules", probableMistake.Error(), "")
 	}
 	dnsZonesByView := d.checkCluster(ctx, all)

@@ -1,0 +1,55 @@
+package backendkind_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/backend/route53"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/setting"
+)
+
+func TestUnrestrictedPublicViewGetsAWarning(t *testing.T) {
+	const azure = "azuredns: {subscriptions: [00000000-0000-0000-0000-000000000000], type: "
+	for view, wantWarning := range map[string]bool{
+		"name: public, backend: {memory: {}}":                                 true,
+		"name: public, backend: {memory: {}}, rules: []":                      true,
+		"name: public, backend: {memory: {}}, rules: [{action: keep}]":        false,
+		"name: public, backend: {memory: {}}, addresses: public":              false,
+		"name: main, backend: {memory: {}}":                                   false,
+		"name: main, backend: {gandi: {personalAccessTokenFile: /token}}":     true,
+		"name: main, backend: {route53: {zoneType: public}}":                  true,
+		"name: main, backend: {route53: {zoneType: private}}":                 false,
+		"name: main, backend: {clouddns: {projects: [dns-1234]}}":             false,
+		"name: main, backend: {clouddns: {visibility: public}}":               true,
+		"name: main, backend: {" + azure + "public}}":                         true,
+		"name: main, backend: {" + azure + "private}}":                        false,
+		"name: main, backend: {" + azure + "public}}, addresses: [0.0.0.0/0]": false,
+	} {
+		f, err := config.Decode("config", []byte("views: [{zones: [example.org], "+view+"}]"), backendkind.All())
+		if err != nil {
+			t.Errorf("%s: %v", view, err)
+			continue
+		}
+		warnings := errors.Join(f.Doubts()...)
+		if warned := warnings != nil && strings.Contains(warnings.Error(), "neither rules nor addresses"); warned != wantWarning {
+			t.Errorf("%s: %v, want a warning: %t", view, warnings, wantWarning)
+		}
+	}
+}
+
+func TestCustomIPGetsNoWarning(t *testing.T) {
+	flags := config.Classic{
+		Zones: []string{"example.org"}, Backend: "route53", CustomIP: []string{"203.0.113.10"}, ExcludeIngressClasses: []string{"internal"},
+	}
+	settings := setting.WithDefaults(route53.Config{ZoneType: "public"})
+	f, err := flags.File(&settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if warnings := f.Doubts(); len(warnings) > 0 {
+		t.Error(warnings)
+	}
+}
