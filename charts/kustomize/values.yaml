@@ -5,7 +5,7 @@ externalDNS:
   annotationPrefix: external-dns.alpha.kubernetes.io/ # supported by every release of external-dns, for overlays with an older one
 config:
   views:
-    - name: public
+    public:
       zones: [example.org]
       backend:
         rfc2136:
@@ -15,7 +15,7 @@ config:
       rules: # set the class of your public Ingresses, and your public Gateway
         - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
         - {match: {gateways: [network/external]}, action: rewrite, target: hub}
-        - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints
+        - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, keepAliases: true} # crd: DNSEndpoints
         - {action: drop}
   targets:
     hub: {static: ["203.0.113.10"]}

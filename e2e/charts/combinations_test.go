@@ -25,9 +25,11 @@ func overlayFile(name string) string {
 
 // Every example, and every variant of one, is rendered with every values file that can be added.
 func TestExamplesWorkInCombination(t *testing.T) {
-	variants := []string{exampleFile("home-lab/pihole"), exampleFile("home-lab") + "," + exampleFile("home-lab/adguard")}
-	for _, environment := range []string{"development", "staging", "production"} {
-		variants = append(variants, exampleFile("hub-and-spoke-azure")+","+exampleFile("environments/"+environment))
+	variants := []string{exampleFile("home-lab/pihole")}
+	for file, e := range expectedAnswers() {
+		if e.base != "" {
+			variants = append(variants, exampleFile(e.base)+","+exampleFile(file))
+		}
 	}
 	combinations := cases(t, "spokedns")
 	for _, variant := range variants {

@@ -34,9 +34,9 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 	azure := exampleFile("hub-and-spoke-azure") + ","
 	home := exampleFile("home-lab")
 	for values, want := range map[string]struct{ name, address string }{
-		azure + exampleFile("environments/development"): {"public-ingress.dev.example.org", "203.0.113.11"},
-		azure + exampleFile("environments/staging"):     {"public-ingress.staging.example.org", "203.0.113.12"},
-		azure + exampleFile("environments/production"):  {"public-ingress.example.org", "203.0.113.10"},
+		azure + exampleFile("environments/azure/development"): {"public-ingress.dev.example.org", "203.0.113.11"},
+		azure + exampleFile("environments/azure/staging"):     {"public-ingress.staging.example.org", "203.0.113.12"},
+		azure + exampleFile("environments/azure/production"):  {"public-ingress.example.org", "203.0.113.10"},
 		home: {"hello.example.org", "93.184.215.14"},
 		home + "," + exampleFile("home-lab/adguard"): {"hello.example.org", "93.184.215.14"},
 		exampleFile("home-lab/pihole"):               {"hello.example.org", " 10."}, // any address in 10.0.0.0/8

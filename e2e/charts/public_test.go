@@ -44,7 +44,7 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 	}
 	for _, example := range examples {
 		name := caseName(example)
-		if name == "landscape-center" { // it has no webhook
+		if expectedAnswers()[name].want == nil { // it has no webhook
 			continue
 		}
 		for label, args := range map[string][]string{
@@ -234,22 +234,29 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 	return views
 }
 
-// objectsFor returns the manifests for a plan: the test objects, the ConfigMap with the site's address, and the release's DNSZones.
-// The hosts of the test objects are moved to the zone of the configuration's first view.
+// objectsFor returns the manifests for a plan of testdata/public, in the zone of the configuration's first view.
 func objectsFor(r release, config string) string {
 	r.t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", "public", "objects.yaml"))
-	if err != nil {
-		r.t.Fatal(err)
-	}
 	var file struct{ Views []struct{ Zones []string } }
 	if err := yaml.Unmarshal([]byte(config), &file); err != nil {
 		r.t.Fatal(err)
 	}
-	objects := string(text)
+	zone := "example.org"
 	if zones := file.Views[0].Zones; len(zones) > 0 {
-		objects = strings.ReplaceAll(objects, "example.org", zones[0])
+		zone = zones[0]
 	}
+	return objectsIn(r, "public", zone)
+}
+
+// objectsIn returns the manifests for a plan: the objects in a folder of testdata with their hosts moved to the zone, the ConfigMap with
+// the site's address, and the release's DNSZones.
+func objectsIn(r release, folder, zone string) string {
+	r.t.Helper()
+	text, err := os.ReadFile(filepath.Join("testdata", folder, "objects.yaml"))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	objects := strings.ReplaceAll(string(text), "example.org", zone)
 
 	more := []any{siteAddress(r.t)}
 	for _, u := range r.objects {

@@ -138,12 +138,12 @@ func (h *suite) wrongKey() {
 	h.helmFails("config: must be", h.Args("upgrade", s, "--set", "webhook.config=null")...)
 	h.must(h.Secret(h.Context(), s.Namespace, "wrong", map[string][]byte{"secret": []byte(otherKey)}))
 	h.helmFails("BADSIG", h.Args("upgrade", s, "--set", "webhook.secrets[0].secretName=wrong")...)
-	h.helmFails("does not accept the user", h.Args("upgrade", s, "--set", "webhook.config.views[1].backend.etcd.username=nobody")...)
+	h.helmFails("does not accept the user", h.Args("upgrade", s, "--set", "webhook.config.views.internal.backend.etcd.username=nobody")...)
 	h.helm("rollback", release.Release, goodRevision, namespaceFlag)
 	h.correctsASecret(s)
 
 	// An unreachable server does not fail the upgrade.
-	unreachable := fmt.Sprintf("webhook.config.views[0].backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
+	unreachable := fmt.Sprintf("webhook.config.views.public.backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
 	h.expectContains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view public were not checked")
 	h.helm("rollback", release.Release, namespaceFlag)
 	h.kubectl(s.Namespace, "delete", "secret", "wrong")

@@ -88,7 +88,7 @@ func (h *suite) missingSecret() {
 // previous configuration.
 func (h *suite) wrongView() {
 	before := h.pod(release.Spoke, "webhook")
-	wrong := []string{"--set-json", `webhook.config.views[0].name="Public View"`}
+	wrong := []string{"--set-json", `webhook.config.views.Public View={"zones":["example.net"],"backend":{"memory":{}}}`}
 	out, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], wrong...)...)
 	text := fmt.Sprint(out, err)
 	namesMistake := strings.Contains(text, "views[0].name") && strings.Contains(text, "lower-case")

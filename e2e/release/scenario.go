@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/internal/pki"
@@ -71,7 +73,7 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 			Example:   "landscape-cluster",
 			Set: []string{
 				`webhook.externalDNS.sources=["ingress","service"]`, // the cluster does not have the Gateway API
-				`webhook.config.views[0].backend.etcd.endpoints=` + etcd,
+				`webhook.config.views.internal.backend.etcd.endpoints=` + etcd,
 			},
 			secrets: func(ctx context.Context) error {
 				return e.issue(ctx, Workload, "etcd-client", pki.Subject{Name: "skydns.cluster.workload01"})
@@ -81,10 +83,10 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 			Namespace: Spoke,
 			Example:   "split-horizon",
 			Set: []string{
-				fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, e.Public.Addr),
-				`webhook.config.views[1].backend.etcd.endpoints=` + etcd,
-				fmt.Sprintf(`webhook.config.views[1].backend.etcd.username=%q`, spokeUser),
-				`webhook.config.views[1].backend.etcd.tls={"caFile":"/etc/etcd-client/ca.crt",` +
+				fmt.Sprintf(`webhook.config.views.public.backend.rfc2136.servers=[%q]`, e.Public.Addr),
+				`webhook.config.views.internal.backend.etcd.endpoints=` + etcd,
+				fmt.Sprintf(`webhook.config.views.internal.backend.etcd.username=%q`, spokeUser),
+				`webhook.config.views.internal.backend.etcd.tls={"caFile":"/etc/etcd-client/ca.crt",` +
 					`"certFile":"/etc/etcd-client/tls.crt","keyFile":"/etc/etcd-client/tls.key"}`,
 			},
 			secrets: e.spokeSecrets,
@@ -92,7 +94,7 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 		{
 			Namespace: OnPremises,
 			Example:   "bind-on-premises",
-			Set:       []string{fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, e.OnPremises.TLSAddr)},
+			Set:       []string{fmt.Sprintf(`webhook.config.views.public.backend.rfc2136.servers=[%q]`, e.OnPremises.TLSAddr)},
 			secrets:   e.onPremisesSecrets,
 		},
 		{
@@ -108,8 +110,8 @@ func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 			Example:   "changing-address",
 			Set: []string{
 				`webhook.externalDNS.sources=["ingress"]`, // the cluster does not have the DNSEndpoint CRD
-				fmt.Sprintf(`webhook.config.views[0].backend.gandi.endpoint=%q`, gandi),
-				`webhook.config.views[0].backend.gandi.tls={"caFile":"/etc/gandi/ca.crt"}`,
+				fmt.Sprintf(`webhook.config.views.public.backend.gandi.endpoint=%q`, gandi),
+				`webhook.config.views.public.backend.gandi.tls={"caFile":"/etc/gandi/ca.crt"}`,
 				`ipcontroller.ipv4.mode="static"`, fmt.Sprintf(`ipcontroller.ipv4.address=%q`, SiteAddress),
 			},
 			secrets: func(ctx context.Context) error {
@@ -131,12 +133,27 @@ const GandiToken = "token-of-the-house"
 
 // Args returns helm's arguments for a verb such as "install" or "upgrade", followed by more.
 func (e *Environment) Args(verb string, s Scenario, more ...string) []string {
+	example := filepath.Join(e.Package.Dir, "examples", s.Example+".yaml")
 	args := []string{verb, Release, "oci://" + e.chartPrefix + "spokedns", "--version", e.Package.Version, "--plain-http",
-		"--namespace", s.Namespace, "--values", filepath.Join(e.Package.Dir, "examples", s.Example+".yaml")}
+		"--namespace", s.Namespace, "--values", example}
 	for _, set := range s.Set {
 		args = append(args, "--set-json", set)
 	}
-	return append(args, more...)
+	return withViewPositions(example, append(args, more...))
+}
+
+// listedView matches an entry of config.views in the examples of earlier releases, which have a list.
+var listedView = regexp.MustCompile(`(?m)^      - name: (public|internal)$`)
+
+// withViewPositions replaces the names of views in helm's arguments by their positions, if the example has a list of views.
+func withViewPositions(example string, args []string) []string {
+	text, _ := os.ReadFile(example) // helm reports a missing file
+	for position, view := range listedView.FindAllStringSubmatch(string(text), -1) {
+		for i := range args {
+			args[i] = strings.Replace(args[i], "config.views."+view[1]+".", fmt.Sprintf("config.views[%d].", position), 1)
+		}
+	}
+	return args
 }
 
 // Prepare makes the scenario's namespace and Secrets.

@@ -37,7 +37,7 @@ func (h *suite) encryptsOwnership() {
 	h.runInNamespace(release.Workload, h.documented(page, `(openssl rand .*\n.*)`))
 	secret := h.documented(page, "`(\\S+txtEncryptSecret)`") + "=ownership"
 	h.upgradeScenario(release.Workload, "--set", secret, "--wait")
-	h.upgradeScenario(release.Workload, "--set", secret, "--set", "webhook.config.views[0].ttl=61s")
+	h.upgradeScenario(release.Workload, "--set", secret, "--set", "webhook.config.views.internal.ttl=61s")
 
 	server := h.centralAddr()
 	h.eventually(func(ctx context.Context) error {

@@ -1,6 +1,7 @@
 package policy_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -49,6 +50,13 @@ func TestAliases(t *testing.T) {
 				same(t, adjust(t, rewritingAll(keepAliases), policy.Facts{Claims: objects(c)}, reported).Endpoints, eps(want))
 			}
 		})
+	}
+}
+
+func TestKeepAliasesRequiresARewrite(t *testing.T) {
+	err := oneView(policy.Rule{Action: policy.Keep, KeepAliases: true}).Validate()
+	if err == nil || !strings.Contains(err.Error(), "views[0].rules[0].keepAliases") {
+		t.Errorf("got %v, want an error about keepAliases", err)
 	}
 }
 

@@ -88,6 +88,7 @@ data:
           - network/external
         target: hub
       - action: rewrite
+        keepAliases: true
         match:
           kinds:
           - service

@@ -1,8 +1,7 @@
 # Two BIND primaries on premises, which accept dynamic updates over TLS. The Secret tsig must have the TSIG key as "secret", and the
 # Secret dns-ca the certificate of the servers' CA as "ca.crt".
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: datacenter-1
@@ -12,7 +11,7 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
-      - name: public
+      public:
         zones: [example.org]
         backend:
           rfc2136:
@@ -25,7 +24,8 @@ webhook:
           - {match: {ingressClasses: [public]}, action: rewrite, target: edge, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: edge, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge,
+             keepAliases: true, evenWithoutAddress: true}
           - {action: drop}
     targets:
       edge: {static: ["203.0.113.10", "2001:db8::10"]}

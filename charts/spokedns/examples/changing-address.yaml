@@ -1,12 +1,8 @@
 # A site whose public address changes. ipcontroller detects the address, and the webhook updates the names at Gandi within seconds.
 # For a name without an Ingress, create a DNSEndpoint with the label dns: public. The source crd requires the CRD DNSEndpoint.
+global: {spokednsRegistry: registry.example.org/spokedns}
 install: {ipcontroller: true}
-ipcontroller:
-  image: {repository: registry.example.org/spokedns/ipcontroller}
-  networkPolicy: {from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [ingress, crd]   # add gateway-httproute if the Gateway API is installed
     managedRecordTypes: [A, AAAA, CNAME, MX, TXT]
@@ -16,7 +12,7 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
-      - name: public
+      public:
         zones: [home.example.org]
         backend:
           gandi: {personalAccessTokenFile: /etc/gandi/token}
@@ -25,7 +21,7 @@ webhook:
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: site}
           - {match: {gateways: [network/external]}, action: rewrite, target: site}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site} # crd: DNSEndpoints
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site, keepAliases: true} # crd: DNSEndpoints
           - {action: drop}
     targets:
       site: {wanIP: {}}

@@ -1,12 +1,8 @@
 # A home lab (docs/guides/home-lab.md). Cloudflare has the public names, with the WAN address that ipcontroller detects. UniFi has all
 # names, with the addresses of their Gateways.
+global: {spokednsRegistry: registry.example.org/spokedns}
 install: {ipcontroller: true}
-ipcontroller:
-  image: {repository: registry.example.org/spokedns/ipcontroller}
-  networkPolicy: {from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [gateway-httproute, ingress, service]
     txtOwnerId: home
@@ -32,7 +28,7 @@ webhook:
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {gateways: [network/external]}, action: rewrite, target: site}
           - {match: {ingressClasses: [public]}, action: rewrite, target: site}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site} # crd: DNSEndpoints
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site, keepAliases: true} # crd: DNSEndpoints
           - {action: drop}
       internal:
         zones: [example.org]

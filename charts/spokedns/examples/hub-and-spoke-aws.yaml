@@ -1,8 +1,7 @@
 # A spoke in AWS behind the hub's firewall. The public hosted zone has the public names, with the firewall's address. The private hosted
 # zone has all names, with their own addresses. The pod has its own role, and assumes a role in the hub's account.
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   identity:
     aws: {roleArn: "arn:aws:iam::111122223333:role/spokedns"}
   externalDNS:
@@ -12,8 +11,8 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
-    views:
-      - name: public
+    views: # by name, so that the files in environments/ can change single settings
+      public:
         zones: [example.org]
         backend:
           route53:
@@ -28,9 +27,10 @@ webhook:
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall,
+             keepAliases: true, evenWithoutAddress: true}
           - {action: drop}
-      - name: internal
+      internal:
         zones: [example.org]
         backend:
           route53:

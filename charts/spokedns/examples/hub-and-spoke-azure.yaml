@@ -1,8 +1,7 @@
 # A spoke in Azure behind the hub's firewall (docs/guides/hub-and-spoke.md). Azure DNS has the public names, with the firewall's address.
 # Azure Private DNS has all names, with their own addresses. The pod authenticates with workload identity.
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   identity:
     azure: {clientId: 22222222-2222-2222-2222-222222222222}
   externalDNS:
@@ -28,7 +27,8 @@ webhook:
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall,
+             keepAliases: true, evenWithoutAddress: true}
           - {action: drop}
       internal:
         zones: [example.org]

@@ -1,8 +1,7 @@
 # A spoke behind the hub's firewall. The webhook sends the public names to BIND, with the firewall's address.
 # The Secret tsig must have the TSIG key as "secret".
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
@@ -11,8 +10,8 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
-    views:
-      - name: public
+    views: # by name, so that the files in environments/ can change single settings
+      public:
         zones: [example.org]
         backend:
           rfc2136:
@@ -24,7 +23,8 @@ webhook:
           - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub,
+             keepAliases: true, evenWithoutAddress: true}
           - {action: drop}
     targets:
       hub: {static: ["203.0.113.10"]}

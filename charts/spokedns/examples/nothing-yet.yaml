@@ -1,6 +1,7 @@
 # A cluster without any DNS server. This installs BIND twice with the zone example.org: public clients get the cluster's public address,
 # and internal clients the address of each Ingress. Set your zone, the three addresses and your registry. Then enter ns1.example.org
 # and its address at your registrar.
+global: {spokednsRegistry: registry.example.org/spokedns}
 install: {zonecontroller: true, publicDNS: true, internalDNS: true}
 publicDNS:
   fullnameOverride: public-dns
@@ -12,12 +13,7 @@ internalDNS:
   service: {loadBalancerIP: 10.0.0.53}
   zones:
     example.org: {nameServers: [{hostname: ns1.example.org, ipv4Addresses: [10.0.0.53]}]}
-zonecontroller:
-  image: {repository: registry.example.org/spokedns/zonecontroller}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: cluster-1
@@ -27,7 +23,7 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
-      - name: public
+      public:
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: public-dns}}}
         backend:
           rfc2136:
@@ -39,9 +35,10 @@ webhook:
           - {match: {ingressClasses: [public]}, action: rewrite, target: world, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: world, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: world, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: world,
+             keepAliases: true, evenWithoutAddress: true}
           - {action: drop}
-      - name: internal
+      internal:
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: internal-dns}}}
         backend:
           rfc2136:

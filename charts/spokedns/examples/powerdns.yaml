@@ -1,8 +1,7 @@
 # PowerDNS through its HTTP API, with external-dns's own provider. The Secret powerdns must have the API key as "key".
 # For another service, replace the provider with one from docs/backends/services.md.
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: datacenter-1
@@ -13,7 +12,7 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
-      - name: public
+      public:
         zones: [example.org]
         backend: {chain: {provider: pdns}}
         addresses: public # never a private address
@@ -22,7 +21,8 @@ webhook:
           - {match: {ingressClasses: [public]}, action: rewrite, target: edge, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: edge, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge,
+             keepAliases: true, evenWithoutAddress: true}
           - {action: drop}
     targets:
       edge: {static: ["203.0.113.10"]}

@@ -1,8 +1,7 @@
 # One zone with two views. Public clients get the hub's address from BIND. Internal clients get the spoke's own addresses from CoreDNS,
 # which reads them from etcd.
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
@@ -12,7 +11,7 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
-      - name: public
+      public:
         zones: [example.org]
         backend:
           rfc2136:
@@ -24,9 +23,10 @@ webhook:
           - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub,
+             keepAliases: true, evenWithoutAddress: true}
           - {action: drop}
-      - name: internal
+      internal:
         zones: [example.org]
         backend:
           etcd:

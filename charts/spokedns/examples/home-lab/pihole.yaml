@@ -1,7 +1,6 @@
 # Pi-hole 6 for internal clients, as a second release beside ../home-lab.yaml.
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [gateway-httproute, ingress, service]
     registry: noop      # Pi-hole cannot store ownership records (TXT)

@@ -24,7 +24,7 @@ spec:
   install: {remediation: {retries: -1}}
   upgrade: {remediation: {retries: -1}}
   values:
-    image: {repository: registry.example.org/spokedns/webhook}
+    global: {spokednsRegistry: registry.example.org/spokedns}
     secrets: [{secretName: etcd-credentials, mountPath: /etc/etcd}]
     networkPolicy:
       metricsFrom: [{namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [monitoring, kube-system]}]}}]
@@ -34,7 +34,7 @@ spec:
     config:
       names: {exclusive: true} # each name belongs to one namespace
       views:
-        - name: internal
+        internal:
           zones: [spoke-1.openmcp.cluster]
           backend: {etcd: {endpoints: ["https://10.0.0.53:2379"], username: spoke-1, passwordFile: /etc/etcd/password}}
           rules: [{action: keep}]

@@ -1,4 +1,4 @@
-# What differs from ../hub-and-spoke-azure.yaml in the development cluster.
+# What differs from ../../hub-and-spoke-azure.yaml in the development cluster.
 webhook:
   identity: {azure: {clientId: 33333333-3333-3333-3333-333333333333}}
   externalDNS: {txtOwnerId: development}

@@ -1,4 +1,4 @@
-# What differs from ../hub-and-spoke-azure.yaml in the staging cluster.
+# What differs from ../../hub-and-spoke-azure.yaml in the staging cluster.
 webhook:
   identity: {azure: {clientId: 44444444-4444-4444-4444-444444444444}}
   externalDNS: {txtOwnerId: staging}

@@ -1,0 +1,10 @@
+# What differs from ../../hub-and-spoke-google.yaml in the development cluster.
+webhook:
+  identity: {google: {serviceAccount: spokedns-development@dns-public-1234.iam.gserviceaccount.com}}
+  externalDNS: {txtOwnerId: development}
+  config:
+    views:
+      public: {zones: [dev.example.org]}
+      internal: {zones: [dev.example.org]}
+    targets:
+      firewall: {static: ["203.0.113.11"]}

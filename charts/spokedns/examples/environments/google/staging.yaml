@@ -1,0 +1,10 @@
+# What differs from ../../hub-and-spoke-google.yaml in the staging cluster.
+webhook:
+  identity: {google: {serviceAccount: spokedns-staging@dns-public-1234.iam.gserviceaccount.com}}
+  externalDNS: {txtOwnerId: staging}
+  config:
+    views:
+      public: {zones: [staging.example.org]}
+      internal: {zones: [staging.example.org]}
+    targets:
+      firewall: {static: ["203.0.113.12"]}
