@@ -24,6 +24,7 @@ spec:
   routes:
     - match: ` + hostRule + "\n"
 	www := ingressOf("a/www", noAnnotations, "nginx")
+	keepAll := viewWith("rules: [{action: keep}]") // without rules, a public view gets a warning
 	checkPullRequests(t, map[string]pullRequest{
 		"RouteGroup": {
 			changed: www + routeGroup,
@@ -31,6 +32,7 @@ spec:
 			want:    []string{"address of Skipper", "2 to create"},
 		},
 		"no RouteGroup": {
+			config:   keepAll,
 			changed:  www,
 			flags:    "-- --source=ingress --source=skipper-routegroup",
 			status:   exitChanges,
@@ -56,6 +58,7 @@ spec:
 			want:    []string{"+ www.", "a.v1.test is not planned"},
 		},
 		"existing resource": {
+			config:   keepAll,
 			changed:  www,
 			flags:    "-- --source=ingress --source=unstructured --unstructured-resource=services.v1",
 			status:   exitChanges,
