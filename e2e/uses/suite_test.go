@@ -43,6 +43,7 @@ func TestUses(t *testing.T) {
 		{"spoke", (*suite).spoke},
 		{"own-names-and-public", (*suite).ownNamesAndPublic},
 		{"own-names", (*suite).ownNames},
+		{"zones-as-objects", (*suite).zonesAsObjects},
 		{"dynamic-dns", addressHasChanged},
 	} {
 		t.Run(use.name, func(t *testing.T) {
