@@ -39,9 +39,12 @@ func expectedAnswers() map[string]example {
 		hub  = "A 203.0.113.10"
 		site = "A 93.184.215.14" // see siteAddress
 	)
+	// These names are NAME.NAMESPACE. The last one is that of the release's own Service, whose address the plan assumes.
+	loadBalancers := answers{"mqtt.apps": "A 10.1.0.7", "db.apps": "A 10.1.0.8", "edge-webhook-dns.dns": "A 10.0.0.1"}
 	rows := map[string]example{
 		"bind-on-premises": {want: views{"public": publicAt(hub + ", AAAA 2001:db8::10")}},
 		"changing-address": {zone: "home.example.org", want: views{"public": publicAt(site)}},
+		"dynamic-dns":      {want: views{"default": everythingAt(site).with(answers{"home": site})}},
 		"home-lab":         {want: views{"public": publicAt(site), "internal": ownAddresses()}},
 		"home-lab/adguard": {base: "home-lab", want: views{"public": publicAt(site), "internal": ownAddresses()}},
 		"home-lab/pihole":  {want: views{"internal": ownAddresses()}},
@@ -50,10 +53,17 @@ func expectedAnswers() map[string]example {
 			zone: "workload01.openmcp.cluster", want: views{"internal": ownAddresses().without("status", foreignMX)},
 		},
 		"nothing-yet": {want: views{"public": publicAt(hub), "internal": ownAddresses()}},
-		"powerdns":    {want: views{"public": publicAt(hub)}},
+		"own-names": { // it only reads Services of the type LoadBalancer
+			want: views{"default": ownAddresses().without("status").with(loadBalancers)},
+		},
+		"own-names-and-public": { // its rules only list Ingresses
+			want: views{"public": {"shop": hub}, "internal": ownAddresses()},
+		},
+		"powerdns": {want: views{"public": publicAt(hub)}},
 		"split-horizon": { // without wildcardLabel, the backend etcd has no wildcards
 			want: views{"public": publicAt(hub), "internal": ownAddresses().without(foreignMX, "*.preview")},
 		},
+		"spoke":            {want: views{"default": everythingAt(hub)}},
 		"zones-as-objects": {},
 	}
 
@@ -90,6 +100,11 @@ func otherServices() answers {
 // publicAt returns the answers of a view that has only the objects that are declared public, with this address.
 func publicAt(address string) answers {
 	return otherServices().with(answers{"shop": address, "blog": address, "mqtt": address})
+}
+
+// everythingAt returns the answers of the short form with customIP, in which only the class nginx-internal keeps its own address.
+func everythingAt(address string) answers {
+	return publicAt(address).with(answers{"*.preview": address, "wiki": address, "db": address, "payroll": "A 10.1.0.6"})
 }
 
 // ownAddresses returns the answers of a view that has all objects with their own addresses.

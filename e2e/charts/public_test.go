@@ -44,7 +44,7 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 	}
 	for _, example := range examples {
 		name := caseName(example)
-		if expectedAnswers()[name].want == nil { // it has no webhook
+		if want := expectedAnswers()[name].want; want == nil || want["default"] != nil { // it has no webhook, or the short form
 			continue
 		}
 		for label, args := range map[string][]string{

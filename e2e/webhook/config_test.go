@@ -272,12 +272,12 @@ func TestProgramChecksAConfiguration(t *testing.T) {
 	}
 
 	const good = `views:
-- name: public
+- name: internal
   zones: [example.org]
   backend: {etcd: {endpoints: ["http://127.0.0.1:2379"], username: u, password: hush-hush}}
 `
 	status, stdout, stderr := run(good, "--check")
-	const summary = "view public publishes example.org to etcd\n  -  everything: keep the object's own targets\n"
+	const summary = "view internal publishes example.org to etcd\n  -  everything: keep the object's own targets\n"
 	if status != 0 || stdout != summary || stderr != "" {
 		t.Errorf("a good file: status %d, %q, %q; want 0, %q", status, stdout, stderr, summary)
 	}
