@@ -5,6 +5,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/corednsconfig/etcdlint"
+	"github.com/spokedns/spokedns/corednsconfig/internal/authority"
 	"github.com/spokedns/spokedns/corednsconfig/internal/etcdmember"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/program"
@@ -31,8 +32,9 @@ type commandLine struct {
 	CentralCorefile corefileCommand `cmd:"" help:"Print the Corefile of the central CoreDNS."`
 	CentralSetup    setupCommand    `cmd:"" help:"Create the users, permissions and keys of the central etcd."`
 
-	CentralMember etcdmember.Command     `cmd:"" hidden:"" help:"Start a member of the central etcd, which joins again if it has lost its data."`
-	CopyProgram   etcdmember.CopyCommand `cmd:"" hidden:"" help:"Copy this program to a file."`
+	CentralMember       etcdmember.Command     `cmd:"" hidden:"" help:"Start a member of the central etcd, which joins again if it has lost its data."`
+	CentralCertificates authority.Command      `cmd:"" hidden:"" help:"Create the CA of the central etcd and its certificates as Secrets."`
+	CopyProgram         etcdmember.CopyCommand `cmd:"" hidden:"" help:"Copy this program to a file."`
 
 	program.Log `embed:""`
 }

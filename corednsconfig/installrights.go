@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	rbacv1 "k8s.io/api/rbac/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"github.com/spokedns/spokedns/charts"
@@ -18,24 +16,22 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
-// newInstaller returns an engine for the specified chart, or for the one in this program.
-func newInstaller(source install.Source, platform client.Reader, namespace string, timeout time.Duration) (*install.Engine, error) {
-	chart := install.NamedChart(source)
+// newInstaller returns an engine with these options for the specified chart, or for the one in this program.
+func newInstaller(source install.Source, opts install.Options) (*install.Engine, error) {
+	opts.Chart = install.NamedChart(source)
 	if source.Chart == "" {
 		var err error
-		if chart, err = install.OpenChart(charts.Webhook, "webhook"); err != nil {
+		if opts.Chart, err = install.OpenChart(charts.Webhook, "webhook"); err != nil {
 			return nil, err
 		}
 	}
-	return install.New(install.Options{Chart: chart, Platform: platform, Namespace: namespace, Call: timeout}), nil
+	return install.New(opts), nil
 }
 
 // installRights returns the permissions to install external-dns as the DNSForwardings in the files specify.
 func (r rightsCommand) installRights(ctx context.Context) ([]rbac.Right, error) {
 	// Nothing is installed, so the engine needs no access to the management cluster.
-	var noPlatform client.Reader
-	const defaultTimeout = 0
-	engine, err := newInstaller(r.ExternalDNS, noPlatform, r.Namespace, defaultTimeout)
+	engine, err := newInstaller(r.ExternalDNS, install.Options{})
 	if err != nil {
 		return nil, err
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/controller"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/install"
+	"github.com/spokedns/spokedns/corednsconfig/internal/join"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
@@ -52,6 +53,9 @@ type runCommand struct {
 
 	ExternalDNS install.Source `embed:"" prefix:"external-dns-" group:"external-dns"`
 
+	CentralConfig string `placeholder:"FILE" group:"Joining" help:"File that describes the central DNS, for installs with join: true."`
+	CentralCA     string `name:"central-ca" placeholder:"DIRECTORY" group:"Joining" help:"Directory with tls.crt and tls.key of the central etcd's CA."`
+
 	Listen string `default:":8080" group:"Operations" help:"Address of /metrics, /healthz and /readyz."`
 }
 
@@ -61,7 +65,7 @@ func (c *runCommand) complete() error {
 	c.Namespace = namespace
 	c.SecretsNamespace = cmp.Or(c.SecretsNamespace, namespace)
 	return errors.Join(
-		err, c.Election.Check(),
+		err, c.Election.Check(), c.checkCentral(),
 		process.AtLeast("--discover", c.Discover, time.Second),
 		process.AtLeast("--resync", c.Resync, time.Second),
 		process.AtLeast("--drift", c.Drift, time.Second),
@@ -69,6 +73,13 @@ func (c *runCommand) complete() error {
 		process.AtLeast("--converge", c.Converge, 10*time.Second),
 		process.AtLeast("--parallel", c.Parallel, 1),
 	)
+}
+
+func (c *runCommand) checkCentral() error {
+	if (c.CentralConfig == "") != (c.CentralCA == "") {
+		return fmt.Errorf("--central-config is %q, and --central-ca is %q: must be both set or both empty", c.CentralConfig, c.CentralCA)
+	}
+	return nil
 }
 
 // Run runs the controller until ctx ends.
@@ -116,7 +127,13 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 		Annotation: c.Annotation, UserAgent: userAgent(),
 		More: func(cluster fleet.Cluster) ([]fleet.Right, bool) { return rightsToRequest(reconciler, cluster) },
 	})
-	installer, err := newInstaller(c.ExternalDNS, direct, c.SecretsNamespace, c.Call)
+	members, err := c.addRegistry(m, direct, log)
+	if err != nil {
+		return err
+	}
+	installer, err := newInstaller(
+		c.ExternalDNS, install.Options{Platform: direct, Namespace: c.SecretsNamespace, Central: members, Call: c.Call},
+	)
 	if err != nil {
 		return err
 	}
@@ -130,10 +147,31 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 
 	reconciler = controller.New(m.GetClient(), controller.Options{
 		Engine: engine, Fleet: clusters, Installer: installer, Namespace: c.Namespace, Log: log, Metrics: controller.NewMetrics(metrics),
-		Events:   controller.NewEvents(m.GetEventRecorder(ownName)),
+		Central: members, Events: controller.NewEvents(m.GetEventRecorder(ownName)),
 		Parallel: c.Parallel, Resync: c.Resync, Drift: c.Drift, Discover: c.Discover,
 	})
 	return reconciler.SetupWithManager(m)
+}
+
+// registry lets clusters join the central DNS, and leave it.
+type registry interface {
+	install.Central
+	controller.Central
+}
+
+// addRegistry adds the registry of joined clusters to the manager, which runs it on the leader. Without a central DNS, it returns nil.
+func (c *runCommand) addRegistry(m manager.Manager, direct client.Client, log *slog.Logger) (registry, error) {
+	if c.CentralConfig == "" {
+		return nil, nil
+	}
+	members, err := join.New(join.Options{
+		Config: c.CentralConfig, CA: c.CentralCA, Interval: c.Discover, Call: c.Call, Log: log,
+		Client: direct, ConfigMap: client.ObjectKey{Namespace: c.Namespace, Name: c.Lease + "-subdomains"},
+	})
+	if err != nil {
+		return nil, fmt.Errorf("--central-config and --central-ca: %w", err)
+	}
+	return members, m.Add(manager.RunnableFunc(members.Run))
 }
 
 // rightsToRequest returns the permissions for a cluster's AccessRequest, and whether they are known.

@@ -17,7 +17,8 @@ import (
 //
 // passwords has the password of each user. A user without one authenticates with a certificate whose common name is the
 // user's name. If passwords is nil, existing users keep their way of authentication. Users and roles of clusters that
-// are no longer in the landscape are deleted. Users and roles with other names are not changed.
+// are no longer in the landscape are deleted. Users and roles with other names, such as those of joined clusters, are not changed.
+// A zone that a joined cluster can write is refused.
 func Apply(ctx context.Context, auth clientv3.Auth, l Landscape, passwords map[string]string) ([]string, error) {
 	if err := l.Validate(); err != nil {
 		return nil, fmt.Errorf("central: %w", err)
@@ -66,6 +67,14 @@ func (a *applier) applyLandscape(l Landscape, passwords map[string]string) error
 	if err := a.prune(l, roles); err != nil {
 		return err
 	}
+	existing, err := a.RoleList(a.ctx)
+	if err != nil {
+		return fmt.Errorf("list roles: %w", err)
+	}
+	if err := l.checkJoinedRoles(existing.Roles); err != nil {
+		return err
+	}
+
 	setPasswords := passwords != nil
 	for _, role := range roles {
 		if err := a.applyRole(role); err != nil {
@@ -81,11 +90,13 @@ func (a *applier) applyLandscape(l Landscape, passwords map[string]string) error
 // prune deletes the users and roles of clusters that are no longer in the landscape. It runs first, so that permissions
 // are revoked even if a later step fails.
 func (a *applier) prune(l Landscape, roles []Role) error {
-	obsolete := func(name string) bool {
+	return a.deleteUsersAndRoles(func(name string) bool {
 		return strings.HasPrefix(name, l.clusterRolePrefix()) &&
 			!slices.ContainsFunc(roles, func(r Role) bool { return r.Name == name })
-	}
+	})
+}
 
+func (a *applier) deleteUsersAndRoles(obsolete func(name string) bool) error {
 	users, err := a.UserList(a.ctx)
 	if err != nil {
 		return fmt.Errorf("list users: %w", err)

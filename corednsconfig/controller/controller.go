@@ -48,6 +48,8 @@ type Options struct {
 	Fleet  Fleet
 	// Installer installs external-dns; nil: external-dns is not managed.
 	Installer Installer
+	// Central revokes the credentials that Installer has given to clusters; nil: it gives none.
+	Central Central
 	// Namespace is the namespace in which this program runs.
 	Namespace string
 	Log       *slog.Logger
@@ -81,8 +83,9 @@ type Controller struct {
 	permissionCache map[string]cachedPermissions // for external-dns, by cluster
 
 	// Only Reconcile uses these fields.
-	listed    time.Time // when the clusters were last listed
-	selection string    // digest of the specs at the last listing
+	orphans   map[string]struct{} // clusters whose membership in the central DNS is still to be ended
+	listed    time.Time           // when the clusters were last listed
+	selection string              // digest of the specs at the last listing
 }
 
 // New returns a Controller. The client reads DNSForwardings, possibly from a cache, and writes them.
@@ -101,6 +104,7 @@ func New(c client.Client, opts Options) *Controller {
 		forwardings:     map[string]*forwarding{},
 		clusters:        map[string]*clusterState{},
 		permissionCache: map[string]cachedPermissions{},
+		orphans:         map[string]struct{}{},
 	}
 }
 
@@ -161,6 +165,9 @@ func (c *Controller) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	c.read(list.Items)
 	c.discover(ctx)
 	jobs := c.decide(time.Now())
+	if err := c.dismissOrphans(ctx); err != nil {
+		return c.retryAfterError(err)
+	}
 	if err := c.write(ctx); err != nil {
 		return c.retryAfterError(err) // a job may only start if a status lists its cluster
 	}

@@ -219,6 +219,12 @@ func (c *Controller) markOrphans(now time.Time) {
 			if !isOverdue || !c.isRemovalStuck(id, clusterStatus) {
 				continue
 			}
+			if c.mayHaveJoined(clusterStatus) {
+				if !fwd.mayDismiss(c.clusters[id], now) {
+					continue
+				}
+				c.orphans[id] = struct{}{}
+			}
 
 			if clusterStatus.State != v1alpha1.StateOrphaned {
 				clusterStatus.State = v1alpha1.StateOrphaned

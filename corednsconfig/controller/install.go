@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -69,8 +70,12 @@ func (c *Controller) specifiedInstall(fwd *forwarding, cluster fleet.Cluster) de
 	if i < 0 { // no entry of installs selects the cluster
 		return desiredInstall{}
 	}
+	name := cluster.Name
+	if spec.Installs[i].Join {
+		name = cmp.Or(cluster.Labels[v1alpha1.SubdomainLabel], name)
+	}
 	w, err := install.WishOf(spec.Installs[i], install.Place{
-		ClusterName: cluster.Name, ClusterNamespace: cluster.Namespace, Environment: spec.Environment,
+		ClusterName: name, ClusterNamespace: cluster.Namespace, Environment: spec.Environment,
 		ProviderName: fwd.name(), ProviderNamespace: c.opts.Namespace,
 	}, drainTimeoutOf(fwd))
 	if err != nil {
@@ -251,6 +256,8 @@ func assignedInstallOutcome(clusterStatus *v1alpha1.ClusterStatus) Outcome {
 		return UnderWay
 	case condition.Status == metav1.ConditionTrue:
 		return Good
+	case condition.Reason == string(install.SubdomainRefused):
+		return Skipped // this says nothing about the specification, so another cluster takes its place
 	}
 	return Unproven // the installation was started, and has not succeeded
 }
@@ -314,6 +321,9 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 	case install.Installed:
 		c.retries.Forget(r)
 		set(metav1.ConditionTrue, string(install.Installed), report.Message)
+		if report.Coverage == install.NoSources { // a new cluster often gets the Gateway API a little later
+			return min(c.opts.Drift, c.opts.Resync)
+		}
 		return c.opts.Resync
 	case install.Gone:
 		c.retries.Forget(r)

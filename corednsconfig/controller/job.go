@@ -119,6 +119,9 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 		return reconcile.Result{RequeueAfter: again}, nil
 	}
 	j.do(ctx, c.opts.Engine, c.opts.Fleet, c.opts.Installer)
+	if j.err == nil {
+		j.err = j.leaveAfterStep(ctx, c.opts.Central)
+	}
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return reconcile.Result{}, nil // this process is stopping, so the result is meaningless
 	}

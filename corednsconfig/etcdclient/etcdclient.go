@@ -68,6 +68,11 @@ func Connect(ctx context.Context, o Options, timeout time.Duration) (*clientv3.C
 	if err != nil {
 		return nil, err
 	}
+	return ConnectWithTLS(ctx, o, tlsConfig, timeout)
+}
+
+// ConnectWithTLS is Connect with a TLS configuration instead of the options' files.
+func ConnectWithTLS(ctx context.Context, o Options, tlsConfig *tls.Config, timeout time.Duration) (_ *clientv3.Client, err error) {
 	const maxResponse = 256 << 20 // bytes: 25 kB for each key of a page
 	cfg := clientv3.Config{
 		Endpoints: o.Endpoints, Username: o.Username, TLS: tlsConfig, Context: ctx, DialTimeout: timeout, Logger: zap.NewNop(),

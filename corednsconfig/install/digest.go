@@ -50,7 +50,15 @@ func (e *Engine) Rights(ctx context.Context, w Wish) ([]Right, error) {
 // Digest returns a hash of a specification and the chart. It does not depend on the order of the values. Secrets are
 // included by name, because changes of their content are always copied.
 func (c *Chart) Digest(w Wish) string {
-	text, _ := json.Marshal([]any{c.digest, w.Namespace, w.Release, w.Values, w.Secrets}) // values were read from JSON
+	parts := []any{c.digest, w.Namespace, w.Release, w.Values, w.Secrets}
+	if w.Subdomain != "" { // the digests of other releases stay the same
+		parts = append(parts, w.Subdomain)
+	}
+	text, _ := json.Marshal(parts) // values were read from JSON
+	return shortDigest(text)
+}
+
+func shortDigest(text []byte) string {
 	sum := sha256.Sum256(text)
 	const digestBytes = 8
 	return hex.EncodeToString(sum[:digestBytes])

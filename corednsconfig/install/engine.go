@@ -18,6 +18,8 @@ type Options struct {
 	// Platform reads the Secrets to copy, in Namespace. It is a client of the management cluster.
 	Platform  client.Reader
 	Namespace string
+	// Central issues the credentials of releases that join. Nil: they fail.
+	Central Central
 	// Call is the timeout of each request to a cluster. 0: 10 s.
 	Call time.Duration
 	// Now returns the current time. Nil: time.Now.
@@ -90,7 +92,16 @@ func (e *Engine) Step(ctx context.Context, c Cluster, w Wish) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	return e.step(ctx, release, w)
+	if w.joins() {
+		if reason, why, err := release.join(ctx, c.Name); err != nil || reason != "" {
+			report := failed(reason, why)
+			report.NamespaceReady = true
+			return report, err
+		}
+	}
+	report, err := e.step(ctx, release, release.wish)
+	report.Coverage = release.coverage
+	return report, err
 }
 
 // step is Step without the connection to the cluster.

@@ -38,7 +38,8 @@ const (
 // helmRelease implements managedRelease with the Helm SDK.
 type helmRelease struct {
 	*Engine
-	wish      Wish
+	wish      Wish // for a release that joins, with the values for this cluster
+	coverage  Coverage
 	getter    *getter
 	kube      kubernetes.Interface
 	dynamic   dynamic.Interface
@@ -80,7 +81,12 @@ func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (*helmRelease, 
 	if err != nil {
 		return nil, err
 	}
-	return &helmRelease{Engine: e, wish: w, getter: g, kube: typed, dynamic: untyped, resources: resources}, nil
+	r := &helmRelease{Engine: e, wish: w, getter: g, kube: typed, dynamic: untyped, resources: resources}
+	if w.joins() {
+		served := func(groupVersion string) ([]string, error) { return r.servedResources(ctx, groupVersion) }
+		r.wish.Values, r.coverage, err = withServedSources(w.Values, served)
+	}
+	return r, err
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)

@@ -8,6 +8,8 @@ package install
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -32,6 +34,8 @@ type Wish struct {
 	Values map[string]any
 	// Secrets are copied into the namespace before the installation.
 	Secrets []v1alpha1.SecretCopy
+	// Subdomain is the cluster's label in the central DNS, for which it gets a credential. Empty: it does not join.
+	Subdomain string
 	// DrainTimeout limits the time for the withdrawal of records.
 	DrainTimeout time.Duration
 }
@@ -46,9 +50,19 @@ func WishOf(install v1alpha1.Install, place Place, drainTimeout time.Duration) (
 		raw = install.Values.Raw
 	}
 	values, err := Values(raw, place)
+	subdomain := ""
+	if install.Join {
+		subdomain = place.ClusterName
+		isCredential := func(s v1alpha1.SecretCopy) bool { return s.Target == v1alpha1.CredentialSecret }
+		if i := slices.IndexFunc(install.Secrets, isCredential); i >= 0 {
+			values, err = nil, &ValuesError{
+				fmt.Sprintf("secrets[%d].target", i), `"` + v1alpha1.CredentialSecret + `": must be another name, because join creates that Secret`,
+			}
+		}
+	}
 	return Wish{
 		Namespace: cmp.Or(install.Namespace, v1alpha1.InstallName), Release: cmp.Or(install.ReleaseName, v1alpha1.InstallName),
-		Values: values, Secrets: install.Secrets, DrainTimeout: drainTimeout,
+		Values: values, Secrets: install.Secrets, Subdomain: subdomain, DrainTimeout: drainTimeout,
 	}, err
 }
 
@@ -78,6 +92,9 @@ const (
 	HelmFailed     Reason = "HelmFailed"     // Helm or the API server returned an error
 	Unhealthy      Reason = "Unhealthy"      // pods are still not available after some minutes
 	Busy           Reason = "Busy"           // another process is changing the release
+
+	SubdomainRefused Reason = "SubdomainRefused" // the cluster's subdomain is invalid or taken
+	JoinFailed       Reason = "JoinFailed"       // the central DNS cannot give the cluster a credential at the moment
 )
 
 // Report is the result of a step.
@@ -92,6 +109,8 @@ type Report struct {
 	Left bool
 	// NamespaceReady reports whether the namespace exists.
 	NamespaceReady bool
+	// Coverage reports whether sources were omitted, because the cluster lacks their API.
+	Coverage Coverage
 	// Again is the time until the next step. 0: no step is necessary until something changes.
 	Again time.Duration
 }

@@ -136,6 +136,8 @@ func reasonNotToCopy(s *corev1.Secret) string {
 	switch {
 	case s.Labels[v1alpha1.KubeconfigLabel] != "":
 		return "it is the kubeconfig of a cluster"
+	case s.Labels[v1alpha1.CentralLabel] != "":
+		return "it is a key of the central DNS"
 	case s.Type == corev1.SecretTypeServiceAccountToken, s.Type == "helm.sh/release.v1":
 		return "it is of type " + string(s.Type)
 	}
@@ -162,13 +164,17 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 		return "", "", err
 	}
 
-	if existing.Labels[copyLabel] != r.wish.Release || existing.Labels[managedBy] != manager {
+	if !r.isCopy(existing) {
 		return SecretTaken, fmt.Sprintf(
 			"Secret %s/%s exists and is not a copy of this release: choose another target, or delete this Secret if nothing uses it",
 			r.wish.Namespace, target,
 		), nil
 	}
 	return "", "", r.updateCopy(ctx, existing, desired)
+}
+
+func (r *helmRelease) isCopy(s *corev1.Secret) bool {
+	return s.Labels[copyLabel] == r.wish.Release && s.Labels[managedBy] == manager
 }
 
 // updateCopy gives an existing copy the desired type and data.
@@ -204,7 +210,8 @@ func (r *helmRelease) DeleteOtherCopies(ctx context.Context, secrets []v1alpha1.
 	}
 	for i := range copies.Items {
 		s := &copies.Items[i]
-		if slices.ContainsFunc(secrets, func(c v1alpha1.SecretCopy) bool { return c.Target == s.Name }) {
+		isCredential := r.wish.joins() && s.Name == v1alpha1.CredentialSecret
+		if isCredential || slices.ContainsFunc(secrets, func(c v1alpha1.SecretCopy) bool { return c.Target == s.Name }) {
 			continue
 		}
 		options := metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &s.UID}}

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
 // Plan returns the next step in a cluster and the values that would change, or "". It only reads.
@@ -31,6 +33,13 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (string, error) {
 		}
 	}
 
+	if exists && w.joins() {
+		if err := release.assumeCredential(ctx); err != nil {
+			return "", err
+		}
+	}
+
+	w = release.wish
 	step, why := Decide(e.wantedDigest(w), f, w.DrainTimeout)
 	if step == DoNothing {
 		return "", nil
@@ -51,6 +60,9 @@ func describePlan(w Wish, namespaceExists bool, step Step, why string, oldValues
 	}
 	for _, s := range w.Secrets {
 		fmt.Fprintf(&out, "= Secret %s as %s/%s\n", s.Source, w.Namespace, s.Target)
+	}
+	if w.joins() {
+		fmt.Fprintf(&out, "= credential for subdomain %s as Secret %s/%s\n", w.Subdomain, w.Namespace, v1alpha1.CredentialSecret)
 	}
 	fmt.Fprintf(&out, "%s release %s/%s: %s\n", verb(step), w.Namespace, w.Release, why)
 	if !w.wantsRelease() || step == Refuse {

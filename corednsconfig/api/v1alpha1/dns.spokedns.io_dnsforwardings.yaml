@@ -234,6 +234,12 @@ spec:
                               x-kubernetes-list-type: set
                           type: object
                           x-kubernetes-map-type: atomic
+                        join:
+                          description: |-
+                            Join gives each cluster a subdomain in the central DNS, and the Secret etcd-client with a certificate that can write only
+                            that. The subdomain is the cluster's label dns.spokedns.io/subdomain, otherwise its name, and replaces <cluster.name>. Sources
+                            whose API a cluster lacks are omitted until it has that API.
+                          type: boolean
                         namespace:
                           default: external-dns
                           description: Namespace is the release's namespace. A missing

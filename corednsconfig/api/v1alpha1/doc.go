@@ -24,6 +24,10 @@ const (
 	// SourceLabel and ClusterLabel let selectors match any cluster by its source, in lower case, and by its name.
 	SourceLabel  = Group + "/source"
 	ClusterLabel = Group + "/cluster"
+	// SubdomainLabel on a Cluster object or kubeconfig Secret replaces the cluster's name in an install that joins.
+	SubdomainLabel = Group + "/subdomain"
+	// CentralLabel marks the Secrets of the central DNS that corednsconfig has created. They are never copied into a cluster.
+	CentralLabel = Group + "/central"
 	// PurposeLabelPrefix is the prefix of the labels for the purposes of an openMCP Cluster. Their value is "true".
 	PurposeLabelPrefix = "purpose." + Group + "/"
 )

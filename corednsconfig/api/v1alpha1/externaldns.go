@@ -57,6 +57,13 @@ type Install struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",messageExpression="'\"' + self + '\": must be lower-case letters, digits and hyphens, for example external-dns'"
 	ReleaseName string `json:"releaseName,omitempty"`
 
+	// Join gives each cluster a subdomain in the central DNS, and the Secret etcd-client with a certificate that can write only
+	// that. The subdomain is the cluster's label dns.spokedns.io/subdomain, otherwise its name, and replaces <cluster.name>. Sources
+	// whose API a cluster lacks are omitted until it has that API.
+	//
+	// +optional
+	Join bool `json:"join,omitempty"`
+
 	// Values are the chart values. Strings may contain the placeholders <cluster.name>, <cluster.namespace>, <environment>,
 	// <provider.name> (the DNSForwarding's name) and <provider.namespace> (corednsconfig's namespace).
 	//
@@ -104,6 +111,9 @@ type InstallStatus struct {
 
 // InstallName is the default namespace and name of a release.
 const InstallName = "external-dns"
+
+// CredentialSecret is the Secret with tls.crt, tls.key and ca.crt in the namespace of a release that joins.
+const CredentialSecret = "etcd-client"
 
 // ExternalDNSInstalled is a condition of a cluster: True when external-dns runs there as specified. Clusters that no
 // install selects do not have it.
