@@ -14,7 +14,7 @@ landscape:
   # Base domains and reverse zones that CoreDNS serves. Required.
   # @schema {uniqueItems: true, items: {type: string, pattern: "^[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*$"}}
   zones: []
-  # Clusters that publish names, each in its own zones (default: NAME.BASE-DOMAIN).
+  # Clusters that publish names without joining, each in its own zones (default: NAME.BASE-DOMAIN).
   # @schema {items: {type: object, additionalProperties: false, required: [name], properties: {name: {type: string, pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$", description: "Name of the cluster, and of its user in etcd: skydns.cluster.NAME."}, zones: {type: array, items: {type: string, minLength: 1}, description: "Zones of the cluster. Default: NAME.BASE-DOMAIN."}}}}
   clusters: []
   # Zones below the base domains in which all clusters can publish names, also the same ones.
@@ -152,11 +152,19 @@ etcd:
     # Annotations of that Service.
     # @schema {additionalProperties: {type: string}}
     annotations: {}
+    # Its address, if the load balancer supports that. It is added to etcd's certificate.
+    # @schema {pattern: "^[0-9a-fA-F:.]*$"}
+    loadBalancerIP: ""
+    # Name or address at which joining clusters reach etcd, which is also added to its certificate. Default: loadBalancerIP.
+    # @schema {pattern: "^([-a-z0-9.]*|[0-9a-fA-F:]+)$"}
+    host: ""
     # Networks that may connect to it.
     # @schema {items: {type: string, pattern: "^[0-9a-fA-F:.]+/[0-9]+$"}}
     loadBalancerSourceRanges: []
 
 tls:
+  # Create a CA in Secret RELEASE-central-dns-ca unless it exists, and with it the next three Secrets.
+  createCA: false
   # Secret with etcd's certificate, for server and client authentication (tls.crt, tls.key, ca.crt). Default:
   # RELEASE-central-dns-etcd.
   etcdSecret: ""

@@ -37,6 +37,26 @@ sources: [Local, Kubeconfig]
 # @schema {pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$", maxLength: 63}
 secretsNamespace: ""
 
+# Let clusters join the central DNS in this namespace (docs/landscape.md). corednsconfig then has the key of etcd's CA. The chart spokedns
+# also creates the DNSForwarding "landscape" for that; otherwise, add one to forwardings.
+join: false
+
+# In the chart spokedns: fields that override the spec of that DNSForwarding, such as mode or clusterSelector.
+# @schema {type: object}
+joinForwarding: {}
+
+# In the chart spokedns: values that override those of the chart webhook in joining clusters.
+# @schema {type: object}
+joinValues: {}
+
+# ConfigMap of the central DNS, for join. Default: RELEASE-central-dns.
+# @schema {maxLength: 253}
+joinConfigMap: ""
+
+# Secret with tls.crt and tls.key of etcd's CA, for join. Default: the one that the central DNS creates (tls.createCA).
+# @schema {maxLength: 253}
+joinCASecret: ""
+
 local:
   # Namespaces of this cluster's own DNS, for source Local.
   # @schema {minItems: 1, uniqueItems: true, items: {type: string, enum: [kube-system, openshift-dns]}}

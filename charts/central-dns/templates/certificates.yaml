@@ -2,6 +2,11 @@
 {{- $name := include "central.fullname" . }}
 {{- $issuer := dict "name" (required "tls.certManager.issuerRef.name: must be an issuer whose CA is used only for this etcd" .Values.tls.certManager.issuerRef.name) "kind" .Values.tls.certManager.issuerRef.kind "group" "cert-manager.io" }}
 {{- if not .Values.etcd.endpoints }}
+{{- $dnsNames := .Values.tls.certManager.dnsNames | default list }}
+{{- $addresses := .Values.tls.certManager.ipAddresses | default list }}
+{{- range include "central.etcdHosts" . | splitList " " | compact }}
+{{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . | uniq }}{{ else }}{{ $dnsNames = append $dnsNames . | uniq }}{{ end }}
+{{- end }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -20,12 +25,12 @@ spec:
     - {{ . }}
     {{- end }}
     - {{ $name }}-etcd.{{ .Release.Namespace }}.svc
-    {{- range .Values.tls.certManager.dnsNames }}
+    {{- range $dnsNames }}
     - {{ . | quote }}
     {{- end }}
   ipAddresses:
     - 127.0.0.1
-    {{- range .Values.tls.certManager.ipAddresses }}
+    {{- range $addresses }}
     - {{ . | quote }}
     {{- end }}
   issuerRef: {{ toJson $issuer }}

@@ -199,6 +199,9 @@ metadata:
 spec:
   type: {{ .Values.etcd.service.type }}
   {{- if eq .Values.etcd.service.type "LoadBalancer" }}
+  {{- with .Values.etcd.service.loadBalancerIP }}
+  loadBalancerIP: {{ . | quote }}
+  {{- end }}
   {{- with .Values.etcd.service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}
@@ -250,6 +253,11 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "central.selector" $who | nindent 14 }}
+        {{- if $.Values.tls.createCA }}
+        # It creates the users of joining clusters.
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: spokedns-corednsconfig}
+        {{- end }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
     - ports:

@@ -65,6 +65,10 @@ spec:
             {{- if .Values.externalDNS.credentialsSecret }}
             - --external-dns-credentials=/etc/charts
             {{- end }}
+            {{- if .Values.join }}
+            - --central-config=/etc/central/central.yaml
+            - --central-ca=/etc/central-ca
+            {{- end }}
             - --log-level={{ .Values.logLevel }}
             - --log-format={{ .Values.logFormat }}
             {{- range .Values.extraArgs }}
@@ -96,14 +100,28 @@ spec:
             capabilities: {drop: [ALL]}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
-          {{- if .Values.externalDNS.credentialsSecret }}
+      {{- if or .Values.externalDNS.credentialsSecret .Values.join }}
           volumeMounts:
+            {{- if .Values.externalDNS.credentialsSecret }}
             - {name: charts, mountPath: /etc/charts, readOnly: true}
-          {{- end }}
-      {{- with .Values.externalDNS.credentialsSecret }}
+            {{- end }}
+            {{- if .Values.join }}
+            - {name: central, mountPath: /etc/central, readOnly: true}
+            - {name: central-ca, mountPath: /etc/central-ca, readOnly: true}
+            {{- end }}
       volumes:
+        {{- with .Values.externalDNS.credentialsSecret }}
         - name: charts
           secret: {secretName: {{ . }}}
+        {{- end }}
+        {{- if .Values.join }}
+        - name: central
+          configMap:
+            name: {{ include "corednsconfig.joinConfigMap" . | quote }}
+            items: [{key: central.yaml, path: central.yaml}]
+        - name: central-ca
+          secret: {secretName: {{ include "corednsconfig.joinCASecret" . | quote }}}
+        {{- end }}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector:

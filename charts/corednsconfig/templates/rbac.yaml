@@ -16,9 +16,9 @@ rules:
   - {apiGroups: [dns.spokedns.io], resources: [dnsforwardings/status], verbs: [patch]}
   # Its UID identifies the management cluster.
   - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
-  {{- if and .Values.removal.enabled .Values.forwardings }}
+  {{- if and .Values.removal.enabled (include "corednsconfig.forwardingNames" .) }}
   # To delete the release's own, when it is uninstalled.
-  - {apiGroups: [dns.spokedns.io], resources: [dnsforwardings], resourceNames: {{ keys .Values.forwardings | sortAlpha | toJson }}, verbs: [delete]}
+  - {apiGroups: [dns.spokedns.io], resources: [dnsforwardings], resourceNames: {{ include "corednsconfig.forwardingNames" . | splitList " " | toJson }}, verbs: [delete]}
   {{- end }}
   {{- if has "ClusterAPI" .Values.sources }}
   - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get, list, patch]}
@@ -53,6 +53,11 @@ rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ .Values.lease | toYaml }}], verbs: [get, update]}
   - {apiGroups: ["", events.k8s.io], resources: [events], verbs: [create, patch]}
+  {{- if .Values.join }}
+  # Which cluster has which subdomain.
+  - {apiGroups: [""], resources: [configmaps], verbs: [create]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ .Values.lease }}-subdomains], verbs: [get, update]}
+  {{- end }}
   {{- if not .Values.secretsNamespace }}
   {{- $secrets | nindent 2 }}
   {{- end }}

@@ -1,4 +1,4 @@
-{{- if and .Values.removal.enabled .Values.forwardings }}
+{{- if and .Values.removal.enabled (include "corednsconfig.forwardingNames" .) }}
 # Runs before the release is uninstalled, while the controller can still remove its forwarding rules.
 apiVersion: batch/v1
 kind: Job
@@ -39,8 +39,8 @@ spec:
             - --patience={{ .Values.removal.patience }}
             - --log-level={{ .Values.logLevel }}
             - --log-format={{ .Values.logFormat }}
-            {{- range $name, $_ := .Values.forwardings }}
-            - {{ $name | toYaml }}
+            {{- range include "corednsconfig.forwardingNames" . | splitList " " }}
+            - {{ . | toYaml }}
             {{- end }}
           {{- with .Values.env }}
           env:
