@@ -42,6 +42,7 @@ const workingObjects = `
             values: {a: first}
           - clusterSelector: {matchLabels: {region: unused}}
           - clusterSelector: {matchExpressions: [{key: region, operator: In, values: [europe, america]}]}
+            join: true
             values: {a: second}
 - name: shop
   kind: DNSForwarding

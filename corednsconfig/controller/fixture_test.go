@@ -38,8 +38,9 @@ type fixture struct {
 	stop     func()        // stops the controller
 	ctrl     *controller.Controller
 	recorder *recorder
-	helm     *helm    // nil: external-dns is not managed
-	served   []string // the rules whose upstream answers the zone; nil: all
+	helm     *helm              // nil: external-dns is not managed
+	central  controller.Central // nil: no cluster can join
+	served   []string           // the rules whose upstream answers the zone; nil: all
 
 	mu       sync.Mutex
 	clusters map[string]*spoke
@@ -136,7 +137,7 @@ func (w *fixture) restart() {
 		installer = w.helm
 	}
 	c := controller.New(w.api, controller.Options{
-		Engine: w, Fleet: w, Installer: installer, Namespace: "dns", Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Engine: w, Fleet: w, Installer: installer, Central: w.central, Namespace: "dns", Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Events: controller.NewEvents(w.recorder),
 	})
 	var ended sync.WaitGroup

@@ -23,10 +23,14 @@ type helm struct {
 	draining map[string]bool
 	behavior map[string]string // fail, hang, panic
 	log      []string
+
+	subdomains map[string]string // of the joined clusters
 }
 
 func newHelm() *helm {
-	return &helm{releases: map[string]string{}, draining: map[string]bool{}, behavior: map[string]string{}}
+	return &helm{
+		releases: map[string]string{}, draining: map[string]bool{}, behavior: map[string]string{}, subdomains: map[string]string{},
+	}
 }
 
 func shortName(cluster string) string { return cluster[strings.LastIndex(cluster, "/")+1:] }
@@ -49,6 +53,8 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 		panic("a fault of Helm's")
 	case "error":
 		return install.Report{}, errors.New("connection refused")
+	case "taken":
+		return install.Report{State: install.Failed, Reason: install.SubdomainRefused}, nil
 	case "fail":
 		return install.Report{State: install.Failed, Reason: install.HelmFailed, Message: "attempting to grant"}, nil
 	}
@@ -57,6 +63,9 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 	defer h.mu.Unlock()
 	name := shortName(c.Name)
 	installed := h.releases[name]
+	if w.Subdomain != "" {
+		h.subdomains[name] = w.Subdomain
+	}
 	removes := w.Values == nil
 	record := func(what install.Step) { h.log = append(h.log, string(what)+" "+name) }
 	switch {

@@ -83,7 +83,8 @@ func (r *Registry) Join(
 	}
 
 	user := all[subdomain].User
-	isMember := all[subdomain].State == joined && authority.Files(current).CommonName() == user
+	hasCurrentPath := strings.HasPrefix(user, config.Landscape.JoinedUser(subdomain, "")) // landscape.path can change
+	isMember := all[subdomain].State == joined && hasCurrentPath && authority.Files(current).CommonName() == user
 	rival := all.rival(subdomain, cluster)
 	if rival == "" && !isMember {
 		const idLength = 10 // 50 random bits
