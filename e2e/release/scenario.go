@@ -134,6 +134,9 @@ const GandiToken = "token-of-the-house"
 // Args returns helm's arguments for a verb such as "install" or "upgrade", followed by more.
 func (e *Environment) Args(verb string, s Scenario, more ...string) []string {
 	example := filepath.Join(e.Package.Dir, "examples", s.Example+".yaml")
+	if s.Example == "landscape-center" { // the other scenarios need listed clusters; package uses installs the example itself
+		example = filepath.Join(stack.Root(), "e2e", "release", "testdata", "listed-center.yaml")
+	}
 	args := []string{verb, Release, "oci://" + e.chartPrefix + "spokedns", "--version", e.Package.Version, "--plain-http",
 		"--namespace", s.Namespace, "--values", example}
 	for _, set := range s.Set {
