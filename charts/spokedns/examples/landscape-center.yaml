@@ -1,26 +1,13 @@
-# The central DNS of a landscape (a fleet of clusters). Each cluster whose kubeconfig is in a Secret here forwards queries to it.
-# Read the plan in the status of the DNSForwarding, and then set mode: Apply. The kubeconfigs have their own namespace, because
-# corednsconfig can read every Secret there: kubectl create namespace clusters
+# The center of a landscape (a fleet of clusters). An openMCP Cluster, or a kubeconfig Secret in this namespace, is all that a cluster
+# needs: it then publishes its names in CLUSTER.openmcp.cluster, and resolves those of all others (docs/landscape.md).
+global: {spokednsRegistry: registry.example.org/spokedns}
 install: {webhook: false, corednsconfig: true, centralDNS: true}
 centralDNS:
-  landscape:
-    zones: [openmcp.cluster]
-    clusters: [{name: workload01}, {name: workload02}]
-    nameServers: [192.0.2.53]
-  service: {loadBalancerIP: 192.0.2.53}
+  landscape: {zones: [openmcp.cluster], nameServers: [192.0.2.53]}
+  service: {loadBalancerIP: 192.0.2.53} # the pods of every cluster must reach both addresses
   etcd:
-    service: {type: LoadBalancer}
-  tls:
-    certManager: {enabled: true, issuerRef: {name: landscape}, dnsNames: [etcd.dns.example.org]}
-  setup:
-    image: {repository: registry.example.org/spokedns/corednsconfig}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
+    service: {type: LoadBalancer, loadBalancerIP: 192.0.2.54}
+  tls: {createCA: true}
 corednsconfig:
-  image: {repository: registry.example.org/spokedns/corednsconfig}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
-  sources: [Kubeconfig]
-  secretsNamespace: clusters
-  forwardings:
-    landscape:
-      mode: Plan
-      rules: [{zones: [openmcp.cluster], upstreams: [192.0.2.53]}]
+  sources: [Kubeconfig, OpenMCP]
+  join: true

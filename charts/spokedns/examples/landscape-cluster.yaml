@@ -1,5 +1,6 @@
-# A cluster of a landscape: it writes the names of its routes, Ingresses and load balancers into its own zone in the central etcd. Secret
-# etcd-client holds ca.crt, tls.crt and tls.key, a certificate whose common name is the cluster's user, skydns.cluster.workload01.
+# A cluster that is listed in centralDNS.landscape.clusters; one that joins needs no values. It writes the names of its routes, Ingresses
+# and load balancers into its own zone in the central etcd. Secret etcd-client holds ca.crt, tls.crt and tls.key, a certificate whose
+# common name is the cluster's user, skydns.cluster.workload01.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}

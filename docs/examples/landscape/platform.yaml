@@ -26,6 +26,9 @@ metadata: {name: spokedns-corednsconfig-platform, namespace: dns}
 rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get, list]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+  # With --central-config
+  - {apiGroups: [""], resources: [configmaps], verbs: [create]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [spokedns-corednsconfig-subdomains], verbs: [get, update]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,0 +1,86 @@
+package charts_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// joinForwarding returns the spec of the DNSForwarding in a release, and its only install.
+func joinForwarding(r release) (spec, install map[string]any) {
+	i := slices.IndexFunc(r.objects, func(u *unstructured.Unstructured) bool { return u.GetKind() == "DNSForwarding" })
+	spec = r.objects[i].Object["spec"].(map[string]any)
+	return spec, spec["externalDNS"].(map[string]any)["installs"].([]any)[0].(map[string]any)
+}
+
+func TestTheManualShowsTheCenterAndItsDNSForwarding(t *testing.T) {
+	page := readFile(t, stack.Root(), "docs", "landscape.md")
+	if values := submatches("(?s)```yaml\n(.*?)```", page)[0]; !strings.HasSuffix(readFile(t, exampleFile("landscape-center")), values) {
+		t.Errorf("the page does not begin with the example:\n%s", values)
+	}
+
+	var documented map[string]any
+	if err := yaml.Unmarshal([]byte(submatches("(?s)## Joining.*?```yaml\n(.*?)```", page)[0]), &documented); err != nil {
+		t.Fatal(err)
+	}
+	r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-center"))
+	spec, install := joinForwarding(r)
+	unstructured.RemoveNestedField(install, "values", "image", "tag") // the page has no version
+	if diff := cmp.Diff(documented["spec"], any(spec)); diff != "" {
+		t.Errorf("page -, chart +:\n%s", diff)
+	}
+	if args := get[batchv1.Job](r, "Job", "edge-corednsconfig-removal").Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "landscape") {
+		t.Errorf("uninstalling leaves the DNSForwarding: %q", args)
+	}
+}
+
+func TestJoiningClustersFollowTheValuesOfTheCenter(t *testing.T) {
+	spec, install := joinForwarding(render(t, chartDir(t, "spokedns"), exampleFile("landscape-center")+","+valuesFile(t, `
+global: {spokednsRegistry: "registry.internal:5000/dns"}
+centralDNS:
+  landscape: {path: /other, zones: [18.172.in-addr.arpa, a.example]}
+  etcd: {service: {host: "2001:db8::54"}}
+corednsconfig:
+  sources: [Local, Kubeconfig]
+  imagePullSecrets: [{name: pull}]
+  joinForwarding: {mode: Plan}
+  joinValues: {config: {names: {exclusive: false}}}
+`)))
+	text, err := yaml.Marshal(install)
+	if err != nil {
+		t.Fatal(err)
+	}
+	oneLine := strings.Join(strings.Fields(string(text)), " ")
+	for _, want := range []string{
+		"repository: registry.internal:5000/dns/webhook", "secrets: - source: pull target: pull", "imagePullSecrets: - name: pull",
+		"zones: - <cluster.name>.a.example externalDNS:", "- https://[2001:db8::54]:2379 prefix: /other", "exclusive: false",
+		"clusterSelector: sources: - Kubeconfig - ClusterAPI - OpenMCP",
+	} {
+		if !strings.Contains(oneLine, want) {
+			t.Errorf("no %q in\n%s", want, text)
+		}
+	}
+	if spec["mode"] != "Plan" {
+		t.Errorf("the mode is %s", spec["mode"])
+	}
+}
+
+func TestACenterThatNoClusterCouldJoinIsRefused(t *testing.T) {
+	expectRejected(t, "spokedns", exampleFile("landscape-center"), []wrong{
+		{`install.centralDNS=false`, "install.centralDNS is false"},
+		{`centralDNS.tls.createCA=false`, "corednsconfig.joinCASecret"},
+		{`centralDNS.etcd.endpoints=["https://etcd:2379"]`, "tls.createCA is true"},
+		{`centralDNS.etcd.service.loadBalancerIP=""`, "centralDNS.etcd.service.loadBalancerIP is empty"},
+		{`centralDNS.etcd.service.type="ClusterIP"`, "centralDNS.etcd.service.type is ClusterIP"},
+		{`centralDNS.landscape.zones=["18.172.in-addr.arpa"]`, "must have a base domain"},
+		{`centralDNS.fullnameOverride="center"`, "must be center"},
+		{`corednsconfig.forwardings={"landscape":{"mode":"Plan"}}`, "corednsconfig.joinForwarding"},
+	})
+}
