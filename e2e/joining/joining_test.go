@@ -1,0 +1,258 @@
+package joining
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// landscape is a center with its members, by subdomain. east and west have API servers of their own.
+type landscape struct {
+	*center
+	members map[string]member
+}
+
+func kubeconfigLabel() map[string]string { return map[string]string{v1alpha1.KubeconfigLabel: "true"} }
+
+// The DNSForwarding is created once, and never edited.
+func TestTwentyClustersJoinAndOneLeaves(t *testing.T) {
+	c := startCenter(t)
+	l := landscape{c, map[string]member{"east": c.startMember("east"), "west": c.startMember("west")}}
+	c.reportPodsAsReady(c.api)
+	for _, step := range []struct {
+		name string
+		do   func()
+	}{
+		{"no credential is given before etcd has authentication", l.waitsForSetup},
+		{"twenty clusters join", l.twentyJoin},
+		{"a credential writes only its own subdomain", l.writesOnlyOwnSubdomain},
+		{"sources follow the APIs of a cluster", l.addsSources},
+		{"no subdomain is given twice", l.refusesSubdomains},
+		{"central-setup keeps the users, and refuses their zones", l.survivesSetup},
+		{"a rebuilt etcd gets the users and names again", l.survivesRebuild},
+		{"a replaced cluster loses its credential", l.revokesReplacedCluster},
+		{"a deleted cluster loses its names and its credential", l.oneLeaves},
+	} {
+		t.Log(step.name)
+		step.do()
+	}
+}
+
+func (l landscape) subdomains() []string { return slices.Sorted(maps.Keys(l.members)) }
+
+// documentedForwarding returns the DNSForwarding of the manual, which is that of the center's example.
+func (l landscape) documentedForwarding() string {
+	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "landscape.md"))
+	l.must(err)
+	text := string(regexp.MustCompile("(?s)## Joining.*?```yaml\n(.*?)```").FindSubmatch(page)[1])
+	// No cluster here has a DNS or pods, so nothing uses the addresses.
+	return strings.NewReplacer(
+		"orphanAfter: 5m", "orphanAfter: 3s", "- join:", "- namespace: "+releaseNamespace+"\n        join:", "192.0.2.", "10.96.255.",
+	).Replace(text)
+}
+
+func (l landscape) waitsForSetup() {
+	forwarding := l.documentedForwarding()
+	l.must(l.api.ApplyYAML(l.Context(), forwarding))
+	rights := l.run("rights", "--forwarding", stack.TempFile(l.T, "forwarding.yaml", []byte(forwarding)))
+	l.must(l.members["west"].api.ApplyYAML(l.Context(), rights))
+	l.addSecret("west", l.members["west"], kubeconfigLabel())
+	l.awaitCondition("kubeconfig/dns/west", "JoinFailed", "run central-setup")
+	l.mustSetup()
+}
+
+func (l landscape) twentyJoin() {
+	l.addCluster("project-a", "east", l.members["east"])
+	for i := len(l.members); i < 20; i++ {
+		name := fmt.Sprint("c", i)
+		l.members[name] = l.simulateMember(i)
+		l.addSecret(name, l.members[name], kubeconfigLabel())
+	}
+	l.awaitUsers(l.subdomains())
+	l.eventually(func(ctx context.Context) error {
+		status, err := l.status(ctx)
+		installed := meta.FindStatusCondition(status.Conditions, v1alpha1.ExternalDNSInstalled)
+		if err == nil && (installed == nil || installed.Status != metav1.ConditionTrue || len(status.Clusters) != len(l.members)) {
+			err = fmt.Errorf("%d clusters: %v", len(status.Clusters), installed)
+		}
+		return err
+	})
+}
+
+func (l landscape) writesOnlyOwnSubdomain() {
+	for own, m := range l.members {
+		credential := l.credentialOf(m)
+		l.must(l.publish(credential, own))
+		l.awaitAnswer("app."+own, "10.1.0.4")
+		for _, other := range []string{"c2", "c19", "east", "listed", "dns", own + "0"} {
+			if other != own {
+				l.wantDenied(credential, other)
+			}
+		}
+	}
+	l.awaitAnswer("east") // the subdomain itself does not have the addresses of its names
+}
+
+func (l landscape) wantDenied(credential map[string][]byte, subdomain string) {
+	l.Helper()
+	if err := l.publish(credential, subdomain); !errors.Is(err, rpctypes.ErrPermissionDenied) {
+		l.Errorf("a write to %s: %v, want that it is denied", subdomain, err)
+	}
+}
+
+func (l landscape) addsSources() {
+	east := l.members["east"]
+	l.awaitSources(east, "ingress service")
+	crds, err := stack.GatewayAPICRDs("standard")
+	l.must(err)
+	const prefix = "gateway.networking.k8s.io_"
+	l.must(east.api.ApplyCRDs(l.Context(), filepath.Join(crds, prefix+"gateways.yaml"), filepath.Join(crds, prefix+"httproutes.yaml")))
+	l.awaitSources(east, "ingress service gateway-httproute")
+	l.awaitSources(l.members["west"], "ingress service")
+}
+
+func (l landscape) refusesSubdomains() {
+	second := l.simulateMember(30)
+	l.addCluster("project-b", "east", second)
+	refused := map[string]string{"listed": "must not overlap listed.openmcp.cluster", "dns": "neither dns nor any", "x.east": "a DNS label"}
+	for i, name := range slices.Sorted(maps.Keys(refused)) {
+		l.addSecret(name, l.simulateMember(31+i), kubeconfigLabel())
+	}
+	for name, why := range refused {
+		l.awaitCondition("kubeconfig/dns/"+name, "SubdomainRefused", why)
+	}
+	l.awaitCondition("openmcp/project-b/east", "SubdomainRefused", "openmcp/project-a/east has it")
+	l.awaitUsers(l.subdomains())
+
+	l.must(l.api.ApplyYAML(l.Context(), fmt.Sprintf(clusterObject, "project-b", "east", v1alpha1.SubdomainLabel+": east-b")))
+	l.members["east-b"] = second
+	l.must(l.publish(l.credentialOf(second), "east-b"))
+	l.wantDenied(l.credentialOf(second), "east")
+}
+
+func (l landscape) survivesSetup() {
+	l.mustSetup()
+	l.must(l.publish(l.credentialOf(l.members["west"]), "west"))
+
+	l.list("west")
+	if out, err := l.setup(); err == nil || !strings.Contains(out, "outside the subdomain of the joined cluster west") {
+		l.Errorf("central-setup with the zone of a joined cluster: %v\n%s", err, out)
+	}
+	l.list("listed")
+	l.mustSetup()
+	l.awaitUsers(l.subdomains())
+	l.awaitAnswer("app.west", "10.1.0.4")
+}
+
+const webhookConfig = `views:
+  - name: internal
+    zones: [west.openmcp.cluster]
+    backend: {etcd: {endpoints: [%[1]q], tls: {caFile: %[2]s/ca.crt, certFile: %[2]s/tls.crt, keyFile: %[2]s/tls.key}}}
+    rules: [{action: keep}]
+`
+
+const ingress = `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: %[1]s, namespace: default}
+spec: {rules: [{host: %[1]s.west.openmcp.cluster}]}
+status: {loadBalancer: {ingress: [{ip: 10.2.0.8}]}}
+`
+
+func (l landscape) survivesRebuild() {
+	west := l.members["west"]
+	credentials := map[string]map[string][]byte{}
+	for subdomain, m := range l.members {
+		credentials[subdomain] = l.credentialOf(m)
+	}
+	l.mount("west-credential", credentials["west"])
+	webhook, err := l.stack.Webhook(l.Context(), stack.WebhookConfig{
+		ConfigYAML: fmt.Sprintf(webhookConfig, l.etcdURL(), l.path("west-credential")), Cluster: west.api,
+	})
+	l.must(err)
+	_, err = l.stack.ExternalDNS(l.Context(), stack.ExternalDNSConfig{Cluster: west.api, WebhookURL: webhook.API})
+	l.must(err)
+	l.must(west.api.ApplyYAML(l.Context(), fmt.Sprintf(ingress, "before")))
+	l.awaitAnswer("before.west", "10.2.0.8")
+
+	l.etcd.Kill()
+	l.startEmptyEtcd()
+	l.mustSetup()
+	l.awaitUsers(l.subdomains())
+	l.awaitAnswer("app.west") // no program publishes this name again
+	for subdomain, credential := range credentials {
+		l.eventually(func(context.Context) error { return l.publish(credential, subdomain) })
+	}
+	l.wantDenied(credentials["west"], "east")
+	l.must(west.api.ApplyYAML(l.Context(), fmt.Sprintf(ingress, "after")))
+	l.awaitAnswer("after.west", "10.2.0.8")
+	l.awaitAnswer("before.west", "10.2.0.8")
+}
+
+func (l landscape) revokesReplacedCluster() {
+	former := l.credentialOf(l.members["c2"])
+	l.members["c2"] = l.simulateMember(40)
+	l.addSecret("c2", l.members["c2"], kubeconfigLabel())
+	l.must(l.publish(l.credentialOf(l.members["c2"]), "c2"))
+	l.wantDenied(former, "c2")
+}
+
+func (l landscape) oneLeaves() {
+	former := l.credentialOf(l.members["west"])
+	l.must(l.api.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "west", metav1.DeleteOptions{}))
+	delete(l.members, "west")
+	l.awaitUsers(l.subdomains())
+	l.awaitAnswer("before.west") // although its external-dns still runs
+	l.wantDenied(former, "west")
+	for subdomain := range l.members {
+		l.awaitAnswer("app."+subdomain, "10.1.0.4")
+	}
+
+	// The next cluster with that name does not make the former credential valid again.
+	next := l.simulateMember(41)
+	l.addSecret("west", next, kubeconfigLabel())
+	l.must(l.publish(l.credentialOf(next), "west"))
+	l.wantDenied(former, "west")
+}
+
+func (l landscape) status(ctx context.Context) (v1alpha1.DNSForwardingStatus, error) {
+	resource := schema.GroupVersionResource{Group: v1alpha1.Group, Version: "v1alpha1", Resource: "dnsforwardings"}
+	u, err := l.api.Dynamic.Resource(resource).Get(ctx, "landscape", metav1.GetOptions{})
+	var f v1alpha1.DNSForwarding
+	if err == nil {
+		err = runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &f)
+	}
+	return f.Status, err
+}
+
+// awaitCondition waits until a cluster's condition ExternalDNS has this reason, and a message that contains the text.
+func (l landscape) awaitCondition(cluster, reason, text string) {
+	l.Helper()
+	l.eventually(func(ctx context.Context) error {
+		status, err := l.status(ctx)
+		i := slices.IndexFunc(status.Clusters, func(s v1alpha1.ClusterStatus) bool { return s.Name == cluster })
+		if i < 0 {
+			return errors.Join(err, fmt.Errorf("the status lacks %s", cluster))
+		}
+		c := meta.FindStatusCondition(status.Clusters[i].Conditions, v1alpha1.ExternalDNSInstalled)
+		if c == nil || c.Reason != reason || !strings.Contains(c.Message, text) {
+			return fmt.Errorf("%s: %v, want %s with %q", cluster, c, reason, text)
+		}
+		return nil
+	})
+}
