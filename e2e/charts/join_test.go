@@ -36,7 +36,8 @@ func TestTheManualShowsTheCenterAndItsDNSForwarding(t *testing.T) {
 	if diff := cmp.Diff(documented["spec"], any(spec)); diff != "" {
 		t.Errorf("page -, chart +:\n%s", diff)
 	}
-	if args := get[batchv1.Job](r, "Job", "edge-corednsconfig-removal").Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "landscape") {
+	args := get[batchv1.Job](r, "Job", "edge-corednsconfig-removal").Spec.Template.Spec.Containers[0].Args
+	if !slices.Contains(args, "landscape") {
 		t.Errorf("uninstalling leaves the DNSForwarding: %q", args)
 	}
 }

@@ -47,6 +47,7 @@ func TestTwentyClustersJoinAndOneLeaves(t *testing.T) {
 		{"central-setup keeps the users, and refuses their zones", l.survivesSetup},
 		{"a rebuilt etcd gets the users and names again", l.survivesRebuild},
 		{"a replaced cluster loses its credential", l.revokesReplacedCluster},
+		{"a deleted credential is replaced, and so are the pods", l.replacesDeletedCredential},
 		{"a deleted cluster loses its names and its credential", l.oneLeaves},
 	} {
 		t.Log(step.name)
@@ -210,6 +211,25 @@ func (l landscape) revokesReplacedCluster() {
 	l.addSecret("c2", l.members["c2"], kubeconfigLabel())
 	l.must(l.publish(l.credentialOf(l.members["c2"]), "c2"))
 	l.wantDenied(former, "c2")
+}
+
+func (l landscape) replacesDeletedCredential() {
+	m := l.members["c3"]
+	podAnnotations := func() map[string]string {
+		d, err := m.api.Clientset.AppsV1().Deployments(m.namespace).Get(l.Context(), "external-dns-webhook", metav1.GetOptions{})
+		l.must(err)
+		return d.Spec.Template.Annotations
+	}
+	former, before := l.credentialOf(m), podAnnotations()
+	l.must(m.api.Clientset.CoreV1().Secrets(m.namespace).Delete(l.Context(), v1alpha1.CredentialSecret, metav1.DeleteOptions{}))
+	l.must(l.publish(l.credentialOf(m), "c3"))
+	l.wantDenied(former, "c3")
+	l.eventually(func(context.Context) error {
+		if maps.Equal(before, podAnnotations()) {
+			return errors.New("the pods keep their connection with the revoked certificate")
+		}
+		return nil
+	})
 }
 
 func (l landscape) oneLeaves() {

@@ -40,7 +40,8 @@ type member struct {
 func (c *center) startMember(name string) member {
 	api, err := c.stack.APIServer(c.Context(), stack.APIServerConfig{Name: name})
 	c.must(err)
-	c.must(api.ApplyYAML(c.Context(), "{apiVersion: v1, kind: ServiceAccount, metadata: {name: spokedns-corednsconfig, namespace: kube-system}}"))
+	const account = "{apiVersion: v1, kind: ServiceAccount, metadata: {name: spokedns-corednsconfig, namespace: kube-system}}"
+	c.must(api.ApplyYAML(c.Context(), account))
 	token, err := api.Clientset.CoreV1().ServiceAccounts("kube-system").CreateToken(
 		c.Context(), "spokedns-corednsconfig", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 	c.must(err)

@@ -1,4 +1,4 @@
-package uses
+package uses_test
 
 import (
 	"context"
@@ -38,8 +38,8 @@ metadata: {name: shop, namespace: default}
 spec: {parentRefs: [{name: edge}], hostnames: [shop.workload01.openmcp.cluster]}
 `
 
-const landscapeRouteStatus = `{"status": {"parents": [{"parentRef": {"name": "edge"}, "controllerName": "example.org/gateway", "conditions": [
-{"type": "Accepted", "status": "True", "reason": "Accepted", "message": "", "observedGeneration": 1,
+const landscapeRouteStatus = `{"status": {"parents": [{"parentRef": {"name": "edge"}, "controllerName": "example.org/gateway",
+"conditions": [{"type": "Accepted", "status": "True", "reason": "Accepted", "message": "", "observedGeneration": 1,
 "lastTransitionTime": "2026-01-01T00:00:00Z"}]}]}}`
 
 const landscapeCluster = `apiVersion: clusters.openmcp.cloud/v1alpha1
@@ -52,6 +52,8 @@ spec: {profile: kind, purposes: [workload], tenancy: Shared}
 type landscape struct {
 	*testing.T
 	platform, workload *cluster.Cluster
+	env                *release.Environment // of platform
+	chart              string               // the directory of a copy of chart spokedns
 }
 
 // The center is installed from its example. One cluster joins with an openMCP Cluster, the other with a kubeconfig Secret.
@@ -77,11 +79,11 @@ func TestClustersJoinALandscape(t *testing.T) {
 	l.awaitLookupInPod(route, "172.18.201.1")
 	t.Log("a pod resolves the route of the other cluster, which got the Gateway API after it had joined")
 
-	l.kubectl(l.platform, "", "patch", "dnsforwarding/landscape", "--type=merge",
-		`--patch={"spec": {"clusterSelector": {"sources": ["Kubeconfig"]}}}`)
+	// The upgrade also repeats the Jobs for the CA and for etcd's users.
+	l.helm("upgrade", "dns", l.chart, "--reuse-values", "--set=corednsconfig.joinForwarding.clusterSelector.sources={Kubeconfig}")
 	l.awaitDig(l.platform, route, "")
 	l.eventually(func(ctx context.Context) error {
-		members, err := l.platform.Kubectl(ctx, "", "get", "configmap/spokedns-corednsconfig-subdomains", "--namespace=dns", "-o=jsonpath={.data}")
+		members, err := l.platform.Kubectl(ctx, "", "get", "configmap/spokedns-corednsconfig-subdomains", "-n", "dns", "-o=jsonpath={.data}")
 		if err == nil && strings.Contains(members, "workload01") {
 			err = fmt.Errorf("workload01 has not left: %s", members)
 		}
@@ -90,7 +92,8 @@ func TestClustersJoinALandscape(t *testing.T) {
 	if events := l.kubectl(l.platform, "", "get", "events"); strings.Contains(events, "RecordsLeft") {
 		t.Errorf("external-dns has not withdrawn its records:\n%s", events)
 	}
-	l.awaitDig(l.platform, ingress, "172.18.200.7")
+	l.setAddress("default", "ingress/portal", "172.18.200.8")
+	l.awaitDig(l.platform, ingress, "172.18.200.8")
 }
 
 func startLandscape(t *testing.T) *landscape {
@@ -153,17 +156,15 @@ func (l *landscape) close(c *cluster.Cluster) {
 
 // installCenter installs the example with shorter intervals, and gives its load balancers their addresses.
 func (l *landscape) installCenter() {
-	env := release.New(l.TempDir())
-	env.Cluster = l.platform
-	l.must(os.CopyFS(filepath.Join(env.Dir, "charts"), os.DirFS(filepath.Join(stack.Root(), "charts"))))
-	chart := filepath.Join(env.Dir, "charts", "spokedns")
-	_, err := env.Helm(l.Context(), "dependency", "build", "--skip-refresh", chart)
-	l.must(err)
-	l.must(env.Namespace(l.Context(), "dns"))
+	l.env = release.New(l.TempDir())
+	l.env.Cluster = l.platform
+	l.must(os.CopyFS(filepath.Join(l.env.Dir, "charts"), os.DirFS(filepath.Join(stack.Root(), "charts"))))
+	l.chart = filepath.Join(l.env.Dir, "charts", "spokedns")
+	l.helm("dependency", "build", "--skip-refresh", l.chart)
+	l.must(l.env.Namespace(l.Context(), "dns"))
 	l.kubectl(l.platform, "", "apply", "--filename", filepath.Join(stack.Root(), "e2e", "fleet", "testdata", "clusters.yaml"))
-	_, err = env.Helm(l.Context(), "install", "dns", chart, "--namespace=dns", "--values", filepath.Join(chart, "examples/landscape-center.yaml"),
+	l.helm("install", "dns", l.chart, "--values", filepath.Join(l.chart, "examples", "landscape-center.yaml"),
 		"--set=corednsconfig.discover=2s,corednsconfig.extraArgs={--drift=5s}")
-	l.must(err)
 	l.setAddress("dns", "service/dns-central-dns", centralDNSAddress)
 	l.setAddress("dns", "service/dns-central-dns-etcd", centralEtcdAddress)
 	l.kubectl(l.platform, "", "run", "probe", "--image="+landscapeProbeImage)
@@ -242,6 +243,12 @@ func (l *landscape) awaitOutput(want string, args ...string) {
 		time.Sleep(time.Second) // kubectl needs much CPU time
 		return err
 	})
+}
+
+func (l *landscape) helm(args ...string) {
+	l.Helper()
+	_, err := l.env.Helm(l.Context(), append(args, "--namespace=dns")...)
+	l.must(err)
 }
 
 func (l *landscape) kubectl(c *cluster.Cluster, stdin string, args ...string) string {
