@@ -31,7 +31,8 @@ func snippets(t *testing.T) (out []snippet) {
 	}
 	docs := filepath.Join(stack.Root(), "docs")
 	pages = append(pages, filepath.Join(docs, "install.md"), filepath.Join(docs, "moving.md"), filepath.Join(docs, "policy.md"))
-	pages = append(pages, filepath.Join(docs, "own-external-dns.md"))
+	pages = append(pages, filepath.Join(docs, "own-external-dns.md"), filepath.Join(docs, "wan-ip.md"))
+	pages = append(pages, filepath.Join(docs, "backends", "coredns.md"), filepath.Join(stack.Root(), "README.md"))
 	for _, page := range append(pages, servicesPage()) {
 		text, err := os.ReadFile(page)
 		if err != nil {

@@ -56,8 +56,8 @@ func expectedAnswers() map[string]example {
 		"own-names": { // it only reads Services of the type LoadBalancer
 			want: views{"default": ownAddresses().without("status").with(loadBalancers)},
 		},
-		"own-names-and-public": { // its rules only list Ingresses
-			want: views{"public": {"shop": hub}, "internal": ownAddresses()},
+		"own-names-and-public": {
+			want: views{"public": publicAt(hub), "internal": ownAddresses()},
 		},
 		"powerdns": {want: views{"public": publicAt(hub)}},
 		"split-horizon": { // without wildcardLabel, the backend etcd has no wildcards

@@ -29,9 +29,8 @@ func (s *suite) beginDynamicDNS() func(*suite) {
 	var address atomic.Value
 	address.Store(first)
 	ca := s.newAuthority()
-	provider := func() string {
-		return s.serveToPods(ca, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, address.Load().(string)) }))
-	}
+	tellAddress := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, address.Load().(string)) }
+	provider := func() string { return s.serveToPods(ca, http.HandlerFunc(tellAddress)) }
 	s.must(s.Namespace(s.Context(), example))
 	s.must(s.Secret(s.Context(), example, "gandi", map[string][]byte{"token": []byte(release.GandiToken), "ca.crt": ca.PEM}))
 

@@ -3,6 +3,7 @@ package uses_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os/exec"
 	"strings"
 
@@ -54,7 +55,8 @@ func (s *suite) ownNames() {
 	s.setStatus("service/elb", `{"loadBalancer":{"ingress":[{"hostname":"lb.example.net"}]}}`)
 	s.setStatus("gateway/edge", `{"addresses":[{"type":"IPAddress","value":"10.1.0.7"}]}`)
 	s.setStatus("httproute/cart", `{"parents":[{"parentRef":{"name":"edge"},"controllerName":"example.org/gateway","conditions":[{
-		"type":"Accepted","status":"True","reason":"Accepted","message":"","observedGeneration":1,"lastTransitionTime":"2026-01-01T00:00:00Z"}]}]}`)
+		"type":"Accepted","status":"True","reason":"Accepted","message":"","observedGeneration":1,
+		"lastTransitionTime":"2026-01-01T00:00:00Z"}]}]}`)
 	want := answers{
 		"shop.own.example A":           "10.1.0.4",
 		"SHOP.own.example A +tcp":      "10.1.0.4",
@@ -81,8 +83,10 @@ func (s *suite) ownNames() {
 
 	s.must(s.Address(s.Context(), "default", "service/db", "10.1.0.16"))
 	s.kubectl("delete", "ingress", "both.default.own.example", "any.apps.own.example")
-	want["db.default.own.example A"], want["postgres.own.example A"], want["db.default.own.example AAAA"] = "10.1.0.16", "10.1.0.16", "NODATA"
-	want["both.default.own.example A"], want["a.apps.own.example A"] = "10.1.0.8", "NXDOMAIN"
+	maps.Copy(want, answers{
+		"db.default.own.example A": "10.1.0.16", "postgres.own.example A": "10.1.0.16", "db.default.own.example AAAA": "NODATA",
+		"both.default.own.example A": "10.1.0.8", "a.apps.own.example A": "NXDOMAIN",
+	})
 	s.awaitAnswers(server, want)
 	s.passesHelmTest(example)
 	s.expectQuietLog(example, "webhook", "coredns")

@@ -148,7 +148,7 @@ func dig(ctx context.Context, server, question string) (string, error) {
 		return "", err
 	}
 	host, port, _ := net.SplitHostPort(server)
-	args := append([]string{"-r", "@" + host, "-p", port, "+tries=1", "+time=2", "+noall", "+comments", "+answer"}, strings.Fields(question)...)
+	args := strings.Fields(fmt.Sprintf("-r @%s -p %s +tries=1 +time=2 +noall +comments +answer %s", host, port, question))
 	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
 	status := regexp.MustCompile(`status: (\w+)`).FindSubmatch(out)
 	if status == nil {
@@ -175,7 +175,7 @@ func (s *suite) describeFailure(namespace string) {
 	}
 	for _, args := range [][]string{
 		{"get", "pods"}, {"get", "events", "--field-selector=type!=Normal"},
-		{"logs", "--selector=app.kubernetes.io/instance=" + release.Release, "--all-containers", "--prefix", "--tail=20", "--max-log-requests=30"},
+		{"logs", "--selector=app.kubernetes.io/instance=" + release.Release, "--all-containers", "--prefix", "--tail=20"},
 	} {
 		s.Log(s.Kubectl(context.WithoutCancel(s.Context()), append(args, "--namespace", namespace)...))
 	}

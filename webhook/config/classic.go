@@ -75,7 +75,7 @@ func (c Classic) File(settings Settings) (*File, error) {
 				Name: "hosts", Match: policy.Match{Hosts: hosts}, Action: policy.Rewrite, Target: classicTarget, EvenWithoutObject: true,
 			})
 		}
-		view.Rules = append(view.Rules, policy.Rule{Name: "everything", Action: policy.Rewrite, Target: classicTarget})
+		view.Rules = append(view.Rules, policy.Rule{Name: "everything", Action: policy.Rewrite, Target: classicTarget, KeepAliases: true})
 	} else if len(hosts) > 0 {
 		return f, &setting.Error{Field: "--custom-ip-host", Value: strings.Join(hosts, ","), Want: "requires --custom-ip, their address"}
 	}

@@ -29,7 +29,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: excluded, match: {ingressClasses: [nginx-internal]}, action: keep}
-      - {name: everything, action: rewrite, target: custom-ip}
+      - {name: everything, action: rewrite, target: custom-ip, keepAliases: true}
 targets:
   custom-ip: {static: [203.0.113.10]}
 `,
@@ -45,7 +45,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: hosts, match: {hosts: [home.example.org]}, action: rewrite, target: custom-ip, evenWithoutObject: true}
-      - {name: everything, action: rewrite, target: custom-ip}
+      - {name: everything, action: rewrite, target: custom-ip, keepAliases: true}
 targets:
   custom-ip: {wanIP: {detect: {}}}
 `,
@@ -63,7 +63,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: excluded, match: {ingressClasses: [internal, admin]}, action: keep}
-      - {name: everything, action: rewrite, target: custom-ip}
+      - {name: everything, action: rewrite, target: custom-ip, keepAliases: true}
 targets:
   custom-ip: {static: [203.0.113.10, "2001:db8::10"]}
 `,
@@ -80,7 +80,7 @@ views:
     zones: [example.org]
     ttl: 1m
     backend: {memory: {}}
-    rules: [{name: everything, action: rewrite, target: custom-ip}]
+    rules: [{name: everything, action: rewrite, target: custom-ip, keepAliases: true}]
 targets:
   custom-ip: {static: [hub.example.net]}
 `,

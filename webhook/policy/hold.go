@@ -115,6 +115,9 @@ func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error 
 // refusedRequestOf returns the refused request for which an existing record is kept, or nil. The view must not exclude the request, and
 // the record must belong to the request's namespace, unless its owner is unknown.
 func (p *publisher) refusedRequestOf(record *retention.Record) *request {
+	if record.Object == configurationRef() { // it has no namespace, like a request without an object
+		return nil
+	}
 	isOwnerUnknown := record.Object == (claim.Ref{})
 	for i := range p.run.requests {
 		req := &p.run.requests[i]

@@ -1,9 +1,8 @@
 # A cluster that is listed in centralDNS.landscape.clusters; one that joins needs no values. It writes the names of its routes, Ingresses
 # and load balancers into its own zone in the central etcd. Secret etcd-client holds ca.crt, tls.crt and tls.key, a certificate whose
 # common name is the cluster's user, skydns.cluster.workload01.
+global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
-  image: {repository: registry.example.org/spokedns/webhook}
-  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
     sources: [ingress, service, gateway-httproute] # remove the last in a cluster without the Gateway API, or external-dns does not start
     serviceTypes: [LoadBalancer]
@@ -15,7 +14,7 @@ webhook:
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
-      - name: internal
+      internal:
         zones: [workload01.openmcp.cluster]
         backend:
           etcd:

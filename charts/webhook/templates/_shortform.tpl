@@ -51,7 +51,8 @@
 {{- with $values.hosts -}}
 {{- $rules = append $rules (dict "name" "hosts" "match" (dict "hosts" .) "action" "rewrite" "target" "custom-ip" "evenWithoutObject" true) -}}
 {{- end -}}
-{{- $_ := set .config.views.default "rules" (append $rules (dict "name" "everything" "action" "rewrite" "target" "custom-ip")) -}}
+{{- $rules = append $rules (dict "name" "everything" "action" "rewrite" "target" "custom-ip" "keepAliases" true) -}}
+{{- $_ := set .config.views.default "rules" $rules -}}
 {{- else if $values.hosts -}}
 {{- fail (printf "customIP: must be the address of the hosts %s, or wan" (join ", " $values.hosts)) -}}
 {{- end -}}
