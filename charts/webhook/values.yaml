@@ -9,7 +9,7 @@ zones: []
 
 # The DNS service with its settings (docs/backends.md), such as route53: {}. Its setting secretName names the Secret with the credential.
 # coredns: {} runs a name server in the pod.
-# @schema {maxProperties: 1, additionalProperties: {type: [object, "null"]}}
+# @schema {maxProperties: 1, propertyNames: {enum: [azuredns, chain, clouddns, coredns, etcd, file, gandi, memory, rfc2136, route53]}, additionalProperties: {type: [object, "null"]}}
 backend: {}
 
 # What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, or wan for the site's

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -148,11 +149,38 @@ func TestShortFormRefusesWrongValues(t *testing.T) {
 		shortValues + "backend: {etcd: {secretName: a, passwordFile: /a}}":   "must not be combined with passwordFile",
 		"zones: ['.']\nbackend: {coredns: {forward: [1.1.1.1]}}":             `zones: ".": must be a domain name`,
 		"zones: ['a.example { forward . 1.1.1.1 }']\nbackend: {coredns: {}}": "must be a domain name",
+
+		shortValues + "backend: {route53: {}}\ncustomIP: 203.0.113.1O":    `customIP: "203.0.113.1O": must be an IP address, a host name, or wan`,
+		shortValues + "backend: {route53: {}}\ncustomIP: 203.0.113.l0":    `customIP: "203.0.113.l0": must be`,
+		shortValues + "backend: {route53: {}}\ncustomIP: 203.0.113.10/32": `customIP: "203.0.113.10/32": must be`,
+		shortValues + "backend: {route53: {}}\ncustomIP: auto":            `customIP: "auto": must be`,
+		shortValues + "backend: {coreDNS: {}}":                            "'coredns'",
 	} {
 		_, err := manifest(t, chartDir(t, "webhook"), valuesFile(t, values), "--set", "image.repository=r/w")
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", values, err, want)
 		}
+	}
+}
+
+func TestShortFormHasEachBackendOfTheProgram(t *testing.T) {
+	out, _ := exec.CommandContext(t.Context(), stack.WebhookProgram(t), "--zone=a.example", "--backend=none").CombinedOutput()
+	_, kinds, found := strings.Cut(strings.TrimSpace(string(out)), "must be one of ")
+	if !found {
+		t.Fatalf("want a list of backends: %s", out)
+	}
+	for kind := range strings.SplitSeq(kinds, ", ") {
+		render(t, chartDir(t, "webhook"), valuesFile(t, shortValues+"backend: {"+kind+": {}}"))
+	}
+}
+
+func TestCoreDNSForwardsOnlyItsZones(t *testing.T) {
+	const servers = "9.9.9.9 10.0.0.53:5353 2001:db8::53 [2001:db8::54]:53"
+	values := shortValues + "backend: {coredns: {forward: ['" + strings.ReplaceAll(servers, " ", "', '") + "']}}"
+	corefile := get[corev1.ConfigMap](render(t, chartDir(t, "webhook"), valuesFile(t, values)), "ConfigMap", "edge-webhook").Data["Corefile"]
+	zones := slices.Sorted(slices.Values(submatches(`(?m)^(\S+) \{$`, corefile)))
+	if !slices.Equal(zones, []string{"example.net:1053", "example.org:1053"}) || strings.Count(corefile, "forward . "+servers+" {") != 2 {
+		t.Errorf("want two zones that forward to %s:\n%s", servers, corefile)
 	}
 }
 

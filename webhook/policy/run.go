@@ -216,7 +216,11 @@ func (r *run) hasUnreportedTarget() bool {
 
 // noteDropBySetID sets the verdict's note if the set identifier of an object limits its views.
 func (r *run) noteDropBySetID(decided *verdict) {
-	if i := slices.IndexFunc(r.requests, func(req request) bool { return req.overrides.bySetID }); i >= 0 {
+	switch i := slices.IndexFunc(r.requests, func(req request) bool { return req.overrides.bySetID }); {
+	case i < 0:
+	case r.requests[i].isOfConfiguration():
+		decided.note = "only another view has a rule with evenWithoutObject for it"
+	default:
 		decided.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
 	}
 }

@@ -23,10 +23,8 @@
 {{- end -}}
 {{- $zones = append $zones $zone -}}
 {{- end -}}
-{{- $ipv4 := `((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])` -}}
-{{- $ipv6 := `([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F]{0,4}` -}}
 {{- range $settings.forward -}}
-{{- if not (regexMatch (printf `^((%s|\[%s\])(:[0-9]{1,5})?|%[2]s)$` $ipv4 $ipv6) (toString .)) -}}
+{{- if not (include "webhook.isAddress" (regexReplaceAll `^(?:([^:]*)|\[(.*:.*)\]):[0-9]{1,5}$` (toString .) "${1}${2}")) -}}
 {{- fail (printf "%s.forward: %q: must be the IP address of a name server, optionally with a port, such as 9.9.9.9" $at (toString .)) -}}
 {{- end -}}
 {{- end -}}

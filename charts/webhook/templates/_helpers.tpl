@@ -369,6 +369,12 @@ source "empty" does not work in any release.) */ -}}
 {{- dict "ports" ($ports | uniq) | toJson -}}
 {{- end }}
 
+{{- /* "true" for an IPv4 or IPv6 address. */ -}}
+{{- define "webhook.isAddress" -}}
+{{- $byte := `(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])` -}}
+{{- if regexMatch (printf `^((%s\.){3}%[1]s|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F]{0,4})$` $byte) . -}}true{{- end -}}
+{{- end }}
+
 {{- /* The port of an address or URL, if it contains one. */ -}}
 {{- define "webhook.port" -}}
 {{- $port := regexFind ":[0-9]+(/|$)" . | trimPrefix ":" | trimSuffix "/" -}}

@@ -34,6 +34,13 @@
 {{- $addresses := join "," .root.Values.customIP | nospace | splitList "," | compact -}}
 {{- if $addresses -}}
 {{- $isWAN := eq (join "," $addresses | lower) "wan" -}}
+{{- range $addresses -}}
+{{- /* The program would publish a mistyped address as a host name, or hold all names. */ -}}
+{{- $isHostName := regexMatch `^([-\pL0-9_]+\.)+\pL[-\pL0-9]*\.?$` . | and (not (regexMatch `^([0-9]+\.){3}[^.]*\.?$` .)) -}}
+{{- if not (or $isWAN $isHostName (include "webhook.isAddress" .)) -}}
+{{- fail (printf "customIP: %q: must be an IP address, a host name, or wan" .) -}}
+{{- end -}}
+{{- end -}}
 {{- $_ := set .config "targets" (dict "custom-ip" (ternary (dict "wanIP" (dict "detect" dict)) (dict "static" $addresses) $isWAN)) -}}
 {{- $rules := list -}}
 {{- with $values.excludeIngressClasses -}}

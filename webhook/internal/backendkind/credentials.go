@@ -44,6 +44,9 @@ func TryCredentials(ctx context.Context, v config.View) error {
 		const rootZone = "."
 		return tryKey(ctx, *c, cmp.Or(firstZone, rootZone))
 	}
+	if IsLocal(v) {
+		return nil // it needs none
+	}
 	if !hasCredentials(v.Backend.Settings) {
 		return errors.New("the configuration has no key, password or token that works outside the webhook's pod")
 	}

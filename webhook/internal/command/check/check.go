@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -78,20 +79,33 @@ func splitFileErrors(err error) (absent []string, mistakes error) {
 		return nil, nil
 	}
 	path := mistake.Value
-	if hasFiles(filepath.Dir(path)) {
-		return nil, mistake
+	if !hasFiles(filepath.Dir(path)) {
+		return []string{path}, nil
 	}
-	return []string{path}, nil
+	_, statErr := os.Stat(path)
+	if secret := secretOf(path, os.Getenv("SECRET_MOUNTS")); secret != "" && errors.Is(statErr, fs.ErrNotExist) {
+		want := fmt.Sprintf("Secret %s must have the key %s: %s", secret, filepath.Base(path), mistake.Want)
+		return nil, &setting.Error{Field: mistake.Field, Value: path, Want: want}
+	}
+	return nil, mistake
 }
 
-// describeAbsent formats the message about an absent file. mounts are the Secrets mounted by the chart, as NAME=DIRECTORY separated by
+// secretOf returns the Secret that should have a file, or "". mounts are the Secrets mounted by the chart, as NAME=DIRECTORY separated by
 // spaces.
-func describeAbsent(file, mounts string) string {
+func secretOf(file, mounts string) string {
 	for mount := range strings.FieldsSeq(mounts) {
 		if secret, dir, _ := strings.Cut(mount, "="); strings.HasPrefix(file, strings.TrimSuffix(dir, "/")+"/") {
-			return fmt.Sprintf("WARNING: Secret %s does not exist: create it, unless this release does. The webhook starts only when it can read %s",
-				secret, file)
+			return secret
 		}
+	}
+	return ""
+}
+
+// describeAbsent formats the message about an absent file.
+func describeAbsent(file, mounts string) string {
+	if secret := secretOf(file, mounts); secret != "" {
+		return fmt.Sprintf("WARNING: Secret %s does not exist: create it, unless this release does. The webhook starts only when it can read %s",
+			secret, file)
 	}
 	return file + " was not checked, because it does not exist here"
 }

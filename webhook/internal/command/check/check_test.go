@@ -164,6 +164,7 @@ func TestCheckReadsFiles(t *testing.T) {
 		},
 		"no key":                       {file: "key", text: "not base64", want: "must be the secret in base64"},
 		"another file":                 {file: "secret", text: key, want: "no such file"},
+		"another key in the Secret":    {file: "other", text: key, want: "Secret tsig must have the key key: "},
 		"not there yet":                {},
 		"a Secret that is still empty": {file: "..data"},
 	} {
@@ -178,6 +179,7 @@ func TestCheckReadsFiles(t *testing.T) {
 		}
 
 		path := filepath.Join(dir, "key")
+		t.Setenv("SECRET_MOUNTS", "tsig="+dir)
 		_, err := checked(t, withSecretFile(path))
 		isAsWanted := err == nil
 		if c.want != "" {
