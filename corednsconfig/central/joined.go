@@ -103,6 +103,21 @@ func (l Landscape) checkJoinedRoles(roles []string) error {
 	return errors.Join(errs...)
 }
 
+// JoinedUsers returns the users of joined clusters in etcd, by subdomain. etcd must have the permissions of root.
+func JoinedUsers(ctx context.Context, etcd *clientv3.Client, l Landscape) (map[string][]string, error) {
+	all, err := etcd.UserList(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("central: list the users: %w", err)
+	}
+	users := map[string][]string{}
+	for _, user := range all.Users {
+		if subdomain := l.subdomainOf(user); subdomain != "" {
+			users[subdomain] = append(users[subdomain], user)
+		}
+	}
+	return users, nil
+}
+
 // Admit makes each cluster's user the only one of its subdomain, and writes the subdomain's own key. It returns a description of each
 // change, and writes nothing that is already correct. etcd must have the permissions of root.
 func Admit(ctx context.Context, etcd *clientv3.Client, l Landscape, clusters []JoinedCluster) ([]string, error) {

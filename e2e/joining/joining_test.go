@@ -2,6 +2,7 @@ package joining
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
@@ -48,6 +49,8 @@ func TestTwentyClustersJoinAndOneLeaves(t *testing.T) {
 		{"a rebuilt etcd gets the users and names again", l.survivesRebuild},
 		{"a replaced cluster loses its credential", l.revokesReplacedCluster},
 		{"a deleted credential is replaced, and so are the pods", l.replacesDeletedCredential},
+		{"a renamed Secret keeps its names and its credential", l.survivesRename},
+		{"a lost or restored ConfigMap changes no credential", l.survivesLostConfigMap},
 		{"a deleted cluster loses its names and its credential", l.oneLeaves},
 	} {
 		t.Log(step.name)
@@ -64,7 +67,7 @@ func (l landscape) documentedForwarding() string {
 	text := string(regexp.MustCompile("(?s)## Joining.*?```yaml\n(.*?)```").FindSubmatch(page)[1])
 	// No cluster here has a DNS or pods, so nothing uses the addresses.
 	return strings.NewReplacer(
-		"orphanAfter: 5m", "orphanAfter: 3s", "- join:", "- namespace: "+releaseNamespace+"\n        join:", "192.0.2.", "10.96.255.",
+		"orphanAfter: 5m", "orphanAfter: 30s", "- join:", "- namespace: "+releaseNamespace+"\n        join:", "192.0.2.", "10.96.255.",
 	).Replace(text)
 }
 
@@ -229,6 +232,57 @@ func (l landscape) replacesDeletedCredential() {
 			return errors.New("the pods keep their connection with the revoked certificate")
 		}
 		return nil
+	})
+}
+
+func (l landscape) survivesRename() {
+	m := l.members["c4"]
+	credential := l.credentialOf(m)
+	l.addSecret("renamed", m, map[string]string{v1alpha1.KubeconfigLabel: "true", v1alpha1.SubdomainLabel: "c4"})
+	l.must(l.api.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "c4", metav1.DeleteOptions{}))
+	l.awaitEntry("c4", `"cluster":"kubeconfig/dns/renamed"`)
+	l.awaitAnswer("app.c4", "10.1.0.4")
+	l.must(l.publish(credential, "c4"))
+}
+
+func (l landscape) survivesLostConfigMap() {
+	configMaps := l.api.Clientset.CoreV1().ConfigMaps("dns")
+	l.addSecret("rival", l.simulateMember(42), map[string]string{v1alpha1.KubeconfigLabel: "true", v1alpha1.SubdomainLabel: "c5"})
+	l.awaitCondition("kubeconfig/dns/rival", "SubdomainRefused", "kubeconfig/dns/c5 has it")
+	credential := l.credentialOf(l.members["c5"])
+	backup, err := configMaps.Get(l.Context(), subdomainsConfigMap, metav1.GetOptions{})
+	l.must(err)
+
+	l.must(configMaps.Delete(l.Context(), subdomainsConfigMap, metav1.DeleteOptions{}))
+	for _, subdomain := range l.subdomains() {
+		l.awaitEntry(subdomain, backup.Data[subdomain])
+	}
+	l.must(l.publish(credential, "c5"))
+
+	l.must(l.api.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "rival", metav1.DeleteOptions{}))
+	m := l.members["c5"]
+	l.must(m.api.Clientset.CoreV1().Secrets(m.namespace).Delete(l.Context(), v1alpha1.CredentialSecret, metav1.DeleteOptions{}))
+	replaced := l.credentialOf(m)
+	backup.ResourceVersion, backup.UID = "", ""
+	_, err = configMaps.Update(l.Context(), backup, metav1.UpdateOptions{})
+	l.must(err)
+	pair, err := tls.X509KeyPair(replaced["tls.crt"], replaced["tls.key"])
+	l.must(err)
+	l.awaitEntry("c5", pair.Leaf.Subject.CommonName)
+	l.wantDenied(credential, "c5")
+}
+
+const subdomainsConfigMap = "spokedns-corednsconfig-subdomains"
+
+// awaitEntry waits until the entry of a subdomain in the ConfigMap contains a text.
+func (l landscape) awaitEntry(subdomain, text string) {
+	l.Helper()
+	l.eventually(func(ctx context.Context) error {
+		all, err := l.api.Clientset.CoreV1().ConfigMaps("dns").Get(ctx, subdomainsConfigMap, metav1.GetOptions{})
+		if err == nil && !strings.Contains(all.Data[subdomain], text) {
+			err = fmt.Errorf("the entry of %s is %q, want %s", subdomain, all.Data[subdomain], text)
+		}
+		return err
 	})
 }
 

@@ -171,6 +171,15 @@ func (f Files) CommonName() string {
 	return pair.Leaf.Subject.CommonName
 }
 
+// NameOf returns the common name of a certificate that this authority has issued, if the files also have its key. Otherwise it is "".
+func (a Authority) NameOf(f Files) string {
+	pair, err := f.pair()
+	if err != nil || pair.Leaf.CheckSignatureFrom(a.certificate) != nil {
+		return ""
+	}
+	return pair.Leaf.Subject.CommonName
+}
+
 // ClientTLS returns the configuration of a client with these files.
 func (f Files) ClientTLS() (*tls.Config, error) {
 	pair, err := f.pair()

@@ -20,6 +20,8 @@ type member struct {
 	Cluster string `json:"cluster"` // its ID in the fleet
 	User    string `json:"user"`    // in etcd
 	State   state  `json:"state"`
+	// Successor is another ID under which the fleet has a cluster with this user's certificate, as after its Secret was renamed.
+	Successor string `json:"successor,omitempty"`
 }
 
 // members has the members by subdomain. Its methods are pure.
@@ -68,11 +70,26 @@ func (all members) withMember(subdomain, cluster, user string) (members, error) 
 	return next, nil
 }
 
-// withLeaving marks the subdomain of a cluster as leaving.
+// withSuccessor notes that a cluster has the credential of another one's subdomain.
+func (all members) withSuccessor(subdomain, cluster string) members {
+	next := maps.Clone(all)
+	if m := next[subdomain]; all.rival(subdomain, cluster) != "" {
+		m.Successor = cluster
+		next[subdomain] = m
+	}
+	return next
+}
+
+// withLeaving passes the subdomain of a cluster to its successor, or else marks it as leaving.
 func (all members) withLeaving(cluster string) members {
 	next := members{}
 	for subdomain, m := range all {
-		if m.Cluster == cluster {
+		switch {
+		case m.Successor == cluster:
+			m.Successor = ""
+		case m.Cluster == cluster && m.Successor != "":
+			m.Cluster, m.Successor = m.Successor, ""
+		case m.Cluster == cluster:
 			m.State = leaving
 		}
 		next[subdomain] = m

@@ -59,6 +59,23 @@ func checkStep(t *rapid.T, before, after members, actor string) {
 	}
 }
 
+func TestSuccessorGetsTheSubdomainOfALeavingCluster(t *testing.T) {
+	both := members{"a": {Cluster: "old", User: "u", State: joined}}.withSuccessor("a", "new")
+	for name, c := range map[string]struct {
+		got  members
+		want member
+	}{
+		"the holder leaves":    {both.withLeaving("old"), member{Cluster: "new", User: "u", State: joined}},
+		"the successor leaves": {both.withLeaving("new"), member{Cluster: "old", User: "u", State: joined}},
+		"both leave":           {both.withLeaving("new").withLeaving("old"), member{Cluster: "old", User: "u", State: leaving}},
+		"in the other order":   {both.withLeaving("old").withLeaving("new"), member{Cluster: "new", User: "u", State: leaving}},
+	} {
+		if c.got["a"] != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, c.got["a"], c.want)
+		}
+	}
+}
+
 func TestEntriesThatAreNotUnderstoodAreErrors(t *testing.T) {
 	for _, entry := range []string{
 		"", "{}", "null", `{"cluster": "local", "user": "u"}`, `{"cluster": "local", "user": "u", "state": "Paused"}`,

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -86,12 +87,15 @@ func (r *Registry) Join(
 	hasCurrentPath := strings.HasPrefix(user, config.Landscape.JoinedUser(subdomain, "")) // landscape.path can change
 	isMember := all[subdomain].State == joined && hasCurrentPath && authority.Files(current).CommonName() == user
 	rival := all.rival(subdomain, cluster)
-	if rival == "" && !isMember {
-		const idLength = 10 // 50 random bits
-		user = config.Landscape.JoinedUser(subdomain, strings.ToLower(rand.Text()[:idLength]))
-		if rival, err = r.admit(ctx, config, issuer, cluster, central.JoinedCluster{Subdomain: subdomain, User: user}); err != nil {
-			return nil, "", err
-		}
+	asking := applicant{cluster: cluster, subdomain: subdomain, user: issuer.NameOf(current)}
+	switch {
+	case rival != "" && asking.user == user:
+		err = r.store.update(ctx, func(all members) (members, error) { return all.withSuccessor(subdomain, cluster), nil })
+	case rival == "" && !isMember:
+		user, rival, err = r.admit(ctx, config, issuer, asking)
+	}
+	if err != nil {
+		return nil, "", err
 	}
 	if rival != "" {
 		return nil, fmt.Sprintf("subdomain is %q: must be one that no other cluster has, but %s has it", subdomain, rival) + advice, nil
@@ -100,17 +104,23 @@ func (r *Registry) Join(
 	return credential, "", err
 }
 
-// admit stores a member, and then creates its user. If another cluster has got the subdomain meanwhile, it only returns that one.
+// applicant is a cluster that asks for a subdomain.
+type applicant struct {
+	cluster, subdomain string
+	user               string // in the certificate that it has; "" without a valid one
+}
+
+// admit stores a member, and then creates its user. If another cluster has the subdomain, it only returns that one.
 func (r *Registry) admit(
-	ctx context.Context, config central.Config, issuer authority.Authority, cluster string, c central.JoinedCluster,
-) (rival string, err error) {
+	ctx context.Context, config central.Config, issuer authority.Authority, a applicant,
+) (user, rival string, err error) {
 	etcd, hasAuthentication, err := r.connect(ctx, config, issuer)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	defer etcd.Close()
 	if !hasAuthentication {
-		return "", errors.New("authentication is off in the central etcd, so a credential could write all names: run central-setup")
+		return "", "", errors.New("authentication is off in the central etcd, so a credential could write all names: run central-setup")
 	}
 
 	r.etcdWrites.Lock()
@@ -118,20 +128,35 @@ func (r *Registry) admit(
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	all, err := r.store.read(ctx)
-	if rival = all.rival(c.Subdomain, cluster); err != nil || rival != "" {
-		return rival, err
+	if rival = all.rival(a.subdomain, a.cluster); err != nil || rival != "" {
+		return "", rival, err
 	}
-	if all[c.Subdomain].State == leaving {
-		if err := r.dismiss(ctx, etcd, config, c.Subdomain); err != nil {
-			return "", err
+	if all[a.subdomain].State == leaving {
+		if err := r.dismiss(ctx, etcd, config, a.subdomain); err != nil {
+			return "", "", err
 		}
 	}
-	if err := r.store.update(ctx, func(all members) (members, error) { return all.withMember(c.Subdomain, cluster, c.User) }); err != nil {
-		return "", err
+	existing, err := central.JoinedUsers(ctx, etcd, config.Landscape)
+	if err != nil {
+		return "", "", err
 	}
-	changes, err := central.Admit(ctx, etcd, config.Landscape, []central.JoinedCluster{c})
+
+	// After the ConfigMap was lost or restored, only etcd knows who has the subdomain.
+	switch users := existing[a.subdomain]; {
+	case slices.Contains(users, a.user):
+		user = a.user
+	case len(users) > 0 && all[a.subdomain].State != joined:
+		return "", "the cluster of etcd's user " + users[0], nil
+	default:
+		const idLength = 10 // 50 random bits
+		user = config.Landscape.JoinedUser(a.subdomain, strings.ToLower(rand.Text()[:idLength]))
+	}
+	if err := r.store.update(ctx, func(all members) (members, error) { return all.withMember(a.subdomain, a.cluster, user) }); err != nil {
+		return "", "", err
+	}
+	changes, err := central.Admit(ctx, etcd, config.Landscape, []central.JoinedCluster{{Subdomain: a.subdomain, User: user}})
 	r.log(changes)
-	return "", err
+	return user, "", err
 }
 
 // Leave implements controller.Central. It only stores that the cluster is leaving, so it also works while etcd is down.
@@ -194,8 +219,15 @@ func (r *Registry) Sync(ctx context.Context) error {
 	for _, subdomain := range all.in(leaving) {
 		errs = append(errs, r.dismiss(ctx, etcd, config, subdomain))
 	}
+	existing, err := central.JoinedUsers(ctx, etcd, config.Landscape)
+	if err != nil {
+		return errors.Join(append(errs, err)...)
+	}
 	var clusters []central.JoinedCluster
 	for _, subdomain := range all.in(joined) {
+		if users := existing[subdomain]; len(users) > 0 && !slices.Contains(users, all[subdomain].User) {
+			continue // the entry may be from a backup, and its user revoked; Join corrects it
+		}
 		if err := config.CheckSubdomain(subdomain); err != nil {
 			errs = append(errs, fmt.Errorf("cluster %s: %w", all[subdomain].Cluster, err))
 			continue
