@@ -1,4 +1,5 @@
-# Add this file to an example for debug logs and one replica of each program. The webhook logs changes, but does not make them.
+# Add this file to an example for debug logs and one replica of each program. The webhook logs changes, but does not make them,
+# so this file does not fit the backend coredns.
 #
 #     helm install dns charts/spokedns --values charts/spokedns/examples/split-horizon.yaml \
 #         --values charts/spokedns/values-development.yaml

@@ -198,7 +198,10 @@ func cases(t *testing.T, chart string) []string {
 	for _, example := range find(stack.Root(), "charts", chart, "examples", "*.yaml") {
 		out = append(out, example)
 		for _, overlay := range find(stack.Root(), "charts", chart, "values-*.yaml") {
-			out = append(out, example+","+overlay)
+			// The chart refuses a dry run with this backend: see TestShortFormRefusesWrongValues.
+			if !strings.Contains(readFile(t, example), "coredns: {") || !strings.Contains(readFile(t, overlay), "dryRun: true") {
+				out = append(out, example+","+overlay)
+			}
 		}
 	}
 	if len(out) == 0 {

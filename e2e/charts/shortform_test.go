@@ -154,6 +154,7 @@ func TestShortFormRefusesWrongValues(t *testing.T) {
 		shortValues + "backend: {route53: {}}\ncustomIP: 203.0.113.l0":    `customIP: "203.0.113.l0": must be`,
 		shortValues + "backend: {route53: {}}\ncustomIP: 203.0.113.10/32": `customIP: "203.0.113.10/32": must be`,
 		shortValues + "backend: {route53: {}}\ncustomIP: auto":            `customIP: "auto": must be`,
+		shortValues + "backend: {coredns: {}}\nconfig: {dryRun: true}":    "backend.coredns: must not be combined with config.dryRun",
 		shortValues + "backend: {coreDNS: {}}":                            "'coredns'",
 	} {
 		_, err := manifest(t, chartDir(t, "webhook"), valuesFile(t, values), "--set", "image.repository=r/w")

@@ -38,7 +38,10 @@ func (p *Provider) Published() error {
 		return errors.New("external-dns has not completed a synchronization yet: see its log")
 	}
 	for _, b := range p.Health().Backends {
-		if p.views.ByName[b.View].Local && b.Broken != "" {
+		switch isLocal := p.views.ByName[b.View].Local; {
+		case isLocal && p.config.DryRun:
+			return fmt.Errorf("view %s: %s", b.View, dryRunReason)
+		case isLocal && b.Broken != "":
 			return fmt.Errorf("view %s: %s", b.View, b.Why)
 		}
 	}

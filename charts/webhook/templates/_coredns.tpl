@@ -8,6 +8,8 @@
 {{- $settings := .view.backend.coredns | default dict -}}
 {{- if .root.Values.companionOnly -}}
 {{- fail (print $at ": must not be combined with companionOnly, because CoreDNS runs in this chart's pod") -}}
+{{- else if eq (toString (.root.Values.config).dryRun) "true" -}}
+{{- fail (print $at ": must not be combined with config.dryRun, because a new pod would answer from an empty zone; use spokedns plan") -}}
 {{- else if .root.coreDNS -}}
 {{- fail (print $at ": must be the backend of only one view, because the pod has one CoreDNS") -}}
 {{- else if or (not .view.zones) (hasKey .view "zonesFrom") -}}

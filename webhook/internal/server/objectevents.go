@@ -89,6 +89,9 @@ func (e *objectEvents) isForbidden(namespace string) bool {
 // is only returned for the first such namespace.
 func (e *objectEvents) tryCreate(ctx context.Context, event objectEvent) error {
 	err := e.create(ctx, event)
+	if _, isOnStandby := errors.AsType[*standbyError](err); isOnStandby {
+		return nil // the leader creates the same Event
+	}
 	if !errors.Is(err, errEventsForbidden) {
 		return err
 	}

@@ -70,7 +70,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		closeNewBackends()
 		return err
 	}
-	if s.copies == nil { // also with dryRun, because a local server needs a zone to answer
+	if s.copies == nil { // a command such as plan writes no files
 		if err := backendkind.CreateLocalZones(ctx, backends); err != nil {
 			closeNewBackends()
 			return err
