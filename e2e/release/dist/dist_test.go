@@ -82,6 +82,8 @@ func verifyImageNames(t *testing.T, dir string, programs []string) {
 	for chart, values := range valuesFilesByChart(t, dir) {
 		for _, file := range values {
 			manifest := run(t, dir, "helm", "template", "dns", chart, "--values", file)
+			// The values for joining clusters have the repository and the tag in two lines.
+			manifest = regexp.MustCompile(`\n +tag: "?([^"\s]+)`).ReplaceAllString(manifest, ":$1")
 			named = append(named, regexp.MustCompile(`registry[.]example[.][^"\s]*`).FindAllString(manifest, -1)...)
 		}
 	}
