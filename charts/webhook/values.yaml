@@ -13,7 +13,7 @@ zones: []
 backend: {}
 
 # What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, or wan for the site's
-# changing public address.
+# changing public IPv4 address.
 # @schema {type: [string, array], items: {type: string}}
 customIP: ""
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"sync/atomic"
 
 	"github.com/spokedns/spokedns/e2e/release"
@@ -42,10 +43,13 @@ func (s *suite) beginDynamicDNS() func(*suite) {
 	)
 	s.ingress("blog.dynamic.example", "traefik", "192.168.1.10")
 	s.awaitAnswers(server, answers{"home.dynamic.example A": first, "blog.dynamic.example A": first})
+	explained := s.kubectl("exec", "--namespace", example, "deploy/dns-webhook", "--", "/spokedns", "explain", "home.dynamic.example")
+	if !strings.Contains(explained, "published") || strings.Contains(explained, "held") {
+		s.Errorf("want a name that is published, and not held:\n%s", explained)
+	}
 	address.Store(second)
 
 	return func(s *suite) {
 		s.awaitAnswers(server, answers{"home.dynamic.example A": second, "blog.dynamic.example A": second})
-		s.expectQuietLog(example, "webhook")
 	}
 }

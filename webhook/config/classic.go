@@ -19,7 +19,7 @@ type Classic struct {
 	Zones                 []string `name:"zone" env:"ZONE,AZURE_DNS_ZONE,GCP_DNS_ZONE,AWS_DNS_ZONE,TARGET_DOMAIN_FQDN" placeholder:"NAME" help:"Zone to publish into, like example.org; repeat the flag or separate several by commas."`
 	RecordNameRoot        string   `name:"record-name-root" placeholder:"NAME" help:"Publish only at and below this name of each zone, for example home; @ is the whole zone. The service must find home.example.org in its zone example.org, as backend gandi does."`
 	Backend               string   `env:"BACKEND,CLOUD_PROVIDER" placeholder:"KIND" help:"Where the zones live: ${backends}."`
-	CustomIP              []string `name:"custom-ip" placeholder:"ADDRESS" help:"What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both with a comma between, a host name, or wan for the site's changing public address. Without it nothing is rewritten."`
+	CustomIP              []string `name:"custom-ip" placeholder:"ADDRESS" help:"What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both with a comma between, a host name, or wan for the site's changing public IPv4 address. Without it nothing is rewritten."`
 	Hosts                 []string `name:"custom-ip-host" placeholder:"NAME" help:"Name that gets the custom address although no object requests it; several with commas."`
 	CustomTTL             TTL      `name:"custom-ttl" env:"CUSTOM_TTL,RECORD_TTL" default:"300" placeholder:"TTL" help:"TTL of the records, in seconds, or with a unit like 5m."`
 	ExclusiveNames        bool     `name:"exclusive-names" help:"A name belongs to one namespace: the one that published it, or else that of the oldest object that requests it."`
@@ -88,7 +88,7 @@ func customTarget(addresses []string) policy.Target {
 	if len(addresses) > 1 || !strings.EqualFold(addresses[0], wanKeyword) {
 		return policy.Target{Static: addresses}
 	}
-	site := &policy.WANIP{Detect: &policy.Detect{}}
+	site := &policy.WANIP{Families: []string{"ipv4"}, Detect: &policy.Detect{}} // the webhook cannot detect an IPv6 address
 	setting.Defaults(site)
 	setting.Defaults(site.Detect)
 	return policy.Target{WANIP: site}

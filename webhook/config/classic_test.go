@@ -47,7 +47,7 @@ views:
       - {name: hosts, match: {hosts: [home.example.org]}, action: rewrite, target: custom-ip, evenWithoutObject: true}
       - {name: everything, action: rewrite, target: custom-ip, keepAliases: true}
 targets:
-  custom-ip: {wanIP: {detect: {}}}
+  custom-ip: {wanIP: {families: [ipv4], detect: {}}}
 `,
 		},
 		{

@@ -41,7 +41,7 @@
 {{- fail (printf "customIP: %q: must be an IP address, a host name, or wan" .) -}}
 {{- end -}}
 {{- end -}}
-{{- $_ := set .config "targets" (dict "custom-ip" (ternary (dict "wanIP" (dict "detect" dict)) (dict "static" $addresses) $isWAN)) -}}
+{{- $_ := set .config "targets" (dict "custom-ip" (ternary (dict "wanIP" (dict "families" (list "ipv4") "detect" dict)) (dict "static" $addresses) $isWAN)) -}}
 {{- $rules := list -}}
 {{- with $values.excludeIngressClasses -}}
 {{- $rules = append $rules (dict "name" "excluded" "match" (dict "ingressClasses" .) "action" "keep") -}}
