@@ -43,7 +43,7 @@ func TestShortFormMeansTheSameAsTheFlags(t *testing.T) {
 		return map[string]any{"views": config["views"], "targets": config["targets"]}
 	}
 	type form struct{ values, flags string }
-	combinations := []form{{shortValues + "backend: {route53: {}}\n", "--zone=example.org,Example.NET. --backend=route53"}}
+	combinations := []form{{shortValues + "backend: {route53: {}}\n", "--zone=example.org,Example.NET. --backend=route53 --keep-aliases"}}
 	for _, choices := range [][]form{
 		{
 			{"customIP: 203.0.113.10", "--custom-ip=203.0.113.10"},

@@ -21,6 +21,7 @@ type Classic struct {
 	Backend               string   `env:"BACKEND,CLOUD_PROVIDER" placeholder:"KIND" help:"Where the zones live: ${backends}."`
 	CustomIP              []string `name:"custom-ip" placeholder:"ADDRESS" help:"What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both with a comma between, a host name, or wan for the site's changing public IPv4 address. Without it nothing is rewritten."`
 	Hosts                 []string `name:"custom-ip-host" placeholder:"NAME" help:"Name that gets the custom address although no object requests it; several with commas."`
+	KeepAliases           bool     `name:"keep-aliases" help:"Keep the CNAME of a DNSEndpoint or an ExternalName Service that points outside the zones, instead of publishing the custom address."`
 	CustomTTL             TTL      `name:"custom-ttl" env:"CUSTOM_TTL,RECORD_TTL" default:"300" placeholder:"TTL" help:"TTL of the records, in seconds, or with a unit like 5m."`
 	ExclusiveNames        bool     `name:"exclusive-names" help:"A name belongs to one namespace: the one that published it, or else that of the oldest object that requests it."`
 	ExcludeIngressClasses []string `name:"exclude-ingress-class" default:"nginx-internal" placeholder:"CLASS" help:"Ingress class whose names keep their own addresses; several with commas, none with an empty value."`
@@ -75,7 +76,9 @@ func (c Classic) File(settings Settings) (*File, error) {
 				Name: "hosts", Match: policy.Match{Hosts: hosts}, Action: policy.Rewrite, Target: classicTarget, EvenWithoutObject: true,
 			})
 		}
-		view.Rules = append(view.Rules, policy.Rule{Name: "everything", Action: policy.Rewrite, Target: classicTarget, KeepAliases: true})
+		view.Rules = append(view.Rules, policy.Rule{
+			Name: "everything", Action: policy.Rewrite, Target: classicTarget, KeepAliases: c.KeepAliases,
+		})
 	} else if len(hosts) > 0 {
 		return f, &setting.Error{Field: "--custom-ip-host", Value: strings.Join(hosts, ","), Want: "requires --custom-ip, their address"}
 	}

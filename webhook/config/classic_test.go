@@ -29,7 +29,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: excluded, match: {ingressClasses: [nginx-internal]}, action: keep}
-      - {name: everything, action: rewrite, target: custom-ip, keepAliases: true}
+      - {name: everything, action: rewrite, target: custom-ip}
 targets:
   custom-ip: {static: [203.0.113.10]}
 `,
@@ -38,6 +38,7 @@ targets:
 			"dynamic DNS",
 			config.Classic{
 				Zones: []string{"example.org"}, Backend: "memory", CustomIP: []string{"WAN"}, Hosts: []string{"home.example.org", ""},
+				KeepAliases: true,
 			}, `
 views:
   - name: default
@@ -63,7 +64,7 @@ views:
     backend: {memory: {}}
     rules:
       - {name: excluded, match: {ingressClasses: [internal, admin]}, action: keep}
-      - {name: everything, action: rewrite, target: custom-ip, keepAliases: true}
+      - {name: everything, action: rewrite, target: custom-ip}
 targets:
   custom-ip: {static: [203.0.113.10, "2001:db8::10"]}
 `,
@@ -80,7 +81,7 @@ views:
     zones: [example.org]
     ttl: 1m
     backend: {memory: {}}
-    rules: [{name: everything, action: rewrite, target: custom-ip, keepAliases: true}]
+    rules: [{name: everything, action: rewrite, target: custom-ip}]
 targets:
   custom-ip: {static: [hub.example.net]}
 `,
