@@ -230,7 +230,8 @@ func doctorChecksClouds(t *testing.T) {
 		before := len(c.records())
 		right := doctorCommand(t)
 		wrong := doctorCommand(t)
-		right.Env = slices.Concat(right.Env, internet.Env(), c.env)
+		const customIP = "CUSTOM_IP=203.0.113.10" // without it, a public zone would get the cluster's own addresses, and a warning
+		right.Env = slices.Concat(right.Env, internet.Env(), []string{customIP}, c.env)
 		wrong.Env = append(slices.Clone(right.Env), c.mistake)
 		wantDoctor(t, right, "ok access: "+c.identity, c.delegation, "ok write: deleted")
 		wantDoctor(t, wrong, "fail access: "+c.identity)
