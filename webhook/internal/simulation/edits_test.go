@@ -122,10 +122,11 @@ func checkZonesRestored(t *testing.T, e edittest.Edit, before, after []string) {
 	}
 }
 
-// refersToNothing reports whether an edit misspells the name of something. A misspelled address or duration is just another one.
+// refersToNothing reports whether an edit misspells the name of something. A misspelled address, duration or host to publish is just
+// another one.
 func refersToNothing(e edittest.Edit) bool {
-	_, isText := e.Old.(string)
-	isName := isText && e.Field != "static[]"
+	text, isText := e.Old.(string)
+	isName := isText && e.Field != "static[]" && text != listedHost
 	misspellsName := e.Operation == edittest.Misspell && isName
 	return e.Operation == edittest.MisspellKey || misspellsName
 }

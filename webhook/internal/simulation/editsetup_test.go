@@ -27,6 +27,9 @@ const (
 // unusedGateway is in a rule that matches no object, like the rule for Gateways in our examples.
 const unusedGateway = "network/external"
 
+// listedHost is published without an object.
+const listedHost = "listed.example.org"
+
 // workingSetup returns a configuration in which each rule decides about another object of workingObjects.
 func workingSetup() edittest.Setup {
 	part := func(kind, name, text string) edittest.Object {
@@ -50,7 +53,7 @@ rules:
   - {match: {namespaces: [b], hosts: [shop.example.org, "*.shop.example.org"]}, action: rewrite, target: hub, share: true}
   - {match: {labelFilter: "tier=front", annotationFilter: "team=red"}, action: rewrite, target: outer}
   - {match: {serviceTypes: [LoadBalancer], targetCIDRs: [198.51.100.0/28]}, action: keep}
-  - {match: {hosts: [listed.example.org]}, action: rewrite, target: hub, evenWithoutObject: true}
+  - {match: {hosts: [`+listedHost+`]}, action: rewrite, target: hub, evenWithoutObject: true}
   - {action: drop}`),
 		part(viewKind, "internal", `
 zones: [example.org]
