@@ -38,10 +38,10 @@ type Rule struct {
 	Ready  bool          `yaml:"ready" help:"an object is published only while it has ready endpoints, if another object or cluster has some"`
 
 	EvenWithoutAddress bool `yaml:"evenWithoutAddress" help:"also publish objects that have no address of their own, such as IngressRoutes; only with rewrite"`
-	EvenWithoutObject  bool `yaml:"evenWithoutObject" help:"also publish the names in match.hosts if no object requests them; only with rewrite"`
 	KeepIPv6           bool `yaml:"keepIPv6" help:"publish the public IPv6 addresses of an object that has some, instead of the target's; only with rewrite"`
-	// KeepAliases is omitted from JSON if it is false, so that it does not change the stored fingerprints of configurations without it.
-	KeepAliases bool `yaml:"keepAliases" json:",omitempty" help:"keep the CNAME of a DNSEndpoint or an ExternalName Service that points outside the view's zones; only with rewrite"`
+	// These fields are omitted from JSON if they are false, so that they do not change the stored fingerprints of other configurations.
+	EvenWithoutObject bool `yaml:"evenWithoutObject" json:",omitempty" help:"also publish the names in match.hosts if no object requests them; only with rewrite"`
+	KeepAliases       bool `yaml:"keepAliases" json:",omitempty" help:"keep the CNAME of a DNSEndpoint or an ExternalName Service that points outside the view's zones; only with rewrite"`
 }
 
 // Share defines how a name is shared with other clusters.

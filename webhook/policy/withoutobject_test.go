@@ -1,11 +1,20 @@
 package policy_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/policy"
 )
+
+// The Lease stores a fingerprint of the configuration's JSON, which an upgrade must not change.
+func TestUnusedSettingsAreNotInTheFingerprint(t *testing.T) {
+	text, err := json.Marshal(policy.Rule{})
+	if err != nil || strings.Contains(string(text), "EvenWithoutObject") || strings.Contains(string(text), "KeepAliases") {
+		t.Errorf("got %s, %v", text, err)
+	}
+}
 
 func TestRulesWithoutObjectAreValidated(t *testing.T) {
 	const needsHosts = `views[0].rules[0].evenWithoutObject: "true": requires action rewrite, and a match that has hosts and nothing else`
