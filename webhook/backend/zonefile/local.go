@@ -19,8 +19,11 @@ func (z *zone) firstContent() []byte {
 
 // Create creates the file of a zone for a local server, unless it exists. Without Config.LocalServer, it does nothing.
 func (b *Backend) Create(ctx context.Context, name string) error {
+	if b.cfg.LocalServer == "" {
+		return nil
+	}
 	z := b.zone("file: create", name)
-	if _, err := os.Lstat(z.path); b.cfg.LocalServer == "" || !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(z.path); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err := z.create(ctx); err != nil {
