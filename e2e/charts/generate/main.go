@@ -1,5 +1,5 @@
-// Command generate regenerates each chart's schema and README table, the chart files that come from the programs, and the kustomize bases.
-// Run it in e2e: go run ./charts/generate
+// Command generate regenerates each chart's schema and README table, the chart files that come from the programs, the kustomize bases,
+// and the manual's copies of files. Run it in e2e: go run ./charts/generate
 package main
 
 import (
@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
+	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -48,7 +49,22 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	return write(base)
+	if err := write(base); err != nil {
+		return err
+	}
+	return updateShownFiles()
+}
+
+func updateShownFiles() error {
+	outdated, err := manual.Outdated(os.DirFS(stack.Root()))
+	if err != nil {
+		return err
+	}
+	files := map[string]string{}
+	for path, page := range outdated {
+		files[filepath.Join(stack.Root(), path)] = page
+	}
+	return write(files)
 }
 
 func write(files map[string]string) error {
