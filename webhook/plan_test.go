@@ -370,7 +370,7 @@ func documentedFlag(t *testing.T, page, start string) string {
 	return strings.Replace(start, "'", "", 1) + rest
 }
 
-// Objects annotated for bindy's scout are published as they are, with the flags of docs/moving.md.
+// Objects annotated for bindy's scout are published as they are, with the flags of docs/migrate/bindy.md.
 func TestAnnotationsOfBindysScout(t *testing.T) {
 	const services = `
 apiVersion: v1
@@ -407,7 +407,7 @@ status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 `
 	got, err := runPlan(t, services, "--zone=example.org,example.net", "-o=json",
 		"--", "--source=service", "--txt-prefix=_owner-%{record_type}.",
-		"--annotation-filter=bindy.firestoned.io/scout-enabled=true", documentedFlag(t, "moving.md", "--fqdn-template='{{$name := or"))
+		"--annotation-filter=bindy.firestoned.io/scout-enabled=true", documentedFlag(t, "migrate/bindy.md", "--fqdn-template='{{$name := or"))
 	if !errors.Is(err, plan.Changes) {
 		t.Fatal(err)
 	}

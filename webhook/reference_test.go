@@ -429,7 +429,8 @@ func TestFlagsInErrorMessagesExist(t *testing.T) {
 
 // Every YAML example must be valid. Fragments are embedded in a valid configuration first.
 func TestExamplesInTheDocumentation(t *testing.T) {
-	fence := regexp.MustCompile("(?ms)^[ \t]*```ya?ml[^\n]*\n(.*?)^[ \t]*```")
+	fence := regexp.MustCompile("(?ms)^([ \t]*)```ya?ml[^\n]*\n(.*?)^[ \t]*```")
+	testedElsewhere := regexp.MustCompile("^ *```yaml (chart|file) ")
 	examples := 0
 	for _, path := range documents(t) {
 		text, err := os.ReadFile(path)
@@ -437,8 +438,9 @@ func TestExamplesInTheDocumentation(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, m := range fence.FindAllSubmatch(text, -1) {
-			block, example := m[0], m[1]
-			if bytes.Contains(example, []byte("dns-plan.sh")) || bytes.Contains(block, []byte("yaml chart ")) {
+			block, indentation := m[0], string(m[1])
+			example := regexp.MustCompile("(?m)^"+indentation).ReplaceAll(m[2], nil)
+			if bytes.Contains(example, []byte("dns-plan.sh")) || testedElsewhere.Match(block) {
 				continue // a CI pipeline or the values of a chart, which the e2e tests cover
 			}
 			name := fmt.Sprintf("%s, example %d", path, i+1)
@@ -457,9 +459,9 @@ func TestExamplesInTheDocumentation(t *testing.T) {
 func documents(t *testing.T) []string {
 	t.Helper()
 	paths := []string{"../README.md"}
-	others := []string{"central-dns.md", "landscape.md", "install.md", "moving.md", "services.md"}
+	others := regexp.MustCompile(`/(central-dns|landscape|zones|services)(\.md|/)`)
 	err := filepath.WalkDir("../docs", func(path string, _ os.DirEntry, err error) error {
-		if strings.HasSuffix(path, ".md") && !slices.Contains(others, filepath.Base(path)) {
+		if strings.HasSuffix(path, ".md") && !others.MatchString(path) {
 			paths = append(paths, path)
 		}
 		return err
@@ -486,6 +488,8 @@ func checkExample(src string) error {
 	switch {
 	case keys["apiVersion"] != nil || keys["provider"] != nil || keys["sources"] != nil:
 		return nil // an object for Kubernetes, or values of external-dns's chart
+	case keys["webhook"] != nil || keys["global"] != nil || keys["install"] != nil || keys["ipcontroller"] != nil:
+		return nil // values of our chart, whose paths e2e/charts compares with its schema
 	case keys["views"] != nil: // a complete configuration
 	case keys["backend"] != nil:
 		src = view + indented

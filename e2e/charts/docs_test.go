@@ -1,7 +1,6 @@
 package charts_test
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 
+	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -25,25 +25,10 @@ type snippet struct {
 // snippets are the blocks of the pages that begin with "yaml chart NAME".
 func snippets(t *testing.T) (out []snippet) {
 	t.Helper()
-	pages, err := filepath.Glob(filepath.Join(stack.Root(), "charts", "*", "README.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	docs := filepath.Join(stack.Root(), "docs")
-	pages = append(pages, filepath.Join(docs, "install.md"), filepath.Join(docs, "moving.md"), filepath.Join(docs, "policy.md"))
-	pages = append(pages, filepath.Join(docs, "own-external-dns.md"), filepath.Join(docs, "wan-ip.md"))
-	pages = append(pages, filepath.Join(docs, "backends", "coredns.md"), filepath.Join(stack.Root(), "README.md"))
-	for _, page := range append(pages, servicesPage()) {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i, block := range strings.Split(string(text), "```") {
-			head, code, _ := strings.Cut(block, "\n")
-			words := strings.Fields(head) // "yaml", "chart", and the words of the name
-			isCode := i%2 == 1            // prose and code alternate
-			if isCode && len(words) >= 3 && words[1] == "chart" {
-				out = append(out, snippet{page: strings.TrimPrefix(page, stack.Root()), chart: strings.Join(words[2:], " "), text: code})
+	for _, page := range manualPages(t, "README.md", "docs/*.md", "docs/*/*.md", "charts/*/README.md") {
+		for _, b := range manual.Blocks(readFile(t, page)) {
+			if b.Directive == "chart" && b.Argument != "cert-manager" { // the tests do not have that chart
+				out = append(out, snippet{page: strings.TrimPrefix(page, stack.Root()), chart: b.Argument, text: b.Text})
 			}
 		}
 	}

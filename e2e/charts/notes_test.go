@@ -108,7 +108,7 @@ func TestNotesShowHowToInstallMissingCRDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{bundle("standard"), externalDNS("dnsendpoints.externaldns.k8s.io.yaml")} {
-		if !strings.Contains(string(page), "\n    "+line+"\n") {
+		if !strings.Contains(string(page), "\n"+line+"\n") {
 			t.Errorf("docs/install.md does not show %s", line)
 		}
 	}

@@ -96,7 +96,7 @@ func TestPagesGiveValuesForChartSpokedns(t *testing.T) {
 	reference := readFile(t, stack.Root(), "docs", "configuration.md")
 	installsSingleChart := regexp.MustCompile(`helm install \S+ charts/(webhook|\w+controller|corednsconfig|central-dns)`)
 	fileName := regexp.MustCompile(`\.(yaml|md|go)$`)
-	for _, page := range manualPages(t, "README.md", "docs/*.md", "docs/backends/*.md", "docs/guides/*.md", "docs/runbooks/*.md") {
+	for _, page := range manualPages(t, "README.md", "docs/*.md", "docs/*/*.md") {
 		if installsSingleChart.MatchString(readFile(t, page)) {
 			continue
 		}
@@ -124,7 +124,7 @@ func reportIfMeantAsValue(t *testing.T, umbrella valuesSchema, page, path string
 }
 
 func TestEachGuideEndsWithDoctor(t *testing.T) {
-	ending := regexp.MustCompile(`\n    spokedns doctor.*\n$`)
+	ending := regexp.MustCompile("\nspokedns doctor.*\n```\n$")
 	for _, page := range manualPages(t, "docs/guides/*.md") {
 		if !ending.MatchString(readFile(t, page)) {
 			t.Errorf("%s does not end with spokedns doctor", page)

@@ -4,6 +4,7 @@
 //
 //	yaml file PATH     a copy of this file of the checkout, which make generate writes
 //	yaml save NAME     a file that the reader saves under this name
+//	yaml add NAME      values that the reader adds to the file of this name
 //	yaml chart NAME    values that the tests render with this chart
 //	sh run             commands that a test runs
 //	console run        commands after "$ ", each with the output that a test expects

@@ -9,8 +9,6 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-const movingPage = "docs/moving.md"
-
 // nextContainerArg starts another item in the args of the example's Deployments.
 const nextContainerArg = "\n            - "
 
@@ -58,7 +56,7 @@ func (s *spoke) replacesExternalDNS() {
 
 	// spokedns takes the place of external-dns, with the same owner ID and prefix. Its rules publish the hub's address.
 	s.writeViews()
-	s.expectContains(s.runDocumented(movingPage, `(spokedns plan --config.*)`), "Nothing to do")
+	s.expectContains(s.runDocumented(existingRecordsPage, `(spokedns plan --config.*)`), "Nothing to do")
 	s.kubectlInNamespace("scale", "deploy/external-dns", "--replicas=0")
 	s.edit(valuesFile,
 		replace("txtOwnerId: spoke-1", "txtOwnerId: public\n    txtPrefix: public-%{record_type}.\n    txtWildcardReplacement: ''"))
@@ -95,7 +93,7 @@ func (s *spoke) replacesTwoReleases() {
 	defer internalClient.stopAndExpectNoFailures()
 
 	// convert writes the values, and prints the commands of the migration.
-	steps := s.runDocumented(guide, `(spokedns convert .*\n.*)`)
+	steps := s.runDocumented(guide, `(spokedns convert --like=deployment.*\n.*)`)
 	indentedCommand := regexp.MustCompile(`(?m)^    (helm|kubectl) .*`)
 	for _, command := range indentedCommand.FindAllString(steps, -1) {
 		s.run(command + answerYes)
@@ -122,8 +120,7 @@ func (s *spoke) takesOverManualRecord() {
 	client := s.startQuerying(s.bind.Addr, early)
 	defer client.stopAndExpectNoFailures()
 	s.writeViews()
-	ownershipFlags := s.documented(movingPage, "`(-- --txt-owner-id.*?)`")
-	s.run("spokedns takeover --config=views.yaml " + ownershipFlags + answerYes)
+	s.run(s.documented(existingRecordsPage, `(spokedns takeover .* -- --txt-owner-id.*)`) + answerYes)
 	s.install()
 	s.awaitAddress(early, hub)
 
@@ -131,7 +128,7 @@ func (s *spoke) takesOverManualRecord() {
 	late := addRecordAndIngress("late")
 	s.publish("other") // shows that a synchronization has run
 	s.expectAnswer(s.bind.Addr, late, otherHub)
-	takeover := s.documented(movingPage, "also run\\s`(.*?)`") // spokedns takeover
+	takeover := s.documented(existingRecordsPage, `\$ (spokedns takeover) --yes`)
 	s.run(takeover + " -n dns" + answerYes)
 	s.awaitAddress(late, hub)
 }
@@ -153,7 +150,7 @@ func (s *spoke) movesToGatewayAPI() {
 	client := s.startQuerying(s.bind.Addr, www)
 	defer client.stopAndExpectNoFailures()
 
-	preferRoutes := s.documented(movingPage, "`(prefer: .*?)`") // prefer: [httproute, grpcroute, ingress]
+	preferRoutes := s.documented("docs/migrate/gateway-api.md", "`(prefer: .*?)`") // prefer: [httproute, grpcroute, ingress]
 	s.upgrade(
 		replace("[ingress, service]", "[ingress, gateway-httproute]"),
 		replace("addresses: public", preferRoutes+"\n        addresses: public"))
@@ -214,7 +211,7 @@ func (s *spoke) patchStatus(object, status string) {
 // While both share the name, the cluster with the lowest priority number has its address in the answer.
 func (s *spoke) movesToNextCluster() {
 	const notShared = "evenWithoutAddress: true"               // a setting of the rule in the values, after which the test inserts share
-	shareSetting := s.documented(movingPage, "`(share: .*?)`") // share: {mode: first, priority: 20}
+	shareSetting := s.documented("docs/migrate/new-cluster.md", "`(share: .*?)`") // share: {mode: first, priority: 20}
 	sharedWithPriority := func(priority string) string {
 		return notShared + ", " + strings.Replace(shareSetting, "20", priority, 1)
 	}
@@ -243,7 +240,7 @@ func (s *spoke) movesToNextCluster() {
 	s.awaitAddress(www, otherHub)
 
 	// spoke-1 is drained and uninstalled, which deletes the name that only it had.
-	s.runDocumented("docs/operating.md", `(helm upgrade .*drain=true.*\n.*)`)
+	s.runDocumented("docs/uninstalling.md", `(helm upgrade .*drain=true.*\n.*)`)
 	s.expectNoAddress(s.bind.Addr, old)
 
 	// green stops sharing, and becomes the only owner.

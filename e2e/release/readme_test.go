@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -30,15 +31,13 @@ func (h *suite) runsReadmeCommands() {
 	section, _, _ = strings.Cut(section, "\n## ")
 
 	var commands, makeTargets []string
-	for line := range strings.Lines(section) {
-		line, indented := strings.CutPrefix(line, "    ")
-		switch {
-		case !indented:
-			continue
-		case strings.HasPrefix(line, "make "):
-			makeTargets = append(makeTargets, strings.Fields(line)[1])
-		default:
-			commands = append(commands, line)
+	for _, block := range manual.Blocks(section) {
+		for line := range strings.Lines(block.Text) {
+			if strings.HasPrefix(line, "make ") {
+				makeTargets = append(makeTargets, strings.Fields(line)[1])
+			} else {
+				commands = append(commands, line)
+			}
 		}
 	}
 	startsCluster := len(makeTargets) >= 2 && makeTargets[0] == "images" && makeTargets[1] == "cluster"

@@ -12,8 +12,10 @@ import (
 )
 
 const (
-	upgradingPage = "docs/upgrading.md"
-	otherHub      = "203.0.113.11"
+	upgradingPage       = "docs/upgrading.md"
+	ownershipPage       = "docs/concepts/ownership.md"
+	existingRecordsPage = "docs/migrate/existing-records.md"
+	otherHub            = "203.0.113.11"
 )
 
 func spokeProcedures() []procedure {
@@ -68,7 +70,7 @@ func (s *spoke) awaitTXT(name, word string) (text string) {
 
 // awaitHeartbeat waits for the TXT record in which the cluster spoke-1 writes its heartbeat, and returns its name and value.
 func (s *spoke) awaitHeartbeat() (name, text string) {
-	name = s.documented("docs/several-clusters.md", `(_clusters\.\S+) TXT`)
+	name = s.documented(ownershipPage, `(_clusters\.\S+) TXT`)
 	return name, strings.Trim(s.awaitTXT(name, "owner=spoke-1"), `"`)
 }
 
@@ -115,7 +117,7 @@ func (s *spoke) removesCluster() {
 		replace(hub, otherHub))
 	s.install()
 	s.writeViews()
-	s.runDocumented("docs/shared-names.md", `(spokedns takeover .*)`,
+	s.runDocumented(existingRecordsPage, `(spokedns takeover --config.* --from-owner.*)`,
 		replace("deployment/external-dns", "deployment/dns-webhook"),
 		replace("--from-owner=blue", "--from-owner=spoke-1 --stopped --delete-unrequested <<<y"))
 	s.awaitAddress(www, otherHub)
@@ -137,7 +139,7 @@ func (s *spoke) separatesInstalls() {
 		replace("spoke-1", "spoke-2"),
 		replace(hub, otherHub))
 	s.awaitReady(second.namespace)
-	second.runDocumented("docs/operating.md", "`(spokedns takeover .*?)`", replace("--from-owner=OLD", "--from-owner=spoke-1 --yes"))
+	second.runDocumented(ownershipPage, `(spokedns takeover .*)`, replace("--from-owner=OLD", "--from-owner=spoke-1 --yes"))
 	s.awaitAddress(moved, otherHub)
 
 	// The first installation keeps its name and its heartbeat.

@@ -46,8 +46,7 @@ func (t *terminal) runExpectingFailure(command string) string {
 // runDocumented runs the commands that are the first group of a pattern in a page.
 func (t *terminal) runDocumented(page, pattern string, replacements ...replacement) string {
 	t.Helper()
-	unindented := strings.ReplaceAll(t.documented(page, pattern), "\n    ", "\n")
-	return t.run(unindented, replacements...)
+	return t.run(t.documented(page, pattern), replacements...)
 }
 
 // replacement adapts a command or an example of the manual to the test.

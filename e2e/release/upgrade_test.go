@@ -111,7 +111,7 @@ func (h *suite) updateCRDs() {
 	h.must(err)
 
 	// The first group has kubectl's arguments, and the second the directory of the CRDs.
-	lines := regexp.MustCompile(`(?m)^    kubectl (apply .* )(charts/\w+/crds)\b`).FindAllStringSubmatch(string(page), -1)
+	lines := regexp.MustCompile(`(?m)^ *kubectl (apply .* )(charts/\w+/crds)\b`).FindAllStringSubmatch(string(page), -1)
 	if len(lines) == 0 {
 		h.Fatal("docs/upgrading.md has no command that updates CRDs")
 	}

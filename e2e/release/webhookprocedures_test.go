@@ -12,7 +12,7 @@ import (
 
 // pausesAName pauses a name, changes the address of its object, and ends the pause.
 func (h *suite) pausesAName() {
-	const page = "docs/operating.md"
+	const page = "docs/incidents.md"
 	const otherAddress = "10.3.0.2"
 	h.shell(h.Dir, "kubectl "+h.documented(page, `kubectl --namespace shop (annotate .*webhook-pause=.*)`))
 	h.eventually(func(ctx context.Context) error {
@@ -33,7 +33,7 @@ func (h *suite) pausesAName() {
 
 // encryptsOwnership turns on encryption, and changes the TTL so that existing ownership records are written again.
 func (h *suite) encryptsOwnership() {
-	const page = "docs/several-clusters.md"
+	const page = ownershipPage
 	h.runInNamespace(release.Workload, h.documented(page, `(openssl rand .*\n.*)`))
 	secret := h.documented(page, "`(\\S+txtEncryptSecret)`") + "=ownership"
 	h.upgradeScenario(release.Workload, "--set", secret, "--wait")

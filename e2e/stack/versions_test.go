@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The table in docs/install.md has the versions of the programs that the tests run.
+// The table in docs/is-it-for-you.md has the versions of the programs that the tests run.
 func TestVersionsAreDocumented(t *testing.T) {
 	documented := documentedVersions(t)
 
@@ -49,16 +49,16 @@ func TestVersionsAreDocumented(t *testing.T) {
 	}
 
 	if diff := cmp.Diff(tested, documented); diff != "" {
-		t.Errorf("docs/install.md has other versions (+) than the tests (-):\n%s", diff)
+		t.Errorf("docs/is-it-for-you.md has other versions (+) than the tests (-):\n%s", diff)
 	}
 }
 
 const versionPattern = `\d+\.\d+` // major and minor
 
-// documentedVersions reads the table in docs/install.md, and returns the versions by program.
+// documentedVersions reads the table in docs/is-it-for-you.md, and returns the versions by program.
 func documentedVersions(t *testing.T) map[string][]string {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "install.md"))
+	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "is-it-for-you.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ func versionFields() map[string]string {
 	return map[string]string{
 		"charts/*/Chart.yaml":                            `(?m)^((?: *version|appVersion): ).*$`,
 		"charts/kustomize/overlays/*/kustomization.yaml": `(newTag: )[0-9.]+`,
+		"docs/gitops.md":                                 `((?:version|targetRevision): )[0-9.]+`,
 		"docs/own-external-dns.md":                       `( tag: )[0-9.]+`,
 		"docs/examples/gitops/*/external-dns.yaml":       `((?:version|targetRevision): )[0-9.]+`,
 	}

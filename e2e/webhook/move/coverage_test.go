@@ -26,7 +26,7 @@ func intendedDifferences() map[string]string {
 }
 
 func TestTheManualHasTheIntendedDifferences(t *testing.T) {
-	path := filepath.Join(stack.Root(), "docs", "moving.md")
+	path := filepath.Join(stack.Root(), "docs", "guides", "two-releases.md")
 	manual := string(must(os.ReadFile(path))(t))
 	_, table, _ := strings.Cut(manual, "| situation | external-dns | spokedns |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
@@ -40,7 +40,7 @@ func TestTheManualHasTheIntendedDifferences(t *testing.T) {
 		delete(undocumented, situation)
 	}
 	if len(undocumented) > 0 {
-		t.Errorf("docs/moving.md lacks %v", undocumented)
+		t.Errorf("docs/guides/two-releases.md lacks %v", undocumented)
 	}
 }
 

@@ -53,7 +53,7 @@ func (g *generator) drawInstallation() {
 	in := g.settingsWithoutSources()
 	g.kinds, in.Sources = g.kindsAndSources()
 	if slices.Contains(g.kinds, "pod") {
-		in.ForceDefault = false // see the limits in docs/several-objects.md
+		in.ForceDefault = false // see the limits in docs/reference/rules.md
 	}
 	if slices.Contains(in.Sources, "crd") {
 		in.AnnotationFilter = "" // with it, the linked release of external-dns finds no DNSEndpoints

@@ -148,7 +148,7 @@ func withNewerAnnotations(u *unstructured.Unstructured) *unstructured.Unstructur
 func (h *history) manifests(w world) []*unstructured.Unstructured {
 	m := &manifests{world: w, prefix: string(cmp.Or(h.Installation.Prefix, newerPrefix))}
 	in := h.Installation
-	m.hasDefaultTarget = in.DefaultTarget != "" && !in.ForceDefault // see the limits in docs/several-objects.md
+	m.hasDefaultTarget = in.DefaultTarget != "" && !in.ForceDefault // see the limits in docs/reference/rules.md
 	m.addInfrastructure()
 
 	checksReadiness := slices.ContainsFunc(w.config.Views, func(v viewSettings) bool { return slices.ContainsFunc(v.Rules, requiresReady) })
