@@ -1,6 +1,5 @@
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
-  # @schema {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
   spokednsRegistry: ""
 
 install:
@@ -20,29 +19,22 @@ install:
   internalDNS: false
 
 # Values of chart webhook (charts/webhook/README.md).
-# @schema {type: object}
 webhook: {}
 
 # Values of chart ipcontroller (charts/ipcontroller/README.md).
-# @schema {type: object}
 ipcontroller: {}
 
 # Values of chart corednsconfig (charts/corednsconfig/README.md).
-# @schema {type: object}
 corednsconfig: {}
 
 # Values of chart zonecontroller (charts/zonecontroller/README.md).
-# @schema {type: object}
 zonecontroller: {}
 
 # Values of chart central-dns (charts/central-dns/README.md).
-# @schema {type: object}
 centralDNS: {}
 
 # Values of chart nameserver (charts/nameserver/README.md), for public clients.
-# @schema {type: object}
 publicDNS: {}
 
 # Values of chart nameserver, for internal clients.
-# @schema {type: object}
 internalDNS: {}

@@ -48,7 +48,7 @@ func OpenChart(files fs.FS, dir string) (*Chart, error) {
 	c := &Chart{slots: make(chan struct{}, maxRenders)}
 	sum := sha256.New()
 	err := fs.WalkDir(files, dir, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || d.Name() == "README.md" { // the README does not affect the release
+		if err != nil || d.IsDir() || d.Name() == "README.md" || d.Name() == "values.constraints.yaml" { // they do not affect the release
 			return err
 		}
 		data, err := fs.ReadFile(files, name)

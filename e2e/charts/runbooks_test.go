@@ -138,7 +138,7 @@ func settings(t *testing.T) map[string]bool {
 		}
 	}
 	for _, chart := range chartNames(t) {
-		values, err := chartdoc.Parse([]byte(readFile(t, stack.Root(), "charts", chart, "values.yaml")))
+		values, err := chartdoc.Values(filepath.Join(stack.Root(), "charts", chart))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -67,11 +67,7 @@ func TestValuesMatchTemplates(t *testing.T) {
 	mention := regexp.MustCompile(`\.Values((?:\.[A-Za-z0-9]+)+)`)
 	for _, chart := range chartNames(t) {
 		dir := filepath.Join(stack.Root(), "charts", chart)
-		source, err := os.ReadFile(filepath.Join(dir, "values.yaml"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		values, err := chartdoc.Parse(source)
+		values, err := chartdoc.Values(dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,19 +6,32 @@ import (
 	"path/filepath"
 )
 
-// Generated returns the files that are generated from a chart's values.yaml, as content by path.
-func Generated(dir string) (map[string]string, error) {
+// Values returns the values of the chart in a directory.
+func Values(dir string) ([]Value, error) {
 	source, err := os.ReadFile(filepath.Join(dir, "values.yaml"))
 	if err != nil {
 		return nil, err
 	}
-	values, err := Parse(source)
+	keywords, err := os.ReadFile(filepath.Join(dir, constraintsFile))
 	if err != nil {
-		return nil, fmt.Errorf("%s/values.yaml: %w", dir, err)
+		return nil, err
+	}
+	values, err := Parse(source, keywords)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	return values, nil
+}
+
+// Generated returns the files that are generated from a chart's values, as content by path.
+func Generated(dir string) (map[string]string, error) {
+	values, err := Values(dir)
+	if err != nil {
+		return nil, err
 	}
 	schema, err := Schema(values)
 	if err != nil {
-		return nil, fmt.Errorf("%s/values.yaml: %w", dir, err)
+		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 
 	path := filepath.Join(dir, "README.md")

@@ -2,12 +2,12 @@
 // of the chart's README.
 //
 // The comment right above a value describes it, and is required. The default determines the value's type.
-// Further constraints are in the last line of the comment,
+// Further constraints are in the chart's values.constraints.yaml, so that "helm show values" does not print them:
 //
-//	# @schema {enum: [txt, noop]}
+//	externalDNS.registry: {enum: [txt, noop]}
 //
-// with keywords of JSON Schema as a YAML mapping. The keyword kubernetes names a type of Kubernetes' API, or a list
-// of them ("[]EnvVar"), whose schema the value must then match.
+// Each entry has the path of a value, and keywords of JSON Schema. The keyword kubernetes names a type of Kubernetes' API,
+// or a list of them ("[]EnvVar"), whose schema the value must then match.
 package chartdoc
 
 import (
@@ -23,7 +23,7 @@ type Value struct {
 	Path     string         // from the top, with dots: externalDNS.image.tag
 	Help     string         // the comment, in one line; empty for groups
 	Default  *yaml.Node     // as values.yaml has it
-	Keywords map[string]any // of JSON Schema, from the @schema line
+	Keywords map[string]any // of JSON Schema, from values.constraints.yaml
 	Children []Value        // of a group, in the order of the file
 }
 
@@ -36,8 +36,12 @@ func (v Value) Name() string {
 	return parts[len(parts)-1]
 }
 
-// Parse reads a values.yaml, and returns all errors joined.
-func Parse(source []byte) ([]Value, error) {
+// Parse reads a values.yaml with its constraints, and returns all errors joined.
+func Parse(source, constraintsSource []byte) ([]Value, error) {
+	var keywords constraints
+	if err := yaml.Unmarshal(constraintsSource, &keywords); err != nil {
+		return nil, fmt.Errorf("%s: %w", constraintsFile, err)
+	}
 	var document yaml.Node
 	if err := yaml.Unmarshal(source, &document); err != nil {
 		return nil, err
@@ -45,18 +49,19 @@ func Parse(source []byte) ([]Value, error) {
 	if len(document.Content) != 1 || document.Content[0].Kind != yaml.MappingNode {
 		return nil, errors.New("want one mapping")
 	}
-	return parse("", document.Content[0])
+	values, err := parse("", document.Content[0], keywords)
+	return values, errors.Join(err, keywords.checkPaths(values))
 }
 
-func parse(prefix string, node *yaml.Node) (values []Value, err error) {
+func parse(prefix string, node *yaml.Node, keywords constraints) (values []Value, err error) {
 	var errs []error
 	// The content of a mapping alternates between keys and values.
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		key, content := node.Content[i], node.Content[i+1]
-		v := Value{Path: prefix + key.Value, Default: content}
-		if v.Help, v.Keywords, err = parseComment(key.HeadComment); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", v.Path, err))
-			continue
+		path := prefix + key.Value
+		v := Value{Path: path, Help: oneLine(key.HeadComment), Default: content, Keywords: keywords[path]}
+		if strings.Contains(v.Help, "@schema") {
+			errs = append(errs, fmt.Errorf("%s (line %d): @schema has no effect; use %s", v.Path, key.Line, constraintsFile))
 		}
 
 		// A mapping with its own schema is a single value, not a group. Its content is an example or a default.
@@ -65,7 +70,7 @@ func parse(prefix string, node *yaml.Node) (values []Value, err error) {
 		hasOwnSchema := hasKubernetesType || hasFreeKeys
 		hasKeys := content.Kind == yaml.MappingNode && len(content.Content) > 0
 		if hasKeys && !hasOwnSchema {
-			if v.Children, err = parse(v.Path+".", content); err != nil {
+			if v.Children, err = parse(v.Path+".", content, keywords); err != nil {
 				errs = append(errs, err)
 			}
 		} else if v.Help == "" {
@@ -76,20 +81,13 @@ func parse(prefix string, node *yaml.Node) (values []Value, err error) {
 	return values, errors.Join(errs...)
 }
 
-// parseComment splits a comment into the description and the schema keywords.
-func parseComment(text string) (help string, keywords map[string]any, err error) {
-	var words []string
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(line), "#"))
-		if schema, ok := strings.CutPrefix(line, "@schema "); ok {
-			if err := yaml.Unmarshal([]byte(schema), &keywords); err != nil {
-				return "", nil, fmt.Errorf("@schema: %w", err)
-			}
-			continue
-		}
-		words = append(words, line)
+// oneLine returns the text of a comment in one line.
+func oneLine(comment string) string {
+	var lines []string
+	for line := range strings.Lines(comment) {
+		lines = append(lines, strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(line), "#")))
 	}
-	return strings.TrimSpace(strings.Join(words, " ")), keywords, nil
+	return strings.TrimSpace(strings.Join(lines, " "))
 }
 
 // Leaves returns all values in vs, recursively, that are not groups.

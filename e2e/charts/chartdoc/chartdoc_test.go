@@ -12,21 +12,24 @@ import (
 
 const values = `
 # How many.
-# @schema {minimum: 1}
 replicas: 2
 image:
   # Where from.
   repository: ""
 # Any labels.
-# @schema {additionalProperties: {type: string}}
 labels: {a: b}
 # Who is put up with.
-# @schema {kubernetes: "[]Toleration"}
 tolerations: []
 `
 
-func TestSchemaIsDerivedFromComments(t *testing.T) {
-	parsed, err := chartdoc.Parse([]byte(values))
+const constraints = `
+replicas: {minimum: 1}
+labels: {additionalProperties: {type: string}}
+tolerations: {kubernetes: "[]Toleration"}
+`
+
+func TestSchemaIsDerivedFromValuesAndConstraints(t *testing.T) {
+	parsed, err := chartdoc.Parse([]byte(values), []byte(constraints))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +68,7 @@ func TestSchemaIsDerivedFromComments(t *testing.T) {
 }
 
 func TestTableHasARowForEachValue(t *testing.T) {
-	parsed, err := chartdoc.Parse([]byte(values))
+	parsed, err := chartdoc.Parse([]byte(values), []byte(constraints))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,20 +88,24 @@ func TestTableHasARowForEachValue(t *testing.T) {
 }
 
 func TestErrorsNameTheValue(t *testing.T) {
-	for text, named := range map[string]string{
-		"# Fine.\na: 1\nb: {}\n":                           "b (line 3)",
-		"c:\n  d: \"\"\n":                                  "c.d (line 2)",
-		"# Help.\n# @schema {enum: [a\ne: a\n":             "e: @schema",
-		"# Help.\n# @schema {kubernetes: Pod5}\nf: {}\n":   `f: @schema: kubernetes: "Pod5"`,
-		"# Help.\n# @schema {kubernetes: '[]No'}\ng: []\n": `g: @schema: kubernetes: "No"`,
-		"- a\n": "want one mapping",
+	for _, c := range []struct{ values, constraints, named string }{
+		{"# Fine.\na: 1\nb: {}\n", "", "b (line 3)"},
+		{"c:\n  d: \"\"\n", "", "c.d (line 2)"},
+		{"# Help.\ne: a\n", "e: {enum: [a\n", "values.constraints.yaml: yaml: line"},
+		{"# Help.\nf: {}\n", "f: {kubernetes: Pod5}", `f: kubernetes: "Pod5"`},
+		{"# Help.\ng: []\n", "g: {kubernetes: '[]No'}", `g: kubernetes: "No"`},
+		{"# Help.\nh: 1\n", "renamed: {minimum: 1}", "renamed: must be the path of a single value"},
+		{"group:\n  # Help.\n  i: 1\n", "group: {minProperties: 1}", "group: must be the path of a single value"},
+		{"# Help.\nj: 1\n", "j: {minimum: 1}\nj: {maximum: 2}", `"j" already defined`},
+		{"# Help.\n# @schema {minimum: 1}\nk: 1\n", "", "k (line 3): @schema has no effect"},
+		{"- a\n", "", "want one mapping"},
 	} {
-		parsed, err := chartdoc.Parse([]byte(text))
+		parsed, err := chartdoc.Parse([]byte(c.values), []byte(c.constraints))
 		if err == nil {
 			_, err = chartdoc.Schema(parsed)
 		}
-		if err == nil || !strings.Contains(err.Error(), named) {
-			t.Errorf("%q: %v; want it to name %s", text, err, named)
+		if err == nil || !strings.Contains(err.Error(), c.named) {
+			t.Errorf("%q with %q: %v; want it to name %s", c.values, c.constraints, err, c.named)
 		}
 	}
 }

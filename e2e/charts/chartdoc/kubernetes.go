@@ -20,7 +20,7 @@ const quantityPattern = `^[+-]?[0-9.]+(Ki|Mi|Gi|Ti|Pi|Ei|n|u|m|k|M|G|T|P|E|[eE][
 // definitions are the schemas of types of Kubernetes' API that the values of a chart use, by the type's name.
 type definitions map[string]any
 
-// ref returns the schema of the Kubernetes type that a @schema line names.
+// ref returns the schema of the Kubernetes type that a constraint names.
 func (d definitions) ref(name string) (map[string]any, error) {
 	for _, example := range []any{
 		corev1.Affinity{}, corev1.Container{}, corev1.EnvFromSource{}, corev1.EnvVar{}, corev1.LocalObjectReference{},
@@ -33,7 +33,7 @@ func (d definitions) ref(name string) (map[string]any, error) {
 			return d.schemaOf(t), nil
 		}
 	}
-	return nil, fmt.Errorf("@schema: kubernetes: %q: is no type known here", name)
+	return nil, fmt.Errorf("kubernetes: %q: is no type known here", name)
 }
 
 // schemaOf returns the schema of a type. Structs are defined once and referred to.
