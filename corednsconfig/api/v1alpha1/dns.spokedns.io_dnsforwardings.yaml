@@ -711,6 +711,7 @@ spec:
                       description: Name is a digest of the other fields.
                       type: string
                     rules:
+                      description: Rules are the forwarding rules of this revision.
                       items:
                         description: RevisionRule is a snapshot of a Rule.
                         properties:
@@ -722,6 +723,8 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           zones:
+                            description: Zones, Upstreams and Log are copies of the
+                              fields of a rule in the spec.
                             items:
                               type: string
                             type: array
@@ -747,15 +750,21 @@ spec:
                 description: Summary counts the clusters by their state.
                 properties:
                   failed:
+                    description: 'Failed counts the clusters that need attention:
+                      refused, unsupported, unreachable, not resolving or rolled back.'
                     format: int32
                     type: integer
                   progressing:
+                    description: Progressing counts the clusters that are pending
+                      or being updated.
                     format: int32
                     type: integer
                   ready:
+                    description: Ready counts the clusters that resolve the zones.
                     format: int32
                     type: integer
                   selected:
+                    description: Selected is the number of selected clusters.
                     format: int32
                     type: integer
                 required:

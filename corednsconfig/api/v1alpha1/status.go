@@ -64,10 +64,14 @@ const (
 
 // Summary counts clusters by state. The counts add up to Selected, except while clusters are being removed.
 type Summary struct {
-	Selected    int32 `json:"selected"`    // clusters
-	Ready       int32 `json:"ready"`       // resolve the zones
-	Progressing int32 `json:"progressing"` // are pending or being updated
-	Failed      int32 `json:"failed"`      // need attention: refused, unsupported, unreachable, not resolving or rolled back
+	// Selected is the number of selected clusters.
+	Selected int32 `json:"selected"`
+	// Ready counts the clusters that resolve the zones.
+	Ready int32 `json:"ready"`
+	// Progressing counts the clusters that are pending or being updated.
+	Progressing int32 `json:"progressing"`
+	// Failed counts the clusters that need attention: refused, unsupported, unreachable, not resolving or rolled back.
+	Failed int32 `json:"failed"`
 }
 
 // Revision is a current or earlier version of the rules.
@@ -77,12 +81,14 @@ type Revision struct {
 	// Attempt is the value of the annotation dns.spokedns.io/retry.
 	// +optional
 	Attempt string `json:"attempt,omitempty"`
+	// Rules are the forwarding rules of this revision.
 	// +listType=atomic
 	Rules []RevisionRule `json:"rules"`
 }
 
 // RevisionRule is a snapshot of a Rule.
 type RevisionRule struct {
+	// Zones, Upstreams and Log are copies of the fields of a rule in the spec.
 	// +listType=atomic
 	Zones []string `json:"zones"`
 	// +listType=atomic

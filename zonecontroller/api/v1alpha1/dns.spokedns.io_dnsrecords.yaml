@@ -341,6 +341,8 @@ spec:
                   zones select the record, the first is used.
                 type: string
               observedGeneration:
+                description: ObservedGeneration is the generation of the spec that
+                  this status describes.
                 format: int64
                 type: integer
               zone:
@@ -361,6 +363,8 @@ spec:
                       description: Name is the DNSZone, as namespace/name.
                       type: string
                     observedGeneration:
+                      description: ObservedGeneration is the generation of the spec
+                        that this status describes.
                       format: int64
                       type: integer
                     ready:

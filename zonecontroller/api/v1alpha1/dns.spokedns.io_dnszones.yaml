@@ -312,6 +312,8 @@ spec:
                         matchLabels:
                           additionalProperties:
                             type: string
+                          description: MatchLabels and MatchExpressions work as in
+                            a label selector of Kubernetes.
                           maxProperties: 32
                           type: object
                       type: object
@@ -698,6 +700,8 @@ spec:
                   type: string
                 type: array
               observedGeneration:
+                description: ObservedGeneration is the generation of the spec that
+                  this status describes.
                 format: int64
                 type: integer
               ready:

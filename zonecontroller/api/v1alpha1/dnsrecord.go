@@ -107,6 +107,7 @@ type ZoneReference struct {
 
 // DNSRecordStatus is the observed state.
 type DNSRecordStatus struct {
+	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Conditions: Ready.
@@ -133,6 +134,7 @@ type DNSRecordStatus struct {
 type RecordZone struct {
 	// Name is the DNSZone, as namespace/name.
 	Name string `json:"name"`
+	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// FQDN is the record's full name.

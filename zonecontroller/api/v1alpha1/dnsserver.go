@@ -191,6 +191,7 @@ type Catalog struct {
 
 // DNSServerStatus is the observed state.
 type DNSServerStatus struct {
+	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Conditions: Ready, Reachable, Controlled, and KeyCurrent if rotateAfter is set.

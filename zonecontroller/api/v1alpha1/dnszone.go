@@ -181,6 +181,7 @@ type RecordSource struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.matchExpressions) || self.matchExpressions.all(e, e.operator in ['In', 'NotIn', 'Exists', 'DoesNotExist'])",message="every operator must be In, NotIn, Exists or DoesNotExist",fieldPath=".matchExpressions"
 // +kubebuilder:validation:XValidation:rule="!has(self.matchExpressions) || self.matchExpressions.all(e, (e.operator in ['In', 'NotIn']) == (has(e.values) && e.values.size() > 0))",message="must have values with the operators In and NotIn, and none with Exists and DoesNotExist",fieldPath=".matchExpressions"
 type RecordSelector struct {
+	// MatchLabels and MatchExpressions work as in a label selector of Kubernetes.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	MatchLabels map[string]string `json:"matchLabels,omitempty"`
@@ -282,6 +283,7 @@ type NameServer struct {
 
 // DNSZoneStatus is the observed state.
 type DNSZoneStatus struct {
+	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Conditions: Ready, Accepted and Degraded, with the most relevant first.
