@@ -1,3 +1,7 @@
+# This chart runs the central DNS of a landscape, a group of clusters that resolve each other's names. The clusters write their names into
+# etcd, and CoreDNS answers from there (docs/central-dns.md). In the chart spokedns, these values go below the key centralDNS. Paths such
+# as docs/install.md are pages of the manual.
+
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
@@ -6,17 +10,19 @@ global:
 fullnameOverride: ""
 
 landscape:
-  # Key prefix in etcd, with one segment.
+  # Prefix of all keys in etcd. It must be a slash and one word.
   path: /skydns
   # Base domains and reverse zones that CoreDNS serves. Required.
   zones: []
-  # Clusters that publish names without joining, each in its own zones (default: NAME.BASE-DOMAIN).
+  # Clusters whose etcd user and zones you define here, instead of letting them join through corednsconfig. Each cluster publishes only in
+  # its own zones (default: NAME.BASE-DOMAIN).
   clusters: []
-  # Zones below the base domains in which all clusters can publish names, also the same ones.
+  # Zones below the base domains in which every cluster can publish. Several clusters can publish the same name there.
   sharedZones: []
   # CoreDNS's addresses, for every zone's NS records.
   nameServers: []
 
+# How CoreDNS answers queries.
 server:
   # Highest TTL and cache time of answers.
   maxTTLSeconds: 1
@@ -24,16 +30,16 @@ server:
   staleForSeconds: 3600
   # Answer names without records from wildcards such as *.apps.example.org.
   wildcards: true
-  # DNS servers for names outside the zones, to which an alias may point, as ADDRESS or ADDRESS:PORT. CoreDNS then resolves any
-  # name, so let only the clusters reach it.
+  # DNS servers that resolve aliases to names outside the zones, as ADDRESS or ADDRESS:PORT. With upstreams, CoreDNS resolves any name, so
+  # let only your clusters reach it.
   upstreams: []
   # Secret with a server certificate (tls.crt, tls.key), to serve DNS also over TLS on port 853 and HTTPS on port 443. A renewal needs no
   # restart.
   tlsSecret: ""
   # Domain for ACME challenges (dns-01): _acme-challenge.web.BASE-DOMAIN is an alias of web in this domain.
   acmeDomain: ""
-  # Zones served from a file instead of etcd. They must be outside the landscape, or directly below a base domain. A change is
-  # loaded within two minutes if its serial increases.
+  # Zones served from a file instead of etcd. They must be outside the landscape, or directly below a base domain. A changed file is
+  # loaded within two minutes if its serial has increased.
   zoneFiles: []
 
 coredns:
@@ -87,9 +93,10 @@ etcd:
     pullPolicy: IfNotPresent
   # Number of etcd members. Do not change it later.
   replicas: 3
-  # Let a member with an empty volume join again. Requires setup.enabled. Auto: unless setup.image is pinned, and may be older.
+  # Whether a member that has lost its data joins etcd again automatically. Requires setup.enabled. Auto means yes, unless setup.image is
+  # pinned, because a pinned image may be too old for this.
   rejoin: Auto
-  # Storage of each member. Later, enlarge the volume claims instead.
+  # Volume claim of each member. To enlarge the volumes after the installation, edit the PersistentVolumeClaims instead of this value.
   storage:
     accessModes: [ReadWriteOnce]
     resources: {requests: {storage: 8Gi}}
@@ -110,33 +117,35 @@ etcd:
     type: ClusterIP
     # Annotations of that Service.
     annotations: {}
-    # Its address, if the load balancer supports that. It is added to etcd's certificate.
+    # Address of that Service, if the load balancer supports choosing one. The address is added to etcd's certificate.
     loadBalancerIP: ""
     # Name or address at which joining clusters reach etcd, which is also added to its certificate. Default: loadBalancerIP.
     host: ""
-    # Networks that may connect to it.
+    # Networks that may connect to etcd.
     loadBalancerSourceRanges: []
 
+# Certificates for etcd and its clients. Set createCA, enable certManager, or create the three Secrets yourself.
 tls:
-  # Create a CA in Secret RELEASE-central-dns-ca unless it exists, and with it the next three Secrets.
+  # Create a CA in Secret RELEASE-central-dns-ca unless it exists, and issue the certificates of etcdSecret, coreDNSSecret and rootSecret
+  # with it.
   createCA: false
   # Secret with etcd's certificate, for server and client authentication (tls.crt, tls.key, ca.crt). Default:
   # RELEASE-central-dns-etcd.
   etcdSecret: ""
-  # Secret with CoreDNS's client certificate. Its common name is its user: skydns.coredns for path /skydns.
-  # Default: RELEASE-central-dns-coredns.
+  # Secret with CoreDNS's client certificate. The common name must be CoreDNS's etcd user: skydns.coredns for the path /skydns. Default:
+  # RELEASE-central-dns-coredns.
   coreDNSSecret: ""
   # Secret with a client certificate whose common name is root. Default: RELEASE-central-dns-root.
   rootSecret: ""
   # CA certificates (PEM) to trust instead of the Secrets' ca.crt.
   trustedCAs: ""
   certManager:
-    # Create these three Secrets with cert-manager.
+    # Let cert-manager create etcdSecret, coreDNSSecret and rootSecret.
     enabled: false
     issuerRef:
       # Issuer of the certificates. Use its CA for nothing else: etcd accepts every client with a certificate from it.
       name: ""
-      # Its kind.
+      # Kind of the issuer.
       kind: Issuer
     # Additional names in etcd's certificate.
     dnsNames: []

@@ -1,3 +1,6 @@
+# This chart runs corednsconfig, which makes the DNS of each cluster forward queries to the central DNS (docs/landscape.md). In the chart
+# spokedns, these values go below the key corednsconfig. Paths such as docs/install.md are pages of the manual.
+
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
@@ -29,11 +32,12 @@ sources: [Local, Kubeconfig]
 # so use a separate namespace. Default: the release's.
 secretsNamespace: ""
 
-# Let clusters join the central DNS in this namespace (docs/landscape.md). corednsconfig then has the key of etcd's CA. The chart spokedns
-# also creates the DNSForwarding "landscape" for that; otherwise, add one to forwardings.
+# Let clusters join the central DNS in this namespace: each gets a subdomain and a certificate (docs/landscape/joining.md). corednsconfig
+# then has the key of etcd's CA. The chart spokedns also creates the DNSForwarding "landscape". With this chart alone, add a DNSForwarding
+# to forwardings.
 join: false
 
-# In the chart spokedns: fields that override the spec of that DNSForwarding, such as mode or clusterSelector.
+# Only in the chart spokedns: fields that override the spec of the DNSForwarding "landscape", such as mode or clusterSelector.
 joinForwarding: {}
 
 # In the chart spokedns: values that override those of the chart webhook in joining clusters.
@@ -45,28 +49,30 @@ joinConfigMap: ""
 # Secret with tls.crt and tls.key of etcd's CA, for join. Default: the one that the central DNS creates (tls.createCA).
 joinCASecret: ""
 
+# Permissions of corednsconfig in the cluster in which it runs.
 local:
   # Namespaces of this cluster's own DNS, for source Local.
   dnsNamespaces: [kube-system]
-  # Permissions in this cluster, by the DNSForwardings' mode: Plan reads, Apply writes.
+  # The mode of your DNSForwardings, which determines the permissions in this cluster: Plan only reads, and Apply also writes.
   mode: Apply
-  # Their rollout.loadGate. Off removes the risky permission to create trial pods (docs/landscape.md).
+  # The rollout.loadGate of your DNSForwardings. Off removes the risky permission to create the pods that test a new configuration
+  # (docs/landscape/permissions.md).
   loadGate: Auto
   # Permissions to install external-dns in this cluster, as printed by "corednsconfig rights --forwarding=FILE --chart-values".
   # Their namespaces must exist.
   installRights: []
 
 removal:
-  # Before uninstalling, delete the release's DNSForwardings, and wait until their rules are removed. Otherwise, do this yourself
-  # (docs/landscape.md).
+  # Before uninstalling, delete the release's DNSForwardings, and wait until their rules are removed from the clusters. Otherwise, do this
+  # yourself (docs/landscape/removal.md).
   enabled: true
-  # Timeout of this removal. The uninstallation then fails and can be repeated.
+  # Timeout of this removal. After the timeout, the uninstallation fails and can be repeated.
   patience: 10m
 
 # Lease for leader election.
 lease: spokedns-corednsconfig
 
-# Annotation with the base domain, on Cluster objects whose clusters resolve it.
+# Annotation that corednsconfig sets to the base domain on a Cluster object, once that cluster resolves the domain.
 annotation: dns.openmcp.cloud/base-domain
 
 # Interval between listings of the clusters.
@@ -75,9 +81,10 @@ discover: 30s
 # Interval between checks of an unchanged cluster.
 resync: 10m
 
-# Clusters configured at once.
+# Number of clusters that are configured at the same time.
 parallel: 50
 
+# The chart that corednsconfig installs in the clusters (docs/landscape/external-dns.md). Default: the included chart webhook.
 externalDNS:
   # Chart of external-dns for the clusters, instead of the included one: oci://HOST/PATH/NAME, the https:// URL of an archive, or
   # a name in the repository.
@@ -154,7 +161,7 @@ networkPolicy:
   # Who may read metrics. Default: every pod in the cluster.
   metricsFrom: []
 
-# DNSForwardings to create, as NAME: SPEC.
+# DNSForwardings to create, as a map from the name to the spec (docs/reference/objects.md).
 forwardings: {}
 
 serviceMonitor:

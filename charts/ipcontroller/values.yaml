@@ -1,3 +1,6 @@
+# This chart runs ipcontroller, which detects the site's public addresses and stores them in a ConfigMap (docs/wan-ip.md). In the chart
+# spokedns, these values go below the key ipcontroller. Paths such as docs/install.md are pages of the manual.
+
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
@@ -28,7 +31,8 @@ configMap: spokedns-wan-ip
 lease: spokedns-ipcontroller
 
 ipv4:
-  # How the IPv4 address is detected: echo queries address providers, service reads a Service's status, and node the nodes' ExternalIP.
+  # How the IPv4 address is detected. echo asks address providers on the Internet, service reads the status of a Service, node reads the
+  # nodes' ExternalIP, interface reads a network interface, and static uses ipv4.address.
   mode: echo
   # Address providers for mode echo, as PROVIDER[/NAME]=URL. Default: Cloudflare, Google, Cisco, Amazon and ipify.
   sources: []
@@ -38,11 +42,11 @@ ipv4:
   service: ""
   # The network interface, in mode interface. Requires hostNetwork.
   interface: ""
-  # Only addresses of the interface in this prefix.
+  # In mode interface, use only addresses in this network, given in CIDR notation.
   within: ""
 
 ipv6:
-  # How the IPv6 address is detected: as for IPv4, or prefix (the site's prefix with hostId).
+  # How the IPv6 address is detected. The modes of IPv4 work here, too. The mode prefix detects the site's prefix, and appends hostId.
   mode: "off"
   # Address providers for modes echo and prefix, as PROVIDER[/NAME]=URL. Default: as for IPv4.
   sources: []
@@ -53,23 +57,23 @@ ipv6:
   # The network interface, in mode interface. In mode prefix, it provides the prefix instead of the address providers. Requires
   # hostNetwork.
   interface: ""
-  # Only addresses of the interface in this prefix.
+  # Use only those addresses of the interface that are in this network, given in CIDR notation.
   within: ""
   # Length of the prefix in bits, in mode prefix.
   prefixBits: 64
-  # Lower bits of the address, after the prefix, in mode prefix: ::53
+  # In mode prefix, the part of the address that follows the prefix, such as ::53.
   hostId: ""
 
-# Providers that have to agree on an address.
+# Number of address providers that must report the same address before it is used.
 need: 3
 
 # Router to query for the site's IPv4 address: natpmp://ADDRESS, upnp+http://ADDRESS:PORT/PATH or ssdp://ADDRESS:1900. Default: none.
 router: ""
 
-# Names that should have the site's addresses, such as home.example.org: the page and /raw show whether they do.
+# Host names that should resolve to the site's addresses, such as home.example.org. The web page and /raw show whether they do.
 names: []
 
-# Name servers to query for these names, as ADDRESS or ADDRESS:PORT; each is queried for all. Default: the pod's own.
+# Name servers that are each queried for all of these names, as ADDRESS or ADDRESS:PORT. Default: the pod's resolver.
 nameServers: []
 
 # Use the node's network, for modes that read its interfaces. Pod security "restricted" forbids this.
@@ -146,7 +150,7 @@ podDisruptionBudget:
 networkPolicy:
   # Create a NetworkPolicy that exposes only the page, metrics and probes.
   enabled: true
-  # Who may connect to it. Default: every pod in the cluster; with another service.type than ClusterIP, all clients.
+  # Clients that may connect to the pods. Default: every pod in the cluster if service.type is ClusterIP, and otherwise all clients.
   from: []
   egress:
     # Allow outgoing connections only to name servers, the API server and the default address providers (HTTPS, DNS over TLS,

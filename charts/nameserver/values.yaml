@@ -1,3 +1,6 @@
+# This chart runs BIND name servers, on which zonecontroller creates zones (docs/zones.md). In the chart spokedns, these values go below
+# the key publicDNS or internalDNS. Paths such as docs/install.md are pages of the manual.
+
 # Name of the release's objects. Default: RELEASE-CHART.
 fullnameOverride: ""
 
@@ -17,15 +20,16 @@ imagePullSecrets: []
 # Number of servers that answer queries.
 replicas: 2
 
-# Server that accepts updates: the First of these; an additional Hidden one, which only the others query; or None, if the primary
-# is a DNSServer elsewhere. Do not change it later, because a DNSServer's role is immutable.
+# Which server accepts updates. First: the first replica. Hidden: an additional server that only the replicas query. None: a DNSServer
+# outside this release. Do not change this later, because the role of a DNSServer is immutable.
 primary: First
 
-# DNSZones to create on these servers, as ZONE: SPEC. Only nameServers is required.
+# DNSZones to create on these servers, as a map from the zone's name to the spec of its DNSZone (docs/reference/objects.md). Only
+# nameServers is required.
 zones: {}
 
-# Zones to transfer from other servers and serve here, as ZONE: [ADDRESS], each as in BIND's primaries statement: "10.0.0.53 port
-# 5353 key company".
+# Zones to transfer from other servers and serve here, as a map from the zone's name to a list of primaries. Write each primary as in
+# BIND's primaries statement: "10.0.0.53 port 5353 key company".
 secondaryZones: {}
 
 # DNS domain of the cluster.
@@ -42,15 +46,15 @@ dnsServers:
   zoneNames: []
 
 tsig:
-  # Secret with the key statement for updates and transfers in the entry "key". Default: the first installation creates one, which
-  # is kept.
+  # Secret with the TSIG key for updates and transfers, as a key statement of BIND in the entry "key". By default, the first installation
+  # creates a Secret, which is then kept.
   existingSecret: ""
   # Secret with additional key statements in the entry "key", for secondaryZones and updateKeys. Restart the servers after a change.
   moreSecret: ""
 
 control:
-  # Secret for the control channel, with the key statement in "key", and the same with the controls statement in "control.conf".
-  # Created like tsig.existingSecret.
+  # Secret for the control channel (rndc). The entry "key" has the key statement, and "control.conf" has the key statement and the
+  # controls statement. By default, the first installation creates a Secret.
   existingSecret: ""
   # Age at which zonecontroller replaces the control key, such as 720h. The Secret must be in zonecontroller's rotatedSecrets.
   # Default: never.
@@ -72,7 +76,7 @@ statements: ""
 # Number of BIND's threads. BIND's own default is one per core, each with its own memory.
 threads: 2
 
-# Storage of each server. Later, enlarge the volume claims instead.
+# Volume claim of each server. To enlarge the volumes after the installation, edit the PersistentVolumeClaims instead of this value.
 storage:
   accessModes: [ReadWriteOnce]
   resources: {requests: {storage: 1Gi}}

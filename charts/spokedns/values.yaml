@@ -1,3 +1,6 @@
+# The chart spokedns installs any combination of the programs. Select them below install, and configure each below its own key. Complete
+# values files are in the folder examples. Paths such as docs/install.md are pages of the manual.
+
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
@@ -7,15 +10,15 @@ install:
   webhook: true
   # Install ipcontroller, which detects this site's public addresses.
   ipcontroller: false
-  # Install corednsconfig, which makes every cluster forward the landscape's zones.
+  # Install corednsconfig, which makes the DNS of each cluster forward queries for the names of other clusters to the central DNS.
   corednsconfig: false
-  # Install zonecontroller, for zones and records as objects.
+  # Install zonecontroller, which creates zones and records on name servers from DNSZone and DNSRecord objects.
   zonecontroller: false
-  # Install a landscape's central DNS.
+  # Install the central DNS (CoreDNS and etcd), through which several clusters resolve each other's names (docs/landscape.md).
   centralDNS: false
-  # Install name servers for public clients. Requires zonecontroller.
+  # Install BIND name servers for public clients. Requires zonecontroller.
   publicDNS: false
-  # Install name servers for internal clients. Requires zonecontroller.
+  # Install BIND name servers for internal clients. Requires zonecontroller.
   internalDNS: false
 
 # Values of chart webhook (charts/webhook/README.md).

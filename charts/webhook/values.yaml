@@ -1,12 +1,17 @@
+# This chart runs external-dns and the spokedns webhook in one pod. Set externalDNS.txtOwnerId, and either zones and backend (the short
+# form) or config.views. In the chart spokedns, these values go below the key webhook. Paths such as docs/install.md are pages of the
+# manual.
+
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
 
-# Zones to publish into. With backend and the next four values, this is the short form of a config with one view (docs/install.md).
+# DNS zones to publish into, such as [example.org]. The values zones, backend, customIP, excludeIngressClasses, hosts and ttl are the
+# short form of a config with one view (docs/install.md).
 zones: []
 
-# The DNS service with its settings (docs/backends.md), such as route53: {}. Its setting secretName names the Secret with the credential.
-# coredns: {} runs a name server in the pod.
+# The DNS service with its settings (docs/backends.md), such as route53: {}. The setting secretName names the Secret with the credential
+# (docs/credentials.md). coredns: {} runs a name server in the pod.
 backend: {}
 
 # What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, or wan for the site's
@@ -25,17 +30,18 @@ ttl: 5m
 # Name of the release's objects. Default: RELEASE-CHART.
 fullnameOverride: ""
 
-# Install only the configuration, permissions, NetworkPolicy, alerts and ExternalSecrets, for a webhook that another chart runs,
-# such as external-dns's own.
+# Install no pod, but only the configuration, permissions, NetworkPolicy, alerts and ExternalSecrets. Use this if another chart, such as
+# external-dns's own, runs the webhook (docs/own-external-dns.md).
 companionOnly: false
 
+# Only used with companionOnly.
 companion:
   # Labels of the other chart's pods, for the NetworkPolicy.
   podLabels:
     app.kubernetes.io/name: external-dns
 
-# Number of pods. One writes, the others are on standby, if possible on other nodes. A PodDisruptionBudget lets node drains stop only one at
-# a time.
+# Number of pods. The leader writes, and the others are on standby, on other nodes if possible. With several pods, a PodDisruptionBudget
+# lets node drains stop only one at a time.
 replicas: 1
 
 image:
@@ -51,15 +57,16 @@ image:
 # Secrets with registry credentials.
 imagePullSecrets: []
 
-# The webhook's configuration file (docs/configuration.md), without the section externalDNS, which the chart creates from the
-# values of that name. The default of kubernetes.kinds follows externalDNS.sources. views can also be a map by name, in
-# which a later values file changes single settings, or removes a view with null. views replaces the short form.
+# The webhook's configuration file: views, rules and targets (docs/configuration.md). Use either views or the short form. views
+# is a list, or a map by name. With a map, a later values file can change single settings, or remove a view with null. The chart fills in
+# the section externalDNS from the values below externalDNS, and the default of kubernetes.kinds from externalDNS.sources.
 config: {}
 
-# DNS services without a backend of their own (docs/backends/services.md). Each gets a container. Views select one with
-# backend.chain.provider.
+# Providers of external-dns for DNS services that have no backend in spokedns, such as Cloudflare, by name (docs/backends/services.md).
+# Each provider runs in its own container. A view selects a provider with backend.chain.provider.
 providers: {}
 
+# The name server in the pod. Only used with the backend coredns.
 coredns:
   image:
     # Image repository of CoreDNS, which runs in the pod for backend coredns.
@@ -94,10 +101,12 @@ check:
   # Check the configuration and its keys in a Job before installations and upgrades (docs/install.md). Also adds the pod of helm test.
   enabled: true
 
+# The webhook's container.
 webhook:
   # Address of the web pages. Default: the metrics port. 127.0.0.1:7981 restricts them to users who can forward a port to the pod.
   pagesListen: ""
-  # Additional flags of the webhook, such as --idle-wait=0s and others for the section server, which config cannot have.
+  # Additional flags of the webhook, such as --idle-wait=0s. Settings of the section server must be given here, because config cannot
+  # contain that section.
   extraArgs: []
   # Environment variables of the webhook, such as credentials or HTTPS_PROXY.
   env: []
@@ -108,9 +117,11 @@ webhook:
     requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 512Mi}
 
-# Secrets to mount, with files that the configuration names. Renewed files need no restart.
+# Secrets to mount in the webhook's container, for files that the configuration names: [{secretName: tsig, mountPath: /etc/tsig}]. Renewed
+# files need no restart.
 secrets: []
 
+# Workload identity, with which the pod uses a cloud without a stored credential (docs/credentials.md).
 identity:
   azure:
     # Client ID of the pod's Azure identity (workload identity).
@@ -121,9 +132,10 @@ identity:
     # The pod's Google service account (workload identity), as NAME@PROJECT.iam.gserviceaccount.com.
     serviceAccount: ""
   aws:
-    # ARN of the pod's IAM role on EKS.
+    # ARN of the pod's IAM role on EKS (IRSA).
     roleArn: ""
 
+# The container of external-dns, which finds the names that objects request.
 externalDNS:
   image:
     # external-dns's image repository.
@@ -138,30 +150,31 @@ externalDNS:
   sources: [ingress, service]
   # sync creates, updates and deletes records; upsert-only never deletes; create-only only creates.
   policy: sync
-  # Minimum interval between synchronizations. The webhook starts one when an object or a zone changes, and otherwise after ten seconds
-  # (--max-wait), or up to five minutes in a large cluster without changes (--idle-wait). If the DNS service limits requests, use 1m or
-  # more, or set the backend's cache.
+  # Minimum interval between synchronizations. The webhook starts a synchronization when an object or a zone changes, and otherwise after
+  # ten seconds (--max-wait). In a large cluster without changes, it waits up to five minutes (--idle-wait). If the DNS service limits
+  # requests, set the backend's cache, or use 1m or more.
   interval: 900ms
   # Also synchronize five seconds after an object has changed. Useful only with a long interval.
   events: false
   # Where external-dns stores which records it owns. crd requires v0.23 or newer, and its CRD DNSRecord.
   registry: txt
-  # This cluster's ID in ownership records. It must be unique among the clusters of a zone. Required with registry txt and crd,
-  # unless the only backend is coredns.
+  # This cluster's owner ID, such as spoke-1. external-dns changes only records with this ID, so it must be unique among the clusters of a
+  # zone (docs/concepts/ownership.md). Required with registry txt and crd, unless the only backend is coredns.
   txtOwnerId: ""
-  # Prefix of ownership records' names. The default also works for the zone's own name.
+  # Prefix for the names of ownership records, the TXT records that store the owner ID. The default also works at the zone apex.
   txtPrefix: _owner-%{record_type}.
   # Suffix of the first label in ownership records' names. Requires an empty txtPrefix.
   txtSuffix: ""
-  # Replacement for the asterisk in ownership records' names. With wildcardLabel of backend etcd, it must be neither "any" nor that label.
+  # Label that replaces the asterisk of a wildcard in the name of its ownership record. If you set wildcardLabel of the backend etcd, use
+  # a value that differs from both "any" and wildcardLabel.
   txtWildcardReplacement: any
-  # Secret whose entry "key" encrypts the ownership records (docs/several-clusters.md): 32 bytes, or their Base64 form.
+  # Secret whose entry "key" encrypts the ownership records (docs/concepts/ownership.md): 32 bytes, or their Base64 form.
   txtEncryptSecret: ""
   # Record types that external-dns manages.
   managedRecordTypes: [A, AAAA, CNAME]
-  # Prefix of external-dns's annotations, such as dns.example.org/. Default: external-dns.kubernetes.io/ and
-  # external-dns.alpha.kubernetes.io/; only the latter with an image digest, before v0.23, or if the installed release reads only
-  # that.
+  # Prefix of external-dns's annotations, such as dns.example.org/. By default, both external-dns.kubernetes.io/ and
+  # external-dns.alpha.kubernetes.io/ work. Only the alpha prefix works if externalDNS.image.digest is set, if external-dns is older than
+  # v0.23, or if the installed release already reads only that prefix.
   annotationPrefix: ""
   # Publish only objects with these annotations, as a selector.
   annotationFilter: ""
@@ -185,7 +198,7 @@ externalDNS:
     listenerSets: false
   # Go template of host names for objects without any.
   fqdnTemplate: ""
-  # Events that external-dns creates on the objects. With several views, it creates no RecordReady.
+  # Events that external-dns creates on the objects. With several views, external-dns does not create RecordReady.
   eventsEmit: []
   # Log level of external-dns.
   logLevel: info
@@ -195,12 +208,13 @@ externalDNS:
   extraArgs: []
   # Environment variables of external-dns.
   env: []
-  # CPU and memory of external-dns. A change of 100,000 names takes 800 MB, without the objects that it reads.
+  # CPU and memory of external-dns. Changing 100,000 names at once takes 800 MB, in addition to the memory for the Kubernetes objects.
   resources:
     requests: {cpu: 20m, memory: 192Mi}
     limits: {memory: 1536Mi}
 
-# Delete all records that external-dns owns, which uninstalling would keep. helm upgrade --wait returns when all are deleted.
+# Delete all records that external-dns owns. Set this before you uninstall, because uninstalling keeps the records (docs/uninstalling.md).
+# helm upgrade --wait returns when all records are deleted.
 drain: false
 
 serviceAccount:
@@ -305,8 +319,9 @@ dashboard:
   # Annotations for the sidecar, such as grafana_folder.
   annotations: {}
 
-# ExternalSecrets to create. name is also the Secret's name, data has its keys. Requires the CRDs of External Secrets.
+# ExternalSecrets to create, each with name, secretStoreRef and data. The resulting Secret has the same name. Requires the CRDs of
+# External Secrets.
 externalSecrets: []
 
-# Additional objects. They can contain templates.
+# Additional Kubernetes objects to install. They can contain Helm templates.
 extraObjects: []

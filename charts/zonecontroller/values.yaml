@@ -1,3 +1,6 @@
+# This chart runs zonecontroller, which creates zones and records on name servers from DNSZone and DNSRecord objects (docs/zones.md). In
+# the chart spokedns, these values go below the key zonecontroller. Paths such as docs/install.md are pages of the manual.
+
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
@@ -24,7 +27,8 @@ replicas: 2
 # Namespaces of DNSServers and the Secrets with their keys. zonecontroller can read every Secret there. Default: the release's.
 serverNamespaces: []
 
-# Secrets there whose control keys are rotated (rotateAfter of a DNSServer). zonecontroller can update no others.
+# Secrets in those namespaces whose control keys zonecontroller replaces regularly (rotateAfter of a DNSServer). It may update no other
+# Secrets.
 rotatedSecrets: []
 
 removal:
@@ -35,13 +39,13 @@ removal:
 # Lease for leader election.
 lease: spokedns-zonecontroller
 
-# Zones synchronized at once.
+# Number of zones that are synchronized at the same time.
 parallel: 16
 
-# Interval between queries for a zone's serial. A lost zone is detected within it.
+# Interval between queries for a zone's serial. A server that has lost a zone is detected within this time.
 poll: 2s
 
-# Interval between checks of a server and its Secrets. A new key is used within it.
+# Interval between checks of a server and its Secrets. A new key is used within this time.
 probe: 10s
 
 transfer:
