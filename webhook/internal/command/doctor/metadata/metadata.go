@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/base/annotation"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
@@ -141,10 +142,7 @@ func (k Keys) keyFor(c *claim.Claim, name string) string {
 
 // names returns the annotations of external-dns that are for no particular provider.
 func names() []string {
-	return []string{
-		"access", "alias", "controller", "endpoints-type", "gateway-hostname-source", "hostname", "ingress", "ingress-hostname-source",
-		"internal-hostname", "record-type", "set-identifier", "target", "ttl",
-	}
+	return slices.Sorted(slices.Values(annotation.Names(annotation.OfExternalDNS())))
 }
 
 // isOverride reports whether an annotation is for the webhook, such as webhook-view.
