@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
+	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -82,19 +83,45 @@ func checkRunbookSections(t *testing.T, name, page string) {
 
 	_, diagnosis, _ := strings.Cut(page, "## Diagnosis")
 	diagnosis, causes, _ := strings.Cut(diagnosis, "## Causes and fixes")
-	blocks := strings.Split(diagnosis, "\n    $ ")[1:] // without the text before the first prompt
-	for i, block := range blocks {
-		command, output, _ := strings.Cut(block, "\n")
-		if !strings.HasPrefix(output, "    ") {
-			t.Errorf("%s: command %d, %s, has no output to expect", name, i+1, command)
+	steps := slices.DeleteFunc(consoleSteps(diagnosis), func(s manual.Step) bool { return strings.HasPrefix(s.Command, "leader=") })
+	for i, step := range steps {
+		if strings.TrimSpace(step.Output) == "" {
+			t.Errorf("%s: command %d, %s, has no output to expect", name, i+1, step.Command)
 		}
 	}
-	if n := strings.Count(diagnosis, "\n    $ "); n < 2 {
-		t.Errorf("%s: %d commands, want two", name, n)
+	if len(steps) < 2 {
+		t.Errorf("%s: %d commands, want two", name, len(steps))
 	}
 	const headerRows = 1
 	if n := strings.Count(causes, "\n| ") - headerRows; n < 2 {
 		t.Errorf("%s: %d causes", name, n)
+	}
+}
+
+// consoleSteps returns the commands after the prompts of a page, with their output.
+func consoleSteps(page string) (steps []manual.Step) {
+	for _, block := range manual.Blocks(page) {
+		steps = append(steps, block.Steps()...)
+	}
+	return steps
+}
+
+// kubectl can choose a standby pod for a Deployment or a Service. Each runbook must find the leader itself, so that it can be pasted.
+func TestRunbooksReadTheLeader(t *testing.T) {
+	leases := []string{"dns-webhook"}
+	for _, chart := range []string{"ipcontroller", "corednsconfig", "zonecontroller"} {
+		leases = append(leases, submatches(`(?m)^lease: (\S+)$`, readFile(t, stack.Root(), "charts", chart, "values.yaml"))...)
+	}
+	anyPod := regexp.MustCompile(`(logs|port-forward) (deploy|svc|service)\S*|/services/\S+/proxy/(metrics|readyz|raw)`)
+	for name, page := range runbooks(t) {
+		if found := anyPod.FindString(page); found != "" {
+			t.Errorf("%s: %s can read a standby pod", name, found)
+		}
+		beforeUse, _, usesLeader := strings.Cut(page, "$leader")
+		read := submatches(`\$ leader=\$\(kubectl -n dns get lease (\S+) `, beforeUse)
+		if usesLeader && (len(read) != 1 || !slices.Contains(leases, read[0])) {
+			t.Errorf("%s: must set $leader from one of the Leases %q before it is used", name, leases)
+		}
 	}
 }
 
@@ -243,7 +270,11 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 
 // runbookCommands returns the commands of a page. Each part of a pipeline is a command.
 func runbookCommands(page string) (commands []string) {
-	afterPrompts := submatches(`(?m)^    \$ (.+)$`, page)
+	var afterPrompts []string
+	for _, step := range consoleSteps(page) {
+		command := strings.TrimPrefix(step.Command, "leader=$(")
+		afterPrompts = append(afterPrompts, strings.ReplaceAll(command, "\\\n", ""))
+	}
 	inProse := submatches("`((?:kubectl|helm|webhook|corednsconfig|zonecontroller) [^`]+)`", page)
 	for _, pipeline := range slices.Concat(afterPrompts, inProse) {
 		commands = append(commands, strings.Split(pipeline, " | ")...)
