@@ -1,5 +1,5 @@
 // Command generate regenerates each chart's schema and README table, the chart files that come from the programs, the kustomize bases,
-// and the manual's copies of files. Run it in e2e: go run ./charts/generate
+// and the manual's reference lists and copies of files. Run it in e2e: go run ./charts/generate
 package main
 
 import (
@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
 	"github.com/spokedns/spokedns/e2e/manual"
+	"github.com/spokedns/spokedns/e2e/manual/reference"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -50,6 +51,13 @@ func run() error {
 		return err
 	}
 	if err := write(base); err != nil {
+		return err
+	}
+	pages, err := reference.Pages(context.Background(), stack.Root())
+	if err != nil {
+		return err
+	}
+	if err := write(pages); err != nil {
 		return err
 	}
 	return updateShownFiles()
