@@ -244,14 +244,11 @@ generate: .tools/controller-gen ## Regenerate the reference documentation, the C
 screenshots: packages ## Regenerate the screenshots in docs/images
 	@cd e2e && go test -count=1 -run $(call select,TestTheDocumentationShowsTodaysPage,e2e/page) ./page -screenshots
 
-# VitePress finds its npm packages and the linked files only next to the pages, so everything is copied to one directory.
+# VitePress finds its npm packages only next to the pages, so it builds a copy of the manual.
 .PHONY: site
-site: ## Build the manual as a static site with search, in bin/site (needs npm)
-	@rm -rf bin/manual && mkdir -p bin/manual/public
-	@git ls-files -z '*.md' docs/images docs/.vitepress | xargs -0 cp --parents -t bin/manual
-	@git ls-files -z docs/examples charts '*.go' ':!*.md' | xargs -0 cp --parents -t bin/manual/public
-	@cd bin/manual && npm install --silent --no-package-lock vitepress@1.6.4 && \
-	  VITE_EXTRA_EXTENSIONS=go npx vitepress build docs --outDir ../site
+site: ## Build the manual as a static site with search, in bin/site; a dead link fails the build (needs npm and Node.js 20 or newer)
+	@rm -rf bin/manual && node docs/.vitepress/copy.mjs bin/manual
+	@cd bin/manual && npm install --silent --no-package-lock --prefer-offline --no-audit && npx vitepress build docs --outDir ../site
 
 NAME := spokedns
 .PHONY: cluster cluster-down

@@ -1,27 +1,19 @@
-// `make site`: the manual as a static site. The tables in the README are the menu.
-import { readFileSync } from 'node:fs'
-
-const sections = readFileSync('README.md', 'utf8').split('\n## ')
-const group = (title) => {
-  const links = sections.find((section) => section.startsWith(`${title}\n`)).matchAll(/\[([^\]]+)\]\(([^)]+)\.md\)/g)
-  return { text: title, items: Array.from(links, ([, text, page]) => ({ text, link: `/${page}` })) }
-}
-
-// Braces are text here, as in {{namespace}}, and no expressions of the generator.
-const plain = (md) => {
-  const render = md.render.bind(md)
-  md.render = (...page) => render(...page).replaceAll('{{', '&#123;&#123;')
-}
+// The configuration of `make site`, which builds the manual as a static site from the copy that copy.mjs makes.
+import { checkLinks } from './deadlinks.mjs'
+import { markdown } from './markdown.mjs'
+import { menu } from './menu.mjs'
 
 export default {
   title: 'spokedns',
+  description: 'Publish the names of Kubernetes clusters in DNS, with the address that each audience can reach.',
   srcDir: '..',
-  rewrites: { 'README.md': 'index.md' },
-  markdown: { config: plain },
-  ignoreDeadLinks: true, // the tests follow them
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  markdown,
+  buildEnd: (site) => checkLinks(site.outDir),
   themeConfig: {
+    nav: [{ text: 'Contents', link: '/docs/README' }],
     search: { provider: 'local' },
     outline: 'deep',
-    sidebar: ['Guides', 'Reference'].map(group),
+    sidebar: menu(),
   },
 }
