@@ -16,6 +16,11 @@ test:
   timeout: 3 hours
   script: [make test check]
 
+site:
+  image: "node:22-bookworm"
+  rules: [{if: $CI_COMMIT_TAG != null || $CI_PIPELINE_SOURCE != "schedule"}]
+  script: [make site]
+
 nightly:
   extends: .privileged
   rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE == "schedule"}]

@@ -14,3 +14,11 @@ jobs:
         with: {fetch-depth: 0}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make test check
+  site:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    container: {image: "node:22-bookworm"}
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make site
