@@ -11,10 +11,14 @@ import (
 )
 
 const (
-	zonesPage      = "docs/zones.md"
-	nameserverPage = "charts/nameserver/README.md"
-	recordAddress  = "10.5.0.1"
-	primaryPod     = "bind-nameserver-0"
+	zoneReleasesPage  = "docs/zones/separate-releases.md"
+	ownServersPage    = "docs/zones/own-servers.md"
+	zoneImportPage    = "docs/zones/import.md"
+	zoneBackupPage    = "docs/zones/backup.md"
+	zoneUninstallPage = "docs/zones/uninstalling.md"
+	nameserverPage    = "charts/nameserver/README.md"
+	recordAddress     = "10.5.0.1"
+	primaryPod        = "bind-nameserver-0"
 )
 
 func zoneProcedures() []procedure {
@@ -32,7 +36,7 @@ func zoneProcedures() []procedure {
 	}
 }
 
-// zoneTest is the quickstart of docs/zones.md, with a zone that is named after the procedure.
+// zoneTest is the installation of zoneReleasesPage, with a zone that is named after the procedure.
 type zoneTest struct {
 	*terminal
 	zone       string
@@ -50,7 +54,7 @@ func withZone(do func(*zoneTest)) func(*suite) {
 		defer z.kubectlInNamespace("delete", "dnszones,dnsrecords", "--all", "--wait=false")
 		defer h.describeFailure(z.namespace)
 		if !h.isInstalled(z.namespace, "bind") {
-			z.runDocumented(zonesPage, `(helm install bind .*)`)
+			z.runDocumented(zoneReleasesPage, `(helm install bind .*)`)
 			h.must(h.Address(h.Context(), z.namespace, "service/bind-nameserver", "203.0.113.53"))
 		}
 		z.server = h.serviceAddr(z.namespace, "bind-nameserver")
@@ -64,7 +68,7 @@ func withZone(do func(*zoneTest)) func(*suite) {
 
 func (z *zoneTest) installController() {
 	if !z.isInstalled(z.namespace, "zones") {
-		z.runDocumented(zonesPage, `(helm install zones .*\n.*)`, replace("--set ", "--set replicas=1,"))
+		z.runDocumented(zoneReleasesPage, `(helm install zones .*\n.*)`, replace("--set ", "--set replicas=1,"))
 	}
 }
 
@@ -199,14 +203,14 @@ func (z *zoneTest) restoresObjects() {
 	const kinds = "dnsservers,dnszones,dnsrecords"
 	client := z.startQuerying(z.server, z.www)
 	defer client.stopAndExpectNoFailures()
-	ledgers := "--selector=" + z.documented(zonesPage, "ConfigMaps with the label `(.*?)`")
+	ledgers := "--selector=" + z.documented(zoneBackupPage, "ConfigMaps with the label `(.*?)`")
 	z.await("condition=Ready", "dnsrecords", "--all")
 	backups := []string{z.backup(kinds), z.backup("configmaps", ledgers)}
 
 	// The controller, its objects and its ledgers are lost.
-	z.runDocumented(zonesPage, `(helm uninstall zones .*)`, replace("zones", "zones "+untilPodsAreGone))
+	z.runDocumented(zoneUninstallPage, `(helm uninstall zones .*)`, replace("zones", "zones "+untilPodsAreGone))
 	z.kubectlInNamespace("delete", kinds, "--all")
-	z.runDocumented(zonesPage, "`(kubectl .* delete configmaps .*?)`")
+	z.runDocumented(zoneUninstallPage, `(kubectl .* delete configmaps .*)`)
 
 	// The objects are restored and edited before the controller returns.
 	for _, backup := range backups {
@@ -232,21 +236,21 @@ func (z *zoneTest) imports() {
 	defer client.stopAndExpectNoFailures()
 
 	// The page's Secret and DNSServer describe that server.
-	z.runDocumented(zonesPage, `(kubectl .* hub-tsig .*)`)
-	serverWithoutControl := z.documented(zonesPage, `(?s)(apiVersion: \S+\nkind: DNSServer.*?)  control:`)
+	z.runDocumented(ownServersPage, `(kubectl .* hub-tsig .*)`)
+	serverWithoutControl := z.documented(ownServersPage, `(?s)(apiVersion: \S+\nkind: DNSServer.*?)  control:`)
 	z.apply(z.replaced(serverWithoutControl,
 		replace(exampleServer, bind.Addr),
 		replace("namespace: dns", "namespace: "+z.namespace)))
 
 	// import writes the zone's objects to zone.yaml.
-	z.runDocumented(zonesPage, `(zonecontroller import --server.*)`, replace(exampleServer, bind.Addr))
-	z.runDocumented(zonesPage, `(kubectl apply -f zone.yaml)`)
+	z.runDocumented(zoneImportPage, `(zonecontroller import --server.*)`, replace(exampleServer, bind.Addr))
+	z.runDocumented(zoneImportPage, `(kubectl apply -f zone.yaml)`)
 	z.await("condition=Ready", "--filename="+z.dir+"/zone.yaml")
 
 	// export writes example.org.db. The edited file is imported and applied.
-	z.runDocumented(zonesPage, `(zonecontroller export .*)`, replace("=kubeconfig", "=$KUBECONFIG"))
+	z.runDocumented(zoneImportPage, `(zonecontroller export .*)`, replace("=kubeconfig", "=$KUBECONFIG"))
 	z.edit("example.org.db", replace("10.5.0.2", recordAddress))
-	z.runDocumented(zonesPage, `(zonecontroller import --file.*\n.*)`,
+	z.runDocumented(zoneImportPage, `(zonecontroller import --file.*\n.*)`,
 		replace("db.example.org", "example.org.db"),
 		replace("/etc/bind", "."))
 	z.requireAnswer(bind.Addr, host, "A", recordAddress)
@@ -261,7 +265,7 @@ func (z *zoneTest) rotatesControlKey() {
 	old := strings.Split(keyFile, `"`)[3] // the second quoted text is the secret
 	z.kubectlInNamespace("annotate", "secret", secret, "dns.spokedns.io/key-since=2020-01-01T00:00:00Z")
 	z.run("helm upgrade zones charts/zonecontroller -n dns --reuse-values --set 'rotatedSecrets={" + secret + "}'")
-	rotateAfter := z.documented(zonesPage, "`rotateAfter: (.*?)`")
+	rotateAfter := z.documented(ownServersPage, "`rotateAfter: (.*?)`")
 	z.run("helm upgrade bind charts/nameserver -n dns --reuse-values --set control.rotateAfter=" + rotateAfter)
 	z.eventually(func(context.Context) error {
 		if strings.Contains(fmt.Sprintf("%s", z.secretFiles(z.namespace, secret)), old) {
@@ -287,9 +291,8 @@ func (z *zoneTest) uninstallsNameServer() {
 	z.write(valuesFile, z.documented(nameserverPage, "(?s)```yaml chart nameserver\n(.*?)```"))
 	z.runDocumented(nameserverPage, `(helm install public .*)`)
 	z.await("jsonpath={.status.ready}=2/2", "dnszone/public-nameserver-example.org")
-	deleteZones := z.documented(nameserverPage, "`(kubectl .* delete dnszones[^`]*)`")
-	z.run(strings.Join(strings.Fields(deleteZones), " ")) // the page has a line break within the command
-	z.run("helm uninstall public -n dns")
+	z.runDocumented(nameserverPage, `(kubectl .* delete dnszones .*)`)
+	z.runDocumented(nameserverPage, `(helm uninstall public .*)`)
 	z.await("delete", "dnsserver/public-nameserver-0", "dnsserver/public-nameserver-1")
 }
 
@@ -317,7 +320,7 @@ func (z *zoneTest) restoresDNSSECKeys() {
 
 // readKeyFiles returns the contents of the zone's DNSSEC key files on the primary, by path.
 func (z *zoneTest) readKeyFiles() map[string]string {
-	volumeDir := z.documented(zonesPage, "a new volume at `(.*?)`")
+	volumeDir := z.documented(zoneBackupPage, "a new volume at `(.*?)`")
 	pattern := volumeDir + "/K" + z.zone + "*"
 	files := map[string]string{}
 	for file := range strings.FieldsSeq(z.kubectlInNamespace("exec", primaryPod, "--", "sh", "-c", "echo "+pattern)) {
@@ -343,8 +346,8 @@ func (z *zoneTest) retiresController() {
 	client := z.startQuerying(z.server, z.www)
 	defer client.stopAndExpectNoFailures()
 	z.addProgram("zonecontroller", "zonecontroller")
-	z.runDocumented(zonesPage, "`(zonecontroller retire .*?)`", replace("=kubeconfig", "=$KUBECONFIG"))
-	z.runDocumented(zonesPage, `(helm uninstall zones .*)`, replace("zones", "zones --no-hooks"))
+	z.runDocumented(zoneUninstallPage, `(zonecontroller retire .*)`, replace("=kubeconfig", "=$KUBECONFIG"))
+	z.runDocumented(zoneUninstallPage, `(helm uninstall zones .*)`, replace("zones", "zones --no-hooks"))
 	z.kubectlInNamespace("delete", z.zoneObject, "--timeout="+waitTimeout.String())
 	z.applyExample()
 	z.installController()
@@ -352,6 +355,6 @@ func (z *zoneTest) retiresController() {
 }
 
 func (z *zoneTest) deletesZones() {
-	z.runDocumented(zonesPage, `(kubectl delete dnszones .*)`, replace("delete", "delete --timeout="+waitTimeout.String()))
+	z.runDocumented(zoneUninstallPage, `(kubectl delete dnszones .*)`, replace("delete", "delete --timeout="+waitTimeout.String()))
 	z.awaitInDigOutput("REFUSED", z.www)
 }

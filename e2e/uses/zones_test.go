@@ -1,23 +1,27 @@
 package uses_test
 
 import (
-	"os"
-	"path/filepath"
+	"net"
 	"strings"
-
-	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// zonesAsObjects creates the first zone of docs/zones.md, which has only an SOA and a selector, and then changes and deletes its objects.
+// zonesAsObjects follows the tutorial docs/zones.md. Its zone has only an SOA and a selector.
 func (s *suite) zonesAsObjects() {
-	const example = "zones-as-objects"
+	const example, objects, shownAddress = "zones-as-objects", "docs/examples/zones/first.yaml", "203.0.113.53"
 	s.install(example)
-	objects, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "examples", "zones", "first.yaml"))
-	s.must(err)
-	s.must(s.Apply(s.Context(), strings.ReplaceAll(string(objects), "namespace: dns", "namespace: "+example)))
-	s.kubectl("wait", "--namespace", example, "--for=condition=Ready", "dnszones,dnsrecords", "--all", "--timeout="+waitTimeout.String())
+	s.must(s.Address(s.Context(), example, "service/dns-public-dns", shownAddress))
 	server, err := s.Addr(s.Context(), example, "dns-public-dns")
 	s.must(err)
+	host, port, err := net.SplitHostPort(server)
+	s.must(err)
+	here := []string{"-n dns", "-n " + example, "@" + shownAddress, "-r @" + host + " -p " + port}
+	r := newReader(s.T, "zones.md", s.Cluster.Kubeconfig)
+	r.write(objects, strings.ReplaceAll(r.read(objects), "namespace: dns", "namespace: "+example))
+
+	r.follow("1. Install the controller and the servers", here...)
+	r.follow("2. Create a zone with records", here...)
+	s.kubectl("wait", "--namespace", example, "--for=condition=Ready", "dnszones,dnsrecords", "--all", "--timeout="+waitTimeout.String())
+	r.follow("3. Query the records", here...)
 	s.awaitAnswers(server, answers{
 		"example.com NS":         "ns1.example.com.",
 		"example.com TXT":        `"v=spf1 mx -all"`,
@@ -28,10 +32,10 @@ func (s *suite) zonesAsObjects() {
 		"example.net A":          "REFUSED",
 	})
 
-	s.kubectl("patch", "dnsrecord/web", "--namespace", example, "--type=merge", `--patch={"spec":{"values":["203.0.113.81"]}}`)
-	s.kubectl("delete", "dnsrecord/blog", "--namespace", example)
+	r.follow("4. Change a record", here...)
+	r.follow("5. Delete a record", here...)
 	s.awaitAnswers(server, answers{"www.example.com A": "203.0.113.81", "blog.example.com A": "NXDOMAIN"})
 
-	s.kubectl("delete", "dnszone/example.com", "--namespace", example)
+	r.follow("6. Delete the zone", here...)
 	s.awaitAnswers(server, answers{"www.example.com A": "REFUSED"})
 }

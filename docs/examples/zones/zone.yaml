@@ -1,4 +1,4 @@
-# A zone on the servers of release "bind" of chart nameserver, and what stands in it.
+# A zone on the servers of release "bind" of chart nameserver, and its records.
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSZone
 metadata:
@@ -12,7 +12,7 @@ spec:
   nameServers:
     - hostname: ns1.example.org
       ipv4Addresses: [192.0.2.53]
-    - hostname: ns2.example.net               # its address stands in the zone of its name
+    - hostname: ns2.example.net               # its address is in the zone example.net
   serverSelector:
     matchLabels: {dns.spokedns.io/nameserver: bind-nameserver}
 ---

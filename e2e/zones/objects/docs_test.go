@@ -19,8 +19,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
+
+const installationPage = "docs/zones/separate-releases.md"
 
 func read(t *testing.T, path ...string) string {
 	t.Helper()
@@ -31,21 +34,26 @@ func read(t *testing.T, path ...string) string {
 	return string(text)
 }
 
-// blocks returns the code blocks of docs/zones.md in a language.
-func blocks(t *testing.T, language string) []string {
+// shownObjects returns the manifests that the pages in docs/zones show, by page and line.
+func shownObjects(t *testing.T) map[string]string {
 	t.Helper()
-	var all []string
-	for _, rest := range strings.Split(read(t, "docs", "zones.md"), "```"+language+"\n")[1:] {
-		block, _, closed := strings.Cut(rest, "```")
-		if !closed {
-			t.Fatal("docs/zones.md: a code block does not end")
+	pages, err := filepath.Glob(filepath.Join(stack.Root(), "docs", "zones", "*.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	manifests := map[string]string{}
+	for _, path := range pages {
+		page := "docs/zones/" + filepath.Base(path)
+		for _, b := range manual.Blocks(read(t, page)) {
+			if b.Language == "yaml" && strings.HasPrefix(b.Text, "apiVersion:") {
+				manifests[fmt.Sprintf("%s:%d", page, b.Line)] = b.Text
+			}
 		}
-		all = append(all, block)
 	}
-	if len(all) == 0 {
-		t.Fatalf("docs/zones.md shows no %s", language)
+	if len(manifests) == 0 {
+		t.Fatal("docs/zones shows no objects")
 	}
-	return all
+	return manifests
 }
 
 func example(t *testing.T, file string) string {
@@ -53,17 +61,19 @@ func example(t *testing.T, file string) string {
 	return read(t, "docs", "examples", "zones", file)
 }
 
-// documentedCluster starts an API server with the namespaces of the examples, and runs the commands of docs/zones.md.
+// documentedCluster starts an API server with the namespaces of the examples, and runs the commands of installationPage.
 func documentedCluster(t *testing.T) *stack.APIServer {
 	t.Helper()
 	api := server(t)
-	for _, ns := range []string{"dns", "team-a", "team-b"} {
+	for _, ns := range []string{"dns", "team-a", "team-b", "shop"} {
 		if err := api.ApplyYAML(t.Context(), "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+ns+"}\n"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, script := range blocks(t, "sh") {
-		run(t, api, script)
+	for _, b := range manual.Blocks(read(t, installationPage)) {
+		if b.Directive == "run" {
+			run(t, api, b.Text)
+		}
 	}
 	return api
 }
@@ -89,20 +99,20 @@ func testDocumentedExamples(t *testing.T, api *stack.APIServer) {
 	for _, file := range files {
 		dryRun(t, api, filepath.Base(file), example(t, filepath.Base(file)))
 	}
-	for i, block := range blocks(t, "yaml") {
-		dryRun(t, api, fmt.Sprintf("block %d of docs/zones.md", i+1), block)
+	for place, manifest := range shownObjects(t) {
+		dryRun(t, api, place, manifest)
 	}
 }
 
 func TestReasonsAreDocumented(t *testing.T) {
-	page := read(t, "docs", "zones.md")
+	page := read(t, "docs", "zones", "status.md")
 	reasons := regexp.MustCompile(`(?m)^\s+Reason\w+\s+= "(\w+)"`)
 	found := 0
 	for _, source := range [][]string{{"zonecontroller", "api", "v1alpha1", "conditions.go"}, {"zonecontroller", "controller", "reasons.go"}} {
 		for _, m := range reasons.FindAllStringSubmatch(read(t, source...), -1) {
 			found++
 			if !strings.Contains(page, "`"+m[1]+"`") {
-				t.Errorf("docs/zones.md does not say what %s is", m[1])
+				t.Errorf("docs/zones/status.md does not say what %s is", m[1])
 			}
 		}
 	}
@@ -129,8 +139,8 @@ func dryRun(t *testing.T, api *stack.APIServer, name, manifest string) {
 	}
 }
 
-// The test follows docs/zones.md. The servers use the configuration and keys from the chart nameserver, and the controller has only its own
-// permissions. Only addresses and directories are replaced.
+// The test follows installationPage. The servers use the configuration and keys from the chart nameserver, and the controller has only its
+// own permissions. Only addresses and directories are replaced.
 func TestQuickstartPublishesRecords(t *testing.T) {
 	ctx := t.Context()
 	api := documentedCluster(t)
