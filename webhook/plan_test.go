@@ -428,9 +428,9 @@ status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 	}
 }
 
-// With the flag from docs/central-dns.md, a Node is published with its internal address.
+// With the flag from docs/landscape/nodes-and-endpoints.md, a Node is published with its internal address.
 func TestNodesWithTheirInternalAddress(t *testing.T) {
-	flag := documentedFlag(t, "central-dns.md", "--fqdn-target-template='{{if eq .Kind \"Node\"}}")
+	flag := documentedFlag(t, "landscape/nodes-and-endpoints.md", "--fqdn-target-template='{{if eq .Kind \"Node\"}}")
 	const node = "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\n" +
 		"status: {addresses: [{type: ExternalIP, address: 198.51.100.1}, {type: InternalIP, address: 10.0.0.1}]}\n"
 	for address, flags := range map[string][]string{

@@ -12,9 +12,12 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/etcdlint"
 )
 
-const page = "../../docs/central-dns.md"
+const (
+	page     = "../../docs/landscape/central-without-helm.md"
+	lintPage = "../../docs/landscape/lint-etcd.md"
+)
 
-// TestDocumentation checks that the example's Corefile is that of the file on the page, and that the page has every
+// TestDocumentation checks that the example's Corefile is that of the file on the page, and that the pages have every
 // user and code.
 func TestDocumentation(t *testing.T) {
 	b, err := os.ReadFile(page)
@@ -46,9 +49,13 @@ func TestDocumentation(t *testing.T) {
 			t.Errorf("the page does not have user %s with %s", role.Name, role.Grants[0].Prefix)
 		}
 	}
+	codes, err := os.ReadFile(lintPage)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, code := range etcdlint.Codes() {
-		if row := "| `" + string(code) + "` | " + code.Severity().String() + " |"; !strings.Contains(text, row) {
-			t.Errorf("the page has no row %q", row)
+		if row := "| `" + string(code) + "` | " + code.Severity().String() + " |"; !strings.Contains(string(codes), row) {
+			t.Errorf("%s has no row %q", lintPage, row)
 		}
 	}
 }

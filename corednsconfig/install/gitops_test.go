@@ -53,13 +53,13 @@ func rendered(t *testing.T, namespace, release string, values any) []*unstructur
 }
 
 // TestGitOpsExamples checks that the examples for Flux and Argo CD create exactly the objects that corednsconfig
-// installs with the example in docs/landscape.md.
+// installs with the example in docs/landscape/external-dns.md.
 func TestGitOpsExamples(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "landscape.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "landscape", "external-dns.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(string(page), "## external-dns in every cluster")
+	_, rest, _ := strings.Cut(string(page), "## Example")
 	_, rest, _ = strings.Cut(rest, "```yaml\n")
 	text, _, _ := strings.Cut(rest, "```")
 	var f v1alpha1.DNSForwarding

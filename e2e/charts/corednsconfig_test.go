@@ -227,8 +227,8 @@ func TestTheChartGrantsThePermissionsToInstall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page := readFile(t, stack.Root(), "docs", "landscape.md")
-	_, section, _ := strings.Cut(page, "## external-dns in every cluster")
+	page := readFile(t, stack.Root(), "docs", "landscape", "external-dns.md")
+	_, section, _ := strings.Cut(page, "## Example")
 	_, firstBlock, _ := strings.Cut(section, "```yaml\n")
 	forwarding, _, _ := strings.Cut(firstBlock, "```")
 	runRights := func(flags ...string) string {

@@ -22,12 +22,13 @@ func joinForwarding(r release) (spec, install map[string]any) {
 
 func TestTheManualShowsTheCenterAndItsDNSForwarding(t *testing.T) {
 	page := readFile(t, stack.Root(), "docs", "landscape.md")
-	if values := submatches("(?s)```yaml\n(.*?)```", page)[0]; !strings.HasSuffix(readFile(t, exampleFile("landscape-center")), values) {
+	if values := submatches("(?s)```yaml[^\n]*\n(.*?)```", page)[0]; values != readFile(t, exampleFile("landscape-center")) {
 		t.Errorf("the page does not begin with the example:\n%s", values)
 	}
 
+	page = readFile(t, stack.Root(), "docs", "landscape", "joining.md")
 	var documented map[string]any
-	if err := yaml.Unmarshal([]byte(submatches("(?s)## Joining.*?```yaml\n(.*?)```", page)[0]), &documented); err != nil {
+	if err := yaml.Unmarshal([]byte(submatches("(?s)## The generated DNSForwarding.*?```yaml\n(.*?)```", page)[0]), &documented); err != nil {
 		t.Fatal(err)
 	}
 	r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-center"))

@@ -12,25 +12,31 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/spokedns/spokedns/e2e/manual"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// documented returns the YAML blocks of docs/landscape.md that contain the text.
+// documented returns the YAML blocks of the pages in docs/landscape that contain the text.
 func documented(t *testing.T, text string) []string {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "landscape.md"))
+	pages, err := filepath.Glob(filepath.Join(stack.Root(), "docs", "landscape", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var blocks []string
-	for _, rest := range strings.Split(string(page), "```yaml\n")[1:] {
-		block, _, closed := strings.Cut(rest, "```")
-		if closed && strings.Contains(block, text) {
-			blocks = append(blocks, block)
+	for _, path := range pages {
+		page, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, b := range manual.Blocks(string(page)) {
+			if b.Language == "yaml" && strings.Contains(b.Text, text) {
+				blocks = append(blocks, b.Text)
+			}
 		}
 	}
 	if len(blocks) == 0 {
-		t.Fatalf("docs/landscape.md shows no %s", text)
+		t.Fatalf("docs/landscape shows no %s", text)
 	}
 	return blocks
 }
@@ -65,7 +71,7 @@ func testDocumentedExamples(t *testing.T, api *stack.APIServer) {
 	}
 	list, err := api.Dynamic.Resource(forwardings()).List(ctx, metav1.ListOptions{})
 	if err != nil || len(list.Items) != 3 {
-		t.Fatalf("%d DNSForwardings, %v: want the three of the page", len(list.Items), err)
+		t.Fatalf("%d DNSForwardings, %v: want the three of the pages", len(list.Items), err)
 	}
 
 	kubectl, err := stack.Tool("kubectl")

@@ -62,9 +62,9 @@ func (l landscape) subdomains() []string { return slices.Sorted(maps.Keys(l.memb
 
 // documentedForwarding returns the DNSForwarding of the manual, which is that of the center's example.
 func (l landscape) documentedForwarding() string {
-	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "landscape.md"))
+	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "landscape", "joining.md"))
 	l.must(err)
-	text := string(regexp.MustCompile("(?s)## Joining.*?```yaml\n(.*?)```").FindSubmatch(page)[1])
+	text := string(regexp.MustCompile("(?s)## The generated DNSForwarding.*?```yaml\n(.*?)```").FindSubmatch(page)[1])
 	// No cluster here has a DNS or pods, so nothing uses the addresses.
 	return strings.NewReplacer(
 		"orphanAfter: 5m", "orphanAfter: 30s", "- join:", "- namespace: "+releaseNamespace+"\n        join:", "192.0.2.", "10.96.255.",

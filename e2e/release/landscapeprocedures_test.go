@@ -14,9 +14,14 @@ import (
 )
 
 const (
-	landscapePage = "docs/landscape.md"
-	forwarding    = "dnsforwarding/landscape"
-	tokenSecret   = "secret/spokedns-corednsconfig-token"
+	landscapePage            = "docs/landscape.md"
+	forwardingPage           = "docs/landscape/forwarding.md"
+	landscapeClustersPage    = "docs/landscape/clusters.md"
+	landscapePermissionsPage = "docs/landscape/permissions.md"
+	landscapeRemovalPage     = "docs/landscape/removal.md"
+	rolloutsPage             = "docs/landscape/rollouts.md"
+	forwarding               = "dnsforwarding/landscape"
+	tokenSecret              = "secret/spokedns-corednsconfig-token"
 )
 
 func landscapeProcedures() []procedure {
@@ -48,7 +53,7 @@ func withLandscape(do func(*landscapeTest)) func(*suite) {
 		l := &landscapeTest{terminal: h.newTerminal("landscape"), originalCorefile: h.corefile()}
 		if !h.isInstalled(l.namespace, "forwarding") {
 			l.write(valuesFile, corednsconfigValues)
-			l.runDocumented(landscapePage, `(helm install forwarding .*)`)
+			l.runDocumented(forwardingPage, `(helm install forwarding .*)`)
 		}
 
 		lookups, err := h.Cluster.AskNames(h.Context(), h.lookupsProgram, minLookupsFlag)
@@ -67,8 +72,9 @@ func withLandscape(do func(*landscapeTest)) func(*suite) {
 // applyForwarding applies the page's DNSForwarding without its probes, changed to forward AddedZone to the public BIND.
 func (l *landscapeTest) applyForwarding() {
 	const exampleZones, exampleUpstreams = "openmcp.cluster, 18.172.in-addr.arpa", "10.0.0.53, 10.0.1.53"
-	manifest := l.documented(landscapePage, `(?s)(apiVersion: .*?)  probes:`)
+	manifest := l.documented(forwardingPage, `(?s)(apiVersion: .*?)  probes:`)
 	l.apply(l.replaced(manifest,
+		replace("mode: Plan", "mode: Apply"),
 		replace(exampleZones, release.AddedZone),
 		replace(exampleUpstreams, `"`+l.Public.Addr+`"`)))
 }
@@ -93,7 +99,7 @@ func (l *landscapeTest) awaitState(state string) {
 // setKubeconfig writes the Secret with which corednsconfig reaches the cluster.
 func (l *landscapeTest) setKubeconfig(text []byte) {
 	const kubeconfigPlaceholder = "…"
-	secret := l.documented(landscapePage, "(?s)(apiVersion: v1\nkind: Secret.*?)```")
+	secret := l.documented(landscapeClustersPage, "(?s)(apiVersion: v1\nkind: Secret.*?)```")
 	l.apply(l.replaced(secret,
 		replace("namespace: dns", "namespace: "+l.namespace),
 		replace(kubeconfigPlaceholder, fmt.Sprintf("%q", text))))
@@ -125,12 +131,13 @@ func (l *landscapeTest) renewsKubeconfig() {
 	l.expectContains(l.runDocumented(runbook, `\$ (kubectl get --raw .*)`), expiryMetric)
 	l.expectContains(l.runDocumented(runbook, `\$ (kubectl .* get secret .*)`), "notAfter=")
 
-	// The page's commands create a ServiceAccount and a Secret for its token, and print the token.
+	// The pages' commands create a ServiceAccount and a Secret for its token, and print the token.
 	l.addProgram("corednsconfig", "corednsconfig")
-	l.runDocumented(landscapePage, `(corednsconfig rights \| .*)`)
-	l.runDocumented(landscapePage, `(?s)(kubectl -n kube-system create .*? END)`)
+	l.runDocumented(landscapePermissionsPage, `(corednsconfig rights \| .*)`)
+	currentContext := replace(`--context "$cluster" `, "")
+	l.runDocumented(landscapePage, `(?s)(kubectl --context \S+ -n kube-system apply .*?\nEND)`, currentContext)
 	l.kubectl("kube-system", "wait", "--for=jsonpath={.data.token}", tokenSecret, "--timeout="+waitTimeout.String())
-	token := l.runDocumented(landscapePage, `(kubectl -n kube-system get secret .*)`)
+	token := l.runDocumented(landscapePage, `token=\$\((.*)\)`, currentContext)
 	l.useToken(token)
 	l.eventually(func(context.Context) error {
 		metrics := l.kubectlInNamespace("get", "--raw", "/api/v1/namespaces/landscape/services/dns-corednsconfig:http/proxy/metrics")
@@ -140,7 +147,7 @@ func (l *landscapeTest) renewsKubeconfig() {
 		return nil
 	})
 
-	l.runDocumented(landscapePage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --timeout="+waitTimeout.String()))
+	l.runDocumented(landscapeRemovalPage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --timeout="+waitTimeout.String()))
 	if l.corefile() != l.originalCorefile {
 		l.Error("the Corefile is not restored")
 	}
@@ -155,7 +162,7 @@ func (l *landscapeTest) retries() {
 		}
 		return nil
 	})
-	l.runDocumented(landscapePage, `(kubectl annotate dnsforwarding .*)`)
+	l.runDocumented(rolloutsPage, `(kubectl annotate dnsforwarding .*)`)
 	l.awaitState("Ready")
 	l.expectContains(l.corefile(), release.AddedZone)
 }
@@ -212,8 +219,8 @@ func (l *landscapeTest) rollsBackInterruptedRelease() {
 func (l *landscapeTest) orphansACluster() {
 	l.useToken("revoked")
 	l.awaitState("Unreachable")
-	l.runDocumented(landscapePage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --wait=false"))
-	l.runDocumented(landscapePage, `(kubectl patch dnsforwarding .*)`) // shortens spec.orphanAfter
+	l.runDocumented(landscapeRemovalPage, `(kubectl delete dnsforwarding .*)`, replace("delete", "delete --wait=false"))
+	l.runDocumented(landscapeRemovalPage, `(kubectl patch dnsforwarding .*)`) // shortens spec.orphanAfter
 	l.await("delete", forwarding)
 	l.awaitOutput("Orphaned", "get", "events", "--all-namespaces", "--field-selector=involvedObject.kind=DNSForwarding")
 	l.expectContains(l.corefile(), release.AddedZone)

@@ -84,6 +84,16 @@ func (v BINDVersion) locate(name, debianPackage string) (program string, library
 	return program, libraryDirs, err
 }
 
+// SystemFiles returns a program of a Debian package and its libraries, by their paths in an image.
+func SystemFiles(ctx context.Context, name, debianPackage string) (map[string]string, error) {
+	program, err := System(name, debianPackage)
+	if err != nil {
+		return nil, err
+	}
+	files := map[string]string{"/" + name: program}
+	return files, addLibraries(ctx, files, program, nil)
+}
+
 // addLibraries adds a program's shared libraries and its loader to the files of an image.
 func addLibraries(ctx context.Context, files map[string]string, program string, libraryDirs []string) error {
 	cmd := exec.CommandContext(ctx, "ldd", program)

@@ -20,7 +20,9 @@ import (
 
 var update = flag.Bool("update", false, "write the generated part of docs/moving.md")
 
-func page() string { return filepath.Join(stack.Root(), "docs", "central-dns.md") }
+func page() string {
+	return filepath.Join(stack.Root(), "docs", "landscape", "central-without-helm.md")
+}
 
 // documented is the page's first code block of the kind.
 func documented(t *testing.T, kind string) string {

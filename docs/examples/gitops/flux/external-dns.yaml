@@ -1,5 +1,7 @@
 # external-dns and the webhook in spoke-1, by Flux: the same as spec.externalDNS of a DNSForwarding installs there
-# (docs/landscape.md). The values are those of the chart. Before the HelmRelease is deleted, set drain: true in it and wait
+# (docs/landscape/external-dns.md). The values are those of the chart. The central DNS must list the cluster, and Secret etcd-client must
+# have a certificate for the user skydns.cluster.spoke-1 (docs/central-dns.md).
+# Before the HelmRelease is deleted, set drain: true in it and wait
 # until external-dns logs that all records are up to date. Otherwise, its records stay in DNS.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: HelmRepository
@@ -25,16 +27,19 @@ spec:
   upgrade: {remediation: {retries: -1}}
   values:
     global: {spokednsRegistry: registry.example.org/spokedns}
-    secrets: [{secretName: etcd-credentials, mountPath: /etc/etcd}]
-    networkPolicy:
-      metricsFrom: [{namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [monitoring, kube-system]}]}}]
+    secrets: [{secretName: etcd-client, mountPath: /etc/etcd-client}]
     externalDNS:
-      sources: [service, ingress]
+      sources: [service, ingress, gateway-httproute] # the last needs the CRDs of the Gateway API
       txtOwnerId: spoke-1
+      txtWildcardReplacement: star
     config:
       names: {exclusive: true} # each name belongs to one namespace
       views:
         internal:
           zones: [spoke-1.openmcp.cluster]
-          backend: {etcd: {endpoints: ["https://10.0.0.53:2379"], username: spoke-1, passwordFile: /etc/etcd/password}}
+          backend:
+            etcd:
+              endpoints: ["https://192.0.2.54:2379"]
+              tls: {caFile: /etc/etcd-client/ca.crt, certFile: /etc/etcd-client/tls.crt, keyFile: /etc/etcd-client/tls.key}
+              wildcardLabel: _wildcard
           rules: [{action: keep}]
