@@ -95,7 +95,7 @@ func callAll(client provider.Provider) map[string]error {
 	return map[string]error{"records": records, "adjust": adjust, "apply": apply}
 }
 
-// The premise of docs/design/README.md: which statuses external-dns survives.
+// The premise of docs/design/protocol.md: which statuses external-dns survives.
 func TestExternalDNSSurvivesOnlyErrors500To510(t *testing.T) {
 	t.Parallel()
 	for status := 201; status < 600; status++ {

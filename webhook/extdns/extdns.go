@@ -1,7 +1,7 @@
 // Package extdns implements external-dns's webhook protocol. It serves a Provider over HTTP, and responds to errors in such a way that
 // external-dns does not exit and no records are lost.
 //
-// docs/design/README.md describes the statuses of the responses, and their reasons.
+// docs/design/protocol.md describes the statuses of the responses, and their reasons.
 package extdns
 
 import (

@@ -141,7 +141,7 @@ func (h *handler) apply(ctx context.Context, in *body) ([]byte, error) {
 	return nil, h.provider.Apply(ctx, changes)
 }
 
-// serve returns the HTTP handler of a call. The status is 503 for all errors that may be temporary, see docs/design/README.md.
+// serve returns the HTTP handler of a call. The status is 503 for all errors that may be temporary, see docs/design/protocol.md.
 func (h *handler) serve(name string, do call) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		// The budget is the time limit of the call. By default, it includes the wait, whereas the observed duration never does.
