@@ -159,7 +159,7 @@ check:
   enabled: true
 
 setup:
-  # Run "corednsconfig central-setup" (docs/central-dns.md) in a Job after installations and upgrades. Otherwise, run it yourself.
+  # Run "corednsconfig central-setup" (docs/landscape/central-without-helm.md) in a Job after installations and upgrades. Otherwise, run it yourself.
   enabled: true
   image:
     # Image repository. Default: corednsconfig in global.spokednsRegistry.

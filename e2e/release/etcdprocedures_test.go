@@ -25,7 +25,7 @@ func (h *suite) upgradeCenter(flags string) {
 // lintsEtcd writes a malformed value, which makes the command lint-etcd of two runbooks fail.
 func (h *suite) lintsEtcd() {
 	const key = "/skydns/cluster/openmcp/workload01/broken/x"
-	const lintPattern = `\$ (.* lint-etcd .*)`
+	const lintPattern = `\$ (.* lint-etcd (?:.*\\\n)*.*)`
 	t := h.centralTerminal()
 	t.run("etcdctl put " + key + " text")
 	defer t.run("etcdctl del " + key)
@@ -105,7 +105,7 @@ func (h *suite) rollsBackCorefile() {
 	func() { // a function, so that the rollback also runs after a failure
 		defer t.runDocumented(page, "`(helm rollback.*?)`")
 		t.awaitOutput("reload failed", "logs", "--selector=app.kubernetes.io/component=coredns")
-		h.expectContains(t.runDocumented(page, `\$ (kubectl .* logs .*)`), "reload failed")
+		h.expectContains(t.runDocumented(page, `\$ (kubectl .* logs (?:.*\\\n)*.*)`), "reload failed")
 	}()
 	if t.runDocumented(page, printCorefile) != before {
 		h.Error("the Corefile is not restored")
@@ -124,7 +124,7 @@ func (h *suite) replacesEtcdMemberManually() {
 	t.awaitOutput(notZero, "get", "pod/dns-central-dns-etcd-2", "--output=jsonpath={.status.containerStatuses[0].restartCount}")
 
 	// The runbook's block of commands creates the ConfigMap for joining, removes the member, and adds it again with an empty volume.
-	t.runDocumented(page, `(kubectl .* create configmap .*(?:\n .*)+)`)
+	t.runDocumented(page, `(kubectl .* create configmap .*(?:\n\w.*)+)`)
 	h.awaitReady(release.Center)
 	t.kubectlInNamespace("delete", "configmap", "dns-central-dns-etcd-join")
 	if strings.Count(t.run("etcdctl member list"), ", started,") != 3 {

@@ -199,7 +199,7 @@ func (s *spoke) raisesDeletionLimit() {
 	s.awaitAddress("n30.example.org", hub)
 	s.kubectlInNamespace("delete", "ingress/many")
 	s.awaitOutput("DeletionsRefused", "get", "events")
-	s.runDocumented(runbook, `\$ (kubectl .* logs .*)`)
+	s.runOnLeader(runbook, `\$ (kubectl .* logs .*)`)
 	s.expectAnswer(s.bind.Addr, "n30.example.org", hub)
 
 	limitSetting := s.documented(runbook, "set `rails.(\\w+)` to `1`") // maxDeleteShare

@@ -18,7 +18,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-var update = flag.Bool("update", false, "write the generated part of docs/moving.md")
+var update = flag.Bool("update", false, "write the generated part of docs/migrate/k8s-gateway.md")
 
 func page() string {
 	return filepath.Join(stack.Root(), "docs", "landscape", "central-without-helm.md")
@@ -39,11 +39,11 @@ func documented(t *testing.T, kind string) string {
 	return block
 }
 
-// The comparison with k8s_gateway in docs/moving.md is generated from the rows that TestAnswersMatchK8sGateway checks.
+// The comparison with k8s_gateway in docs/migrate/k8s-gateway.md is generated from the rows that TestAnswersMatchK8sGateway checks.
 func TestDocumentedRows(t *testing.T) {
 	generated := tableOfDifferences() + "\n" + tableOfEqualAnswers()
 
-	moving := filepath.Join(stack.Root(), "docs", "moving.md")
+	moving := filepath.Join(stack.Root(), "docs", "migrate", "k8s-gateway.md")
 	text, err := os.ReadFile(moving)
 	if err != nil {
 		t.Fatal(err)

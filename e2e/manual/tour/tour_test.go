@@ -42,12 +42,12 @@ func TestTour(t *testing.T) {
 	}
 }
 
-// The suites uses and joining follow the other pages.
+// The suite uses follows the other pages.
 func TestEachPageWithCommandsToRunHasATest(t *testing.T) {
 	checkout := os.DirFS(stack.Root())
 	pages, err := manual.Pages(checkout)
 	must(t, err)
-	followedElsewhere := []string{"docs/zones.md", "docs/landscape.md", "docs/backends/coredns.md"}
+	followedElsewhere := []string{"docs/zones.md", "docs/landscape.md"}
 	for _, page := range pages {
 		text, err := fs.ReadFile(checkout, page)
 		must(t, err)
