@@ -120,6 +120,16 @@ config:
 	}
 }
 
+func TestAnEnvironmentCanReplaceABackend(t *testing.T) {
+	environment := valuesFile(t, `webhook: {config: {views: {public: {backend: {route53: null, gandi: {secretName: gandi}}}}}}`)
+	r := render(t, chartDir(t, "spokedns"), exampleFile("hub-and-spoke-aws")+","+environment)
+	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+	if strings.Count(config, "route53:") != 1 || !strings.Contains(config, "gandi:") {
+		t.Errorf("want gandi in one view, and route53 in the other:\n%s", config)
+	}
+	checkWebhookConfig(t, stack.WebhookProgram(t), config)
+}
+
 func TestHomeLabMistakesAreReported(t *testing.T) {
 	const pihole = "providers.pihole: Pi-hole cannot store ownership records"
 	expectRejected(t, "spokedns", exampleFile("home-lab"), []wrong{

@@ -17,6 +17,7 @@ Every file of this chart calls it first, and only the first call has an effect. 
 {{- if kindIs "map" $view -}}
 {{- $count = add1 $count -}}
 {{- $at := ternary "" (printf (ternary "config.views.%v." "config.views[%v]." $isMap) $key) (not (empty $.longForm)) -}}
+{{- include "webhook.omitReplacedBackend" $view -}}
 {{- include "webhook.expandCoreDNS" (dict "root" $ "view" $view "at" $at) -}}
 {{- include "webhook.expandSecretName" (dict "root" $ "view" $view "at" $at) -}}
 {{- end -}}
@@ -25,6 +26,16 @@ Every file of this chart calls it first, and only the first call has an effect. 
 {{- /* Nobody else writes these zones, and each new pod builds them again. So they need neither a unique owner nor deletion limits. */ -}}
 {{- $_ := set .Values.externalDNS "txtOwnerId" (.Values.externalDNS.txtOwnerId | default .Release.Name) -}}
 {{- $_ := set .Values.config "rails" (mergeOverwrite (dict "deleteAfter" "0s" "maxDeleteMin" 999999) (.Values.config.rails | default dict)) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- /* Removes the backend that a later values file has set to null. If it is the only one, null means that it has no settings. */ -}}
+{{- define "webhook.omitReplacedBackend" -}}
+{{- $backend := .backend -}}
+{{- if kindIs "map" $backend -}}
+{{- range $kind := keys $backend | sortAlpha -}}
+{{- if and (gt (len $backend) 1) (kindIs "invalid" (get $backend $kind)) -}}{{- $_ := unset $backend $kind -}}{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

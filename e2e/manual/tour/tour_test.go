@@ -42,12 +42,12 @@ func TestTour(t *testing.T) {
 	}
 }
 
-// The suite uses follows the other pages.
+// The suites uses and zones follow the other pages.
 func TestEachPageWithCommandsToRunHasATest(t *testing.T) {
 	checkout := os.DirFS(stack.Root())
 	pages, err := manual.Pages(checkout)
 	must(t, err)
-	followedElsewhere := []string{"docs/zones.md", "docs/landscape.md"}
+	followedElsewhere := []string{"docs/zones.md", "docs/zones/separate-releases.md", "docs/landscape.md"}
 	for _, page := range pages {
 		text, err := fs.ReadFile(checkout, page)
 		must(t, err)
