@@ -29,8 +29,9 @@ function codeBlocks(md) {
     const [language, directive, name] = token.info.trim().split(/\s+/)
     if (language === 'mermaid') return `<Diagram source="${encodeURIComponent(token.content)}" />\n`
     token.info = Object.hasOwn(bundledLanguages, language) ? language : 'text'
-    if (directive !== 'file' && directive !== 'save') return render()
-    return `<figure class="file"><figcaption>${md.utils.escapeHtml(name)}</figcaption>${render()}</figure>\n`
+    if (!['file', 'save', 'add'].includes(directive)) return render()
+    const caption = directive === 'add' ? `Add to ${name}` : name
+    return `<figure class="file"><figcaption>${md.utils.escapeHtml(caption)}</figcaption>${render()}</figure>\n`
   })
 }
 
