@@ -16,7 +16,8 @@ func fenced(page string) string { return strings.ReplaceAll(page, "'''", "```") 
 func TestFilesAreCopiedIntoTheirBlocks(t *testing.T) {
 	checkout := fstest.MapFS{"a.yaml": {Data: []byte("a: 1\n\nb: 2\n")}}
 	page := fenced("'''yaml file a.yaml\n'''\n\n'''yaml\nc: 3\n'''\n\n1. Text\n\n   '''yaml file a.yaml\n   old\n   '''\n")
-	want := fenced("'''yaml file a.yaml\na: 1\n\nb: 2\n'''\n\n'''yaml\nc: 3\n'''\n\n1. Text\n\n   '''yaml file a.yaml\n   a: 1\n\n   b: 2\n   '''\n")
+	want := fenced("'''yaml file a.yaml\na: 1\n\nb: 2\n'''\n\n'''yaml\nc: 3\n'''\n\n" +
+		"1. Text\n\n   '''yaml file a.yaml\n   a: 1\n\n   b: 2\n   '''\n")
 	got, err := manual.WithFiles(checkout, page)
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Error(err, diff)

@@ -76,7 +76,8 @@ func (p *platform) addRecord(ctx context.Context, record string) error {
 }
 
 func (p *platform) setStatus(ctx context.Context, namespace, object, status string) error {
-	_, err := p.Kubectl(ctx, "patch", object, "--namespace", namespace, "--subresource=status", "--type=merge", `--patch={"status":`+status+`}`)
+	patch := `{"status":` + status + `}`
+	_, err := p.Kubectl(ctx, "patch", object, "--namespace", namespace, "--subresource=status", "--type=merge", "--patch", patch)
 	return err
 }
 
