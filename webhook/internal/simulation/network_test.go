@@ -152,6 +152,7 @@ func (s *dnsServer) Apply(ctx context.Context, zone string, changes []backend.Ch
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.records()
+	noteWrites(s.number, accepted)
 	errs = append(errs, s.Backend.Apply(ctx, zone, accepted))
 	if s.network.changed != nil {
 		s.network.changed(s.number, before, s.records())

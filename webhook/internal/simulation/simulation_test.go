@@ -49,6 +49,7 @@ func runSeeds[T any, H anyHistory[T]](
 	reported := 0
 
 	for seed := *firstSeed; seed < *firstSeed+count && reported < *failures; seed++ {
+		appendWrites("# %s %d", t.Name(), seed)
 		h := generate(seed)
 		found := simulate(t, h, silent)
 		if *results != "" {
