@@ -371,7 +371,7 @@ func (r *run) currentOwner(host string, requests []request) *request {
 
 // publishedNamespaces returns the namespaces in the ownership records of a host's addresses, and of its other records.
 func (r *run) publishedNamespaces(host string) (ofAddresses, ofOthers []string) {
-	if r.facts.Published == nil || r.facts.Object == nil {
+	if r.facts.Published == nil {
 		return nil, nil
 	}
 	for i := range r.policy.views {
@@ -383,7 +383,7 @@ func (r *run) publishedNamespaces(host string) (ofAddresses, ofOthers []string) 
 			if ep == nil {
 				continue
 			}
-			object, known := r.facts.Object(v.name, host, ep.RecordType)
+			object, known := r.facts.objectOf(v.name, host, ep.RecordType, r.policy.ownSetID(ep))
 			ref, isValid := claim.ParseRef(object)
 			switch {
 			case !known || !isValid:

@@ -241,3 +241,19 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 		}
 	})
 }
+
+// The owner of a name is found by the set identifier of its record, although another namespace has the older object.
+func TestRecordObjectTakesPrecedence(t *testing.T) {
+	older := createdAt(1, ingress("a/www", "nginx", wwwHost, "10.0.0.1"))
+	owner := createdAt(2, ingress("b/www", "nginx", wwwHost, "10.0.0.2"))
+	facts := policy.Facts{
+		Claims:       objects(older, owner),
+		Published:    records(ep(wwwHost+" A 10.0.0.2", id("public/blue"))),
+		Object:       func(string, string, string) (string, bool) { return "ingress/a/www", true },
+		RecordObject: func(_, _, _, setID string) (string, bool) { return "ingress/b/www", setID == "blue" },
+	}
+	r := adjust(t, exclusive(splitHorizon()), facts, ep(wwwHost+" A 10.0.0.2", from("ingress/b/www")))
+	if got := refusedAt(r, wwwHost); !slices.Equal(got, []string{"a"}) {
+		t.Errorf("the refused namespaces are %q, want a", got)
+	}
+}

@@ -81,15 +81,13 @@ func (p *publisher) objectAwaitingGateway() (reason string, found bool) {
 // retentionRecordOf converts a published endpoint of the host to the form in which package retention decides whether it stays.
 func (p *publisher) retentionRecordOf(published *endpoint.Endpoint) *retention.Record {
 	record := &retention.Record{View: p.view.name, Name: p.name, Type: addressTypes, Values: published.Targets}
-	_, record.SetID, _ = SplitSetID(p.run.policy.viewNames, published.SetIdentifier)
+	record.SetID = p.run.policy.ownSetID(published)
 	if !isAddressType(published.RecordType) { // only the address types are decided together
 		record.Type = published.RecordType
 	}
-	if p.run.facts.Object != nil {
-		object, hasOwnership := p.run.facts.Object(p.view.name, p.name, published.RecordType)
-		record.Object, _ = claim.ParseRef(object) // zero if the ownership record names no object
-		record.HasOwnership = hasOwnership
-	}
+	object, hasOwnership := p.run.facts.objectOf(p.view.name, p.name, published.RecordType, record.SetID)
+	record.Object, _ = claim.ParseRef(object) // zero if the ownership record names no object
+	record.HasOwnership = hasOwnership
 	return record
 }
 

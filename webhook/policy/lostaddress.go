@@ -48,10 +48,7 @@ func (r *run) hasLostAddress(req *request) bool {
 
 // isPublishedFor reports whether the ownership record of an existing record names the request's object.
 func (r *run) isPublishedFor(req *request, v *view, host string, e *endpoint.Endpoint) bool {
-	if r.facts.Object == nil {
-		return false
-	}
-	object, _ := r.facts.Object(v.name, host, e.RecordType)
+	object, _ := r.facts.objectOf(v.name, host, e.RecordType, r.policy.ownSetID(e))
 	return refIs(&req.claim.Ref, object)
 }
 

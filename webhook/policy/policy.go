@@ -109,6 +109,9 @@ type Facts struct {
 	Published func(view, name string) []*endpoint.Endpoint
 	// Object returns the object for which a record of the view is published, such as "ingress/shop/front". nil: all are unknown.
 	Object func(view, name, typ string) (object string, known bool)
+	// RecordObject is Object for one of several records with the same name and type. setID is without the view's part, as SplitSetID returns
+	// it. nil: Object is used.
+	RecordObject func(view, name, typ, setID string) (object string, known bool)
 	// Encrypted reports whether Object lacks the objects of a name, because its ownership records are encrypted. nil: none is.
 	Encrypted func(view, name string) bool
 
@@ -144,6 +147,17 @@ type Facts struct {
 	// Reverted reports whether a record was published by a change of the configuration that is undone now. typ is "" for A, AAAA and CNAME.
 	// nil: no record was.
 	Reverted func(view, name, typ, setID string) bool
+}
+
+// objectOf returns the object in the ownership record of a record. setID is without the view's part.
+func (f *Facts) objectOf(view, name, typ, setID string) (object string, known bool) {
+	switch {
+	case f.RecordObject != nil:
+		return f.RecordObject(view, name, typ, setID)
+	case f.Object != nil:
+		return f.Object(view, name, typ)
+	}
+	return "", false
 }
 
 // Result is the result of Adjust.

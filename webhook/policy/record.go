@@ -309,3 +309,9 @@ func SplitSetID(views []string, id string) (view, orig string, ok bool) {
 	}
 	return view, orig, true
 }
+
+// ownSetID returns the set identifier of a published endpoint without the view's part.
+func (p *Policy) ownSetID(published *endpoint.Endpoint) string {
+	_, own, _ := SplitSetID(p.viewNames, published.SetIdentifier)
+	return own
+}

@@ -128,12 +128,11 @@ func whyUnreadable(facts claim.Facts) map[string]string {
 // whyPublisherIsUnreadable returns why the host must be held, if its address is published for an object that neither the webhook can read
 // nor external-dns reports. The object may still exist without an address, and other objects must not get its name.
 func (r *run) whyPublisherIsUnreadable(host string) (why string) {
-	if len(r.unreadable) == 0 || r.facts.Object == nil {
+	if len(r.unreadable) == 0 {
 		return ""
 	}
-	for i := range r.policy.views {
-		for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
-			object, _ := r.facts.Object(r.policy.views[i].name, host, typ) // from the ownership record
+	for _, view := range r.policy.viewNames {
+		for _, object := range r.objectsOfAddresses(view, host) {
 			kind := kindOf(object)
 			isOfKind := func(req request) bool { return req.claim.Kind == kind }
 			if r.unreadable[kind] != "" && !slices.ContainsFunc(r.requests, isOfKind) {
@@ -143,4 +142,29 @@ func (r *run) whyPublisherIsUnreadable(host string) (why string) {
 		}
 	}
 	return ""
+}
+
+// objectsOfAddresses returns the objects in the ownership records of a host's A, AAAA and CNAME records.
+func (r *run) objectsOfAddresses(view, host string) (objects []string) {
+	var published []*endpoint.Endpoint
+	if r.facts.Published != nil {
+		published = r.facts.Published(view, host)
+	}
+	for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
+		var setIDs []string
+		for _, ep := range published {
+			if ep != nil && ep.RecordType == typ {
+				setIDs = append(setIDs, r.policy.ownSetID(ep))
+			}
+		}
+		if setIDs == nil { // the ownership record may be known although the record is not
+			setIDs = []string{""}
+		}
+		for _, setID := range setIDs {
+			if object, _ := r.facts.objectOf(view, host, typ, setID); object != "" {
+				objects = append(objects, object)
+			}
+		}
+	}
+	return objects
 }
