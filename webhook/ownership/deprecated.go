@@ -19,3 +19,13 @@ func (r Registry) Apart() bool { return r.HasUnderscoreNames() }
 //
 // Deprecated: Use CheckNameLength.
 func (r Registry) Room(name, typ string) error { return r.CheckNameLength(name, typ) }
+
+// Written is UsesTXTRecords.
+//
+// Deprecated: Use UsesTXTRecords.
+func (r Registry) Written() bool { return r.UsesTXTRecords() }
+
+// Doubts is IsOtherOwner.
+//
+// Deprecated: Use IsOtherOwner.
+func (r Registry) Doubts(owner string) bool { return r.IsOtherOwner(owner) }

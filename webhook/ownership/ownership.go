@@ -96,7 +96,7 @@ func (r Registry) Owns(name, typ string, texts func(name string) []string) bool 
 	if r.OwnsAllRecords() {
 		return true
 	}
-	return r.Written() && r.Marks(name, typ, texts)
+	return r.UsesTXTRecords() && r.Marks(name, typ, texts)
 }
 
 // Marks reports whether an ownership record says that the external-dns owns a record. It does not depend on the kind of registry.
@@ -104,8 +104,8 @@ func (r Registry) Marks(name, typ string, texts func(name string) []string) bool
 	return slices.ContainsFunc(texts(r.TextName(name, typ)), func(text string) bool { return Of(text) == r.owner })
 }
 
-// Written reports whether the external-dns stores owners in TXT records (--registry=txt).
-func (r Registry) Written() bool { return r.kind == "txt" }
+// UsesTXTRecords reports whether the external-dns stores owners in TXT records (--registry=txt).
+func (r Registry) UsesTXTRecords() bool { return r.kind == "txt" }
 
 // OwnsAllRecords reports whether the external-dns treats every record as its own (--registry=noop).
 func (r Registry) OwnsAllRecords() bool { return r.kind == "noop" }
@@ -134,8 +134,8 @@ func Namespace(object string) string {
 	return namespace
 }
 
-// Doubts reports whether an owner ID that external-dns has sent differs from the configured one.
-func (r Registry) Doubts(owner string) bool { return r.kind == "txt" && owner != r.owner }
+// IsOtherOwner reports whether an owner ID that external-dns has sent differs from the configured one.
+func (r Registry) IsOtherOwner(owner string) bool { return r.kind == "txt" && owner != r.owner }
 
 // DoubtfulID describes the problem with an owner ID of external-dns and how to fix it. It returns "" if the ID has no problem.
 func DoubtfulID(owner string) string {

@@ -73,6 +73,7 @@ func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
 		"mark": mark, "states": view.States, "kubectl": Kubectl, "part": part, "path": url.PathEscape,
 		"brief": brief, "doing": describeCall, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
+		"hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines,
 	})
 	if err != nil {
 		return err

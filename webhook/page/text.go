@@ -91,14 +91,32 @@ func recordLines(n view.Name) (lines []string) {
 	return lines
 }
 
-func ownerLines(n view.Name) []string {
-	switch {
-	case n.Owner == "":
-		return nil
-	case n.Object == "":
-		return []string{n.Owner}
+// ownerLines returns the owner of a name, or that of each record if they differ.
+func ownerLines(n view.Name) (lines []string) {
+	if !hasSeveralOwners(n) {
+		if n.Owner == "" {
+			return nil
+		}
+		return []string{owner(n.Owner, n.Object)}
 	}
-	return []string{n.Owner + ", for " + n.Object}
+	for _, r := range n.Records {
+		lines = append(lines, strings.TrimSpace(r.Type+" "+r.SetID)+": "+owner(r.Owner, r.Object))
+	}
+	return lines
+}
+
+func hasSeveralOwners(n view.Name) bool {
+	return slices.ContainsFunc(n.Records, func(r view.Record) bool { return r.Owner != n.Records[0].Owner || r.Object != n.Records[0].Object })
+}
+
+func owner(id, object string) string {
+	switch {
+	case id == "":
+		return "no owner"
+	case object == "":
+		return id
+	}
+	return id + ", for " + object
 }
 
 func answerLines(n view.Name) (lines []string) {

@@ -41,12 +41,8 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 // hasOwnRecord reports whether a name has a record that this external-dns may own.
 func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 	return slices.ContainsFunc(k.existingRecords(v, host), func(e *endpoint.Endpoint) bool {
-		owner := k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey]
-		if usesTXTRegistry := k.config.Registry.Written(); !usesTXTRegistry {
-			return true // the zone does not show who owns a record
-		}
-		isOtherOwner := k.config.Registry.Doubts(owner)
-		return owner != "" && !isOtherOwner
+		state := k.snapshot.OwnerOfEndpoint(e).State
+		return state.MayBeOurs() || state == zones.Unreadable
 	})
 }
 

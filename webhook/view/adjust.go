@@ -114,8 +114,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	respond(kept)
 
-	hasOwnershipRecords := p.config.Registry.Written()
-	if hasOwnershipRecords && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
+	if p.config.Registry.UsesTXTRecords() && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
 		p.inSyncVersion.Store(nil) // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
 	if notifyUsers := p.config.Tell; notifyUsers != nil {
@@ -250,7 +249,7 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 		notices = append(notices, a.others.sortedNotices()...)
 	}
 	if a.comparesRecords {
-		notices = append(notices, a.ownershipMismatches.report(ctx, a.log, a.config.Metrics, a.config.Registry, a.differences, a.snapshot)...)
+		notices = append(notices, a.ownershipMismatches.report(ctx, a.log, a.config.Metrics, a.differences, a.snapshot)...)
 	}
 	return notices
 }
@@ -266,9 +265,9 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 		Published: p.keepable(snapshot), Encrypted: snapshot.HasEncryptedOwner, NamespaceLabels: p.config.NamespaceLabels,
 		Dangling: p.DanglingEdits(claims), Reverted: p.deletions.Reverted(zoneOf),
 		Covers: func(view, name string) bool { return zoneOf(view, name) != "" },
-		Object: func(view, name, typ string) (string, bool) {
-			labels := snapshot.LabelsOf(view, name, typ)
-			return labels[endpoint.ResourceLabelKey], labels != nil
+		RecordObject: func(view, name, typ, setID string) (string, bool) {
+			owner := snapshot.OwnerOf(p.views.ByName[view], backend.Key{Name: name, Type: typ, SetID: setID})
+			return owner.Object(), owner.ID != ""
 		},
 	}
 	if hasUnusedZones(snapshot.Zoning) {
@@ -299,17 +298,12 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 //   - external-dns has received an older listing. It would create such a record, and become its owner.
 //   - Another record of the name has an ownership record, and could be displaced.
 func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
-	if hasOwnershipRecords := p.config.Registry.Written(); !hasOwnershipRecords {
+	if !p.config.Registry.UsesTXTRecords() {
 		return snapshot.Published
 	}
 	isKnownToExternalDNS := snapshot.Told.Load()
 	return func(view, name string) []*endpoint.Endpoint {
-		hasOwner := func(e *endpoint.Endpoint) bool {
-			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
-			mayBeEncrypted := snapshot.Has(v, p.config.Registry.TextName(name, e.RecordType), endpoint.RecordTypeTXT)
-			key := backend.Key{Name: name, Type: e.RecordType, SetID: setID}
-			return e.Labels != nil || mayBeEncrypted || snapshot.OwnershipRecord(v, key) != nil
-		}
+		hasOwner := func(e *endpoint.Endpoint) bool { return snapshot.OwnerOfEndpoint(e).State != zones.NoOwner }
 		all := snapshot.Published(view, name)
 		mayDisplaceOwned := func() bool { return len(all) > 1 && slices.ContainsFunc(all, hasOwner) }
 		if isKnownToExternalDNS && !mayDisplaceOwned() {

@@ -64,7 +64,7 @@ func (k *knowledge) namesWithoutRecords(zoning *zones.Zoning) [][]listed {
 func (k *knowledge) firstRecord(v *zones.View, host string) *backend.RRset {
 	if k.snapshot != nil {
 		for _, r := range k.snapshot.RRsets(v, host) {
-			if zones.OwnerOf(r) == "" {
+			if zones.OwnerIDIn(r) == "" {
 				return r
 			}
 		}

@@ -74,7 +74,7 @@ func (p *Provider) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*
 	}
 
 	p.ownershipMismatches.forgetRequested(entries)
-	p.externalDNS.noteOwners(ctx, p.log, entries)
+	p.externalDNS.noteOwners(ctx, p.log, p.zones.Identity(), entries)
 	if failsOver := p.config.Moves != nil; failsOver { // a failover only changes records with the configured owner ID
 		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, p.result.Load().siteTargets)
 	}

@@ -27,25 +27,7 @@ type crdRegistry struct {
 	seed maphash.Seed
 
 	mu             sync.Mutex
-	written        map[rrsetContent]bool   // the RRsets that this process has written, as external-dns requested them
 	refusedCreates map[deletion.Key]uint64 // records that could not be created, with the nameHash at that time
-}
-
-func (c *crdRegistry) wrote(v *zones.View, r *backend.RRset) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.written[contentOf(v, r)]
-}
-
-// rrsetContent is an RRset with its values. It is not hashed: if two RRsets had the same hash, external-dns could delete a record that it
-// does not own.
-type rrsetContent struct {
-	deletion.Key
-	values string
-}
-
-func contentOf(v *zones.View, r *backend.RRset) rrsetContent {
-	return rrsetContent{deletion.KeyOf(v, r.Key), strings.Join(r.Values, "\x00")}
 }
 
 var (
@@ -114,7 +96,8 @@ func (p *Provider) reconcileEntry(x *entry, existing *backend.RRset, snapshot *z
 	}
 
 	id := deletion.KeyOf(x.view, x.key)
-	isOurs := existing != nil && p.isWrittenOrMarked(x.view, existing, snapshot)
+	owner := snapshot.OwnerOf(x.view, x.key)
+	isOurs := owner.State == zones.Ours && (owner.Evidence == zones.WrittenByUs || owner.Evidence == zones.HandedOver)
 	_, creationWasRefused := p.crdRegistry.refusedCreates[id]
 	old, err := x.oldState(existing, isOurs, creationWasRefused)
 	if errors.Is(err, errExistsNow) {
@@ -132,7 +115,7 @@ func (p *Provider) reconcileEntry(x *entry, existing *backend.RRset, snapshot *z
 	isAlreadyDeleted := existing == nil && x.new == nil
 	if old != nil && !isAlreadyDeleted {
 		// If this Apply fails, external-dns requests the record again as a creation. The old record must still count as its own then.
-		p.crdRegistry.written[contentOf(x.view, old)] = true
+		p.zones.Identity().NoteWritten(x.view, old)
 	}
 	needsWrite, err := backend.Decide(existing, backend.Change{Old: x.old, New: x.new})
 	return err == nil && !needsWrite
@@ -156,12 +139,6 @@ func existingRRsets(entries []*entry, snapshot *zones.Snapshot) map[rrsetKey]*ba
 	return existing
 }
 
-// isWrittenOrMarked reports whether this process has written an RRset, or an ownership record gives it to external-dns. The caller must
-// hold crdRegistry.mu.
-func (p *Provider) isWrittenOrMarked(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) bool {
-	return p.crdRegistry.written[contentOf(v, r)] || p.config.Registry.Marks(r.Name, r.Type, snapshot.TextsOf(v, r.SetID))
-}
-
 // noteAttempts stores the records that were written, and the creations that had a conflict.
 // If the backend's response was lost, a record counts as written.
 func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.Snapshot) {
@@ -173,10 +150,10 @@ func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.
 			continue
 		}
 		if x.old != nil && !out.failed(x) {
-			delete(registry.written, contentOf(x.view, x.old))
+			p.zones.Identity().ForgetWritten(x.view, x.old)
 		}
 		if x.new != nil && out.mayBeMade(x) {
-			registry.written[contentOf(x.view, x.new)] = true
+			p.zones.Identity().NoteWritten(x.view, x.new)
 		}
 	}
 	for _, f := range out.failures {

@@ -444,8 +444,7 @@ func (l *decisionLog) warnOfOwner(ctx context.Context, log *slog.Logger, r owner
 		if x.owner == "" || x.view == nil {
 			return false
 		}
-		hasOtherOwnerID := r.Doubts(x.owner)
-		return hasOtherOwnerID && siteNames[hostKey{x.view.Name, x.unit}] != ""
+		return r.IsOtherOwner(x.owner) && siteNames[hostKey{x.view.Name, x.unit}] != ""
 	})
 	if i < 0 {
 		return

@@ -26,7 +26,7 @@ func (c *Config) rails() deletion.Settings {
 func (p *Provider) deletionInput(snapshot *zones.Snapshot) deletion.Input {
 	return deletion.Input{
 		Settings: p.config.rails(), Registry: p.config.Registry, DanglingFilter: p.danglingFilter(),
-		Views: &p.views, Snapshot: snapshot, Zoning: p.zones.Zoning(), Wrote: p.crdRegistry.wrote, Now: time.Now(),
+		Views: &p.views, Snapshot: snapshot, Zoning: p.zones.Zoning(), Now: time.Now(),
 	}
 }
 

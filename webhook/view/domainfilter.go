@@ -14,7 +14,7 @@ import (
 // Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added
 // later, the filter is empty and allows all names. Adjust and Records ignore names outside the zones. Filter never fails.
 func (p *Provider) Filter() (*endpoint.DomainFilter, error) {
-	p.externalDNS.restarted(p.filter) // the request shows that external-dns has just started, and will keep this filter
+	p.externalDNS.restarted(p.filter, p.zones.Identity()) // the request shows that external-dns has just started, and will keep this filter
 	return endpoint.NewDomainFilter(p.filter), nil
 }
 

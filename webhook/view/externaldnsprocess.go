@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -34,9 +33,8 @@ func (p *externalDNSProcess) filterAtStart() []string {
 // its desired values or labels, and normally none does. So the webhook creates a difference: it adds a label to some records whose owner
 // may have to be replaced. Without the flag, this has no effect, because external-dns does not compare labels.
 type migration struct {
-	owners   map[string]bool // owner IDs that external-dns has used since it started
-	labelled *labelledNames  // nil if no record gets the label
-	chosenAt time.Time       // when labelled was last computed; zero if labelled is outdated
+	labelled *labelledNames // nil if no record gets the label
+	chosenAt time.Time      // when labelled was last computed; zero if labelled is outdated
 }
 
 // labelledNames are the names whose records are reported with ownership.MayMigrate.
@@ -45,27 +43,24 @@ type labelledNames map[hostKey]bool
 // maxLabelsPerOwner is how many records of each owner have the label. One is enough, unless external-dns's flags exclude it.
 const maxLabelsPerOwner = 100
 
-// restarted is called when external-dns starts and reads its domain filter. It forgets the owner IDs, because they may have changed.
-func (p *externalDNSProcess) restarted(filter []string) {
+// restarted is called when external-dns starts and reads its domain filter.
+func (p *externalDNSProcess) restarted(filter []string, identity *zones.Identity) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.domainFilter = filter
-	p.owners = nil
+	identity.ForgetUsedIDs()
 	p.chosenAt = time.Time{}
 }
 
 // noteOwners stores the owner IDs in changes that external-dns requests, and warns of IDs that are probably mistakes. The next Adjust
 // chooses the labelled names again.
-func (p *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, entries []*entry) {
+func (p *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, identity *zones.Identity, entries []*entry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.labelled = nil
 	p.chosenAt = time.Time{}
 	for _, x := range entries {
-		if x.owner != "" && !p.owners[x.owner] {
-			owners := map[string]bool{x.owner: true}
-			maps.Copy(owners, p.owners)
-			p.owners = owners
+		if x.owner != "" && identity.NoteUsed(x.owner) {
 			if why := ownership.DoubtfulID(x.owner); why != "" {
 				log.WarnContext(ctx, why)
 			}
@@ -73,28 +68,9 @@ func (p *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, e
 	}
 }
 
-// isOwnID reports whether an owner ID is the configured one, or one that external-dns has used since it started.
-func (p *Provider) isOwnID(owner string) bool {
-	if owner == p.config.Registry.Owner() {
-		return true
-	}
-	p.externalDNS.mu.RLock()
-	defer p.externalDNS.mu.RUnlock()
-	return p.externalDNS.owners[owner]
-}
-
-// knowsOwnID reports whether the owner ID of external-dns is configured, or external-dns has used it.
-func (p *Provider) knowsOwnID() bool {
-	p.externalDNS.mu.RLock()
-	defer p.externalDNS.mu.RUnlock()
-	return p.config.Registry.Owner() != "default" || len(p.externalDNS.owners) > 0
-}
-
-// notes returns the problems with the owner IDs that external-dns uses.
-func (p *externalDNSProcess) notes() (notes []string) {
-	p.mu.RLock()
-	defer p.mu.RUnlock()
-	for _, owner := range slices.Sorted(maps.Keys(p.owners)) {
+// ownerIDNotes returns the problems with the owner IDs that external-dns uses.
+func ownerIDNotes(identity *zones.Identity) (notes []string) {
+	for _, owner := range identity.UsedIDs() {
 		if why := ownership.DoubtfulID(owner); why != "" {
 			notes = append(notes, why)
 		}
@@ -119,7 +95,7 @@ func (p *externalDNSProcess) updateMigrationLabels(snapshot *zones.Snapshot, isR
 	}
 	p.chosenAt = now
 
-	names := p.namesOfOtherOwners(snapshot, isRequested)
+	names := namesOfOtherOwners(snapshot, isRequested)
 	var before labelledNames
 	if p.labelled != nil {
 		before = *p.labelled
@@ -135,16 +111,15 @@ func (p *externalDNSProcess) updateMigrationLabels(snapshot *zones.Snapshot, isR
 }
 
 // namesOfOtherOwners returns up to maxLabelsPerOwner requested names for each owner ID that external-dns has not used.
-// The caller must hold mu.
-func (p *externalDNSProcess) namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool) labelledNames {
+func namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool) labelledNames {
 	names := labelledNames{}
 	count := map[string]int{}
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
 		for j := range content.RRsets {
 			txt := &content.RRsets[j]
-			owner := zones.OwnerOf(txt) // "" unless the RRset is a readable ownership record
-			if owner == "" || p.owners[owner] || count[owner] == maxLabelsPerOwner {
+			owner := zones.OwnerIDIn(txt) // "" unless the RRset is a readable ownership record
+			if owner == "" || snapshot.Identity().HasUsed(owner) || count[owner] == maxLabelsPerOwner {
 				continue
 			}
 			// The name of an ownership record suggests its record: a-www.example.org yields www.example.org and A. The old format has no type.

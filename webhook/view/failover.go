@@ -240,7 +240,7 @@ func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, mo
 			if zone, _ := snapshot.Zoning.ZoneOf(content.View, r.Name); zone != content.Zone {
 				continue // some backends list the records of a child zone in its parent, too
 			}
-			if !p.config.Registry.Owns(r.Name, r.Type, snapshot.TextsOf(content.View, r.SetID)) {
+			if !snapshot.OwnerOf(content.View, r.Key).IsCertainlyOurs() {
 				notOwned++
 				continue
 			}

@@ -248,10 +248,11 @@ const (
 
 func (a *adjusting) likenessOf(e *endpoint.Endpoint) likeness {
 	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
-	if a.snapshot.HasValues(v, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}, e.Targets) {
+	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
+	if a.snapshot.HasValues(v, key, e.Targets) {
 		return sameTargets
 	}
-	object := a.snapshot.LabelsOf(v.Name, e.DNSName, e.RecordType)[endpoint.ResourceLabelKey]
+	object := a.snapshot.OwnerOf(v, key).Object()
 	if object != "" && object == e.Labels[endpoint.ResourceLabelKey] {
 		return sameObject
 	}

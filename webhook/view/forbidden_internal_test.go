@@ -13,7 +13,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
-	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -173,7 +172,7 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := difference{view: p.views.All[0], existing: endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)}
-		text, describesRecord, _ := d.ownershipRecord(snapshot, ownership.Registry{})
+		text, describesRecord, _ := d.ownershipRecord(snapshot)
 		want := alias == "true"
 		if text == nil || describesRecord != want {
 			t.Errorf("alias %s: the ownership record is %v, and describes the existing record: %t", alias, text, describesRecord)

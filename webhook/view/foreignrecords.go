@@ -32,7 +32,7 @@ const (
 
 // neighborhoodOf returns the neighborhood of a requested record, and the record of another program that causes it.
 func (p *Provider) neighborhoodOf(v *zones.View, k backend.Key, snapshot *zones.Snapshot) (neighborhood, *backend.RRset) {
-	if !p.config.Registry.Written() {
+	if !p.config.Registry.UsesTXTRecords() {
 		return unobstructed, nil // without ownership records, the zone does not show which records are foreign
 	}
 	var obstacle, compatible *backend.RRset // records of other programs
@@ -44,9 +44,8 @@ func (p *Provider) neighborhoodOf(v *zones.View, k backend.Key, snapshot *zones.
 		if existing.Type == k.Type {
 			return unobstructed, nil // the record exists, so nothing has to be created
 		}
-		owner := snapshot.Labels(content, existing.Key)[endpoint.OwnerLabelKey]
 		switch {
-		case p.isOwnID(owner):
+		case snapshot.OwnerOf(v, existing.Key).State.MayBeOurs():
 			hasOwnAddress = hasOwnAddress || zones.IsAddressOrCNAME(existing.Type)
 		case mayJoin(k.Type, existing, content.Zone):
 			compatible = existing

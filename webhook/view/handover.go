@@ -21,7 +21,7 @@ import (
 // The update is then subject to the owner ID and the --policy of external-dns, like any other.
 func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 	restrictsNamespaces := a.config.Policy.Fenced()
-	hasOwnershipRecords := a.config.Registry.Written()
+	hasOwnershipRecords := a.config.Registry.UsesTXTRecords()
 	readsNamespaces := restrictsNamespaces && hasOwnershipRecords && a.config.Claims != nil
 	isComparisonDue := a.comparesRecords // with many records, it is only due from time to time
 	if !readsNamespaces || !isComparisonDue || a.config.DryRun {
@@ -67,14 +67,14 @@ func (a *adjusting) withOutdatedNamespace(all []*endpoint.Endpoint) ([]*endpoint
 func (a *adjusting) hasOutdatedNamespace(e *endpoint.Endpoint) bool {
 	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	ownershipRecord := a.snapshot.ConfiguredOwnershipRecord(v, key)
+	owner := a.snapshot.OwnerOf(v, key)
 	namespace := ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
-	if ownershipRecord == nil || namespace == "" || namespace == zones.NamespaceOf(ownershipRecord) {
+	if owner.Record == nil || owner.Evidence != zones.ConfiguredName || namespace == "" || namespace == ownership.Namespace(owner.Object()) {
 		return false
 	}
-	isPublished := a.isOwnID(zones.OwnerOf(ownershipRecord)) && a.snapshot.HasValues(v, key, e.Targets)
+	isPublished := owner.State.MayBeOurs() && a.snapshot.HasValues(v, key, e.Targets)
 	// Another cluster with our owner ID may keep writing its own namespace back. Then the update is not repeated.
-	return isPublished && !a.repeats.isReverted(deletion.KeyOf(v, ownershipRecord.Key), namespace)
+	return isPublished && !a.repeats.isReverted(deletion.KeyOf(v, owner.Record.Key), namespace)
 }
 
 // keptName is a name whose records are only in the response so that external-dns does not delete them.

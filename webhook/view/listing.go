@@ -170,8 +170,7 @@ func (k *knowledge) matches(n *listed, q *Query, namespaceHosts map[string]bool)
 // wasPublishedFor reports whether an ownership record of a name refers to an object in a namespace.
 func (k *knowledge) wasPublishedFor(n *listed, namespace string) bool {
 	return slices.ContainsFunc(k.existingRecords(n.View, n.host), func(e *endpoint.Endpoint) bool {
-		labels := k.snapshot.LabelsOf(n.View.Name, n.host, e.RecordType)
-		return ownership.Namespace(labels[endpoint.ResourceLabelKey]) == namespace
+		return ownership.Namespace(k.snapshot.OwnerOfEndpoint(e).Object()) == namespace
 	})
 }
 

@@ -188,13 +188,12 @@ func (p *Provider) foreignObstacle(v *zones.View, r *backend.RRset, snapshot *zo
 // isPlannedWith reports whether external-dns plans an existing record together with a requested one of the same name: it has the same set
 // identifier, and is no ownership record.
 func isPlannedWith(existing *backend.RRset, requested backend.Key) bool {
-	return existing.SetID == requested.SetID && zones.OwnerOf(existing) == ""
+	return existing.SetID == requested.SetID && zones.OwnerIDIn(existing) == ""
 }
 
-// lacksOwnershipRecord reports whether external-dns writes ownership records, and a record has none.
+// lacksOwnershipRecord reports whether external-dns writes ownership records, and a record has none that the webhook can read.
 func (p *Provider) lacksOwnershipRecord(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
-	writesOwnershipRecords := p.config.Registry.Written()
-	return writesOwnershipRecords && snapshot.OwnershipRecord(v, k) == nil
+	return p.config.Registry.UsesTXTRecords() && snapshot.OwnerOf(v, k).Record == nil
 }
 
 // mustBeAlone reports whether r is a CNAME that allows no other record at its name.
@@ -205,16 +204,7 @@ func mustBeAlone(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) bool
 // isForeignBesideOtherFamily reports whether external-dns does not own an existing A or AAAA record, and its name has the other type, too.
 func (p *Provider) isForeignBesideOtherFamily(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
 	hasBothFamilies := snapshot.Has(v, k.Name, endpoint.RecordTypeAAAA) && snapshot.Has(v, k.Name, endpoint.RecordTypeA)
-	if !hasBothFamilies || !p.lacksOwnershipRecord(v, k, snapshot) {
-		return false
-	}
-	for zoneContent, existing := range snapshot.RRsets(v, k.Name) {
-		if existing.Key == k {
-			hasLostOwnershipRecord := zoneContent.LostLabels[k] != nil
-			return !hasLostOwnershipRecord // a record whose ownership record was deleted stays owned
-		}
-	}
-	return false
+	return hasBothFamilies && snapshot.RRset(v, k) != nil && p.config.Registry.UsesTXTRecords() && snapshot.OwnerOf(v, k).ID == ""
 }
 
 // isFlattened reports whether a CNAME at this name can exist beside records such as MX. See backend.Limits.Flattens.

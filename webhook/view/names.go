@@ -82,7 +82,7 @@ type Name struct {
 	Claims   []claim.Ref `json:"claims,omitempty"`   // the objects that request the name
 	Records  []Record    `json:"records,omitempty"`  // the existing records, without ownership records
 	Parts    []Part      `json:"parts,omitempty"`    // the records of each cluster, if several publish the name together
-	Owner    string      `json:"owner,omitempty"`    // the owner ID in the ownership record
+	Owner    string      `json:"owner,omitempty"`    // the owner ID of its records; ours, if they have several
 	Object   string      `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
 	History  []Change    `json:"history,omitempty"`  // recent changes, the latest first
 	Answers  []Answer    `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
@@ -123,11 +123,15 @@ type Record struct {
 	Values []string `json:"values"`
 
 	Properties map[string]string `json:"properties,omitempty"` // settings of the DNS service, such as aws/weight
+
+	// Only the existing records of a Name have these fields, from their ownership records.
+	Owner  string `json:"owner,omitempty"`
+	Object string `json:"object,omitempty"`
 }
 
 // RecordOf returns the Record for an RRset.
 func RecordOf(r backend.RRset) Record {
-	return Record{r.Type, r.SetID, int64(r.TTL / time.Second), r.Values, intree.WithCurrentNames(r.Attrs)}
+	return Record{Type: r.Type, SetID: r.SetID, TTL: int64(r.TTL / time.Second), Values: r.Values, Properties: intree.WithCurrentNames(r.Attrs)}
 }
 
 // recordOfEndpoint returns the Record for an endpoint. setID is its set identifier without the view.
@@ -212,8 +216,15 @@ func (k *knowledge) hasSynchronized() bool { return k.decisions != nil }
 // runsOnCopies reports whether a command such as plan runs the webhook on copied zones, with one external-dns that it controls itself.
 func (k *knowledge) runsOnCopies() bool { return k.config.Thorough }
 
-// isOtherOwnerID reports whether an owner ID differs from that of this cluster's external-dns.
-func (k *knowledge) isOtherOwnerID(id string) bool { return k.config.Registry.Doubts(id) }
+// ownerOfName returns the owner of a name's records. If they have several, it prefers ours.
+func (k *knowledge) ownerOfName(existing []*endpoint.Endpoint) (best zones.Owner) {
+	for _, e := range existing {
+		if owner := k.snapshot.OwnerOfEndpoint(e); owner.ID != "" && owner.State > best.State {
+			best = owner
+		}
+	}
+	return best
+}
 
 // Explain returns the state of a host name in each view that has a zone for it.
 func (p *Provider) Explain(host string) []Name {
@@ -285,19 +296,18 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 
 	for _, e := range existing {
 		_, setID, _ := k.views.ViewOf(e.SetIdentifier)
-		n.Records = append(n.Records, recordOfEndpoint(e, setID))
-		labels := k.snapshot.LabelsOf(v.Name, host, e.RecordType)
-		if n.Owner == "" {
-			n.Owner, n.Object = labels[endpoint.OwnerLabelKey], labels[endpoint.ResourceLabelKey]
-		}
+		record, owner := recordOfEndpoint(e, setID), k.snapshot.OwnerOfEndpoint(e)
+		record.Owner, record.Object = owner.ID, owner.Object()
+		n.Records = append(n.Records, record)
 	}
+	owner := k.ownerOfName(existing)
+	n.Owner, n.Object = owner.ID, owner.Object()
 	if k.snapshot != nil {
 		n.addSharedParts(k.snapshot.SharedAt(v, host))
 	}
 
 	isShared := len(n.Parts) > 0
-	hasOtherOwner := n.Owner != "" && k.isOtherOwnerID(n.Owner)
-	if n.State == Published && hasOtherOwner && !isShared {
+	if n.State == Published && owner.State == zones.Other && !isShared {
 		n.addTakeoverAdvice()
 	}
 	// A name is contested if another cluster has it, too. Clip keeps append from writing into the warnings of the decision.
@@ -512,17 +522,14 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 		return Waiting, "external-dns has not synchronized since the webhook started. If this stays, check external-dns's log"
 	}
 	existing := k.existingRecords(v, host)
-	owner := ""
-	for _, e := range existing {
-		owner = cmp.Or(owner, k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey])
-	}
+	owner := k.ownerOfName(existing)
 	switch {
 	case len(existing) == 0:
 		return k.stateOfMissing(v, host)
-	case owner == "":
+	case owner.ID == "":
 		return Foreign, "the record has no ownership record, and external-dns does not request the name, so it is not changed"
-	case k.isOtherOwnerID(owner):
-		return Foreign, "external-dns does not own it: its owner ID is " + owner
+	case owner.State != zones.Ours:
+		return Foreign, "external-dns does not own it: its owner ID is " + owner.ID
 	}
 	return Leaving, k.findingFor(v, host).Reason
 }

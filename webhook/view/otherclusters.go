@@ -32,8 +32,8 @@ type otherClusters struct {
 
 // otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
 func (p *Provider) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
-	hasOwnershipRecords := p.config.Registry.Written()
-	if !hasOwnershipRecords || !p.knowsOwnID() {
+	knowsOwnID := p.config.Registry.Owner() != "default" || len(snapshot.Identity().UsedIDs()) > 0
+	if !p.config.Registry.UsesTXTRecords() || !knowsOwnID {
 		return nil
 	}
 	if !p.hasSeenOtherOwners.Load() && !snapshot.HasOtherOwners() {
@@ -120,10 +120,7 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 
 func (o *otherClusters) holdersOf(host string) (holders []exclusive.Holder) {
 	for _, v := range o.views.All {
-		for _, h := range o.snapshot.Holders(v, host) {
-			h.IsOwn = o.isOwnID(h.Owner)
-			holders = append(holders, h)
-		}
+		holders = append(holders, o.snapshot.Holders(v, host)...)
 	}
 	return holders
 }
@@ -144,11 +141,7 @@ func (o *otherClusters) checkOwnerIsReadable(host string, holders []exclusive.Ho
 
 // owns reports whether another cluster owns an existing record. o may be nil.
 func (o *otherClusters) owns(v *zones.View, key backend.Key) bool {
-	if o == nil {
-		return false
-	}
-	owner := zones.OwnerOf(o.snapshot.OwnershipRecord(v, key))
-	return owner != "" && !o.isOwnID(owner)
+	return o != nil && o.snapshot.OwnerOf(v, key).State == zones.Other
 }
 
 // noteOccupied remembers the records of the holders and their ownership records, so that refreshOccupied notices when they are deleted.

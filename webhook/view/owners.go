@@ -64,7 +64,7 @@ func (p *Provider) ownersOf(content *zones.Content, snapshot *zones.Snapshot) (a
 	for _, id := range slices.Compact(ids) {
 		last := installations[id]
 		owner := Owner{
-			View: content.View.Name, Zone: content.Zone, ID: id, Own: p.isOwnID(id), Names: names[id],
+			View: content.View.Name, Zone: content.Zone, ID: id, Own: snapshot.StateOfID(id).MayBeOurs(), Names: names[id],
 			State: states[last.PresenceAt(snapshot.ListedAt)], Cluster: last.Cluster, Version: last.Version, LastSeen: last.LastSeen,
 		}
 		if owner.Names > 0 || owner.State != OwnerSilent {

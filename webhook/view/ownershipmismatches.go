@@ -18,7 +18,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // ownershipMismatches finds names whose records differ from what external-dns requests, and that it does not update because it does not own
@@ -137,7 +136,7 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 
 // report stores the differences, and reports those that already existed in the last Adjust and that external-dns has not changed since.
 func (o *ownershipMismatches) report(
-	ctx context.Context, log *slog.Logger, m *Metrics, r ownership.Registry, differences []difference, snapshot *zones.Snapshot,
+	ctx context.Context, log *slog.Logger, m *Metrics, differences []difference, snapshot *zones.Snapshot,
 ) (notices []Notice) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -147,7 +146,7 @@ func (o *ownershipMismatches) report(
 	namesByViewAndReason := map[[2]string]int{}
 	newNames := 0
 	for _, d := range ignored {
-		reason, why, originalLabels := d.explain(snapshot, r)
+		reason, why, originalLabels := d.explain(snapshot)
 		namesByViewAndReason[[2]string{d.view.Name, reason}]++
 		if originalLabels != nil {
 			o.replaced[hostKey{d.view.Name, d.existing.DNSName}] = originalLabels
@@ -222,12 +221,12 @@ const (
 
 // explain returns why a difference lasts: reason is for metrics, why for users. If a user has replaced a record that external-dns can
 // restore, originalLabels are the labels of that record.
-func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (reason, why string, originalLabels endpoint.Labels) {
+func (d *difference) explain(snapshot *zones.Snapshot) (reason, why string, originalLabels endpoint.Labels) {
 	if d.neighborhood == obstructed {
 		reason, why = d.explainObstruction(snapshot)
 		return reason, why, nil
 	}
-	txt, isForExisting, originalLabels := d.ownershipRecord(snapshot, r)
+	txt, isForExisting, originalLabels := d.ownershipRecord(snapshot)
 	willBeRestored := originalLabels != nil
 	reason, why = mismatchReason(txt, isForExisting, willBeRestored)
 	return reason, why, originalLabels
@@ -235,13 +234,13 @@ func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (re
 
 // explainObstruction is explain for a requested record that is missing, because its name has a record of another type and owner.
 func (d *difference) explainObstruction(snapshot *zones.Snapshot) (reason, why string) {
-	txt := snapshot.OwnershipRecord(d.view, backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID})
+	txt := snapshot.OwnerOfEndpoint(d.existing).Record
 	why = fmt.Sprintf("external-dns creates no %[1]s record beside the %[2]s record, which it does not own. "+
 		"If %[1]s is in its --managed-record-types, delete the %[2]s record or choose another name", d.requestedType, d.existing.RecordType)
 	if txt == nil {
 		return mismatchWithoutOwner, why
 	}
-	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. %s", txt.Name, zones.OwnerOf(txt), why)
+	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. %s", txt.Name, zones.OwnerIDIn(txt), why)
 }
 
 // mismatchReason returns why external-dns does not update an existing record: reason is for metrics, why for users. txt is the name's
@@ -255,12 +254,12 @@ func mismatchReason(txt *backend.RRset, isForExisting, willBeRestored bool) (rea
 	case !isForExisting:
 		return mismatchReplaced, fmt.Sprintf("the record was replaced manually with one of another type (ownership record %s, owner %q). "+
 			"If that external-dns still publishes the name, delete the new record, and it restores the original. "+
-			"Otherwise, run `spokedns takeover --from-owner=%s`", txt.Name, zones.OwnerOf(txt), shell.Quote(zones.OwnerOf(txt)))
+			"Otherwise, run `spokedns takeover --from-owner=%s`", txt.Name, zones.OwnerIDIn(txt), shell.Quote(zones.OwnerIDIn(txt)))
 	}
 	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. "+
 		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both. If that is another cluster, "+
 		"choose another name. If it no longer runs, use `spokedns takeover --from-owner=%s`",
-		txt.Name, zones.OwnerOf(txt), shell.Quote(zones.OwnerOf(txt)))
+		txt.Name, zones.OwnerIDIn(txt), shell.Quote(zones.OwnerIDIn(txt)))
 }
 
 // forgetRequested forgets the differences that the changes of an Apply correct: external-dns only changes records that it owns.
@@ -304,7 +303,7 @@ func (p *Provider) Notes() []string {
 // Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
 func (p *Provider) Warnings() []string {
 	notes := slices.Concat(
-		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), p.externalDNS.notes(), p.heartbeats.notes(), p.contestedNotes(),
+		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeats.notes(), p.contestedNotes(),
 		p.leftOverNotes(), p.zonelessNotes(),
 	)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {

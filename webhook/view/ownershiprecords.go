@@ -40,11 +40,11 @@ func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 // has read. The latter may have any owner, which --migrate-from-txt-owner needs.
 func (x *entry) mayReplaceOwnership(existing *backend.RRset, snapshot *zones.Snapshot) bool {
 	wasRead := x.old != nil && snapshot.Told.Load() // Told: external-dns has received this snapshot
-	owner := zones.OwnerOf(existing)
+	owner := zones.OwnerIDIn(existing)
 	if owner == "" { // without a readable owner, it is only an ownership record if it is encrypted
 		return wasRead && slices.ContainsFunc(existing.Values, ownership.Sealed)
 	}
-	return wasRead || owner == zones.OwnerOf(x.old) || owner == zones.OwnerOf(x.new)
+	return wasRead || owner == zones.OwnerIDIn(x.old) || owner == zones.OwnerIDIn(x.new)
 }
 
 // checkOwnershipRecords returns a check that rejects the creation of a record if its ownership record already exists with another owner,
@@ -59,13 +59,13 @@ func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 		if !isCreation || x.isOwnership || x.owner == "" {
 			return nil
 		}
-		txt := snapshot.OwnershipRecord(x.view, x.key)
-		if txt == nil || zones.OwnerOf(txt) == x.owner || updatedOwnership[rrsetKey{x.view, txt.Key}] {
+		owner := snapshot.OwnerOf(x.view, x.key)
+		if owner.Record == nil || owner.ID == x.owner || updatedOwnership[rrsetKey{x.view, owner.Record.Key}] {
 			return nil
 		}
 		return fmt.Errorf("ownership record %s already exists and names owner %q. If that instance no longer publishes the name, "+
 			"run `spokedns takeover --from-owner=%s`, or delete the TXT value that begins with heritage=external-dns",
-			txt.Name, zones.OwnerOf(txt), shell.Quote(zones.OwnerOf(txt)))
+			owner.Record.Name, owner.ID, shell.Quote(owner.ID))
 	}
 }
 

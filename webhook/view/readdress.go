@@ -285,7 +285,7 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 			continue
 		}
 		r, err := v.RRsetOf(existing, setID)
-		if err != nil || !p.config.Registry.Owns(r.Name, r.Type, snapshot.TextsOf(v, r.SetID)) {
+		if err != nil || !snapshot.OwnerOf(v, r.Key).IsCertainlyOurs() {
 			return nil
 		}
 		next := r

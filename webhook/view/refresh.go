@@ -72,8 +72,7 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 func (p *Provider) refreshedFor(
 	ctx context.Context, entries []*entry, snapshot *zones.Snapshot,
 ) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
-	hasOwnershipRecords := p.config.Registry.Written()
-	if !hasOwnershipRecords || p.config.DryRun {
+	if !p.config.Registry.UsesTXTRecords() || p.config.DryRun {
 		return snapshot, nil
 	}
 	competesWithOtherClusters := p.config.Policy.Exclusive() && p.otherClustersIn(snapshot) != nil
@@ -153,8 +152,9 @@ func ownershipGuards(entries []*entry, snapshot *zones.Snapshot) (guards []*entr
 		if !usesCache(x.view) {
 			continue
 		}
-		ownershipRecord := snapshot.ConfiguredOwnershipRecord(x.view, x.key)
-		if ownershipRecord == nil || isGuarded[ownershipRecord] || !backend.InZone(ownershipRecord.Name, x.zone) {
+		owner := snapshot.OwnerOf(x.view, x.key)
+		ownershipRecord := owner.Record
+		if ownershipRecord == nil || owner.Evidence == zones.OtherName || isGuarded[ownershipRecord] || !backend.InZone(ownershipRecord.Name, x.zone) {
 			continue
 		}
 		isGuarded[ownershipRecord] = true

@@ -32,7 +32,7 @@ func newLasting() *lasting {
 	return &lasting{
 		deletions: deletion.NewTracker(), history: history.New(), monitors: share.NewHeartbeatMonitors(),
 		heartbeats:  heartbeats{announcers: map[hostKey]*share.Announcer{}, problems: map[hostKey]string{}},
-		crdRegistry: crdRegistry{seed: maphash.MakeSeed(), written: map[rrsetContent]bool{}, refusedCreates: map[deletion.Key]uint64{}},
+		crdRegistry: crdRegistry{seed: maphash.MakeSeed(), refusedCreates: map[deletion.Key]uint64{}},
 	}
 }
 

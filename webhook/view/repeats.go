@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // repeats finds changes that external-dns requests again although they were made: another program reverts them, or the backend lists other
@@ -58,7 +59,7 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 			continue
 		}
 		if x.isOwnership && x.new != nil {
-			r.reverted[deletion.KeyOf(x.view, x.key)] = zones.NamespaceOf(x.new)
+			r.reverted[deletion.KeyOf(x.view, x.key)] = ownership.Namespace(zones.ObjectIn(x.new))
 		}
 		m.repeated.WithLabelValues(x.view.Name, x.zone).Inc()
 		repeated++

@@ -8,7 +8,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // replaced are the names at which a user manually replaced an address that external-dns had published by a CNAME, or a CNAME by an address.
@@ -26,41 +25,24 @@ func typesReplacedBy(typ string) []string {
 
 // ownershipRecord finds the ownership record for d.existing. For an existing CNAME, for example, there are three results:
 //   - The CNAME has an ownership record: isOfExistingType is true, and there are no labels to restore.
-//   - Only the A or AAAA record that it has replaced has one: that is returned, with the result of labelsToRestore.
+//   - Only the A or AAAA record that it has replaced has one: that is returned. It has labels to restore if this external-dns created the
+//     original for the object that requests the name now.
 //   - Neither has one: ownerTXT is nil.
-func (d *difference) ownershipRecord(
-	snapshot *zones.Snapshot, r ownership.Registry,
-) (ownerTXT *backend.RRset, isOfExistingType bool, labels endpoint.Labels) {
-	k := backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID}
-	ownerTXT = snapshot.OwnershipRecord(d.view, k)
-	if ownerTXT != nil {
-		return ownerTXT, true, nil
+func (d *difference) ownershipRecord(snapshot *zones.Snapshot) (ownerTXT *backend.RRset, isOfExistingType bool, labels endpoint.Labels) {
+	if owner := snapshot.OwnerOfEndpoint(d.existing); owner.Record != nil {
+		return owner.Record, true, nil
 	}
-
-	for _, typ := range typesReplacedBy(k.Type) {
-		original := backend.Key{Name: k.Name, Type: typ, SetID: k.SetID}
-		if ownerTXT = snapshot.OwnershipRecord(d.view, original); ownerTXT != nil {
-			return ownerTXT, false, d.labelsToRestore(original, ownerTXT, r)
+	for _, typ := range typesReplacedBy(d.existing.RecordType) {
+		original := snapshot.OwnerOf(d.view, backend.Key{Name: d.existing.DNSName, Type: typ, SetID: d.setID})
+		if original.Record == nil {
+			continue
 		}
+		if original.IsCertainlyOurs() && original.Object() == d.object {
+			labels = original.Labels()
+		}
+		return original.Record, false, labels
 	}
 	return nil, false, nil
-}
-
-// labelsToRestore returns the labels in the ownership record of a replaced record. It returns nil unless this external-dns created
-// the original for the object that requests the name now.
-func (d *difference) labelsToRestore(original backend.Key, ownerTXT *backend.RRset, r ownership.Registry) endpoint.Labels {
-	// Owns looks up the ownership record under its configured name, so it does not find ownerTXT if that has another prefix.
-	lookUpTXT := func(name string) []string {
-		if ownerTXT.Name == name {
-			return ownerTXT.Values
-		}
-		return nil
-	}
-	labels := zones.LabelsOf(ownerTXT)
-	if !r.Owns(original.Name, original.Type, lookUpTXT) || labels[endpoint.ResourceLabelKey] != d.object {
-		return nil
-	}
-	return labels
 }
 
 // currentReplaced returns a copy of the replaced names, or nil if there are none.

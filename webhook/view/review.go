@@ -123,8 +123,8 @@ func (a *adjusting) keptRecord(r *refusal, e *endpoint.Endpoint) *retention.Reco
 		View: r.view.Name, Name: key.Name, Type: deletion.GroupOf(r.view, key).Type, SetID: key.SetID, Values: e.Targets,
 		Replacement: retention.ReplacementNotStorable,
 	}
-	if ownershipRecord := a.snapshot.OwnershipRecord(r.view, key); ownershipRecord != nil {
-		record.Object, _ = claim.ParseRef(zones.LabelsOf(ownershipRecord)[endpoint.ResourceLabelKey])
+	if owner := a.snapshot.OwnerOf(r.view, key); owner.Record != nil {
+		record.Object, _ = claim.ParseRef(owner.Object())
 		record.HasOwnership = true
 	}
 	return record

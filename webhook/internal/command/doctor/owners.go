@@ -23,7 +23,7 @@ import (
 // checkOwners reports who owns the existing records.
 func (z *zone) checkOwners(ctx context.Context) {
 	registry := ownership.New(z.file.ExternalDNS)
-	if !registry.Written() {
+	if !registry.UsesTXTRecords() {
 		z.add(skipped, "owners", "the registry "+z.file.ExternalDNS.Registry+" has no ownership records", "")
 		return
 	}

@@ -16,7 +16,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -58,9 +57,7 @@ type Input struct {
 	Views    *zones.Views
 	Snapshot *zones.Snapshot
 	Zoning   *zones.Zoning // the current zones of the views, which can be newer than Snapshot.Zoning
-	// Wrote reports whether this process has written an RRset. It is only called for a registry that does not read the zones.
-	Wrote func(*zones.View, *backend.RRset) bool
-	Now   time.Time
+	Now      time.Time
 	// DanglingFilter describes an edit of externalDNSFilters that selects no object, or is "". The deletions that it causes are blocked.
 	DanglingFilter string
 }

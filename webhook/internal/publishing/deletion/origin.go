@@ -52,7 +52,7 @@ func (t *Tracker) NoteExisting(s *zones.Snapshot) {
 	}
 }
 
-func isOwnershipRecord(set *backend.RRset) bool { return zones.OwnerOf(set) != "" }
+func isOwnershipRecord(set *backend.RRset) bool { return zones.OwnerIDIn(set) != "" }
 
 // NoteChanges stores the changes that were made. If a deleted record is created again, another program did that, unless external-dns
 // requests it.

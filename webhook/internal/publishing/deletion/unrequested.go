@@ -119,7 +119,8 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 	byKey := map[Key]*Candidate{}
 	for _, set := range rrsets {
 		key := GroupOf(content.View, set.Key)
-		if !r.belongsToExternalDNS(content, set) {
+		found := r.Snapshot.OwnerOf(content.View, set.Key)
+		if !r.belongsToExternalDNS(key, set.Type, found) {
 			continue
 		}
 		if zone, _ := r.Snapshot.Zoning.ZoneOf(content.View, set.Name); zone != content.Zone {
@@ -127,7 +128,7 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		}
 
 		c := byKey[key]
-		labels := r.Snapshot.Labels(content, set.Key)
+		labels := found.Labels()
 		if c == nil {
 			owner, object := r.ownerAndObject(key, labels)
 			c = r.newCandidate(key, content.ViewZone, owner, object)
@@ -145,16 +146,14 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 }
 
 // belongsToExternalDNS reports whether external-dns owns an RRset that it does not request.
-func (r *review) belongsToExternalDNS(content *zones.Content, set *backend.RRset) bool {
-	key := GroupOf(content.View, set.Key)
-	if isAlreadyPending := slices.Contains(r.pending[key].types, set.Type); isAlreadyPending {
+func (r *review) belongsToExternalDNS(key Key, typ string, owner zones.Owner) bool {
+	if slices.Contains(r.pending[key].types, typ) {
 		return true
 	}
-	if r.Registry.OwnsAllRecords() && !r.wasJustRequested(key, set.Type) {
-		return false // without ownership records, external-dns owns what it has requested; it may not manage the type of other records
+	if owner.Evidence == zones.NoRegistry {
+		return r.wasJustRequested(key, typ) // external-dns may not manage the type of other records
 	}
-	hasLostOwnershipRecord := content.LostLabels[set.Key] != nil
-	return hasLostOwnershipRecord || r.isOwned(content.View, set)
+	return owner.State == zones.Ours
 }
 
 // wasJustRequested reports whether the previous Adjust has requested a key, or the current one requests another type in place of typ.
@@ -182,19 +181,4 @@ func (r *review) markIfForeign(c *Candidate, set *backend.RRset) {
 		c.Record.Foreign = err.Error()
 		c.Record.HasReturned = r.noteIfReturned(c.Key)
 	}
-}
-
-// isOwned reports whether external-dns's registry treats a record as its own.
-func (r *review) isOwned(v *zones.View, set *backend.RRset) bool {
-	owner := zones.OwnerOf(r.Snapshot.OwnershipRecord(v, set.Key))
-	switch {
-	case r.Registry.IgnoresZones(): // --registry=crd stores the ownership in Kubernetes objects
-		return owner == r.Registry.Owner() || r.Wrote(v, set)
-	case owner != "":
-		isOtherOwner := r.Registry.Doubts(owner)
-		return !isOtherOwner
-	}
-	// The record has no owner ID, so it is only owned if the registry needs no ownership records.
-	noOwnershipTexts := func(string) []string { return nil }
-	return r.Registry.Owns(set.Name, set.Type, noOwnershipTexts)
 }

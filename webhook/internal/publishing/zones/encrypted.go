@@ -70,10 +70,8 @@ func converted(values []string, convert func(string) string) []string {
 func (r *Records) HasEncryptedOwner(view, name string) bool {
 	v := r.views.ByName[view]
 	for _, record := range r.RRsets(v, name) {
-		for _, ownershipRecord := range r.RRsets(v, r.registry.TextName(name, record.Type)) {
-			if isEncrypted(ownershipRecord) {
-				return true
-			}
+		if r.OwnerOf(v, record.Key).IsEncrypted() {
+			return true
 		}
 	}
 	return false

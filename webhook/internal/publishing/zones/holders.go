@@ -7,6 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // HasOtherOwners reports whether a zone has an ownership record, a heartbeat or a shared name of another cluster.
@@ -21,7 +22,7 @@ func (r *Records) scanForForeignOwnershipRecord() bool {
 	for i := range r.contents {
 		for j := range r.contents[i].RRsets {
 			set := &r.contents[i].RRsets[j]
-			owner := OwnerOf(set)
+			owner := OwnerIDIn(set)
 			if owner == "" && !r.isEncryptedWithOtherKey(set) {
 				continue // not an ownership record
 			}
@@ -40,7 +41,7 @@ func (r *Records) isEncryptedWithOtherKey(set *backend.RRset) bool {
 }
 
 // Holders returns the clusters that have a name in a view. A shared name lists its clusters in one TXT record. For other names, the
-// ownership records show them. Holder.Text is the name of the TXT record in both cases. The caller sets Holder.IsOwn.
+// ownership records show them. Holder.Text is the name of the TXT record in both cases.
 func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
 	zone := s.SharedAt(v, host)
 	if isShared := zone != nil; !isShared {
@@ -49,7 +50,9 @@ func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
 	sharedName := zone.Names[host]
 	record := exclusive.Record{Key: backend.Key{Name: host}, View: v.Name, IsShared: true}
 	for _, c := range sharedName.Clusters {
-		holders = append(holders, exclusive.Holder{Record: record, Owner: c.Cluster, Text: sharedName.TextName(), Exists: true})
+		holders = append(holders, exclusive.Holder{
+			Record: record, Owner: c.Cluster, IsOwn: s.StateOfID(c.Cluster).MayBeOurs(), Text: sharedName.TextName(), Exists: true,
+		})
 	}
 	return holders
 }
@@ -57,7 +60,7 @@ func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
 // holdersInOwnershipRecords returns a holder for each type and set identifier for which a name has an ownership record.
 func (s *Snapshot) holdersInOwnershipRecords(v *View, host string) (holders []exclusive.Holder) {
 	add := func(typ string, ownershipRecord *backend.RRset) {
-		owner := OwnerOf(ownershipRecord)
+		owner := OwnerIDIn(ownershipRecord)
 		if owner == "" && !s.isEncryptedWithOtherKey(ownershipRecord) {
 			return // another kind of record has that name
 		}
@@ -69,15 +72,16 @@ func (s *Snapshot) holdersInOwnershipRecords(v *View, host string) (holders []ex
 		holders = append(holders, exclusive.Holder{
 			Record:    exclusive.Record{Key: key, View: v.Name, IsShared: owner == share.Owner},
 			Owner:     owner,
-			Namespace: NamespaceOf(ownershipRecord),
+			IsOwn:     s.StateOfID(owner).MayBeOurs(),
+			Namespace: ownership.Namespace(ObjectIn(ownershipRecord)),
 			Text:      ownershipRecord.Name,
 			Exists:    s.Has(v, host, typ),
 		})
 	}
 	for _, record := range s.RRsets(v, host) {
 		// In the oldest format, the ownership record of www is itself at www. It then occurs in this loop, and must not count as owned.
-		if ownershipRecord := s.OwnershipRecord(v, record.Key); ownershipRecord != nil && ownershipRecord != record {
-			add(record.Type, ownershipRecord)
+		if text := s.ownershipRecord(v, record.Key); text != nil && text != record {
+			add(record.Type, text)
 		}
 	}
 	// The loop above misses ownership records without their record. They are written first, and a cached listing can lack the record.
@@ -123,7 +127,7 @@ func (r *Records) ownerOfRecord(v *View, record *backend.RRset) string {
 	if isOwnershipRecord(record) {
 		return ""
 	}
-	return OwnerOf(r.OwnershipRecord(v, record.Key))
+	return OwnerIDIn(r.ownershipRecord(v, record.Key))
 }
 
 // isFirstOfOwner reports whether no earlier record of the same name has that owner.

@@ -24,7 +24,7 @@ func impliedOwnership(registry ownership.Registry, zone string, records []backen
 	untyped := map[string]backend.RRset{} // our ownership records in the older format, by set identifier
 	for i := range records {
 		r := &records[i]
-		if r.Name == untypedName && OwnerOf(r) == registry.Owner() {
+		if r.Name == untypedName && OwnerIDIn(r) == registry.Owner() {
 			untyped[r.SetID] = *r
 		} else if r.Name == zone {
 			apex = append(apex, r)
@@ -56,7 +56,7 @@ func untypedFormatCovers(r *backend.RRset, apex []*backend.RRset) bool {
 // ImpliesOwnership reports whether our ownership record in the format without a record type covers a record, or will once it exists.
 func (r *Records) ImpliesOwnership(v *View, record *backend.RRset) bool {
 	text := r.ownershipRecordAt(v, r.registry.UntypedTextName(record.Name), record.SetID)
-	if text == nil || OwnerOf(text) != r.registry.Owner() {
+	if text == nil || OwnerIDIn(text) != r.registry.Owner() {
 		return false
 	}
 	return record.Type != endpoint.RecordTypeAAAA || record.Alias()

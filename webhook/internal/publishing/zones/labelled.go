@@ -62,8 +62,7 @@ func firstOwnershipValue(ownershipRecord *backend.RRset) string {
 // findOwners returns the ownership record of every record, in the order of Records.each. The entry for an ownership record is that record
 // itself. ok is false if the ownership records must be left to the registry of external-dns; see Labelled.
 func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
-	usesTXTRegistry, isEncrypting := r.registry.Written(), r.registry.HasKey()
-	if !usesTXTRegistry || isEncrypting {
+	if !r.registry.UsesTXTRecords() || r.registry.HasKey() {
 		return nil, false
 	}
 	owners = make([]*backend.RRset, 0, r.Len())
@@ -85,7 +84,7 @@ func (r *Records) findOwner(content *Content, set *backend.RRset) (ownershipReco
 	if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, resemblesOwnership) {
 		return nil, false // the registry may mistake this TXT record for an ownership record, and ignore the real ownership record
 	}
-	ownershipRecord = r.ConfiguredOwnershipRecord(content.View, set.Key)
+	ownershipRecord = r.configuredOwnershipRecord(content.View, set.Key)
 	if ownershipRecord == nil && len(content.LostLabels[set.Key]) > 0 {
 		return nil, false // another program has deleted the ownership record, and the registry has to create it again
 	}
@@ -122,7 +121,7 @@ func (r *Records) fitsOtherAffix(v *View, ownershipRecord *backend.RRset) bool {
 	for name, typ := range ownership.WithAnyAffix(ownershipRecord.Name) {
 		for _, set := range r.RRsets(v, name) {
 			wouldBeDescribed := set.Type == typ && set.SetID == ownershipRecord.SetID
-			if wouldBeDescribed && r.ConfiguredOwnershipRecord(v, set.Key) == nil {
+			if wouldBeDescribed && r.configuredOwnershipRecord(v, set.Key) == nil {
 				return true
 			}
 		}

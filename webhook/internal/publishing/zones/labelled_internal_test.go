@@ -69,7 +69,7 @@ func recordsWith(endpoints []*endpoint.Endpoint, registry ownership.Registry) *R
 		}
 		content.RRsets = append(content.RRsets, r)
 	}
-	return recordsOf([]Content{content}, &Views{All: []*View{v}, ByName: map[string]*View{v.Name: v}}, registry)
+	return recordsOf([]Content{content}, &Views{All: []*View{v}, ByName: map[string]*View{v.Name: v}}, registry, NewIdentity())
 }
 
 // drawRecord returns a random record. Some names and TXT values resemble those of ownership records.

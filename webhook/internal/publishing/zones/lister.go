@@ -59,6 +59,7 @@ type Config struct {
 type Lister struct {
 	Config
 
+	identity    *Identity
 	listing     chan struct{}            // a semaphore: one goroutine lists at a time; guards activated and unread
 	activated   bool                     // a zoning has been activated
 	zoning      atomic.Pointer[Zoning]   // as of the last synchronization
@@ -76,7 +77,7 @@ type Lister struct {
 
 // New returns a Lister that has not listed any zone yet.
 func New(c Config) *Lister {
-	z := &Lister{Config: c, listing: make(chan struct{}, 1)}
+	z := &Lister{Config: c, identity: NewIdentity(), listing: make(chan struct{}, 1)}
 	z.zoning.Store(configuredZoning(c.Views.All))
 	return z
 }
@@ -163,7 +164,7 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 			whole.Sharing = append(whole.Sharing, content)
 		}
 	}
-	whole.Records = recordsOf(whole.Contents, &z.Views, z.Registry)
+	whole.Records = recordsOf(whole.Contents, &z.Views, z.Registry, z.identity)
 	return whole, err
 }
 
@@ -229,7 +230,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	if err != nil {
 		next = next.completeFrom(last)
 		if next != nil {
-			next.Records = recordsOf(next.Contents, &z.Views, z.Registry)
+			next.Records = recordsOf(next.Contents, &z.Views, z.Registry, z.identity)
 		}
 		return next, err
 	}
@@ -393,7 +394,7 @@ func (content *Content) Holds(name string) bool {
 // assemble sets the records that external-dns receives. If nothing has changed, they are the same object as before, so that callers can
 // compare pointers instead of records.
 func (z *Lister) assemble(next, last *Snapshot) {
-	next.Records = recordsOf(next.Contents, &z.Views, z.Registry)
+	next.Records = recordsOf(next.Contents, &z.Views, z.Registry, z.identity)
 	if last != nil {
 		next.reuseIndex(last.Records)
 	}

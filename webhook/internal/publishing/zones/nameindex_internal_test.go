@@ -29,7 +29,7 @@ func TestRecordsAreFoundByName(t *testing.T) {
 				contents = append(contents, content)
 			}
 		}
-		r := recordsOf(contents, &Views{All: views}, ownership.Registry{})
+		r := recordsOf(contents, &Views{All: views}, ownership.Registry{}, NewIdentity())
 
 		if rapid.Bool().Draw(t, "the zones change") {
 			last := r
@@ -44,7 +44,7 @@ func TestRecordsAreFoundByName(t *testing.T) {
 			if content := &contents[0]; len(content.RRsets) > 0 && rapid.Bool().Draw(t, "a name changes") {
 				content.RRsets[0].Name = names.Draw(t, "new name")
 			}
-			r = recordsOf(contents, &Views{All: views}, ownership.Registry{})
+			r = recordsOf(contents, &Views{All: views}, ownership.Registry{}, NewIdentity())
 			r.reuseIndex(last)
 		}
 

@@ -1,7 +1,7 @@
 package zones
 
 import (
-	"strings"
+	"cmp"
 	"sync"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -77,73 +77,45 @@ func (r *Records) hasConfiguredAffix(name string) bool {
 	return false
 }
 
-// OwnershipRecord returns the ownership record for a key, or nil. The described record need not exist. The ownership record can be in
-// another zone of the view: for a zone's apex, it is in the parent zone, unless the prefix of external-dns ends with a dot.
-func (r *Records) OwnershipRecord(v *View, k backend.Key) *backend.RRset {
-	record := r.ownershipRecordOfType(v, k)
+// ownershipRecord returns the ownership record for a key, or nil. It can be in another zone of the view: for a zone's apex, it is in the
+// parent zone, unless the prefix of external-dns ends with a dot.
+func (r *Records) ownershipRecord(v *View, k backend.Key) *backend.RRset {
+	if record := r.configuredOwnershipRecord(v, k); record != nil {
+		return record
+	}
+	return r.ownershipRecordWithOtherName(v, k)
+}
+
+func (r *Records) configuredOwnershipRecord(v *View, k backend.Key) *backend.RRset {
+	return r.ownershipRecordAt(v, r.registry.TextName(k.Name, k.Type), k.SetID)
+}
+
+// ownershipRecordWithOtherName finds an ownership record with another prefix or suffix, or in an older format.
+func (r *Records) ownershipRecordWithOtherName(v *View, k backend.Key) *backend.RRset {
+	byDescribedKey := r.withOtherPrefix() // the cached result of findOwnershipWithOtherPrefix
+	record := cmp.Or(byDescribedKey[viewKey{v, k}], byDescribedKey[viewKey{v, backend.Key{Name: k.Name, Type: anyType, SetID: k.SetID}}])
 	if record == nil && r.isAlias(v, k) {
 		// Older releases of external-dns name the ownership record of an alias as if it were a CNAME, and later ones still accept that.
 		k.Type = endpoint.RecordTypeCNAME
-		return r.ownershipRecordOfType(v, k)
+		return r.ownershipRecord(v, k)
 	}
 	return record
 }
 
-// isAlias reports whether an existing A record is an alias of Route 53.
-func (r *Records) isAlias(v *View, k backend.Key) bool {
-	for _, set := range r.RRsets(v, k.Name) {
-		if set.Key == k {
-			return k.Type == endpoint.RecordTypeA && set.Attrs["alias"] == "true"
-		}
-	}
-	return false
-}
-
-func (r *Records) ownershipRecordOfType(v *View, k backend.Key) *backend.RRset {
-	if usesTXTRegistry := r.registry.Written(); usesTXTRegistry {
-		if record := r.ConfiguredOwnershipRecord(v, k); record != nil {
-			return record
-		}
-	}
-	byDescribedKey := r.withOtherPrefix() // the cached result of findOwnershipWithOtherPrefix
-	if record := byDescribedKey[viewKey{v, k}]; record != nil {
-		return record
-	}
-	return byDescribedKey[viewKey{v, backend.Key{Name: k.Name, Type: anyType, SetID: k.SetID}}]
-}
-
-// ConfiguredOwnershipRecord is like OwnershipRecord, but only finds a record with the configured prefix or suffix.
-func (r *Records) ConfiguredOwnershipRecord(v *View, k backend.Key) *backend.RRset {
-	return r.ownershipRecordAt(v, r.registry.TextName(k.Name, k.Type), k.SetID)
-}
-
-// NamespaceOf returns the namespace of the object in an ownership record, or "". Unlike LabelsOf, it allocates no memory.
-func NamespaceOf(record *backend.RRset) string {
-	for _, value := range record.Values {
-		if _, rest, found := strings.Cut(value, ",external-dns/"+endpoint.ResourceLabelKey+"="); found {
-			object, _, _ := strings.Cut(rest, ",")
-			return ownership.Namespace(object)
-		}
-	}
-	return ""
-}
-
-// Labels returns the labels that external-dns has stored for a record of a zone, even if its ownership record has been deleted since.
-func (r *Records) Labels(content *Content, k backend.Key) endpoint.Labels {
-	if record := r.OwnershipRecord(content.View, k); record != nil {
-		return LabelsOf(record)
-	}
-	return content.LostLabels[k]
-}
-
-// LabelsOf returns the labels in an ownership record.
-func LabelsOf(record *backend.RRset) endpoint.Labels {
-	for _, v := range record.Values {
-		if labels := ownership.Labels(v); labels != nil {
+// lostLabels returns the labels of a record whose ownership record another program has deleted, or nil.
+func (r *Records) lostLabels(v *View, k backend.Key) endpoint.Labels {
+	for content := range r.RRsets(v, k.Name) {
+		if labels := content.LostLabels[k]; labels != nil {
 			return labels
 		}
 	}
 	return nil
+}
+
+// isAlias reports whether an existing A record is an alias of Route 53.
+func (r *Records) isAlias(v *View, k backend.Key) bool {
+	set := r.RRset(v, k)
+	return set != nil && k.Type == endpoint.RecordTypeA && set.Attrs["alias"] == "true"
 }
 
 // OwnedBy counts the records of an owner in a zone by the namespaces of their objects. If the zone has no ownership records of that owner,
@@ -156,10 +128,9 @@ func (r *Records) OwnedBy(content *Content, owner string, requested func(*backen
 		if isOwnershipRecord(set) {
 			continue
 		}
-		record := r.OwnershipRecord(content.View, set.Key)
-		if owner != "" && OwnerOf(record) == owner {
-			object := LabelsOf(record)[endpoint.ResourceLabelKey]
-			byNamespace[ownership.Namespace(object)]++
+		record := r.ownershipRecord(content.View, set.Key)
+		if owner != "" && OwnerIDIn(record) == owner {
+			byNamespace[ownership.Namespace(ObjectIn(record))]++
 			total++
 		}
 		if requested(set) {
@@ -187,7 +158,7 @@ func (r *Records) restoreLostLabels(content, before *Content) {
 			if listedIn != content || !keyCovers(k, set) {
 				continue
 			}
-			if r.OwnershipRecord(content.View, set.Key) == nil && hasFormerValues(set) {
+			if r.ownershipRecord(content.View, set.Key) == nil && hasFormerValues(set) {
 				content.LostLabels[set.Key] = labels
 			}
 		}
@@ -208,7 +179,7 @@ func (r *Records) restoreLostLabels(content, before *Content) {
 			continue
 		}
 		for _, k := range r.described(content.View, former) {
-			restore(k, LabelsOf(former))
+			restore(k, LabelsIn(former))
 		}
 	}
 }
@@ -257,16 +228,8 @@ func typeInOwnershipName(typ string) bool {
 	return false
 }
 
-// OwnerOf returns the owner ID in an ownership record, or "" if r is not an ownership record or is encrypted.
-func OwnerOf(r *backend.RRset) string {
-	if r == nil {
-		return ""
-	}
-	return ownership.OwnerOf(r.Type, r.Values)
-}
-
 // isOwnershipRecord reports whether r is an ownership record that the webhook can read.
-func isOwnershipRecord(r *backend.RRset) bool { return OwnerOf(r) != "" }
+func isOwnershipRecord(r *backend.RRset) bool { return OwnerIDIn(r) != "" }
 
 // IsOwnershipText reports whether an endpoint is an ownership record. Like external-dns, it checks only the first value.
 func IsOwnershipText(e *endpoint.Endpoint) bool {

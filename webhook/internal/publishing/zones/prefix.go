@@ -26,12 +26,11 @@ func (m misnamed) String() string {
 func (r *Records) findMisnamed(content *Content) (found misnamed) {
 	for i := range content.RRsets {
 		set := &content.RRsets[i]
-		ownershipRecord := r.OwnershipRecord(content.View, set.Key)
+		ownershipRecord := r.ownershipRecord(content.View, set.Key)
 		if ownershipRecord == nil || isOwnershipRecord(set) {
 			continue
 		}
-		hasOtherOwner := r.registry.Doubts(OwnerOf(ownershipRecord))
-		if hasOtherOwner || r.externalDNSLooksAt(ownershipRecord.Name, set, content.Zone) {
+		if r.registry.IsOtherOwner(OwnerIDIn(ownershipRecord)) || r.externalDNSLooksAt(ownershipRecord.Name, set, content.Zone) {
 			continue
 		}
 		found.records++

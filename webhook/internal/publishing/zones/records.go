@@ -21,6 +21,7 @@ type Records struct {
 	contents []Content
 	views    *Views
 	registry ownership.Registry
+	identity *Identity
 	byName   atomic.Pointer[map[*View]*nameIndex] // nil: not built yet, see index
 	build    sync.Once                            // of byName
 
@@ -32,8 +33,8 @@ type Records struct {
 	ownedNames                func() map[ViewZone]map[string]int // the number of names, by zone and owner ID
 }
 
-func recordsOf(contents []Content, views *Views, registry ownership.Registry) *Records {
-	r := &Records{contents: contents, views: views, registry: registry}
+func recordsOf(contents []Content, views *Views, registry ownership.Registry, identity *Identity) *Records {
+	r := &Records{contents: contents, views: views, registry: registry, identity: identity}
 	r.withOtherPrefix = sync.OnceValue(r.findOwnershipWithOtherPrefix)
 	r.owners = sync.OnceValues(r.findOwners)
 	r.types = sync.OnceValue(r.newTypeFilter)
@@ -114,8 +115,8 @@ func (r *Records) fill(e *endpoint.Endpoint, content *Content, set *backend.RRse
 		return
 	}
 	// For other types, such as TXT, external-dns writes an ownership record, but does not recognize the type in its name afterwards.
-	if record := r.OwnershipRecord(content.View, set.Key); record != nil && record.Name == r.registry.TextName(set.Name, set.Type) {
-		e.Labels = LabelsOf(record)
+	if record := r.configuredOwnershipRecord(content.View, set.Key); record != nil {
+		e.Labels = LabelsIn(record)
 	}
 }
 
@@ -153,23 +154,18 @@ func (r *Records) Has(v *View, name, typ string) bool {
 
 // HasValues reports whether an RRset exists with exactly these values.
 func (r *Records) HasValues(v *View, key backend.Key, values []string) bool {
-	for _, set := range r.RRsets(v, key.Name) {
-		if set.Key == key && slices.Equal(targetsOf(set), values) {
-			return true
-		}
-	}
-	return false
+	set := r.RRset(v, key)
+	return set != nil && slices.Equal(targetsOf(set), values)
 }
 
-// TextsOf returns a function for ownership.Registry, which returns the values of the ownership record at a name, for records with the set
-// identifier.
-func (r *Records) TextsOf(v *View, setID string) func(name string) []string {
-	return func(name string) []string {
-		if record := r.ownershipRecordAt(v, name, setID); record != nil {
-			return record.Values
+// RRset returns the RRset with a key, or nil.
+func (r *Records) RRset(v *View, key backend.Key) *backend.RRset {
+	for _, set := range r.RRsets(v, key.Name) {
+		if set.Key == key {
+			return set
 		}
-		return nil
 	}
+	return nil
 }
 
 // ownershipRecordAt returns the ownership record at a name, for records with the set identifier, or nil if there is none.
@@ -177,18 +173,6 @@ func (r *Records) ownershipRecordAt(v *View, name, setID string) *backend.RRset 
 	for _, set := range r.RRsets(v, name) {
 		if set.SetID == setID && isOwnershipRecord(set) {
 			return set
-		}
-	}
-	return nil
-}
-
-// LabelsOf returns the labels in the ownership record of a record, or nil if there are none.
-func (r *Records) LabelsOf(view, name, typ string) endpoint.Labels {
-	for _, record := range r.RRsets(r.views.ByName[view], r.registry.TextName(name, typ)) {
-		if isOwnershipRecord(record) {
-			if labels := LabelsOf(record); labels != nil {
-				return labels
-			}
 		}
 	}
 	return nil

@@ -29,8 +29,7 @@ func (z *Lister) setRecords(content *Content, listed []backend.RRset) {
 
 	// Decrypt the ownership records, and add those for the apex that only a parent zone could store.
 	content.RRsets = decrypted(withoutOtherClusters, content.RRsets, z.Registry)
-	usesTXTRegistry := z.Registry.Written()
-	if !content.hasParent && usesTXTRegistry {
+	if !content.hasParent && z.Registry.UsesTXTRecords() {
 		implied := impliedOwnership(z.Registry, content.Zone, content.RRsets)
 		content.RRsets = append(slices.Clip(content.RRsets), implied...)
 	}

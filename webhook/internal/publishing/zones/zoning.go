@@ -234,6 +234,7 @@ func (t *joinTimes) of(viewZone ViewZone) (since time.Time, ok bool) {
 // Succeed takes over from old the times at which zones from DNSZones joined their views, so that a reload does not delay deletions. moved
 // reports whether the DNS service of a view has changed. Succeed must be called before the first listing.
 func (z *Lister) Succeed(old *Lister, moved func(view string) bool) {
+	z.identity = old.identity
 	times := joinTimes{}
 	if inherited := old.beforeReload.Load(); inherited != nil { // old is replaced before its own first listing
 		maps.Copy(times, *inherited)
