@@ -111,42 +111,42 @@ func (p *Policy) Allowed(view, typ string, values []string) []string {
 	return values
 }
 
-// lacksUsableTarget reports whether the action for request i is Keep, but the view may publish none of the request's addresses.
-func (r *run) lacksUsableTarget(v *view, i int) bool {
-	return len(r.requests[i].targets) > 0 && r.outcomesOf(i)[0].action == Keep && !v.addresses.allowsAny(r.targetsOf(i))
+// lacksUsableTarget reports whether the action for the request is Keep, but the view may publish none of the request's addresses.
+func (req *requestInView) lacksUsableTarget() bool {
+	return len(req.targets) > 0 && req.outcomes[0].action == Keep && !req.view.addresses.allowsAny(req.selectedTargets())
 }
 
 // onlyAllowedAliases returns the CNAME targets to publish if the host also has addresses, but the view allows none of them. For example,
 // in a public view, 10.0.0.1 of one Ingress must not displace lb.example.net of another Ingress. It returns nil in all other cases, and
 // also if the same object has both targets, because its host name then probably stands for its addresses.
-func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
+func (hv *hostInView) onlyAllowedAliases(recs []rec, kind string) []string {
 	hasCNAMEBesideAddress := len(recs) > 1 && recs[len(recs)-1].typ == endpoint.RecordTypeCNAME // a CNAME is sorted last
-	if v.addresses.allowsAll() || !hasCNAMEBesideAddress {
+	if hv.view.addresses.allowsAll() || !hasCNAMEBesideAddress {
 		return nil
 	}
-	for i := range r.requests {
-		mayHaveAddress := len(r.requests[i].unclaimed) > 0 || slices.ContainsFunc(r.targetsOf(i), isAddress)
-		isPublished := !r.isDropped(i) && !r.requests[i].isAbsent()
-		if isPublished && mayHaveAddress && !r.lacksUsableTarget(v, i) {
+	for _, req := range hv.requests {
+		mayHaveAddress := len(req.unclaimed) > 0 || slices.ContainsFunc(req.selectedTargets(), isAddress)
+		isPublished := !req.isDropped() && !req.isAbsent()
+		if isPublished && mayHaveAddress && !req.lacksUsableTarget() {
 			return nil // this object may have an address, and has a target that the view allows
 		}
 	}
-	allowed := slices.DeleteFunc(r.ownTargets(recs, kind), func(target string) bool { return !v.addresses.allows(target) })
+	allowed := slices.DeleteFunc(hv.ownTargets(recs, kind), func(target string) bool { return !hv.view.addresses.allows(target) })
 	if len(allowed) == 0 {
 		return nil
 	}
 	return allowed
 }
 
-// restrict removes the addresses that the view must not contain from the endpoints of the name, which are p.run.out.Endpoints[first:].
+// restrict removes the addresses that the view must not contain from the endpoints of the name, which begin at first in the result.
 // If no address is left, the name is held while one of its objects is incomplete, for example without a load balancer. Otherwise the
 // verdict says that the name has no address, and becomes Drop unless it has other records.
 func (p *publisher) restrict(first int) {
 	removed, hasAddress := p.removeForbidden(first)
 	if len(removed) > 0 {
-		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
+		p.verdict.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
 	}
-	if isAlreadyHeld := p.holds != holdsNothing; hasAddress || isAlreadyHeld {
+	if isAlreadyHeld := p.verdict.holds != holdsNothing; hasAddress || isAlreadyHeld {
 		return
 	}
 
@@ -163,10 +163,10 @@ func (p *publisher) restrict(first int) {
 	}
 
 	if len(removed) == 0 {
-		p.addNote("external-dns reports no address of the Gateways that the rule matches")
+		p.verdict.addNote("external-dns reports no address of the Gateways that the rule matches")
 	}
 	p.verdict.winner.rank = NoAddress
-	hasOtherRecords := len(p.run.out.Endpoints) > first
+	hasOtherRecords := len(p.part.result.Endpoints) > first
 	if !hasOtherRecords {
 		p.verdict.action = Drop
 	}
@@ -175,7 +175,7 @@ func (p *publisher) restrict(first int) {
 // removeForbidden removes the addresses that the view does not allow from the endpoints that begin at first, and the endpoints that
 // become empty. hasAddress reports whether an A, AAAA or CNAME record is left.
 func (p *publisher) removeForbidden(first int) (removed []string, hasAddress bool) {
-	out := &p.run.out
+	out := &p.part.result
 	remaining := out.Endpoints[:first]
 	for _, ep := range out.Endpoints[first:] {
 		allowed := p.view.addresses.filter(ep.RecordType, ep.Targets)
@@ -192,17 +192,4 @@ func (p *publisher) removeForbidden(first int) (removed []string, hasAddress boo
 	}
 	out.Endpoints = remaining
 	return removed, hasAddress
-}
-
-// addNote adds a message to Detail.Note.
-func (p *publisher) addNote(text string) {
-	p.verdict.note = appendMessage(p.verdict.note, text)
-}
-
-// appendMessage adds a message to a list that is separated by semicolons.
-func appendMessage(list, message string) string {
-	if list == "" {
-		return message
-	}
-	return list + "; " + message
 }

@@ -15,8 +15,8 @@ func (o *outcome) keptAlias() outcome {
 
 // keepsAlias reports whether a rule leaves the CNAME of a request unchanged, although it rewrites. Every rule does so for a name with an
 // underscore label, such as that of a DKIM key, because no client connects to its address.
-func (r *run) keepsAlias(v *view, rule *rule, req *request) certainty {
-	isHostName := baseHost(r.name) == ""
+func (req *requestInView) keepsAlias(rule *rule) certainty {
+	isHostName := baseHost(req.host.name) == ""
 	if rule.action != Rewrite || isHostName && !rule.keepAliases {
 		return no
 	}
@@ -27,12 +27,14 @@ func (r *run) keepsAlias(v *view, rule *rule, req *request) certainty {
 
 	// Flags of external-dns can replace the object's own targets, so the reported ones must be aliases, too.
 	targets := slices.Clip(req.targets)
-	for _, rc := range r.reported {
+	for _, rc := range req.host.reported {
 		if rc.isAddressOrCNAME() && req.isInLabelOf(rc) {
 			targets = append(targets, rc.targets...)
 		}
 	}
-	isRewritten := func(target string) bool { return isAddress(target) || isHostName && !r.isForeign(v, target) }
+	isRewritten := func(target string) bool {
+		return isAddress(target) || isHostName && !req.host.run.isForeign(req.view, target)
+	}
 	if len(targets) == 0 || slices.ContainsFunc(targets, isRewritten) {
 		return no
 	}

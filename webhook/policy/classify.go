@@ -7,25 +7,25 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
-// classify returns the state of an object for the current host. All later steps use this state, and do not derive their own.
+// classify returns the state of an object for the host. All later steps use this state, and do not derive their own.
 // The first match counts: an object that is excluded, requests no address or is outdated must not count as reported.
-func (r *run) classify(req *request) retention.State {
-	c, host := req.claim, r.name
+func (h *host) classify(req *request) retention.State {
+	c, host := req.claim, h.name
 	switch {
 	case req.isLabelOnly(): // the webhook has not read the object
-		return r.classifyByLabel(req)
+		return h.classifyByLabel(req)
 	case req.selection == notSelected:
 		return retention.FilteredOut
 	case c.OnlyBeside(host): // it requests records such as MX or TXT, but no address
 		return retention.OnlyOtherRecords
-	case r.isOutdated(req):
+	case h.isOutdated(req):
 		return retention.Outdated
-	case r.reportsAddressOf(req):
+	case h.reportsAddressOf(req):
 		return retention.Reported
 	case isUnserved(c, host):
 		return classifyUnserved(c)
 	case req.targets != nil:
-		return r.classifyUnreportedAddress(req)
+		return h.classifyUnreportedAddress(req)
 	case c.Pending:
 		return retention.AwaitsAddress
 	case c.LacksAddress(host), claim.Source(c.Kind) == "traefik-proxy": // the routers of Traefik never get an address
@@ -45,22 +45,22 @@ func classifyUnserved(c *claim.Claim) retention.State {
 
 // classifyUnreportedAddress returns the state of an object that has an address, which external-dns does not report.
 // The object only counts as omitted if no temporary cause explains this.
-func (r *run) classifyUnreportedAddress(req *request) retention.State {
+func (h *host) classifyUnreportedAddress(req *request) retention.State {
 	switch {
 	case req.awaitsGateway(): // the awaited Gateway may be the only one that external-dns reads
 		return retention.AwaitsGateway
-	case r.mayBeUnread(req.claim):
+	case h.mayBeUnread(req.claim):
 		return retention.NotReportedYet
 	}
 	return retention.Omitted
 }
 
 // classifyByLabel returns the state of an object that is only known from the label of an endpoint, or from an ownership record.
-func (r *run) classifyByLabel(req *request) retention.State {
+func (h *host) classifyByLabel(req *request) retention.State {
 	isAnonymous := req.claim.Kind == "" // there is no object to look for in the labels
 	switch {
-	case isAnonymous || slices.ContainsFunc(r.reported, req.isInLabelOf):
-		return r.classifyReportedLabel(req)
+	case isAnonymous || slices.ContainsFunc(h.reported, req.isInLabelOf):
+		return h.classifyReportedLabel(req)
 	case req.missingReason == claim.NotWanted: // kubernetes.kinds excludes its kind, so this is no failure to read it
 		return retention.Omitted
 	case req.missing == objectMissing:
@@ -70,13 +70,13 @@ func (r *run) classifyByLabel(req *request) retention.State {
 }
 
 // classifyReportedLabel returns the state of an object that external-dns reports, and that the webhook has not read.
-func (r *run) classifyReportedLabel(req *request) retention.State {
+func (h *host) classifyReportedLabel(req *request) retention.State {
 	// external-dns only merges endpoints of one kind, so an address with the label of another kind is not the object's.
 	mayBeItsAddress := func(rc rec) bool { return rc.isAddressOrCNAME() && req.claim.MergedWith(rc.kindInLabel()) }
-	sharesHost := len(r.requests) > 1
-	isHostHeld := r.holdReason != ""
+	sharesHost := len(h.requests) > 1
+	isHostHeld := h.holdReason != ""
 	switch {
-	case sharesHost && !slices.ContainsFunc(r.reported, mayBeItsAddress):
+	case sharesHost && !slices.ContainsFunc(h.reported, mayBeItsAddress):
 		return retention.OnlyOtherRecords
 	case isHostHeld:
 		return retention.Outdated
@@ -85,30 +85,30 @@ func (r *run) classifyReportedLabel(req *request) retention.State {
 }
 
 // classifyForType returns the state of an object for a record such as TXT, which does not depend on its address.
-func (r *run) classifyForType(req *request, typ string) retention.State {
+func (h *host) classifyForType(req *request, typ string) retention.State {
 	isOfType := func(rc rec) bool { return rc.typ == typ }
 	isUnreadAndUnreported := req.isLabelOnly() && req.isAbsent()
 	switch {
 	case isUnreadAndUnreported, req.state == retention.FilteredOut: // these states are about the whole object, not only its address
 		return req.state
-	case req.isLabelOnly(), slices.ContainsFunc(r.reported, isOfType):
+	case req.isLabelOnly(), slices.ContainsFunc(h.reported, isOfType):
 		return retention.Reported
 	}
 	return retention.Omitted
 }
 
 // reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.
-func (r *run) reportsAddressOf(req *request) bool {
+func (h *host) reportsAddressOf(req *request) bool {
 	// unclaimed are reported addresses that no known object has, and that may be those of this object.
 	mayHaveUnclaimedAddress := len(req.unclaimed) > 0
 	if mayHaveUnclaimedAddress {
 		return true
 	}
-	if req.claim.Names(r.name) {
-		return slices.ContainsFunc(r.reported, func(rc rec) bool { return rc.isAddressOrCNAME() && req.appearsIn(rc) })
+	if req.claim.Names(h.name) {
+		return slices.ContainsFunc(h.reported, func(rc rec) bool { return rc.isAddressOrCNAME() && req.appearsIn(rc) })
 	}
 	// The object does not name the host. Having the same address does not show that it requests the host, so only the label counts.
-	return slices.ContainsFunc(r.reported, func(rc rec) bool { return rc.isAddressOrCNAME() && req.isInLabelOf(rc) })
+	return slices.ContainsFunc(h.reported, func(rc rec) bool { return rc.isAddressOrCNAME() && req.isInLabelOf(rc) })
 }
 
 // isUnserved reports whether a route may request the host, but no Gateway serves it. The route can have the host from a listener.
@@ -133,7 +133,7 @@ func (req *request) isAbsent() bool {
 func (req *request) hasOnlyOtherRecords() bool { return req.state == retention.OnlyOtherRecords }
 
 // isBesideAddress reports whether the object only adds records to a host whose address another object requests.
-func (r *run) isBesideAddress(req *request) bool {
+func (h *host) isBesideAddress(req *request) bool {
 	requestsAddress := func(other request) bool { return !other.refused && !other.hasOnlyOtherRecords() }
-	return req.hasOnlyOtherRecords() && !req.refused && slices.ContainsFunc(r.requests, requestsAddress)
+	return req.hasOnlyOtherRecords() && !req.refused && slices.ContainsFunc(h.requests, requestsAddress)
 }

@@ -12,11 +12,11 @@ import (
 // keepCurrentCNAME handles a host for which several objects request different CNAMEs. Only one target can be published, so the host stays
 // with the load balancer to which it points now. keepCurrentCNAME reports whether it has published that target.
 func (p *publisher) keepCurrentCNAME(recs []rec) bool {
-	knowsExistingRecords := p.run.facts.Published != nil
-	if len(p.run.requests) < 2 || !knowsExistingRecords {
+	knowsExistingRecords := p.host.run.facts.Published != nil
+	if len(p.inView.requests) < 2 || !knowsExistingRecords {
 		return false
 	}
-	targets := p.run.ownTargets(recs, anyKind)
+	targets := p.inView.ownTargets(recs, anyKind)
 	if slices.ContainsFunc(targets, isAddress) {
 		return false
 	}
@@ -30,7 +30,7 @@ func (p *publisher) keepCurrentCNAME(recs []rec) bool {
 	}
 	others := slices.DeleteFunc(targets, func(target string) bool { return target == current })
 	currentFirst := append([]string{current}, others...)
-	p.emitAnswer(recs, &answer{host: p.oneTarget(currentFirst)})
+	p.emitAnswer(recs, &answer{host: p.verdict.oneTarget(currentFirst)})
 	return true
 }
 
@@ -41,10 +41,9 @@ func (p *publisher) currentTarget(rc *rec, targets []string) string {
 	existing, _ := p.existing(rc, isAddressType) // the caller has checked that the existing records are known
 	for _, ep := range existing {
 		candidates := slices.Clone(ep.Targets)
-		for i := range p.run.requests {
-			req := &p.run.requests[i]
-			if !p.run.isDropped(i) && p.run.isPublishedFor(req, p.view, p.name, ep) {
-				candidates = append(candidates, p.run.knownTargets(req)...)
+		for _, req := range p.inView.requests {
+			if !req.isDropped() && req.isOwnerOf(ep) {
+				candidates = append(candidates, req.knownTargets()...)
 			}
 		}
 		if i := slices.IndexFunc(candidates, isRequested); i >= 0 {
@@ -59,9 +58,8 @@ func (p *publisher) currentTarget(rc *rec, targets []string) string {
 func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
 	labels := p.labels(rc)
 	var firstRequester *claim.Ref
-	for i := range p.run.requests {
-		req := &p.run.requests[i]
-		if p.run.isDropped(i) || req.isAbsent() || !slices.Contains(p.run.knownTargets(req), target) {
+	for _, req := range p.inView.requests {
+		if req.isDropped() || req.isAbsent() || !slices.Contains(req.knownTargets(), target) {
 			continue
 		}
 		if refIs(&req.claim.Ref, labels[endpoint.ResourceLabelKey]) {
@@ -79,11 +77,11 @@ func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
 
 // knownTargets returns the object's own targets. If the webhook does not know them, it uses the reported CNAMEs whose resource label names
 // the object. Their targets belong to this object alone, because external-dns does not merge different CNAMEs.
-func (r *run) knownTargets(req *request) (targets []string) {
+func (req *requestInView) knownTargets() (targets []string) {
 	if req.targets != nil || req.claim.Name == "" {
 		return req.targets
 	}
-	for _, rc := range r.reported {
+	for _, rc := range req.host.reported {
 		if rc.typ == endpoint.RecordTypeCNAME && req.isInLabelOf(rc) {
 			targets = append(targets, rc.targets...)
 		}
@@ -92,10 +90,10 @@ func (r *run) knownTargets(req *request) (targets []string) {
 }
 
 // oneTarget returns only the first target of a CNAME, and reports the others as a conflict.
-func (p *publisher) oneTarget(hosts []string) []string {
+func (v *verdict) oneTarget(hosts []string) []string {
 	if len(hosts) < 2 {
 		return hosts
 	}
-	p.addConflict("a CNAME has one target (RFC 2181 §10.1), so " + strings.Join(hosts[1:], ", ") + " is not published")
+	v.addConflict("a CNAME has one target (RFC 2181 §10.1), so " + strings.Join(hosts[1:], ", ") + " is not published")
 	return hosts[:1]
 }

@@ -10,14 +10,14 @@ import (
 // external-dns merges the endpoints of all objects with the same host and set identifier, and names only one object in the label. This
 // file finds out which objects have contributed to such a merged record (rec), so that the targets of dropped objects can be removed.
 //
-// A claim is an object, and a request is a claim for the current host. It is kept unless the view drops it. It is absent if none of the
+// A claim is an object, and a request is a claim for the host. It is kept unless the view drops it. It is absent if none of the
 // reported addresses can be its own. Its unclaimed addresses are reported ones that no object has, and that may be its own.
 
 // mayComeFrom reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
 // records with different set identifiers.
-func (r *run) mayComeFrom(recs []rec, isSelected func(i int) bool) bool {
-	for i := range r.requests {
-		if isSelected(i) && r.contributes(&r.requests[i], recs) {
+func (hv *hostInView) mayComeFrom(recs []rec, isSelected func(*requestInView) bool) bool {
+	for _, req := range hv.requests {
+		if isSelected(req) && req.contributes(recs) {
 			return true
 		}
 	}
@@ -25,32 +25,31 @@ func (r *run) mayComeFrom(recs []rec, isSelected func(i int) bool) bool {
 }
 
 // contributes reports whether recs, which have one set identifier, can come from the request.
-func (r *run) contributes(req *request, recs []rec) bool {
+func (req *requestInView) contributes(recs []rec) bool {
 	switch {
 	case req.role == placeholder && req.isAbsent():
 		// A placeholder has no targets, so only its set identifier can be compared.
 		const noHost = "" // the annotation set-identifier applies to all hosts
-		_, id := r.splitSetID(r.name, req.claim.SetIDsOf(noHost)[0])
+		_, id := req.host.run.splitSetID(req.host.name, req.claim.SetIDsOf(noHost)[0])
 		return req.hasSetID(&recs[0]) || recs[0].setID == id
 	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
 	case req.isLabelOnly(): // only its name is known, so nothing rules it out
 		return true
-	case r.isReportedWithOtherSetID(req, recs):
+	case req.isReportedWithOtherSetID(recs):
 		return false
 	}
 	return slices.ContainsFunc(recs, req.appearsIn) || req.hasSetID(&recs[0]) || recs[0].setID == ""
 }
 
 // isReportedWithOtherSetID reports whether records with another set identifier than that of recs account for the whole request.
-func (r *run) isReportedWithOtherSetID(req *request, recs []rec) bool {
+func (req *requestInView) isReportedWithOtherSetID(recs []rec) bool {
 	// A DNSEndpoint can have several set identifiers, so all its targets must be found in other records.
 	if req.claim.Kind == "crd" {
 		if len(req.targets) == 0 || slices.ContainsFunc(recs, req.appearsIn) {
 			return false
 		}
-		isUnreported := func(target string) bool { return !hasTarget(r.recs, target) }
-		return !slices.ContainsFunc(req.targets, isUnreported)
+		return len(req.unreported) == 0
 	}
 
 	// Every other object has at most one set identifier, so one other record is enough.
@@ -58,7 +57,7 @@ func (r *run) isReportedWithOtherSetID(req *request, recs []rec) bool {
 		return false
 	}
 	requestsItsSetID := func(other rec) bool { return req.hasSetID(&other) }
-	if slices.ContainsFunc(r.recs, requestsItsSetID) {
+	if slices.ContainsFunc(req.host.recs, requestsItsSetID) {
 		return true
 	}
 	// No record has a set identifier that the object requests. So it belongs to the records without one, unless the label of recs names it.
@@ -66,7 +65,7 @@ func (r *run) isReportedWithOtherSetID(req *request, recs []rec) bool {
 		return false
 	}
 	appearsWithoutSetID := func(other rec) bool { return other.setID == "" && req.appearsIn(other) }
-	return slices.ContainsFunc(r.recs, appearsWithoutSetID)
+	return slices.ContainsFunc(req.host.recs, appearsWithoutSetID)
 }
 
 // appearsIn reports whether a record has the claim's label, or one of its targets.
@@ -98,18 +97,17 @@ func (req *request) hasSetID(rc *rec) bool {
 // oldestPublished returns the oldest claim that is kept and contributes to recs. others names the claims that differ from it in kind and
 // targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves from Ingresses
 // to HTTPRoutes when the Ingresses are deleted.
-func (r *run) oldestPublished(v *view, recs []rec) (oldest *request, others []string) {
-	if len(r.requests) < 2 {
+func (hv *hostInView) oldestPublished(recs []rec) (oldest *requestInView, others []string) {
+	if len(hv.requests) < 2 {
 		return nil, nil
 	}
-	publishes := func(i int) bool {
-		return len(r.requests[i].targets) > 0 && !r.isDropped(i) && r.contributes(&r.requests[i], recs)
+	publishes := func(req *requestInView) bool {
+		return len(req.targets) > 0 && !req.isDropped() && req.contributes(recs)
 	}
-	for i := range r.requests {
-		if !publishes(i) || r.lacksUsableTarget(v, i) {
+	for _, req := range hv.requests {
+		if !publishes(req) || req.lacksUsableTarget() {
 			continue
 		}
-		req := &r.requests[i]
 		if oldest == nil || older(req.claim, oldest.claim) {
 			oldest = req
 		}
@@ -118,9 +116,8 @@ func (r *run) oldestPublished(v *view, recs []rec) (oldest *request, others []st
 	if oldest == nil {
 		return nil, nil
 	}
-	for i := range r.requests {
-		req := &r.requests[i]
-		if publishes(i) && req.claim.Kind != oldest.claim.Kind && !slices.Equal(req.targets, oldest.targets) {
+	for _, req := range hv.requests {
+		if publishes(req) && req.claim.Kind != oldest.claim.Kind && !slices.Equal(req.targets, oldest.targets) {
 			others = append(others, refText(req.claim))
 		}
 	}
@@ -129,14 +126,13 @@ func (r *run) oldestPublished(v *view, recs []rec) (oldest *request, others []st
 
 // whyOldestIsUnknown returns why the host must be held if objects of several kinds contribute to recs, and one object cannot be read. The
 // oldest object decides which kind is published, and the age of the unreadable object is unknown.
-func (r *run) whyOldestIsUnknown(recs []rec) (why string) {
-	for i := range r.requests {
-		req := &r.requests[i]
-		if !req.isUnreadable() || r.isDropped(i) || !r.contributes(req, recs) {
+func (hv *hostInView) whyOldestIsUnknown(recs []rec) (why string) {
+	for _, req := range hv.requests {
+		if !req.isUnreadable() || req.isDropped() || !req.contributes(recs) {
 			continue
 		}
-		isRival := func(other int) bool { return !r.isDropped(other) && r.requests[other].claim.Kind != req.claim.Kind }
-		if r.mayComeFrom(recs, isRival) {
+		isRival := func(other *requestInView) bool { return !other.isDropped() && other.claim.Kind != req.claim.Kind }
+		if hv.mayComeFrom(recs, isRival) {
 			return refText(req.claim) + " may be the oldest object that requests the name: " + req.missingReason
 		}
 	}
@@ -145,12 +141,12 @@ func (r *run) whyOldestIsUnknown(recs []rec) (why string) {
 
 // whyContributorIsUncertain returns why recs must be held if no wanted object contributes to them, but one that may be dropped does. The
 // object for which the host is rewritten may have no address, or another set identifier.
-func (r *run) whyContributorIsUncertain(recs []rec) (why string) {
-	isWanted := func(i int) bool { return r.isCertain(i) && !r.isDropped(i) }
-	for i := range r.requests {
-		mayBeDropped := len(r.outcomesOf(i)) > 1 && slices.ContainsFunc(r.outcomesOf(i), func(o outcome) bool { return o.action == Drop })
-		if mayBeDropped && r.contributes(&r.requests[i], recs) && !r.mayComeFrom(recs, isWanted) {
-			return r.requests[i].unknownReason()
+func (hv *hostInView) whyContributorIsUncertain(recs []rec) (why string) {
+	isWanted := func(req *requestInView) bool { return req.isCertain() && !req.isDropped() }
+	for _, req := range hv.requests {
+		mayBeDropped := len(req.outcomes) > 1 && slices.ContainsFunc(req.outcomes, func(o outcome) bool { return o.action == Drop })
+		if mayBeDropped && req.contributes(recs) && !hv.mayComeFrom(recs, isWanted) {
+			return req.unknownReason()
 		}
 	}
 	return ""
@@ -159,26 +155,25 @@ func (r *run) whyContributorIsUncertain(recs []rec) (why string) {
 // ownTargets returns the targets of the kept claims of a kind, or of all with anyKind. The result is empty if they are unknown. The
 // records contain the merged targets of all claims. So if a claim is dropped or has an override, the targets are taken from the claims that
 // remain.
-func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
+func (hv *hostInView) ownTargets(recs []rec, kind string) (targets []string) {
 	var excluded []string
 	areKeptTargetsKnown := true
 	hasUnknownRefusedTargets := false
-	for i := range r.requests {
-		req := &r.requests[i]
-		if !r.contributes(req, recs) {
+	for _, req := range hv.requests {
+		if !req.contributes(recs) {
 			continue
 		}
 		isOfOtherKind := kind != anyKind && len(req.targets) > 0 && req.claim.Kind != kind
 		switch {
-		case r.isDropped(i), isOfOtherKind:
+		case req.isDropped(), isOfOtherKind:
 			excluded = append(excluded, req.targets...)
-			if !r.isMergedWithKept(req, recs) { // otherwise, the addresses of unknown origin may be those of the kept claim
+			if !hv.isMergedWithKept(req, recs) { // otherwise, the addresses of unknown origin may be those of the kept claim
 				excluded = append(excluded, req.unclaimed...)
 			}
 			if req.refused && req.targets == nil {
 				hasUnknownRefusedTargets = true
 			}
-		case r.hasDefaultTargets(req):
+		case hv.host.hasDefaultTargets(req.request):
 			isUnreported := func(t string) bool { return !hasTarget(recs, t) }
 			defaults := slices.DeleteFunc(slices.Clone(req.unclaimed), isUnreported)
 			targets = append(targets, defaults...)
@@ -186,7 +181,7 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 			areKeptTargetsKnown = false
 		default:
 			excluded = append(excluded, req.statusTargets...) // only set if an annotation replaces them
-			targets, excluded = r.appendTargetsOf(i, recs, targets, excluded)
+			targets, excluded = req.appendTargets(recs, targets, excluded)
 		}
 	}
 
@@ -213,20 +208,19 @@ func appendTargetsExcept(targets []string, recs []rec, excluded []string) []stri
 }
 
 // isMergedWithKept reports whether recs can come from a kept claim whose endpoints external-dns merges with those of the request.
-func (r *run) isMergedWithKept(req *request, recs []rec) bool {
-	return r.mayComeFrom(recs, func(other int) bool {
-		return !r.isDropped(other) && r.requests[other].claim.MergedWith(req.claim.Kind)
+func (hv *hostInView) isMergedWithKept(req *requestInView, recs []rec) bool {
+	return hv.mayComeFrom(recs, func(other *requestInView) bool {
+		return !other.isDropped() && other.claim.MergedWith(req.claim.Kind)
 	})
 }
 
-// appendTargetsOf appends the targets that request i publishes for recs to kept, and those that its rule does not select to excluded.
-func (r *run) appendTargetsOf(i int, recs []rec, kept, excluded []string) (allKept, allExcluded []string) {
-	req := &r.requests[i]
+// appendTargets appends the targets that the request publishes for recs to kept, and those that its rule does not select to excluded.
+func (req *requestInView) appendTargets(recs []rec, kept, excluded []string) (allKept, allExcluded []string) {
 	// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
 	// So a target is only kept if recs have it, unless it comes from an annotation, or external-dns has not seen it yet. The latter is
 	// assumed if external-dns only reports the targets of other objects. If it reports those of no object, one of its flags hides them.
-	isUnseen := !r.reportsTargetOf(*req) && slices.ContainsFunc(r.requests, r.reportsTargetOf)
-	selected := r.targetsOf(i)
+	isUnseen := !req.host.reportsTargetOf(*req.request) && slices.ContainsFunc(req.host.requests, req.host.reportsTargetOf)
+	selected := req.selectedTargets()
 	for _, t := range req.targets {
 		if !slices.Contains(selected, t) {
 			excluded = append(excluded, t)
@@ -239,12 +233,12 @@ func (r *run) appendTargetsOf(i int, recs []rec, kept, excluded []string) (allKe
 
 // keptValues returns the values of a record that is never rewritten, without those that only dropped claims request. ok is false if it is
 // unknown which claim requests a value.
-func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
-	if !r.hasDroppedValues(host, rc.typ) {
+func (hv *hostInView) keptValues(rc *rec) (values []string, ok bool) {
+	if !hv.hasDroppedValues(rc.typ) {
 		return rc.targets, true
 	}
 	for _, value := range rc.targets {
-		byKept, byDropped := r.whoRequests(host, rc.typ, value)
+		byKept, byDropped := hv.whoRequests(rc.typ, value)
 		if !byKept && !byDropped {
 			return nil, false
 		}
@@ -256,9 +250,9 @@ func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
 }
 
 // hasDroppedValues reports whether a dropped claim requests a record of a type such as TXT.
-func (r *run) hasDroppedValues(host, typ string) bool {
-	for i := range r.requests {
-		if r.isDropped(i) && len(otherValues(r.requests[i].claim, host, typ)) > 0 {
+func (hv *hostInView) hasDroppedValues(typ string) bool {
+	for _, req := range hv.requests {
+		if req.isDropped() && len(otherValues(req.claim, hv.host.name, typ)) > 0 {
 			return true
 		}
 	}
@@ -267,15 +261,15 @@ func (r *run) hasDroppedValues(host, typ string) bool {
 
 // whoRequests reports whether a kept claim requests a value of a record such as TXT, and whether a dropped claim does. An empty value
 // matches every value.
-func (r *run) whoRequests(host, typ, value string) (byKept, byDropped bool) {
+func (hv *hostInView) whoRequests(typ, value string) (byKept, byDropped bool) {
 	matches := func(own string) bool {
 		return value == "" || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
 	}
-	for i := range r.requests {
-		if !slices.ContainsFunc(otherValues(r.requests[i].claim, host, typ), matches) {
+	for _, req := range hv.requests {
+		if !slices.ContainsFunc(otherValues(req.claim, hv.host.name, typ), matches) {
 			continue
 		}
-		if r.isDropped(i) {
+		if req.isDropped() {
 			byDropped = true
 		} else {
 			byKept = true
@@ -285,13 +279,13 @@ func (r *run) whoRequests(host, typ, value string) (byKept, byDropped bool) {
 }
 
 // hasDefaultTargets reports whether external-dns reports other addresses instead of those of all objects, as with --force-default-targets.
-func (r *run) hasDefaultTargets(req *request) bool {
+func (h *host) hasDefaultTargets(req *request) bool {
 	if len(req.unclaimed) == 0 || req.overrides.replacesStatus {
 		return false
 	}
-	mayExplainReported := func(other request) bool { return other.mayHaveAnyAddress(r.name) || r.reportsTargetOf(other) }
-	isReplaced := func(rc rec) bool { return rc.isAddressOrCNAME() && r.hasReplacedTargets(&rc) }
-	return slices.ContainsFunc(r.reported, isReplaced) && !slices.ContainsFunc(r.requests, mayExplainReported)
+	mayExplainReported := func(other request) bool { return other.mayHaveAnyAddress(h.name) || h.reportsTargetOf(other) }
+	isReplaced := func(rc rec) bool { return rc.isAddressOrCNAME() && h.hasReplacedTargets(&rc) }
+	return slices.ContainsFunc(h.reported, isReplaced) && !slices.ContainsFunc(h.requests, mayExplainReported)
 }
 
 // isResolvedIn reports whether external-dns has replaced the host names that the claim publishes by their addresses. It does not do so for

@@ -110,15 +110,15 @@ func canHave(kind, field string) bool {
 	return true
 }
 
-// matchEdited is rule.match for the current host. A rule with a dangling edit may also match the objects of its former version.
-func (r *run) matchEdited(v *view, edited *rule, req *request) certainty {
-	result := edited.match(req, r.name, r.recsInView)
-	for i := range r.danglingEdits {
-		e := &r.danglingEdits[i]
-		if e.Rule.View != v.name || e.Rule.Index != edited.index {
+// matchEdited is rule.match for the host. A rule with a dangling edit may also match the objects of its former version.
+func (req *requestInView) matchEdited(edited *rule) certainty {
+	result := edited.match(req.request, req.host.name, req.recs)
+	for i := range req.host.run.danglingEdits {
+		e := &req.host.run.danglingEdits[i]
+		if e.Rule.View != req.view.name || e.Rule.Index != edited.index {
 			continue
 		}
-		former := e.matchFormer(req, r.name, r.recsInView)
+		former := e.matchFormer(req.request, req.host.name, req.recs)
 		if onlyFormerMayMatch := former > result; onlyFormerMayMatch {
 			result = former
 			req.danglingEdit = e

@@ -24,34 +24,29 @@ const (
 // Excludes returns why a view ignores an object when it decides about a host. Every exclusion except AwaitsGateway is final: it does not
 // depend on an address or Gateway that the object may get later.
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
-	// The run is reused for all hosts. Reset it to this host, and evaluate the object's request apart from those of other objects.
-	r := p.run
-	r.gather(host, nil) // without endpoints from external-dns
-	r.recsInView = nil
-	req := r.completeInactive(r.knownRequest(c, host))
+	h := p.host.init(p.run, host, nil, nothingNoticed) // without endpoints from external-dns
+	req := requestInView{request: h.completeInactive(p.run.knownRequest(c, host)), host: h, view: p.run.policy.view(view)}
 	switch {
 	case req.state == retention.FilteredOut:
 		return ExcludedByFilter
 	case req.refused:
 		return ExcludedByNames
-	case !slices.Contains(r.policy.viewNames, view):
+	case !slices.Contains(p.run.policy.viewNames, view):
 		return NotExcluded
 	}
 
 	// There are no real endpoints here. If the object has targets for exactly this host, assume that external-dns reports them.
 	if req.targets != nil && c.Names(host) {
 		req.state = retention.Reported
-		r.recs = append(r.recs, rec{targets: req.targets})
+		req.unreported = nil
 	}
 
-	v := r.policy.view(view)
-	hasGatewayWithoutAddress := len(req.awaited) > 0
-	mayAwaitGateway := req.state == retention.Reported && hasGatewayWithoutAddress
+	mayAwaitGateway := req.state == retention.Reported && len(req.awaited) > 0
 	const typeWithoutAddresses = endpoint.RecordTypeTXT // View.Addresses does not apply to it, so only rules and overrides count
 	switch {
-	case mayAwaitGateway && r.ruling(v, &req, addressTypes).Result == retention.Unknown: // the rules cannot decide yet
+	case mayAwaitGateway && req.ruling(addressTypes).Result == retention.Unknown: // the rules cannot decide yet
 		return AwaitsGateway
-	case r.ruling(v, &req, typeWithoutAddresses).Result == retention.Excluded:
+	case req.ruling(typeWithoutAddresses).Result == retention.Excluded:
 		return ExcludedByRule
 	}
 	return NotExcluded

@@ -138,8 +138,8 @@ func (o *outcome) selects(g claim.Gateway) bool {
 
 // targetsOf returns the request's targets that the outcome may publish. If the outcome's rule matches by Gateway, these are only the
 // addresses of the matching Gateways.
-func (o *outcome) targetsOf(req *request, host string) []string {
-	gateways := req.claim.GatewaysOf(host)
+func (o *outcome) targetsOf(req *requestInView) []string {
+	gateways := req.claim.GatewaysOf(req.host.name)
 	areTargetsFromAnnotation := req.overrides.replacesStatus
 	if o.byGateway == nil || areTargetsFromAnnotation || len(gateways) < 2 {
 		return req.targets
@@ -150,18 +150,17 @@ func (o *outcome) targetsOf(req *request, host string) []string {
 	})
 }
 
-// targetsOf returns the targets of request i that the first of its possible outcomes may publish.
-func (r *run) targetsOf(i int) []string { return r.outcomesOf(i)[0].targetsOf(&r.requests[i], r.name) }
+// selectedTargets returns the targets of the request that the first of its possible outcomes may publish.
+func (req *requestInView) selectedTargets() []string { return req.outcomes[0].targetsOf(req) }
 
-// narrowed reports whether the rule of request i matches only some of the object's Gateways, so that external-dns may report addresses that
+// isNarrowed reports whether the request's rule matches only some of the object's Gateways, so that external-dns may report addresses that
 // must not be published. This is also assumed if external-dns reports an unknown address beside the object's known addresses: external-dns
 // may have read a new Gateway before the webhook did.
-func (r *run) narrowed(i int) bool {
-	req := &r.requests[i]
-	if r.outcomesOf(i)[0].byGateway == nil {
+func (req *requestInView) isNarrowed() bool {
+	if req.outcomes[0].byGateway == nil {
 		return false
 	}
-	reportsUnknownBesideKnown := len(req.unclaimed) > 0 && r.reportsTargetOf(*req)
-	omitsKnownAddress := len(r.targetsOf(i)) < len(req.targets)
+	reportsUnknownBesideKnown := len(req.unclaimed) > 0 && req.host.reportsTargetOf(*req.request)
+	omitsKnownAddress := len(req.selectedTargets()) < len(req.targets)
 	return omitsKnownAddress || reportsUnknownBesideKnown
 }

@@ -23,7 +23,7 @@ func isAddressType(typ string) bool { return typeRank(typ) < rankOther }
 
 // hold keeps the published records that have these types and the set identifier of the requested record, and creates no records.
 func (p *publisher) hold(requested *rec, ofType func(string) bool) error {
-	p.holds = holdsRecords
+	p.verdict.holds = holdsRecords
 	existing, err := p.existing(requested, ofType)
 	for _, published := range existing {
 		p.keepPublished(requested, published, p.labels(requested))
@@ -36,10 +36,10 @@ func (p *publisher) hold(requested *rec, ofType func(string) bool) error {
 func (p *publisher) holdForIncompleteObject() (isHeld bool) {
 	reason, found := p.incompleteObjectOfPublishedAddress()
 	if !found {
-		reason, found = p.objectAwaitingGateway()
+		reason, found = p.inView.objectAwaitingGateway()
 	}
 	if found {
-		p.holds = awaitsObject
+		p.verdict.holds = awaitsObject
 		p.verdict.reason = reason
 	}
 	return found
@@ -47,15 +47,14 @@ func (p *publisher) holdForIncompleteObject() (isHeld bool) {
 
 // incompleteObjectOfPublishedAddress looks for an incomplete object that requests the host, and for which a published address is kept.
 func (p *publisher) incompleteObjectOfPublishedAddress() (reason string, found bool) {
-	r := p.run
-	for _, published := range r.publishedAddresses(p.view) {
-		finding := p.decideRetention(p.retentionRecordOf(published))
-		i := slices.IndexFunc(r.requests, func(req request) bool { return req.claim.Ref == finding.Object })
+	for _, published := range p.host.publishedAddresses(p.view) {
+		finding := p.findingFor(published)
+		i := slices.IndexFunc(p.inView.requests, func(req *requestInView) bool { return req.claim.Ref == finding.Object })
 		isAmongRequests := i >= 0
 		if finding.Cause != retention.ObjectIncomplete || !isAmongRequests {
 			continue
 		}
-		if r.requests[i].state == retention.AwaitsAddress {
+		if p.inView.requests[i].state == retention.AwaitsAddress {
 			// The address usually returns soon, so the log does not need the advice in finding.Reason yet.
 			return finding.Object.String() + " has no address now", true
 		}
@@ -65,27 +64,31 @@ func (p *publisher) incompleteObjectOfPublishedAddress() (reason string, found b
 }
 
 // objectAwaitingGateway looks for an object that waits for a Gateway, and about whose address the view cannot decide yet.
-func (p *publisher) objectAwaitingGateway() (reason string, found bool) {
-	for i := range p.run.requests {
-		req := &p.run.requests[i]
+func (hv *hostInView) objectAwaitingGateway() (reason string, found bool) {
+	for _, req := range hv.requests {
 		if !req.awaitsGateway() || req.refused {
 			continue
 		}
-		if p.run.ruling(p.view, req, addressTypes).Result == retention.Unknown {
+		if req.ruling(addressTypes).Result == retention.Unknown {
 			return req.unknownReason(), true
 		}
 	}
 	return "", false
 }
 
+// findingFor returns whether a published endpoint of the host stays, with the verdict as it is now.
+func (p *publisher) findingFor(published *endpoint.Endpoint) retention.Finding {
+	return p.inView.review(p.inView.retentionRecordOf(published), p.verdict)
+}
+
 // retentionRecordOf converts a published endpoint of the host to the form in which package retention decides whether it stays.
-func (p *publisher) retentionRecordOf(published *endpoint.Endpoint) *retention.Record {
-	record := &retention.Record{View: p.view.name, Name: p.name, Type: addressTypes, Values: published.Targets}
-	record.SetID = p.run.policy.ownSetID(published)
+func (hv *hostInView) retentionRecordOf(published *endpoint.Endpoint) *retention.Record {
+	record := &retention.Record{View: hv.view.name, Name: hv.host.name, Type: addressTypes, Values: published.Targets}
+	record.SetID = hv.host.run.policy.ownSetID(published)
 	if !isAddressType(published.RecordType) { // only the address types are decided together
 		record.Type = published.RecordType
 	}
-	object, hasOwnership := p.run.facts.objectOf(p.view.name, p.name, published.RecordType, record.SetID)
+	object, hasOwnership := hv.host.run.facts.objectOf(hv.view.name, hv.host.name, published.RecordType, record.SetID)
 	record.Object, _ = claim.ParseRef(object) // zero if the ownership record names no object
 	record.HasOwnership = hasOwnership
 	return record
@@ -94,17 +97,17 @@ func (p *publisher) retentionRecordOf(published *endpoint.Endpoint) *retention.R
 // keepRefused keeps the existing records of refused objects, which are not allowed to use the name. A new restriction must not delete
 // published names.
 func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error {
-	if len(p.run.refused) == 0 {
+	if len(p.host.refused) == 0 {
 		return nil
 	}
 	existing, err := p.existing(requested, ofType)
 	for _, published := range existing {
-		req := p.refusedRequestOf(p.retentionRecordOf(published))
+		req := p.inView.refusedRequestOf(p.inView.retentionRecordOf(published))
 		if req == nil {
 			continue
 		}
 		if isKept := p.keepPublished(requested, published, requested.withResource(&req.claim.Ref)); isKept {
-			p.holds = holdsRecords
+			p.verdict.holds = holdsRecords
 		}
 	}
 	return err
@@ -112,15 +115,14 @@ func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error 
 
 // refusedRequestOf returns the refused request for which an existing record is kept, or nil. The view must not exclude the request, and
 // the record must belong to the request's namespace, unless its owner is unknown.
-func (p *publisher) refusedRequestOf(record *retention.Record) *request {
+func (hv *hostInView) refusedRequestOf(record *retention.Record) *requestInView {
 	if record.Object == configurationRef() { // it has no namespace, like a request without an object
 		return nil
 	}
 	isOwnerUnknown := record.Object == (claim.Ref{})
-	for i := range p.run.requests {
-		req := &p.run.requests[i]
+	for _, req := range hv.requests {
 		mayBeItsRecord := isOwnerUnknown || record.Object.Namespace == req.claim.Namespace
-		if req.refused && mayBeItsRecord && p.run.ruling(p.view, req, record.Type).Result != retention.Excluded {
+		if req.refused && mayBeItsRecord && req.ruling(record.Type).Result != retention.Excluded {
 			return req
 		}
 	}
@@ -129,20 +131,20 @@ func (p *publisher) refusedRequestOf(record *retention.Record) *request {
 
 // keepPublished adds an endpoint as it is published now, as far as the view does not exclude it. It reports whether anything is left.
 func (p *publisher) keepPublished(requested *rec, published *endpoint.Endpoint, labels map[string]string) bool {
-	finding := p.decideRetention(p.retentionRecordOf(published))
+	finding := p.findingFor(published)
 	if finding.Cause == retention.ExcludedByRule {
 		return false
 	}
 	id := requested.setID
-	if !p.sameSetID(published.SetIdentifier, id) {
+	if !p.inView.sameSetID(published.SetIdentifier, id) {
 		id = "" // the record is stored without a set identifier
 	}
-	out := p.run.newEndpoint(published)
+	out := p.part.newEndpoint(published)
 	out.Targets = finding.Remaining(published.Targets) // without the values that the view excludes
-	out.DNSName = p.name
-	out.SetIdentifier = p.setID(id)
+	out.DNSName = p.host.name
+	out.SetIdentifier = p.inView.setID(id)
 	out.Labels = labels
-	p.run.out.Endpoints = append(p.run.out.Endpoints, out)
+	p.part.result.Endpoints = append(p.part.result.Endpoints, out)
 	return true
 }
 
@@ -151,10 +153,10 @@ func (p *publisher) fetch() error {
 	if p.fetched {
 		return nil
 	}
-	if p.run.facts.Published == nil {
-		return &UnpublishedError{View: p.view.name, Host: p.name, Reason: p.verdict.reason}
+	if p.host.run.facts.Published == nil {
+		return &UnpublishedError{View: p.view.name, Host: p.host.name, Reason: p.verdict.reason}
 	}
-	p.published = p.run.facts.Published(p.view.name, p.name)
+	p.published = p.host.run.facts.Published(p.view.name, p.host.name)
 	p.fetched = true
 	return nil
 }
@@ -167,7 +169,7 @@ func (p *publisher) existing(requested *rec, ofType func(string) bool) (matching
 	}
 	withSetID := func(id string) (matching []*endpoint.Endpoint) {
 		for _, published := range p.published {
-			if published != nil && ofType(published.RecordType) && p.sameSetID(published.SetIdentifier, id) {
+			if published != nil && ofType(published.RecordType) && p.inView.sameSetID(published.SetIdentifier, id) {
 				matching = append(matching, published)
 			}
 		}
@@ -175,7 +177,7 @@ func (p *publisher) existing(requested *rec, ofType func(string) bool) (matching
 	}
 	hasNoSetID := func(other rec) bool { return other.setID == "" && other.isIn(p.view.name) && ofType(other.typ) }
 	matching = withSetID(requested.setID)
-	if matching == nil && requested.setID != "" && !slices.ContainsFunc(p.run.recs, hasNoSetID) {
+	if matching == nil && requested.setID != "" && !slices.ContainsFunc(p.host.recs, hasNoSetID) {
 		return withSetID(""), nil
 	}
 	return matching, nil
@@ -185,9 +187,9 @@ func (p *publisher) existing(requested *rec, ofType func(string) bool) (matching
 func onlyType(typ string) func(string) bool { return func(t string) bool { return t == typ } }
 
 // sameSetID reports whether a published set identifier equals an object's own identifier, with or without the view's name as a prefix.
-func (p *publisher) sameSetID(published, own string) bool {
-	if view, orig, ok := SplitSetID(p.run.policy.viewNames, published); ok {
-		return view == p.view.name && orig == own
+func (hv *hostInView) sameSetID(published, own string) bool {
+	if view, orig, ok := SplitSetID(hv.host.run.policy.viewNames, published); ok {
+		return view == hv.view.name && orig == own
 	}
 	return published == own
 }

@@ -7,18 +7,17 @@ import (
 )
 
 // A rule that rewrites a host to a target normally replaces all addresses. With keepIPv6, the host keeps the public IPv6 addresses of its
-// objects. Several objects can request one host, each with its own rule; run.requests has one request for each object.
+// objects. Several objects can request one host, each with its own rule.
 
 // ownIPv6 returns the objects' own public IPv6 addresses that keepIPv6 publishes instead of the target's IPv6 addresses.
 func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
-	r := p.run
 	aaaa := slices.IndexFunc(recs, func(rc rec) bool { return rc.typ == endpoint.RecordTypeAAAA })
-	recsAreFromZone := r.pendingReason != "" // then they do not show the addresses of the objects
+	recsAreFromZone := p.host.pendingReason != "" // then they do not show the addresses of the objects
 	if aaaa < 0 || !p.verdict.winner.keepIPv6 || recsAreFromZone {
 		return nil
 	}
 	for _, address := range recs[aaaa].targets {
-		if r.keepsIPv6Address(address) && !isPrivate(address) {
+		if p.inView.keepsIPv6Address(address) && !isPrivate(address) {
 			addresses = append(addresses, address)
 		}
 	}
@@ -26,25 +25,25 @@ func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 }
 
 // keepsIPv6Address reports whether an address from external-dns belongs to an object whose rule has keepIPv6.
-func (r *run) keepsIPv6Address(address string) bool {
-	for i := range r.requests {
-		if r.hasKeepIPv6(i) && slices.Contains(r.targetsOf(i), address) {
+func (hv *hostInView) keepsIPv6Address(address string) bool {
+	for _, req := range hv.requests {
+		if req.hasKeepIPv6() && slices.Contains(req.selectedTargets(), address) {
 			return true
 		}
 	}
 	// No such object is known to have the address. external-dns merges the addresses of all objects, so it can be from any of them,
 	// and is only kept if that would be right for each.
-	return r.keepsEveryIPv6Address()
+	return hv.keepsEveryIPv6Address()
 }
 
 // keepsEveryIPv6Address reports whether all objects that request an address have keepIPv6, for all their addresses.
-func (r *run) keepsEveryIPv6Address() bool {
-	for i := range r.requests {
+func (hv *hostInView) keepsEveryIPv6Address() bool {
+	for _, req := range hv.requests {
 		// A narrowed rule matches only some of the object's Gateways, so the addresses of the others must not be published.
-		if keepsAll := r.hasKeepIPv6(i) && !r.narrowed(i); keepsAll {
+		if keepsAll := req.hasKeepIPv6() && !req.isNarrowed(); keepsAll {
 			continue
 		}
-		addsOnlyOtherRecords := r.isBesideAddress(&r.requests[i]) // such as MX
+		addsOnlyOtherRecords := hv.host.isBesideAddress(req.request) // such as MX
 		if !addsOnlyOtherRecords {
 			return false
 		}
@@ -52,8 +51,8 @@ func (r *run) keepsEveryIPv6Address() bool {
 	return true
 }
 
-// hasKeepIPv6 reports whether it is certain that the rule of request i has keepIPv6.
-func (r *run) hasKeepIPv6(i int) bool { return r.isCertain(i) && r.outcomesOf(i)[0].keepIPv6 }
+// hasKeepIPv6 reports whether it is certain that the rule of the request has keepIPv6.
+func (req *requestInView) hasKeepIPv6() bool { return req.isCertain() && req.outcomes[0].keepIPv6 }
 
 // withIPv6 returns the answer with its IPv6 addresses replaced. The answer is unchanged if it is a host name, or if addresses is empty.
 func (a *answer) withIPv6(addresses []string) *answer {

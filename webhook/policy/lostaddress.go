@@ -11,29 +11,27 @@ import (
 // An object can lose its address for a while, for example while its load balancer is replaced. Rules with targetCIDRs then no longer
 // match it. This file infers from the published records which rule applied before.
 
-// setPublishedValues looks up the published addresses of an object that awaits an address. It sets r.wasPublished if the host has any,
-// and stores those of the object in req.published. If another object has an address, they may be that rival's. They then only count if
-// their ownership record names the object of req.
-func (r *run) setPublishedValues(v *view, req *request) {
-	req.published = nil
+// findPublishedValues sets req.hasLostAddress and req.published for an object that awaits an address. If another object has an address,
+// the published ones may be that rival's. They then only count if their ownership record names the object of req.
+func (req *requestInView) findPublishedValues() {
 	if req.state != retention.AwaitsAddress {
 		return
 	}
-	hasRivalWithAddress := slices.ContainsFunc(r.requests, func(other request) bool { return other.targets != nil && !other.refused })
-	for _, e := range r.publishedAddresses(v) {
-		r.wasPublished = true
-		if !hasRivalWithAddress || r.isPublishedFor(req, v, r.name, e) {
+	hasRivalWithAddress := slices.ContainsFunc(req.host.requests, func(other request) bool { return other.targets != nil && !other.refused })
+	for _, e := range req.host.publishedAddresses(req.view) {
+		req.hasLostAddress = true
+		if !hasRivalWithAddress || req.isOwnerOf(e) {
 			req.published = append(req.published, e.Targets...)
 		}
 	}
 }
 
-// publishedAddresses returns the existing A, AAAA and CNAME records of the host, as far as they are known.
-func (r *run) publishedAddresses(v *view) (addresses []*endpoint.Endpoint) {
-	if r.facts.Published == nil {
+// publishedAddresses returns the existing A, AAAA and CNAME records of the host in a view, as far as they are known.
+func (h *host) publishedAddresses(v *view) (addresses []*endpoint.Endpoint) {
+	if h.run.facts.Published == nil {
 		return nil
 	}
-	for _, e := range r.facts.Published(v.name, r.name) {
+	for _, e := range h.run.facts.Published(v.name, h.name) {
 		if e != nil && isAddressType(e.RecordType) {
 			addresses = append(addresses, e)
 		}
@@ -41,28 +39,23 @@ func (r *run) publishedAddresses(v *view) (addresses []*endpoint.Endpoint) {
 	return addresses
 }
 
-// hasLostAddress reports whether an object awaits an address while the current view still publishes the host.
-func (r *run) hasLostAddress(req *request) bool {
-	return r.wasPublished && req.state == retention.AwaitsAddress
-}
-
-// isPublishedFor reports whether the ownership record of an existing record names the request's object.
-func (r *run) isPublishedFor(req *request, v *view, host string, e *endpoint.Endpoint) bool {
-	object, _ := r.facts.objectOf(v.name, host, e.RecordType, r.policy.ownSetID(e))
+// isOwnerOf reports whether the ownership record of an existing record names the request's object.
+func (req *requestInView) isOwnerOf(e *endpoint.Endpoint) bool {
+	object, _ := req.host.run.facts.objectOf(req.view.name, req.host.name, e.RecordType, req.host.run.policy.ownSetID(e))
 	return refIs(&req.claim.Ref, object)
 }
 
 // outcomesWithAnyAddress returns the outcomes that a request could get from rules with targetCIDRs if its address were in their ranges.
 // Drops are omitted, because they cannot explain a published record.
-func (v *view) outcomesWithAnyAddress(req *request, host string) (all []outcome) {
-	for i := range v.rules {
-		rule := &v.rules[i]
-		matches := rule.matchObject(req, host)
+func (req *requestInView) outcomesWithAnyAddress() (all []outcome) {
+	for i := range req.view.rules {
+		rule := &req.view.rules[i]
+		matches := rule.matchObject(req.request, req.host.name)
 		dependsOnAddress := len(rule.cidrs) > 0
 		if matches == yes && !dependsOnAddress {
 			break // this rule applies with every address, so later rules are never reached
 		}
-		o := v.withOverrides(req, rule.outcome())
+		o := req.withOverrides(rule.outcome())
 		mayMatch := matches >= maybe
 		if mayMatch && dependsOnAddress && o.action != Drop {
 			all = append(all, o)
@@ -73,8 +66,8 @@ func (v *view) outcomesWithAnyAddress(req *request, host string) (all []outcome)
 
 // outcomeBeforeAddressLoss returns the outcome that a request had before its object lost its address. It infers that outcome from the
 // published records. The parameter current is the outcome that the rules give the request now.
-func (r *run) outcomeBeforeAddressLoss(v *view, req *request, host string, current outcome) outcome {
-	possible := v.outcomesWithAnyAddress(req, host)
+func (req *requestInView) outcomeBeforeAddressLoss(current outcome) outcome {
+	possible := req.outcomesWithAnyAddress()
 	if len(possible) == 0 || current.evenWithoutAddress {
 		return current // no rule with targetCIDRs can have published it, or its current rule needs no address
 	}
@@ -84,7 +77,7 @@ func (r *run) outcomeBeforeAddressLoss(v *view, req *request, host string, curre
 
 	isPublished := func(value string) bool { return slices.Contains(req.published, value) }
 	rewritesToPublished := func(o outcome) bool {
-		return o.action == Rewrite && slices.ContainsFunc(r.valuesOf(o.answer), isPublished)
+		return o.action == Rewrite && slices.ContainsFunc(req.host.run.valuesOf(o.answer), isPublished)
 	}
 	keepsPublished := func(o outcome) bool {
 		if o.action != Keep {
@@ -106,12 +99,11 @@ func (r *run) outcomeBeforeAddressLoss(v *view, req *request, host string, curre
 
 // valuesOf returns the known values of a target.
 func (r *run) valuesOf(target *answer) []string {
-	p := publisher{run: r} // only for reading the target; the messages that it collects are discarded
 	values := target
 	if followsObject := target.follows; followsObject {
-		values = p.followed(target)
+		values, _ = r.followed(target)
 	} else if target.isOfSite() {
-		values, _, _ = p.site(target) // omits the families whose address is unknown
+		values, _, _ = r.site(target) // omits the families whose address is unknown
 	}
 	return slices.Concat(values.v4, values.v6, values.host)
 }

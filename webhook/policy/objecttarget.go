@@ -41,20 +41,20 @@ type ObjectAddresses struct {
 	Problem string   // why they are unknown, or may be outdated
 }
 
-// followed returns the current values of a target that follows an object.
-func (p *publisher) followed(a *answer) *answer {
-	current, isCached := p.run.objects[a.name]
-	if !isCached && p.run.facts.Addresses != nil {
-		current = p.run.facts.Addresses(a.name)
-		p.run.objects[a.name] = current
+// followed returns the current values of a target that follows an object, and a message if they may be outdated.
+func (r *run) followed(a *answer) (values *answer, note string) {
+	current, isCached := r.objects[a.name]
+	if !isCached && r.facts.Addresses != nil {
+		current = r.facts.Addresses(a.name)
+		r.objects[a.name] = current
 	}
 	if len(current.Values) == 0 {
-		return &answer{invalid: "the address of target " + a.name + " is unknown: " + cmp.Or(current.Problem, "nothing has been read yet")}
+		return &answer{invalid: "the address of target " + a.name + " is unknown: " + cmp.Or(current.Problem, "nothing has been read yet")}, ""
 	}
 	if current.Problem != "" {
-		p.addHealthNote("target " + a.name + " keeps its last address: " + current.Problem)
+		note = "target " + a.name + " keeps its last address: " + current.Problem
 	}
-	values := answerOf(slices.Clone(current.Values))
+	values = answerOf(slices.Clone(current.Values))
 	values.name, values.checked = a.name, a.checked
-	return values
+	return values, note
 }

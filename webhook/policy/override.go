@@ -173,38 +173,38 @@ func overrideNames() []string { return []string{"target", "view", "ttl", "share"
 const switchedOff = "this override is switched off"
 
 // readOverrides parses the overrides of a claim. Invalid ones are ignored and reported.
-func (r *run) readOverrides(req *request) {
+func (req *request) readOverrides(p *Policy) {
 	req.texts.fromAnnotations(req.claim.Annotations)
 	if req.texts == (overrideTexts{}) {
 		return
 	}
-	r.reportIneffective(req)
+	req.reportIneffective()
 
-	enabled := r.policy.overrides
+	enabled := p.overrides
 	switch {
 	case enabled.target:
-		r.readHubAnnotations(req)
+		req.readHubAnnotations()
 	case req.texts.hubTarget != "":
-		r.ignore(req, hubTarget, req.texts.hubTarget, switchedOff)
+		req.ignore(hubTarget, req.texts.hubTarget, switchedOff)
 	case req.texts.hubType != "":
-		r.ignore(req, hubType, req.texts.hubType, switchedOff)
+		req.ignore(hubType, req.texts.hubType, switchedOff)
 	}
 	if enabled.scout { // first, so that webhook-target and webhook-ttl take precedence
-		r.applyOverride(req, scoutTarget, req.texts.scoutTarget, enabled.target, r.policy.parseTarget)
-		r.applyOverride(req, scoutTTL, req.texts.scoutTTL, enabled.ttl, parseTTL)
+		req.applyOverride(scoutTarget, req.texts.scoutTarget, enabled.target, p.parseTarget)
+		req.applyOverride(scoutTTL, req.texts.scoutTTL, enabled.ttl, parseTTL)
 	}
 
-	r.applyOverride(req, "webhook-target", req.texts.target, enabled.target, r.policy.parseTarget)
-	r.applyOverride(req, "webhook-view", req.texts.view, enabled.view, r.policy.parseView)
+	req.applyOverride("webhook-target", req.texts.target, enabled.target, p.parseTarget)
+	req.applyOverride("webhook-view", req.texts.view, enabled.view, p.parseView)
 	// With "webhook-veiw: internal", the name is held. If the annotation were only ignored, all views would publish the name.
-	isView := func(name string) bool { return slices.Contains(r.policy.viewNames, name) }
+	isView := func(name string) bool { return slices.Contains(p.viewNames, name) }
 	if enabled.view && req.texts.view == "" && slices.ContainsFunc(words(req.texts.misspeltView), isView) {
 		req.overrides.whyViewsUnknown = "a misspelt annotation names the view " + strconv.Quote(req.texts.misspeltView) +
 			"; it must be webhook-view"
 	}
-	r.applyOverride(req, "webhook-ttl", req.texts.ttl, enabled.ttl, parseTTL)
-	r.applyOverride(req, "webhook-share", req.texts.share, enabled.share, parseShare)
-	r.applyOverride(req, "webhook-prefer", req.texts.prefer, enabled.prefer, parsePrefer)
+	req.applyOverride("webhook-ttl", req.texts.ttl, enabled.ttl, parseTTL)
+	req.applyOverride("webhook-share", req.texts.share, enabled.share, parseShare)
+	req.applyOverride("webhook-prefer", req.texts.prefer, enabled.prefer, parsePrefer)
 
 	// external-dns's own annotation ttl is no override, but has the same format.
 	if !req.usesProperties() { // neither a DNSEndpoint nor an unwatched object
@@ -215,39 +215,39 @@ func (r *run) readOverrides(req *request) {
 }
 
 // reportIneffective reports the annotations of a claim that look like overrides, but have no effect.
-func (r *run) reportIneffective(req *request) {
+func (req *request) reportIneffective() {
 	if name := req.texts.misspelt; name != "" {
 		meant := spelling.Nearest(name, overrideNames())
-		r.ignore(req, "webhook-"+name, "", "no such annotation is known; did you mean webhook-"+meant+"?")
+		req.ignore("webhook-"+name, "", "no such annotation is known; did you mean webhook-"+meant+"?")
 	}
 
 	text := req.texts.routeTarget
 	isRouteWithTarget := text != "" && strings.HasPrefix(claim.Source(req.claim.Kind), "gateway-")
 	isOther := func(target string) bool { return !slices.Contains(req.claim.Targets, strings.TrimSuffix(target, ".")) }
 	if isRouteWithTarget && slices.ContainsFunc(words(text), isOther) { // many routes repeat the target of their Gateway
-		r.ignore(req, "target", text, "external-dns reads this annotation from the Gateway only; use webhook-target")
+		req.ignore("target", text, "external-dns reads this annotation from the Gateway only; use webhook-target")
 	}
 }
 
 // applyOverride parses one override into req.overrides, or reports why it is ignored. parse returns why the text is invalid, or "".
-func (r *run) applyOverride(req *request, name, text string, enabled bool, parse func(*overrideValues, string) (why string)) {
+func (req *request) applyOverride(name, text string, enabled bool, parse func(*overrideValues, string) (why string)) {
 	switch {
 	case text == "":
 		return
 	case !enabled:
-		r.ignore(req, name, text, switchedOff)
+		req.ignore(name, text, switchedOff)
 	default:
 		if why := parse(&req.overrides, text); why != "" {
-			r.ignore(req, name, text, why)
+			req.ignore(name, text, why)
 		}
 	}
 }
 
-func (r *run) ignore(req *request, name, text, why string) {
+func (req *request) ignore(name, text, why string) {
 	if text != "" {
 		text = " " + strconv.Quote(text)
 	}
-	r.ignored = append(r.ignored, refText(req.claim)+": "+name+text+": "+why)
+	req.ignored = append(req.ignored, refText(req.claim)+": "+name+text+": "+why)
 }
 
 // words splits a list at commas and white space.
@@ -331,7 +331,7 @@ func parseShare(values *overrideValues, text string) (why string) {
 
 // readHubAnnotations applies the annotations of the hub-and-spoke operator. A host name is published as a CNAME and not rewritten. The same
 // applies to the name of a load balancer if the record type is CNAME. An address replaces the object's own.
-func (r *run) readHubAnnotations(req *request) {
+func (req *request) readHubAnnotations() {
 	text, typ := req.texts.hubTarget, req.texts.hubType
 	wantsCNAME := strings.EqualFold(strings.TrimSpace(typ), endpoint.RecordTypeCNAME)
 	if text == "" {
@@ -339,7 +339,7 @@ func (r *run) readHubAnnotations(req *request) {
 			return
 		}
 		if len(req.targets) == 0 || slices.ContainsFunc(req.targets, isAddress) {
-			r.ignore(req, hubType, typ, "a CNAME points to a host name, and the object has none")
+			req.ignore(hubType, typ, "a CNAME points to a host name, and the object has none")
 		} else {
 			req.overrides.keep = true
 		}
@@ -349,11 +349,11 @@ func (r *run) readHubAnnotations(req *request) {
 	kind, value, err := parseValue(text)
 	switch {
 	case err != nil:
-		r.ignore(req, hubTarget, text, err.Error())
+		req.ignore(hubTarget, text, err.Error())
 	case kind == endpoint.RecordTypeCNAME:
 		req.overrides.answer = &answer{name: value, host: []string{value}}
 	case wantsCNAME:
-		r.ignore(req, hubType, typ, "the target is an address, and a CNAME points to a host name")
+		req.ignore(hubType, typ, "the target is an address, and a CNAME points to a host name")
 		fallthrough
 	default:
 		req.overrides.replacesStatus = true

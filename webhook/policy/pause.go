@@ -21,7 +21,7 @@ func (req *request) isPaused() bool {
 	return req.texts.pause != "" && pauses(req.texts.pause) && !req.refused && req.selection == selected
 }
 
-func (req *request) pauseReason() string {
+func (req *requestInView) pauseReason() string {
 	reason := refText(req.claim) + " is paused by its annotation webhook-pause " + strconv.Quote(req.texts.pause) +
 		", so the records stay as they are until you remove it"
 	if req.danglingEdit != nil {
@@ -30,14 +30,13 @@ func (req *request) pauseReason() string {
 	return reason
 }
 
-// pausedBy returns an object that pauses the current host in the current view, or nil.
-func (r *run) pausedBy() *request {
-	for i := range r.requests {
-		req := &r.requests[i]
+// pausedBy returns an object that pauses the host in the view, or nil.
+func (hv *hostInView) pausedBy() *requestInView {
+	for _, req := range hv.requests {
 		if !req.isPaused() {
 			continue
 		}
-		if req.role == standby || !r.isDropped(i) { // a standby request counts as dropped, but can still pause the host
+		if req.role == standby || !req.isDropped() { // a standby request counts as dropped, but can still pause the host
 			return req
 		}
 	}

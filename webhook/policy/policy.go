@@ -6,6 +6,24 @@
 //
 // Missing information never removes records. If a decision depends on it, the host is held: its published records are kept unchanged, and
 // other hosts are not affected.
+//
+// # For contributors
+//
+// Three types hold the state, each for as long as it is valid. Each points to the one before it, and does not know the one after it:
+//
+//   - run is one call: the facts, and the lookups that all hosts share.
+//   - host is one name: the records that external-dns reports, and a request for each object that has the name.
+//   - hostInView is that name in one view. It has a requestInView for each request, with the outcomes of the view's rules.
+//
+// Parts.decideHost takes these steps for each name:
+//
+//  1. host.init finds the requests, refuses those that may not use the name (access), and gives each its state (classify).
+//  2. hostInView.decide applies the rules to each request (ruling.go), and combines the outcomes to a verdict (verdict.go).
+//  3. A publisher converts the verdict to endpoints. If it holds existing records, a review asks package retention which of them stay.
+//  4. hostInView.decision describes the verdict for users.
+//
+// Parts.Review takes the first three steps, and then makes a review of its record. Parts.Excludes takes the first step, and then applies
+// the rules to one request.
 package policy
 
 import (
@@ -89,8 +107,13 @@ func (p *Policy) anyRule(matches func(*rule) bool) bool {
 	return false
 }
 
-// view returns the view with this name, which must exist.
-func (p *Policy) view(name string) *view { return &p.views[slices.Index(p.viewNames, name)] }
+// view returns the view with this name. A view that the configuration lacks has no rules.
+func (p *Policy) view(name string) *view {
+	if i := slices.Index(p.viewNames, name); i >= 0 {
+		return &p.views[i]
+	}
+	return &view{name: name}
+}
 
 // Facts is the information for a decision in addition to the endpoints, all of the same moment.
 type Facts struct {
@@ -191,41 +214,4 @@ func (e *UnpublishedError) Error() string {
 // which of several claims their labels and properties come from. The only possible error is *UnpublishedError.
 func (p *Policy) Adjust(in []*endpoint.Endpoint, f Facts) (Result, error) {
 	return p.InParts(f).Adjust(in, f.WithoutAddress)
-}
-
-// Parts decides about the endpoints of one synchronization in parts, which all use the same memory. It is not safe for concurrent use.
-type Parts struct{ run *run }
-
-// InParts returns Parts that decide with these facts. Facts.WithoutAddress is ignored.
-func (p *Policy) InParts(f Facts) Parts { return Parts{newRun(p, f)} }
-
-// Adjust is Policy.Adjust for all endpoints of some hosts. withoutAddress are those of the hosts that belong in Facts.WithoutAddress. The
-// slices and endpoints of the result are only valid until the next call; a copy of a Decision stays valid.
-func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result, error) {
-	r := p.run
-	r.reset(len(in) + len(withoutAddress))
-	entries := r.sortedEntries(in)
-	unreported := withoutAddress
-	for len(entries)+len(unreported) > 0 {
-		var name string
-		name, unreported = nextHost(entries, unreported)
-		n := 0
-		for n < len(entries) && entries[n].name == name {
-			n++
-		}
-		if err := r.decideHost(name, entries[:n]); err != nil {
-			return Result{}, err
-		}
-		entries = entries[n:]
-	}
-	return r.out, nil
-}
-
-// nextHost returns the first name of two sorted lists, which are not both empty. rest is unreported without that name.
-func nextHost(entries []entry, unreported []string) (name string, rest []string) {
-	isEntryFirst := len(entries) > 0 && len(unreported) > 0 && entries[0].name < unreported[0]
-	if len(unreported) == 0 || isEntryFirst {
-		return entries[0].name, unreported
-	}
-	return unreported[0], unreported[1:]
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Objects of several kinds can request one host, for example while an Ingress is replaced by an HTTPRoute. The setting prefer selects the
-// kind that is published. A run has a request for each object of the current host; i is always an index into run.requests.
+// kind that is published.
 
 // kindOrder contains kinds of objects, the preferred one first.
 type kindOrder []string
@@ -35,35 +35,33 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 }
 
 // before reports whether the order contains the kinds of both requests, and prefers the kind of first.
-func (o kindOrder) before(first, other *request) bool {
+func (o kindOrder) before(first, other *requestInView) bool {
 	firstPosition := slices.Index(o, first.claim.Kind)
 	otherPosition := slices.Index(o, other.claim.Kind)
 	containsBoth := firstPosition >= 0 && otherPosition >= 0
 	return containsBoth && firstPosition < otherPosition
 }
 
-// kindOrderFor returns the order of kinds for the current host: the annotation webhook-prefer of an object, or else the view's order.
-func (r *run) kindOrderFor(v *view) kindOrder {
-	for i := range r.requests {
-		req := &r.requests[i]
-		if req.overrides.order != nil && !r.isDropped(i) {
+// kindOrder returns the order of kinds for the host: the annotation webhook-prefer of an object, or else the view's order.
+func (hv *hostInView) kindOrder() kindOrder {
+	for _, req := range hv.requests {
+		if req.overrides.order != nil && !req.isDropped() {
 			return req.overrides.order
 		}
 	}
-	return v.prefer
+	return hv.view.prefer
 }
 
 // preferred returns the request of the most preferred kind that can serve the name. A request can serve it if the view does not drop the
 // request, and no other request is healthier. Unless its rule has evenWithoutAddress, the request also needs an address that external-dns
 // reports and the view allows.
-func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) {
+func (hv *hostInView) preferred(o kindOrder, ready readiness) (first *requestInView) {
 	bestHealth := ready.best()
-	for i := range r.requests {
-		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.isDropped(i) || r.lacksUsableTarget(v, i) {
+	for _, req := range hv.requests {
+		if !req.affectsAddress() || req.isDropped() || req.lacksUsableTarget() {
 			continue
 		}
-		canServe := r.hasReportedAddress(v, i) || r.isIncludedWithoutAddress(i)
+		canServe := req.hasReportedAddress() || req.isIncludedWithoutAddress()
 		if state, known := ready[req]; known {
 			canServe = canServe && isHealthyEnough(state, bestHealth)
 		}
@@ -77,57 +75,56 @@ func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) 
 	return first
 }
 
-// hasReportedAddress reports whether request i has an address, and external-dns reports its object for the view.
-func (r *run) hasReportedAddress(v *view, i int) bool {
-	req := &r.requests[i]
+// hasReportedAddress reports whether the request has an address, and external-dns reports its object for the view.
+func (req *requestInView) hasReportedAddress() bool {
 	hasAddress := len(req.targets) > 0
 	if !hasAddress && req.isUnreadable() { // its targets are unknown, so the outcome of its rule decides
-		hasAddress = r.hasAllowedAddress(v, req, &r.outcomesOf(i)[0])
+		hasAddress = req.hasAllowedAddress(&req.outcomes[0])
 	}
 	// appearsIn also compares targets, because a record that was merged from several objects has the label of only one.
-	isReported := func(rc rec) bool { return rc.isIn(v.name) && req.appearsIn(rc) }
-	return hasAddress && slices.ContainsFunc(r.reported, isReported)
+	isReported := func(rc rec) bool { return rc.isIn(req.view.name) && req.appearsIn(rc) }
+	return hasAddress && slices.ContainsFunc(req.host.reported, isReported)
 }
 
 // mayBePreferred reports whether a request has an address, and would supersede another one if the view published it.
-func (r *run) mayBePreferred(v *view, req *request) bool {
-	order := r.kindOrderFor(v)
-	comesLater := func(other request) bool { return other.role != standby && order.before(req, &other) }
-	return !req.isAbsent() && slices.ContainsFunc(r.requests, comesLater)
+func (hv *hostInView) mayBePreferred(req *requestInView) bool {
+	order := hv.kindOrder()
+	comesLater := func(other *requestInView) bool { return other.role != standby && order.before(req, other) }
+	return !req.isAbsent() && slices.ContainsFunc(hv.requests, comesLater)
 }
 
 // applyPreference excludes the requests of less preferred kinds if a preferred one can serve the name, and returns a message about it. If
 // the name was rewritten to a public address before, the preferred object must also have a public address.
-func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message string) {
-	if len(r.requests) < 2 {
+func (hv *hostInView) applyPreference(ready readiness) (message string) {
+	if len(hv.requests) < 2 {
 		return ""
 	}
-	order := r.kindOrderFor(v)
-	preferred := r.preferred(v, order, ready)
+	order := hv.kindOrder()
+	preferred := hv.preferred(order, ready)
 	if preferred == nil {
 		return ""
 	}
-	others, otherNames := r.lessPreferred(order, preferred)
+	others, otherNames := hv.lessPreferred(order, preferred)
 	if len(others) == 0 {
 		return ""
 	}
 
-	outcomeOfAll, _ := r.winner()
+	outcomeOfAll, _ := hv.winner()
 	wasRewrittenToPublic := outcomeOfAll.rewritesToPublic()
-	r.reevaluateAs(v, standby, others)
-	outcomeOfPreferred, _ := r.winner()
-	mayBecomePrivate := wasRewrittenToPublic && !outcomeOfPreferred.rewritesToPublic() && !r.allPublic(recs)
+	hv.reevaluateAs(standby, others)
+	outcomeOfPreferred, _ := hv.winner()
+	mayBecomePrivate := wasRewrittenToPublic && !outcomeOfPreferred.rewritesToPublic() && !hv.allPublic()
 	if mayBecomePrivate {
-		r.reevaluateAs(v, regular, others) // undoes the preference
+		hv.reevaluateAs(regular, others) // undoes the preference
 		return refText(preferred.claim) + " comes first, but it is unknown whether it has a public address, so the name is still rewritten"
 	}
 	return refText(preferred.claim) + " is ready and comes first, so " + strings.Join(otherNames, ", ") + " is not published"
 }
 
 // lessPreferred returns the requests whose kind comes after that of the preferred request, and their names for messages.
-func (r *run) lessPreferred(order kindOrder, preferred *request) (requests []*request, names []string) {
-	for i := range r.requests {
-		if req := &r.requests[i]; order.before(preferred, req) {
+func (hv *hostInView) lessPreferred(order kindOrder, preferred *requestInView) (requests []*requestInView, names []string) {
+	for _, req := range hv.requests {
+		if order.before(preferred, req) {
 			requests = append(requests, req)
 			names = append(names, refText(req.claim))
 		}
@@ -136,29 +133,28 @@ func (r *run) lessPreferred(order kindOrder, preferred *request) (requests []*re
 }
 
 // reevaluateAs gives some requests a new role, and updates the outcomes of all. A request on standby is not published.
-func (r *run) reevaluateAs(v *view, newRole role, requests []*request) {
+func (hv *hostInView) reevaluateAs(newRole role, requests []*requestInView) {
 	for _, req := range requests {
 		req.role = newRole
 	}
-	r.evaluate(v)
+	hv.evaluate()
 }
 
 // allPublic reports whether all published addresses are known to be public.
-func (r *run) allPublic(recs []rec) bool {
+func (hv *hostInView) allPublic() bool {
 	notPublic := func(target string) bool { return !isAddress(target) || isPrivate(target) }
-	for i := range r.requests {
-		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.isDropped(i) {
+	for _, req := range hv.requests {
+		if !req.affectsAddress() || req.isDropped() {
 			continue
 		}
-		if o := &r.outcomesOf(i)[0]; o.action == Rewrite {
+		if o := &req.outcomes[0]; o.action == Rewrite {
 			if o.answer.private {
 				return false
 			}
 			continue
 		}
-		hasUnknownAddresses := len(req.targets) == 0 || req.isResolvedIn(recs) // resolved by external-dns, from a host name
-		if hasUnknownAddresses || slices.ContainsFunc(r.targetsOf(i), notPublic) {
+		hasUnknownAddresses := len(req.targets) == 0 || req.isResolvedIn(hv.recs) // resolved by external-dns, from a host name
+		if hasUnknownAddresses || slices.ContainsFunc(req.selectedTargets(), notPublic) {
 			return false
 		}
 	}

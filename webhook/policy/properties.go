@@ -20,29 +20,28 @@ const (
 // if several share a record, and omits some properties since v0.22.
 func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
 	rewritten := p.verdict.action == Rewrite && rc.isAddressOrCNAME()
-	requests := p.run.requests
+	requests := p.inView.requests
 	ofUnreadable := p.propertiesOfUnreadable(rc)
 	hasOnlyReported := len(requests) == 1 && !mayHaveProperties(requests[0].claim) && len(ofUnreadable) == 0
 	if len(requests) == 0 || hasOnlyReported {
 		return withoutOverrides(rc.props, rewritten)
 	}
 
-	// contributes reports whether the object of request i is published in this record.
-	contributes := func(i int) bool {
-		if p.run.isDropped(i) {
+	// contributes reports whether the object of the request is published in this record.
+	contributes := func(req *requestInView) bool {
+		if req.isDropped() {
 			return false
 		}
-		if !rc.isAddressOrCNAME() || requests[i].role == placeholder {
+		if !rc.isAddressOrCNAME() || req.role == placeholder {
 			return true // the record or the object has no addresses to compare
 		}
-		return p.run.sharesRecord(&requests[i], targets, rewritten)
+		return req.sharesRecord(targets, rewritten)
 	}
 	var ofObjects endpoint.ProviderSpecific
-	for i := range requests {
-		req := &requests[i]
-		if !req.isLabelOnly() && contributes(i) { // of an object that is only known from a label, nothing can be read
-			ofObjects = append(ofObjects, p.propertiesOf(req.claim, rc)...)
-			ofObjects = append(ofObjects, p.run.fromDNSEndpoint(req.claim, rc)...)
+	for _, req := range requests {
+		if !req.isLabelOnly() && contributes(req) { // of an object that is only known from a label, nothing can be read
+			ofObjects = append(ofObjects, p.host.propertiesOf(req.claim, rc)...)
+			ofObjects = append(ofObjects, p.host.fromDNSEndpoint(req.claim, rc)...)
 		}
 	}
 	byPrecedence := slices.Concat(ofObjects, p.reportedProperties(rc, contributes), ofUnreadable)
@@ -60,22 +59,22 @@ func mayHaveProperties(c *claim.Claim) bool {
 }
 
 // reportedProperties returns the properties from external-dns that apply to a record, sorted by value. contributes reports whether the
-// object of request i is published in the record.
-func (p *publisher) reportedProperties(rc *rec, contributes func(i int) bool) (reported endpoint.ProviderSpecific) {
-	requests := p.run.requests
-	setsPropertiesOfRecord := func(i int) bool { return requests[i].usesProperties() && contributes(i) }
-	for _, reportedRec := range p.run.reported {
+// object of the request is published in the record.
+func (p *publisher) reportedProperties(rc *rec, contributes func(*requestInView) bool) (reported endpoint.ProviderSpecific) {
+	requests := p.inView.requests
+	setsPropertiesOfRecord := func(req *requestInView) bool { return req.usesProperties() && contributes(req) }
+	for _, reportedRec := range p.host.reported {
 		if reportedRec.typ != rc.typ || reportedRec.setID != rc.setID || !reportedRec.isIn(p.view.name) {
 			continue
 		}
 		// An endpoint has the properties of the object in its label, which need not be published in this record.
 		// Among several objects, they only count for one that contributes, and whose properties are not read from its annotations.
-		labeled := p.labeledRequest(&reportedRec)
+		labeled := slices.IndexFunc(requests, func(req *requestInView) bool { return req.isInLabelOf(reportedRec) })
 		isOfUnknownObject := labeled < 0
-		if len(requests) == 1 || isOfUnknownObject || setsPropertiesOfRecord(labeled) {
+		if len(requests) == 1 || isOfUnknownObject || setsPropertiesOfRecord(requests[labeled]) {
 			reported = append(reported, reportedRec.props...)
 		} else {
-			reported = append(reported, p.propertiesByFlag(&requests[labeled], &reportedRec)...)
+			reported = append(reported, p.host.propertiesByFlag(requests[labeled].request, &reportedRec)...)
 		}
 	}
 	// The first value of a property wins later, and must not depend on the order of the endpoints.
@@ -85,12 +84,12 @@ func (p *publisher) reportedProperties(rc *rec, contributes func(i int) bool) (r
 
 // propertiesByFlag returns the reported properties that do not come from the object in the label, but from --prefer-alias. They apply to
 // all objects of the record.
-func (p *publisher) propertiesByFlag(labeled *request, reportedRec *rec) endpoint.ProviderSpecific {
+func (h *host) propertiesByFlag(labeled *request, reportedRec *rec) endpoint.ProviderSpecific {
 	alias := endpoint.ProviderSpecificProperty{Name: propAlias, Value: "true"}
 	if !slices.Contains(reportedRec.props, alias) || labeled.isLabelOnly() {
 		return nil
 	}
-	own := slices.Concat(fromAnnotations(labeled.claim.Annotations), p.run.fromDNSEndpoint(labeled.claim, reportedRec))
+	own := slices.Concat(fromAnnotations(labeled.claim.Annotations), h.fromDNSEndpoint(labeled.claim, reportedRec))
 	if slices.Contains(own, alias) {
 		return nil
 	}
@@ -99,12 +98,12 @@ func (p *publisher) propertiesByFlag(labeled *request, reportedRec *rec) endpoin
 
 // sharesRecord reports whether a published address record also belongs to the request. That is false if the record only has targets of
 // other claims, for example if their addresses are published instead of the request's CNAME.
-func (r *run) sharesRecord(req *request, published []string, rewritten bool) bool {
+func (req *requestInView) sharesRecord(published []string, rewritten bool) bool {
 	isPublished := func(some request) bool {
 		return slices.ContainsFunc(some.targets, func(target string) bool { return slices.Contains(published, target) })
 	}
-	if !rewritten && req.targets != nil && slices.ContainsFunc(r.requests, isPublished) {
-		return isPublished(*req)
+	if !rewritten && req.targets != nil && slices.ContainsFunc(req.host.requests, isPublished) {
+		return isPublished(*req.request)
 	}
 	// The values do not show whose record it is. So it is the object's, unless external-dns certainly reports none of its addresses.
 	return !req.isAbsent()
@@ -112,22 +111,22 @@ func (r *run) sharesRecord(req *request, published []string, rewritten bool) boo
 
 // propertiesOf returns the properties that a claim has for a record. The properties of a DNSEndpoint are known by host, not by record. So
 // they are only used if other objects request the host, too, and the DNSEndpoint has no other set identifier.
-func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.ProviderSpecific) {
-	ids := c.SetIDsOf(p.name)
+func (h *host) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.ProviderSpecific) {
+	ids := c.SetIDsOf(h.name)
 	if len(ids) != 1 {
 		return nil
 	}
-	sharesHost := len(p.run.requests) > 1
-	if _, id := p.run.splitSetID(p.name, ids[0]); id != rc.setID && sharesHost {
+	sharesHost := len(h.requests) > 1
+	if _, id := h.run.splitSetID(h.name, ids[0]); id != rc.setID && sharesHost {
 		return nil // the record has the set identifier of another object
 	}
 	if isDNSEndpoint := c.Kind == "crd"; !isDNSEndpoint {
 		return fromAnnotations(c.Annotations)
 	}
-	if !sharesHost || !p.isRecordOfDNSEndpoint(c, rc) {
+	if !sharesHost || !h.isRecordOfDNSEndpoint(c, rc) {
 		return nil
 	}
-	for name, value := range c.HostProperties[p.name] {
+	for name, value := range c.HostProperties[h.name] {
 		all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})
 	}
 	return all
@@ -135,22 +134,17 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 
 // isRecordOfDNSEndpoint reports whether the properties that a DNSEndpoint has for the host apply to a record. They apply to its addresses,
 // or to its other records if it requests no address. They also apply to a record such as TXT that it requests together with another object.
-func (p *publisher) isRecordOfDNSEndpoint(c *claim.Claim, rc *rec) bool {
-	requestsType := func(some *claim.Claim) bool { return otherValues(some, p.name, rc.typ) != nil }
+func (h *host) isRecordOfDNSEndpoint(c *claim.Claim, rc *rec) bool {
+	requestsType := func(some *claim.Claim) bool { return otherValues(some, h.name, rc.typ) != nil }
 	isOtherRequester := func(req request) bool { return req.claim != c && requestsType(req.claim) }
-	if requestsType(c) && slices.ContainsFunc(p.run.requests, isOtherRequester) {
+	if requestsType(c) && slices.ContainsFunc(h.requests, isOtherRequester) {
 		return true
 	}
-	requestsAddress := !c.OnlyBeside(p.name)
+	requestsAddress := !c.OnlyBeside(h.name)
 	if rc.isAddressOrCNAME() {
 		return requestsAddress
 	}
 	return !requestsAddress
-}
-
-// labeledRequest returns the index of the request whose claim is in the record's label, or -1.
-func (p *publisher) labeledRequest(rc *rec) int {
-	return slices.IndexFunc(p.run.requests, func(req request) bool { return req.isInLabelOf(*rc) })
 }
 
 // withoutOverrides removes the properties with overrides. For a rewritten record, it also removes alias, because that belongs to the

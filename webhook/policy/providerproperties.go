@@ -48,13 +48,13 @@ func propertyName(key, name, value string) string {
 }
 
 // fromDNSEndpoint returns the properties for providers that a DNSEndpoint has for a record.
-func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpecific) {
+func (h *host) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpecific) {
 	var legacy endpoint.ProviderSpecific // with Cloudflare's names before v0.24; they come last, so that a current name takes precedence
-	for _, p := range c.ProviderProperties[r.name] {
-		view, id := r.splitSetID(r.name, p.SetID)
+	for _, p := range c.ProviderProperties[h.name] {
+		view, id := h.run.splitSetID(h.name, p.SetID)
 		appliesToType := p.Type == rc.typ
 		if !appliesToType && isAddressType(p.Type) {
-			appliesToType = r.isDerived(c, rc) // for example, an A record that was made from the AAAA record with this property
+			appliesToType = h.isDerived(c, rc) // for example, an A record that was made from the AAAA record with this property
 		}
 		isInView := view == allViews || view == rc.view
 		if !appliesToType || id != rc.setID || !isInView {
@@ -72,9 +72,9 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 
 // isDerived reports whether an address record has none of a claim's targets. A flag such as --nat64-networks has then made it from a
 // record that may have another type.
-func (r *run) isDerived(c *claim.Claim, rc *rec) bool {
+func (h *host) isDerived(c *claim.Claim, rc *rec) bool {
 	isInRecord := func(target string) bool { return slices.Contains(rc.targets, target) }
-	return rc.isAddressOrCNAME() && !slices.ContainsFunc(c.TargetsOf(r.name), isInRecord)
+	return rc.isAddressOrCNAME() && !slices.ContainsFunc(c.TargetsOf(h.name), isInRecord)
 }
 
 // appendProperty appends a property in the forms in which the providers of all releases read and list it.

@@ -3,7 +3,6 @@ package policy
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -11,75 +10,37 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// publisher applies a verdict: it converts the records of one host in one view to endpoints.
+// publisher applies a verdict: it converts the records of one host in one view to endpoints, and adds to the verdict what it finds.
 //
-// A rec is a record that external-dns reports, in which it may have merged the addresses of several objects. run.requests has one request
-// for each object (claim) of the host, and methods such as run.isDropped take an index into it. The action Keep publishes the addresses of
-// the objects, whereas Hold leaves the existing records unchanged.
+// A rec is a record that external-dns reports, in which it may have merged the addresses of several objects. The action Keep publishes
+// the addresses of the objects, whereas Hold leaves the existing records unchanged.
 type publisher struct {
-	run     *run
-	view    *view
-	name    string
+	inView  *hostInView
+	host    *host // of inView
+	view    *view // of inView
+	part    *part // gets the endpoints
 	verdict verdict
 
-	holds          holding
 	withoutGateway bool                 // a record has no address of a Gateway that its rule matches
 	fetched        bool                 // published has been read
 	published      []*endpoint.Endpoint // the existing records of the host in the view
 }
 
-// holding is whether a publisher leaves existing records unchanged.
-type holding int8
-
-const (
-	holdsNothing holding = iota
-	holdsRecords         // at least one existing record is in the result
-	awaitsObject         // the result has no address, because an object is incomplete. The caller decides how long existing records stay
-)
-
-// publish decides about the host, and adds its endpoints to the result. decided is false if there is nothing to say about it in this view.
-func (p *publisher) publish() (decided bool, err error) {
-	r, v := p.run, p.view
-	recs := r.enterView(v)
-	// An object without an address has no records. It still needs a decision if a rule may publish it, or if its name is still published.
-	isReported := len(r.recs) > 0 // for any view
-	if !isReported && !slices.ContainsFunc(r.requests, func(req request) bool { return r.mayHavePlaceholder(&req) }) {
-		return false, nil
-	}
-
-	p.verdict = r.decide(v, p.name, recs)
-	p.holdHostIfNeeded(recs)
-	recs = r.addPlaceholders(v, p.name, recs, &p.verdict) // records without targets, for the objects that have no address
+// publish adds the endpoints for the records to the result. isDecided is false if there is nothing to say about the host.
+func (p *publisher) publish(recs []rec) (isDecided bool, err error) {
 	if len(recs) == 0 && p.verdict.action == Keep {
-		isHeld := p.holdForIncompleteObject()
-		return isHeld, nil
+		return p.holdForIncompleteObject(), nil
 	}
 	if len(recs) == 0 && p.verdict.action != Drop { // there is nothing to rewrite or to hold
 		return false, nil
 	}
 
-	firstAdded := len(r.out.Endpoints)
+	firstAdded := len(p.part.result.Endpoints)
 	if err := p.publishAll(recs); err != nil {
 		return false, err
 	}
 	p.restrict(firstAdded) // removes the addresses that the view does not allow
 	return true, nil
-}
-
-// holdHostIfNeeded replaces the verdict of the rules by a hold if the host is paused, its name is invalid, or its objects are in doubt.
-func (p *publisher) holdHostIfNeeded(recs []rec) {
-	r := p.run
-	mayBePublished := slices.ContainsFunc(r.outcomes, func(o outcome) bool { return o.action != Drop })
-	isDropped := len(r.requests) > 0 && !mayBePublished
-	paused := r.pausedBy()
-	switch {
-	case paused != nil:
-		p.verdict = verdict{action: Hold, reason: paused.pauseReason(), isPaused: true}
-	case !canHaveAddress(p.name) && slices.ContainsFunc(recs, func(rc rec) bool { return rc.isAddressOrCNAME() }):
-		p.verdict = verdict{action: Hold, reason: strconv.Quote(p.name) + ": must be a host name, without scheme, port or path"}
-	case r.holdReason != "" && !isDropped:
-		p.verdict = verdict{action: Hold, reason: r.holdReason}
-	}
 }
 
 // publishAll publishes the records. They are sorted by set identifier, and addresses come first.
@@ -122,10 +83,10 @@ func (p *publisher) publishOther(rc *rec) error {
 	switch {
 	case p.verdict.action == Hold:
 		return p.hold(rc, onlyType(rc.typ))
-	case p.isDropped(rc):
+	case p.inView.dropsRecord(rc):
 		return p.keepRefused(rc, onlyType(rc.typ))
 	}
-	values, known := p.run.keptValues(p.name, rc)
+	values, known := p.inView.keptValues(rc)
 	switch {
 	case !known:
 		p.verdict.reason = "the owner of the values is unknown for its " + rc.typ + " record, and only some of them may be published"
@@ -137,15 +98,15 @@ func (p *publisher) publishOther(rc *rec) error {
 	return nil
 }
 
-// isDropped reports whether the view drops every claim that the record can come from. external-dns only merges endpoints of one kind, so
+// dropsRecord reports whether the view drops every claim that the record can come from. external-dns only merges endpoints of one kind, so
 // only claims of the kind in the record's label are considered. If no claim has that kind, all claims are considered.
-func (p *publisher) isDropped(rc *rec) bool {
+func (hv *hostInView) dropsRecord(rc *rec) bool {
 	kind := rc.kindInLabel()
-	isOfKind := func(req request) bool { return req.claim.MergedWith(kind) }
-	considersAll := !slices.ContainsFunc(p.run.requests, isOfKind)
-	for i := range p.run.requests {
-		isConsidered := considersAll || isOfKind(p.run.requests[i])
-		if isConsidered && !p.run.isDropped(i) {
+	isOfKind := func(req *requestInView) bool { return req.claim.MergedWith(kind) }
+	considersAll := !slices.ContainsFunc(hv.requests, isOfKind)
+	for _, req := range hv.requests {
+		isConsidered := considersAll || isOfKind(req)
+		if isConsidered && !req.isDropped() {
 			return false
 		}
 	}
@@ -161,11 +122,11 @@ func (p *publisher) publishAddresses(recs []rec) error {
 
 	// The records may contain addresses that must not be published: those of Gateways that the rule does not match, those of dropped
 	// objects, and those that an annotation replaces. The addresses are then taken from the objects instead.
-	mayHaveOtherGateways := action == Keep && p.run.mayComeFrom(recs, p.run.narrowed)
-	isDroppedOrReplaced := func(i int) bool { return p.run.isDropped(i) || p.run.requests[i].overrides.replacesStatus }
-	mayHaveUnwanted := mayHaveOtherGateways || p.run.mayComeFrom(recs, isDroppedOrReplaced)
-	isPublished := func(i int) bool { return !p.run.isDropped(i) }
-	if mayHaveUnwanted && !p.run.mayComeFrom(recs, isPublished) {
+	mayHaveOtherGateways := action == Keep && p.inView.mayComeFrom(recs, (*requestInView).isNarrowed)
+	isDroppedOrReplaced := func(req *requestInView) bool { return req.isDropped() || req.overrides.replacesStatus }
+	mayHaveUnwanted := mayHaveOtherGateways || p.inView.mayComeFrom(recs, isDroppedOrReplaced)
+	isPublished := func(req *requestInView) bool { return !req.isDropped() }
+	if mayHaveUnwanted && !p.inView.mayComeFrom(recs, isPublished) {
 		action = Drop // even if claims with other set identifiers are published
 	}
 
@@ -180,7 +141,7 @@ func (p *publisher) publishAddresses(recs []rec) error {
 
 // rewriteAddresses publishes the values of the verdict's target instead of the records.
 func (p *publisher) rewriteAddresses(recs []rec) error {
-	if why := p.run.whyContributorIsUncertain(recs); why != "" {
+	if why := p.inView.whyContributorIsUncertain(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
 	if p.verdict.winner.answer.isOfSite() {
@@ -202,7 +163,7 @@ func (p *publisher) rewriteAddresses(recs []rec) error {
 // publishOwnAddresses publishes the objects' own addresses. mayHaveUnwanted means that recs may contain further addresses, and
 // mayHaveOtherGateways that these may belong to Gateways that the rule does not match.
 func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHaveUnwanted bool) error {
-	if p.run.onlyRewritten { // the caller decides how long the objects' own addresses are kept; see Facts.Pending
+	if p.host.onlyRewritten { // the caller decides how long the objects' own addresses are kept; see Facts.Pending
 		return nil
 	}
 	for i := range recs {
@@ -210,7 +171,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 			return p.holdAddresses(recs, recs[i].targetErr.Error())
 		}
 	}
-	if why := p.run.whyOldestIsUnknown(recs); why != "" {
+	if why := p.inView.whyOldestIsUnknown(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
 	// If objects request different CNAMEs, the name stays with its current target.
@@ -220,16 +181,16 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 
 	// If objects of several kinds have different addresses, only the kind of the oldest object is published.
 	kind := anyKind
-	if oldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
+	if oldest, others := p.inView.oldestPublished(recs); len(others) > 0 {
 		kind = oldest.claim.Kind
 		mayHaveUnwanted = true
 		recs = relabeled(recs, &oldest.claim.Ref)
-		p.addConflict("the name has the address of " + refText(oldest.claim) + " until that object is deleted, so those of " +
+		p.verdict.addConflict("the name has the address of " + refText(oldest.claim) + " until that object is deleted, so those of " +
 			strings.Join(others, ", ") + " are not published")
 	}
 	// Addresses that the view does not allow must not displace the CNAME of another object.
-	if aliases := p.run.onlyAllowedAliases(p.view, recs, kind); aliases != nil {
-		p.emitAnswer(recs, p.validAnswer(answerOf(aliases)))
+	if aliases := p.inView.onlyAllowedAliases(recs, kind); aliases != nil {
+		p.emitAnswer(recs, p.verdict.validAnswer(answerOf(aliases)))
 		return nil
 	}
 
@@ -237,7 +198,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 		p.keep(recs)
 		return nil
 	}
-	own := p.run.ownTargets(recs, kind)
+	own := p.inView.ownTargets(recs, kind)
 	if len(own) == 0 && mayHaveOtherGateways {
 		p.withoutGateway = true
 		return nil
@@ -245,7 +206,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 	if len(own) == 0 {
 		return p.holdAddresses(recs, "the targets of the objects are unknown")
 	}
-	p.emitAnswer(recs, p.validAnswer(answerOf(own)))
+	p.emitAnswer(recs, p.verdict.validAnswer(answerOf(own)))
 	return nil
 }
 
@@ -261,12 +222,15 @@ func relabeled(recs []rec, ref *claim.Ref) []rec {
 // resolve returns the values of a target for this name. If they cannot be used, why is the reason, and the name is held.
 func (p *publisher) resolve(a *answer) (values *answer, why string) {
 	if a.follows { // the target takes its values from a Service or Gateway
-		a = p.followed(a)
+		var note string
+		if a, note = p.host.run.followed(a); note != "" {
+			p.verdict.addHealthNote(note)
+		}
 	}
 	if a.invalid != "" {
 		return nil, a.invalid
 	}
-	if slices.Contains(a.host, p.name) {
+	if slices.Contains(a.host, p.host.name) {
 		return nil, "a CNAME cannot point to itself; add a separate rule for the name of the target"
 	}
 	return a, ""
@@ -279,31 +243,28 @@ func (p *publisher) keep(recs []rec) {
 		targets := rc.targets
 		if rc.typ == endpoint.RecordTypeCNAME {
 			if i > 0 { // A and AAAA records are sorted before the CNAME
-				p.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(targets, ", ") + " is not published")
+				p.verdict.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " +
+					strings.Join(targets, ", ") + " is not published")
 				return
 			}
-			targets = p.oneTarget(targets)
+			targets = p.verdict.oneTarget(targets)
 		}
-		p.emit(rc, rc.typ, targets, p.ttl(p.run.recordTTL(p.view.name, rc.ttl)))
+		p.emit(rc, rc.typ, targets, p.ttl(p.inView.recordTTL(rc.ttl)))
 	}
 }
 
 // validAnswer removes values that DNS does not allow together.
-func (p *publisher) validAnswer(a *answer) *answer {
+func (v *verdict) validAnswer(a *answer) *answer {
 	switch {
 	case len(a.host) == 0:
 		return a
 	case len(a.v4)+len(a.v6) > 0:
-		p.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(a.host, ", ") + " is not published")
+		v.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(a.host, ", ") + " is not published")
 		a.host = nil
 	default:
-		a.host = p.oneTarget(a.host)
+		a.host = v.oneTarget(a.host)
 	}
 	return a
-}
-
-func (p *publisher) addConflict(text string) {
-	p.verdict.conflict = appendMessage(p.verdict.conflict, text)
 }
 
 // emitAnswer publishes an answer instead of the records, which can have other types.
@@ -312,7 +273,7 @@ func (p *publisher) emitAnswer(recs []rec, a *answer) {
 	for i := range recs {
 		ttl = lowerTTL(ttl, recs[i].ttl)
 	}
-	ttl = p.ttl(p.run.recordTTL(p.view.name, ttl))
+	ttl = p.ttl(p.inView.recordTTL(ttl))
 	for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
 		targets := a.values(typ)
 		if len(targets) == 0 {
@@ -341,26 +302,26 @@ func (p *publisher) ttl(own endpoint.TTL) endpoint.TTL {
 
 // emit publishes one record, with the labels and properties of rc.
 func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL) {
-	ep := p.run.newEndpoint(rc.ep)
-	ep.DNSName = p.name
+	ep := p.part.newEndpoint(rc.ep)
+	ep.DNSName = p.host.name
 	ep.RecordType = typ
 	ep.Targets = targets
 	ep.RecordTTL = ttl
-	ep.SetIdentifier = p.setID(rc.setID)
-	if typ == endpoint.RecordTypeCNAME && p.verdict.action == Keep && len(p.run.requests) > 1 {
+	ep.SetIdentifier = p.inView.setID(rc.setID)
+	if typ == endpoint.RecordTypeCNAME && p.verdict.action == Keep && len(p.inView.requests) > 1 {
 		ep.Labels = p.labelsOfCNAME(rc, targets[0])
 	} else {
 		ep.Labels = p.labels(rc)
 	}
 	ep.ProviderSpecific = p.properties(rc, targets)
-	p.run.out.Endpoints = append(p.run.out.Endpoints, ep)
+	p.part.result.Endpoints = append(p.part.result.Endpoints, ep)
 }
 
-func (p *publisher) setID(own string) string {
-	if len(p.run.policy.views) == 1 {
+func (hv *hostInView) setID(own string) string {
+	if len(hv.host.run.policy.views) == 1 {
 		return own
 	}
-	return SetID(p.view.name, own)
+	return SetID(hv.view.name, own)
 }
 
 // labels returns the labels with which a record is published. If several objects of one kind request the record, external-dns names an
@@ -369,10 +330,10 @@ func (p *publisher) labels(rc *rec) map[string]string {
 	if ref := p.representative(rc); ref != nil || p.verdict.action == Hold {
 		return rc.withResource(ref)
 	}
-	for i := range p.run.requests {
+	for _, req := range p.inView.requests {
 		// The label names an object that the view drops, but the record is published for an unlabelled object, such as a pod. The label is
 		// removed, because the record would otherwise be deleted as a record of the dropped object.
-		if p.run.isDropped(i) && refIs(&p.run.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+		if req.isDropped() && refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
 			labels := maps.Clone(rc.labels)
 			delete(labels, endpoint.ResourceLabelKey)
 			return labels
@@ -397,11 +358,11 @@ func (r *rec) withResource(ref *claim.Ref) map[string]string {
 func (p *publisher) representative(rc *rec) *claim.Ref {
 	var firstOfAnyKind *claim.Ref
 	kind := rc.kindInLabel()
-	for i := range p.run.requests {
-		if !p.mayRepresent(i, rc) {
+	for _, req := range p.inView.requests {
+		if !p.mayRepresent(req, rc) {
 			continue
 		}
-		ref := &p.run.requests[i].claim.Ref
+		ref := &req.claim.Ref
 		if ref.Kind == kind {
 			return ref
 		}
@@ -412,20 +373,19 @@ func (p *publisher) representative(rc *rec) *claim.Ref {
 	return firstOfAnyKind
 }
 
-// mayRepresent reports whether the object of request i has a name, and the record is published or held for it.
-func (p *publisher) mayRepresent(i int, rc *rec) bool {
-	req := &p.run.requests[i]
+// mayRepresent reports whether the object of the request has a name, and the record is published or held for it.
+func (p *publisher) mayRepresent(req *requestInView, rc *rec) bool {
 	switch {
 	case req.claim.Name == "", req.refused:
 		return false
 	case p.verdict.action == Hold:
 		return true
-	case p.run.isDropped(i):
+	case req.isDropped():
 		return false
 	case req.isAbsent() && req.role != placeholder: // none of the addresses is the object's, and no record was added for it
 		return false
 	case p.verdict.action == Keep && rc.isAddressOrCNAME():
-		return !p.run.lacksUsableTarget(p.view, i)
+		return !req.lacksUsableTarget()
 	}
 	return true
 }

@@ -20,35 +20,34 @@ func (c Config) Readies() bool {
 }
 
 // readiness contains the health of requests, by the endpoints of their Services.
-type readiness map[*request]health.State
+type readiness map[*requestInView]health.State
 
 // readiness returns the health of the requests with an address for the host; nil: no rule requires ready endpoints.
-func (r *run) readiness(v *view, host string, recs []rec) readiness {
-	if r.facts.Ready == nil {
+func (hv *hostInView) readiness() readiness {
+	if hv.host.run.facts.Ready == nil {
 		return nil
 	}
 	states := readiness{}
 	anyRequiresReady := false
-	for i := range r.requests {
-		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.isDropped(i) || r.lacksUsableTarget(v, i) {
+	for _, req := range hv.requests {
+		if !req.affectsAddress() || req.isDropped() || req.lacksUsableTarget() {
 			continue // it contributes no address, so its health does not matter
 		}
-		if !req.foundByExternalDNS(host, recs) && !r.isIncludedWithoutAddress(i) {
+		if !req.foundByExternalDNS(hv.host.name, hv.recs) && !req.isIncludedWithoutAddress() {
 			continue
 		}
-		states[req] = health.Up  // unless its rule requires ready endpoints
-		o := &r.outcomesOf(i)[0] // the outcome of a request that affects the address is certain
+		states[req] = health.Up // unless its rule requires ready endpoints
+		o := &req.outcomes[0]   // the outcome of a request that affects the address is certain
 		if requiresReady := o.ready; requiresReady {
 			anyRequiresReady = true
-			states[req] = r.facts.Ready(req.claim, host, v.cacheTime(o, recs))
+			states[req] = hv.host.run.facts.Ready(req.claim, hv.host.name, hv.view.cacheTime(o, hv.recs))
 		}
 	}
 
 	if !anyRequiresReady {
 		return nil
 	}
-	r.markUnpublishedAsRecovering(v, host, recs, states)
+	hv.markUnpublishedAsRecovering(states)
 	return states
 }
 
@@ -72,26 +71,24 @@ func isHealthyEnough(state, best health.State) bool {
 // address.
 //
 // needReady are the remaining claims, of which at least one must be ready. message names the claims without ready endpoints.
-func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, message string) {
-	winner, _ := r.winner()
+func (hv *hostInView) excludeUnready(all readiness) (needReady []claim.Ref, message string) {
+	winner, _ := hv.winner()
 	if all == nil || winner == nil {
 		return nil, ""
 	}
 	states := readiness{} // of the requests with the winner's action
-	for i := range r.requests {
-		req := &r.requests[i]
-		if state, isReported := all[req]; isReported && r.hasActionOf(i, winner) {
+	for _, req := range hv.requests {
+		if state, isReported := all[req]; isReported && req.hasActionOf(winner) {
 			states[req] = state
 		}
 	}
 
-	var unhealthy, unreported []*request
+	var unhealthy, unreported []*requestInView
 	best := states.best()
-	for i := range r.requests {
-		if !r.hasActionOf(i, winner) {
+	for _, req := range hv.requests {
+		if !req.hasActionOf(winner) {
 			continue
 		}
-		req := &r.requests[i]
 		state, isReported := states[req]
 		switch {
 		case !isReported:
@@ -104,44 +101,43 @@ func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, mes
 	}
 	if len(unhealthy) > 0 {
 		// Objects that external-dns omits are excluded, too, because they must not replace an unready object.
-		r.reevaluateAs(v, standby, append(unhealthy, unreported...))
+		hv.reevaluateAs(standby, append(unhealthy, unreported...))
 	}
-	return needReady, r.unreadyMessage(states)
+	return needReady, hv.unreadyMessage(states)
 }
 
-// hasActionOf reports whether request i affects the address and has the winner's action. Rewrites to public and to private addresses
+// hasActionOf reports whether the request affects the address and has the winner's action. Rewrites to public and to private addresses
 // count as different actions.
-func (r *run) hasActionOf(i int, winner *outcome) bool {
-	if !r.affectsAddress(i) {
+func (req *requestInView) hasActionOf(winner *outcome) bool {
+	if !req.affectsAddress() {
 		return false
 	}
-	o := &r.outcomesOf(i)[0]
+	o := &req.outcomes[0]
 	return o.action == winner.action && o.rewritesToPublic() == winner.rewritesToPublic()
 }
 
 // unreadyMessage names the claims without ready endpoints. If there is none, it returns why readiness is unknown, or "".
-func (r *run) unreadyMessage(states readiness) string {
+func (hv *hostInView) unreadyMessage(states readiness) string {
 	var failing []string
-	for i := range r.requests {
-		req := &r.requests[i]
+	for _, req := range hv.requests {
 		if state, found := states[req]; found && state == health.Down {
 			failing = append(failing, refText(req.claim))
 		}
 	}
 	if len(failing) == 0 {
-		return r.facts.ReadyUnknown
+		return hv.host.run.facts.ReadyUnknown
 	}
 	return "no ready endpoints: " + strings.Join(failing, ", ") + ". The address is used only if no other object or cluster serves the name"
 }
 
 // markUnpublishedAsRecovering keeps a request of unknown health out of the answer, if another request's address is published and its own
 // address is not. Such a request is new, or was excluded before, so it has to wait like one that recovers.
-func (r *run) markUnpublishedAsRecovering(v *view, host string, recs []rec, states readiness) {
-	if r.facts.Published == nil || len(states) < 2 {
+func (hv *hostInView) markUnpublishedAsRecovering(states readiness) {
+	if hv.host.run.facts.Published == nil || len(states) < 2 {
 		return
 	}
-	published := r.facts.Published(v.name, host)
-	isPublished := func(req *request) bool {
+	published := hv.host.run.facts.Published(hv.view.name, hv.host.name)
+	isPublished := func(req *requestInView) bool {
 		return slices.ContainsFunc(req.targets, func(target string) bool {
 			return slices.ContainsFunc(published, func(e *endpoint.Endpoint) bool { return slices.Contains(e.Targets, target) })
 		})
@@ -152,11 +148,11 @@ func (r *run) markUnpublishedAsRecovering(v *view, host string, recs []rec, stat
 	}
 
 	// A CNAME is never published beside the address of another object of its kind, so its absence says nothing about its health.
-	isDisplacedCNAME := func(req *request) bool {
+	isDisplacedCNAME := func(req *requestInView) bool {
 		if slices.ContainsFunc(req.targets, isAddress) {
 			return false
 		}
-		return slices.ContainsFunc(requests, func(other *request) bool {
+		return slices.ContainsFunc(requests, func(other *requestInView) bool {
 			return other.claim.Kind == req.claim.Kind && slices.ContainsFunc(other.targets, isAddress) && isPublished(other)
 		})
 	}
@@ -164,7 +160,7 @@ func (r *run) markUnpublishedAsRecovering(v *view, host string, recs []rec, stat
 		if state != health.Unknown {
 			continue
 		}
-		if len(req.targets) == 0 || req.isResolvedIn(recs) {
+		if len(req.targets) == 0 || req.isResolvedIn(hv.recs) {
 			continue // its targets are unknown, or external-dns replaces them by their addresses, so isPublished cannot find them
 		}
 		if !isPublished(req) && !isDisplacedCNAME(req) {
@@ -195,7 +191,7 @@ func (v *view) cacheTime(o *outcome, recs []rec) time.Duration {
 
 // healthyAddresses returns an answer without the addresses that fail their health check. At least one of each family is kept.
 func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
-	if !a.checked || p.run.facts.Check == nil {
+	if !a.checked || p.host.run.facts.Check == nil {
 		return a, nil
 	}
 	v4, err := p.healthyOfFamily(rc, a, endpoint.RecordTypeA)
@@ -232,7 +228,7 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 
 	failing := map[string]string{} // the text for the message, by address
 	chosen := health.Choose(allowed, published, func(address string) health.State {
-		state, err := p.run.facts.Check(a.name, address, ttl)
+		state, err := p.host.run.facts.Check(a.name, address, ttl)
 		switch {
 		case err == nil && state != health.Down:
 			return state
@@ -245,10 +241,10 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 	})
 
 	allFail := len(failing) == len(allowed)
-	p.reportFailing(a.name, failing, allFail)
+	p.verdict.reportFailing(a.name, failing, allFail)
 	for _, address := range allowed {
 		if failing[address] == "" && !slices.Contains(chosen, address) {
-			p.addHealthNote(address + " of target " + a.name + " passes its health check again. " +
+			p.verdict.addHealthNote(address + " of target " + a.name + " passes its health check again. " +
 				"It is published when it has done so for as long as resolvers cache answers")
 		}
 	}
@@ -256,7 +252,7 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 }
 
 // reportFailing adds a message about the addresses of a target that fail their check.
-func (p *publisher) reportFailing(target string, failing map[string]string, allFail bool) {
+func (v *verdict) reportFailing(target string, failing map[string]string, allFail bool) {
 	if len(failing) == 0 {
 		return
 	}
@@ -266,12 +262,7 @@ func (p *publisher) reportFailing(target string, failing map[string]string, allF
 	} else {
 		message += ". Such an address is published only if no other address passes"
 	}
-	p.addHealthNote(message)
-}
-
-// addHealthNote adds a message about health to the decision.
-func (p *publisher) addHealthNote(text string) {
-	p.verdict.failing = appendMessage(p.verdict.failing, text)
+	v.addHealthNote(message)
 }
 
 // Health is the result of Facts.Check and Facts.Ready.

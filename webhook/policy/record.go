@@ -123,16 +123,6 @@ func lesserError(a, b error) error {
 	return cmp.Or(a, b)
 }
 
-// gatherRecs converts the endpoints of one host: r.reported gets one record for each, and r.recs the merged records.
-func (r *run) gatherRecs(group []entry) {
-	r.reported = r.reported[:0]
-	for _, e := range group {
-		r.reported = append(r.reported, r.newRec(e.name, e.ep))
-	}
-	r.recs = append(r.recs[:0], r.reported...)
-	r.recs = mergeRecs(r.recs)
-}
-
 // mergeRecs sorts records and merges those of one type, set identifier and view, in place.
 func mergeRecs(recs []rec) []rec {
 	if len(recs) < 2 {
@@ -153,22 +143,6 @@ func mergeRecs(recs []rec) []rec {
 		i = end
 	}
 	return recs[:kept]
-}
-
-// recsOf returns the records that the view can publish.
-func (r *run) recsOf(view string) []rec {
-	if !slices.ContainsFunc(r.recs, func(rc rec) bool { return rc.view != allViews }) {
-		return r.recs
-	}
-	r.viewRecs = r.viewRecs[:0]
-	for _, rc := range r.recs {
-		if rc.isIn(view) {
-			rc.view = view // so that a record for all views is merged with one for this view
-			r.viewRecs = append(r.viewRecs, rc)
-		}
-	}
-	r.viewRecs = mergeRecs(r.viewRecs)
-	return r.viewRecs
 }
 
 var errNoTargets = errors.New("it has no targets")

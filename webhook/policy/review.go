@@ -13,38 +13,45 @@ import (
 // Review decides about an existing record that is missing from the result of Adjust: it returns why the record is kept or deleted. in are
 // the endpoints that external-dns has reported for its name. Like Adjust, it reuses the memory of the last result. It is for package view.
 func (p Parts) Review(record *retention.Record, in []*endpoint.Endpoint) retention.Finding {
-	r := p.run
-	r.reset(len(in))
-	r.reviewed = record
-	defer func() { r.reviewed = nil }()
-	r.gather(record.Name, r.sortedEntries(in))
-	pub := publisher{run: r, view: &view{name: record.View}, name: record.Name}
-	if slices.Contains(r.policy.viewNames, record.View) { // a view that the configuration lacks has no rules
-		pub.view = r.policy.view(record.View)
-	}
-	// publish is only called for the verdict that it leaves in pub. Its only error is that the existing records are unknown, but the
-	// caller has passed the one that matters.
-	_, _ = pub.publish()
-	return pub.decideRetention(record)
+	p.part.reset(len(in))
+	h := p.host.init(p.run, record.Name, p.part.sortedEntries(in), p.run.noticedBy(record))
+	inView := p.inView.init(h, p.run.policy.view(record.View))
+	// The verdict also depends on whether endpoints can be built, but they are not needed here. The only error is that the existing records
+	// are unknown, and the caller has passed the one that matters.
+	decided, _, _ := inView.publish(p.part)
+	return inView.review(record, decided)
 }
 
-// decideRetention describes the objects that request an existing record, and returns what package retention decides for them.
+// review is the question whether one existing record of a host stays in a view.
+type review struct {
+	inView  *hostInView
+	host    *host // of inView
+	verdict verdict
+	record  *retention.Record
+}
+
+// review returns why an existing record is kept or deleted, given the verdict about the host.
+func (hv *hostInView) review(record *retention.Record, decided verdict) retention.Finding {
+	rv := review{inView: hv, host: hv.host, verdict: decided, record: record}
+	return rv.finding()
+}
+
+// finding describes the objects that request an existing record, and returns what package retention decides for them.
 // It first fills in the fields of the record that only the policy knows: Interrupted, Unrequested and Forbidden.
-func (p *publisher) decideRetention(record *retention.Record) retention.Finding {
-	r := p.run
-	record.Interrupted = r.facts.Interrupted
-	record.Unrequested = "neither external-dns nor a known object requests it"
-	if r.facts.Claims == nil {
-		record.Unrequested = "external-dns no longer requests it"
+func (rv *review) finding() retention.Finding {
+	rv.record.Interrupted = rv.host.run.facts.Interrupted
+	rv.record.Unrequested = "neither external-dns nor a known object requests it"
+	if rv.host.run.facts.Claims == nil {
+		rv.record.Unrequested = "external-dns no longer requests it"
 	}
-	if record.Type == addressTypes {
-		record.Forbidden = slices.DeleteFunc(slices.Clone(record.Values), p.view.addresses.allows)
+	if rv.record.Type == addressTypes {
+		rv.record.Forbidden = slices.DeleteFunc(slices.Clone(rv.record.Values), rv.inView.view.addresses.allows)
 	}
 
 	var objects []retention.Object
-	for _, requests := range [][]request{r.requests, r.inactiveRequests(record)} {
-		for i := range requests {
-			if o, concerned := p.describe(&requests[i], record); concerned {
+	for _, requests := range [][]*requestInView{rv.inView.requests, rv.inactiveRequests()} {
+		for _, req := range requests {
+			if o, concerned := rv.describe(req); concerned {
 				objects = append(objects, o)
 			}
 		}
@@ -53,33 +60,34 @@ func (p *publisher) decideRetention(record *retention.Record) retention.Finding 
 	// The record's own object is the one for which it was published. If that object has just given up the name, and external-dns has not
 	// read this yet, the object is added as outdated, so that the record is held.
 	hasOwn := slices.ContainsFunc(objects, func(o retention.Object) bool { return o.Own })
-	if !hasOwn && r.isReportedAfterItsEnd(record) {
-		objects = append(objects, retention.Object{Ref: record.Object, Own: true, State: retention.Outdated, Ruling: heldBecause(r.holdReason)})
+	if !hasOwn && rv.isReportedAfterItsEnd() {
+		held := heldBecause(rv.host.holdReason)
+		objects = append(objects, retention.Object{Ref: rv.record.Object, Own: true, State: retention.Outdated, Ruling: held})
 	}
-	return retention.Decide(record, objects)
+	return retention.Decide(rv.record, objects)
 }
 
 // inactiveRequests returns the objects that have no effect on what is published, but may keep an existing record: those that are filtered
 // out or have no Gateway, and the one in the ownership record.
-func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
-	if r.facts.Claims == nil {
+func (rv *review) inactiveRequests() (inactive []*requestInView) {
+	if rv.host.run.facts.Claims == nil {
 		return nil
 	}
 	isActive := func(ref claim.Ref) bool {
-		_, found := slices.BinarySearchFunc(r.claims, ref, (*claim.Claim).Compare)
+		_, found := slices.BinarySearchFunc(rv.host.claims, ref, (*claim.Claim).Compare)
 		return found
 	}
-	for _, c := range r.facts.Claims.ByHost(r.name) {
-		if requestsHost(c, r.name) && !isActive(c.Ref) {
-			inactive = append(inactive, r.completeInactive(r.knownRequest(c, r.name)))
+	for _, c := range rv.host.run.facts.Claims.ByHost(rv.host.name) {
+		if requestsHost(c, rv.host.name) && !isActive(c.Ref) {
+			inactive = append(inactive, rv.inView.inactiveRequest(rv.host.run.knownRequest(c, rv.host.name)))
 		}
 	}
 
-	isItsObject := func(req request) bool { return req.claim.Ref == record.Object }
-	if record.Object == (claim.Ref{}) || isActive(record.Object) || slices.ContainsFunc(inactive, isItsObject) {
+	isItsObject := func(req *requestInView) bool { return req.claim.Ref == rv.record.Object }
+	if rv.record.Object == (claim.Ref{}) || isActive(rv.record.Object) || slices.ContainsFunc(inactive, isItsObject) {
 		return inactive
 	}
-	if owner, mayRequest := r.requestOfOwner(record); mayRequest {
+	if owner, mayRequest := rv.requestOfOwner(); mayRequest {
 		inactive = append(inactive, owner)
 	}
 	return inactive
@@ -89,68 +97,57 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 func requestsHost(c *claim.Claim, host string) bool { return c.Names(host) || c.Wants(host) }
 
 // requestOfOwner returns the request of the object in the ownership record, and whether that object may still request the host.
-func (r *run) requestOfOwner(record *retention.Record) (owner request, mayRequest bool) {
-	owner, mayExist := r.requestByRef(record.Object, r.name)
+func (rv *review) requestOfOwner() (owner *requestInView, mayRequest bool) {
+	req, mayExist := rv.host.run.requestByRef(rv.record.Object, rv.host.name)
 	if !mayExist {
-		return request{}, false
+		return nil, false
 	}
-	if _, whyUnwatched := r.facts.Claims.Watched(record.Object.Kind); whyUnwatched != "" {
-		owner = unreadableRequest(record.Object, whyUnwatched) // a claim that is still known may be outdated
+	if _, whyUnwatched := rv.host.run.facts.Claims.Watched(rv.record.Object.Kind); whyUnwatched != "" {
+		req = unreadableRequest(rv.record.Object, whyUnwatched) // a claim that is still known may be outdated
 	}
-	owner = r.completeInactive(owner)
-	mayRequest = r.mayStillRequest(&owner, record)
-	return owner, mayRequest
-}
-
-// completeInactive completes a request that is not in r.requests.
-func (r *run) completeInactive(req request) request {
-	ignored := r.ignored
-	req.refused = r.mayPublish(req.claim.Namespace, r.name) == no
-	r.complete(&req)
-	r.ignored = ignored // discards the messages about the annotations of an object that has no effect
-	return req
+	owner = rv.inView.inactiveRequest(req)
+	return owner, rv.mayStillRequest(owner)
 }
 
 // mayStillRequest reports whether the object in an ownership record may request the host, although the webhook does not know that. The host
 // can come from a listener, or from a template of external-dns.
-func (r *run) mayStillRequest(owner *request, record *retention.Record) bool {
+func (rv *review) mayStillRequest(owner *requestInView) bool {
 	c := owner.claim
-	hasGivenUpName := func() bool { return !r.gaveUpAt(c.Kind, record).IsZero() }
+	hasGivenUpName := func() bool { return !rv.host.run.gaveUpAt(c.Kind, rv.record).IsZero() }
 	switch owner.state {
 	case retention.Unreadable:
 		return true
 	case retention.KindMissing:
 		// Only the kinds count that the webhook would watch if their CRD existed.
-		isNeededOptionalKind := slices.Contains(claim.OptionalKinds(), c.Kind) && r.policy.includesWithoutAddress
+		isNeededOptionalKind := slices.Contains(claim.OptionalKinds(), c.Kind) && rv.host.run.policy.includesWithoutAddress
 		return isNeededOptionalKind || slices.Contains(claim.Kinds(), c.Kind)
 	case retention.Omitted: // external-dns does not report the object
 		if owner.isLabelOnly() { // only its name is known, so it only counts if external-dns reports no object of its kind
-			return record.Filter.OmitsKind()
+			return rv.record.Filter.OmitsKind()
 		}
-		mayHaveLostAddress := r.facts.Interrupted != "" // unnoticed, while the watch is interrupted
+		mayHaveLostAddress := rv.host.run.facts.Interrupted != "" // unnoticed, while the watch is interrupted
 		return mayHaveLostAddress && !hasGivenUpName()
 	case retention.NotReportedYet: // it has just got an address
 		return !hasGivenUpName()
 	}
-	return c.Pending || isUnserved(c, r.name)
+	return c.Pending || isUnserved(c, rv.host.name)
 }
 
 // describe returns what a request means for an existing record. concerned is false if the record cannot be the object's.
-func (p *publisher) describe(req *request, record *retention.Record) (o retention.Object, concerned bool) {
-	r := p.run
-	o, requestsType := r.objectOf(req, record)
-	if r.isUnrelated(&o, req.claim, record) {
+func (rv *review) describe(req *requestInView) (o retention.Object, concerned bool) {
+	o, requestsType := rv.objectOf(req)
+	if rv.isUnrelated(&o, req.claim) {
 		return o, false
 	}
 
-	o.Ruling = r.ruling(p.view, req, record.Type)
-	if req.refused && o.Own && r.isReverted(record) {
+	o.Ruling = req.ruling(rv.record.Type)
+	if req.refused && o.Own && rv.isReverted() {
 		o.Ruling = retention.Ruling{Result: retention.Excluded, Reason: "the change of the configuration that allowed it was reverted"}
 	}
 	if o.Own && o.Ruling.Result == retention.Excluded { // the exclusion counts even if the object no longer requests the type
 		return o, true
 	}
-	isOfOtherNamespace := record.Object != (claim.Ref{}) && record.Object.Namespace != o.Namespace
+	isOfOtherNamespace := rv.record.Object != (claim.Ref{}) && rv.record.Object.Namespace != o.Namespace
 	isRefusedRival := req.refused && isOfOtherNamespace // it may not use the name, so it must not affect another namespace's record
 	if !requestsType || isRefusedRival {
 		return o, false
@@ -158,52 +155,50 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 
 	// The rules want the object and external-dns reports it, yet the record is not in the result. So the cause may concern the whole host.
 	if o.Ruling.Result == retention.Wanted && o.State == retention.Reported {
-		o.Ruling = p.rulingOfHost(record.Type)
+		o.Ruling = rv.rulingOfHost()
 	}
 	o.HasPlaceholder = req.role == placeholder
 	if o.Ruling.Result != retention.Excluded {
-		p.describeIncluded(&o, req, record)
+		rv.describeIncluded(&o, req)
 	}
 	return o, true
 }
 
 // isUnrelated reports whether what the rules say about an object concerns other records than this one.
-func (r *run) isUnrelated(o *retention.Object, c *claim.Claim, record *retention.Record) bool {
-	isPublishedForIt := o.Own
-	if isPublishedForIt {
-		hasGivenUpHost := !requestsHost(c, r.name) && r.isReportedAfterItsEnd(record)
+func (rv *review) isUnrelated(o *retention.Object, c *claim.Claim) bool {
+	if o.Own {
+		hasGivenUpHost := !requestsHost(c, rv.host.name) && rv.isReportedAfterItsEnd()
 		return hasGivenUpHost
 	}
-	hasOnlyOtherSetIDs := o.Values != nil && !requestsSetID(c, record)
+	hasOnlyOtherSetIDs := o.Values != nil && !requestsSetID(c, rv.record)
 	return hasOnlyOtherSetIDs
 }
 
 // objectOf returns the state and the values of a request's object for a record, and whether it may request the record's type.
-func (r *run) objectOf(req *request, record *retention.Record) (o retention.Object, requestsType bool) {
+func (rv *review) objectOf(req *requestInView) (o retention.Object, requestsType bool) {
 	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
-	if record.Type == addressTypes {
+	if rv.record.Type == addressTypes {
 		// An object of which only the name is known may request any type. OnlyBeside means that it only has records such as TXT or MX.
-		requestsType = req.isLabelOnly() || !req.claim.OnlyBeside(r.name)
+		requestsType = req.isLabelOnly() || !req.claim.OnlyBeside(rv.host.name)
 	} else {
-		o.Values = otherValues(req.claim, r.name, record.Type)
-		o.State = r.classifyForType(req, record.Type)
-		requestsType = req.isLabelOnly() || o.Values != nil || r.reportsType(req, record.Type)
+		o.Values = otherValues(req.claim, rv.host.name, rv.record.Type)
+		o.State = rv.host.classifyForType(req.request, rv.record.Type)
+		requestsType = req.isLabelOnly() || o.Values != nil || rv.host.reportsType(req.request, rv.record.Type)
 	}
-	o.Own = isOwn(&o, record)
+	o.Own = isOwn(&o, rv.record)
 	return o, requestsType
 }
 
 // describeIncluded completes an object that the view does not exclude: the values of its target, and why it may keep the record.
-func (p *publisher) describeIncluded(o *retention.Object, req *request, record *retention.Record) {
-	r := p.run
-	if record.Type == addressTypes {
-		o.Values = slices.Concat(o.Values, p.rewrittenValues(req))
+func (rv *review) describeIncluded(o *retention.Object, req *requestInView) {
+	if rv.record.Type == addressTypes {
+		o.Values = slices.Concat(o.Values, req.rewrittenValues())
 	}
 	isHeldWithHost := o.State == retention.Outdated || o.HasPlaceholder
-	if isHeldWithHost && r.holdReason != "" {
-		o.Ruling = heldBecause(r.holdReason)
+	if isHeldWithHost && rv.host.holdReason != "" {
+		o.Ruling = heldBecause(rv.host.holdReason)
 	}
-	if reason := r.stateReason(req, o.State, record); reason != "" {
+	if reason := req.stateReason(o.State, rv.record); reason != "" {
 		o.Reason = reason
 	}
 	if req.isPaused() {
@@ -214,26 +209,27 @@ func (p *publisher) describeIncluded(o *retention.Object, req *request, record *
 
 // rewrittenValues returns the addresses to which the view may rewrite an object. They show that a record may be this object's, even if a
 // dropped object has the same addresses in its status.
-func (p *publisher) rewrittenValues(req *request) (values []string) {
-	for _, o := range p.run.appendPossibleOutcomes(p.view, req, nil) {
+func (req *requestInView) rewrittenValues() (values []string) {
+	for _, o := range req.possibleOutcomes(nil) {
 		if o.action == Rewrite {
-			values = append(values, p.run.valuesOf(o.answer)...)
+			values = append(values, req.host.run.valuesOf(o.answer)...)
 		}
 	}
 	return values
 }
 
-func (r *run) isReverted(record *retention.Record) bool {
-	return r.facts.Reverted != nil && r.facts.Reverted(record.View, record.Name, record.Type, record.SetID)
+func (rv *review) isReverted() bool {
+	reverted := rv.host.run.facts.Reverted
+	return reverted != nil && reverted(rv.record.View, rv.record.Name, rv.record.Type, rv.record.SetID)
 }
 
 // rulingOfHost returns the result for a wanted object, after the other objects of the host and the rule's target were considered.
-func (p *publisher) rulingOfHost(typ string) retention.Ruling {
+func (rv *review) rulingOfHost() retention.Ruling {
 	switch {
-	case p.holds == holdsRecords && p.verdict.reason != "":
-		return heldBecause(p.verdict.reason)
-	case typ == addressTypes && p.verdict.winner.rank == NoAddress:
-		return p.view.noAddressLeft()
+	case rv.verdict.holds == holdsRecords && rv.verdict.reason != "":
+		return heldBecause(rv.verdict.reason)
+	case rv.record.Type == addressTypes && rv.verdict.winner.rank == NoAddress:
+		return rv.inView.view.noAddressLeft()
 	}
 	return retention.Ruling{Result: retention.Wanted}
 }
@@ -252,11 +248,11 @@ func isOwn(o *retention.Object, record *retention.Record) bool {
 }
 
 // reportsType reports whether external-dns reports a record of a type that may be the object's. Those of a DNSEndpoint are known.
-func (r *run) reportsType(req *request, typ string) bool {
+func (h *host) reportsType(req *request, typ string) bool {
 	isOfItsKind := func(rc rec) bool {
 		return rc.typ == typ && req.claim.MergedWith(rc.kindInLabel())
 	}
-	return req.claim.Kind != "crd" && slices.ContainsFunc(r.reported, isOfItsKind)
+	return req.claim.Kind != "crd" && slices.ContainsFunc(h.reported, isOfItsKind)
 }
 
 // otherValues returns the values that a claim requests for a record such as TXT.

@@ -16,29 +16,29 @@ const addressTypes = ""
 
 // ruling returns whether a view wants an object's records of one type, which can be addressTypes. It ignores whether the object may use
 // the name, and whether another object is preferred: what the rules exclude stays excluded in both cases.
-func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
-	possible := r.appendPossibleOutcomes(v, req, nil)
+func (req *requestInView) ruling(typ string) retention.Ruling {
+	possible := req.possibleOutcomes(nil)
 	if len(possible) > 1 {
 		return heldBecause(req.unknownReason())
 	}
 	current := &possible[0]
 	if current.action != Drop {
 		needsAddress := typ == addressTypes
-		if !needsAddress || r.hasAllowedAddress(v, req, current) {
+		if !needsAddress || req.hasAllowedAddress(current) {
 			return retention.Ruling{Result: retention.Wanted}
 		}
 	}
 	// The object gets no address now. It counts as incomplete, not as excluded, if it would get one from a rule that may have matched
 	// before something was removed, such as the address of its Gateway.
-	for _, o := range r.appendRuleOutcomes(v, req, earlier, nil) {
-		if r.hasAllowedAddress(v, req, &o) || r.mayGetAllowedAddress(v, req, &o) {
+	for _, o := range req.ruleOutcomes(earlier, nil) {
+		if req.hasAllowedAddress(&o) || req.mayGetAllowedAddress(&o) {
 			return retention.Ruling{Result: retention.Unknown, Cause: retention.ObjectIncomplete, Reason: req.unknownReason()}
 		}
 	}
 	if current.action == Drop {
 		return retention.Ruling{Result: retention.Excluded, Reason: excludedReason}
 	}
-	return v.noAddressLeft()
+	return req.view.noAddressLeft()
 }
 
 func heldBecause(reason string) retention.Ruling {
@@ -54,7 +54,7 @@ func (v *view) noAddressLeft() retention.Ruling {
 }
 
 // unknownReason returns what is missing to decide about the object.
-func (req *request) unknownReason() string {
+func (req *requestInView) unknownReason() string {
 	if req.danglingEdit != nil {
 		return refText(req.claim) + ": " + req.danglingEdit.String()
 	}
@@ -66,62 +66,60 @@ func (req *request) unknownReason() string {
 	return refText(req.claim) + ": " + reason
 }
 
-// appendPossibleOutcomes appends the possible outcomes of a request to out. There are several only if missing information makes a
-// difference.
-func (r *run) appendPossibleOutcomes(v *view, req *request, out []outcome) []outcome {
-	start := len(out)
-	out = r.appendRuleOutcomes(v, req, maybe, out)
+// possibleOutcomes returns the possible outcomes of a request, in the memory of buffer. There are several only if missing information
+// makes a difference.
+func (req *requestInView) possibleOutcomes(buffer []outcome) []outcome {
+	out := req.ruleOutcomes(maybe, buffer)
 
 	// If the object gets an address as things are, start over and include the rules that may match once its Gateway is ready. An object
 	// that gets no address needs no such hold: its existing records are deleted with the delay of an incomplete object.
-	if req.awaitsGateway() && r.hasAllowedAddress(v, req, &out[start]) {
-		out = r.appendRuleOutcomes(v, req, later, out[:start])
+	if req.awaitsGateway() && req.hasAllowedAddress(&out[0]) {
+		out = req.ruleOutcomes(later, out)
 	}
 
 	// An endpoint's label names only one object, even if external-dns has merged several. If the webhook cannot read objects of that kind,
 	// there may be further ones, to which other rules apply.
-	isCertain := len(out[start:]) == 1
-	if req.isOfUnreadableKind() && isCertain {
-		out = append(out, r.hiddenRivals(v, req, &out[start])...)
+	if req.isOfUnreadableKind() && len(out) == 1 {
+		out = append(out, req.hiddenRivals(&out[0])...)
 	}
 
 	// Unknown permissions or annotations may keep the object out of the view, whatever the rules say.
-	isInDoubt := req.whyUncertain != "" || req.overrides.whyViewsUnknown != "" || r.hasUnknownOverrides(req)
-	if isInDoubt && slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop }) {
+	isInDoubt := req.whyUncertain != "" || req.overrides.whyViewsUnknown != "" || req.hasUnknownOverrides()
+	if isInDoubt && slices.ContainsFunc(out, func(o outcome) bool { return o.action != Drop }) {
 		out = append(out, outcome{action: Drop, rank: Override})
 	}
 	return out
 }
 
-// appendRuleOutcomes appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides.
-// The certainties, in ascending order, are:
+// ruleOutcomes returns the outcomes of the rules that match a request with at least this certainty, with the request's overrides. It
+// uses the memory of buffer. The certainties, in ascending order, are:
 //   - no: the rule does not match.
 //   - earlier: it may have matched before something was removed.
 //   - later: it may match when an awaited Gateway is ready.
 //   - maybe: information is unavailable.
 //   - yes: it matches, so the rules after it are not considered.
-func (r *run) appendRuleOutcomes(v *view, req *request, atLeast certainty, out []outcome) []outcome {
-	start := len(out)
+func (req *requestInView) ruleOutcomes(atLeast certainty, buffer []outcome) []outcome {
+	out := buffer[:0]
 	addIfNew := func(o outcome) {
-		o = v.withOverrides(req, o)
-		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.hasSameEffect(&o) }) {
+		o = req.withOverrides(o)
+		if !slices.ContainsFunc(out, func(b outcome) bool { return b.hasSameEffect(&o) }) {
 			out = append(out, o)
 		}
 	}
 	// An object without an address is not published yet if a preceding rule may drop it by the address that it gets.
 	mayBeDroppedLater := false
-	for i := range v.rules {
-		rule := &v.rules[i]
-		match := r.matchEdited(v, rule, req)
+	for i := range req.view.rules {
+		rule := &req.view.rules[i]
+		match := req.matchEdited(rule)
 		if match < atLeast {
-			mayBeDroppedLater = mayBeDroppedLater || r.mayDropLater(rule, req)
+			mayBeDroppedLater = mayBeDroppedLater || req.mayDropLater(rule)
 			continue
 		}
 		o := rule.outcome()
 		if mayBeDroppedLater {
 			o.evenWithoutAddress = false
 		}
-		keepsAlias := r.keepsAlias(v, rule, req)
+		keepsAlias := req.keepsAlias(rule)
 		if keepsAlias != yes {
 			addIfNew(o)
 		}
@@ -132,16 +130,16 @@ func (r *run) appendRuleOutcomes(v *view, req *request, atLeast certainty, out [
 			return out
 		}
 	}
-	addIfNew(outcome{action: Keep, rank: len(v.rules)}) // the default, because no rule matches for certain
+	addIfNew(outcome{action: Keep, rank: len(req.view.rules)}) // the default, because no rule matches for certain
 	return out
 }
 
 // hasAllowedAddress reports whether an outcome gives the object an address that the view allows. That is assumed of unknown addresses.
-func (r *run) hasAllowedAddress(v *view, req *request, o *outcome) bool {
+func (req *requestInView) hasAllowedAddress(o *outcome) bool {
 	switch {
 	case o.action == Drop:
 		return false
-	case o.action == Rewrite && r.mayAllowTarget(v, o.answer):
+	case o.action == Rewrite && req.host.run.mayAllowTarget(req.view, o.answer):
 		return true
 	case o.action == Rewrite && !o.keepIPv6:
 		return false
@@ -152,12 +150,14 @@ func (r *run) hasAllowedAddress(v *view, req *request, o *outcome) bool {
 	case req.state != retention.Reported:
 		return true // flags of external-dns can replace the object's own addresses
 	case req.overrides.replacesStatus: // the addresses come from an annotation, so external-dns need not report them
-		return v.addresses.allowsAny(req.targets)
+		return req.view.addresses.allowsAny(req.targets)
 	}
-	isUsable := func(target string) bool { return v.mayKeep(o, target) && hasTarget(r.recs, target) }
+	isUsable := func(target string) bool {
+		return req.view.mayKeep(o, target) && !slices.Contains(req.unreported, target)
+	}
 	// The unclaimed addresses are reported by external-dns, but no object has them, so they may be this object's.
-	targets := slices.Concat(req.unclaimed, o.targetsOf(req, r.name))
-	return slices.ContainsFunc(targets, isUsable) || r.hasUnattributedAddress(v, req)
+	targets := slices.Concat(req.unclaimed, o.targetsOf(req))
+	return slices.ContainsFunc(targets, isUsable) || req.hasUnattributedAddress()
 }
 
 // mayAllowTarget reports whether a view allows an address of a target, or its addresses are unknown.
@@ -174,29 +174,29 @@ func (v *view) mayKeep(o *outcome, target string) bool {
 }
 
 // hasUnattributedAddress reports whether the object's own addresses are unknown, and one that the view allows may be among them.
-func (r *run) hasUnattributedAddress(v *view, req *request) bool {
+func (req *requestInView) hasUnattributedAddress() bool {
 	if req.targets != nil {
 		return false
 	}
 	mayBeAllowed := func(rc rec) bool {
-		return req.isInLabelOf(rc) && rc.isAddressOrCNAME() && v.addresses.allowsAny(rc.targets)
+		return req.isInLabelOf(rc) && rc.isAddressOrCNAME() && req.view.addresses.allowsAny(rc.targets)
 	}
-	return v.addresses.allowsAll() || slices.ContainsFunc(r.reported, mayBeAllowed)
+	return req.view.addresses.allowsAll() || slices.ContainsFunc(req.host.reported, mayBeAllowed)
 }
 
 // mayGetAllowedAddress reports whether an outcome keeps an allowed address that external-dns does not report now: the object has it, may
 // have it, or may get it from one of its Gateways.
-func (r *run) mayGetAllowedAddress(v *view, req *request, o *outcome) bool {
+func (req *requestInView) mayGetAllowedAddress(o *outcome) bool {
 	keepsOwn := o.action == Keep || o.keepIPv6
 	if !keepsOwn || req.overrides.replacesStatus {
 		return false
 	}
-	isKept := func(target string) bool { return v.mayKeep(o, target) }
+	isKept := func(target string) bool { return req.view.mayKeep(o, target) }
 	mayProvide := func(g awaitedGateway) bool {
 		if !o.selects(g.Gateway) {
 			return false
 		}
 		return len(g.Targets) == 0 || slices.ContainsFunc(g.Targets, isKept)
 	}
-	return req.isUnreadable() || slices.ContainsFunc(o.targetsOf(req, r.name), isKept) || slices.ContainsFunc(req.awaited, mayProvide)
+	return req.isUnreadable() || slices.ContainsFunc(o.targetsOf(req), isKept) || slices.ContainsFunc(req.awaited, mayProvide)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // stateReason returns for users why external-dns does not request a record for an object in a state, or "" if the state is not the reason.
-func (r *run) stateReason(req *request, state retention.State, record *retention.Record) string {
+func (req *requestInView) stateReason(state retention.State, record *retention.Record) string {
 	c := req.claim
 	switch state {
 	case retention.Unreadable:
@@ -16,11 +16,11 @@ func (r *run) stateReason(req *request, state retention.State, record *retention
 	case retention.KindMissing:
 		return record.Unrequested
 	case retention.Omitted, retention.FilteredOut:
-		return r.omissionReason(req, record)
+		return req.omissionReason(record)
 	case retention.NotReportedYet:
 		return fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)
 	case retention.AwaitsGateway:
-		if c.Names(r.name) {
+		if c.Names(req.host.name) {
 			return req.unknownReason()
 		}
 		reason := fmt.Sprintf("%s requests the name, but no Gateway accepts the route", c.Ref)
@@ -29,7 +29,7 @@ func (r *run) stateReason(req *request, state retention.State, record *retention
 		}
 		return reason + ". Check the route's Accepted condition, and whether its Gateways exist"
 	case retention.AwaitsAddress, retention.AddressUnknown, retention.WithoutAddress:
-		if !c.Names(r.name) {
+		if !c.Names(req.host.name) {
 			return fmt.Sprintf("%s may request the name, and has no address now", c.Ref)
 		}
 		return fmt.Sprintf("%s requests the name but has no usable address. %s", c.Ref, adviceWithoutAddress(c))
@@ -37,14 +37,15 @@ func (r *run) stateReason(req *request, state retention.State, record *retention
 	return ""
 }
 
-func (r *run) omissionReason(req *request, record *retention.Record) string {
+func (req *requestInView) omissionReason(record *retention.Record) string {
 	c := req.claim
 	switch {
 	case req.isLabelOnly():
 		return fmt.Sprintf("cannot check whether %s still requests it, because kubernetes.kinds does not include its kind, "+
 			"and external-dns reports no object of that kind: add the kind there, or its --source to external-dns", c.Ref)
 	case req.targets == nil && record.Type == addressTypes:
-		return fmt.Sprintf("%s requests the name and has no address, but %s excludes it", c.Ref, r.policy.FilteredBy(c, r.name))
+		return fmt.Sprintf("%s requests the name and has no address, but %s excludes it", c.Ref,
+			req.host.run.policy.FilteredBy(c, req.host.name))
 	}
 	return fmt.Sprintf("%s requests the name, but external-dns does not report the object. Probable cause: %s", c.Ref, record.Filter)
 }

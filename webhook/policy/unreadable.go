@@ -19,23 +19,23 @@ func (req *request) isOfUnreadableKind() bool { return req.hasUnknownMetadata() 
 
 // hasUnknownOverrides reports whether an unreadable object may have overrides that external-dns does not pass on: annotations with another
 // prefix, on a DNSEndpoint, for another operator, or on a second object with the host.
-func (r *run) hasUnknownOverrides(req *request) bool {
+func (req *requestInView) hasUnknownOverrides() bool {
 	if !req.isOfUnreadableKind() {
 		return false
 	}
-	if honorsOtherOperator := r.policy.overrides.scout; honorsOtherOperator {
+	if honorsOtherOperator := req.host.run.policy.overrides.scout; honorsOtherOperator {
 		return true // external-dns never passes on that operator's annotations
 	}
-	lastKnown := claim.LastKnown(r.facts.Claims, req.claim.Kind)
+	lastKnown := claim.LastKnown(req.host.run.facts.Claims, req.claim.Kind)
 	if lastKnown == nil {
 		return false // an installation that has read no object of the kind does not rely on such overrides
 	}
 	hadOtherOverrides := func(c *claim.Claim) bool {
-		isOfSameKindAndHost := c.Kind == req.claim.Kind && c.Names(r.name)
+		isOfSameKindAndHost := c.Kind == req.claim.Kind && c.Names(req.host.name)
 		return isOfSameKindAndHost && req.texts.lacksOverridesOf(c)
 	}
-	wasNeverRead := req.lastRead == nil
-	return wasNeverRead || req.texts.lacksOverridesOf(req.lastRead) || slices.ContainsFunc(lastKnown.ByHost(r.name), hadOtherOverrides)
+	return req.lastRead == nil || req.texts.lacksOverridesOf(req.lastRead) ||
+		slices.ContainsFunc(lastKnown.ByHost(req.host.name), hadOtherOverrides)
 }
 
 // lastRead returns the object as it was before its kind became unreadable, or nil.
@@ -67,17 +67,17 @@ func (t *overrideTexts) lacksOverridesOf(c *claim.Claim) bool {
 // hiddenRivals considers that further objects of the unreadable kind may request the host, besides the one that external-dns names in req.
 // It returns their possible outcomes that would change own, the outcome of req. For example, a rule may drop one of these objects, whose
 // address is among the reported ones.
-func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
+func (req *requestInView) hiddenRivals(own *outcome) []outcome {
 	if own.action == Drop {
 		return nil
 	}
-	hidden := *req
-	hidden.missing = namespaceMissing                                // only the kind of the other objects is known
-	outcomesOfHidden := r.appendRuleOutcomes(v, &hidden, maybe, nil) // of all rules that may match
+	hidden := requestInView{request: new(*req.request), host: req.host, view: req.view, recs: req.recs}
+	hidden.missing = namespaceMissing                   // only the kind of the other objects is known
+	outcomesOfHidden := hidden.ruleOutcomes(maybe, nil) // of all rules that may match
 
 	// An object with a weaker outcome, such as a drop, only matters if its address would be published. That cannot happen with a rewrite,
 	// nor with a single reported address, which is that of the named object.
-	hasOneAddress := len(r.reported) == 1 && len(r.reported[0].targets) == 1
+	hasOneAddress := len(req.host.reported) == 1 && len(req.host.reported[0].targets) == 1
 	publishesNoHiddenAddress := own.action == Rewrite || hasOneAddress
 	changesNothing := func(o outcome) bool {
 		losesToOwn := publishesNoHiddenAddress && !o.precedes(own)
@@ -89,8 +89,8 @@ func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
 // propertiesOfUnreadable returns the existing record's properties for providers, if the annotations of one of its objects cannot be read.
 // external-dns does not report these properties, so the record would get the provider's defaults.
 func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpecific) {
-	isUnreadable := slices.ContainsFunc(p.run.requests, func(req request) bool { return req.isOfUnreadableKind() })
-	if !isUnreadable || p.run.facts.Published == nil {
+	isUnreadable := slices.ContainsFunc(p.inView.requests, func(req *requestInView) bool { return req.isOfUnreadableKind() })
+	if !isUnreadable || p.host.run.facts.Published == nil {
 		return nil
 	}
 	existing, _ := p.existing(rc, onlyType(rc.typ)) // the only error is that Published is nil

@@ -82,6 +82,38 @@ type verdict struct {
 	needReady []claim.Ref  // the objects of which at least one must have ready endpoints
 	dropped   []claim.Ref  // the objects that the view drops, although it publishes the host for another one
 	isPaused  bool         // the host is held by the annotation webhook-pause
+	holds     holding
+}
+
+// holding is whether existing records are left unchanged.
+type holding int8
+
+const (
+	holdsNothing holding = iota
+	holdsRecords         // at least one existing record is in the result
+	awaitsObject         // the result has no address, because an object is incomplete. The caller decides how long existing records stay
+)
+
+func (v *verdict) addConflict(text string) {
+	v.conflict = appendMessage(v.conflict, text)
+}
+
+// addNote adds a message to Detail.Note.
+func (v *verdict) addNote(text string) {
+	v.note = appendMessage(v.note, text)
+}
+
+// addHealthNote adds a message about health to the decision.
+func (v *verdict) addHealthNote(text string) {
+	v.failing = appendMessage(v.failing, text)
+}
+
+// appendMessage adds a message to a list that is separated by semicolons.
+func appendMessage(list, message string) string {
+	if list == "" {
+		return message
+	}
+	return list + "; " + message
 }
 
 // outcome returns the outcome for a request that the rule matches.
@@ -97,11 +129,11 @@ func (r *rule) outcome() outcome {
 }
 
 // withOverrides applies the claim's overrides. They never publish what a rule drops.
-func (v *view) withOverrides(req *request, o outcome) outcome {
+func (req *requestInView) withOverrides(o outcome) outcome {
 	switch {
 	case o.action == Drop:
 		return o
-	case req.overrides.views != nil && !slices.Contains(req.overrides.views, v.name):
+	case req.overrides.views != nil && !slices.Contains(req.overrides.views, req.view.name):
 		return outcome{action: Drop, rank: Override}
 	case req.overrides.keep:
 		return outcome{action: Keep, rank: Override, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway}
@@ -114,19 +146,19 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 	return o
 }
 
-// decide makes the decision for a host from all its requests: rewrite has priority over keep, and drop only removes the request itself.
-// Afterwards, r.outcomesOf(i) is the decision about request i.
-func (r *run) decide(v *view, host string, recs []rec) verdict {
-	r.evaluate(v)
-	dropped := r.droppedBesideOthers()
+// applyRules returns the verdict for all requests together: rewrite has priority over keep, and drop only removes the request itself.
+// Afterwards, each request has its outcomes.
+func (hv *hostInView) applyRules() verdict {
+	hv.evaluate()
+	dropped := hv.droppedBesideOthers()
 
 	// Requests of a less preferred kind, or without ready endpoints, give way to the others.
-	ready := r.readiness(v, host, recs)
-	chosen := r.applyPreference(v, recs, ready)
-	needReady, failing := r.excludeUnready(v, ready)
+	ready := hv.readiness()
+	chosen := hv.applyPreference(ready)
+	needReady, failing := hv.excludeUnready(ready)
 
-	winner, differ := r.winner()
-	if reason := r.undecidedReason(v, winner); reason != "" {
+	winner, differ := hv.winner()
+	if reason := hv.undecidedReason(winner); reason != "" {
 		return verdict{action: Hold, reason: reason}
 	}
 	if winner == nil {
@@ -135,66 +167,54 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 
 	out := verdict{action: winner.action, winner: *winner, chosen: chosen, needReady: needReady, failing: failing, dropped: dropped}
 	if differ {
-		out.conflict = r.disagreement()
+		out.conflict = hv.disagreement()
 	}
-	out.ttl = cmp.Or(r.requestedTTL(), winner.ttl)
-	if share := r.requestedShare(); share != nil {
+	out.ttl = cmp.Or(hv.requestedTTL(), winner.ttl)
+	if share := hv.requestedShare(); share != nil {
 		out.winner.share = share.orNil() // nil if the annotation turns sharing off
 	}
 	return out
 }
 
 // evaluate finds the possible outcomes of every request. A request is dropped if it is superseded by a preferred or healthier request.
-// The outcomes of all requests are stored one after the other in r.outcomes, and r.spans has the boundaries; see outcomesOf.
-func (r *run) evaluate(v *view) {
-	r.outcomes = r.outcomes[:0]
-	r.spans = append(r.spans[:0], 0) // the outcomes of the first request begin at index 0
-	for i := range r.requests {
-		req := &r.requests[i]
+func (hv *hostInView) evaluate() {
+	for _, req := range hv.requests {
 		switch {
 		case req.role == standby:
-			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: superseded})
+			req.outcomes = append(req.outcomes[:0], outcome{action: Drop, rank: superseded})
 		case req.refused: // the claim is not allowed to use the name
-			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: Refused})
+			req.outcomes = append(req.outcomes[:0], outcome{action: Drop, rank: Refused})
 		default:
-			r.outcomes = r.appendPossibleOutcomes(v, req, r.outcomes)
-			possible := r.outcomes[r.spans[i]:]
-			isCertain := len(possible) == 1 && req.overrides.whyViewsUnknown == ""
-			hasLostAddress := req.published != nil // only set for an object that awaits an address
-			if isCertain && hasLostAddress {
-				possible[0] = r.outcomeBeforeAddressLoss(v, req, r.name, possible[0])
+			req.outcomes = req.possibleOutcomes(req.outcomes)
+			if req.published != nil && req.isCertain() && req.overrides.whyViewsUnknown == "" {
+				req.outcomes[0] = req.outcomeBeforeAddressLoss(req.outcomes[0])
 			}
 		}
-		r.spans = append(r.spans, len(r.outcomes))
 	}
 }
 
-// outcomesOf returns the possible outcomes of request i.
-func (r *run) outcomesOf(i int) []outcome { return r.outcomes[r.spans[i]:r.spans[i+1]] }
+// isCertain reports whether the request has only one possible outcome.
+func (req *requestInView) isCertain() bool { return len(req.outcomes) == 1 }
 
-// isCertain reports whether request i has only one possible outcome.
-func (r *run) isCertain(i int) bool { return len(r.outcomesOf(i)) == 1 }
-
-// isDropped reports whether request i is certainly dropped.
-func (r *run) isDropped(i int) bool {
-	return r.isCertain(i) && r.outcomesOf(i)[0].action == Drop
+// isDropped reports whether the request is certainly dropped.
+func (req *requestInView) isDropped() bool {
+	return req.isCertain() && req.outcomes[0].action == Drop
 }
 
-// affectsAddress reports whether request i certainly affects the address of the host. It does not if it only adds other records, such as
+// affectsAddress reports whether the request certainly affects the address of the host. It does not if it only adds other records, such as
 // TXT, beside the address of another object.
-func (r *run) affectsAddress(i int) bool {
-	req := &r.requests[i]
-	return r.isCertain(i) && !req.refused && req.role != standby && !r.isBesideAddress(req)
+func (req *requestInView) affectsAddress() bool {
+	return req.isCertain() && !req.refused && req.role != standby && !req.host.isBesideAddress(req.request)
 }
 
 // droppedBesideOthers returns the claims that the view drops, if it publishes the host for another one.
-func (r *run) droppedBesideOthers() (dropped []claim.Ref) {
-	if winner, differ := r.winner(); !differ || winner.action == Drop {
+func (hv *hostInView) droppedBesideOthers() (dropped []claim.Ref) {
+	if winner, differ := hv.winner(); !differ || winner.action == Drop {
 		return nil
 	}
-	for i := range r.requests {
-		if r.affectsAddress(i) && r.isDropped(i) {
-			dropped = append(dropped, r.requests[i].claim.Ref)
+	for _, req := range hv.requests {
+		if req.affectsAddress() && req.isDropped() {
+			dropped = append(dropped, req.claim.Ref)
 		}
 	}
 	return dropped
@@ -202,12 +222,12 @@ func (r *run) droppedBesideOthers() (dropped []claim.Ref) {
 
 // winner returns the outcome that decides for the host. It only considers requests that certainly affect the address, and returns nil if
 // there is no such request. differ reports whether their outcomes contradict each other.
-func (r *run) winner() (best *outcome, differ bool) {
-	for i := range r.requests {
-		if !r.affectsAddress(i) {
+func (hv *hostInView) winner() (best *outcome, differ bool) {
+	for _, req := range hv.requests {
+		if !req.affectsAddress() {
 			continue
 		}
-		o := &r.outcomesOf(i)[0]
+		o := &req.outcomes[0]
 		if best != nil && o.contradicts(best) {
 			differ = true
 		}
@@ -241,26 +261,25 @@ func strength(action Action) int {
 }
 
 // undecidedReason returns why the host must be held: the outcome of a request is uncertain, and could change the decision.
-func (r *run) undecidedReason(v *view, winner *outcome) (reason string) {
-	for i := range r.requests {
-		if !r.isCertain(i) && r.mayChangeDecision(v, i, winner) {
-			return r.requests[i].unknownReason()
+func (hv *hostInView) undecidedReason(winner *outcome) (reason string) {
+	for _, req := range hv.requests {
+		if !req.isCertain() && hv.mayChangeDecision(req, winner) {
+			return req.unknownReason()
 		}
 	}
 	return ""
 }
 
-// mayChangeDecision reports whether it matters which of its possible outcomes request i has. winner is nil if no request has won.
-func (r *run) mayChangeDecision(v *view, i int, winner *outcome) bool {
+// mayChangeDecision reports whether it matters which of its possible outcomes the request has. winner is nil if no request has won.
+func (hv *hostInView) mayChangeDecision(req *requestInView, winner *outcome) bool {
 	if winner == nil || winner.action != Rewrite {
 		return true
 	}
 	// A rewrite can only be replaced by a rewrite that outranks it, or by an object of a preferred kind.
-	req := &r.requests[i]
 	replacesWinner := func(o outcome) bool {
 		return o.action == Rewrite && o.outranks(winner) && !o.hasSameEffect(winner)
 	}
-	if slices.ContainsFunc(r.outcomesOf(i), replacesWinner) || r.mayBePreferred(v, req) {
+	if slices.ContainsFunc(req.outcomes, replacesWinner) || hv.mayBePreferred(req) {
 		return true
 	}
 	// The address is certain, but a claim with unknown views may have other records, such as TXT, that are not meant for this view.
@@ -268,19 +287,19 @@ func (r *run) mayChangeDecision(v *view, i int, winner *outcome) bool {
 }
 
 // requestedTTL returns the lowest TTL in the overrides of published claims; 0 if there is none.
-func (r *run) requestedTTL() (ttl endpoint.TTL) {
-	for i := range r.requests {
-		if !r.isDropped(i) {
-			ttl = lowerTTL(ttl, r.requests[i].overrides.ttl)
+func (hv *hostInView) requestedTTL() (ttl endpoint.TTL) {
+	for _, req := range hv.requests {
+		if !req.isDropped() {
+			ttl = lowerTTL(ttl, req.overrides.ttl)
 		}
 	}
 	return ttl
 }
 
 // requestedShare returns the sharing in the override of a published claim; nil if there is none.
-func (r *run) requestedShare() *Share {
-	for i := range r.requests {
-		if share := r.requests[i].overrides.share; share != nil && !r.isDropped(i) {
+func (hv *hostInView) requestedShare() *Share {
+	for _, req := range hv.requests {
+		if share := req.overrides.share; share != nil && !req.isDropped() {
 			return share
 		}
 	}
@@ -289,13 +308,13 @@ func (r *run) requestedShare() *Share {
 
 // recordTTL returns the lowest TTL in the annotations of published claims, or else the TTL that external-dns reports for these claims.
 // ofAllClaims is the TTL that it reports for the merged record.
-func (r *run) recordTTL(view string, ofAllClaims endpoint.TTL) (ttl endpoint.TTL) {
+func (hv *hostInView) recordTTL(ofAllClaims endpoint.TTL) (ttl endpoint.TTL) {
 	anyDropped := false
-	for i := range r.requests {
-		if r.isDropped(i) {
+	for _, req := range hv.requests {
+		if req.isDropped() {
 			anyDropped = true
 		} else {
-			ttl = lowerTTL(ttl, r.requests[i].ttl)
+			ttl = lowerTTL(ttl, req.ttl)
 		}
 	}
 	if ttl > 0 {
@@ -305,22 +324,21 @@ func (r *run) recordTTL(view string, ofAllClaims endpoint.TTL) (ttl endpoint.TTL
 		return ofAllClaims
 	}
 	// If objects have the same addresses, external-dns reports the TTL of an arbitrary object, which can be the dropped one.
-	return r.reportedTTL(view)
+	return hv.reportedTTL()
 }
 
 // reportedTTL returns the lowest TTL that external-dns reports for the addresses of published claims. If a claim of the host is annotated
 // with a TTL, only the claims count whose TTL the webhook cannot read from annotations.
-func (r *run) reportedTTL(view string) (ttl endpoint.TTL) {
-	anyHasTTLAnnotation := slices.ContainsFunc(r.requests, func(req request) bool { return req.ttl > 0 })
-	for _, rc := range r.reported {
-		if !rc.isAddressOrCNAME() || !rc.isIn(view) || r.hasDroppedTTL(&rc) {
+func (hv *hostInView) reportedTTL() (ttl endpoint.TTL) {
+	anyHasTTLAnnotation := slices.ContainsFunc(hv.requests, func(req *requestInView) bool { return req.ttl > 0 })
+	for _, rc := range hv.host.reported {
+		if !rc.isAddressOrCNAME() || !rc.isIn(hv.view.name) || hv.hasDroppedTTL(&rc) {
 			continue
 		}
-		for i := range r.requests {
-			req := &r.requests[i]
+		for _, req := range hv.requests {
 			hasTTLOutsideAnnotations := req.usesProperties() // a DNSEndpoint, or an unwatched object
 			mayHaveSetTTL := hasTTLOutsideAnnotations || !anyHasTTLAnnotation
-			if !r.isDropped(i) && mayHaveSetTTL && req.appearsIn(rc) {
+			if !req.isDropped() && mayHaveSetTTL && req.appearsIn(rc) {
 				ttl = lowerTTL(ttl, rc.ttl)
 			}
 		}
@@ -329,9 +347,9 @@ func (r *run) reportedTTL(view string) (ttl endpoint.TTL) {
 }
 
 // hasDroppedTTL reports whether a record has the label and the TTL of a dropped claim.
-func (r *run) hasDroppedTTL(rc *rec) bool {
-	for i := range r.requests {
-		if r.isDropped(i) && r.requests[i].ttl == rc.ttl && refIs(&r.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+func (hv *hostInView) hasDroppedTTL(rc *rec) bool {
+	for _, req := range hv.requests {
+		if req.isDropped() && req.ttl == rc.ttl && refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
 			return true
 		}
 	}
@@ -350,17 +368,17 @@ func lowerTTL(a, b endpoint.TTL) endpoint.TTL {
 }
 
 // disagreement describes the decision about each request.
-func (r *run) disagreement() string {
+func (hv *hostInView) disagreement() string {
 	var b strings.Builder
-	for i := range r.requests {
-		if !r.affectsAddress(i) {
+	for _, req := range hv.requests {
+		if !req.affectsAddress() {
 			continue
 		}
 		if b.Len() > 0 {
 			b.WriteString(", ")
 		}
-		o := &r.outcomesOf(i)[0]
-		b.WriteString(refText(r.requests[i].claim) + " is for " + string(o.action))
+		o := &req.outcomes[0]
+		b.WriteString(refText(req.claim) + " is for " + string(o.action))
 		if o.action == Rewrite {
 			b.WriteString(" to " + o.answer.name)
 		}

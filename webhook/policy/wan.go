@@ -21,11 +21,11 @@ type Site struct{ V4, V6 Reading }
 
 // site returns the known addresses of a target with wanIP, the record types with an unknown address, and why it is unknown. Families that
 // the target does not use are ignored.
-func (p *publisher) site(a *answer) (values *answer, unknownTypes []string, why string) {
-	site, isCached := p.run.sites[a.wan.target]
-	if !isCached && p.run.facts.Site != nil {
-		site = p.run.facts.Site(a.wan.target)
-		p.run.sites[a.wan.target] = site
+func (r *run) site(a *answer) (values *answer, unknownTypes []string, why string) {
+	site, isCached := r.sites[a.wan.target]
+	if !isCached && r.facts.Site != nil {
+		site = r.facts.Site(a.wan.target)
+		r.sites[a.wan.target] = site
 	}
 
 	values = &answer{name: a.name}
@@ -57,7 +57,7 @@ func (p *publisher) site(a *answer) (values *answer, unknownTypes []string, why 
 // rewriteToSite publishes the site's addresses instead of the records. If the address of one family is unknown, the existing records of
 // that family are kept, and the other family is updated. An existing CNAME is kept until all addresses are known.
 func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
-	values, unknownTypes, why := p.site(a)
+	values, unknownTypes, why := p.host.run.site(a)
 	if own := p.ownIPv6(recs); len(own) > 0 {
 		values = values.withIPv6(own)
 		unknownTypes = slices.DeleteFunc(unknownTypes, onlyType(endpoint.RecordTypeAAAA))

@@ -21,59 +21,57 @@ func (c Config) IncludesWithoutAddress() bool {
 }
 
 // mayInclude reports whether external-dns would report the object if it had an address, and rules may publish such objects.
-func (r *run) mayInclude(req *request) bool {
-	return r.policy.includesWithoutAddress && req.claim.LacksAddress(r.name) && canHaveAddress(r.name)
+func (req *requestInView) mayInclude() bool {
+	return req.host.run.policy.includesWithoutAddress && req.claim.LacksAddress(req.host.name) && canHaveAddress(req.host.name)
 }
 
-// mayHavePlaceholder reports whether an object that external-dns omits may need a record in the current view.
-func (r *run) mayHavePlaceholder(req *request) bool {
-	return r.mayInclude(req) || r.hasLostAddress(req)
+// mayHavePlaceholder reports whether an object that external-dns omits may need a record in the view.
+func (req *requestInView) mayHavePlaceholder() bool {
+	return req.mayInclude() || req.hasLostAddress
 }
 
-// needsPlaceholder reports whether request i needs a record although it has no address, given the action decided for the host.
-func (r *run) needsPlaceholder(i int, action Action) bool {
-	if !r.mayHavePlaceholder(&r.requests[i]) {
+// needsPlaceholder reports whether the request needs a record although it has no address, given the action decided for the host.
+func (req *requestInView) needsPlaceholder(action Action) bool {
+	if !req.mayHavePlaceholder() {
 		return false
 	}
-	hasOneOutcome := r.isCertain(i)
-	staysRewritten := r.hasLostAddress(&r.requests[i]) && hasOneOutcome && r.outcomesOf(i)[0].action == Rewrite
-	isRewritten := r.isIncludedWithoutAddress(i) || staysRewritten
+	staysRewritten := req.hasLostAddress && req.isCertain() && req.outcomes[0].action == Rewrite
+	isRewritten := req.isIncludedWithoutAddress() || staysRewritten
 	switch action {
 	case Rewrite:
 		return isRewritten
 	case Hold:
-		return isRewritten || !hasOneOutcome // one of several outcomes may be a rewrite
+		return isRewritten || !req.isCertain() // one of several outcomes may be a rewrite
 	case Drop:
 		return true // the placeholder represents the existing record that is dropped
 	}
 	return false // Keep would publish the object's own address, and there is none
 }
 
-// isIncludedWithoutAddress reports whether request i has no address, but is published because its rule has evenWithoutAddress.
-func (r *run) isIncludedWithoutAddress(i int) bool {
-	outcomes := r.outcomesOf(i)
-	return r.mayInclude(&r.requests[i]) && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
+// isIncludedWithoutAddress reports whether the request has no address, but is published because its rule has evenWithoutAddress.
+func (req *requestInView) isIncludedWithoutAddress() bool {
+	return req.mayInclude() && req.isCertain() && req.outcomes[0].evenWithoutAddress
 }
 
-// addPlaceholders returns recs with a placeholder record for each object that external-dns omits because the object has no address. A
+// recsWithPlaceholders returns hv.recs with a placeholder for each object that external-dns omits because the object has no address. A
 // placeholder has no targets, so it is only added if the verdict rewrites it, or holds or drops the existing records.
-func (r *run) addPlaceholders(v *view, host string, recs []rec, decided *verdict) []rec {
+func (hv *hostInView) recsWithPlaceholders(decided *verdict) []rec {
+	recs := hv.recs
 	added := false
-	for i := range r.requests {
-		if !r.needsPlaceholder(i, decided.action) {
+	for _, req := range hv.requests {
+		if !req.needsPlaceholder(decided.action) {
 			continue
 		}
-		req := &r.requests[i]
 		req.role = placeholder
-		own := r.unreportedRec(req.claim, host)
-		isForOtherView := own.view != "" && own.view != v.name
+		own := hv.host.run.unreportedRec(req.claim, hv.host.name)
+		isForOtherView := own.view != "" && own.view != hv.view.name
 		isSameRecord := func(rc rec) bool { return rc.isAddressOrCNAME() && rc.setID == own.setID }
 		if isForOtherView || slices.ContainsFunc(recs, isSameRecord) {
 			continue
 		}
 		recs = append(slices.Clip(recs), own)
 		added = true
-		if decided.action == Rewrite && r.isIncludedWithoutAddress(i) {
+		if decided.action == Rewrite && req.isIncludedWithoutAddress() {
 			decided.note = refText(req.claim) + " has no address, so externalDNSFilters applies instead of external-dns's own filters"
 		}
 	}
@@ -96,12 +94,12 @@ func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 }
 
 // mayDropLater reports whether the rule drops by address, and may do so when the object of the request gets its address.
-func (r *run) mayDropLater(rule *rule, req *request) bool {
+func (req *requestInView) mayDropLater(rule *rule) bool {
 	dropsByAddress := rule.action == Drop && len(rule.cidrs) > 0
-	if !dropsByAddress || !r.mayInclude(req) || !req.claim.Pending {
+	if !dropsByAddress || !req.mayInclude() || !req.claim.Pending {
 		return false
 	}
-	mayMatchNowOrLater := rule.matchObject(req, r.name) >= later
+	mayMatchNowOrLater := rule.matchObject(req.request, req.host.name) >= later
 	return mayMatchNowOrLater
 }
 
@@ -127,17 +125,17 @@ func whyUnreadable(facts claim.Facts) map[string]string {
 
 // whyPublisherIsUnreadable returns why the host must be held, if its address is published for an object that neither the webhook can read
 // nor external-dns reports. The object may still exist without an address, and other objects must not get its name.
-func (r *run) whyPublisherIsUnreadable(host string) (why string) {
-	if len(r.unreadable) == 0 {
+func (h *host) whyPublisherIsUnreadable() (why string) {
+	if len(h.run.unreadable) == 0 {
 		return ""
 	}
-	for _, view := range r.policy.viewNames {
-		for _, object := range r.objectsOfAddresses(view, host) {
+	for _, view := range h.run.policy.viewNames {
+		for _, object := range h.run.objectsOfAddresses(view, h.name) {
 			kind := kindOf(object)
 			isOfKind := func(req request) bool { return req.claim.Kind == kind }
-			if r.unreadable[kind] != "" && !slices.ContainsFunc(r.requests, isOfKind) {
+			if h.run.unreadable[kind] != "" && !slices.ContainsFunc(h.requests, isOfKind) {
 				ref, _ := claim.ParseRef(object)
-				return retention.Uncheckable(ref, r.unreadable[kind])
+				return retention.Uncheckable(ref, h.run.unreadable[kind])
 			}
 		}
 	}

@@ -78,23 +78,10 @@ func (p *Policy) selectsListedHost(r ruleedit.Rule) bool {
 
 func (req *request) isOfConfiguration() bool { return req.claim.Ref == configurationRef() }
 
-// enforceAccessOfObjects is enforceAccess without the request of the configuration, which needs no grant and owns no name.
-func (r *run) enforceAccessOfObjects(host string, covering []*claim.Claim) {
-	i := slices.IndexFunc(r.requests, func(req request) bool { return req.isOfConfiguration() })
-	if i < 0 {
-		r.enforceAccess(host, covering)
-		return
-	}
-	ofConfiguration := r.requests[i]
-	r.requests = slices.Delete(r.requests, i, i+1)
-	r.enforceAccess(host, covering)
-	r.requests = slices.Insert(r.requests, i, ofConfiguration)
-}
-
 // limitToListingViews limits the request of the configuration to the views whose rules list the host.
-func (r *run) limitToListingViews(req *request) {
+func (h *host) limitToListingViews(req *request) {
 	if req.isOfConfiguration() {
-		req.overrides.views = r.policy.listed[r.name]
+		req.overrides.views = h.run.policy.listed[h.name]
 		req.overrides.bySetID = true
 	}
 }

@@ -1,0 +1,78 @@
+package policy
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+)
+
+// markLostDefaultClass sets request.missing if an Ingress without a class may have lost its default class.
+func (r *run) markLostDefaultClass(req *request) {
+	lacksDefault := req.claim.IngressClass == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
+	if !lacksDefault {
+		return
+	}
+	if last := r.facts.LastDefaultClass; last != "" {
+		req.missing = classMissing
+		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
+	} else if r.policy.knownClasses {
+		req.missing = defaultClassMissing
+	}
+}
+
+// markUnknownClass handles an Ingress whose class is neither in the cluster nor in a rule. With names.knownClasses, the class counts as
+// missing information; otherwise, it is only reported. Traefik and Contour need no IngressClass for their own kinds.
+func (r *run) markUnknownClass(req *request) {
+	class := req.claim.IngressClass
+	known := r.facts.IngressClasses
+	inRules := r.policy.classesInRules
+	if class == "" || req.claim.Kind != "ingress" || slices.Contains(known, class) || slices.Contains(inRules, class) {
+		return
+	}
+
+	why := r.whyClassIsDoubtful(class)
+	if why == "" {
+		return
+	}
+	if r.policy.knownClasses && req.missing == nothingMissing {
+		req.missing = classMissing
+		req.missingReason = "class " + strconv.Quote(class) + ": " + why
+		return
+	}
+	req.ignore("class", class, why) // only adds a message for the user
+}
+
+// whyClassIsDoubtful returns a message about a class that is neither in the cluster nor in a rule, or "" if nothing suggests a mistake.
+// Many clusters have no IngressClasses at all.
+func (r *run) whyClassIsDoubtful(class string) string {
+	meant := r.similarClass(class)
+	clusterHasClasses := len(r.facts.IngressClasses) > 0
+	areClassesUnreadable := r.facts.IngressClasses == nil
+	isRequiredCheckImpossible := areClassesUnreadable && r.policy.knownClasses
+	isDoubtful := clusterHasClasses || meant != "" || isRequiredCheckImpossible
+	if !isDoubtful {
+		return ""
+	}
+
+	why := "the cluster has no IngressClass of this name"
+	if areClassesUnreadable {
+		why = "the cluster's IngressClasses cannot be read"
+	}
+	if meant != "" {
+		why += "; did you mean " + meant + "?"
+	}
+	return why
+}
+
+// similarClass returns the class in the cluster or in a rule that was probably meant, or "". The result is cached for the run.
+func (r *run) similarClass(class string) string {
+	meant, cached := r.suggestions[class]
+	if !cached {
+		// A dangling class in a rule is probably a mistake itself, so it is not suggested.
+		candidates := slices.DeleteFunc(slices.Concat(r.facts.IngressClasses, r.policy.classesInRules), r.isDangling)
+		meant = spelling.Nearest(class, candidates)
+		r.suggestions[class] = meant
+	}
+	return meant
+}

@@ -1,0 +1,75 @@
+package policy
+
+import "slices"
+
+// decision describes a verdict about the host for users.
+func (hv *hostInView) decision(decided *verdict) Decision {
+	isUnreported := func(req *requestInView) bool { return len(req.unreported) > 0 && !req.overrides.replacesStatus }
+	out := Decision{
+		View:       hv.view.name,
+		Host:       hv.host.name,
+		Action:     decided.action,
+		Rule:       NoRule,
+		Claims:     hv.host.claims,
+		Share:      decided.winner.share,
+		Behind:     decided.needReady, // the objects of which one must have ready endpoints
+		Unreported: slices.ContainsFunc(hv.requests, isUnreported),
+	}
+	isHeld := decided.holds != holdsNothing
+	switch {
+	case isHeld:
+		out.Action = Hold
+	case decided.winner.rank == Refused, decided.winner.rank == Override, decided.winner.rank == NoAddress:
+		out.Rule = decided.winner.rank // no rule has decided, so Rule gets this negative constant instead of an index
+	case decided.winner.rule != nil:
+		out.Rule, out.Name = decided.winner.rule.index, decided.winner.rule.name
+	}
+
+	if decided.action == Rewrite {
+		out.Site = decided.winner.answer.dynamicTarget() // the target's name, if its addresses can change at any time
+		if !isHeld {
+			out.Target = decided.winner.answer.name
+		}
+	}
+	if out.Action == Drop && out.Rule == Override {
+		hv.noteDropBySetID(decided)
+	}
+	hasOnlyExistingRecords := hv.host.pendingReason != ""
+	if hasOnlyExistingRecords && out.Action == Keep { // the objects have no address to keep, so the existing records stay
+		out.Action = Hold
+		decided.reason = hv.host.pendingReason
+	}
+	out.Detail = hv.host.detailOf(decided)
+	return out
+}
+
+// noteDropBySetID sets the verdict's note if the set identifier of an object limits its views.
+func (hv *hostInView) noteDropBySetID(decided *verdict) {
+	switch i := slices.IndexFunc(hv.requests, func(req *requestInView) bool { return req.overrides.bySetID }); {
+	case i < 0:
+	case hv.requests[i].isOfConfiguration():
+		decided.note = "only another view has a rule with evenWithoutObject for it"
+	default:
+		decided.note = "the set identifier of " + refText(hv.requests[i].claim) + " names the only view that may publish it"
+	}
+}
+
+// detailOf returns the Detail for the host, or nil if there is nothing to add to its Decision.
+func (h *host) detailOf(decided *verdict) *Detail {
+	hasMessage := decided.reason != "" || decided.conflict != "" || decided.chosen != "" || decided.failing != "" || decided.note != ""
+	listsObjects := len(h.ignored) > 0 || len(h.refused) > 0 || len(decided.dropped) > 0
+	if !hasMessage && !listsObjects {
+		return nil
+	}
+	return &Detail{
+		Reason:   decided.reason,
+		Conflict: decided.conflict,
+		Chosen:   decided.chosen,
+		Failing:  decided.failing,
+		Note:     decided.note,
+		Ignored:  h.ignored,
+		Refused:  h.refused,
+		Dropped:  decided.dropped,
+		Paused:   decided.isPaused,
+	}
+}
