@@ -25,8 +25,8 @@ type Grant struct {
 	Shared          bool              `yaml:"shared" help:"these namespaces may publish one name together, even if names are exclusive"`
 }
 
-// Fenced reports whether there are any restrictions.
-func (n Names) Fenced() bool { return n.Exclusive || n.Allow != nil }
+// RestrictsNamespaces reports whether there are any restrictions.
+func (n Names) RestrictsNamespaces() bool { return n.Exclusive || n.Allow != nil }
 
 // ReadsLabels reports whether a grant depends on the labels of namespaces.
 func (n Names) ReadsLabels() bool {

@@ -88,8 +88,8 @@ func (p *Policy) ReadsAnnotation(key string) bool {
 	return p.anyRule(readsKey) || usesKey(key, p.filters.annotations)
 }
 
-// Fenced reports whether there are restrictions on which namespace may publish a name.
-func (p *Policy) Fenced() bool { return p.exclusive || p.grants != nil }
+// RestrictsNamespaces reports whether there are restrictions on which namespace may publish a name.
+func (p *Policy) RestrictsNamespaces() bool { return p.exclusive || p.grants != nil }
 
 // Shares reports whether names may be shared with other clusters.
 func (p *Policy) Shares() bool {

@@ -13,8 +13,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
-// Readies reports whether a rule depends on ready endpoints.
-func (c Config) Readies() bool {
+// NeedsReadyEndpoints reports whether a rule depends on ready endpoints.
+func (c Config) NeedsReadyEndpoints() bool {
 	requiresReady := func(r Rule) bool { return r.Ready }
 	return slices.ContainsFunc(c.Views, func(v View) bool { return slices.ContainsFunc(v.Rules, requiresReady) })
 }
