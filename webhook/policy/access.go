@@ -167,8 +167,7 @@ func (a *access) reserveForOwner() {
 		return
 	}
 	isOfOtherNamespace := func(req request) bool { return req.mayOwnName() && req.claim.Namespace != oldest.claim.Namespace }
-	isContested := slices.ContainsFunc(a.requests, isOfOtherNamespace)
-	if !isContested {
+	if !slices.ContainsFunc(a.requests, isOfOtherNamespace) {
 		return
 	}
 

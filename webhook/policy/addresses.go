@@ -146,7 +146,7 @@ func (p *publisher) restrict(first int) {
 	if len(removed) > 0 {
 		p.verdict.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
 	}
-	if isAlreadyHeld := p.verdict.holds != holdsNothing; hasAddress || isAlreadyHeld {
+	if hasAddress || p.verdict.holds != holdsNothing {
 		return
 	}
 
@@ -158,7 +158,7 @@ func (p *publisher) restrict(first int) {
 		}
 		return
 	}
-	if isHeld := p.holdForIncompleteObject(); isHeld {
+	if p.holdForIncompleteObject() {
 		return
 	}
 
@@ -166,8 +166,7 @@ func (p *publisher) restrict(first int) {
 		p.verdict.addNote("external-dns reports no address of the Gateways that the rule matches")
 	}
 	p.verdict.winner.rank = NoAddress
-	hasOtherRecords := len(p.part.result.Endpoints) > first
-	if !hasOtherRecords {
+	if len(p.part.result.Endpoints) == first { // it has no other records
 		p.verdict.action = Drop
 	}
 }

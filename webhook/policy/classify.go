@@ -74,11 +74,10 @@ func (h *host) classifyReportedLabel(req *request) retention.State {
 	// external-dns only merges endpoints of one kind, so an address with the label of another kind is not the object's.
 	mayBeItsAddress := func(rc rec) bool { return rc.isAddressOrCNAME() && req.claim.MergedWith(rc.kindInLabel()) }
 	sharesHost := len(h.requests) > 1
-	isHostHeld := h.holdReason != ""
 	switch {
 	case sharesHost && !slices.ContainsFunc(h.reported, mayBeItsAddress):
 		return retention.OnlyOtherRecords
-	case isHostHeld:
+	case h.holdReason != "":
 		return retention.Outdated
 	}
 	return retention.Reported
@@ -100,8 +99,7 @@ func (h *host) classifyForType(req *request, typ string) retention.State {
 // reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.
 func (h *host) reportsAddressOf(req *request) bool {
 	// unclaimed are reported addresses that no known object has, and that may be those of this object.
-	mayHaveUnclaimedAddress := len(req.unclaimed) > 0
-	if mayHaveUnclaimedAddress {
+	if len(req.unclaimed) > 0 {
 		return true
 	}
 	if req.claim.Names(h.name) {

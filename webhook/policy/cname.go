@@ -12,8 +12,7 @@ import (
 // keepCurrentCNAME handles a host for which several objects request different CNAMEs. Only one target can be published, so the host stays
 // with the load balancer to which it points now. keepCurrentCNAME reports whether it has published that target.
 func (p *publisher) keepCurrentCNAME(recs []rec) bool {
-	knowsExistingRecords := p.host.run.facts.Published != nil
-	if len(p.inView.requests) < 2 || !knowsExistingRecords {
+	if len(p.inView.requests) < 2 || p.host.run.facts.Published == nil {
 		return false
 	}
 	targets := p.inView.ownTargets(recs, anyKind)

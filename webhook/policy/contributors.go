@@ -16,12 +16,7 @@ import (
 // mayComeFrom reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
 // records with different set identifiers.
 func (hv *hostInView) mayComeFrom(recs []rec, isSelected func(*requestInView) bool) bool {
-	for _, req := range hv.requests {
-		if isSelected(req) && req.contributes(recs) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(hv.requests, func(req *requestInView) bool { return isSelected(req) && req.contributes(recs) })
 }
 
 // contributes reports whether recs, which have one set identifier, can come from the request.
@@ -251,12 +246,9 @@ func (hv *hostInView) keptValues(rc *rec) (values []string, ok bool) {
 
 // hasDroppedValues reports whether a dropped claim requests a record of a type such as TXT.
 func (hv *hostInView) hasDroppedValues(typ string) bool {
-	for _, req := range hv.requests {
-		if req.isDropped() && len(otherValues(req.claim, hv.host.name, typ)) > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(hv.requests, func(req *requestInView) bool {
+		return req.isDropped() && len(otherValues(req.claim, hv.host.name, typ)) > 0
+	})
 }
 
 // whoRequests reports whether a kept claim requests a value of a record such as TXT, and whether a dropped claim does. An empty value

@@ -119,7 +119,7 @@ func (req *requestInView) matchEdited(edited *rule) certainty {
 			continue
 		}
 		former := e.matchFormer(req.request, req.host.name, req.recs)
-		if onlyFormerMayMatch := former > result; onlyFormerMayMatch {
+		if former > result {
 			result = former
 			req.danglingEdit = e
 		}

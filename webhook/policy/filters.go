@@ -34,8 +34,7 @@ func (p *Policy) SelectedGateways() func(claim.Gateway) bool {
 	if f.GatewayName == "" && f.GatewayNamespace == "" && f.GatewayLabelFilter == "" {
 		return nil
 	}
-	const withoutAddress = false
-	return func(g claim.Gateway) bool { return f.gatewayFilter([]claim.Gateway{g}, withoutAddress) == "" }
+	return func(g claim.Gateway) bool { return f.gatewayFilter([]claim.Gateway{g}, false) == "" }
 }
 
 // filtersField is the name of Filters in the configuration.

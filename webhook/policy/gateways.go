@@ -51,8 +51,7 @@ func (p gatewayPattern) match(g claim.Gateway) bool {
 	if !p.matchName(g) {
 		return false
 	}
-	servesOnAnyListener := g.Listeners == nil
-	return servesOnAnyListener || p.matchListeners(g.Listeners)
+	return g.Listeners == nil || p.matchListeners(g.Listeners)
 }
 
 func (p gatewayPattern) matchName(g claim.Gateway) bool {
@@ -103,8 +102,7 @@ func (r *rule) matchGateways(req *request, host string) certainty {
 func (r *rule) matchGateway(g claim.Gateway) bool {
 	byName := len(r.gateways) == 0 || slices.ContainsFunc(r.gateways, func(p gatewayPattern) bool { return p.match(g) })
 	if g.Missing {
-		isNameUnknown := g.Name == ""
-		return byName || isNameUnknown
+		return byName || g.Name == ""
 	}
 	hasClass := g.Class != "" && pattern.Any(r.gatewayClasses, g.Class)
 	byClass := len(r.gatewayClasses) == 0 || hasClass
@@ -140,8 +138,7 @@ func (o *outcome) selects(g claim.Gateway) bool {
 // addresses of the matching Gateways.
 func (o *outcome) targetsOf(req *requestInView) []string {
 	gateways := req.claim.GatewaysOf(req.host.name)
-	areTargetsFromAnnotation := req.overrides.replacesStatus
-	if o.byGateway == nil || areTargetsFromAnnotation || len(gateways) < 2 {
+	if o.byGateway == nil || req.overrides.replacesStatus || len(gateways) < 2 {
 		return req.targets
 	}
 	return slices.DeleteFunc(slices.Clone(req.targets), func(target string) bool {

@@ -50,8 +50,7 @@ func (p *publisher) incompleteObjectOfPublishedAddress() (reason string, found b
 	for _, published := range p.host.publishedAddresses(p.view) {
 		finding := p.findingFor(published)
 		i := slices.IndexFunc(p.inView.requests, func(req *requestInView) bool { return req.claim.Ref == finding.Object })
-		isAmongRequests := i >= 0
-		if finding.Cause != retention.ObjectIncomplete || !isAmongRequests {
+		if finding.Cause != retention.ObjectIncomplete || i < 0 {
 			continue
 		}
 		if p.inView.requests[i].state == retention.AwaitsAddress {
@@ -106,7 +105,7 @@ func (p *publisher) keepRefused(requested *rec, ofType func(string) bool) error 
 		if req == nil {
 			continue
 		}
-		if isKept := p.keepPublished(requested, published, requested.withResource(&req.claim.Ref)); isKept {
+		if p.keepPublished(requested, published, requested.withResource(&req.claim.Ref)) {
 			p.verdict.holds = holdsRecords
 		}
 	}
@@ -148,24 +147,14 @@ func (p *publisher) keepPublished(requested *rec, published *endpoint.Endpoint, 
 	return true
 }
 
-// fetch reads what is published for the name, once.
-func (p *publisher) fetch() error {
-	if p.fetched {
-		return nil
-	}
-	if p.host.run.facts.Published == nil {
-		return &UnpublishedError{View: p.view.name, Host: p.host.name, Reason: p.verdict.reason}
-	}
-	p.published = p.host.run.facts.Published(p.view.name, p.host.name)
-	p.fetched = true
-	return nil
-}
-
 // existing returns the published endpoints that have these types and the set identifier of the requested record. Many DNS services store no
 // set identifiers, so it falls back to the endpoints without a set identifier, unless an object requests such endpoints, too.
 func (p *publisher) existing(requested *rec, ofType func(string) bool) (matching []*endpoint.Endpoint, err error) {
-	if err := p.fetch(); err != nil {
-		return nil, err
+	if p.host.run.facts.Published == nil {
+		return nil, &UnpublishedError{View: p.view.name, Host: p.host.name, Reason: p.verdict.reason}
+	}
+	if !p.fetched {
+		p.published, p.fetched = p.host.run.facts.Published(p.view.name, p.host.name), true
 	}
 	withSetID := func(id string) (matching []*endpoint.Endpoint) {
 		for _, published := range p.published {

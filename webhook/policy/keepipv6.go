@@ -38,17 +38,11 @@ func (hv *hostInView) keepsIPv6Address(address string) bool {
 
 // keepsEveryIPv6Address reports whether all objects that request an address have keepIPv6, for all their addresses.
 func (hv *hostInView) keepsEveryIPv6Address() bool {
-	for _, req := range hv.requests {
+	return !slices.ContainsFunc(hv.requests, func(req *requestInView) bool {
 		// A narrowed rule matches only some of the object's Gateways, so the addresses of the others must not be published.
-		if keepsAll := req.hasKeepIPv6() && !req.isNarrowed(); keepsAll {
-			continue
-		}
-		addsOnlyOtherRecords := hv.host.isBesideAddress(req.request) // such as MX
-		if !addsOnlyOtherRecords {
-			return false
-		}
-	}
-	return true
+		keepsAll := req.hasKeepIPv6() && !req.isNarrowed()
+		return !keepsAll && !hv.host.isBesideAddress(req.request)
+	})
 }
 
 // hasKeepIPv6 reports whether it is certain that the rule of the request has keepIPv6.

@@ -107,8 +107,8 @@ func (h *host) accountsFor(req *request, report claim.Report) bool {
 
 	// The claim does not have the value. But a headless or NodePort Service has the addresses of pods or nodes, which are in no claim. So it
 	// accounts for any value that has no other possible origin.
-	if mayHaveMissedChanges := h.run.facts.Interrupted != ""; mayHaveMissedChanges {
-		return false // the value can come from such a change
+	if h.run.facts.Interrupted != "" {
+		return false // the value can come from a change that the webhook has missed
 	}
 	mayBeOfItsPodsOrNodes := req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
 	if !mayBeOfItsPodsOrNodes {
@@ -117,8 +117,7 @@ func (h *host) accountsFor(req *request, report claim.Report) bool {
 	if claim.LostTargets(h.run.facts.Claims, req.claim.Ref) {
 		return true // a node can have the address that the same Service had as a load balancer
 	}
-	isFormerValueOfAnother := claim.Formerly(h.run.facts.Claims, report)
-	return !isFormerValueOfAnother
+	return !claim.Formerly(h.run.facts.Claims, report)
 }
 
 // mayHaveAnyAddress reports whether the request is a Service whose addresses are those of pods or nodes.
@@ -128,8 +127,7 @@ func (req *request) mayHaveAnyAddress(host string) bool {
 
 // isOutdated reports whether external-dns may report another version of an object than the webhook has read.
 func (h *host) isOutdated(req *request) bool {
-	isHostHeld := h.holdReason != "" // for example, because of whyOutdated
-	if !isHostHeld {
+	if h.holdReason == "" {
 		return req.selection == justExcluded // external-dns still reports the version that the filters selected
 	}
 	// Any object that can contribute to the records of a held host may be the one whose versions differ.
@@ -139,8 +137,7 @@ func (h *host) isOutdated(req *request) bool {
 
 // isReportedAfterItsEnd reports whether the object of a record has given up the name, and external-dns has not read that yet.
 func (rv *review) isReportedAfterItsEnd() bool {
-	isHostHeld := rv.host.holdReason != ""
-	return isHostHeld && !rv.host.run.gaveUpAt(rv.record.Object.Kind, rv.record).IsZero()
+	return rv.host.holdReason != "" && !rv.host.run.gaveUpAt(rv.record.Object.Kind, rv.record).IsZero()
 }
 
 // selectionOfReported returns the selection of an object that the filters exclude, and that external-dns reports nevertheless.

@@ -56,8 +56,7 @@ func (req *requestInView) outcomesWithAnyAddress() (all []outcome) {
 			break // this rule applies with every address, so later rules are never reached
 		}
 		o := req.withOverrides(rule.outcome())
-		mayMatch := matches >= maybe
-		if mayMatch && dependsOnAddress && o.action != Drop {
+		if matches >= maybe && dependsOnAddress && o.action != Drop {
 			all = append(all, o)
 		}
 	}
@@ -100,7 +99,7 @@ func (req *requestInView) outcomeBeforeAddressLoss(current outcome) outcome {
 // valuesOf returns the known values of a target.
 func (r *run) valuesOf(target *answer) []string {
 	values := target
-	if followsObject := target.follows; followsObject {
+	if target.follows {
 		values, _ = r.followed(target)
 	} else if target.isOfSite() {
 		values, _, _ = r.site(target) // omits the families whose address is unknown

@@ -33,10 +33,7 @@ func (req *requestInView) pauseReason() string {
 // pausedBy returns an object that pauses the host in the view, or nil.
 func (hv *hostInView) pausedBy() *requestInView {
 	for _, req := range hv.requests {
-		if !req.isPaused() {
-			continue
-		}
-		if req.role == standby || !req.isDropped() { // a standby request counts as dropped, but can still pause the host
+		if req.isPaused() && (req.role == standby || !req.isDropped()) { // a standby request counts as dropped, but can still pause the host
 			return req
 		}
 	}

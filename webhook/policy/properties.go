@@ -120,7 +120,7 @@ func (h *host) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.ProviderSpeci
 	if _, id := h.run.splitSetID(h.name, ids[0]); id != rc.setID && sharesHost {
 		return nil // the record has the set identifier of another object
 	}
-	if isDNSEndpoint := c.Kind == "crd"; !isDNSEndpoint {
+	if c.Kind != "crd" { // not a DNSEndpoint
 		return fromAnnotations(c.Annotations)
 	}
 	if !sharesHost || !h.isRecordOfDNSEndpoint(c, rc) {

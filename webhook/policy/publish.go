@@ -104,13 +104,7 @@ func (hv *hostInView) dropsRecord(rc *rec) bool {
 	kind := rc.kindInLabel()
 	isOfKind := func(req *requestInView) bool { return req.claim.MergedWith(kind) }
 	considersAll := !slices.ContainsFunc(hv.requests, isOfKind)
-	for _, req := range hv.requests {
-		isConsidered := considersAll || isOfKind(req)
-		if isConsidered && !req.isDropped() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(hv.requests, func(req *requestInView) bool { return (considersAll || isOfKind(req)) && !req.isDropped() })
 }
 
 // publishAddresses publishes the A, AAAA and CNAME records of one set identifier.
@@ -175,7 +169,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 		return p.holdAddresses(recs, why)
 	}
 	// If objects request different CNAMEs, the name stays with its current target.
-	if isDone := p.keepCurrentCNAME(recs); isDone {
+	if p.keepCurrentCNAME(recs) {
 		return nil
 	}
 
@@ -333,7 +327,7 @@ func (p *publisher) labels(rc *rec) map[string]string {
 	for _, req := range p.inView.requests {
 		// The label names an object that the view drops, but the record is published for an unlabelled object, such as a pod. The label is
 		// removed, because the record would otherwise be deleted as a record of the dropped object.
-		if req.isDropped() && refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+		if req.isDropped() && req.isInLabelOf(*rc) {
 			labels := maps.Clone(rc.labels)
 			delete(labels, endpoint.ResourceLabelKey)
 			return labels

@@ -38,7 +38,7 @@ func (hv *hostInView) readiness() readiness {
 		}
 		states[req] = health.Up // unless its rule requires ready endpoints
 		o := &req.outcomes[0]   // the outcome of a request that affects the address is certain
-		if requiresReady := o.ready; requiresReady {
+		if o.ready {
 			anyRequiresReady = true
 			states[req] = hv.host.run.facts.Ready(req.claim, hv.host.name, hv.view.cacheTime(o, hv.recs))
 		}
@@ -62,8 +62,7 @@ func isHealthyEnough(state, best health.State) bool {
 	case best == health.Down: // no other request could replace it
 		return true
 	}
-	mayBeAsHealthy := best == health.Up && state == health.Unknown
-	return mayBeAsHealthy
+	return best == health.Up && state == health.Unknown
 }
 
 // excludeUnready excludes requests without ready endpoints, if another request has ready endpoints. It only compares requests with the
@@ -240,8 +239,7 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 		return state
 	})
 
-	allFail := len(failing) == len(allowed)
-	p.verdict.reportFailing(a.name, failing, allFail)
+	p.verdict.reportFailing(a.name, failing, len(failing) == len(allowed))
 	for _, address := range allowed {
 		if failing[address] == "" && !slices.Contains(chosen, address) {
 			p.verdict.addHealthNote(address + " of target " + a.name + " passes its health check again. " +

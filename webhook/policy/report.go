@@ -34,8 +34,7 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	if out.Action == Drop && out.Rule == Override {
 		hv.noteDropBySetID(decided)
 	}
-	hasOnlyExistingRecords := hv.host.pendingReason != ""
-	if hasOnlyExistingRecords && out.Action == Keep { // the objects have no address to keep, so the existing records stay
+	if hv.host.pendingReason != "" && out.Action == Keep { // the objects have no address to keep, so the existing records stay
 		out.Action = Hold
 		decided.reason = hv.host.pendingReason
 	}

@@ -109,8 +109,7 @@ func (h *host) hasUnknownAddresses(req *request) bool {
 // isWithoutAddress reports whether it is certain that an object has no address for a host.
 func isWithoutAddress(c *claim.Claim, host string) bool {
 	isServedWithoutAddress := c.LacksAddress(host) || claim.Source(c.Kind) == "traefik-proxy" // Traefik's routers have no status
-	requestsHost := c.Names(host)
-	if !requestsHost || len(c.TargetsOf(host)) > 0 {
+	if !c.Names(host) || len(c.TargetsOf(host)) > 0 {
 		return false
 	}
 	return c.Pending || isServedWithoutAddress

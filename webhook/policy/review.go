@@ -167,11 +167,9 @@ func (rv *review) describe(req *requestInView) (o retention.Object, concerned bo
 // isUnrelated reports whether what the rules say about an object concerns other records than this one.
 func (rv *review) isUnrelated(o *retention.Object, c *claim.Claim) bool {
 	if o.Own {
-		hasGivenUpHost := !requestsHost(c, rv.host.name) && rv.isReportedAfterItsEnd()
-		return hasGivenUpHost
+		return !requestsHost(c, rv.host.name) && rv.isReportedAfterItsEnd()
 	}
-	hasOnlyOtherSetIDs := o.Values != nil && !requestsSetID(c, rv.record)
-	return hasOnlyOtherSetIDs
+	return o.Values != nil && !requestsSetID(c, rv.record)
 }
 
 // objectOf returns the state and the values of a request's object for a record, and whether it may request the record's type.
@@ -239,8 +237,7 @@ func isOwn(o *retention.Object, record *retention.Record) bool {
 	if o.Ref == record.Object { // also for a pod, where both are empty
 		return true
 	}
-	namesOtherObject := record.Object != (claim.Ref{})
-	if namesOtherObject {
+	if record.Object != (claim.Ref{}) {
 		return false
 	}
 	hasItsValue := slices.ContainsFunc(o.Values, func(value string) bool { return slices.Contains(record.Values, value) })

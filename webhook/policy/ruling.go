@@ -23,8 +23,7 @@ func (req *requestInView) ruling(typ string) retention.Ruling {
 	}
 	current := &possible[0]
 	if current.action != Drop {
-		needsAddress := typ == addressTypes
-		if !needsAddress || req.hasAllowedAddress(current) {
+		if typ != addressTypes || req.hasAllowedAddress(current) {
 			return retention.Ruling{Result: retention.Wanted}
 		}
 	}

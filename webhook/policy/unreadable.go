@@ -23,8 +23,8 @@ func (req *requestInView) hasUnknownOverrides() bool {
 	if !req.isOfUnreadableKind() {
 		return false
 	}
-	if honorsOtherOperator := req.host.run.policy.overrides.scout; honorsOtherOperator {
-		return true // external-dns never passes on that operator's annotations
+	if req.host.run.policy.overrides.scout {
+		return true // external-dns never passes on the annotations of that operator
 	}
 	lastKnown := claim.LastKnown(req.host.run.facts.Claims, req.claim.Kind)
 	if lastKnown == nil {
@@ -89,7 +89,7 @@ func (req *requestInView) hiddenRivals(own *outcome) []outcome {
 // propertiesOfUnreadable returns the existing record's properties for providers, if the annotations of one of its objects cannot be read.
 // external-dns does not report these properties, so the record would get the provider's defaults.
 func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpecific) {
-	isUnreadable := slices.ContainsFunc(p.inView.requests, func(req *requestInView) bool { return req.isOfUnreadableKind() })
+	isUnreadable := slices.ContainsFunc(p.inView.requests, (*requestInView).isOfUnreadableKind)
 	if !isUnreadable || p.host.run.facts.Published == nil {
 		return nil
 	}
@@ -105,7 +105,7 @@ func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpeci
 			if attribute, found := strings.CutPrefix(property.Name, route53Prefix); found && !reportsRoute53Properties {
 				property.Name = "aws/" + attribute
 			}
-			if isForProvider := intree.ProviderOf(property.Name) != ""; isForProvider {
+			if intree.ProviderOf(property.Name) != "" {
 				kept = append(kept, property)
 			}
 		}

@@ -197,9 +197,7 @@ func (hv *hostInView) evaluate() {
 func (req *requestInView) isCertain() bool { return len(req.outcomes) == 1 }
 
 // isDropped reports whether the request is certainly dropped.
-func (req *requestInView) isDropped() bool {
-	return req.isCertain() && req.outcomes[0].action == Drop
-}
+func (req *requestInView) isDropped() bool { return req.isCertain() && req.outcomes[0].action == Drop }
 
 // affectsAddress reports whether the request certainly affects the address of the host. It does not if it only adds other records, such as
 // TXT, beside the address of another object.
@@ -336,8 +334,7 @@ func (hv *hostInView) reportedTTL() (ttl endpoint.TTL) {
 			continue
 		}
 		for _, req := range hv.requests {
-			hasTTLOutsideAnnotations := req.usesProperties() // a DNSEndpoint, or an unwatched object
-			mayHaveSetTTL := hasTTLOutsideAnnotations || !anyHasTTLAnnotation
+			mayHaveSetTTL := req.usesProperties() || !anyHasTTLAnnotation // a DNSEndpoint has its TTL in the spec
 			if !req.isDropped() && mayHaveSetTTL && req.appearsIn(rc) {
 				ttl = lowerTTL(ttl, rc.ttl)
 			}
@@ -348,12 +345,9 @@ func (hv *hostInView) reportedTTL() (ttl endpoint.TTL) {
 
 // hasDroppedTTL reports whether a record has the label and the TTL of a dropped claim.
 func (hv *hostInView) hasDroppedTTL(rc *rec) bool {
-	for _, req := range hv.requests {
-		if req.isDropped() && req.ttl == rc.ttl && refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(hv.requests, func(req *requestInView) bool {
+		return req.isDropped() && req.ttl == rc.ttl && req.isInLabelOf(*rc)
+	})
 }
 
 // lowerTTL returns the lower of two TTLs, ignoring those that are not set.

@@ -26,9 +26,7 @@ func (req *requestInView) mayInclude() bool {
 }
 
 // mayHavePlaceholder reports whether an object that external-dns omits may need a record in the view.
-func (req *requestInView) mayHavePlaceholder() bool {
-	return req.mayInclude() || req.hasLostAddress
-}
+func (req *requestInView) mayHavePlaceholder() bool { return req.mayInclude() || req.hasLostAddress }
 
 // needsPlaceholder reports whether the request needs a record although it has no address, given the action decided for the host.
 func (req *requestInView) needsPlaceholder(action Action) bool {
@@ -99,8 +97,7 @@ func (req *requestInView) mayDropLater(rule *rule) bool {
 	if !dropsByAddress || !req.mayInclude() || !req.claim.Pending {
 		return false
 	}
-	mayMatchNowOrLater := rule.matchObject(req.request, req.host.name) >= later
-	return mayMatchNowOrLater
+	return rule.matchObject(req.request, req.host.name) >= later
 }
 
 // unreadableKinds returns why objects cannot be read, by kind. It returns nil unless a rule publishes objects without an address.
