@@ -8,7 +8,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -19,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -44,7 +44,7 @@ func (p *Provider) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 func (p *Provider) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {
-	p.settled.Store(nil) // not Settled until this Adjust has succeeded; see storeSettled
+	p.synchronization.Adjusting()
 	in := &request{registry: p.config.Registry}
 	for part, err := range parts {
 		if err != nil {
@@ -115,29 +115,27 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	respond(kept)
 
 	if p.config.Registry.UsesTXTRecords() && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
-		p.inSyncVersion.Store(nil) // the next synchronization has work: it may have to migrate records to a new owner ID
+		p.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
 	if notifyUsers := p.config.Tell; notifyUsers != nil {
 		notifyUsers(ctx, append(notices, keptNotices...))
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
-		p.progress.noteAdjust(claims, nameCount, outdatedHosts, time.Now())
-		p.viewsChanged.Store(false)
-		a.storeSettled(claims, kept)
+		p.synchronization.Adjusted(synchronization.Adjustment{
+			Objects: claims, Requested: nameCount, OutdatedHosts: outdatedHosts, IsStable: a.stability(claims, kept),
+		}, time.Now())
 	}
 	return nil
 }
 
-// storeSettled stores the answer for Provider.Settled: whether another synchronization with the same objects and zones would have the same
-// result. kept are the records whose deletion is pending.
-func (a *adjusting) storeSettled(claims claim.Facts, kept []*endpoint.Endpoint) {
+// stability returns synchronization.Adjustment.IsStable. kept are the records whose deletion is pending.
+func (a *adjusting) stability(claims claim.Facts, kept []*endpoint.Endpoint) func() bool {
 	p := a.Provider // the stored function must not keep a, and with it the request, in memory
 	hasPendingDeletions := len(kept) > 0 || a.awaitsDeletion
 	watchesAllSources := !p.config.OtherSources
 	stable := watchesAllSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
-	settled := sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })
-	p.settled.Store(&settled)
+	return func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) }
 }
 
 // decide applies the rules to all parts, and responds with what the views can publish. If a DNS service fails, the decisions are still made

@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -40,53 +41,48 @@ func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes
 }
 
 func (p *Provider) applyIn(ctx context.Context, scope viewScope, parts iter.Seq2[*plan.Changes, error]) error {
-	// inSyncVersion is the version of the claims that is completely published. There is none until these changes have succeeded.
-	inSyncVersion := p.inSyncVersion.Swap(nil)
-	done := p.progress.noteApply()
-	complete, err := p.apply(ctx, scope, parts)
-	done(complete)
-	if err == nil {
-		p.inSyncVersion.Store(inSyncVersion) // all requested records exist now
-	}
+	done := p.synchronization.Applying()
+	result, err := p.apply(ctx, scope, parts)
+	done(result)
 	p.config.Metrics.ended("apply", err)
 	return err
 }
 
-// apply makes the changes. complete reports whether the whole request was read, so that the names of all failed changes are known.
-func (p *Provider) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*plan.Changes, error]) (complete bool, err error) {
+// apply checks and makes the changes.
+func (p *Provider) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*plan.Changes, error]) (synchronization.Result, error) {
 	// After a restart or a reload, this can be the first request. Without the found zones, their names would be written to a parent zone.
 	findsZones := p.config.Found != nil
 	if findsZones && p.zones.Last() == nil {
 		if _, err := p.zones.Current(ctx); err != nil {
-			return false, err
+			return synchronization.Aborted, err
 		}
 	}
 	entries, err := p.entriesOf(parts)
 	if err != nil {
-		return false, err
+		return synchronization.Aborted, err
 	}
 	entries = scope.limit(entries)
 	if len(entries) == 0 {
-		return true, nil
+		return synchronization.Succeeded, nil
 	}
-	if p.viewsChanged.Load() {
-		return false, errViewsChanged
+	if p.synchronization.HaveViewsChanged() {
+		return synchronization.Aborted, errViewsChanged
 	}
 
 	p.ownershipMismatches.forgetRequested(entries)
 	p.externalDNS.noteOwners(ctx, p.log, p.zones.Identity(), entries)
-	if failsOver := p.config.Moves != nil; failsOver { // a failover only changes records with the configured owner ID
+	if p.config.Moves != nil { // a failover only changes records with the configured owner ID
 		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, p.result.Load().siteTargets)
 	}
 
 	// If only some zones cannot be listed, the snapshot has their last known records, which are usually sufficient.
 	snapshot, listErr := p.zones.Current(ctx)
 	if snapshot == nil {
-		return false, listErr
+		return synchronization.Aborted, listErr
 	}
 	if p.config.Registry.IgnoresZones() { // external-dns has not compared its changes with the zones, so that needs current records
 		if listErr != nil {
-			return false, listErr
+			return synchronization.Aborted, listErr
 		}
 		entries = p.reconcileWithZones(entries, snapshot)
 	}
@@ -94,7 +90,10 @@ func (p *Provider) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*
 	snapshot, outdated := p.refreshedFor(ctx, entries, snapshot)
 	p.refuseNamesOfOthers(entries, snapshot, outdated)
 	p.refuseWithoutOwnership(entries, snapshot)
-	return true, p.carryOut(ctx, entries, snapshot, wholePlan)
+	if err := p.carryOut(ctx, entries, snapshot, wholePlan); err != nil {
+		return synchronization.Failed, err
+	}
+	return synchronization.Succeeded, nil
 }
 
 // The values for the parameter isWholePlan of carryOut.

@@ -96,7 +96,7 @@ func (a *adjusting) addSuffixIfNeeded(e *endpoint.Endpoint) {
 		if triedWithoutSuffix {
 			e.SetIdentifier += besideSuffix
 		} else {
-			a.inSyncVersion.Store(nil) // the next synchronization must not wait for a change
+			a.synchronization.Invalidate() // the next synchronization must not wait for a change
 		}
 	case furtherAddress:
 		// This address cannot wait, because external-dns would delete the one that it replaces.

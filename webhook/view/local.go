@@ -34,7 +34,7 @@ func (s *Switch) ApplyLocally(ctx context.Context, parts iter.Seq2[*plan.Changes
 
 // Published returns why the local views may lack names, or nil if they have the result of a complete synchronization.
 func (p *Provider) Published() error {
-	if objects, _ := p.progress.lastComplete(time.Now()); objects == nil {
+	if objects, _ := p.synchronization.LastComplete(time.Now()); objects == nil {
 		return errors.New("external-dns has not completed a synchronization yet: see its log")
 	}
 	for _, b := range p.Health().Backends {

@@ -203,7 +203,7 @@ func (p *Provider) knowledge() knowledge {
 	k.whyNotUpdated = p.ownershipMismatches.reported
 	k.differingHosts = maps.Clone(p.ownershipMismatches.differing)
 	p.ownershipMismatches.mu.Unlock()
-	k.publishedObjects, k.outdatedHosts = p.progress.lastComplete(time.Now())
+	k.publishedObjects, k.outdatedHosts = p.synchronization.LastComplete(time.Now())
 	if p.config.Claims != nil {
 		k.facts = p.config.Claims.Snapshot()
 	}

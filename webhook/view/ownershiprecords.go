@@ -86,7 +86,7 @@ var errOwnerChanged = errors.New("the name had another owner when external-dns r
 // ownership record between external-dns's listing and this Apply: external-dns assumes that it still exists, and creates none. It could
 // never change the new records again.
 func (p *Provider) refuseWithoutOwnership(entries []*entry, snapshot *zones.Snapshot) {
-	planned := p.plannedWith.Swap(nil) // the listing that external-dns has received
+	planned := p.synchronization.TakeListing()
 	if planned == nil || planned.Records == snapshot.Records {
 		return
 	}

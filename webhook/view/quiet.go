@@ -15,22 +15,13 @@ import (
 // Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in this
 // version of the object index, all its changes were made, and no deletion is due.
 func (p *Provider) Quiet(version uint64) bool {
-	v := p.inSyncVersion.Load()
-	return v != nil && *v == version && !p.deletions.AnyDue(time.Now())
+	return p.synchronization.IsInSync(version) && !p.deletions.AnyDue(time.Now())
 }
 
 // Settled reports whether the last synchronization had the zones as they were last listed, and its result can only change if an object, a
 // zone or the configuration does. It is false if a name is held, shared or waits for its deletion, or if its addresses come from a site, a
 // health check, pods, nodes or a DNS query of external-dns.
-func (p *Provider) Settled() bool {
-	isResultStable := p.settled.Load() // a function, because it reads all objects and therefore runs only on demand
-	last := p.zones.Last()
-	if isResultStable == nil || last == nil {
-		return false
-	}
-	isKnownToExternalDNS := last.Told.Load()
-	return isKnownToExternalDNS && (*isResultStable)()
-}
+func (p *Provider) Settled() bool { return p.synchronization.IsSettled(p.zones.Last()) }
 
 // dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.
 func dependsOnMoreThanObjects(d policy.Decision) bool {
@@ -69,7 +60,7 @@ func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 	c := p.config.Changes()
 	complete, outdated := insync.Complete(in, facts, c.Recent, now)
 	if complete {
-		p.inSyncVersion.Store(&c.Version)
+		p.synchronization.CaughtUp(c.Version)
 	}
 	return outdated
 }
@@ -83,7 +74,7 @@ func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Dura
 	p.config.Metrics.ended("list", err)
 	hasOtherZones := err == nil && last != nil && !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
 	if hasOtherZones {
-		p.inSyncVersion.Store(nil) // the last synchronization has decided nothing about the names of a zone that is back
+		p.synchronization.Invalidate() // the last synchronization has decided nothing about the names of a zone that is back
 	}
 	if err != nil || last == nil || hasOtherZones {
 		return true, time.Since(start)

@@ -26,18 +26,13 @@ func (p *Provider) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
 // Labelled is like Records, but omits the ownership records and attaches their labels to the owned records, as external-dns's registry
 // would after reading them.
 func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
-	// A new synchronization begins, so it is no longer known that everything is published.
-	p.inSyncVersion.Store(nil)
-	p.settled.Store(nil)
-	p.progress.synchronizationStarted()
+	p.synchronization.Begin()
 	snapshot, err := p.startSynchronization(ctx)
 	if err != nil {
 		return Labelled{}, err
 	}
 
-	// external-dns plans its changes with this snapshot. The next Apply needs to know which ownership records it has seen.
-	snapshot.Told.Store(true)
-	p.plannedWith.Store(snapshot)
+	p.synchronization.Listed(snapshot) // the next Apply needs to know which ownership records external-dns has seen
 	response := p.labelled(snapshot)
 	// The response labels manual replacements of external-dns's records as its own. It may only delete them to restore the originals.
 	response.replaced.protect(p.deletions, &p.views, snapshot)

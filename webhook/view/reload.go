@@ -51,7 +51,9 @@ func (p *Provider) succeed(old *Provider) {
 	// With a single view, set identifiers do not contain the view's name.
 	single := len(p.views.Names) == 1 || len(old.views.Names) == 1
 	setIDsChanged := single && !slices.Equal(p.views.Names, old.views.Names)
-	p.viewsChanged.Store(old.viewsChanged.Load() || slices.ContainsFunc(old.views.Names, hasNewService) || setIDsChanged)
+	if old.synchronization.HaveViewsChanged() || slices.ContainsFunc(old.views.Names, hasNewService) || setIDsChanged {
+		p.synchronization.ChangeViews()
+	}
 
 	for _, view := range old.views.Names {
 		if hasNewService(view) || p.views.ByName[view] == nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -137,18 +138,14 @@ type Provider struct {
 
 	zones               *zones.Lister
 	result              atomic.Pointer[result]
-	progress            progress
+	synchronization     synchronization.State
 	decisionLog         decisionLog
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
-	inSyncVersion       atomic.Pointer[uint64]      // the version of the claims that is completely published, or nil
-	successor           atomic.Pointer[Provider]    // the Provider that has replaced this one in a reload
-	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
-	settled             atomic.Pointer[func() bool] // computes the result of Settled; nil means false
-	occupiedReadAt      map[rrsetKey]time.Time      // when each record of another cluster was last read; see refreshOccupied
+	successor           atomic.Pointer[Provider] // the Provider that has replaced this one in a reload
+	occupiedReadAt      map[rrsetKey]time.Time   // when each record of another cluster was last read; see refreshOccupied
 
-	plannedWith atomic.Pointer[zones.Snapshot] // what external-dns has received last, until its next Apply
-	survey      parallel.Fresh[[][]listed]     // the states of all names
+	survey parallel.Fresh[[][]listed] // the states of all names
 }
 
 const (
