@@ -171,7 +171,7 @@ func (a *adjusting) storeDecisions(ctx context.Context) {
 		siteTargets: a.siteTargetsOf(a.special, a.snapshot), shares: a.policies, unpublished: a.unpublishedOf(a.special, a.refused),
 	}
 	a.others.addTo(ctx, decided)
-	a.setResult(decided)
+	a.results.set(decided)
 	a.round.end(ctx, a.log, a.config.Metrics)
 	if reportRefusals := a.config.Refused; reportRefusals != nil {
 		reportRefusals(ctx, refusalsOf(a.special))

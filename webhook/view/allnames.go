@@ -48,7 +48,7 @@ func (k *knowledge) namesWithRecords() [][]listed {
 func (k *knowledge) namesWithoutRecords(zoning *zones.Zoning) [][]listed {
 	hosts := slices.Collect(claim.Hosts(k.facts))
 	if k.config.Claims == nil { // no objects are watched, so only the last Adjust shows what is requested
-		hosts = k.result.Load().unpublished // from unpublishedOf
+		hosts = k.results.current().unpublished // from unpublishedOf
 	}
 	return k.collectNames(len(hosts), func(i int, add addName) {
 		for _, v := range k.views.All {

@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -13,78 +12,24 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/idn"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
-
-// entry is a change of one RRset of a view. unit is a host name: the changes of its records and ownership records are made together.
-type entry struct {
-	view        *zones.View
-	zone        string
-	key         backend.Key
-	old, new    *backend.RRset
-	unit        string
-	owner       string // the owner label, if there is one
-	object      string // the resource label of a deleted record, if there is one: the object for which it was published
-	namespace   string // the namespace of the object that requests the record; only set with names.exclusive
-	takenOver   bool   // external-dns took ownership of the record after another program had created it
-	isOwnership bool   // the RRset is an ownership record, or a TXT record of package share
-	removed     bool   // external-dns requests to delete the RRset; new may be set, too
-	refused     error  // why the change is invalid
-	postponed   bool   // the change is not made now, which is no failure; see errPostponed and withoutConflicts
-	guard       bool   // the entry is only a precondition; see backend.Change
-	why         string // the reason for the change, if it does not follow from the rules
-	notOwned    error  // why external-dns must not change the RRset, if external-dns cannot know that
-
-	backedOff *backend.Error // the last error of a creation that is not attempted now; see markBackedOff
-}
-
-// createsRecord reports whether the change is valid and due, and creates a record other than an ownership record.
-func (x *entry) createsRecord() bool {
-	return x.refused == nil && x.backedOff == nil && x.old == nil && x.new != nil && !x.isOwnership
-}
-
-func (x *entry) op() string {
-	switch {
-	case x.old == nil:
-		return "create"
-	case x.new == nil:
-		return "delete"
-	}
-	return "update"
-}
-
-// changesNothing reports whether the record is not changed: its deletion is postponed, or it already has its new state. With
-// --migrate-from-txt-owner, external-dns requests such updates of all its records.
-func (x *entry) changesNothing() bool {
-	if x.postponed {
-		return true
-	}
-	if x.old == nil || !zones.Stored(x.old).Same(x.new) {
-		return false
-	}
-	return x.new.TTL == 0 || x.old.TTL == x.new.TTL
-}
-
-// rrsetKey is an RRset of a view.
-type rrsetKey struct {
-	view *zones.View
-	backend.Key
-}
 
 // intake converts the endpoints of an Apply into entries, one for each RRset. If an RRset occurs twice, they are merged: a deletion and a
 // creation become an update, and two creations become one with the values of both.
 type intake struct {
 	provider *Provider
 	zoning   *zones.Zoning
-	entries  []*entry
-	byKey    map[rrsetKey]map[string]*entry // by the key without its name, and then by name, which needs half the time and memory
-	values   []string                       // the values of the previous RRset; see detach
+	entries  []*write.Entry
+	byKey    map[zones.ViewRecord]map[string]*write.Entry // by type and set, and then by name, which needs half the time and memory
+	values   []string                                     // the values of the previous RRset; see detach
 }
 
-// entriesOf returns an entry for each RRset in the changes of external-dns. Invalid ones are included, with the field refused.
-func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, error) {
-	in := intake{provider: p, zoning: p.zones.Zoning(), byKey: map[rrsetKey]map[string]*entry{}}
+// entriesOf returns an entry for each RRset in the changes of external-dns. Invalid ones are included, with the field Refused.
+func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*write.Entry, error) {
+	in := intake{provider: p, zoning: p.zones.Zoning(), byKey: map[zones.ViewRecord]map[string]*write.Entry{}}
 	for part, err := range parts {
 		if err != nil {
 			return nil, err
@@ -95,7 +40,7 @@ func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, e
 		in.addAll(part.Create, roleNew)
 	}
 	// An UpdateOld without its UpdateNew is no request to delete.
-	in.entries = slices.DeleteFunc(in.entries, func(x *entry) bool { return x.refused == nil && x.new == nil && !x.removed })
+	in.entries = slices.DeleteFunc(in.entries, func(x *write.Entry) bool { return x.Refused == nil && x.New == nil && !x.Removed })
 	return in.entries, nil
 }
 
@@ -125,10 +70,10 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	}
 	v, setID, ok := in.provider.views.ViewOf(id)
 	if !ok {
-		in.entries = append(in.entries, &entry{
-			key: backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: e.SetIdentifier}, unit: e.DNSName,
-			removed: as == roleDeleted,
-			refused: fmt.Errorf("set identifier %q names no view; there are %q", e.SetIdentifier, in.provider.views.Names),
+		in.entries = append(in.entries, &write.Entry{
+			Key: backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: e.SetIdentifier}, Unit: e.DNSName,
+			Removed: as == roleDeleted,
+			Refused: fmt.Errorf("set identifier %q names no view; there are %q", e.SetIdentifier, in.provider.views.Names),
 		})
 		return
 	}
@@ -141,58 +86,58 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	}
 	x := in.entry(v, r.Key)
 	in.detach(&r, x)
-	setClone(&x.unit, unitOf(e, r.Name))
+	setClone(&x.Unit, unitOf(e, r.Name))
 	in.readLabels(x, e, as)
-	x.removed = x.removed || as == roleDeleted
+	x.Removed = x.Removed || as == roleDeleted
 
 	zone, isInUse := in.zoneOf(x)
-	x.zone = zone
+	x.Zone = zone
 	switch {
 	case invalid != nil:
-		x.refused = invalid
+		x.Refused = invalid
 	case !isInUse:
-		x.refused = in.whyNoZoneInUse(x)
+		x.Refused = in.whyNoZoneInUse(x)
 	case as == roleNew:
-		x.setNew(&r)
-	case x.old == nil: // of several old states, the first one counts
-		x.old = &r
+		setNew(x, &r)
+	case x.Old == nil: // of several old states, the first one counts
+		x.Old = &r
 	}
 }
 
 // zoneOf returns the zone of an entry, which is "" if there is none.
-func (in *intake) zoneOf(x *entry) (zone string, isInUse bool) {
-	if x.isOwnership && x.view.Names.Match(x.unit) {
+func (in *intake) zoneOf(x *write.Entry) (zone string, isInUse bool) {
+	if x.IsOwnership && x.View.Names.Match(x.Unit) {
 		// The view's domain filter only has to match the owned name: a filter for dev.example.org excludes a-dev.example.org.
-		return in.zoning.ZoneAround(x.view, x.key.Name)
+		return in.zoning.ZoneAround(x.View, x.Key.Name)
 	}
-	return in.zoning.ZoneOf(x.view, x.key.Name)
+	return in.zoning.ZoneOf(x.View, x.Key.Name)
 }
 
 // whyNoZoneInUse returns the error for an entry that has no zone, or whose zone is not in use.
-func (in *intake) whyNoZoneInUse(x *entry) error {
-	v := x.view
+func (in *intake) whyNoZoneInUse(x *write.Entry) error {
+	v := x.View
 	switch {
-	case x.zone != "":
-		return fmt.Errorf("zone %s of view %s is not in use: %s", x.zone, v.Name, in.zoning.Of[v.In(x.zone)].Waits)
-	case x.isOwnership && in.inZone(v, x.unit):
-		return fmt.Errorf("the ownership record of %s %w", x.unit, errOutsideZone)
+	case x.Zone != "":
+		return fmt.Errorf("zone %s of view %s is not in use: %s", x.Zone, v.Name, in.zoning.Of[v.In(x.Zone)].Waits)
+	case x.IsOwnership && in.inZone(v, x.Unit):
+		return fmt.Errorf("the ownership record of %s %w", x.Unit, errOutsideZone)
 	}
 	return fmt.Errorf("the name is in no zone of view %s", v)
 }
 
 // readLabels adds to an entry what the labels of one of its endpoints say.
-func (in *intake) readLabels(x *entry, e *endpoint.Endpoint, as role) {
+func (in *intake) readLabels(x *write.Entry, e *endpoint.Endpoint, as role) {
 	if owner := e.Labels[endpoint.OwnerLabelKey]; owner != "" {
-		setClone(&x.owner, owner)
+		setClone(&x.Owner, owner)
 	}
 	if as == roleNew && in.provider.config.Policy.Exclusive() {
-		setClone(&x.namespace, ownership.Namespace(e.Labels[endpoint.ResourceLabelKey]))
+		setClone(&x.Namespace, ownership.Namespace(e.Labels[endpoint.ResourceLabelKey]))
 	}
 	if as == roleDeleted {
-		x.takenOver = x.takenOver || e.Labels[ownership.TakenOver] != ""
-		setClone(&x.object, e.Labels[endpoint.ResourceLabelKey])
+		x.TakenOver = x.TakenOver || e.Labels[ownership.TakenOver] != ""
+		setClone(&x.Object, e.Labels[endpoint.ResourceLabelKey])
 	}
-	x.isOwnership = x.isOwnership || e.Labels[endpoint.OwnedRecordLabelKey] != ""
+	x.IsOwnership = x.IsOwnership || e.Labels[endpoint.OwnedRecordLabelKey] != ""
 }
 
 func (in *intake) inZone(v *zones.View, name string) bool {
@@ -202,11 +147,11 @@ func (in *intake) inZone(v *zones.View, name string) bool {
 
 // detach replaces the strings of an RRset, so that they do not keep the much larger request in memory. It reuses the strings of the entry,
 // or the values of the previous RRset, which are often the same (the address of a hub). All other strings are copied.
-func (in *intake) detach(r *backend.RRset, x *entry) {
-	r.Key = x.key
+func (in *intake) detach(r *backend.RRset, x *write.Entry) {
+	r.Key = x.Key
 	switch {
-	case x.old != nil && slices.Equal(r.Values, x.old.Values):
-		r.Values = x.old.Values
+	case x.Old != nil && slices.Equal(r.Values, x.Old.Values):
+		r.Values = x.Old.Values
 	case slices.Equal(r.Values, in.values):
 		r.Values = in.values
 	default:
@@ -233,8 +178,8 @@ func setClone(to *string, text string) {
 }
 
 // entry returns the entry of a key, and creates it if necessary.
-func (in *intake) entry(v *zones.View, key backend.Key) *entry {
-	withoutName := rrsetKey{v, backend.Key{Type: key.Type, SetID: key.SetID}}
+func (in *intake) entry(v *zones.View, key backend.Key) *write.Entry {
+	withoutName := v.Record(backend.Key{Type: key.Type, SetID: key.SetID})
 	byName := in.byKey[withoutName]
 	if x := byName[key.Name]; x != nil {
 		return x
@@ -243,11 +188,11 @@ func (in *intake) entry(v *zones.View, key backend.Key) *entry {
 	// The entry and the maps get copies of the strings, so that they do not keep the request in memory.
 	key.Name, key.Type, key.SetID = strings.Clone(key.Name), strings.Clone(key.Type), strings.Clone(key.SetID)
 	if byName == nil {
-		byName = map[string]*entry{}
+		byName = map[string]*write.Entry{}
 		withoutName.Type, withoutName.SetID = key.Type, key.SetID
 		in.byKey[withoutName] = byName
 	}
-	x := &entry{view: v, key: key}
+	x := &write.Entry{View: v, Key: key}
 	byName[key.Name] = x
 	in.entries = append(in.entries, x)
 	return x
@@ -255,21 +200,21 @@ func (in *intake) entry(v *zones.View, key backend.Key) *entry {
 
 // setNew sets the new state, and refuses the change if the backend cannot store it. The values of an earlier new state are kept, except
 // for a CNAME, which can only have one.
-func (x *entry) setNew(r *backend.RRset) {
-	if x.new != nil && r.Type != endpoint.RecordTypeCNAME {
-		r.Values = union(x.new.Values, r.Values)
+func setNew(x *write.Entry, r *backend.RRset) {
+	if x.New != nil && r.Type != endpoint.RecordTypeCNAME {
+		r.Values = union(x.New.Values, r.Values)
 	}
-	if x.isOwnership { // external-dns adds ownership records after Adjust, so their TTL has no default yet
-		r.TTL = x.view.Clamp(cmp.Or(r.TTL, x.view.Backend.Limits().OwnershipTTL))
+	if x.IsOwnership { // external-dns adds ownership records after Adjust, so their TTL has no default yet
+		r.TTL = x.View.Clamp(cmp.Or(r.TTL, x.View.Backend.Limits().OwnershipTTL))
 	}
-	r.TTL = x.view.ClampAdjusted(r.TTL)
-	if err := x.view.Backend.Limits().Check(x.zone, *r); err != nil {
-		x.refused = err
+	r.TTL = x.View.ClampAdjusted(r.TTL)
+	if err := x.View.Backend.Limits().Check(x.Zone, *r); err != nil {
+		x.Refused = err
 	}
-	x.new = r
+	x.New = r
 }
 
-// unitOf returns the entry.unit of an endpoint: its own name or, for an ownership record, the name of the owned record.
+// unitOf returns the write.Entry.Unit of an endpoint: its own name or, for an ownership record, the name of the owned record.
 func unitOf(e *endpoint.Endpoint, name string) string {
 	owned := e.Labels[endpoint.OwnedRecordLabelKey]
 	if owned == "" {
@@ -282,28 +227,4 @@ func unitOf(e *endpoint.Endpoint, name string) string {
 		return n
 	}
 	return name
-}
-
-var errCompanion = errors.New("not changed, because another change of the same name was refused")
-
-// refuseUnits refuses all entries of a unit if one of them is refused: external-dns could never change a record without an ownership
-// record.
-func refuseUnits(entries []*entry) {
-	var refusedUnits map[unitKey]error
-	for _, x := range entries {
-		if x.refused != nil {
-			if refusedUnits == nil {
-				refusedUnits = map[unitKey]error{}
-			}
-			refusedUnits[x.unitKey()] = fmt.Errorf("%w, %s: %w", errCompanion, x.key, x.refused)
-		}
-	}
-	if refusedUnits == nil {
-		return
-	}
-	for _, x := range entries {
-		if err := refusedUnits[x.unitKey()]; err != nil && x.refused == nil {
-			x.refused = err
-		}
-	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -37,8 +38,8 @@ var (
 
 // oldState returns the RRset that a change replaces or deletes, or why external-dns must not make the change. isOurs reports whether
 // external-dns owns the existing RRset.
-func (x *entry) oldState(existing *backend.RRset, isOurs, creationWasRefused bool) (old *backend.RRset, err error) {
-	isCreation, isDeletion := x.old == nil, x.new == nil
+func oldState(x *write.Entry, existing *backend.RRset, isOurs, creationWasRefused bool) (old *backend.RRset, err error) {
+	isCreation, isDeletion := x.Old == nil, x.New == nil
 	switch {
 	case isDeletion && creationWasRefused:
 		// The record may only seem obsolete to external-dns because withoutRefused has removed it from the desired records.
@@ -46,7 +47,7 @@ func (x *entry) oldState(existing *backend.RRset, isOurs, creationWasRefused boo
 	case isCreation && existing != nil && !isOurs:
 		return nil, fmt.Errorf("%s already exists, and its owner is unknown", strings.Join(existing.Values, ", "))
 	}
-	return cmp.Or(x.old, existing), nil
+	return cmp.Or(x.Old, existing), nil
 }
 
 // currentRecords returns the existing records at the start of an Adjust. If external-dns does not read the zones, its synchronization
@@ -60,77 +61,77 @@ func (p *Provider) currentRecords(ctx context.Context) (*zones.Snapshot, error) 
 
 // reconcileWithZones compares the changes with the existing records, and returns those that have not been made yet. If some changes affect
 // records that external-dns does not own, only the changes of their host names are returned. The result reuses the memory of entries.
-func (p *Provider) reconcileWithZones(entries []*entry, snapshot *zones.Snapshot) []*entry {
+func (p *Provider) reconcileWithZones(entries []*write.Entry, snapshot *zones.Snapshot) []*write.Entry {
 	existing := existingRRsets(entries, snapshot)
 	p.crdRegistry.mu.Lock()
 	defer p.crdRegistry.mu.Unlock()
 
 	pending := entries[:0]
 	for _, x := range entries {
-		if isDone := p.reconcileEntry(x, existing[rrsetKey{x.view, x.key}], snapshot); !isDone {
+		if isDone := p.reconcileEntry(x, existing[x.Record()], snapshot); !isDone {
 			pending = append(pending, x)
 		}
 	}
 	clear(entries[len(pending):])
 
-	foreignHosts := map[unitKey]bool{}
+	foreignHosts := map[write.UnitKey]bool{}
 	for _, x := range pending {
-		if x.notOwned != nil {
-			foreignHosts[x.unitKey()] = true
+		if x.NotOwned != nil {
+			foreignHosts[x.UnitKey()] = true
 		}
 	}
 	if len(foreignHosts) == 0 {
 		return pending
 	}
 	// This Apply is going to fail, and external-dns will request the other changes again.
-	return slices.DeleteFunc(pending, func(x *entry) bool { return x.refused != nil || !foreignHosts[x.unitKey()] })
+	return slices.DeleteFunc(pending, func(x *write.Entry) bool { return x.Refused != nil || !foreignHosts[x.UnitKey()] })
 }
 
 // reconcileEntry compares a change with its existing record, which may be nil, and reports whether nothing is left to do. It turns the
-// creation of a record that external-dns already owns into an update, and sets x.notOwned if external-dns does not own the record.
+// creation of a record that external-dns already owns into an update, and sets x.NotOwned if external-dns does not own the record.
 // The caller must hold crdRegistry.mu.
-func (p *Provider) reconcileEntry(x *entry, existing *backend.RRset, snapshot *zones.Snapshot) (isDone bool) {
-	if isInvalid := x.refused != nil; isInvalid {
-		isDeletionOutsideZones := x.removed && x.new == nil && x.zone == ""
+func (p *Provider) reconcileEntry(x *write.Entry, existing *backend.RRset, snapshot *zones.Snapshot) (isDone bool) {
+	if isInvalid := x.Refused != nil; isInvalid {
+		isDeletionOutsideZones := x.Removed && x.New == nil && x.Zone == ""
 		return isDeletionOutsideZones // counts as done, so that external-dns forgets the records of a removed zone
 	}
 
-	id := deletion.KeyOf(x.view, x.key)
-	owner := snapshot.OwnerOf(x.view, x.key)
+	id := deletion.KeyOf(x.View, x.Key)
+	owner := snapshot.OwnerOf(x.View, x.Key)
 	isOurs := owner.State == zones.Ours && (owner.Evidence == zones.WrittenByUs || owner.Evidence == zones.HandedOver)
 	_, creationWasRefused := p.crdRegistry.refusedCreates[id]
-	old, err := x.oldState(existing, isOurs, creationWasRefused)
+	old, err := oldState(x, existing, isOurs, creationWasRefused)
 	if errors.Is(err, errExistsNow) {
 		delete(p.crdRegistry.refusedCreates, id) // allows the next request to delete the record
-		x.notOwned = err
+		x.NotOwned = err
 		return false
 	}
 	if err != nil {
-		x.notOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
-			err, p.config.Registry.TextName(x.key.Name, x.key.Type), p.config.Registry.Text())
+		x.NotOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
+			err, p.config.Registry.TextName(x.Key.Name, x.Key.Type), p.config.Registry.Text())
 		return false
 	}
 
-	x.old = old
-	isAlreadyDeleted := existing == nil && x.new == nil
+	x.Old = old
+	isAlreadyDeleted := existing == nil && x.New == nil
 	if old != nil && !isAlreadyDeleted {
 		// If this Apply fails, external-dns requests the record again as a creation. The old record must still count as its own then.
-		p.zones.Identity().NoteWritten(x.view, old)
+		p.zones.Identity().NoteWritten(x.View, old)
 	}
-	needsWrite, err := backend.Decide(existing, backend.Change{Old: x.old, New: x.new})
+	needsWrite, err := backend.Decide(existing, backend.Change{Old: x.Old, New: x.New})
 	return err == nil && !needsWrite
 }
 
 // existingRRsets returns the existing RRset of each change, which is nil if there is none.
-func existingRRsets(entries []*entry, snapshot *zones.Snapshot) map[rrsetKey]*backend.RRset {
-	existing := map[rrsetKey]*backend.RRset{}
+func existingRRsets(entries []*write.Entry, snapshot *zones.Snapshot) map[zones.ViewRecord]*backend.RRset {
+	existing := map[zones.ViewRecord]*backend.RRset{}
 	for _, x := range entries {
-		existing[rrsetKey{x.view, x.key}] = nil // marks the key for the search below
+		existing[x.Record()] = nil // marks the key for the search below
 	}
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
 		for j := range content.RRsets {
-			key := rrsetKey{content.View, content.RRsets[j].Key}
+			key := content.View.Record(content.RRsets[j].Key)
 			if _, changed := existing[key]; changed {
 				existing[key] = &content.RRsets[j]
 			}
@@ -141,25 +142,25 @@ func existingRRsets(entries []*entry, snapshot *zones.Snapshot) map[rrsetKey]*ba
 
 // noteAttempts stores the records that were written, and the creations that had a conflict.
 // If the backend's response was lost, a record counts as written.
-func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.Snapshot) {
+func (p *Provider) noteAttempts(entries []*write.Entry, out *write.Outcome, snapshot *zones.Snapshot) {
 	registry := &p.crdRegistry
 	registry.mu.Lock()
 	defer registry.mu.Unlock()
 	for _, x := range entries {
-		if x.refused != nil || x.notOwned != nil {
+		if x.Refused != nil || x.NotOwned != nil {
 			continue
 		}
-		if x.old != nil && !out.failed(x) {
-			p.zones.Identity().ForgetWritten(x.view, x.old)
+		if x.Old != nil && !out.Failed(x) {
+			p.zones.Identity().ForgetWritten(x.View, x.Old)
 		}
-		if x.new != nil && out.mayBeMade(x) {
-			p.zones.Identity().NoteWritten(x.view, x.new)
+		if x.New != nil && out.MayBeMade(x) {
+			p.zones.Identity().NoteWritten(x.View, x.New)
 		}
 	}
-	for _, f := range out.failures {
-		x := f.entry
-		if f.kind == backend.Conflict && x.op() == "create" {
-			registry.refusedCreates[deletion.KeyOf(x.view, x.key)] = p.nameHash(x.view, x.key, snapshot)
+	for _, f := range out.Failures {
+		x := f.Entry
+		if f.Kind == backend.Conflict && x.Op() == "create" {
+			registry.refusedCreates[deletion.KeyOf(x.View, x.Key)] = p.nameHash(x.View, x.Key, snapshot)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 )
 
 // With --registry=crd, external-dns does not read the zones, so it may request to create a record that exists. That becomes an update if
@@ -37,7 +38,7 @@ func TestOldStateWithCRDRegistry(t *testing.T) {
 		{name: "delete of an unpublished record", old: one, existing: one, refused: true, err: errExistsNow.Error()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			old, err := (&entry{old: c.old, new: c.new}).oldState(c.existing, c.ours, c.refused)
+			old, err := oldState(&write.Entry{Old: c.old, New: c.new}, c.existing, c.ours, c.refused)
 			if old != c.want {
 				t.Errorf("old state %v, want %v", old, c.want)
 			}

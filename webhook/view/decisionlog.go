@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -45,7 +46,6 @@ type decisionLog struct {
 	loggedFailures     map[uint64]struct{} // hashes of the failures of the last Apply
 	failureNote        string              // a summary of these failures, for users
 	failuresAreCurrent bool                // an Apply has determined the failures since the synchronization started
-	dryRunChanges      map[uint64]struct{} // hashes of the changes that the last dry run logged
 	warnedOwner        string              // the owner ID in the last warning of warnOfOwner
 }
 
@@ -327,42 +327,42 @@ func joinReasons(reasons, another string) string {
 }
 
 // logFailures logs failed changes, and stores them for the explanations of names and for notes.
-func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries []*entry, out *outcome) {
+func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries []*write.Entry, out *write.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.noteFailedChanges(entries, out)
-	logged := l.logEachFailure(ctx, log, out.failures)
+	logged := l.logEachFailure(ctx, log, out.Failures)
 
 	// external-dns's whole plan repeats every change that is still needed, so its failures replace the earlier ones. A failover only changes
 	// some names, so the earlier failures remain unless no name has one any more.
-	earlierFailuresAreObsolete := out.isWholePlan || len(l.failedChanges) == 0
+	earlierFailuresAreObsolete := out.Origin == write.FromPlan || len(l.failedChanges) == 0
 	if earlierFailuresAreObsolete {
 		l.loggedFailures = logged
 		l.failureNote = ""
 	}
-	hasFailures := len(out.failures) > 0
-	if out.isWholePlan || hasFailures {
+	hasFailures := len(out.Failures) > 0
+	if out.Origin == write.FromPlan || hasFailures {
 		l.failuresAreCurrent = true
 	}
-	if hasFailures && !backend.IsOutage(out.failures[0].err) { // package zones reports outages
-		f := out.failures[0]
+	if hasFailures && !backend.IsOutage(out.Failures[0].Err) { // package zones reports outages
+		f := out.Failures[0]
 		l.failureNote = fmt.Sprintf("%d changes failed in the last synchronization, such as to %s %s in view %s: %v",
-			out.missing(), f.entry.op(), f.entry.key, f.viewName(), f.err)
+			out.Missing(), f.Entry.Op(), f.Entry.Key, f.ViewName(), f.Err)
 	}
 }
 
 // logEachFailure logs failures, and returns their hashes. It uses level debug for repeated failures, for outages, and for changes that only
 // failed together with another one. The caller must hold mu.
-func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, failures []*failure) map[uint64]struct{} {
+func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, failures []*write.Failure) map[uint64]struct{} {
 	current := make(map[uint64]struct{}, len(failures))
 	changed := 0
 	for _, f := range failures {
-		record := f.entry.key.String()
-		key := newHash(l.seed).add(f.viewName(), f.entry.op(), record, f.kind.String()).Sum64()
+		record := f.Entry.Key.String()
+		key := newHash(l.seed).add(f.ViewName(), f.Entry.Op(), record, f.Kind.String()).Sum64()
 		current[key] = struct{}{}
 		level := slog.LevelWarn
 		_, wasLogged := l.loggedFailures[key]
-		if wasLogged || backend.IsOutage(f.err) || errors.Is(f.err, errCompanion) {
+		if wasLogged || backend.IsOutage(f.Err) || errors.Is(f.Err, write.ErrCompanion) {
 			level = slog.LevelDebug
 		} else {
 			changed++
@@ -370,8 +370,8 @@ func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, fail
 				continue
 			}
 		}
-		log.Log(ctx, level, "change failed", "view", f.viewName(), "zone", f.entry.zone, "op", f.entry.op(),
-			"record", record, "kind", f.kind.String(), "error", f.err)
+		log.Log(ctx, level, "change failed", "view", f.ViewName(), "zone", f.Entry.Zone, "op", f.Entry.Op(),
+			"record", record, "kind", f.Kind.String(), "error", f.Err)
 	}
 	if changed > maxLogLines {
 		log.WarnContext(ctx, "more changes failed than are shown", "failed", changed, "shown", maxLogLines)
@@ -379,21 +379,21 @@ func (l *decisionLog) logEachFailure(ctx context.Context, log *slog.Logger, fail
 	return current
 }
 
-// noteFailedChanges stores why the changes of each name have failed. out.entries are the failed ones among the attempted changes. The
-// unit of a change is its host name, also for an ownership record. The caller must hold mu.
-func (l *decisionLog) noteFailedChanges(attempted []*entry, out *outcome) {
+// noteFailedChanges stores why the changes of each name have failed. The unit of a change is its host name, also for an ownership record.
+// The caller must hold mu.
+func (l *decisionLog) noteFailedChanges(attempted []*write.Entry, out *write.Outcome) {
 	earlier := l.failedChanges
-	l.failedChanges = make(map[uint64]string, len(out.entries))
-	if !out.isWholePlan && len(earlier) > 0 { // the names that were not attempted now keep their failures
+	l.failedChanges = make(map[uint64]string, out.Missing())
+	if out.Origin != write.FromPlan && len(earlier) > 0 { // the names that were not attempted now keep their failures
 		maps.Copy(l.failedChanges, earlier)
 		for _, x := range attempted {
-			delete(l.failedChanges, l.hostHash(x.view.Name, x.unit))
+			delete(l.failedChanges, l.hostHash(x.View.Name, x.Unit))
 		}
 	}
-	for x, failed := range out.entries {
-		if x.view != nil {
-			key := l.hostHash(x.view.Name, x.unit)
-			l.failedChanges[key] = joinReasons(l.failedChanges[key], failed.why)
+	for x, why := range out.Reasons() {
+		if x.View != nil {
+			key := l.hostHash(x.View.Name, x.Unit)
+			l.failedChanges[key] = joinReasons(l.failedChanges[key], why)
 		}
 	}
 }
@@ -418,43 +418,26 @@ func (l *decisionLog) notes() []string {
 	return []string{l.failureNote}
 }
 
-// logDryRun logs what a dry run would change. A change that the last dry run has already logged is logged at level debug.
-func (l *decisionLog) logDryRun(ctx context.Context, log *slog.Logger, jobs []*job) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	current := map[uint64]struct{}{}
-	for _, job := range jobs {
-		for _, x := range job.entries {
-			key := x.hash(l.seed)
-			level := slog.LevelInfo
-			current[key] = struct{}{}
-			if _, known := l.dryRunChanges[key]; known {
-				level = slog.LevelDebug
-			}
-			log.Log(ctx, level, "dry run: would change", x.logAttributes()...)
-		}
-	}
-	l.dryRunChanges = current
-}
-
 // warnOfOwner warns if external-dns has another owner ID than the configured one, and changes names that have a site's public address. When
 // that address changes, the webhook would not update these names, because it would not know that external-dns owns them.
-func (l *decisionLog) warnOfOwner(ctx context.Context, log *slog.Logger, r ownership.Registry, entries []*entry, siteNames siteTargets) {
-	i := slices.IndexFunc(entries, func(x *entry) bool {
-		if x.owner == "" || x.view == nil {
+func (l *decisionLog) warnOfOwner(
+	ctx context.Context, log *slog.Logger, r ownership.Registry, entries []*write.Entry, siteNames siteTargets,
+) {
+	i := slices.IndexFunc(entries, func(x *write.Entry) bool {
+		if x.Owner == "" || x.View == nil {
 			return false
 		}
-		return r.IsOtherOwner(x.owner) && siteNames[hostKey{x.view.Name, x.unit}] != ""
+		return r.IsOtherOwner(x.Owner) && siteNames[hostKey{x.View.Name, x.Unit}] != ""
 	})
 	if i < 0 {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.warnedOwner == entries[i].owner {
+	if l.warnedOwner == entries[i].Owner {
 		return
 	}
-	l.warnedOwner = strings.Clone(entries[i].owner) // the owner ID shares the memory of a request
+	l.warnedOwner = strings.Clone(entries[i].Owner) // the owner ID shares the memory of a request
 	log.WarnContext(ctx, "externalDNS.txtOwnerID differs from external-dns's --txt-owner-id. "+
 		"Set externalDNS.txtOwnerID to the value in owner, and do not change external-dns's flag. "+
 		"Until then, a changed site address is published only at external-dns's next synchronization", "owner", l.warnedOwner)

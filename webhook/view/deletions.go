@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -95,23 +95,25 @@ func (p *Provider) leftOverNotes() []string {
 }
 
 // checkOrigin returns a check that forbids to delete the records of another external-dns with the same owner ID.
-func (p *Provider) checkOrigin(j *job) check {
-	unitsWithNewRecord := unitsWith(j.entries, func(x *entry) bool { return x.new != nil })
-	return func(x *entry) error {
-		if x.isOwnership {
+func (p *Provider) checkOrigin(j *write.Job) write.Check {
+	unitsWithNewRecord := write.UnitsWith(j.Entries, func(x *write.Entry) bool { return x.New != nil })
+	return func(x *write.Entry) error {
+		if x.IsOwnership {
 			return nil
 		}
-		isReplaced := func() bool { return unitsWithNewRecord()[x.unitKey()] }
-		return p.deletions.CheckOrigin(x.forReview(), p.config.Registry, isReplaced)
+		isReplaced := func() bool { return unitsWithNewRecord()[x.UnitKey()] }
+		return p.deletions.CheckOrigin(x.ForReview(), p.config.Registry, isReplaced)
 	}
 }
 
 // checkDeletions returns a check that forbids the deletions of a job that are not due, or are blocked. It also forbids a new record
 // that cannot exist beside one that external-dns fails to delete. A unit is a host name with its records and ownership records.
-func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func() map[unitKey]bool, snapshot *zones.Snapshot) check {
+func (p *Provider) checkDeletions(
+	ctx context.Context, j *write.Job, hasOwnership func() map[write.UnitKey]bool, snapshot *zones.Snapshot,
+) write.Check {
 	// The last Adjust has found out why most of the records are deleted. For the undecided ones, review does that now.
-	noFailures := &outcome{} // nothing has been written yet
-	candidates, undecided := p.deletions.DeletedBy(recordChanges(j.entries, noFailures), snapshot)
+	noFailures := &write.Outcome{} // nothing has been written yet
+	candidates, undecided := p.deletions.DeletedBy(noFailures.RecordChanges(j.Entries), snapshot)
 	var claims claim.Facts
 	if p.config.Claims != nil {
 		claims = p.config.Claims.Snapshot()
@@ -122,45 +124,25 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func
 	p.reportRefusals(ctx, refusals)
 
 	reported := false // only the first blocked deletion gets the full message
-	return func(x *entry) error {
-		v, isDeletion := verdicts[deletion.GroupOf(x.view, x.key)]
+	return func(x *write.Entry) error {
+		v, isDeletion := verdicts[deletion.GroupOf(x.View, x.Key)]
 		switch {
-		case x.isOwnership:
+		case x.IsOwnership:
 			return nil
 		case !isDeletion || v.Action == deletion.Delete: // nothing is deleted, or the deletion is due
-			return p.deletions.CheckCreation(x.forReview())
-		case v.Action == deletion.Wait && hasOwnership()[x.unitKey()]:
-			return errPostponed // the ownership record is also kept, so external-dns requests the deletion again
+			return p.deletions.CheckCreation(x.ForReview())
+		case v.Action == deletion.Wait && hasOwnership()[x.UnitKey()]:
+			return write.ErrPostponed // the ownership record is also kept, so external-dns requests the deletion again
 		case v.Action == deletion.Keep || v.IsDelayed():
 			return errors.New(v.Explanation())
 		}
 
 		// The deletion limit blocks the change.
 		if reported {
-			return errCompanion // a short error that refers to the first one
+			return write.ErrCompanion // a short error that refers to the first one
 		}
 		reported = true
 		return errors.New(strings.Join(p.deletions.Refusals(), "; "))
-	}
-}
-
-func (x *entry) forReview() deletion.Change {
-	return deletion.Change{
-		ViewZone: x.view.In(x.zone), Key: x.key, Old: x.old, New: x.new, Owner: x.owner, Object: x.object, TakenOver: x.takenOver,
-	}
-}
-
-// recordChanges yields the changes that have not failed, except for changes of ownership records.
-func recordChanges(entries []*entry, out *outcome) iter.Seq[deletion.Change] {
-	return func(yield func(deletion.Change) bool) {
-		for _, x := range entries {
-			if x.isOwnership || out.failed(x) {
-				continue
-			}
-			if !yield(x.forReview()) {
-				return
-			}
-		}
 	}
 }
 

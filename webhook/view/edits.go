@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -88,10 +89,10 @@ func (p *Provider) acceptEdits(ctx context.Context, claims claim.Facts) {
 
 // saveRevertible stores which names are about to be created shortly after an edit, so that they are known if the edit is reverted. They are
 // stored before they are created, because the webhook may be killed in between.
-func (p *Provider) saveRevertible(ctx context.Context, jobs []*job, snapshot *zones.Snapshot, out *outcome) {
+func (p *Provider) saveRevertible(ctx context.Context, jobs []*write.Job, snapshot *zones.Snapshot, out *write.Outcome) {
 	hasNew := false
 	for _, j := range jobs {
-		if p.deletions.NotePlanned(j.view.In(j.zone), recordChanges(j.entries, out), snapshot, time.Now()) {
+		if p.deletions.NotePlanned(j.View.In(j.Zone), out.RecordChanges(j.Entries), snapshot, time.Now()) {
 			hasNew = true
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -54,14 +55,14 @@ func (p *externalDNSProcess) restarted(filter []string, identity *zones.Identity
 
 // noteOwners stores the owner IDs in changes that external-dns requests, and warns of IDs that are probably mistakes. The next Adjust
 // chooses the labelled names again.
-func (p *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, identity *zones.Identity, entries []*entry) {
+func (p *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, identity *zones.Identity, entries []*write.Entry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.labelled = nil
 	p.chosenAt = time.Time{}
 	for _, x := range entries {
-		if x.owner != "" && identity.NoteUsed(x.owner) {
-			if why := ownership.DoubtfulID(x.owner); why != "" {
+		if x.Owner != "" && identity.NoteUsed(x.Owner) {
+			if why := ownership.DoubtfulID(x.Owner); why != "" {
 				log.WarnContext(ctx, why)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -120,7 +121,7 @@ func nextSiteTargets(decisions []policy.Decision, last siteTargets) siteTargets 
 
 // siteTargetsOf returns which names have a site's address. Names in zones that cannot be read now are kept, because they have no decision.
 func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
-	last := p.result.Load().siteTargets
+	last := p.results.current().siteTargets
 	names := nextSiteTargets(decisions, last)
 	if !hasUnusedZones(snapshot.Zoning) {
 		return names
@@ -154,7 +155,7 @@ func (p *Provider) FailOver(ctx context.Context, allow func() bool) (Moved, erro
 }
 
 func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, error) {
-	names := p.result.Load().siteTargets
+	names := p.results.current().siteTargets
 	if len(names) == 0 || p.config.Moves == nil {
 		return Moved{}, nil
 	}
@@ -180,7 +181,7 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 		return moved, nil
 	}
 
-	err := p.carryOut(ctx, entries, snapshot, withoutExternalDNS)
+	err := p.carryOut(ctx, entries, snapshot, write.FromWebhook)
 	if p.config.DryRun {
 		moved.Records = 0
 	}
@@ -189,7 +190,7 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 
 // currentSnapshot returns the current records, and takes at most half of the remaining time.
 func (p *Provider) currentSnapshot(ctx context.Context) (*zones.Snapshot, error) {
-	ctx, cancel := withHalfTime(ctx)
+	ctx, cancel := zones.WithHalfTime(ctx)
 	defer cancel()
 	return p.zones.Current(ctx)
 }
@@ -197,7 +198,7 @@ func (p *Provider) currentSnapshot(ctx context.Context) (*zones.Snapshot, error)
 // snapshotWithZonesOf is like currentSnapshot. It also tries to read the zones of these names that are hidden from external-dns
 // because they were unreadable.
 func (p *Provider) snapshotWithZonesOf(ctx context.Context, names siteTargets) (*zones.Snapshot, error) {
-	ctx, cancel := withHalfTime(ctx)
+	ctx, cancel := zones.WithHalfTime(ctx)
 	defer cancel()
 	snapshot, listErr := p.zones.Current(ctx)
 	if snapshot == nil || !hasUnusedZones(snapshot.Zoning) {
@@ -215,17 +216,10 @@ func (p *Provider) snapshotWithZonesOf(ctx context.Context, names siteTargets) (
 	return snapshot, errors.Join(listErr, hiddenErr)
 }
 
-// withHalfTime limits the time for reading the zones before a change. If one DNS service does not respond, there must be time left to
-// change the records in the other services.
-func withHalfTime(ctx context.Context) (context.Context, context.CancelFunc) {
-	if end, ok := ctx.Deadline(); ok {
-		return context.WithTimeout(ctx, time.Until(end)/2)
-	}
-	return ctx, func() {}
-}
-
 // recordsToMove returns the changes for the moves, and the number of records that are not changed because external-dns may not own them.
-func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, moves map[string]Moves) (entries []*entry, notOwned int) {
+func (p *Provider) recordsToMove(
+	snapshot *zones.Snapshot, names siteTargets, moves map[string]Moves,
+) (entries []*write.Entry, notOwned int) {
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
 		for j := range content.RRsets {
@@ -246,8 +240,8 @@ func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, mo
 			}
 			moved := *r
 			moved.Values = values
-			entries = append(entries, &entry{
-				view: content.View, zone: content.Zone, key: r.Key, old: r, new: &moved, unit: r.Name, why: "the address of its target has changed",
+			entries = append(entries, &write.Entry{
+				View: content.View, Zone: content.Zone, Key: r.Key, Old: r, New: &moved, Unit: r.Name, Why: "the address of its target has changed",
 			})
 		}
 	}

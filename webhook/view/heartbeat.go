@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -60,9 +61,7 @@ func (p *Provider) updateHeartbeats(ctx context.Context) error {
 	}
 
 	// The last listing only shows whether there may be work. What is written follows from a new one.
-	limited, cancel := withHalfTime(ctx) // the other half is left for the writes
-	defer cancel()
-	snapshot, err := p.zones.List(limited, sameZones)
+	snapshot, err := p.zones.ListBeforeWrite(ctx)
 	if err != nil {
 		p.heartbeats.listAfter = time.Now().Add(time.Minute)
 	}
@@ -109,8 +108,8 @@ func (p *Provider) reviewHeartbeats(ctx context.Context, snapshot *zones.Snapsho
 func (p *Provider) writeHeartbeat(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot) {
 	p.heartbeats.announcer(u.ViewZone).Attempted(time.Now())
 	err := parallel.Caught(func() (err error) {
-		u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
-		if u.result == sharedOvertaken {
+		u.result, err = p.writer.WriteShared(ctx, u.ViewZone, u.changes, snapshot)
+		if u.result == write.SharedOvertaken {
 			return errors.New("another program has written this record")
 		}
 		return err

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"sigs.k8s.io/external-dns/plan"
+
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 )
 
 // viewScope is the set of views that an Apply changes.
@@ -20,11 +22,11 @@ const (
 )
 
 // limit removes the changes of other views.
-func (s viewScope) limit(entries []*entry) []*entry {
+func (s viewScope) limit(entries []*write.Entry) []*write.Entry {
 	if s == allViews {
 		return entries
 	}
-	return slices.DeleteFunc(entries, func(x *entry) bool { return x.view == nil || !x.view.Local })
+	return slices.DeleteFunc(entries, func(x *write.Entry) bool { return x.View == nil || !x.View.Local })
 }
 
 // ApplyLocally is ApplyParts for a replica on standby. It leaves the changes of views that are not local to the leader.

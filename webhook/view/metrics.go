@@ -117,14 +117,6 @@ func (m *Metrics) API(view, backendName string) apicall.Observer {
 	}
 }
 
-// changed counts changes by their result. v is nil for changes of names that are in no view.
-func (m *Metrics) changed(v *zones.View, zone, op, result string, n int) {
-	if v == nil {
-		v = &zones.View{} // the labels view and backend are empty
-	}
-	m.changes.WithLabelValues(v.Name, v.BackendName, zone, op, result).Add(float64(n))
-}
-
 func (m *Metrics) failedOver(moved Moved, took time.Duration, err error) {
 	m.recordsNotMoved.WithLabelValues().Set(float64(moved.Left))
 	switch {

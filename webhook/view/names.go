@@ -18,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -311,7 +312,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 		n.addTakeoverAdvice()
 	}
 	// A name is contested if another cluster has it, too. Clip keeps append from writing into the warnings of the decision.
-	if why := k.result.Load().contested[hostKey{v.Name, host}]; why != "" {
+	if why := k.results.current().contested[hostKey{v.Name, host}]; why != "" {
 		n.Doubts = append(slices.Clip(n.Doubts), why)
 	}
 	slices.SortFunc(n.Records, Record.Compare)
@@ -348,9 +349,9 @@ func (r *reasons) decision(key uint64) (d decision, decided bool) {
 }
 
 // reasonForChange returns the reason for a change.
-func (k *knowledge) reasonForChange(x *entry) string {
-	key := k.decisionLog.hostHash(x.view.Name, x.unit)
-	isDeletion := x.new == nil
+func (k *knowledge) reasonForChange(x *write.Entry) string {
+	key := k.decisionLog.hostHash(x.View.Name, x.Unit)
+	isDeletion := x.New == nil
 	if verdict, isPending := k.verdicts[key]; isPending && isDeletion {
 		return verdict.Reason
 	}

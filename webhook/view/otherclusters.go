@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -26,8 +27,8 @@ type otherClusters struct {
 
 	mu        sync.Mutex
 	notices   []Notice
-	contested map[hostKey]string // a warning for each published name that another cluster has, too
-	occupied  map[rrsetKey]bool  // the records of other clusters that keep requested ones from being published
+	contested map[hostKey]string        // a warning for each published name that another cluster has, too
+	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
 }
 
 // otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
@@ -40,7 +41,7 @@ func (p *Provider) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
 		return nil
 	}
 	p.hasSeenOtherOwners.Store(true)
-	return &otherClusters{Provider: p, snapshot: snapshot, contested: map[hostKey]string{}, occupied: map[rrsetKey]bool{}}
+	return &otherClusters{Provider: p, snapshot: snapshot, contested: map[hostKey]string{}, occupied: map[zones.ViewRecord]bool{}}
 }
 
 // checkRequested returns an error if external-dns must not plan a record. object is its resource label.
@@ -69,25 +70,25 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 }
 
 // refuseNamesOfOthers refuses the changes that would create a name of another cluster. outdated are the zones with an old listing.
-func (p *Provider) refuseNamesOfOthers(entries []*entry, snapshot *zones.Snapshot, outdated map[zones.ViewZone]error) {
+func (p *Provider) refuseNamesOfOthers(entries []*write.Entry, snapshot *zones.Snapshot, outdated map[zones.ViewZone]error) {
 	o := p.otherClustersIn(snapshot)
 	if o == nil || !p.config.Policy.Exclusive() {
 		return
 	}
 	o.outdated = outdated
 	for _, x := range entries {
-		if x.createsRecord() {
-			x.notOwned = o.checkCreation(x)
+		if x.CreatesRecord() {
+			x.NotOwned = o.checkCreation(x)
 		}
 	}
 }
 
 // checkCreation returns an error for the creation of a name that belongs to another cluster. It repeats the check of Adjust during
 // Apply, because the listing can be newer, and the owner ID of external-dns is certain now.
-func (o *otherClusters) checkCreation(x *entry) error {
-	host := x.unit
-	record := exclusive.Record{Key: x.key, View: x.view.Name, IsShared: o.sharePolicies(x.view)[host].Share}
-	holders := o.holdersFor(record, x.namespace)
+func (o *otherClusters) checkCreation(x *write.Entry) error {
+	host := x.Unit
+	record := exclusive.Record{Key: x.Key, View: x.View.Name, IsShared: o.results.SharePolicies(x.View)[host].Share}
+	holders := o.holdersFor(record, x.Namespace)
 	if result, rival := exclusive.Decide(record, holders); result == exclusive.Refused || result == exclusive.Occupied {
 		return errOfAnotherCluster(rival)
 	}
@@ -151,9 +152,9 @@ func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 	for _, h := range holders {
 		v := o.views.ByName[h.View]
 		ownershipRecord := backend.Key{Name: h.Text, Type: endpoint.RecordTypeTXT}
-		o.occupied[rrsetKey{v, ownershipRecord}] = true
+		o.occupied[v.Record(ownershipRecord)] = true
 		if h.Type != "" { // the holder of a shared name has no type
-			o.occupied[rrsetKey{v, backend.Key{Name: strings.Clone(h.Name), Type: h.Type}}] = true
+			o.occupied[v.Record(backend.Key{Name: strings.Clone(h.Name), Type: h.Type})] = true
 		}
 	}
 }
@@ -178,7 +179,7 @@ func (o *otherClusters) addTo(ctx context.Context, r *result) {
 		return
 	}
 	r.contested, r.occupied = o.contested, o.occupied
-	before := o.result.Load().contested
+	before := o.results.current().contested
 	logged := 0
 	for at, why := range o.contested {
 		if before[at] != why && logged < maxLogLines {
@@ -190,7 +191,7 @@ func (o *otherClusters) addTo(ctx context.Context, r *result) {
 
 // contestedNotes returns a message about the published names that other clusters have, too, if there are any.
 func (p *Provider) contestedNotes() []string {
-	warnings := slices.Collect(maps.Values(p.result.Load().contested))
+	warnings := slices.Collect(maps.Values(p.results.current().contested))
 	if len(warnings) == 0 {
 		return nil
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -263,17 +264,17 @@ func mismatchReason(txt *backend.RRset, isForExisting, willBeRestored bool) (rea
 }
 
 // forgetRequested forgets the differences that the changes of an Apply correct: external-dns only changes records that it owns.
-func (o *ownershipMismatches) forgetRequested(entries []*entry) {
+func (o *ownershipMismatches) forgetRequested(entries []*write.Entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, x := range entries {
-		if x.view == nil {
+		if x.View == nil {
 			continue
 		}
-		key := hostKey{x.view.Name, x.unit} // unit is the host name, also for an ownership record
+		key := hostKey{x.View.Name, x.Unit} // unit is the host name, also for an ownership record
 		delete(o.replaced, key)
-		if x.new != nil && !x.isOwnership {
-			o.forgetType(key.hash(o.seed), x.key.Type)
+		if x.New != nil && !x.IsOwnership {
+			o.forgetType(key.hash(o.seed), x.Key.Type)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -137,7 +138,7 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 	if len(entries) == 0 || err != nil {
 		return 0, err
 	}
-	return len(entries), p.carryOut(ctx, entries, snapshot, withoutExternalDNS)
+	return len(entries), p.carryOut(ctx, entries, snapshot, write.FromWebhook)
 }
 
 // canReaddress reports whether the configuration allows Readdress, and all objects have been read.
@@ -241,7 +242,7 @@ func endpointsFor(ref claim.Ref, host string, targets []string) (eps []*endpoint
 // addressChanges applies the rules to the former and to the new endpoints, and returns the necessary changes.
 func (p *Provider) addressChanges(
 	formerEndpoints, newEndpoints []*endpoint.Endpoint, before, facts policy.Facts, snapshot *zones.Snapshot,
-) ([]*entry, error) {
+) ([]*write.Entry, error) {
 	former, err := p.config.Policy.Adjust(formerEndpoints, before)
 	if err != nil {
 		return nil, err
@@ -255,7 +256,7 @@ func (p *Provider) addressChanges(
 	for _, e := range former.Endpoints {
 		formerTargets[e.Key()] = e.Targets
 	}
-	var entries []*entry
+	var entries []*write.Entry
 	for _, e := range current.Endpoints {
 		if x := p.addressChange(e, formerTargets[e.Key()], snapshot); x != nil {
 			entries = append(entries, x)
@@ -266,7 +267,7 @@ func (p *Provider) addressChanges(
 
 // addressChange returns the change of an existing record to e, or nil if external-dns has to decide about it. formerTargets are the values
 // that the record must have.
-func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Targets, snapshot *zones.Snapshot) *entry {
+func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Targets, snapshot *zones.Snapshot) *write.Entry {
 	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
 	if !ok || slices.Equal(formerTargets, e.Targets) { // !ok: the name is in no zone of any view
 		return nil
@@ -293,9 +294,9 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 		if v.Backend.Limits().Check(zone, next) != nil {
 			return nil
 		}
-		return &entry{
-			view: v, zone: zone, key: r.Key, old: &r, new: &next, unit: r.Name,
-			why: "the address of " + e.Labels[endpoint.ResourceLabelKey] + " has changed",
+		return &write.Entry{
+			View: v, Zone: zone, Key: r.Key, Old: &r, New: &next, Unit: r.Name,
+			Why: "the address of " + e.Labels[endpoint.ResourceLabelKey] + " has changed",
 		}
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"hash/maphash"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
@@ -21,7 +20,6 @@ type lasting struct {
 	addresses   addressTracker
 	history     *history.History
 	monitors    *share.HeartbeatMonitors
-	resultMu    sync.Mutex // for the writers of Provider.result and Provider.successor
 
 	ruleEdits          ruleEdits
 	heartbeats         heartbeats
@@ -41,11 +39,11 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 
 // succeed takes over the state that survives a reload. The state of a view's records is only kept if its DNS service is the same.
 func (p *Provider) succeed(old *Provider) {
-	p.lasting = old.lasting
+	p.connect(old.lasting)
 	hasNewService := func(view string) bool {
 		return p.views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
-	old.passResultTo(p)
+	old.results.passTo(p.results)
 	p.zones.Succeed(old.zones, hasNewService)
 
 	// With a single view, set identifiers do not contain the view's name.

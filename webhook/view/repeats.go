@@ -4,12 +4,11 @@ import (
 	"context"
 	"hash/maphash"
 	"log/slog"
-	"maps"
 	"math"
-	"slices"
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -28,7 +27,7 @@ type repeats struct {
 
 // repeat is the last change of a record.
 type repeat struct {
-	hash  uint16 // of the change; see entry.hash
+	hash  uint16 // of the change; see write.Entry.Hash
 	times uint16 // how many times in a row the change was made
 }
 
@@ -40,7 +39,7 @@ const (
 )
 
 // note counts the changes that were made, and warns of repeated ones.
-func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entries []*entry, out *outcome) {
+func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entries []*write.Entry, out *write.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.last == nil || len(r.last) > maxOtherRecords+len(entries) {
@@ -50,22 +49,22 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 
 	repeated := 0
 	for _, x := range entries {
-		if out.failed(x) {
+		if out.Failed(x) {
 			continue
 		}
 		times := r.count(x)
 		if times < suspiciousRepeats {
-			delete(r.reverted, deletion.KeyOf(x.view, x.key))
+			delete(r.reverted, deletion.KeyOf(x.View, x.Key))
 			continue
 		}
-		if x.isOwnership && x.new != nil {
-			r.reverted[deletion.KeyOf(x.view, x.key)] = ownership.Namespace(zones.ObjectIn(x.new))
+		if x.IsOwnership && x.New != nil {
+			r.reverted[deletion.KeyOf(x.View, x.Key)] = ownership.Namespace(zones.ObjectIn(x.New))
 		}
-		m.repeated.WithLabelValues(x.view.Name, x.zone).Inc()
+		m.repeated.WithLabelValues(x.View.Name, x.Zone).Inc()
 		repeated++
 		if repeated <= maxLogLines {
 			log.WarnContext(ctx, "external-dns requests the same change again and again: "+
-				"another program reverts it, or two sources request different values", append(x.logAttributes(), "times", times)...)
+				"another program reverts it, or two sources request different values", append(x.LogAttributes(), "times", times)...)
 		}
 	}
 }
@@ -79,9 +78,9 @@ func (r *repeats) isReverted(ownershipRecord deletion.Key, namespace string) boo
 }
 
 // count stores a change, and returns how many times in a row it was made to its record.
-func (r *repeats) count(x *entry) uint16 {
-	record := uint32(maphash.Comparable(r.seed, deletion.KeyOf(x.view, x.key)))
-	current := repeat{hash: uint16(x.hash(r.seed)), times: 1}
+func (r *repeats) count(x *write.Entry) uint16 {
+	record := uint32(maphash.Comparable(r.seed, deletion.KeyOf(x.View, x.Key)))
+	current := repeat{hash: uint16(x.Hash(r.seed)), times: 1}
 	if last := r.last[record]; last.hash == current.hash {
 		current.times = last.times
 		if current.times < math.MaxUint16 {
@@ -90,20 +89,4 @@ func (r *repeats) count(x *entry) uint16 {
 	}
 	r.last[record] = current
 	return current.times
-}
-
-// hash identifies a change with the new state of its record.
-func (x *entry) hash(seed maphash.Seed) uint64 {
-	h := newHash(seed).add(x.view.Name, x.op(), x.key.Name, x.key.Type, x.key.SetID)
-	if x.new == nil {
-		return h.Sum64()
-	}
-	maphash.WriteComparable(&h.Hash, x.new.TTL)
-	h.add(x.new.Values...)
-	if len(x.new.Attrs) > 0 {
-		for _, name := range slices.Sorted(maps.Keys(x.new.Attrs)) {
-			h.add(name, x.new.Attrs[name])
-		}
-	}
-	return h.Sum64()
 }

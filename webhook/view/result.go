@@ -1,40 +1,74 @@
 package view
 
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
 // result contains the decisions of the last synchronization that are needed between synchronizations. It is never modified.
 type result struct {
 	siteTargets siteTargets    // the target that each name follows in a failover
 	shares      policiesByView // how each name is shared with other clusters
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
-	contested   map[hostKey]string // a warning for each published name that another cluster has, too
-	occupied    map[rrsetKey]bool  // the records of other clusters that keep requested ones from being published
-	inherited   bool               // the result was decided with an earlier configuration
+	contested   map[hostKey]string        // a warning for each published name that another cluster has, too
+	occupied    map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
+	inherited   bool                      // the result was decided with an earlier configuration
 }
 
-// setResult stores the result of an Adjust. After a reload during that Adjust, external-dns sends its changes to the next Provider, which
+// results stores the last result of one configuration, and passes it on after a reload.
+type results struct {
+	config *Config
+	last   atomic.Pointer[result]
+
+	mu        *sync.Mutex             // for writers; the results of all configurations have the same one
+	successor atomic.Pointer[results] // those of the next configuration
+}
+
+func newResults(c *Config) *results {
+	s := &results{config: c, mu: &sync.Mutex{}}
+	s.last.Store(&result{})
+	return s
+}
+
+// current returns the last result, which is empty before the first Adjust.
+func (s *results) current() *result { return s.last.Load() }
+
+// SharePolicies returns how the names of a view are shared, as decided in the last Adjust; nil before the first Adjust.
+func (s *results) SharePolicies(v *zones.View) map[string]share.Policy {
+	return s.current().shares[v.Name]
+}
+
+// haveSuccessor reports whether a reload has replaced the configuration.
+func (s *results) haveSuccessor() bool { return s.successor.Load() != nil }
+
+// set stores the result of an Adjust. After a reload during that Adjust, external-dns sends its changes to the next Provider, which
 // therefore needs the result, too.
-func (p *Provider) setResult(r *result) {
-	p.resultMu.Lock()
-	defer p.resultMu.Unlock()
-	p.result.Store(r)
-	current := p
+func (s *results) set(r *result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last.Store(r)
 	for {
-		next := current.successor.Load()
-		if next == nil || !next.result.Load().inherited {
-			return // there was no further reload, or the next Provider has a result of its own
+		next := s.successor.Load()
+		if next == nil || !next.current().inherited {
+			return // there was no further reload, or the next configuration has a result of its own
 		}
-		r = r.afterReload(&current.config, &next.config)
-		next.result.Store(r)
-		current = next
+		r = r.afterReload(s.config, next.config)
+		next.last.Store(r)
+		s = next
 	}
 }
 
-// passResultTo gives the next Provider the last result, and registers it for the result of an Adjust that is still running.
-func (p *Provider) passResultTo(next *Provider) {
-	p.resultMu.Lock()
-	defer p.resultMu.Unlock()
-	p.successor.Store(next)
-	next.result.Store(p.result.Load().afterReload(&p.config, &next.config))
+// passTo gives the next configuration the last result, and registers it for the result of an Adjust that is still running.
+func (s *results) passTo(next *results) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next.mu = s.mu
+	next.last.Store(s.current().afterReload(s.config, next.config))
+	s.successor.Store(next)
 }
 
 // afterReload returns the part of a result that applies until the first synchronization with a new configuration. Until then, the existing

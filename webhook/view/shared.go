@@ -13,11 +13,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// sharePolicies returns how the names of a view are shared, as decided in the last Adjust; nil before the first Adjust.
-func (p *Provider) sharePolicies(v *zones.View) map[string]share.Policy {
-	return p.result.Load().shares[v.Name]
-}
-
 // policiesByView are the share.Policy of names, by the names of their views. Names that this cluster does not share are only included if
 // other clusters share them.
 type policiesByView map[string]map[string]share.Policy
@@ -28,7 +23,7 @@ func (p *Provider) lastSharePolicies(snapshot *zones.Snapshot) policiesByView {
 	policies := policiesByView{}
 	for _, v := range p.views.All {
 		policies[v.Name] = map[string]share.Policy{}
-		for host, last := range p.sharePolicies(v) {
+		for host, last := range p.results.SharePolicies(v) {
 			if last.Ready != nil && len(snapshot.Published(v.Name, host)) > 0 {
 				policies[v.Name][host] = last
 			}
@@ -42,7 +37,7 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 	for i := range decisions {
 		d := &decisions[i]
 		v := p.views.ByName[d.View]
-		last, hadPolicy := p.result.Load().shares[d.View][d.Host]
+		last, hadPolicy := p.results.current().shares[d.View][d.Host]
 		if d.Action == policy.Hold && hadPolicy && last.Ready != nil { // a held name keeps its records, so their readiness check continues
 			policies[v.Name][strings.Clone(d.Host)] = last
 			continue
@@ -119,12 +114,4 @@ func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapsh
 		return z.CanPublish(host, policies[v.Name][host])
 	}
 	return nil
-}
-
-// sharedIn returns the shared names in the zone of a job. The result is empty if the zone could not be listed.
-func (p *Provider) sharedIn(snapshot *zones.Snapshot, j *job) *share.Zone {
-	if content := listingOf(snapshot, j.view.In(j.zone)); content != nil && content.Shared != nil {
-		return content.Shared.WithPresence(p.monitors.Presence(j.view.Name, j.zone, time.Now()))
-	}
-	return share.ReadZone(j.zone, nil, p.config.Registry, nil) // without records, and without a previous result
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -69,12 +70,12 @@ func (p *Provider) trySharedUpdate(ctx context.Context, attempt int) (overtaken 
 		// After a conflict, a retry helps in two cases: our pods have just failed, so that other clusters may be writing the same names
 		// for the same reason, or the changes were based on an old listing.
 		expectsConflicts := attempt < maxSharedRetries && u.monitor.FailedRecently(time.Now())
-		listingWasCached := isFirstAttempt && usesCache(u.View)
+		listingWasCached := isFirstAttempt && u.View.UsesCache()
 		listingMayBeOld := !relist || listingWasCached
 		mayRetry := listingMayBeOld || expectsConflicts
 		switch {
-		case u.result == sharedSent: // needs neither a retry nor a pause
-		case u.result == sharedOvertaken && mayRetry:
+		case u.result == write.SharedSent: // needs neither a retry nor a pause
+		case u.result == write.SharedOvertaken && mayRetry:
 			overtaken = true
 		default: // refused, or overtaken although a retry would not help
 			p.monitors.Pause(u.View.Name, u.Zone, time.Now(), interval)
@@ -95,9 +96,7 @@ func (p *Provider) needsNewListing(last *zones.Snapshot, maxAge time.Duration) b
 // listAnew lists the zones. It returns nil instead of a snapshot from before the call, and both a snapshot and an error if some zones fail.
 func (p *Provider) listAnew(ctx context.Context) (*zones.Snapshot, error) {
 	begun := time.Now()
-	ctx, cancel := withHalfTime(ctx) // leaves time for the writes
-	defer cancel()
-	listed, err := p.zones.List(ctx, sameZones)
+	listed, err := p.zones.ListBeforeWrite(ctx)
 	if listed == nil || listed.ListedAt.Before(begun) {
 		return nil, err
 	}
@@ -106,10 +105,10 @@ func (p *Provider) listAnew(ctx context.Context) (*zones.Snapshot, error) {
 
 // runSharedUpdate writes the changes of one zone, refreshes its cached listing, and sets u.result.
 func (p *Provider) runSharedUpdate(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot, isFirstAttempt bool) (err error) {
-	wholeZone := refresh{}
-	wholeZone.addZone(u.ViewZone) // adds nothing if the backend has no cache
+	wholeZone := zones.Refresh{}
+	wholeZone.AddZone(u.ViewZone) // adds nothing if the backend has no cache
 	refreshCache := func() error {
-		errByZone := wholeZone.run(ctx)
+		errByZone := wholeZone.Run(ctx)
 		return errByZone[u.ViewZone]
 	}
 
@@ -117,11 +116,11 @@ func (p *Provider) runSharedUpdate(ctx context.Context, u *sharedUpdate, snapsho
 		if err := refreshCache(); err != nil {
 			return err
 		}
-		u.result = sharedOvertaken // causes another attempt, with the refreshed listing
+		u.result = write.SharedOvertaken // causes another attempt, with the refreshed listing
 		return nil
 	}
 
-	u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
+	u.result, err = p.writer.WriteShared(ctx, u.ViewZone, u.changes, snapshot)
 	if err != nil {
 		return err
 	}
@@ -133,25 +132,13 @@ type sharedUpdate struct {
 	zones.ViewZone
 	monitor *share.HeartbeatMonitor
 	changes []backend.Change
-	result  sharedResult
+	result  write.SharedResult
 	err     error
 
 	// needsCurrentListing is true if a name becomes shared, and the cache may lack one of its records.
 	// The write would not notice that record, because it only has preconditions for the records that are known.
 	needsCurrentListing bool
 }
-
-// sharedResult is how a sharedUpdate has ended.
-type sharedResult int
-
-const (
-	// sharedSent means that the changes were made, or got no response. An outage can end at any time, and an update must then follow at once.
-	sharedSent sharedResult = iota
-	// sharedOvertaken means that another cluster has changed the same names first, or may have.
-	sharedOvertaken
-	// sharedRefused means that the same changes would probably fail again.
-	sharedRefused
-)
 
 // dueSharedUpdates checks the heartbeats in the zones, and returns the updates that are due. timeout is that of a heartbeat.
 func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapshot, timeout time.Duration) (updates []*sharedUpdate) {
@@ -160,9 +147,9 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 			continue
 		}
 		monitor := p.monitors.Monitor(content.View.Name, content.Zone, timeout)
-		monitor.IsCached = usesCache(content.View)
+		monitor.IsCached = content.View.UsesCache()
 		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now()) // our own heartbeat has expired, or had a moment ago
-		policies := p.sharePolicies(content.View)
+		policies := p.results.SharePolicies(content.View)
 		awaitsFirstAdjust := policies == nil
 		if wasJustSilent && awaitsFirstAdjust && p.awaitsObjects() {
 			// This cluster is back from an outage, and does not know its objects yet. A heartbeat would make the other clusters use its
@@ -188,7 +175,7 @@ func (p *Provider) updatesSharedNamesIn(content zones.Content) bool {
 	if content.Failed || p.monitors.IsPaused(content.View.Name, content.Zone, readableSince, time.Now()) {
 		return false
 	}
-	return len(p.sharePolicies(content.View)) > 0 || content.Shared.Shared()
+	return len(p.results.SharePolicies(content.View)) > 0 || content.Shared.Shared()
 }
 
 // mayShareNames reports whether there may be shared names to update. Before the zones are listed for the first time, the rules decide:
@@ -198,49 +185,4 @@ func (p *Provider) mayShareNames(snapshot *zones.Snapshot) bool {
 		return p.Ready() == nil && (p.config.Policy.Shares() || p.monitors.Any())
 	}
 	return slices.ContainsFunc(snapshot.Contents, p.updatesSharedNamesIn)
-}
-
-// writeShared makes changes that follow from the records of all clusters. They need no checks of addresses and deletions, because each
-// cluster's records passed these checks when the cluster stored them.
-func (p *Provider) writeShared(
-	ctx context.Context, at zones.ViewZone, changes []backend.Change, snapshot *zones.Snapshot,
-) (sharedResult, error) {
-	entries := make([]*entry, len(changes))
-	out := &outcome{isSharedUpdate: true}
-	for i, c := range changes {
-		r := cmp.Or(c.New, c.Old)
-		entries[i] = &entry{
-			view: at.View, zone: at.Zone, key: r.Key, old: c.Old, new: c.New, unit: c.Group(), guard: c.Guard,
-			// The TXT records of package share count as ownership records.
-			isOwnership: r.Name != c.Group() || backend.Reserved(r.Name),
-			why:         "the answer follows from the records and the health of all clusters",
-		}
-	}
-	err := p.write(ctx, slices.Clone(entries), p.jobsOf(entries, out), snapshot, out)
-	switch {
-	case out.isRefused():
-		return sharedRefused, err
-	case slices.ContainsFunc(entries, func(x *entry) bool { return x.postponed }): // set by withoutConflicts
-		return sharedOvertaken, err
-	}
-	return sharedSent, err
-}
-
-// withoutConflicts marks the entries that another cluster has changed first, and returns the other errors. Such conflicts are normal.
-func withoutConflicts(entries []*entry, errs []*backend.Error) error {
-	var others []error
-	conflicts := map[backend.Key]bool{}
-	for _, e := range errs {
-		if e.Kind != backend.Conflict {
-			others = append(others, e)
-			continue
-		}
-		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
-			conflicts[key] = true
-		}
-	}
-	for _, x := range entries {
-		x.postponed = conflicts[x.key] || conflicts[backend.Key{}] // an error without a key applies to all entries
-	}
-	return errors.Join(others...)
 }

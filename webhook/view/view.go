@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -21,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -137,13 +137,13 @@ type Provider struct {
 	*lasting
 
 	zones               *zones.Lister
-	result              atomic.Pointer[result]
+	results             *results
+	writer              *write.Writer
 	synchronization     synchronization.State
 	decisionLog         decisionLog
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
-	successor           atomic.Pointer[Provider] // the Provider that has replaced this one in a reload
-	occupiedReadAt      map[rrsetKey]time.Time   // when each record of another cluster was last read; see refreshOccupied
+	occupiedReadAt      map[zones.ViewRecord]time.Time // when each record of another cluster was last read; see refreshOccupied
 
 	survey parallel.Fresh[[][]listed] // the states of all names
 }
@@ -166,9 +166,9 @@ func New(c Config) (*Provider, error) {
 	c.MinDeletes = cmp.Or(c.MinDeletes, defaultMinDeletes)
 	p := &Provider{
 		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log,
-		lasting: newLasting(), partSize: defaultPartSize,
+		partSize: defaultPartSize,
 	}
-	p.result.Store(&result{})
+	p.results = newResults(&p.config)
 	seed := maphash.MakeSeed() // one seed for all three, because the type knowledge looks up a name in their maps with one hash
 	p.decisionLog.seed, p.repeats.seed, p.ownershipMismatches.seed = seed, seed, seed
 
@@ -198,13 +198,24 @@ func New(c Config) (*Provider, error) {
 	p.zones = zones.New(zones.Config{
 		Views: p.views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
 		Seen: func(s *zones.Snapshot) {
-			if p.successor.Load() == nil { // in the next configuration, a view's name can stand for other zones
+			if !p.results.haveSuccessor() { // in the next configuration, a view's name can stand for other zones
 				p.deletions.NoteExisting(s)
 			}
 		},
 		Foreign: func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
 	})
+	p.connect(newLasting())
 	return p, nil
+}
+
+// connect builds the parts that need the state which survives a reload.
+func (p *Provider) connect(l *lasting) {
+	c := &p.config
+	p.lasting = l
+	p.writer = write.New(write.Config{
+		Zones: p.zones, Policies: p.results, Monitors: l.monitors, History: l.history, Registry: c.Registry, DryRun: c.DryRun,
+		Log: c.Log, Metrics: write.Metrics{Zones: c.Metrics.zones, Changes: c.Metrics.changes},
+	})
 }
 
 // Ready returns why the zones of the views are unknown, or nil.

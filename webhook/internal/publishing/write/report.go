@@ -1,0 +1,68 @@
+package write
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// Metrics are the metrics of changes.
+type Metrics struct {
+	Zones   *zones.Metrics
+	Changes *prometheus.CounterVec // by view, backend, zone, operation and result
+}
+
+// changed counts changes by their result. v is nil for changes of names that are in no view.
+func (m *Metrics) changed(v *zones.View, zone, op, result string, n int) {
+	if v == nil {
+		v = &zones.View{} // the labels view and backend are empty
+	}
+	m.Changes.WithLabelValues(v.Name, v.BackendName, zone, op, result).Add(float64(n))
+}
+
+// Report logs and counts the result of each change, and returns an error that names the failed ones. reasonFor returns the reason for a
+// change whose field Why is empty.
+func (w *Writer) Report(ctx context.Context, entries []*Entry, out *Outcome, reasonFor func(*Entry) string) error {
+	if !w.DryRun && len(entries) > 0 {
+		w.logMade(ctx, entries, out, reasonFor)
+	}
+	for x, failed := range out.entries {
+		w.Metrics.changed(x.View, x.Zone, x.Op(), failed.result, 1)
+	}
+	return out.err(len(entries))
+}
+
+// logMade adds the successful changes to the log, the history and the metrics.
+func (w *Writer) logMade(ctx context.Context, entries []*Entry, out *Outcome, reasonFor func(*Entry) string) {
+	level := slog.LevelInfo
+	if len(entries) > maxLogLines {
+		level = slog.LevelDebug
+		w.Log.InfoContext(ctx, "changes applied", "made", len(entries)-out.Missing(), "of", len(entries))
+	}
+	logged := w.Log.Enabled(ctx, level)
+	now := time.Now()
+	type series struct {
+		view     *zones.View
+		zone, op string
+	}
+	made := map[series]int{}
+	for _, x := range entries {
+		if out.Failed(x) {
+			continue
+		}
+		if !x.IsOwnership {
+			w.History.Note(x.View.Name, x.Unit, x.change(now, reasonFor))
+		}
+		if logged {
+			w.Log.Log(ctx, level, "changed", x.LogAttributes()...)
+		}
+		made[series{x.View, x.Zone, x.Op()}]++
+	}
+	for s, n := range made {
+		w.Metrics.changed(s.view, s.zone, s.op, "success", n)
+	}
+}

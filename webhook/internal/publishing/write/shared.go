@@ -1,0 +1,79 @@
+package write
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// SharedResult is how Writer.WriteShared has ended.
+type SharedResult int
+
+const (
+	// SharedSent means that the changes were made, or got no response. An outage can end at any time, and an update must then follow at once.
+	SharedSent SharedResult = iota
+	// SharedOvertaken means that another cluster has changed the same names first, or may have.
+	SharedOvertaken
+	// SharedRefused means that the same changes would probably fail again.
+	SharedRefused
+)
+
+// WriteShared makes changes that follow from the records of all clusters. They need no checks of addresses and deletions, because each
+// cluster's records passed these checks when the cluster stored them.
+func (w *Writer) WriteShared(
+	ctx context.Context, at zones.ViewZone, changes []backend.Change, snapshot *zones.Snapshot,
+) (SharedResult, error) {
+	entries := make([]*Entry, len(changes))
+	out := &Outcome{Origin: fromClusters}
+	for i, c := range changes {
+		r := cmp.Or(c.New, c.Old)
+		entries[i] = &Entry{
+			View: at.View, Zone: at.Zone, Key: r.Key, Old: c.Old, New: c.New, Unit: c.Group(), Guard: c.Guard,
+			// The TXT records of package share count as ownership records.
+			IsOwnership: r.Name != c.Group() || backend.Reserved(r.Name),
+			Why:         "the answer follows from the records and the health of all clusters",
+		}
+	}
+	w.Write(ctx, w.Jobs(entries, out), snapshot, out)
+	err := w.Report(ctx, slices.DeleteFunc(slices.Clone(entries), out.NeedsNoReport), out, nil) // each entry has its reason
+	switch {
+	case out.isRefused():
+		return SharedRefused, err
+	case slices.ContainsFunc(entries, func(x *Entry) bool { return x.Postponed }): // set by withoutConflicts
+		return SharedOvertaken, err
+	}
+	return SharedSent, err
+}
+
+// withoutConflicts marks the entries that another cluster has changed first, and returns the other errors. Such conflicts are normal.
+func withoutConflicts(entries []*Entry, errs []*backend.Error) error {
+	var others []error
+	conflicts := map[backend.Key]bool{}
+	for _, e := range errs {
+		if e.Kind != backend.Conflict {
+			others = append(others, e)
+			continue
+		}
+		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
+			conflicts[key] = true
+		}
+	}
+	for _, x := range entries {
+		x.Postponed = conflicts[x.Key] || conflicts[backend.Key{}] // an error without a key applies to all entries
+	}
+	return errors.Join(others...)
+}
+
+// sharedIn returns the shared names in the zone of a job. The result is empty if the zone could not be listed.
+func (w *Writer) sharedIn(snapshot *zones.Snapshot, j *Job) *share.Zone {
+	if content := snapshot.ContentOf(j.View.In(j.Zone)); content != nil && content.Shared != nil {
+		return content.Shared.WithPresence(w.Monitors.Presence(j.View.Name, j.Zone, time.Now()))
+	}
+	return share.ReadZone(j.Zone, nil, w.Registry, nil) // without records, and without a previous result
+}

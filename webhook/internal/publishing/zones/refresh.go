@@ -1,0 +1,92 @@
+package zones
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+)
+
+// ViewRecord is an RRset of a view.
+type ViewRecord struct {
+	View *View
+	backend.Key
+}
+
+// Record returns an RRset of the view.
+func (v *View) Record(key backend.Key) ViewRecord { return ViewRecord{v, key} }
+
+// Refresh contains, by zone, the records for which a cached listing is not sufficient, because other clusters change them. A nil set
+// means the whole zone.
+type Refresh map[ViewZone]map[backend.Key]bool
+
+// UsesCache reports whether the backend of the view may return a cached listing.
+func (v *View) UsesCache() bool {
+	cache, canRefresh := v.Backend.(backend.Refresher)
+	return canRefresh && cache.UsesCache()
+}
+
+// Add adds a record, unless there is no cached listing of it: its name is invalid or in no zone in use, or the view has no cache.
+func (r Refresh) Add(zoning *Zoning, v *View, key backend.Key) {
+	zone, inUse := zoning.ZoneAround(v, key.Name)
+	if _, err := backend.Name(key.Name); err != nil || !inUse || !v.UsesCache() {
+		return
+	}
+	keys, hasZone := r[v.In(zone)]
+	switch {
+	case !hasZone:
+		r[v.In(zone)] = map[backend.Key]bool{key: true}
+	case keys != nil: // nil already covers the whole zone
+		keys[key] = true
+	}
+}
+
+// AddZone adds a whole zone, unless its view has no cache.
+func (r Refresh) AddZone(at ViewZone) {
+	if at.View.UsesCache() {
+		r[at] = nil
+	}
+}
+
+// Run reads the records, and returns the errors by zone.
+func (r Refresh) Run(ctx context.Context) map[ViewZone]error {
+	ctx, cancel := WithHalfTime(ctx) // the other half is left for the changes
+	defer cancel()
+	var mu sync.Mutex
+	failed := map[ViewZone]error{}
+	viewOf := func(at ViewZone) *View { return at.View }
+	InParallel(slices.Collect(maps.Keys(r)), viewOf, func(at ViewZone) {
+		cache, _ := at.View.Backend.(backend.Refresher)
+		keys := slices.Collect(maps.Keys(r[at]))
+		refreshWithoutPanic := parallel.Caught(func() error { return cache.Refresh(ctx, at.Zone, keys) })
+		if err := refreshWithoutPanic(); err != nil {
+			mu.Lock()
+			defer mu.Unlock()
+			failed[at] = err
+		}
+	})
+	return failed
+}
+
+// WithHalfTime limits the time for reading the zones before a change. If one DNS service does not respond, there must be time left to
+// change the records in the other services.
+func WithHalfTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	if end, ok := ctx.Deadline(); ok {
+		return context.WithTimeout(ctx, time.Until(end)/2)
+	}
+	return ctx, func() {}
+}
+
+// ListBeforeWrite lists the same zones again, and leaves half of the remaining time for the changes.
+func (z *Lister) ListBeforeWrite(ctx context.Context) (*Snapshot, error) {
+	ctx, cancel := WithHalfTime(ctx)
+	defer cancel()
+	return z.List(ctx, !renewZones)
+}
+
+// ContentOf returns the listing of a zone, or nil if the snapshot is nil or lacks the zone.
+func (s *Snapshot) ContentOf(zone ViewZone) *Content { return s.At(zone, 0) }
