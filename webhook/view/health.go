@@ -105,3 +105,9 @@ func (m *Metrics) lastCalls() []Call {
 		return cmp.Or(b.At.Compare(a.At), strings.Compare(a.Name, b.Name))
 	})
 }
+
+// Ready returns why the zones of the views are unknown, or nil.
+func (p *Provider) Ready() error { return p.zones.Ready() }
+
+// Readable reports for each view that has zones whether all of them could be read at the last attempt. It sends no request.
+func (p *Provider) Readable() map[string]bool { return p.zones.Readable() }

@@ -145,7 +145,7 @@ func (o *otherClusters) owns(v *zones.View, key backend.Key) bool {
 	return o != nil && o.snapshot.OwnerOf(v, key).State == zones.Other
 }
 
-// noteOccupied remembers the records of the holders and their ownership records, so that refreshOccupied notices when they are deleted.
+// noteOccupied remembers the records of the holders and their ownership records, so that clusters.Occupied notices when they are deleted.
 func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

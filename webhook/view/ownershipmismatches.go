@@ -304,7 +304,8 @@ func (p *Provider) Notes() []string {
 // Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
 func (p *Provider) Warnings() []string {
 	notes := slices.Concat(
-		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeats.notes(), p.contestedNotes(),
+		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeatMemory.Notes(),
+		p.contestedNotes(),
 		p.leftOverNotes(), p.zonelessNotes(),
 	)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {

@@ -20,8 +20,8 @@ func (p *Provider) Drained() error {
 	if err := p.recordsDrained(); err != nil {
 		return err
 	}
-	if p.hasHeartbeats() {
-		return errorWithNotes("the heartbeat of this owner ID still exists", p.heartbeats.notes())
+	if p.heartbeats.Exist() {
+		return errorWithNotes("the heartbeat of this owner ID still exists", p.heartbeatMemory.Notes())
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -111,28 +110,4 @@ func ownershipGuards(entries []*write.Entry, snapshot *zones.Snapshot) (guards [
 		})
 	}
 	return guards
-}
-
-// occupiedReadInterval is how often the records of other clusters are read while objects here request their names.
-const occupiedReadInterval = time.Minute
-
-// refreshOccupied reads the records that keep requested names from being published: at once, and then regularly. A name that moves to this
-// cluster would otherwise be missing until the next complete listing.
-func (p *Provider) refreshOccupied(ctx context.Context) error {
-	needed := zones.Refresh{}
-	readAt := map[zones.ViewRecord]time.Time{} // a new map, so that records that are no longer in the way are forgotten
-	now := time.Now()
-	for record := range p.results.current().occupied {
-		readAt[record] = p.occupiedReadAt[record]
-		if now.Sub(readAt[record]) >= occupiedReadInterval {
-			readAt[record] = now
-			needed.Add(p.zones.Zoning(), record.View, record.Key)
-		}
-	}
-	p.occupiedReadAt = readAt
-	if len(needed) == 0 {
-		return nil
-	}
-	failed := needed.Run(ctx)
-	return errors.Join(slices.Collect(maps.Values(failed))...)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
@@ -22,15 +23,15 @@ type lasting struct {
 	monitors    *share.HeartbeatMonitors
 
 	ruleEdits          ruleEdits
-	heartbeats         heartbeats
+	heartbeatMemory    *clusters.HeartbeatMemory
 	hasSeenOtherOwners atomic.Bool
 }
 
 func newLasting() *lasting {
 	return &lasting{
 		deletions: deletion.NewTracker(), history: history.New(), monitors: share.NewHeartbeatMonitors(),
-		heartbeats:  heartbeats{announcers: map[hostKey]*share.Announcer{}, problems: map[hostKey]string{}},
-		crdRegistry: crdRegistry{seed: maphash.MakeSeed(), refusedCreates: map[deletion.Key]uint64{}},
+		heartbeatMemory: clusters.NewHeartbeatMemory(),
+		crdRegistry:     crdRegistry{seed: maphash.MakeSeed(), refusedCreates: map[deletion.Key]uint64{}},
 	}
 }
 

@@ -26,7 +26,7 @@ func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate,
 	reported := in.byHost(hosts)
 	rules := p.config.Policy.InParts(facts) // applies the rules to one name after the other
 	for _, candidate := range candidates {
-		candidate.Record.OwnerIDInUse = p.whyOwnerIDIsInUse(ctx, listingOf(s, candidate.Zone()))
+		candidate.Record.OwnerIDInUse = p.heartbeats.WhyOwnerIDIsInUse(ctx, listingOf(s, candidate.Zone()))
 		candidate.SetFinding(rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name])))
 	}
 }

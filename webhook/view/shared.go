@@ -1,6 +1,8 @@
 package view
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -114,4 +116,24 @@ func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapsh
 		return z.CanPublish(host, policies[v.Name][host])
 	}
 	return nil
+}
+
+// UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters without a
+// heartbeat or ready endpoints. A zone that cannot be read or written is retried later, and the other zones are still updated. It also
+// checks the heartbeats of all other owners, and whether they have given up names that this cluster requests. Calls must not overlap.
+func (p *Provider) UpdateSharedNames(ctx context.Context) error {
+	defer p.countSilentOwners()
+	return errors.Join(p.sharedNames.Update(ctx), p.heartbeats.Update(ctx),
+		p.occupied.Refresh(ctx, p.zones.Zoning(), p.results.current().occupied))
+}
+
+// objectsOfProvider implements clusters.Objects.
+type objectsOfProvider struct{ p *Provider }
+
+func (o objectsOfProvider) AwaitsObjects() bool { return o.p.awaitsObjects() }
+
+func (o objectsOfProvider) UnwantedIn(
+	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, heartbeatHadExpired bool,
+) func(host string, records []backend.RRset) bool {
+	return o.p.unwantedIn(ctx, zone, snapshot, heartbeatHadExpired)
 }

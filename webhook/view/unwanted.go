@@ -27,7 +27,7 @@ func (p *Provider) unwantedIn(
 	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, heartbeatHadExpired bool,
 ) func(host string, records []backend.RRset) bool {
 	v := zone.View
-	if !heartbeatHadExpired && p.whyOwnerIDIsInUse(ctx, zone) != "" {
+	if !heartbeatHadExpired && p.heartbeats.WhyOwnerIDIsInUse(ctx, zone) != "" {
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
 	withoutObject := sync.OnceValue(p.recordsWithoutObject)

@@ -18,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
@@ -143,7 +144,9 @@ type Provider struct {
 	decisionLog         decisionLog
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
-	occupiedReadAt      map[zones.ViewRecord]time.Time // when each record of another cluster was last read; see refreshOccupied
+	sharedNames         *clusters.SharedNames
+	heartbeats          *clusters.Heartbeats
+	occupied            clusters.Occupied
 
 	survey parallel.Fresh[[][]listed] // the states of all names
 }
@@ -216,13 +219,14 @@ func (p *Provider) connect(l *lasting) {
 		Zones: p.zones, Policies: p.results, Monitors: l.monitors, History: l.history, Registry: c.Registry, DryRun: c.DryRun,
 		Log: c.Log, Metrics: write.Metrics{Zones: c.Metrics.zones, Changes: c.Metrics.changes},
 	})
-}
-
-// Ready returns why the zones of the views are unknown, or nil.
-func (p *Provider) Ready() error {
-	if p.config.Found == nil {
-		return nil
+	p.heartbeats = &clusters.Heartbeats{
+		Zones: p.zones, Writer: p.writer, Memory: l.heartbeatMemory,
+		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster,
+		IsRemoved: func() bool { return c.rails().EmptiesZones() && p.recordsDrained() == nil },
+		DryRun:    c.DryRun, Log: c.Log, Warn: c.Warn,
 	}
-	_, err := p.config.Found()
-	return err
+	p.sharedNames = &clusters.SharedNames{
+		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: l.monitors, Objects: objectsOfProvider{p},
+		Timeout: c.LeaveOutAfter, RulesShare: c.Policy.Shares(), DryRun: c.DryRun, Log: c.Log,
+	}
 }

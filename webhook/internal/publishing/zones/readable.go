@@ -1,9 +1,18 @@
-package view
+package zones
+
+// Ready returns why the zones of the views are unknown, or nil.
+func (z *Lister) Ready() error {
+	if z.Found == nil {
+		return nil
+	}
+	_, err := z.Found()
+	return err
+}
 
 // Readable reports for each view that has zones whether all of them could be read at the last attempt. It sends no request.
-func (p *Provider) Readable() map[string]bool {
+func (z *Lister) Readable() map[string]bool {
 	readable := map[string]bool{}
-	zoning := p.zones.Zoning()
+	zoning := z.Zoning()
 	if zoning == nil {
 		return readable
 	}
@@ -11,7 +20,7 @@ func (p *Provider) Readable() map[string]bool {
 		readable[zone.View.Name] = true
 	}
 	for _, zone := range zoning.Places {
-		if unreadableSince, _ := p.zones.Trouble(zone); unreadableSince != "" {
+		if unreadableSince, _ := z.Trouble(zone); unreadableSince != "" {
 			readable[zone.View.Name] = false
 		}
 	}

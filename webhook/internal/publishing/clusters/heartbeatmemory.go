@@ -1,0 +1,70 @@
+package clusters
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// HeartbeatMemory is the state of Heartbeats, which survives a reload.
+type HeartbeatMemory struct {
+	listAfter time.Time // the earliest time at which a failed listing is repeated; only Heartbeats.Update uses it
+
+	mu         sync.Mutex
+	announcers map[zoneKey]*share.Announcer // each decides when the heartbeat of its zone is due
+	problems   map[zoneKey]string           // why the heartbeat of a zone is not written
+}
+
+// NewHeartbeatMemory returns the state before the first heartbeat.
+func NewHeartbeatMemory() *HeartbeatMemory {
+	return &HeartbeatMemory{announcers: map[zoneKey]*share.Announcer{}, problems: map[zoneKey]string{}}
+}
+
+// zoneKey identifies a zone of a view across reloads.
+type zoneKey struct{ view, name string }
+
+func keyOf(at zones.ViewZone) zoneKey { return zoneKey{at.View.Name, at.Zone} }
+
+func (m *HeartbeatMemory) announcer(at zones.ViewZone) *share.Announcer {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	key := keyOf(at)
+	if m.announcers[key] == nil {
+		m.announcers[key] = &share.Announcer{}
+	}
+	return m.announcers[key]
+}
+
+// noteProblem stores the problem of a zone, and reports whether the zone had none before.
+func (m *HeartbeatMemory) noteProblem(at zones.ViewZone, message string) (isFirst bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, hadProblem := m.problems[keyOf(at)]
+	m.problems[keyOf(at)] = message
+	return !hadProblem
+}
+
+// forgetProblem discards the problem of one zone.
+func (m *HeartbeatMemory) forgetProblem(at zones.ViewZone) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.problems, keyOf(at))
+}
+
+// forgetProblems discards the problems of some zones.
+func (m *HeartbeatMemory) forgetProblems(selects func(zone zoneKey) bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.problems, func(zone zoneKey, _ string) bool { return selects(zone) })
+}
+
+// Notes returns why heartbeats are not written.
+func (m *HeartbeatMemory) Notes() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Sorted(maps.Values(m.problems))
+}

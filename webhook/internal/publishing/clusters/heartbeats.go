@@ -1,0 +1,180 @@
+package clusters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// Heartbeats writes this installation's own heartbeats: a TXT record in each zone, which shows that this cluster runs and uses its owner
+// ID.
+type Heartbeats struct {
+	Zones  *zones.Lister
+	Writer Writer
+	Memory *HeartbeatMemory
+
+	Enabled bool // otherwise, existing heartbeats are removed
+	Owner   string
+	Version string
+	// Cluster returns an opaque identity of this cluster. If it is nil, the heartbeat of this owner ID is neither written nor checked.
+	Cluster func(ctx context.Context) (string, error)
+	// IsRemoved reports whether the cluster is being removed, and has no records left.
+	IsRemoved func() bool
+
+	DryRun bool
+	Log    *slog.Logger
+	Warn   func(ctx context.Context, reason, message string) // may be nil
+}
+
+// Exist reports whether the last listing of a zone has a heartbeat with this owner ID.
+func (h *Heartbeats) Exist() bool {
+	snapshot := h.Zones.Last()
+	if h.Cluster == nil || snapshot == nil {
+		return false
+	}
+	return slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool {
+		_, found := l.Shared.OwnInstallation()
+		return found
+	})
+}
+
+// haveWork reports whether there are heartbeats to write or to remove.
+func (h *Heartbeats) haveWork() bool {
+	if h.Cluster == nil || h.DryRun {
+		return false
+	}
+	return h.Enabled || h.Exist()
+}
+
+// Update writes the heartbeats that are due, or removes them if they are turned off. Calls must not overlap.
+func (h *Heartbeats) Update(ctx context.Context) error {
+	snapshot := h.Zones.Last()
+	if !h.haveWork() {
+		h.Memory.forgetProblems(func(zoneKey) bool { return true })
+		return nil
+	}
+	if h.Zones.Ready() != nil || time.Now().Before(h.Memory.listAfter) {
+		return nil
+	}
+	isOld := snapshot == nil || time.Since(snapshot.ListedAt) > share.ReadInterval
+	if !isOld && len(h.review(ctx, snapshot)) == 0 {
+		return nil
+	}
+
+	// The last listing only shows whether there may be work. What is written follows from a new one.
+	snapshot, err := h.Zones.ListBeforeWrite(ctx)
+	if err != nil {
+		h.Memory.listAfter = time.Now().Add(time.Minute)
+	}
+	if snapshot != nil { // despite an error, some zones may have been listed
+		viewOf := func(u *sharedUpdate) *zones.View { return u.View }
+		zones.InParallel(h.review(ctx, snapshot), viewOf, func(u *sharedUpdate) { h.write(ctx, u, snapshot) })
+	}
+	return err
+}
+
+// review reports the zones in which this cluster cannot have a heartbeat, and returns the changes that are due.
+func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (updates []*sharedUpdate) {
+	clusterID, clusterErr := h.Cluster(ctx)
+	own := share.Installation{Owner: h.Owner, Cluster: clusterID, Version: h.Version, LastSeen: time.Now()}
+	wantsHeartbeat := h.Enabled && !h.IsRemoved()
+	isUnlisted := func(zone zoneKey) bool {
+		return snapshot.ContentOf(h.Zones.Views.ByName[zone.view].In(zone.name)) == nil
+	}
+	h.Memory.forgetProblems(isUnlisted)
+
+	for i := range snapshot.Contents {
+		content := &snapshot.Contents[i]
+		if content.Failed {
+			continue
+		}
+		if clusterErr != nil {
+			h.note(ctx, content.ViewZone, reasonHeartbeatFailed, "the heartbeat is not updated: "+clusterErr.Error())
+			continue
+		}
+		changes := h.Memory.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, wantsHeartbeat)
+		existing, _ := content.Shared.OwnInstallation()
+		ownerIDProblem := h.WhyOwnerIDIsInUse(ctx, content)
+		switch {
+		case len(changes) > 0:
+			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes})
+		case ownerIDProblem != noHeartbeatProblem:
+			h.note(ctx, content.ViewZone, reasonOwnerIDInUse, ownerIDProblem)
+		case time.Since(existing.LastSeen) < share.ShortestInterval: // a recent heartbeat of this cluster ends any earlier problem
+			h.Memory.forgetProblem(content.ViewZone)
+		}
+	}
+	return updates
+}
+
+func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot) {
+	h.Memory.announcer(u.ViewZone).Attempted(time.Now())
+	err := parallel.Caught(func() (err error) {
+		u.result, err = h.Writer.WriteShared(ctx, u.ViewZone, u.changes, snapshot)
+		if u.result == write.SharedOvertaken {
+			return errors.New("another program has written this record")
+		}
+		return err
+	})()
+	problem := noHeartbeatProblem
+	if err != nil {
+		problem = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters cannot tell that this one runs: %v", u.changes[0].Key(), err)
+	}
+	h.note(ctx, u.ViewZone, reasonHeartbeatFailed, problem)
+}
+
+// WhyOwnerIDIsInUse returns a message if a zone's records with our owner ID may be those of another cluster, or "". content may be nil.
+func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Content) string {
+	if h.Cluster == nil || content == nil || content.Shared == nil {
+		return ""
+	}
+	existing, found := content.Shared.OwnInstallation()
+	if !found {
+		return ""
+	}
+	clusterID, err := h.Cluster(ctx)
+	switch {
+	case err != nil && h.Enabled:
+		return "nothing is deleted, because the heartbeat of this owner ID may be that of another cluster: " + err.Error()
+	case err != nil: // with heartbeats turned off, an unknown identity of this cluster does not stop deletions
+		return ""
+	case clusterID == existing.Cluster:
+		return ""
+	}
+	return fmt.Sprintf("nothing is deleted, because another cluster has a heartbeat with the same owner ID %q. "+
+		"Give this cluster its own ID, without --migrate-from-txt-owner. "+
+		"If this cluster replaces that one, deletions begin after an hour without a new heartbeat, or when you delete %s",
+		existing.Owner, existing.Record().Key)
+}
+
+// The reasons of Events about heartbeats.
+const (
+	reasonHeartbeatFailed = "HeartbeatFailed"
+	reasonOwnerIDInUse    = "OwnerIDInUse"
+)
+
+const noHeartbeatProblem = ""
+
+// note stores or clears the problem with the heartbeat of a zone, and warns when a problem begins.
+func (h *Heartbeats) note(ctx context.Context, at zones.ViewZone, reason, problem string) {
+	if problem == noHeartbeatProblem {
+		h.Memory.forgetProblem(at)
+		return
+	}
+	message := fmt.Sprintf("view %s, zone %s: %s", at.View.Name, at.Zone, problem)
+	if !h.Memory.noteProblem(at, message) {
+		return
+	}
+	h.Log.WarnContext(ctx, problem, "view", at.View.Name, "zone", at.Zone)
+	if h.Warn != nil {
+		h.Warn(ctx, reason, message)
+	}
+}
