@@ -1,0 +1,187 @@
+package clusters_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zonestest"
+)
+
+// cluster is one cluster that writes to a zone. It is its own clusters.Writer, write.Policies and clusters.Objects.
+type cluster struct {
+	zones    *zones.Lister
+	policies map[string]share.Policy
+	refusal  error // the result of all writes, if it is not nil
+	writes   int
+	warnings []string // their reasons
+}
+
+func newZone(t *testing.T) *memory.Backend {
+	t.Helper()
+	service, err := memory.New(memory.Config{Zones: []string{zonestest.Zone}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return service
+}
+
+func newCluster(t *testing.T, service backend.Backend) *cluster {
+	t.Helper()
+	return &cluster{zones: zonestest.NewLister(t, service, "me")}
+}
+
+func (c *cluster) WriteShared(
+	ctx context.Context, at zones.ViewZone, changes []backend.Change, _ *zones.Snapshot,
+) (write.SharedResult, error) {
+	c.writes++
+	if c.refusal != nil {
+		return write.SharedRefused, c.refusal
+	}
+	defer c.zones.Writing()()
+	return write.SharedSent, at.View.Backend.Apply(ctx, at.Zone, changes)
+}
+
+func (c *cluster) SharePolicies(*zones.View) map[string]share.Policy { return c.policies }
+
+func (c *cluster) AwaitsObjects() bool { return false }
+
+func (c *cluster) UnwantedIn(context.Context, *zones.Content, *zones.Snapshot, bool) func(string, []backend.RRset) bool {
+	return nil
+}
+
+func (c *cluster) heartbeats(id string) *clusters.Heartbeats {
+	return &clusters.Heartbeats{
+		Zones: c.zones, Writer: c, Memory: clusters.NewHeartbeatMemory(), Enabled: true, Owner: "me", Version: "1", Log: c.zones.Log,
+		Cluster:   func(context.Context) (string, error) { return id, nil },
+		IsRemoved: func() bool { return false },
+		Warn:      func(_ context.Context, reason, _ string) { c.warnings = append(c.warnings, reason) },
+	}
+}
+
+// run calls update, and then lists the zone.
+func (c *cluster) run(t *testing.T, update func(context.Context) error) *zones.Content {
+	t.Helper()
+	updateErr := update(t.Context())
+	snapshot, err := c.zones.Begin(t.Context())
+	if err := errors.Join(updateErr, err); err != nil {
+		t.Fatal(err)
+	}
+	return &snapshot.Contents[0]
+}
+
+func TestAHeartbeatExistsUntilTheClusterIsRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, newZone(t))
+		h := c.heartbeats("one")
+		c.run(t, h.Update)
+		time.Sleep(2 * time.Minute)
+		if c.run(t, h.Update); !h.Exist() || c.writes != 1 {
+			t.Errorf("the heartbeat exists: %t, after %d writes", h.Exist(), c.writes)
+		}
+		h.IsRemoved = func() bool { return true }
+		if c.run(t, h.Update); h.Exist() {
+			t.Error("the heartbeat still exists")
+		}
+	})
+}
+
+func TestASecondClusterWithTheSameOwnerIDIsWarnedOnce(t *testing.T) {
+	zone := newZone(t)
+	first := newCluster(t, zone)
+	first.run(t, first.heartbeats("one").Update)
+
+	second := newCluster(t, zone)
+	h := second.heartbeats("two")
+	second.run(t, h.Update)
+	why := h.WhyOwnerIDIsInUse(t.Context(), second.run(t, h.Update))
+	if !strings.Contains(why, "the same owner ID") || second.writes != 0 || !slices.Equal(second.warnings, []string{"OwnerIDInUse"}) {
+		t.Errorf("got %q, %d writes, and the warnings %q", why, second.writes, second.warnings)
+	}
+}
+
+func TestAFailedHeartbeatIsNotedUntilOneSucceeds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, newZone(t))
+		c.refusal = errors.New("no permission")
+		h := c.heartbeats("one")
+		if c.run(t, h.Update); !strings.Contains(strings.Join(h.Memory.Notes(), ""), "no permission") {
+			t.Errorf("got the notes %q", h.Memory.Notes())
+		}
+		c.refusal = nil
+		time.Sleep(2 * time.Minute)
+		if c.run(t, h.Update); len(h.Memory.Notes()) > 0 {
+			t.Errorf("got the notes %q", h.Memory.Notes())
+		}
+	})
+}
+
+func TestARefusedUpdateOfSharedNamesPausesTheZone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		zone := newZone(t)
+		zone.Put(zonestest.Zone, backend.RRset{
+			Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"},
+		})
+		zone.Put(zonestest.Zone, backend.RRset{
+			Key: backend.Key{Name: "a-www.example.org", Type: "TXT"}, TTL: time.Minute,
+			Values: []string{"heritage=external-dns,external-dns/owner=me"},
+		})
+		c := newCluster(t, zone)
+		s := &clusters.SharedNames{Zones: c.zones, Writer: c, Policies: c, Monitors: share.NewHeartbeatMonitors(), Objects: c, Log: c.zones.Log}
+		if c.run(t, s.Update); c.writes != 0 {
+			t.Errorf("%d writes without a shared name", c.writes)
+		}
+
+		c.policies = map[string]share.Policy{"www.example.org": {Share: true}}
+		c.refusal = errors.New("no permission")
+		if err := s.Update(t.Context()); !errors.Is(err, c.refusal) {
+			t.Errorf("got the error %v", err)
+		}
+		c.refusal = nil
+		if c.run(t, s.Update); c.writes != 1 {
+			t.Errorf("%d writes, want only the refused one", c.writes)
+		}
+		time.Sleep(time.Minute)
+		if content := c.run(t, s.Update); content.Shared.Names["www.example.org"] == nil {
+			t.Error("the name is not shared after the pause")
+		}
+	})
+}
+
+// cachedZone counts how often its cache is refreshed.
+type cachedZone struct {
+	*memory.Backend
+	refreshes int
+}
+
+func (z *cachedZone) UsesCache() bool { return true }
+
+func (z *cachedZone) Refresh(context.Context, string, []backend.Key) error {
+	z.refreshes++
+	return nil
+}
+
+func TestOccupiedRecordsAreReadOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		zone := &cachedZone{Backend: newZone(t)}
+		lister := newCluster(t, zone).zones
+		records := map[zones.ViewRecord]bool{lister.Views.All[0].Record(backend.Key{Name: "www.example.org", Type: "A"}): true}
+		var occupied clusters.Occupied
+		for _, want := range []int{1, 1, 2} {
+			if err := occupied.Refresh(t.Context(), lister.Zoning(), records); err != nil || zone.refreshes != want {
+				t.Errorf("got %d refreshes and the error %v, want %d", zone.refreshes, err, want)
+			}
+			time.Sleep(40 * time.Second)
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package write_test
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zonestest"
+)
+
+type noPolicies struct{}
+
+func (noPolicies) SharePolicies(*zones.View) map[string]share.Policy { return nil }
+
+func newWriter(t *testing.T, existing ...backend.RRset) *write.Writer {
+	t.Helper()
+	service, err := memory.New(memory.Config{Zones: []string{zonestest.Zone}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range existing {
+		service.Put(zonestest.Zone, r)
+	}
+	lister := zonestest.NewLister(t, service, "me")
+	return write.New(write.Config{
+		Zones: lister, Policies: noPolicies{}, Monitors: share.NewHeartbeatMonitors(), History: history.New(), Registry: lister.Registry,
+		Log: lister.Log, Metrics: write.Metrics{Zones: lister.Metrics, Changes: zonestest.Counter("result")},
+	})
+}
+
+func address(host, value string) backend.RRset {
+	return backend.RRset{Key: backend.Key{Name: host + ".example.org", Type: "A"}, TTL: time.Minute, Values: []string{value}}
+}
+
+func creation(w *write.Writer, r backend.RRset) *write.Entry {
+	return &write.Entry{View: w.Zones.Views.All[0], Zone: zonestest.Zone, Key: r.Key, New: &r, Unit: r.Name}
+}
+
+func apply(t *testing.T, w *write.Writer, entries ...*write.Entry) (*write.Outcome, error) {
+	t.Helper()
+	out := &write.Outcome{}
+	w.Write(t.Context(), w.Jobs(entries, out), w.Zones.Last(), out)
+	return out, w.Report(t.Context(), entries, out, func(*write.Entry) string { return "a rule" })
+}
+
+func exists(t *testing.T, w *write.Writer, r backend.RRset) bool {
+	t.Helper()
+	snapshot, err := w.Zones.Current(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return snapshot.HasValues(w.Zones.Views.All[0], r.Key, r.Values)
+}
+
+func TestAFailedChangeStopsNoOther(t *testing.T) {
+	w := newWriter(t, address("taken", "192.0.2.9"))
+	made, conflicting, invalid := creation(w, address("www", "192.0.2.1")), creation(w, address("taken", "192.0.2.1")),
+		creation(w, address("invalid", "192.0.2.1"))
+	invalid.Refused = errors.New("not allowed")
+
+	out, err := apply(t, w, invalid, conflicting, made)
+	if err == nil || !strings.HasPrefix(err.Error(), "1 of 3 changes made; view public: invalid.example.org A: not allowed") {
+		t.Errorf("got the error %v", err)
+	}
+	for x, want := range map[*write.Entry]bool{made: true, conflicting: false, invalid: false} {
+		changes := w.History.Of("public", x.Unit)
+		if out.Failed(x) == want || exists(t, w, *x.New) != want || (len(changes) == 1 && changes[0].Why == "a rule") != want {
+			t.Errorf("%s: failed: %t, exists: %t, history: %v", x.Key, out.Failed(x), exists(t, w, *x.New), changes)
+		}
+	}
+}
+
+func TestADryRunOnlyLogsEachChangeOnce(t *testing.T) {
+	var log bytes.Buffer
+	w := newWriter(t)
+	w.DryRun, w.Log = true, slog.New(slog.NewTextHandler(&log, nil))
+	www := address("www", "192.0.2.1")
+	for range 2 {
+		if _, err := apply(t, w, creation(w, www)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if exists(t, w, www) || strings.Count(log.String(), "dry run: would change") != 1 {
+		t.Errorf("the record exists: %t; the log is:\n%s", exists(t, w, www), &log)
+	}
+}
+
+func TestAConflictInASharedUpdateIsNoError(t *testing.T) {
+	w := newWriter(t, address("taken", "192.0.2.9"))
+	zone := w.Zones.Views.All[0].In(zonestest.Zone)
+	for host, want := range map[string]write.SharedResult{"www": write.SharedSent, "taken": write.SharedOvertaken} {
+		changes := []backend.Change{{New: new(address(host, "192.0.2.1"))}}
+		if got, err := w.WriteShared(t.Context(), zone, changes, w.Zones.Last()); got != want || err != nil {
+			t.Errorf("%s: got %v and the error %v, want %v", host, got, err, want)
+		}
+	}
+}
