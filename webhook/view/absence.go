@@ -27,9 +27,8 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 		isNameForbidden := d.rule == policy.Refused // such a name is dropped too, but not by a rule
 		return d.action == policy.Drop && !isNameForbidden
 	}
-	_, danglingEdits := k.ruleEdits.get() // edits after which a rule selects no object; they hold names instead of excluding them
-	facts := policy.Facts{Claims: k.facts, NamespaceLabels: k.config.NamespaceLabels, Dangling: danglingEdits}
-	rulesWithFacts := k.config.Policy.InParts(facts)
+	facts := policy.Facts{Claims: k.facts, NamespaceLabels: k.namespaceLabels, Dangling: k.danglingEdits}
+	rulesWithFacts := k.rules.InParts(facts)
 	for _, c := range objects {
 		if rulesWithFacts.Excludes(v.Name, c, host) != policy.ExcludedByRule {
 			return false
@@ -57,10 +56,10 @@ func (k *knowledge) hints(n *Name) (all []string) {
 	}
 
 	for _, c := range k.claims(n.Host) {
-		if field := k.config.Policy.FilteredBy(c, n.Host); field != "" {
+		if field := k.rules.FilteredBy(c, n.Host); field != "" {
 			all = append(all, filterHint(c, field))
 		} else if n.State == Dropped {
-			all = append(all, k.config.Policy.Mismatches(n.View, c, n.Host)...)
+			all = append(all, k.rules.Mismatches(n.View, c, n.Host)...)
 		}
 	}
 	if wildcard := k.wildcardHint(n); wildcard != "" {

@@ -81,7 +81,7 @@ type adjusting struct {
 // external-dns deletes those of its records that the response lacks.
 func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endpoint.Endpoint)) error {
 	began := time.Now()
-	snapshot, err := p.currentRecords(ctx)
+	snapshot, err := p.reader.currentRecords(ctx)
 	if err != nil {
 		return err
 	}

@@ -20,10 +20,8 @@ type listed struct {
 
 // allNames returns every name that has a record in a zone of the views, or that an object requests there, and its state.
 // The names stay in the chunks in which they were collected in parallel.
-func (p *Provider) allNames() [][]listed {
-	k := p.knowledge()
-	zoning := k.zones.Zoning()
-	return append(k.namesWithRecords(), k.namesWithoutRecords(zoning)...)
+func (k *knowledge) allNames() [][]listed {
+	return append(k.namesWithRecords(), k.namesWithoutRecords()...)
 }
 
 // namesWithRecords returns the names that exist in the zones.
@@ -45,14 +43,14 @@ func (k *knowledge) namesWithRecords() [][]listed {
 }
 
 // namesWithoutRecords returns each requested host once for every view that has a zone for it, but no record.
-func (k *knowledge) namesWithoutRecords(zoning *zones.Zoning) [][]listed {
+func (k *knowledge) namesWithoutRecords() [][]listed {
 	hosts := slices.Collect(claim.Hosts(k.facts))
-	if k.config.Claims == nil { // no objects are watched, so only the last Adjust shows what is requested
-		hosts = k.results.current().unpublished // from unpublishedOf
+	if k.claimsIndex == nil { // no objects are watched, so only the last Adjust shows what is requested
+		hosts = k.result.unpublished // from unpublishedOf
 	}
 	return k.collectNames(len(hosts), func(i int, add addName) {
 		for _, v := range k.views.All {
-			if zone, _ := zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
+			if zone, _ := k.zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
 				at := v.In(zone)
 				add(&at, hosts[i], withoutRecords)
 			}
@@ -121,10 +119,10 @@ func (k *knowledge) collectNames(n int, visit func(i int, add addName)) [][]list
 	return chunks
 }
 
-// Hosts returns every host name that has a record in a zone of the views, or that an object requests there, sorted.
-func (p *Provider) Hosts() []string {
+// hosts returns every host name that has a record in a zone of the views, or that an object requests there, sorted.
+func (k *knowledge) hosts() []string {
 	var hosts []string
-	for _, names := range p.allNames() {
+	for _, names := range k.allNames() {
 		for _, n := range names {
 			hosts = append(hosts, n.host)
 		}

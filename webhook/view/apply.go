@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
-	"sync"
+	"time"
 
 	"sigs.k8s.io/external-dns/plan"
 
@@ -121,8 +121,8 @@ func (p *Provider) write(
 	}
 
 	entries = slices.DeleteFunc(entries, out.NeedsNoReport)
-	known := sync.OnceValue(func() *knowledge { return new(p.knowledge()) })
-	err := p.writer.Report(ctx, entries, out, func(x *write.Entry) string { return known().reasonForChange(x) })
+	reasons := p.decisionLog.currentReasons()
+	err := p.writer.Report(ctx, entries, out, reasons.forChanges(p.deletions.Pending(time.Now())))
 	if !p.config.DryRun {
 		p.deletions.NoteChanges(out.RecordChanges(entries))
 		p.repeats.note(ctx, p.log, p.config.Metrics, entries, out)

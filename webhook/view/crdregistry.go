@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -48,15 +47,6 @@ func oldState(x *write.Entry, existing *backend.RRset, isOurs, creationWasRefuse
 		return nil, fmt.Errorf("%s already exists, and its owner is unknown", strings.Join(existing.Values, ", "))
 	}
 	return cmp.Or(x.Old, existing), nil
-}
-
-// currentRecords returns the existing records at the start of an Adjust. If external-dns does not read the zones, its synchronization
-// starts here.
-func (p *Provider) currentRecords(ctx context.Context) (*zones.Snapshot, error) {
-	if p.config.Registry.IgnoresZones() {
-		return p.startSynchronization(ctx)
-	}
-	return p.zones.Current(ctx)
 }
 
 // reconcileWithZones compares the changes with the existing records, and returns those that have not been made yet. If some changes affect

@@ -38,8 +38,6 @@ func (k hostKey) hash(seed maphash.Seed) uint64 { return maphash.Comparable(seed
 // decisionLog stores the decisions of the last Adjust and the failures of the last Apply. So only changes are logged, and users can query
 // the reason for the state of each name (see Name).
 type decisionLog struct {
-	seed maphash.Seed
-
 	mu sync.Mutex
 	reasons
 	rulings            map[uint64]*ruling  // by their hash; most names share one
@@ -49,9 +47,11 @@ type decisionLog struct {
 	warnedOwner        string              // the owner ID in the last warning of warnOfOwner
 }
 
-// reasons explain the state of names. The key of each map is decisionLog.hostHash; a collision only gives a name a wrong explanation.
+// reasons explain the state of names. The key of each map is reasons.hostHash; a collision only gives a name a wrong explanation.
 // The maps are replaced, not changed, so that readers need no lock.
 type reasons struct {
+	seed maphash.Seed // never changes
+
 	decisions         map[uint64]decision
 	previousDecisions map[uint64]decision // names that only the Adjust before the last one had; a second external-dns may request them
 	refusals          map[uint64]string   // why requested records cannot be published
@@ -59,7 +59,17 @@ type reasons struct {
 }
 
 // hostHash identifies a host name in a view.
-func (l *decisionLog) hostHash(view, host string) uint64 { return hostKey{view, host}.hash(l.seed) }
+func (r *reasons) hostHash(view, host string) uint64 { return hostKey{view, host}.hash(r.seed) }
+
+// decision returns the last decision about a name. If two external-dns instances share the webhook, they take turns, so the names of the
+// other instance are in previousDecisions.
+func (r *reasons) decision(key uint64) (d decision, decided bool) {
+	d, decided = r.decisions[key]
+	if !decided {
+		d, decided = r.previousDecisions[key]
+	}
+	return d, decided
+}
 
 func (l *decisionLog) currentReasons() reasons {
 	l.mu.Lock()

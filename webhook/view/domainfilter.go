@@ -11,15 +11,37 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added
-// later, the filter is empty and allows all names. Adjust and Records ignore names outside the zones. Filter never fails.
-func (p *Provider) Filter() (*endpoint.DomainFilter, error) {
-	p.externalDNS.restarted(p.filter, p.zones.Identity()) // the request shows that external-dns has just started, and will keep this filter
-	return endpoint.NewDomainFilter(p.filter), nil
+// domainFilter is external-dns's domain filter, which it reads only when it starts.
+type domainFilter struct {
+	configured  []string // all zones, sorted; empty if zones are found at runtime
+	zones       *zones.Lister
+	externalDNS *externalDNSProcess
 }
 
+func newDomainFilter(lister *zones.Lister, externalDNS *externalDNSProcess) *domainFilter {
+	f := &domainFilter{zones: lister, externalDNS: externalDNS}
+	if lister.Found == nil {
+		for _, v := range lister.Views.All {
+			f.configured = append(f.configured, v.Zones...)
+		}
+		slices.Sort(f.configured)
+		f.configured = slices.Compact(f.configured)
+	}
+	return f
+}
+
+// handOut returns the filter for external-dns. The request shows that external-dns has just started, and will keep this filter.
+func (f *domainFilter) handOut() *endpoint.DomainFilter {
+	f.externalDNS.restarted(f.configured, f.zones.Identity())
+	return endpoint.NewDomainFilter(f.configured)
+}
+
+// Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added
+// later, the filter is empty and allows all names. Adjust and Records ignore names outside the zones. Filter never fails.
+func (p *Provider) Filter() (*endpoint.DomainFilter, error) { return p.filter.handOut(), nil }
+
 // DomainFilterOutdated returns a message with the zones in which external-dns publishes nothing until it is restarted, or "".
-func (p *Provider) DomainFilterOutdated() string { return restartAdvice(p.zonesOutsideFilter()) }
+func (p *Provider) DomainFilterOutdated() string { return restartAdvice(p.filter.excludedZones()) }
 
 func restartAdvice(zones []string) string {
 	if len(zones) == 0 {
@@ -29,16 +51,16 @@ func restartAdvice(zones []string) string {
 		strings.Join(zones, ", "))
 }
 
-// zonesOutsideFilter returns the zones that were added after external-dns had started.
-func (p *Provider) zonesOutsideFilter() []string {
-	filterAtStart := p.externalDNS.filterAtStart()
+// excludedZones returns the zones that were added after external-dns had started.
+func (f *domainFilter) excludedZones() []string {
+	filterAtStart := f.externalDNS.filterAtStart()
 	if len(filterAtStart) == 0 { // it allows all names
 		return nil
 	}
-	all := p.filter
-	if findsZonesAtRuntime := p.config.Found != nil; findsZonesAtRuntime {
-		for _, place := range p.zones.Zoning().Places {
-			all = append(slices.Clip(all), place.Zone) // Clip protects the array of p.filter
+	all := f.configured
+	if f.zones.Found != nil {
+		for _, place := range f.zones.Zoning().Places {
+			all = append(slices.Clip(all), place.Zone) // Clip protects the array of f.configured
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(zone string) bool { return within(zone, filterAtStart) })
@@ -50,14 +72,14 @@ func within(name string, zones []string) bool {
 }
 
 // zonelessNotes returns a message for each view whose domain filter has found no zone.
-func (p *Provider) zonelessNotes() (notes []string) {
+func zonelessNotes(lister *zones.Lister) (notes []string) {
 	hasZone := map[*zones.View]bool{}
-	for zone := range p.zones.Zoning().Of {
+	for zone := range lister.Zoning().Of {
 		hasZone[zone.View] = true
 	}
-	for _, v := range p.views.All {
+	for _, v := range lister.Views.All {
 		hasDomainFilter := v.Names != nil
-		if hasDomainFilter && !hasZone[v] && p.zones.Last() != nil { // Last is nil until the zones have been listed
+		if hasDomainFilter && !hasZone[v] && lister.Last() != nil { // Last is nil until the zones have been listed
 			notes = append(notes, "view "+v.Name+" has found no zone: correct its domainFilter, or remove the view")
 		}
 	}

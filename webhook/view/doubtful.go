@@ -8,15 +8,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Doubtful returns up to limit requested names that have a problem which their state does not show; see isDoubtful. Names in a state
+// doubtful returns up to limit requested names that have a problem which their state does not show; see isDoubtful. Names in a state
 // such as Failed or Held are omitted.
-func (p *Provider) Doubtful(limit int) (names []Name) {
-	k := p.knowledge()
-	zoning := p.zones.Zoning()
-	rules := p.config.Policy.InParts(policy.Facts{Claims: k.facts, NamespaceLabels: p.config.NamespaceLabels})
+func (k *knowledge) doubtful(limit int) (names []Name) {
+	rules := k.rules.InParts(policy.Facts{Claims: k.facts, NamespaceLabels: k.namespaceLabels})
 	for _, host := range slices.Sorted(claim.Hosts(k.facts)) {
-		for _, v := range p.views.All {
-			zone, isInUse := zoning.ZoneOf(v, host)
+		for _, v := range k.views.All {
+			zone, isInUse := k.zoning.ZoneOf(v, host)
 			if len(names) == limit || !isInUse || !k.isDoubtful(v, host, rules) {
 				continue
 			}

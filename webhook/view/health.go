@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // Health is the state of external-dns's calls and of the backends.
@@ -37,16 +39,20 @@ type BackendHealth struct {
 
 // Health returns the current state.
 func (p *Provider) Health() Health {
-	h := Health{Calls: p.config.Metrics.lastCalls(), Notes: p.Notes(), Stopped: p.deletions.Refusals()}
+	h := Health{Calls: p.config.Metrics.lastCalls(), Backends: backendHealth(p.zones), Notes: p.Notes(), Stopped: p.deletions.Refusals()}
 	if p.config.DryRun {
 		h.Notes = append(h.Notes, dryRunReason)
 	}
 	if err := p.Ready(); err != nil {
 		h.Notes = append(h.Notes, "the list of zones cannot be read: "+err.Error())
 	}
+	return h
+}
 
-	memberships := p.zones.Zoning().Of
-	for _, v := range p.views.All {
+// backendHealth returns the state of each view's backend.
+func backendHealth(lister *zones.Lister) (all []BackendHealth) {
+	memberships := lister.Zoning().Of
+	for _, v := range lister.Views.All {
 		b := BackendHealth{View: v.Name, Kind: v.BackendName}
 		for at, membership := range memberships {
 			if at.View != v {
@@ -56,15 +62,15 @@ func (p *Provider) Health() Health {
 			if membership.Waits != "" {
 				b.Waits++
 			}
-			since, why := p.zones.Trouble(at)
+			since, why := lister.Trouble(at)
 			isEarliest := b.Broken == "" || since < b.Broken // compares texts such as "unreachable since 2026-11-21 02:52:10 UTC"
 			if since != "" && isEarliest {
 				b.Broken, b.Why = since, why
 			}
 		}
-		h.Backends = append(h.Backends, b)
+		all = append(all, b)
 	}
-	return h
+	return all
 }
 
 // ZoneHealth is the state of a zone in a view.
@@ -111,3 +117,20 @@ func (p *Provider) Ready() error { return p.zones.Ready() }
 
 // Readable reports for each view that has zones whether all of them could be read at the last attempt. It sends no request.
 func (p *Provider) Readable() map[string]bool { return p.zones.Readable() }
+
+// Notes returns problems that users should know about.
+func (p *Provider) Notes() []string {
+	return slices.Concat(p.Warnings(), silentOwnerNotes(p.zones.Last()), p.danglingNotes(), p.ownershipMismatches.currentNotes())
+}
+
+// Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
+func (p *Provider) Warnings() []string {
+	notes := slices.Concat(
+		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeatMemory.Notes(),
+		p.results.current().contestedNotes(), p.leftOverNotes(), zonelessNotes(p.zones),
+	)
+	if outdated := p.DomainFilterOutdated(); outdated != "" {
+		notes = append(notes, outdated)
+	}
+	return notes
+}

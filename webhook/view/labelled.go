@@ -19,12 +19,6 @@ type Labelled struct {
 	withOwnership bool           // All yields the ownership records instead of their labels
 }
 
-func (p *Provider) labelled(s *zones.Snapshot) Labelled {
-	return Labelled{
-		views: &p.views, records: s.Records, replaced: p.ownershipMismatches.currentReplaced(), migrating: p.externalDNS.toLabel(),
-	}
-}
-
 // label adds the labels that are not in a record's ownership record.
 func (l Labelled) label(e *endpoint.Endpoint) {
 	l.replaced.label(l.views, e)  // those of the record that the user has replaced

@@ -49,10 +49,10 @@ type Listing struct {
 	Owners []Owner       `json:"owners"`         // of the zones that Query.View and Query.Zone select
 }
 
-// Names returns a page of the names that match a query.
-func (p *Provider) Names(q Query) Listing {
-	chunks, determinedAt := p.survey.Get(p.allNames)
-	k := p.knowledge()
+// names returns a page of the names that match a query.
+func (e *explainer) names(q Query) Listing {
+	chunks, determinedAt := e.survey.Get(func() [][]listed { return e.knowledge().allNames() })
+	k := e.knowledge()
 	states := States()
 	matching, total := make([]int, len(states)), make([]int, len(states)) // numbers of names, by their index in states
 	namespaceHosts := k.hostsOf(q.Namespace)

@@ -39,7 +39,7 @@ func (p *Provider) Published() error {
 	if objects, _ := p.synchronization.LastComplete(time.Now()); objects == nil {
 		return errors.New("external-dns has not completed a synchronization yet: see its log")
 	}
-	for _, b := range p.Health().Backends {
+	for _, b := range backendHealth(p.zones) {
 		switch isLocal := p.views.ByName[b.View].Local; {
 		case isLocal && p.config.DryRun:
 			return fmt.Errorf("view %s: %s", b.View, dryRunReason)

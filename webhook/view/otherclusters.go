@@ -190,8 +190,8 @@ func (o *otherClusters) addTo(ctx context.Context, r *result) {
 }
 
 // contestedNotes returns a message about the published names that other clusters have, too, if there are any.
-func (p *Provider) contestedNotes() []string {
-	warnings := slices.Collect(maps.Values(p.results.current().contested))
+func (r *result) contestedNotes() []string {
+	warnings := slices.Collect(maps.Values(r.contested))
 	if len(warnings) == 0 {
 		return nil
 	}

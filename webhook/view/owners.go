@@ -45,14 +45,14 @@ func (k *knowledge) owners(q *Query) []Owner {
 	for i := range k.snapshot.Contents {
 		content := &k.snapshot.Contents[i]
 		if q.selectsZone(content.ViewZone) {
-			all = append(all, k.ownersOf(content, k.snapshot)...)
+			all = append(all, ownersOf(content, k.snapshot)...)
 		}
 	}
 	return all
 }
 
 // ownersOf returns the owners of a zone, sorted. It omits removed clusters that have left nothing but their heartbeat.
-func (p *Provider) ownersOf(content *zones.Content, snapshot *zones.Snapshot) (all []Owner) {
+func ownersOf(content *zones.Content, snapshot *zones.Snapshot) (all []Owner) {
 	states := map[share.Presence]OwnerState{
 		share.Unknown: OwnerUnknown, share.Running: OwnerRunning, share.Late: OwnerLate, share.Gone: OwnerSilent,
 	}
@@ -80,9 +80,8 @@ func (k *knowledge) hasOwner(n *listed, id string) bool {
 	return k.snapshot != nil && slices.ContainsFunc(k.snapshot.Holders(n.View, n.host), isOwner)
 }
 
-// silentOwners returns the other owners that still have names, but have written no heartbeat for a day.
-func (p *Provider) silentOwners() (silent []Owner) {
-	snapshot := p.zones.Last()
+// silentOwners returns the other owners that still have names, but have written no heartbeat for a day. snapshot may be nil.
+func silentOwners(snapshot *zones.Snapshot) (silent []Owner) {
 	if snapshot == nil {
 		return nil
 	}
@@ -91,16 +90,16 @@ func (p *Provider) silentOwners() (silent []Owner) {
 		content := &snapshot.Contents[i]
 		installations := slices.Collect(maps.Values(content.Shared.Installations()))
 		if slices.ContainsFunc(installations, isGone) { // counting names takes time
-			silent = append(silent, p.ownersOf(content, snapshot)...)
+			silent = append(silent, ownersOf(content, snapshot)...)
 		}
 	}
 	return slices.DeleteFunc(silent, func(o Owner) bool { return o.Own || o.State != OwnerSilent })
 }
 
 // silentOwnerNotes returns a message about the silent owners, if there are any.
-func (p *Provider) silentOwnerNotes() []string {
+func silentOwnerNotes(snapshot *zones.Snapshot) []string {
 	ids := map[string]bool{}
-	for _, o := range p.silentOwners() {
+	for _, o := range silentOwners(snapshot) {
 		ids[o.ID] = true
 	}
 	if len(ids) == 0 {
@@ -110,9 +109,9 @@ func (p *Provider) silentOwnerNotes() []string {
 }
 
 // countSilentOwners updates the metric of silent owners.
-func (p *Provider) countSilentOwners() {
-	silent := gauge.NewUpdate(p.config.Metrics.silentOwners)
-	for _, o := range p.silentOwners() {
+func (m *Metrics) countSilentOwners(snapshot *zones.Snapshot) {
+	silent := gauge.NewUpdate(m.silentOwners)
+	for _, o := range silentOwners(snapshot) {
 		silent.Set(float64(o.Names), o.View, o.Zone, o.ID)
 	}
 	silent.DeleteOthers()

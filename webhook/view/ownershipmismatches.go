@@ -55,6 +55,20 @@ func (o *ownershipMismatches) comparisonDue(requestedCount int, now time.Time) b
 	return true
 }
 
+// current returns why external-dns does not update names, and the names that differ. The caller must not modify the first map.
+func (o *ownershipMismatches) current() (whyNotUpdated map[uint64]string, differing map[uint64]mismatch) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.reported, maps.Clone(o.differing)
+}
+
+// currentNotes returns a message for each view and reason.
+func (o *ownershipMismatches) currentNotes() []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.notes
+}
+
 // difference is an existing record that differs from what external-dns requests, or beside which a requested record is missing.
 type difference struct {
 	view     *zones.View
@@ -291,25 +305,4 @@ func (o *ownershipMismatches) forgetType(host uint64, typ string) {
 	default:
 		o.differing[host] = mismatch{m.existing, slices.Concat(m.requested[:i], m.requested[i+1:])}
 	}
-}
-
-// Notes returns problems that users should know about.
-func (p *Provider) Notes() []string {
-	notes := slices.Concat(p.Warnings(), p.silentOwnerNotes(), p.danglingNotes())
-	p.ownershipMismatches.mu.Lock()
-	defer p.ownershipMismatches.mu.Unlock()
-	return append(notes, p.ownershipMismatches.notes...)
-}
-
-// Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
-func (p *Provider) Warnings() []string {
-	notes := slices.Concat(
-		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeatMemory.Notes(),
-		p.contestedNotes(),
-		p.leftOverNotes(), p.zonelessNotes(),
-	)
-	if outdated := p.DomainFilterOutdated(); outdated != "" {
-		notes = append(notes, outdated)
-	}
-	return notes
 }

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"context"
 	"iter"
 	"slices"
 	"time"
@@ -63,22 +62,4 @@ func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 		p.synchronization.CaughtUp(c.Version)
 	}
 	return outdated
-}
-
-// CheckZones lists the zones, and reports whether one has changed, was added or removed, or cannot be read. took is the time that this
-// needed. Changed records are not reported while the webhook writes: a synchronization would slow down a failover, and repeat its changes.
-func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
-	start := time.Now()
-	last := p.zones.Last()
-	snapshot, err := p.zones.List(ctx, renewZones)
-	p.config.Metrics.ended("list", err)
-	hasOtherZones := err == nil && last != nil && !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
-	if hasOtherZones {
-		p.synchronization.Invalidate() // the last synchronization has decided nothing about the names of a zone that is back
-	}
-	if err != nil || last == nil || hasOtherZones {
-		return true, time.Since(start)
-	}
-	changed = snapshot.Records != last.Records && !p.zones.IsWriting()
-	return changed, time.Since(start)
 }

@@ -10,14 +10,12 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"math"
-	"slices"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
@@ -130,7 +128,6 @@ type Config struct {
 type Provider struct {
 	views  zones.Views
 	config Config
-	filter []string // all zones, sorted; empty if Config.Found is set
 	log    *slog.Logger
 
 	partSize int // how many endpoints an Adjust decides at a time
@@ -148,7 +145,9 @@ type Provider struct {
 	heartbeats          *clusters.Heartbeats
 	occupied            clusters.Occupied
 
-	survey parallel.Fresh[[][]listed] // the states of all names
+	filter    *domainFilter
+	explainer *explainer
+	reader    *reader
 }
 
 const (
@@ -190,12 +189,6 @@ func New(c Config) (*Provider, error) {
 		p.views.ByName[v.Name] = v
 		p.views.Names = append(p.views.Names, v.Name)
 		p.views.All = append(p.views.All, v)
-		p.filter = append(p.filter, v.Zones...)
-	}
-	slices.Sort(p.filter)
-	p.filter = slices.Compact(p.filter)
-	if c.Found != nil {
-		p.filter = nil
 	}
 
 	p.zones = zones.New(zones.Config{
@@ -215,6 +208,19 @@ func New(c Config) (*Provider, error) {
 func (p *Provider) connect(l *lasting) {
 	c := &p.config
 	p.lasting = l
+	p.filter = newDomainFilter(p.zones, &l.externalDNS)
+	p.reader = &reader{
+		zones: p.zones, synchronization: &p.synchronization, decisionLog: &p.decisionLog, mismatches: &p.ownershipMismatches,
+		externalDNS: &l.externalDNS, deletions: l.deletions, metrics: c.Metrics,
+	}
+	p.explainer = &explainer{
+		setup: setup{
+			views: &p.views, rules: c.Policy, claimsIndex: c.Claims, namespaceLabels: c.NamespaceLabels,
+			dryRun: c.DryRun, emptiesZones: c.rails().EmptiesZones(), runsOnCopies: c.Thorough,
+		},
+		zones: p.zones, results: p.results, synchronization: &p.synchronization, decisionLog: &p.decisionLog,
+		mismatches: &p.ownershipMismatches, deletions: l.deletions, ruleEdits: &l.ruleEdits, filter: p.filter, history: l.history,
+	}
 	p.writer = write.New(write.Config{
 		Zones: p.zones, Policies: p.results, Monitors: l.monitors, History: l.history, Registry: c.Registry, DryRun: c.DryRun,
 		Log: c.Log, Metrics: write.Metrics{Zones: c.Metrics.zones, Changes: c.Metrics.changes},
@@ -222,8 +228,10 @@ func (p *Provider) connect(l *lasting) {
 	p.heartbeats = &clusters.Heartbeats{
 		Zones: p.zones, Writer: p.writer, Memory: l.heartbeatMemory,
 		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster,
-		IsRemoved: func() bool { return c.rails().EmptiesZones() && p.recordsDrained() == nil },
-		DryRun:    c.DryRun, Log: c.Log, Warn: c.Warn,
+		IsRemoved: func() bool {
+			return c.rails().EmptiesZones() && recordsDrained(&p.synchronization, &p.decisionLog, p.zones) == nil
+		},
+		DryRun: c.DryRun, Log: c.Log, Warn: c.Warn,
 	}
 	p.sharedNames = &clusters.SharedNames{
 		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: l.monitors, Objects: objectsOfProvider{p},

@@ -1,0 +1,128 @@
+package view
+
+import (
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// explainer tells users the state of each name, and the reasons. It changes nothing: it collects what the other parts know in a knowledge,
+// from which all answers follow.
+type explainer struct {
+	setup
+	zones           *zones.Lister
+	results         *results
+	synchronization *synchronization.State
+	decisionLog     *decisionLog
+	mismatches      *ownershipMismatches
+	deletions       *deletion.Tracker
+	ruleEdits       *ruleEdits
+	filter          *domainFilter
+	history         *history.History
+
+	survey parallel.Fresh[[][]listed] // the states of all names
+}
+
+// setup is the part of the configuration that explains names.
+type setup struct {
+	views           *zones.Views
+	rules           *policy.Policy
+	claimsIndex     Claims // nil if the webhook does not watch objects
+	namespaceLabels func(namespace string) (labels map[string]string, known bool)
+	dryRun          bool
+	emptiesZones    bool // all records may be deleted, because the cluster is being removed
+	runsOnCopies    bool // a command such as plan runs the webhook on copied zones, with one external-dns that it controls itself
+}
+
+// knowledge is the information from which the states of names follow, at one moment. It is never modified. The key of its maps is
+// reasons.hostHash.
+type knowledge struct {
+	setup
+	reasons // the last decisions of the rules, the refusals, and the failed changes
+
+	result        *result
+	whyNotUpdated map[uint64]string           // why external-dns does not update a name that it does not own
+	verdicts      map[uint64]deletion.Verdict // see verdictsByHost
+	danglingEdits []ruleedit.Dangling         // edits after which a rule selects no object; they hold names instead of excluding them
+	zoning        *zones.Zoning
+	snapshot      *zones.Snapshot // nil before the first list
+	facts         claim.Facts     // the objects that request names; nil if the webhook does not watch them
+
+	publishedObjects claim.Facts         // the objects in external-dns's last complete synchronization
+	outdatedHosts    map[string]bool     // host names whose last change external-dns has not read yet
+	differingHosts   map[uint64]mismatch // the names whose records differ from the requested ones
+	filteredZones    []string            // zones that external-dns's domain filter excludes until it restarts
+
+	// These are looked up when they are needed, because a copy would take longer than the explanation of a name.
+	historyOf  func(view, host string) []history.Change
+	troubleOf  func(zones.ViewZone) (since, why string)
+	wasDesired func(deletion.Key) bool
+}
+
+func (e *explainer) knowledge() *knowledge {
+	k := &knowledge{
+		setup: e.setup, reasons: e.decisionLog.currentReasons(), result: e.results.current(),
+		zoning: e.zones.Zoning(), snapshot: e.zones.Last(), filteredZones: e.filter.excludedZones(),
+		historyOf: e.history.Of, troubleOf: e.zones.Trouble, wasDesired: e.deletions.WasDesired,
+	}
+	k.verdicts = k.verdictsByHost(e.deletions.Pending(time.Now()))
+	_, k.danglingEdits = e.ruleEdits.get()
+	k.whyNotUpdated, k.differingHosts = e.mismatches.current()
+	k.publishedObjects, k.outdatedHosts = e.synchronization.LastComplete(time.Now())
+	if e.claimsIndex != nil {
+		k.facts = e.claimsIndex.Snapshot()
+	}
+	return k
+}
+
+// verdictsByHost returns the pending deletion of each name. An address or CNAME takes precedence over other types.
+func (r *reasons) verdictsByHost(pending []deletion.Verdict) map[uint64]deletion.Verdict {
+	verdicts := map[uint64]deletion.Verdict{}
+	for _, v := range pending {
+		if v.IsReplaced && v.Action == deletion.Delete && v.IsAttempted {
+			continue // the name has the state of the replacement
+		}
+		host := r.hostHash(v.View, v.Name)
+		isAddressOrCNAME := v.Type == ""
+		if _, found := verdicts[host]; !found || isAddressOrCNAME {
+			verdicts[host] = v
+		}
+	}
+	return verdicts
+}
+
+// forChanges returns a function that gives the reason for a change, for the history.
+func (r *reasons) forChanges(pending []deletion.Verdict) func(*write.Entry) string {
+	verdicts := r.verdictsByHost(pending)
+	return func(x *write.Entry) string {
+		key := r.hostHash(x.View.Name, x.Unit)
+		if verdict, isPending := verdicts[key]; isPending && x.New == nil {
+			return verdict.Reason
+		}
+		if d, decided := r.decision(key); decided {
+			return d.outcome
+		}
+		return "no object requests it any more"
+	}
+}
+
+// Explain returns the state of a host name in each view that has a zone for it.
+func (p *Provider) Explain(host string) []Name { return p.explainer.knowledge().explain(host) }
+
+// Names returns a page of the names that match a query.
+func (p *Provider) Names(q Query) Listing { return p.explainer.names(q) }
+
+// Hosts returns every host name that has a record in a zone of the views, or that an object requests there, sorted.
+func (p *Provider) Hosts() []string { return p.explainer.knowledge().hosts() }
+
+// Doubtful returns up to limit requested names that have a problem which their state does not show. Names in a state such as
+// Failed or Held are omitted.
+func (p *Provider) Doubtful(limit int) (names []Name) { return p.explainer.knowledge().doubtful(limit) }

@@ -1,0 +1,230 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// state returns the state of a name, and why. exists reports whether it has records.
+func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State, why string) {
+	s, why = k.stateWithOutages(at, host, exists)
+	// A name does not wait for its publication if the next synchronization is going to exclude it.
+	if s == Waiting && k.isExcluded(at.View, host) {
+		if !k.hasOwnRecord(at.View, host) {
+			return Dropped, ""
+		}
+		s = Leaving
+	}
+	if k.dryRun && (s == Waiting || s == Leaving) {
+		why = dryRunReason
+	}
+	return s, why
+}
+
+// stateWithOutages returns the state after the last synchronization, corrected for a zone that cannot be read now.
+func (k *knowledge) stateWithOutages(at zones.ViewZone, host string, exists bool) (s State, why string) {
+	s, why = k.stateWithoutOutages(at.View, host, exists)
+	if s != Waiting && s != Unasked && s != Published {
+		return s, why // the other states have a cause of their own
+	}
+	outage, cause := k.troubleOf(at) // outage is a text such as "unreachable since …"
+	if outage == "" {
+		return s, why
+	}
+	problem := "zone " + at.Zone + " is " + outage + ": " + cause
+	if s == Published {
+		return s, "these are the last known records, and changes are paused: " + problem
+	}
+	return Waiting, problem
+}
+
+// stateWithoutOutages returns the state after the last synchronization. A waiting zone, a failed change, a pending deletion and a changed
+// object take precedence over what the rules have decided.
+func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool) (s State, why string) {
+	if hasUnusedZones(k.zoning) {
+		if zone, isInUse := k.zoning.ZoneOf(v, host); !isInUse {
+			return Waiting, "zone " + zone + " waits: " + k.zoning.Of[v.In(zone)].Waits
+		}
+	}
+
+	changed := k.hasChangedObjects(host)
+	key := k.hostHash(v.Name, host)
+	verdict, hasVerdict := k.verdicts[key]
+	// The verdict is not shown if the records are gone, or if the next synchronization may request them again.
+	isDeletionPending := hasVerdict && exists && !changed && !k.otherMayRequest(verdict)
+	isKeptOnPurpose := isDeletionPending && verdict.Action != deletion.Delete // this explains more than an earlier failure
+	switch {
+	case k.failedChanges[key] != "" && !isKeptOnPurpose:
+		return Failed, k.failedChanges[key]
+	case isDeletionPending:
+		return stateOf(verdict), verdict.Explanation()
+	case changed:
+		return Waiting, "external-dns has not synchronized since an object that requests the name has changed"
+	}
+	return k.stateByDecision(v, host, key, exists)
+}
+
+// hasChangedObjects reports whether an object that requests a host has changed since the last synchronization.
+func (k *knowledge) hasChangedObjects(host string) bool {
+	if !k.hasSynchronized() || k.runsOnCopies {
+		return false
+	}
+	return k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts)
+}
+
+// otherMayRequest reports whether another external-dns that shares the webhook may still request a record whose deletion is pending.
+// That is so if this external-dns does not select the object, and the other one may not have synchronized since. No other instance is
+// expected while the zones are being emptied for the removal of the cluster, or in a run on copies.
+func (k *knowledge) otherMayRequest(v deletion.Verdict) bool {
+	return v.Cause == retention.NotSelected && v.IsRecent() && !k.emptiesZones && !k.runsOnCopies
+}
+
+// stateByDecision returns the state that follows from the last decision about a name. key is its reasons.hostHash.
+func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exists bool) (s State, why string) {
+	d, decided := k.decision(key)
+	switch {
+	case !decided:
+		return k.stateOfUnrequested(v, host)
+	case d.action == policy.Hold:
+		return Held, d.detail
+	case d.rule == policy.Refused:
+		return Refused, d.detail
+	case k.refusals[key] != "":
+		return Refused, k.refusals[key]
+	case d.action == policy.Drop:
+		return Dropped, d.detail
+	case k.whyNotUpdated[key] != "":
+		return LeftAlone, k.whyNotUpdated[key]
+	case exists && k.differingHosts[key].requested != nil: // external-dns has not tried to write some requested records
+		return Waiting, "external-dns has not updated its records yet. If it does not, check its --policy: create-only never updates"
+	case exists:
+		return Published, d.detail
+	}
+	return k.stateBeforeCreation(v, host, d)
+}
+
+// stateBeforeCreation returns the state of a name that the decision d publishes, but that has no records.
+func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d decision) (s State, why string) {
+	switch {
+	case within(host, k.filteredZones):
+		return Waiting, restartAdvice(k.filteredZones)
+	case d.action == policy.Keep && d.detail == "" && !k.wasInLastResponse(v, host):
+		// A plain Keep passes the requested records on. The last response had none, so the decision is from an earlier synchronization.
+		return k.stateOfUnrequested(v, host)
+	case !k.wasInLastResponse(v, host):
+		return Dropped, cmp.Or(d.detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
+	}
+	return Waiting, "external-dns creates the record in its next synchronization. " +
+		"If it does not, check its --managed-record-types and --domain-filter. `spokedns doctor` checks all its flags"
+}
+
+// stateOf returns the state of a name whose deletion is pending.
+func stateOf(v deletion.Verdict) State {
+	switch {
+	case v.Action == deletion.Block: // by the deletion limit
+		return Failed
+	case v.Action == deletion.Delete && v.IsReplaced && !v.IsIgnored: // another record takes its place, and external-dns has not skipped that
+		return Waiting
+	case v.Action == deletion.Delete:
+		return Leaving
+	}
+
+	// The records are kept for now, and the state shows why.
+	switch v.Cause {
+	case retention.ObjectIncomplete, retention.Held:
+		return Held
+	case retention.ReplacementRefused:
+		return Refused
+	case retention.OtherPublisher:
+		return LeftAlone
+	}
+	return Leaving
+}
+
+// stateOfUnrequested returns the state of a name that external-dns did not request in its last synchronization.
+func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why string) {
+	if !k.hasSynchronized() {
+		return Waiting, "external-dns has not synchronized since the webhook started. If this stays, check external-dns's log"
+	}
+	existing := k.existingRecords(v, host)
+	owner := k.ownerOfName(existing)
+	switch {
+	case len(existing) == 0:
+		return k.stateOfMissing(v, host)
+	case owner.ID == "":
+		return Foreign, "the record has no ownership record, and external-dns does not request the name, so it is not changed"
+	case owner.State != zones.Ours:
+		return Foreign, "external-dns does not own it: its owner ID is " + owner.ID
+	}
+	return Leaving, k.findingFor(v, host).Reason
+}
+
+// stateOfMissing returns the state of a name that has no records, and that external-dns does not request.
+func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why string) {
+	found := k.findingFor(v, host)
+	switch {
+	case found.Cause == retention.NotSelected && k.lacksAddress(found.Object, host):
+		return Dropped, found.Reason
+	case found.Cause == retention.ExcludedByRule:
+		return Unasked, "external-dns does not report " + found.Object.String() + ", and the rules exclude it from this view"
+	default:
+		return Unasked, found.Reason
+	}
+}
+
+// findingFor returns what would be decided about the address of a host that external-dns does not request.
+func (k *knowledge) findingFor(v *zones.View, host string) retention.Finding {
+	record := &retention.Record{View: v.Name, Name: host}
+	if len(k.decisions) == 0 && k.emptiesZones {
+		record.Filter = retention.EmptyLabelFilter // external-dns requests nothing on purpose, before the cluster is removed
+	}
+	rules := k.rules.InParts(policy.Facts{Claims: k.facts})
+	return rules.Review(record, nil)
+}
+
+// lacksAddress reports whether an object requests the host without having an address for it.
+func (k *knowledge) lacksAddress(object claim.Ref, host string) bool {
+	c := k.facts.ByRef(object)
+	return c != nil && c.LacksAddress(host)
+}
+
+// wasInLastResponse reports whether the last response to external-dns had a record for the name.
+func (k *knowledge) wasInLastResponse(v *zones.View, host string) bool {
+	return slices.ContainsFunc(v.Backend.Limits().Types, func(typ string) bool {
+		return k.wasDesired(deletion.Key{View: v.Name, Name: host, Type: typ})
+	})
+}
+
+// objectsDiffer reports whether the objects that request a host name differ in two snapshots. Objects without an address yet are ignored.
+func objectsDiffer(host string, before, now claim.Facts) bool {
+	if before == now || now == nil {
+		return false
+	}
+	current, requested := addressedObjectsOf(host, now)
+	published, _ := addressedObjectsOf(host, before)
+	return requested && !slices.Equal(current, published)
+}
+
+// addressedObjectsOf returns the objects that request a host and do not wait for an address. requested reports whether any object
+// requests the host. f may be nil.
+func addressedObjectsOf(host string, f claim.Facts) (addressed []*claim.Claim, requested bool) {
+	if f == nil {
+		return nil, false
+	}
+	for _, c := range f.ByHost(host) {
+		if !c.Names(host) { // it only requests a wildcard that covers the host
+			continue
+		}
+		requested = true
+		if !c.Awaits(host) {
+			addressed = append(addressed, c)
+		}
+	}
+	return addressed, requested
+}
