@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
@@ -73,8 +72,6 @@ type adjusting struct {
 	requested   []deletion.Key // the keys of the endpoints in the response
 	refused     []refusal
 	differences []difference
-
-	awaitsDeletion bool // a record contradicts the rules, and it is not known yet whether external-dns deletes it
 }
 
 // adjust responds with the endpoints that the rules publish, and then with the existing records that must not be deleted yet:
@@ -89,11 +86,11 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
-	p.acceptEdits(ctx, claims)                                  // edits of the configuration
+	p.edits.accept(ctx, claims)                                 // edits of the configuration
 	outdatedHosts := p.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
 	p.addresses.noteSynchronization(claims)
 
-	known := p.facts(claims, snapshot)
+	known := p.facts.of(claims, snapshot)
 	in.add(p.config.Policy.ListedEndpoints(known.Covers))
 	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
@@ -108,17 +105,19 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		return err
 	}
 	notices := a.conclude(ctx)
-	kept, keptNotices, err := a.recordsToKeep(ctx, began)
+	kept, err := p.retainer.recordsToKeep(ctx, &adjusted{
+		began: began, in: in, known: known, snapshot: snapshot, requested: a.requested, refused: a.refused,
+	})
 	if err != nil {
 		return err
 	}
-	respond(kept)
+	respond(kept.endpoints)
 
 	if p.config.Registry.UsesTXTRecords() && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
 		p.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
 	if notifyUsers := p.config.Tell; notifyUsers != nil {
-		notifyUsers(ctx, append(notices, keptNotices...))
+		notifyUsers(ctx, append(notices, kept.notices...))
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.synchronization.Adjusted(synchronization.Adjustment{
@@ -129,9 +128,9 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 }
 
 // stability returns synchronization.Adjustment.IsStable. kept are the records whose deletion is pending.
-func (a *adjusting) stability(claims claim.Facts, kept []*endpoint.Endpoint) func() bool {
+func (a *adjusting) stability(claims claim.Facts, kept retained) func() bool {
 	p := a.Provider // the stored function must not keep a, and with it the request, in memory
-	hasPendingDeletions := len(kept) > 0 || a.awaitsDeletion
+	hasPendingDeletions := len(kept.endpoints) > 0 || kept.awaitsDeletion
 	watchesAllSources := !p.config.OtherSources
 	stable := watchesAllSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
@@ -250,65 +249,6 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 		notices = append(notices, a.ownershipMismatches.report(ctx, a.log, a.config.Metrics, a.differences, a.snapshot)...)
 	}
 	return notices
-}
-
-// facts returns what the rules need to know about the objects and the zones.
-func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
-	zoneOf := func(view, name string) string {
-		zone, _ := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
-		return zone
-	}
-	facts := policy.Facts{
-		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
-		Published: p.keepable(snapshot), Encrypted: snapshot.HasEncryptedOwner, NamespaceLabels: p.config.NamespaceLabels,
-		Dangling: p.DanglingEdits(claims), Reverted: p.deletions.Reverted(zoneOf),
-		Covers: func(view, name string) bool { return zoneOf(view, name) != "" },
-		RecordObject: func(view, name, typ, setID string) (string, bool) {
-			owner := snapshot.OwnerOf(p.views.ByName[view], backend.Key{Name: name, Type: typ, SetID: setID})
-			return owner.Object(), owner.ID != ""
-		},
-	}
-	if hasUnusedZones(snapshot.Zoning) {
-		facts.Unreadable = func(view, name string) bool {
-			_, inUse := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
-			return !inUse
-		}
-	}
-	if p.config.LastDefaultClass != nil {
-		facts.LastDefaultClass = p.config.LastDefaultClass()
-	}
-	if p.config.Interrupted != nil {
-		facts.Interrupted = p.config.Interrupted()
-	}
-	if p.config.ReadyUnknown != nil {
-		facts.ReadyUnknown = p.config.ReadyUnknown()
-	}
-	if p.config.IngressClasses != nil {
-		facts.IngressClasses = p.config.IngressClasses()
-	}
-	return facts
-}
-
-// keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust.
-//
-// This usually includes records without an ownership record, because external-dns may own them by settings that the webhook does not know.
-// There are two exceptions:
-//   - external-dns has received an older listing. It would create such a record, and become its owner.
-//   - Another record of the name has an ownership record, and could be displaced.
-func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
-	if !p.config.Registry.UsesTXTRecords() {
-		return snapshot.Published
-	}
-	isKnownToExternalDNS := snapshot.Told.Load()
-	return func(view, name string) []*endpoint.Endpoint {
-		hasOwner := func(e *endpoint.Endpoint) bool { return snapshot.OwnerOfEndpoint(e).State != zones.NoOwner }
-		all := snapshot.Published(view, name)
-		mayDisplaceOwned := func() bool { return len(all) > 1 && slices.ContainsFunc(all, hasOwner) }
-		if isKnownToExternalDNS && !mayDisplaceOwned() {
-			return all
-		}
-		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool { return !hasOwner(e) })
-	}
 }
 
 // refusalsOf returns the objects that are not allowed to use their names, once for each name, even if the name is in several views.

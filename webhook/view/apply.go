@@ -95,11 +95,11 @@ func (p *Provider) carryOut(ctx context.Context, entries []*write.Entry, snapsho
 	checkOwnership := checkOwnershipRecords(entries, snapshot)
 	checkNotOwned := func(x *write.Entry) error { return x.NotOwned }
 	hasOwnership := write.UnitsWith(entries, func(x *write.Entry) bool { return x.IsOwnership })
-	checkDeletions := func(j *write.Job) write.Check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) }
+	checkDeletions := func(j *write.Job) write.Check { return p.retainer.checkDeletions(ctx, j, hasOwnership, snapshot) }
 
 	// Each step removes changes from the jobs, and adds the reasons to out.
 	write.RemoveBackedOff(entries, jobs, &out)
-	write.RemoveForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
+	write.RemoveForbidden(jobs, backend.Conflict, &out, p.retainer.checkOrigin)
 	write.RemoveForbidden(jobs, backend.Conflict, &out, write.InEveryJob(checkOwnership))
 	write.RemoveForbidden(jobs, backend.Conflict, &out, write.InEveryJob(checkNotOwned))
 	write.RemoveForbidden(jobs, backend.Rejected, &out, checkDeletions)
@@ -107,7 +107,7 @@ func (p *Provider) carryOut(ctx context.Context, entries []*write.Entry, snapsho
 	for _, j := range jobs {
 		useExistingOwnership(j, snapshot)
 	}
-	p.saveRevertible(ctx, jobs, snapshot, &out) // before the write, during which the webhook may be killed
+	p.edits.saveRevertible(ctx, jobs, snapshot, &out) // before the write, during which the webhook may be killed
 	return p.write(ctx, entries, jobs, snapshot, &out)
 }
 

@@ -2,6 +2,7 @@ package view
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // This file protects against wrong edits of the configuration. An edit is dangling if it gives a rule or filter a condition that selects no
@@ -54,56 +56,70 @@ func (p *Provider) RestoreEdits(stored Edits) {
 }
 
 // DanglingEdits finds the edits that are dangling now. It does not rely on the last synchronization, which may have had other rules.
-func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling {
-	dangling, _ := p.compareRules(claims)
+func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling { return p.edits.find(claims) }
+
+// editMonitor compares the rules of one configuration with the earlier ones.
+type editMonitor struct {
+	rules     *policy.Policy
+	limit     deletion.Limit
+	earlier   *ruleEdits
+	deletions *deletion.Tracker
+	log       *slog.Logger
+	warn      func(ctx context.Context, reason, message string) // see Config.Warn
+	save      func(ctx context.Context)                         // see Config.Save
+}
+
+// find returns the edits that are dangling now.
+func (m *editMonitor) find(claims claim.Facts) []ruleedit.Dangling {
+	dangling, _ := m.compare(claims)
 	return dangling
 }
 
-// compareRules returns the dangling edits, and the memory for the next comparison. It stores nothing.
-func (p *Provider) compareRules(claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
-	memory, _ := p.ruleEdits.get()
+// compare returns the dangling edits, and the memory for the next comparison. It stores nothing.
+func (m *editMonitor) compare(claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
+	memory, _ := m.earlier.get()
 	// Before a cluster is removed, its records are deleted by turning the deletion limit off, and setting a filter that selects nothing. That
 	// filter is no mistake.
-	if mayDeleteEverything := p.config.MaxDeleteShare >= 1; mayDeleteEverything {
-		memory = p.config.Policy.AcceptFilters(memory)
+	if m.limit.Share >= 1 {
+		memory = m.rules.AcceptFilters(memory)
 	}
-	return p.config.Policy.Edits(memory, claims)
+	return m.rules.Edits(memory, claims)
 }
 
-// acceptEdits remembers the configuration of a synchronization, and warns once of each dangling edit.
-func (p *Provider) acceptEdits(ctx context.Context, claims claim.Facts) {
-	p.deletions.NoteConfiguration(p.config.Policy.Fingerprint(), time.Now())
-	alreadyWarned := p.danglingNotes()
-	dangling, nextMemory := p.compareRules(claims)
-	p.ruleEdits.set(nextMemory, dangling)
-	for _, message := range p.danglingNotes() {
+// accept remembers the configuration of a synchronization, and warns once of each dangling edit.
+func (m *editMonitor) accept(ctx context.Context, claims claim.Facts) {
+	m.deletions.NoteConfiguration(m.rules.Fingerprint(), time.Now())
+	alreadyWarned := m.notes()
+	dangling, nextMemory := m.compare(claims)
+	m.earlier.set(nextMemory, dangling)
+	for _, message := range m.notes() {
 		if slices.Contains(alreadyWarned, message) {
 			continue
 		}
-		p.log.WarnContext(ctx, "an edit of the configuration selects no object", "reason", message)
-		if p.config.Warn != nil {
-			p.config.Warn(ctx, "EditSelectsNothing", message)
+		m.log.WarnContext(ctx, "an edit of the configuration selects no object", "reason", message)
+		if m.warn != nil {
+			m.warn(ctx, "EditSelectsNothing", message)
 		}
 	}
 }
 
 // saveRevertible stores which names are about to be created shortly after an edit, so that they are known if the edit is reverted. They are
 // stored before they are created, because the webhook may be killed in between.
-func (p *Provider) saveRevertible(ctx context.Context, jobs []*write.Job, snapshot *zones.Snapshot, out *write.Outcome) {
+func (m *editMonitor) saveRevertible(ctx context.Context, jobs []*write.Job, snapshot *zones.Snapshot, out *write.Outcome) {
 	hasNew := false
 	for _, j := range jobs {
-		if p.deletions.NotePlanned(j.View.In(j.Zone), out.RecordChanges(j.Entries), snapshot, time.Now()) {
+		if m.deletions.NotePlanned(j.View.In(j.Zone), out.RecordChanges(j.Entries), snapshot, time.Now()) {
 			hasNew = true
 		}
 	}
-	if hasNew && p.config.Save != nil {
-		p.config.Save(ctx)
+	if hasNew && m.save != nil {
+		m.save(ctx)
 	}
 }
 
-// danglingNotes returns the messages about the dangling edits of the last synchronization.
-func (p *Provider) danglingNotes() (notes []string) {
-	_, dangling := p.ruleEdits.get()
+// notes returns the messages about the dangling edits of the last synchronization.
+func (m *editMonitor) notes() (notes []string) {
+	_, dangling := m.earlier.get()
 	for _, d := range dangling {
 		notes = append(notes, d.String())
 	}
@@ -111,8 +127,8 @@ func (p *Provider) danglingNotes() (notes []string) {
 }
 
 // danglingFilter describes the first edit of the filters that selects no object, or returns "".
-func (p *Provider) danglingFilter() string {
-	_, dangling := p.ruleEdits.get()
+func (m *editMonitor) danglingFilter() string {
+	_, dangling := m.earlier.get()
 	if i := slices.IndexFunc(dangling, ruleedit.Dangling.IsOfFilters); i >= 0 {
 		return dangling[i].String()
 	}

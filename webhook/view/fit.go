@@ -191,7 +191,7 @@ func (p *Provider) refuse(
 		areAddresses := zones.IsAddressOrCNAME(typ) && zones.IsAddressOrCNAME(key.Type)
 		return areAddresses && !requested.has(v, key.Name, typ)
 	}
-	keepableRecordsAt := p.keepable(snapshot)
+	keepableRecordsAt := p.facts.keepable(snapshot)
 	for _, existing := range keepableRecordsAt(v.Name, key.Name) {
 		wouldBeReplaced := replaces(existing.RecordType, key.Type) || isFormerAddress(existing.RecordType)
 		if wouldBeReplaced && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {

@@ -120,14 +120,14 @@ func (p *Provider) Readable() map[string]bool { return p.zones.Readable() }
 
 // Notes returns problems that users should know about.
 func (p *Provider) Notes() []string {
-	return slices.Concat(p.Warnings(), silentOwnerNotes(p.zones.Last()), p.danglingNotes(), p.ownershipMismatches.currentNotes())
+	return slices.Concat(p.Warnings(), silentOwnerNotes(p.zones.Last()), p.edits.notes(), p.ownershipMismatches.currentNotes())
 }
 
 // Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
 func (p *Provider) Warnings() []string {
 	notes := slices.Concat(
 		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeatMemory.Notes(),
-		p.results.current().contestedNotes(), p.leftOverNotes(), zonelessNotes(p.zones),
+		p.results.current().contestedNotes(), p.retainer.leftOverNotes(), zonelessNotes(p.zones),
 	)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		notes = append(notes, outdated)

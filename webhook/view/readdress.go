@@ -134,7 +134,7 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 	if snapshot == nil {
 		return 0, err
 	}
-	entries, err := p.addressChanges(formerEndpoints, newEndpoints, p.facts(before, snapshot), p.facts(facts, snapshot), snapshot)
+	entries, err := p.addressChanges(formerEndpoints, newEndpoints, p.facts.of(before, snapshot), p.facts.of(facts, snapshot), snapshot)
 	if len(entries) == 0 || err != nil {
 		return 0, err
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // review sets why each candidate, an existing record that may be deleted, is kept or deleted. in is what external-dns has reported.
-func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate, in *request, facts policy.Facts, s *zones.Snapshot) {
+func (r *retainer) review(ctx context.Context, candidates []*deletion.Candidate, in *request, facts policy.Facts, s *zones.Snapshot) {
 	if len(candidates) == 0 {
 		return
 	}
@@ -24,15 +24,15 @@ func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate,
 		hosts[i] = candidate.Name
 	}
 	reported := in.byHost(hosts)
-	rules := p.config.Policy.InParts(facts) // applies the rules to one name after the other
+	rules := r.rules.InParts(facts) // applies the rules to one name after the other
 	for _, candidate := range candidates {
-		candidate.Record.OwnerIDInUse = p.heartbeats.WhyOwnerIDIsInUse(ctx, listingOf(s, candidate.Zone()))
+		candidate.Record.OwnerIDInUse = r.whyOwnerIDIsInUse(ctx, listingOf(s, candidate.Zone()))
 		candidate.SetFinding(rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name])))
 	}
 }
 
 // describe adds to each candidate what the whole request shows about it.
-func (a *adjusting) describe(candidates []*deletion.Candidate) {
+func (a *adjusted) describe(candidates []*deletion.Candidate, rails deletion.Settings) {
 	if len(candidates) == 0 {
 		return
 	}
@@ -45,15 +45,13 @@ func (a *adjusting) describe(candidates []*deletion.Candidate) {
 	for _, candidate := range candidates {
 		candidate.Record.Progress = progress
 		// Guess which filter of external-dns is the reason, in case it does not report the object of the record.
-		publishedFor := candidate.Label()
-		mayDeleteAll := a.config.rails().EmptiesZones()
-		candidate.Record.Filter = sources.FilterOf(publishedFor, mayDeleteAll)
+		candidate.Record.Filter = sources.FilterOf(candidate.Label(), rails.EmptiesZones())
 	}
 	a.noteReplacements(candidates)
 }
 
 // noteReplacements marks the candidates for which a replacement is requested. An accepted replacement takes precedence over a refused one.
-func (a *adjusting) noteReplacements(candidates []*deletion.Candidate) {
+func (a *adjusted) noteReplacements(candidates []*deletion.Candidate) {
 	byName := map[hostKey][]*deletion.Candidate{}
 	for _, candidate := range candidates {
 		name := hostKey{candidate.View, candidate.Name}

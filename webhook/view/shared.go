@@ -126,14 +126,3 @@ func (p *Provider) UpdateSharedNames(ctx context.Context) error {
 	return errors.Join(p.sharedNames.Update(ctx), p.heartbeats.Update(ctx),
 		p.occupied.Refresh(ctx, p.zones.Zoning(), p.results.current().occupied))
 }
-
-// objectsOfProvider implements clusters.Objects.
-type objectsOfProvider struct{ p *Provider }
-
-func (o objectsOfProvider) AwaitsObjects() bool { return o.p.awaitsObjects() }
-
-func (o objectsOfProvider) UnwantedIn(
-	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, heartbeatHadExpired bool,
-) func(host string, records []backend.RRset) bool {
-	return o.p.unwantedIn(ctx, zone, snapshot, heartbeatHadExpired)
-}

@@ -17,51 +17,56 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// unwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted, or nil if no record may count as unwanted. The function gets this
+// AwaitsObjects reports whether the webhook watches objects, and has not read them yet.
+func (r *retainer) AwaitsObjects() bool { return r.facts.awaitsObjects() }
+
+// UnwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted, or nil if no record may count as unwanted. The function gets this
 // cluster's records of a host, and their ownership records. It reports whether no object requests them any more, according to either:
 //   - the last synchronization, or
 //   - the watched objects. They are needed after an outage, when the webhook writes before external-dns has synchronized.
 //
 // heartbeatHadExpired means that the heartbeat of our owner ID had just expired, so that no other cluster with this ID was running.
-func (p *Provider) unwantedIn(
+func (r *retainer) UnwantedIn(
 	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, heartbeatHadExpired bool,
 ) func(host string, records []backend.RRset) bool {
 	v := zone.View
-	if !heartbeatHadExpired && p.heartbeats.WhyOwnerIDIsInUse(ctx, zone) != "" {
+	if !heartbeatHadExpired && r.whyOwnerIDIsInUse(ctx, zone) != "" {
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
-	withoutObject := sync.OnceValue(p.recordsWithoutObject)
-	lostObjectCheck := sync.OnceValue(func() lostObject { return p.lostObjectIn(v, snapshot) })
+	withoutObject := sync.OnceValue(r.recordsWithoutObject)
+	lostObjectCheck := sync.OnceValue(func() lostObject { return r.lostObjectIn(v, snapshot) })
 
 	return func(host string, records []backend.RRset) bool {
-		isOfOtherProgram := func(r backend.RRset) bool { return r.Name == host && p.deletions.IsForeign(deletion.KeyOf(v, r.Key)) }
+		isOfOtherProgram := func(set backend.RRset) bool {
+			return set.Name == host && r.deletions.IsForeign(deletion.KeyOf(v, set.Key))
+		}
 		if slices.ContainsFunc(records, isOfOtherProgram) {
 			return false
 		}
 
 		// What the last synchronization has found.
-		mayHaveObject := func(r backend.RRset) bool {
-			if r.Name != host {
+		mayHaveObject := func(set backend.RRset) bool {
+			if set.Name != host {
 				return false // an ownership record
 			}
-			key := deletion.GroupOf(v, r.Key) // the same for A, AAAA and CNAME, which replace each other
-			return p.deletions.IsRequested(key) || !withoutObject()[key]
+			key := deletion.GroupOf(v, set.Key) // the same for A, AAAA and CNAME, which replace each other
+			return r.deletions.IsRequested(key) || !withoutObject()[key]
 		}
 		if !slices.ContainsFunc(records, mayHaveObject) {
 			return true
 		}
 
 		// What the watched objects show now.
-		objects := p.objectsInOwnershipRecords(host, records)
+		objects := r.objectsInOwnershipRecords(host, records)
 		return len(objects) > 0 && lostObjectCheck().appliesToAll(host, objects)
 	}
 }
 
 // objectsInOwnershipRecords returns the objects for which a host was published. Its ownership records are the records with other names.
-func (p *Provider) objectsInOwnershipRecords(host string, records []backend.RRset) (objects []claim.Ref) {
-	for _, r := range records {
-		if r.Name != host {
-			labels := ownership.Labels(p.config.Registry.Decrypt(r.Values[0]))
+func (r *retainer) objectsInOwnershipRecords(host string, records []backend.RRset) (objects []claim.Ref) {
+	for _, set := range records {
+		if set.Name != host {
+			labels := ownership.Labels(r.zones.Registry.Decrypt(set.Values[0]))
 			object, _ := claim.ParseRef(labels[endpoint.ResourceLabelKey]) // an invalid label has no watched kind, so it never counts as lost
 			objects = append(objects, object)
 		}
@@ -70,17 +75,12 @@ func (p *Provider) objectsInOwnershipRecords(host string, records []backend.RRse
 }
 
 // recordsWithoutObject returns the records for which the last synchronization has found no object.
-func (p *Provider) recordsWithoutObject() map[deletion.Key]bool {
+func (r *retainer) recordsWithoutObject() map[deletion.Key]bool {
 	keys := map[deletion.Key]bool{}
-	for _, verdict := range p.deletions.Pending(time.Now()) {
+	for _, verdict := range r.deletions.Pending(time.Now()) {
 		keys[verdict.Key] = verdict.Cause == retention.NoObjectLeft
 	}
 	return keys
-}
-
-// awaitsObjects reports whether the webhook watches objects, and has not read them yet.
-func (p *Provider) awaitsObjects() bool {
-	return p.config.Claims != nil && p.config.Claims.Synced() != nil
 }
 
 // lostObject reports whether the object for which a host was published is certainly deleted or dropped, and no other one replaces it.
@@ -96,15 +96,16 @@ func (isLost lostObject) appliesToAll(host string, objects []claim.Ref) bool {
 }
 
 // lostObjectIn returns the check for a view. While the objects are unknown, none counts as lost.
-func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObject {
-	if p.config.Claims == nil || p.awaitsObjects() {
+func (r *retainer) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObject {
+	objects := r.facts.objects()
+	if objects == nil || r.AwaitsObjects() {
 		return func(string, claim.Ref) bool { return false }
 	}
-	facts := p.facts(p.config.Claims.Snapshot(), snapshot)
-	rules := p.config.Policy.InParts(facts)
+	facts := r.facts.of(objects, snapshot)
+	rules := r.rules.InParts(facts)
 	return func(host string, object claim.Ref) bool {
 		isWatched, _ := facts.Claims.Watched(object.Kind)
-		if !isWatched || facts.Interrupted != "" || p.config.Registry.Elsewhere(object.String()) {
+		if !isWatched || facts.Interrupted != "" || r.zones.Registry.Elsewhere(object.String()) {
 			return false // the object may exist unseen: its kind or namespace is not watched, or the watch is interrupted
 		}
 		if own := facts.Claims.ByRef(object); own != nil && !own.Names(host) {

@@ -136,6 +136,9 @@ type Provider struct {
 
 	zones               *zones.Lister
 	results             *results
+	edits               *editMonitor
+	facts               *factSource
+	retainer            *retainer
 	writer              *write.Writer
 	synchronization     synchronization.State
 	decisionLog         decisionLog
@@ -233,8 +236,16 @@ func (p *Provider) connect(l *lasting) {
 		},
 		DryRun: c.DryRun, Log: c.Log, Warn: c.Warn,
 	}
+	p.edits = &editMonitor{
+		rules: c.Policy, limit: c.rails().Limit, earlier: &l.ruleEdits, deletions: l.deletions, log: c.Log, warn: c.Warn, save: c.Save,
+	}
+	p.facts = &factSource{config: c, views: &p.views, edits: p.edits, deletions: l.deletions}
+	p.retainer = &retainer{
+		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, edits: p.edits, deletions: l.deletions,
+		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, log: c.Log, warn: c.Warn, metrics: c.Metrics,
+	}
 	p.sharedNames = &clusters.SharedNames{
-		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: l.monitors, Objects: objectsOfProvider{p},
+		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: l.monitors, Objects: p.retainer,
 		Timeout: c.LeaveOutAfter, RulesShare: c.Policy.Shares(), DryRun: c.DryRun, Log: c.Log,
 	}
 }

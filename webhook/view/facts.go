@@ -1,0 +1,102 @@
+package view
+
+import (
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// factSource builds the policy.Facts for all who apply the rules, so that an explanation and a synchronization have the same facts.
+type factSource struct {
+	config    *Config // its functions read the cluster and the addresses of the targets
+	views     *zones.Views
+	edits     *editMonitor
+	deletions *deletion.Tracker
+}
+
+// objects returns the objects that request names now, or nil if the webhook does not watch objects.
+func (f *factSource) objects() claim.Facts {
+	if f.config.Claims == nil {
+		return nil
+	}
+	return f.config.Claims.Snapshot()
+}
+
+// awaitsObjects reports whether the webhook watches objects, and has not read them yet.
+func (f *factSource) awaitsObjects() bool {
+	return f.config.Claims != nil && f.config.Claims.Synced() != nil
+}
+
+// of returns what the rules need to know about the objects and the zones. snapshot is nil before the zones are first listed.
+func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
+	c := f.config
+	facts := policy.Facts{
+		Claims: claims, Site: c.Site, Addresses: c.Addresses, Check: c.Check, Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
+		Dangling: f.edits.find(claims),
+	}
+	if c.LastDefaultClass != nil {
+		facts.LastDefaultClass = c.LastDefaultClass()
+	}
+	if c.Interrupted != nil {
+		facts.Interrupted = c.Interrupted()
+	}
+	if c.ReadyUnknown != nil {
+		facts.ReadyUnknown = c.ReadyUnknown()
+	}
+	if c.IngressClasses != nil {
+		facts.IngressClasses = c.IngressClasses()
+	}
+	if snapshot != nil {
+		f.addZones(&facts, snapshot)
+	}
+	return facts
+}
+
+func (f *factSource) addZones(facts *policy.Facts, snapshot *zones.Snapshot) {
+	zoneOf := func(view, name string) string {
+		zone, _ := snapshot.Zoning.ZoneOf(f.views.ByName[view], name)
+		return zone
+	}
+	facts.Published = f.keepable(snapshot)
+	facts.Encrypted = snapshot.HasEncryptedOwner
+	facts.Reverted = f.deletions.Reverted(zoneOf)
+	facts.Covers = func(view, name string) bool { return zoneOf(view, name) != "" }
+	facts.RecordObject = func(view, name, typ, setID string) (string, bool) {
+		owner := snapshot.OwnerOf(f.views.ByName[view], backend.Key{Name: name, Type: typ, SetID: setID})
+		return owner.Object(), owner.ID != ""
+	}
+	if hasUnusedZones(snapshot.Zoning) {
+		facts.Unreadable = func(view, name string) bool {
+			_, inUse := snapshot.Zoning.ZoneOf(f.views.ByName[view], name)
+			return !inUse
+		}
+	}
+}
+
+// keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust.
+//
+// This usually includes records without an ownership record, because external-dns may own them by settings that the webhook does not know.
+// There are two exceptions:
+//   - external-dns has received an older listing. It would create such a record, and become its owner.
+//   - Another record of the name has an ownership record, and could be displaced.
+func (f *factSource) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
+	if !f.config.Registry.UsesTXTRecords() {
+		return snapshot.Published
+	}
+	isKnownToExternalDNS := snapshot.Told.Load()
+	return func(view, name string) []*endpoint.Endpoint {
+		hasOwner := func(e *endpoint.Endpoint) bool { return snapshot.OwnerOfEndpoint(e).State != zones.NoOwner }
+		all := snapshot.Published(view, name)
+		mayDisplaceOwned := func() bool { return len(all) > 1 && slices.ContainsFunc(all, hasOwner) }
+		if isKnownToExternalDNS && !mayDisplaceOwned() {
+			return all
+		}
+		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool { return !hasOwner(e) })
+	}
+}

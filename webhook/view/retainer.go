@@ -1,0 +1,194 @@
+package view
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func (c *Config) rails() deletion.Settings {
+	limit := deletion.Limit{Share: c.MaxDeleteShare, Always: c.MinDeletes}
+	return deletion.Settings{Limit: limit, DeleteAfter: c.DeleteAfter, KeepAddresses: c.KeepAddresses}
+}
+
+// retainer decides whether an existing record that external-dns does not request is kept or deleted. It asks the rules why the record is
+// not requested, and the deletion.Tracker whether the delay has ended and the limit allows the deletion.
+type retainer struct {
+	rules     *policy.Policy
+	rails     deletion.Settings
+	zones     *zones.Lister
+	facts     *factSource
+	edits     *editMonitor
+	deletions *deletion.Tracker
+	// whyOwnerIDIsInUse returns why another running cluster may have written the records of our owner ID in a zone, or "".
+	whyOwnerIDIsInUse func(context.Context, *zones.Content) string
+
+	log     *slog.Logger
+	warn    func(ctx context.Context, reason, message string) // see Config.Warn
+	metrics *Metrics
+}
+
+func (r *retainer) deletionInput(snapshot *zones.Snapshot) deletion.Input {
+	return deletion.Input{
+		Settings: r.rails, Registry: r.zones.Registry, DanglingFilter: r.edits.danglingFilter(),
+		Views: &r.zones.Views, Snapshot: snapshot, Zoning: r.zones.Zoning(), Now: time.Now(),
+	}
+}
+
+// adjusted is what an Adjust has received and decided.
+type adjusted struct {
+	began     time.Time
+	in        *request
+	known     policy.Facts
+	snapshot  *zones.Snapshot
+	requested []deletion.Key // the keys of the endpoints in the response
+	refused   []refusal
+}
+
+// retained is what an Adjust does about the records that it does not request.
+type retained struct {
+	endpoints      []*endpoint.Endpoint // they are added to the response, so that external-dns does not delete them
+	notices        []Notice
+	awaitsDeletion bool // a record contradicts the rules, and it is not known yet whether external-dns deletes it
+}
+
+// recordsToKeep returns the records that external-dns does not request and must not delete yet.
+func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained, _ error) {
+	in := r.deletionInput(a.snapshot)
+	candidates, err := r.deletions.Unrequested(in, a.requested, a.began)
+	if err != nil {
+		return retained{}, err
+	}
+	// These two calls find out why each candidate is not requested. ReviewUnrequested then applies the delays and the deletion limit.
+	a.describe(candidates, r.rails)
+	r.review(ctx, candidates, a.in, a.known, a.snapshot)
+	reviewed, refusals := r.deletions.ReviewUnrequested(in, candidates)
+	r.reportRefusals(ctx, refusals)
+
+	views := &r.zones.Views
+	for _, record := range reviewed {
+		for _, set := range record.Kept {
+			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: record.Label}}
+			zones.Fill(e, set, views.SetID(views.ByName[record.View], set.SetID))
+			out.endpoints = append(out.endpoints, e)
+		}
+		if record.MustGo() && !record.IsIgnored {
+			out.awaitsDeletion = true
+		}
+		if record.Announce {
+			state := noticeStateOf(&record.Verdict)
+			out.notices = appendNotice(out.notices, record.Object.String(), record.View, record.Name, state, record.Explanation())
+		}
+		if record.First { // the notice is repeated in every synchronization, the log line is not
+			r.logKept(ctx, &record.Verdict)
+		}
+	}
+	return out, nil
+}
+
+// noticeStateOf returns Leaving for a record that is still published against the rules, and Held for one that is kept on purpose.
+func noticeStateOf(v *deletion.Verdict) State {
+	if v.IsLeftOver() {
+		return Leaving
+	}
+	return Held
+}
+
+func (r *retainer) logKept(ctx context.Context, v *deletion.Verdict) {
+	message := "record kept, although external-dns no longer requests it"
+	if v.IsLeftOver() {
+		message = "record is still published, although the rules exclude or replace it"
+	}
+	record := backend.Key{Name: v.Name, Type: v.Types[0], SetID: v.SetID}
+	r.log.WarnContext(ctx, message, "view", v.View, "record", record.String(), "reason", v.Explanation())
+}
+
+// leftOverNotes returns a message about the records that are still published against the rules, if there are any.
+func (r *retainer) leftOverNotes() []string {
+	left := slices.DeleteFunc(r.deletions.Pending(time.Now()), func(v deletion.Verdict) bool { return !v.IsLeftOver() })
+	if len(left) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(left, func(a, b deletion.Verdict) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.View, b.View))
+	})
+	return []string{fmt.Sprintf("records that the rules exclude or replace are still published (%d), such as %s in view %s: %s",
+		len(left), first.Name, first.View, first.Explanation())}
+}
+
+// checkOrigin returns a check that forbids to delete the records of another external-dns with the same owner ID.
+func (r *retainer) checkOrigin(j *write.Job) write.Check {
+	unitsWithNewRecord := write.UnitsWith(j.Entries, func(x *write.Entry) bool { return x.New != nil })
+	return func(x *write.Entry) error {
+		if x.IsOwnership {
+			return nil
+		}
+		isReplaced := func() bool { return unitsWithNewRecord()[x.UnitKey()] }
+		return r.deletions.CheckOrigin(x.ForReview(), r.zones.Registry, isReplaced)
+	}
+}
+
+// checkDeletions returns a check that forbids the deletions of a job that are not due, or are blocked. It also forbids a new record
+// that cannot exist beside one that external-dns fails to delete. A unit is a host name with its records and ownership records.
+func (r *retainer) checkDeletions(
+	ctx context.Context, j *write.Job, hasOwnership func() map[write.UnitKey]bool, snapshot *zones.Snapshot,
+) write.Check {
+	// The last Adjust has found out why most of the records are deleted. For the undecided ones, review does that now.
+	noFailures := &write.Outcome{} // nothing has been written yet
+	candidates, undecided := r.deletions.DeletedBy(noFailures.RecordChanges(j.Entries), snapshot)
+	noEndpoints := &request{registry: r.zones.Registry} // unlike an Adjust, an Apply does not say what the objects request
+	r.review(ctx, undecided, noEndpoints, r.facts.of(r.facts.objects(), snapshot), snapshot)
+	verdicts, refusals := r.deletions.ReviewChanges(r.deletionInput(snapshot), candidates)
+	r.reportRefusals(ctx, refusals)
+
+	reported := false // only the first blocked deletion gets the full message
+	return func(x *write.Entry) error {
+		v, isDeletion := verdicts[deletion.GroupOf(x.View, x.Key)]
+		switch {
+		case x.IsOwnership:
+			return nil
+		case !isDeletion || v.Action == deletion.Delete: // nothing is deleted, or the deletion is due
+			return r.deletions.CheckCreation(x.ForReview())
+		case v.Action == deletion.Wait && hasOwnership()[x.UnitKey()]:
+			return write.ErrPostponed // the ownership record is also kept, so external-dns requests the deletion again
+		case v.Action == deletion.Keep || v.IsDelayed():
+			return errors.New(v.Explanation())
+		}
+
+		// The deletion limit blocks the change.
+		if reported {
+			return write.ErrCompanion // a short error that refers to the first one
+		}
+		reported = true
+		return errors.New(strings.Join(r.deletions.Refusals(), "; "))
+	}
+}
+
+func (r *retainer) reportRefusals(ctx context.Context, refusals []deletion.Refusal) {
+	for _, refusal := range refusals {
+		for namespace, n := range refusal.ByNamespace {
+			r.metrics.deletesStopped.WithLabelValues(refusal.View, refusal.Zone, namespace).Add(float64(n))
+		}
+		if !refusal.First {
+			continue
+		}
+		r.log.ErrorContext(ctx, "refused to delete many records at once",
+			"view", refusal.View, "zone", refusal.Zone, "deletions", refusal.Records, "reason", refusal.Message)
+		if r.warn != nil {
+			r.warn(ctx, "DeletionsRefused", refusal.Message)
+		}
+	}
+}
