@@ -82,15 +82,9 @@ func (p *publisher) findingFor(published *endpoint.Endpoint) retention.Finding {
 
 // retentionRecordOf converts a published endpoint of the host to the form in which package retention decides whether it stays.
 func (hv *hostInView) retentionRecordOf(published *endpoint.Endpoint) *retention.Record {
-	record := &retention.Record{View: hv.view.name, Name: hv.host.name, Type: addressTypes, Values: published.Targets}
-	record.SetID = hv.host.run.policy.ownSetID(published)
-	if !isAddressType(published.RecordType) { // only the address types are decided together
-		record.Type = published.RecordType
-	}
-	object, hasOwnership := hv.host.run.facts.objectOf(hv.view.name, hv.host.name, published.RecordType, record.SetID)
-	record.Object, _ = claim.ParseRef(object) // zero if the ownership record names no object
-	record.HasOwnership = hasOwnership
-	return record
+	view, name, setID := hv.view.name, hv.host.name, hv.host.run.policy.ownSetID(published)
+	object, hasOwnership := hv.host.run.facts.objectOf(view, name, published.RecordType, setID)
+	return new(retention.NewRecord(view, name, published.RecordType, setID, published.Targets, object, hasOwnership))
 }
 
 // keepRefused keeps the existing records of refused objects, which are not allowed to use the name. A new restriction must not delete

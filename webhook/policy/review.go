@@ -112,6 +112,9 @@ func (rv *review) requestOfOwner() (owner *requestInView, mayRequest bool) {
 // mayStillRequest reports whether the object in an ownership record may request the host, although the webhook does not know that. The host
 // can come from a listener, or from a template of external-dns.
 func (rv *review) mayStillRequest(owner *requestInView) bool {
+	if rv.record.IsUnreported {
+		return true
+	}
 	c := owner.claim
 	hasGivenUpName := func() bool { return !rv.host.run.gaveUpAt(c.Kind, rv.record).IsZero() }
 	switch owner.state {

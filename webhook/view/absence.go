@@ -27,10 +27,9 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 		isNameForbidden := d.rule == policy.Refused // such a name is dropped too, but not by a rule
 		return d.action == policy.Drop && !isNameForbidden
 	}
-	facts := policy.Facts{Claims: k.facts, NamespaceLabels: k.namespaceLabels, Dangling: k.danglingEdits}
-	rulesWithFacts := k.rules.InParts(facts)
+	rules := k.rulesWithFacts()
 	for _, c := range objects {
-		if rulesWithFacts.Excludes(v.Name, c, host) != policy.ExcludedByRule {
+		if rules.Excludes(v.Name, c, host) != policy.ExcludedByRule {
 			return false
 		}
 	}

@@ -104,14 +104,15 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err := a.decide(ctx, in.parts(p.partSize, withoutAddress), respond); err != nil {
 		return err
 	}
-	notices := a.conclude(ctx)
 	kept, err := p.retainer.recordsToKeep(ctx, &adjusted{
 		began: began, in: in, known: known, snapshot: snapshot, requested: a.requested, refused: a.refused,
 	})
 	if err != nil {
 		return err
 	}
+	kept.endpoints, _ = a.withoutRefused(kept.endpoints, snapshot)
 	respond(kept.endpoints)
+	notices := a.conclude(ctx)
 
 	if p.config.Registry.UsesTXTRecords() && p.externalDNS.updateMigrationLabels(snapshot, p.deletions.IsRequested, time.Now()) {
 		p.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
@@ -130,9 +131,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 // stability returns synchronization.Adjustment.IsStable. kept are the records whose deletion is pending.
 func (a *adjusting) stability(claims claim.Facts, kept retained) func() bool {
 	p := a.Provider // the stored function must not keep a, and with it the request, in memory
-	hasPendingDeletions := len(kept.endpoints) > 0 || kept.awaitsDeletion
-	watchesAllSources := !p.config.OtherSources
-	stable := watchesAllSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+	stable := !p.config.OtherSources && !kept.isPending && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
 	return func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) }
 }
@@ -207,7 +206,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 		acceptedEarlier, refusedEarlier = a.requested, a.refused
 	}
 	requested := a.requestedIn(converted, acceptedEarlier, refusedEarlier)
-	out, notStorable, err := a.fitAll(converted, rejected, requested)
+	out, notStorable, err := a.fitAll(converted, requested)
 	if err != nil {
 		return err
 	}

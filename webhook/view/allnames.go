@@ -45,7 +45,7 @@ func (k *knowledge) namesWithRecords() [][]listed {
 // namesWithoutRecords returns each requested host once for every view that has a zone for it, but no record.
 func (k *knowledge) namesWithoutRecords() [][]listed {
 	hosts := slices.Collect(claim.Hosts(k.facts))
-	if k.claimsIndex == nil { // no objects are watched, so only the last Adjust shows what is requested
+	if k.facts == nil { // no objects are watched, so only the last Adjust shows what is requested
 		hosts = k.result.unpublished // from unpublishedOf
 	}
 	return k.collectNames(len(hosts), func(i int, add addName) {

@@ -308,7 +308,7 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 		changed++
 		if changed <= maxLogLines {
 			log.WarnContext(ctx, "record not published",
-				"view", r.view.Name, "record", r.key.String(), "reason", r.err, "keepsPublished", len(r.kept) > 0)
+				"view", r.view.Name, "record", r.key.String(), "reason", r.err, "keepsPublished", r.keepsPublished)
 		}
 	}
 	if changed > maxLogLines {

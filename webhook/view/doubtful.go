@@ -11,7 +11,7 @@ import (
 // doubtful returns up to limit requested names that have a problem which their state does not show; see isDoubtful. Names in a state
 // such as Failed or Held are omitted.
 func (k *knowledge) doubtful(limit int) (names []Name) {
-	rules := k.rules.InParts(policy.Facts{Claims: k.facts, NamespaceLabels: k.namespaceLabels})
+	rules := k.rulesWithFacts()
 	for _, host := range slices.Sorted(claim.Hosts(k.facts)) {
 		for _, v := range k.views.All {
 			zone, isInUse := k.zoning.ZoneOf(v, host)

@@ -1,11 +1,11 @@
 package view
 
 import (
+	"sync"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
-	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
@@ -24,7 +24,7 @@ type explainer struct {
 	decisionLog     *decisionLog
 	mismatches      *ownershipMismatches
 	deletions       *deletion.Tracker
-	ruleEdits       *ruleEdits
+	facts           *factSource
 	filter          *domainFilter
 	history         *history.History
 
@@ -33,13 +33,11 @@ type explainer struct {
 
 // setup is the part of the configuration that explains names.
 type setup struct {
-	views           *zones.Views
-	rules           *policy.Policy
-	claimsIndex     Claims // nil if the webhook does not watch objects
-	namespaceLabels func(namespace string) (labels map[string]string, known bool)
-	dryRun          bool
-	emptiesZones    bool // all records may be deleted, because the cluster is being removed
-	runsOnCopies    bool // a command such as plan runs the webhook on copied zones, with one external-dns that it controls itself
+	views        *zones.Views
+	rules        *policy.Policy
+	dryRun       bool
+	emptiesZones bool // all records may be deleted, because the cluster is being removed
+	runsOnCopies bool // a command such as plan runs the webhook on copied zones, with one external-dns that it controls itself
 }
 
 // knowledge is the information from which the states of names follow, at one moment. It is never modified. The key of its maps is
@@ -51,7 +49,6 @@ type knowledge struct {
 	result        *result
 	whyNotUpdated map[uint64]string           // why external-dns does not update a name that it does not own
 	verdicts      map[uint64]deletion.Verdict // see verdictsByHost
-	danglingEdits []ruleedit.Dangling         // edits after which a rule selects no object; they hold names instead of excluding them
 	zoning        *zones.Zoning
 	snapshot      *zones.Snapshot // nil before the first list
 	facts         claim.Facts     // the objects that request names; nil if the webhook does not watch them
@@ -65,6 +62,7 @@ type knowledge struct {
 	historyOf  func(view, host string) []history.Change
 	troubleOf  func(zones.ViewZone) (since, why string)
 	wasDesired func(deletion.Key) bool
+	ruleFacts  func() policy.Facts
 }
 
 func (e *explainer) knowledge() *knowledge {
@@ -74,14 +72,15 @@ func (e *explainer) knowledge() *knowledge {
 		historyOf: e.history.Of, troubleOf: e.zones.Trouble, wasDesired: e.deletions.WasDesired,
 	}
 	k.verdicts = k.verdictsByHost(e.deletions.Pending(time.Now()))
-	_, k.danglingEdits = e.ruleEdits.get()
 	k.whyNotUpdated, k.differingHosts = e.mismatches.current()
 	k.publishedObjects, k.outdatedHosts = e.synchronization.LastComplete(time.Now())
-	if e.claimsIndex != nil {
-		k.facts = e.claimsIndex.Snapshot()
-	}
+	k.facts = e.facts.objects()
+	k.ruleFacts = sync.OnceValue(func() policy.Facts { return e.facts.of(k.facts, k.snapshot) })
 	return k
 }
+
+// rulesWithFacts returns the rules with the facts that a synchronization would have. Only one goroutine may use the result.
+func (k *knowledge) rulesWithFacts() policy.Parts { return k.rules.InParts(k.ruleFacts()) }
 
 // verdictsByHost returns the pending deletion of each name. An address or CNAME takes precedence over other types.
 func (r *reasons) verdictsByHost(pending []deletion.Verdict) map[uint64]deletion.Verdict {
@@ -126,3 +125,8 @@ func (p *Provider) Hosts() []string { return p.explainer.knowledge().hosts() }
 // Doubtful returns up to limit requested names that have a problem which their state does not show. Names in a state such as
 // Failed or Held are omitted.
 func (p *Provider) Doubtful(limit int) (names []Name) { return p.explainer.knowledge().doubtful(limit) }
+
+// Rules returns the rules with the facts that a synchronization would have now. Only one goroutine may use the result.
+func (p *Provider) Rules() policy.Parts {
+	return p.config.Policy.InParts(p.facts.of(p.facts.objects(), p.zones.Last()))
+}

@@ -20,16 +20,13 @@ type refusal struct {
 	key    backend.Key
 	label  string // "invalid", "unsupported" or "taken", for metrics
 	err    error
-	object string               // the object that requests the endpoint, from external-dns's resource label
-	kept   []*endpoint.Endpoint // the existing records that the endpoint would have replaced
+	object string // the object that requests the endpoint, from external-dns's resource label
+
+	keepsPublished bool // an existing record is kept in its place; the retainer decides that
 }
 
-// fitAll converts endpoints to the form in which their views store them, and refuses those that a view cannot publish. In place of a
-// refused endpoint, it returns the existing records, so that external-dns does not delete them. It also adds the kept records of
-// refusedByServices, which are the refusals of the DNS services.
-func (a *adjusting) fitAll(
-	in []*endpoint.Endpoint, refusedByServices []refusal, requested requestedRecords,
-) ([]*endpoint.Endpoint, []refusal, error) {
+// fitAll converts endpoints to the form in which their views store them, and refuses those that a view cannot publish.
+func (a *adjusting) fitAll(in []*endpoint.Endpoint, requested requestedRecords) ([]*endpoint.Endpoint, []refusal, error) {
 	fitted := make([]*endpoint.Endpoint, len(in))
 	refusedByChunk := make([][]refusal, parallel.Chunks(len(in)))
 	err := parallel.InChunks(len(in), func(chunk, from, to int) {
@@ -47,13 +44,7 @@ func (a *adjusting) fitAll(
 
 	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
 	refused := slices.Concat(refusedByChunk...)
-	// An existing record is not kept if its view excludes it.
-	a.removeExcluded(refusedByServices)
-	a.removeExcluded(refused)
-	for _, r := range slices.Concat(refusedByServices, refused) {
-		fitted = append(fitted, r.kept...)
-	}
-	// Kept records, and records whose set identifier the view cannot store, may be out of order.
+	// Records whose set identifier the view cannot store may be out of order.
 	if !slices.IsSortedFunc(fitted, byKey) {
 		slices.SortStableFunc(fitted, byKey)
 	}
@@ -74,10 +65,7 @@ func (a *adjusting) withoutDisplacedCNAMEs(eps []*endpoint.Endpoint) (out []*end
 			continue
 		}
 		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
-		refused = append(refused, refusal{
-			view: v, key: backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID},
-			label: "taken", err: errBesideAddresses, object: e.Labels[endpoint.ResourceLabelKey],
-		})
+		refused = append(refused, refuse(v, e, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}, "taken", errBesideAddresses))
 	}
 	return out, refused
 }
@@ -109,36 +97,34 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested requestedRecords) (*endp
 
 	r, err := v.RRsetOf(e, setID)
 	if err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err, requested)
+		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err)
 	}
 	zone, inside := a.snapshot.Zoning.ZoneOf(v, r.Name)
 	if !inside {
 		return nil, nil // external-dns sends every name it finds, whatever the zones are
 	}
 	if err := limits.Check(zone, r); err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "unsupported", err, requested)
+		return nil, a.refuseIfInZone(v, e, r.Key, "unsupported", err)
 	}
 	if err := a.checkNameLength(v, r.Key); err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err, requested)
+		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err)
 	}
 	if err := a.checkAvailable(v, &r, e.Labels, requested); err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "taken", err, requested)
+		return nil, a.refuseIfInZone(v, e, r.Key, "taken", err)
 	}
 	r.TTL = v.ClampAdjusted(r.TTL)
 	return inStoredForm(e, &r, a.views.SetID(v, setID)), nil
 }
 
 // refuseIfInZone is like refuse, but returns nil for a valid name outside the zones of v, for which the view is not responsible.
-func (a *adjusting) refuseIfInZone(
-	v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, why error, requested requestedRecords,
-) *refusal {
+func (a *adjusting) refuseIfInZone(v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, why error) *refusal {
 	if canonical, err := backend.Name(key.Name); err == nil {
 		key.Name = canonical
 		if _, inside := a.snapshot.Zoning.ZoneOf(v, canonical); !inside {
 			return nil
 		}
 	}
-	return new(a.refuse(v, e, key, label, why, a.snapshot, requested))
+	return new(refuse(v, e, key, label, why))
 }
 
 // checkNameLength returns an error if the name of a new record is too long to have an ownership record.
@@ -177,44 +163,14 @@ func inStoredForm(e *endpoint.Endpoint, r *backend.RRset, setID string) *endpoin
 	return e
 }
 
-// refuse returns the refusal of e by v, with the existing records that are kept instead.
-func (p *Provider) refuse(
-	v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, err error,
-	snapshot *zones.Snapshot, requested requestedRecords,
-) refusal {
-	r := refusal{view: v, key: key, label: label, err: err, object: e.Labels[endpoint.ResourceLabelKey]}
-	if errors.Is(err, errReserved) {
-		return r // the existing records at a reserved name are not the object's to keep
-	}
-	// For example, the A record of an object that now requests only an AAAA record.
-	isFormerAddress := func(typ string) bool {
-		areAddresses := zones.IsAddressOrCNAME(typ) && zones.IsAddressOrCNAME(key.Type)
-		return areAddresses && !requested.has(v, key.Name, typ)
-	}
-	keepableRecordsAt := p.facts.keepable(snapshot)
-	for _, existing := range keepableRecordsAt(v.Name, key.Name) {
-		wouldBeReplaced := replaces(existing.RecordType, key.Type) || isFormerAddress(existing.RecordType)
-		if wouldBeReplaced && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
-			existing.Labels = e.Labels
-			r.kept = append(r.kept, existing)
-		}
-	}
-	return r
+// refuse returns the refusal of e by v.
+func refuse(v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, err error) refusal {
+	return refusal{view: v, key: key, label: label, err: err, object: e.Labels[endpoint.ResourceLabelKey]}
 }
 
 func byKey(a, b *endpoint.Endpoint) int {
 	return cmp.Or(strings.Compare(a.DNSName, b.DNSName), strings.Compare(a.RecordType, b.RecordType),
 		strings.Compare(a.SetIdentifier, b.SetIdentifier))
-}
-
-// replaces reports whether a record of type requested replaces an existing one: both have the same type, or a CNAME replaces addresses. An
-// existing address can also be the reason why the CNAME is refused, at the zone's apex.
-func replaces(existing, requested string) bool {
-	if existing == requested {
-		return true
-	}
-	isAddress := existing == endpoint.RecordTypeA || existing == endpoint.RecordTypeAAAA
-	return isAddress && requested == endpoint.RecordTypeCNAME
 }
 
 // mergeDuplicates merges endpoints with the same key, which are adjacent. They arise if a view cannot store set identifiers, such as blue

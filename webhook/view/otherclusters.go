@@ -23,6 +23,7 @@ import (
 type otherClusters struct {
 	*Provider
 	snapshot *zones.Snapshot
+	known    func() policy.Facts
 	outdated map[zones.ViewZone]error // the zones whose cached listings could not be refreshed
 
 	mu        sync.Mutex
@@ -41,7 +42,10 @@ func (p *Provider) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
 		return nil
 	}
 	p.hasSeenOtherOwners.Store(true)
-	return &otherClusters{Provider: p, snapshot: snapshot, contested: map[hostKey]string{}, occupied: map[zones.ViewRecord]bool{}}
+	return &otherClusters{
+		Provider: p, snapshot: snapshot, contested: map[hostKey]string{}, occupied: map[zones.ViewRecord]bool{},
+		known: sync.OnceValue(func() policy.Facts { return p.facts.of(p.facts.objects(), snapshot) }),
+	}
 }
 
 // checkRequested returns an error if external-dns must not plan a record. object is its resource label.
@@ -113,9 +117,7 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 		if h.IsOwn || h.Record == record { // no grant lets two clusters own the very same record
 			return false
 		}
-		rules := o.config.Policy.InParts(policy.Facts{NamespaceLabels: o.config.NamespaceLabels})
-		mayPublishBeside := rules.Grants(namespace, record.Name, h.Namespace, h.Name)
-		return mayPublishBeside
+		return o.config.Policy.InParts(o.known()).Grants(namespace, record.Name, h.Namespace, h.Name)
 	})
 }
 

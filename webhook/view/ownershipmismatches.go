@@ -306,3 +306,9 @@ func (o *ownershipMismatches) forgetType(host uint64, typ string) {
 		o.differing[host] = mismatch{m.existing, slices.Concat(m.requested[:i], m.requested[i+1:])}
 	}
 }
+
+// replaces reports whether a record of type requested replaces an existing one: both have the same type, or a CNAME replaces addresses.
+func replaces(existing, requested string) bool {
+	isAddress := existing == endpoint.RecordTypeA || existing == endpoint.RecordTypeAAAA
+	return existing == requested || (isAddress && requested == endpoint.RecordTypeCNAME)
+}

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -60,9 +61,17 @@ type adjusted struct {
 
 // retained is what an Adjust does about the records that it does not request.
 type retained struct {
-	endpoints      []*endpoint.Endpoint // they are added to the response, so that external-dns does not delete them
-	notices        []Notice
-	awaitsDeletion bool // a record contradicts the rules, and it is not known yet whether external-dns deletes it
+	endpoints []*endpoint.Endpoint // they are added to the response, so that external-dns does not delete them
+	notices   []Notice
+	isPending bool // a later synchronization may keep or delete other records, even if nothing changes
+}
+
+func (k *retained) keep(views *zones.Views, view, object string, rrsets []*backend.RRset) {
+	for _, set := range rrsets {
+		e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: object}}
+		zones.Fill(e, set, views.SetID(views.ByName[view], set.SetID))
+		k.endpoints = append(k.endpoints, e)
+	}
 }
 
 // recordsToKeep returns the records that external-dns does not request and must not delete yet.
@@ -72,22 +81,26 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 	if err != nil {
 		return retained{}, err
 	}
-	// These two calls find out why each candidate is not requested. ReviewUnrequested then applies the delays and the deletion limit.
-	a.describe(candidates, r.rails)
-	r.review(ctx, candidates, a.in, a.known, a.snapshot)
+	displaced := r.displacedBy(a, candidates)
+
+	// These two calls find out why each record is not requested. ReviewUnrequested then applies the delays and the deletion limit.
+	all := slices.Concat(candidates, displaced)
+	a.describe(all, r.rails)
+	r.review(ctx, all, a.in, a.known, a.snapshot)
+	a.noteKept(all)
 	reviewed, refusals := r.deletions.ReviewUnrequested(in, candidates)
 	r.reportRefusals(ctx, refusals)
 
-	views := &r.zones.Views
+	for _, c := range displaced {
+		if !c.Finding().MustGo() {
+			out.keep(&r.zones.Views, c.View, c.Label(), c.Remaining())
+		}
+	}
 	for _, record := range reviewed {
-		for _, set := range record.Kept {
-			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: record.Label}}
-			zones.Fill(e, set, views.SetID(views.ByName[record.View], set.SetID))
-			out.endpoints = append(out.endpoints, e)
-		}
-		if record.MustGo() && !record.IsIgnored {
-			out.awaitsDeletion = true
-		}
+		out.keep(&r.zones.Views, record.View, record.Label, record.Kept)
+		isKeptForNow := len(record.Kept) > 0 && record.Cause != retention.ReplacementRefused
+		awaitsDeletion := record.MustGo() && !record.IsIgnored
+		out.isPending = out.isPending || isKeptForNow || awaitsDeletion
 		if record.Announce {
 			state := noticeStateOf(&record.Verdict)
 			out.notices = appendNotice(out.notices, record.Object.String(), record.View, record.Name, state, record.Explanation())

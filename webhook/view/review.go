@@ -3,11 +3,9 @@ package view
 import (
 	"context"
 	"errors"
-
-	"sigs.k8s.io/external-dns/endpoint"
+	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -52,78 +50,84 @@ func (a *adjusted) describe(candidates []*deletion.Candidate, rails deletion.Set
 
 // noteReplacements marks the candidates for which a replacement is requested. An accepted replacement takes precedence over a refused one.
 func (a *adjusted) noteReplacements(candidates []*deletion.Candidate) {
-	byName := map[hostKey][]*deletion.Candidate{}
-	for _, candidate := range candidates {
-		name := hostKey{candidate.View, candidate.Name}
-		byName[name] = append(byName[name], candidate)
-	}
-
+	byName := candidatesByName(candidates)
+	isStillRequested := map[*deletion.Candidate]bool{} // only its new values are refused
 	for _, r := range a.refused {
 		for _, candidate := range byName[hostKey{r.view.Name, r.key.Name}] {
 			if r.wouldReplace(candidate) {
 				candidate.Record.Replacement = retention.ReplacementNotStorable
 				candidate.Record.Refusal = r.key.Type + ": " + r.err.Error()
+				isStillRequested[candidate] = isStillRequested[candidate] || (candidate.Has(r.key.Type) && candidate.SetID == r.key.SetID)
 			}
 		}
 	}
 	for _, key := range a.requested {
 		for _, candidate := range byName[hostKey{key.View, key.Name}] {
-			if candidate.IsReplacedBy(key.Type, key.SetID) {
+			staysBeside := isStillRequested[candidate] && !candidate.ExcludesType(key.Type) // such as a refused AAAA beside an accepted A
+			if candidate.IsReplacedBy(key.Type, key.SetID) && !staysBeside {
 				candidate.Record.Replacement = retention.ReplacementRequested
 			}
 		}
 	}
 }
 
+// noteKept marks the refusals in whose place a reviewed candidate is kept.
+func (a *adjusted) noteKept(candidates []*deletion.Candidate) {
+	byName := candidatesByName(candidates)
+	for i := range a.refused {
+		r := &a.refused[i]
+		r.keepsPublished = slices.ContainsFunc(byName[hostKey{r.view.Name, r.key.Name}], func(c *deletion.Candidate) bool {
+			return r.wouldReplace(c) && !c.Finding().MustGo()
+		})
+	}
+}
+
+func candidatesByName(candidates []*deletion.Candidate) map[hostKey][]*deletion.Candidate {
+	byName := map[hostKey][]*deletion.Candidate{}
+	for _, candidate := range candidates {
+		name := hostKey{candidate.View, candidate.Name}
+		byName[name] = append(byName[name], candidate)
+	}
+	return byName
+}
+
 // wouldReplace reports whether a refused record is the new form of an existing one.
 func (r *refusal) wouldReplace(candidate *deletion.Candidate) bool {
 	// A reserved name is invalid for the existing record, too. Types are compared by group: A, AAAA and CNAME count as one.
-	if errors.Is(r.err, errReserved) || deletion.GroupOf(r.view, r.key).Type != candidate.Type {
+	if errors.Is(r.err, errReserved) || retention.TypeGroup(r.key.Type) != candidate.Type {
 		return false
 	}
-	isOfSameObject := r.object == candidate.Label()
-	return isOfSameObject || candidate.IsReplacedBy(r.key.Type, r.key.SetID)
+	return r.object == candidate.Label() || candidate.IsReplacedBy(r.key.Type, r.key.SetID)
 }
 
-// removeExcluded applies the rules to refusal.kept. If a view cannot publish a requested record, the existing records are kept in its
-// place, except for the records and values that the view excludes.
-func (a *adjusting) removeExcluded(refused []refusal) {
-	var hosts []string
-	for _, r := range refused {
-		if len(r.kept) > 0 {
-			hosts = append(hosts, r.key.Name)
+// displacedBy returns the unrequested records that refused ones would have replaced, as far as they are not among the own candidates. The
+// zone does not show that external-dns owns them, but it may, by settings that the webhook does not know.
+func (r *retainer) displacedBy(a *adjusted, own []*deletion.Candidate) (displaced []*deletion.Candidate) {
+	isCandidate := map[deletion.Key]bool{}
+	for _, c := range own {
+		isCandidate[c.Key] = true
+	}
+	for _, refused := range a.refused {
+		v, group := refused.view, deletion.GroupOf(refused.view, refused.key)
+		if isCandidate[group] || errors.Is(refused.err, errReserved) || errors.Is(refused.err, errTaken) {
+			continue
 		}
-	}
-	if len(hosts) == 0 {
-		return
-	}
+		isCandidate[group] = true
 
-	reported := a.in.byHost(hosts)
-	rules := a.config.Policy.InParts(a.known)
-	for i := range refused {
-		r := &refused[i]
-		allowed := r.kept[:0]
-		for _, e := range r.kept {
-			finding := rules.Review(a.keptRecord(r, e), endpointsOf(reported[e.DNSName]))
-			e.Targets = finding.Remaining(e.Targets)
-			if finding.Cause != retention.ExcludedByRule {
-				allowed = append(allowed, e)
+		var rrsets []*backend.RRset
+		for _, e := range a.known.Published(v.Name, group.Name) {
+			key := backend.Key{Name: group.Name, Type: e.RecordType, SetID: group.SetID}
+			isOfGroup := deletion.GroupOf(v, key) == group && e.SetIdentifier == r.zones.Views.SetID(v, group.SetID)
+			if isOfGroup && !zones.IsOwnershipText(e) && !r.deletions.RequestsRRset(deletion.KeyOf(v, key)) {
+				rrsets = append(rrsets, a.snapshot.RRset(v, key))
 			}
 		}
-		r.kept = allowed
+		rrsets = slices.Compact(rrsets) // some backends list the records of a child zone in its parent, too
+		if len(rrsets) > 0 {
+			zone, _ := a.snapshot.Zoning.ZoneOf(v, group.Name)
+			owner := a.snapshot.OwnerOf(v, rrsets[0].Key)
+			displaced = append(displaced, r.deletions.CandidateOf(v.In(zone), rrsets, owner.ID, owner.Object()))
+		}
 	}
-}
-
-// keptRecord describes a record that is kept in place of a refused one.
-func (a *adjusting) keptRecord(r *refusal, e *endpoint.Endpoint) *retention.Record {
-	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: r.key.SetID}
-	record := &retention.Record{
-		View: r.view.Name, Name: key.Name, Type: deletion.GroupOf(r.view, key).Type, SetID: key.SetID, Values: e.Targets,
-		Replacement: retention.ReplacementNotStorable,
-	}
-	if owner := a.snapshot.OwnerOf(r.view, key); owner.Record != nil {
-		record.Object, _ = claim.ParseRef(owner.Object())
-		record.HasOwnership = true
-	}
-	return record
+	return displaced
 }

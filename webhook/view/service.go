@@ -11,7 +11,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -31,7 +30,7 @@ func (p *Provider) inServiceForm(
 	for _, a := range pending {
 		calls.Go(parallel.Caught(func() error {
 			sets, adjustErr := a.adjuster.Adjust(ctx, a.zone, a.sets)
-			rejected, err := a.refusals(p, adjustErr, snapshot)
+			rejected, err := a.refusals(adjustErr)
 			if err != nil {
 				return err
 			}
@@ -135,16 +134,11 @@ func (a *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.En
 }
 
 // refusals converts the error of a call to refusals. It returns an error if err does not name the rejected records.
-func (a *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) ([]refusal, error) {
+func (a *adjustment) refusals(err error) ([]refusal, error) {
 	if err == nil {
 		return nil, nil
 	}
 	var out []refusal
-	records := map[deletion.Key]bool{}
-	for i := range a.sets {
-		records[deletion.Key{View: a.view.Name, Name: a.sets[i].Name, Type: a.sets[i].Type}] = true
-	}
-	allRequested := func() map[deletion.Key]bool { return records }
 	for _, e := range backend.Errors(err) {
 		if e.Kind != backend.Rejected || e.Key == (backend.Key{}) {
 			return nil, err
@@ -153,7 +147,7 @@ func (a *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) 
 		if requested == nil {
 			return nil, errors.Join(errors.New("a rejected change that was not requested"), err)
 		}
-		out = append(out, p.refuse(a.view, requested, e.Key, "unsupported", e.Err, snapshot, allRequested))
+		out = append(out, refuse(a.view, requested, e.Key, "unsupported", e.Err))
 	}
 	return out, nil
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
@@ -141,6 +143,8 @@ func stateOf(v deletion.Verdict) State {
 		return Held
 	case retention.ReplacementRefused:
 		return Refused
+	case retention.ReplacementUnwritten:
+		return Failed
 	case retention.OtherPublisher:
 		return LeftAlone
 	}
@@ -180,12 +184,11 @@ func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why str
 
 // findingFor returns what would be decided about the address of a host that external-dns does not request.
 func (k *knowledge) findingFor(v *zones.View, host string) retention.Finding {
-	record := &retention.Record{View: v.Name, Name: host}
+	record := retention.NewRecord(v.Name, host, endpoint.RecordTypeA, "", nil, "", false)
 	if len(k.decisions) == 0 && k.emptiesZones {
 		record.Filter = retention.EmptyLabelFilter // external-dns requests nothing on purpose, before the cluster is removed
 	}
-	rules := k.rules.InParts(policy.Facts{Claims: k.facts})
-	return rules.Review(record, nil)
+	return k.rulesWithFacts().Review(&record, nil)
 }
 
 // lacksAddress reports whether an object requests the host without having an address for it.

@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -34,7 +33,7 @@ func (r *retainer) UnwantedIn(
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
 	withoutObject := sync.OnceValue(r.recordsWithoutObject)
-	lostObjectCheck := sync.OnceValue(func() lostObject { return r.lostObjectIn(v, snapshot) })
+	rules := sync.OnceValue(func() policy.Parts { return r.rules.InParts(r.facts.of(r.facts.objects(), snapshot)) })
 
 	return func(host string, records []backend.RRset) bool {
 		isOfOtherProgram := func(set backend.RRset) bool {
@@ -57,21 +56,38 @@ func (r *retainer) UnwantedIn(
 		}
 
 		// What the watched objects show now.
-		objects := r.objectsInOwnershipRecords(host, records)
-		return len(objects) > 0 && lostObjectCheck().appliesToAll(host, objects)
+		if r.facts.objects() == nil || r.AwaitsObjects() {
+			return false
+		}
+		described := r.describeShared(v, host, records)
+		mayBeRequested := func(record *retention.Record) bool {
+			cause := rules().Review(record, nil).Cause
+			return cause != retention.NoObjectLeft && cause != retention.ExcludedByRule
+		}
+		return len(described) > 0 && !slices.ContainsFunc(described, mayBeRequested)
 	}
 }
 
-// objectsInOwnershipRecords returns the objects for which a host was published. Its ownership records are the records with other names.
-func (r *retainer) objectsInOwnershipRecords(host string, records []backend.RRset) (objects []claim.Ref) {
-	for _, set := range records {
-		if set.Name != host {
-			labels := ownership.Labels(r.zones.Registry.Decrypt(set.Values[0]))
-			object, _ := claim.ParseRef(labels[endpoint.ResourceLabelKey]) // an invalid label has no watched kind, so it never counts as lost
-			objects = append(objects, object)
+// describeShared describes the records of a shared host, once for each of its ownership records, which are the records with other names.
+func (r *retainer) describeShared(v *zones.View, host string, records []backend.RRset) (described []*retention.Record) {
+	for _, text := range records {
+		if text.Name == host {
+			continue
+		}
+		object := ownership.Labels(r.zones.Registry.Decrypt(text.Values[0]))[endpoint.ResourceLabelKey]
+		for _, set := range records {
+			if set.Name != host {
+				continue
+			}
+			record := retention.NewRecord(v.Name, host, set.Type, set.SetID, nil, object, true)
+			record.IsUnreported = true
+			if r.zones.Registry.Elsewhere(object) {
+				record.Foreign = "external-dns does not read the namespace of " + object
+			}
+			described = append(described, &record)
 		}
 	}
-	return objects
+	return described
 }
 
 // recordsWithoutObject returns the records for which the last synchronization has found no object.
@@ -81,40 +97,4 @@ func (r *retainer) recordsWithoutObject() map[deletion.Key]bool {
 		keys[verdict.Key] = verdict.Cause == retention.NoObjectLeft
 	}
 	return keys
-}
-
-// lostObject reports whether the object for which a host was published is certainly deleted or dropped, and no other one replaces it.
-type lostObject func(host string, object claim.Ref) bool
-
-func (isLost lostObject) appliesToAll(host string, objects []claim.Ref) bool {
-	for _, object := range objects {
-		if !isLost(host, object) {
-			return false
-		}
-	}
-	return true
-}
-
-// lostObjectIn returns the check for a view. While the objects are unknown, none counts as lost.
-func (r *retainer) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObject {
-	objects := r.facts.objects()
-	if objects == nil || r.AwaitsObjects() {
-		return func(string, claim.Ref) bool { return false }
-	}
-	facts := r.facts.of(objects, snapshot)
-	rules := r.rules.InParts(facts)
-	return func(host string, object claim.Ref) bool {
-		isWatched, _ := facts.Claims.Watched(object.Kind)
-		if !isWatched || facts.Interrupted != "" || r.zones.Registry.Elsewhere(object.String()) {
-			return false // the object may exist unseen: its kind or namespace is not watched, or the watch is interrupted
-		}
-		if own := facts.Claims.ByRef(object); own != nil && !own.Names(host) {
-			return false // the host may come from a template, which only external-dns knows
-		}
-		isStillWanted := slices.ContainsFunc(facts.Claims.ByHost(host), func(c *claim.Claim) bool {
-			requestsHost := c.Names(host) || c.Wants(host) // Wants: as a Route that no Gateway accepts now
-			return requestsHost && rules.Excludes(v.Name, c, host) != policy.ExcludedByRule
-		})
-		return !isStillWanted
-	}
 }

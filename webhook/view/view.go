@@ -216,13 +216,16 @@ func (p *Provider) connect(l *lasting) {
 		zones: p.zones, synchronization: &p.synchronization, decisionLog: &p.decisionLog, mismatches: &p.ownershipMismatches,
 		externalDNS: &l.externalDNS, deletions: l.deletions, metrics: c.Metrics,
 	}
+	p.edits = &editMonitor{
+		rules: c.Policy, limit: c.rails().Limit, earlier: &l.ruleEdits, deletions: l.deletions, log: c.Log, warn: c.Warn, save: c.Save,
+	}
+	p.facts = &factSource{config: c, views: &p.views, edits: p.edits, deletions: l.deletions}
 	p.explainer = &explainer{
 		setup: setup{
-			views: &p.views, rules: c.Policy, claimsIndex: c.Claims, namespaceLabels: c.NamespaceLabels,
-			dryRun: c.DryRun, emptiesZones: c.rails().EmptiesZones(), runsOnCopies: c.Thorough,
+			views: &p.views, rules: c.Policy, dryRun: c.DryRun, emptiesZones: c.rails().EmptiesZones(), runsOnCopies: c.Thorough,
 		},
 		zones: p.zones, results: p.results, synchronization: &p.synchronization, decisionLog: &p.decisionLog,
-		mismatches: &p.ownershipMismatches, deletions: l.deletions, ruleEdits: &l.ruleEdits, filter: p.filter, history: l.history,
+		mismatches: &p.ownershipMismatches, deletions: l.deletions, facts: p.facts, filter: p.filter, history: l.history,
 	}
 	p.writer = write.New(write.Config{
 		Zones: p.zones, Policies: p.results, Monitors: l.monitors, History: l.history, Registry: c.Registry, DryRun: c.DryRun,
@@ -236,10 +239,6 @@ func (p *Provider) connect(l *lasting) {
 		},
 		DryRun: c.DryRun, Log: c.Log, Warn: c.Warn,
 	}
-	p.edits = &editMonitor{
-		rules: c.Policy, limit: c.rails().Limit, earlier: &l.ruleEdits, deletions: l.deletions, log: c.Log, warn: c.Warn, save: c.Save,
-	}
-	p.facts = &factSource{config: c, views: &p.views, edits: p.edits, deletions: l.deletions}
 	p.retainer = &retainer{
 		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, edits: p.edits, deletions: l.deletions,
 		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, log: c.Log, warn: c.Warn, metrics: c.Metrics,

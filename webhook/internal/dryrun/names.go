@@ -162,7 +162,7 @@ func (s *Session) examineObjects(n *view.Name, objects []*claim.Claim, unreporte
 			}
 			continue
 		}
-		if unreported && s.rules.InParts(policy.Facts{}).Excludes(n.View, c, n.Host) == policy.ExcludedByRule {
+		if unreported && s.Current().Provider().Rules().Excludes(n.View, c, n.Host) == policy.ExcludedByRule {
 			found.exclusions = append(found.exclusions, "the rules drop "+manifest.RefOf(c.Ref).String())
 			found.decision = string(policy.Drop)
 			continue

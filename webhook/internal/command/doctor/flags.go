@@ -42,7 +42,7 @@ func (z *zone) checkOmitted() {
 		hasRecords[r.Name] = true
 	}
 
-	rules := z.rules.InParts(policy.Facts{}) // evaluates single objects; no facts about the zones are needed
+	rules := z.cluster.Current().Provider().Rules()
 	viewWouldPublish := func(c *claim.Claim, host string) bool { return rules.Excludes(z.view, c, host) == policy.NotExcluded }
 	byFlag := findings{}
 	byFilter := findings{}

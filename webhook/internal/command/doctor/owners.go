@@ -286,7 +286,7 @@ func (z *zone) requested(hosts []string) []string {
 		return nil
 	}
 	objects := z.cluster.Watcher().Snapshot()
-	rules := z.rules.InParts(policy.Facts{})
+	rules := z.cluster.Current().Provider().Rules()
 	isRequested := func(host string) bool {
 		return slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
 			return c.Names(host) && rules.Excludes(z.view, c, host) == policy.NotExcluded

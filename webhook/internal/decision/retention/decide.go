@@ -4,7 +4,11 @@
 // delay of that Cause and the limit on deletions. docs/design/records.md has the reasons.
 package retention
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
 
 // Cause is why a record is kept or deleted. If several objects keep it, the later cause in this list applies. Decide checks
 // for an exclusion and a replacement before that.
@@ -13,15 +17,16 @@ type Cause int8
 // The causes, each with the time for which it keeps a record. With rails.deleteAfter: 0s, NotSelected keeps nothing, and neither does Held
 // if there is also no limit on deletions, as before a cluster is removed.
 const (
-	ExcludedByRule     Cause = iota // not at all: the view must not have the record
-	Replaced                        // until the record is written that takes its place
-	NoObjectLeft                    // rails.deleteAfter: no object requests the record
-	DefinitionMissing               // rails.deleteAfter: its object is gone with its CRD. The delay begins again if the CRD returns
-	NotSelected                     // five minutes: its object is complete, but external-dns does not select it
-	ObjectIncomplete                // rails.keepAddresses: an object waits for an address, a Gateway or a class, or for external-dns
-	Held                            // while it lasts: information that the rules need is unavailable, or an object is paused
-	ReplacementRefused              // while it lasts: the view cannot store the record that would take its place
-	OtherPublisher                  // until a restart, or while its heartbeat lasts: another program has the same owner ID
+	ExcludedByRule       Cause = iota // not at all: the view must not have the record
+	Replaced                          // until the record is written that takes its place
+	NoObjectLeft                      // rails.deleteAfter: no object requests the record
+	DefinitionMissing                 // rails.deleteAfter: its object is gone with its CRD. The delay begins again if the CRD returns
+	NotSelected                       // five minutes: its object is complete, but external-dns does not select it
+	ObjectIncomplete                  // rails.keepAddresses: an object waits for an address, a Gateway or a class, or for external-dns
+	Held                              // while it lasts: information that the rules need is unavailable, or an object is paused
+	ReplacementRefused                // while it lasts: the view cannot store the record that would take its place
+	ReplacementUnwritten              // while it lasts: external-dns does not write the record that would take its place
+	OtherPublisher                    // until a restart, or while its heartbeat lasts: another program has the same owner ID
 )
 
 // Decide returns why a record is kept or deleted. objects are all that request it, or may do so. The "own" object among them is the
@@ -29,37 +34,46 @@ const (
 func Decide(record *Record, objects []Object) Finding {
 	kept := longestKept(record, objects)
 	exclusion, isExcluded := exclusionOf(record, objects)
-	isReplaced := record.Replacement == ReplacementRequested
-	mustGo := isExcluded || isReplaced
-
-	// These fields contain a reason for users, or "" if they do not apply.
-	ownerIDIsInUseElsewhere := record.OwnerIDInUse != ""
-	mayBeOfOtherProgram := record.Foreign != ""
-	isWatchInterrupted := record.Interrupted != ""
+	isReplaced := record.Replacement == ReplacementRequested || record.Replacement == ReplacementOmitted
 
 	// A record that this process has not written comes from a restored backup, or from another cluster with the same owner ID. If it must go,
 	// and names one of our objects, it is assumed to be restored, and is deleted once. Only another cluster would write it again.
-	isAssumedRestored := mustGo && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
+	// A record that a user has created in place of ours only gives way to the requested one.
+	overridesOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
+	if record.IsManual {
+		overridesOrigin = isReplaced
+	}
 
 	switch {
-	case ownerIDIsInUseElsewhere && !isReplaced: // replacements go ahead: a rebuilt cluster must be able to update its names at once
+	case record.OwnerIDInUse != "" && !isReplaced: // replacements go ahead: a rebuilt cluster must be able to update its names at once
 		return Finding{Cause: OtherPublisher, Reason: record.OwnerIDInUse}
 	case record.IsRevoked: // the client is another webhook in front of this one, and has made its own decision
 		return Finding{Cause: ExcludedByRule, Reason: "the client that requested the record deletes it"}
-	case mayBeOfOtherProgram && !isAssumedRestored:
+	case record.Foreign != "" && !overridesOrigin:
 		return Finding{Cause: OtherPublisher, Reason: record.Foreign}
+	case record.IsUnreported && mayBeRequested(record, objects):
+		return Finding{Cause: Held, Reason: "external-dns has not reported its objects yet"}
 	case isExcluded:
 		return exclusion
+	case record.Replacement == ReplacementOmitted:
+		return Finding{Cause: ReplacementUnwritten, Reason: "not deleted, because its replacement is not written. " +
+			"Check external-dns's --managed-record-types, and whether the name has records of another owner"}
 	case isReplaced:
 		return Finding{Cause: Replaced, Reason: "the name now needs another type of record, or another set identifier"}
 	case record.Replacement == ReplacementNotStorable:
 		kept = Finding{Cause: ReplacementRefused, Reason: record.Refusal + "; the existing record is kept"}
-	case kept.Cause == NotSelected && isWatchInterrupted: // the object may have lost its address unnoticed
+	case kept.Cause == NotSelected && record.Interrupted != "": // the object may have lost its address unnoticed
 		kept.Cause = Held
 		kept.Reason = Uncheckable(kept.Object, record.Interrupted)
 	}
 	kept.Withdrawn = withdrawnFrom(record, objects)
 	return kept
+}
+
+// mayBeRequested reports whether external-dns may still request a record, as far as the watched objects show.
+func mayBeRequested(record *Record, objects []Object) bool {
+	isIncluded := func(o Object) bool { return o.Result != Excluded }
+	return record.Object == (claim.Ref{}) || record.Interrupted != "" || slices.ContainsFunc(objects, isIncluded)
 }
 
 // causeToKeep returns why one object keeps a record, or NoObjectLeft if it does not.
@@ -128,8 +142,9 @@ func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
 
 	// Now nothing keeps the record, or all its values are excluded. It must go if it was published for an excluded object.
 	//
-	// The ownership record does not always name that object: if Ingress a is replaced by Ingress b with the same address, it still names a.
-	// If b is excluded while another object holds the name, the hold would keep b's address without a deadline. So the values decide then.
+	// The ownership record does not always name that object: if Ingress a is replaced by Ingress b with the same address, it names a until
+	// external-dns has updated it. If b is excluded while another object holds the name, the hold would keep b's address without a
+	// deadline. So the values decide then.
 	hasOwn := slices.ContainsFunc(objects, func(o Object) bool { return o.Own })
 	isAttributedByValues := !hasOwn && longestKept(record, objects).Cause == Held
 	for _, o := range objects {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
@@ -15,6 +17,7 @@ type Record struct {
 	Object       claim.Ref // the object in the ownership record; zero if that names none
 	HasOwnership bool      // the record has an ownership record that the webhook can read
 	Foreign      string    // why another program may have created the record, although it has our owner ID
+	IsManual     bool      // the record is Foreign, because a user has created it in place of one that external-dns had requested
 	HasReturned  bool      // the record is Foreign, and is back shortly after the webhook has deleted it
 	OwnerIDInUse string    // why all records of our owner ID may be those of another cluster
 	RequestedAt  time.Time // when the last synchronization began that requested the record
@@ -25,6 +28,9 @@ type Record struct {
 	// this one, which has made its own decision.
 	IsRevoked bool
 
+	// IsUnreported means that external-dns has not said which objects it selects, as after an outage. Only the watch shows the objects.
+	IsUnreported bool
+
 	Replacement Replacement
 	Refusal     string // why the view cannot store the replacement
 
@@ -32,6 +38,22 @@ type Record struct {
 	Forbidden   []string // the Values that the view's addresses does not allow
 	Interrupted string   // why the webhook may lack the latest changes of objects
 	Unrequested string   // the reason to give if no object requests the record
+}
+
+// NewRecord returns a record as the zone shows it. object is the label "resource" of its ownership record, such as ingress/shop/www.
+// The caller adds what it knows about the history of the record, and about its replacement.
+func NewRecord(view, name, typ, setID string, values []string, object string, hasOwnership bool) Record {
+	r := Record{View: view, Name: name, Type: TypeGroup(typ), SetID: setID, Values: values, HasOwnership: hasOwnership}
+	r.Object, _ = claim.ParseRef(object) // zero if the ownership record names no object
+	return r
+}
+
+// TypeGroup returns "" for A, AAAA and CNAME, because one of them can replace another, and all other types unchanged.
+func TypeGroup(typ string) string {
+	if typ == endpoint.RecordTypeA || typ == endpoint.RecordTypeAAAA || typ == endpoint.RecordTypeCNAME {
+		return ""
+	}
+	return typ
 }
 
 // Replacement is the state of the record that takes the place of an existing one.
@@ -42,6 +64,7 @@ const (
 	NoReplacement          Replacement = iota
 	ReplacementRequested               // it is in the response to external-dns
 	ReplacementNotStorable             // the view has refused it
+	ReplacementOmitted                 // it was in the response, but external-dns deletes the existing record without writing it
 )
 
 func (r *Record) forbiddenReason() string {

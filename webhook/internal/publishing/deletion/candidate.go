@@ -14,7 +14,7 @@ import (
 )
 
 // Candidate is an existing record that external-dns owns but does not request. It can have several RRsets: A, AAAA and CNAME can
-// replace each other, so they have one Key, whose Type is "" (see typeGroup).
+// replace each other, so they have one Key, whose Type is "" (see retention.TypeGroup).
 type Candidate struct {
 	Key
 	// Record describes the candidate. The caller completes it, and passes what package retention decides to SetFinding.
@@ -43,14 +43,28 @@ func (d *Candidate) Label() string { return d.object }
 // newCandidate returns a candidate without RRsets. owner and object are the labels of its ownership record. The caller must hold mu.
 func (t *Tracker) newCandidate(key Key, at zones.ViewZone, owner, object string) *Candidate {
 	d := &Candidate{Key: key, viewZone: at, pendingDeletion: pendingDeletion{owner: owner, object: object}}
-	requestedAt := time.Unix(0, t.states.get(key).began)
-	d.Record = retention.Record{
-		View: key.View, Name: key.Name, Type: key.Type, SetID: key.SetID,
-		HasOwnership: owner != "", RequestedAt: requestedAt,
-	}
-	d.Record.Object, _ = claim.ParseRef(object)
+	d.Record = retention.NewRecord(key.View, key.Name, key.Type, key.SetID, nil, object, owner != "")
+	d.Record.RequestedAt = time.Unix(0, t.states.get(key).began)
 	return d
 }
+
+// CandidateOf returns RRsets with one GroupOf as a candidate, whoever owns them. owner and object are the labels of their ownership record.
+// The Tracker does not store such a candidate, so its finding has no delay and no limit.
+func (t *Tracker) CandidateOf(at zones.ViewZone, rrsets []*backend.RRset, owner, object string) *Candidate {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	d := t.newCandidate(GroupOf(at.View, rrsets[0].Key), at, owner, object)
+	for _, set := range rrsets {
+		d.add(set)
+	}
+	return d
+}
+
+// Has reports whether the candidate has an RRset of a type.
+func (d *Candidate) Has(typ string) bool { return slices.Contains(d.types, typ) }
+
+// Finding returns what SetFinding has set.
+func (d *Candidate) Finding() retention.Finding { return d.finding }
 
 func (d *Candidate) add(set *backend.RRset) {
 	d.rrsets = append(d.rrsets, set)
@@ -62,17 +76,17 @@ func (d *Candidate) add(set *backend.RRset) {
 // if both have a set identifier, and these differ.
 func (d *Candidate) IsReplacedBy(typ, setID string) bool {
 	haveDistinctSetIDs := setID != d.SetID && setID != "" && d.SetID != ""
-	competesForName := d.excludesType(typ) || typeGroup(typ) == d.Type
+	competesForName := d.ExcludesType(typ) || retention.TypeGroup(typ) == d.Type
 	return competesForName && !haveDistinctSetIDs
 }
 
-// excludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.
-func (d *pendingDeletion) excludesType(typ string) bool {
+// ExcludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.
+func (d *pendingDeletion) ExcludesType(typ string) bool {
 	return typ == endpoint.RecordTypeCNAME || slices.Contains(d.types, endpoint.RecordTypeCNAME)
 }
 
-// remaining returns the RRsets that the candidate has while it is kept.
-func (d *Candidate) remaining() (rrsets []*backend.RRset) {
+// Remaining returns the RRsets that the candidate has while it is kept.
+func (d *Candidate) Remaining() (rrsets []*backend.RRset) {
 	for _, set := range d.rrsets {
 		rest := *set
 		rest.Values = d.finding.Remaining(set.Values)

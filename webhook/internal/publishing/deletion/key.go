@@ -6,10 +6,11 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// Key identifies the records of a view with one name, type and set identifier. Type can also be a typeGroup.
+// Key identifies the records of a view with one name, type and set identifier. Type can also be a retention.TypeGroup.
 type Key struct{ View, Name, Type, SetID string }
 
 // KeyOf returns the key of one RRset.
@@ -18,7 +19,7 @@ func KeyOf(v *zones.View, k backend.Key) Key { return Key{v.Name, k.Name, k.Type
 // GroupOf returns the key that an RRset shares with the RRsets that can replace it: A, AAAA and CNAME have one key.
 func GroupOf(v *zones.View, k backend.Key) Key { return KeyOf(v, k).group() }
 
-func (k Key) group() Key { return Key{k.View, k.Name, typeGroup(k.Type), k.SetID} }
+func (k Key) group() Key { return Key{k.View, k.Name, retention.TypeGroup(k.Type), k.SetID} }
 
 func (k Key) withoutName() Key { return Key{k.View, "", k.Type, k.SetID} }
 
@@ -27,18 +28,10 @@ func (k Key) clone() Key {
 	return Key{k.View, strings.Clone(k.Name), strings.Clone(k.Type), strings.Clone(k.SetID)}
 }
 
-// typeGroup returns "" for A, AAAA and CNAME, because one of them can replace another, and all other types unchanged.
-func typeGroup(typ string) string {
-	if zones.IsAddressOrCNAME(typ) {
-		return ""
-	}
-	return typ
-}
-
-// maxTypesInGroup is the size of the largest typeGroup: A, AAAA and CNAME.
+// maxTypesInGroup is the size of the largest retention.TypeGroup: A, AAAA and CNAME.
 const maxTypesInGroup = 3
 
-// recordState is what the webhook remembers about the records of a Key, whose Type is a typeGroup.
+// recordState is what the webhook remembers about the records of a Key, whose Type is a retention.TypeGroup.
 type recordState struct {
 	origins [maxTypesInGroup]origin // how each RRset of the group was created; see the method origin
 	types   uint8                   // the RRsets of the group that the last Adjust requested; see typeBit
@@ -51,7 +44,7 @@ func (s *recordState) origin(typ string) origin { return s.origins[indexInGroup(
 
 func (s *recordState) setOrigin(typ string, o origin) { s.origins[indexInGroup(typ)] = o }
 
-// indexInGroup distinguishes the types of a typeGroup.
+// indexInGroup distinguishes the types of a retention.TypeGroup.
 func indexInGroup(typ string) int {
 	switch typ {
 	case endpoint.RecordTypeAAAA:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -153,6 +154,13 @@ func (t *Tracker) IsRequested(k Key) bool {
 	return t.requests(k.group())
 }
 
+// RequestsRRset is like IsRequested, but does not treat A, AAAA and CNAME as one record.
+func (t *Tracker) RequestsRRset(k Key) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return t.requestsRRset(k)
+}
+
 // WasDesired reports whether external-dns has requested a record, and has not deleted it since.
 func (t *Tracker) WasDesired(k Key) bool { return t.hasOrigin(k, originRequested) }
 
@@ -168,26 +176,40 @@ func (t *Tracker) hasOrigin(k Key, o origin) bool {
 // CheckOrigin returns an error for the deletion of a record that external-dns has not created, but that has its owner ID. isReplaced
 // reports whether the name gets another record instead, such as an A record for a CNAME.
 func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced func() bool) error {
-	deletesOwnedRecord := c.New == nil && c.Owner != ""
-	if !deletesOwnedRecord || c.TakenOver {
+	if c.New != nil || c.Owner == "" || c.TakenOver {
 		return nil
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	recordOrigin := t.originOf(c.View, c.Key, c.Object)
-	if recordOrigin == originManual && isReplaced() {
+	candidate := t.newCandidate(GroupOf(c.View, c.Key), c.ViewZone, c.Owner, c.Object)
+	if !t.describeOrigin(candidate, c.Key, registry) {
 		return nil
 	}
-	pending, isPending := t.pending[GroupOf(c.View, c.Key)]
-	if isPending && recordOrigin != originManual && pending.overridesOrigin(c.Key.Type) {
+	record := &candidate.Record
+	if record.IsManual && isReplaced() {
+		record.Replacement = retention.ReplacementRequested
+	}
+
+	// An Apply does not say which objects external-dns selects, so the finding of the last Adjust applies, which has considered them.
+	finding := retention.Decide(record, nil)
+	if last := t.pending[candidate.Key]; slices.Contains(last.types, c.Key.Type) && !record.IsManual {
+		finding = last.finding
+	}
+	if finding.MustGo() {
 		return nil
 	}
-	return recordOrigin.deletionError(c.Owner, c.Object, registry.Elsewhere(c.Object))
+	return errors.New(record.Foreign)
 }
 
-// overridesOrigin reports whether an RRset must be deleted whoever created it, because a rule excludes it or another record replaces it.
-func (d *pendingDeletion) overridesOrigin(typ string) bool {
-	return d.finding.MustGo() && slices.Contains(d.types, typ)
+// describeOrigin adds to a candidate why one of its RRsets may be that of a user or another program, and reports whether there is a reason.
+// The caller must hold mu.
+func (t *Tracker) describeOrigin(c *Candidate, key backend.Key, registry ownership.Registry) (isForeign bool) {
+	recordOrigin := t.originOf(c.viewZone.View, key, c.object)
+	err := recordOrigin.deletionError(c.owner, c.object, registry.Elsewhere(c.object))
+	if err != nil {
+		c.Record.Foreign, c.Record.IsManual = err.Error(), recordOrigin == originManual
+	}
+	return err != nil
 }
 
 // deletionError returns why a record with that origin must not be deleted, or nil. elsewhere reports whether its object is outside the

@@ -42,7 +42,7 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 		}
 		all = append(all, candidate)
 		t.sawDeletion = true
-		if hasFinding := t.fillFromLastAdjust(candidate); !hasFinding {
+		if !t.fillFromLastAdjust(candidate, snapshot) {
 			undecided = append(undecided, candidate)
 		}
 	}
@@ -53,7 +53,7 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 func (t *Tracker) noteAttemptedDeletions(changes iter.Seq[Change]) map[string][]*Candidate {
 	byName := map[string][]*Candidate{}
 	for c := range changes {
-		if isDeletion := c.New == nil && c.Old != nil; !isDeletion {
+		if c.New != nil || c.Old == nil {
 			continue
 		}
 		key := GroupOf(c.View, c.Key)
@@ -84,21 +84,32 @@ func removeReplaced(byName map[string][]*Candidate, changes iter.Seq[Change]) {
 }
 
 // fillFromLastAdjust adds to a deleted record what the last Adjust knew about it, and reports whether that includes a finding.
-func (t *Tracker) fillFromLastAdjust(candidate *Candidate) (hasFinding bool) {
+func (t *Tracker) fillFromLastAdjust(candidate *Candidate, snapshot *zones.Snapshot) (hasFinding bool) {
 	isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(candidate.viewZone.View, set.Key)) }
-	if isStillRequested := !slices.ContainsFunc(candidate.rrsets, isUnrequested); isStillRequested {
+	if !slices.ContainsFunc(candidate.rrsets, isUnrequested) {
 		// The client deletes what it has just requested. So it is another webhook in front of this one, which has made its own decision.
 		candidate.Record.IsRevoked = true
 		return false
 	}
-	if pending, isPending := t.pending[candidate.Key]; isPending {
+	pending, isPending := t.pending[candidate.Key]
+	switch {
+	case !isPending && t.requests(candidate.Key): // with another type, such as a CNAME instead of an A record
+		candidate.Record.Replacement = t.stateOfMissingReplacement(candidate, snapshot)
+	case isPending && pending.finding.Cause == retention.Replaced: // the objects have not kept the record, so only the replacement is news
+		candidate.Record.Replacement = t.stateOfMissingReplacement(candidate, snapshot)
+		candidate.finding = retention.Decide(&candidate.Record, nil)
+	case isPending:
 		candidate.finding = pending.finding
-		return true
 	}
-	if t.requests(candidate.Key) { // with another type, such as a CNAME instead of an A record
-		candidate.Record.Replacement = retention.ReplacementRequested
+	return isPending
+}
+
+// stateOfMissingReplacement returns the state of a requested replacement that neither exists nor is among the changes.
+func (t *Tracker) stateOfMissingReplacement(candidate *Candidate, snapshot *zones.Snapshot) retention.Replacement {
+	if t.hasOnlyUnmanagedFamily(candidate, snapshot) {
+		return retention.ReplacementRequested // external-dns has done all that it ever will
 	}
-	return false
+	return retention.ReplacementOmitted
 }
 
 // hasReplacement reports whether a record that takes the place of a deleted one already exists, and stays.
@@ -128,8 +139,8 @@ func (t *Tracker) CheckCreation(c Change) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, typ := range endpoint.KnownRecordTypes {
-		old, isPending := t.pending[Key{c.View.Name, c.Key.Name, typeGroup(typ), c.Key.SetID}]
-		mustBeDeleted := isPending && old.isReplaced && old.excludesType(c.Key.Type)
+		old, isPending := t.pending[Key{c.View.Name, c.Key.Name, retention.TypeGroup(typ), c.Key.SetID}]
+		mustBeDeleted := isPending && old.isReplaced && old.ExcludesType(c.Key.Type)
 		if mustBeDeleted && !old.attempted {
 			return fmt.Errorf("external-dns does not delete the %s record that it replaces. %s", old.types[0], policyAdvice)
 		}
@@ -158,10 +169,6 @@ func (t *Tracker) hasOnlyUnmanagedFamily(candidate *Candidate, snapshot *zones.S
 	return true
 }
 
-// unwrittenReplacement is why a record is kept whose replacement is not among the changes.
-const unwrittenReplacement = "not deleted, because its replacement is not written. " +
-	"Check external-dns's --managed-record-types, and whether the name has records of another owner"
-
 // ReviewChanges returns a Verdict for each candidate of DeletedBy, keyed by GroupOf. The candidates must have their findings.
 func (t *Tracker) ReviewChanges(in Input, candidates []*Candidate) (map[Key]Verdict, []Refusal) {
 	t.mu.Lock()
@@ -173,13 +180,7 @@ func (t *Tracker) ReviewChanges(in Input, candidates []*Candidate) (map[Key]Verd
 	refusals := r.decide(candidates)
 	verdicts := map[Key]Verdict{}
 	for _, candidate := range candidates {
-		v := r.verdict(candidate)
-		// The objects request a replacement, but it neither exists nor is among the changes. So the old record is kept, unless the objects
-		// have moved to an address family that external-dns will never write.
-		if v.Cause == retention.Replaced && !t.hasOnlyUnmanagedFamily(candidate, in.Snapshot) {
-			v.Action, v.Reason = Keep, unwrittenReplacement
-		}
-		verdicts[candidate.Key] = v
+		verdicts[candidate.Key] = r.verdict(candidate)
 	}
 	return verdicts, refusals
 }

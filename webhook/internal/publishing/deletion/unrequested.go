@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -54,12 +55,12 @@ func (r *review) respond(c *Candidate) Reviewed {
 	out := Reviewed{Verdict: r.verdict(c), Label: c.object}
 	isKept := r.offerOrKeep(c, out.Verdict)
 	if isKept {
-		out.Kept = c.remaining()
+		out.Kept = c.Remaining()
 	}
 
-	isBlocked := out.Action == Block // a Refusal reports all blocked deletions together
-	isKeptForLong := isKept && !out.IsRecent() && !isBlocked
-	out.Announce = isKeptForLong || out.IsLeftOver() // a left-over record exists although the rules do not allow it
+	isBlocked := out.Action == Block                                                                      // a Refusal reports all blocked deletions together
+	isKeptForLong := isKept && !out.IsRecent() && !isBlocked && out.Cause != retention.ReplacementRefused // a refusal has its own notice
+	out.Announce = isKeptForLong || out.IsLeftOver()                                                      // a left-over record exists although the rules do not allow it
 	if out.Announce && !c.announced && !isBlocked {
 		out.First = true
 		c.announced = true
@@ -175,10 +176,7 @@ func (r *review) ownerAndObject(key Key, labels endpoint.Labels) (owner, object 
 
 // markIfForeign marks a candidate if its RRset has the owner ID of external-dns, but was created by a user or another program.
 func (r *review) markIfForeign(c *Candidate, set *backend.RRset) {
-	recordOrigin := r.originOf(c.viewZone.View, set.Key, c.object)
-	isInOtherNamespace := r.Registry.Elsewhere(c.object)
-	if err := recordOrigin.deletionError(c.owner, c.object, isInOtherNamespace); err != nil {
-		c.Record.Foreign = err.Error()
+	if r.describeOrigin(c, set.Key, r.Registry) {
 		c.Record.HasReturned = r.noteIfReturned(c.Key)
 	}
 }

@@ -81,7 +81,7 @@ type pendingDeletion struct {
 	isReverted bool     // see markReverted
 	owner      string   // the owner ID in the ownership record
 	object     string   // the object for which the record was published, from the ownership record; "" if unknown
-	types      []string // the types of the RRsets; other RRsets of the same typeGroup can belong to another program
+	types      []string // the types of the RRsets; other RRsets of the same retention.TypeGroup can belong to another program
 
 	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
 	newZone       string    // a message if the delay is longer, because the zone has just joined its view
