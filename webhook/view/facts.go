@@ -89,7 +89,7 @@ func (f *factSource) keepable(snapshot *zones.Snapshot) func(view, name string) 
 	if !f.config.Registry.UsesTXTRecords() {
 		return snapshot.Published
 	}
-	isKnownToExternalDNS := snapshot.Told.Load()
+	isKnownToExternalDNS := snapshot.IsKnownToExternalDNS.Load() // read once, so that all names of an Adjust get the same answer
 	return func(view, name string) []*endpoint.Endpoint {
 		hasOwner := func(e *endpoint.Endpoint) bool { return snapshot.OwnerOfEndpoint(e).State != zones.NoOwner }
 		all := snapshot.Published(view, name)

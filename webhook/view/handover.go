@@ -10,52 +10,44 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// handOver makes external-dns update the ownership records of names that have passed to another namespace, for example from
-// ingress/old/www to ingress/new/www. That is necessary because the rules read from the ownership record which namespace has a name.
+// handOver makes external-dns update the ownership records of names that have passed to another object, for example from an Ingress to an
+// HTTPRoute. That is necessary because the rules read from the ownership record whose record it is, and which namespace has the name.
 //
 // external-dns plans no update if only a label differs, so these endpoints get a property that no existing record has.
 // The update is then subject to the owner ID and the --policy of external-dns, like any other.
 func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
-	restrictsNamespaces := a.config.Policy.Fenced()
-	hasOwnershipRecords := a.config.Registry.UsesTXTRecords()
-	readsNamespaces := restrictsNamespaces && hasOwnershipRecords && a.config.Claims != nil
-	isComparisonDue := a.comparesRecords // with many records, it is only due from time to time
-	if !readsNamespaces || !isComparisonDue || a.config.DryRun {
+	if !a.config.Registry.UsesTXTRecords() || a.known.Claims == nil || !a.comparesRecords || a.config.DryRun {
 		return nil
 	}
 
-	moved, err := a.withOutdatedNamespace(out)
+	moved, err := a.withOutdatedObject(out)
 	if err != nil || len(moved) == 0 {
 		return err
 	}
 
 	kept := a.keptUnchanged()
-	objects := a.known.Claims
 	for _, e := range moved {
 		v, _, _ := a.views.ViewOf(e.SetIdentifier)
 		name := hostKey{v.Name, e.DNSName}
 		ref, _ := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey])
-		isKept := kept[keptName{name, allNamespaces}] || kept[keptName{name, ref.Namespace}]
-		isWatched := objects.ByRef(ref) != nil // for other kinds, the label can name another object in each synchronization
-		if isWatched && !isKept {
+		if !kept[keptName{name, allNamespaces}] && !kept[keptName{name, ref.Namespace}] {
 			// The value differs from "true", which the registry of external-dns can set on the existing record.
-			update := endpoint.ProviderSpecificProperty{Name: zones.ForceUpdate, Value: "namespace"}
+			update := endpoint.ProviderSpecificProperty{Name: zones.ForceUpdate, Value: "object"}
 			e.ProviderSpecific = append(slices.Clip(e.ProviderSpecific), update)
 		}
 	}
 	return nil
 }
 
-// withOutdatedNamespace returns the endpoints for which hasOutdatedNamespace is true.
-func (a *adjusting) withOutdatedNamespace(all []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
+// withOutdatedObject returns the endpoints for which hasOutdatedObject is true.
+func (a *adjusting) withOutdatedObject(all []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
 	found := make([][]*endpoint.Endpoint, parallel.Chunks(len(all)))
 	err := parallel.InChunks(len(all), func(chunk, from, to int) {
 		for _, e := range all[from:to] {
-			if a.hasOutdatedNamespace(e) {
+			if a.hasOutdatedObject(e) {
 				found[chunk] = append(found[chunk], e)
 			}
 		}
@@ -63,18 +55,38 @@ func (a *adjusting) withOutdatedNamespace(all []*endpoint.Endpoint) ([]*endpoint
 	return slices.Concat(found...), err
 }
 
-// hasOutdatedNamespace reports whether a record exists as requested, and our ownership record for it should get the requesting namespace.
-func (a *adjusting) hasOutdatedNamespace(e *endpoint.Endpoint) bool {
+// hasOutdatedObject reports whether a record exists as requested, and our ownership record for it should name the requesting object.
+func (a *adjusting) hasOutdatedObject(e *endpoint.Endpoint) bool {
 	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 	owner := a.snapshot.OwnerOf(v, key)
-	namespace := ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
-	if owner.Record == nil || owner.Evidence != zones.ConfiguredName || namespace == "" || namespace == ownership.Namespace(owner.Object()) {
+	object := e.Labels[endpoint.ResourceLabelKey]
+	if owner.Evidence != zones.ConfiguredName || !owner.State.MayBeOurs() || !a.hasPassed(e.DNSName, owner.Object(), object) {
 		return false
 	}
-	isPublished := owner.State.MayBeOurs() && a.snapshot.HasValues(v, key, e.Targets)
-	// Another cluster with our owner ID may keep writing its own namespace back. Then the update is not repeated.
-	return isPublished && !a.repeats.isReverted(deletion.KeyOf(v, owner.Record.Key), namespace)
+	// Another cluster with our owner ID may keep writing its own object back. Then the update is not repeated.
+	return a.snapshot.HasValues(v, key, e.Targets) && !a.repeats.isReverted(deletion.KeyOf(v, owner.Record.Key), object)
+}
+
+// hasPassed reports whether a host has passed from the object in its ownership record to the one that external-dns names now. If both
+// request the host, either is right, unless the rules depend on the namespace.
+func (a *adjusting) hasPassed(host, from, to string) bool {
+	if from == to {
+		return false
+	}
+	former, _ := claim.ParseRef(from)
+	current, _ := claim.ParseRef(to)
+	if a.known.Claims.ByRef(current) == nil {
+		return false // for a kind that is not watched, the label can name another object in each synchronization
+	}
+	if current.Namespace != "" && current.Namespace != former.Namespace && a.config.Policy.RestrictsNamespaces() {
+		return true
+	}
+	requestsHost := func(ref claim.Ref) bool {
+		c := a.known.Claims.ByRef(ref)
+		return c != nil && (c.Names(host) || c.Wants(host))
+	}
+	return from != "" && !a.config.Registry.Elsewhere(from) && requestsHost(current) && !requestsHost(former)
 }
 
 // keptName is a name whose records are only in the response so that external-dns does not delete them.

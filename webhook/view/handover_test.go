@@ -61,7 +61,7 @@ func onBothPaths(t *testing.T, name string, test func(t *testing.T, readsOwnersh
 }
 
 // The object of namespace old is replaced by one of namespace new with the same host. The ownership record then names the new namespace,
-// but only if names are restricted by namespace, and the new object can be published. The name was published with the owner ID "me".
+// but only if the new object can be published. The name was published with the owner ID "me".
 func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 	exclusive := twoViewsWith(policy.Names{Exclusive: true})
 	allowing := func(g policy.Grant) setup {
@@ -78,7 +78,7 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 	}{
 		{name: "exclusive", owner: "me", address: "203.0.113.1", setup: exclusive, want: "new"},
 		{name: "allowed", owner: "me", address: "203.0.113.1", setup: allowing(policy.Grant{}), want: "new"},
-		{name: "no restrictions", owner: "me", address: "203.0.113.1", setup: twoViewsWith(policy.Names{}), want: "old"},
+		{name: "no restrictions", owner: "me", address: "203.0.113.1", setup: twoViewsWith(policy.Names{}), want: "new"},
 		{
 			name:    "held",
 			owner:   "me",
@@ -100,6 +100,27 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 			dns.checkShopNamespace(t, c.want)
 		})
 	}
+}
+
+// The ownership record names the first object while that requests the name, and then the second one, although the address stays the same.
+func TestOwnershipRecordFollowsItsObject(t *testing.T) {
+	onBothPaths(t, "move", func(t *testing.T, readsOwnership bool) {
+		dns := withOldShop(t, twoViewsWith(policy.Names{}))
+		dns.readsOwnership = readsOwnership
+		first, second := shopOf("old", "A", "203.0.113.1"), shopOf("old", "A", "203.0.113.1")
+		second.claim.Name = "a-successor"
+		second.endpoints[0].Labels["resource"] = second.claim.Ref.String()
+
+		for _, objects := range [][]object{{first, second}, {second}} {
+			dns.setObjects(objects)
+			dns.settle(t)
+			for _, n := range dns.rig.Explain(shopHost) {
+				if want := objects[0].claim.Ref.String(); n.Object != want {
+					t.Errorf("with %d objects, view %s has the name for %q, want %s", len(objects), n.View, n.Object, want)
+				}
+			}
+		}
+	})
 }
 
 func TestRefusedNamespaceDoesNotGetTheOwnershipRecord(t *testing.T) {

@@ -40,7 +40,7 @@ func useExistingOwnership(j *write.Job, snapshot *zones.Snapshot) {
 // mayReplaceOwnership reports whether an existing TXT record has the owner of the change, or is an ownership record that external-dns
 // has read. The latter may have any owner, which --migrate-from-txt-owner needs.
 func mayReplaceOwnership(x *write.Entry, existing *backend.RRset, snapshot *zones.Snapshot) bool {
-	wasRead := x.Old != nil && snapshot.Told.Load() // Told: external-dns has received this snapshot
+	wasRead := x.Old != nil && snapshot.IsKnownToExternalDNS.Load()
 	owner := zones.OwnerIDIn(existing)
 	if owner == "" { // without a readable owner, it is only an ownership record if it is encrypted
 		return wasRead && slices.ContainsFunc(existing.Values, ownership.Sealed)

@@ -10,7 +10,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // repeats finds changes that external-dns requests again although they were made: another program reverts them, or the backend lists other
@@ -21,7 +20,7 @@ type repeats struct {
 	mu   sync.Mutex
 	last map[uint32]repeat // by a hash of the record. The hashes are short to save memory: collisions only affect a warning
 
-	// reverted has the ownership records that are written again and again, each with the namespace that is written to it.
+	// reverted has the ownership records that are written again and again, each with the object that is written to it.
 	reverted map[deletion.Key]string
 }
 
@@ -58,7 +57,7 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 			continue
 		}
 		if x.IsOwnership && x.New != nil {
-			r.reverted[deletion.KeyOf(x.View, x.Key)] = ownership.Namespace(zones.ObjectIn(x.New))
+			r.reverted[deletion.KeyOf(x.View, x.Key)] = zones.ObjectIn(x.New)
 		}
 		m.repeated.WithLabelValues(x.View.Name, x.Zone).Inc()
 		repeated++
@@ -69,12 +68,12 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 	}
 }
 
-// isReverted reports whether a namespace has been written to an ownership record again and again. Another cluster with the same owner ID
-// may publish the name for another namespace.
-func (r *repeats) isReverted(ownershipRecord deletion.Key, namespace string) bool {
+// isReverted reports whether an object has been written to an ownership record again and again. Another cluster with the same owner ID
+// may publish the name for another object.
+func (r *repeats) isReverted(ownershipRecord deletion.Key, object string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.reverted[ownershipRecord] == namespace
+	return r.reverted[ownershipRecord] == object
 }
 
 // count stores a change, and returns how many times in a row it was made to its record.

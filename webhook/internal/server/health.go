@@ -25,7 +25,7 @@ func (s *Server) updateHealthChecks(f *config.File) error {
 
 // updateReadinessWatch starts or stops watching which Services have ready endpoints.
 func (s *Server) updateReadinessWatch(f *config.File) error {
-	needed := f.Policy().Readies() // a rule has ready: true
+	needed := f.Policy().NeedsReadyEndpoints()
 	running := s.stopReadyServices != nil
 	switch {
 	case running && !needed:

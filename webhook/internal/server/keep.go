@@ -61,7 +61,7 @@ func (k keptFields) forWatcher() watch.Keep {
 	return watch.Keep{
 		Label:          func(key string) bool { return k.rules.ReadsLabel(key) || isAlsoKept(key) },
 		Annotation:     func(key string) bool { return k.rules.ReadsAnnotation(key) || isAlsoKept(key) },
-		Services:       k.file.Policy().Readies(), // for rules with ready: true
+		Services:       k.file.Policy().NeedsReadyEndpoints(),
 		WithoutAddress: k.rules.IncludesWithoutAddress(),
 		Gateway:        k.rules.SelectedGateways(),
 		Gateways:       k.file.Policy().ReadsGateways(),
@@ -73,7 +73,7 @@ func (k keptFields) forWatcher() watch.Keep {
 // readsOtherFields reports whether two configurations need different fields of the watched objects.
 func readsOtherFields(a, b *config.File) bool {
 	return !slices.Equal(a.Reads(), b.Reads()) ||
-		a.Policy().Readies() != b.Policy().Readies() ||
+		a.Policy().NeedsReadyEndpoints() != b.Policy().Readies() ||
 		a.Policy().ReadsGateways() != b.Policy().ReadsGateways() ||
 		a.Policy().IncludesWithoutAddress() != b.Policy().IncludesWithoutAddress() ||
 		!reflect.DeepEqual(a.Policy().Filters, b.Policy().Filters)

@@ -324,7 +324,7 @@ func (s *Server) newProvider(
 	if f.Failover {
 		c.Moves = ifTargetsOf(s, f, s.addressMoves)
 	}
-	if needsReadyEndpoints := f.Policy().Readies(); needsReadyEndpoints {
+	if f.Policy().NeedsReadyEndpoints() {
 		c.Ready = s.endpointHealth
 		c.ReadyUnknown = s.endpointsUnknown
 	}

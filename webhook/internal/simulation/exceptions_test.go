@@ -591,7 +591,7 @@ func (r *run) isRecovering(at name) bool {
 }
 
 // checksReadiness reports whether a rule of a moment depends on ready endpoints.
-func (r *run) checksReadiness(m moment) bool { return r.file(m.config).Policy().Readies() }
+func (r *run) checksReadiness(m moment) bool { return r.file(m.config).Policy().NeedsReadyEndpoints() }
 
 // hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays.
 func (r *run) hasAliasConflict(at name) bool {

@@ -219,7 +219,7 @@ func (h *history) check(c configuration) error {
 		return errors.New("external-dns would have to restart for other zones")
 	case hasViewOn(childZoneServer) && !strings.HasSuffix(h.Installation.TXTPrefix, "."):
 		return errors.New("the ownership record of the zone's own name would be outside the zone")
-	case f.Policy().Readies() && slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.TTL == 0 }): // a rule has ready: true
+	case f.Policy().NeedsReadyEndpoints() && slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.TTL == 0 }):
 		return errors.New("a new webhook would need the default TTL of five minutes to settle")
 	case h.Installation.FiltersUnknown && f.Policy().IncludesWithoutAddress():
 		return errors.New("evenWithoutAddress requires externalDNSFilters")

@@ -114,7 +114,7 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	const noLatency = 0
 	s.connect(func() http.Handler { return webhook.handler }, noLatency)
 	time.Sleep(4 * time.Second) // for 3 seconds, the webhook assumes that external-dns may not have seen new objects yet
-	if checksReadiness := f.Policy().Readies(); checksReadiness {
+	if f.Policy().NeedsReadyEndpoints() {
 		time.Sleep(longestTTL + time.Second) // for one TTL, the webhook assumes that an address may have failed just before its start
 	}
 

@@ -26,6 +26,8 @@ func TestDecide(t *testing.T) {
 	hub := Record{Values: []string{hubValue}}    // rewritten to the hub's address
 	direct := Record{Values: []string{ownValue}} // with the address of its own object
 	foreign := Record{Values: hub.Values, Foreign: "another instance"}
+	manual := Record{Values: hub.Values, Foreign: "a user", IsManual: true}
+	unreported := Record{Object: claim.Ref{Name: "own"}, IsUnreported: true}
 	excluded := own(Reported, Excluded)
 	waiting := other(AwaitsAddress, Wanted)
 
@@ -34,26 +36,34 @@ func TestDecide(t *testing.T) {
 		objects []Object
 		want    Cause
 	}{
-		"no object":                   {hub, nil, NoObjectLeft},
-		"its object is excluded":      {hub, []Object{excluded}, ExcludedByRule},
-		"it is also filtered out":     {hub, []Object{own(FilteredOut, Excluded)}, ExcludedByRule},
-		"another object is excluded":  {hub, []Object{other(Reported, Excluded)}, NoObjectLeft},
-		"a successor keeps the hub":   {hub, []Object{excluded, waiting}, ObjectIncomplete},
-		"but not an excluded address": {direct, []Object{excluded, waiting}, ExcludedByRule},
-		"no address is allowed":       {Record{Values: hub.Values, Forbidden: hub.Values}, []Object{waiting}, ExcludedByRule},
-		"its router has no target":    {direct, []Object{own(WithoutAddress, Wanted)}, ObjectIncomplete},
-		"another router has none":     {direct, []Object{other(WithoutAddress, Wanted)}, NoObjectLeft},
-		"its object is omitted":       {direct, []Object{own(Omitted, Wanted)}, NotSelected},
-		"another object is omitted":   {direct, []Object{other(Omitted, Wanted)}, NoObjectLeft},
-		"the watch is interrupted":    {Record{Interrupted: "EOF"}, []Object{own(Omitted, Wanted)}, Held},
-		"the longest cause applies":   {direct, []Object{own(Unreadable, Unknown), waiting}, Held},
-		"its CRD is missing":          {direct, []Object{own(KindMissing, Wanted)}, DefinitionMissing},
-		"it is replaced":              {Record{Replacement: ReplacementRequested}, []Object{waiting}, Replaced},
-		"its replacement is refused":  {Record{Replacement: ReplacementNotStorable}, nil, ReplacementRefused},
-		"a webhook in front deletes":  {Record{IsRevoked: true}, []Object{waiting}, ExcludedByRule},
-		"it has appeared":             {foreign, nil, OtherPublisher},
-		"it is restored and excluded": {foreign, []Object{excluded}, ExcludedByRule},
-		"another instance selects it": {foreign, []Object{own(Omitted, Excluded)}, OtherPublisher},
+		"no object":                      {hub, nil, NoObjectLeft},
+		"its object is excluded":         {hub, []Object{excluded}, ExcludedByRule},
+		"it is also filtered out":        {hub, []Object{own(FilteredOut, Excluded)}, ExcludedByRule},
+		"another object is excluded":     {hub, []Object{other(Reported, Excluded)}, NoObjectLeft},
+		"a successor keeps the hub":      {hub, []Object{excluded, waiting}, ObjectIncomplete},
+		"but not an excluded address":    {direct, []Object{excluded, waiting}, ExcludedByRule},
+		"no address is allowed":          {Record{Values: hub.Values, Forbidden: hub.Values}, []Object{waiting}, ExcludedByRule},
+		"its router has no target":       {direct, []Object{own(WithoutAddress, Wanted)}, ObjectIncomplete},
+		"another router has none":        {direct, []Object{other(WithoutAddress, Wanted)}, NoObjectLeft},
+		"its object is omitted":          {direct, []Object{own(Omitted, Wanted)}, NotSelected},
+		"another object is omitted":      {direct, []Object{other(Omitted, Wanted)}, NoObjectLeft},
+		"the watch is interrupted":       {Record{Interrupted: "EOF"}, []Object{own(Omitted, Wanted)}, Held},
+		"the longest cause applies":      {direct, []Object{own(Unreadable, Unknown), waiting}, Held},
+		"its CRD is missing":             {direct, []Object{own(KindMissing, Wanted)}, DefinitionMissing},
+		"it is replaced":                 {Record{Replacement: ReplacementRequested}, []Object{waiting}, Replaced},
+		"its replacement is refused":     {Record{Replacement: ReplacementNotStorable}, nil, ReplacementRefused},
+		"its replacement is omitted":     {Record{Replacement: ReplacementOmitted}, nil, ReplacementUnwritten},
+		"a user's record is excluded":    {manual, []Object{excluded}, OtherPublisher},
+		"a user's record is replaced":    {Record{Foreign: "a user", IsManual: true, Replacement: ReplacementRequested}, nil, Replaced},
+		"unreported, its object is gone": {unreported, nil, NoObjectLeft},
+		"unreported, it is excluded":     {unreported, []Object{own(Omitted, Excluded)}, ExcludedByRule},
+		"unreported, with a successor":   {unreported, []Object{own(Omitted, Excluded), other(Omitted, Wanted)}, Held},
+		"unreported, of no object":       {Record{IsUnreported: true}, nil, Held},
+		"unreported and unwatched":       {Record{IsUnreported: true, Object: unreported.Object, Interrupted: "EOF"}, nil, Held},
+		"a webhook in front deletes":     {Record{IsRevoked: true}, []Object{waiting}, ExcludedByRule},
+		"it has appeared":                {foreign, nil, OtherPublisher},
+		"it is restored and excluded":    {foreign, []Object{excluded}, ExcludedByRule},
+		"another instance selects it":    {foreign, []Object{own(Omitted, Excluded)}, OtherPublisher},
 	} {
 		if got := Decide(&c.record, c.objects); got.Cause != c.want {
 			t.Errorf("%s: got %+v, want cause %d", name, got, c.want)

@@ -71,7 +71,7 @@ func (s *State) isOutcomeKnown() bool {
 
 // Listed notes that external-dns receives a listing, and plans its changes with it.
 func (s *State) Listed(listing *zones.Snapshot) {
-	listing.Told.Store(true)
+	listing.IsKnownToExternalDNS.Store(true)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listing = listing
@@ -192,7 +192,7 @@ func (s *State) IsSettled(last *zones.Snapshot) bool {
 	s.mu.Lock()
 	isStable := s.isStable
 	s.mu.Unlock()
-	return isStable != nil && last != nil && last.Told.Load() && isStable()
+	return isStable != nil && last != nil && last.IsKnownToExternalDNS.Load() && isStable()
 }
 
 // IsIdle reports whether external-dns requested no records and no deletions in its last synchronization.

@@ -14,7 +14,9 @@ func TestOwnerOf(t *testing.T) {
 	text := func(name, setID, value string) backend.RRset {
 		return backend.RRset{Key: backend.Key{Name: name, Type: "TXT", SetID: setID}, Values: []string{value}}
 	}
-	of := func(id string) string { return "heritage=external-dns,external-dns/owner=" + id + ",external-dns/resource=" + object }
+	of := func(id string) string {
+		return "heritage=external-dns,external-dns/owner=" + id + ",external-dns/resource=" + object
+	}
 	configured := func(value string) backend.RRset { return text("_owner-a.www.example.org", "", value) }
 	const encrypted = "QUJDREVGR0hJSktMTU5PUFFSU1RVVldYWVphYmNkZWZnaGlqa2xtbm9wcXJzdHV2d3h5ejAxMjM0NTY3ODlBQkNERUZHSElKS0xNTk9QUVJTVFVWV1hZWg=="
 

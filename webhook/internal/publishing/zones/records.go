@@ -16,7 +16,7 @@ import (
 // Records are the records of all zones, as external-dns receives them. While no record changes, they are the same object. Endpoints are
 // created only when they are needed, because those of a large zone take more memory than everything else about it.
 type Records struct {
-	Told atomic.Bool // external-dns has received them
+	IsKnownToExternalDNS atomic.Bool // external-dns has received them
 
 	contents []Content
 	views    *Views

@@ -19,7 +19,9 @@ const Zone = "example.org"
 func NewLister(t *testing.T, service backend.Backend, owner string) *zones.Lister {
 	t.Helper()
 	v := &zones.View{Name: "public", Zones: []string{Zone}, Backend: service}
-	gauge := func(labels ...string) *prometheus.GaugeVec { return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "test"}, labels) }
+	gauge := func(labels ...string) *prometheus.GaugeVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "test"}, labels)
+	}
 	lister := zones.New(zones.Config{
 		Views:    zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
 		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: owner}),
