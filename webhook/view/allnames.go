@@ -2,13 +2,11 @@ package view
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
-	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // listed is a name and its state.
@@ -68,28 +66,6 @@ func (k *knowledge) firstRecord(v *zones.View, host string) *backend.RRset {
 		}
 	}
 	return nil
-}
-
-// unpublishedOf returns the host names that an Adjust does not publish. Only needed if the webhook does not watch the objects that request
-// them.
-func (p *Provider) unpublishedOf(decisions []policy.Decision, refused []refusal) []string {
-	if p.config.Claims != nil {
-		return nil
-	}
-	hosts := map[string]bool{}
-	for i := range decisions {
-		if d := &decisions[i]; d.Action == policy.Drop || d.Action == policy.Hold {
-			hosts[d.Host] = true
-		}
-	}
-	for i := range refused {
-		hosts[refused[i].key.Name] = true
-	}
-	unpublished := make([]string, 0, len(hosts))
-	for host := range hosts {
-		unpublished = append(unpublished, strings.Clone(host)) // host shares the memory of a request
-	}
-	return unpublished
 }
 
 // addName adds a host name in a zone to a list. exists reports whether it has records.

@@ -16,7 +16,7 @@ func (p *Provider) Ask(ctx context.Context, names []Name) {
 	var queries errgroup.Group
 	for i := range names {
 		n := &names[i]
-		asker, ok := p.views.ByName[n.View].Backend.(backend.Asker)
+		asker, ok := p.zones.Views.ByName[n.View].Backend.(backend.Asker)
 		if !ok {
 			continue
 		}

@@ -15,21 +15,23 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // intake converts the endpoints of an Apply into entries, one for each RRset. If an RRset occurs twice, they are merged: a deletion and a
 // creation become an update, and two creations become one with the values of both.
 type intake struct {
-	provider *Provider
-	zoning   *zones.Zoning
-	entries  []*write.Entry
-	byKey    map[zones.ViewRecord]map[string]*write.Entry // by type and set, and then by name, which needs half the time and memory
-	values   []string                                     // the values of the previous RRset; see detach
+	views   *zones.Views
+	zoning  *zones.Zoning
+	rules   *policy.Policy
+	entries []*write.Entry
+	byKey   map[zones.ViewRecord]map[string]*write.Entry // by type and set, and then by name, which needs half the time and memory
+	values  []string                                     // the values of the previous RRset; see detach
 }
 
 // entriesOf returns an entry for each RRset in the changes of external-dns. Invalid ones are included, with the field Refused.
-func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*write.Entry, error) {
-	in := intake{provider: p, zoning: p.zones.Zoning(), byKey: map[zones.ViewRecord]map[string]*write.Entry{}}
+func (a *applier) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*write.Entry, error) {
+	in := intake{views: &a.zones.Views, zoning: a.zones.Zoning(), rules: a.rules, byKey: map[zones.ViewRecord]map[string]*write.Entry{}}
 	for part, err := range parts {
 		if err != nil {
 			return nil, err
@@ -68,12 +70,12 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	if isBeside && as != roleNew {
 		return // an old record with the suffix only exists in the cache of external-dns (--txt-cache-interval)
 	}
-	v, setID, ok := in.provider.views.ViewOf(id)
+	v, setID, ok := in.views.ViewOf(id)
 	if !ok {
 		in.entries = append(in.entries, &write.Entry{
 			Key: backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: e.SetIdentifier}, Unit: e.DNSName,
 			Removed: as == roleDeleted,
-			Refused: fmt.Errorf("set identifier %q names no view; there are %q", e.SetIdentifier, in.provider.views.Names),
+			Refused: fmt.Errorf("set identifier %q names no view; there are %q", e.SetIdentifier, in.views.Names),
 		})
 		return
 	}
@@ -130,7 +132,7 @@ func (in *intake) readLabels(x *write.Entry, e *endpoint.Endpoint, as role) {
 	if owner := e.Labels[endpoint.OwnerLabelKey]; owner != "" {
 		setClone(&x.Owner, owner)
 	}
-	if as == roleNew && in.provider.config.Policy.Exclusive() {
+	if as == roleNew && in.rules.Exclusive() {
 		setClone(&x.Namespace, ownership.Namespace(e.Labels[endpoint.ResourceLabelKey]))
 	}
 	if as == roleDeleted {

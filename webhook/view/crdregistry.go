@@ -15,15 +15,23 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// crdRegistry is the state for an external-dns that does not read the zones (--registry=crd). Without this state, external-dns would
+// crdRegistry checks the requests of an external-dns that does not read the zones (--registry=crd). Otherwise, external-dns would
 // adopt existing records with the requested values, and delete them later. If one change of an Apply fails, external-dns also requests
 // all other changes again as creations.
 //
 // So external-dns only owns existing records that this process has written, or that have an ownership record. An Apply with other existing
 // records changes nothing. The next Adjust removes their names from the response, so the next Apply succeeds.
 type crdRegistry struct {
+	*crdMemory
+	views    *zones.Views
+	registry ownership.Registry
+}
+
+// crdMemory is the state of crdRegistry, which survives a reload.
+type crdMemory struct {
 	seed maphash.Seed
 
 	mu             sync.Mutex
@@ -51,14 +59,14 @@ func oldState(x *write.Entry, existing *backend.RRset, isOurs, creationWasRefuse
 
 // reconcileWithZones compares the changes with the existing records, and returns those that have not been made yet. If some changes affect
 // records that external-dns does not own, only the changes of their host names are returned. The result reuses the memory of entries.
-func (p *Provider) reconcileWithZones(entries []*write.Entry, snapshot *zones.Snapshot) []*write.Entry {
+func (c *crdRegistry) reconcileWithZones(entries []*write.Entry, snapshot *zones.Snapshot) []*write.Entry {
 	existing := existingRRsets(entries, snapshot)
-	p.crdRegistry.mu.Lock()
-	defer p.crdRegistry.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
 	pending := entries[:0]
 	for _, x := range entries {
-		if isDone := p.reconcileEntry(x, existing[x.Record()], snapshot); !isDone {
+		if !c.reconcileEntry(x, existing[x.Record()], snapshot) {
 			pending = append(pending, x)
 		}
 	}
@@ -79,9 +87,9 @@ func (p *Provider) reconcileWithZones(entries []*write.Entry, snapshot *zones.Sn
 
 // reconcileEntry compares a change with its existing record, which may be nil, and reports whether nothing is left to do. It turns the
 // creation of a record that external-dns already owns into an update, and sets x.NotOwned if external-dns does not own the record.
-// The caller must hold crdRegistry.mu.
-func (p *Provider) reconcileEntry(x *write.Entry, existing *backend.RRset, snapshot *zones.Snapshot) (isDone bool) {
-	if isInvalid := x.Refused != nil; isInvalid {
+// The caller must hold mu.
+func (c *crdRegistry) reconcileEntry(x *write.Entry, existing *backend.RRset, snapshot *zones.Snapshot) (isDone bool) {
+	if x.Refused != nil {
 		isDeletionOutsideZones := x.Removed && x.New == nil && x.Zone == ""
 		return isDeletionOutsideZones // counts as done, so that external-dns forgets the records of a removed zone
 	}
@@ -89,16 +97,16 @@ func (p *Provider) reconcileEntry(x *write.Entry, existing *backend.RRset, snaps
 	id := deletion.KeyOf(x.View, x.Key)
 	owner := snapshot.OwnerOf(x.View, x.Key)
 	isOurs := owner.State == zones.Ours && (owner.Evidence == zones.WrittenByUs || owner.Evidence == zones.HandedOver)
-	_, creationWasRefused := p.crdRegistry.refusedCreates[id]
+	_, creationWasRefused := c.refusedCreates[id]
 	old, err := oldState(x, existing, isOurs, creationWasRefused)
 	if errors.Is(err, errExistsNow) {
-		delete(p.crdRegistry.refusedCreates, id) // allows the next request to delete the record
+		delete(c.refusedCreates, id) // allows the next request to delete the record
 		x.NotOwned = err
 		return false
 	}
 	if err != nil {
 		x.NotOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
-			err, p.config.Registry.TextName(x.Key.Name, x.Key.Type), p.config.Registry.Text())
+			err, c.registry.TextName(x.Key.Name, x.Key.Type), c.registry.Text())
 		return false
 	}
 
@@ -106,7 +114,7 @@ func (p *Provider) reconcileEntry(x *write.Entry, existing *backend.RRset, snaps
 	isAlreadyDeleted := existing == nil && x.New == nil
 	if old != nil && !isAlreadyDeleted {
 		// If this Apply fails, external-dns requests the record again as a creation. The old record must still count as its own then.
-		p.zones.Identity().NoteWritten(x.View, old)
+		snapshot.Identity().NoteWritten(x.View, old)
 	}
 	needsWrite, err := backend.Decide(existing, backend.Change{Old: x.Old, New: x.New})
 	return err == nil && !needsWrite
@@ -132,34 +140,33 @@ func existingRRsets(entries []*write.Entry, snapshot *zones.Snapshot) map[zones.
 
 // noteAttempts stores the records that were written, and the creations that had a conflict.
 // If the backend's response was lost, a record counts as written.
-func (p *Provider) noteAttempts(entries []*write.Entry, out *write.Outcome, snapshot *zones.Snapshot) {
-	registry := &p.crdRegistry
-	registry.mu.Lock()
-	defer registry.mu.Unlock()
+func (c *crdRegistry) noteAttempts(entries []*write.Entry, out *write.Outcome, snapshot *zones.Snapshot) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, x := range entries {
 		if x.Refused != nil || x.NotOwned != nil {
 			continue
 		}
 		if x.Old != nil && !out.Failed(x) {
-			p.zones.Identity().ForgetWritten(x.View, x.Old)
+			snapshot.Identity().ForgetWritten(x.View, x.Old)
 		}
 		if x.New != nil && out.MayBeMade(x) {
-			p.zones.Identity().NoteWritten(x.View, x.New)
+			snapshot.Identity().NoteWritten(x.View, x.New)
 		}
 	}
 	for _, f := range out.Failures {
 		x := f.Entry
 		if f.Kind == backend.Conflict && x.Op() == "create" {
-			registry.refusedCreates[deletion.KeyOf(x.View, x.Key)] = p.nameHash(x.View, x.Key, snapshot)
+			c.refusedCreates[deletion.KeyOf(x.View, x.Key)] = c.nameHash(x.View, x.Key, snapshot)
 		}
 	}
 }
 
 // nameHash hashes the existing records of a name, and its ownership record. A refused creation is tried again when this hash
 // changes. So a collision only delays the next attempt.
-func (p *Provider) nameHash(v *zones.View, k backend.Key, snapshot *zones.Snapshot) uint64 {
-	h := newHash(p.crdRegistry.seed)
-	for _, name := range []string{k.Name, p.config.Registry.TextName(k.Name, k.Type)} {
+func (c *crdRegistry) nameHash(v *zones.View, k backend.Key, snapshot *zones.Snapshot) uint64 {
+	h := newHash(c.seed)
+	for _, name := range []string{k.Name, c.registry.TextName(k.Name, k.Type)} {
 		for _, e := range snapshot.Published(v.Name, name) {
 			h.add(e.RecordType, e.SetIdentifier).add(e.Targets...)
 		}
@@ -169,24 +176,24 @@ func (p *Provider) nameHash(v *zones.View, k backend.Key, snapshot *zones.Snapsh
 
 // withoutRefused removes records that could not be created from the response to an Adjust, until the existing records of the name change.
 // external-dns does not delete the existing records, because it does not own them.
-func (p *Provider) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snapshot) ([]*endpoint.Endpoint, []refusal) {
-	p.crdRegistry.mu.Lock()
-	defer p.crdRegistry.mu.Unlock()
-	if len(p.crdRegistry.refusedCreates) == 0 {
+func (c *crdRegistry) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snapshot) ([]*endpoint.Endpoint, []refusal) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.refusedCreates) == 0 {
 		return out, nil
 	}
 	var refused []refusal
 	remaining := out[:0]
 	for _, e := range out {
-		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
+		v, setID, _ := c.views.ViewOf(e.SetIdentifier)
 		key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 		id := deletion.KeyOf(v, key)
-		hashAtRefusal, creationWasRefused := p.crdRegistry.refusedCreates[id]
-		if creationWasRefused && hashAtRefusal == p.nameHash(v, key, snapshot) {
+		hashAtRefusal, creationWasRefused := c.refusedCreates[id]
+		if creationWasRefused && hashAtRefusal == c.nameHash(v, key, snapshot) {
 			refused = append(refused, refusal{view: v, key: key, label: "taken", err: errTaken})
 			continue
 		}
-		delete(p.crdRegistry.refusedCreates, id)
+		delete(c.refusedCreates, id)
 		remaining = append(remaining, e)
 	}
 	clear(out[len(remaining):])

@@ -1,4 +1,4 @@
 package view
 
 // SetPartSize makes Adjust decide about this number of endpoints at a time.
-func (p *Provider) SetPartSize(endpoints int) { p.partSize = endpoints }
+func (p *Provider) SetPartSize(endpoints int) { p.adjuster.partSize = endpoints }

@@ -71,7 +71,7 @@ func (f *factSource) addZones(facts *policy.Facts, snapshot *zones.Snapshot) {
 		owner := snapshot.OwnerOf(f.views.ByName[view], backend.Key{Name: name, Type: typ, SetID: setID})
 		return owner.Object(), owner.ID != ""
 	}
-	if hasUnusedZones(snapshot.Zoning) {
+	if snapshot.Zoning.HasUnused() {
 		facts.Unreadable = func(view, name string) bool {
 			_, inUse := snapshot.Zoning.ZoneOf(f.views.ByName[view], name)
 			return !inUse

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -69,76 +68,6 @@ type Moved struct {
 	Put     bool // postponed until external-dns's next synchronization, because the address changes too often
 }
 
-// siteTargets maps each name to which a rule gave a site's address in the last Adjust to the target of that rule, such as "hub".
-type siteTargets map[hostKey]string
-
-// targetAfter returns the target of a name after a decision, or "".
-// A held name keeps its last target, so that a failover still replaces a dead address.
-// A paused name does not, because the operator may have chosen that address.
-func (t siteTargets) targetAfter(d *policy.Decision) string {
-	lacksInformation := d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" && !d.Detail.Paused
-	if d.Site == "" && lacksInformation {
-		return t[hostKey{d.View, d.Host}]
-	}
-	return d.Site
-}
-
-// isUnchangedBy reports whether the decisions give a site's address to exactly the names in t, with the same targets. withTarget is the
-// number of names to which they give one.
-func (t siteTargets) isUnchangedBy(decisions []policy.Decision) (isUnchanged bool, withTarget int) {
-	unchanged := 0
-	for i := range decisions {
-		d := &decisions[i]
-		target := t.targetAfter(d)
-		if target == "" {
-			continue
-		}
-		withTarget++
-		if t[hostKey{d.View, d.Host}] == target {
-			unchanged++
-		}
-	}
-	return withTarget == unchanged && withTarget == len(t), withTarget
-}
-
-// nextSiteTargets returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions
-// share the memory of a request.
-func nextSiteTargets(decisions []policy.Decision, last siteTargets) siteTargets {
-	isUnchanged, withTarget := last.isUnchangedBy(decisions)
-	if isUnchanged {
-		return last
-	}
-
-	names := make(siteTargets, withTarget)
-	for i := range decisions {
-		d := &decisions[i]
-		if target := last.targetAfter(d); target != "" {
-			names[hostKey{d.View, strings.Clone(d.Host)}] = target
-		}
-	}
-	return names
-}
-
-// siteTargetsOf returns which names have a site's address. Names in zones that cannot be read now are kept, because they have no decision.
-func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
-	last := p.results.current().siteTargets
-	names := nextSiteTargets(decisions, last)
-	if !hasUnusedZones(snapshot.Zoning) {
-		return names
-	}
-	names = maps.Clone(names) // it may be last, which must not be modified
-	for at, target := range last {
-		v := p.views.ByName[at.view]
-		if v == nil {
-			continue
-		}
-		if zone, isInUse := snapshot.Zoning.ZoneOf(v, at.name); zone != "" && !isInUse {
-			names[at] = target
-		}
-	}
-	return names
-}
-
 // FailOver replaces a site's former address in the existing records that external-dns owns, without waiting for external-dns, whose next
 // synchronization then has nothing to do. All other changes wait for that synchronization. After a restart, FailOver works as soon as
 // external-dns has synchronized once.
@@ -146,7 +75,7 @@ func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Sn
 // allow is called before records are changed. If it returns false, nothing is changed.
 func (p *Provider) FailOver(ctx context.Context, allow func() bool) (Moved, error) {
 	start := time.Now()
-	moved, err := p.failOver(ctx, allow)
+	moved, err := p.failover.run(ctx, allow)
 	p.config.Metrics.failedOver(moved, time.Since(start), err)
 	if err != nil {
 		err = fmt.Errorf("failover: %w", err)
@@ -154,24 +83,39 @@ func (p *Provider) FailOver(ctx context.Context, allow func() bool) (Moved, erro
 	return moved, err
 }
 
-func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, error) {
-	names := p.results.current().siteTargets
-	if len(names) == 0 || p.config.Moves == nil {
+// carrier makes the allowed changes; see gate.
+type carrier interface {
+	carryOut(ctx context.Context, entries []*write.Entry, snapshot *zones.Snapshot, origin write.Origin) error
+}
+
+// failover moves the names that follow a target to its new address.
+type failover struct {
+	zones   *zones.Lister
+	results *results
+	gate    carrier
+	rules   *policy.Policy
+	moves   func(target string) Moves // nil if failover is turned off
+	dryRun  bool
+}
+
+func (f *failover) run(ctx context.Context, allow func() bool) (Moved, error) {
+	names := f.results.current().siteTargets
+	if len(names) == 0 || f.moves == nil {
 		return Moved{}, nil
 	}
 	moves := map[string]Moves{}
 	for target := range maps.Values(names) {
 		if _, ok := moves[target]; !ok {
-			moves[target] = p.config.Moves(target)
+			moves[target] = f.moves(target)
 		}
 	}
 
 	// If only some zones cannot be read, the records in the others are still changed.
-	snapshot, listErr := p.snapshotWithZonesOf(ctx, names)
+	snapshot, listErr := f.snapshotWithZonesOf(ctx, names)
 	if snapshot == nil {
 		return Moved{}, listErr
 	}
-	entries, notOwned := p.recordsToMove(snapshot, names, moves)
+	entries, notOwned := f.recordsToMove(snapshot, names, moves)
 	moved := Moved{Records: len(entries), Left: notOwned}
 	switch {
 	case len(entries) == 0:
@@ -181,43 +125,36 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 		return moved, nil
 	}
 
-	err := p.carryOut(ctx, entries, snapshot, write.FromWebhook)
-	if p.config.DryRun {
+	err := f.gate.carryOut(ctx, entries, snapshot, write.FromWebhook)
+	if f.dryRun {
 		moved.Records = 0
 	}
 	return moved, errors.Join(err, listErr)
 }
 
-// currentSnapshot returns the current records, and takes at most half of the remaining time.
-func (p *Provider) currentSnapshot(ctx context.Context) (*zones.Snapshot, error) {
+// snapshotWithZonesOf returns the current records, and takes at most half of the remaining time. It also tries to read the zones of
+// these names that are hidden from external-dns because they were unreadable.
+func (f *failover) snapshotWithZonesOf(ctx context.Context, names siteTargets) (*zones.Snapshot, error) {
 	ctx, cancel := zones.WithHalfTime(ctx)
 	defer cancel()
-	return p.zones.Current(ctx)
-}
-
-// snapshotWithZonesOf is like currentSnapshot. It also tries to read the zones of these names that are hidden from external-dns
-// because they were unreadable.
-func (p *Provider) snapshotWithZonesOf(ctx context.Context, names siteTargets) (*zones.Snapshot, error) {
-	ctx, cancel := zones.WithHalfTime(ctx)
-	defer cancel()
-	snapshot, listErr := p.zones.Current(ctx)
-	if snapshot == nil || !hasUnusedZones(snapshot.Zoning) {
+	snapshot, listErr := f.zones.Current(ctx)
+	if snapshot == nil || !snapshot.Zoning.HasUnused() {
 		return snapshot, listErr
 	}
 	zonesOfNames := map[zones.ViewZone]bool{}
 	for at := range names {
-		if v := p.views.ByName[at.view]; v != nil {
+		if v := f.zones.Views.ByName[at.view]; v != nil {
 			zone, _ := snapshot.Zoning.ZoneOf(v, at.name)
 			zonesOfNames[v.In(zone)] = true
 		}
 	}
 	hasAnyName := func(at zones.ViewZone) bool { return zonesOfNames[at] }
-	snapshot, hiddenErr := p.zones.Whole(ctx, snapshot, hasAnyName)
+	snapshot, hiddenErr := f.zones.Whole(ctx, snapshot, hasAnyName)
 	return snapshot, errors.Join(listErr, hiddenErr)
 }
 
 // recordsToMove returns the changes for the moves, and the number of records that are not changed because external-dns may not own them.
-func (p *Provider) recordsToMove(
+func (f *failover) recordsToMove(
 	snapshot *zones.Snapshot, names siteTargets, moves map[string]Moves,
 ) (entries []*write.Entry, notOwned int) {
 	for i := range snapshot.Contents {
@@ -227,7 +164,7 @@ func (p *Provider) recordsToMove(
 			target := names[hostKey{content.View.Name, r.Name}]
 			move := moves[target].forType(r.Type) // a name without a target gets the zero Move, which changes nothing
 			values := move.newValues(r)
-			values = p.config.Policy.Allowed(content.View.Name, r.Type, values) // without the addresses that the view excludes
+			values = f.rules.Allowed(content.View.Name, r.Type, values) // without the addresses that the view excludes
 			if len(values) == 0 || slices.Equal(values, r.Values) {
 				continue
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // refusal is an endpoint that its view cannot publish.
@@ -25,13 +26,22 @@ type refusal struct {
 	keepsPublished bool // an existing record is kept in its place; the retainer decides that
 }
 
+// fitter converts the endpoints of one Adjust to the form in which their views store them, or refuses them.
+type fitter struct {
+	views    *zones.Views
+	registry ownership.Registry
+	snapshot *zones.Snapshot
+	policies policiesByView
+	others   *otherClusters // nil if there are none
+}
+
 // fitAll converts endpoints to the form in which their views store them, and refuses those that a view cannot publish.
-func (a *adjusting) fitAll(in []*endpoint.Endpoint, requested requestedRecords) ([]*endpoint.Endpoint, []refusal, error) {
+func (f *fitter) fitAll(in []*endpoint.Endpoint, requested requestedRecords) ([]*endpoint.Endpoint, []refusal, error) {
 	fitted := make([]*endpoint.Endpoint, len(in))
 	refusedByChunk := make([][]refusal, parallel.Chunks(len(in)))
 	err := parallel.InChunks(len(in), func(chunk, from, to int) {
 		for i := from; i < to; i++ {
-			e, r := a.fit(in[i], requested)
+			e, r := f.fit(in[i], requested)
 			fitted[i] = e
 			if r != nil {
 				refusedByChunk[chunk] = append(refusedByChunk[chunk], *r)
@@ -48,7 +58,7 @@ func (a *adjusting) fitAll(in []*endpoint.Endpoint, requested requestedRecords) 
 	if !slices.IsSortedFunc(fitted, byKey) {
 		slices.SortStableFunc(fitted, byKey)
 	}
-	fitted, displaced := a.withoutDisplacedCNAMEs(a.mergeDuplicates(fitted))
+	fitted, displaced := f.withoutDisplacedCNAMEs(f.mergeDuplicates(fitted))
 	return fitted, append(refused, displaced...), nil
 }
 
@@ -57,14 +67,14 @@ func (a *adjusting) fitAll(in []*endpoint.Endpoint, requested requestedRecords) 
 var errBesideAddresses = errors.New("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2)")
 
 // withoutDisplacedCNAMEs refuses the CNAMEs that external-dns would discard for the addresses beside them. eps must be sorted by key.
-func (a *adjusting) withoutDisplacedCNAMEs(eps []*endpoint.Endpoint) (out []*endpoint.Endpoint, refused []refusal) {
+func (f *fitter) withoutDisplacedCNAMEs(eps []*endpoint.Endpoint) (out []*endpoint.Endpoint, refused []refusal) {
 	out = eps[:0]
 	for _, e := range eps {
 		if e.RecordType != endpoint.RecordTypeCNAME || !hasAddressBeside(out, e) {
 			out = append(out, e)
 			continue
 		}
-		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+		v, setID, _ := f.views.ViewOf(e.SetIdentifier)
 		refused = append(refused, refuse(v, e, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}, "taken", errBesideAddresses))
 	}
 	return out, refused
@@ -85,8 +95,8 @@ func hasAddressBeside(before []*endpoint.Endpoint, cname *endpoint.Endpoint) boo
 
 // fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no
 // view is responsible for it.
-func (a *adjusting) fit(e *endpoint.Endpoint, requested requestedRecords) (*endpoint.Endpoint, *refusal) {
-	v, setID, ok := a.views.ViewOf(e.SetIdentifier)
+func (f *fitter) fit(e *endpoint.Endpoint, requested requestedRecords) (*endpoint.Endpoint, *refusal) {
+	v, setID, ok := f.views.ViewOf(e.SetIdentifier)
 	if !ok {
 		return nil, nil // the configuration does not have this view
 	}
@@ -97,30 +107,30 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested requestedRecords) (*endp
 
 	r, err := v.RRsetOf(e, setID)
 	if err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err)
+		return nil, f.refuseIfInZone(v, e, r.Key, "invalid", err)
 	}
-	zone, inside := a.snapshot.Zoning.ZoneOf(v, r.Name)
+	zone, inside := f.snapshot.Zoning.ZoneOf(v, r.Name)
 	if !inside {
 		return nil, nil // external-dns sends every name it finds, whatever the zones are
 	}
 	if err := limits.Check(zone, r); err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "unsupported", err)
+		return nil, f.refuseIfInZone(v, e, r.Key, "unsupported", err)
 	}
-	if err := a.checkNameLength(v, r.Key); err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "invalid", err)
+	if err := f.checkNameLength(v, r.Key); err != nil {
+		return nil, f.refuseIfInZone(v, e, r.Key, "invalid", err)
 	}
-	if err := a.checkAvailable(v, &r, e.Labels, requested); err != nil {
-		return nil, a.refuseIfInZone(v, e, r.Key, "taken", err)
+	if err := f.checkAvailable(v, &r, e.Labels, requested); err != nil {
+		return nil, f.refuseIfInZone(v, e, r.Key, "taken", err)
 	}
 	r.TTL = v.ClampAdjusted(r.TTL)
-	return inStoredForm(e, &r, a.views.SetID(v, setID)), nil
+	return inStoredForm(e, &r, f.views.SetID(v, setID)), nil
 }
 
 // refuseIfInZone is like refuse, but returns nil for a valid name outside the zones of v, for which the view is not responsible.
-func (a *adjusting) refuseIfInZone(v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, why error) *refusal {
+func (f *fitter) refuseIfInZone(v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, why error) *refusal {
 	if canonical, err := backend.Name(key.Name); err == nil {
 		key.Name = canonical
-		if _, inside := a.snapshot.Zoning.ZoneOf(v, canonical); !inside {
+		if _, inside := f.snapshot.Zoning.ZoneOf(v, canonical); !inside {
 			return nil
 		}
 	}
@@ -128,27 +138,28 @@ func (a *adjusting) refuseIfInZone(v *zones.View, e *endpoint.Endpoint, key back
 }
 
 // checkNameLength returns an error if the name of a new record is too long to have an ownership record.
-func (a *adjusting) checkNameLength(v *zones.View, key backend.Key) error {
-	err := a.config.Registry.CheckNameLength(key.Name, key.Type)
-	if err != nil && !a.snapshot.Has(v, key.Name, key.Type) { // the ownership record of an existing record may have another prefix
+func (f *fitter) checkNameLength(v *zones.View, key backend.Key) error {
+	err := f.registry.CheckNameLength(key.Name, key.Type)
+	if err != nil && !f.snapshot.Has(v, key.Name, key.Type) { // the ownership record of an existing record may have another prefix
 		return err
 	}
 	return nil
 }
 
 // checkAvailable returns an error if other records or other clusters have the name of r. labels are those of its endpoint.
-func (a *adjusting) checkAvailable(v *zones.View, r *backend.RRset, labels endpoint.Labels, requested requestedRecords) error {
-	if err := a.nameConflict(v, r, a.snapshot, requested); err != nil {
+func (f *fitter) checkAvailable(v *zones.View, r *backend.RRset, labels endpoint.Labels, requested requestedRecords) error {
+	names := nameChecker{registry: f.registry, snapshot: f.snapshot, requested: requested}
+	if err := names.conflict(v, r); err != nil {
 		return err
 	}
-	if err := a.policies.sharedByOthers(v, r.Name, a.snapshot); err != nil {
+	if err := f.policies.sharedByOthers(v, r.Name, f.snapshot); err != nil {
 		return err
 	}
-	if a.others == nil { // there are no other clusters
+	if f.others == nil { // there are no other clusters
 		return nil
 	}
-	record := exclusive.Record{Key: r.Key, View: v.Name, IsShared: a.policies[v.Name][r.Name].Share}
-	return a.others.checkRequested(record, labels[endpoint.ResourceLabelKey])
+	record := exclusive.Record{Key: r.Key, View: v.Name, IsShared: f.policies[v.Name][r.Name].Share}
+	return f.others.checkRequested(record, labels[endpoint.ResourceLabelKey])
 }
 
 // inStoredForm returns r as an endpoint with the labels of e. If the key stays the same, it modifies and returns e.
@@ -177,7 +188,7 @@ func byKey(a, b *endpoint.Endpoint) int {
 // and green. Their targets are combined.
 //
 // A name can only have one CNAME, so the endpoint that is most like the existing record wins, and then the first one.
-func (a *adjusting) mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
+func (f *fitter) mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 	out := eps[:0]
 	for _, e := range eps {
 		last := len(out) - 1
@@ -186,7 +197,7 @@ func (a *adjusting) mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoi
 			out = append(out, e)
 		case e.RecordType != endpoint.RecordTypeCNAME:
 			out[last].Targets = union(out[last].Targets, e.Targets)
-		case a.likenessOf(e) > a.likenessOf(out[last]):
+		case f.likenessOf(e) > f.likenessOf(out[last]):
 			out[last] = e
 		}
 	}
@@ -202,13 +213,13 @@ const (
 	sameTargets
 )
 
-func (a *adjusting) likenessOf(e *endpoint.Endpoint) likeness {
-	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+func (f *fitter) likenessOf(e *endpoint.Endpoint) likeness {
+	v, setID, _ := f.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	if a.snapshot.HasValues(v, key, e.Targets) {
+	if f.snapshot.HasValues(v, key, e.Targets) {
 		return sameTargets
 	}
-	object := a.snapshot.OwnerOf(v, key).Object()
+	object := f.snapshot.OwnerOf(v, key).Object()
 	if object != "" && object == e.Labels[endpoint.ResourceLabelKey] {
 		return sameObject
 	}

@@ -31,13 +31,13 @@ const (
 )
 
 // neighborhoodOf returns the neighborhood of a requested record, and the record of another program that causes it.
-func (p *Provider) neighborhoodOf(v *zones.View, k backend.Key, snapshot *zones.Snapshot) (neighborhood, *backend.RRset) {
-	if !p.config.Registry.UsesTXTRecords() {
+func (c *comparer) neighborhoodOf(v *zones.View, k backend.Key) (neighborhood, *backend.RRset) {
+	if !c.registry.UsesTXTRecords() {
 		return unobstructed, nil // without ownership records, the zone does not show which records are foreign
 	}
 	var obstacle, compatible *backend.RRset // records of other programs
 	hasOwnAddress := false
-	for content, existing := range snapshot.RRsets(v, k.Name) {
+	for content, existing := range c.snapshot.RRsets(v, k.Name) {
 		if !isPlannedWith(existing, k) {
 			continue
 		}
@@ -45,7 +45,7 @@ func (p *Provider) neighborhoodOf(v *zones.View, k backend.Key, snapshot *zones.
 			return unobstructed, nil // the record exists, so nothing has to be created
 		}
 		switch {
-		case snapshot.OwnerOf(v, existing.Key).State.MayBeOurs():
+		case c.snapshot.OwnerOf(v, existing.Key).State.MayBeOurs():
 			hasOwnAddress = hasOwnAddress || zones.IsAddressOrCNAME(existing.Type)
 		case mayJoin(k.Type, existing, content.Zone):
 			compatible = existing
@@ -87,13 +87,12 @@ func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) error {
 func (a *adjusting) addSuffixIfNeeded(e *endpoint.Endpoint) {
 	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	situation, _ := a.neighborhoodOf(v, key, a.snapshot)
+	situation, _ := a.comparer.neighborhoodOf(v, key)
 	switch situation {
 	case firstAddress:
 		// external-dns first gets one synchronization to create the record without the suffix, which works in most installations.
 		// The suffix has a risk: if external-dns has a registry outside the zone, unknown to the webhook, that registry would store it.
-		triedWithoutSuffix := a.deletions.WasDesired(deletion.KeyOf(v, key))
-		if triedWithoutSuffix {
+		if a.deletions.WasDesired(deletion.KeyOf(v, key)) {
 			e.SetIdentifier += besideSuffix
 		} else {
 			a.synchronization.Invalidate() // the next synchronization must not wait for a change

@@ -19,7 +19,7 @@ import (
 // external-dns plans no update if only a label differs, so these endpoints get a property that no existing record has.
 // The update is then subject to the owner ID and the --policy of external-dns, like any other.
 func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
-	if !a.config.Registry.UsesTXTRecords() || a.known.Claims == nil || !a.comparesRecords || a.config.DryRun {
+	if !a.registry.UsesTXTRecords() || a.known.Claims == nil || !a.comparesRecords || a.dryRun {
 		return nil
 	}
 
@@ -79,14 +79,14 @@ func (a *adjusting) hasPassed(host, from, to string) bool {
 	if a.known.Claims.ByRef(current) == nil {
 		return false // for a kind that is not watched, the label can name another object in each synchronization
 	}
-	if current.Namespace != "" && current.Namespace != former.Namespace && a.config.Policy.RestrictsNamespaces() {
+	if current.Namespace != "" && current.Namespace != former.Namespace && a.rules.RestrictsNamespaces() {
 		return true
 	}
 	requestsHost := func(ref claim.Ref) bool {
 		c := a.known.Claims.ByRef(ref)
 		return c != nil && (c.Names(host) || c.Wants(host))
 	}
-	return from != "" && !a.config.Registry.Elsewhere(from) && requestsHost(current) && !requestsHost(former)
+	return from != "" && !a.registry.Elsewhere(from) && requestsHost(current) && !requestsHost(former)
 }
 
 // keptName is a name whose records are only in the response so that external-dns does not delete them.

@@ -120,7 +120,7 @@ func (p *Provider) Readable() map[string]bool { return p.zones.Readable() }
 
 // Notes returns problems that users should know about.
 func (p *Provider) Notes() []string {
-	return slices.Concat(p.Warnings(), silentOwnerNotes(p.zones.Last()), p.edits.notes(), p.ownershipMismatches.currentNotes())
+	return slices.Concat(p.Warnings(), silentOwnerNotes(p.zones.Last()), p.edits.notes(), p.mismatches.currentNotes())
 }
 
 // Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.

@@ -31,7 +31,7 @@ func (s viewScope) limit(entries []*write.Entry) []*write.Entry {
 
 // ApplyLocally is ApplyParts for a replica on standby. It leaves the changes of views that are not local to the leader.
 func (s *Switch) ApplyLocally(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
-	return s.do(func(p *Provider) error { return p.applyIn(ctx, localViews, parts) })
+	return s.do(func(p *Provider) error { return p.applier.applyIn(ctx, localViews, parts) })
 }
 
 // Published returns why the local views may lack names, or nil if they have the result of a complete synchronization.
@@ -40,7 +40,7 @@ func (p *Provider) Published() error {
 		return errors.New("external-dns has not completed a synchronization yet: see its log")
 	}
 	for _, b := range backendHealth(p.zones) {
-		switch isLocal := p.views.ByName[b.View].Local; {
+		switch isLocal := p.zones.Views.ByName[b.View].Local; {
 		case isLocal && p.config.DryRun:
 			return fmt.Errorf("view %s: %s", b.View, dryRunReason)
 		case isLocal && b.Broken != "":

@@ -25,7 +25,7 @@ func (requested requestedRecords) has(v *zones.View, name, typ string) bool {
 
 // requestedIn returns all requested records. A large request is decided in parts: part has the endpoints of the current one, and accepted
 // and refused are the records of the earlier ones.
-func (p *Provider) requestedIn(part []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) requestedRecords {
+func requestedIn(views *zones.Views, part []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) requestedRecords {
 	return sync.OnceValue(func() map[deletion.Key]bool {
 		records := make(map[deletion.Key]bool, len(part)+len(accepted))
 		for _, key := range accepted {
@@ -35,7 +35,7 @@ func (p *Provider) requestedIn(part []*endpoint.Endpoint, accepted []deletion.Ke
 			records[deletion.Key{View: r.view.Name, Name: r.key.Name, Type: r.key.Type}] = true
 		}
 		for _, e := range part {
-			v, _, ok := p.views.ViewOf(e.SetIdentifier)
+			v, _, ok := views.ViewOf(e.SetIdentifier)
 			ascii, _ := idn.ASCII(e.DNSName)
 			if name, err := backend.Name(ascii); ok && err == nil {
 				records[deletion.Key{View: v.Name, Name: name, Type: e.RecordType}] = true
@@ -53,9 +53,16 @@ var errReserved = errors.New("names that begin with _shared., _shared-any. or _c
 // which may belong to another object.
 var errBesideAlias = errors.New("the existing record is an alias, which cannot have other records at its name")
 
-// nameConflict returns an error if the requested record r has a reserved name or set identifier, or cannot be published because of the
+// nameChecker finds the conflicts of a requested record with the other records of its view.
+type nameChecker struct {
+	registry  ownership.Registry
+	snapshot  *zones.Snapshot
+	requested requestedRecords
+}
+
+// conflict returns an error if the requested record r has a reserved name or set identifier, or cannot be published because of the
 // other records at its name.
-func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
+func (c *nameChecker) conflict(v *zones.View, r *backend.RRset) error {
 	for name := range ownership.Records(r.Name) { // r's own name, and the names for which r could be an ownership record
 		if backend.Reserved(name) {
 			return errReserved
@@ -64,13 +71,13 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 	if strings.HasSuffix(r.SetID, besideSuffix) { // the webhook adds this suffix itself, and removes it before it writes
 		return errReservedSetID
 	}
-	if isNewBesideCNAME(v, r, snapshot, requested) {
+	if isNewBesideCNAME(v, r, c.snapshot, c.requested) {
 		return errBesideAlias
 	}
-	if err := p.checkTypeChange(v, r, snapshot, requested); err != nil {
+	if err := c.checkTypeChange(v, r); err != nil {
 		return err
 	}
-	return p.checkOwnershipName(v, r, snapshot, requested)
+	return c.checkOwnershipName(v, r)
 }
 
 // checkOwnershipName returns an error if r has the name that the ownership record of another record needs. The owner of r could otherwise
@@ -80,8 +87,8 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 //   - _owner-a.www.example.org cannot be the name of a host, so it is always reserved.
 //   - a-www.example.org can be the name of a host. It is only refused for a new CNAME or TXT record, and only if the A record of
 //     www.example.org exists or is requested.
-func (p *Provider) checkOwnershipName(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
-	isAlwaysReserved := p.config.Registry.HasUnderscoreNames()
+func (c *nameChecker) checkOwnershipName(v *zones.View, r *backend.RRset) error {
+	isAlwaysReserved := c.registry.HasUnderscoreNames()
 	collidesWithTXT := r.Type == endpoint.RecordTypeCNAME || r.Type == endpoint.RecordTypeTXT
 	if !isAlwaysReserved && !collidesWithTXT {
 		return nil
@@ -90,12 +97,12 @@ func (p *Provider) checkOwnershipName(v *zones.View, r *backend.RRset, snapshot 
 		if isAlwaysReserved {
 			return true
 		}
-		if snapshot.Has(v, r.Name, r.Type) {
+		if c.snapshot.Has(v, r.Name, r.Type) {
 			return false // an existing record is still updated
 		}
-		return snapshot.Has(v, ownedName, ownedType) || requested.has(v, ownedName, ownedType)
+		return c.snapshot.Has(v, ownedName, ownedType) || c.requested.has(v, ownedName, ownedType)
 	}
-	for ownedName, ownedType := range p.config.Registry.NotedAt(r.Name) { // the records whose ownership record would have r's name
+	for ownedName, ownedType := range c.registry.NotedAt(r.Name) { // the records whose ownership record would have r's name
 		if isReservedFor(ownedName, ownedType) {
 			return fmt.Errorf("the name is reserved for the ownership record of %s %s; choose another name", ownedName, ownedType)
 		}
@@ -105,8 +112,7 @@ func (p *Provider) checkOwnershipName(v *zones.View, r *backend.RRset, snapshot 
 
 // isNewBesideCNAME reports whether r is a new record, such as an MX, at the name of a CNAME that exists and is still requested.
 func isNewBesideCNAME(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) bool {
-	wouldReplaceCNAME := zones.IsAddressOrCNAME(r.Type)
-	if wouldReplaceCNAME || snapshot.Has(v, r.Name, r.Type) {
+	if zones.IsAddressOrCNAME(r.Type) || snapshot.Has(v, r.Name, r.Type) {
 		return false
 	}
 	cnameStays := snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) && requested.has(v, r.Name, endpoint.RecordTypeCNAME)
@@ -117,28 +123,28 @@ func isNewBesideCNAME(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot,
 // creating the new record r, which would leave the name without an address. external-dns does not create r in two cases:
 //   - The name has a foreign address or CNAME, which is one that external-dns does not own.
 //   - r is a CNAME, and the name has other records, such as MX.
-func (p *Provider) checkTypeChange(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) error {
-	if !zones.IsAddressOrCNAME(r.Type) || !snapshot.MayHaveOtherAddressType(r.Name, r.Type) {
+func (c *nameChecker) checkTypeChange(v *zones.View, r *backend.RRset) error {
+	if !zones.IsAddressOrCNAME(r.Type) || !c.snapshot.MayHaveOtherAddressType(r.Name, r.Type) {
 		return nil
 	}
 	// If r's type exists, r is usually just an update. The exception: the name has our A and a foreign AAAA record, and the object changes to
 	// IPv6 (or vice versa). external-dns would then delete the A record, but could not update the AAAA record.
-	typeExists := snapshot.Has(v, r.Name, r.Type)
-	if typeExists && !p.isForeignBesideOtherFamily(v, r.Key, snapshot) {
+	typeExists := c.snapshot.Has(v, r.Name, r.Type)
+	if typeExists && !c.isForeignBesideOtherFamily(v, r.Key) {
 		return nil
 	}
-	if !p.replacesOwnedAddress(v, r, typeExists, snapshot, requested) {
+	if !c.replacesOwnedAddress(v, r, typeExists) {
 		return nil
 	}
 
-	if foreign := p.foreignObstacle(v, r, snapshot); foreign != nil {
+	if foreign := c.foreignObstacle(v, r); foreign != nil {
 		if foreign.Type == r.Type {
 			return errors.New("the name has a record of this type that external-dns does not own, so it cannot create this one")
 		}
 		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it", foreign.Type)
 	}
 	if r.Type == endpoint.RecordTypeCNAME {
-		return checkCNAMEIsAlone(v, r.Name, requested)
+		return checkCNAMEIsAlone(v, r.Name, c.requested)
 	}
 	return nil
 }
@@ -155,14 +161,12 @@ func checkCNAMEIsAlone(v *zones.View, name string, requested requestedRecords) e
 
 // replacesOwnedAddress reports whether r would replace an address or CNAME that has an owner. typeExists reports whether the name already
 // has a record with the type of r.
-func (p *Provider) replacesOwnedAddress(
-	v *zones.View, r *backend.RRset, typeExists bool, snapshot *zones.Snapshot, requested requestedRecords,
-) bool {
-	for _, existing := range snapshot.RRsets(v, r.Name) {
-		if !isPlannedWith(existing, r.Key) || p.lacksOwnershipRecord(v, existing.Key, snapshot) {
+func (c *nameChecker) replacesOwnedAddress(v *zones.View, r *backend.RRset, typeExists bool) bool {
+	for _, existing := range c.snapshot.RRsets(v, r.Name) {
+		if !isPlannedWith(existing, r.Key) || c.lacksOwnershipRecord(v, existing.Key) {
 			continue
 		}
-		if typeExists && requested.has(v, r.Name, existing.Type) {
+		if typeExists && c.requested.has(v, r.Name, existing.Type) {
 			continue // existing is still requested and stays; external-dns merely fails to update r
 		}
 		if zones.IsAddressOrCNAME(existing.Type) {
@@ -173,12 +177,12 @@ func (p *Provider) replacesOwnedAddress(
 }
 
 // foreignObstacle returns a record without an owner that keeps external-dns from creating r, or nil.
-func (p *Provider) foreignObstacle(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) (obstacle *backend.RRset) {
-	for _, existing := range snapshot.RRsets(v, r.Name) {
-		if !isPlannedWith(existing, r.Key) || !p.lacksOwnershipRecord(v, existing.Key, snapshot) {
+func (c *nameChecker) foreignObstacle(v *zones.View, r *backend.RRset) (obstacle *backend.RRset) {
+	for _, existing := range c.snapshot.RRsets(v, r.Name) {
+		if !isPlannedWith(existing, r.Key) || !c.lacksOwnershipRecord(v, existing.Key) {
 			continue
 		}
-		if zones.IsAddressOrCNAME(existing.Type) || mustBeAlone(v, r, snapshot) {
+		if zones.IsAddressOrCNAME(existing.Type) || mustBeAlone(v, r, c.snapshot) {
 			obstacle = existing
 		}
 	}
@@ -192,8 +196,8 @@ func isPlannedWith(existing *backend.RRset, requested backend.Key) bool {
 }
 
 // lacksOwnershipRecord reports whether external-dns writes ownership records, and a record has none that the webhook can read.
-func (p *Provider) lacksOwnershipRecord(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
-	return p.config.Registry.UsesTXTRecords() && snapshot.OwnerOf(v, k).Record == nil
+func (c *nameChecker) lacksOwnershipRecord(v *zones.View, k backend.Key) bool {
+	return c.registry.UsesTXTRecords() && c.snapshot.OwnerOf(v, k).Record == nil
 }
 
 // mustBeAlone reports whether r is a CNAME that allows no other record at its name.
@@ -202,9 +206,9 @@ func mustBeAlone(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) bool
 }
 
 // isForeignBesideOtherFamily reports whether external-dns does not own an existing A or AAAA record, and its name has the other type, too.
-func (p *Provider) isForeignBesideOtherFamily(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
-	hasBothFamilies := snapshot.Has(v, k.Name, endpoint.RecordTypeAAAA) && snapshot.Has(v, k.Name, endpoint.RecordTypeA)
-	return hasBothFamilies && snapshot.RRset(v, k) != nil && p.config.Registry.UsesTXTRecords() && snapshot.OwnerOf(v, k).ID == ""
+func (c *nameChecker) isForeignBesideOtherFamily(v *zones.View, k backend.Key) bool {
+	hasBothFamilies := c.snapshot.Has(v, k.Name, endpoint.RecordTypeAAAA) && c.snapshot.Has(v, k.Name, endpoint.RecordTypeA)
+	return hasBothFamilies && c.snapshot.RRset(v, k) != nil && c.registry.UsesTXTRecords() && c.snapshot.OwnerOf(v, k).ID == ""
 }
 
 // isFlattened reports whether a CNAME at this name can exist beside records such as MX. See backend.Limits.Flattens.

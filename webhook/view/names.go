@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -125,7 +126,9 @@ type Record struct {
 
 // RecordOf returns the Record for an RRset.
 func RecordOf(r backend.RRset) Record {
-	return Record{Type: r.Type, SetID: r.SetID, TTL: int64(r.TTL / time.Second), Values: r.Values, Properties: intree.WithCurrentNames(r.Attrs)}
+	return Record{
+		Type: r.Type, SetID: r.SetID, TTL: int64(r.TTL / time.Second), Values: r.Values, Properties: intree.WithCurrentNames(r.Attrs),
+	}
 }
 
 // recordOfEndpoint returns the Record for an endpoint. setID is its set identifier without the view.
@@ -267,4 +270,31 @@ func (k *knowledge) claims(host string) []*claim.Claim {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(k.facts.ByHost(host)), func(c *claim.Claim) bool { return !c.Names(host) })
+}
+
+// addSharedParts adds the records of each cluster to a shared name, and the resulting answer. z is nil if the name is not shared.
+func (n *Name) addSharedParts(z *share.Zone) {
+	if z == nil {
+		return
+	}
+	ofHost := func(records []backend.RRset) (here []Record) {
+		for _, r := range records {
+			if r.Name == n.Host {
+				here = append(here, RecordOf(r))
+			}
+		}
+		return here
+	}
+
+	shared := z.Names[n.Host]
+	n.Records = ofHost(shared.Answer)
+	// A cluster is excluded if it has no heartbeat or no ready pods. If all are, the answer still uses their records as a last resort.
+	anyInUse := slices.ContainsFunc(shared.Clusters, func(p share.ClusterRecords) bool { return !p.Excluded })
+	for _, c := range shared.Clusters {
+		isInAnswer := shared.InAnswer(c.Cluster)
+		isLastResort := isInAnswer && !anyInUse
+		n.Parts = append(n.Parts, Part{
+			Cluster: c.Cluster, Priority: c.Priority, Away: c.Excluded && !isLastResort, Answered: isInAnswer, Records: ofHost(c.Records),
+		})
+	}
 }

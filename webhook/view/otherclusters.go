@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -21,31 +23,16 @@ import (
 // otherClusters checks requested records against the names of other clusters, in one Adjust or Apply. The holders of a name are the
 // clusters that have it according to the ownership records, including this cluster.
 type otherClusters struct {
-	*Provider
-	snapshot *zones.Snapshot
+	views    *zones.Views
+	rules    *policy.Policy
 	known    func() policy.Facts
+	snapshot *zones.Snapshot
 	outdated map[zones.ViewZone]error // the zones whose cached listings could not be refreshed
 
 	mu        sync.Mutex
 	notices   []Notice
 	contested map[hostKey]string        // a warning for each published name that another cluster has, too
 	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
-}
-
-// otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
-func (p *Provider) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
-	knowsOwnID := p.config.Registry.Owner() != "default" || len(snapshot.Identity().UsedIDs()) > 0
-	if !p.config.Registry.UsesTXTRecords() || !knowsOwnID {
-		return nil
-	}
-	if !p.hasSeenOtherOwners.Load() && !snapshot.HasOtherOwners() {
-		return nil
-	}
-	p.hasSeenOtherOwners.Store(true)
-	return &otherClusters{
-		Provider: p, snapshot: snapshot, contested: map[hostKey]string{}, occupied: map[zones.ViewRecord]bool{},
-		known: sync.OnceValue(func() policy.Facts { return p.facts.of(p.facts.objects(), snapshot) }),
-	}
 }
 
 // checkRequested returns an error if external-dns must not plan a record. object is its resource label.
@@ -58,7 +45,7 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 		o.noteOccupied(holders)
 		return nil
 	}
-	if !o.config.Policy.Exclusive() {
+	if !o.rules.Exclusive() {
 		return nil
 	}
 	switch result {
@@ -73,25 +60,10 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 	}
 }
 
-// refuseNamesOfOthers refuses the changes that would create a name of another cluster. outdated are the zones with an old listing.
-func (p *Provider) refuseNamesOfOthers(entries []*write.Entry, snapshot *zones.Snapshot, outdated map[zones.ViewZone]error) {
-	o := p.otherClustersIn(snapshot)
-	if o == nil || !p.config.Policy.Exclusive() {
-		return
-	}
-	o.outdated = outdated
-	for _, x := range entries {
-		if x.CreatesRecord() {
-			x.NotOwned = o.checkCreation(x)
-		}
-	}
-}
-
 // checkCreation returns an error for the creation of a name that belongs to another cluster. It repeats the check of Adjust during
 // Apply, because the listing can be newer, and the owner ID of external-dns is certain now.
-func (o *otherClusters) checkCreation(x *write.Entry) error {
-	host := x.Unit
-	record := exclusive.Record{Key: x.Key, View: x.View.Name, IsShared: o.results.SharePolicies(x.View)[host].Share}
+func (o *otherClusters) checkCreation(x *write.Entry, sharing share.Policy) error {
+	record := exclusive.Record{Key: x.Key, View: x.View.Name, IsShared: sharing.Share}
 	holders := o.holdersFor(record, x.Namespace)
 	if result, rival := exclusive.Decide(record, holders); result == exclusive.Refused || result == exclusive.Occupied {
 		return errOfAnotherCluster(rival)
@@ -117,7 +89,7 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 		if h.IsOwn || h.Record == record { // no grant lets two clusters own the very same record
 			return false
 		}
-		return o.config.Policy.InParts(o.known()).Grants(namespace, record.Name, h.Namespace, h.Name)
+		return o.rules.InParts(o.known()).Grants(namespace, record.Name, h.Namespace, h.Name)
 	})
 }
 
@@ -175,18 +147,17 @@ func (o *otherClusters) sortedNotices() []Notice {
 	return slices.SortedFunc(slices.Values(o.notices), func(a, b Notice) int { return strings.Compare(a.Host, b.Host) })
 }
 
-// addTo adds the findings to the result of an Adjust, and logs the names that were not contested before. o may be nil.
-func (o *otherClusters) addTo(ctx context.Context, r *result) {
+// addTo adds the findings to the result of an Adjust, and logs the names that were not contested in the last one. o may be nil.
+func (o *otherClusters) addTo(ctx context.Context, log *slog.Logger, r, last *result) {
 	if o == nil {
 		return
 	}
 	r.contested, r.occupied = o.contested, o.occupied
-	before := o.results.current().contested
 	logged := 0
 	for at, why := range o.contested {
-		if before[at] != why && logged < maxLogLines {
+		if last.contested[at] != why && logged < maxLogLines {
 			logged++
-			o.log.WarnContext(ctx, "a name stays published, although another cluster has it, too", "view", at.view, "name", at.name, "reason", why)
+			log.WarnContext(ctx, "a name stays published, although another cluster has it, too", "view", at.view, "name", at.name, "reason", why)
 		}
 	}
 }

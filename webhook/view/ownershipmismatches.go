@@ -19,6 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // ownershipMismatches finds names whose records differ from what external-dns requests, and that it does not update because it does not own
@@ -94,12 +95,20 @@ func (d *difference) existingHash(seed maphash.Seed) uint64 {
 	return newHash(seed).add(d.existing.RecordType).add(d.existing.Targets...).Sum64()
 }
 
+// comparer compares the requested records of one Adjust with the existing ones.
+type comparer struct {
+	views    *zones.Views
+	registry ownership.Registry
+	snapshot *zones.Snapshot
+	others   *otherClusters // nil if there are none
+}
+
 // findDifferences compares what external-dns requests with the existing records.
-func (a *adjusting) findDifferences(requested []*endpoint.Endpoint) ([]difference, error) {
+func (c *comparer) findDifferences(requested []*endpoint.Endpoint) ([]difference, error) {
 	found := make([][]difference, parallel.Chunks(len(requested)))
 	err := parallel.InChunks(len(requested), func(chunk, from, to int) {
 		for _, e := range requested[from:to] {
-			if d, differs := a.differenceOf(e); differs {
+			if d, differs := c.differenceOf(e); differs {
 				found[chunk] = append(found[chunk], d)
 			}
 		}
@@ -109,16 +118,14 @@ func (a *adjusting) findDifferences(requested []*endpoint.Endpoint) ([]differenc
 
 // differenceOf compares a requested record with the existing records of its name. A record of another cluster differs even if it has the
 // same values, as all names behind one hub have.
-func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bool) {
-	p := a.Provider
-	snapshot := a.snapshot
-	v, setID, _ := p.views.ViewOf(e.SetIdentifier)
+func (c *comparer) differenceOf(e *endpoint.Endpoint) (d difference, differs bool) {
+	v, setID, _ := c.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	isOfOtherCluster := a.others.owns(v, key)
-	if !isOfOtherCluster && snapshot.HasValues(v, key, e.Targets) {
+	isOfOtherCluster := c.others.owns(v, key)
+	if !isOfOtherCluster && c.snapshot.HasValues(v, key, e.Targets) {
 		return d, false // a shortcut for nearly all records, because Published allocates memory
 	}
-	published := snapshot.Published(v.Name, e.DNSName)
+	published := c.snapshot.Published(v.Name, e.DNSName)
 	if len(published) == 0 {
 		return d, false
 	}
@@ -138,7 +145,7 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 	}
 
 	// The requested record replaces nothing, but a record of another program may keep external-dns from creating it.
-	found, foreign := p.neighborhoodOf(v, key, snapshot)
+	found, foreign := c.neighborhoodOf(v, key)
 	isMissingBesideForeign := found == obstructed || found == firstAddress
 	if !isMissingBesideForeign {
 		return d, false

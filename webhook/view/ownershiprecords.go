@@ -85,9 +85,8 @@ var errOwnerChanged = errors.New("the name had another owner when external-dns r
 
 // refuseWithoutOwnership refuses new records that would end up without an ownership record. That happens if another owner deletes its
 // ownership record between external-dns's listing and this Apply: external-dns assumes that it still exists, and creates none. It could
-// never change the new records again.
-func (p *Provider) refuseWithoutOwnership(entries []*write.Entry, snapshot *zones.Snapshot) {
-	planned := p.synchronization.TakeListing()
+// never change the new records again. planned is the listing that external-dns has received, or nil.
+func refuseWithoutOwnership(entries []*write.Entry, planned, snapshot *zones.Snapshot) {
 	if planned == nil || planned.Records == snapshot.Records {
 		return
 	}
@@ -119,4 +118,27 @@ func withoutImpliedOwnership(entries []*write.Entry, registry ownership.Registry
 		}
 	}
 	return slices.DeleteFunc(entries, func(x *write.Entry) bool { return isOutside(x) && implied[x.Record()] })
+}
+
+// ownershipGuards returns preconditions for the changes that the webhook makes without external-dns: their ownership records must be as a
+// cached listing has them. Another cluster may have taken over the name since.
+func ownershipGuards(entries []*write.Entry, snapshot *zones.Snapshot) (guards []*write.Entry) {
+	isGuarded := map[*backend.RRset]bool{}
+	for _, x := range entries {
+		if !x.View.UsesCache() {
+			continue
+		}
+		owner := snapshot.OwnerOf(x.View, x.Key)
+		ownershipRecord := owner.Record
+		if ownershipRecord == nil || owner.Evidence == zones.OtherName || isGuarded[ownershipRecord] ||
+			!backend.InZone(ownershipRecord.Name, x.Zone) {
+			continue
+		}
+		isGuarded[ownershipRecord] = true
+		guards = append(guards, &write.Entry{
+			View: x.View, Zone: x.Zone, Key: ownershipRecord.Key, Old: ownershipRecord, New: zones.Stored(ownershipRecord),
+			Unit: x.Unit, IsOwnership: true, Guard: true,
+		})
+	}
+	return guards
 }

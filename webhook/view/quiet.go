@@ -31,18 +31,18 @@ func dependsOnMoreThanObjects(d policy.Decision) bool {
 
 // allDecided reports whether the last Adjust has decided about every host name in the zones for which external-dns should report records.
 // Otherwise external-dns may be behind, and nothing shows when it has caught up.
-func (p *Provider) allDecided(facts claim.Facts) bool {
-	decisions := p.decisionLog.currentReasons().decisions
-	zoning := p.zones.Zoning()
+func (a *adjuster) allDecided(facts claim.Facts) bool {
+	decisions := a.decisionLog.currentReasons().decisions
+	zoning := a.zones.Zoning()
 	for c := range claim.All(facts) {
 		for _, host := range c.Hosts {
 			undecided := func(v *zones.View) bool {
 				_, isInZone := zoning.ZoneOf(v, host)
-				_, decided := decisions[p.decisionLog.hostHash(v.Name, host)]
+				_, decided := decisions[a.decisionLog.hostHash(v.Name, host)]
 				return isInZone && !decided
 			}
 			hasRecords := len(c.TargetsOf(host))+len(c.Others[host]) > 0
-			if hasRecords && slices.ContainsFunc(p.views.All, undecided) && p.config.Policy.FilteredBy(c, host) == "" {
+			if hasRecords && slices.ContainsFunc(a.views.All, undecided) && a.rules.FilteredBy(c, host) == "" {
 				return false
 			}
 		}
@@ -52,14 +52,14 @@ func (p *Provider) allDecided(facts claim.Facts) bool {
 
 // noteInSync stores whether external-dns has requested everything that the objects request. outdated are the host names whose last change
 // external-dns has not read yet.
-func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, now time.Time) (outdated []string) {
-	if p.config.Changes == nil || facts == nil {
+func (a *adjuster) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, now time.Time) (outdated []string) {
+	if a.changes == nil || facts == nil {
 		return nil
 	}
-	c := p.config.Changes()
+	c := a.changes()
 	complete, outdated := insync.Complete(in, facts, c.Recent, now)
 	if complete {
-		p.synchronization.CaughtUp(c.Version)
+		a.synchronization.CaughtUp(c.Version)
 	}
 	return outdated
 }

@@ -118,34 +118,49 @@ func (a *addressTracker) advanceTo(changes claim.Changes, facts claim.Facts) (be
 // returns the number of changes. A record is changed only if external-dns requested it in its last synchronization, and if the rules,
 // applied to the former address, result in the existing record: then external-dns will request the new address, too. All other changes wait
 // for external-dns.
-func (p *Provider) Readdress(ctx context.Context) (int, error) {
-	if !p.canReaddress() {
+func (p *Provider) Readdress(ctx context.Context) (int, error) { return p.readdresser.run(ctx) }
+
+// readdresser moves the names of objects to their new addresses.
+type readdresser struct {
+	zones     *zones.Lister
+	gate      carrier
+	rules     *policy.Policy
+	facts     *factSource
+	addresses *addressTracker
+	deletions *deletion.Tracker
+	claims    Claims               // nil if the webhook does not watch objects
+	changes   func() claim.Changes // nil if they are unknown
+	failsOver bool                 // that setting also covers Readdress
+}
+
+func (r *readdresser) run(ctx context.Context) (int, error) {
+	if !r.isReady() {
 		return 0, nil
 	}
-	changes := p.config.Changes()
-	facts := p.config.Claims.Snapshot()
-	before, pairs := p.addresses.advanceTo(changes, facts)
-	formerEndpoints, newEndpoints := p.addresses.changedEndpoints(pairs, facts)
-	if len(formerEndpoints) == 0 || p.config.Registry.IgnoresZones() {
+	changes := r.changes()
+	facts := r.claims.Snapshot()
+	before, pairs := r.addresses.advanceTo(changes, facts)
+	formerEndpoints, newEndpoints := r.addresses.changedEndpoints(pairs, facts)
+	if len(formerEndpoints) == 0 || r.zones.Registry.IgnoresZones() {
 		return 0, nil
 	}
 
-	snapshot, err := p.currentSnapshot(ctx)
+	limited, cancel := zones.WithHalfTime(ctx)
+	snapshot, err := r.zones.Current(limited)
+	cancel()
 	if snapshot == nil {
 		return 0, err
 	}
-	entries, err := p.addressChanges(formerEndpoints, newEndpoints, p.facts.of(before, snapshot), p.facts.of(facts, snapshot), snapshot)
+	entries, err := r.addressChanges(formerEndpoints, newEndpoints, r.facts.of(before, snapshot), r.facts.of(facts, snapshot), snapshot)
 	if len(entries) == 0 || err != nil {
 		return 0, err
 	}
-	return len(entries), p.carryOut(ctx, entries, snapshot, write.FromWebhook)
+	return len(entries), r.gate.carryOut(ctx, entries, snapshot, write.FromWebhook)
 }
 
-// canReaddress reports whether the configuration allows Readdress, and all objects have been read.
-func (p *Provider) canReaddress() bool {
-	watchesObjects := p.config.Changes != nil && p.config.Claims != nil
-	isFailoverOn := p.config.Moves != nil // that setting also covers Readdress
-	return watchesObjects && isFailoverOn && p.config.Claims.Synced() == nil
+// isReady reports whether the configuration allows Readdress, and all objects have been read.
+func (r *readdresser) isReady() bool {
+	return r.failsOver && r.changes != nil && r.claims != nil && r.claims.Synced() == nil
 }
 
 // changedEndpoints returns the endpoints that external-dns creates for names with changed addresses, with the former and with the new
@@ -240,14 +255,14 @@ func endpointsFor(ref claim.Ref, host string, targets []string) (eps []*endpoint
 }
 
 // addressChanges applies the rules to the former and to the new endpoints, and returns the necessary changes.
-func (p *Provider) addressChanges(
+func (r *readdresser) addressChanges(
 	formerEndpoints, newEndpoints []*endpoint.Endpoint, before, facts policy.Facts, snapshot *zones.Snapshot,
 ) ([]*write.Entry, error) {
-	former, err := p.config.Policy.Adjust(formerEndpoints, before)
+	former, err := r.rules.Adjust(formerEndpoints, before)
 	if err != nil {
 		return nil, err
 	}
-	current, err := p.config.Policy.Adjust(newEndpoints, facts)
+	current, err := r.rules.Adjust(newEndpoints, facts)
 	if err != nil {
 		return nil, err
 	}
@@ -258,7 +273,7 @@ func (p *Provider) addressChanges(
 	}
 	var entries []*write.Entry
 	for _, e := range current.Endpoints {
-		if x := p.addressChange(e, formerTargets[e.Key()], snapshot); x != nil {
+		if x := r.addressChange(e, formerTargets[e.Key()], snapshot); x != nil {
 			entries = append(entries, x)
 		}
 	}
@@ -267,8 +282,8 @@ func (p *Provider) addressChanges(
 
 // addressChange returns the change of an existing record to e, or nil if external-dns has to decide about it. formerTargets are the values
 // that the record must have.
-func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Targets, snapshot *zones.Snapshot) *write.Entry {
-	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
+func (r *readdresser) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Targets, snapshot *zones.Snapshot) *write.Entry {
+	v, setID, ok := r.zones.Views.ViewOf(e.SetIdentifier)
 	if !ok || slices.Equal(formerTargets, e.Targets) { // !ok: the name is in no zone of any view
 		return nil
 	}
@@ -276,7 +291,7 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 		return nil // the DNS service decides in which form it stores e, and is only asked in an Adjust
 	}
 	zone, inside := snapshot.Zoning.ZoneOf(v, e.DNSName)
-	requested := p.deletions.IsRequested(deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
+	requested := r.deletions.IsRequested(deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 	if !inside || !requested {
 		return nil
 	}
@@ -285,17 +300,17 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 		if existing.RecordType != e.RecordType || existing.SetIdentifier != e.SetIdentifier || !slices.Equal(existing.Targets, formerTargets) {
 			continue
 		}
-		r, err := v.RRsetOf(existing, setID)
-		if err != nil || !snapshot.OwnerOf(v, r.Key).IsCertainlyOurs() {
+		set, err := v.RRsetOf(existing, setID)
+		if err != nil || !snapshot.OwnerOf(v, set.Key).IsCertainlyOurs() {
 			return nil
 		}
-		next := r
+		next := set
 		next.Values = e.Targets
 		if v.Backend.Limits().Check(zone, next) != nil {
 			return nil
 		}
 		return &write.Entry{
-			View: v, Zone: zone, Key: r.Key, Old: &r, New: &next, Unit: r.Name,
+			View: v, Zone: zone, Key: set.Key, Old: &set, New: &next, Unit: set.Name,
 			Why: "the address of " + e.Labels[endpoint.ResourceLabelKey] + " has changed",
 		}
 	}

@@ -72,7 +72,7 @@ func (r *reader) response(s *zones.Snapshot) Labelled {
 // haveZonesChanged lists the zones, and compares them with the last listing.
 func (r *reader) haveZonesChanged(ctx context.Context) bool {
 	last := r.zones.Last()
-	snapshot, err := r.zones.List(ctx, renewZones)
+	snapshot, err := r.zones.Renew(ctx)
 	r.metrics.ended("list", err)
 	hasOtherZones := err == nil && last != nil && !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
 	if hasOtherZones {

@@ -13,11 +13,11 @@ import (
 )
 
 // lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock. The locks are taken in
-// this order: externalDNS, deletions, crdRegistry.
+// this order: externalDNS, deletions, crdMemory.
 type lasting struct {
 	deletions   *deletion.Tracker
 	externalDNS externalDNSProcess
-	crdRegistry crdRegistry
+	crdMemory   crdMemory
 	addresses   addressTracker
 	history     *history.History
 	monitors    *share.HeartbeatMonitors
@@ -31,7 +31,7 @@ func newLasting() *lasting {
 	return &lasting{
 		deletions: deletion.NewTracker(), history: history.New(), monitors: share.NewHeartbeatMonitors(),
 		heartbeatMemory: clusters.NewHeartbeatMemory(),
-		crdRegistry:     crdRegistry{seed: maphash.MakeSeed(), refusedCreates: map[deletion.Key]uint64{}},
+		crdMemory:       crdMemory{seed: maphash.MakeSeed(), refusedCreates: map[deletion.Key]uint64{}},
 	}
 }
 
@@ -42,20 +42,20 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 func (p *Provider) succeed(old *Provider) {
 	p.connect(old.lasting)
 	hasNewService := func(view string) bool {
-		return p.views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
+		return p.zones.Views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
 	old.results.passTo(p.results)
 	p.zones.Succeed(old.zones, hasNewService)
 
 	// With a single view, set identifiers do not contain the view's name.
-	single := len(p.views.Names) == 1 || len(old.views.Names) == 1
-	setIDsChanged := single && !slices.Equal(p.views.Names, old.views.Names)
-	if old.synchronization.HaveViewsChanged() || slices.ContainsFunc(old.views.Names, hasNewService) || setIDsChanged {
+	single := len(p.zones.Views.Names) == 1 || len(old.zones.Views.Names) == 1
+	setIDsChanged := single && !slices.Equal(p.zones.Views.Names, old.zones.Views.Names)
+	if old.synchronization.HaveViewsChanged() || slices.ContainsFunc(old.zones.Views.Names, hasNewService) || setIDsChanged {
 		p.synchronization.ChangeViews()
 	}
 
-	for _, view := range old.views.Names {
-		if hasNewService(view) || p.views.ByName[view] == nil {
+	for _, view := range old.zones.Views.Names {
+		if hasNewService(view) || p.zones.Views.ByName[view] == nil {
 			p.deletions.Forget(view)
 		}
 	}

@@ -41,11 +41,12 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 		service.Put("example.org", backend.RRset{
 			Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{target}, Attrs: map[string]string{"alias": alias},
 		})
-		snapshot, err := p.zones.List(t.Context(), renewZones)
+		snapshot, err := p.zones.Renew(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := difference{view: p.views.All[0], existing: endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)}
+		existing := endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)
+		d := difference{view: p.zones.Views.All[0], existing: existing}
 		text, describesRecord, _ := d.ownershipRecord(snapshot)
 		want := alias == "true"
 		if text == nil || describesRecord != want {

@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"iter"
 	"maps"
+	"math"
 	"slices"
 	"unsafe"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/idn"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -74,7 +76,7 @@ func (r *request) add(endpoints []*endpoint.Endpoint) {
 	r.len += len(block)
 }
 
-// lastBucket contains the host names that could also be names of ownership records. To check them, nameConflict needs the records that are
+// lastBucket contains the host names that could also be names of ownership records. To check them, nameChecker needs the records that are
 // requested for all other names, so this bucket is in the last part.
 const lastBucket = 0
 
@@ -198,4 +200,12 @@ func (e *reusedEndpoint) fill(x *reported) *endpoint.Endpoint {
 		e.Labels = e.objectLabel
 	}
 	return &e.Endpoint
+}
+
+// partSizeFor returns the number of endpoints that an Adjust decides at a time.
+func partSizeFor(views *zones.Views) int {
+	if slices.ContainsFunc(views.All, hasAdjuster) {
+		return math.MaxInt // one part: only a response for all records of a zone shows whether an error is about a single record
+	}
+	return defaultPartSize
 }

@@ -1,11 +1,13 @@
 package view
 
 import (
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // result contains the decisions of the last synchronization that are needed between synchronizations. It is never modified.
@@ -92,4 +94,23 @@ func (r *result) afterReload(before, after *Config) *result {
 		}
 	}
 	return next
+}
+
+// unpublishedOf returns the host names that an Adjust does not publish. Only needed if the webhook does not watch the objects that request
+// them.
+func unpublishedOf(decisions []policy.Decision, refused []refusal) []string {
+	hosts := map[string]bool{}
+	for i := range decisions {
+		if d := &decisions[i]; d.Action == policy.Drop || d.Action == policy.Hold {
+			hosts[d.Host] = true
+		}
+	}
+	for i := range refused {
+		hosts[refused[i].key.Name] = true
+	}
+	unpublished := make([]string, 0, len(hosts))
+	for host := range hosts {
+		unpublished = append(unpublished, strings.Clone(host)) // host shares the memory of a request
+	}
+	return unpublished
 }

@@ -24,7 +24,7 @@ func (r *retainer) review(ctx context.Context, candidates []*deletion.Candidate,
 	reported := in.byHost(hosts)
 	rules := r.rules.InParts(facts) // applies the rules to one name after the other
 	for _, candidate := range candidates {
-		candidate.Record.OwnerIDInUse = r.whyOwnerIDIsInUse(ctx, listingOf(s, candidate.Zone()))
+		candidate.Record.OwnerIDInUse = r.whyOwnerIDIsInUse(ctx, s.ContentOf(candidate.Zone()))
 		candidate.SetFinding(rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name])))
 	}
 }

@@ -16,14 +16,12 @@ import (
 
 // inServiceForm replaces endpoints by the form in which the view's service will store them, if the service defines that (see
 // backend.Adjuster). Endpoints that a service rejects are returned as refusals.
-func (p *Provider) inServiceForm(
-	ctx context.Context, in []*endpoint.Endpoint, snapshot *zones.Snapshot,
-) ([]*endpoint.Endpoint, []refusal, error) {
-	if !slices.ContainsFunc(p.views.All, hasAdjuster) {
+func (f *fitter) inServiceForm(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, []refusal, error) {
+	if !slices.ContainsFunc(f.views.All, hasAdjuster) {
 		return in, nil, nil
 	}
 
-	pending, out := p.adjustments(in, snapshot)
+	pending, out := f.adjustments(in)
 	var refused []refusal
 	var mu sync.Mutex
 	var calls errgroup.Group
@@ -34,7 +32,7 @@ func (p *Provider) inServiceForm(
 			if err != nil {
 				return err
 			}
-			adjusted := a.endpoints(p, sets)
+			adjusted := a.endpoints(f.views, sets)
 			mu.Lock()
 			defer mu.Unlock()
 			out = append(out, adjusted...)
@@ -67,10 +65,10 @@ type answerKey struct{ name, setID, typ string }
 const anyType = ""
 
 // adjustments returns the necessary calls of backend.Adjuster, and the endpoints that need no call.
-func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot) (pending []*adjustment, rest []*endpoint.Endpoint) {
+func (f *fitter) adjustments(in []*endpoint.Endpoint) (pending []*adjustment, rest []*endpoint.Endpoint) {
 	byZone := map[zones.ViewZone]*adjustment{}
 	for _, e := range in {
-		v, setID, ok := p.views.ViewOf(e.SetIdentifier)
+		v, setID, ok := f.views.ViewOf(e.SetIdentifier)
 		var adjuster backend.Adjuster
 		if ok {
 			adjuster, _ = v.Backend.(backend.Adjuster)
@@ -84,7 +82,7 @@ func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot
 			setID = ""
 		}
 		r, err := v.RRsetOf(e, setID)
-		zone, inside := snapshot.Zoning.ZoneOf(v, r.Name)
+		zone, inside := f.snapshot.Zoning.ZoneOf(v, r.Name)
 		if err != nil || !inside {
 			rest = append(rest, e) // the next step, fitAll, reports the error
 			continue
@@ -118,7 +116,7 @@ func (a *adjustment) source(k backend.Key) *endpoint.Endpoint {
 }
 
 // endpoints converts the returned RRsets to endpoints, with the labels of the original ones.
-func (a *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.Endpoint {
+func (a *adjustment) endpoints(views *zones.Views, sets []backend.RRset) []*endpoint.Endpoint {
 	block := make([]endpoint.Endpoint, len(sets)) // one allocation for all
 	out := make([]*endpoint.Endpoint, 0, len(sets))
 	for i := range sets {
@@ -126,7 +124,7 @@ func (a *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.En
 		if e == nil {
 			continue
 		}
-		zones.Fill(&block[i], &sets[i], p.views.SetID(a.view, sets[i].SetID))
+		zones.Fill(&block[i], &sets[i], views.SetID(a.view, sets[i].SetID))
 		block[i].Labels = e.Labels
 		out = append(out, &block[i])
 	}

@@ -3,7 +3,6 @@ package view
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,13 +18,21 @@ import (
 // other clusters share them.
 type policiesByView map[string]map[string]share.Policy
 
+// sharePlanner derives from the decisions of the rules how names are shared.
+type sharePlanner struct {
+	views   *zones.Views
+	results *results
+	claims  Claims                                                             // nil if the webhook does not watch objects
+	ready   func(c *claim.Claim, host string, ttl time.Duration) policy.Health // nil if readiness is not checked
+}
+
 // lastSharePolicies returns the policies with which an Adjust begins: the last policies of existing names that are checked for readiness.
 // So the check continues while the records are kept after their object was deleted.
-func (p *Provider) lastSharePolicies(snapshot *zones.Snapshot) policiesByView {
+func (s *sharePlanner) lastSharePolicies(snapshot *zones.Snapshot) policiesByView {
 	policies := policiesByView{}
-	for _, v := range p.views.All {
+	for _, v := range s.views.All {
 		policies[v.Name] = map[string]share.Policy{}
-		for host, last := range p.results.SharePolicies(v) {
+		for host, last := range s.results.SharePolicies(v) {
 			if last.Ready != nil && len(snapshot.Published(v.Name, host)) > 0 {
 				policies[v.Name][host] = last
 			}
@@ -35,11 +42,11 @@ func (p *Provider) lastSharePolicies(snapshot *zones.Snapshot) policiesByView {
 }
 
 // addSharePolicies adds the policies that follow from decisions.
-func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.Decision, snapshot *zones.Snapshot) {
+func (s *sharePlanner) addSharePolicies(policies policiesByView, decisions []policy.Decision, snapshot *zones.Snapshot) {
 	for i := range decisions {
 		d := &decisions[i]
-		v := p.views.ByName[d.View]
-		last, hadPolicy := p.results.current().shares[d.View][d.Host]
+		v := s.views.ByName[d.View]
+		last, hadPolicy := s.results.current().shares[d.View][d.Host]
 		if d.Action == policy.Hold && hadPolicy && last.Ready != nil { // a held name keeps its records, so their readiness check continues
 			policies[v.Name][strings.Clone(d.Host)] = last
 			continue
@@ -58,19 +65,18 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 		host := strings.Clone(d.Host) // d.Host shares the memory of a request
 		if sharePolicy.Share {
 			sharePolicy.Priority = d.Share.Priority
-			servingObjects := d.Behind
-			sharePolicy.Ready = p.readinessOf(servingObjects, host)
+			sharePolicy.Ready = s.readinessOf(d.Behind, host)
 		}
 		policies[v.Name][host] = sharePolicy
 	}
 }
 
 // readinessOf returns a function that reports whether one of the objects has ready endpoints for a host, or nil if that is not checked.
-func (p *Provider) readinessOf(refs []claim.Ref, host string) func(time.Duration) health.State {
-	if len(refs) == 0 || p.config.Ready == nil || p.config.Claims == nil {
+func (s *sharePlanner) readinessOf(refs []claim.Ref, host string) func(time.Duration) health.State {
+	if len(refs) == 0 || s.ready == nil || s.claims == nil {
 		return nil
 	}
-	claims, ready := p.config.Claims, p.config.Ready // the function can outlive p
+	claims, ready := s.claims, s.ready // the function can outlive the configuration
 	return func(ttl time.Duration) health.State {
 		facts := claims.Snapshot()
 		states := make([]health.State, len(refs))
@@ -80,33 +86,6 @@ func (p *Provider) readinessOf(refs []claim.Ref, host string) func(time.Duration
 			}
 		}
 		return health.Best(states)
-	}
-}
-
-// addSharedParts adds the records of each cluster to a shared name, and the resulting answer. z is nil if the name is not shared.
-func (n *Name) addSharedParts(z *share.Zone) {
-	if z == nil {
-		return
-	}
-	ofHost := func(records []backend.RRset) (here []Record) {
-		for _, r := range records {
-			if r.Name == n.Host {
-				here = append(here, RecordOf(r))
-			}
-		}
-		return here
-	}
-
-	shared := z.Names[n.Host]
-	n.Records = ofHost(shared.Answer)
-	// A cluster is excluded if it has no heartbeat or no ready pods. If all are, the answer still uses their records as a last resort.
-	anyInUse := slices.ContainsFunc(shared.Clusters, func(p share.ClusterRecords) bool { return !p.Excluded })
-	for _, c := range shared.Clusters {
-		isInAnswer := shared.InAnswer(c.Cluster)
-		isLastResort := isInAnswer && !anyInUse
-		n.Parts = append(n.Parts, Part{
-			Cluster: c.Cluster, Priority: c.Priority, Away: c.Excluded && !isLastResort, Answered: isInAnswer, Records: ofHost(c.Records),
-		})
 	}
 }
 

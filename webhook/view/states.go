@@ -49,7 +49,7 @@ func (k *knowledge) stateWithOutages(at zones.ViewZone, host string, exists bool
 // stateWithoutOutages returns the state after the last synchronization. A waiting zone, a failed change, a pending deletion and a changed
 // object take precedence over what the rules have decided.
 func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool) (s State, why string) {
-	if hasUnusedZones(k.zoning) {
+	if k.zoning.HasUnused() {
 		if zone, isInUse := k.zoning.ZoneOf(v, host); !isInUse {
 			return Waiting, "zone " + zone + " waits: " + k.zoning.Of[v.In(zone)].Waits
 		}

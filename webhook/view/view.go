@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"log/slog"
-	"math"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -19,7 +18,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -121,36 +119,24 @@ type Config struct {
 	Metrics *Metrics // see NewMetrics; a new Provider gets the metrics of its predecessor
 }
 
-// Provider publishes what external-dns requests in the views. It implements extdns.Provider.
+// Provider publishes what external-dns requests in the views. It implements extdns.Provider. It only connects its parts, none of which
+// knows it; docs/design/webhook.md shows them.
 //
-// Its state has three lifetimes: lasting survives a reload, result is replaced by each synchronization, and the rest begins again with each
-// configuration.
+// Its state has three lifetimes: lasting survives a reload, a result is replaced by each synchronization, and the rest begins again with
+// each configuration.
 type Provider struct {
-	views  zones.Views
 	config Config
-	log    *slog.Logger
-
-	partSize int // how many endpoints an Adjust decides at a time
 
 	*lasting
+	zones           *zones.Lister
+	results         *results
+	synchronization synchronization.State
+	decisionLog     decisionLog
+	mismatches      ownershipMismatches
+	repeats         repeats
+	occupied        clusters.Occupied
 
-	zones               *zones.Lister
-	results             *results
-	edits               *editMonitor
-	facts               *factSource
-	retainer            *retainer
-	writer              *write.Writer
-	synchronization     synchronization.State
-	decisionLog         decisionLog
-	repeats             repeats
-	ownershipMismatches ownershipMismatches
-	sharedNames         *clusters.SharedNames
-	heartbeats          *clusters.Heartbeats
-	occupied            clusters.Occupied
-
-	filter    *domainFilter
-	explainer *explainer
-	reader    *reader
+	parts
 }
 
 const (
@@ -167,35 +153,19 @@ func New(c Config) (*Provider, error) {
 		return nil, errors.New("view: Log, Metrics and Policy are needed")
 	}
 
+	views, err := viewsOf(&c)
+	if err != nil {
+		return nil, err
+	}
+
 	c.MaxDeleteShare = cmp.Or(c.MaxDeleteShare, defaultMaxDeleteShare)
 	c.MinDeletes = cmp.Or(c.MinDeletes, defaultMinDeletes)
-	p := &Provider{
-		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log,
-		partSize: defaultPartSize,
-	}
+	p := &Provider{config: c}
 	p.results = newResults(&p.config)
 	seed := maphash.MakeSeed() // one seed for all three, because the type knowledge looks up a name in their maps with one hash
-	p.decisionLog.seed, p.repeats.seed, p.ownershipMismatches.seed = seed, seed, seed
-
-	for i := range c.Views {
-		v := (*zones.View)(&c.Views[i])
-		lacksZones := len(v.Zones) == 0 && c.Found == nil
-		if v.Backend == nil || lacksZones {
-			return nil, fmt.Errorf("view %q: a backend and at least one zone are needed", v.Name)
-		}
-		if p.views.ByName[v.Name] != nil {
-			return nil, fmt.Errorf("view %q exists twice", v.Name)
-		}
-		if hasAdjuster(v) {
-			p.partSize = math.MaxInt // one part: only a response for all records of a zone shows whether an error is about a single record
-		}
-		p.views.ByName[v.Name] = v
-		p.views.Names = append(p.views.Names, v.Name)
-		p.views.All = append(p.views.All, v)
-	}
-
+	p.decisionLog.seed, p.repeats.seed, p.mismatches.seed = seed, seed, seed
 	p.zones = zones.New(zones.Config{
-		Views: p.views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
+		Views: views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
 		Seen: func(s *zones.Snapshot) {
 			if !p.results.haveSuccessor() { // in the next configuration, a view's name can stand for other zones
 				p.deletions.NoteExisting(s)
@@ -207,44 +177,21 @@ func New(c Config) (*Provider, error) {
 	return p, nil
 }
 
-// connect builds the parts that need the state which survives a reload.
-func (p *Provider) connect(l *lasting) {
-	c := &p.config
-	p.lasting = l
-	p.filter = newDomainFilter(p.zones, &l.externalDNS)
-	p.reader = &reader{
-		zones: p.zones, synchronization: &p.synchronization, decisionLog: &p.decisionLog, mismatches: &p.ownershipMismatches,
-		externalDNS: &l.externalDNS, deletions: l.deletions, metrics: c.Metrics,
+// viewsOf checks and indexes the views of a configuration.
+func viewsOf(c *Config) (zones.Views, error) {
+	views := zones.Views{ByName: map[string]*zones.View{}}
+	for i := range c.Views {
+		v := (*zones.View)(&c.Views[i])
+		lacksZones := len(v.Zones) == 0 && c.Found == nil
+		if v.Backend == nil || lacksZones {
+			return zones.Views{}, fmt.Errorf("view %q: a backend and at least one zone are needed", v.Name)
+		}
+		if views.ByName[v.Name] != nil {
+			return zones.Views{}, fmt.Errorf("view %q exists twice", v.Name)
+		}
+		views.ByName[v.Name] = v
+		views.Names = append(views.Names, v.Name)
+		views.All = append(views.All, v)
 	}
-	p.edits = &editMonitor{
-		rules: c.Policy, limit: c.rails().Limit, earlier: &l.ruleEdits, deletions: l.deletions, log: c.Log, warn: c.Warn, save: c.Save,
-	}
-	p.facts = &factSource{config: c, views: &p.views, edits: p.edits, deletions: l.deletions}
-	p.explainer = &explainer{
-		setup: setup{
-			views: &p.views, rules: c.Policy, dryRun: c.DryRun, emptiesZones: c.rails().EmptiesZones(), runsOnCopies: c.Thorough,
-		},
-		zones: p.zones, results: p.results, synchronization: &p.synchronization, decisionLog: &p.decisionLog,
-		mismatches: &p.ownershipMismatches, deletions: l.deletions, facts: p.facts, filter: p.filter, history: l.history,
-	}
-	p.writer = write.New(write.Config{
-		Zones: p.zones, Policies: p.results, Monitors: l.monitors, History: l.history, Registry: c.Registry, DryRun: c.DryRun,
-		Log: c.Log, Metrics: write.Metrics{Zones: c.Metrics.zones, Changes: c.Metrics.changes},
-	})
-	p.heartbeats = &clusters.Heartbeats{
-		Zones: p.zones, Writer: p.writer, Memory: l.heartbeatMemory,
-		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster,
-		IsRemoved: func() bool {
-			return c.rails().EmptiesZones() && recordsDrained(&p.synchronization, &p.decisionLog, p.zones) == nil
-		},
-		DryRun: c.DryRun, Log: c.Log, Warn: c.Warn,
-	}
-	p.retainer = &retainer{
-		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, edits: p.edits, deletions: l.deletions,
-		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, log: c.Log, warn: c.Warn, metrics: c.Metrics,
-	}
-	p.sharedNames = &clusters.SharedNames{
-		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: l.monitors, Objects: p.retainer,
-		Timeout: c.LeaveOutAfter, RulesShare: c.Policy.Shares(), DryRun: c.DryRun, Log: c.Log,
-	}
+	return views, nil
 }

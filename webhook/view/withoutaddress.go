@@ -10,11 +10,11 @@ import (
 // hostsWithoutAddress returns policy.Facts.WithoutAddress: the hosts that rules may publish without an address, and published hosts whose
 // objects have lost their address. external-dns does not report these hosts, but a rule that rewrites them to a target needs no address
 // of the object. So such a name is kept while a controller is upgraded or a load balancer is replaced.
-func (p *Provider) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapshot) (hosts []string) {
+func (a *adjuster) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapshot) (hosts []string) {
 	for c := range claim.Pending(facts) {
 		for _, host := range c.Hosts {
-			isWithoutAddress := c.LacksAddress(host) || p.hasLostAddress(c, host, snapshot)
-			if isWithoutAddress && p.config.Policy.FilteredBy(c, host) == "" {
+			isWithoutAddress := c.LacksAddress(host) || a.hasLostAddress(c, host, snapshot)
+			if isWithoutAddress && a.rules.FilteredBy(c, host) == "" {
 				hosts = append(hosts, host)
 			}
 		}
@@ -25,9 +25,9 @@ func (p *Provider) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapsh
 
 // hasLostAddress reports whether an object waits for an address of a host that is published. It is false while the configuration
 // allows emptying the zones, because the cluster is then being removed.
-func (p *Provider) hasLostAddress(c *claim.Claim, host string, snapshot *zones.Snapshot) bool {
-	if !c.Awaits(host) || p.config.rails().EmptiesZones() {
+func (a *adjuster) hasLostAddress(c *claim.Claim, host string, snapshot *zones.Snapshot) bool {
+	if !c.Awaits(host) || a.rails.EmptiesZones() {
 		return false
 	}
-	return slices.ContainsFunc(p.views.All, func(v *zones.View) bool { return len(snapshot.Published(v.Name, host)) > 0 })
+	return slices.ContainsFunc(a.views.All, func(v *zones.View) bool { return len(snapshot.Published(v.Name, host)) > 0 })
 }

@@ -26,3 +26,6 @@ func (z *Lister) Readable() map[string]bool {
 	}
 	return readable
 }
+
+// HasUnused reports whether a view has a zone that is not updated now, for example because it cannot be read.
+func (z *Zoning) HasUnused() bool { return len(z.Places) < len(z.Of) }

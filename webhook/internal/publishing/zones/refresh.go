@@ -90,3 +90,6 @@ func (z *Lister) ListBeforeWrite(ctx context.Context) (*Snapshot, error) {
 
 // ContentOf returns the listing of a zone, or nil if the snapshot is nil or lacks the zone.
 func (s *Snapshot) ContentOf(zone ViewZone) *Content { return s.At(zone, 0) }
+
+// Renew lists the zones, and also updates which zones the views have.
+func (z *Lister) Renew(ctx context.Context) (*Snapshot, error) { return z.List(ctx, renewZones) }

@@ -1,0 +1,176 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// adjusting is the state of one Adjust, which handles the endpoints in parts. It collects what is still needed after a part is done.
+type adjusting struct {
+	*adjuster
+	fitter   *fitter
+	comparer *comparer
+
+	known           policy.Facts // the same for all decisions of this Adjust
+	snapshot        *zones.Snapshot
+	others          *otherClusters // nil if there are none
+	round           *decisionRound // logs the decisions
+	comparesRecords bool           // whether the existing records are compared with the requested ones
+
+	special     []policy.Decision // the decisions that later steps need; see isSpecial
+	outside     []policy.Outside
+	policies    policiesByView
+	requested   []deletion.Key // the keys of the endpoints in the response
+	refused     []refusal
+	differences []difference
+}
+
+// decide applies the rules to all parts, and responds with what the views can publish. If a DNS service fails, the decisions are still made
+// and stored, so that users can query them.
+func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], respond func([]*endpoint.Endpoint)) error {
+	rules := a.rules.InParts(a.known)
+	var publishErr error
+	for part := range parts {
+		result, err := rules.Adjust(part.endpoints, part.withoutAddress)
+		if err != nil {
+			return err
+		}
+		a.noteDecisions(result)
+		var logging errgroup.Group // logs the decisions while publish runs
+		logging.Go(parallel.Caught(func() error {
+			a.round.add(ctx, a.log, result.Decisions)
+			return nil
+		}))
+		if publishErr == nil {
+			publishErr = a.publish(ctx, result.Endpoints, part.last, respond)
+		}
+		if err := logging.Wait(); err != nil {
+			return errors.Join(publishErr, err)
+		}
+	}
+	a.storeDecisions(ctx)
+	return publishErr
+}
+
+// storeDecisions makes the decisions of all parts available until the next Adjust, and reports the objects that the rules have refused.
+func (a *adjusting) storeDecisions(ctx context.Context) {
+	last := a.results.current()
+	decided := &result{siteTargets: siteTargetsOf(a.special, last.siteTargets, a.views, a.snapshot), shares: a.policies}
+	if a.index == nil {
+		decided.unpublished = unpublishedOf(a.special, a.refused)
+	}
+	a.others.addTo(ctx, a.log, decided, last)
+	a.results.set(decided)
+	a.round.end(ctx, a.log, a.metrics)
+	if a.reportRefusals != nil {
+		a.reportRefusals(ctx, refusalsOf(a.special))
+	}
+}
+
+// noteDecisions keeps what publish and conclude need of the decisions of a part.
+func (a *adjusting) noteDecisions(result policy.Result) {
+	first := len(a.special)
+	for i := range result.Decisions {
+		if d := &result.Decisions[i]; a.isSpecial(d) {
+			a.special = append(a.special, *d)
+		}
+	}
+	a.sharing.addSharePolicies(a.policies, a.special[first:], a.snapshot)
+	a.outside = append(a.outside, result.Outside...)
+}
+
+// isSpecial reports whether a name is dropped, has a remark, depends on more than its objects, or is shared with other clusters.
+func (a *adjusting) isSpecial(d *policy.Decision) bool {
+	return d.Action == policy.Drop || d.Detail != nil || dependsOnMoreThanObjects(*d) ||
+		a.snapshot.SharedAt(a.views.ByName[d.View], d.Host) != nil
+}
+
+// publish converts the endpoints that the rules returned for a part to the form in which the views store them, and responds with them.
+func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, last bool, respond func([]*endpoint.Endpoint)) error {
+	converted, rejected, err := a.fitter.inServiceForm(ctx, decided)
+	if err != nil {
+		return err
+	}
+	var acceptedEarlier []deletion.Key
+	var refusedEarlier []refusal
+	if last { // the last part has the names that may conflict with ownership records of all other parts
+		acceptedEarlier, refusedEarlier = a.requested, a.refused
+	}
+	requested := requestedIn(a.views, converted, acceptedEarlier, refusedEarlier)
+	out, notStorable, err := a.fitter.fitAll(converted, requested)
+	if err != nil {
+		return err
+	}
+	out, notOwned := a.crd.withoutRefused(out, a.snapshot)
+	a.refused = append(a.refused, rejected...)
+	a.refused = append(a.refused, notStorable...)
+	a.refused = append(a.refused, notOwned...)
+
+	if a.comparesRecords {
+		differences, err := a.comparer.findDifferences(out)
+		if err != nil {
+			return err
+		}
+		a.differences = append(a.differences, differences...)
+	}
+	for _, e := range out {
+		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+		a.requested = append(a.requested, deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
+	}
+
+	if err := a.handOver(out); err != nil {
+		return err
+	}
+	if err := a.separateFromForeign(out); err != nil { // this is the last step, because it changes set identifiers
+		return err
+	}
+	respond(out)
+	return nil
+}
+
+// conclude logs the result of all parts, and returns the notices for the users of objects.
+func (a *adjusting) conclude(ctx context.Context) []Notice {
+	a.decisionLog.logRefusals(ctx, a.log, a.metrics, a.refused)
+	notices := append(noticesOf(a.special, a.outside, a.round.dropped), noticesOfRefusals(a.refused)...)
+	if a.others != nil {
+		notices = append(notices, a.others.sortedNotices()...)
+	}
+	if a.comparesRecords {
+		notices = append(notices, a.mismatches.report(ctx, a.log, a.metrics, a.differences, a.snapshot)...)
+	}
+	return notices
+}
+
+// stability returns synchronization.Adjustment.IsStable. kept are the records whose deletion is pending.
+func (a *adjusting) stability(claims claim.Facts, kept retained) func() bool {
+	allDecided := a.adjuster.allDecided // the stored function must not keep a, and with it the request, in memory
+	stable := !a.otherSources && !kept.isPending && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+	// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
+	return func() bool { return stable && insync.Predictable(claims) && allDecided(claims) }
+}
+
+// refusalsOf returns the objects that are not allowed to use their names, once for each name, even if the name is in several views.
+func refusalsOf(decisions []policy.Decision) []policy.Refusal {
+	var all []policy.Refusal
+	lastHost := ""
+	for i := range decisions {
+		d := &decisions[i]
+		if d.Detail != nil && len(d.Detail.Refused) > 0 && d.Host != lastHost {
+			all = append(all, d.Detail.Refused...)
+			lastHost = d.Host
+		}
+	}
+	return all
+}

@@ -1,0 +1,136 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// nameGuard keeps this cluster from publishing the names of other clusters.
+type nameGuard struct {
+	views    *zones.Views
+	zones    *zones.Lister
+	results  *results
+	rules    *policy.Policy
+	registry ownership.Registry
+	facts    *factSource
+	dryRun   bool
+
+	hasSeenOtherOwners *atomic.Bool // survives a reload
+}
+
+// otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
+func (g *nameGuard) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
+	knowsOwnID := g.registry.Owner() != "default" || len(snapshot.Identity().UsedIDs()) > 0
+	if !g.registry.UsesTXTRecords() || !knowsOwnID {
+		return nil
+	}
+	if !g.hasSeenOtherOwners.Load() && !snapshot.HasOtherOwners() {
+		return nil
+	}
+	g.hasSeenOtherOwners.Store(true)
+	return &otherClusters{
+		views: g.views, rules: g.rules, snapshot: snapshot,
+		known:     sync.OnceValue(func() policy.Facts { return g.facts.of(g.facts.objects(), snapshot) }),
+		contested: map[hostKey]string{}, occupied: map[zones.ViewRecord]bool{},
+	}
+}
+
+// refuseNamesOfOthers refuses the changes that would create a name of another cluster. outdated are the zones with an old listing.
+func (g *nameGuard) refuseNamesOfOthers(entries []*write.Entry, snapshot *zones.Snapshot, outdated map[zones.ViewZone]error) {
+	o := g.otherClustersIn(snapshot)
+	if o == nil || !g.rules.Exclusive() {
+		return
+	}
+	o.outdated = outdated
+	for _, x := range entries {
+		if x.CreatesRecord() {
+			x.NotOwned = o.checkCreation(x, g.results.SharePolicies(x.View)[x.Unit])
+		}
+	}
+}
+
+// refreshedFor returns a snapshot with the current owners of the names that the entries create or share. outdated are the zones that
+// could not be read again.
+func (g *nameGuard) refreshedFor(
+	ctx context.Context, entries []*write.Entry, snapshot *zones.Snapshot,
+) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
+	if !g.registry.UsesTXTRecords() || g.dryRun {
+		return snapshot, nil
+	}
+	competesWithOtherClusters := g.rules.Exclusive() && g.otherClustersIn(snapshot) != nil
+	if !competesWithOtherClusters && !slices.ContainsFunc(g.views.All, (*zones.View).UsesCache) {
+		return snapshot, nil
+	}
+
+	needed := g.refreshNeededBy(entries, snapshot)
+	// Even without a cache, another cluster may have created a name since the synchronization began. The write itself would only detect
+	// that in its own view, so all views are listed again.
+	mayBeOvertaken := competesWithOtherClusters && slices.ContainsFunc(entries, (*write.Entry).CreatesRecord)
+	if len(needed) == 0 && !mayBeOvertaken {
+		return snapshot, nil
+	}
+	return g.refreshAndList(ctx, needed, snapshot)
+}
+
+// refreshAndList refreshes the caches, and lists all zones again. It returns the old snapshot if there is no new one. outdated are the
+// zones for which either step has failed.
+func (g *nameGuard) refreshAndList(
+	ctx context.Context, needed zones.Refresh, snapshot *zones.Snapshot,
+) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
+	outdated = needed.Run(ctx)
+	listed, err := g.zones.ListBeforeWrite(ctx)
+	allZones := slices.AppendSeq(slices.Clone(snapshot.Zoning.Places), maps.Keys(needed))
+	for _, at := range allZones {
+		content := listed.ContentOf(at)
+		// List returns the old snapshot if it could not begin a new listing.
+		if listed == snapshot || content == nil || content.Failed {
+			outdated[at] = errors.Join(outdated[at], err) // the key marks the zone, even if the error is nil
+		}
+	}
+	if listed == nil {
+		return snapshot, outdated
+	}
+	return listed, outdated
+}
+
+// refreshNeededBy returns what must be read again to know the owners of the names that the entries create or share.
+func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snapshot) zones.Refresh {
+	isShared := func(x *write.Entry) bool {
+		return g.results.SharePolicies(x.View)[x.Unit].Share || snapshot.SharedAt(x.View, x.Unit) != nil
+	}
+	needed := zones.Refresh{}
+	for _, x := range entries {
+		if x.Refused == nil && isShared(x) {
+			needed.AddZone(x.View.In(x.Zone))
+		}
+		if x.CreatesRecord() && g.rules.Exclusive() {
+			g.addOwnershipRecords(needed, snapshot.Zoning, x.Unit)
+		}
+	}
+	return needed
+}
+
+// addOwnershipRecords adds the records that show whether another cluster has the addresses of a name or of its host, in all views.
+// The host of _acme-challenge.www.example.org is www.example.org.
+func (g *nameGuard) addOwnershipRecords(to zones.Refresh, zoning *zones.Zoning, name string) {
+	for _, host := range append(policy.BaseHosts(name), name) {
+		for _, typ := range exclusive.AddressTypes() {
+			for _, v := range g.views.All {
+				to.Add(zoning, v, backend.Key{Name: g.registry.TextName(host, typ), Type: endpoint.RecordTypeTXT})
+			}
+		}
+	}
+}

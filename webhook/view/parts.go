@@ -1,0 +1,121 @@
+package view
+
+import (
+	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+)
+
+// parts do the work of a Provider. What they remember is in the Provider's other fields, so they can be built again when it takes over the
+// lasting state of its predecessor.
+type parts struct {
+	// These serve the requests of external-dns.
+	filter   *domainFilter
+	reader   *reader
+	adjuster *adjuster
+	applier  *applier
+
+	// These change records between its requests.
+	failover    *failover
+	readdresser *readdresser
+	sharedNames *clusters.SharedNames
+	heartbeats  *clusters.Heartbeats
+
+	explainer *explainer
+
+	// The parts above use these.
+	edits    *editMonitor
+	facts    *factSource
+	retainer *retainer
+	crd      *crdRegistry
+	gate     *gate
+	writer   *write.Writer
+}
+
+// connect builds the parts, each after those that it uses.
+func (p *Provider) connect(l *lasting) {
+	p.lasting = l
+	p.connectWriting()
+	p.connectRequests()
+	p.connectBackground()
+	c := &p.config
+	p.explainer = &explainer{
+		setup: setup{
+			views: &p.zones.Views, rules: c.Policy, dryRun: c.DryRun, emptiesZones: c.rails().EmptiesZones(), runsOnCopies: c.Thorough,
+		},
+		zones: p.zones, results: p.results, synchronization: &p.synchronization, decisionLog: &p.decisionLog,
+		mismatches: &p.mismatches, deletions: p.deletions, facts: p.facts, filter: p.filter, history: p.history,
+	}
+}
+
+// connectWriting builds the gate and the parts behind it.
+func (p *Provider) connectWriting() {
+	c, views := &p.config, &p.zones.Views
+	p.writer = write.New(write.Config{
+		Zones: p.zones, Policies: p.results, Monitors: p.monitors, History: p.history, Registry: c.Registry, DryRun: c.DryRun,
+		Log: c.Log, Metrics: write.Metrics{Zones: c.Metrics.zones, Changes: c.Metrics.changes},
+	})
+	p.heartbeats = &clusters.Heartbeats{
+		Zones: p.zones, Writer: p.writer, Memory: p.heartbeatMemory,
+		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster, DryRun: c.DryRun, Log: c.Log, Warn: c.Warn,
+		IsRemoved: func() bool {
+			return c.rails().EmptiesZones() && recordsDrained(&p.synchronization, &p.decisionLog, p.zones) == nil
+		},
+	}
+	p.edits = &editMonitor{
+		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, warn: c.Warn, save: c.Save,
+	}
+	p.facts = &factSource{config: c, views: views, edits: p.edits, deletions: p.deletions}
+	p.retainer = &retainer{
+		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, edits: p.edits, deletions: p.deletions,
+		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, log: c.Log, warn: c.Warn, metrics: c.Metrics,
+	}
+	p.crd = &crdRegistry{crdMemory: &p.crdMemory, views: views, registry: c.Registry}
+	p.gate = &gate{
+		rules: c.Policy, registry: c.Registry, retainer: p.retainer, edits: p.edits, writer: p.writer,
+		crd: p.crd, deletions: p.deletions, repeats: &p.repeats, decisionLog: &p.decisionLog, log: c.Log, metrics: c.Metrics,
+	}
+}
+
+// connectRequests builds the parts that serve external-dns.
+func (p *Provider) connectRequests() {
+	c, views := &p.config, &p.zones.Views
+	p.filter = newDomainFilter(p.zones, &p.externalDNS)
+	p.reader = &reader{
+		zones: p.zones, synchronization: &p.synchronization, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
+		externalDNS: &p.externalDNS, deletions: p.deletions, metrics: c.Metrics,
+	}
+	guard := &nameGuard{
+		views: views, zones: p.zones, results: p.results, rules: c.Policy, registry: c.Registry, facts: p.facts,
+		dryRun: c.DryRun, hasSeenOtherOwners: &p.hasSeenOtherOwners,
+	}
+	p.adjuster = &adjuster{
+		adjustSettings: adjustSettings{
+			views: views, rules: c.Policy, registry: c.Registry, rails: c.rails(), index: c.Claims, changes: c.Changes,
+			partSize: partSizeFor(views), dryRun: c.DryRun, thorough: c.Thorough, otherSources: c.OtherSources,
+			reportRefusals: c.Refused, notifyUsers: c.Tell, log: c.Log, metrics: c.Metrics,
+		},
+		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
+		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
+		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions,
+		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready},
+	}
+	p.applier = &applier{
+		rules: c.Policy, registry: c.Registry, failsOver: c.Moves != nil,
+		zones: p.zones, synchronization: &p.synchronization, results: p.results, mismatches: &p.mismatches,
+		externalDNS: &p.externalDNS, decisionLog: &p.decisionLog, crd: p.crd, guard: guard, gate: p.gate, log: c.Log, metrics: c.Metrics,
+	}
+}
+
+// connectBackground builds the parts that change records without external-dns.
+func (p *Provider) connectBackground() {
+	c := &p.config
+	p.failover = &failover{zones: p.zones, results: p.results, gate: p.gate, rules: c.Policy, moves: c.Moves, dryRun: c.DryRun}
+	p.readdresser = &readdresser{
+		zones: p.zones, gate: p.gate, rules: c.Policy, facts: p.facts, addresses: &p.addresses, deletions: p.deletions,
+		claims: c.Claims, changes: c.Changes, failsOver: c.Moves != nil,
+	}
+	p.sharedNames = &clusters.SharedNames{
+		Zones: p.zones, Writer: p.writer, Policies: p.results, Monitors: p.monitors, Objects: p.retainer,
+		Timeout: c.LeaveOutAfter, RulesShare: c.Policy.Shares(), DryRun: c.DryRun, Log: c.Log,
+	}
+}
