@@ -225,6 +225,11 @@ linters:
             - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "view must not depend on how claims are read"}
             - {pkg: github.com/spokedns/spokedns/webhook/zonesource/follow, desc: "view must not depend on how DNSZones are read"}
             - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
+        publishing:
+          files: ["**/webhook/internal/publishing/*/*.go", "!$test"]
+          deny:
+            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a part must not know the Provider"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
         names:
           files: ["**/webhook/page/*.go", "!$test"]
           deny:

@@ -112,7 +112,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
-	a.edits.accept(ctx, claims)                                 // edits of the configuration
+	a.edits.accept(ctx, claims)
 	outdatedHosts := a.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
 	a.addresses.noteSynchronization(claims)
 

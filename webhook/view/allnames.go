@@ -32,7 +32,7 @@ func (k *knowledge) namesWithRecords() [][]listed {
 		content := &k.snapshot.Contents[i]
 		ofZone := k.collectNames(len(content.RRsets), func(j int, add addName) {
 			if r := &content.RRsets[j]; k.firstRecord(content.View, r.Name) == r { // once for each name
-				add(&content.ViewZone, r.Name, withRecords)
+				add(&content.ViewZone, r.Name, r)
 			}
 		})
 		chunks = append(chunks, ofZone...)
@@ -50,7 +50,7 @@ func (k *knowledge) namesWithoutRecords() [][]listed {
 		for _, v := range k.views.All {
 			if zone, _ := k.zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
 				at := v.In(zone)
-				add(&at, hosts[i], withoutRecords)
+				add(&at, hosts[i], nil)
 			}
 		}
 	})
@@ -68,14 +68,8 @@ func (k *knowledge) firstRecord(v *zones.View, host string) *backend.RRset {
 	return nil
 }
 
-// addName adds a host name in a zone to a list. exists reports whether it has records.
-type addName func(at *zones.ViewZone, host string, exists bool)
-
-// The values for the parameter exists of addName.
-const (
-	withRecords    = true
-	withoutRecords = false
-)
+// addName adds a host name in a zone to a list. first is its firstRecord, or nil.
+type addName func(at *zones.ViewZone, host string, first *backend.RRset)
 
 // collectNames calls visit for each index below n, in parallel, and returns the names that visit adds, with their states.
 func (k *knowledge) collectNames(n int, visit func(i int, add addName)) [][]listed {
@@ -85,8 +79,8 @@ func (k *knowledge) collectNames(n int, visit func(i int, add addName)) [][]list
 	_ = parallel.InChunks(n, func(chunk, from, to int) {
 		names := make([]listed, 0, (to-from)/2) // about half of the items are ownership records, or already listed
 		for i := from; i < to; i++ {
-			visit(i, func(at *zones.ViewZone, host string, exists bool) {
-				state, _ := k.state(*at, host, exists)
+			visit(i, func(at *zones.ViewZone, host string, first *backend.RRset) {
+				state, _ := k.state(*at, host, first != nil)
 				names = append(names, listed{at, host, uint8(slices.Index(states, state))})
 			})
 		}

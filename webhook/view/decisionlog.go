@@ -201,7 +201,7 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 	for i := range decisions {
 		d := &decisions[i]
 		round.count(d)
-		if isNew := round.store(d); !isNew {
+		if !round.store(d) {
 			if debug {
 				log.DebugContext(ctx, "decision, as before", "decision", d.String())
 			}

@@ -78,8 +78,7 @@ func zonelessNotes(lister *zones.Lister) (notes []string) {
 		hasZone[zone.View] = true
 	}
 	for _, v := range lister.Views.All {
-		hasDomainFilter := v.Names != nil
-		if hasDomainFilter && !hasZone[v] && lister.Last() != nil { // Last is nil until the zones have been listed
+		if v.Names != nil && !hasZone[v] && lister.Last() != nil { // Last is nil until the zones have been listed
 			notes = append(notes, "view "+v.Name+" has found no zone: correct its domainFilter, or remove the view")
 		}
 	}

@@ -30,8 +30,7 @@ func (k *knowledge) doubtful(limit int) (names []Name) {
 // from external-dns's request for no known reason.
 func (k *knowledge) isDoubtful(v *zones.View, host string, rules policy.Parts) bool {
 	if d, isDecided := k.decisionForHost(v, host); isDecided {
-		hasIgnoredSettings := len(d.ignoredSettings) > 0
-		return d.hasConflict || hasIgnoredSettings || len(d.denied) > 0
+		return d.hasConflict || len(d.ignoredSettings) > 0 || len(d.denied) > 0
 	}
 	// Without a decision, external-dns has not requested the host. That is only expected if all its objects are excluded.
 	return slices.ContainsFunc(k.claims(host), func(c *claim.Claim) bool { return rules.Excludes(v.Name, c, host) == policy.NotExcluded })

@@ -4,23 +4,15 @@ import (
 	"hash/maphash"
 	"testing"
 
-	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zonestest"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // The state of a name follows from a knowledge alone.
 func TestStateFollowsFromKnowledge(t *testing.T) {
 	const host = "www.example.org"
-	service, err := memory.New(memory.Config{Zones: []string{zonestest.Zone}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	service.Put(zonestest.Zone, backend.RRset{Key: backend.Key{Name: host, Type: "A"}, Values: []string{"192.0.2.1"}})
-	lister := zonestest.NewLister(t, service, "me")
+	lister := listerWith(t, "www A 192.0.2.1")
 	last := reasons{seed: maphash.MakeSeed()}
 	key := last.hostHash("public", host)
 	decided := func(action policy.Action) map[uint64]decision {

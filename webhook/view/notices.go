@@ -39,9 +39,8 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 			notifyObjects(d, Published, strings.Join(d.Detail.Ignored, "; "))
 		}
 	}
-	const noView = ""
 	for _, o := range outside {
-		notices = appendNotice(notices, o.Object, noView, strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
+		notices = appendNotice(notices, o.Object, "", strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
 	}
 	for i := range dropped {
 		d := &dropped[i]

@@ -292,7 +292,7 @@ func (o *ownershipMismatches) forgetRequested(entries []*write.Entry) {
 		if x.View == nil {
 			continue
 		}
-		key := hostKey{x.View.Name, x.Unit} // unit is the host name, also for an ownership record
+		key := hostKey{x.View.Name, x.Unit} // Unit is the host name, also for an ownership record
 		delete(o.replaced, key)
 		if x.New != nil && !x.IsOwnership {
 			o.forgetType(key.hash(o.seed), x.Key.Type)

@@ -5,8 +5,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 )
 
-// parts do the work of a Provider. What they remember is in the Provider's other fields, so they can be built again when it takes over the
-// lasting state of its predecessor.
+// parts do the work of a Provider. The state that they share is in its other fields. They are built again when it takes over the lasting
+// state of its predecessor, before its first call.
 type parts struct {
 	// These serve the requests of external-dns.
 	filter   *domainFilter

@@ -43,3 +43,7 @@ func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Dura
 	changed = p.reader.haveZonesChanged(ctx)
 	return changed, time.Since(start)
 }
+
+// EndSynchronization tells the Provider that external-dns has requested the records again, and so has no more changes. Records implies
+// this; the call is only needed if the response is delayed.
+func (p *Provider) EndSynchronization() { p.synchronization.End() }

@@ -41,21 +41,22 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 // succeed takes over the state that survives a reload. The state of a view's records is only kept if its DNS service is the same.
 func (p *Provider) succeed(old *Provider) {
 	p.connect(old.lasting)
+	views, formerViews := &p.zones.Views, old.zones.Views.Names
 	hasNewService := func(view string) bool {
-		return p.zones.Views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
+		return views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
 	old.results.passTo(p.results)
 	p.zones.Succeed(old.zones, hasNewService)
 
 	// With a single view, set identifiers do not contain the view's name.
-	single := len(p.zones.Views.Names) == 1 || len(old.zones.Views.Names) == 1
-	setIDsChanged := single && !slices.Equal(p.zones.Views.Names, old.zones.Views.Names)
-	if old.synchronization.HaveViewsChanged() || slices.ContainsFunc(old.zones.Views.Names, hasNewService) || setIDsChanged {
+	single := len(views.Names) == 1 || len(formerViews) == 1
+	setIDsChanged := single && !slices.Equal(views.Names, formerViews)
+	if old.synchronization.HaveViewsChanged() || slices.ContainsFunc(formerViews, hasNewService) || setIDsChanged {
 		p.synchronization.ChangeViews()
 	}
 
-	for _, view := range old.zones.Views.Names {
-		if hasNewService(view) || p.zones.Views.ByName[view] == nil {
+	for _, view := range formerViews {
+		if hasNewService(view) || views.ByName[view] == nil {
 			p.deletions.Forget(view)
 		}
 	}

@@ -35,7 +35,7 @@ func RefuseUnits(entries []*Entry) {
 	}
 }
 
-// Check returns why a change must not be made, or nil. An entry is one change, and a job has the entries of one zone.
+// Check returns why a change must not be made, or nil.
 type Check func(*Entry) error
 
 // InEveryJob returns an argument for RemoveForbidden that uses the same check for all jobs.

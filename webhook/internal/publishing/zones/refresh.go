@@ -11,24 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 )
 
-// ViewRecord is an RRset of a view.
-type ViewRecord struct {
-	View *View
-	backend.Key
-}
-
-// Record returns an RRset of the view.
-func (v *View) Record(key backend.Key) ViewRecord { return ViewRecord{v, key} }
-
 // Refresh contains, by zone, the records for which a cached listing is not sufficient, because other clusters change them. A nil set
 // means the whole zone.
 type Refresh map[ViewZone]map[backend.Key]bool
-
-// UsesCache reports whether the backend of the view may return a cached listing.
-func (v *View) UsesCache() bool {
-	cache, canRefresh := v.Backend.(backend.Refresher)
-	return canRefresh && cache.UsesCache()
-}
 
 // Add adds a record, unless there is no cached listing of it: its name is invalid or in no zone in use, or the view has no cache.
 func (r Refresh) Add(zoning *Zoning, v *View, key backend.Key) {
@@ -87,9 +72,6 @@ func (z *Lister) ListBeforeWrite(ctx context.Context) (*Snapshot, error) {
 	defer cancel()
 	return z.List(ctx, !renewZones)
 }
-
-// ContentOf returns the listing of a zone, or nil if the snapshot is nil or lacks the zone.
-func (s *Snapshot) ContentOf(zone ViewZone) *Content { return s.At(zone, 0) }
 
 // Renew lists the zones, and also updates which zones the views have.
 func (z *Lister) Renew(ctx context.Context) (*Snapshot, error) { return z.List(ctx, renewZones) }

@@ -66,3 +66,6 @@ func (s *Snapshot) At(zone ViewZone, index int) *Content {
 	}
 	return nil
 }
+
+// ContentOf returns the listing of a zone, or nil if the snapshot is nil or lacks the zone.
+func (s *Snapshot) ContentOf(zone ViewZone) *Content { return s.At(zone, 0) }

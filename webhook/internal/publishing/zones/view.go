@@ -89,3 +89,18 @@ func (v *View) NotAllowed(r *backend.RRset) error {
 func IsAddressOrCNAME(typ string) bool {
 	return typ == endpoint.RecordTypeA || typ == endpoint.RecordTypeAAAA || typ == endpoint.RecordTypeCNAME
 }
+
+// UsesCache reports whether the backend of the view may return a cached listing.
+func (v *View) UsesCache() bool {
+	cache, canRefresh := v.Backend.(backend.Refresher)
+	return canRefresh && cache.UsesCache()
+}
+
+// ViewRecord is an RRset of a view.
+type ViewRecord struct {
+	View *View
+	backend.Key
+}
+
+// Record returns an RRset of the view.
+func (v *View) Record(key backend.Key) ViewRecord { return ViewRecord{v, key} }

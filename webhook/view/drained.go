@@ -10,10 +10,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// EndSynchronization tells the Provider that external-dns has requested the records again, and so has no more changes. Records implies
-// this; the call is only needed if the response is delayed.
-func (p *Provider) EndSynchronization() { p.synchronization.End() }
-
 // Drained returns why external-dns may still have records to delete after all its sources were removed, or nil if it has deleted all
 // records, and the webhook its heartbeats.
 func (p *Provider) Drained() error {

@@ -1,0 +1,139 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/plan"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zonestest"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// listerWith returns a Lister for the owner ID "me", whose zone has these records, such as "www A 192.0.2.1".
+func listerWith(t *testing.T, records ...string) *zones.Lister {
+	t.Helper()
+	service, err := memory.New(memory.Config{Zones: []string{zonestest.Zone}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range records {
+		service.Put(zonestest.Zone, rrsetOf(text))
+	}
+	return zonestest.NewLister(t, service, "me")
+}
+
+func rrsetOf(text string) backend.RRset {
+	fields := strings.Fields(text)
+	return backend.RRset{Key: backend.Key{Name: fields[0] + "." + zonestest.Zone, Type: fields[1]}, Values: fields[2:]}
+}
+
+const ownedBy = " TXT heritage=external-dns,external-dns/owner="
+
+// carried is a carrier that only stores the changes.
+type carried []string
+
+func (c *carried) carryOut(_ context.Context, entries []*write.Entry, _ *zones.Snapshot, _ write.Origin) error {
+	for _, x := range entries {
+		*c = append(*c, x.Unit+" "+x.New.Values[0])
+	}
+	return nil
+}
+
+func publicRules(t *testing.T) *policy.Policy {
+	t.Helper()
+	rules, err := policy.New(policy.Config{Views: []policy.View{{Name: "public", Zones: []string{zonestest.Zone}}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return rules
+}
+
+func TestFailoverOnlyMovesOurNamesOfTheTarget(t *testing.T) {
+	var got carried
+	f := &failover{
+		zones: listerWith(t, "ours A 192.0.2.1", "a-ours"+ownedBy+"me", "theirs A 192.0.2.1", "a-theirs"+ownedBy+"other",
+			"direct A 192.0.2.1", "a-direct"+ownedBy+"me"),
+		results: newResults(&Config{}), gate: &got, rules: publicRules(t),
+		moves: func(string) Moves {
+			return Moves{V4: Move{From: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, To: netip.MustParseAddr("192.0.2.2")}}
+		},
+	}
+	f.results.set(&result{siteTargets: siteTargets{{"public", "ours.example.org"}: "hub", {"public", "theirs.example.org"}: "hub"}})
+	moved, err := f.run(t.Context(), func() bool { return true })
+	if err != nil || moved != (Moved{Records: 1, Left: 1}) || !slices.Equal(got, carried{"ours.example.org 192.0.2.2"}) {
+		t.Errorf("got %+v, the error %v, and the changes %q", moved, err, got)
+	}
+}
+
+func TestALateResultReachesTheNextConfigurationUntilThatHasItsOwn(t *testing.T) {
+	config := &Config{Views: []View{{Name: "public"}}, Policy: publicRules(t)}
+	www := hostKey{"public", "www.example.org"}
+	old, next := newResults(config), newResults(config)
+	old.passTo(next)
+	old.set(&result{siteTargets: siteTargets{www: "late"}})
+	if got := next.current().siteTargets[www]; got != "late" {
+		t.Errorf("got the target %q, want that of the former configuration", got)
+	}
+	next.set(&result{siteTargets: siteTargets{www: "own"}})
+	old.set(&result{siteTargets: siteTargets{www: "later"}})
+	if got := next.current().siteTargets[www]; got != "own" {
+		t.Errorf("got the target %q, want that of the current configuration", got)
+	}
+}
+
+func TestNameCheckerRefusesOnlyConflicts(t *testing.T) {
+	lister := listerWith(t, "www A 192.0.2.1", "a-www"+ownedBy+"me", "www AAAA 2001:db8::1")
+	checker := nameChecker{registry: lister.Registry, snapshot: lister.Last(), requested: func() map[deletion.Key]bool { return nil }}
+	for record, want := range map[string]string{
+		"shop A 192.0.2.1":           "",
+		"www A 192.0.2.2":            "",
+		"_shared.www TXT text":       "reserved for spokedns",
+		"a-www CNAME lb.example.net": "reserved for the ownership record of www.example.org A",
+		"www CNAME lb.example.net":   "a record of type AAAA that external-dns does not own",
+	} {
+		err := checker.conflict(lister.Views.All[0], new(rrsetOf(record)))
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
+			t.Errorf("%s: got the error %v, want %q", record, err, want)
+		}
+	}
+}
+
+func TestReaderBeginsASynchronization(t *testing.T) {
+	r := &reader{
+		zones: listerWith(t, "www A 192.0.2.1"), synchronization: &synchronization.State{}, decisionLog: &decisionLog{},
+		mismatches: &ownershipMismatches{}, externalDNS: &externalDNSProcess{}, metrics: NewMetrics(prometheus.NewRegistry()),
+	}
+	r.synchronization.CaughtUp(1)
+	records, err := r.list(t.Context())
+	if err != nil || records.Len() != 1 || r.synchronization.IsInSync(1) || r.synchronization.TakeListing() != r.zones.Last() {
+		t.Errorf("got %d records and the error %v; in sync: %t", records.Len(), err, r.synchronization.IsInSync(1))
+	}
+	if r.haveZonesChanged(t.Context()) {
+		t.Error("the zones have changed")
+	}
+}
+
+func TestApplierRefusesAPlanForFormerViews(t *testing.T) {
+	a := &applier{
+		rules: publicRules(t), zones: listerWith(t), synchronization: &synchronization.State{}, metrics: NewMetrics(prometheus.NewRegistry()),
+	}
+	a.synchronization.ChangeViews()
+	changes := &plan.Changes{Create: []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1")}}
+	err := a.applyIn(t.Context(), allViews, func(yield func(*plan.Changes, error) bool) { yield(changes, nil) })
+	if !errors.Is(err, errViewsChanged) {
+		t.Errorf("got the error %v", err)
+	}
+}
