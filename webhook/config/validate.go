@@ -54,8 +54,7 @@ func (f *File) Consistent() error {
 	if f.Heartbeat {
 		f.requireOwnerID("heartbeat", &errs)
 	}
-	restrictsNamespaces := f.Names.RestrictsNamespaces()
-	if restrictsNamespaces && !f.Kubernetes.Enabled {
+	if f.Names.RestrictsNamespaces() && !f.Kubernetes.Enabled {
 		errs.Add("names", "", "requires kubernetes.enabled, because external-dns reports only one of the objects that request a name")
 	}
 	return errors.Join(errs...)

@@ -181,6 +181,18 @@ func sample(n int) []byte {
 	return extdns.AppendEndpoints(nil, eps)
 }
 
+// Callers store decoded strings, which must neither change with the request nor keep it in memory.
+func TestDecodedStringsAreCopies(t *testing.T) {
+	e := endpoint.NewEndpoint("www.example.org", "A", "203.0.113.1").WithSetIdentifier("blue")
+	want := []*endpoint.Endpoint{e.WithLabel("resource", "ingress/shop/www").WithProviderSpecific("aws/weight", "10")}
+	body := extdns.AppendEndpoints(nil, want)
+	got, err := extdns.DecodeEndpoints(body)
+	clear(body)
+	if err != nil || !cmp.Equal(got, want, cmpopts.IgnoreUnexported(endpoint.Endpoint{})) {
+		t.Errorf("got %v, %v, want %v", got, err, want)
+	}
+}
+
 func BenchmarkDecode(b *testing.B) {
 	body := sample(100_000)
 	b.Run("ours", func(b *testing.B) {

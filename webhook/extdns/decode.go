@@ -8,8 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 )
 
-// DecodeEndpoints decodes endpoints with the same results and errors as json.Unmarshal. For 100,000 endpoints, it is 3.3 times as fast as
-// encoding/json of Go 1.27. The strings of the endpoints share the memory of body, which must not be changed.
+// DecodeEndpoints decodes endpoints with the same results and errors as json.Unmarshal, but faster: see BenchmarkDecode.
 func DecodeEndpoints(body []byte) ([]*endpoint.Endpoint, error) {
 	s := scanner{text: unsafe.String(unsafe.SliceData(body), len(body))}
 	if eps, ok := s.endpoints(); ok && s.atEnd() {
@@ -85,16 +84,16 @@ func (s *scanner) endpoint(e *endpoint.Endpoint) bool {
 	return s.object(func(name string) (ok bool) {
 		switch name {
 		case "dnsName":
-			e.DNSName, ok = s.str()
+			e.DNSName, ok = s.copied()
 			return ok && once(memberName)
 		case "targets":
 			e.Targets, ok = s.targets()
 			return ok && once(memberTargets)
 		case "recordType":
-			e.RecordType, ok = s.str()
+			e.RecordType, ok = s.copied()
 			return ok && once(memberType)
 		case "setIdentifier":
-			e.SetIdentifier, ok = s.str()
+			e.SetIdentifier, ok = s.copied()
 			return ok && once(memberSetID)
 		case "recordTTL":
 			var ttl int64
@@ -119,7 +118,7 @@ func (s *scanner) targets() (endpoint.Targets, bool) {
 	}
 	from := len(s.values)
 	ok := s.array(func() bool {
-		v, ok := s.str()
+		v, ok := s.copied()
 		s.values = append(s.values, v)
 		return ok
 	})
@@ -133,8 +132,8 @@ func (s *scanner) labels(labels endpoint.Labels) (endpoint.Labels, bool) {
 		labels = endpoint.Labels{}
 	}
 	ok := s.object(func(name string) bool {
-		v, ok := s.str()
-		labels[name] = v
+		v, ok := s.copied()
+		labels[s.copyOf(name)] = v
 		return ok
 	})
 	return labels, ok
@@ -149,10 +148,10 @@ func (s *scanner) properties() (endpoint.ProviderSpecific, bool) {
 			switch {
 			case name == "name" && !hasName:
 				hasName = true
-				p.Name, ok = s.str()
+				p.Name, ok = s.copied()
 			case name == "value" && !hasValue:
 				hasValue = true
-				p.Value, ok = s.str()
+				p.Value, ok = s.copied()
 			}
 			return ok
 		})

@@ -25,10 +25,9 @@ type Provider interface {
 	// changed since. Callers do not modify the result.
 	Records(ctx context.Context) ([]*endpoint.Endpoint, error)
 	// Adjust converts the endpoints that external-dns has found to the endpoints that should be published. It may modify and return the
-	// endpoints, but must not store them, because their strings share the memory of the request.
+	// endpoints.
 	Adjust(ctx context.Context, endpoints []*endpoint.Endpoint) ([]*endpoint.Endpoint, error)
-	// Apply makes the changes. After an error, external-dns computes the missing changes again. The strings of the changes share the memory
-	// of the request.
+	// Apply makes the changes. After an error, external-dns computes the missing changes again.
 	Apply(ctx context.Context, changes *plan.Changes) error
 }
 
@@ -36,8 +35,8 @@ type Provider interface {
 // memory at the same time.
 type PartApplier interface {
 	Provider
-	// ApplyParts makes the changes of all parts together, like Apply. A part is valid until the next one is read, and its strings share the
-	// memory of the request. If parts yields an error, the sequence ends, and ApplyParts must not change anything.
+	// ApplyParts makes the changes of all parts together, like Apply. A part is valid until the next one is read. If parts yields an error,
+	// the sequence ends, and ApplyParts must not change anything.
 	ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error
 }
 
@@ -60,8 +59,8 @@ type Options struct {
 	// BudgetAfterWait makes the Budget begin when Wait returns, for an external-dns whose timeout is longer than Wait and Budget together.
 	BudgetAfterWait bool
 	// AdjustParts, if set, is called instead of Provider.Adjust while the request is still being read, and passes its result to respond. So
-	// 100,000 endpoints are never in memory at the same time. Parts in both directions are valid until the next one, and their strings share
-	// the memory of the request. If parts yields an error, the sequence ends. The response is only sent if AdjustParts succeeds.
+	// 100,000 endpoints are never in memory at the same time. Parts in both directions are valid until the next one. If parts yields an
+	// error, the sequence ends. The response is only sent if AdjustParts succeeds.
 	AdjustParts func(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error
 	// Records, if set, returns the encoded records for GET /records, instead of Provider.Records.
 	Records func(ctx context.Context) ([]byte, error)

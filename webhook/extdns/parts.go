@@ -48,8 +48,7 @@ var (
 	errSyntax = errors.New("the request does not contain endpoints or changes of external-dns")
 )
 
-// partReader decodes a body, and keeps only one window (a chunk of the body) in memory. Decoded strings share the memory of their window,
-// so each window is newly allocated.
+// partReader decodes a body, and keeps only one window (a chunk of the body) in memory.
 type partReader struct {
 	scanner  // its text is the current window, and at is the position in it
 	body     io.Reader

@@ -16,6 +16,25 @@ type scanner struct {
 	at     int
 	block  []endpoint.Endpoint // preallocated endpoints for newEndpoint
 	values []string            // preallocated memory for targets, used up to its length
+	copies [256]string         // recent results of copyOf
+}
+
+// copied reads a string that does not keep the text in memory.
+func (s *scanner) copied() (string, bool) {
+	found, ok := s.str()
+	return s.copyOf(found), ok
+}
+
+// copyOf returns a copy of a part of the text. Types, owners and addresses recur in most endpoints, so equal strings often share a copy.
+func (s *scanner) copyOf(part string) string {
+	if part == "" {
+		return ""
+	}
+	slot := &s.copies[byte(len(part)*31)^part[len(part)-1]]
+	if *slot != part {
+		*slot = strings.Clone(part)
+	}
+	return *slot
 }
 
 // space skips white space.

@@ -26,7 +26,7 @@ type intake struct {
 	rules   *policy.Policy
 	entries []*write.Entry
 	byKey   map[zones.ViewRecord]map[string]*write.Entry // by type and set, and then by name, which needs half the time and memory
-	values  []string                                     // the values of the previous RRset; see detach
+	values  []string                                     // the values of the previous RRset; see ownValues
 }
 
 // entriesOf returns an entry for each RRset in the changes of external-dns. Invalid ones are included, with the field Refused.
@@ -87,8 +87,8 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 		}
 	}
 	x := in.entry(v, r.Key)
-	in.detach(&r, x)
-	setClone(&x.Unit, unitOf(e, r.Name))
+	r.Key, r.Values = x.Key, in.ownValues(r.Values, x) // the entry and its RRsets share one copy of the name
+	x.Unit = unitOf(e, r.Name)
 	in.readLabels(x, e, as)
 	x.Removed = x.Removed || as == roleDeleted
 
@@ -130,14 +130,14 @@ func (in *intake) whyNoZoneInUse(x *write.Entry) error {
 // readLabels adds to an entry what the labels of one of its endpoints say.
 func (in *intake) readLabels(x *write.Entry, e *endpoint.Endpoint, as role) {
 	if owner := e.Labels[endpoint.OwnerLabelKey]; owner != "" {
-		setClone(&x.Owner, owner)
+		x.Owner = owner
 	}
 	if as == roleNew && in.rules.Exclusive() {
-		setClone(&x.Namespace, ownership.Namespace(e.Labels[endpoint.ResourceLabelKey]))
+		x.Namespace = ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
 	}
 	if as == roleDeleted {
 		x.TakenOver = x.TakenOver || e.Labels[ownership.TakenOver] != ""
-		setClone(&x.Object, e.Labels[endpoint.ResourceLabelKey])
+		x.Object = e.Labels[endpoint.ResourceLabelKey]
 	}
 	x.IsOwnership = x.IsOwnership || e.Labels[endpoint.OwnedRecordLabelKey] != ""
 }
@@ -147,36 +147,16 @@ func (in *intake) inZone(v *zones.View, name string) bool {
 	return inside
 }
 
-// detach replaces the strings of an RRset, so that they do not keep the much larger request in memory. It reuses the strings of the entry,
-// or the values of the previous RRset, which are often the same (the address of a hub). All other strings are copied.
-func (in *intake) detach(r *backend.RRset, x *write.Entry) {
-	r.Key = x.Key
+// ownValues returns values in a slice that the next part does not overwrite. It reuses the old values of the entry, or those of the
+// previous RRset, which are often the same (the address of a hub).
+func (in *intake) ownValues(values []string, x *write.Entry) []string {
 	switch {
-	case x.Old != nil && slices.Equal(r.Values, x.Old.Values):
-		r.Values = x.Old.Values
-	case slices.Equal(r.Values, in.values):
-		r.Values = in.values
-	default:
-		r.Values = slices.Clone(r.Values)
-		for i, v := range r.Values {
-			r.Values[i] = strings.Clone(v)
-		}
+	case x.Old != nil && slices.Equal(values, x.Old.Values):
+		in.values = x.Old.Values
+	case !slices.Equal(values, in.values):
+		in.values = slices.Clone(values)
 	}
-	in.values = r.Values
-	if r.Attrs != nil {
-		attrs := make(map[string]string, len(r.Attrs))
-		for k, v := range r.Attrs {
-			attrs[strings.Clone(k)] = strings.Clone(v)
-		}
-		r.Attrs = attrs
-	}
-}
-
-// setClone sets *to to a copy of text. It allocates nothing if they are equal already.
-func setClone(to *string, text string) {
-	if *to != text {
-		*to = strings.Clone(text)
-	}
+	return in.values
 }
 
 // entry returns the entry of a key, and creates it if necessary.
@@ -187,11 +167,8 @@ func (in *intake) entry(v *zones.View, key backend.Key) *write.Entry {
 		return x
 	}
 
-	// The entry and the maps get copies of the strings, so that they do not keep the request in memory.
-	key.Name, key.Type, key.SetID = strings.Clone(key.Name), strings.Clone(key.Type), strings.Clone(key.SetID)
 	if byName == nil {
 		byName = map[string]*write.Entry{}
-		withoutName.Type, withoutName.SetID = key.Type, key.SetID
 		in.byKey[withoutName] = byName
 	}
 	x := &write.Entry{View: v, Key: key}

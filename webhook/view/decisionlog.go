@@ -175,22 +175,19 @@ func (round *decisionRound) sharedRuling(rulingHash uint64, d *policy.Decision) 
 	return r
 }
 
-// newRuling returns the ruling of a decision. Its strings are copies, because decisions share the memory of a request.
+// newRuling returns the ruling of a decision.
 func newRuling(d *policy.Decision) *ruling {
-	r := &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
+	r := &ruling{action: d.Action, rule: d.Rule, outcome: d.Outcome()}
 	if d.Detail == nil {
 		return r
 	}
-	r.detail = strings.Clone(d.Detail.String())
+	r.detail = d.Detail.String()
 	r.ignoredSettings = d.Detail.Ignored
 	// It is no conflict if the view drops one of the objects: an internal and a public object often have the same name.
 	r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0
-	for _, ref := range d.Detail.Dropped {
-		copied, _ := claim.ParseRef(strings.Clone(ref.String()))
-		r.dropped = append(r.dropped, copied)
-	}
+	r.dropped = slices.Clone(d.Detail.Dropped)
 	for _, refused := range d.Detail.Refused {
-		r.denied = append(r.denied, Denial{refused.Claim.Ref, strings.Clone(refused.String())})
+		r.denied = append(r.denied, Denial{refused.Claim.Ref, refused.String()})
 	}
 	return r
 }
@@ -447,7 +444,7 @@ func (l *decisionLog) warnOfOwner(
 	if l.warnedOwner == entries[i].Owner {
 		return
 	}
-	l.warnedOwner = strings.Clone(entries[i].Owner) // the owner ID shares the memory of a request
+	l.warnedOwner = entries[i].Owner
 	log.WarnContext(ctx, "externalDNS.txtOwnerID differs from external-dns's --txt-owner-id. "+
 		"Set externalDNS.txtOwnerID to the value in owner, and do not change external-dns's flag. "+
 		"Until then, a changed site address is published only at external-dns's next synchronization", "owner", l.warnedOwner)

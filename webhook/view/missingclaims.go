@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -43,8 +42,6 @@ func missingClaims(in *request, facts claim.Facts) []claim.Ref {
 		isWatched, whyUnwatched := facts.Watched(ref.Kind)
 		lacksCRD := whyUnwatched == ""
 		if isWatched || lacksCRD {
-			// The index may store ref, whose strings share the memory of the request.
-			ref.Kind, ref.Namespace, ref.Name = strings.Clone(ref.Kind), strings.Clone(ref.Namespace), strings.Clone(ref.Name)
 			missing = append(missing, ref)
 		}
 	}

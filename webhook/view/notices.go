@@ -40,7 +40,7 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		}
 	}
 	for _, o := range outside {
-		notices = appendNotice(notices, o.Object, "", strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
+		notices = appendNotice(notices, o.Object, "", o.Host, Unasked, "add its zone to zones to publish it from here")
 	}
 	for i := range dropped {
 		d := &dropped[i]
@@ -61,9 +61,9 @@ func noticesOfRefusals(refused []refusal) (notices []Notice) {
 	return notices
 }
 
-// appendNotice appends a notice. object is the value of a resource label, and is cloned because it shares the memory of a request.
+// appendNotice appends a notice. object is the value of a resource label.
 func appendNotice(to []Notice, object, view, host string, s State, why string) []Notice {
-	if ref, ok := claim.ParseRef(strings.Clone(object)); ok {
+	if ref, ok := claim.ParseRef(object); ok {
 		to = append(to, Notice{ref, view, host, s, why})
 	}
 	return to

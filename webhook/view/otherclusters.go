@@ -128,7 +128,7 @@ func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 		ownershipRecord := backend.Key{Name: h.Text, Type: endpoint.RecordTypeTXT}
 		o.occupied[v.Record(ownershipRecord)] = true
 		if h.Type != "" { // the holder of a shared name has no type
-			o.occupied[v.Record(backend.Key{Name: strings.Clone(h.Name), Type: h.Type})] = true
+			o.occupied[v.Record(backend.Key{Name: h.Name, Type: h.Type})] = true
 		}
 	}
 }
@@ -136,10 +136,9 @@ func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 func (o *otherClusters) noteContested(record exclusive.Record, object string, rival exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	host := strings.Clone(record.Name) // so that the whole request does not stay in memory
 	why := fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
-	o.contested[hostKey{record.View, host}] = why
-	o.notices = appendNotice(o.notices, object, record.View, host, Foreign, why)
+	o.contested[hostKey{record.View, record.Name}] = why
+	o.notices = appendNotice(o.notices, object, record.View, record.Name, Foreign, why)
 }
 
 // sortedNotices returns the notices in a fixed order, so that their Events have the same text in each synchronization.

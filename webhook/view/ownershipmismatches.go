@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -206,7 +205,7 @@ func (o *ownershipMismatches) storeDifferences(differences []difference) (ignore
 		host := d.hostHash(o.seed)
 		m, hasEarlierDifference := o.differing[host]
 		m.existing = cmp.Or(m.existing, d.existingHash(o.seed))
-		m.requested = append(m.requested, strings.Clone(d.requestedType))
+		m.requested = append(m.requested, d.requestedType)
 		o.differing[host] = m
 
 		willBeCreated := d.neighborhood == firstAddress // separateFromForeign makes external-dns create such an address

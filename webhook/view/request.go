@@ -30,7 +30,7 @@ type request struct {
 	len      int          // the number of endpoints in all blocks
 }
 
-// reported is an endpoint of a request. Its strings share the memory of the request.
+// reported is an endpoint of a request.
 type reported struct {
 	insync.Endpoint
 	typ    string

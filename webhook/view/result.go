@@ -1,7 +1,6 @@
 package view
 
 import (
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -110,7 +109,7 @@ func unpublishedOf(decisions []policy.Decision, refused []refusal) []string {
 	}
 	unpublished := make([]string, 0, len(hosts))
 	for host := range hosts {
-		unpublished = append(unpublished, strings.Clone(host)) // host shares the memory of a request
+		unpublished = append(unpublished, host)
 	}
 	return unpublished
 }

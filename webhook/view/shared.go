@@ -3,7 +3,6 @@ package view
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -48,7 +47,7 @@ func (s *sharePlanner) addSharePolicies(policies policiesByView, decisions []pol
 		v := s.views.ByName[d.View]
 		last, hadPolicy := s.results.current().shares[d.View][d.Host]
 		if d.Action == policy.Hold && hadPolicy && last.Ready != nil { // a held name keeps its records, so their readiness check continues
-			policies[v.Name][strings.Clone(d.Host)] = last
+			policies[v.Name][d.Host] = last
 			continue
 		}
 		isPublished := d.Action == policy.Keep || d.Action == policy.Rewrite
@@ -62,12 +61,11 @@ func (s *sharePlanner) addSharePolicies(policies policiesByView, decisions []pol
 
 		// An annotation can request sharing in any view, even if its backend cannot share names. Unshared then has the reason.
 		sharePolicy := share.Policy{Share: d.Share != nil && v.Backend.Limits().Unshared == ""}
-		host := strings.Clone(d.Host) // d.Host shares the memory of a request
 		if sharePolicy.Share {
 			sharePolicy.Priority = d.Share.Priority
-			sharePolicy.Ready = s.readinessOf(d.Behind, host)
+			sharePolicy.Ready = s.readinessOf(d.Behind, d.Host)
 		}
-		policies[v.Name][host] = sharePolicy
+		policies[v.Name][d.Host] = sharePolicy
 	}
 }
 

@@ -2,7 +2,6 @@ package view
 
 import (
 	"maps"
-	"strings"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -40,8 +39,7 @@ func (t siteTargets) isUnchangedBy(decisions []policy.Decision) (isUnchanged boo
 	return withTarget == unchanged && withTarget == len(t), withTarget
 }
 
-// nextSiteTargets returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions
-// share the memory of a request.
+// nextSiteTargets returns the names with a site's address, or last if nothing has changed.
 func nextSiteTargets(decisions []policy.Decision, last siteTargets) siteTargets {
 	isUnchanged, withTarget := last.isUnchangedBy(decisions)
 	if isUnchanged {
@@ -52,7 +50,7 @@ func nextSiteTargets(decisions []policy.Decision, last siteTargets) siteTargets 
 	for i := range decisions {
 		d := &decisions[i]
 		if target := last.targetAfter(d); target != "" {
-			names[hostKey{d.View, strings.Clone(d.Host)}] = target
+			names[hostKey{d.View, d.Host}] = target
 		}
 	}
 	return names

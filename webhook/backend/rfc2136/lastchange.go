@@ -3,7 +3,6 @@ package rfc2136
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
@@ -33,11 +32,10 @@ func (l *lastChange) note(units []*unit, now time.Time) {
 	}
 }
 
-// change stores a change. Two changes of the same RRset are merged. All strings are cloned, because the originals would keep a large
-// request in memory.
+// change stores a change. Two changes of the same RRset are merged.
 func (l *lastChange) change(c backend.Change, now time.Time) {
 	if k := c.Key(); k.Name != l.key.Name || k.Type != l.key.Type {
-		l.key = backend.Key{Name: strings.Clone(k.Name), Type: k.Type}
+		l.key = backend.Key{Name: k.Name, Type: k.Type}
 		l.before = clonedValues(c.Old)
 	}
 	l.at = now
@@ -50,11 +48,7 @@ func clonedValues(r *backend.RRset) []string {
 	if r == nil {
 		return nil
 	}
-	values := make([]string, len(r.Values))
-	for i, v := range r.Values {
-		values[i] = strings.Clone(v)
-	}
-	return values
+	return slices.Clone(r.Values)
 }
 
 // missingFrom reports whether a copy of the zone still has the RRset's values from before the change.

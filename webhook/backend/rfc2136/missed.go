@@ -116,13 +116,11 @@ func successfulChanges(units []*unit, err error) []backend.Change {
 	return all
 }
 
-// cloneForReplay returns what is needed to repeat a change on another server: the new RRset, or only the key for a deletion. It clones
-// the strings, because the originals would keep a large request in memory.
+// cloneForReplay returns what is needed to repeat a change on another server: the new RRset, or only the key for a deletion.
 func cloneForReplay(c backend.Change) backend.Change {
-	k := backend.Key{Name: strings.Clone(c.Key().Name), Type: c.Key().Type}
-	unit := strings.Clone(c.Unit)
+	k := backend.Key{Name: c.Key().Name, Type: c.Key().Type}
 	if c.New == nil {
-		return backend.Change{Old: &backend.RRset{Key: k}, Unit: unit}
+		return backend.Change{Old: &backend.RRset{Key: k}, Unit: c.Unit}
 	}
-	return backend.Change{New: &backend.RRset{Key: k, TTL: c.New.TTL, Values: clonedValues(c.New)}, Unit: unit}
+	return backend.Change{New: &backend.RRset{Key: k, TTL: c.New.TTL, Values: clonedValues(c.New)}, Unit: c.Unit}
 }

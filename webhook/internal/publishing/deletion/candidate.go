@@ -2,13 +2,11 @@ package deletion
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -27,9 +25,6 @@ type Candidate struct {
 
 // SetFinding sets why the record is kept or deleted.
 func (d *Candidate) SetFinding(f retention.Finding) {
-	// The strings may point into the body of a request, and would keep all of it in memory. So they are copied, Object by way of its text.
-	f.Reason = strings.Clone(f.Reason)
-	f.Object, _ = claim.ParseRef(strings.Clone(f.Object.String()))
 	d.finding = f
 	d.isReplaced = d.Record.Replacement == retention.ReplacementRequested
 }

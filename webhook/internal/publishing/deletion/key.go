@@ -1,8 +1,6 @@
 package deletion
 
 import (
-	"strings"
-
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -22,11 +20,6 @@ func GroupOf(v *zones.View, k backend.Key) Key { return KeyOf(v, k).group() }
 func (k Key) group() Key { return Key{k.View, k.Name, retention.TypeGroup(k.Type), k.SetID} }
 
 func (k Key) withoutName() Key { return Key{k.View, "", k.Type, k.SetID} }
-
-// clone copies the strings of the key, so that they do not keep the much larger request in memory.
-func (k Key) clone() Key {
-	return Key{k.View, strings.Clone(k.Name), strings.Clone(k.Type), strings.Clone(k.SetID)}
-}
 
 // maxTypesInGroup is the size of the largest retention.TypeGroup: A, AAAA and CNAME.
 const maxTypesInGroup = 3
@@ -70,7 +63,7 @@ func (all recordStates) get(k Key) *recordState {
 	return &recordState{}
 }
 
-// add returns the state of a record, and creates it if necessary. Then it clones the key, which may share the memory of a request.
+// add returns the state of a record, and creates it if necessary.
 func (all recordStates) add(k Key) *recordState {
 	withoutName := k.withoutName()
 	state := all[withoutName][k.Name]
@@ -79,9 +72,9 @@ func (all recordStates) add(k Key) *recordState {
 	}
 	state = &recordState{}
 	if all[withoutName] == nil {
-		all[withoutName.clone()] = map[string]*recordState{}
+		all[withoutName] = map[string]*recordState{}
 	}
-	all[withoutName][strings.Clone(k.Name)] = state
+	all[withoutName][k.Name] = state
 	return state
 }
 

@@ -4,7 +4,6 @@ package history
 import (
 	"hash/maphash"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 )
@@ -102,9 +101,10 @@ func (h *History) keepOnlyLastChanges() {
 
 // commonFieldsOf returns the commonFields of a change. Changes with equal fields share one copy.
 func (h *History) commonFieldsOf(c Change) *commonFields {
-	common := h.common[commonFields{c.Op, c.Type, c.SetID, c.By, c.Why, len(c.Old)}]
+	fields := commonFields{c.Op, c.Type, c.SetID, c.By, c.Why, len(c.Old)}
+	common := h.common[fields]
 	if common == nil {
-		common = &commonFields{c.Op, strings.Clone(c.Type), strings.Clone(c.SetID), strings.Clone(c.By), strings.Clone(c.Why), len(c.Old)}
+		common = new(fields)
 		if len(h.common) >= maxRecentNames {
 			clear(h.common)
 		}

@@ -3,7 +3,6 @@
 package synchronization
 
 import (
-	"strings"
 	"sync"
 	"time"
 
@@ -127,7 +126,7 @@ func (s *State) Adjusted(a Adjustment, now time.Time) {
 	s.hasChanges, s.viewsChanged = false, false
 	s.outdatedHosts = map[string]bool{}
 	for _, host := range a.OutdatedHosts {
-		s.outdatedHosts[strings.Clone(host)] = true
+		s.outdatedHosts[host] = true
 	}
 }
 
