@@ -120,19 +120,18 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	in.add(a.rules.ListedEndpoints(known.Covers))
 	withoutAddress := a.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)
-	call := a.begin(known, snapshot, nameCount)
+	call := a.begin(adjustInput{in: in, known: known, snapshot: snapshot}, nameCount)
 	if err := call.decide(ctx, in.parts(a.partSize, withoutAddress), respond); err != nil {
 		return err
 	}
+	notices := call.conclude(ctx)
 	kept, err := a.retainer.recordsToKeep(ctx, &adjusted{
-		began: began, in: in, known: known, snapshot: snapshot, requested: call.requested, refused: call.refused,
+		adjustInput: call.adjustInput, began: began, requested: call.requested, refused: call.refused,
 	})
 	if err != nil {
 		return err
 	}
-	kept.endpoints, _ = a.crd.withoutRefused(kept.endpoints, snapshot)
 	respond(kept.endpoints)
-	notices := call.conclude(ctx)
 
 	if a.registry.UsesTXTRecords() && a.externalDNS.updateMigrationLabels(snapshot, a.deletions.IsRequested, time.Now()) {
 		a.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
@@ -149,10 +148,11 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 }
 
 // begin returns the state of an Adjust for about this number of names, before its first part.
-func (a *adjuster) begin(known policy.Facts, snapshot *zones.Snapshot, nameCount int) *adjusting {
+func (a *adjuster) begin(input adjustInput, nameCount int) *adjusting {
+	snapshot := input.snapshot
 	others, policies := a.guard.otherClustersIn(snapshot), a.sharing.lastSharePolicies(snapshot)
 	return &adjusting{
-		adjuster: a, known: known, snapshot: snapshot, others: others, policies: policies,
+		adjuster: a, adjustInput: input, others: others, policies: policies,
 		fitter:          &fitter{views: a.views, registry: a.registry, snapshot: snapshot, policies: policies, others: others},
 		comparer:        &comparer{views: a.views, registry: a.registry, snapshot: snapshot, others: others},
 		round:           a.decisionLog.newRound(nameCount),

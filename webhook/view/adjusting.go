@@ -13,18 +13,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // adjusting is the state of one Adjust, which handles the endpoints in parts. It collects what is still needed after a part is done.
 type adjusting struct {
 	*adjuster
+	adjustInput
 	fitter   *fitter
 	comparer *comparer
 
-	known           policy.Facts // the same for all decisions of this Adjust
-	snapshot        *zones.Snapshot
 	others          *otherClusters // nil if there are none
 	round           *decisionRound // logs the decisions
 	comparesRecords bool           // whether the existing records are compared with the requested ones
@@ -113,10 +111,10 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	if err != nil {
 		return err
 	}
+	refused := slices.Concat(rejected, notStorable)
+	out, besideAddresses := a.fitter.combine(append(out, a.retainer.keepInPlaceOf(ctx, refused, requested, &a.adjustInput)...))
 	out, notOwned := a.crd.withoutRefused(out, a.snapshot)
-	a.refused = append(a.refused, rejected...)
-	a.refused = append(a.refused, notStorable...)
-	a.refused = append(a.refused, notOwned...)
+	a.refused = append(a.refused, slices.Concat(refused, besideAddresses, notOwned)...)
 
 	if a.comparesRecords {
 		differences, err := a.comparer.findDifferences(out)

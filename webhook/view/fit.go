@@ -53,13 +53,16 @@ func (f *fitter) fitAll(in []*endpoint.Endpoint, requested requestedRecords) ([]
 	}
 
 	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
-	refused := slices.Concat(refusedByChunk...)
-	// Records whose set identifier the view cannot store may be out of order.
-	if !slices.IsSortedFunc(fitted, byKey) {
-		slices.SortStableFunc(fitted, byKey)
+	return fitted, slices.Concat(refusedByChunk...), nil
+}
+
+// combine returns one endpoint for each RRset, and refuses the CNAMEs that cannot exist beside the others.
+func (f *fitter) combine(eps []*endpoint.Endpoint) ([]*endpoint.Endpoint, []refusal) {
+	// Kept records, and records whose set identifier the view cannot store, may be out of order.
+	if !slices.IsSortedFunc(eps, byKey) {
+		slices.SortStableFunc(eps, byKey)
 	}
-	fitted, displaced := f.withoutDisplacedCNAMEs(f.mergeDuplicates(fitted))
-	return fitted, append(refused, displaced...), nil
+	return f.withoutDisplacedCNAMEs(f.mergeDuplicates(eps))
 }
 
 // errBesideAddresses is returned for a CNAME at a name with addresses. The rules allow both if their set identifiers differ, but the view

@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -49,12 +48,17 @@ func (r *retainer) deletionInput(snapshot *zones.Snapshot) deletion.Input {
 	}
 }
 
-// adjusted is what an Adjust has received and decided.
+// adjustInput is what an Adjust has received, and the state from which it decides.
+type adjustInput struct {
+	in       *request
+	known    policy.Facts // the same for all decisions of this Adjust
+	snapshot *zones.Snapshot
+}
+
+// adjusted is an Adjust whose requested records are decided.
 type adjusted struct {
+	adjustInput
 	began     time.Time
-	in        *request
-	known     policy.Facts
-	snapshot  *zones.Snapshot
 	requested []deletion.Key // the keys of the endpoints in the response
 	refused   []refusal
 }
@@ -66,12 +70,14 @@ type retained struct {
 	isPending bool // a later synchronization may keep or delete other records, even if nothing changes
 }
 
-func (k *retained) keep(views *zones.Views, view, object string, rrsets []*backend.RRset) {
+// appendKept appends existing RRsets as endpoints for the response to an Adjust. object is their label "resource".
+func (r *retainer) appendKept(to []*endpoint.Endpoint, view, object string, rrsets []*backend.RRset) []*endpoint.Endpoint {
 	for _, set := range rrsets {
 		e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: object}}
-		zones.Fill(e, set, views.SetID(views.ByName[view], set.SetID))
-		k.endpoints = append(k.endpoints, e)
+		zones.Fill(e, set, r.zones.Views.SetID(r.zones.Views.ByName[view], set.SetID))
+		to = append(to, e)
 	}
+	return to
 }
 
 // recordsToKeep returns the records that external-dns does not request and must not delete yet.
@@ -81,26 +87,16 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 	if err != nil {
 		return retained{}, err
 	}
-	displaced := r.displacedBy(a, candidates)
-
 	// These two calls find out why each record is not requested. ReviewUnrequested then applies the delays and the deletion limit.
-	all := slices.Concat(candidates, displaced)
-	a.describe(all, r.rails)
-	r.review(ctx, all, a.in, a.known, a.snapshot)
-	a.noteKept(all)
+	a.describe(candidates, r.rails)
+	r.review(ctx, candidates, &a.adjustInput)
 	reviewed, refusals := r.deletions.ReviewUnrequested(in, candidates)
 	r.reportRefusals(ctx, refusals)
 
-	for _, c := range displaced {
-		if !c.Finding().MustGo() {
-			out.keep(&r.zones.Views, c.View, c.Label(), c.Remaining())
-		}
-	}
 	for _, record := range reviewed {
-		out.keep(&r.zones.Views, record.View, record.Label, record.Kept)
-		isKeptForNow := len(record.Kept) > 0 && record.Cause != retention.ReplacementRefused
+		out.endpoints = r.appendKept(out.endpoints, record.View, record.Label, record.Kept)
 		awaitsDeletion := record.MustGo() && !record.IsIgnored
-		out.isPending = out.isPending || isKeptForNow || awaitsDeletion
+		out.isPending = out.isPending || len(record.Kept) > 0 || awaitsDeletion
 		if record.Announce {
 			state := noticeStateOf(&record.Verdict)
 			out.notices = appendNotice(out.notices, record.Object.String(), record.View, record.Name, state, record.Explanation())
@@ -163,7 +159,7 @@ func (r *retainer) checkDeletions(
 	noFailures := &write.Outcome{} // nothing has been written yet
 	candidates, undecided := r.deletions.DeletedBy(noFailures.RecordChanges(j.Entries), snapshot)
 	noEndpoints := &request{registry: r.zones.Registry} // unlike an Adjust, an Apply does not say what the objects request
-	r.review(ctx, undecided, noEndpoints, r.facts.of(r.facts.objects(), snapshot), snapshot)
+	r.review(ctx, undecided, &adjustInput{in: noEndpoints, known: r.facts.of(r.facts.objects(), snapshot), snapshot: snapshot})
 	verdicts, refusals := r.deletions.ReviewChanges(r.deletionInput(snapshot), candidates)
 	r.reportRefusals(ctx, refusals)
 

@@ -43,20 +43,15 @@ func (t *Tracker) newCandidate(key Key, at zones.ViewZone, owner, object string)
 	return d
 }
 
-// CandidateOf returns RRsets with one GroupOf as a candidate, whoever owns them. owner and object are the labels of their ownership record.
-// The Tracker does not store such a candidate, so its finding has no delay and no limit.
-func (t *Tracker) CandidateOf(at zones.ViewZone, rrsets []*backend.RRset, owner, object string) *Candidate {
+// CandidateOf returns an RRset as a candidate, whoever owns it. The Tracker does not store such a candidate, so its finding has no delay
+// and no limit.
+func (t *Tracker) CandidateOf(at zones.ViewZone, set *backend.RRset, owner zones.Owner) *Candidate {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	d := t.newCandidate(GroupOf(at.View, rrsets[0].Key), at, owner, object)
-	for _, set := range rrsets {
-		d.add(set)
-	}
+	d := t.newCandidate(GroupOf(at.View, set.Key), at, owner.ID, owner.Object())
+	d.add(set)
 	return d
 }
-
-// Has reports whether the candidate has an RRset of a type.
-func (d *Candidate) Has(typ string) bool { return slices.Contains(d.types, typ) }
 
 // Finding returns what SetFinding has set.
 func (d *Candidate) Finding() retention.Finding { return d.finding }
@@ -71,12 +66,12 @@ func (d *Candidate) add(set *backend.RRset) {
 // if both have a set identifier, and these differ.
 func (d *Candidate) IsReplacedBy(typ, setID string) bool {
 	haveDistinctSetIDs := setID != d.SetID && setID != "" && d.SetID != ""
-	competesForName := d.ExcludesType(typ) || retention.TypeGroup(typ) == d.Type
+	competesForName := d.excludesType(typ) || retention.TypeGroup(typ) == d.Type
 	return competesForName && !haveDistinctSetIDs
 }
 
-// ExcludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.
-func (d *pendingDeletion) ExcludesType(typ string) bool {
+// excludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.
+func (d *pendingDeletion) excludesType(typ string) bool {
 	return typ == endpoint.RecordTypeCNAME || slices.Contains(d.types, endpoint.RecordTypeCNAME)
 }
 

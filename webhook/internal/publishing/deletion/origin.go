@@ -154,13 +154,6 @@ func (t *Tracker) IsRequested(k Key) bool {
 	return t.requests(k.group())
 }
 
-// RequestsRRset is like IsRequested, but does not treat A, AAAA and CNAME as one record.
-func (t *Tracker) RequestsRRset(k Key) bool {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	return t.requestsRRset(k)
-}
-
 // WasDesired reports whether external-dns has requested a record, and has not deleted it since.
 func (t *Tracker) WasDesired(k Key) bool { return t.hasOrigin(k, originRequested) }
 

@@ -140,7 +140,7 @@ func (t *Tracker) CheckCreation(c Change) error {
 	defer t.mu.RUnlock()
 	for _, typ := range endpoint.KnownRecordTypes {
 		old, isPending := t.pending[Key{c.View.Name, c.Key.Name, retention.TypeGroup(typ), c.Key.SetID}]
-		mustBeDeleted := isPending && old.isReplaced && old.ExcludesType(c.Key.Type)
+		mustBeDeleted := isPending && old.isReplaced && old.excludesType(c.Key.Type)
 		if mustBeDeleted && !old.attempted {
 			return fmt.Errorf("external-dns does not delete the %s record that it replaces. %s", old.types[0], policyAdvice)
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
-	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -58,9 +57,9 @@ func (r *review) respond(c *Candidate) Reviewed {
 		out.Kept = c.Remaining()
 	}
 
-	isBlocked := out.Action == Block                                                                      // a Refusal reports all blocked deletions together
-	isKeptForLong := isKept && !out.IsRecent() && !isBlocked && out.Cause != retention.ReplacementRefused // a refusal has its own notice
-	out.Announce = isKeptForLong || out.IsLeftOver()                                                      // a left-over record exists although the rules do not allow it
+	isBlocked := out.Action == Block // a Refusal reports all blocked deletions together
+	isKeptForLong := isKept && !out.IsRecent() && !isBlocked
+	out.Announce = isKeptForLong || out.IsLeftOver() // a left-over record exists although the rules do not allow it
 	if out.Announce && !c.announced && !isBlocked {
 		out.First = true
 		c.announced = true
