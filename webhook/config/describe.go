@@ -126,6 +126,13 @@ func (f *File) describeOutcome(r policy.Rule) string {
 
 // describeTarget describes the addresses of a target.
 func describeTarget(t policy.Target) string {
+	if t.NAT != nil {
+		var mappings []string
+		for _, source := range slices.Sorted(maps.Keys(t.NAT)) {
+			mappings = append(mappings, source+" as "+t.NAT[source])
+		}
+		return strings.Join(mappings, ", ")
+	}
 	addresses := strings.Join(t.Static, ", ")
 	if kind, object := t.Follows(); object != nil {
 		addresses = "the addresses of " + kind + " " + object.Namespace + "/" + object.Name

@@ -111,9 +111,19 @@ func (p *Policy) Allowed(view, typ string, values []string) []string {
 	return values
 }
 
-// lacksUsableTarget reports whether the action for the request is Keep, but the view may publish none of the request's addresses.
-func (req *requestInView) lacksUsableTarget() bool {
-	return len(req.targets) > 0 && req.outcomes[0].action == Keep && !req.view.addresses.allowsAny(req.selectedTargets())
+// lacksUsableTarget reports whether the outcome of the request uses its own addresses, but the view may publish none of them.
+func (req *requestInView) lacksUsableTarget() bool { return req.lacksTargetFor(&req.outcomes[0]) }
+
+// lacksTargetFor is lacksUsableTarget for an outcome that may be that of another request.
+func (req *requestInView) lacksTargetFor(o *outcome) bool {
+	if len(req.targets) == 0 || !o.usesOwnAddresses() {
+		return false
+	}
+	targets := req.selectedTargets()
+	if o.translates() { // a host name has no mapping, but external-dns may have resolved it
+		targets = slices.Concat(targets, req.unclaimed)
+	}
+	return !req.view.allowsAnyOwn(o, targets)
 }
 
 // onlyAllowedAliases returns the CNAME targets to publish if the host also has addresses, but the view allows none of them. For example,
@@ -142,6 +152,7 @@ func (hv *hostInView) onlyAllowedAliases(recs []rec, kind string) []string {
 // If no address is left, the name is held while one of its objects is incomplete, for example without a load balancer. Otherwise the
 // verdict says that the name has no address, and becomes Drop unless it has other records.
 func (p *publisher) restrict(first int) {
+	p.noteUnmapped()
 	removed, hasAddress := p.removeForbidden(first)
 	if len(removed) > 0 {
 		p.verdict.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
@@ -150,8 +161,9 @@ func (p *publisher) restrict(first int) {
 		return
 	}
 
-	// An address is unusable if the view forbids it, or if it belongs to none of the Gateways that the rule matches.
-	hasOnlyUnusableAddresses := len(removed) > 0 || p.withoutGateway
+	// An address is unusable if the view forbids it, if it has no mapping, or if it belongs to none of the Gateways that the rule matches.
+	isAnyLeftOut := len(removed) > 0 || len(p.unmapped) > 0
+	hasOnlyUnusableAddresses := isAnyLeftOut || p.withoutGateway
 	if !hasOnlyUnusableAddresses {
 		if p.verdict.action == Drop {
 			p.holdForIncompleteObject() // the rules may publish the object once it is complete
@@ -162,7 +174,7 @@ func (p *publisher) restrict(first int) {
 		return
 	}
 
-	if len(removed) == 0 {
+	if !isAnyLeftOut {
 		p.verdict.addNote("external-dns reports no address of the Gateways that the rule matches")
 	}
 	p.verdict.winner.rank = NoAddress

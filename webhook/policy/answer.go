@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
+	"github.com/spokedns/spokedns/webhook/internal/decision/nat"
 )
 
 // answer contains the values of a name: IPv4 and IPv6 addresses, or one host name. Lists are canonical, sorted and without duplicates.
@@ -25,6 +26,7 @@ type answer struct {
 	follows bool     // the values are those of an object, and the lists are empty
 	// checked means that the target has a health check.
 	checked bool
+	nat     *nat.Table // set if the values are translated from those of the objects, and the lists are empty
 }
 
 // dynamicTarget returns the name of the target if its addresses can change without a change of the configuration; otherwise "".
@@ -188,7 +190,7 @@ func (a *answer) equal(b *answer) bool {
 	if a == b {
 		return true
 	}
-	if a == nil || b == nil || a.follows || b.follows {
+	if a == nil || b == nil || a.follows || b.follows || a.nat != b.nat {
 		return false
 	}
 	return a.wan == b.wan && slices.Equal(a.v4, b.v4) && slices.Equal(a.v6, b.v6) && slices.Equal(a.host, b.host)

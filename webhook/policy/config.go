@@ -119,13 +119,15 @@ type Match struct {
 	GatewayLabelFilter string   `yaml:"gatewayLabelFilter" help:"selector for the labels of a Gateway of the route"`
 }
 
-// Target contains the addresses to which names are rewritten: one of Static, WANIP, Service and Gateway.
+// Target contains the addresses to which names are rewritten: one of Static, WANIP, Service, Gateway and NAT.
 type Target struct {
 	Static  []string `yaml:"static" help:"IPv4 and IPv6 addresses, or one host name"`
 	WANIP   *WANIP   `yaml:"wanIP" help:"the site's public addresses, from the ConfigMap of ipcontroller; while they are unknown, records are kept unchanged"`
 	Service *Object  `yaml:"service" help:"the addresses of this Service's load balancer; while it has none, the last ones are kept"`
 	Gateway *Object  `yaml:"gateway" help:"the addresses of this Gateway of the Gateway API; while it has none, the last ones are kept"`
-	Check   *Check   `yaml:"check" help:"health check of several addresses, except with wanIP; names have only those that pass"`
+	Check   *Check   `yaml:"check" help:"health check of several addresses, except with wanIP and nat; names have only those that pass"`
+	// NAT is omitted from JSON if it is empty, so that it does not change the stored fingerprints of other configurations.
+	NAT map[string]string `yaml:"nat" json:",omitempty" help:"maps the objects' own addresses one to one: from an address or range to another of the same length; the most specific source applies, and addresses without a mapping are not published"`
 }
 
 // Check is the health check for the addresses of a target.

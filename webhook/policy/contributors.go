@@ -91,8 +91,8 @@ func (req *request) hasSetID(rc *rec) bool {
 
 // oldestPublished returns the oldest claim that is kept and contributes to recs. others names the claims that differ from it in kind and
 // targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves from Ingresses
-// to HTTPRoutes when the Ingresses are deleted.
-func (hv *hostInView) oldestPublished(recs []rec) (oldest *requestInView, others []string) {
+// to HTTPRoutes when the Ingresses are deleted. winner is the outcome that decides for the host.
+func (hv *hostInView) oldestPublished(recs []rec, winner *outcome) (oldest *requestInView, others []string) {
 	if len(hv.requests) < 2 {
 		return nil, nil
 	}
@@ -100,7 +100,7 @@ func (hv *hostInView) oldestPublished(recs []rec) (oldest *requestInView, others
 		return len(req.targets) > 0 && !req.isDropped() && req.contributes(recs)
 	}
 	for _, req := range hv.requests {
-		if !publishes(req) || req.lacksUsableTarget() {
+		if !publishes(req) || req.lacksTargetFor(winner) {
 			continue
 		}
 		if oldest == nil || older(req.claim, oldest.claim) {

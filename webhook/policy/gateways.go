@@ -16,7 +16,7 @@ func (c Config) ReadsGateways() bool {
 	byGateway := func(r Rule) bool {
 		return len(r.Match.Gateways)+len(r.Match.GatewayClasses)+len(r.Match.TargetCIDRs) > 0 || r.Match.GatewayLabelFilter != ""
 	}
-	return slices.ContainsFunc(c.Views, func(v View) bool {
+	return c.hasNAT() || slices.ContainsFunc(c.Views, func(v View) bool {
 		return v.Addresses != nil || slices.ContainsFunc(v.Rules, byGateway)
 	})
 }

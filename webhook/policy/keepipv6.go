@@ -2,6 +2,7 @@ package policy
 
 import (
 	"slices"
+	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
 )
@@ -13,15 +14,25 @@ import (
 func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 	aaaa := slices.IndexFunc(recs, func(rc rec) bool { return rc.typ == endpoint.RecordTypeAAAA })
 	recsAreFromZone := p.host.pendingReason != "" // then they do not show the addresses of the objects
-	if aaaa < 0 || !p.verdict.winner.keepIPv6 || recsAreFromZone {
+	if aaaa < 0 || recsAreFromZone {
 		return nil
 	}
-	for _, address := range recs[aaaa].targets {
-		if p.inView.keepsIPv6Address(address) && !isPrivate(address) {
+	return p.keptIPv6(recs[aaaa].targets)
+}
+
+// keptIPv6 returns the values of a record that keepIPv6 publishes unchanged.
+func (p *publisher) keptIPv6(values []string) (addresses []string) {
+	for _, address := range values {
+		if p.verdict.winner.keepsAsIPv6(address) && p.inView.keepsIPv6Address(address) {
 			addresses = append(addresses, address)
 		}
 	}
 	return addresses
+}
+
+// keepsAsIPv6 reports whether the outcome has keepIPv6, and the target is a public IPv6 address.
+func (o *outcome) keepsAsIPv6(target string) bool {
+	return o.keepIPv6 && strings.Contains(target, ":") && !isPrivate(target)
 }
 
 // keepsIPv6Address reports whether an address from external-dns belongs to an object whose rule has keepIPv6.

@@ -76,6 +76,9 @@ func (req *requestInView) outcomeBeforeAddressLoss(current outcome) outcome {
 
 	isPublished := func(value string) bool { return slices.Contains(req.published, value) }
 	rewritesToPublished := func(o outcome) bool {
+		if o.translates() {
+			return slices.ContainsFunc(req.published, o.answer.nat.HasDestination)
+		}
 		return o.action == Rewrite && slices.ContainsFunc(req.host.run.valuesOf(o.answer), isPublished)
 	}
 	keepsPublished := func(o outcome) bool {

@@ -22,13 +22,14 @@ type publisher struct {
 	verdict verdict
 
 	withoutGateway bool                 // a record has no address of a Gateway that its rule matches
+	unmapped       []string             // the values that a target with nat has no mapping for
 	fetched        bool                 // published has been read
 	published      []*endpoint.Endpoint // the existing records of the host in the view
 }
 
 // publish adds the endpoints for the records to the result. isDecided is false if there is nothing to say about the host.
 func (p *publisher) publish(recs []rec) (isDecided bool, err error) {
-	if len(recs) == 0 && p.verdict.action == Keep {
+	if len(recs) == 0 && p.verdict.usesOwnAddresses() {
 		return p.holdForIncompleteObject(), nil
 	}
 	if len(recs) == 0 && p.verdict.action != Drop { // there is nothing to rewrite or to hold
@@ -116,7 +117,7 @@ func (p *publisher) publishAddresses(recs []rec) error {
 
 	// The records may contain addresses that must not be published: those of Gateways that the rule does not match, those of dropped
 	// objects, and those that an annotation replaces. The addresses are then taken from the objects instead.
-	mayHaveOtherGateways := action == Keep && p.inView.mayComeFrom(recs, (*requestInView).isNarrowed)
+	mayHaveOtherGateways := p.verdict.usesOwnAddresses() && p.inView.mayComeFrom(recs, (*requestInView).isNarrowed)
 	isDroppedOrReplaced := func(req *requestInView) bool { return req.isDropped() || req.overrides.replacesStatus }
 	mayHaveUnwanted := mayHaveOtherGateways || p.inView.mayComeFrom(recs, isDroppedOrReplaced)
 	isPublished := func(req *requestInView) bool { return !req.isDropped() }
@@ -124,10 +125,10 @@ func (p *publisher) publishAddresses(recs []rec) error {
 		action = Drop // even if claims with other set identifiers are published
 	}
 
-	switch action {
-	case Drop:
+	switch {
+	case action == Drop:
 		return p.keepRefused(&recs[0], isAddressType)
-	case Rewrite:
+	case !p.verdict.usesOwnAddresses():
 		return p.rewriteAddresses(recs)
 	}
 	return p.publishOwnAddresses(recs, mayHaveOtherGateways, mayHaveUnwanted)
@@ -175,7 +176,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 
 	// If objects of several kinds have different addresses, only the kind of the oldest object is published.
 	kind := anyKind
-	if oldest, others := p.inView.oldestPublished(recs); len(others) > 0 {
+	if oldest, others := p.inView.oldestPublished(recs, &p.verdict.winner); len(others) > 0 {
 		kind = oldest.claim.Kind
 		mayHaveUnwanted = true
 		recs = relabeled(recs, &oldest.claim.Ref)
@@ -183,7 +184,7 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 			strings.Join(others, ", ") + " are not published")
 	}
 	// Addresses that the view does not allow must not displace the CNAME of another object.
-	if aliases := p.inView.onlyAllowedAliases(recs, kind); aliases != nil {
+	if aliases := p.inView.onlyAllowedAliases(recs, kind); aliases != nil && !p.verdict.translates() {
 		p.emitAnswer(recs, p.verdict.validAnswer(answerOf(aliases)))
 		return nil
 	}
@@ -294,8 +295,13 @@ func (p *publisher) ttl(own endpoint.TTL) endpoint.TTL {
 	return p.view.ttl
 }
 
-// emit publishes one record, with the labels and properties of rc.
+// emit publishes one record, with the labels and properties of rc. If the verdict's target has nat, the targets are translated.
 func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL) {
+	if p.verdict.translates() && isAddressType(typ) {
+		if targets = p.translate(targets); len(targets) == 0 {
+			return
+		}
+	}
 	ep := p.part.newEndpoint(rc.ep)
 	ep.DNSName = p.host.name
 	ep.RecordType = typ
@@ -378,8 +384,8 @@ func (p *publisher) mayRepresent(req *requestInView, rc *rec) bool {
 		return false
 	case req.isAbsent() && req.role != placeholder: // none of the addresses is the object's, and no record was added for it
 		return false
-	case p.verdict.action == Keep && rc.isAddressOrCNAME():
-		return !req.lacksUsableTarget()
+	case p.verdict.usesOwnAddresses() && rc.isAddressOrCNAME():
+		return !req.lacksTargetFor(&p.verdict.winner)
 	}
 	return true
 }

@@ -137,7 +137,7 @@ func (hv *hostInView) markUnpublishedAsRecovering(states readiness) {
 	}
 	published := hv.host.run.facts.Published(hv.view.name, hv.host.name)
 	isPublished := func(req *requestInView) bool {
-		return slices.ContainsFunc(req.targets, func(target string) bool {
+		return slices.ContainsFunc(hv.host.run.policy.withTranslations(req.targets), func(target string) bool {
 			return slices.ContainsFunc(published, func(e *endpoint.Endpoint) bool { return slices.Contains(e.Targets, target) })
 		})
 	}

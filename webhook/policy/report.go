@@ -34,8 +34,9 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	if out.Action == Drop && out.Rule == Override {
 		hv.noteDropBySetID(decided)
 	}
-	if hv.host.pendingReason != "" && out.Action == Keep { // the objects have no address to keep, so the existing records stay
-		out.Action = Hold
+	// The objects have no address to keep or to translate, so the existing records stay.
+	if hv.host.pendingReason != "" && !isHeld && decided.usesOwnAddresses() {
+		out.Action, out.Target = Hold, ""
 		decided.reason = hv.host.pendingReason
 	}
 	out.Detail = hv.host.detailOf(decided)

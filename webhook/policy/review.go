@@ -177,7 +177,7 @@ func (rv *review) isUnrelated(o *retention.Object, c *claim.Claim) bool {
 
 // objectOf returns the state and the values of a request's object for a record, and whether it may request the record's type.
 func (rv *review) objectOf(req *requestInView) (o retention.Object, requestsType bool) {
-	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
+	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: rv.host.run.policy.withTranslations(req.targets)}
 	if rv.record.Type == addressTypes {
 		// An object of which only the name is known may request any type. OnlyBeside means that it only has records such as TXT or MX.
 		requestsType = req.isLabelOnly() || !req.claim.OnlyBeside(rv.host.name)

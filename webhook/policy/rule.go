@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // view is a compiled View.
@@ -95,6 +96,9 @@ func compileTarget(name string, t Target) *answer {
 	a, bad, err := parseAnswer(t.Static)
 	if err != nil {
 		a = &answer{invalid: fmt.Sprintf("%q is no target: %v", t.Static[bad], err)}
+	}
+	if t.NAT != nil {
+		a = parseNAT(t.NAT, "", new(setting.Errors))
 	}
 	a.name = name
 	a.checked = t.Check != nil

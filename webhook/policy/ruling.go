@@ -3,7 +3,6 @@ package policy
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
@@ -138,25 +137,25 @@ func (req *requestInView) hasAllowedAddress(o *outcome) bool {
 	switch {
 	case o.action == Drop:
 		return false
-	case o.action == Rewrite && req.host.run.mayAllowTarget(req.view, o.answer):
+	case !o.usesOwnAddresses() && req.host.run.mayAllowTarget(req.view, o.answer):
 		return true
-	case o.action == Rewrite && !o.keepIPv6:
+	case !o.usesOwnAddresses() && !o.keepIPv6:
 		return false
 	}
 
-	// Only the object's own addresses are left: all with Keep, or those of IPv6 with keepIPv6.
+	// Only the object's own addresses are left: all with Keep and nat, or those of IPv6 with keepIPv6.
 	switch {
 	case req.state != retention.Reported:
 		return true // flags of external-dns can replace the object's own addresses
 	case req.overrides.replacesStatus: // the addresses come from an annotation, so external-dns need not report them
-		return req.view.addresses.allowsAny(req.targets)
+		return req.view.allowsAnyOwn(o, req.targets)
 	}
 	isUsable := func(target string) bool {
 		return req.view.mayKeep(o, target) && !slices.Contains(req.unreported, target)
 	}
 	// The unclaimed addresses are reported by external-dns, but no object has them, so they may be this object's.
 	targets := slices.Concat(req.unclaimed, o.targetsOf(req))
-	return slices.ContainsFunc(targets, isUsable) || req.hasUnattributedAddress()
+	return slices.ContainsFunc(targets, isUsable) || req.hasUnattributedAddress(o)
 }
 
 // mayAllowTarget reports whether a view allows an address of a target, or its addresses are unknown.
@@ -165,20 +164,33 @@ func (r *run) mayAllowTarget(v *view, target *answer) bool {
 	return len(values) == 0 || v.addresses.allowsAny(values)
 }
 
-// mayKeep reports whether an outcome publishes one of the object's own targets in the view.
+// mayKeep reports whether an outcome publishes one of the object's own targets in the view, unchanged or translated.
 func (v *view) mayKeep(o *outcome, target string) bool {
-	isKeptIPv6 := o.keepIPv6 && strings.Contains(target, ":") && !isPrivate(target)
-	isKept := o.action == Keep || isKeptIPv6
-	return isKept && v.addresses.allows(target)
+	switch {
+	case o.action == Keep, o.keepsAsIPv6(target):
+		return v.addresses.allows(target)
+	case o.translates():
+		address, ok := o.answer.nat.Map(target)
+		return ok && v.addresses.allows(address)
+	}
+	return false
+}
+
+// allowsAnyOwn reports whether the view allows one of an object's own targets. If the outcome translates them, their translations count.
+func (v *view) allowsAnyOwn(o *outcome, targets []string) bool {
+	if o.translates() {
+		return slices.ContainsFunc(targets, func(target string) bool { return v.mayKeep(o, target) })
+	}
+	return v.addresses.allowsAny(targets)
 }
 
 // hasUnattributedAddress reports whether the object's own addresses are unknown, and one that the view allows may be among them.
-func (req *requestInView) hasUnattributedAddress() bool {
+func (req *requestInView) hasUnattributedAddress(o *outcome) bool {
 	if req.targets != nil {
 		return false
 	}
 	mayBeAllowed := func(rc rec) bool {
-		return req.isInLabelOf(rc) && rc.isAddressOrCNAME() && req.view.addresses.allowsAny(rc.targets)
+		return req.isInLabelOf(rc) && rc.isAddressOrCNAME() && req.view.allowsAnyOwn(o, rc.targets)
 	}
 	return req.view.addresses.allowsAll() || slices.ContainsFunc(req.host.reported, mayBeAllowed)
 }
@@ -186,7 +198,7 @@ func (req *requestInView) hasUnattributedAddress() bool {
 // mayGetAllowedAddress reports whether an outcome keeps an allowed address that external-dns does not report now: the object has it, may
 // have it, or may get it from one of its Gateways.
 func (req *requestInView) mayGetAllowedAddress(o *outcome) bool {
-	keepsOwn := o.action == Keep || o.keepIPv6
+	keepsOwn := o.usesOwnAddresses() || o.keepIPv6
 	if !keepsOwn || req.overrides.replacesStatus {
 		return false
 	}

@@ -75,10 +75,10 @@ func (req *requestInView) hiddenRivals(own *outcome) []outcome {
 	hidden.missing = namespaceMissing                   // only the kind of the other objects is known
 	outcomesOfHidden := hidden.ruleOutcomes(maybe, nil) // of all rules that may match
 
-	// An object with a weaker outcome, such as a drop, only matters if its address would be published. That cannot happen with a rewrite,
-	// nor with a single reported address, which is that of the named object.
+	// An object with a weaker outcome, such as a drop, only matters if its address would be published. That cannot happen with a rewrite
+	// without nat, nor with a single reported address, which is that of the named object.
 	hasOneAddress := len(req.host.reported) == 1 && len(req.host.reported[0].targets) == 1
-	publishesNoHiddenAddress := own.action == Rewrite || hasOneAddress
+	publishesNoHiddenAddress := !own.usesOwnAddresses() || hasOneAddress
 	changesNothing := func(o outcome) bool {
 		losesToOwn := publishesNoHiddenAddress && !o.precedes(own)
 		return losesToOwn || o.hasSameEffect(own)

@@ -49,6 +49,8 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 	hasServiceAndGateway := t.Service != nil && t.Gateway != nil
 	hasFurtherSource := t.WANIP != nil || len(t.Static) > 0 || hasServiceAndGateway
 	switch {
+	case t.NAT != nil:
+		t.validateNAT(path, errs)
 	case object != nil && hasFurtherSource:
 		errs.Add(path+"."+kind, "", "set only one of static, wanIP, service and gateway")
 	case object != nil:
@@ -64,7 +66,8 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 			errs.Add(path+".check", "", "has no effect with wanIP, because ipcontroller checks the address")
 		}
 	case len(t.Static) == 0:
-		errs.Add(path+".static", "", "must be IPv4 and IPv6 addresses, or one host name; or use wanIP, service or gateway in place of static")
+		errs.Add(path+".static", "",
+			"must be IPv4 and IPv6 addresses, or one host name; or use wanIP, service, gateway or nat in place of static")
 	default:
 		t.validateStatic(path, errs)
 	}
@@ -201,6 +204,9 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	}
 	if r.EvenWithoutObject {
 		r.validateListing(path, errs)
+	}
+	if r.Action == Rewrite && targets[r.Target].NAT != nil {
+		r.validateWithNAT(path, errs)
 	}
 
 	rewritesToAddresses := r.Action == Rewrite && !targets[r.Target].isHostName()

@@ -33,7 +33,7 @@ func (o *outcome) hasSameEffect(b *outcome) bool {
 	if o.action == Rewrite && !o.answer.equal(b.answer) {
 		return false
 	}
-	keepsOwnAddresses := o.action == Keep || o.keepIPv6
+	keepsOwnAddresses := o.usesOwnAddresses() || o.keepIPv6
 	return !keepsOwnAddresses || o.byGateway == b.byGateway
 }
 
@@ -137,6 +137,10 @@ func (req *requestInView) withOverrides(o outcome) outcome {
 		return outcome{action: Drop, rank: Override}
 	case req.overrides.keep:
 		return outcome{action: Keep, rank: Override, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway}
+	case req.overrides.answer != nil && req.overrides.answer.nat != nil: // like keep, it needs an address, and one of a matching Gateway
+		return outcome{
+			action: Rewrite, rank: Override, answer: req.overrides.answer, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway,
+		}
 	case req.overrides.answer != nil:
 		return outcome{
 			action: Rewrite, rank: Override, answer: req.overrides.answer, ttl: o.ttl, share: o.share, ready: o.ready,
@@ -270,7 +274,7 @@ func (hv *hostInView) undecidedReason(winner *outcome) (reason string) {
 
 // mayChangeDecision reports whether it matters which of its possible outcomes the request has. winner is nil if no request has won.
 func (hv *hostInView) mayChangeDecision(req *requestInView, winner *outcome) bool {
-	if winner == nil || winner.action != Rewrite {
+	if winner == nil || winner.action != Rewrite || winner.translates() {
 		return true
 	}
 	// A rewrite can only be replaced by a rewrite that outranks it, or by an object of a preferred kind.

@@ -28,14 +28,14 @@ func (req *requestInView) mayInclude() bool {
 // mayHavePlaceholder reports whether an object that external-dns omits may need a record in the view.
 func (req *requestInView) mayHavePlaceholder() bool { return req.mayInclude() || req.hasLostAddress }
 
-// needsPlaceholder reports whether the request needs a record although it has no address, given the action decided for the host.
-func (req *requestInView) needsPlaceholder(action Action) bool {
-	if !req.mayHavePlaceholder() {
+// needsPlaceholder reports whether the request needs a record although it has no address, given the verdict about the host.
+func (req *requestInView) needsPlaceholder(decided *verdict) bool {
+	if !req.mayHavePlaceholder() || decided.translates() { // there is no address to translate
 		return false
 	}
 	staysRewritten := req.hasLostAddress && req.isCertain() && req.outcomes[0].action == Rewrite
 	isRewritten := req.isIncludedWithoutAddress() || staysRewritten
-	switch action {
+	switch decided.action {
 	case Rewrite:
 		return isRewritten
 	case Hold:
@@ -57,7 +57,7 @@ func (hv *hostInView) recsWithPlaceholders(decided *verdict) []rec {
 	recs := hv.recs
 	added := false
 	for _, req := range hv.requests {
-		if !req.needsPlaceholder(decided.action) {
+		if !req.needsPlaceholder(decided) {
 			continue
 		}
 		req.role = placeholder

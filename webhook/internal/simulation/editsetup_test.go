@@ -53,6 +53,7 @@ rules:
   - {match: {namespaces: [b], hosts: [shop.example.org, "*.shop.example.org"]}, action: rewrite, target: hub, share: true}
   - {match: {labelFilter: "tier=front", annotationFilter: "team=red"}, action: rewrite, target: outer}
   - {match: {serviceTypes: [LoadBalancer], targetCIDRs: [198.51.100.0/28]}, action: keep}
+  - {match: {targetCIDRs: [10.20.0.0/24]}, action: rewrite, target: firewall}
   - {match: {hosts: [`+listedHost+`]}, action: rewrite, target: hub, evenWithoutObject: true}
   - {action: drop}`),
 		part(viewKind, "internal", `
@@ -69,6 +70,7 @@ rules:
 		part(targetKind, "edge", `{service: {namespace: infra, name: pair}, check: {tcp: 443, every: 30s, failures: 2}}`),
 		part(targetKind, "outer", `gateway: {namespace: infra, name: outer}`),
 		part(targetKind, "site", `wanIP: {namespace: infra, name: site, families: [ipv4], plain: false}`),
+		part(targetKind, "firewall", `nat: {10.20.0.0/29: 203.0.113.64/29}`),
 		part(settingsKind, "all", `
 names:
   exclusive: true
@@ -112,6 +114,7 @@ func workingObjects() []object {
 		{Kind: "ingress", Class: "nginx-internal", Namespace: "b", Hosts: []string{"shop", "api.shop"}, Addresses: address},
 		{Kind: "service", Hosts: []string{"front"}, Addresses: address, Labels: texts{"tier": "front"}, Annotations: texts{"team": "red"}},
 		{Kind: "service", Hosts: []string{"direct"}, Addresses: []string{"198.51.100.7"}},
+		{Kind: "service", Hosts: []string{"translated"}, Addresses: []string{"10.20.0.1"}},
 		{Kind: "ingress", Class: "nginx", Namespace: excludedNamespace, Hosts: []string{"not-allowed"}, Addresses: address},
 	}
 
