@@ -44,6 +44,7 @@ func newPlaceholders(dryRuns []*Settings, files []*config.File) *placeholder.Set
 	for _, f := range files {
 		for _, target := range f.Targets {
 			known = append(known, target.Static...)
+			ranges = append(ranges, natRanges(target, dryRuns)...)
 		}
 		for _, v := range f.Views {
 			ranges = append(ranges, v.Addresses...)
@@ -57,6 +58,21 @@ func newPlaceholders(dryRuns []*Settings, files []*config.File) *placeholder.Set
 		ranges = slices.Concat(ranges, s.targetNets())
 	}
 	return placeholder.New(known, ranges)
+}
+
+// natRanges returns the ranges that a target with nat tells apart. An assumed address with a mapping is a range of its own, and so gets no
+// placeholder: the plan would show the translation of the placeholder.
+func natRanges(target policy.Target, dryRuns []*Settings) (ranges []string) {
+	for from, to := range target.NAT {
+		ranges = append(ranges, from, to)
+		source, _ := placeholder.ParseRange(from) // the dry run reports an invalid one
+		for _, s := range dryRuns {
+			if source.Contains(s.Address) {
+				ranges = append(ranges, s.Address.String())
+			}
+		}
+	}
+	return ranges
 }
 
 func ingressClassesInRules(files []*config.File) (classes []string) {
