@@ -14,6 +14,7 @@ import (
 func tour() []string {
 	return []string{
 		"docs/concepts/views.md",
+		"docs/policy.md",
 		"docs/guides/environments.md",
 		"docs/guides/two-releases.md",
 		"docs/quickstart.md",
