@@ -135,7 +135,7 @@ func checkedAddresses() []string {
 
 func (g *generator) target() policy.Target {
 	check := pick(g, &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}, &policy.Check{TCP: 80, Every: 4 * time.Second, Failures: 1})
-	return pick(g,
+	target := pick(g,
 		policy.Target{Static: []string{"203.0.113.10"}},
 		policy.Target{Static: []string{"203.0.113.10"}},
 		policy.Target{Static: []string{"203.0.113.20", "2001:db8::20"}},
@@ -146,6 +146,15 @@ func (g *generator) target() policy.Target {
 		policy.Target{Gateway: &policy.Object{Namespace: "infra", Name: pick(g, "outer", "inner")}},
 		policy.Target{WANIP: &policy.WANIP{Namespace: "infra", Name: "site", Plain: g.chance(20), Families: maybe(g, 30, []string{"ipv4"})}},
 	)
+	if e := g.exposure; e.chance(12) {
+		target = policy.Target{NAT: map[string]string{"10.1.0.0/24": pick(e, "198.19.0.0/24", "198.19.1.0/24")}}
+		if e.chance(70) {
+			maps.Copy(target.NAT, map[string]string{
+				"10.0.0.0/14": "100.128.0.0/14", "198.51.100.0/24": "198.19.2.0/24", "2001:db8:1::/48": "2001:db8:a::/48",
+			})
+		}
+	}
+	return target
 }
 
 func (g *generator) match() (m policy.Match) {
@@ -194,7 +203,7 @@ func (g *generator) rule(c *configuration, m policy.Match) policy.Rule {
 	r.Share = maybe(g, 5, &policy.Share{Mode: policy.ShareAll}, &policy.Share{Mode: policy.ShareFirst, Priority: 10})
 	if r.Action == policy.Rewrite {
 		r.Target = pick(g, slices.Sorted(maps.Keys(c.Targets))...)
-		r.EvenWithoutAddress = g.chance(45)
+		r.EvenWithoutAddress = g.chance(45) && c.Targets[r.Target].NAT == nil
 		r.KeepIPv6 = g.chance(10)
 		r.KeepAliases = g.chance(40)
 	}
