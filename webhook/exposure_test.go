@@ -276,6 +276,6 @@ func TestPlanWarnsOfNamesThatMayBePublic(t *testing.T) {
 		}
 	}
 	wantWarning(withPublicAddresses,
-		"1 name may be PUBLIC in view public with another address than the assumed 10.0.0.1; plan with a public --address: www.example.org")
+		"1 name may be PUBLIC in view public with another address than the assumed 10.0.0.1; plan with the expected --address: www.example.org")
 	wantWarning(withWildcard, "view public publishes *.example.org, which also answers for 1 dropped name, such as admin.example.org")
 }

@@ -129,7 +129,9 @@ func describeTarget(t policy.Target) string {
 	if t.NAT != nil {
 		var mappings []string
 		for _, source := range slices.Sorted(maps.Keys(t.NAT)) {
-			mappings = append(mappings, source+" as "+t.NAT[source])
+			if destination := t.NAT[source]; destination != "" {
+				mappings = append(mappings, source+" as "+destination)
+			}
 		}
 		return strings.Join(mappings, ", ")
 	}

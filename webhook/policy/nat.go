@@ -17,6 +17,8 @@ import (
 
 // parseNAT compiles Target.NAT, and adds its mistakes to errs.
 func parseNAT(mappings map[string]string, path string, errs *setting.Errors) *answer {
+	mappings = maps.Clone(mappings)
+	maps.DeleteFunc(mappings, func(_, to string) bool { return to == "" }) // Helm passes on the null with which a values file removes a key
 	if len(mappings) == 0 {
 		errs.Add(path, "{}", "must have at least one mapping, such as 10.20.0.0/29: 203.0.113.0/29")
 	}
@@ -67,7 +69,7 @@ func (t Target) validateNAT(path string, errs *setting.Errors) {
 
 // validateWithNAT validates a rule whose target has nat.
 func (r Rule) validateWithNAT(path string, errs *setting.Errors) {
-	problem := "requires a target with addresses of its own; " + r.Target + " has nat, which translates the address of an object"
+	problem := "must be removed: target " + r.Target + " has nat, which needs the address of an object"
 	if r.EvenWithoutAddress {
 		errs.Add(path+".evenWithoutAddress", "true", problem)
 	}

@@ -19,6 +19,7 @@ func withNAT(rules ...policy.Rule) policy.Config {
 	c := viewWith("public", rules...)
 	c.Targets["nat"] = policy.Target{NAT: map[string]string{
 		"10.20.0.0/29": "203.0.113.0/29", "10.20.1.7": "203.0.113.40", "10.20.2.0/24": "192.168.2.0/24", "FD00:20::/64": "2001:DB8:20::/64",
+		"10.20.0.2": "", // removed by a second values file, so that the range applies
 	}}
 	return c
 }
@@ -199,6 +200,7 @@ func TestInvalidNATIsRejected(t *testing.T) {
 		{mapping("lb", "203.0.113.1"), "nat.lb", "lb", "the source must be an address"},
 		{mapping("10.0.0.1", "hub.example.net"), "nat.10.0.0.1", "hub.example.net", "must be an address"},
 		{policy.Target{NAT: map[string]string{}}, "nat", "{}", "at least one mapping"},
+		{mapping("10.0.0.1", ""), "nat", "{}", "at least one mapping"},
 		{policy.Target{NAT: map[string]string{"FD00::1": "::2", "fd00::1/128": "::3"}}, "nat.fd00::1/128", "fd00::1/128", "as FD00::1"},
 		{policy.Target{NAT: valid, Static: []string{"203.0.113.1"}}, "nat", "", "only one of"},
 		{policy.Target{NAT: valid, WANIP: &policy.WANIP{}}, "nat", "", "only one of"},

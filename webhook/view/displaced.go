@@ -27,7 +27,7 @@ func (r *retainer) keepInPlaceOf(
 		for _, set := range r.displacedBy(&refused[i], requested, a) {
 			zone, _ := a.snapshot.Zoning.ZoneOf(v, set.Name)
 			candidate := r.deletions.CandidateOf(v.In(zone), set, a.snapshot.OwnerOf(v, set.Key))
-			refused[i].describe(&candidate.Record)
+			refused[i].markAsReplacementOf(&candidate.Record)
 			candidates, reasons = append(candidates, candidate), append(reasons, &refused[i])
 		}
 	}
@@ -42,7 +42,7 @@ func (r *retainer) keepInPlaceOf(
 	return kept
 }
 
-// displacedBy returns the existing RRsets that a refused record would have replaced. They include those of an unknown owner: see keepable.
+// displacedBy returns the existing RRsets that a refused record would have replaced. Their owner may be unknown, and still be ours.
 func (r *retainer) displacedBy(refused *refusal, requested requestedRecords, a *adjustInput) (displaced []*backend.RRset) {
 	if errors.Is(refused.err, errReserved) {
 		return nil // the existing records at a reserved name are not the object's to keep
@@ -61,7 +61,7 @@ func (r *retainer) displacedBy(refused *refusal, requested requestedRecords, a *
 	return displaced
 }
 
-// describe adds to an existing record that its replacement is refused.
-func (r *refusal) describe(record *retention.Record) {
+// markAsReplacementOf adds to an existing record that its replacement is refused.
+func (r *refusal) markAsReplacementOf(record *retention.Record) {
 	record.Replacement, record.Refusal = retention.ReplacementNotStorable, r.key.Type+": "+r.err.Error()
 }

@@ -130,7 +130,7 @@ func TestApplierRefusesAPlanForFormerViews(t *testing.T) {
 	a := &applier{
 		rules: publicRules(t), zones: listerWith(t), synchronization: &synchronization.State{}, metrics: NewMetrics(prometheus.NewRegistry()),
 	}
-	a.synchronization.ChangeViews()
+	a.synchronization.NoteNewViews()
 	changes := &plan.Changes{Create: []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1")}}
 	err := a.applyIn(t.Context(), allViews, func(yield func(*plan.Changes, error) bool) { yield(changes, nil) })
 	if !errors.Is(err, errViewsChanged) {

@@ -52,7 +52,7 @@ func (p *Provider) succeed(old *Provider) {
 	single := len(views.Names) == 1 || len(formerViews) == 1
 	setIDsChanged := single && !slices.Equal(views.Names, formerViews)
 	if old.synchronization.HaveViewsChanged() || slices.ContainsFunc(formerViews, hasNewService) || setIDsChanged {
-		p.synchronization.ChangeViews()
+		p.synchronization.NoteNewViews()
 	}
 
 	for _, view := range formerViews {

@@ -25,7 +25,10 @@ func (c *Config) rails() deletion.Settings {
 }
 
 // retainer decides whether an existing record that external-dns does not request is kept or deleted. It asks the rules why the record is
-// not requested, and the deletion.Tracker whether the delay has ended and the limit allows the deletion.
+// not requested (review), and the deletion.Tracker whether the delay has ended and the limit allows the deletion.
+//
+// An Adjust calls keepInPlaceOf for refused records, and recordsToKeep for all others. An Apply calls checkOrigin and checkDeletions.
+// Between synchronizations, shared names call UnwantedIn.
 type retainer struct {
 	rules     *policy.Policy
 	rails     deletion.Settings
@@ -48,7 +51,7 @@ func (r *retainer) deletionInput(snapshot *zones.Snapshot) deletion.Input {
 	}
 }
 
-// adjustInput is what an Adjust has received, and the state from which it decides.
+// adjustInput is what external-dns has reported, and the state from which the webhook decides. In an Apply, in has no endpoints.
 type adjustInput struct {
 	in       *request
 	known    policy.Facts // the same for all decisions of this Adjust
@@ -88,10 +91,10 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 		return retained{}, err
 	}
 	// These two calls find out why each record is not requested. ReviewUnrequested then applies the delays and the deletion limit.
-	a.describe(candidates, r.rails)
+	a.addEvidence(candidates, r.rails)
 	r.review(ctx, candidates, &a.adjustInput)
 	reviewed, refusals := r.deletions.ReviewUnrequested(in, candidates)
-	r.reportRefusals(ctx, refusals)
+	r.reportBlocked(ctx, refusals)
 
 	for _, record := range reviewed {
 		out.endpoints = r.appendKept(out.endpoints, record.View, record.Label, record.Kept)
@@ -161,7 +164,7 @@ func (r *retainer) checkDeletions(
 	noEndpoints := &request{registry: r.zones.Registry} // unlike an Adjust, an Apply does not say what the objects request
 	r.review(ctx, undecided, &adjustInput{in: noEndpoints, known: r.facts.of(r.facts.objects(), snapshot), snapshot: snapshot})
 	verdicts, refusals := r.deletions.ReviewChanges(r.deletionInput(snapshot), candidates)
-	r.reportRefusals(ctx, refusals)
+	r.reportBlocked(ctx, refusals)
 
 	reported := false // only the first blocked deletion gets the full message
 	return func(x *write.Entry) error {
@@ -186,7 +189,7 @@ func (r *retainer) checkDeletions(
 	}
 }
 
-func (r *retainer) reportRefusals(ctx context.Context, refusals []deletion.Refusal) {
+func (r *retainer) reportBlocked(ctx context.Context, refusals []deletion.Refusal) {
 	for _, refusal := range refusals {
 		for namespace, n := range refusal.ByNamespace {
 			r.metrics.deletesStopped.WithLabelValues(refusal.View, refusal.Zone, namespace).Add(float64(n))

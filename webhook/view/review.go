@@ -25,8 +25,8 @@ func (r *retainer) review(ctx context.Context, candidates []*deletion.Candidate,
 	}
 }
 
-// describe adds to each candidate what the whole request shows about it.
-func (a *adjusted) describe(candidates []*deletion.Candidate, rails deletion.Settings) {
+// addEvidence adds to each candidate what the whole request shows about it.
+func (a *adjusted) addEvidence(candidates []*deletion.Candidate, rails deletion.Settings) {
 	if len(candidates) == 0 {
 		return
 	}
@@ -55,7 +55,7 @@ func (a *adjusted) noteReplacements(candidates []*deletion.Candidate) {
 	for _, r := range a.refused {
 		for _, candidate := range byName[hostKey{r.view.Name, r.key.Name}] {
 			if r.wouldReplace(candidate) {
-				r.describe(&candidate.Record)
+				r.markAsReplacementOf(&candidate.Record)
 			}
 		}
 	}

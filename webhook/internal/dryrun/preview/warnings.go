@@ -21,7 +21,7 @@ func (p *Plan) warnings() (all []string) {
 				Counted(len(hosts), "name becomes", "names become"), v.Name, strings.Join(hosts, ", ")))
 		}
 		if hosts := v.hosts(p.isDroppedForUnknownAddress); v.Public && len(hosts) > 0 {
-			all = append(all, fmt.Sprintf("%s PUBLIC in view %s with another address than the assumed %s; plan with a public --address: %s",
+			all = append(all, fmt.Sprintf("%s PUBLIC in view %s with another address than the assumed %s; plan with the expected --address: %s",
 				Counted(len(hosts), "name may be", "names may be"), v.Name, p.Assumed, strings.Join(hosts, ", ")))
 		}
 		all = slices.Concat(all, v.publishedDespiteDrop(), v.answeredByWildcard(), v.conflicts())

@@ -16,15 +16,15 @@ const planDuration = 3 * time.Second
 // State is where external-dns is in its synchronization, and what the last one has achieved. The zero value is the state before the first
 // one. Its lock is never held while another one is taken.
 //
-// Nothing marks the end of a synchronization. So the objects of an Adjust count as published when its Apply ends, when the next
-// synchronization begins, or after planDuration without an Apply.
+// external-dns does not report the end of a synchronization. So it counts as complete when its Apply ends, even with failed changes,
+// when the next one begins, or after planDuration without an Apply. A caller that runs external-dns itself calls End.
 type State struct {
 	mu sync.Mutex
 
 	listing      *zones.Snapshot // what external-dns has received last, until its next Apply
 	viewsChanged bool            // the set identifiers in the last response to an Adjust have another meaning now
 
-	adjusted      claim.Facts     // the objects in the last Adjust; nil if it is unknown which of its changes were made
+	adjusted      claim.Facts     // the objects in the last Adjust; nil if none are watched, or its Apply was aborted
 	adjustedAt    time.Time       // the time of the last Adjust
 	requested     int             // how many records external-dns requested in the last Adjust
 	outdatedHosts map[string]bool // host names whose objects had changed before the last Adjust, without external-dns having read that
@@ -165,8 +165,8 @@ func (s *State) Applying() (done func(Result)) {
 	}
 }
 
-// ChangeViews notes that a reload has changed the meaning of the set identifiers that external-dns has received.
-func (s *State) ChangeViews() {
+// NoteNewViews notes that a reload has changed the meaning of the set identifiers that external-dns has received.
+func (s *State) NoteNewViews() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.viewsChanged = true
@@ -202,7 +202,7 @@ func (s *State) IsIdle() bool {
 }
 
 // LastComplete returns the objects of the last complete synchronization, and the host names whose last change external-dns had not read
-// then.
+// in its latest Adjust.
 func (s *State) LastComplete(now time.Time) (claim.Facts, map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -111,7 +111,7 @@ func TestOnlyOneApplyGetsTheListing(t *testing.T) {
 
 func TestChangedViewsLastUntilTheNextAdjust(t *testing.T) {
 	var s synchronization.State
-	s.ChangeViews()
+	s.NoteNewViews()
 	if s.Begin(); !s.HaveViewsChanged() {
 		t.Error("a listing has ended the change")
 	}
