@@ -73,7 +73,7 @@ func (k keptFields) forWatcher() watch.Keep {
 // readsOtherFields reports whether two configurations need different fields of the watched objects.
 func readsOtherFields(a, b *config.File) bool {
 	return !slices.Equal(a.Reads(), b.Reads()) ||
-		a.Policy().NeedsReadyEndpoints() != b.Policy().Readies() ||
+		a.Policy().NeedsReadyEndpoints() != b.Policy().NeedsReadyEndpoints() ||
 		a.Policy().ReadsGateways() != b.Policy().ReadsGateways() ||
 		a.Policy().IncludesWithoutAddress() != b.Policy().IncludesWithoutAddress() ||
 		!reflect.DeepEqual(a.Policy().Filters, b.Policy().Filters)

@@ -61,7 +61,8 @@ func (h *Heartbeats) Update(ctx context.Context) error {
 		h.Memory.forgetProblems(func(zoneKey) bool { return true })
 		return nil
 	}
-	if h.Zones.Ready() != nil || time.Now().Before(h.Memory.listAfter) {
+	knowsZones := h.Zones.Ready() == nil // otherwise the listing reports why not
+	if !knowsZones || time.Now().Before(h.Memory.listAfter) {
 		return nil
 	}
 	isOld := snapshot == nil || time.Since(snapshot.ListedAt) > share.ReadInterval

@@ -18,7 +18,8 @@ func TestOwnerOf(t *testing.T) {
 		return "heritage=external-dns,external-dns/owner=" + id + ",external-dns/resource=" + object
 	}
 	configured := func(value string) backend.RRset { return text("_owner-a.www.example.org", "", value) }
-	const encrypted = "QUJDREVGR0hJSktMTU5PUFFSU1RVVldYWVphYmNkZWZnaGlqa2xtbm9wcXJzdHV2d3h5ejAxMjM0NTY3ODlBQkNERUZHSElKS0xNTk9QUVJTVFVWV1hZWg=="
+	const encrypted = "QUJDREVGR0hJSktMTU5PUFFSU1RVVldYWVphYmNkZWZnaGlqa2xtbm9wcXJzdHV2d3h5ejAxMjM0" +
+		"NTY3ODlBQkNERUZHSElKS0xNTk9QUVJTVFVWV1hZWg=="
 
 	type answer struct {
 		state     OwnerState
@@ -33,11 +34,17 @@ func TestOwnerOf(t *testing.T) {
 		want     answer
 	}{
 		"no ownership record": {registry: "txt", zone: []backend.RRset{www}},
-		"ours":                {registry: "txt", zone: []backend.RRset{www, configured(of("me"))}, want: answer{Ours, ConfiguredName, "me", true}},
-		"record is missing":   {registry: "txt", zone: []backend.RRset{configured(of("me"))}, want: answer{Ours, ConfiguredName, "me", true}},
-		"another cluster":     {registry: "txt", zone: []backend.RRset{www, configured(of("you"))}, want: answer{Other, ConfiguredName, "you", false}},
-		"another set":         {registry: "txt", zone: []backend.RRset{www, text("_owner-a.www.example.org", "blue", of("you"))}},
-		"encrypted":           {registry: "txt", zone: []backend.RRset{www, configured(encrypted)}, want: answer{Unreadable, ConfiguredName, "", false}},
+		"ours": {
+			registry: "txt", zone: []backend.RRset{www, configured(of("me"))}, want: answer{Ours, ConfiguredName, "me", true},
+		},
+		"record is missing": {registry: "txt", zone: []backend.RRset{configured(of("me"))}, want: answer{Ours, ConfiguredName, "me", true}},
+		"another cluster": {
+			registry: "txt", zone: []backend.RRset{www, configured(of("you"))}, want: answer{Other, ConfiguredName, "you", false},
+		},
+		"another set": {registry: "txt", zone: []backend.RRset{www, text("_owner-a.www.example.org", "blue", of("you"))}},
+		"encrypted": {
+			registry: "txt", zone: []backend.RRset{www, configured(encrypted)}, want: answer{Unreadable, ConfiguredName, "", false},
+		},
 		"another prefix": {
 			registry: "txt", zone: []backend.RRset{www, text("a-www.example.org", "", of("me"))}, want: answer{Ours, OtherName, "me", false},
 		},
