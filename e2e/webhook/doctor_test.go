@@ -287,8 +287,10 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 		t.Fatal(err)
 	}
 
-	config := doctorConfig(t, "public", "good.org", doctorBIND, "targets: {hub: {static: [203.0.113.10]}}")
-	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), "ok objects: ingresses", "ok target: hub has 203.0.113.10")
+	config := doctorConfig(t, "public", "good.org", doctorBIND,
+		"targets: {hub: {static: [203.0.113.10]}, firewall: {nat: {10.20.0.0/29: 203.0.113.0/29}}}")
+	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), "ok objects: ingresses", "ok target: hub has 203.0.113.10",
+		"ok target: firewall has 203.0.113.0/29")
 
 	config = doctorConfig(t, "public", "owned.org", doctorBIND,
 		"externalDNS: {txtOwnerID: green}",

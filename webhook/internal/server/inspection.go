@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,7 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// TargetAddresses returns the current addresses of a target, and why some are unknown or may be outdated.
+// TargetAddresses returns the current addresses or ranges of a target, and why some are unknown or may be outdated.
 func (s *Server) TargetAddresses(name string) (addresses []string, problem string) {
 	if s.objectTargets.Has(name) {
 		current := s.objectTargets.Addresses(name)
@@ -23,7 +25,9 @@ func (s *Server) TargetAddresses(name string) (addresses []string, problem strin
 	}
 	t, _, site, isSite := s.sites.lookUp(name)
 	if !isSite {
-		return s.Configuration().Targets[name].Static, ""
+		target := s.Configuration().Targets[name]
+		translated := slices.DeleteFunc(slices.Sorted(maps.Values(target.NAT)), func(to string) bool { return to == "" })
+		return slices.Concat(target.Static, slices.Compact(translated)), ""
 	}
 
 	var readings []wanip.Reading

@@ -120,6 +120,9 @@ func (o Object) ifOwn(cause Cause) Cause {
 // longestKept returns the cause of the object that keeps the record for the longest time.
 func longestKept(record *Record, objects []Object) Finding {
 	longest := Finding{Cause: NoObjectLeft, Reason: record.Unrequested}
+	if i := slices.IndexFunc(objects, func(o Object) bool { return o.Result == Excluded && !o.Own }); i >= 0 && objects[i].Reason != "" {
+		longest.Reason = "only " + objects[i].Ref.String() + " requests it now, and " + objects[i].Reason
+	}
 	for _, o := range objects {
 		if cause := o.causeToKeep(); cause > longest.Cause {
 			longest = Finding{Cause: cause, Reason: o.Reason, Object: o.Ref}

@@ -2,6 +2,7 @@ package retention
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -19,6 +20,15 @@ func own(s State, r Result) Object {
 // other returns another object that requests the same name.
 func other(s State, r Result) Object {
 	return Object{Ref: claim.Ref{Name: "other"}, State: s, Ruling: Ruling{Result: r, Cause: Held}, Values: []string{otherValue}}
+}
+
+func TestTheReasonNamesAnExcludedSuccessor(t *testing.T) {
+	successor := other(Reported, Excluded)
+	successor.Reason = "rule 2 drops it"
+	got := Decide(&Record{Values: []string{hubValue}, Unrequested: "no object requests it"}, []Object{successor})
+	if got.Cause != NoObjectLeft || !strings.HasSuffix(got.Reason, "other requests it now, and rule 2 drops it") {
+		t.Errorf("got %+v", got)
+	}
 }
 
 // The cause for keeping or deleting a record follows from the record and the objects of its name.
