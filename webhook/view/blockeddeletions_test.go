@@ -2,12 +2,14 @@ package view_test
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -131,4 +133,65 @@ func (dns *externalDNS) simulateOutage(t *testing.T) {
 		time.Sleep(time.Second)
 	}
 	server.repair()
+}
+
+// The deletions of two namespaces are blocked. Later deletions in a third one are judged as if the blocked records did not exist.
+func TestBlockedDeletionsDoNotCountAgainstLaterOnes(t *testing.T) {
+	for name, c := range map[string]struct {
+		pause             time.Duration
+		deleted, wantLeft int // of 30 objects
+	}{
+		"one name, later":            {pause: 2 * time.Minute, deleted: 1, wantLeft: 29},
+		"most names, later":          {pause: 2 * time.Minute, deleted: 25, wantLeft: 30},
+		"many names, the same event": {pause: 5 * time.Second, deleted: 20, wantLeft: 30},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dns, _ := withDefaultDelays(t, nil)
+				synchronizeFor := func(d time.Duration) {
+					for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Second) {
+						dns.synchronize(t)
+					}
+				}
+				others := ingressesIn("c", 30)
+				dns.setObjects(slices.Concat(ingressesIn("a", 18), ingressesIn("b", 18), others))
+				dns.settle(t)
+				dns.setObjects(others)
+				synchronizeFor(c.pause)
+				dns.setObjects(others[c.deleted:])
+				synchronizeFor(5 * time.Minute)
+
+				published := dns.published(t)
+				if left, all := strings.Count(published, ".c.example.org"), strings.Count(published, "\n")+1; left != c.wantLeft || all != left+36 {
+					t.Errorf("%d of the later names are left, and %d others; want %d and 36", left, all-left, c.wantLeft)
+				}
+			})
+		})
+	}
+}
+
+// Names that appear soon after an edit are exempt from the limit, because a revert must be able to delete them. They must not make the
+// older names look like a small share.
+func TestNamesThatARevertMayDeleteDoNotRaiseTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s setup
+		dns, _ := withDefaultDelays(t, func(c *setup) { s = *c })
+		withRule := func(rule policy.Rule, objects []object) {
+			s.views[0].Rules = []policy.Rule{rule}
+			dns.configure(t, s)
+			dns.setObjects(objects)
+			for range 10 {
+				dns.synchronize(t)
+				time.Sleep(20 * time.Second)
+			}
+		}
+		older := ingressesIn("a", 25)
+		all := slices.Concat(older, ingressesIn("b", 25))
+		withRule(policy.Rule{Action: policy.Keep}, older)
+		withRule(policy.Rule{Action: policy.Keep, Match: policy.Match{Namespaces: []string{"a", "b"}}}, all)
+		withRule(policy.Rule{Action: policy.Drop}, all)
+		if got := strings.Count(dns.published(t), ".a.example.org"); got != len(older) {
+			t.Errorf("%d of the older names are left, want all %d", got, len(older))
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
@@ -38,45 +39,61 @@ func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
 	// A blocked deletion stores the Limit.Share that has blocked it: in blockedShare, or in restoredShare if that was before a restart.
 	// 0 means not blocked. Users lift the block by raising the limit.
 	for _, d := range candidates {
-		wasLimitRaised := max(d.blockedShare, d.restoredShare) < r.Limit.Share
-		if wasLimitRaised {
+		if max(d.blockedShare, d.restoredShare) < r.Limit.Share {
 			d.blockedShare, d.restoredShare = 0, 0
 		}
 	}
 
-	const noIndexHint = 0
-	content := r.Snapshot.At(zone, noIndexHint)
-	isUnlimited := r.Limit.Share >= 1
-	if isUnlimited || content == nil {
+	content := r.Snapshot.ContentOf(zone)
+	if r.Limit.Share >= 1 || content == nil {
 		return
 	}
-	for group, members := range r.groupLimited(candidates) {
-		r.limitDeletionsOf(group, members, content)
+
+	// What is blocked does not count against later changes. But objects disappear one after the other, so the last ones are also judged
+	// together with those that have just been blocked. An exclusion is never part of such an event: a name can always be made internal.
+	isNew := func(d *Candidate) bool { return d.blockedShare == 0 }
+	isOfCurrentEvent := func(d *Candidate) bool {
+		return !d.finding.MustGo() && (isNew(d) || r.Now.Sub(d.blockedAt) < eventDuration)
+	}
+	for _, counts := range []func(*Candidate) bool{isNew, isOfCurrentEvent} {
+		groups, settled := r.groupLimited(candidates, counts)
+		for group, members := range groups {
+			r.limitDeletionsOf(group, members, settled[group.owner], content)
+		}
 	}
 }
 
-// groupLimited returns the candidates that count towards the limit now. A record that was just filtered out does not count yet, because
-// another external-dns that shares the webhook may still request it.
-func (r *review) groupLimited(candidates []*Candidate) map[limitGroup][]*Candidate {
-	groups := map[limitGroup][]*Candidate{}
+// eventDuration is how long after a block further missing objects are assumed to have the same reason.
+const eventDuration = time.Minute
+
+// groupLimited returns the candidates that count towards the limit now, and by owner those that are settled: they are blocked and do not
+// count, or a revert may delete them. A record that was just filtered out does not count yet, because another external-dns that shares the
+// webhook may still request it.
+func (r *review) groupLimited(
+	candidates []*Candidate, counts func(*Candidate) bool,
+) (groups map[limitGroup][]*Candidate, settled map[string][]*Candidate) {
+	groups, settled = map[limitGroup][]*Candidate{}, map[string][]*Candidate{}
 	for _, d := range candidates {
 		wasJustFilteredOut := d.isFilteredOut() && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
-		if !wasJustFilteredOut && d.isLimited() {
+		switch {
+		case d.isReverted, d.blockedShare > 0 && !counts(d):
+			settled[d.owner] = append(settled[d.owner], d)
+		case d.isLimited() && counts(d) && !wasJustFilteredOut:
 			group := limitGroup{owner: d.owner, incomplete: d.finding.Cause == retention.ObjectIncomplete}
 			groups[group] = append(groups[group], d)
 		}
 	}
-	return groups
+	return groups, settled
 }
 
 // isFilteredOut reports whether the object of the record exists, but external-dns does not report it.
 func (d *pendingDeletion) isFilteredOut() bool { return d.finding.Cause == retention.NotSelected }
 
-// limitDeletionsOf blocks the deletions of one group that exceed the limit.
+// limitDeletionsOf blocks the deletions of one group that exceed the limit. It counts as if the settled records did not exist.
 //
 // The limit is stricter for records that are filtered out. Limit.Always does not apply to them, and they are all blocked as soon as any
 // namespace is, or if an edited filter selects no object.
-func (r *review) limitDeletionsOf(group limitGroup, members []*Candidate, content *zones.Content) {
+func (r *review) limitDeletionsOf(group limitGroup, members, settled []*Candidate, content *zones.Content) {
 	deletions, filteredOut := countRRsets(members)
 	if sumOf(deletions) <= r.Limit.Always && filteredOut == 0 {
 		return
@@ -86,6 +103,12 @@ func (r *review) limitDeletionsOf(group limitGroup, members []*Candidate, conten
 	recordsByNamespace, total := r.Snapshot.OwnedBy(content, group.owner, isRequested)
 	if recordsByNamespace == nil { // without ownership records, total only counts the requested records
 		total += sumOf(deletions)
+	} else {
+		uncounted, _ := countRRsets(settled)
+		for namespace, n := range uncounted {
+			recordsByNamespace[namespace] -= n
+			total -= n
+		}
 	}
 	blockedNamespaces := r.Limit.blocked(deletions, recordsByNamespace, total)
 
@@ -99,7 +122,7 @@ func (r *review) limitDeletionsOf(group limitGroup, members []*Candidate, conten
 		}
 		isBlockedAsFilteredOut := blocksFilteredOut && d.isFilteredOut()
 		if isBlockedAsFilteredOut || slices.Contains(blockedNamespaces, ownership.Namespace(d.object)) {
-			d.blockedShare = r.Limit.Share // blocks the deletion
+			d.block(r.Limit.Share, r.Now)
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (r *review) resumeProgress(candidate *Candidate) {
 	case wasPending && stillHasNoObject:
 		// For example, a deleted CRD is installed again. That changes the cause, so the delay begins again. The block stays, because the
 		// objects of the CRD may be restored one by one.
-		candidate.progress = progress{since: r.Now, blockedShare: before.blockedShare}
+		candidate.progress = progress{since: r.Now, blockedShare: before.blockedShare, blockedAt: before.blockedAt}
 	default:
 		candidate.progress = progress{since: r.Now}
 	}

@@ -93,9 +93,18 @@ type pendingDeletion struct {
 type progress struct {
 	since        time.Time // when the cause was first found
 	blockedShare float64   // the rails.maxDeleteShare that blocks the deletion; 0 if the deletion is not blocked
+	blockedAt    time.Time // when the limit first blocked it; zero if that was before the webhook's restart
 	offeredAt    time.Time // when the record was first left out of a response, so that external-dns could delete it
 	attempted    bool      // external-dns has requested the deletion
 	announced    bool      // see Reviewed.First
+}
+
+// block blocks the deletion until the limit is raised above share.
+func (p *progress) block(share float64, now time.Time) {
+	if p.blockedShare == 0 {
+		p.blockedAt = now
+	}
+	p.blockedShare = share
 }
 
 // planTime is longer than external-dns needs between the response to an Adjust and its Apply.
