@@ -101,6 +101,12 @@ func TestEditsThatSelectNothing(t *testing.T) {
 		{"a rule is removed, and one for future labels is added", "", []string{publicClass, "{labels: {tier: edge}}"}},
 		{"the first configuration", "", []string{misspelledClass}},
 		{"another class that is used", "", []string{publicClass, "{ingressClasses: [internal]}"}},
+		{"a host of a list gives way to a future one", "", []string{
+			"{hosts: [shop.example.org, wiki.example.org]}", "{hosts: [shop.example.org, careers.example.org]}",
+		}},
+		{"a host of a list is misspelled", `hosts: "wkii.example.org" selects no object (did you mean "wiki.example.org"?)`, []string{
+			"{hosts: [shop.example.org, wiki.example.org]}", "{hosts: [shop.example.org, wkii.example.org]}",
+		}},
 		{"an unused value is added", "", []string{publicClass, "{ingressClasses: [public, next]}"}},
 		{"a value is removed beside an unused one", "", []string{"{ingressClasses: [public, next]}", "{ingressClasses: [next]}"}},
 		{"a rule is removed, and an unused one is added", "", []string{publicClass, unusedGateway}},
@@ -111,6 +117,25 @@ func TestEditsThatSelectNothing(t *testing.T) {
 	} {
 		if got := problemsAfter(t, c.configurations...); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// A rule that drops removes no name if it selects nothing. So only a typing error makes its edit doubtful.
+func TestEditsOfARuleThatDrops(t *testing.T) {
+	dropping := func(host string) *policy.Policy {
+		c := keeping(t, "{hosts: ["+host+".example.org]}")
+		c.Views[0].Rules[0].Action = policy.Drop
+		p, err := policy.New(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	_, memory := dropping("wiki").Edits(ruleedit.Memory{}, shopAndWiki())
+	for host, want := range map[string]int{"autumn": 0, "wkii": 1} {
+		if dangling, _ := dropping(host).Edits(memory, shopAndWiki()); len(dangling) != want {
+			t.Errorf("%s: got the problems %q, want %d", host, problemsOf(dangling), want)
 		}
 	}
 }

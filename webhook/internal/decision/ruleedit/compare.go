@@ -116,26 +116,19 @@ func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) 
 	return closest
 }
 
-// danglingCondition returns a new condition of a rule that selects no object, alone or together with the others. If there is none, it
-// returns the zero value.
+// danglingCondition returns a new condition of a rule that looks like a mistake, or the zero value. It does if it selects no object and
+// resembles a typing error, or if a rule that publishes selects no object any more. Any other edit is intended.
 func danglingCondition(r, former Rule, objects Objects) Condition {
 	added := filter(r.Conditions, func(c Condition) bool { return !slices.Contains(former.Conditions, c) })
 	unmatched := filter(added, func(c Condition) bool { return !objects.Selects(r.only(c)) })
-	if len(added) > 0 && !objects.Selects(r) {
-		if len(unmatched) > 0 {
-			return unmatched[0]
-		}
-		return added[0] // each one selects objects, but not their combination
+	if len(added) > 0 && !r.drops() && !objects.Selects(r) {
+		return slices.Concat(unmatched, added)[0] // each condition may select objects, but not their combination
 	}
-
-	// The rule still selects objects, but one value of a list may not.
-	removed := filter(former.Conditions, func(c Condition) bool { return !slices.Contains(r.Conditions, c) })
 	for _, c := range unmatched {
-		countInField := func(all []Condition) int { return len(Rule{Conditions: all}.Values(c.Field)) }
-		// If [a] becomes [b, c], and b selects objects, b takes the place of a, and c is merely unused.
-		addedThatSelect := countInField(added) - countInField(unmatched)
-		isMerelyUnused := addedThatSelect > 0 && addedThatSelect >= countInField(removed)
-		if !isMerelyUnused || isMisspelled(c, objects) {
+		isRemovedWithTypo := func(value string) bool {
+			return !slices.Contains(r.Values(c.Field), value) && spelling.IsTypo(c.Value, value)
+		}
+		if isMisspelled(c, objects) || slices.ContainsFunc(former.Values(c.Field), isRemovedWithTypo) {
 			return c
 		}
 	}
