@@ -180,6 +180,9 @@ type Claim struct {
 	// NoBackend is true if the object needs no Service to respond, like a redirect or the solver of a certificate. Its response does not
 	// show whether the Services of other objects with the same host are ready.
 	NoBackend bool
+	// UnresolvedRefs is true if a Gateway has accepted the Route, but reports that it cannot use one of its backends. It then answers those
+	// requests with an error.
+	UnresolvedRefs bool
 	// Unconfirmed is true if Unknown is only set because a Gateway has not been seen. Gateways can be read, so it probably does not exist.
 	Unconfirmed bool
 	// Created is the creation time of the object, or zero if it is unknown.

@@ -53,12 +53,12 @@ func (hv *hostInView) kindOrder() kindOrder {
 }
 
 // preferred returns the request of the most preferred kind that can serve the name. A request can serve it if the view does not drop the
-// request, and no other request is healthier. Unless its rule has evenWithoutAddress, the request also needs an address that external-dns
-// reports and the view allows.
+// request, its Gateway can use its backends, and no other request is healthier. Unless its rule has evenWithoutAddress, the request also
+// needs an address that external-dns reports and the view allows.
 func (hv *hostInView) preferred(o kindOrder, ready readiness) (first *requestInView) {
 	bestHealth := ready.best()
 	for _, req := range hv.requests {
-		if !req.affectsAddress() || req.isDropped() || req.lacksUsableTarget() {
+		if !req.affectsAddress() || req.isDropped() || req.lacksUsableTarget() || req.claim.UnresolvedRefs {
 			continue
 		}
 		canServe := req.hasReportedAddress() || req.isIncludedWithoutAddress()
@@ -118,13 +118,17 @@ func (hv *hostInView) applyPreference(ready readiness) (message string) {
 		hv.reevaluateAs(regular, others) // undoes the preference
 		return refText(preferred.claim) + " comes first, but it is unknown whether it has a public address, so the name is still rewritten"
 	}
+	if i := slices.IndexFunc(others, func(req *requestInView) bool { return order.before(req, preferred) }); i >= 0 {
+		return otherNames[i] + " is not published, because its Gateway cannot use one of its backends (ResolvedRefs=False)"
+	}
 	return refText(preferred.claim) + " is ready and comes first, so " + strings.Join(otherNames, ", ") + " is not published"
 }
 
-// lessPreferred returns the requests whose kind comes after that of the preferred request, and their names for messages.
+// lessPreferred returns the requests that give way to the preferred one, and their names for messages: those of later kinds, and those
+// of earlier kinds that are known to be broken.
 func (hv *hostInView) lessPreferred(order kindOrder, preferred *requestInView) (requests []*requestInView, names []string) {
 	for _, req := range hv.requests {
-		if order.before(preferred, req) {
+		if order.before(preferred, req) || (req.claim.UnresolvedRefs && order.before(req, preferred) && !req.isDropped()) {
 			requests = append(requests, req)
 			names = append(names, refText(req.claim))
 		}

@@ -37,6 +37,11 @@ func TestPreferredKindIsPublished(t *testing.T) {
 		c.Created = time.Unix(1, 0) // older than the route
 		return c
 	}
+	broken := func() *claim.Claim {
+		c := route("10.0.0.2")
+		c.UnresolvedRefs, c.Created = true, time.Unix(0, 1)
+		return c
+	}
 	preferring := func(c *claim.Claim, kinds string) *claim.Claim { return annotated(c, newer+"webhook-prefer", kinds) }
 	withOverrideEnabled := func(c policy.Config) policy.Config {
 		on := true
@@ -60,6 +65,15 @@ func TestPreferredKindIsPublished(t *testing.T) {
 			want:    moved,
 			message: "httproute/shop/front is ready and comes first, so ingress/shop/front is not published",
 		},
+		{
+			name:    "an older route has a backend that does not exist",
+			config:  routeFirst(),
+			claims:  []*claim.Claim{oldIngress(), broken()},
+			in:      both,
+			want:    old,
+			message: "httproute/shop/front is not published, because its Gateway cannot use one of its backends",
+		},
+		{name: "only a broken route is left", config: routeFirst(), claims: []*claim.Claim{broken()}, in: eps(moved), want: moved},
 		{name: "the route has no address", config: routeFirst(), claims: []*claim.Claim{oldIngress(), route()}, in: eps(old), want: old},
 		{
 			name:   "external-dns does not look at routes",

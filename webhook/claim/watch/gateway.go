@@ -88,15 +88,16 @@ type conditions []struct {
 	Status string `json:"status"`
 }
 
-func (c conditions) accepted() bool { return c.isTrue("Accepted") }
+func (c conditions) accepted() bool { return c.statusOf("Accepted") == "True" }
 
-func (c conditions) isTrue(typ string) bool {
+// statusOf returns "True", "False" or "Unknown", or "" if the condition is missing.
+func (c conditions) statusOf(typ string) string {
 	for _, condition := range c {
 		if condition.Type == typ {
-			return condition.Status == "True"
+			return condition.Status
 		}
 	}
-	return false
+	return ""
 }
 
 type gatewaySpec struct {

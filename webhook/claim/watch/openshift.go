@@ -26,7 +26,7 @@ func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *op
 	}
 	var admitted []string
 	for _, router := range status.Ingress {
-		if router.Conditions.isTrue("Admitted") {
+		if router.Conditions.statusOf("Admitted") == "True" {
 			admitted = append(admitted, router.Host)
 			c.Targets = firstNonNil(c.Targets, targets(router.RouterCanonicalHostname))
 		}

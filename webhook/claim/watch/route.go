@@ -124,12 +124,13 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 		out.hosts = r.routeHosts(m, spec.Hostnames)
 	}
 	r.setServices(out.base, spec.backends())
-	out.parents = readParents(m.Namespace, spec, status)
+	out.parents, out.base.UnresolvedRefs = readParents(m.Namespace, spec, status)
 	return out
 }
 
 // readParents returns the references in the spec of a Route, followed by the accepted entries of its status for the same objects.
-func readParents(namespace string, spec *routeSpec, status *routeStatus) (parents []parent) {
+// hasUnresolvedRefs reports whether one of these entries has ResolvedRefs=False.
+func readParents(namespace string, spec *routeSpec, status *routeStatus) (parents []parent, hasUnresolvedRefs bool) {
 	for _, ref := range spec.ParentRefs {
 		if p, ok := ref.read(namespace); ok {
 			parents = append(parents, p)
@@ -141,9 +142,10 @@ func readParents(namespace string, spec *routeSpec, status *routeStatus) (parent
 		if ok && entry.Conditions.accepted() && slices.ContainsFunc(inSpec, p.isSameObject) {
 			p.accepted = true
 			parents = append(parents, p)
+			hasUnresolvedRefs = hasUnresolvedRefs || entry.Conditions.statusOf("ResolvedRefs") == "False"
 		}
 	}
-	return parents
+	return parents, hasUnresolvedRefs
 }
 
 // hostsOfListeners is what a Route without a host of its own requests.
