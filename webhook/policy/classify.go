@@ -1,7 +1,11 @@
 package policy
 
 import (
+	"fmt"
 	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
@@ -92,8 +96,25 @@ func (h *host) classifyForType(req *request, typ string) retention.State {
 		return req.state
 	case req.isLabelOnly(), slices.ContainsFunc(h.reported, isOfType):
 		return retention.Reported
+	case whyInvalid(req.claim, h.name, typ) != "":
+		return retention.Invalid
 	}
 	return retention.Omitted
+}
+
+// whyInvalid returns why external-dns omits the values that an object has for a record such as SRV, or "" if they are valid.
+func whyInvalid(c *claim.Claim, host, typ string) string {
+	for _, value := range otherValues(c, host, typ) {
+		switch targets := (endpoint.Targets{value}); {
+		case typ == endpoint.RecordTypeSRV && !targets.ValidateSRVRecord():
+			return fmt.Sprintf(`the SRV target %q must be like "1 50 5060 sip.example.org.", with the final dot`, value)
+		case typ == endpoint.RecordTypeMX && !targets.ValidateMXRecord():
+			return fmt.Sprintf(`the MX target %q must be like "10 mail.example.org"`, value)
+		case typ == endpoint.RecordTypeNAPTR && !strings.HasSuffix(value, "."):
+			return fmt.Sprintf("the NAPTR target %q must end with a dot", value)
+		}
+	}
+	return ""
 }
 
 // reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.

@@ -244,7 +244,7 @@ func isOwn(o *retention.Object, record *retention.Record) bool {
 		return false
 	}
 	hasItsValue := slices.ContainsFunc(o.Values, func(value string) bool { return slices.Contains(record.Values, value) })
-	return !record.HasOwnership || hasItsValue || o.State == retention.Omitted
+	return !record.HasOwnership || hasItsValue || o.State == retention.Omitted || o.State == retention.Invalid
 }
 
 // reportsType reports whether external-dns reports a record of a type that may be the object's. Those of a DNSEndpoint are known.

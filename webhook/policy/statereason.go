@@ -17,6 +17,8 @@ func (req *requestInView) stateReason(state retention.State, record *retention.R
 		return record.Unrequested
 	case retention.Omitted, retention.FilteredOut:
 		return req.omissionReason(record)
+	case retention.Invalid:
+		return fmt.Sprintf("external-dns omits %s: %s. The existing record is kept", c.Ref, whyInvalid(c, req.host.name, record.Type))
 	case retention.NotReportedYet:
 		return fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)
 	case retention.AwaitsGateway:

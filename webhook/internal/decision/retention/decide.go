@@ -95,6 +95,8 @@ func (o Object) causeToKeep() Cause {
 			return o.Cause
 		}
 		return o.ifOwn(ObjectIncomplete)
+	case Invalid:
+		return o.ifOwn(Held)
 	case Omitted, FilteredOut:
 		return o.ifOwn(NotSelected)
 	case KindMissing:
@@ -190,5 +192,5 @@ func (o Object) keeps() bool {
 
 // isOwnAndSelected reports whether the record was published for the object, and nothing suggests that another external-dns has done that.
 func (o Object) isOwnAndSelected() bool {
-	return o.Own && !slices.Contains([]State{Omitted, FilteredOut, NotReportedYet, Unreadable, KindMissing}, o.State)
+	return o.Own && !slices.Contains([]State{Omitted, FilteredOut, Invalid, NotReportedYet, Unreadable, KindMissing}, o.State)
 }

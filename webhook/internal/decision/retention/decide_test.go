@@ -57,6 +57,8 @@ func TestDecide(t *testing.T) {
 		"another router has none":        {direct, []Object{other(WithoutAddress, Wanted)}, NoObjectLeft},
 		"its object is omitted":          {direct, []Object{own(Omitted, Wanted)}, NotSelected},
 		"another object is omitted":      {direct, []Object{other(Omitted, Wanted)}, NoObjectLeft},
+		"its object is invalid":          {direct, []Object{own(Invalid, Wanted)}, Held},
+		"another object is invalid":      {direct, []Object{other(Invalid, Wanted)}, NoObjectLeft},
 		"the watch is interrupted":       {Record{Interrupted: "EOF"}, []Object{own(Omitted, Wanted)}, Held},
 		"the longest cause applies":      {direct, []Object{own(Unreadable, Unknown), waiting}, Held},
 		"its CRD is missing":             {direct, []Object{own(KindMissing, Wanted)}, DefinitionMissing},

@@ -29,6 +29,7 @@ const (
 	AddressUnknown                // it has the addresses of pods or nodes, or invalid ones, and external-dns reports none
 	WithoutAddress                // it never gets an address, like a router of Traefik
 	OnlyOtherRecords              // it only requests records such as TXT or MX
+	Invalid                       // external-dns omits its record such as SRV, because the values are invalid
 	Unreadable                    // external-dns does not report it, and the webhook cannot read it or its Gateways
 	KindMissing                   // the CRD of its kind does not exist
 )
