@@ -90,6 +90,22 @@ func TestACopiedOwnerIDDeletesNothingWhileTheFirstClusterRuns(t *testing.T) {
 	}
 }
 
+// Beside the heartbeat of its predecessor, a cluster makes a name internal and deletes another. It has created both itself.
+func TestARebuiltClusterWithdrawsWhatItHasCreated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		former, rebuilt := all[0], all[1]
+		setHeartbeat(heartbeatOn, all...)
+		former.request("a public www 10.1.0.1")
+		rebuilt.request("a public www 10.2.0.1", "a public payroll 10.2.0.1", "a public preview 10.2.0.1")
+		rebuilt.request("a internal payroll 10.2.0.1")
+		runSpokes(2*time.Minute, rebuilt)
+		rebuilt.expect("payroll", noAddress, "10.2.0.1")
+		rebuilt.expect("preview", noAddress, noAddress)
+		rebuilt.expect("www", hubAddress, "10.2.0.1")
+	})
+}
+
 // A new cluster replaces one with the same owner ID. It only deletes names after an hour without a heartbeat of the former one.
 func TestARebuiltClusterUpdatesAtOnceAndDeletesLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

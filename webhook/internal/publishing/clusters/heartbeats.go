@@ -132,6 +132,8 @@ func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones
 	h.note(ctx, u.ViewZone, reasonHeartbeatFailed, problem)
 }
 
+const onlyCreatedAreDeleted = "nothing is deleted except what this pod has created, because "
+
 // WhyOwnerIDIsInUse returns a message if a zone's records with our owner ID may be those of another cluster, or "". content may be nil.
 func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Content) string {
 	if h.Cluster == nil || content == nil || content.Shared == nil {
@@ -144,13 +146,13 @@ func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Conte
 	clusterID, err := h.Cluster(ctx)
 	switch {
 	case err != nil && h.Enabled:
-		return "nothing is deleted, because the heartbeat of this owner ID may be that of another cluster: " + err.Error()
+		return onlyCreatedAreDeleted + "the heartbeat of this owner ID may be that of another cluster: " + err.Error()
 	case err != nil: // with heartbeats turned off, an unknown identity of this cluster does not stop deletions
 		return ""
 	case clusterID == existing.Cluster:
 		return ""
 	}
-	return fmt.Sprintf("nothing is deleted, because another cluster has a heartbeat with the same owner ID %q. "+
+	return fmt.Sprintf(onlyCreatedAreDeleted+"another cluster has a heartbeat with the same owner ID %q. "+
 		"Give this cluster its own ID, without --migrate-from-txt-owner. "+
 		"If this cluster replaces that one, deletions begin after an hour without a new heartbeat, or when you delete %s",
 		existing.Owner, existing.Record().Key)

@@ -67,6 +67,9 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 		}
 		state := t.states.add(GroupOf(change.View, change.Key))
 		state.setOrigin(change.Key.Type, originRequested)
+		if change.Old == nil {
+			state.created |= typeBit(change.Key.Type)
+		}
 	}
 }
 
@@ -85,6 +88,7 @@ func (t *Tracker) noteDeletion(change Change) {
 	}
 
 	state.setOrigin(change.Key.Type, originOther)
+	state.created &^= typeBit(change.Key.Type)
 	hasNoKnownOrigin := state.origins == [maxTypesInGroup]origin{}
 	if hasNoKnownOrigin && !t.isInLastAdjust(state) {
 		t.states.remove(key)
@@ -152,6 +156,14 @@ func (t *Tracker) IsRequested(k Key) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.requests(k.group())
+}
+
+// HasCreated reports whether this process has created all RRsets of a candidate.
+func (t *Tracker) HasCreated(c *Candidate) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	created := t.states.get(c.Key).created
+	return !slices.ContainsFunc(c.types, func(typ string) bool { return created&typeBit(typ) == 0 })
 }
 
 // WasDesired reports whether external-dns has requested a record, and has not deleted it since.
