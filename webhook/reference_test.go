@@ -490,6 +490,8 @@ func checkExample(src string) error {
 		return nil // an object for Kubernetes, or values of external-dns's chart
 	case keys["webhook"] != nil || keys["global"] != nil || keys["install"] != nil || keys["ipcontroller"] != nil:
 		return nil // values of our chart, whose paths e2e/charts compares with its schema
+	case len(keys) == 1 && strings.HasPrefix(src, "external-dns.kubernetes.io/webhook-"):
+		return nil // an annotation of an object, on a generated page
 	case keys["views"] != nil: // a complete configuration
 	case keys["backend"] != nil:
 		src = view + indented
