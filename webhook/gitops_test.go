@@ -116,8 +116,8 @@ func TestPlanDerivesOrDescribesAddresses(t *testing.T) {
 		"renamed Ingress": {
 			old:     www,
 			changed: ingressOf("a/web", noAnnotations, "nginx"),
-			status:  exitUnchanged,
-			want:    []string{"Nothing to do"},
+			status:  exitChanges,
+			want:    []string{"only external-dns's ownership record changes, for ingress/a/web", "\n1 with a new ownership record."},
 		},
 		"JSON": {
 			changed: www,
