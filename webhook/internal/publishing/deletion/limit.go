@@ -49,13 +49,13 @@ func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
 		return
 	}
 
-	// What is blocked does not count against later changes. But objects disappear one after the other, so the last ones are also judged
-	// together with those that have just been blocked. An exclusion is never part of such an event: a name can always be made internal.
+	// What is blocked does not count against later changes. But objects disappear or fail one after the other, so all that have
+	// done so until shortly after a block are also judged together. An exclusion is never part of such an event, so that a name can always
+	// be made internal.
 	isNew := func(d *Candidate) bool { return d.blockedShare == 0 }
-	isOfCurrentEvent := func(d *Candidate) bool {
-		return !d.finding.MustGo() && (isNew(d) || r.Now.Sub(d.blockedAt) < eventDuration)
-	}
-	for _, counts := range []func(*Candidate) bool{isNew, isOfCurrentEvent} {
+	endOfEvent := lastBlockAmong(candidates).Add(eventDuration)
+	isOfLastEvent := func(d *Candidate) bool { return !d.finding.MustGo() && d.since.Before(endOfEvent) }
+	for _, counts := range []func(*Candidate) bool{isNew, isOfLastEvent} {
 		groups, settled := r.groupLimited(candidates, counts)
 		for group, members := range groups {
 			r.limitDeletionsOf(group, members, settled[group.owner], content)
@@ -65,6 +65,16 @@ func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
 
 // eventDuration is how long after a block further missing objects are assumed to have the same reason.
 const eventDuration = time.Minute
+
+// lastBlockAmong returns when the limit last blocked a record that is not excluded, or the zero time.
+func lastBlockAmong(candidates []*Candidate) (last time.Time) {
+	for _, d := range candidates {
+		if d.blockedShare > 0 && !d.finding.MustGo() && d.blockedAt.After(last) {
+			last = d.blockedAt
+		}
+	}
+	return last
+}
 
 // groupLimited returns the candidates that count towards the limit now, and by owner those that are settled: they are blocked and do not
 // count, or a revert may delete them. A record that was just filtered out does not count yet, because another external-dns that shares the
