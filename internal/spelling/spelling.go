@@ -51,6 +51,9 @@ func Edits(a, b string) int {
 	return row[len(b)]
 }
 
+// minLength is the length from which names rarely resemble each other by chance.
+const minLength = 4
+
 // IsTypo reports whether a name is very probably meant to be another one: it differs in case, by one letter, or in the order of two
 // letters. Names that differ in a number or in a suffix such as "-b" are usually intended.
 func IsTypo(name, known string) bool {
@@ -61,12 +64,18 @@ func IsTypo(name, known string) bool {
 		return true
 	}
 
-	const minLength = 4
 	a := withoutNumber(strings.ToLower(name))
 	b := withoutNumber(strings.ToLower(known))
-	if len(b) < minLength {
-		return false
-	}
+	return len(b) >= minLength && differSlightly(a, b)
+}
+
+// IsTypoOfReplaced is IsTypo for a name that an edit has put in the place of another one. That is evidence enough for short names, too.
+func IsTypoOfReplaced(name, replaced string) bool {
+	return IsTypo(name, replaced) || (len(replaced) < minLength && differSlightly(withoutNumber(name), withoutNumber(replaced)))
+}
+
+// differSlightly reports whether two names differ by one letter, or in the order of two letters.
+func differSlightly(a, b string) bool {
 	edits := Edits(a, b)
 	isSwapped := edits == 2 && sortLetters(a) == sortLetters(b)
 	return edits == 1 || isSwapped

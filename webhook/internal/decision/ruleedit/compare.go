@@ -126,7 +126,7 @@ func danglingCondition(r, former Rule, objects Objects) Condition {
 	}
 	for _, c := range unmatched {
 		isRemovedWithTypo := func(value string) bool {
-			return !slices.Contains(r.Values(c.Field), value) && spelling.IsTypo(c.Value, value)
+			return !slices.Contains(r.Values(c.Field), value) && spelling.IsTypoOfReplaced(c.Value, value)
 		}
 		if isMisspelled(c, objects) || slices.ContainsFunc(former.Values(c.Field), isRemovedWithTypo) {
 			return c
