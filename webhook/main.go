@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/command/check"
+	"github.com/spokedns/spokedns/webhook/internal/command/confirm"
 	"github.com/spokedns/spokedns/webhook/internal/command/convert"
 	"github.com/spokedns/spokedns/webhook/internal/command/demo"
 	"github.com/spokedns/spokedns/webhook/internal/command/doctor"
@@ -43,6 +44,7 @@ Commands, each with its own --help:
     spokedns plan        show what would change in DNS, without changing it
     spokedns doctor      check whether an installation works
     spokedns explain     explain the state of a name in a running webhook
+    spokedns confirm     release deletions and changes that look like a mistake
     spokedns convert     print values that replace your external-dns releases
     spokedns takeover    let external-dns own existing records
     spokedns version     print the version
@@ -66,14 +68,14 @@ func main() {
 	}
 }
 
-// arguments returns the arguments of the program. As `kubectl dns explain` or `doctor`, it looks for the webhook in the cluster.
+// arguments returns the arguments of the program. As `kubectl dns explain`, `confirm` or `doctor`, it looks for the webhook in the cluster.
 func arguments(command []string) []string {
 	args := command[1:]
 	isPlugin := filepath.Base(command[0]) == "kubectl-dns"
 	if !isPlugin || len(args) == 0 {
 		return args
 	}
-	if args[0] == "explain" || args[0] == "doctor" {
+	if args[0] == "explain" || args[0] == "confirm" || args[0] == "doctor" {
 		return slices.Insert(slices.Clone(args), 1, "--plugin")
 	}
 	return args
@@ -96,10 +98,12 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 			return doctor.Run(ctx, program.Version(version), args, stdout, stderr)
 		case "explain":
 			return explain.Run(ctx, program.Version(version), args, stdout, stderr)
+		case "confirm":
+			return confirm.Run(ctx, program.Version(version), args, stdin, stdout, stderr)
 		default:
 			if !strings.HasPrefix(command, "-") {
-				return fmt.Errorf("%q is not a command%s",
-					command, spelling.Suggest(command, []string{"convert", "demo", "doctor", "explain", "plan", "takeover", "help", "version"}))
+				commands := []string{"confirm", "convert", "demo", "doctor", "explain", "plan", "takeover", "help", "version"}
+				return fmt.Errorf("%q is not a command%s", command, spelling.Suggest(command, commands))
 			}
 		}
 	}

@@ -188,7 +188,7 @@ func (s *spoke) revertsAnEdit() {
 	s.publish("after")
 }
 
-// raisesDeletionLimit deletes 30 of 31 names, which the webhook refuses until the limit is raised.
+// raisesDeletionLimit deletes 30 of 31 names, twice. The webhook refuses that until it is confirmed, or the limit is raised.
 func (s *spoke) raisesDeletionLimit() {
 	const runbook = "docs/runbooks/SpokednsDeletionsRefused.md"
 	s.install()
@@ -202,6 +202,13 @@ func (s *spoke) raisesDeletionLimit() {
 	s.runOnLeader(runbook, `\$ (kubectl .* logs .*)`)
 	s.expectAnswer(s.bind.Addr, "n30.example.org", hub)
 
+	confirm := s.documented("docs/incidents.md", `\$ (spokedns confirm --from-namespace=)`)
+	s.expectContains(s.runSpokedns(confirm+s.namespace+" -n "+s.namespace), "n30.example.org", "has released", "exit status 0")
+	s.awaitDeleted("n30.example.org")
+
+	s.run("kubectl -n dns create ingress more --class=public --rule=n{1..30}.example.org/=web:80")
+	s.awaitAddress("n30.example.org", hub)
+	s.kubectlInNamespace("delete", "ingress/more")
 	limitSetting := s.documented(runbook, "set `rails.(\\w+)` to `1`") // maxDeleteShare
 	s.upgrade(replace("rails: {", "rails: {"+limitSetting+": 1, "))
 	s.awaitDeleted("n30.example.org")

@@ -2,6 +2,7 @@ package release_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -42,6 +43,7 @@ func TestUpgrade(t *testing.T) {
 	}
 	h.applyIngress("first", "public", "first.example.org", "10.1.0.50")
 	h.awaitAnswer(h.Public.Addr, "first.example.org", "A", hub)
+	h.blockDeletionsIn("confirmed", "blocked")
 	answersBefore := h.queryAll()
 	t.Logf("%d names and types are answered", len(answersBefore))
 
@@ -53,6 +55,13 @@ func TestUpgrade(t *testing.T) {
 		addedIngress:   "second",
 		helmArgs:       func(namespace string) []string { return h.Args("upgrade", h.scenarios[namespace]) },
 	})
+	h.eventually(func(context.Context) error {
+		if out := h.runSpokedns("spokedns confirm --from-namespace=confirmed -n " + release.Spoke); !strings.Contains(out, "has released") {
+			return errors.New(out)
+		}
+		return nil
+	})
+	h.awaitNoAddress(h.Public.Addr, "confirmed1.example.org")
 	h.changeVersion(answersBefore, versionChange{
 		name:           "the rollback",
 		removedIngress: "second",
@@ -60,6 +69,30 @@ func TestUpgrade(t *testing.T) {
 		helmArgs: func(namespace string) []string {
 			return []string{"rollback", release.Release, "--namespace", namespace}
 		},
+	})
+}
+
+// blockDeletionsIn publishes many names in each namespace, and deletes their objects, so that the Lease has blocked deletions.
+func (h *suite) blockDeletionsIn(namespaces ...string) {
+	h.Helper()
+	for _, namespace := range namespaces {
+		h.shell(h.TempDir(), fmt.Sprintf("kubectl create namespace %s\n"+
+			"kubectl -n %[1]s create ingress many --class=public --rule=%[1]s{1..21}.example.org/=web:80", namespace))
+		h.must(h.Address(h.Context(), namespace, "ingress/many", "10.1.0.50"))
+	}
+	for _, namespace := range namespaces {
+		h.awaitAnswer(h.Public.Addr, namespace+"21.example.org", "A", hub)
+	}
+	_, err := h.Kubectl(h.Context(), "delete", "ingress", "--all-namespaces", "--field-selector=metadata.name=many")
+	h.must(err)
+	h.eventually(func(ctx context.Context) error {
+		lease, err := h.Kubectl(ctx, "get", "lease", "--namespace", release.Spoke, "--output=yaml")
+		for _, namespace := range namespaces {
+			if err == nil && !strings.Contains(lease, `"namespace":"`+namespace+`"`) {
+				err = fmt.Errorf("the Lease has no blocked deletions of namespace %s:\n%s", namespace, lease)
+			}
+		}
+		return err
 	})
 }
 
@@ -173,6 +206,7 @@ func (h *suite) queryAll() map[string]string {
 	for server, addr := range servers {
 		query(server, addr, shop, "A")
 		query(server, addr, "admin.example.org", "A")
+		query(server, addr, "blocked1.example.org", "A")
 	}
 	query("central", servers["central"], bank, "A")
 	return out

@@ -71,9 +71,9 @@ func breakAtDots(host string) template.HTML {
 
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
-		"mark": mark, "states": view.States, "kubectl": Kubectl, "part": part, "path": url.PathEscape,
-		"brief": brief, "doing": describeCall, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
-		"hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines,
+		"mark": mark, "states": view.States, "situations": view.Situations, "kubectl": Kubectl, "part": part,
+		"brief": Brief, "doing": describeCall, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
+		"path": url.PathEscape, "hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines,
 	})
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (a All) Link(key, value string) string {
 	q := url.Values{}
 	filters := map[string]string{
 		"q": a.Query.Text, "view": a.Query.View, "zone": a.Query.Zone, "state": string(a.Query.State), "namespace": a.Query.Namespace,
-		"owner": a.Query.Owner,
+		"owner": a.Query.Owner, "situation": string(a.Query.Situation),
 	}
 	for k, v := range filters {
 		if v != "" {
@@ -192,8 +192,8 @@ func (o One) Mood() string {
 	return worst
 }
 
-// brief lists the first four values of a name's records in one line: "A 10.0.0.1, 10.0.0.2, AAAA fd00::1".
-func brief(records []view.Record) string {
+// Brief lists the first four values of a name's records in one line: "A 10.0.0.1, 10.0.0.2, AAAA fd00::1".
+func Brief(records []view.Record) string {
 	const maxValues = 4
 	var listed []string
 	omitted := 0

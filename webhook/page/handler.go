@@ -276,13 +276,18 @@ func query(given url.Values) (q view.Query, err error) {
 			if value != "" && !slices.Contains(view.States(), q.State) {
 				return q, fmt.Errorf("state: %q: must be one of %q", value, view.States())
 			}
+		case "situation":
+			q.Situation = view.Situation(value)
+			if value != "" && !slices.Contains(view.Situations(), q.Situation) {
+				return q, fmt.Errorf("situation: %q: must be one of %q", value, view.Situations())
+			}
 		case "limit":
 			q.Limit, err = strconv.Atoi(value)
 			if err != nil || q.Limit < 1 || q.Limit > maxNames {
 				return q, fmt.Errorf("limit: %q: must be a number from 1 to %d", value, maxNames)
 			}
 		default:
-			return q, fmt.Errorf("%q: must be q, view, zone, state, namespace, owner, after or limit", key)
+			return q, fmt.Errorf("%q: must be q, view, zone, state, situation, namespace, owner, after or limit", key)
 		}
 	}
 	return q, nil

@@ -16,29 +16,29 @@ import (
 // Text writes the state of the name for a terminal.
 func (e Explanation) Text(w io.Writer) error {
 	var b strings.Builder
-	b.WriteString(plain(e.Host) + "\n")
+	b.WriteString(Plain(e.Host) + "\n")
 	if e.Standby != "" {
-		b.WriteString("  " + plain(e.Standby) + ". Query the leader instead\n")
+		b.WriteString("  " + Plain(e.Standby) + ". Query the leader instead\n")
 	}
 	if e.Unread != "" {
-		b.WriteString("  the Kubernetes objects may have changed since, and cannot be read: " + plain(e.Unread) + "\n")
+		b.WriteString("  the Kubernetes objects may have changed since, and cannot be read: " + Plain(e.Unread) + "\n")
 	}
 	if !e.Asked.IsZero() {
 		b.WriteString("  as requested by external-dns at " + stamp(e.Asked) + "\n")
 	}
 	for _, n := range e.Views {
-		fmt.Fprintf(&b, "\nview %s, zone %s: %s\n", plain(n.View), plain(n.Zone), n.State.Text())
+		fmt.Fprintf(&b, "\nview %s, zone %s: %s\n", Plain(n.View), Plain(n.Zone), n.State.Text())
 		for _, f := range facts(n) {
 			head := f.name
 			for _, line := range f.lines {
-				fmt.Fprintf(&b, "  %-9s %s\n", head, plain(strings.ReplaceAll(line, "\n", "; ")))
+				fmt.Fprintf(&b, "  %-9s %s\n", head, Plain(strings.ReplaceAll(line, "\n", "; ")))
 				head = ""
 			}
 		}
 	}
 	for _, name := range e.WithoutZone {
 		fmt.Fprintf(&b, "\nview %s has no zone for this name: see its zones or domainFilter. With zonesFrom, create a DNSZone "+
-			"(in the chart: publicDNS.zones or internalDNS.zones)\n", plain(name))
+			"(in the chart: publicDNS.zones or internalDNS.zones)\n", Plain(name))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -52,7 +52,10 @@ type fact struct {
 
 // facts describes the state of a name in a view.
 func facts(n view.Name) []fact {
-	var why, shared, objects, changes []string
+	var situation, why, shared, objects, changes []string
+	if n.Situation != "" {
+		situation = []string{n.Situation.Text(n.Until)}
+	}
 	if n.Why != "" {
 		why = []string{n.Why}
 	}
@@ -68,6 +71,7 @@ func facts(n view.Name) []fact {
 	}
 	return []fact{
 		{"why", why},
+		{"situation", situation},
 		{"records", recordLines(n)},
 		{"shared by", shared},
 		{"owner", ownerLines(n)},
@@ -204,8 +208,8 @@ func changed(c view.Change) string {
 
 func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
 
-// plain replaces non-printable characters, so that a text cannot contain terminal escape sequences.
-func plain(s string) string {
+// Plain replaces non-printable characters, so that a text cannot contain terminal escape sequences.
+func Plain(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r

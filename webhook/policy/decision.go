@@ -49,6 +49,10 @@ type Detail struct {
 	Refused  []Refusal   // the claims that are not allowed to use the host
 	Dropped  []claim.Ref // the objects that the view drops, although it publishes the host for another one
 	Paused   bool        // the host is held by the annotation webhook-pause
+	// Suspicious means that the host is held by an edit of the configuration that looks like a mistake.
+	Suspicious bool
+	// AwaitsObject means that the host is held for an incomplete object. The caller decides how long its records stay.
+	AwaitsObject bool
 }
 
 // String returns, for example, "public www.example.org: rewrite to hub by rule 2 (everything) for ingress/shop/front".

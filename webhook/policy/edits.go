@@ -8,18 +8,40 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // An edit of a rule is dangling if one of its conditions then selects no object, for example after the class "nginx" was changed to
-// "ngnix". That is probably a mistake, so it is uncertain whether the rule is still meant for the objects of its former version.
+// "ngnix", or if it has no address to publish any more. That is probably a mistake, so the names that the edit would change are held until
+// a user confirms them.
 // A selection (ruleedit.Rule) is what a rule or externalDNSFilters selects, in the form that is stored for this comparison.
+
+// Edits is Parts.Edits if only the objects are known.
+func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
+	return p.InParts(Facts{Claims: claims}).Edits(earlier)
+}
 
 // Edits compares the rules with earlier ones, and returns the dangling edits for Facts.Dangling, and the memory for the next call.
 // It exists for package view.
-func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
-	return earlier.Compare(p.selections, &inventory{p, claims})
+func (p Parts) Edits(earlier ruleedit.Memory) ([]ruleedit.Dangling, ruleedit.Memory) {
+	selections, objects := p.run.policy.selections, &inventory{p.run.policy, p.run.facts.Claims}
+	ofConditions, next := earlier.Compare(selections, objects)
+	ofTargets, next := next.CompareTargets(selections, ruleTargets{p.run, objects})
+	return append(ofConditions, ofTargets...), next
+}
+
+// HostsAffectedBy returns the host names whose records an edit may change. It exists for package view.
+func (p Parts) HostsAffectedBy(edit ruleedit.Dangling) (hosts []string) {
+	objects := &inventory{p.run.policy, p.run.facts.Claims}
+	isAffected := objects.isAffectedBy(edit)
+	for req, host := range objects.requests() {
+		if isAffected(req, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	return sortedSet(hosts)
 }
 
 // AcceptFilters returns a memory with which Edits does not report the current externalDNSFilters. It exists for package view.
@@ -115,7 +137,7 @@ func (req *requestInView) matchEdited(edited *rule) certainty {
 	result := edited.match(req.request, req.host.name, req.recs)
 	for i := range req.host.run.danglingEdits {
 		e := &req.host.run.danglingEdits[i]
-		if e.Rule.View != req.view.name || e.Rule.Index != edited.index {
+		if e.IsOfTarget() || e.Rule.Index != edited.index || !req.isSubjectTo(e) {
 			continue
 		}
 		former := e.matchFormer(req.request, req.host.name, req.recs)
@@ -125,6 +147,37 @@ func (req *requestInView) matchEdited(edited *rule) certainty {
 		}
 	}
 	return result
+}
+
+// isSubjectTo reports whether an edit is one of the request's view, and no user has confirmed it for the host.
+func (req *requestInView) isSubjectTo(e *danglingEdit) bool {
+	isConfirmed := req.host.run.facts.Confirmed
+	return e.Rule.View == req.view.name && (isConfirmed == nil || !isConfirmed(req.view.name, req.host.name))
+}
+
+// hasEditedTarget reports whether an outcome gives the object no address because of a dangling edit, and stores that edit.
+func (req *requestInView) hasEditedTarget(o *outcome) bool {
+	for i := range req.host.run.danglingEdits {
+		e := &req.host.run.danglingEdits[i]
+		if !e.IsOfTarget() || !req.isSubjectTo(e) {
+			continue
+		}
+		edited := &req.view.rules[e.Rule.Index]
+		hasItsTarget := o.rule == edited || o.action == Rewrite && o.answer == edited.answer // an annotation can name the target, too
+		if hasItsTarget && !req.hasAllowedAddress(o) {
+			req.danglingEdit = e
+			return true
+		}
+	}
+	return false
+}
+
+// suspicionOf describes the dangling edit of externalDNSFilters that may be the cause of a finding, or returns "".
+func (r *run) suspicionOf(found retention.Finding) string {
+	if i := slices.IndexFunc(r.facts.Dangling, ruleedit.Dangling.IsOfFilters); i >= 0 && found.Cause == retention.NotSelected {
+		return r.facts.Dangling[i].String()
+	}
+	return ""
 }
 
 // isDangling reports whether a value in the rules comes from a dangling edit, and so is probably a mistake.

@@ -94,21 +94,33 @@ func (in *inventory) Affects(d ruleedit.Dangling) bool {
 			return true // one of the unreadable objects may be affected
 		}
 	}
-	if d.IsOfFilters() {
-		before := matcherOf(d.Former)
-		now := matcherOf(d.Rule)
-		return in.anyMatches(func(req *request, host string) bool { return before(req, host) && !now(req, host) })
+	return in.anyMatches(in.isAffectedBy(d))
+}
+
+// isAffectedBy returns a function that reports whether an edit may change what is published for a request.
+func (in *inventory) isAffectedBy(d ruleedit.Dangling) func(req *request, host string) bool {
+	switch {
+	case d.IsOfTarget():
+		return func(req *request, host string) bool { return in.isRuleOf(d.Rule, req, host) }
+	case d.IsOfFilters():
+		before, now := matcherOf(d.Former), matcherOf(d.Rule)
+		return func(req *request, host string) bool { return before(req, host) && !now(req, host) }
 	}
 
 	// An object has lost its rule if the former version may match it, and neither the edited rule nor one before it does.
 	edit := danglingEdit{d, compileSelection(d.Former)}
 	upToEdited := in.policy.view(d.Rule.View).rules[:d.Rule.Index+1]
-	return in.anyMatches(func(req *request, host string) bool {
+	return func(req *request, host string) bool {
 		var noRecords []rec
 		mayHaveMatched := edit.matchFormer(req, host, noRecords) > no // any certainty but no
 		matchesNow := func(r rule) bool { return r.certainlyMatchesRequest(req, host) }
 		return mayHaveMatched && !slices.ContainsFunc(upToEdited, matchesNow)
-	})
+	}
+}
+
+// isRuleOf reports whether a rule is the first of its view that certainly matches a request.
+func (in *inventory) isRuleOf(r ruleedit.Rule, req *request, host string) bool {
+	return slices.IndexFunc(in.policy.view(r.View).rules, func(r rule) bool { return r.certainlyMatchesRequest(req, host) }) == r.Index
 }
 
 // Values returns the values that the objects have for a field of Match, sorted.

@@ -71,5 +71,8 @@ func (h *host) detailOf(decided *verdict) *Detail {
 		Refused:  h.refused,
 		Dropped:  decided.dropped,
 		Paused:   decided.isPaused,
+
+		Suspicious:   decided.isSuspicious,
+		AwaitsObject: decided.holds == awaitsObject,
 	}
 }

@@ -64,7 +64,9 @@ func (rv *review) finding() retention.Finding {
 		held := heldBecause(rv.host.holdReason)
 		objects = append(objects, retention.Object{Ref: rv.record.Object, Own: true, State: retention.Outdated, Ruling: held})
 	}
-	return retention.Decide(rv.record, objects)
+	found := retention.Decide(rv.record, objects)
+	found.Suspicion = rv.host.run.suspicionOf(found)
+	return found
 }
 
 // inactiveRequests returns the objects that have no effect on what is published, but may keep an existing record: those that are filtered

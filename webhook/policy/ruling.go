@@ -81,8 +81,9 @@ func (req *requestInView) possibleOutcomes(buffer []outcome) []outcome {
 		out = append(out, req.hiddenRivals(&out[0])...)
 	}
 
-	// Unknown permissions or annotations may keep the object out of the view, whatever the rules say.
-	isInDoubt := req.whyUncertain != "" || req.overrides.whyViewsUnknown != "" || req.hasUnknownOverrides()
+	// Unknown permissions or annotations may keep the object out of the view, whatever the rules say. An edited target would, too, but
+	// that may not be intended.
+	isInDoubt := req.whyUncertain != "" || req.overrides.whyViewsUnknown != "" || req.hasUnknownOverrides() || req.hasEditedTarget(&out[0])
 	if isInDoubt && slices.ContainsFunc(out, func(o outcome) bool { return o.action != Drop }) {
 		out = append(out, outcome{action: Drop, rank: Override})
 	}

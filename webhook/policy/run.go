@@ -10,7 +10,7 @@ import (
 type run struct {
 	policy        *Policy
 	facts         Facts
-	danglingEdits []danglingEdit // edits after which a rule selects no object; the names that they would change are held
+	danglingEdits []danglingEdit // the names that these edits would change are held
 
 	grants      grants
 	suggestions map[string]string          // similar classes, by the unknown class

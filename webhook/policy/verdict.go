@@ -83,6 +83,8 @@ type verdict struct {
 	dropped   []claim.Ref  // the objects that the view drops, although it publishes the host for another one
 	isPaused  bool         // the host is held by the annotation webhook-pause
 	holds     holding
+
+	isSuspicious bool // the host is held by a dangling edit
 }
 
 // holding is whether existing records are left unchanged.
@@ -162,8 +164,8 @@ func (hv *hostInView) applyRules() verdict {
 	needReady, failing := hv.excludeUnready(ready)
 
 	winner, differ := hv.winner()
-	if reason := hv.undecidedReason(winner); reason != "" {
-		return verdict{action: Hold, reason: reason}
+	if req := hv.undecidedRequest(winner); req != nil {
+		return verdict{action: Hold, reason: req.unknownReason(), isSuspicious: req.danglingEdit != nil}
 	}
 	if winner == nil {
 		return verdict{action: Drop, winner: outcome{action: Drop, rank: Refused}}
@@ -262,14 +264,14 @@ func strength(action Action) int {
 	return 0
 }
 
-// undecidedReason returns why the host must be held: the outcome of a request is uncertain, and could change the decision.
-func (hv *hostInView) undecidedReason(winner *outcome) (reason string) {
+// undecidedRequest returns a request for which the host must be held, or nil: its outcome is uncertain, and could change the decision.
+func (hv *hostInView) undecidedRequest(winner *outcome) *requestInView {
 	for _, req := range hv.requests {
 		if !req.isCertain() && hv.mayChangeDecision(req, winner) {
-			return req.unknownReason()
+			return req
 		}
 	}
-	return ""
+	return nil
 }
 
 // mayChangeDecision reports whether it matters which of its possible outcomes the request has. winner is nil if no request has won.

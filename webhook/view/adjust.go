@@ -112,11 +112,11 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
-	a.edits.accept(ctx, claims)
 	outdatedHosts := a.noteInSync(in.all(), claims, time.Now()) // external-dns has not read their last change yet
 	a.addresses.noteSynchronization(claims)
 
 	known := a.facts.of(claims, snapshot)
+	a.edits.accept(ctx, known)
 	in.add(a.rules.ListedEndpoints(known.Covers))
 	withoutAddress := a.hostsWithoutAddress(claims, snapshot)
 	nameCount := in.len + len(withoutAddress)

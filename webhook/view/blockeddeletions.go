@@ -1,6 +1,7 @@
 package view
 
 import (
+	"encoding/base64"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
@@ -14,12 +15,14 @@ type BlockedDeletions struct {
 	Namespace string    `json:"namespace,omitempty"` // the namespace of the objects for which the records were published
 	Share     float64   `json:"share"`               // the rails.maxDeleteShare that blocked the deletions
 	Since     time.Time `json:"since"`
+	Records   string    `json:"records,omitempty"` // identifies the records in an opaque form; "" stands for all of the namespace
 }
 
 // BlockedDeletions returns the deletions that are blocked now, to be stored for the next start.
 func (p *Provider) BlockedDeletions() (all []BlockedDeletions) {
 	for _, b := range p.deletions.Blocked() {
-		all = append(all, BlockedDeletions(b))
+		records := base64.StdEncoding.EncodeToString(b.Records)
+		all = append(all, BlockedDeletions{b.View, b.Zone, b.Owner, b.Namespace, b.Share, b.Since, records})
 	}
 	return all
 }
@@ -28,7 +31,13 @@ func (p *Provider) BlockedDeletions() (all []BlockedDeletions) {
 func (p *Provider) RestoreBlockedDeletions(all []BlockedDeletions) {
 	var blocked []deletion.Blocked
 	for _, b := range all {
-		blocked = append(blocked, deletion.Blocked(b))
+		records, err := base64.StdEncoding.DecodeString(b.Records)
+		if err != nil {
+			records = nil
+		}
+		blocked = append(blocked, deletion.Blocked{
+			View: b.View, Zone: b.Zone, Owner: b.Owner, Namespace: b.Namespace, Share: b.Share, Since: b.Since, Records: records,
+		})
 	}
 	p.deletions.Restore(blocked, time.Now())
 }

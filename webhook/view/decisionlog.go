@@ -55,6 +55,7 @@ type reasons struct {
 	decisions         map[uint64]decision
 	previousDecisions map[uint64]decision // names that only the Adjust before the last one had; a second external-dns may request them
 	refusals          map[uint64]string   // why requested records cannot be published
+	taken             map[uint64]bool     // the refusals of the last Adjust whose situation is Taken
 	failedChanges     map[uint64]string   // why changes of the last Apply failed
 }
 
@@ -94,7 +95,9 @@ type ruling struct {
 	denied          []Denial    // the objects that are not allowed to use the name
 	dropped         []claim.Ref // the objects that a rule excludes
 
-	hasConflict bool // the objects of the name contradict each other
+	hasConflict  bool // the objects of the name contradict each other
+	isSuspicious bool // see policy.Detail.Suspicious
+	isTaken      bool // another namespace has the name
 }
 
 // hash hashes lists of strings: "a", "bc" and "ab", "c" differ.
@@ -186,8 +189,10 @@ func newRuling(d *policy.Decision) *ruling {
 	// It is no conflict if the view drops one of the objects: an internal and a public object often have the same name.
 	r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0
 	r.dropped = slices.Clone(d.Detail.Dropped)
+	r.isSuspicious = d.Detail.Suspicious
 	for _, refused := range d.Detail.Refused {
 		r.denied = append(r.denied, Denial{refused.Claim.Ref, refused.String()})
+		r.isTaken = r.isTaken || refused.Holder != nil
 	}
 	return r
 }
@@ -290,8 +295,10 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	current := make(map[uint64]string, len(refusals))
+	l.taken = map[uint64]bool{}
 	for _, r := range refusals {
 		key := l.hostHash(r.view.Name, r.key.Name)
+		l.taken[key] = l.taken[key] || r.situation() == Taken
 		current[key] = joinReasons(current[key], r.key.Type+": "+r.err.Error())
 	}
 

@@ -16,7 +16,8 @@ import (
 )
 
 // This file protects against wrong edits of the configuration. An edit is dangling if it gives a rule or filter a condition that selects no
-// object, such as a misspelled ingress class. To find such edits, the rules are compared with the earlier ones in a ruleedit.Memory.
+// object, such as a misspelled ingress class, or leaves a rule no address to publish. To find such edits, the rules are compared with the
+// earlier ones in a ruleedit.Memory.
 
 // Edits is what a Provider knows about earlier configurations. It is opaque, and is meant to be stored as JSON.
 type Edits struct {
@@ -43,6 +44,14 @@ func (e *ruleEdits) set(memory ruleedit.Memory, dangling []ruleedit.Dangling) {
 	e.memory, e.dangling = memory, dangling
 }
 
+// accept ends the suspicion of an edit.
+func (e *ruleEdits) accept(edit ruleedit.Dangling) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.memory = e.memory.Accepting(edit)
+	e.dangling = slices.DeleteFunc(slices.Clone(e.dangling), func(d ruleedit.Dangling) bool { return d.Problem() == edit.Problem() })
+}
+
 // Edits returns what must be stored for the next start, so that a wrong edit of the configuration is recognized and can be reverted.
 func (p *Provider) Edits() Edits {
 	memory, _ := p.ruleEdits.get()
@@ -56,7 +65,9 @@ func (p *Provider) RestoreEdits(stored Edits) {
 }
 
 // DanglingEdits finds the edits that are dangling now. It does not rely on the last synchronization, which may have had other rules.
-func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling { return p.edits.find(claims) }
+func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling {
+	return p.facts.of(claims, nil).Dangling
+}
 
 // editMonitor compares the rules of one configuration with the earlier ones.
 type editMonitor struct {
@@ -70,33 +81,33 @@ type editMonitor struct {
 }
 
 // find returns the edits that are dangling now.
-func (m *editMonitor) find(claims claim.Facts) []ruleedit.Dangling {
-	dangling, _ := m.compare(claims)
+func (m *editMonitor) find(facts policy.Facts) []ruleedit.Dangling {
+	dangling, _ := m.compare(facts)
 	return dangling
 }
 
 // compare returns the dangling edits, and the memory for the next comparison. It stores nothing.
-func (m *editMonitor) compare(claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
+func (m *editMonitor) compare(facts policy.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
 	memory, _ := m.earlier.get()
 	// Before a cluster is removed, its records are deleted by turning the deletion limit off, and setting a filter that selects nothing. That
 	// filter is no mistake.
 	if m.limit.Share >= 1 {
 		memory = m.rules.AcceptFilters(memory)
 	}
-	return m.rules.Edits(memory, claims)
+	return m.rules.InParts(facts).Edits(memory)
 }
 
 // accept remembers the configuration of a synchronization, and warns once of each dangling edit.
-func (m *editMonitor) accept(ctx context.Context, claims claim.Facts) {
+func (m *editMonitor) accept(ctx context.Context, facts policy.Facts) {
 	m.deletions.NoteConfiguration(m.rules.Fingerprint(), time.Now())
 	alreadyWarned := m.notes()
-	dangling, nextMemory := m.compare(claims)
+	dangling, nextMemory := m.compare(facts)
 	m.earlier.set(nextMemory, dangling)
 	for _, message := range m.notes() {
 		if slices.Contains(alreadyWarned, message) {
 			continue
 		}
-		m.log.WarnContext(ctx, "an edit of the configuration selects no object", "reason", message)
+		m.log.WarnContext(ctx, "an edit of the configuration looks like a mistake", "reason", message)
 		if m.warn != nil {
 			m.warn(ctx, "EditSelectsNothing", message)
 		}
@@ -124,13 +135,4 @@ func (m *editMonitor) notes() (notes []string) {
 		notes = append(notes, d.String())
 	}
 	return slices.Compact(notes)
-}
-
-// danglingFilter describes the first edit of the filters that selects no object, or returns "".
-func (m *editMonitor) danglingFilter() string {
-	_, dangling := m.earlier.get()
-	if i := slices.IndexFunc(dangling, ruleedit.Dangling.IsOfFilters); i >= 0 {
-		return dangling[i].String()
-	}
-	return ""
 }

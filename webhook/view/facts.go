@@ -17,6 +17,7 @@ type factSource struct {
 	config    *Config // its functions read the cluster and the addresses of the targets
 	views     *zones.Views
 	edits     *editMonitor
+	confirmed *confirmations
 	deletions *deletion.Tracker
 }
 
@@ -38,7 +39,7 @@ func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Fac
 	c := f.config
 	facts := policy.Facts{
 		Claims: claims, Site: c.Site, Addresses: c.Addresses, Check: c.Check, Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
-		Dangling: f.edits.find(claims),
+		Confirmed: f.confirmed.has,
 	}
 	if c.LastDefaultClass != nil {
 		facts.LastDefaultClass = c.LastDefaultClass()
@@ -52,6 +53,7 @@ func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Fac
 	if c.IngressClasses != nil {
 		facts.IngressClasses = c.IngressClasses()
 	}
+	facts.Dangling = f.edits.find(facts)
 	if snapshot != nil {
 		f.addZones(&facts, snapshot)
 	}

@@ -26,6 +26,13 @@ type refusal struct {
 	keepsPublished bool // an existing record is kept in its place; the retainer decides that
 }
 
+func (r *refusal) situation() Situation {
+	if errors.Is(r.err, errOtherCluster) || errors.Is(r.err, errTaken) {
+		return Taken
+	}
+	return NeedsCorrection
+}
+
 // fitter converts the endpoints of one Adjust to the form in which their views store them, or refuses them.
 type fitter struct {
 	views    *zones.Views

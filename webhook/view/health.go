@@ -17,6 +17,9 @@ type Health struct {
 	Stopped  []string        `json:"deletionsStopped,omitempty"` // why deletions were blocked in the last synchronization
 	Notes    []string        `json:"notes,omitempty"`            // other problems that users should know about
 	Standby  string          `json:"standby,omitempty"`          // which replica is the leader, and why this replica is not; "" on the leader
+	// HasSynchronized is false until external-dns has sent its records to this configuration.
+	HasSynchronized bool   `json:"hasSynchronized"`
+	Lease           string `json:"lease,omitempty"` // NAMESPACE/NAME of the Lease with the state; this package leaves it empty
 }
 
 // Call is a call of external-dns, with the status of the response.
@@ -40,6 +43,7 @@ type BackendHealth struct {
 // Health returns the current state.
 func (p *Provider) Health() Health {
 	h := Health{Calls: p.config.Metrics.lastCalls(), Backends: backendHealth(p.zones), Notes: p.Notes(), Stopped: p.deletions.Refusals()}
+	h.HasSynchronized = p.decisionLog.currentReasons().decisions != nil
 	if p.config.DryRun {
 		h.Notes = append(h.Notes, dryRunReason)
 	}

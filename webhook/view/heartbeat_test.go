@@ -106,6 +106,57 @@ func TestARebuiltClusterWithdrawsWhatItHasCreated(t *testing.T) {
 	})
 }
 
+// A cluster withdraws a name that its predecessor has created, and that it has published itself. If the other cluster turns out to run, and
+// writes the name again, the name stays.
+func TestANameBecomesInternalBesideAnotherHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		first, second := all[0], all[1]
+		setHeartbeat(heartbeatOn, all...)
+		first.request("a public blog 10.1.0.1", "a public www 10.1.0.1")
+		second.request("a public blog 10.1.0.1", "a public www 10.1.0.1")
+		second.request("a internal blog 10.1.0.1")
+		second.expect("blog", noAddress, "10.1.0.1")
+		second.expect("www", hubAddress, "10.1.0.1")
+
+		runSpokes(time.Minute, first)
+		runSpokes(30*time.Minute, second)
+		second.expect("blog", hubAddress, "10.1.0.1")
+	})
+}
+
+func TestAClusterRemembersWhatItHasCreatedBesideAnotherHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1", "spoke-1")
+		former, rebuilt, restarted := all[0], all[1], all[2]
+		restarted.cluster = rebuilt.cluster
+		setHeartbeat(heartbeatOn, all...)
+		former.request("a public www 10.1.0.1")
+		rebuilt.request("a public preview 10.2.0.1")
+		check(t, "stored by the first cluster", fmt.Sprint(former.rig.Created()), "[]")
+
+		restarted.rig.RestoreCreated(rebuilt.rig.Created())
+		restarted.deleteIngresses()
+		restarted.expect("preview", noAddress, noAddress)
+		restarted.expect("www", hubAddress, "10.1.0.1")
+	})
+}
+
+// The webhook of a copy reads the corrected owner ID, while its external-dns still has the ID of the first cluster.
+func TestCorrectingACopiedOwnerIDDeletesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		first, copied := all[0], all[1]
+		setHeartbeat(heartbeatOn, all...)
+		first.request("a public www 10.1.0.1")
+		copied.request("a public new 10.2.0.1")
+		copied.ownership.TXTOwnerID = "spoke-2"
+		copied.reload()
+		runSpokes(10*time.Minute, copied)
+		copied.expect("www", hubAddress, "10.1.0.1")
+	})
+}
+
 // A new cluster replaces one with the same owner ID. It only deletes names after an hour without a heartbeat of the former one.
 func TestARebuiltClusterUpdatesAtOnceAndDeletesLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

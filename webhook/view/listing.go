@@ -20,6 +20,7 @@ type Query struct {
 	View      string
 	Zone      string // the canonical name of a zone
 	State     State
+	Situation Situation
 	Namespace string // the namespace of an object that requests the name, or for which the name was published
 	Owner     string // an owner ID that has records of the name
 	After     string // the last host name of the previous page
@@ -159,12 +160,20 @@ func (k *knowledge) matches(n *listed, q *Query, namespaceHosts map[string]bool)
 		return false
 	case q.Owner != "" && !k.hasOwner(n, q.Owner):
 		return false
+	case q.Situation != "" && !k.isIn(q.Situation, n):
+		return false
 	case q.Namespace == "" || namespaceHosts[n.host]:
 		return true
 	}
 	// If the object is unwatched or deleted, only the ownership record shows its namespace.
-	mayLackObject := k.facts == nil || States()[n.state] == Leaving
+	_, isDeletionPending := k.verdicts[k.hostHash(n.View.Name, n.host)]
+	mayLackObject := k.facts == nil || States()[n.state] == Leaving || isDeletionPending
 	return mayLackObject && k.wasPublishedFor(n, q.Namespace)
+}
+
+func (k *knowledge) isIn(wanted Situation, n *listed) bool {
+	situation, _ := k.situation(*n.ViewZone, n.host, States()[n.state])
+	return situation == wanted
 }
 
 // wasPublishedFor reports whether an ownership record of a name refers to an object in a namespace.

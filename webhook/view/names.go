@@ -82,9 +82,12 @@ type Name struct {
 	History  []Change    `json:"history,omitempty"`  // recent changes, the latest first
 	Answers  []Answer    `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
 
+	Situation Situation `json:"situation,omitempty"`
+	Until     time.Time `json:"until,omitzero"` // the end of the situation Delayed
+
 	Hints []string `json:"hints,omitempty"` // which rules, filters, sources or annotations cause the state; only from Explain
 
-	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // the deletion limit keeps its records
+	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // its records are kept, because their deletion looks like a mistake
 	RecordsUnknown  bool `json:"recordsUnknown,omitempty"`  // its zone cannot be read
 }
 
@@ -201,6 +204,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	}
 
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
+	n.Situation, n.Until = k.situation(v.In(zone), host, n.State)
 	n.DeletionBlocked = n.State == Failed && k.verdicts[k.hostHash(v.Name, host)].Action == deletion.Block
 	if d, decided := k.decisionForHost(v, host); decided {
 		n.setDecision(d)

@@ -2,6 +2,7 @@ package view
 
 import (
 	"strings"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -19,13 +20,16 @@ type Notice struct {
 	//   - Foreign: the name is published, but another cluster has it, too.
 	State State
 	Why   string
+
+	Situation Situation // "" if the notice is only a remark
+	Until     time.Time // the end of Delayed, if it is known
 }
 
 // noticesOf returns notices about names that are held, have ignored settings, are in no zone, or are newly excluded by a rule.
 func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []policy.Decision) (notices []Notice) {
-	notifyObjects := func(d *policy.Decision, s State, why string) {
+	notifyObjects := func(d *policy.Decision, s State, situation Situation, why string) {
 		for _, c := range d.Claims {
-			notices = append(notices, Notice{c.Ref, d.View, d.Host, s, why})
+			notices = append(notices, Notice{Object: c.Ref, View: d.View, Host: d.Host, State: s, Why: why, Situation: situation})
 		}
 	}
 	for i := range decisions {
@@ -33,14 +37,18 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		switch {
 		case d.Detail == nil:
 			continue
+		case d.Detail.Suspicious:
+			notifyObjects(d, Held, Suspicious, d.Detail.Reason)
+		case d.Action == policy.Hold && d.Detail.AwaitsObject:
+			notifyObjects(d, Held, Delayed, d.Detail.Reason)
 		case d.Action == policy.Hold:
-			notifyObjects(d, Held, d.Detail.Reason)
+			notifyObjects(d, Held, NeedsCorrection, d.Detail.Reason)
 		case len(d.Detail.Ignored) > 0 && d.Action != policy.Drop:
-			notifyObjects(d, Published, strings.Join(d.Detail.Ignored, "; "))
+			notifyObjects(d, Published, "", strings.Join(d.Detail.Ignored, "; "))
 		}
 	}
 	for _, o := range outside {
-		notices = appendNotice(notices, o.Object, "", o.Host, Unasked, "add its zone to zones to publish it from here")
+		notices = appendNotice(notices, o.Object, Notice{Host: o.Host, State: Unasked, Why: "add its zone to zones to publish it from here"})
 	}
 	for i := range dropped {
 		d := &dropped[i]
@@ -48,7 +56,7 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		if d.Rule == policy.NoAddress {
 			why += "; " + d.Detail.Note
 		}
-		notifyObjects(d, Dropped, why)
+		notifyObjects(d, Dropped, "", why)
 	}
 	return notices
 }
@@ -56,15 +64,17 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 func noticesOfRefusals(refused []refusal) (notices []Notice) {
 	for i := range refused {
 		r := &refused[i]
-		notices = appendNotice(notices, r.object, r.view.Name, r.key.Name, Refused, r.key.Type+": "+r.err.Error())
+		notice := Notice{View: r.view.Name, Host: r.key.Name, State: Refused, Why: r.key.Type + ": " + r.err.Error(), Situation: r.situation()}
+		notices = appendNotice(notices, r.object, notice)
 	}
 	return notices
 }
 
-// appendNotice appends a notice. object is the value of a resource label.
-func appendNotice(to []Notice, object, view, host string, s State, why string) []Notice {
+// appendNotice appends a notice for an object. object is the value of a resource label.
+func appendNotice(to []Notice, object string, n Notice) []Notice {
 	if ref, ok := claim.ParseRef(object); ok {
-		to = append(to, Notice{ref, view, host, s, why})
+		n.Object = ref
+		to = append(to, n)
 	}
 	return to
 }

@@ -2,6 +2,7 @@ package view
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -71,8 +72,10 @@ func (o *otherClusters) checkCreation(x *write.Entry, sharing share.Policy) erro
 	return o.checkOwnerIsReadable(record.Name, holders)
 }
 
+var errOtherCluster = errors.New("the name belongs to another cluster")
+
 func errOfAnotherCluster(rival exclusive.Holder) error {
-	return fmt.Errorf("the name belongs to another cluster: %s. Choose another name, or remove it from that cluster", rival)
+	return fmt.Errorf("%w: %s. Choose another name, or remove it from that cluster", errOtherCluster, rival)
 }
 
 // holdersFor returns the clusters that have the name of a record or the host that it belongs to, such as www for
@@ -138,7 +141,7 @@ func (o *otherClusters) noteContested(record exclusive.Record, object string, ri
 	defer o.mu.Unlock()
 	why := fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
 	o.contested[hostKey{record.View, record.Name}] = why
-	o.notices = appendNotice(o.notices, object, record.View, record.Name, Foreign, why)
+	o.notices = appendNotice(o.notices, object, Notice{View: record.View, Host: record.Name, State: Foreign, Why: why})
 }
 
 // sortedNotices returns the notices in a fixed order, so that their Events have the same text in each synchronization.

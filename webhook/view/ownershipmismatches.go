@@ -173,7 +173,8 @@ func (o *ownershipMismatches) report(
 			o.replaced[hostKey{d.view.Name, d.existing.DNSName}] = originalLabels
 		}
 		host := d.hostHash(o.seed)
-		notices = appendNotice(notices, d.object, d.view.Name, d.existing.DNSName, LeftAlone, why)
+		notice := Notice{View: d.view.Name, Host: d.existing.DNSName, State: LeftAlone, Why: why, Situation: Taken}
+		notices = appendNotice(notices, d.object, notice)
 		whyByHost[host] = why
 
 		if wasLogged := o.reported[host] != ""; wasLogged {

@@ -64,9 +64,9 @@ func (p *Provider) connectWriting() {
 	p.edits = &editMonitor{
 		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, warn: c.Warn, save: c.Save,
 	}
-	p.facts = &factSource{config: c, views: views, edits: p.edits, deletions: p.deletions}
+	p.facts = &factSource{config: c, views: views, edits: p.edits, confirmed: &p.confirmed, deletions: p.deletions}
 	p.retainer = &retainer{
-		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, edits: p.edits, deletions: p.deletions,
+		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, confirmed: &p.confirmed, deletions: p.deletions,
 		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, log: c.Log, warn: c.Warn, metrics: c.Metrics,
 	}
 	p.crd = &crdRegistry{crdMemory: &p.crdMemory, views: views, registry: c.Registry}

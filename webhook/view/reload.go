@@ -23,6 +23,7 @@ type lasting struct {
 	monitors    *share.HeartbeatMonitors
 
 	ruleEdits          ruleEdits
+	confirmed          confirmations
 	heartbeatMemory    *clusters.HeartbeatMemory
 	hasSeenOtherOwners atomic.Bool
 }

@@ -34,10 +34,10 @@ type retainer struct {
 	rails     deletion.Settings
 	zones     *zones.Lister
 	facts     *factSource
-	edits     *editMonitor
+	confirmed *confirmations
 	deletions *deletion.Tracker
-	// whyOwnerIDIsInUse returns why another running cluster may have written the records of our owner ID in a zone, or "".
-	whyOwnerIDIsInUse func(context.Context, *zones.Content) string
+	// whyOwnerIDIsInUse returns why another running cluster may have written the records of an owner ID in a zone, or "".
+	whyOwnerIDIsInUse func(ctx context.Context, zone *zones.Content, owner string) string
 
 	log     *slog.Logger
 	warn    func(ctx context.Context, reason, message string) // see Config.Warn
@@ -46,7 +46,7 @@ type retainer struct {
 
 func (r *retainer) deletionInput(snapshot *zones.Snapshot) deletion.Input {
 	return deletion.Input{
-		Settings: r.rails, Registry: r.zones.Registry, DanglingFilter: r.edits.danglingFilter(),
+		Settings: r.rails, Registry: r.zones.Registry, IsConfirmed: r.confirmed.has,
 		Views: &r.zones.Views, Snapshot: snapshot, Zoning: r.zones.Zoning(), Now: time.Now(),
 	}
 }
@@ -101,8 +101,9 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 		awaitsDeletion := record.MustGo() && !record.IsIgnored
 		out.isPending = out.isPending || len(record.Kept) > 0 || awaitsDeletion
 		if record.Announce {
-			state := noticeStateOf(&record.Verdict)
-			out.notices = appendNotice(out.notices, record.Object.String(), record.View, record.Name, state, record.Explanation())
+			notice := Notice{View: record.View, Host: record.Name, State: noticeStateOf(&record.Verdict), Why: record.Explanation()}
+			notice.Situation, notice.Until = situationOf(&record.Verdict)
+			out.notices = appendNotice(out.notices, record.Object.String(), notice)
 		}
 		if record.First { // the notice is repeated in every synchronization, the log line is not
 			r.logKept(ctx, &record.Verdict)

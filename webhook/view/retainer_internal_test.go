@@ -23,11 +23,13 @@ func retainerWith(t *testing.T, records ...string) (*retainer, adjustInput) {
 	tracker.NoteExisting(lister.Last())
 	edits := &editMonitor{rules: rules, earlier: &ruleEdits{}, deletions: tracker}
 	r := &retainer{
-		rules: rules, zones: lister, edits: edits, deletions: tracker, log: slog.New(slog.DiscardHandler),
+		rules: rules, zones: lister, confirmed: &confirmations{}, deletions: tracker, log: slog.New(slog.DiscardHandler),
 		rails: deletion.Settings{Limit: deletion.Limit{Share: 1}, DeleteAfter: time.Minute},
-		facts: &factSource{config: &Config{Registry: lister.Registry}, views: &lister.Views, edits: edits, deletions: tracker},
+		facts: &factSource{
+			config: &Config{Registry: lister.Registry}, views: &lister.Views, edits: edits, confirmed: &confirmations{}, deletions: tracker,
+		},
 
-		whyOwnerIDIsInUse: func(context.Context, *zones.Content) string { return "" },
+		whyOwnerIDIsInUse: func(context.Context, *zones.Content, string) string { return "" },
 	}
 	return r, adjustInput{in: &request{registry: lister.Registry}, known: r.facts.of(nil, lister.Last()), snapshot: lister.Last()}
 }

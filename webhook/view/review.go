@@ -20,8 +20,8 @@ func (r *retainer) review(ctx context.Context, candidates []*deletion.Candidate,
 	reported := a.in.byHost(hosts)
 	rules := r.rules.InParts(a.known) // applies the rules to one name after the other
 	for _, candidate := range candidates {
-		if !r.deletions.HasCreated(candidate) { // a cluster may always withdraw what it has created itself
-			candidate.Record.OwnerIDInUse = r.whyOwnerIDIsInUse(ctx, a.snapshot.ContentOf(candidate.Zone()))
+		if why := r.whyOwnerIDIsInUse(ctx, a.snapshot.ContentOf(candidate.Zone()), candidate.Owner()); why != "" {
+			r.deletions.NoteOtherCluster(candidate, why)
 		}
 		candidate.SetFinding(rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name])))
 	}

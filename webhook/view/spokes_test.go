@@ -33,6 +33,7 @@ type spoke struct {
 	cluster   string
 	heartbeat bool
 	wrap      func(*view.View)
+	edit      func(*setup)
 	change    func(*view.Config)
 	notices   []view.Notice
 }
@@ -60,7 +61,7 @@ func (s *spoke) reload() {
 		{Match: policy.Match{IngressClasses: []string{"public"}}, Action: policy.Rewrite, Target: "hub"}, {Action: policy.Drop},
 	}
 	s.webhookRegistry = ownership.New(s.ownership)
-	s.configure(s.t, setup{
+	configuration := setup{
 		views: []policy.View{
 			{Name: "public", Zones: []string{"example.org"}, Rules: public}, {Name: "internal", Zones: []string{"example.org"}},
 		},
@@ -77,7 +78,11 @@ func (s *spoke) reload() {
 				s.wrap(&c.Views[i])
 			}
 		},
-	})
+	}
+	if s.edit != nil {
+		s.edit(&configuration)
+	}
+	s.configure(s.t, configuration)
 }
 
 // encrypt gives a key to external-dns, and another or none to the webhook.

@@ -84,7 +84,7 @@ func (k *knowledge) hasChangedObjects(host string) bool {
 // That is so if this external-dns does not select the object, and the other one may not have synchronized since. No other instance is
 // expected while the zones are being emptied for the removal of the cluster, or in a run on copies.
 func (k *knowledge) otherMayRequest(v deletion.Verdict) bool {
-	return v.Cause == retention.NotSelected && v.IsRecent() && !k.emptiesZones && !k.runsOnCopies
+	return v.Cause == retention.NotSelected && v.Suspicion == "" && v.IsRecent() && !k.emptiesZones && !k.runsOnCopies
 }
 
 // stateByDecision returns the state that follows from the last decision about a name. key is its reasons.hostHash.
@@ -129,7 +129,7 @@ func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d decision) 
 // stateOf returns the state of a name whose deletion is pending.
 func stateOf(v deletion.Verdict) State {
 	switch {
-	case v.Action == deletion.Block: // by the deletion limit
+	case v.Action == deletion.Block:
 		return Failed
 	case v.Action == deletion.Delete && v.IsReplaced && !v.IsIgnored: // another record takes its place, and external-dns has not skipped that
 		return Waiting

@@ -29,7 +29,7 @@ func (r *retainer) UnwantedIn(
 	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, heartbeatHadExpired bool,
 ) func(host string, records []backend.RRset) bool {
 	v := zone.View
-	if !heartbeatHadExpired && r.whyOwnerIDIsInUse(ctx, zone) != "" {
+	if !heartbeatHadExpired && r.whyOwnerIDIsInUse(ctx, zone, r.zones.Registry.Owner()) != "" {
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
 	withoutObject := sync.OnceValue(r.recordsWithoutObject)
@@ -82,7 +82,7 @@ func (r *retainer) describeShared(v *zones.View, host string, records []backend.
 			record := retention.NewRecord(v.Name, host, set.Type, set.SetID, nil, object, true)
 			record.IsUnreported = true
 			if r.zones.Registry.Elsewhere(object) {
-				record.Foreign = "external-dns does not read the namespace of " + object
+				record.Author, record.Foreign = retention.BackupOrOther, "external-dns does not read the namespace of "+object
 			}
 			described = append(described, &record)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
+	"github.com/spokedns/spokedns/webhook/internal/confirmation"
 	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -210,6 +211,7 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 		return err
 	}
 	s.state.Lease = &statelease.Lease{Leases: leases, Name: stateLease}
+	s.confirmations = confirmation.NewStore(leases, stateLease)
 	if settings.Lease == "" { // no election: this replica writes as soon as it has read its state, see allowWrites
 		s.leadership.stateUnread = true
 		s.leadership.termStarted = make(chan struct{})

@@ -199,6 +199,9 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 		if g.hasOtherReasons {
 			event.why = "among other reasons, " + g.firstWhy
 		}
+		if g.situation != "" {
+			event.why += ". Situation: " + g.situation.Text(g.until)
+		}
 		if g.view != "" {
 			event.message += " (view " + g.view + ")"
 		}
@@ -221,6 +224,8 @@ type noticeGroup struct {
 	hosts           []string
 	firstWhy        string
 	hasOtherReasons bool
+	situation       view.Situation // that of the first notice
+	until           time.Time
 }
 
 // groupNotices returns the groups in the order of their first notices.
@@ -232,7 +237,7 @@ func groupNotices(notices []view.Notice) (groups []noticeGroup) {
 		index, found := indexes[key]
 		if !found {
 			indexes[key] = len(groups)
-			groups = append(groups, noticeGroup{noticeKey: key, hosts: []string{n.Host}, firstWhy: n.Why})
+			groups = append(groups, noticeGroup{noticeKey: key, hosts: []string{n.Host}, firstWhy: n.Why, situation: n.Situation, until: n.Until})
 			continue
 		}
 		g := &groups[index]

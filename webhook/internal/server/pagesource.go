@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
@@ -40,6 +42,10 @@ type pageSource struct {
 // Health implements page.Source.
 func (s pageSource) Health() view.Health {
 	h := s.Provider.Health()
+	if lease := s.server.state.Lease; lease != nil {
+		namespace, _ := program.Namespace(os.Getenv("POD_NAMESPACE"), "") // there is no Lease without it
+		h.Lease = namespace + "/" + lease.Name
+	}
 	if s.standby != nil {
 		h.Standby = s.standby.Error()
 		h.Notes = append([]string{h.Standby}, h.Notes...)

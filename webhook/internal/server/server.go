@@ -23,6 +23,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/confirmation"
 	"github.com/spokedns/spokedns/webhook/internal/server/clusterid"
 	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/internal/server/objecttarget"
@@ -59,6 +60,7 @@ type Server struct {
 	targetsFile         atomic.Pointer[config.File] // the configuration whose targets are followed and checked
 	leadership          leadership
 	state               stateStore
+	confirmations       *confirmation.Store // nil without a Lease for the state
 	reloader            *config.Reloader
 	readyz              readyzHandler
 	idleWaitPerRecord   time.Duration // see longPoll.perRecord
@@ -223,6 +225,7 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 	go s.checkServers(ctx)
 	go s.maintainSharedNames(ctx)
 	go s.keepStateSaved(ctx)
+	go s.followConfirmations(ctx)
 }
 
 // protocolHandler returns the handler for the requests of external-dns.

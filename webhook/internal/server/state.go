@@ -24,6 +24,7 @@ type savedState struct {
 	Targets   healthcheck.State            `json:"targets,omitempty"`
 	Backends  map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
 	Edits     view.Edits                   `json:"edits,omitzero"`
+	Created   view.Created                 `json:"created,omitempty"`
 }
 
 const (
@@ -95,6 +96,7 @@ func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before
 	if p != nil {
 		p.RestoreBlockedDeletions(before.Deletions)
 		p.RestoreEdits(before.Edits)
+		p.RestoreCreated(before.Created)
 	}
 }
 
@@ -173,7 +175,9 @@ func (s *Server) saveState(ctx context.Context) {
 	}
 
 	s.mu.Lock()
-	current := savedState{Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits()}
+	current := savedState{
+		Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits(), Created: p.Created(),
+	}
 	s.mu.Unlock()
 	s.writeStateIfDue(ctx, current)
 }

@@ -99,7 +99,7 @@ func Site(now time.Time) *Source {
 			},
 			Stopped: []string{`refused to delete 24 records in view public, zone example.org: ` +
 				`that is more than 50% of the records of owner "dns", for namespace shop. ` +
-				`If the deletion is intended, raise rails.maxDeleteShare until it is done`},
+				`If the deletion is intended, run ` + "`spokedns confirm`"},
 			Notes: []string{"view public: external-dns leaves 1 names alone that it wants otherwise: without owner"},
 		},
 		Known: []view.Name{

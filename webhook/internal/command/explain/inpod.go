@@ -18,7 +18,7 @@ const killed commandline.ExitStatus = 137
 func (e *explanation) runInPod(ctx context.Context, found *pod.Pod, stdout, stderr io.Writer) error {
 	return repeatWhileKilled(ctx, e.Wait, func(remaining time.Duration) error {
 		if isRetry := remaining < e.Wait; isRetry {
-			found, _ = e.findPod(ctx) // its successor may not exist yet
+			found, _ = e.FindPod(ctx) // its successor may not exist yet
 		}
 		if found == nil {
 			return killed

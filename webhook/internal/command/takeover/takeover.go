@@ -2,7 +2,6 @@
 package takeover
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	"io"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"sigs.k8s.io/external-dns/plan"
 
@@ -238,14 +236,7 @@ func (opts *flags) approves(p *proposal, stdin io.Reader, stdout io.Writer) bool
 	if len(p.deletions) > 0 {
 		question = "Make these changes, including the deletions? Other clusters may still need these names."
 	}
-	return opts.Yes || confirmed(question, stdin, stdout)
-}
-
-// confirmed asks the user. The end of the input means no.
-func confirmed(question string, stdin io.Reader, stdout io.Writer) bool {
-	fmt.Fprint(stdout, question+" [y/N] ")
-	line, _ := bufio.NewReader(stdin).ReadString('\n')
-	return strings.EqualFold(strings.TrimSpace(line), "y") || strings.EqualFold(strings.TrimSpace(line), "yes")
+	return opts.Yes || commandline.Ask(question, stdin, stdout)
 }
 
 // write writes the ownership records to the zones themselves, unless a name has got an owner in the meantime.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 )
 
 // Table is a set of mappings with different sources. The zero value maps no address.
@@ -58,4 +59,13 @@ func withPrefix(addr netip.Addr, prefix netip.Prefix) netip.Addr {
 	}
 	mapped, _ := netip.AddrFromSlice(result)
 	return mapped
+}
+
+// String returns the mappings, such as "10.20.0.0/29 → 203.0.113.0/29".
+func (t *Table) String() string {
+	texts := make([]string, len(t.mappings))
+	for i, m := range t.mappings {
+		texts[i] = m.source.String() + " → " + m.destination.String()
+	}
+	return strings.Join(texts, ", ")
 }

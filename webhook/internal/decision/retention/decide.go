@@ -26,7 +26,7 @@ const (
 	Held                              // while it lasts: information that the rules need is unavailable, or an object is paused
 	ReplacementRefused                // while it lasts: the view cannot store the record that would take its place
 	ReplacementUnwritten              // while it lasts: external-dns does not write the record that would take its place
-	OtherPublisher                    // until a restart, or while its heartbeat lasts: another program has the same owner ID
+	OtherPublisher                    // while it lasts: a user or another cluster with our owner ID may be its Author
 )
 
 // Decide returns why a record is kept or deleted. objects are all that request it, or may do so. The "own" object among them is the
@@ -36,21 +36,11 @@ func Decide(record *Record, objects []Object) Finding {
 	exclusion, isExcluded := exclusionOf(record, objects)
 	isReplaced := record.Replacement == ReplacementRequested || record.Replacement == ReplacementOmitted
 
-	// A record that this process has not written comes from a restored backup, or from another cluster with the same owner ID. If it must go,
-	// and names one of our objects, it is assumed to be restored, and is deleted once. Only another cluster would write it again.
-	// A record that a user has created in place of ours only gives way to the requested one.
-	overridesOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
-	if record.IsManual {
-		overridesOrigin = isReplaced
-	}
-
 	switch {
-	case record.OwnerIDInUse != "" && !isReplaced: // replacements go ahead: a rebuilt cluster must be able to update its names at once
-		return Finding{Cause: OtherPublisher, Reason: record.OwnerIDInUse}
+	case !record.Author.allowsRemoval(isExcluded, isReplaced, slices.ContainsFunc(objects, Object.isOwnAndSelected)):
+		return Finding{Cause: OtherPublisher, Reason: record.Foreign}
 	case record.IsRevoked: // the client is another webhook in front of this one, and has made its own decision
 		return Finding{Cause: ExcludedByRule, Reason: "the client that requested the record deletes it"}
-	case record.Foreign != "" && !overridesOrigin:
-		return Finding{Cause: OtherPublisher, Reason: record.Foreign}
 	case record.IsUnreported && mayBeRequested(record, objects):
 		return Finding{Cause: Held, Reason: "external-dns has not reported its objects yet"}
 	case isExcluded:

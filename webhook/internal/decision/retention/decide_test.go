@@ -35,8 +35,8 @@ func TestTheReasonNamesAnExcludedSuccessor(t *testing.T) {
 func TestDecide(t *testing.T) {
 	hub := Record{Values: []string{hubValue}}    // rewritten to the hub's address
 	direct := Record{Values: []string{ownValue}} // with the address of its own object
-	foreign := Record{Values: hub.Values, Foreign: "another instance"}
-	manual := Record{Values: hub.Values, Foreign: "a user", IsManual: true}
+	foreign := Record{Values: hub.Values, Author: BackupOrOther}
+	manual := Record{Values: hub.Values, Author: Other}
 	unreported := Record{Object: claim.Ref{Name: "own"}, IsUnreported: true}
 	excluded := own(Reported, Excluded)
 	waiting := other(AwaitsAddress, Wanted)
@@ -66,7 +66,7 @@ func TestDecide(t *testing.T) {
 		"its replacement is refused":     {Record{Replacement: ReplacementNotStorable}, nil, ReplacementRefused},
 		"its replacement is omitted":     {Record{Replacement: ReplacementOmitted}, nil, ReplacementUnwritten},
 		"a user's record is excluded":    {manual, []Object{excluded}, OtherPublisher},
-		"a user's record is replaced":    {Record{Foreign: "a user", IsManual: true, Replacement: ReplacementRequested}, nil, Replaced},
+		"a user's record is replaced":    {Record{Author: Other, Replacement: ReplacementRequested}, nil, Replaced},
 		"unreported, its object is gone": {unreported, nil, NoObjectLeft},
 		"unreported, it is excluded":     {unreported, []Object{own(Omitted, Excluded)}, ExcludedByRule},
 		"unreported, with a successor":   {unreported, []Object{own(Omitted, Excluded), other(Omitted, Wanted)}, Held},

@@ -11,6 +11,7 @@ type Finding struct {
 	Cause     Cause
 	Reason    string    // the cause, for users
 	Object    claim.Ref // the object that is the cause, if there is one
+	Suspicion string    // describes the edit of the configuration that is the cause, if it looks like a mistake
 	Withdrawn []string  // the values that the record loses while it is kept
 }
 

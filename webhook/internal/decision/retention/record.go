@@ -16,10 +16,8 @@ type Record struct {
 
 	Object       claim.Ref // the object in the ownership record; zero if that names none
 	HasOwnership bool      // the record has an ownership record that the webhook can read
-	Foreign      string    // why another program may have created the record, although it has our owner ID
-	IsManual     bool      // the record is Foreign, because a user has created it in place of one that external-dns had requested
-	HasReturned  bool      // the record is Foreign, and is back shortly after the webhook has deleted it
-	OwnerIDInUse string    // why all records of our owner ID may be those of another cluster
+	Author       Author    // who may have written the record, although it has our owner ID
+	Foreign      string    // why the Author is not ThisCluster, for users
 	RequestedAt  time.Time // when the last synchronization began that requested the record
 	Progress     Progress  // how far external-dns has read the changes of objects
 	Filter       Filter    // the probable reason if external-dns does not report Object

@@ -17,6 +17,8 @@ type Memory struct {
 	Accepted []Rule `json:"accepted,omitempty"`
 	// Known identifies the rules that were accepted before, the oldest first. A revert is therefore accepted even if its rule is unused.
 	Known []uint32 `json:"known,omitempty"`
+	// Targets has, for the selectionID of each rule that can publish names, the hash of the target with which it last could.
+	Targets map[uint32]uint32 `json:"targets,omitempty"`
 }
 
 // Compare returns the dangling edits, and the memory for the next call. An edit is dangling if it gives a rule a condition that selects
@@ -29,7 +31,7 @@ func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, n
 	dangling = m.danglingEdits(current, objects)
 
 	// A dangling rule is not accepted. Its former version stays, so that the next call finds the edit again.
-	next = Memory{Accepted: slices.Clone(current), Known: slices.Clone(m.Known)}
+	next = Memory{Accepted: slices.Clone(current), Known: slices.Clone(m.Known), Targets: m.Targets}
 	for _, edit := range dangling {
 		edit.Former.View = edit.Rule.View // the view may have been renamed
 		next.Accepted = slices.DeleteFunc(next.Accepted, func(r Rule) bool { return r.id() == edit.Rule.id() })
@@ -59,6 +61,17 @@ func (m Memory) danglingEdits(current []Rule, objects Objects) (dangling []Dangl
 		}
 	}
 	return dangling
+}
+
+// Accepting returns a Memory for which an edit is not dangling any more.
+func (m Memory) Accepting(edit Dangling) Memory {
+	if edit.IsOfTarget() {
+		return m.withoutTargetOf(edit.Rule)
+	}
+	edit.Former.View = edit.Rule.View // as in Compare
+	m.Accepted = append(filter(m.Accepted, func(r Rule) bool { return r.id() != edit.Former.id() }), edit.Rule)
+	m.remember([]uint32{edit.Former.id()})
+	return m
 }
 
 // AcceptingFilters returns a Memory that has accepted the externalDNSFilters among the current rules.

@@ -2,16 +2,21 @@ package ruleedit
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/spokedns/spokedns/internal/spelling"
 )
 
-// Dangling is an edit after which a rule has a condition that selects no object.
+// Dangling is an edit after which a rule has a condition that selects no object, or has no address to publish.
 type Dangling struct {
 	Rule, Former Rule
 	Condition           // the one that selects no object
 	Closest      string // the most similar value that selects an object; "" if there is none
+	Unusable     string // why the rule has no address to publish; "" if the edit is one of a condition
 }
+
+// IsOfTarget reports whether the edit is one of what the rule publishes.
+func (d Dangling) IsOfTarget() bool { return d.Unusable != "" }
 
 func (d Dangling) refersToNothing() bool { return d.Condition != Condition{} }
 
@@ -20,6 +25,9 @@ func (d Dangling) IsOfFilters() bool { return d.Rule.View == "" }
 
 // Problem names the field, its value and the closest existing value.
 func (d Dangling) Problem() string {
+	if d.IsOfTarget() {
+		return strings.TrimSuffix(d.Rule.Path, ".match") + " can publish nothing: " + d.Unusable
+	}
 	text := fmt.Sprintf("%s.%s: %q selects no object", d.Rule.Path, d.Field, d.Value)
 	if d.Closest != "" {
 		text += fmt.Sprintf(" (did you mean %q?)", d.Closest)
@@ -29,10 +37,7 @@ func (d Dangling) Problem() string {
 
 // Remedy says how to end the effect of the edit.
 func (d Dangling) Remedy() string {
-	if d.IsOfFilters() {
-		return "correct the filter, or set rails.maxDeleteShare to 1 until the names are deleted"
-	}
-	return "correct the value, or first apply the configuration without it; to remove the names, add a drop rule before this rule"
+	return "correct the value, or run `spokedns confirm` if it is intended"
 }
 
 // Effect is Problem with its consequence.

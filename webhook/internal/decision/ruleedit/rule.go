@@ -1,11 +1,10 @@
-// Package ruleedit finds the edits of rules that refer to nothing. It is pure.
+// Package ruleedit finds the edits after which a rule refers to nothing: it selects no object, or has no address to publish. It is pure.
 //
 // A rule that selects no object can be merely unused, so only the rules from before the edit show whether it is a mistake.
 package ruleedit
 
 import (
 	"fmt"
-	"hash/fnv"
 	"slices"
 	"strings"
 )
@@ -27,11 +26,7 @@ type Rule struct {
 }
 
 // id identifies a rule regardless of its position.
-func (r Rule) id() uint32 {
-	h := fnv.New32a()
-	_, _ = fmt.Fprintf(h, "%q %q %q", r.View, r.Action, r.Conditions)
-	return h.Sum32()
-}
+func (r Rule) id() uint32 { return hashOf(fmt.Sprintf("%q %q %q", r.View, r.Action, r.Conditions)) }
 
 func (r Rule) drops() bool { return r.Action == "drop" }
 

@@ -104,7 +104,7 @@ func TestASecondClusterWithTheSameOwnerIDIsWarnedOnce(t *testing.T) {
 	second := newCluster(t, zone)
 	h := second.heartbeats("two")
 	second.run(t, h.Update)
-	why := h.WhyOwnerIDIsInUse(t.Context(), second.run(t, h.Update))
+	why := h.WhyOwnerIDIsInUse(t.Context(), second.run(t, h.Update), "")
 	if !strings.Contains(why, "the same owner ID") || second.writes != 0 || !slices.Equal(second.warnings, []string{"OwnerIDInUse"}) {
 		t.Errorf("got %q, %d writes, and the warnings %q", why, second.writes, second.warnings)
 	}

@@ -68,3 +68,9 @@ func (m *HeartbeatMemory) Notes() []string {
 	defer m.mu.Unlock()
 	return slices.Sorted(maps.Values(m.problems))
 }
+
+func (m *HeartbeatMemory) hasProblems() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.problems) > 0
+}

@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,9 @@ func (h *Heartbeats) Exist() bool {
 		return found
 	})
 }
+
+// MayShareOwnerID reports whether a zone may have the heartbeat of another cluster with this owner ID.
+func (h *Heartbeats) MayShareOwnerID() bool { return h.Zones.Last() == nil || h.Memory.hasProblems() }
 
 // haveWork reports whether there are heartbeats to write or to remove.
 func (h *Heartbeats) haveWork() bool {
@@ -103,7 +107,7 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 		}
 		changes := h.Memory.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, wantsHeartbeat)
 		existing, _ := content.Shared.OwnInstallation()
-		ownerIDProblem := h.WhyOwnerIDIsInUse(ctx, content)
+		ownerIDProblem := h.WhyOwnerIDIsInUse(ctx, content, h.Owner)
 		switch {
 		case len(changes) > 0:
 			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes})
@@ -132,27 +136,31 @@ func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones
 	h.note(ctx, u.ViewZone, reasonHeartbeatFailed, problem)
 }
 
-const onlyCreatedAreDeleted = "nothing is deleted except what this pod has created, because "
+const onlyOwnAreDeleted = "nothing is deleted except what this cluster has published itself, because "
 
-// WhyOwnerIDIsInUse returns a message if a zone's records with our owner ID may be those of another cluster, or "". content may be nil.
-func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Content) string {
+// WhyOwnerIDIsInUse returns a message if a zone's records with an owner ID may be those of another cluster, or "". content may be nil.
+//
+// owner is the ID with which external-dns writes, or "" for the configured one. The two differ after the ID has been corrected, until
+// external-dns is restarted.
+func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Content, owner string) string {
 	if h.Cluster == nil || content == nil || content.Shared == nil {
 		return ""
 	}
-	existing, found := content.Shared.OwnInstallation()
-	if !found {
+	existing, found := content.Shared.InstallationOf(cmp.Or(owner, h.Owner))
+	hasExpired := existing.Owner != h.Owner && existing.PresenceAt(time.Now()) != share.Running // that of our ID is replaced instead
+	if !found || hasExpired {
 		return ""
 	}
 	clusterID, err := h.Cluster(ctx)
 	switch {
 	case err != nil && h.Enabled:
-		return onlyCreatedAreDeleted + "the heartbeat of this owner ID may be that of another cluster: " + err.Error()
+		return onlyOwnAreDeleted + "the heartbeat of this owner ID may be that of another cluster: " + err.Error()
 	case err != nil: // with heartbeats turned off, an unknown identity of this cluster does not stop deletions
 		return ""
 	case clusterID == existing.Cluster:
 		return ""
 	}
-	return fmt.Sprintf(onlyCreatedAreDeleted+"another cluster has a heartbeat with the same owner ID %q. "+
+	return fmt.Sprintf(onlyOwnAreDeleted+"another cluster has a heartbeat with the same owner ID %q. "+
 		"Give this cluster its own ID, without --migrate-from-txt-owner. "+
 		"If this cluster replaces that one, deletions begin after an hour without a new heartbeat, or when you delete %s",
 		existing.Owner, existing.Record().Key)

@@ -9,12 +9,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// Blocked are the deletions in a zone that the deletion limit blocks, for the objects of one namespace. They stay blocked after a
+// Blocked are the deletions in a zone that are blocked, for the objects of one namespace. They stay blocked after a
 // restart: while objects are restored one by one, the remaining deletions would otherwise become few enough to be made.
 type Blocked struct {
 	View, Zone, Owner, Namespace string
 	Share                        float64 // the rails.maxDeleteShare that blocked the deletions
 	Since                        time.Time
+	Records                      Hashes
 }
 
 // maxBlockedShare is the highest valid Share, because 1 and more block nothing. Stored data may contain other values.
@@ -28,10 +29,16 @@ func (b *Blocked) key() blockedKey { return blockedKey{b.View, b.Zone, b.Owner, 
 func (t *Tracker) Blocked() []Blocked {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.SortedFunc(maps.Values(t.blocked), func(a, b Blocked) int {
+	all := slices.SortedFunc(maps.Values(t.blocked), func(a, b Blocked) int {
 		return cmp.Or(cmp.Compare(a.View, b.View), cmp.Compare(a.Zone, b.Zone), cmp.Compare(a.Owner, b.Owner),
 			cmp.Compare(a.Namespace, b.Namespace))
 	})
+	sets := make([]*Hashes, len(all))
+	for i := range sets {
+		sets[i] = &all[i].Records
+	}
+	shrink(sets)
+	return all
 }
 
 // Restore continues to block what was blocked before a restart, or by the previous leader.
@@ -61,7 +68,7 @@ func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
 			continue
 		}
 		isAboutRecord := block.Zone == candidate.viewZone.Zone && block.Owner == candidate.owner &&
-			block.Namespace == ownership.Namespace(candidate.object)
+			block.Namespace == ownership.Namespace(candidate.object) && block.Records.has(candidate.Key)
 		if !isAboutRecord {
 			continue
 		}
@@ -92,6 +99,7 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 		r.removeSuperseded(next, readSince)
 	}
 
+	current, records := map[blockedKey]Blocked{}, map[blockedKey][]Key{}
 	for _, candidate := range candidates {
 		share := max(candidate.blockedShare, candidate.restoredShare) // blocked by this process, or before the restart
 		if isBlocked := share != 0; !isBlocked {
@@ -101,10 +109,16 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 			View: candidate.View, Zone: candidate.viewZone.Zone, Owner: candidate.owner, Namespace: ownership.Namespace(candidate.object),
 			Share: share, Since: r.Now,
 		}
-		if before, known := r.blocked[blocked.key()]; known {
+		current[blocked.key()], records[blocked.key()] = blocked, append(records[blocked.key()], candidate.Key)
+	}
+	for key, blocked := range current {
+		if before, known := r.blocked[key]; known {
 			blocked.Since = before.Since
 		}
-		next[blocked.key()] = blocked
+		if kept, isKept := next[key]; !isKept || len(kept.Records) > 0 { // otherwise it still stands for the whole namespace
+			blocked.Records = kept.Records.with(records[key])
+		}
+		next[key] = blocked
 	}
 
 	r.blocked = next

@@ -32,6 +32,9 @@ func (d *Candidate) SetFinding(f retention.Finding) {
 // Zone returns the zone of the record.
 func (d *Candidate) Zone() zones.ViewZone { return d.viewZone }
 
+// Owner returns the owner ID in the ownership record, or "".
+func (d *Candidate) Owner() string { return d.owner }
+
 // Label returns the label "resource" of the ownership record: the object for which the record was published, such as ingress/shop/www.
 func (d *Candidate) Label() string { return d.object }
 

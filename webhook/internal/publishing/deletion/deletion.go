@@ -1,9 +1,10 @@
 // Package deletion decides when external-dns may delete a record that it owns and no longer requests. Package retention decides why the
-// record is kept. This package adds the delay for that cause (Settings.delay), and the limit on deletions (applyLimit).
+// record is kept. This package adds the delay for that cause (Settings.delay), and blocks deletions that look like a mistake
+// (blockSuspicious).
 //
-// The delay begins again when the cause changes, and after a restart. The limit counts the RRsets of one owner in one zone of a view. A
-// blocked deletion stays blocked until an object requests the record again, or a higher limit allows it. A restart keeps the block for the
-// records of the same namespace. The limit does not apply to [Revertible] records.
+// The delay begins again when the cause changes, and after a restart. A blocked deletion stays blocked until an object requests the record
+// again, a user confirms it, or a higher limit allows it. It also stays blocked after a restart. The deletions of
+// [Revertible] records are not blocked.
 //
 // In each Adjust, the webhook gets the candidates from [Tracker.Unrequested], sets their findings, and calls [Tracker.ReviewUnrequested].
 // It adds the kept records to its response, so that external-dns plans no deletion. In an Apply, [Tracker.CheckOrigin],
@@ -58,8 +59,8 @@ type Input struct {
 	Snapshot *zones.Snapshot
 	Zoning   *zones.Zoning // the current zones of the views, which can be newer than Snapshot.Zoning
 	Now      time.Time
-	// DanglingFilter describes an edit of externalDNSFilters that selects no object, or is "". The deletions that it causes are blocked.
-	DanglingFilter string
+	// IsConfirmed reports whether a user has confirmed the deletion of a name. It may be nil.
+	IsConfirmed func(view, name string) bool
 }
 
 // Pending returns the verdicts about the records that were not requested in the last review.

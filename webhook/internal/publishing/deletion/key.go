@@ -9,7 +9,12 @@ import (
 )
 
 // Key identifies the records of a view with one name, type and set identifier. Type can also be a retention.TypeGroup.
-type Key struct{ View, Name, Type, SetID string }
+type Key struct {
+	View  string `json:"view"`
+	Name  string `json:"name"`
+	Type  string `json:"type"`
+	SetID string `json:"setID,omitempty"`
+}
 
 // KeyOf returns the key of one RRset.
 func KeyOf(v *zones.View, k backend.Key) Key { return Key{v.Name, k.Name, k.Type, k.SetID} }
@@ -28,7 +33,7 @@ const maxTypesInGroup = 3
 type recordState struct {
 	origins [maxTypesInGroup]origin // how each RRset of the group was created; see the method origin
 	types   uint8                   // the RRsets of the group that the last Adjust requested; see typeBit
-	created uint8                   // the RRsets of the group that this process has created; see typeBit
+	created uint8                   // the RRsets of the group that this cluster is known to have created; see typeBit
 	adjust  uint32                  // the number of the last Adjust in which external-dns requested the record; 0 if it never did
 	began   int64                   // when that Adjust began, in Unix nanoseconds
 }

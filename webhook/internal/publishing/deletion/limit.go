@@ -23,7 +23,7 @@ type Limit struct {
 func (d *pendingDeletion) isLimited() bool {
 	delayEnds := !d.deleteAt.IsZero() // otherwise the record is kept anyway
 	zoneHasJustJoined := d.newZone != ""
-	return delayEnds && !d.isReplaced && !d.isReverted && !zoneHasJustJoined
+	return delayEnds && !d.isReplaced && !d.isIntended && !zoneHasJustJoined
 }
 
 // limitGroup identifies the deletions of a zone that count towards the limit together.
@@ -35,20 +35,7 @@ type limitGroup struct {
 // applyLimit blocks deletions in a zone if they are more than rails.maxDeleteShare of the records with the same owner ID: external-dns also
 // requests deletions if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only that namespace is
 // blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
-func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
-	// A blocked deletion stores the Limit.Share that has blocked it: in blockedShare, or in restoredShare if that was before a restart.
-	// 0 means not blocked. Users lift the block by raising the limit.
-	for _, d := range candidates {
-		if max(d.blockedShare, d.restoredShare) < r.Limit.Share {
-			d.blockedShare, d.restoredShare = 0, 0
-		}
-	}
-
-	content := r.Snapshot.ContentOf(zone)
-	if r.Limit.Share >= 1 || content == nil {
-		return
-	}
-
+func (r *review) applyLimit(candidates []*Candidate, content *zones.Content) {
 	// What is blocked does not count against later changes. But objects disappear or fail one after the other, so all that have
 	// done so until shortly after a block are also judged together. An exclusion is never part of such an event, so that a name can always
 	// be made internal.
@@ -77,7 +64,7 @@ func lastBlockAmong(candidates []*Candidate) (last time.Time) {
 }
 
 // groupLimited returns the candidates that count towards the limit now, and by owner those that are settled: they are blocked and do not
-// count, or a revert may delete them. A record that was just filtered out does not count yet, because another external-dns that shares the
+// count, or their deletion is intended. A record that was just filtered out does not count yet, because another external-dns that shares the
 // webhook may still request it.
 func (r *review) groupLimited(
 	candidates []*Candidate, counts func(*Candidate) bool,
@@ -86,7 +73,7 @@ func (r *review) groupLimited(
 	for _, d := range candidates {
 		wasJustFilteredOut := d.isFilteredOut() && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
 		switch {
-		case d.isReverted, d.blockedShare > 0 && !counts(d):
+		case d.isIntended, d.blockedShare > 0 && !counts(d):
 			settled[d.owner] = append(settled[d.owner], d)
 		case d.isLimited() && counts(d) && !wasJustFilteredOut:
 			group := limitGroup{owner: d.owner, incomplete: d.finding.Cause == retention.ObjectIncomplete}
@@ -102,7 +89,7 @@ func (d *pendingDeletion) isFilteredOut() bool { return d.finding.Cause == reten
 // limitDeletionsOf blocks the deletions of one group that exceed the limit. It counts as if the settled records did not exist.
 //
 // The limit is stricter for records that are filtered out. Limit.Always does not apply to them, and they are all blocked as soon as any
-// namespace is, or if an edited filter selects no object.
+// namespace is.
 func (r *review) limitDeletionsOf(group limitGroup, members, settled []*Candidate, content *zones.Content) {
 	deletions, filteredOut := countRRsets(members)
 	if sumOf(deletions) <= r.Limit.Always && filteredOut == 0 {
@@ -122,9 +109,8 @@ func (r *review) limitDeletionsOf(group limitGroup, members, settled []*Candidat
 	}
 	blockedNamespaces := r.Limit.blocked(deletions, recordsByNamespace, total)
 
-	filterSelectsNothing := r.DanglingFilter != ""
 	tooManyFilteredOut := float64(filteredOut) > r.Limit.Share*float64(total)
-	blocksFilteredOut := len(blockedNamespaces) > 0 || filterSelectsNothing || tooManyFilteredOut
+	blocksFilteredOut := len(blockedNamespaces) > 0 || tooManyFilteredOut
 
 	for _, d := range members {
 		if group.incomplete && r.verdict(d).IsDelayed() {

@@ -158,12 +158,21 @@ func (t *Tracker) IsRequested(k Key) bool {
 	return t.requests(k.group())
 }
 
-// HasCreated reports whether this process has created all RRsets of a candidate.
-func (t *Tracker) HasCreated(c *Candidate) bool {
+// NoteOtherCluster adds to a candidate that another cluster may use its owner ID, and why. That does not matter for a record that this
+// cluster has created.
+func (t *Tracker) NoteOtherCluster(c *Candidate, why string) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	created := t.states.get(c.Key).created
-	return !slices.ContainsFunc(c.types, func(typ string) bool { return created&typeBit(typ) == 0 })
+	state := t.states.get(c.Key)
+	switch {
+	case !slices.ContainsFunc(c.types, func(typ string) bool { return state.created&typeBit(typ) == 0 }):
+		return
+	case !slices.ContainsFunc(c.types, func(typ string) bool { return state.origin(typ) != originRequested }):
+		c.Record.Author = retention.EitherCluster
+	default:
+		c.Record.Author = max(c.Record.Author, retention.Other)
+	}
+	c.Record.Foreign = why
 }
 
 // WasDesired reports whether external-dns has requested a record, and has not deleted it since.
@@ -191,13 +200,14 @@ func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced 
 		return nil
 	}
 	record := &candidate.Record
-	if record.IsManual && isReplaced() {
+	isManual := record.Author == retention.Other
+	if isManual && isReplaced() {
 		record.Replacement = retention.ReplacementRequested
 	}
 
 	// An Apply does not say which objects external-dns selects, so the finding of the last Adjust applies, which has considered them.
 	finding := retention.Decide(record, nil)
-	if last := t.pending[candidate.Key]; slices.Contains(last.types, c.Key.Type) && !record.IsManual {
+	if last := t.pending[candidate.Key]; slices.Contains(last.types, c.Key.Type) && !isManual {
 		finding = last.finding
 	}
 	if finding.MustGo() {
@@ -211,10 +221,14 @@ func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced 
 func (t *Tracker) describeOrigin(c *Candidate, key backend.Key, registry ownership.Registry) (isForeign bool) {
 	recordOrigin := t.originOf(c.viewZone.View, key, c.object)
 	err := recordOrigin.deletionError(c.owner, c.object, registry.Elsewhere(c.object))
-	if err != nil {
-		c.Record.Foreign, c.Record.IsManual = err.Error(), recordOrigin == originManual
+	if err == nil {
+		return false
 	}
-	return err != nil
+	c.Record.Author, c.Record.Foreign = retention.BackupOrOther, err.Error()
+	if recordOrigin == originManual {
+		c.Record.Author = retention.Other
+	}
+	return true
 }
 
 // deletionError returns why a record with that origin must not be deleted, or nil. elsewhere reports whether its object is outside the

@@ -46,14 +46,12 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 	}
 
 	refusal.First = r.limitMessages[zoneKey{refusal.View, refusal.Zone}] == ""
-	refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s: that is more than %.0f%% of the records of owner %q%s. "+
-		"Example: %s: %s. If the deletion is intended, raise rails.maxDeleteShare until it is done",
-		refusal.Records, refusal.View, refusal.Zone, example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace),
-		example.Name, example.finding.Reason)
-	filterSelectsNothing := r.DanglingFilter != "" // since an edit, which the text describes
-	if filterSelectsNothing && example.finding.Cause == retention.NotSelected {
-		refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s%s, such as %s: %s",
-			refusal.Records, refusal.View, refusal.Zone, namespaceList(refusal.ByNamespace), example.Name, r.DanglingFilter)
+	refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s", refusal.Records, refusal.View, refusal.Zone)
+	if edit := example.finding.Suspicion; edit != "" {
+		refusal.Message += fmt.Sprintf("%s, such as %s: %s", namespaceList(refusal.ByNamespace), example.Name, edit)
+	} else {
+		refusal.Message += fmt.Sprintf(": that is more than %.0f%% of the records of owner %q%s. Example: %s: %s. The limit is rails.maxDeleteShare. %s",
+			example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace), example.Name, example.finding.Reason, confirmAdvice)
 	}
 	return refusal, true
 }

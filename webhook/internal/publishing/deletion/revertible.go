@@ -1,11 +1,7 @@
 package deletion
 
 import (
-	"cmp"
-	"encoding/binary"
-	"hash/fnv"
 	"iter"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -22,9 +18,6 @@ const (
 	publishingTime = time.Hour
 	// revertTime is how long the limit does not apply to their withdrawal. Afterwards it protects them from a wrong drop rule.
 	revertTime = 30 * 24 * time.Hour
-	// maxRevertible is the largest number of hashes, so that they fit into a Lease.
-	maxRevertible = 10_000
-	hashSize      = 4
 )
 
 // Revertible are the records that changes of the configuration have published. The limit does not block their withdrawal by a later change.
@@ -41,8 +34,7 @@ type Publication struct {
 	Zone      string    `json:"zone"`
 	ChangedAt time.Time `json:"changedAt"`
 	Previous  string    `json:"previous"` // identifies the configuration before the change
-	// Hashes has four bytes for each name, sorted. It is empty if there are too many names, and then stands for all of the zone.
-	Hashes []byte `json:"hashes,omitempty"`
+	Hashes    Hashes    `json:"hashes,omitempty"`
 }
 
 // NoteConfiguration stores which configuration a synchronization has.
@@ -65,16 +57,16 @@ func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], sna
 	if now.Sub(t.revertible.ChangedAt) > publishingTime {
 		return false
 	}
-	hashes := map[uint32]bool{}
+	var created []Key
 	for c := range changes {
 		if c.New != nil && c.Old == nil && !joinsExistingRecord(snapshot, c) {
-			hashes[hashOf(GroupOf(c.View, c.Key))] = true
+			created = append(created, GroupOf(c.View, c.Key))
 		}
 	}
-	if len(hashes) > 0 {
-		t.revertible.add(zone.View.Name, zone.Zone, hashes)
+	if len(created) > 0 {
+		t.revertible.add(zone.View.Name, zone.Zone, created)
 	}
-	return len(hashes) > 0
+	return len(created) > 0
 }
 
 // joinsExistingRecord reports whether a new record only joins or replaces an existing one, such as AAAA at a name that has A.
@@ -87,14 +79,8 @@ func joinsExistingRecord(snapshot *zones.Snapshot, c Change) bool {
 	return false
 }
 
-func hashOf(k Key) uint32 {
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(k.Name + " " + k.Type + " " + k.SetID))
-	return h.Sum32()
-}
-
-// add adds hashes to the publication of the last change.
-func (r *Revertible) add(view, zone string, hashes map[uint32]bool) {
+// add adds records to the publication of the last change.
+func (r *Revertible) add(view, zone string, created []Key) {
 	i := slices.IndexFunc(r.Published, func(p Publication) bool { return p.View == view && p.Zone == zone && p.ChangedAt.Equal(r.ChangedAt) })
 	switch {
 	case i < 0:
@@ -103,40 +89,12 @@ func (r *Revertible) add(view, zone string, hashes map[uint32]bool) {
 	case len(r.Published[i].Hashes) == 0: // the publication already stands for the whole zone
 		return
 	}
-	p := &r.Published[i]
-	maps.Copy(hashes, p.decode())
-	p.Hashes = nil // the old bytes are not reused, because a result of Tracker.Revertible may share them
-	for _, hash := range slices.Sorted(maps.Keys(hashes)) {
-		p.Hashes = binary.BigEndian.AppendUint32(p.Hashes, hash)
+	r.Published[i].Hashes = r.Published[i].Hashes.with(created)
+	sets := make([]*Hashes, len(r.Published))
+	for i := range sets {
+		sets[i] = &r.Published[i].Hashes
 	}
-	r.shrink()
-}
-
-// shrink discards the hashes of the largest publications until the others fit. Each of those then stands for its whole zone.
-func (r *Revertible) shrink() {
-	slices.SortStableFunc(r.Published, func(a, b Publication) int { return cmp.Compare(len(a.Hashes), len(b.Hashes)) })
-	size := 0
-	for i := range r.Published {
-		size += len(r.Published[i].Hashes)
-		if size > maxRevertible*hashSize {
-			r.Published[i].Hashes = nil
-		}
-	}
-}
-
-func (p *Publication) decode() map[uint32]bool {
-	hashes := map[uint32]bool{}
-	for rest := p.Hashes; len(rest) >= hashSize; rest = rest[hashSize:] {
-		hashes[binary.BigEndian.Uint32(rest)] = true
-	}
-	return hashes
-}
-
-// matcher returns a function that reports whether the publication stands for a record of its zone.
-func (p *Publication) matcher() func(Key) bool {
-	hashes := p.decode()
-	coversWholeZone := len(hashes) == 0
-	return func(k Key) bool { return coversWholeZone || hashes[hashOf(k)] }
+	shrink(sets)
 }
 
 // markReverted marks the candidates of a zone that an earlier configuration has published, and that the current one does not select.
@@ -147,23 +105,17 @@ func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 		if p.Zone != zone.Zone || !mayBeItsView || isOfCurrentConfiguration {
 			continue
 		}
-		hasPublished := p.matcher()
 		for _, candidate := range candidates {
-			if r.isWithdrawn(candidate) && hasPublished(candidate.Key) {
-				candidate.isReverted = true
-				candidate.blockedShare, candidate.restoredShare = 0, 0 // lifts a block by the limit
+			if candidate.isWithdrawn() && p.Hashes.has(candidate.Key) {
+				candidate.markIntended()
 			}
 		}
 	}
 }
 
-// isWithdrawn reports whether a rule or a filter excludes a record. An edited filter that selects no object at all does not count.
-func (r *review) isWithdrawn(candidate *Candidate) bool {
-	if candidate.finding.Cause == retention.ExcludedByRule {
-		return true
-	}
-	filterSelectsNothing := r.DanglingFilter != ""
-	return candidate.isFilteredOut() && !filterSelectsNothing
+// isWithdrawn reports whether a rule or a filter excludes a record, and that does not look like a mistake.
+func (d *pendingDeletion) isWithdrawn() bool {
+	return (d.finding.Cause == retention.ExcludedByRule || d.isFilteredOut()) && d.finding.Suspicion == ""
 }
 
 // Reverted returns policy.Facts.Reverted: whether a change has published a record, and the configuration is exactly as before that change.
@@ -182,7 +134,7 @@ func (t *Tracker) undonePublications() map[zoneKey][]func(Key) bool {
 	for _, p := range current.Published {
 		if isUndone := p.Previous == current.Configuration; isUndone {
 			zone := zoneKey{p.View, p.Zone}
-			byZone[zone] = append(byZone[zone], p.matcher())
+			byZone[zone] = append(byZone[zone], p.Hashes.has)
 		}
 	}
 	return byZone

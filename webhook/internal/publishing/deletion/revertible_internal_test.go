@@ -2,6 +2,7 @@ package deletion
 
 import (
 	"encoding/json"
+	"fmt"
 	"testing"
 	"time"
 )
@@ -14,17 +15,17 @@ func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
 	tracker.NoteConfiguration("first", now)
 	tracker.NoteConfiguration("second", now) // the change that publishes the records below
 	for zone, count := range map[string]uint32{"small": 30, "medium": 9000, "large": 100_000} {
-		hashes := map[uint32]bool{}
-		for hash := range count {
-			hashes[hash] = true
+		var records []Key
+		for i := range count {
+			records = append(records, Key{Name: fmt.Sprint(i)})
 		}
-		tracker.revertible.add("public", zone, hashes)
-		tracker.revertible.add("public", zone, map[uint32]bool{count: true}) // one more hash
+		tracker.revertible.add("public", zone, records)
+		tracker.revertible.add("public", zone, []Key{{Name: "one more"}})
 	}
 
-	wantHashes := map[string]int{"small": 31, "medium": 9001, "large": 0} // "large" exceeds maxRevertible
+	wantHashes := map[string]int{"small": 31, "medium": 9001, "large": 0} // "large" exceeds maxHashes
 	for _, p := range tracker.Revertible().Published {
-		if got, want := len(p.decode()), wantHashes[p.Zone]; got != want {
+		if got, want := p.Hashes.len(), wantHashes[p.Zone]; got != want {
 			t.Errorf("zone %s has %d hashes, want %d", p.Zone, got, want)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // review is one run that decides whether some records, the candidates, may be deleted. Its creator holds Tracker.mu.
 //
 // Two things can keep a candidate. It waits for a delay, which depends on the cause: why the record is no longer requested. And it is
-// blocked if the deletions in its zone exceed the limit, rails.maxDeleteShare. Its blockedShare is then that limit, and otherwise 0.
+// blocked if its deletion looks like a mistake. Its blockedShare is then rails.maxDeleteShare, and otherwise 0.
 type review struct {
 	*Tracker
 	Input
@@ -30,14 +30,37 @@ func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
 		byZone[candidate.viewZone] = append(byZone[candidate.viewZone], candidate)
 	}
 	for zone, inZone := range byZone {
-		r.markReverted(inZone, zone)
-		r.applyLimit(inZone, zone)
+		r.blockSuspicious(inZone, zone)
 		if refusal, found := r.refusalIn(zone, inZone); found {
 			refusals = append(refusals, refusal)
 		}
 	}
 	r.storeResults(candidates, refusals)
 	return refusals
+}
+
+// blockSuspicious blocks the deletions in a zone that look like a mistake: those that follow from a suspicious edit of the configuration,
+// and those that exceed the limit. With a limit of 1, nothing is blocked.
+func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
+	r.markReverted(candidates, zone)
+	for _, d := range candidates {
+		if hasHigherLimit := max(d.blockedShare, d.restoredShare) < r.Limit.Share; hasHigherLimit {
+			d.blockedShare, d.restoredShare = 0, 0
+		}
+		if r.IsConfirmed != nil && r.IsConfirmed(d.View, d.Name) {
+			d.markIntended()
+		}
+	}
+	content := r.Snapshot.ContentOf(zone)
+	if r.Limit.Share >= 1 || content == nil {
+		return
+	}
+	for _, d := range candidates {
+		if d.isLimited() && d.finding.Suspicion != "" {
+			d.block(r.Limit.Share, r.Now)
+		}
+	}
+	r.applyLimit(candidates, content)
 }
 
 // storeResults updates the Tracker. A complete review replaces the earlier results, and any other review adds to them.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -175,7 +176,7 @@ func (r *review) ownerAndObject(key Key, labels endpoint.Labels) (owner, object 
 
 // markIfForeign marks a candidate if its RRset has the owner ID of external-dns, but was created by a user or another program.
 func (r *review) markIfForeign(c *Candidate, set *backend.RRset) {
-	if r.describeOrigin(c, set.Key, r.Registry) {
-		c.Record.HasReturned = r.noteIfReturned(c.Key)
+	if r.describeOrigin(c, set.Key, r.Registry) && r.noteIfReturned(c.Key) && c.Record.Author == retention.BackupOrOther {
+		c.Record.Author = retention.RunningOther
 	}
 }

@@ -17,7 +17,7 @@ type Action int
 const (
 	Keep   Action = iota // it is kept until the cause changes
 	Wait                 // it is kept until Verdict.Until
-	Block                // it is kept, because too many records would be deleted at once
+	Block                // it is kept, because its deletion looks like a mistake
 	Delete               // external-dns may delete it
 )
 
@@ -35,15 +35,18 @@ type Verdict struct {
 	at time.Time // when the verdict was made
 }
 
-// BlockedAdvice follows the reason in the explanation of Block.
-const BlockedAdvice = ". The record is kept, because too many records would be deleted at once. " +
-	"If the deletion is intended, raise rails.maxDeleteShare"
+const confirmAdvice = "If the deletion is intended, run `spokedns confirm`"
+
+// BlockedAdvice follows the reason in the explanation of a deletion that the limit blocks.
+const BlockedAdvice = ". The record is kept, because too many records would be deleted at once (rails.maxDeleteShare). " + confirmAdvice
 
 const policyAdvice = "Check its --policy: upsert-only and create-only never delete. Set --policy=sync, or delete the record by hand"
 
 // Explanation returns for users why the record still exists, and when it is deleted.
 func (v Verdict) Explanation() string {
 	switch {
+	case v.Action == Block && v.Suspicion != "":
+		return v.Suspicion
 	case v.Action == Block:
 		return v.Reason + BlockedAdvice
 	case v.Action == Keep:
@@ -78,7 +81,7 @@ func (v Verdict) isReportedAsBlocked() bool {
 type pendingDeletion struct {
 	finding    retention.Finding
 	isReplaced bool     // see Verdict.IsReplaced
-	isReverted bool     // see markReverted
+	isIntended bool     // a user has confirmed the deletion, or it reverts an edit, so it is never blocked
 	owner      string   // the owner ID in the ownership record
 	object     string   // the object for which the record was published, from the ownership record; "" if unknown
 	types      []string // the types of the RRsets; other RRsets of the same retention.TypeGroup can belong to another program
@@ -99,7 +102,13 @@ type progress struct {
 	announced    bool      // see Reviewed.First
 }
 
-// block blocks the deletion until the limit is raised above share.
+// markIntended lifts a block, and prevents another one.
+func (d *pendingDeletion) markIntended() {
+	d.isIntended = true
+	d.blockedShare, d.restoredShare = 0, 0
+}
+
+// block blocks the deletion until it is confirmed, or the limit is raised above share.
 func (p *progress) block(share float64, now time.Time) {
 	if p.blockedShare == 0 {
 		p.blockedAt = now

@@ -86,7 +86,12 @@ func decodeInstallation(txt *backend.RRset, zone string) (i Installation, ok boo
 
 // OwnInstallation returns the installation that has this cluster's owner ID, if it has its own TXT record. It can be another cluster.
 func (z *Zone) OwnInstallation() (_ Installation, found bool) {
-	i, found := z.installations[z.registry.Owner()]
+	return z.InstallationOf(z.registry.Owner())
+}
+
+// InstallationOf returns the installation with an owner ID, if it has its own TXT record.
+func (z *Zone) InstallationOf(owner string) (_ Installation, found bool) {
+	i, found := z.installations[owner]
 	return i, found
 }
 

@@ -1,4 +1,4 @@
-// Package statelease stores a text in an annotation of a Lease.
+// Package statelease stores texts in annotations of a Lease.
 package statelease
 
 import (
@@ -17,10 +17,24 @@ import (
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 )
 
+// Slot is one of the texts of a Lease.
+type Slot int8
+
+// The slots.
 const (
-	annotation = "dns.spokedns.io/state"
-	// maxSize is the maximum size of the annotation in bytes. The API server accepts 256 KiB for all annotations of an object.
-	maxSize = 200 << 10
+	State         Slot = iota // what the leader must know after a restart
+	Confirmations             // what users have confirmed
+)
+
+// place returns the annotation of a slot, and its maximum size in bytes. The API server accepts 256 KiB for all annotations of an object.
+func (s Slot) place() (annotation string, maxSize int) {
+	if s == Confirmations {
+		return "dns.spokedns.io/confirmed", 48 << 10
+	}
+	return "dns.spokedns.io/state", 200 << 10
+}
+
+const (
 	// maxUncompressedSize limits the memory for a compressed text.
 	maxUncompressedSize = 64 << 20
 	// compressedPrefix is the beginning of an annotation with a compressed text.
@@ -33,8 +47,12 @@ const (
 type Lease struct {
 	Leases coordinationclient.LeaseInterface
 	Name   string
+	Slot   Slot
 	Holder string // Write fails if the Lease has another holder; "": there is no election
 }
+
+// ErrTooLarge is returned for a text that does not fit into its slot.
+var ErrTooLarge = errors.New("the text is too large for an annotation")
 
 var errLost = errors.New("another replica has the Lease now")
 
@@ -47,19 +65,19 @@ func (l *Lease) Read(ctx context.Context) (text string, err error) {
 	if err != nil {
 		return "", err
 	}
+	annotation, _ := l.Slot.place()
 	return decompress(lease.Annotations[annotation]), nil
 }
 
 // Write replaces the text. It creates the Lease if it does not exist.
-func (l *Lease) Write(ctx context.Context, text string) (err error) {
-	if size := len(text); size > maxSize {
-		text = compress(text)
-		if len(text) > maxSize {
-			return fmt.Errorf("the state has %d bytes, compressed %d, and an annotation takes %d", size, len(text), maxSize)
-		}
-	}
+func (l *Lease) Write(ctx context.Context, text string) error {
+	return l.Edit(ctx, func(string) string { return text })
+}
+
+// Edit replaces the text by the result of edit, which it calls again after a conflict. The result "" removes the annotation.
+func (l *Lease) Edit(ctx context.Context, edit func(text string) string) (err error) {
 	for range writeAttempts {
-		err = l.tryWrite(ctx, text)
+		err = l.tryEdit(ctx, edit)
 		if !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) {
 			return err
 		}
@@ -67,27 +85,38 @@ func (l *Lease) Write(ctx context.Context, text string) (err error) {
 	return err
 }
 
-func (l *Lease) tryWrite(ctx context.Context, value string) error {
+func (l *Lease) tryEdit(ctx context.Context, edit func(string) string) error {
 	lease, err := l.Leases.Get(ctx, l.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
-		metadata := metav1.ObjectMeta{Name: l.Name, Annotations: map[string]string{annotation: value}}
-		_, err = l.Leases.Create(ctx, &coordinationv1.Lease{ObjectMeta: metadata}, metav1.CreateOptions{})
+	exists := !apierrors.IsNotFound(err)
+	switch {
+	case !exists:
+		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: l.Name}}
+	case err != nil:
 		return err
-	}
-	if err != nil {
-		return err
+	case l.Holder != "" && (lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity != l.Holder):
+		return errLost
 	}
 
-	holder := lease.Spec.HolderIdentity
-	isHolder := holder != nil && *holder == l.Holder
-	if l.Holder != "" && !isHolder {
-		return errLost
+	annotation, maxSize := l.Slot.place()
+	value := edit(decompress(lease.Annotations[annotation]))
+	if size := len(value); size > maxSize {
+		value = compress(value)
+		if len(value) > maxSize {
+			return fmt.Errorf("%w: it has %d bytes, compressed %d, and the limit is %d", ErrTooLarge, size, len(value), maxSize)
+		}
 	}
 	if lease.Annotations[annotation] == value {
 		return nil
 	}
 	metav1.SetMetaDataAnnotation(&lease.ObjectMeta, annotation, value)
-	_, err = l.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+	if value == "" {
+		delete(lease.Annotations, annotation)
+	}
+	if exists {
+		_, err = l.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+	} else {
+		_, err = l.Leases.Create(ctx, lease, metav1.CreateOptions{})
+	}
 	return err
 }
 

@@ -1,0 +1,120 @@
+package journey_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// confirm runs `spokedns confirm` with a kubeconfig, and returns its output.
+func (s *site) confirm(kubeconfig string, answer io.Reader, args ...string) (string, error) {
+	cmd := exec.CommandContext(s.ctx, s.shared.program, "confirm", "--url="+s.webhook.Status, "--kubeconfig="+kubeconfig)
+	cmd.Args, cmd.Stdin = append(cmd.Args, args...), answer
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// awaitListed waits until `spokedns confirm` lists a host, and declines.
+func (s *site) awaitListed(host string) {
+	s.Helper()
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
+		out, _ := s.confirm(s.shared.identity.webhook, strings.NewReader("n\n"))
+		if !strings.Contains(out, "\n"+s.name(host)) || !strings.Contains(out, "nothing was confirmed") {
+			return fmt.Errorf("%s is not listed:\n%s", host, out)
+		}
+		return nil
+	}))
+}
+
+func manyHosts(name string) ingress {
+	many := ingress{name: name, class: "nginx", at: []string{"10.1.0.10"}}
+	for i := range 30 {
+		many.hosts = append(many.hosts, fmt.Sprint(name, i))
+	}
+	return many
+}
+
+// A user confirms blocked deletions. Before the answer, more deletions are blocked, and before the deletion, the leader changes.
+func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dns := bind(s)
+	s.allow("spokedns-webhook", `
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+  - {apiGroups: [""], resources: [events], verbs: [create]}`)
+	c := setup{
+		views:   []view{{name: "public", backend: s.bind(), rules: hubRules}},
+		options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\nrails: {deleteAfter: 1s, maxDeleteShare: 0.3}\n",
+	}
+	previews, tools := manyHosts("preview"), manyHosts("tool")
+	s.apply(previews, tools, shopIngress())
+	leader := s.startPod("a", c)
+	dns.answers("preview29", "A", hub4)
+	dns.answers("tool29", "A", hub4)
+	s.remove(previews)
+	s.awaitListed("preview0")
+
+	out, err := s.confirm(s.shared.identity.externalDNS, nil, "--yes")
+	if err == nil || !strings.Contains(out, "needs permission to get and update Lease "+s.ns+"/external-dns") {
+		t.Errorf("without the permission, got %v:\n%s", err, out)
+	}
+	dns.answersNow("preview0", "A", hub4)
+
+	cmd := exec.CommandContext(s.ctx, s.shared.program, "confirm", "--url="+s.webhook.Status, "--kubeconfig="+s.shared.identity.webhook,
+		"--timeout=3s")
+	answer, err := cmd.StdinPipe()
+	s.must(err)
+	printed, err := cmd.StdoutPipe()
+	s.must(err)
+	s.must(cmd.Start())
+	_, err = printed.Read(make([]byte, 1)) // the command has listed the names
+	s.must(err)
+	s.remove(tools)
+	s.awaitListed("tool0")
+	leader.dns.Stop() // so this leader cannot delete the names
+	_, err = io.WriteString(answer, "y\n")
+	s.must(err)
+	_, _ = io.Copy(io.Discard, printed)
+	if cmd.Wait() == nil {
+		t.Error("the command succeeds, although external-dns does not run")
+	}
+	s.awaitEvent("ChangesConfirmed", "spokedns-webhook has confirmed")
+
+	standby := s.startPod("b", c)
+	leader.webhook.Stop()
+	s.awaitLeader(standby, gaugeLeading)
+	for _, host := range previews.hosts {
+		dns.awaitNoRecords(host, "A")
+	}
+	s.awaitListed("tool0")
+	dns.answersNow("tool0", "A", hub4)
+
+	out, err = s.confirm(s.shared.identity.webhook, nil, "--yes", "--from-namespace="+s.ns)
+	if err != nil || !strings.Contains(out, "has released 30 changes") {
+		t.Errorf("got %v:\n%s", err, out)
+	}
+	dns.awaitNoRecords("tool0", "A")
+	dns.answersNow("shop", "A", hub4)
+}
+
+// awaitEvent waits for an Event in the site's namespace.
+func (s *site) awaitEvent(reason, text string) {
+	s.Helper()
+	client, err := kubernetes.NewForConfig(s.shared.api.Config)
+	s.must(err)
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
+		events, err := client.CoreV1().Events(s.ns).List(ctx, metav1.ListOptions{FieldSelector: "reason=" + reason})
+		if err == nil && (len(events.Items) == 0 || !strings.Contains(events.Items[0].Message, text)) {
+			err = fmt.Errorf("got the Events %v, want %s with %q", events.Items, reason, text)
+		}
+		return err
+	}))
+}

@@ -1,0 +1,129 @@
+// Package confirm implements `spokedns confirm`: it releases the deletions and changes that a running webhook takes for a mistake.
+package confirm
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pages"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/confirmation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+)
+
+const about = `Confirm deletions and changes that look like a mistake to the running webhook.
+
+    spokedns confirm
+    spokedns confirm --from-namespace=previews
+
+The webhook keeps the records if very many names would be deleted at once, or if
+an edited rule or filter seems to be wrong. This command lists these names, asks,
+and releases exactly the listed ones. It finds the webhook like spokedns explain,
+and also needs permission to get and update its Lease.`
+
+// command contains the flags of the command.
+type command struct {
+	FromNamespace string        `env:"-" placeholder:"NAME" help:"Only the names of the objects in this namespace."`
+	Yes           bool          `short:"y" env:"-" help:"Do not ask."`
+	Output        string        `short:"o" env:"-" default:"text" enum:"text,json" help:"What to print, text or json. With json, the names are only listed."`
+	Timeout       time.Duration `env:"-" placeholder:"TIME" default:"2m" help:"Longest time to wait until the webhook has released the names."`
+
+	pages.Connection
+
+	Version kong.VersionFlag `env:"-" help:"Print the version and exit."`
+}
+
+// Run runs the command. It confirms nothing without a yes.
+func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
+	var c command
+	p, err := program.Flags{Name: "spokedns confirm", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(&c)
+	if err != nil {
+		return err
+	}
+	if parsed, err := p.Parse(args); err != nil || parsed == nil { // nil after --help or --version
+		return err
+	}
+	if c.Yes && c.Output == "json" {
+		return errors.New("--yes: cannot be combined with --output=json, which only lists the names")
+	}
+
+	c.Locate(ctx, version)
+	listed, err := c.list(ctx)
+	switch {
+	case err != nil:
+		return err
+	case c.Output == "json":
+		return json.NewEncoder(stdout).Encode(listed)
+	case len(listed.Names) == 0:
+		fmt.Fprintln(stdout, c.nothingToConfirm())
+		return nil
+	}
+	listed.print(stdout)
+	store, err := c.openLease(ctx, listed.Lease)
+	if err != nil {
+		return err
+	}
+	count := preview.Counted(len(listed.Names), "change", "changes")
+	if !c.Yes && !commandline.Ask("Confirm "+count+"?", stdin, stdout) {
+		return errors.New("nothing was confirmed")
+	}
+	return c.release(ctx, store, listed.keys(), stdout)
+}
+
+func (c *command) nothingToConfirm() string {
+	if c.FromNamespace != "" {
+		return fmt.Sprintf("No name of namespace %q needs a confirmation.", c.FromNamespace)
+	}
+	return "No name needs a confirmation."
+}
+
+// pollInterval is the time between two listings while the command waits for the webhook.
+const pollInterval = time.Second
+
+// release confirms the names that are still suspicious, and waits until the webhook has released them. If they do not all fit into the
+// Lease, it adds more whenever the webhook has made room.
+func (c *command) release(ctx context.Context, store *lease, agreed []confirmation.Name, stdout io.Writer) error {
+	deadline := time.Now().Add(c.Timeout)
+	isAgreed, isStored := setOf(agreed), map[confirmation.Name]bool{}
+	for {
+		current, err := c.list(ctx)
+		left := slices.DeleteFunc(current.keys(), func(n confirmation.Name) bool { return !isAgreed[n] })
+		unstored := slices.DeleteFunc(slices.Clone(left), func(n confirmation.Name) bool { return isStored[n] })
+		added, addErr := store.addAsManyAsFit(ctx, unstored)
+		for _, n := range added {
+			isStored[n], deadline = true, time.Now().Add(c.Timeout)
+		}
+
+		switch {
+		case addErr != nil:
+			return addErr
+		case err == nil && len(left) == 0 && len(isStored) == 0:
+			fmt.Fprintln(stdout, "None of them needs a confirmation any more.")
+			return nil
+		case err == nil && len(left) == 0:
+			fmt.Fprintf(stdout, "The webhook has released %s.\n", preview.Counted(len(isStored), "change", "changes"))
+			return nil
+		case time.Now().After(deadline) || sleep.For(ctx, pollInterval) != nil: // the leader may change, so errors are retried
+			return errors.Join(err, fmt.Errorf("%d of %d changes are confirmed in Lease %s, but the webhook has not released them all yet. "+
+				"It does that in external-dns's next synchronization. Run this command again to see what is left",
+				len(isStored), len(agreed), store.name))
+		}
+	}
+}
+
+func setOf(names []confirmation.Name) map[confirmation.Name]bool {
+	set := make(map[confirmation.Name]bool, len(names))
+	for _, n := range names {
+		set[n] = true
+	}
+	return set
+}

@@ -1,0 +1,15 @@
+package commandline
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// Ask asks the user a question, and reports whether the answer is yes. The end of the input means no.
+func Ask(question string, stdin io.Reader, stdout io.Writer) bool {
+	fmt.Fprint(stdout, question+" [y/N] ")
+	line, _ := bufio.NewReader(stdin).ReadString('\n')
+	return strings.EqualFold(strings.TrimSpace(line), "y") || strings.EqualFold(strings.TrimSpace(line), "yes")
+}

@@ -1,0 +1,77 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/internal/confirmation"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// confirmationInterval is how often the leader reads the confirmations while one may be needed or in use. The webhook may not watch Leases.
+const confirmationInterval = 2 * time.Second
+
+// followConfirmations passes the confirmations of users to the provider, until ctx ends.
+func (s *Server) followConfirmations(ctx context.Context) {
+	if s.confirmations == nil {
+		return
+	}
+	var readAt time.Time
+	inUse := false
+	for ; ctx.Err() == nil; listwatch.Wait(ctx, confirmationInterval) {
+		p := s.Current().Provider()
+		if p == nil || !s.leadership.mayWrite() {
+			continue
+		}
+		// A confirmation that nothing needs is also read after a while, and removed, so that it cannot confirm a later mistake.
+		if !inUse && !p.MayNeedConfirmation() && time.Since(readAt) < leaseCheckInterval {
+			continue
+		}
+		readAt = time.Now()
+		found, err := s.applyConfirmations(ctx, p)
+		if err != nil { // saveState warns if the Lease is unavailable
+			s.log.DebugContext(ctx, "the confirmations cannot be read or updated", "lease", s.state.Name, "error", err)
+		}
+		inUse = found || inUse && err != nil
+	}
+}
+
+// applyConfirmations reads the confirmations, reports the new ones, and removes those that have had their effect.
+func (s *Server) applyConfirmations(ctx context.Context, p *view.Provider) (found bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout())
+	defer cancel()
+	all, err := s.confirmations.Read(ctx)
+	if err != nil {
+		return false, err
+	}
+	var names []confirmation.Name
+	for _, c := range all {
+		names = append(names, c.Names()...)
+	}
+	open := p.Confirm(names)
+	if len(all) == 0 {
+		return false, nil
+	}
+	if err := s.confirmations.Settle(ctx, all, open); err != nil {
+		return true, err
+	}
+	for _, c := range all {
+		if !c.Taken && len(c.Names()) > 0 {
+			s.reportConfirmation(ctx, c)
+		}
+	}
+	return true, nil
+}
+
+func (s *Server) reportConfirmation(ctx context.Context, c confirmation.Confirmation) {
+	var names []string
+	for _, n := range c.Names() {
+		names = append(names, n.Host+" in view "+n.View)
+	}
+	message := fmt.Sprintf("%s has confirmed the removal or change of %s", cmp.Or(c.By, "a user"), listHosts(names))
+	s.log.InfoContext(ctx, "a user has confirmed suspicious changes", "user", c.By, "names", len(names), "example", names[0])
+	s.createPodEvent(ctx, eventNormal, "ChangesConfirmed", message)
+}

@@ -1,0 +1,185 @@
+package view_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// suspicious returns the names that await a confirmation, in one namespace or in all.
+func (s *spoke) suspicious(namespace string) (names []view.NameInView) {
+	defer time.Sleep(time.Minute) // until the cached listing has expired
+	for _, n := range s.rig.Names(view.Query{Situation: view.Suspicious, Namespace: namespace, Limit: 1000}).Names {
+		names = append(names, view.NameInView{View: n.View, Host: n.Host})
+	}
+	return names
+}
+
+// confirm passes confirmations to the webhook as the server does, and returns those that are left after a minute.
+func (s *spoke) confirm(names []view.NameInView) []view.NameInView {
+	for range 4 {
+		names = s.rig.Confirm(names)
+		runSpokes(15*time.Second, s)
+	}
+	return s.rig.Confirm(names)
+}
+
+func (s *spoke) expectSuspicious(want int) {
+	s.t.Helper()
+	if got := s.suspicious(""); len(got) != want {
+		s.t.Fatalf("got the suspicious names %v, want %d", got, want)
+	}
+}
+
+func ingressesOf(namespace string, count int) (all []string) {
+	for i := range count {
+		all = append(all, fmt.Sprintf("%s public %s%d 10.1.0.1", namespace, namespace, i))
+	}
+	return all
+}
+
+func withLimit(t *testing.T, edit func(*setup)) *spoke {
+	s := startSpokes(t, "spoke-1")[0]
+	s.change = func(c *view.Config) { c.MaxDeleteShare, c.MinDeletes, c.DeleteAfter = 0.5, 2, 10*time.Second }
+	s.edit = edit
+	s.reload()
+	return s
+}
+
+func TestAConfirmationReleasesExactlyItsNamesOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, nil)
+		all := slices.Concat(ingressesOf("a", 4), ingressesOf("b", 4), ingressesOf("c", 1))
+		s.request(all...)
+		s.request(ingressesOf("c", 1)...)
+		s.expectSuspicious(16) // eight names in two views
+
+		if left := s.confirm(s.suspicious("a")); len(left) > 0 {
+			t.Errorf("the confirmations %v are left after their names were deleted", left)
+		}
+		s.expect("a0", noAddress, noAddress)
+		s.expect("b0", hubAddress, "10.1.0.1")
+		s.expectSuspicious(8)
+
+		s.request(all...)
+		s.request(ingressesOf("c", 1)...)
+		s.expect("a0", hubAddress, "10.1.0.1")
+		s.expectSuspicious(16)
+	})
+}
+
+func TestAConfirmationAfterARevertIsDiscarded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, nil)
+		s.request(ingressesOf("a", 4)...)
+		s.deleteIngresses()
+		listed := s.suspicious("")
+		s.request(ingressesOf("a", 4)...)
+		if left := s.rig.Confirm(listed); len(listed) != 8 || len(left) > 0 {
+			t.Errorf("%d of %d confirmations are left, want none of 8", len(left), len(listed))
+		}
+	})
+}
+
+// While the webhook restarts, one name of a namespace with blocked deletions becomes internal, and the object of another is deleted.
+func TestARestartOnlyBlocksWhatWasBlocked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		for _, s := range all {
+			s.change = func(c *view.Config) { c.MaxDeleteShare, c.MinDeletes = 0.5, 2 }
+			s.reload()
+		}
+		s, restarted := all[0], all[1]
+		s.request(ingressesOf("a", 8)...)
+		s.request(ingressesOf("a", 2)...)
+		restarted.rig.RestoreBlockedDeletions(s.rig.BlockedDeletions())
+		restarted.request("a internal a0 10.1.0.1")
+		restarted.expect("a0", noAddress, "10.1.0.1")
+		restarted.expect("a1", noAddress, noAddress)
+		restarted.expectSuspicious(12)
+	})
+}
+
+// After each of these edits, the public rule can publish nothing. Its names stay until they are confirmed, one namespace after the other.
+func TestAnEditAfterWhichARulePublishesNothingNeedsAConfirmation(t *testing.T) {
+	target := func(hub policy.Target) func(*setup) { return func(c *setup) { c.targets["hub"] = hub } }
+	for name, c := range map[string]struct {
+		edit func(*setup)
+		want string
+	}{
+		"misspelled class": {func(c *setup) { c.views[0].Rules[0].Match.IngressClasses = []string{"pubilc"} }, "selects no object"},
+		"private target":   {target(policy.Target{Static: []string{"10.0.0.4"}}), `target "hub" is 10.0.0.4`},
+		"reversed NAT":     {target(policy.Target{NAT: map[string]string{hubAddress: "10.1.0.1"}}), "maps no address of its objects"},
+		"no rewrite":       {func(c *setup) { c.views[0].Rules[0].Action, c.views[0].Rules[0].Target = policy.Keep, "" }, "such as 10.1.0.1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := withLimit(t, onlyPublicAddresses)
+				others := slices.Concat(ingressesOf("a", 3), ingressesOf("b", 3))
+				s.request(append(others, "c public admin 10.1.0.1")...)
+				s.edit = func(edited *setup) { onlyPublicAddresses(edited); c.edit(edited) }
+				s.reload()
+				runSpokes(time.Hour, s)
+				s.expect("a0", hubAddress, "10.1.0.1")
+				s.expectNote(c.want)
+				s.expectSuspicious(7)
+
+				s.request(append(others, "c internal admin 10.1.0.1")...)
+				s.expect("admin", noAddress, "10.1.0.1")
+
+				left := s.confirm(s.suspicious("a"))
+				s.expect("a0", noAddress, "10.1.0.1")
+				s.expect("b0", hubAddress, "10.1.0.1")
+				s.expectSuspicious(3)
+
+				left = s.confirm(append(left, s.suspicious("b")...))
+				s.expect("b0", noAddress, "10.1.0.1")
+				s.expectSuspicious(0)
+				s.expectNote(noNotes)
+				check(t, "confirmations", fmt.Sprint(left), "[]")
+			})
+		})
+	}
+}
+
+func onlyPublicAddresses(c *setup) { c.views[0].Addresses = policy.Addresses{"public"} }
+
+// A view that is restricted to public addresses loses its private ones. That is what the edit says, although a rule loses all its names.
+func TestRestrictingTheAddressesOfAViewNeedsNoConfirmation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		privateHub := func(c *setup) { c.targets["hub"] = policy.Target{Static: []string{"10.0.0.4"}} }
+		s := withLimit(t, privateHub)
+		s.request(ingressesOf("a", 1)...)
+		s.edit = func(c *setup) { privateHub(c); onlyPublicAddresses(c) }
+		s.reload()
+		runSpokes(time.Minute, s)
+		s.expect("a0", noAddress, "10.1.0.1")
+		s.expectNote(noNotes)
+	})
+}
+
+func TestEachNameThatIsNotAsRequestedHasASituation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-2")
+		s, other := all[0], all[1]
+		s.change = func(c *view.Config) { c.DeleteAfter = time.Hour }
+		s.reload()
+		other.request("x internal theirs 10.2.0.1")
+		s.request("a public www 10.1.0.1", "a public gone 10.1.0.1")
+		s.request("a public www 10.1.0.1", "a public theirs 10.1.0.1", "a internal invalid 10.1.0.300")
+
+		var got []string
+		for _, host := range []string{"www", "gone", "theirs", "invalid"} {
+			names := s.rig.Explain(host + ".example.org")
+			n := names[len(names)-1] // in the internal view
+			got = append(got, fmt.Sprintf("%s:%s:%t", host, n.Situation, n.Until.After(time.Now())))
+		}
+		check(t, "situations", strings.Join(got, " "), "www::false gone:delayed:true theirs:taken:false invalid:needs-correction:false")
+	})
+}
