@@ -8,9 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
-
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -34,7 +31,7 @@ func (s *site) awaitListed(host string) {
 	}))
 }
 
-func manyHosts(name string) ingress {
+func thirtyHosts(name string) ingress {
 	many := ingress{name: name, class: "nginx", at: []string{"10.1.0.10"}}
 	for i := range 30 {
 		many.hosts = append(many.hosts, fmt.Sprint(name, i))
@@ -54,9 +51,9 @@ func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
 		views:   []view{{name: "public", backend: s.bind(), rules: hubRules}},
 		options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\nrails: {deleteAfter: 1s, maxDeleteShare: 0.3}\n",
 	}
-	previews, tools := manyHosts("preview"), manyHosts("tool")
+	previews, tools := thirtyHosts("preview"), thirtyHosts("tool")
 	s.apply(previews, tools, shopIngress())
-	leader := s.startPod("a", c)
+	leader := s.startPod(podName, c)
 	dns.answers("preview29", "A", hub4)
 	dns.answers("tool29", "A", hub4)
 	s.remove(previews)
@@ -86,7 +83,7 @@ func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
 	if cmd.Wait() == nil {
 		t.Error("the command succeeds, although external-dns does not run")
 	}
-	s.awaitEvent("ChangesConfirmed", "spokedns-webhook has confirmed")
+	s.awaitEvent("Normal", "ChangesConfirmed", "spokedns-webhook has confirmed")
 
 	standby := s.startPod("b", c)
 	leader.webhook.Stop()
@@ -103,18 +100,4 @@ func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
 	}
 	dns.awaitNoRecords("tool0", "A")
 	dns.answersNow("shop", "A", hub4)
-}
-
-// awaitEvent waits for an Event in the site's namespace.
-func (s *site) awaitEvent(reason, text string) {
-	s.Helper()
-	client, err := kubernetes.NewForConfig(s.shared.api.Config)
-	s.must(err)
-	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
-		events, err := client.CoreV1().Events(s.ns).List(ctx, metav1.ListOptions{FieldSelector: "reason=" + reason})
-		if err == nil && (len(events.Items) == 0 || !strings.Contains(events.Items[0].Message, text)) {
-			err = fmt.Errorf("got the Events %v, want %s with %q", events.Items, reason, text)
-		}
-		return err
-	}))
 }
