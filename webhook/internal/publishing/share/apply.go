@@ -225,9 +225,9 @@ func (z *Zone) sharedChangesFor(
 	case policy.Share:
 		var noLostClusters []string
 		own = n.withExclusion(own, noLostClusters, policy) // sets Excluded and Priority from the rules and the readiness of the pods
-	case isDecided && n.hasReplacement(own, z.goneClusters()):
+	case isDecided && n.hasReplacement(own, z.goneClusters()) && !n.dependsOn(own.Cluster, z.goneClusters()):
 		// The rules no longer share the name. stopSharing would exclude the records seconds later, but until then, a new CNAME could
-		// displace the other clusters.
+		// displace the other clusters. Only stopSharing leaves a name to a standby cluster.
 		own.Excluded = true
 	}
 

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -27,6 +28,9 @@ type HeartbeatMonitor struct {
 	silentAt       time.Time            // when the heartbeat of this cluster's owner ID was last found expired
 	lost           []string             // clusters without a heartbeat for Timeout, sorted
 	failedHosts    map[string]time.Time // when this cluster lost the ready pods of a host, if that is within failureWindow
+
+	// awaitingStandby has the names that this cluster no longer shares, and has not left to a standby cluster yet, with the start of the wait.
+	awaitingStandby map[string]time.Time
 
 	// needsCurrentListing is true if a cluster seems lost, but the cached listing may only lack its heartbeat. This cluster then
 	// writes its own heartbeat early, because that write renews the cache.
@@ -83,7 +87,7 @@ func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Tim
 	if anyFailureIsLeft := m.FailedRecently(now); !anyFailureIsLeft { // the call has removed the old failures
 		m.failedHosts = map[string]time.Time{} // it may still be nil, and sharedNameChanges adds to it
 	}
-	changes := z.sharedNameChanges(m.lost, policies, m.failedHosts, now)
+	changes := m.sharedNameChanges(z, policies, now)
 	changes = slices.DeleteFunc(changes, func(c backend.Change) bool { return unwanted[c.Group()] })
 	return slices.Concat(withdrawals, changes, m.heartbeatChange(z, now))
 }
@@ -226,10 +230,9 @@ func (z *Zone) clusters() map[string]bool {
 
 // sharedNameChanges returns the changes of the names that this cluster shares or begins to share. If this cluster has lost the ready pods
 // of a host, the host is added to failedHosts.
-func (z *Zone) sharedNameChanges(
-	lost []string, policies map[string]Policy, failedHosts map[string]time.Time, now time.Time,
-) []backend.Change {
+func (m *HeartbeatMonitor) sharedNameChanges(z *Zone, policies map[string]Policy, now time.Time) []backend.Change {
 	var changes []backend.Change
+	awaitingStandby := map[string]time.Time{}
 	for _, host := range z.hosts() {
 		n := z.Names[host]
 		policy, decided := policies[host]
@@ -239,12 +242,16 @@ func (z *Zone) sharedNameChanges(
 			continue
 		}
 		if decided && !policy.Share {
-			changes = append(changes, z.stopSharing(n, lost)...)
+			due, awaitsStandby := m.stopSharing(z, n, now)
+			if awaitsStandby {
+				awaitingStandby[host] = cmp.Or(m.awaitingStandby[host], now)
+			}
+			changes = append(changes, due...)
 			continue
 		}
 
-		_, policy.failedRecently = failedHosts[host]
-		clusters, changed := n.updatedClusters(z.registry.Owner(), lost, policy)
+		_, policy.failedRecently = m.failedHosts[host]
+		clusters, changed := n.updatedClusters(z.registry.Owner(), m.lost, policy)
 		if !changed {
 			changes = append(changes, z.repairs(n)...)
 			continue
@@ -252,11 +259,12 @@ func (z *Zone) sharedNameChanges(
 		updated := Name{Clusters: clusters}
 		hasJustFailed := !own.Excluded && updated.recordsOf(own.Cluster).Excluded
 		if hasJustFailed {
-			failedHosts[host] = now
+			m.failedHosts[host] = now
 		}
 		changes = append(changes, z.rewriteClusters(n, clusters)...)
 	}
-	changes = append(changes, z.beginSharing(lost, policies)...)
+	m.awaitingStandby = awaitingStandby
+	changes = append(changes, z.beginSharing(m.lost, policies)...)
 	return append(changes, z.removeLeftovers(policies)...)
 }
 
@@ -308,21 +316,6 @@ func (z *Zone) removeLeftovers(policies map[string]Policy) (changes []backend.Ch
 		}
 	}
 	return changes
-}
-
-// stopSharing returns the changes of a name that this cluster's rules no longer share. While another cluster is running, the name keeps the
-// other clusters' records, and this cluster's records are excluded. Otherwise this cluster gets the name for itself.
-func (z *Zone) stopSharing(n *Name, lost []string) []backend.Change {
-	own := n.recordsOf(z.registry.Owner())
-	if !n.hasReplacement(own, lost) {
-		// The TXT record is deleted, and this cluster's records replace the answer.
-		return z.answerChanges(n.Host, n.txt, nil, n.Answer, own.Records)
-	}
-	if own.Excluded {
-		return z.repairs(n)
-	}
-	own.Excluded = true
-	return z.rewriteClusters(n, n.replacing(own))
 }
 
 // lacksOwnership reports whether the existing records of a name are the answer of this and other clusters, and only its ownership records

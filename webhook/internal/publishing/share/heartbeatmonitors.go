@@ -25,6 +25,8 @@ type HeartbeatMonitors struct {
 type zoneCheck struct {
 	presence map[string]Presence
 	until    time.Time // after this time, heartbeats may have been missed
+
+	awaitingStandby map[string]time.Time // see HeartbeatMonitor
 }
 
 type viewZone struct{ view, zone string }
@@ -93,13 +95,19 @@ func (m *HeartbeatMonitors) Notes() (notes []string) {
 	return notes
 }
 
-// Record stores the result of the last check of a zone, and logs which clusters were lost or are back.
+// Record stores the result of the last check of a zone, and logs which clusters were lost or are back, and which names begin to wait.
 func (m *HeartbeatMonitors) Record(ctx context.Context, log *slog.Logger, view, zone string, monitor *HeartbeatMonitor) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	key := viewZone{view, zone}
 	lost := monitor.Lost()
-	m.checks[key] = zoneCheck{monitor.Presence(), monitor.checkedAt.Add(monitor.Interval())}
+	for host, since := range monitor.awaitingStandby {
+		if _, isLogged := m.checks[key].awaitingStandby[host]; !isLogged {
+			log.InfoContext(ctx, "sharing stopped: the name moves to a standby cluster, unless that cluster leaves it first",
+				"name", host, "view", view, "zone", zone, "movesAt", since.Add(monitor.Timeout))
+		}
+	}
+	m.checks[key] = zoneCheck{monitor.Presence(), monitor.checkedAt.Add(monitor.Interval()), monitor.awaitingStandby}
 	for _, cluster := range lost {
 		if !slices.Contains(m.lost[key], cluster) {
 			log.WarnContext(ctx, "cluster lost: its addresses are removed from shared names", "cluster", cluster, "view", view, "zone", zone)

@@ -26,17 +26,26 @@ const (
 // Unknown, the zero value, have no entry.
 func (m *HeartbeatMonitor) Presence() map[string]Presence {
 	all := make(map[string]Presence, len(m.lastHeartbeats))
-	for cluster, h := range m.lastHeartbeats {
-		switch {
-		case slices.Contains(m.lost, cluster):
-			all[cluster] = Gone
-		case m.checkedAt.Sub(h.since) > 2*m.Interval():
-			all[cluster] = Late
-		case h.renewed:
-			all[cluster] = Running
+	for cluster := range m.lastHeartbeats {
+		if presence := m.presenceOf(cluster); presence != Unknown {
+			all[cluster] = presence
 		}
 	}
 	return all
+}
+
+// presenceOf returns the presence of a cluster with records in the zone, as of the last check.
+func (m *HeartbeatMonitor) presenceOf(cluster string) Presence {
+	h := m.lastHeartbeats[cluster]
+	switch {
+	case slices.Contains(m.lost, cluster):
+		return Gone
+	case m.checkedAt.Sub(h.since) > 2*m.Interval():
+		return Late
+	case h.renewed:
+		return Running
+	}
+	return Unknown
 }
 
 // WithPresence returns the zone with the presence of the other clusters. If presence is nil, all clusters count as running.

@@ -85,12 +85,11 @@ func TestInvalidTXTValuesDoNotChangeTheName(t *testing.T) {
 				t.Errorf("CanPublish returns %v, want an error about the unreadable record", err)
 			}
 			var (
-				noLostClusters []string
-				noFailedHosts  map[string]time.Time
-				anyTime        time.Time
+				monitor HeartbeatMonitor
+				anyTime time.Time
 			)
 			policies := map[string]Policy{"www.example.org": policy}
-			if changes := z.sharedNameChanges(noLostClusters, policies, noFailedHosts, anyTime); len(changes) > 0 {
+			if changes := monitor.sharedNameChanges(z, policies, anyTime); len(changes) > 0 {
 				t.Errorf("got the changes %v, want no changes", changes)
 			}
 		})
