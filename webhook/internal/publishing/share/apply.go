@@ -338,7 +338,16 @@ func (z *Zone) replaceClusters(n *Name, clusters []ClusterRecords) ([]backend.Ch
 	if err != nil {
 		return nil, err
 	}
-	return z.answerChanges(n.Host, n.txt, txt, n.Answer, computeAnswer(n.Host, clusters)), nil
+	changes := z.answerChanges(n.Host, n.txt, txt, n.Answer, computeAnswer(n.Host, clusters))
+	if takesPart := slices.ContainsFunc(clusters, func(c ClusterRecords) bool { return c.Cluster == z.registry.Owner() }); takesPart {
+		return changes, nil
+	}
+	// A cluster that leaves a name lets the remaining ones restore its missing records. If the service changes one RRset at a time, the last
+	// of them may be deleting the name: it has deleted the answer, and deletes the TXT record next. A restored record would stay for ever.
+	restores := func(c backend.Change) bool {
+		return c.Key().Name == n.Host && z.existing(c.Key()) == nil && find(n.Answer, c.Key()) >= 0
+	}
+	return slices.DeleteFunc(changes, restores), nil
 }
 
 // answerChanges returns the changes from one answer to another. A record of the old answer is also replaced if another program has changed
