@@ -15,6 +15,8 @@ type host struct {
 	name    string
 	noticed noticedAt
 
+	disregarded []string // annotations that are not read, to find out what the rules decide without them; set before init
+
 	reported   []rec          // one record for each endpoint that external-dns reports
 	recs       []rec          // the reported records, sorted and merged
 	requests   []request      // what each object requests, sorted
@@ -29,9 +31,11 @@ type host struct {
 }
 
 // init builds the host of a name from the endpoints that external-dns reports for it, and returns h. Of the former host, it only keeps
-// the memory of the slices that no Decision refers to.
+// disregarded, and the memory of the slices that no Decision refers to.
 func (h *host) init(r *run, name string, entries []entry, noticed noticedAt) *host {
-	*h = host{run: r, name: name, noticed: noticed, reported: h.reported[:0], recs: h.recs[:0], requests: h.requests[:0]}
+	*h = host{
+		run: r, name: name, noticed: noticed, disregarded: h.disregarded, reported: h.reported[:0], recs: h.recs[:0], requests: h.requests[:0],
+	}
 	if r.facts.Pending != nil {
 		h.pendingReason, h.onlyRewritten = r.facts.Pending(name)
 	}
@@ -131,7 +135,7 @@ func (h *host) complete(req *request) {
 	req.state = h.classify(req)
 	h.run.markLostDefaultClass(req)
 	h.run.markUnknownClass(req)
-	req.readOverrides(h.run.policy)
+	req.readOverrides(h.run.policy, h.disregarded)
 	for _, target := range req.targets {
 		if !hasTarget(h.recs, target) {
 			req.unreported = append(req.unreported, target)

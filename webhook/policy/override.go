@@ -172,9 +172,12 @@ func overrideNames() []string { return []string{"target", "view", "ttl", "share"
 
 const switchedOff = "this override is switched off"
 
-// readOverrides parses the overrides of a claim. Invalid ones are ignored and reported.
-func (req *request) readOverrides(p *Policy) {
+// readOverrides parses the overrides of a claim. Invalid ones are ignored and reported. The annotations in disregarded are not read.
+func (req *request) readOverrides(p *Policy, disregarded []string) {
 	req.texts.fromAnnotations(req.claim.Annotations)
+	if len(disregarded) > 0 {
+		req.texts.disregard(disregarded)
+	}
 	if req.texts == (overrideTexts{}) {
 		return
 	}

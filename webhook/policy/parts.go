@@ -41,15 +41,15 @@ func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result,
 // decideHost decides about one name in all views.
 func (p Parts) decideHost(name string, entries []entry) error {
 	result := &p.part.result
-	start := len(result.Endpoints)
+	start, firstDecision := len(result.Endpoints), len(result.Decisions)
 	var h *host
-	isCovered := false
+	coveringViews := 0
 	for i := range p.run.policy.views {
 		v := &p.run.policy.views[i]
 		if !p.run.covers(v, name) {
 			continue
 		}
-		isCovered = true
+		coveringViews++
 		if p.run.isUnreadable(v, name) {
 			continue
 		}
@@ -66,7 +66,10 @@ func (p Parts) decideHost(name string, entries []entry) error {
 		}
 	}
 
-	if !isCovered && len(entries) > 0 {
+	if decisions := result.Decisions[firstDecision:]; h != nil && len(decisions) == coveringViews { // no view is unreadable or undecided
+		h.warnIfInNoView(entries, decisions)
+	}
+	if coveringViews == 0 && len(entries) > 0 {
 		p.part.passOnOutside(name, entries)
 	}
 	sortEndpoints(result.Endpoints[start:])
