@@ -100,3 +100,55 @@ func TestStrictPlanOnlyFailsForWhatTheChangeCauses(t *testing.T) {
 		},
 	})
 }
+
+func TestStrictPlanFailsIfAnAnnotationLeavesANameInNoView(t *testing.T) {
+	const warning = `webhook-view "public" of ingress/a/www leaves the name in no view (view public: drop by rule 2)`
+	const config = `targets: {hub: {static: [203.0.113.10]}}
+views:
+  - name: public
+    zones: [example.org]
+    backend: {memory: {}}
+    addresses: public
+    rules: [{match: {ingressClasses: [public]}, action: rewrite, target: hub}, {action: drop}]
+  - {name: internal, zones: [example.org], backend: {memory: {}}}
+`
+	inNoView := ingressOf("a/www", "dns/webhook-view: public", "internal")
+	checkPullRequests(t, map[string]pullRequest{
+		"the name is deleted": {
+			config:  config,
+			old:     ingressOf("a/www", noAnnotations, "internal"),
+			changed: inNoView,
+			status:  exitUnpublished,
+			want:    []string{warning, "1 to delete", "1 in no view because of an annotation"},
+		},
+		"the name is new": {config: config, changed: inNoView, status: exitUnpublished, want: []string{warning}},
+		"as before":       {config: config, old: inNoView, changed: inNoView, status: exitUnchanged, want: []string{"as before this change"}},
+		"the name is hidden from one view": {
+			config:   config,
+			old:      ingressOf("a/www", noAnnotations, "public"),
+			changed:  ingressOf("a/www", "dns/webhook-view: internal", "public"),
+			status:   exitChanges,
+			unwanted: []string{"no view"},
+		},
+		"the view does not allow the target": {
+			config:  config,
+			changed: ingressOf("a/www", "dns/webhook-view: public, dns/webhook-target: 10.1.2.3", "public"),
+			status:  exitUnpublished,
+			want:    []string{"leaves the name in no view (view public: addresses: public does not allow 10.1.2.3)"},
+		},
+		"the object's address is only assumed": {
+			config:   config,
+			changed:  ingressOf("a/www", "dns/webhook-view: public, dns/webhook-target: keep", "public"),
+			status:   exitUnchanged,
+			want:     []string{"plan with the expected --address"},
+			unwanted: []string{"no view"},
+		},
+		"a rule selects by an address that is only assumed": {
+			config:   strings.Replace(config, "ingressClasses: [public]", "targetCIDRs: [198.51.100.0/24]", 1),
+			changed:  inNoView,
+			status:   exitUnchanged,
+			want:     []string{"select by address"},
+			unwanted: []string{"no view"},
+		},
+	})
+}

@@ -92,6 +92,7 @@ type ruling struct {
 	outcome         string // policy.Decision.Outcome
 	detail          string
 	ignoredSettings []string    // warnings about ignored settings of the objects
+	inNoView        string      // policy.Detail.InNoView
 	denied          []Denial    // the objects that are not allowed to use the name
 	dropped         []claim.Ref // the objects that a rule excludes
 
@@ -121,7 +122,7 @@ func (h *hash) addRuling(d *policy.Decision) *hash {
 	h.add(string(d.Action), d.Target)
 	maphash.WriteComparable(&h.Hash, d.Rule)
 	if d.Detail != nil {
-		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note).add(d.Detail.Ignored...)
+		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note, d.Detail.InNoView).add(d.Detail.Ignored...)
 		for _, r := range d.Detail.Refused {
 			h.add(r.Claim.Ref.String(), r.String())
 		}
@@ -186,6 +187,7 @@ func newRuling(d *policy.Decision) *ruling {
 	}
 	r.detail = d.Detail.String()
 	r.ignoredSettings = d.Detail.Ignored
+	r.inNoView = d.Detail.InNoView
 	// It is no conflict if the view drops one of the objects: an internal and a public object often have the same name.
 	r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0
 	r.dropped = slices.Clone(d.Detail.Dropped)
@@ -287,7 +289,7 @@ func hasProblem(d *policy.Decision) bool {
 	if d.Detail == nil {
 		return false
 	}
-	return d.Detail.Reason != "" || d.Detail.Conflict != "" || d.Detail.Failing != "" || len(d.Detail.Refused) > 0
+	return d.Detail.Reason != "" || d.Detail.Conflict != "" || d.Detail.Failing != "" || d.Detail.InNoView != "" || len(d.Detail.Refused) > 0
 }
 
 // logRefusals counts the endpoints that cannot be published. It logs an endpoint unless its reason is the same as in the last call.

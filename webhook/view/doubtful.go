@@ -26,11 +26,11 @@ func (k *knowledge) doubtful(limit int) (names []Name) {
 	return names
 }
 
-// isDoubtful reports whether the objects of a host contradict each other, have ignored settings, may not use the name, or are missing
-// from external-dns's request for no known reason.
+// isDoubtful reports whether the objects of a host contradict each other, have ignored settings, may not use the name, are in no view
+// because of an annotation, or are missing from external-dns's request for no known reason.
 func (k *knowledge) isDoubtful(v *zones.View, host string, rules policy.Parts) bool {
 	if d, isDecided := k.decisionForHost(v, host); isDecided {
-		return d.hasConflict || len(d.ignoredSettings) > 0 || len(d.denied) > 0
+		return d.hasConflict || len(d.ignoredSettings) > 0 || len(d.denied) > 0 || d.inNoView != ""
 	}
 	// Without a decision, external-dns has not requested the host. That is only expected if all its objects are excluded.
 	return slices.ContainsFunc(k.claims(host), func(c *claim.Claim) bool { return rules.Excludes(v.Name, c, host) == policy.NotExcluded })

@@ -71,6 +71,7 @@ type Name struct {
 	Decision string      `json:"decision,omitempty"` // the result of the rules, such as "rewrite to hub by rule 2 (everything)"
 	Rule     int         `json:"rule,omitempty"`     // the rule's number in the view's list, from 1
 	Doubts   []string    `json:"doubts,omitempty"`   // warnings about ignored settings of the name's objects
+	InNoView string      `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
 	Denied   []Denial    `json:"denied,omitempty"`   // objects that are not allowed to use the name
 	Dropped  []claim.Ref `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another object
 	RuleText string      `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
@@ -244,6 +245,7 @@ func (n *Name) setDecision(d decision) {
 		n.Rule = d.rule + 1
 	}
 	n.Doubts = d.ignoredSettings
+	n.InNoView = d.inNoView
 	n.Denied = d.denied
 	n.Dropped = d.dropped
 }

@@ -23,9 +23,10 @@ type Notice struct {
 
 	Situation Situation // "" if the notice is only a remark
 	Until     time.Time // the end of Delayed, if it is known
+	InNoView  bool      // with the state Dropped: a warning that annotations leave the name in no view
 }
 
-// noticesOf returns notices about names that are held, have ignored settings, are in no zone, or are newly excluded by a rule.
+// noticesOf returns notices about names that are held, have ignored settings, are in no zone or view, or are newly excluded by a rule.
 func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []policy.Decision) (notices []Notice) {
 	notifyObjects := func(d *policy.Decision, s State, situation Situation, why string) {
 		for _, c := range d.Claims {
@@ -43,6 +44,10 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 			notifyObjects(d, Held, Delayed, d.Detail.Reason)
 		case d.Action == policy.Hold:
 			notifyObjects(d, Held, NeedsCorrection, d.Detail.Reason)
+		case d.Detail.InNoView != "":
+			for _, c := range d.Claims {
+				notices = append(notices, Notice{Object: c.Ref, View: d.View, Host: d.Host, State: Dropped, Why: d.Detail.InNoView, InNoView: true})
+			}
 		case len(d.Detail.Ignored) > 0 && d.Action != policy.Drop:
 			notifyObjects(d, Published, "", strings.Join(d.Detail.Ignored, "; "))
 		}

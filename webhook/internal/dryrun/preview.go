@@ -37,6 +37,8 @@ func (s *Session) Preview(ctx context.Context, baseline map[string]Zones) (*prev
 		return nil, err
 	}
 
+	s.removeAssumedWarnings(names)
+
 	p := &preview.Plan{Placeholders: s.settings.Placeholders}
 	if s.settings.Manifests != nil {
 		p.Assumed = s.settings.Address.String()

@@ -194,6 +194,9 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 	events := make([]objectEvent, len(groups))
 	for i, g := range groups {
 		event := templates[g.state]
+		if g.inNoView {
+			event = objectEvent{typ: eventWarning, reason: "NameDoubtful", message: "Not published, because of an annotation"}
+		}
 		event.object = g.object
 		event.why = g.firstWhy
 		if g.hasOtherReasons {
@@ -213,9 +216,10 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 
 // noticeKey is what the notices in one Event have in common.
 type noticeKey struct {
-	object claim.Ref
-	view   string
-	state  view.State
+	object   claim.Ref
+	view     string
+	state    view.State
+	inNoView bool
 }
 
 // noticeGroup summarizes the notices with one key.
@@ -233,7 +237,7 @@ func groupNotices(notices []view.Notice) (groups []noticeGroup) {
 	indexes := map[noticeKey]int{} // every name can have a notice in every synchronization, so this must be fast
 	for i := range notices {
 		n := &notices[i]
-		key := noticeKey{n.Object, n.View, n.State}
+		key := noticeKey{n.Object, n.View, n.State, n.InNoView}
 		index, found := indexes[key]
 		if !found {
 			indexes[key] = len(groups)

@@ -130,6 +130,9 @@ func TestEventsAboutIgnoredSettingsAndOtherZones(t *testing.T) {
 		"ingress/shop/www Warning NameDoubtful: Published, but a setting of the object was ignored (view public): www.example.org: why": {
 			Object: www, View: "public", Host: "www.example.org", State: view.Published, Why: "why",
 		},
+		"ingress/shop/www Warning NameDoubtful: Not published, because of an annotation (view internal): www.example.org: why": {
+			Object: www, View: "internal", Host: "www.example.org", State: view.Dropped, Why: "why", InNoView: true,
+		},
 		"ingress/shop/www Normal NameOutsideZones: Not published, because it is in none of the zones: www.example.net: why": {
 			Object: www, Host: "www.example.net", State: view.Unasked, Why: "why",
 		},

@@ -17,6 +17,9 @@ func (v *View) problems(n *Name) (all []problem) {
 	for _, setting := range n.Ignored {
 		add("", setting)
 	}
+	if n.isInNoView() {
+		add("", "in no view") // not the warning, because it has the numbers of rules, which other edits change
+	}
 	for _, object := range n.Denied {
 		add(object, "denied")
 	}

@@ -108,6 +108,8 @@ type Name struct {
 	Denied   []string      `json:"denied,omitempty"`  // objects that are not allowed to use the name
 	Unknown  []string      `json:"unknown,omitempty"` // the addresses in After that are only assumed; Write sets it
 
+	InNoView string `json:"inNoView,omitempty"` // a warning that annotations leave the name in no view
+
 	Preexisting bool `json:"preexisting,omitempty"` // it is not published as requested, for the same reasons as before the change
 
 	State     view.State `json:"-"` // the state after the synchronization
@@ -161,6 +163,7 @@ func newName(n view.Name, old, current hostRecords) Name {
 		Decision:  n.Decision,
 		Owner:     n.Owner,
 		Ignored:   n.Doubts,
+		InNoView:  n.InNoView,
 		Parts:     n.Parts,
 		State:     n.State,
 		OldObject: old.object,

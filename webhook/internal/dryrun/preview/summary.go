@@ -33,8 +33,11 @@ func (a Action) isProblem() bool {
 }
 
 func (n *Name) isUnpublished() bool {
-	return n.Action.isProblem() || n.hasIgnoredSettings() || n.changesWithDeniedObject()
+	return n.Action.isProblem() || n.hasIgnoredSettings() || n.changesWithDeniedObject() || n.isInNoView()
 }
+
+// isInNoView reports whether annotations leave a name in no view, although the rules alone would publish it in this one.
+func (n *Name) isInNoView() bool { return n.InNoView != "" }
 
 // hasIgnoredSettings reports whether the objects of a published name have settings that are ignored, such as misspelt annotations.
 func (n *Name) hasIgnoredSettings() bool {
@@ -122,6 +125,9 @@ func (p *Plan) unchanged() string {
 	}
 	if n := p.count((*Name).hasIgnoredSettings); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d with a setting that is ignored", n))
+	}
+	if n := p.count((*Name).isInNoView); n > 0 {
+		parts = append(parts, fmt.Sprintf("%d in no view because of an annotation", n))
 	}
 	if len(parts) == 0 {
 		return ""

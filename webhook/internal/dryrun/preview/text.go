@@ -99,6 +99,9 @@ func (n *Name) reason() string {
 			text += "; ignored: " + setting
 		}
 	}
+	if !strings.Contains(text, n.InNoView) {
+		text += "; " + n.InNoView
+	}
 	if clusters := n.sharingClusters(); len(clusters) > 0 {
 		text += "; shared by " + strings.Join(clusters, ", ")
 	}
