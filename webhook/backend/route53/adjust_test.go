@@ -136,6 +136,12 @@ func TestAdjust(t *testing.T) {
 				attrs("geolocation-country-code", "US", "geolocation-subdivision-code", "WA"), "192.0.2.1")),
 		},
 		{
+			name: "numeric subdivision",
+			in:   set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "ua", "geolocation-subdivision-code", "30"), "192.0.2.1"),
+			want: single(set("www.zone.example", "A", "blue",
+				attrs("geolocation-country-code", "UA", "geolocation-subdivision-code", "30"), "192.0.2.1")),
+		},
+		{
 			name: "default bias",
 			in:   set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.220,-74.10"), "192.0.2.1"),
 			want: single(set("www.zone.example", "A", "blue",

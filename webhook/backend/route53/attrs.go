@@ -76,7 +76,7 @@ func policies() []policy {
 		{"geolocation", []property{
 			upperCaseProperty(attrContinent, "one of AF, AN, AS, EU, NA, OC, SA", isContinent),
 			upperCaseProperty(attrCountry, "two letters of ISO 3166-1, for example DE, or * for the rest", isCountry),
-			upperCaseProperty(attrSubdivision, "one to three letters, for example WA", isSubdivision),
+			upperCaseProperty(attrSubdivision, "one to three letters or digits, for example WA or 30", isSubdivision),
 		}},
 		{"geoproximity", []property{
 			regionProperty(attrNearRegion),
@@ -144,7 +144,10 @@ func isCountry(s string) bool {
 	return isCode || s == "*"
 }
 
-func isSubdivision(s string) bool { return len(s) > 0 && len(s) <= 3 && isUpperCaseLetters(s) }
+// isSubdivision reports whether a text has the form of the second part of an ISO 3166-2 code.
+func isSubdivision(s string) bool {
+	return len(s) > 0 && len(s) <= 3 && strings.Trim(s, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == ""
+}
 
 func isUpperCaseLetters(s string) bool {
 	return !strings.ContainsFunc(s, func(c rune) bool { return c < 'A' || c > 'Z' })
