@@ -124,7 +124,7 @@ type Adjuster interface {
 
 // Refresher is implemented by backends whose List can return a cached listing, which lacks the latest changes of other writers.
 type Refresher interface {
-	// UsesCache reports whether List uses a cache. The result never changes.
+	// UsesCache reports whether List uses a cache. The result only changes with a call of Prefetch.
 	UsesCache() bool
 
 	// Refresh makes the next List show these RRsets as the service has them now, whether they exist or not, with all set identifiers.

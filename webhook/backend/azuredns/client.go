@@ -205,6 +205,8 @@ func shouldRetryToken(resp *http.Response, err error) bool {
 // throttledError is the error of a request that was not sent, because the service would have throttled it.
 type throttledError struct{ wait time.Duration }
 
+func (e *throttledError) Unwrap() error { return apicall.ErrNoTime }
+
 func (e *throttledError) Error() string {
 	return fmt.Sprintf("throttled: the next request is allowed in %s, which is after the timeout", e.wait.Round(100*time.Millisecond))
 }

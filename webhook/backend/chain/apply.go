@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
 )
 
 const opApply = "chain: apply"
@@ -16,6 +17,55 @@ const opApply = "chain: apply"
 // Apply implements backend.Backend. It sends no further changes after ctx has ended. A running request continues in the background,
 // together with the check of its result and the repair of what it has left incomplete.
 func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	send := func(due []backend.Change) error { return b.apply(ctx, zone, due, unitsNotIn(due, changes)) }
+	return b.zoneState(zone).failed.Apply(ctx, changes, b.existingIn(zone), send)
+}
+
+// longestDelayAfter returns the limit of a unit's delay. Providers respond with the same status to an invalid record and to an outage, so
+// only the search tells them apart.
+func longestDelayAfter(err error) time.Duration {
+	switch {
+	case errors.Is(err, errLater), errors.Is(err, errSearchEnded): // the search continues with the unit
+		return 0
+	case concernsRecord(err):
+		return backoff.MaxDelay
+	}
+	return backoff.LongestDelayAfter(err)
+}
+
+// unitsNotIn returns the names of the units that all has, and some lacks.
+func unitsNotIn(some, all []backend.Change) map[string]bool {
+	names := map[string]bool{}
+	if len(some) == len(all) {
+		return names
+	}
+	for _, c := range all {
+		names[c.Group()] = true
+	}
+	for _, c := range some {
+		delete(names, c.Group())
+	}
+	return names
+}
+
+// Postponed implements backend.Postponer.
+func (b *Backend) Postponed(zone string, c backend.Change) *backend.Error {
+	return b.zoneState(zone).failed.Postponed(c, b.existingIn(zone))
+}
+
+// existingIn describes the records of a zone, as the last listing has them.
+func (b *Backend) existingIn(zone string) backoff.Existing {
+	return func(name string) string {
+		last := b.lastListing.Load()
+		if last == nil || last.err != nil {
+			return ""
+		}
+		return fmt.Sprint(last.in(zone).at(name))
+	}
+}
+
+// apply makes the changes that are due. delayed has the names of the other units of the call.
+func (b *Backend) apply(ctx context.Context, zone string, changes []backend.Change, delayed map[string]bool) error {
 	if ctx.Err() != nil {
 		return backend.Unfinished(ctx, opApply, zone, changes, 0)
 	}
@@ -31,6 +81,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	a := b.newApplyCall(zone, filter, changes, &b.zoneState(zone).attempts, stop)
+	a.delayed = delayed
 	done, started := a.startInBackground(ctx)
 	if !started {
 		b.peer.applying.Release(1)
@@ -50,7 +101,8 @@ type applyCall struct {
 	zone     string
 	filter   *filter
 	all      []backend.Change
-	attempts *attempts // what earlier calls have found out about failing units
+	delayed  map[string]bool // units of the caller that are not due
+	attempts *attempts       // what earlier calls have found out about failing units
 	// stop ends the caller's context: the caller returns, and no further changes are sent.
 	stop context.CancelCauseFunc
 
@@ -131,7 +183,7 @@ func (a *applyCall) run(ctx, background context.Context, existing existingRecord
 
 	// The delivery has not seen the postponed units. Those that were suspected of being invalid stay so for the next call.
 	for _, name := range lastSearch.suspects {
-		if postponed[name] {
+		if postponed[name] || a.delayed[name] {
 			nextSearch.suspects = append(nextSearch.suspects, name)
 		}
 	}

@@ -104,6 +104,9 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			}
 
 			p.Do(func() { p.Refuse = nil })
+			for slices.ContainsFunc(hosts(510), func(c backend.Change) bool { return b.Postponed(zone, c) != nil }) {
+				time.Sleep(50 * time.Millisecond)
+			}
 			if err := b.Apply(t.Context(), zone, hosts(510)); err != nil || len(p.Held()) != recordsPerHost*510 {
 				t.Errorf("once all are accepted: %v, and there are %d records", err, len(p.Held()))
 			}

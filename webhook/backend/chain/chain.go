@@ -16,6 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
@@ -51,6 +52,7 @@ type Backend struct {
 
 // zone is the state of one zone.
 type zone struct {
+	failed     backoff.Units
 	attempts   attempts
 	repairing  map[string]*repair // by unit (changes that are made together); protected by peer.applying
 	rejections *rejectionStore    // units that were rejected even after deleteFirst
@@ -60,6 +62,7 @@ var (
 	_ backend.Backend   = (*Backend)(nil)
 	_ backend.Adjuster  = (*Backend)(nil)
 	_ backend.Refresher = (*Backend)(nil)
+	_ backend.Postponer = (*Backend)(nil)
 	_ backend.Closer    = (*Backend)(nil)
 	_ backend.Resumer   = (*Backend)(nil)
 )
@@ -174,6 +177,7 @@ func (b *Backend) zoneState(name string) *zone {
 	z := b.zones[name]
 	if z == nil {
 		z = &zone{repairing: map[string]*repair{}, rejections: newRejectionStore()}
+		z.failed.LongestDelayAfter = longestDelayAfter
 		b.zones[name] = z
 	}
 	return z

@@ -74,6 +74,9 @@ func (a *account) Classify(_ context.Context, err error) (backend.Kind, error) {
 	return kindOf(err), err
 }
 
+// RequestsPerSecond implements hosted.RateLimited.
+func (a *account) RequestsPerSecond() float64 { return float64(a.client.limiter.Limit()) }
+
 // Close implements hosted.Service.
 func (a *account) Close() error {
 	defer a.client.http.CloseIdleConnections()

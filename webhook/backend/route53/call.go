@@ -63,7 +63,7 @@ func (b *Budgets) limiterFor(c Config) *rate.Limiter {
 }
 
 // errBudget means that the next request is only allowed after the timeout.
-var errBudget = errors.New("throttled: the account's requests per second are used up until the timeout")
+var errBudget = hosted.Reword(apicall.ErrNoTime, "throttled: the account's requests per second are used up until the timeout")
 
 // observed returns middleware that calls the observer for every attempt, after waiting for the rate limiter budget, which can be nil.
 func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.Stack) error {

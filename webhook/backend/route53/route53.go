@@ -97,5 +97,8 @@ func (a *account) Classify(_ context.Context, err error) (backend.Kind, error) {
 	return kindOf(err), readable(err)
 }
 
+// RequestsPerSecond implements hosted.RateLimited.
+func (a *account) RequestsPerSecond() float64 { return float64(a.config.RequestsPerSecond) }
+
 // Close implements hosted.Service.
 func (a *account) Close() error { return errors.Join(a.tags.Close(), a.Zones.Close()) }

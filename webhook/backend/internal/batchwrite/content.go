@@ -65,12 +65,6 @@ func (c *Content[R]) WithSetsOf(last *Content[R]) *Content[R] {
 	return &Content[R]{Sets: last.Sets, Names: c.Names, Count: c.Count}
 }
 
-// SameRecords reports whether two lists have the same keys and RRsets, in any order.
-func SameRecords[R any](a, b []Record[R]) bool {
-	isNew := func(r Record[R]) bool { return find(a, r.Key) == nil }
-	return len(a) == len(b) && !slices.ContainsFunc(b, isNew) && sameSets(a, b)
-}
-
 func sameSets[R any](a, b []Record[R]) bool { return hasSets(a, b) && hasSets(b, a) }
 
 // hasSets reports whether records contains each RRset of wanted, with its TTL.

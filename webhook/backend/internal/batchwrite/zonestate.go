@@ -100,7 +100,7 @@ type nameState[R any] struct {
 // startApply begins an Apply with a listing. A new listing replaces all that is known. With the same listing as last time, the results of
 // the reads and writes since then are kept, because they are newer.
 //
-// A new listing cannot lack an earlier write: listing.Cache.Writing discards the listings that overlap with a write.
+// A new listing must not lack an earlier write.
 func (s *ZoneState[R]) startApply(listed *Content[R]) {
 	s.revisionAtStart = s.revision
 	isFirstApply := s.names == nil

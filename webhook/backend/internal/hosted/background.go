@@ -54,6 +54,17 @@ func (b *background) start(do func(context.Context) error) *job {
 	return j
 }
 
+// run calls do in a new goroutine, without a timeout, unless the backend is closed.
+func (b *background) run(do func(context.Context)) (started bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.ctx.Err() != nil {
+		return false
+	}
+	b.jobs.Go(func() { do(b.ctx) })
+	return true
+}
+
 // close cancels the jobs and waits for them.
 func (b *background) close() {
 	b.mu.Lock()

@@ -3,6 +3,8 @@ package hosted
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,10 +12,12 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
-// cachedZone is a zone of a backend with a cache. Reads and writes update its listing, which is renewed in the background.
+// cachedZone is what is known about a zone. Reads and writes update its listing, which is renewed in the background. With a lifetime of 0,
+// each List waits for a listing.
 type cachedZone[Z comparable, R any] struct {
 	backend  *Backend[Z, R]
 	name     string
@@ -21,30 +25,26 @@ type cachedZone[Z comparable, R any] struct {
 	applying *semaphore.Weighted // one Apply at a time, so that each begins with the writes of the last
 
 	mu        sync.Mutex
-	id        Z              // the zone that journal describes
-	journal   journal[R]     // the last listing, with the results of later reads and writes
-	schedule  schedule       // when that listing is renewed, and when it expires
-	listing   *job           // the listing in progress, or nil
-	pace      *pace          // of that listing
-	abandoned []sharedRead   // reads whose callers have timed out
-	failed    failedUnits[R] // changes whose next attempt is delayed
+	id        Z                      // the zone that journal describes
+	journal   journal[R]             // the last listing, with the results of later reads and writes
+	returned  *batchwrite.Content[R] // what List has returned last
+	schedule  schedule               // when that listing is renewed, and when it expires
+	listing   *job                   // the listing in progress, or nil
+	pace      *pace                  // of that listing
+	abandoned []sharedRead           // reads whose callers have timed out
+	failed    *backoff.Units         // changes whose next attempt is delayed
 
 	lookupRetry  readRetry // for finding the zone's ID
 	listingRetry readRetry // for listing all records
 	rereadRetry  readRetry // for reading the keys of failed writes
 }
 
-// cached returns the cache of a zone, or nil if the backend has none.
+// cached returns what is known about a zone.
 func (b *Backend[Z, R]) cached(zone string) *cachedZone[Z, R] {
-	if b.lifetime <= 0 {
-		return nil
-	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.caches[zone] == nil {
-		b.caches[zone] = &cachedZone[Z, R]{
-			backend: b, name: zone, applying: semaphore.NewWeighted(1), schedule: schedule{lifetime: b.lifetime}, failed: failedUnits[R]{},
-		}
+		b.caches[zone] = &cachedZone[Z, R]{backend: b, name: zone, applying: semaphore.NewWeighted(1), failed: &backoff.Units{}}
 	}
 	return b.caches[zone]
 }
@@ -85,14 +85,22 @@ func (z *cachedZone[Z, R]) read(ctx context.Context) (content[Z, R], error) {
 		return content[Z, R]{}, err
 	}
 	c, _ := z.last()
+	z.claim(c.Content)
 	return c, nil
+}
+
+// claim notes that a caller of List has received the last listing.
+func (z *cachedZone[Z, R]) claim(returned *batchwrite.Content[R]) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.schedule.isUnclaimed, z.returned = false, returned
 }
 
 // expireIfZoneReplaced discards the listing if its zone was deleted, or if the name now refers to another zone.
 func (z *cachedZone[Z, R]) expireIfZoneReplaced(ctx context.Context) {
 	z.mu.Lock()
-	hasListing := !z.schedule.listed.IsZero()
-	isDue := hasListing && z.lookupRetry.isDue()
+	hasListing := !z.schedule.listed.IsZero() && z.backend.UsesCache() // otherwise the next listing finds the zone
+	isDue := hasListing && z.lookupRetry.IsDue()
 	z.mu.Unlock()
 	if !isDue {
 		return
@@ -104,7 +112,7 @@ func (z *cachedZone[Z, R]) expireIfZoneReplaced(ctx context.Context) {
 
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	z.lookupRetry.note(ctx, err, z.backend.lifetime)
+	z.lookupRetry.note(ctx, err, z.backend.lifetime())
 	isSameZone := err == nil && id == z.id
 	if isTemporaryFailure || isSameZone {
 		return
@@ -112,20 +120,30 @@ func (z *cachedZone[Z, R]) expireIfZoneReplaced(ctx context.Context) {
 	z.schedule.expire()
 }
 
+// isUsable reports whether List may return the last listing. The caller must hold mu.
+func (z *cachedZone[Z, R]) isUsable(now time.Time) bool {
+	isRenewing := z.listing != nil || z.listingRetry.err != nil || z.backend.prefetcher.isActive()
+	return z.schedule.isUsable(now, z.backend.lifetime(), isRenewing)
+}
+
+// isRenewalDue reports whether a usable listing should be replaced. The caller must hold mu.
+func (z *cachedZone[Z, R]) isRenewalDue(now time.Time) bool {
+	return z.backend.UsesCache() && !now.Before(z.schedule.renewal)
+}
+
 // awaitUsable starts a listing if one is due, and waits for it only if the last one cannot be used.
 func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 	z.mu.Lock()
 	now := time.Now()
 	lastErr := z.listingRetry.err
-	isRenewing := z.listing != nil || lastErr != nil
-	isUsable := z.schedule.isUsable(now, isRenewing)
-	if z.listingRetry.isDue() {
-		isRenewalDue := !now.Before(z.schedule.renewal)
-		if !isUsable {
-			z.startUrgentListing()
-		} else if isRenewalDue {
-			z.startListing()
-		}
+	isUsable := z.isUsable(now)
+	switch {
+	case z.backend.prefetcher.isActive() && (isUsable || lastErr != nil): // the prefetcher renews and repeats listings
+	case !z.listingRetry.IsDue():
+	case !isUsable:
+		z.startUrgentListing()
+	case z.isRenewalDue(now):
+		z.startListing()
 	}
 	listing := z.listing
 	z.mu.Unlock()
@@ -152,6 +170,7 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 	for {
 		z.mu.Lock()
 		if z.journal.listedAt > called {
+			z.schedule.isUnclaimed = false
 			z.mu.Unlock()
 			return nil
 		}
@@ -167,7 +186,7 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 // startListing starts a listing, unless one is in progress. The caller must hold mu.
 func (z *cachedZone[Z, R]) startListing() {
 	if z.listing == nil {
-		p := newPace(z.backend.lifetime)
+		p := newPace(z.backend.lifetime())
 		z.pace = p
 		z.listing = z.backend.background.start(func(ctx context.Context) error { return z.list(ctx, p) })
 	}
@@ -188,7 +207,7 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	last, _ := z.last()
 	began := z.tick()
 	err := catchPanic(func() (err error) {
-		id, listed, err = z.backend.service.Read(context.WithValue(ctx, paceKey{}, p), z.name, last.Content)
+		id, listed, err = z.backend.service.Read(p.in(ctx), z.name, last.Content)
 		return err
 	})
 	if err != nil {
@@ -198,7 +217,7 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.listing = nil
-	z.listingRetry.note(ctx, err, z.backend.lifetime)
+	z.listingRetry.note(ctx, err, z.backend.lifetime())
 	if err != nil {
 		if backend.KindOf(err) != backend.Temporary {
 			z.schedule.expire() // waiting does not help, so users see the error at once
@@ -208,11 +227,36 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	if id != z.id { // all that is known is about another zone
 		z.id = id
 		z.journal = journal[R]{}
-		z.failed = failedUnits[R]{}
+		z.failed = &backoff.Units{}
 	}
-	z.journal.replace(listed, began)
-	z.schedule.noteListing(ctx, time.Now(), p.wasThrottled.Load())
+	z.journal.replace(listed, z.returned, began)
+	z.schedule.noteListing(ctx, time.Now(), z.backend.lifetime(), p.wasThrottled.Load())
 	return nil
+}
+
+// existing implements backoff.Existing.
+func (z *cachedZone[Z, R]) existing(name string) string {
+	c, isListed := z.last()
+	if !isListed {
+		return ""
+	}
+	var texts []string
+	for _, r := range c.Names[name] {
+		if r.Set == nil {
+			texts = append(texts, r.Key.String())
+		} else {
+			texts = append(texts, fmt.Sprint(r.Key, r.Set.TTL, r.Set.Values, r.Set.Attrs))
+		}
+	}
+	slices.Sort(texts)
+	return strings.Join(texts, "\n")
+}
+
+// failedUnits returns the changes whose next attempt is delayed.
+func (z *cachedZone[Z, R]) failedUnits() *backoff.Units {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	return z.failed
 }
 
 // update changes the journal, unless it describes another zone by now.

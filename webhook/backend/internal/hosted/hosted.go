@@ -11,7 +11,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
-	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
 // Service is a DNS service. Z identifies one of its zones, and R is what the service stores of a record set besides the RRset (see
@@ -29,15 +28,15 @@ type Service[Z comparable, R any] interface {
 	Close() error
 }
 
-// Backend implements backend.Backend, backend.Refresher, backend.Postponer and backend.Closer for a Service.
+// Backend implements backend.Backend, backend.Refresher, backend.Prefetcher, backend.Postponer and backend.Closer for a Service.
 type Backend[Z comparable, R any] struct {
-	service  Service[Z, R]
-	ops      Ops
-	limits   backend.Limits
-	listings *listing.Cache[content[Z, R]] // by name of the zone; only used without a cache
-	states   batchwrite.ZoneStates[R]      // by name of the zone
+	service Service[Z, R]
+	ops     Ops
+	limits  backend.Limits
+	states  batchwrite.ZoneStates[R] // by name of the zone
 
-	lifetime   time.Duration // of a cached listing; 0: there is no cache
+	cache      time.Duration // the setting; see lifetime
+	prefetcher prefetcher
 	background *background
 	mu         sync.Mutex
 	caches     map[string]*cachedZone[Z, R]
@@ -58,8 +57,8 @@ type content[Z comparable, R any] struct {
 // New returns a backend. cache is how long a listing of a zone is used again; with 0, each List reads the zone.
 func New[Z comparable, R any](service Service[Z, R], ops Ops, limits backend.Limits, cache time.Duration) *Backend[Z, R] {
 	return &Backend[Z, R]{
-		service: service, ops: ops, limits: limits, listings: listing.New[content[Z, R]](0),
-		lifetime: cache, background: newBackground(), caches: map[string]*cachedZone[Z, R]{},
+		service: service, ops: ops, limits: limits,
+		cache: max(cache, 0), background: newBackground(), caches: map[string]*cachedZone[Z, R]{},
 	}
 }
 
@@ -69,7 +68,7 @@ func (b *Backend[Z, R]) Limits() backend.Limits { return b.limits }
 // Close implements backend.Closer.
 func (b *Backend[Z, R]) Close() error {
 	b.background.close()
-	return errors.Join(b.listings.Close(), b.service.Close())
+	return b.service.Close()
 }
 
 // List implements backend.Backend.
@@ -86,55 +85,12 @@ func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], e
 	if ctx.Err() != nil {
 		return content[Z, R]{}, context.Cause(ctx)
 	}
-	if z := b.cached(zone); z != nil {
-		return z.read(ctx)
-	}
-	return b.readUncached(ctx, zone)
-}
-
-// readUncached is read for a backend without a cache.
-func (b *Backend[Z, R]) readUncached(ctx context.Context, zone string) (content[Z, R], error) {
-	c, err := b.listings.Get(ctx, zone, func(ctx context.Context, last content[Z, R]) (content[Z, R], error) {
-		id, records, err := b.service.Read(ctx, zone, last.Content)
-		if err != nil {
-			return content[Z, R]{}, b.failure(ctx, b.ops.Read, zone, err)
-		}
-		// If another program has reverted our writes, Read returns the same pointer as last time, and batchwrite.ZoneState would assume
-		// that the writes still exist. The copy shows it that the listing is new.
-		return content[Z, R]{new(*records), id}, nil
-	})
-	_, isFromService := errors.AsType[*backend.Error](err)
-	if err != nil && !isFromService { // for example, the caller has stopped waiting
-		err = &backend.Error{Kind: backend.Temporary, Err: err}
-	}
-	return c, err
-}
-
-// readNow returns a listing that began during the call.
-func (b *Backend[Z, R]) readNow(ctx context.Context, zone string) (content[Z, R], error) {
-	z := b.cached(zone)
-	if z == nil {
-		b.listings.Changed(zone) // keeps read from joining a listing that is already in progress
-		return b.read(ctx, zone)
-	}
-	if err := z.listNow(ctx); err != nil {
-		return content[Z, R]{}, err
-	}
-	c, _ := z.last()
-	return c, nil
-}
-
-// last returns the last listing of a zone, of any age.
-func (b *Backend[Z, R]) last(zone string) (_ content[Z, R], ok bool) {
-	if z := b.cached(zone); z != nil {
-		return z.last()
-	}
-	return b.listings.Last(zone)
+	return b.cached(zone).read(ctx)
 }
 
 // Listed returns the RRsets of a zone when it was last listed, nil if it never was.
 func Listed[Z comparable, R any](b *Backend[Z, R], zone string) []backend.RRset {
-	if last, ok := b.last(zone); ok {
+	if last, ok := b.cached(zone).last(); ok {
 		return last.Sets
 	}
 	return nil
@@ -146,27 +102,17 @@ const noneMade = 0
 // Apply implements backend.Backend.
 func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	z := b.cached(zone)
-	if z == nil {
-		return b.apply(ctx, zone, changes)
-	}
 	if z.applying.Acquire(ctx, 1) != nil {
 		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, noneMade)
 	}
 	defer z.applying.Release(1)
-
-	// Changes that keep failing are postponed: they are not sent, and their last error is returned again.
-	due, postponedErr := z.due(changes)
-	err := b.apply(ctx, zone, due)
-	z.noteResult(ctx, due, err)
-	if postponedErr == nil || isAboutWholeZone(err) {
-		return err
-	}
-	return errors.Join(err, postponedErr)
+	return z.failedUnits().Apply(ctx, changes, z.existing, func(due []backend.Change) error { return b.apply(ctx, zone, due) })
 }
 
-// isAboutWholeZone reports whether the result of an Apply names no RRset, which means that no change at all was made.
-func isAboutWholeZone(err error) bool {
-	return err != nil && backend.Errors(err)[0].Key == backend.Key{}
+// Postponed implements backend.Postponer.
+func (b *Backend[Z, R]) Postponed(zone string, c backend.Change) *backend.Error {
+	z := b.cached(zone)
+	return z.failedUnits().Postponed(c, z.existing)
 }
 
 // apply sends changes to the service.
@@ -179,7 +125,7 @@ func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backen
 		return b.failure(ctx, b.ops.Apply, zone, err)
 	}
 	z := &Zone[Z, R]{ID: id, Name: zone, backend: b}
-	if last, ok := b.last(zone); ok && last.zone == id {
+	if last, ok := b.cached(zone).last(); ok && last.zone == id {
 		z.Listed = last.Content
 	}
 
@@ -189,13 +135,8 @@ func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backen
 	if batches.ZoneState == nil {
 		batches.ZoneState = b.states.Of(zone)
 	}
-	if cache := b.cached(zone); cache != nil {
-		batches.Service = recorder[Z, R]{Service: batches.Service, cache: cache, zone: z} // updates the cache with each read and write
-		batches.Cached = true
-	}
-
-	endWriting := b.listings.Writing(zone)
-	defer endWriting()
+	batches.Service = recorder[Z, R]{Service: batches.Service, cache: b.cached(zone), zone: z} // notes each read and write
+	batches.Cached = b.UsesCache()
 	return batches.Apply(ctx, z.Listed, changes)
 }
 
@@ -226,11 +167,16 @@ func (z *Zone[Z, R]) Form(c backend.Change) (backend.Change, error) {
 
 // All implements batchwrite.Service.
 func (z *Zone[Z, R]) All(ctx context.Context) (*batchwrite.Content[R], error) {
-	c, err := z.backend.readNow(ctx, z.Name)
+	cache := z.backend.cached(z.Name)
+	err := cache.listNow(ctx)
+	c, _ := cache.last()
 	if err == nil && c.zone != z.ID {
 		err = &backend.Error{Kind: backend.Temporary, Err: errors.New("another zone has this name now")}
 	}
-	return c.Content, z.Failure(ctx, err)
+	if err != nil {
+		return nil, z.Failure(ctx, err)
+	}
+	return c.Content, nil
 }
 
 // Cost implements batchwrite.Service for a service that does not limit the size of a request.
@@ -257,3 +203,10 @@ type rewordedError struct {
 
 func (e *rewordedError) Error() string { return e.text }
 func (e *rewordedError) Unwrap() error { return e.err }
+
+// ExpireZones implements backend.ZoneExpirer, for a Service with Zones.
+func (b *Backend[Z, R]) ExpireZones() {
+	if zones, ok := b.service.(interface{ Forget() }); ok {
+		zones.Forget()
+	}
+}

@@ -86,9 +86,8 @@ func (j *journal[R]) isKnownSince(key backend.Key, since moment) bool {
 	return j.listedAt > since || slices.ContainsFunc(j.facts[key.Name], isNewerFact)
 }
 
-// replace stores a newer listing, and keeps the facts that it may lack.
-func (j *journal[R]) replace(listed *batchwrite.Content[R], began moment) {
-	previous := j.current()
+// replace stores a newer listing, and keeps the facts that it may lack. previous is what List has returned last, or nil.
+func (j *journal[R]) replace(listed, previous *batchwrite.Content[R], began moment) {
 	j.forgetFactsBefore(began)
 	j.content = listed
 	j.listedAt = began

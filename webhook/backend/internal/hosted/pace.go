@@ -21,6 +21,7 @@ const (
 type pace struct {
 	isAwaited, wasThrottled atomic.Bool
 	pages                   int
+	lifetime                time.Duration
 	pauseBudget             time.Duration // the time that is left for pauses
 }
 
@@ -28,7 +29,17 @@ type pace struct {
 type paceKey struct{}
 
 // newPace returns a pace whose pauses take at most 5 % of the lifetime of a listing.
-func newPace(lifetime time.Duration) *pace { return &pace{pauseBudget: min(maxPauses, lifetime/20)} }
+func newPace(lifetime time.Duration) *pace {
+	return &pace{lifetime: lifetime, pauseBudget: min(maxPauses, lifetime/20)}
+}
+
+// in returns the context for the listing. Without a cache, it has no pace: its caller waits, and must learn that the service throttles it.
+func (p *pace) in(ctx context.Context) context.Context {
+	if p.lifetime == 0 {
+		return ctx
+	}
+	return context.WithValue(ctx, paceKey{}, p)
+}
 
 // nextPause returns the pause before the next page.
 func (p *pace) nextPause(ctx context.Context) time.Duration {

@@ -28,14 +28,14 @@ type sharedRead struct {
 }
 
 // UsesCache implements backend.Refresher.
-func (b *Backend[Z, R]) UsesCache() bool { return b.lifetime > 0 }
+func (b *Backend[Z, R]) UsesCache() bool { return b.lifetime() > 0 }
 
 // Refresh implements backend.Refresher.
 func (b *Backend[Z, R]) Refresh(ctx context.Context, zone string, keys []backend.Key) error {
-	z := b.cached(zone)
-	if z == nil {
+	if !b.UsesCache() {
 		return nil
 	}
+	z := b.cached(zone)
 	if ctx.Err() != nil {
 		return &backend.Error{Kind: backend.Temporary, Op: b.ops.List, Zone: zone, Err: context.Cause(ctx)}
 	}
@@ -116,14 +116,14 @@ func (z *cachedZone[Z, R]) rereadFailedWrites(ctx context.Context) error {
 	switch {
 	case len(keys) == 0:
 		return nil
-	case !rereadRetry.isDue():
+	case !rereadRetry.IsDue():
 		return rereadRetry.err
 	}
 	err := z.readKeys(ctx, keys)
 	if ctx.Err() == nil { // a timeout of the caller does not count as a failure of the service
 		z.mu.Lock()
 		defer z.mu.Unlock()
-		z.rereadRetry.note(ctx, err, z.backend.lifetime)
+		z.rereadRetry.note(ctx, err, z.backend.lifetime())
 	}
 	return err
 }

@@ -1,0 +1,201 @@
+package backoff
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/apicall"
+)
+
+// MaxDelay is the longest delay before a failed unit is sent again.
+const MaxDelay = 5 * time.Minute
+
+// LongestDelayAfter returns the limit of a delay. It is short if the cause can end without a change of the unit or of its records.
+// It is 0 for a unit that has only run out of time, which continues at once.
+func LongestDelayAfter(err error) time.Duration {
+	if apicall.Ended(err) || errors.Is(err, apicall.ErrNoTime) {
+		return 0
+	}
+	switch backend.KindOf(err) {
+	case backend.Temporary:
+		return 15 * time.Second
+	case backend.Conflict: // with a record that the backend may not list
+		return time.Minute
+	}
+	return MaxDelay
+}
+
+// Existing returns a text that changes with the records that a zone has at a name.
+type Existing func(name string) string
+
+// Units delays the units (changes that are made together) of one zone that keep failing. The delay of a unit ends as soon as its changes
+// or the records at its names are different. The zero value is ready to use. It is safe for concurrent use.
+type Units struct {
+	// LongestDelayAfter replaces the function of that name, for a service whose kinds of errors say too little.
+	LongestDelayAfter func(error) time.Duration
+
+	mu     sync.Mutex
+	failed map[string]*failedUnit // by the name of the unit
+}
+
+type failedUnit struct {
+	Retry
+	changes  []backend.Change
+	existing map[string]string // the result of Existing for its names, after the attempt
+	err      error
+	failedAt time.Time
+}
+
+// Apply calls send with the changes that are due, and returns its result together with the last errors of the others.
+func (u *Units) Apply(ctx context.Context, changes []backend.Change, existing Existing, send func([]backend.Change) error) error {
+	due, postponedErr := u.due(changes, existing)
+	err := send(due)
+	u.noteResult(ctx, due, existing, err)
+	if postponedErr == nil || isAboutWholeZone(err) {
+		return err
+	}
+	return errors.Join(err, postponedErr)
+}
+
+// isAboutWholeZone reports whether the result of an Apply names no RRset, which means that no change at all was made.
+func isAboutWholeZone(err error) bool {
+	return err != nil && backend.Errors(err)[0].Key == backend.Key{}
+}
+
+// Postponed returns the last error of a change whose next attempt is not due yet, otherwise nil.
+func (u *Units) Postponed(c backend.Change, existing Existing) *backend.Error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	f := u.failed[c.Group()]
+	isDelayed := f != nil && !f.IsDue() && f.has(c)
+	if !isDelayed || !f.areRecordsUnchanged(existing) {
+		return nil
+	}
+	for _, e := range backend.Errors(f.err) {
+		if e.Key == c.Key() {
+			return e
+		}
+	}
+	return nil
+}
+
+// due returns the changes that are attempted now, and the last errors of the others.
+func (u *Units) due(changes []backend.Change, existing Existing) (due []backend.Change, _ error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.failed) == 0 {
+		return changes, nil
+	}
+	var errs []error
+	for _, unit := range backend.Units(changes) {
+		if f := u.find(unit, existing); f != nil && !f.IsDue() {
+			errs = append(errs, f.err)
+		} else {
+			due = append(due, unit...)
+		}
+	}
+	return due, errors.Join(errs...)
+}
+
+// find returns the last failure of a unit, or nil if its changes or the records at its names differ from that attempt.
+func (u *Units) find(unit []backend.Change, existing Existing) *failedUnit {
+	f := u.failed[unit[0].Group()]
+	if f == nil {
+		return nil
+	}
+	isNew := func(c backend.Change) bool { return !f.has(c) }
+	hasSameChanges := len(f.changes) == len(unit) && !slices.ContainsFunc(unit, isNew)
+	if !hasSameChanges || !f.areRecordsUnchanged(existing) {
+		return nil
+	}
+	return f
+}
+
+func (f *failedUnit) has(c backend.Change) bool {
+	return slices.ContainsFunc(f.changes, func(earlier backend.Change) bool { return sameChange(earlier, c) })
+}
+
+// areRecordsUnchanged reports whether the names of the unit have the same records as after its last attempt.
+func (f *failedUnit) areRecordsUnchanged(existing Existing) bool {
+	for name, records := range f.existing {
+		if records != existing(name) {
+			return false
+		}
+	}
+	return true
+}
+
+// sameChange compares two changes. It ignores the text of a new ownership record, which differs each time if it is encrypted.
+func sameChange(a, b backend.Change) bool {
+	if a.Key() != b.Key() || !a.Old.Same(b.Old) {
+		return false
+	}
+	// A unit is named after its host name (Group). A TXT record at another name in the unit is the ownership record.
+	createsOwnership := a.Old == nil && a.New.Type == "TXT" && a.New.Name != a.Group()
+	if createsOwnership {
+		return true
+	}
+	if !a.New.Same(b.New) {
+		return false
+	}
+	isDeletion := a.New == nil
+	return isDeletion || a.New.TTL == b.New.TTL
+}
+
+// noteResult stores which units of an Apply have failed.
+func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existing Existing, result error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.failed == nil {
+		u.failed = map[string]*failedUnit{}
+	}
+	longestDelayAfter := u.LongestDelayAfter
+	if longestDelayAfter == nil {
+		longestDelayAfter = LongestDelayAfter
+	}
+	now := time.Now()
+	byKey := errorsByKey(result)
+	// A unit is forgotten if it was not attempted again long after its delay.
+	maps.DeleteFunc(u.failed, func(_ string, f *failedUnit) bool { return now.Sub(f.failedAt) > 2*MaxDelay })
+
+	for _, unit := range backend.Units(changes) {
+		unitName := unit[0].Group()
+		err := errorOf(unit, byKey)
+		if err == nil || longestDelayAfter(err) == 0 {
+			delete(u.failed, unitName)
+			continue
+		}
+
+		f := u.find(unit, existing) // if the same unit has failed before, its delay keeps growing
+		if f == nil {
+			f = &failedUnit{changes: copyOf(unit), existing: map[string]string{}}
+		}
+		for _, c := range unit {
+			f.existing[c.Key().Name] = existing(c.Key().Name)
+		}
+		f.err, f.failedAt = err, now
+		f.NoteFailure(ctx, longestDelayAfter(err))
+		if backend.KindOf(err) == backend.Rejected { // a retry rarely helps, so the delay grows twice as fast
+			f.failures++
+		}
+		u.failed[unitName] = f
+	}
+}
+
+// copyOf returns changes that stay as they are if the caller reuses the requested records.
+func copyOf(unit []backend.Change) []backend.Change {
+	unit = slices.Clone(unit)
+	for i, c := range unit {
+		if c.New != nil {
+			requested := *c.New
+			requested.Values, requested.Attrs = slices.Clone(requested.Values), maps.Clone(requested.Attrs)
+			unit[i].New = &requested
+		}
+	}
+	return unit
+}
