@@ -21,9 +21,10 @@ import (
 )
 
 const (
-	readTimeout  = 2 * time.Second // for reading a name's objects from the API server
-	queryTimeout = 2 * time.Second // for querying the DNS servers for a name
-	maxNames     = 1000            // on a page
+	readTimeout   = 2 * time.Second // for reading a name's objects from the API server
+	queryTimeout  = 2 * time.Second // for querying the DNS servers for a name
+	rereadTimeout = 4 * time.Second // for reading its records, within the rate limit of a DNS service
+	maxNames      = 1000            // on a page
 )
 
 // Handler serves the names of a source, which is nil while no configuration is active:
@@ -184,6 +185,14 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 		defer cancel()
 		if err := objects.Refresh(ctx, host); err != nil {
 			e.Unread = err.Error()
+		}
+	}
+
+	if cached, ok := s.(Cached); ok {
+		ctx, cancel := context.WithTimeout(r.Context(), rereadTimeout)
+		defer cancel()
+		if err := cached.Reread(ctx, host); err != nil {
+			e.Cached = err.Error()
 		}
 	}
 

@@ -10,6 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+const cachedReason = "the records are from the cache, and may have changed since: "
+
 // Missing returns the reasons why DNS does not answer the name as the rules specify, for each view. It returns nil if all views answer
 // correctly. Views from which a rule excludes the name are ignored, unless the name is excluded from all views.
 func (e Explanation) Missing() []string {
@@ -19,6 +21,9 @@ func (e Explanation) Missing() []string {
 	var missing []string
 	if e.Unread != "" {
 		missing = []string{"the Kubernetes objects cannot be read: " + e.Unread}
+	}
+	if e.Cached != "" {
+		missing = append(missing, cachedReason+e.Cached)
 	}
 	for _, n := range e.Views {
 		switch n.State {

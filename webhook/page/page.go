@@ -28,6 +28,12 @@ type Objects interface {
 	Hosts(ctx context.Context, object claim.Ref) ([]string, error)
 }
 
+// Cached is a Source whose records can come from a cache. *view.Provider implements it.
+type Cached interface {
+	// Reread reads the records of a host name from the DNS services.
+	Reread(ctx context.Context, host string) error
+}
+
 // NotFound is an error for names and objects that cannot be explained. Unlike other errors, it is permanent.
 type NotFound string
 
@@ -46,6 +52,7 @@ type Explanation struct {
 	Asked   time.Time   `json:"asked,omitzero"`    // when external-dns last sent its desired records
 	Standby string      `json:"standby,omitempty"` // set if another replica is the leader, and has more information
 	Unread  string      `json:"unread,omitempty"`  // why the objects that request the name could not be read
+	Cached  string      `json:"cached,omitempty"`  // why its records come from a cache
 	Views   []view.Name `json:"views"`             // the name in each view that has a zone for it
 
 	WithoutZone []string `json:"viewsWithoutZone,omitempty"` // the other views, which have no zone for the name

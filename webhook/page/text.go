@@ -23,6 +23,9 @@ func (e Explanation) Text(w io.Writer) error {
 	if e.Unread != "" {
 		b.WriteString("  the Kubernetes objects may have changed since, and cannot be read: " + Plain(e.Unread) + "\n")
 	}
+	if e.Cached != "" {
+		b.WriteString("  " + cachedReason + Plain(e.Cached) + "\n")
+	}
 	if !e.Asked.IsZero() {
 		b.WriteString("  as requested by external-dns at " + stamp(e.Asked) + "\n")
 	}

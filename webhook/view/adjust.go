@@ -65,6 +65,7 @@ type adjuster struct {
 	externalDNS     *externalDNSProcess
 	addresses       *addressTracker
 	deletions       *deletion.Tracker
+	obstacles       *obstacles
 }
 
 // adjustSettings is the part of the Config that an adjuster needs.
@@ -136,12 +137,16 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if a.registry.UsesTXTRecords() && a.externalDNS.updateMigrationLabels(snapshot, a.deletions.IsRequested, time.Now()) {
 		a.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
+	notices = append(notices, kept.notices...)
+	found := &adjustObstacles{snapshot: snapshot, notices: notices, decisions: call.special, occupied: call.others.occupiedRecords()}
+	a.obstacles.set(found, a.views, a.registry)
 	if a.notifyUsers != nil {
-		a.notifyUsers(ctx, append(notices, kept.notices...))
+		a.notifyUsers(ctx, notices)
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		a.synchronization.Adjusted(synchronization.Adjustment{
-			Objects: claims, Requested: nameCount, OutdatedHosts: outdatedHosts, IsStable: call.stability(claims, kept),
+			Objects: claims, ListedAt: snapshot.ListedAt, Requested: nameCount, OutdatedHosts: outdatedHosts,
+			IsStable: call.stability(claims, kept),
 		}, time.Now())
 	}
 	return nil

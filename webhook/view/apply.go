@@ -2,8 +2,11 @@ package view
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"log/slog"
+	"slices"
+	"time"
 
 	"sigs.k8s.io/external-dns/plan"
 
@@ -30,6 +33,8 @@ type applier struct {
 	rules     *policy.Policy
 	registry  ownership.Registry
 	failsOver bool
+	// renewZones is Config.RenewZones.
+	renewZones func(context.Context)
 
 	zones           *zones.Lister
 	synchronization *synchronization.State
@@ -91,6 +96,9 @@ func (a *applier) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*p
 		entries = a.crd.reconcileWithZones(entries, snapshot)
 	}
 	write.MarkBackedOff(entries)
+	if a.hasNewZoneFor(ctx, entries) {
+		return synchronization.Aborted, errZonesChanged
+	}
 	snapshot, outdated := a.guard.refreshedFor(ctx, entries, snapshot)
 	a.guard.refuseNamesOfOthers(entries, snapshot, outdated)
 	refuseWithoutOwnership(entries, a.synchronization.TakeListing(), snapshot)
@@ -98,4 +106,27 @@ func (a *applier) apply(ctx context.Context, scope viewScope, parts iter.Seq2[*p
 		return synchronization.Failed, err
 	}
 	return synchronization.Succeeded, nil
+}
+
+var errZonesChanged = errors.New("a new name belongs into a new zone; external-dns makes the changes in its next synchronization")
+
+// renewZonesTimeout leaves most of external-dns's timeout for the changes.
+const renewZonesTimeout = 4 * time.Second
+
+// hasNewZoneFor reports whether a name would be created in the parent of a zone that the cached list of zones lacks.
+func (a *applier) hasNewZoneFor(ctx context.Context, entries []*write.Entry) bool {
+	if a.renewZones == nil || !slices.ContainsFunc(entries, (*write.Entry).CreatesRecord) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, renewZonesTimeout)
+	defer cancel()
+	a.renewZones(ctx)
+	current, err := a.zones.FindZoning()
+	return err == nil && slices.ContainsFunc(entries, func(x *write.Entry) bool {
+		if !x.CreatesRecord() {
+			return false
+		}
+		zone, _ := current.ZoneAround(x.View, x.Key.Name)
+		return len(zone) > len(x.Zone)
+	})
 }

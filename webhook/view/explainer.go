@@ -27,6 +27,7 @@ type explainer struct {
 	facts           *factSource
 	filter          *domainFilter
 	history         *history.History
+	rereader        *rereader
 
 	survey parallel.Fresh[[][]listed] // the states of all names
 }
@@ -63,6 +64,7 @@ type knowledge struct {
 	troubleOf  func(zones.ViewZone) (since, why string)
 	wasDesired func(deletion.Key) bool
 	ruleFacts  func() policy.Facts
+	wasReread  func(host string) bool // its records have turned out to differ from those of the last complete synchronization
 }
 
 func (e *explainer) knowledge() *knowledge {
@@ -70,6 +72,7 @@ func (e *explainer) knowledge() *knowledge {
 		setup: e.setup, reasons: e.decisionLog.currentReasons(), result: e.results.current(),
 		zoning: e.zones.Zoning(), snapshot: e.zones.Last(), filteredZones: e.filter.excludedZones(),
 		historyOf: e.history.Of, troubleOf: e.zones.Trouble, wasDesired: e.deletions.WasDesired,
+		wasReread: e.rereader.changedSinceSynchronization(),
 	}
 	k.verdicts = k.verdictsByHost(e.deletions.Pending(time.Now()))
 	k.whyNotUpdated, k.differingHosts = e.mismatches.current()

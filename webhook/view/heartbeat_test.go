@@ -43,16 +43,18 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 
 		setHeartbeat(heartbeatOn, first, second)
 		first.request("a public www 10.1.0.1", "a internal wiki 10.1.0.1")
+		second.request("a public shop 10.2.0.1")
 		third.request("a internal old 10.3.0.1")
+		before := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply")
 		runSpokes(2*time.Hour, all...)
-		check(t, "owners", third.owners(), "spoke-1 2 running 1.2.3", "spoke-2 0 running 1.2.3", "spoke-3 1 unknown")
+		check(t, "owners", third.owners(), "spoke-1 2 running 1.2.3", "spoke-2 1 running 1.2.3", "spoke-3 1 unknown")
 		check(t, "names of spoke-1 in both views", fmt.Sprint(third.rig.Names(view.Query{Owner: "spoke-1"}).Found), "3")
-		check(t, "hosts", strings.Join(third.rig.Hosts(), " "), "old.example.org wiki.example.org www.example.org")
-		if n := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply"); n < 6 || n > 8 {
+		check(t, "hosts", strings.Join(third.rig.Hosts(), " "), "old.example.org shop.example.org wiki.example.org www.example.org")
+		if n := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply") - before; n < 6 || n > 8 {
 			t.Errorf("%v heartbeats were written in two hours, want 6 to 8", n)
 		}
 
-		setHeartbeat(heartbeatOff, second)
+		second.deleteIngresses()            // its heartbeat goes with its last name
 		runSpokes(time.Hour, second, third) // the first cluster is down from here on
 		check(t, "owners after an hour", third.owners(), "spoke-1 2 late 1.2.3", "spoke-3 1 unknown")
 		check(t, "silent names after an hour", silent(), "0")
@@ -175,6 +177,7 @@ func TestARebuiltClusterUpdatesAtOnceAndDeletesLater(t *testing.T) {
 
 func TestAFailingHeartbeatIsReported(t *testing.T) {
 	withTwoSpokes(t, func(_ *testing.T, s, _ *spoke) {
+		s.request("a public www 10.1.0.1")
 		setHeartbeat(heartbeatOn, s)
 		public := s.failIn("public")
 		public.failApply(errDown)

@@ -122,7 +122,7 @@ func (o *otherClusters) owns(v *zones.View, key backend.Key) bool {
 	return o != nil && o.snapshot.OwnerOf(v, key).State == zones.Other
 }
 
-// noteOccupied remembers the records of the holders and their ownership records, so that clusters.Occupied notices when they are deleted.
+// noteOccupied remembers the records of the holders and their ownership records, which are obstacles.
 func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -134,6 +134,14 @@ func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 			o.occupied[v.Record(backend.Key{Name: h.Name, Type: h.Type})] = true
 		}
 	}
+}
+
+// occupiedRecords returns the records that noteOccupied has remembered. o may be nil.
+func (o *otherClusters) occupiedRecords() map[zones.ViewRecord]bool {
+	if o == nil {
+		return nil
+	}
+	return o.occupied
 }
 
 func (o *otherClusters) noteContested(record exclusive.Record, object string, rival exclusive.Holder) {
@@ -154,7 +162,7 @@ func (o *otherClusters) addTo(ctx context.Context, log *slog.Logger, r, last *re
 	if o == nil {
 		return
 	}
-	r.contested, r.occupied = o.contested, o.occupied
+	r.contested = o.contested
 	logged := 0
 	for at, why := range o.contested {
 		if last.contested[at] != why && logged < maxLogLines {

@@ -1,6 +1,10 @@
 package view
 
 import (
+	"time"
+
+	"golang.org/x/time/rate"
+
 	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 )
@@ -21,6 +25,7 @@ type parts struct {
 	heartbeats  *clusters.Heartbeats
 
 	explainer *explainer
+	rereader  *rereader
 
 	// The parts above use these.
 	edits    *editMonitor
@@ -38,12 +43,16 @@ func (p *Provider) connect(l *lasting) {
 	p.connectRequests()
 	p.connectBackground()
 	c := &p.config
+	p.rereader = &rereader{
+		zones: p.zones, obstacles: &p.obstacles, synchronization: &p.synchronization, renewZones: c.RenewZones,
+		limit: rate.NewLimiter(questionsPerSecond, questionBurst), questions: map[string]*question{}, changedAt: map[string]time.Time{},
+	}
 	p.explainer = &explainer{
 		setup: setup{
 			views: &p.zones.Views, rules: c.Policy, dryRun: c.DryRun, emptiesZones: c.rails().EmptiesZones(), runsOnCopies: c.Thorough,
 		},
 		zones: p.zones, results: p.results, synchronization: &p.synchronization, decisionLog: &p.decisionLog,
-		mismatches: &p.mismatches, deletions: p.deletions, facts: p.facts, filter: p.filter, history: p.history,
+		mismatches: &p.mismatches, deletions: p.deletions, facts: p.facts, filter: p.filter, history: p.history, rereader: p.rereader,
 	}
 }
 
@@ -96,11 +105,11 @@ func (p *Provider) connectRequests() {
 		},
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
-		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions,
+		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions, obstacles: &p.obstacles,
 		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready},
 	}
 	p.applier = &applier{
-		rules: c.Policy, registry: c.Registry, failsOver: c.Moves != nil,
+		rules: c.Policy, registry: c.Registry, failsOver: c.Moves != nil, renewZones: c.RenewZones,
 		zones: p.zones, synchronization: &p.synchronization, results: p.results, mismatches: &p.mismatches,
 		externalDNS: &p.externalDNS, decisionLog: &p.decisionLog, crd: p.crd, guard: guard, gate: p.gate, log: c.Log, metrics: c.Metrics,
 	}

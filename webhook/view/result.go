@@ -15,9 +15,8 @@ type result struct {
 	shares      policiesByView // how each name is shared with other clusters
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
-	contested   map[hostKey]string        // a warning for each published name that another cluster has, too
-	occupied    map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
-	inherited   bool                      // the result was decided with an earlier configuration
+	contested   map[hostKey]string // a warning for each published name that another cluster has, too
+	inherited   bool               // the result was decided with an earlier configuration
 }
 
 // results stores the last result of one configuration, and passes it on after a reload.

@@ -97,9 +97,8 @@ func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapsh
 
 // UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters without a
 // heartbeat or ready endpoints. A zone that cannot be read or written is retried later, and the other zones are still updated. It also
-// checks the heartbeats of all other owners, and whether they have given up names that this cluster requests. Calls must not overlap.
+// checks the heartbeats of all other owners, and reads cached records again that stand in the way of a change. Calls must not overlap.
 func (p *Provider) UpdateSharedNames(ctx context.Context) error {
 	defer func() { p.config.Metrics.countSilentOwners(p.zones.Last()) }()
-	return errors.Join(p.sharedNames.Update(ctx), p.heartbeats.Update(ctx),
-		p.occupied.Refresh(ctx, p.zones.Zoning(), p.results.current().occupied))
+	return errors.Join(p.sharedNames.Update(ctx), p.heartbeats.Update(ctx), p.rereader.readObstacles(ctx))
 }

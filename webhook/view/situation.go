@@ -48,7 +48,8 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 	case Published, Dropped, Foreign:
 		return "", until
 	case Waiting: // for the next synchronization, unless its zone is unavailable
-		if outage, _ := k.troubleOf(at); outage == "" && !k.isInUnusedZone(NameInView{at.View.Name, host}) {
+		zone := k.zoning.Of[at]
+		if outage, _ := k.troubleOf(at); outage == "" && (zone.Waits == "" || zone.IsPending()) {
 			return "", until
 		}
 		return NeedsCorrection, until

@@ -68,6 +68,8 @@ func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool)
 		return stateOf(verdict), verdict.Explanation()
 	case changed:
 		return Waiting, "external-dns has not synchronized since an object that requests the name has changed"
+	case k.wasReread != nil && k.wasReread(host):
+		return Waiting, "external-dns has not synchronized since its records were changed by somebody else"
 	}
 	return k.stateByDecision(v, host, key, exists)
 }

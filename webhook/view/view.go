@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"iter"
 	"log/slog"
 	"time"
 
@@ -15,7 +16,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -57,9 +57,11 @@ type Config struct {
 	Places map[string]string
 	// Found returns the zones of each view that are not in the configuration, or why they are unknown. It is nil if all zones are in the
 	// configuration. All calls but Filter use it.
-	Found  func() (map[string][]zonesource.Zone, error)
-	Policy *policy.Policy
-	Claims Claims // nil if no rule needs objects
+	Found func() (map[string][]zonesource.Zone, error)
+	// RenewZones, if set, makes Found return the zones that the DNS services have now, unless ctx ends first.
+	RenewZones func(ctx context.Context)
+	Policy     *policy.Policy
+	Claims     Claims // nil if no rule needs objects
 	// IngressClasses returns the IngressClasses of the cluster. It is nil if they are unknown.
 	IngressClasses func() []string
 	// LastDefaultClass, if set, returns policy.Facts.LastDefaultClass.
@@ -105,7 +107,8 @@ type Config struct {
 	KeepAddresses time.Duration
 	// LeaveOutAfter is the time without a heartbeat after which a cluster's addresses are removed from shared names. The default is 5 minutes.
 	LeaveOutAfter time.Duration
-	// Heartbeat makes UpdateSharedNames write this installation's heartbeat to all zones, with Version and the result of Cluster.
+	// Heartbeat makes UpdateSharedNames write this installation's heartbeat to the zones in which it has names, with Version and the result
+	// of Cluster.
 	Heartbeat bool
 	Version   string
 	// Cluster returns an opaque identity of this cluster. If it is nil, the heartbeat of this owner ID is neither written nor checked.
@@ -134,7 +137,6 @@ type Provider struct {
 	decisionLog     decisionLog
 	mismatches      ownershipMismatches
 	repeats         repeats
-	occupied        clusters.Occupied
 
 	parts
 }
@@ -171,7 +173,8 @@ func New(c Config) (*Provider, error) {
 				p.deletions.NoteExisting(s)
 			}
 		},
-		Foreign: func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
+		Requested: func() iter.Seq[string] { return claim.Hosts(p.facts.objects()) },
+		Foreign:   func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
 	})
 	p.connect(newLasting())
 	return p, nil

@@ -17,23 +17,26 @@ import (
 // foundZones returns the zones that are not in the configuration, by the name of the view.
 type foundZones = func() (map[string][]zonesource.Zone, error)
 
-// foundZonesOf implements Found of view.Config. It returns nil if all zones are in the configuration.
-func (s *Server) foundZonesOf(ctx context.Context, f *config.File, backends []backendkind.Opened) (foundZones, error) {
+// foundZonesOf implements Found and RenewZones of view.Config. Both are nil if all zones are in the configuration.
+func (s *Server) foundZonesOf(
+	ctx context.Context, f *config.File, backends []backendkind.Opened,
+) (_ foundZones, renew func(context.Context), _ error) {
 	ofObjects, err := s.zonesFromObjects(f)
-	if err != nil {
-		return nil, err
+	if err != nil || !slices.ContainsFunc(f.Views, config.View.FindsZonesAtService) {
+		return ofObjects, nil, err
 	}
-	if !slices.ContainsFunc(f.Views, config.View.FindsZonesAtService) {
-		return ofObjects, nil
-	}
-	ofServices, err := s.zonesAtServices(ctx, f, backends)
+	finder := zonefinder.New(viewsForFinder(backends))
+	ofServices, err := s.zonesAtServices(ctx, f, finder)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	if s.copies == nil { // a run on copies keeps the zones of its start
+		renew = finder.Renew
 	}
 	if ofObjects == nil { // no view uses DNSZones
-		return ofServices, nil
+		return ofServices, renew, nil
 	}
-	return zonesOfBoth(ofObjects, ofServices), nil
+	return zonesOfBoth(ofObjects, ofServices), renew, nil
 }
 
 // zonesOfBoth merges the zones from DNSZones with those found at services.
@@ -75,13 +78,12 @@ func (s *Server) zonesFromObjects(f *config.File) (foundZones, error) {
 }
 
 // zonesAtServices returns the zones that views find at their services.
-func (s *Server) zonesAtServices(ctx context.Context, f *config.File, backends []backendkind.Opened) (foundZones, error) {
+func (s *Server) zonesAtServices(ctx context.Context, f *config.File, finder *zonefinder.Finder) (foundZones, error) {
 	isOnCopies := s.copies != nil     // as for the command plan
 	if isOnCopies && s.copies.Empty { // the services must not be contacted
 		return func() (map[string][]zonesource.Zone, error) { return s.assumedZones(f), nil }, nil
 	}
 
-	finder := zonefinder.New(viewsForFinder(backends))
 	if isOnCopies { // a plan must not omit a view, so it waits for all services, and fails if one of them does
 		finder.Await(ctx)
 		found, err := finder.Zones(ctx)

@@ -266,7 +266,7 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 func (s *Server) newProvider(
 	ctx context.Context, f *config.File, rules *policy.Policy, backends []backendkind.Opened,
 ) (*view.Provider, error) {
-	found, err := s.foundZonesOf(ctx, f, backends)
+	found, renewZones, err := s.foundZonesOf(ctx, f, backends)
 	if err != nil {
 		return nil, err
 	}
@@ -278,6 +278,7 @@ func (s *Server) newProvider(
 	c := view.Config{
 		Policy:         rules,
 		Found:          found,
+		RenewZones:     renewZones,
 		Site:           ifTargetsOf(s, f, s.sites.site),
 		Addresses:      ifTargetsOf(s, f, s.objectTargets.Addresses),
 		Check:          s.targets.Health,

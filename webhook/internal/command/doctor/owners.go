@@ -214,7 +214,7 @@ func (z *zone) checkHeartbeat(ctx context.Context, installation share.Installati
 			"unless another cluster has the same ID, delete "+installation.Record().String())
 	case len(names) > 0 && !isCurrent:
 		z.add(warning, "owners", "this cluster has no current heartbeat here, so other clusters can take over its names",
-			"check that the webhook runs, and look for heartbeat in its log")
+			"check that the webhook runs, and that it may write TXT records named _clusters._* in the zone, or in a domain with all its names")
 	}
 }
 

@@ -22,7 +22,8 @@ import (
 type cluster struct {
 	zones    *zones.Lister
 	policies map[string]share.Policy
-	refusal  error // the result of all writes, if it is not nil
+	refusal  error  // the result of all writes, if it is not nil
+	domain   string // if it is set, writes outside of it are denied
 	writes   int
 	warnings []string // their reasons
 }
@@ -36,6 +37,20 @@ func newZone(t *testing.T) *memory.Backend {
 	return service
 }
 
+// zoneWith returns a zone in which the owner "me" has hosts.
+func zoneWith(t *testing.T, hosts ...string) *memory.Backend {
+	t.Helper()
+	zone := newZone(t)
+	for _, host := range hosts {
+		name := host + "." + zonestest.Zone
+		zone.Put(zonestest.Zone, backend.RRset{Key: backend.Key{Name: name, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}})
+		zone.Put(zonestest.Zone, backend.RRset{
+			Key: backend.Key{Name: "a-" + name, Type: "TXT"}, TTL: time.Minute, Values: []string{"heritage=external-dns,external-dns/owner=me"},
+		})
+	}
+	return zone
+}
+
 func newCluster(t *testing.T, service backend.Backend) *cluster {
 	t.Helper()
 	return &cluster{zones: zonestest.NewLister(t, service, "me")}
@@ -47,6 +62,9 @@ func (c *cluster) WriteShared(
 	c.writes++
 	if c.refusal != nil {
 		return write.SharedRefused, c.refusal
+	}
+	if c.domain != "" && !backend.InZone(changes[0].Key().Name, c.domain) {
+		return write.SharedDenied, errors.New("denied")
 	}
 	defer c.zones.Writing()()
 	return write.SharedSent, at.View.Backend.Apply(ctx, at.Zone, changes)
@@ -82,7 +100,7 @@ func (c *cluster) run(t *testing.T, update func(context.Context) error) *zones.C
 
 func TestAHeartbeatExistsUntilTheClusterIsRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, newZone(t))
+		c := newCluster(t, zoneWith(t, "www"))
 		h := c.heartbeats("one")
 		c.run(t, h.Update)
 		time.Sleep(2 * time.Minute)
@@ -96,8 +114,41 @@ func TestAHeartbeatExistsUntilTheClusterIsRemoved(t *testing.T) {
 	})
 }
 
+func TestAHeartbeatNeedsNoPermissionBeyondTheNames(t *testing.T) {
+	for name, c := range map[string]struct {
+		hosts         []string
+		allowed, want string // where the cluster may write, and where its heartbeat is
+		writes        int
+	}{
+		"no names":       {nil, "example.org", "", 0},
+		"the whole zone": {[]string{"shop.apps"}, "example.org", "example.org", 1},
+		"a subdomain":    {[]string{"shop.apps"}, "apps.example.org", "apps.example.org", 2},
+		"deeper names":   {[]string{"shop.eu.apps", "blog.apps"}, "apps.example.org", "apps.example.org", 2},
+		"single names":   {[]string{"shop", "blog"}, "shop.example.org", "", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				spoke := newCluster(t, zoneWith(t, c.hosts...))
+				spoke.domain = c.allowed
+				h := spoke.heartbeats("one")
+				got := ""
+				for range 10 {
+					if own, exists := spoke.run(t, h.Update).Shared.OwnInstallation(); exists {
+						got = strings.SplitN(own.Record().Name, ".", 3)[2]
+					}
+					time.Sleep(time.Minute)
+				}
+				if got != c.want || spoke.writes != c.writes || len(spoke.warnings) > 0 {
+					t.Errorf("the heartbeat is in %q after %d writes and the warnings %q, want %q after %d",
+						got, spoke.writes, spoke.warnings, c.want, c.writes)
+				}
+			})
+		})
+	}
+}
+
 func TestASecondClusterWithTheSameOwnerIDIsWarnedOnce(t *testing.T) {
-	zone := newZone(t)
+	zone := zoneWith(t, "www")
 	first := newCluster(t, zone)
 	first.run(t, first.heartbeats("one").Update)
 
@@ -112,7 +163,7 @@ func TestASecondClusterWithTheSameOwnerIDIsWarnedOnce(t *testing.T) {
 
 func TestAFailedHeartbeatIsNotedUntilOneSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, newZone(t))
+		c := newCluster(t, zoneWith(t, "www"))
 		c.refusal = errors.New("no permission")
 		h := c.heartbeats("one")
 		if c.run(t, h.Update); !strings.Contains(strings.Join(h.Memory.Notes(), ""), "no permission") {
@@ -154,34 +205,6 @@ func TestARefusedUpdateOfSharedNamesPausesTheZone(t *testing.T) {
 		time.Sleep(time.Minute)
 		if content := c.run(t, s.Update); content.Shared.Names["www.example.org"] == nil {
 			t.Error("the name is not shared after the pause")
-		}
-	})
-}
-
-// cachedZone counts how often its cache is refreshed.
-type cachedZone struct {
-	*memory.Backend
-	refreshes int
-}
-
-func (z *cachedZone) UsesCache() bool { return true }
-
-func (z *cachedZone) Refresh(context.Context, string, []backend.Key) error {
-	z.refreshes++
-	return nil
-}
-
-func TestOccupiedRecordsAreReadOnceAMinute(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		zone := &cachedZone{Backend: newZone(t)}
-		lister := newCluster(t, zone).zones
-		records := map[zones.ViewRecord]bool{lister.Views.All[0].Record(backend.Key{Name: "www.example.org", Type: "A"}): true}
-		var occupied clusters.Occupied
-		for _, want := range []int{1, 1, 2} {
-			if err := occupied.Refresh(t.Context(), lister.Zoning(), records); err != nil || zone.refreshes != want {
-				t.Errorf("got %d refreshes and the error %v, want %d", zone.refreshes, err, want)
-			}
-			time.Sleep(40 * time.Second)
 		}
 	})
 }

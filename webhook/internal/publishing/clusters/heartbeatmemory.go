@@ -17,11 +17,12 @@ type HeartbeatMemory struct {
 	mu         sync.Mutex
 	announcers map[zoneKey]*share.Announcer // each decides when the heartbeat of its zone is due
 	problems   map[zoneKey]string           // why the heartbeat of a zone is not written
+	deniedAt   map[zoneKey]time.Time        // by domain: when the DNS service has denied a new heartbeat
 }
 
 // NewHeartbeatMemory returns the state before the first heartbeat.
 func NewHeartbeatMemory() *HeartbeatMemory {
-	return &HeartbeatMemory{announcers: map[zoneKey]*share.Announcer{}, problems: map[zoneKey]string{}}
+	return &HeartbeatMemory{announcers: map[zoneKey]*share.Announcer{}, problems: map[zoneKey]string{}, deniedAt: map[zoneKey]time.Time{}}
 }
 
 // zoneKey identifies a zone of a view across reloads.
@@ -73,4 +74,19 @@ func (m *HeartbeatMemory) hasProblems() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.problems) > 0
+}
+
+// deniedRetry is the time after which a denied heartbeat is tried again.
+const deniedRetry = 15 * time.Minute
+
+func (m *HeartbeatMemory) noteDenied(v *zones.View, domain string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.deniedAt[zoneKey{v.Name, domain}] = time.Now()
+}
+
+func (m *HeartbeatMemory) isDenied(v *zones.View, domain string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Since(m.deniedAt[zoneKey{v.Name, domain}]) < deniedRetry
 }

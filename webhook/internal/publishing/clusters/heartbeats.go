@@ -9,14 +9,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// Heartbeats writes this installation's own heartbeats: a TXT record in each zone, which shows that this cluster runs and uses its owner
-// ID.
+// Heartbeats writes this installation's own heartbeats: a TXT record in each zone in which it has names, which shows that this cluster
+// runs and uses its owner ID.
 type Heartbeats struct {
 	Zones  *zones.Lister
 	Writer Writer
@@ -66,7 +67,7 @@ func (h *Heartbeats) Update(ctx context.Context) error {
 		return nil
 	}
 	knowsZones := h.Zones.Ready() == nil // otherwise the listing reports why not
-	if !knowsZones || time.Now().Before(h.Memory.listAfter) {
+	if !knowsZones || h.Zones.IsWriting() || time.Now().Before(h.Memory.listAfter) {
 		return nil
 	}
 	isOld := snapshot == nil || time.Since(snapshot.ListedAt) > share.ReadInterval
@@ -81,9 +82,39 @@ func (h *Heartbeats) Update(ctx context.Context) error {
 	}
 	if snapshot != nil { // despite an error, some zones may have been listed
 		viewOf := func(u *sharedUpdate) *zones.View { return u.View }
-		zones.InParallel(h.review(ctx, snapshot), viewOf, func(u *sharedUpdate) { h.write(ctx, u, snapshot) })
+		zones.InParallel(mostUrgent(h.review(ctx, snapshot)), viewOf, func(u *sharedUpdate) { h.write(ctx, u, snapshot) })
 	}
 	return err
+}
+
+// mostUrgent returns the updates that are made in one call: a few for each view, the oldest heartbeats first. Otherwise the changes of
+// names would wait behind the heartbeats of all zones.
+func mostUrgent(due []*sharedUpdate) (urgent []*sharedUpdate) {
+	const callsPerRound = 100 // at one call in five seconds, all heartbeats are written long before they expire
+	slices.SortStableFunc(due, func(a, b *sharedUpdate) int { return a.lastSeen.Compare(b.lastSeen) })
+	counts := map[*zones.View]int{}
+	for _, u := range due {
+		if counts[u.View]++; counts[u.View] <= 1+len(due)/callsPerRound {
+			urgent = append(urgent, u)
+		}
+	}
+	return urgent
+}
+
+// domainFor returns where a zone gets this cluster's heartbeat, or "" if it has no names there, or may not write one.
+func (h *Heartbeats) domainFor(content *zones.Content, snapshot *zones.Snapshot) string {
+	if _, exists := content.Shared.OwnInstallation(); exists {
+		for range snapshot.OwnNames(content) {
+			return content.Zone // the heartbeat stays where it is
+		}
+		return ""
+	}
+	for _, domain := range heartbeatDomains(content.ViewZone, slices.Collect(snapshot.OwnNames(content))) {
+		if !h.Memory.isDenied(content.View, domain) {
+			return domain
+		}
+	}
+	return ""
 }
 
 // review reports the zones in which this cluster cannot have a heartbeat, and returns the changes that are due.
@@ -105,15 +136,19 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 			h.note(ctx, content.ViewZone, reasonHeartbeatFailed, "the heartbeat is not updated: "+clusterErr.Error())
 			continue
 		}
-		changes := h.Memory.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, wantsHeartbeat)
+		domain := ""
+		if wantsHeartbeat {
+			domain = h.domainFor(content, snapshot)
+		}
+		changes := h.Memory.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, domain)
 		existing, _ := content.Shared.OwnInstallation()
 		ownerIDProblem := h.WhyOwnerIDIsInUse(ctx, content, h.Owner)
 		switch {
 		case len(changes) > 0:
-			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes})
+			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes, lastSeen: existing.LastSeen})
 		case ownerIDProblem != noHeartbeatProblem:
 			h.note(ctx, content.ViewZone, reasonOwnerIDInUse, ownerIDProblem)
-		case time.Since(existing.LastSeen) < share.ShortestInterval: // a recent heartbeat of this cluster ends any earlier problem
+		case domain == "", time.Since(existing.LastSeen) < share.ShortestInterval: // a recent heartbeat of this cluster ends any earlier problem
 			h.Memory.forgetProblem(content.ViewZone)
 		}
 	}
@@ -121,7 +156,6 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 }
 
 func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot) {
-	h.Memory.announcer(u.ViewZone).Attempted(time.Now())
 	err := parallel.Caught(func() (err error) {
 		u.result, err = h.Writer.WriteShared(ctx, u.ViewZone, u.changes, snapshot)
 		if u.result == write.SharedOvertaken {
@@ -129,6 +163,13 @@ func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones
 		}
 		return err
 	})()
+	if key := u.changes[0].Key(); u.changes[0].Old == nil && u.result == write.SharedDenied {
+		// Narrow permissions are no fault. doctor says what is unprotected, if no other domain is allowed either.
+		h.Memory.noteDenied(u.View, dnsname.Parent(dnsname.Parent(key.Name)))
+		h.Log.InfoContext(ctx, "the heartbeat may not be written here", "view", u.View.Name, "record", key.String(), "reason", err)
+		return
+	}
+	h.Memory.announcer(u.ViewZone).Attempted(time.Now())
 	problem := noHeartbeatProblem
 	if err != nil {
 		problem = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters cannot tell that this one runs: %v", u.changes[0].Key(), err)

@@ -1,5 +1,5 @@
 // Package clusters cooperates with the other clusters that write to the same zones, between the synchronizations of external-dns. It
-// updates shared names, writes this cluster's heartbeats, and notices when another cluster gives up a name.
+// updates shared names, and writes this cluster's heartbeats.
 package clusters
 
 import (
@@ -159,6 +159,8 @@ type sharedUpdate struct {
 	changes []backend.Change
 	result  write.SharedResult
 	err     error
+
+	lastSeen time.Time // for a heartbeat, the time of the one that it replaces
 
 	// needsCurrentListing is true if a name becomes shared, and the cache may lack one of its records.
 	// The write would not notice that record, because it only has preconditions for the records that are known.

@@ -23,9 +23,10 @@ type Announcer struct {
 	retryAt  time.Time
 }
 
-// Due returns the change of the heartbeat, if one is due. z was listed at listedAt, and own.LastSeen is the current time. Unless isWanted
-// is set, the change removes the heartbeat: if it stayed without being renewed, the running cluster would soon seem silent.
-func (a *Announcer) Due(z *Zone, listedAt time.Time, own Installation, isWanted bool) []backend.Change {
+// Due returns the change of the heartbeat, if one is due. z was listed at listedAt, and own.LastSeen is the current time. A new heartbeat
+// is created in domain. If that is "", the change removes the heartbeat: if it stayed without being renewed, the running cluster would soon
+// seem silent.
+func (a *Announcer) Due(z *Zone, listedAt time.Time, own Installation, domain string) []backend.Change {
 	now := own.LastSeen
 	existing, exists := z.OwnInstallation()
 	isOfOtherCluster := exists && existing.Cluster != own.Cluster
@@ -40,7 +41,7 @@ func (a *Announcer) Due(z *Zone, listedAt time.Time, own Installation, isWanted 
 	if now.Before(a.retryAt) || otherMayRun {
 		return nil
 	}
-	if !isWanted {
+	if domain == "" {
 		if !exists {
 			return nil
 		}
@@ -51,7 +52,10 @@ func (a *Announcer) Due(z *Zone, listedAt time.Time, own Installation, isWanted 
 	if !isOfOtherCluster && existing.Version == own.Version && isRecent {
 		return nil
 	}
-	return []backend.Change{{Old: existing.txt, New: own.encode(z.name)}}
+	if exists {
+		domain = existing.domain()
+	}
+	return []backend.Change{{Old: existing.txt, New: own.encode(domain)}}
 }
 
 // noteOtherHeartbeat begins the wait for the other cluster again if its heartbeat has changed, or if listings were missed.

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -54,17 +56,17 @@ func (i Installation) PresenceAt(now time.Time) Presence {
 func (i Installation) Record() *backend.RRset { return i.txt }
 
 // installationKey returns the key of an owner's TXT record. An owner ID can be any text, so the name has its hash. The first label is one
-// that all releases reserve.
-func installationKey(owner, zone string) backend.Key {
+// that all releases reserve. domain is the zone, unless the cluster may only write a part of it.
+func installationKey(owner, domain string) backend.Key {
 	const hashBytesInName = 6
 	hash := sha256.Sum256([]byte(owner))
-	return backend.Key{Name: fmt.Sprintf("%s._%x.%s", heartbeatsLabel, hash[:hashBytesInName], zone), Type: "TXT"}
+	return backend.Key{Name: fmt.Sprintf("%s._%x.%s", heartbeatsLabel, hash[:hashBytesInName], domain), Type: "TXT"}
 }
 
-func (i Installation) encode(zone string) *backend.RRset {
+func (i Installation) encode(domain string) *backend.RRset {
 	value := fmt.Sprintf("%sowner=%s cluster=%s version=%s at=%s", installationHeader,
 		url.PathEscape(i.Owner), url.PathEscape(i.Cluster), url.PathEscape(i.Version), i.LastSeen.UTC().Format(time.RFC3339))
-	return &backend.RRset{Key: installationKey(i.Owner, zone), Values: []string{value}}
+	return &backend.RRset{Key: installationKey(i.Owner, domain), Values: []string{value}}
 }
 
 // decodeInstallation reads the result of encode. It ignores fields that a later release may add.
@@ -81,7 +83,21 @@ func decodeInstallation(txt *backend.RRset, zone string) (i Installation, ok boo
 	at, err := time.Parse(time.RFC3339, fields["at"])
 	i = Installation{Owner: fields["owner"], Cluster: fields["cluster"], Version: fields["version"], LastSeen: at, txt: txt}
 	isComplete := hasHeader && err == nil && i.Cluster != ""
-	return i, isComplete && txt.Key == installationKey(i.Owner, zone)
+	return i, isComplete && backend.InZone(i.domain(), zone) && txt.Key == installationKey(i.Owner, i.domain())
+}
+
+// domain returns the domain in which the installation has its TXT record.
+func (i Installation) domain() string { return dnsname.Parent(dnsname.Parent(i.txt.Name)) }
+
+// IsHeartbeat reports whether a name is that of an installation's TXT record.
+func IsHeartbeat(name string) bool { return strings.HasPrefix(name, heartbeatsLabel+"._") }
+
+// addInstallation stores an installation. If an owner has several, all clusters choose the same one, and prefer that of the whole zone.
+func (z *Zone) addInstallation(i Installation) {
+	other, hasOther := z.installations[i.Owner]
+	if !hasOther || cmp.Or(len(i.txt.Name)-len(other.txt.Name), strings.Compare(i.txt.Name, other.txt.Name)) < 0 {
+		z.installations[i.Owner] = i
+	}
 }
 
 // OwnInstallation returns the installation that has this cluster's owner ID, if it has its own TXT record. It can be another cluster.

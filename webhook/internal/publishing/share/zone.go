@@ -115,11 +115,12 @@ func (z *Zone) readTXT(txt *backend.RRset, last *Zone, onlyHosts map[string]bool
 		return
 	}
 
-	isOfHeartbeats := txt.Name == heartbeatsLabel+"."+z.name                                 // _clusters.ZONE
-	isOfInstallation := !isOfHeartbeats && strings.HasPrefix(txt.Name, heartbeatsLabel+"._") // _clusters._HASH.ZONE
+	isOfHeartbeats := txt.Name == heartbeatsLabel+"."+z.name     // _clusters.ZONE
+	isOfInstallation := !isOfHeartbeats && IsHeartbeat(txt.Name) // _clusters._HASH.DOMAIN
 	if isOfInstallation {
-		if i, isValid := decodeInstallation(txt, z.name); isValid {
-			z.installations[i.Owner] = i
+		isInZone := func(zone string) bool { return backend.InZone(txt.Name, zone) }
+		if i, isValid := decodeInstallation(txt, z.name); isValid && !slices.ContainsFunc(z.subzones, isInZone) {
+			z.addInstallation(i)
 		}
 		return
 	}

@@ -26,6 +26,7 @@ type State struct {
 
 	adjusted      claim.Facts     // the objects in the last Adjust; nil if none are watched, or its Apply was aborted
 	adjustedAt    time.Time       // the time of the last Adjust
+	listedAt      time.Time       // the time of its listing
 	requested     int             // how many records external-dns requested in the last Adjust
 	outdatedHosts map[string]bool // host names whose objects had changed before the last Adjust, without external-dns having read that
 	isStable      func() bool     // Adjustment.IsStable of the last Adjust; nil once the next synchronization has begun
@@ -35,6 +36,7 @@ type State struct {
 
 	inSyncVersion *uint64     // the version of the objects that is completely published, or nil
 	published     claim.Facts // the objects in the last complete synchronization; nil before the first
+	publishedAt   time.Time   // the time of its listing
 	idle          bool        // in the last synchronization, external-dns requested no records and no deletions
 }
 
@@ -55,7 +57,7 @@ func (s *State) End() {
 
 func (s *State) end() {
 	if s.isOutcomeKnown() {
-		s.published = s.adjusted
+		s.published, s.publishedAt = s.adjusted, s.listedAt
 		s.idle = s.requested == 0 && !s.hasChanges
 	}
 }
@@ -109,6 +111,7 @@ func (s *State) Invalidate() {
 // Adjustment is the result of an Adjust.
 type Adjustment struct {
 	Objects       claim.Facts // nil if the webhook does not watch objects
+	ListedAt      time.Time   // the time of the listing
 	Requested     int         // the number of records that external-dns requests
 	OutdatedHosts []string    // the host names whose last change external-dns has not read yet
 	// IsStable reports whether another synchronization with the same objects and zones would have the same result. It may be slow, and is
@@ -121,7 +124,7 @@ func (s *State) Adjusted(a Adjustment, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.end()
-	s.adjusted, s.adjustedAt, s.requested = a.Objects, now, a.Requested
+	s.adjusted, s.adjustedAt, s.listedAt, s.requested = a.Objects, now, a.ListedAt, a.Requested
 	s.isStable = sync.OnceValue(a.IsStable)
 	s.hasChanges, s.viewsChanged = false, false
 	s.outdatedHosts = map[string]bool{}
@@ -160,7 +163,7 @@ func (s *State) Applying() (done func(Result)) {
 			s.inSyncVersion = version
 		}
 		if s.isOutcomeKnown() {
-			s.published = s.adjusted
+			s.published, s.publishedAt = s.adjusted, s.listedAt
 		}
 	}
 }
@@ -206,9 +209,22 @@ func (s *State) IsIdle() bool {
 func (s *State) LastComplete(now time.Time) (claim.Facts, map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	noApplyFollows := now.Sub(s.adjustedAt) >= planDuration
-	if noApplyFollows && s.isOutcomeKnown() {
+	if s.hasEndedWithoutApply(now) {
 		return s.adjusted, s.outdatedHosts
 	}
 	return s.published, s.outdatedHosts
+}
+
+// CompleteListing returns the time of the listing that the last complete synchronization has used.
+func (s *State) CompleteListing(now time.Time) time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.hasEndedWithoutApply(now) {
+		return s.listedAt
+	}
+	return s.publishedAt
+}
+
+func (s *State) hasEndedWithoutApply(now time.Time) bool {
+	return now.Sub(s.adjustedAt) >= planDuration && s.isOutcomeKnown()
 }

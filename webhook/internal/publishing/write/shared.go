@@ -22,6 +22,8 @@ const (
 	SharedOvertaken
 	// SharedRefused means that the same changes would probably fail again.
 	SharedRefused
+	// SharedDenied means that they would fail again, because a permission is missing.
+	SharedDenied
 )
 
 // WriteShared makes changes that follow from the records of all clusters. They need no checks of addresses and deletions, because each
@@ -43,6 +45,8 @@ func (w *Writer) WriteShared(
 	w.Write(ctx, w.Jobs(entries, out), snapshot, out)
 	err := w.Report(ctx, slices.DeleteFunc(slices.Clone(entries), out.NeedsNoReport), out, nil) // each entry has its reason
 	switch {
+	case out.isRefused() && out.Failures[0].Kind == backend.Denied:
+		return SharedDenied, err
 	case out.isRefused():
 		return SharedRefused, err
 	case slices.ContainsFunc(entries, func(x *Entry) bool { return x.Postponed }): // set by withoutConflicts

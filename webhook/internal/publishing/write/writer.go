@@ -120,7 +120,11 @@ func (w *Writer) runJob(ctx context.Context, j *Job, zone *share.Zone, out *Outc
 			}
 			return zone.Apply(ctx, log, j.View.Backend, changes, policies)
 		})()
-		w.Metrics.Zones.Operation(j.View, j.Zone, "apply", time.Since(start), err)
+		// A cluster finds out by trying where it may create its heartbeat, so a denial is no error.
+		createsHeartbeat := out.Origin == fromClusters && batch[0].Old == nil && share.IsHeartbeat(batch[0].Key.Name)
+		if isExpected := createsHeartbeat && err != nil && backend.KindOf(err) == backend.Denied; !isExpected {
+			w.Metrics.Zones.Operation(j.View, j.Zone, "apply", time.Since(start), err)
+		}
 		err = w.Zones.Answered(ctx, j.View.In(j.Zone), err) // classifies the error, and notes an outage
 		out.add(ctx, batch, err)
 	}

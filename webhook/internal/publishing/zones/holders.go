@@ -1,6 +1,7 @@
 package zones
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
@@ -105,6 +106,23 @@ func (s *Snapshot) NamesByOwner(content *Content) map[string]int {
 		}
 	}
 	return counts
+}
+
+// OwnNames yields the names in a zone that may be this cluster's, once for each record.
+func (s *Snapshot) OwnNames(content *Content) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for i := range content.RRsets {
+			r := &content.RRsets[i]
+			if isOwnershipRecord(r) || backend.Reserved(r.Name) || !content.Holds(r.Name) {
+				continue
+			}
+			// Without readable ownership records, each record may be ours.
+			state := s.OwnerOf(content.View, r.Key).State
+			if (state.MayBeOurs() || state == Unreadable) && !yield(r.Name) {
+				return
+			}
+		}
+	}
 }
 
 // countOwnedNames counts the names of each zone by their owner IDs. A name with several records of one owner counts once.

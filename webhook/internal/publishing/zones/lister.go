@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"maps"
 	"slices"
@@ -51,8 +52,10 @@ type Config struct {
 	Seen     func(*Snapshot) // is called with each new snapshot
 	// Foreign reports whether another program has created a record, which then never gets LostLabels; nil: this is unknown.
 	Foreign func(*View, backend.Key) bool
-	Log     *slog.Logger
-	Metrics *Metrics
+	// Requested returns the host names that objects request; nil: they are unknown.
+	Requested func() iter.Seq[string]
+	Log       *slog.Logger
+	Metrics   *Metrics
 }
 
 // Lister lists the zones of the views, and keeps the last result.
@@ -173,7 +176,7 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 func (z *Lister) listSkipped(ctx context.Context, s *Snapshot, wanted func(ViewZone) bool) ([]Content, error) {
 	var skipped []Content
 	for zone, m := range s.Zoning.Of {
-		if m.IsUnreadable() && wanted(zone) {
+		if m.IsUnreadable() && !m.IsPending() && wanted(zone) {
 			skipped = append(skipped, s.Zoning.content(zone))
 		}
 	}
@@ -214,11 +217,11 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	isFirst := !z.activated
 	renew = renew || isFirst
 	if renew {
-		found, err := z.findZoning()
+		found, err := z.FindZoning()
 		if err != nil {
 			return last, err
 		}
-		next.Zoning = found
+		next.Zoning = found.withWaiting(z.Views.All, z.prefetch(found))
 	}
 	// Each zone in use gets a Content without records, which listAll fills.
 	for _, zone := range next.Zoning.Places {

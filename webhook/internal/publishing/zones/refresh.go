@@ -7,8 +7,12 @@ import (
 	"sync"
 	"time"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // Refresh contains, by zone, the records for which a cached listing is not sufficient, because other clusters change them. A nil set
@@ -27,6 +31,31 @@ func (r Refresh) Add(zoning *Zoning, v *View, key backend.Key) {
 		r[v.In(zone)] = map[backend.Key]bool{key: true}
 	case keys != nil: // nil already covers the whole zone
 		keys[key] = true
+	}
+}
+
+// AddExisting adds the existing records of a host with their ownership records, whether those exist or not.
+func (r Refresh) AddExisting(s *Snapshot, registry ownership.Registry, v *View, host string) {
+	for _, set := range s.RRsets(v, host) {
+		r.addWithOwnership(s, registry, v, set.Key)
+	}
+}
+
+// AddName is like AddExisting, but also adds the addresses that the host may have got.
+func (r Refresh) AddName(s *Snapshot, registry ownership.Registry, v *View, host string) {
+	r.AddExisting(s, registry, v, host)
+	for _, typ := range exclusive.AddressTypes() {
+		r.addWithOwnership(s, registry, v, backend.Key{Name: host, Type: typ})
+	}
+}
+
+func (r Refresh) addWithOwnership(s *Snapshot, registry ownership.Registry, v *View, key backend.Key) {
+	r.Add(s.Zoning, v, key)
+	if existing := s.OwnerOf(v, key).Record; existing != nil {
+		r.Add(s.Zoning, v, existing.Key)
+	}
+	if registry.UsesTXTRecords() {
+		r.Add(s.Zoning, v, backend.Key{Name: registry.TextName(key.Name, key.Type), Type: endpoint.RecordTypeTXT})
 	}
 }
 

@@ -284,8 +284,8 @@ func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
 	return "", false
 }
 
-// findZoning returns the current zones: those of the configuration, and those that Found returns.
-func (z *Lister) findZoning() (*Zoning, error) {
+// FindZoning returns the current zones: those of the configuration, and those that Found returns.
+func (z *Lister) FindZoning() (*Zoning, error) {
 	base := z.zoning.Load()
 	if z.Found == nil {
 		if hasWaitingZones := len(base.Places) < len(base.Of); hasWaitingZones {
@@ -338,13 +338,13 @@ func (z *Lister) logDeparture(ctx context.Context, zone ViewZone, before Members
 // logConfiguredZone logs if a zone of the configuration has become unreadable, or readable again.
 func (z *Lister) logConfiguredZone(ctx context.Context, zone ViewZone, m, before Membership) {
 	switch {
-	case !m.isUpdated() && before.isUpdated():
+	case !m.isUpdated() && (before.isUpdated() || before.IsPending()):
 		state, _ := z.Trouble(zone)               // "unreadable since …" or "unreachable since …"
 		if strings.HasPrefix(state, unreadable) { // unreachable servers are logged elsewhere
 			z.Log.WarnContext(ctx, "zone cannot be read: its records stay as they are, and the other zones continue", "view", zone.View.Name,
 				"zone", zone.Zone, "error", m.Waits)
 		}
-	case m.isUpdated() && !before.isUpdated():
+	case m.isUpdated() && !before.isUpdated() && !before.IsPending():
 		z.Log.InfoContext(ctx, "zone can be read again", "view", zone.View.Name, "zone", zone.Zone)
 	}
 }
@@ -360,10 +360,10 @@ func (z *Lister) logFoundZone(ctx context.Context, zone ViewZone, m Membership, 
 	}
 
 	before, wasKnown := last.Of[zone]
-	wasWaiting := wasKnown && !before.isUpdated()
+	wasWaiting := wasKnown && !before.isUpdated() && !before.IsPending()
 	// Waits is not compared, because it can contain an error whose text changes.
 	isAlreadyLogged := wasWaiting && m.Found.State == before.Found.State && m.Found.Why == before.Found.Why
-	if !isAlreadyLogged {
+	if !isAlreadyLogged && !m.IsPending() {
 		z.Log.WarnContext(ctx, "zone not in use: its existing records are kept unchanged, and no new ones are created",
 			"view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object, "reason", m.Waits)
 	}

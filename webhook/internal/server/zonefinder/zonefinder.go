@@ -19,6 +19,8 @@ const (
 	refreshInterval = 5 * time.Second
 	// refreshTimeout is enough for thousands of zones at five requests per second.
 	refreshTimeout = 2 * time.Minute
+	// maxAge is how long the backend's cache may hide a new zone, which takes existing names from its parent.
+	maxAge = 15 * time.Minute
 )
 
 // View is a view that finds its zones, or that has fixed zones which others must not take. Earlier views take precedence.
@@ -43,6 +45,7 @@ type search struct {
 	whyUnknown error         // why no list has been read yet
 	running    chan struct{} // is closed when the current request ends; nil if there is none
 	endedAt    time.Time
+	expiredAt  time.Time // when the cache of the backend was last expired
 }
 
 var errNoResponse = errors.New("the service has not responded yet")
@@ -51,14 +54,22 @@ var errNoResponse = errors.New("the service has not responded yet")
 func New(views []View) *Finder {
 	f := &Finder{}
 	for _, v := range views {
-		f.views = append(f.views, &search{View: v, whyUnknown: errNoResponse})
+		f.views = append(f.views, &search{View: v, whyUnknown: errNoResponse, expiredAt: time.Now()})
 	}
 	return f
 }
 
 // Await returns when each service has responded once or has failed, or when ctx ends.
-func (f *Finder) Await(ctx context.Context) {
-	for _, running := range f.refresh(context.WithoutCancel(ctx)) {
+func (f *Finder) Await(ctx context.Context) { f.await(ctx, maxAge) }
+
+// Renew returns when the lists of zones are from after the call, or when ctx ends.
+func (f *Finder) Renew(ctx context.Context) {
+	f.await(ctx, maxAge) // a running request may have begun too early
+	f.await(ctx, 0)
+}
+
+func (f *Finder) await(ctx context.Context, age time.Duration) {
+	for _, running := range f.refresh(context.WithoutCancel(ctx), age) {
 		select {
 		case <-running:
 		case <-ctx.Done():
@@ -66,12 +77,18 @@ func (f *Finder) Await(ctx context.Context) {
 	}
 }
 
-// refresh starts the requests that are due, and returns all that are running.
-func (f *Finder) refresh(ctx context.Context) (running []chan struct{}) {
+// refresh starts the requests that are due, and returns all that are running. A list that is older than age is read again.
+func (f *Finder) refresh(ctx context.Context, age time.Duration) (running []chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, s := range f.views {
-		if s.running == nil && time.Since(s.endedAt) >= refreshInterval {
+		cache, hasCache := s.Service.(backend.ZoneExpirer)
+		expires := s.running == nil && hasCache && !s.IsFixed && time.Since(s.expiredAt) >= age
+		if expires {
+			cache.ExpireZones()
+			s.expiredAt = time.Now()
+		}
+		if expires || s.running == nil && time.Since(s.endedAt) >= refreshInterval {
 			s.running = make(chan struct{})
 			go f.request(ctx, s)
 		}
@@ -102,7 +119,7 @@ func (f *Finder) request(ctx context.Context, s *search) {
 // Zones returns the zones by view, and updates them in the background. The error names the views whose zones are still unknown. Each of
 // them has one refused zone "*" instead, so that the page, the log and the alerts show the problem.
 func (f *Finder) Zones(ctx context.Context) (map[string][]zonesource.Zone, error) {
-	f.refresh(ctx)
+	f.refresh(ctx, maxAge)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var errs []error

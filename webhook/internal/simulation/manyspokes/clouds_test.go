@@ -48,7 +48,9 @@ type cloud struct {
 	counts func() map[string]int // the number of requests by operation
 	put    func(kind string, r backend.RRset)
 	remove func(kind, host string)
-	hosts  func(kind string) map[string]bool // those with an A record
+	// rejectNext makes the next write fail as invalid. label is the first one of its host.
+	rejectNext func(label string)
+	hosts      func(kind string) map[string]bool // those with an A record
 	// opener returns how one spoke opens its backends. It adds only the endpoint and credentials to their settings.
 	opener func(http.RoundTripper, apicall.Observer) func(config.View) backend.Backend
 	peer   func(kind string, c *upstream.Config) provider.Provider // external-dns's own provider
@@ -87,6 +89,9 @@ func newRoute53(t *testing.T, isLimited bool) *cloud {
 			s.Put(ids[kind], route53test.RecordSet{Name: r.Name, Type: r.Type, TTL: new(int64(r.TTL.Seconds())), Values: quoted(r)})
 		},
 		remove: func(kind, host string) { s.Remove(ids[kind], host, "A", "") },
+		rejectNext: func(string) {
+			s.Inject(route53test.Fault{Operation: "ChangeResourceRecordSets", Status: http.StatusBadRequest, Code: "InvalidChangeBatch"})
+		},
 		hosts: func(kind string) map[string]bool {
 			return hostsOf(s.Records(ids[kind]), func(r route53test.RecordSet) (string, string) { return r.Name, r.Type })
 		},
@@ -121,8 +126,9 @@ func newAzure(t *testing.T, isLimited bool) *cloud {
 
 	return &cloud{
 		Handler: s, counts: s.Counts,
-		put:    func(kind string, r backend.RRset) { s.Put(ids[kind], r) },
-		remove: func(kind, host string) { s.Remove(ids[kind], backend.Key{Name: host, Type: "A"}) },
+		put:        func(kind string, r backend.RRset) { s.Put(ids[kind], r) },
+		remove:     func(kind, host string) { s.Remove(ids[kind], backend.Key{Name: host, Type: "A"}) },
+		rejectNext: func(label string) { s.Refuse("A/"+label, http.StatusBadRequest) },
 		hosts: func(kind string) map[string]bool {
 			return hostsOf(s.Records(ids[kind]), func(r backend.RRset) (string, string) { return r.Name, r.Type })
 		},
@@ -164,6 +170,9 @@ func newGoogle(t *testing.T, _ bool) *cloud {
 			s.Put(projects[kind], kind, clouddnstest.Record{Name: r.Name + ".", Type: r.Type, TTL: int64(r.TTL.Seconds()), Rrdatas: quoted(r)})
 		},
 		remove: func(kind, host string) { s.Remove(projects[kind], kind, host+".", "A") },
+		rejectNext: func(string) {
+			s.Fail(clouddnstest.Fault{Operation: "changes.create", Status: http.StatusBadRequest, Reason: "invalid", Message: "Invalid value"})
+		},
 		hosts: func(kind string) map[string]bool {
 			return hostsOf(s.Records(projects[kind], kind), func(r clouddnstest.Record) (string, string) { return r.Name, r.Type })
 		},

@@ -2,12 +2,50 @@ package manyspokes
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
+
+// The service rejects one new name for the whole time. The webhook needs no more requests than the peer, which is assumed to need only one
+// request for each attempt.
+func TestOneRejectedRecord(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "dns")
+	for name, newCloud := range map[string]func(*testing.T, bool) *cloud{"aws": newRoute53, "azure": newAzure, "google": newGoogle} {
+		t.Run(name, func(t *testing.T) {
+			var r result
+			c := newCloud(t, withRateLimit)
+			rejected := ingress{number: 5, address: "10.0.0.1"} // a public name, so both zones reject it
+			w := workload{existing: [][]ingress{{{address: "10.0.0.1"}}}}
+			w.fill(c)
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
+				defer cancel()
+				label, _, _ := strings.Cut(rejected.host(), ".")
+				n := &network{cloud: c, rejected: label}
+				running, _ := start(ctx, t, name, n, w)
+				time.Sleep(time.Minute) // for the first synchronizations
+				before := c.requests()
+				running[0].apply(change{new: &rejected})
+				time.Sleep(*period)
+				r.Requests = c.requests() - before
+				w.requireHosts(t, c)
+				if attempts := n.rejections.Load(); attempts < int64(*period/(5*time.Minute)) {
+					t.Errorf("the name was only attempted %d times", attempts)
+				}
+			})
+			r.PeerRequests = peerRequests(t, newCloud(t, withoutRateLimit), w) + len(rejected.addresses())*peerIntervals()
+			t.Logf("%+v; with the start: %v", r, c.counts())
+			if !r.store("rejected-"+name) && r.Requests > r.PeerRequests {
+				t.Error("want no more requests than the peer")
+			}
+		})
+	}
+}
 
 // While Route 53 denies the creation of a name, the webhook retries it rarely. Once it is allowed, the name is published within minutes.
 func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {

@@ -21,10 +21,12 @@ const latency = 100 * time.Millisecond
 // network passes requests to a cloud without sockets, and notices when hosts arrive there.
 type network struct {
 	*cloud
-	throttled atomic.Int64
+	throttled, rejections atomic.Int64
 
 	mu      sync.Mutex
 	awaited map[ingress]chan struct{}
+	// rejected is the first label of a host whose writes fail, or "".
+	rejected string
 }
 
 func (n *network) observe(_ string, result apicall.Result, _ time.Duration) {
@@ -48,13 +50,26 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	recorder := httptest.NewRecorder()
 	received.Header = r.Header.Clone()
 	received.Header.Set("Content-Length", strconv.Itoa(len(body))) // AWS signs it
-	n.ServeHTTP(recorder, received)
+	n.serve(recorder, received, r.URL.Path+string(body))
 	if r.Method != http.MethodGet {
 		n.noteArrivals(r.URL.Path + string(body))
 	}
 	response := recorder.Result()
 	response.Request = r
 	return response, nil
+}
+
+// serve passes a request to the cloud. text is its path and its body.
+func (n *network) serve(w http.ResponseWriter, r *http.Request, text string) {
+	if r.Method != http.MethodGet && n.rejected != "" {
+		n.mu.Lock() // no other write may get the fault
+		defer n.mu.Unlock()
+		if strings.Contains(text, n.rejected) {
+			n.rejectNext(n.rejected)
+			n.rejections.Add(1)
+		}
+	}
+	n.ServeHTTP(w, r)
 }
 
 // noteArrivals looks in the zones for the awaited hosts that a request mentions.

@@ -16,11 +16,7 @@ func peerRequests(t *testing.T, c *cloud, w workload) (requests int) {
 	t.Helper()
 	w.fill(c)
 	for _, kind := range []string{public, private} {
-		settings := upstream.NewConfig()
-		if err := settings.ParseFlags(flagsOf(0)); err != nil {
-			t.Fatal(err)
-		}
-
+		settings := peerSettings()
 		provider := c.peer(kind, settings)
 		before := c.requests()
 		const recordsPerHost = 2 // the address and its ownership record
@@ -28,8 +24,7 @@ func peerRequests(t *testing.T, c *cloud, w workload) (requests int) {
 			t.Fatalf("the peer has listed only %d records", len(listed))
 		}
 		perListing := c.requests() - before
-		listingsPerSpoke := int(*period / settings.Interval)
-		requests += perListing * *spokes * listingsPerSpoke
+		requests += perListing * len(w.existing) * peerIntervals()
 
 		before = c.requests()
 		for _, change := range w.changes {
@@ -45,6 +40,15 @@ func peerRequests(t *testing.T, c *cloud, w workload) (requests int) {
 	w.requireHosts(t, c)
 	return requests
 }
+
+func peerSettings() *upstream.Config {
+	settings := upstream.NewConfig()
+	mustSucceed(settings.ParseFlags(flagsOf(0)))
+	return settings
+}
+
+// peerIntervals returns how often the peer synchronizes in the counted time.
+func peerIntervals() int { return int(*period / peerSettings().Interval) }
 
 func planOf(c change, kind string) *plan.Changes {
 	endpoints := func(i *ingress) []*endpoint.Endpoint {

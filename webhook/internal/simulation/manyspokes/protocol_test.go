@@ -22,7 +22,7 @@ import (
 // its own spoke, and does not repeat an empty plan if its objects and the webhook's responses are the same.
 type protocol struct {
 	webhook        http.Handler
-	suffix         string // of the spoke's hosts
+	infix          string // of the spoke's hosts
 	objectsChanged atomic.Bool
 
 	buffer            bytes.Buffer
@@ -55,7 +55,7 @@ func (p *protocol) synchronize(ctx context.Context, e *externaldns.ExternalDNS) 
 	if !bytes.Equal(records, p.records) {
 		p.records = append(p.records[:0], records...) // a copy, because the next call reuses the buffer
 		p.isIdle = false
-		isOfOtherSpoke := func(e *endpoint.Endpoint) bool { return !strings.HasSuffix(e.DNSName, p.suffix) }
+		isOfOtherSpoke := func(e *endpoint.Endpoint) bool { return !strings.Contains(e.DNSName, p.infix) }
 		p.own = slices.DeleteFunc(must(extdns.DecodeEndpoints(p.records)), isOfOtherSpoke)
 	}
 

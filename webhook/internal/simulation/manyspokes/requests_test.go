@@ -24,6 +24,7 @@ var (
 	changes = flag.Int("changes", 4, "changes of all spokes together")
 	period  = flag.Duration("period", 20*time.Minute, "simulated time in which requests are counted")
 	results = flag.String("results", "", "directory for the results, which are then not compared with any goal")
+	zones   = flag.Int("zones", 40, "number of zones in the test with many")
 	trace   = flag.Bool("trace", false, "print the log of the first webhook")
 )
 
@@ -31,6 +32,14 @@ var (
 type result struct {
 	PeerRequests, Requests, Throttled int
 	Ready, NewName, Repair            time.Duration // the slowest of each
+}
+
+// store writes the result for e2e/cmd/bench, and reports whether that is wanted.
+func (r result) store(name string) bool {
+	if *results != "" {
+		mustSucceed(os.WriteFile(filepath.Join(*results, name+".json"), must(json.Marshal(r)), 0o600))
+	}
+	return *results != ""
 }
 
 // The spokes run with the chart's hub-and-spoke example for each cloud. Their requests are compared with those of the peer, which is
@@ -48,8 +57,7 @@ func TestSpokesWithTheExamples(t *testing.T) {
 			r.PeerRequests = peerRequests(t, newCloud(t, withoutRateLimit), w)
 			t.Logf("%+v; with the start and the end: %v", r, c.counts())
 
-			if *results != "" {
-				mustSucceed(os.WriteFile(filepath.Join(*results, name+".json"), must(json.Marshal(r)), 0o600))
+			if r.store(name) {
 				return
 			}
 			// A listing of these small zones is one request, so the peer needs few, too.
@@ -113,6 +121,7 @@ func start(ctx context.Context, t *testing.T, example string, n *network, w work
 	begin := make(chan struct{})
 	for number, existing := range w.existing {
 		s := newSpoke(number, existing)
+		s.edit = w.edit
 		e := must(externaldns.New(ctx, flagsOf(number), "", s.api.Config(), &s.protocol))
 		all = append(all, s)
 		go func() {

@@ -33,7 +33,7 @@ func flagsOf(spoke int) []string {
 }
 
 // valuesOf returns the configuration in an example with what the chart adds, and external-dns's interval.
-func valuesOf(example string, spoke int) (*config.File, time.Duration) {
+func valuesOf(example string, spoke int, edit func(config fields)) (*config.File, time.Duration) {
 	var values struct {
 		Webhook struct {
 			Config      fields
@@ -53,6 +53,9 @@ func valuesOf(example string, spoke int) (*config.File, time.Duration) {
 	c["externalDNSFilters"] = fields{"sources": sources}
 	c["kubernetes"] = fields{"kinds": sources}
 	c["server"] = fields{"idleWait": "5m"}
+	if edit != nil {
+		edit(c)
+	}
 	if byName, isMap := c["views"].(fields); isMap {
 		c["views"] = viewList(byName)
 	}
@@ -76,6 +79,7 @@ func viewList(byName fields) (views []fields) {
 type spoke struct {
 	number   int
 	api      *manifest.Server
+	edit     func(config fields) // changes the example; it may be nil
 	protocol protocol
 	ready    chan struct{} // closed after the first synchronization with all zones
 
@@ -119,11 +123,11 @@ func (s *spoke) run(ctx context.Context, example string, network server.Network,
 		log = slog.New(slog.NewTextHandler(os.Stdout, nil))
 	}
 
-	f, interval := valuesOf(example, s.number)
+	f, interval := valuesOf(example, s.number, s.edit)
 	webhook := must(server.New(&commandline.Invocation{}, f, s.api.Config(), log, new(slog.LevelVar)))
 	handler, stop, err := webhook.StartOn(ctx, network, f)
 	s.protocol.webhook = must(handler, err)
-	s.protocol.suffix = suffixOf(s.number)
+	s.protocol.infix = infixOf(s.number)
 	defer stop()
 
 	isReady := false
@@ -131,7 +135,7 @@ func (s *spoke) run(ctx context.Context, example string, network server.Network,
 	for ctx.Err() == nil {
 		next := time.Now().Add(interval)
 		err := s.protocol.synchronize(ctx, e)
-		if err == nil && !isReady && s.hasBothViews() {
+		if err == nil && !isReady && s.hasAllViews(len(f.Views)) {
 			if _, err := webhook.Ready(ctx); err == nil {
 				isReady = true
 				close(s.ready)
@@ -150,8 +154,8 @@ func awaitTickAfter(ctx context.Context, ticks <-chan time.Time, due time.Time) 
 	<-ticks
 }
 
-// hasBothViews reports whether external-dns has received records from the public and the private zone.
-func (s *spoke) hasBothViews() bool {
+// hasAllViews reports whether external-dns has received records from the public zone, and with two views also from the private one.
+func (s *spoke) hasAllViews(views int) bool {
 	var hasPublic, hasPrivate bool
 	for _, e := range s.protocol.own {
 		if e.RecordType != "A" {
@@ -163,5 +167,5 @@ func (s *spoke) hasBothViews() bool {
 			hasPrivate = true
 		}
 	}
-	return hasPublic && hasPrivate
+	return hasPublic && (hasPrivate || views == 1)
 }

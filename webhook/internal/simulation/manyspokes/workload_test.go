@@ -20,15 +20,16 @@ type fields = map[string]any
 type ingress struct {
 	spoke, number int
 	address       string
+	subzone       string // the labels between the host's first one and the zone, with a dot at the end
 }
 
 func ownerOf(spoke int) string { return fmt.Sprint("spoke-", spoke) }
 
-// suffixOf returns the end of a spoke's hosts. In a sorted listing, those of all spokes alternate.
-func suffixOf(spoke int) string { return "-" + ownerOf(spoke) + "." + zone }
+// infixOf returns what all hosts of a spoke contain. In a sorted listing, those of all spokes alternate.
+func infixOf(spoke int) string { return "-" + ownerOf(spoke) + "." }
 
 func (i ingress) name() string     { return fmt.Sprint("app", i.number) }
-func (i ingress) host() string     { return i.name() + suffixOf(i.spoke) }
+func (i ingress) host() string     { return i.name() + infixOf(i.spoke) + i.subzone + zone }
 func (i ingress) resource() string { return "ingress/team/" + i.name() }
 func (i ingress) isPublic() bool   { return i.number%5 == 0 }
 
@@ -63,6 +64,7 @@ type change struct {
 type workload struct {
 	existing [][]ingress // by spoke
 	changes  []change
+	edit     func(config fields) // changes the example; it may be nil
 }
 
 // newWorkload returns changes at random times. Half of them are new names, a quarter new addresses, and a quarter deletions. The first

@@ -1,0 +1,98 @@
+package view
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/reread"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// obstacles are what has kept the last Adjust from publishing names as requested, as far as it may only exist in a cache. They survive a
+// reload, like the caches.
+type obstacles struct {
+	mu      sync.Mutex
+	records map[hostKey]*reread.Schedule[backend.Key] // by view and zone
+	outside reread.Schedule[string]                   // the host names for which a view may find a zone
+	paused  map[hostKey]bool
+	resumed []hostKey // the names whose pause has ended since the last read; users may have changed their records
+}
+
+// adjustObstacles is what an Adjust has found.
+type adjustObstacles struct {
+	snapshot  *zones.Snapshot
+	notices   []Notice
+	decisions []policy.Decision
+	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
+}
+
+// set replaces the obstacles.
+func (o *obstacles) set(found *adjustObstacles, views *zones.Views, registry ownership.Registry) {
+	cached, outside := zones.Refresh{}, map[string]bool{}
+	for record := range found.occupied {
+		cached.Add(found.snapshot.Zoning, record.View, record.Key)
+	}
+	for i := range found.notices {
+		n := &found.notices[i]
+		switch v := views.ByName[n.View]; {
+		case n.State == Unasked && slices.ContainsFunc(views.All, func(v *zones.View) bool { return v.Names.Match(n.Host) }):
+			outside[n.Host] = true
+		case v != nil && (n.State == Refused || n.State == Foreign || n.Situation == Taken):
+			cached.AddExisting(found.snapshot, registry, v, n.Host)
+		}
+	}
+	paused := map[hostKey]bool{}
+	for i := range found.decisions {
+		if d := &found.decisions[i]; d.Detail != nil && d.Detail.Paused {
+			paused[hostKey{d.View, d.Host}] = true
+		}
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	records := map[hostKey]*reread.Schedule[backend.Key]{}
+	for at, keys := range cached {
+		zone := hostKey{at.View.Name, at.Zone}
+		if records[zone] = o.records[zone]; records[zone] == nil {
+			records[zone] = &reread.Schedule[backend.Key]{}
+		}
+		records[zone].Set(keys)
+	}
+	maps.DeleteFunc(o.paused, func(name hostKey, _ bool) bool { return paused[name] })
+	o.resumed = slices.AppendSeq(o.resumed, maps.Keys(o.paused))
+	o.records, o.paused = records, paused
+	o.outside.Set(outside)
+}
+
+// takeDue returns the records that must be read now, and whether the zones must be found again.
+func (o *obstacles) takeDue(snapshot *zones.Snapshot, views *zones.Views, registry ownership.Registry) (_ zones.Refresh, findsZones bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	due, now := zones.Refresh{}, time.Now()
+	for zone, schedule := range o.records {
+		for _, key := range schedule.TakeDue(now) {
+			if v := views.ByName[zone.view]; v != nil {
+				due.Add(snapshot.Zoning, v, key)
+			}
+		}
+	}
+	for _, name := range o.resumed {
+		if v := views.ByName[name.view]; v != nil {
+			due.AddName(snapshot, registry, v, name.name)
+		}
+	}
+	o.resumed = nil
+	return due, len(o.outside.TakeDue(now)) > 0
+}
+
+// hasResumed reports whether the pause of a host has ended, and its records have not been read since.
+func (o *obstacles) hasResumed(host string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.ContainsFunc(o.resumed, func(name hostKey) bool { return name.name == host })
+}
