@@ -51,6 +51,16 @@ Times are the slowest of the run.
 - The peer is the provider of external-dns v0.22 with its default interval, for each spoke and zone, on a fake without a rate limit. It
   makes all changes. Its listing is counted once, and multiplied by the number of synchronizations.
 `
+	pageOneSpoke = `
+## Many zones, and a rejected record
+
+| one hour | requests of the peer | ours | a new name is written | ready |
+|---|---|---|---|---|
+`
+	pageOneSpokeMethod = `
+The values, the fakes and the peer are as above, but the peer is assumed to need only one request for each write. With many zones, the hour
+includes the start. The spoke is ready when its existing name is published, and lists the other zones afterwards.
+`
 	pageMethod = `
 ## How it was measured
 
@@ -86,13 +96,14 @@ func (r report) markdown() string {
 	return pageHead + workColumns + tables[mainFigures] +
 		pageResources + tables[resources] +
 		pageSpokes + tables[manySpokes] + pageSpokesMethod +
+		pageOneSpoke + tables[oneSpoke] + pageOneSpokeMethod +
 		"\n## Other work\n" + workColumns + tables[otherWork] +
 		pageMethod + footer
 }
 
 // markdown returns the row as a line of its table.
 func (r row) markdown() string {
-	hasColumnForEachCell := r.section == resources || r.section == manySpokes
+	hasColumnForEachCell := r.section == resources || r.section == manySpokes || r.section == oneSpoke
 	if hasColumnForEachCell {
 		columns := strings.ReplaceAll(figures(r.ours, withoutLabels), "<br>", " | ")
 		return fmt.Sprintf("| %s | %s |\n", r.work, columns)

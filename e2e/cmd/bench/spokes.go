@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -30,13 +32,17 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 		scale           = 250 // the default of -n results in 40 spokes
 		namesPerSpoke   = 125
 		changesPerSpoke = 5
+		zonesPerSpoke   = 5
 	)
 	spokes := max(b.nameCount/scale, 1)
 	names := namesPerSpoke * spokes
 	changes := changesPerSpoke * spokes
-	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=1h", "-run=TestSpokesWithTheExamples",
+	zones := zonesPerSpoke * spokes
+	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=1h",
+		"-run=^(TestSpokesWithTheExamples|TestOneRejectedRecord|TestManyZones)$",
 		"./webhook/internal/simulation/manyspokes", "-args", "-results="+dir,
-		"-period=1h", fmt.Sprint("-spokes=", spokes), fmt.Sprint("-names=", names), fmt.Sprint("-changes=", changes))
+		"-period=1h", fmt.Sprint("-spokes=", spokes), fmt.Sprint("-names=", names), fmt.Sprint("-changes=", changes),
+		fmt.Sprint("-zones=", zones))
 	test.Dir = stack.Root()
 	test.Stdout = b.progress
 	test.Stderr = b.progress
@@ -44,20 +50,43 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 
-	var rows []row
-	clouds := []struct{ test, name string }{{"aws", "Route 53"}, {"azure", "Azure"}, {"google", "Google"}}
-	for _, cloud := range clouds {
-		content, err := os.ReadFile(filepath.Join(dir, cloud.test+".json"))
-		if err != nil {
-			return nil, err
-		}
-		var result spokesResult
-		if err := json.Unmarshal(content, &result); err != nil {
-			return nil, err
-		}
-		rows = append(rows, result.row(fmt.Sprintf("%s: %d spokes, %d names, %d changes", cloud.name, spokes, names, changes)))
+	var errs []error
+	read := func(name string) (result spokesResult) {
+		content, err := os.ReadFile(filepath.Join(dir, name+".json"))
+		errs = append(errs, cmp.Or(err, json.Unmarshal(content, &result)))
+		return result
 	}
-	return rows, nil
+	rows := []row{read("zones").zonesRow(fmt.Sprintf("Route 53: one spoke, %d zones, 60 new names", zones))}
+	for _, cloud := range []struct{ test, name string }{{"aws", "Route 53"}, {"azure", "Azure"}, {"google", "Google"}} {
+		rows = append(rows,
+			read(cloud.test).row(fmt.Sprintf("%s: %d spokes, %d names, %d changes", cloud.name, spokes, names, changes)),
+			read("rejected-"+cloud.test).rejectedRow(cloud.name+": one spoke, one rejected record"))
+	}
+	return rows, errors.Join(errs...)
+}
+
+// requestsRow returns a row whose target is at most a percentage of the peer's requests.
+func (s spokesResult) requestsRow(work string, percent float64) row {
+	share := 100 * float64(s.Requests) / float64(s.PeerRequests)
+	r := row{section: oneSpoke, work: work, ours: []cell{
+		textCell("requests of the peer", "%d", s.PeerRequests), textCell("requests", "%d, or %.1f %%", s.Requests, share),
+	}}
+	r.addTarget(share <= percent, fmt.Sprintf("%.1f %%", share), "≤ %.0f %% of the peer's requests", percent)
+	return r
+}
+
+func (s spokesResult) rejectedRow(work string) row {
+	r := s.requestsRow(work, 100)
+	r.ours = append(r.ours, textCell("a new name", "–"), textCell("the start", "–"))
+	return r
+}
+
+func (s spokesResult) zonesRow(work string) row {
+	r := s.requestsRow(work, 20)
+	r.ours = append(r.ours, textCell("a new name", "%.1f s", s.NewName.Seconds()), textCell("the start", "%.0f s", s.Ready.Seconds()))
+	r.targetWithin(15*time.Second, timeCell("a new name", samples{s.NewName}))
+	r.targetWithin(3*time.Minute, timeCell("the start", samples{s.Ready}))
+	return r
 }
 
 func (s spokesResult) row(work string) row {

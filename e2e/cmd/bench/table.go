@@ -27,6 +27,7 @@ const (
 	mainFigures
 	resources  // each cell of row.ours is a column
 	manySpokes // the same
+	oneSpoke   // the same
 )
 
 // cell is one measured value: a time or a text.
