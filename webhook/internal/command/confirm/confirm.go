@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
@@ -18,6 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/confirmation"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/page"
 )
 
 const about = `Confirm deletions and changes that look like a mistake to the running webhook.
@@ -32,7 +34,7 @@ and also needs permission to get and update its Lease.`
 
 // command contains the flags of the command.
 type command struct {
-	FromNamespace string        `env:"-" placeholder:"NAME" help:"Only the names of the objects in this namespace."`
+	FromNamespace *string       `env:"-" placeholder:"NAME" help:"Only the names of the objects in this namespace."`
 	Yes           bool          `short:"y" env:"-" help:"Do not ask."`
 	Output        string        `short:"o" env:"-" default:"text" enum:"text,json" help:"What to print, text or json. With json, the names are only listed."`
 	Timeout       time.Duration `env:"-" placeholder:"TIME" default:"2m" help:"Longest time to wait until the webhook has released the names."`
@@ -56,6 +58,13 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return errors.New("--yes: cannot be combined with --output=json, which only lists the names")
 	}
 
+	if c.FromNamespace != nil && len(validation.IsDNS1123Label(*c.FromNamespace)) > 0 { // an unset variable must not select all names
+		return fmt.Errorf("--from-namespace: %q: must be the name of one namespace", *c.FromNamespace)
+	}
+	if c.Timeout <= 0 {
+		return fmt.Errorf("--timeout: %s: must be more than 0s", c.Timeout)
+	}
+
 	c.Locate(ctx, version)
 	listed, err := c.list(ctx)
 	switch {
@@ -64,8 +73,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	case c.Output == "json":
 		return json.NewEncoder(stdout).Encode(listed)
 	case len(listed.Names) == 0:
-		fmt.Fprintln(stdout, c.nothingToConfirm())
-		return nil
+		return c.reportNothing(ctx, stdout)
 	}
 	listed.print(stdout)
 	store, err := c.openLease(ctx, listed.Lease)
@@ -79,11 +87,19 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	return c.release(ctx, store, listed.keys(), stdout)
 }
 
-func (c *command) nothingToConfirm() string {
-	if c.FromNamespace != "" {
-		return fmt.Sprintf("No name of namespace %q needs a confirmation.", c.FromNamespace)
+// reportNothing says that no name is listed. A misspelled namespace must not look as if no confirmation were needed.
+func (c *command) reportNothing(ctx context.Context, stdout io.Writer) error {
+	if c.FromNamespace == nil {
+		fmt.Fprintln(stdout, "No name needs a confirmation.")
+		return nil
 	}
-	return "No name needs a confirmation."
+	fmt.Fprintf(stdout, "No name of namespace %q needs a confirmation.\n", *c.FromNamespace)
+	c.FromNamespace = nil
+	others, err := c.list(ctx)
+	if len(others.Names) > 0 {
+		fmt.Fprintf(stdout, "Names of other namespaces do, such as %s. To list them, omit --from-namespace.\n", page.Plain(others.Names[0].Host))
+	}
+	return err
 }
 
 // pollInterval is the time between two listings while the command waits for the webhook.

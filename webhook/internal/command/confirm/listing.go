@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -26,9 +25,15 @@ type listing struct {
 
 // list requests the names from the leader. If its pages cannot be reached from here, the command lists them in its pod.
 func (c *command) list(ctx context.Context) (all listing, _ error) {
+	args := []string{"confirm", "--output=json"}
+	query := url.Values{"situation": {string(view.Suspicious)}, "limit": {"1000"}}
+	if c.FromNamespace != nil {
+		args = append(args, "--from-namespace="+*c.FromNamespace)
+		query.Set("namespace", *c.FromNamespace)
+	}
 	if found, _ := c.FindPod(ctx); found != nil && !found.ServesPagesAt(c.Port) {
 		var out, messages bytes.Buffer
-		if err := found.Exec(ctx, []string{"confirm", "--output=json", "--from-namespace=" + c.FromNamespace}, nil, &out, &messages); err != nil {
+		if err := found.Exec(ctx, args, nil, &out, &messages); err != nil {
 			return all, fmt.Errorf("list the names in pod %s: %s", found.Name, cmp.Or(strings.TrimSpace(messages.String()), err.Error()))
 		}
 		return all, json.Unmarshal(out.Bytes(), &all)
@@ -39,7 +44,6 @@ func (c *command) list(ctx context.Context) (all listing, _ error) {
 		return all, err
 	}
 	all.Names = []view.Name{}
-	query := url.Values{"situation": {string(view.Suspicious)}, "namespace": {c.FromNamespace}, "limit": {"1000"}}
 	for {
 		var names page.Names
 		if _, err := client.Get(ctx, &names, query, "names"); err != nil {
@@ -74,13 +78,22 @@ func (l listing) keys() (keys []confirmation.Name) {
 	return keys
 }
 
-// print writes one table for the blocked deletions, and one for the names that an edit holds.
+// print writes one table for each effect that a confirmation can have.
 func (l listing) print(w io.Writer) {
-	isHeld := func(n view.Name) bool { return !n.DeletionBlocked }
-	deleted := slices.DeleteFunc(slices.Clone(l.Names), isHeld)
-	held := slices.DeleteFunc(slices.Clone(l.Names), func(n view.Name) bool { return !isHeld(n) })
+	var deleted, changed, published []view.Name
+	for _, n := range l.Names {
+		switch {
+		case n.DeletionBlocked:
+			deleted = append(deleted, n)
+		case len(n.Records) > 0:
+			changed = append(changed, n)
+		default:
+			published = append(published, n)
+		}
+	}
 	printTable(w, "These names will be deleted:", deleted)
-	printTable(w, "These names will follow the edited configuration, which can delete, change or publish them:", held)
+	printTable(w, "These names will follow the edited configuration, which can delete or change them:", changed)
+	printTable(w, "These names have no record now, and the edited configuration can PUBLISH them:", published)
 }
 
 func printTable(w io.Writer, title string, names []view.Name) {
