@@ -17,6 +17,8 @@ type Memory struct {
 	Accepted []Rule `json:"accepted,omitempty"`
 	// Known identifies the rules that were accepted before, the oldest first. A revert is therefore accepted even if its rule is unused.
 	Known []uint32 `json:"known,omitempty"`
+	// Confirmed identifies the rules in Accepted that were dangling. They do not become Known, so that the same mistake is found again.
+	Confirmed []uint32 `json:"confirmed,omitempty"`
 	// Targets has, for the selectionID of each rule that can publish names, the hash of the target with which it last could.
 	Targets map[uint32]uint32 `json:"targets,omitempty"`
 }
@@ -31,7 +33,7 @@ func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, n
 	dangling = m.danglingEdits(current, objects)
 
 	// A dangling rule is not accepted. Its former version stays, so that the next call finds the edit again.
-	next = Memory{Accepted: slices.Clone(current), Known: slices.Clone(m.Known), Targets: m.Targets}
+	next = Memory{Accepted: slices.Clone(current), Known: slices.Clone(m.Known), Confirmed: m.Confirmed, Targets: m.Targets}
 	for _, edit := range dangling {
 		edit.Former.View = edit.Rule.View // the view may have been renamed
 		next.Accepted = slices.DeleteFunc(next.Accepted, func(r Rule) bool { return r.id() == edit.Rule.id() })
@@ -70,6 +72,7 @@ func (m Memory) Accepting(edit Dangling) Memory {
 	}
 	edit.Former.View = edit.Rule.View // as in Compare
 	m.Accepted = append(filter(m.Accepted, func(r Rule) bool { return r.id() != edit.Former.id() }), edit.Rule)
+	m.Confirmed = append(slices.Clone(m.Confirmed), edit.Rule.id())
 	m.remember([]uint32{edit.Former.id()})
 	return m
 }
@@ -85,7 +88,8 @@ func (m Memory) AcceptingFilters(current []Rule) Memory {
 // remember adds the rules to Known that are no longer accepted.
 func (m *Memory) remember(acceptedBefore []uint32) {
 	accepted := idsOf(m.Accepted)
-	ended := filter(acceptedBefore, func(id uint32) bool { return !slices.Contains(accepted, id) })
+	ended := filter(acceptedBefore, func(id uint32) bool { return !slices.Contains(accepted, id) && !slices.Contains(m.Confirmed, id) })
+	m.Confirmed = filter(m.Confirmed, func(id uint32) bool { return slices.Contains(accepted, id) })
 	older := filter(m.Known, func(id uint32) bool { return !slices.Contains(ended, id) })
 	m.Known = append(older, ended...)
 	if excess := len(m.Known) - maxKnown; excess > 0 {
