@@ -106,6 +106,26 @@ func TestARestartOnlyBlocksWhatWasBlocked(t *testing.T) {
 	})
 }
 
+// A restart must not bring back a block that the return of the objects has ended since.
+func TestARequestEndsARestoredBlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		for _, s := range all {
+			s.change = func(c *view.Config) { c.MaxDeleteShare, c.MinDeletes = 0.5, 2 }
+			s.reload()
+		}
+		s, restarted := all[0], all[1]
+		objects := ingressesOf("a", 8)
+		s.request(objects...)
+		s.request(ingressesOf("a", 2)...)
+		restarted.rig.RestoreBlockedDeletions(s.rig.BlockedDeletions())
+		restarted.requestFor(10*time.Second, objects...)
+		objects[7] = "a internal a7 10.1.0.1"
+		restarted.request(objects...)
+		restarted.expect("a7", noAddress, "10.1.0.1")
+	})
+}
+
 // After each of these edits, the public rule can publish nothing. Its names stay until they are confirmed, one namespace after the other.
 func TestAnEditAfterWhichARulePublishesNothingNeedsAConfirmation(t *testing.T) {
 	target := func(hub policy.Target) func(*setup) { return func(c *setup) { c.targets["hub"] = hub } }
@@ -143,6 +163,17 @@ func TestAnEditAfterWhichARulePublishesNothingNeedsAConfirmation(t *testing.T) {
 				s.expectSuspicious(0)
 				s.expectNote(noNotes)
 				check(t, "confirmations", fmt.Sprint(left), "[]")
+
+				// After a revert, the same edit needs another confirmation.
+				mistake := s.edit
+				s.edit = onlyPublicAddresses
+				s.reload()
+				runSpokes(time.Minute, s)
+				s.edit = mistake
+				s.reload()
+				runSpokes(time.Minute, s)
+				s.expect("a0", hubAddress, "10.1.0.1")
+				s.expectSuspicious(6)
 			})
 		})
 	}

@@ -94,7 +94,10 @@ func (s *spoke) encrypt(key, keyOfWebhook string) {
 }
 
 // request replaces the Ingresses, each given as "namespace class label address" and the oldest first, and lets a minute pass.
-func (s *spoke) request(ingresses ...string) {
+func (s *spoke) request(ingresses ...string) { s.requestFor(time.Minute, ingresses...) }
+
+// requestFor is request with another time than a minute.
+func (s *spoke) requestFor(duration time.Duration, ingresses ...string) {
 	var objects []object
 	for i, text := range ingresses {
 		words := strings.Fields(text)
@@ -110,7 +113,7 @@ func (s *spoke) request(ingresses ...string) {
 		objects = append(objects, object{claim: c, endpoints: eps{e}})
 	}
 	s.setObjects(objects)
-	runSpokes(time.Minute, s)
+	runSpokes(duration, s)
 }
 
 // deleteIngresses deletes all Ingresses, and lets a minute pass.

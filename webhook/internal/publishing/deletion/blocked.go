@@ -61,6 +61,9 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 // shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. It ignores blocks that began after the
 // zone was first read, because Tracker.pending has them. If a view was renamed, the blocks under its former name are used.
 func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
+	if wasRequestedSince := r.states.get(candidate.Key).adjust != 0; wasRequestedSince { // that has ended its block
+		return 0
+	}
 	readSince := r.readSince[zoneKey{candidate.View, candidate.viewZone.Zone}]
 	for _, block := range r.blocked {
 		beganAfterFirstRead := !readSince.IsZero() && !block.Since.Before(readSince)

@@ -49,6 +49,9 @@ func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 		}
 		if r.IsConfirmed != nil && r.IsConfirmed(d.View, d.Name) {
 			d.markIntended()
+			if d.isFilteredOut() && d.deleteAt.After(r.Now) { // the delay only gives users the time to notice a wrong filter
+				d.deleteAt = r.Now
+			}
 		}
 	}
 	content := r.Snapshot.ContentOf(zone)
