@@ -78,24 +78,9 @@ func (r *run) leader() *replica {
 
 // execute runs all steps, and then calls conclude while the webhook and external-dns still run.
 func (r *run) execute(ctx context.Context, conclude func()) {
-	r.network = newNetwork(r.Installation)
-	r.started = time.Now()
 	r.timelines = map[name][]change{}
-	r.network.changed = r.noteChange
-	r.api.deleteLeases()
-	r.setWorld(r.moments[0].world)
-
-	r.replicas = []*replica{r.startWebhook(ctx, r.network, r.file(r.Config), r.log)}
-	if r.Installation.TwoReplicas {
-		r.replicas = append(r.replicas, r.startWebhook(ctx, r.network, r.file(r.Config), r.log))
-		time.Sleep(2 * time.Second) // for the election
-	}
-	synctest.Wait()
-
-	r.connect(func() http.Handler { return r.leader().handler }, r.Installation.Latency)
-	synchronizing, cancel := context.WithCancel(ctx)
-	var externalDNS sync.WaitGroup
-	externalDNS.Go(func() { r.synchronize(synchronizing, r.Installation.interval()) })
+	r.startReplicas(ctx, r.moments[0].world, r.noteChange)
+	stopExternalDNS := r.startExternalDNS(ctx)
 
 	for i := range r.moments {
 		if !r.hasLostOrLeaked() {
@@ -107,10 +92,41 @@ func (r *run) execute(ctx context.Context, conclude func()) {
 	}
 	r.duration = r.elapsed()
 
-	cancel()
-	externalDNS.Wait()
+	stopExternalDNS()
+	r.stopReplicas()
+}
+
+// startReplicas starts the run in a world, with empty zones and without Leases. changed is called after each write to a zone.
+func (r *run) startReplicas(ctx context.Context, w world, changed func(server int, before, after records)) {
+	r.network = newNetwork(r.Installation)
+	r.started = time.Now()
+	r.network.changed = changed
+	r.api.deleteLeases()
+	r.setWorld(w)
+
+	r.replicas = []*replica{r.startWebhook(ctx, r.network, r.file(r.Config), r.log)}
+	if r.Installation.TwoReplicas {
+		r.replicas = append(r.replicas, r.startWebhook(ctx, r.network, r.file(r.Config), r.log))
+		time.Sleep(2 * time.Second) // for the election
+	}
+	synctest.Wait()
+}
+
+func (r *run) stopReplicas() {
 	for _, webhook := range r.replicas {
 		webhook.stop()
+	}
+}
+
+// startExternalDNS lets external-dns synchronize with the leader until stop is called.
+func (r *run) startExternalDNS(ctx context.Context) (stop func()) {
+	r.connect(func() http.Handler { return r.leader().handler }, r.Installation.Latency)
+	ctx, cancel := context.WithCancel(ctx)
+	var externalDNS sync.WaitGroup
+	externalDNS.Go(func() { r.synchronize(ctx, r.Installation.interval()) })
+	return func() {
+		cancel()
+		externalDNS.Wait()
 	}
 }
 
