@@ -193,11 +193,13 @@ func (g *generator) change(o *object) {
 	apply()
 }
 
-// changeFieldOfKind changes the class of an Ingress, the listener of an HTTPRoute, or the TXT record of a DNSEndpoint.
+// changeFieldOfKind changes the class of an Ingress, the type of a Service, the listener of an HTTPRoute, or the text of a DNSEndpoint.
 func (g *generator) changeFieldOfKind(o *object) {
 	switch o.Kind {
 	case "ingress":
 		o.Class = pick(g, "nginx", "nginx-internal", "nginx-internal", "", "ngnix")
+	case "service":
+		o.NodePort = !o.NodePort && g.Exclusion != byAddressRule && !g.Installation.ForceDefault
 	case "httproute":
 		o.Listener = pick(g, "", "HTTP", officeListener)
 	case "crd":
