@@ -99,23 +99,27 @@ func compileSelection(r ruleedit.Rule) *rule {
 // danglingEdit is a compiled ruleedit.Dangling.
 type danglingEdit struct {
 	ruleedit.Dangling
-	former *rule
+	former, remaining *rule
+}
+
+func compileEdit(d ruleedit.Dangling) danglingEdit {
+	return danglingEdit{d, compileSelection(d.Former), compileSelection(d.Remaining())}
 }
 
 func compileEdits(all []ruleedit.Dangling) (edits []danglingEdit) {
 	for _, d := range all {
-		edits = append(edits, danglingEdit{d, compileSelection(d.Former)})
+		edits = append(edits, compileEdit(d))
 	}
 	return edits
 }
 
 // matchFormer returns how certainly the former version of the rule matches a request. The result is at most maybe, because the edit
-// may be intended.
+// may be intended. A value that was removed from another list does not count, so a name can be made internal beside a typing error.
 func (e *danglingEdit) matchFormer(req *request, host string, recs []rec) certainty {
 	if !canHave(req.claim.Kind, e.Field) {
 		return no // even a correct value would not select it: a Service has no ingress class, for example
 	}
-	return min(maybe, e.former.match(req, host, recs))
+	return min(maybe, e.former.match(req, host, recs), e.remaining.match(req, host, recs))
 }
 
 // canHave reports whether any value of a field of Match or Filters could select an object of a kind.

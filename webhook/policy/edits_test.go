@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -117,6 +118,35 @@ func TestEditsThatSelectNothing(t *testing.T) {
 	} {
 		if got := problemsAfter(t, c.configurations...); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// A typing error in one field must not keep a name that the user removes from the list in another one.
+func TestADanglingEditDoesNotAffectWhatLeavesAnotherList(t *testing.T) {
+	const before = "{hosts: [shop.example.org, wiki.example.org], ingressClasses: [public, internal]}"
+	for hosts, want := range map[string]string{
+		"shop.example.org, wiki.example.org":    "shop.example.org wiki.example.org",
+		"shop.example.org":                      "shop.example.org",
+		"shop.example.org, careers.example.org": "shop.example.org",
+		"shop.example.org, wkii.example.org":    "shop.example.org wiki.example.org",
+	} {
+		former, err := policy.New(keeping(t, before))
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := policy.New(keeping(t, "{hosts: ["+hosts+"], ingressClasses: [pubilc]}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, memory := former.Edits(ruleedit.Memory{}, shopAndWiki())
+		dangling, _ := p.Edits(memory, shopAndWiki())
+		if len(dangling) != 1 {
+			t.Fatalf("%s: got the edits %v, want one", hosts, dangling)
+		}
+		affected := p.InParts(policy.Facts{Claims: shopAndWiki(), Dangling: dangling}).HostsAffectedBy(dangling[0])
+		if got := strings.Join(slices.Sorted(slices.Values(affected)), " "); got != want {
+			t.Errorf("%s: the edit affects %q, want %q", hosts, got, want)
 		}
 	}
 }

@@ -108,7 +108,7 @@ func (in *inventory) isAffectedBy(d ruleedit.Dangling) func(req *request, host s
 	}
 
 	// An object has lost its rule if the former version may match it, and neither the edited rule nor one before it does.
-	edit := danglingEdit{d, compileSelection(d.Former)}
+	edit := compileEdit(d)
 	upToEdited := in.policy.view(d.Rule.View).rules[:d.Rule.Index+1]
 	return func(req *request, host string) bool {
 		var noRecords []rec

@@ -2,6 +2,7 @@ package ruleedit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/internal/spelling"
@@ -22,6 +23,21 @@ func (d Dangling) refersToNothing() bool { return d.Condition != Condition{} }
 
 // IsOfFilters reports whether the edit is one of externalDNSFilters.
 func (d Dangling) IsOfFilters() bool { return d.Rule.View == "" }
+
+// Remaining returns the former rule without the values that were evidently removed on purpose: their field is not the dangling one, keeps
+// other values, and has gained none that looks like a typing error of them.
+func (d Dangling) Remaining() Rule {
+	isRemovedOnPurpose := func(c Condition) bool {
+		current, former := d.Rule.Values(c.Field), d.Former.Values(c.Field)
+		isKept := func(value string) bool { return slices.Contains(former, value) }
+		isItsTypo := func(value string) bool { return !isKept(value) && spelling.IsTypoOfReplaced(value, c.Value) }
+		isRemoved := !slices.Contains(current, c.Value)
+		return isRemoved && c.Field != d.Field && slices.ContainsFunc(current, isKept) && !slices.ContainsFunc(current, isItsTypo)
+	}
+	remaining := d.Former
+	remaining.Conditions = slices.DeleteFunc(slices.Clone(d.Former.Conditions), isRemovedOnPurpose)
+	return remaining
+}
 
 // Problem names the field, its value and the closest existing value.
 func (d Dangling) Problem() string {
