@@ -27,7 +27,7 @@ func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.
 // It exists for package view.
 func (p Parts) Edits(earlier ruleedit.Memory) ([]ruleedit.Dangling, ruleedit.Memory) {
 	selections, objects := p.run.policy.selections, &inventory{p.run.policy, p.run.facts.Claims}
-	ofConditions, next := earlier.Compare(selections, objects)
+	ofConditions, next := earlier.FollowingEdits(selections).Compare(selections, objects)
 	ofTargets, next := next.CompareTargets(selections, ruleTargets{p.run, objects})
 	return append(ofConditions, ofTargets...), next
 }

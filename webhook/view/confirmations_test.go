@@ -179,6 +179,24 @@ func TestAnEditAfterWhichARulePublishesNothingNeedsAConfirmation(t *testing.T) {
 	}
 }
 
+func TestAnEditOfTheMatchDoesNotAcceptAWrongTarget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, onlyPublicAddresses)
+		s.request(ingressesOf("a", 2)...)
+		for _, classes := range [][]string{{"public"}, {"public", "next"}} {
+			s.edit = func(c *setup) {
+				onlyPublicAddresses(c)
+				c.targets["hub"] = policy.Target{Static: []string{"10.0.0.4"}}
+				c.views[0].Rules[0].Match.IngressClasses = classes
+			}
+			s.reload()
+			runSpokes(time.Minute, s)
+			s.expect("a0", hubAddress, "10.1.0.1")
+			s.expectSuspicious(2)
+		}
+	})
+}
+
 func onlyPublicAddresses(c *setup) { c.views[0].Addresses = policy.Addresses{"public"} }
 
 // A view that is restricted to public addresses loses its private ones. That is what the edit says, although a rule loses all its names.

@@ -3,6 +3,7 @@ package ruleedit
 import (
 	"hash/fnv"
 	"maps"
+	"slices"
 )
 
 // Targets are what the rules of a configuration publish.
@@ -38,6 +39,30 @@ func (m Memory) CompareTargets(current []Rule, targets Targets) (dangling []Dang
 		}
 	}
 	return dangling, next
+}
+
+// FollowingEdits returns a Memory in which each edited rule has the target of its former version, which is an accepted rule of its view
+// that is gone and shares a condition with it. Otherwise an edit of a rule's match would make CompareTargets accept any target.
+func (m Memory) FollowingEdits(current []Rule) Memory {
+	if slices.Equal(idsOf(m.Accepted), idsOf(current)) {
+		return m
+	}
+	isGone := func(former Rule) bool {
+		return !slices.ContainsFunc(current, func(r Rule) bool { return r.selectionID() == former.selectionID() })
+	}
+	m.Targets = maps.Clone(m.Targets)
+	for _, former := range filter(m.Accepted, isGone) {
+		target, wasUsable := m.Targets[former.selectionID()]
+		isOfFormer := func(c Condition) bool { return slices.Contains(former.Conditions, c) }
+		for _, r := range current {
+			isNew := !slices.ContainsFunc(m.Accepted, func(accepted Rule) bool { return accepted.selectionID() == r.selectionID() })
+			_, hasTarget := m.Targets[r.selectionID()]
+			if wasUsable && isNew && !hasTarget && r.View == former.View && slices.ContainsFunc(r.Conditions, isOfFormer) {
+				m.Targets[r.selectionID()] = target
+			}
+		}
+	}
+	return m
 }
 
 // withoutTargetOf returns a Memory that does not know that a rule could publish names.
