@@ -109,21 +109,23 @@ const (
 
 // object is a Kubernetes object that requests host names.
 type object struct {
-	Name        string `shrink:"never"`
-	Kind        string `shrink:"never"`
-	Namespace   string `shrink:"never"`
-	Hosts       []string
-	Addresses   []string // in its status or spec; routes have those of their Gateways
-	Class       string
-	Gateways    []string
-	Listener    string // the sectionName in a route's references; "": all listeners
-	Templated   bool   // its only host comes from --fqdn-template
-	NodePort    bool   // a Service has the address of a node
-	Text        string // a TXT record of a DNSEndpoint
-	Labels      map[string]string
-	Annotations map[string]string
-	Unready     bool // its Service has no ready endpoints
-	Excluded    bool `shrink:"never"`
+	Name         string `shrink:"never"`
+	Kind         string `shrink:"never"`
+	Namespace    string `shrink:"never"`
+	Hosts        []string
+	Addresses    []string // in its status or spec; routes have those of their Gateways
+	Class        string
+	Gateways     []string
+	Listener     string // the sectionName in a route's references; "": all listeners
+	Templated    bool   // its only host comes from --fqdn-template
+	NodePort     bool   // a Service has the address of a node
+	ClusterIP    bool   // a Service only has an address in the cluster, which external-dns does not publish
+	ExternalName string // a Service is an alias of this host
+	Text         string // a TXT record of a DNSEndpoint
+	Labels       map[string]string
+	Annotations  map[string]string
+	Unready      bool // its Service has no ready endpoints
+	Excluded     bool `shrink:"never"`
 }
 
 // step is one event, and the time until the next one.

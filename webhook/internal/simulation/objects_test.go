@@ -350,8 +350,13 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 
 	// The remaining kind is Service.
 	annotate("hostname", o.Hosts)
-	if o.NodePort {
+	switch {
+	case o.NodePort:
 		return fields{"type": "NodePort"}, nil
+	case o.ClusterIP:
+		return fields{"type": "ClusterIP", "clusterIP": "10.96.0.1"}, nil
+	case o.ExternalName != "":
+		return fields{"type": "ExternalName", "externalName": o.ExternalName}, nil
 	}
 	return fields{"type": "LoadBalancer"}, loadBalancer(addresses)
 }

@@ -103,8 +103,8 @@ func TestTheDesignListsEveryException(t *testing.T) {
 
 func TestASeedAlwaysGivesTheSameHistory(t *testing.T) {
 	for seed := range uint64(50) {
-		a := fmt.Sprint(generate(seed), generateFleet(seed))
-		b := fmt.Sprint(generate(seed), generateFleet(seed))
+		a := fmt.Sprint(generate(seed), generateFleet(seed), generateIntents(seed))
+		b := fmt.Sprint(generate(seed), generateFleet(seed), generateIntents(seed))
 		if a != b {
 			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, a, b)
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// anyHistory is a history of one cluster or of several.
+// anyHistory is a history of any kind.
 type anyHistory[T any] interface {
 	*T
 	fmt.Stringer

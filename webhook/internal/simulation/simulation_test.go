@@ -34,6 +34,11 @@ func TestRandomFleetsKeepAllProperties(t *testing.T) {
 	runSeeds(t, cmp.Or(*histories, defaultFleets), generateFleet, simulateFleet)
 }
 
+func TestRandomIntendedChangesArrive(t *testing.T) {
+	const defaultIntents = defaultHistories / 8
+	runSeeds(t, cmp.Or(*histories, defaultIntents), generateIntents, simulateIntents)
+}
+
 // runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them. With -results, it only
 // stores the results.
 func runSeeds[T any, H anyHistory[T]](

@@ -1,0 +1,63 @@
+package simulation
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"path"
+	"slices"
+	"time"
+
+	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
+
+	"github.com/spokedns/spokedns/webhook/internal/confirmation"
+	"github.com/spokedns/spokedns/webhook/page"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// confirmationPoll is how often the leader reads the confirmations.
+const confirmationPoll = 2 * time.Second
+
+// confirm does what `spokedns confirm` does: it asks the leader for the suspicious names of a namespace, or of all for "", and adds them
+// to the Lease.
+func (r *intentRun) confirm(ctx context.Context, namespace string) {
+	all, chosen := r.listSuspicious(ctx, ""), r.listSuspicious(ctx, namespace)
+	if all.Health.Standby != "" || !all.Health.HasSynchronized {
+		return // The command asks the user to try again.
+	}
+	r.locked(func() {
+		r.checkListing(namespace, r.namesOf(all), r.namesOf(chosen))
+		r.expectConfirmation(namespace, r.namesOf(all), r.namesOf(chosen))
+	})
+
+	var names []confirmation.Name
+	for _, n := range chosen.Names {
+		names = append(names, confirmation.Name{View: n.View, Host: n.Host})
+	}
+	r.log.Info("CONFIRMATION", "names", names)
+	if len(names) > 0 {
+		leaseNamespace, lease := path.Split(all.Health.Lease)
+		leases := must(coordinationclient.NewForConfig(r.api.config())).Leases(path.Clean(leaseNamespace))
+		mustSucceed(confirmation.NewStore(leases, lease).Add(ctx, "user", names))
+	}
+}
+
+func (r *intentRun) listSuspicious(ctx context.Context, namespace string) (names page.Names) {
+	query := url.Values{"situation": {string(view.Suspicious)}, "namespace": {namespace}}
+	request := httptest.NewRequestWithContext(ctx, http.MethodGet, "/names?"+query.Encode(), nil)
+	request.Header.Set("Accept", "application/json")
+	response := httptest.NewRecorder()
+	page.Handler(r.leader().PageSource, "").ServeHTTP(response, request)
+	mustSucceed(json.Unmarshal(response.Body.Bytes(), &names))
+	return names
+}
+
+func (r *intentRun) namesOf(listed page.Names) (names []name) {
+	for _, n := range listed.Names {
+		i := slices.IndexFunc(r.Config.Views, func(v viewSettings) bool { return v.Name == n.View })
+		names = append(names, name{r.Config.Views[i].Server, n.Host})
+	}
+	return names
+}

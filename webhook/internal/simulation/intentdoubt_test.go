@@ -1,0 +1,97 @@
+package simulation
+
+import "time"
+
+// The functions in this file decide which removals may need a confirmation, and which must. They only use the history and the zones,
+// and never ask the webhook. The caller must hold mu.
+
+// eventTime is how long after a block the limit assumes that further objects disappear for the same reason.
+const eventTime = time.Minute
+
+// exceedsLimit reports whether the removal of some RRsets is more than the rails allow at once.
+func (h *intentHistory) exceedsLimit(removed, existing int) bool {
+	return removed > h.Rails.MaxDeleteMin && h.exceedsShare(removed, existing)
+}
+
+func (h *intentHistory) exceedsShare(removed, existing int) bool {
+	return float64(removed) > h.Rails.MaxDeleteShare*float64(existing)
+}
+
+// allowConfirmations marks the removals in a view that the last step has made doubtful. Removals count together while their delays
+// overlap. Those that are overdue or confirmed were blocked earlier, and do not count against later ones.
+func (r *intentRun) allowConfirmations(server int) {
+	var current []*expectation
+	var removed, unreported, staying, hiddenNames int
+	continuesEvent := false
+	for _, e := range r.expectationsOn(server) {
+		rrsets := len(r.recordsInZone(e.name))
+		isConfirmed := e.confirmedAt > 0
+		mayBeUnread := isConfirmed && r.elapsed() < max(e.confirmedAt, r.readyAt)+confirmationPoll
+		switch {
+		case rrsets == 0:
+		case !e.isRemoval():
+			staying += rrsets
+		case (!isConfirmed || mayBeUnread) && r.elapsed() < e.countsUntil:
+			if !isConfirmed {
+				current = append(current, e)
+			}
+			removed += rrsets
+			continuesEvent = continuesEvent || (e.mayBeBlocked || mayBeUnread) && e.reason != isMadeHidden
+			if e.delay >= filterDelay {
+				unreported += rrsets
+			}
+			if e.reason == isMadeHidden && e.step == r.step {
+				hiddenNames++
+			}
+		}
+	}
+
+	exceeds := r.intents.exceedsLimit(removed, removed+staying)
+	for _, e := range current {
+		switch e.reason {
+		case isMistakenOut:
+			e.mayBeBlocked = true
+		case isMadeHidden: // A step that makes a single name internal never needs a confirmation.
+			e.mayBeBlocked = e.mayBeBlocked || exceeds && hiddenNames > 1 && e.step == r.step
+		default: // rails.maxDeleteMin does not apply to objects that are filtered out.
+			isTooManyFiltered := e.delay >= filterDelay && r.intents.exceedsShare(unreported, unreported+staying)
+			e.mayBeBlocked = e.mayBeBlocked || exceeds || continuesEvent || isTooManyFiltered
+		}
+	}
+}
+
+// requireConfirmations marks the removals in a view that certainly need a confirmation: those of the first wrong edit, and those of
+// deleted objects that exceed the limit by themselves, both in the zone and in their namespace. A repeated edit can count as a revert.
+func (r *intentRun) requireConfirmations(server int) {
+	isOfThisStep := func(e *expectation) bool { return e.step == r.step && e.wasPublished }
+	const zone = "" // the key for all namespaces together
+	removed, existing := map[string]int{}, map[string]int{}
+	for _, e := range r.expectationsOn(server) {
+		rrsets := max(len(r.recordsInZone(e.name)), len(r.specs[r.step].requested[e.name]))
+		for _, key := range []string{zone, e.namespace()} {
+			existing[key] += rrsets
+			if isOfThisStep(e) && e.reason == isGone {
+				removed[key] += rrsets
+			}
+		}
+	}
+
+	exceedsIn := func(key string) bool { return r.intents.exceedsLimit(removed[key], existing[key]) }
+	for _, e := range r.expectationsOn(server) {
+		isMassDeletion := e.reason == isGone && exceedsIn(zone) && exceedsIn(e.namespace())
+		isWrongEdit := e.reason == isMistakenOut && r.isFirstMistake()
+		if isOfThisStep(e) && (isMassDeletion || isWrongEdit) {
+			e.mustStay = "its removal looks like a mistake, and was not confirmed"
+		}
+	}
+}
+
+// isFirstMistake reports whether the last step is the first wrong edit of the history.
+func (r *intentRun) isFirstMistake() bool {
+	for _, earlier := range r.specs[:r.step] {
+		if earlier.mistake != "" {
+			return false
+		}
+	}
+	return r.specs[r.step].mistake != ""
+}

@@ -1,0 +1,85 @@
+package simulation
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/config"
+)
+
+// sixIngresses returns a history in which more than three deletions exceed the limit. Namespace a has grafana, careers and billing, and
+// namespace b has support, wiki and download.
+func sixIngresses(steps ...intent) *intentHistory {
+	h := &intentHistory{
+		Installation: installation{Sources: []string{"ingress"}, Owner: "spoke"},
+		Rails: config.Rails{
+			MaxDeleteShare: 0.5, MaxDeleteMin: 1, DeleteAfter: longestDeleteAfter, KeepAddresses: 3 * time.Minute, LeaveOutAfter: time.Minute,
+		},
+		Rewrites: true, Steps: steps,
+	}
+	for i, name := range workloadNames()[:6] {
+		h.Workloads = append(h.Workloads, workload{Name: name, Kind: "ingress", Namespace: namespaces()[i/3]})
+	}
+	return h
+}
+
+func (h *intentHistory) where(change func(*intentHistory)) *intentHistory {
+	change(h)
+	return h
+}
+
+func deleting(names ...string) intent { return intent{Action: deleteObjects, Workloads: names} }
+
+// deletingMost exceeds the limit in both namespaces, and leaves billing and download.
+func deletingMost() intent { return deleting("grafana", "careers", "support", "wiki") }
+
+func hidingBy(how hiding, names ...string) intent {
+	return intent{Action: makeInternal, Value: string(how), Workloads: names}
+}
+
+func editing(m mistake) intent { return intent{Action: makeMistake, Value: string(m)} }
+
+func (step intent) thenWaiting(d time.Duration) intent {
+	step.Wait = d
+	return step
+}
+
+func intentHistories() map[string]*intentHistory {
+	const long = 3 * time.Minute // afterwards, a block is no longer recent
+	blocked := deletingMost().thenWaiting(long)
+	restart, confirmAll, confirmA := intent{Action: restartLeader}, intent{Action: confirm}, intent{Action: confirm, Value: "a"}
+	restoreAll := intent{Action: applyObjects, Workloads: workloadNames()}
+	hasTwoReplicas := func(h *intentHistory) { h.Installation.TwoReplicas = true }
+	return map[string]*intentHistory{
+		"one namespace is confirmed":         sixIngresses(blocked, confirmA.thenWaiting(long)),
+		"a confirmation survives a restart":  sixIngresses(blocked, confirmA, restart.thenWaiting(long)),
+		"a confirmation survives the leader": sixIngresses(blocked, confirmA, restart.thenWaiting(long)).where(hasTwoReplicas),
+		"a confirmation is used only once":   sixIngresses(blocked, confirmAll.thenWaiting(time.Minute), restoreAll, blocked),
+		"some objects are restored": sixIngresses(blocked, intent{Action: applyObjects, Workloads: []string{"grafana", "careers", "wiki"}},
+			restart.thenWaiting(long)),
+		"a mistyped rule is meant":   sixIngresses(editing(mistypedRule), confirmA, restart.thenWaiting(long)),
+		"a mistyped filter is meant": sixIngresses(editing(mistypedFilter).thenWaiting(long), confirmA.thenWaiting(2*long)),
+		"a private target is meant":  sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
+
+		"a name is made internal beside blocked deletions": sixIngresses(blocked, hidingBy(byLabel, "billing")),
+		"a name is made internal after a restart":          sixIngresses(blocked, restart, hidingBy(byLabel, "billing")),
+		"an object is deleted after a restart":             sixIngresses(blocked, restart, deleting("billing")),
+		"a deletion waits during a restart":                sixIngresses(blocked, deleting("billing"), restart),
+		"a host leaves the list of a rule with a private target": sixIngresses(editing(privateTarget), hidingBy(byHostList, "billing")).
+			where(func(h *intentHistory) { h.ListsPublic = true }),
+		"a host leaves the list of a mistyped rule": sixIngresses(editing(mistypedRule), hidingBy(byHostList, "billing")).
+			where(func(h *intentHistory) { h.ListsPublic = true }),
+	}
+}
+
+func TestRegressionIntentsArrive(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "dns")
+	for description, h := range intentHistories() {
+		t.Run(description, func(t *testing.T) {
+			if found := simulateIntents(t, h, slog.New(slog.DiscardHandler)); len(found) > 0 {
+				t.Errorf("violates %q: %s\n%s", found[0].property, found[0].message, h)
+			}
+		})
+	}
+}
