@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // A name is Suspicious while the deletion limit or a dangling edit keeps it from changing. A user's confirmation lifts both for that name.
@@ -44,7 +45,7 @@ func (p *Provider) MayNeedConfirmation() bool {
 // Confirm replaces the confirmed names, and returns those that still need their confirmation. The caller must discard the others, so that
 // they do not confirm a later mistake, and should call Confirm again until none is left.
 //
-// A dangling edit is accepted once a confirmation has left it no Suspicious name.
+// A dangling edit is accepted once a confirmation has left it no name that is Suspicious, or held and unconfirmed.
 func (p *Provider) Confirm(names []NameInView) (open []NameInView) {
 	if p.confirmed.replace(names) {
 		p.synchronization.Invalidate()
@@ -63,7 +64,9 @@ func (p *Provider) Confirm(names []NameInView) (open []NameInView) {
 		maps.Copy(isAffected, affected)
 		all := slices.Collect(maps.Keys(affected))
 		isConfirmed := func(n NameInView) bool { return p.confirmed.has(n.View, n.Host) }
-		if slices.ContainsFunc(all, isConfirmed) && !slices.ContainsFunc(all, k.mayBeSuspicious) {
+		// A name that is held for another reason, such as a pause, was not listed. Accepting the edit would remove it without a confirmation.
+		isUnconfirmed := func(n NameInView) bool { return k.mayBeSuspicious(n) || k.isHeld(n) && !isConfirmed(n) }
+		if slices.ContainsFunc(all, isConfirmed) && !slices.ContainsFunc(all, isUnconfirmed) {
 			p.ruleEdits.accept(edit)
 		}
 	}
@@ -89,6 +92,11 @@ func (k *knowledge) namesAffectedBy(edit ruleedit.Dangling) map[NameInView]bool 
 // mayBeSuspicious reports whether the last synchronization has found a name Suspicious, or could not decide about it.
 func (k *knowledge) mayBeSuspicious(n NameInView) bool {
 	return k.isSuspicious(k.hostHash(n.View, n.Host)) || k.isInUnusedZone(n)
+}
+
+func (k *knowledge) isHeld(n NameInView) bool {
+	d, isDecided := k.decisions[k.hostHash(n.View, n.Host)]
+	return isDecided && d.action == policy.Hold
 }
 
 // isInUnusedZone reports whether a name is in a zone that synchronizations leave out now, for example because it cannot be read.

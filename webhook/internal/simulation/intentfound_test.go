@@ -60,7 +60,9 @@ func intentHistories() map[string]*intentHistory {
 			restart.thenWaiting(long)),
 		"a mistyped rule is meant":   sixIngresses(editing(mistypedRule), confirmA, restart.thenWaiting(long)),
 		"a mistyped filter is meant": sixIngresses(editing(mistypedFilter).thenWaiting(long), confirmA.thenWaiting(2*long)),
-		"a private target is meant":  sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
+		"a paused name is not confirmed with a mistyped rule": sixIngresses(editing(mistypedRule),
+			intent{Action: pause, Workloads: []string{"wiki"}}, confirmAll.thenWaiting(long)),
+		"a private target is meant": sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
 
 		"a name is made internal beside blocked deletions": sixIngresses(blocked, hidingBy(byLabel, "billing")),
 		"a name is made internal after a restart":          sixIngresses(blocked, restart, hidingBy(byLabel, "billing")),
