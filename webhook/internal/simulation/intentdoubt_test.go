@@ -79,19 +79,19 @@ func (r *intentRun) requireConfirmations(server int) {
 	exceedsIn := func(key string) bool { return r.intents.exceedsLimit(removed[key], existing[key]) }
 	for _, e := range r.expectationsOn(server) {
 		isMassDeletion := e.reason == isGone && exceedsIn(zone) && exceedsIn(e.namespace())
-		isWrongEdit := e.reason == isMistakenOut && r.isFirstMistake()
+		isWrongEdit := e.reason == isMistakenOut && r.mistakesSoFar() == 1 && r.specs[r.step-1].mistake == ""
 		if isOfThisStep(e) && (isMassDeletion || isWrongEdit) {
 			e.mustStay = "its removal looks like a mistake, and was not confirmed"
 		}
 	}
 }
 
-// isFirstMistake reports whether the last step is the first wrong edit of the history.
-func (r *intentRun) isFirstMistake() bool {
-	for _, earlier := range r.specs[:r.step] {
-		if earlier.mistake != "" {
-			return false
+// mistakesSoFar returns how many wrong edits the steps have made.
+func (r *intentRun) mistakesSoFar() (count int) {
+	for i := 1; i <= r.step; i++ {
+		if r.specs[i].mistake != "" && r.specs[i-1].mistake == "" {
+			count++
 		}
 	}
-	return r.specs[r.step].mistake != ""
+	return count
 }

@@ -23,6 +23,7 @@ type expectation struct {
 	step         int
 	namespaces   []string // in which its object has been since its records were written, the last one at the end
 	wasPublished bool     // before the step, the name had the records that its object requested
+	isFrozen     bool     // the name was paused while no change of it was under way
 
 	notBefore   time.Duration // the name keeps its records until then, even if its removal is confirmed
 	due         time.Duration // the name has reached its goal by then, unless it awaits a confirmation
@@ -86,12 +87,17 @@ func (r *intentRun) setGoal(e *expectation, next goal, existing records) {
 	before := *e
 	*e = expectation{name: e.name, goal: next, step: r.step, namespaces: e.namespaces, due: r.dueAfter(next.delay)}
 	e.wasPublished = before.reason == isRequested && before.records == existing.String() && len(e.namespaces) == 1
+	e.isFrozen = next.reason == isPaused && (e.wasPublished || before.mustStay != "")
 	e.countsUntil = e.due + eventTime
 	if e.wasPublished && next.reason == isGone {
 		e.notBefore = r.elapsed() + next.delay
 	}
-	// A blocked removal stays blocked if only its reason changes, unless the name is made internal.
-	e.mayBeBlocked = before.mayBeBlocked && next.isRemoval() && next.reason != isMadeHidden
+	// A blocked removal stays blocked if only its reason changes, unless the step makes the name internal.
+	isMadeInternal := next.reason == isMadeHidden && r.step > 0 && r.intents.Steps[r.step-1].Action != applyObjects
+	e.mayBeBlocked = before.mayBeBlocked && next.isRemoval() && !isMadeInternal
+	if next == before.goal {
+		e.step = before.step
+	}
 }
 
 // expectRestart extends the deadlines, because a new leader begins all delays again.
@@ -106,7 +112,7 @@ func (r *intentRun) expectRestart() {
 
 // expectConfirmation notes that the listed names of a namespace, or all, are confirmed. The others have to stay.
 func (r *intentRun) expectConfirmation(namespace string, listed, confirmed []name) {
-	var confirmedSteps []int
+	var released []*expectation
 	for _, e := range r.expectations {
 		switch {
 		case slices.Contains(confirmed, e.name) && r.isPending(e):
@@ -115,7 +121,7 @@ func (r *intentRun) expectConfirmation(namespace string, listed, confirmed []nam
 				e.due = max(e.due, r.dueAfter(confirmationPoll+r.delayAfterConfirmation(e)))
 			}
 			e.mayBeBlocked, e.mustStay = false, ""
-			confirmedSteps = append(confirmedSteps, e.step)
+			released = append(released, e)
 		case slices.Contains(listed, e.name) && e.mayBeBlocked:
 			e.mustStay = "it awaited a confirmation, and only other names were confirmed"
 		}
@@ -123,7 +129,8 @@ func (r *intentRun) expectConfirmation(namespace string, listed, confirmed []nam
 
 	// One confirmation of all names is enough for a step, so its other names must not be blocked later.
 	for _, e := range r.expectations {
-		if namespace == "" && slices.Contains(confirmedSteps, e.step) {
+		isOfSameChange := func(other *expectation) bool { return other.step == e.step && other.goal == e.goal }
+		if namespace == "" && slices.ContainsFunc(released, isOfSameChange) {
 			e.mayBeBlocked = false
 		}
 	}
@@ -167,7 +174,7 @@ func (r *intentRun) checkWrite(e *expectation, before, after records) {
 		r.report(noGap, e, "has lost its records %v", before)
 	case before.String() == e.records:
 		r.report(arrives, e, "had arrived, and has changed to %v", after)
-	case e.reason == isPaused && r.specs[r.step].mistake == "" && e.wasPublished:
+	case e.reason == isPaused && e.isFrozen && (r.specs[r.step].mistake == "" || r.mistakesSoFar() == 1):
 		r.report(arrives, e, "has changed from %v to %v", before, after)
 	}
 }
