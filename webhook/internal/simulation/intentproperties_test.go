@@ -53,6 +53,7 @@ func (r *intentRun) dueAfter(delay time.Duration) time.Duration {
 
 // expect sets the goals of the current spec.
 func (r *intentRun) expect() {
+	r.processedAt = r.dueAfter(0)
 	for _, e := range r.expectations {
 		r.updateGoal(e)
 	}
@@ -93,7 +94,7 @@ func (r *intentRun) setGoal(e *expectation, next goal, existing records) {
 		e.notBefore = r.elapsed() + next.delay
 	}
 	// A blocked removal stays blocked if only its reason changes, unless the step makes the name internal.
-	isMadeInternal := next.reason == isMadeHidden && r.step > 0 && r.intents.Steps[r.step-1].Action != applyObjects
+	isMadeInternal := next.reason == isMadeHidden && r.step > 0 && r.intents.Steps[r.step-1].Action == makeInternal
 	e.mayBeBlocked = before.mayBeBlocked && next.isRemoval() && !isMadeInternal
 	if next == before.goal {
 		e.step = before.step
@@ -198,7 +199,7 @@ func (r *intentRun) checkDeadlines(leader *replica) {
 			r.report(arrives, e, "was confirmed at %v, but %s", e.confirmedAt.Round(time.Second), difference)
 		case !e.mayBeBlocked:
 			r.report(arrives, e, "needs no confirmation, but %s", difference)
-		case explained.Situation != view.Suspicious:
+		case explained.Situation != view.Suspicious && r.elapsed() >= r.processedAt:
 			r.report(arrives, e, "cannot be confirmed, and %s", difference)
 		}
 	}

@@ -25,6 +25,7 @@ type intentRun struct {
 	// The mutex of the run protects these fields.
 	step         int           // the index of the current spec
 	readyAt      time.Duration // from when the last restart has a working leader
+	processedAt  time.Duration // from when the webhook has synchronized the last change, and can list its names
 	expectations []*expectation
 }
 
