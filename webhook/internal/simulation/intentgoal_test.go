@@ -94,7 +94,7 @@ func (h *intentHistory) goalOf(s settledSpec, at name, exists bool) goal {
 func (s spec) formerRequester(host string) (_ workload, exists bool) {
 	w := s.workloads[slices.IndexFunc(s.workloads, func(w workload) bool { return slices.Contains(w.hosts(), host) })]
 	w.Renamed = !w.Renamed
-	return w, !w.Deleted && w.lacksAddress()
+	return w, !w.Deleted && w.lacksAddress() && w.Kind != "httproute" // A rejected route lacks its Gateway, and only keeps its own hosts.
 }
 
 // afterMove returns the goal of records that were published for an object in another namespace. They are those of a deleted object.
