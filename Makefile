@@ -269,9 +269,9 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## C
 	@exec bin/chaos -minutes=$(MINUTES) $(if $(SEED),-seed=$(SEED)) $(if $(KEEP_GOING),-keep-going)
 
 HISTORIES ?= 10000
-SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties
+SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomIntendedChangesArrive
 .PHONY: simulate
-simulate: ## Run HISTORIES random histories each of one cluster and of several, on all cores (SEED=n: the first seed, by default random)
+simulate: ## Run HISTORIES random histories of each kind, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)
 	@go test -vet=off -c -o bin/simulation ./webhook/internal/simulation
 	@first=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) * 1000 + 1))); end=$$((first + $(HISTORIES))); \

@@ -66,6 +66,10 @@ func intentHistories() map[string]*intentHistory {
 
 		"a name is made internal beside blocked deletions": sixIngresses(blocked, hidingBy(byLabel, "billing")),
 		"a name is made internal after a restart":          sixIngresses(blocked, restart, hidingBy(byLabel, "billing")),
+		"a name is made internal beside waiting deletions": sixIngresses(deleting("grafana", "careers", "wiki"), hidingBy(byClass, "billing")),
+		"a blocked name is made internal after a restart":  sixIngresses(editing(mistypedFilter), restart, hidingBy(byLabel, "billing")),
+		"a restored object is deleted after a restart":     sixIngresses(blocked, restart, restoreAll, deleting("wiki")),
+		"a restored object is deleted before a restart":    sixIngresses(deletingMost(), restoreAll, deleting("wiki"), restart),
 		"an object is deleted after a restart":             sixIngresses(blocked, restart, deleting("billing")),
 		"a deletion waits during a restart":                sixIngresses(blocked, deleting("billing"), restart),
 		"a host leaves the list of a rule with a private target": sixIngresses(editing(privateTarget), hidingBy(byHostList, "billing")).

@@ -60,10 +60,7 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 
 // shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. It ignores blocks that began after the
 // zone was first read, because Tracker.pending has them. If a view was renamed, the blocks under its former name are used.
-func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
-	if wasRequestedSince := r.states.get(candidate.Key).adjust != 0; wasRequestedSince { // that has ended its block
-		return 0
-	}
+func (r *review) shareBeforeRestart(candidate *Candidate, key Key) (share float64) {
 	readSince := r.readSince[zoneKey{candidate.View, candidate.viewZone.Zone}]
 	for _, block := range r.blocked {
 		beganAfterFirstRead := !readSince.IsZero() && !block.Since.Before(readSince)
@@ -71,7 +68,7 @@ func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
 			continue
 		}
 		isAboutRecord := block.Zone == candidate.viewZone.Zone && block.Owner == candidate.owner &&
-			block.Namespace == ownership.Namespace(candidate.object) && block.Records.has(candidate.Key)
+			block.Namespace == ownership.Namespace(candidate.object) && block.Records.has(key)
 		if !isAboutRecord {
 			continue
 		}
@@ -81,6 +78,12 @@ func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
 		}
 	}
 	return share
+}
+
+// asExclusion returns the second key that Blocked.Records has for a record that was blocked although the rules exclude it.
+func asExclusion(k Key) Key {
+	k.Type += " excluded"
+	return k
 }
 
 // mayBeRenamed reports whether the configuration no longer has a view with this name.
@@ -100,6 +103,7 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 	maps.Copy(next, r.blocked)
 	if r.complete { // only a review of all unrequested records shows that a block has ended
 		r.removeSuperseded(next, readSince)
+		r.removeRequested(next)
 	}
 
 	current, records := map[blockedKey]Blocked{}, map[blockedKey][]Key{}
@@ -113,6 +117,9 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 			Share: share, Since: r.Now,
 		}
 		current[blocked.key()], records[blocked.key()] = blocked, append(records[blocked.key()], candidate.Key)
+		if candidate.finding.MustGo() || candidate.restoredExclusion {
+			records[blocked.key()] = append(records[blocked.key()], asExclusion(candidate.Key))
+		}
 	}
 	for key, blocked := range current {
 		if before, known := r.blocked[key]; known {
@@ -162,4 +169,31 @@ func (r *review) removeSuperseded(blocks map[blockedKey]Blocked, readSince map[z
 		}
 		return r.mayBeRenamed(block.View) && reviewedInAnyView[block.Zone]
 	})
+}
+
+// removeRequested removes the records from the blocks that are requested again, so that a later deletion is judged anew.
+func (r *review) removeRequested(blocks map[blockedKey]Blocked) {
+	if len(blocks) == 0 {
+		return
+	}
+	requested := map[string]map[uint32]bool{} // by view
+	for key, byName := range r.states {
+		if requested[key.View] == nil {
+			requested[key.View] = map[uint32]bool{}
+		}
+		for key.Name = range byName {
+			if r.requests(key) {
+				requested[key.View][hashOf(key)], requested[key.View][hashOf(asExclusion(key))] = true, true
+			}
+		}
+	}
+	for key, block := range blocks {
+		remaining := block.Records.without(requested[block.View])
+		if isEmptied := len(remaining) == 0 && len(block.Records) > 0; isEmptied { // an empty set would stand for all records
+			delete(blocks, key)
+			continue
+		}
+		block.Records = remaining
+		blocks[key] = block
+	}
 }

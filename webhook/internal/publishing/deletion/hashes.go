@@ -50,6 +50,16 @@ func (h Hashes) with(keys []Key) (union Hashes) {
 	return union
 }
 
+// without returns a new set that lacks these hashes.
+func (h Hashes) without(removed map[uint32]bool) (rest Hashes) {
+	for i := range h.len() {
+		if !removed[h.at(i)] {
+			rest = binary.BigEndian.AppendUint32(rest, h.at(i))
+		}
+	}
+	return rest
+}
+
 // shrink empties the largest sets until the others have at most maxHashes together.
 func shrink(sets []*Hashes) {
 	slices.SortStableFunc(sets, func(a, b *Hashes) int { return a.len() - b.len() })

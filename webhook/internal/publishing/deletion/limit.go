@@ -112,7 +112,14 @@ func (r *review) limitDeletionsOf(group limitGroup, members, settled []*Candidat
 	tooManyFilteredOut := float64(filteredOut) > r.Limit.Share*float64(total)
 	blocksFilteredOut := len(blockedNamespaces) > 0 || tooManyFilteredOut
 
+	// A few exclusions count against other deletions, but are not blocked with them, so that a name can always be made internal.
+	exclusions, _ := countRRsets(slices.DeleteFunc(slices.Clone(members), func(d *Candidate) bool { return !d.finding.MustGo() }))
+	hasFewExclusions := sumOf(exclusions) <= r.Limit.Always
+
 	for _, d := range members {
+		if hasFewExclusions && d.finding.MustGo() {
+			continue
+		}
 		if group.incomplete && r.verdict(d).IsDelayed() {
 			continue // the delay still keeps the record, and its object may become complete again
 		}

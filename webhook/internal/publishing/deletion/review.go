@@ -137,9 +137,13 @@ func (r *review) setDelay(candidate *Candidate) {
 // the zone was first read. The result stays in restoredShare, because the limit may only apply to the candidate in a later review.
 func (r *review) restoreBlock(candidate *Candidate) {
 	before, wasPending := r.pending[candidate.Key]
-	candidate.restoredShare = before.restoredShare
+	candidate.restoredShare, candidate.restoredExclusion = before.restoredShare, before.restoredExclusion
 	if !wasPending && r.isNewlyReadable(zoneKey{candidate.View, candidate.viewZone.Zone}) {
-		candidate.restoredShare = r.shareBeforeRestart(candidate)
+		candidate.restoredShare = r.shareBeforeRestart(candidate, candidate.Key)
+		candidate.restoredExclusion = r.shareBeforeRestart(candidate, asExclusion(candidate.Key)) > 0
+	}
+	if isNewlyExcluded := candidate.finding.MustGo() && !candidate.restoredExclusion; isNewlyExcluded {
+		candidate.restoredShare = 0 // the block was for another cause, and must not keep a name from being made internal
 	}
 	isBlocked := candidate.blockedShare != 0
 	if !isBlocked && candidate.isLimited() {

@@ -89,6 +89,8 @@ type pendingDeletion struct {
 	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
 	newZone       string    // a message if the delay is longer, because the zone has just joined its view
 	restoredShare float64   // the blockedShare before the webhook's restart
+	// restoredExclusion is true if the rules already excluded the record when it was blocked before the restart.
+	restoredExclusion bool
 	progress
 }
 
