@@ -71,6 +71,22 @@ func TestACentralEtcdMemberJoinsAgainWithoutItsData(t *testing.T) {
 		t.Error("the member has not received the data")
 	}
 
+	// It loses its data again, and starts before the others. So it starts with its initial ID, which they have removed.
+	m.running[0].Kill()
+	m.running[1].Kill()
+	m.wipe(2)
+	m.start(2)
+	m.eventually(func(context.Context) error {
+		_, err := os.Stat(filepath.Join(m.volume(2), "data", "member", "wal"))
+		return err
+	})
+	m.start(0)
+	m.start(1)
+	m.awaitReady()
+	if read, err := m.client(2).Get(t.Context(), "key", clientv3.WithSerializable()); err != nil || read.Count != 1 {
+		t.Errorf("the member has not received the data: %v, %v", read, err)
+	}
+
 	// Two empty members must not create a second cluster beside the one that has the data.
 	m.wipe(0)
 	m.wipe(1)

@@ -29,7 +29,7 @@ type Command struct {
 	Etcd         []string `arg:"" sep:"none" help:"After --, the path of etcd and its flags, each as --flag=value."`
 }
 
-// Run replaces this process with etcd. A member with data starts at once, without any request.
+// Run replaces this process with etcd. A member with data needs no other member to start.
 func (c Command) Run(ctx context.Context, s process.Streams) error {
 	flags, err := c.prepare(ctx, s.Log)
 	if err != nil {
@@ -45,9 +45,18 @@ func (c Command) prepare(ctx context.Context, log *slog.Logger) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	hasData, err := m.hasData()
-	if err != nil || hasData {
+	logFile, err := m.logFile()
+	if err != nil {
 		return nil, err
+	}
+	if logFile != "" {
+		if !c.isExcluded(ctx, m, logFile) {
+			return nil, nil
+		}
+		if err := m.setDataAside(); err != nil {
+			return nil, err
+		}
+		log.WarnContext(ctx, "the cluster has no member with the ID in this member's data, so it joins without them", "keptWithSuffix", asideSuffix)
 	}
 	for {
 		flags, err := c.tryWithoutData(ctx, log, m)

@@ -25,6 +25,7 @@ type report struct {
 
 // listedMember is an entry of a peer's list.
 type listedMember struct {
+	ID         uint64   `json:"id"`
 	Name       string   `json:"name"` // empty if it was added later, and has not started yet
 	PeerURLs   []string `json:"peerURLs"`
 	ClientURLs []string `json:"clientURLs"` // empty until it has been part of a quorum

@@ -7,15 +7,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
 // member is what etcd's flags say about the member that is started.
 type member struct {
-	peerURL string
-	names   map[string]string // of all members, by peer URL
-	walDir  string
+	peerURL         string
+	names           map[string]string // of all members, by peer URL
+	dataDir, walDir string
 
 	caFile, certFile, keyFile string // for connections to peers
 }
@@ -39,11 +38,12 @@ func parseMember(args []string) (member, error) {
 	m := member{
 		peerURL:  required("--initial-advertise-peer-urls"),
 		names:    map[string]string{},
-		walDir:   cmp.Or(flags["--wal-dir"], filepath.Join(required("--data-dir"), "member", "wal")),
+		dataDir:  filepath.Join(required("--data-dir"), "member"),
 		caFile:   required("--peer-trusted-ca-file"),
 		certFile: required("--peer-cert-file"),
 		keyFile:  required("--peer-key-file"),
 	}
+	m.walDir = cmp.Or(flags["--wal-dir"], filepath.Join(m.dataDir, "wal"))
 	for entry := range strings.SplitSeq(required("--initial-cluster"), ",") {
 		name, url, _ := strings.Cut(entry, "=")
 		m.names[url] = name
@@ -54,12 +54,16 @@ func parseMember(args []string) (member, error) {
 	return m, errors.Join(errs...)
 }
 
-// hasData reports whether the member has a write-ahead log. With one, etcd ignores the flags about the initial cluster.
-func (m member) hasData() (bool, error) {
+// logFile returns a file of the member's write-ahead log, or "". With one, etcd ignores the flags about the initial cluster.
+func (m member) logFile() (string, error) {
 	files, err := os.ReadDir(m.walDir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+		return "", nil
 	}
-	isLog := func(file fs.DirEntry) bool { return filepath.Ext(file.Name()) == ".wal" }
-	return slices.ContainsFunc(files, isLog), err
+	for _, file := range files {
+		if filepath.Ext(file.Name()) == ".wal" {
+			return filepath.Join(m.walDir, file.Name()), nil
+		}
+	}
+	return "", err
 }

@@ -19,8 +19,7 @@ import (
 func (c Command) rejoin(ctx context.Context, log *slog.Logger, m member, endpoints []string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	options := etcdclient.Options{Endpoints: endpoints, CAFile: m.caFile, CertFile: c.RootCertFile, KeyFile: c.RootKeyFile}
-	client, err := etcdclient.Connect(ctx, options, requestTimeout)
+	client, err := etcdclient.Connect(ctx, c.clientOptions(m, endpoints), requestTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +48,10 @@ func (c Command) rejoin(ctx context.Context, log *slog.Logger, m member, endpoin
 	}
 	log.InfoContext(ctx, "added this member to the cluster", "id", strconv.FormatUint(added.Member.ID, 16))
 	return m.joinFlags(added.Members), nil
+}
+
+func (c Command) clientOptions(m member, endpoints []string) etcdclient.Options {
+	return etcdclient.Options{Endpoints: endpoints, CAFile: m.caFile, CertFile: c.RootCertFile, KeyFile: c.RootKeyFile}
 }
 
 // joinFlags returns the flags for joining these members. They are fewer than the initial ones while another member is being replaced.
