@@ -56,7 +56,9 @@ const minLength = 4
 
 // IsTypo reports whether a name is very probably meant to be another one: it differs in case, by one letter, or in the order of two
 // letters. Names that differ in a number or in a suffix such as "-b" are usually intended.
-func IsTypo(name, known string) bool {
+func IsTypo(name, known string) bool { return isTypo(name, known, minLength) }
+
+func isTypo(name, known string, shortest int) bool {
 	if name == known {
 		return false
 	}
@@ -66,12 +68,21 @@ func IsTypo(name, known string) bool {
 
 	a := withoutNumber(strings.ToLower(name))
 	b := withoutNumber(strings.ToLower(known))
-	return len(b) >= minLength && differSlightly(a, b)
+	return len(b) >= shortest && differSlightly(a, b)
 }
 
-// IsTypoOfReplaced is IsTypo for a name that an edit has put in the place of another one. That is evidence enough for short names, too.
-func IsTypoOfReplaced(name, replaced string) bool {
-	return IsTypo(name, replaced) || (len(replaced) < minLength && differSlightly(withoutNumber(name), withoutNumber(replaced)))
+// IsTypoOfReplaced is IsTypo for a name that an edit has put in the place of another one. That is evidence enough for a name that is one
+// letter shorter, but not for values like "a" and "b".
+func IsTypoOfReplaced(name, replaced string) bool { return isTypo(name, replaced, minLength-1) }
+
+// IsTypoOfLabel is IsTypoOfReplaced for the key or the value of a label. Each argument has the form key=value, or is only a key.
+func IsTypoOfLabel(label, replaced string) bool {
+	key, value, _ := strings.Cut(label, "=")
+	replacedKey, replacedValue, _ := strings.Cut(replaced, "=")
+	if key == replacedKey {
+		return IsTypoOfReplaced(value, replacedValue)
+	}
+	return value == replacedValue && IsTypoOfReplaced(key, replacedKey)
 }
 
 // differSlightly reports whether two names differ by one letter, or in the order of two letters.
