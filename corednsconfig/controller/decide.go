@@ -129,7 +129,7 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 	for i, fwd := range oldestFirst {
 		fwd.updateMembers(c.clusters, now)
 		fwd.resolveConflicts(oldestFirst[:i])
-		c.advanceRollout(fwd)
+		c.advanceRollout(fwd, now)
 	}
 
 	for _, fwd := range oldestFirst {
@@ -161,9 +161,9 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 }
 
 // advanceRollout assigns the newest rules to the next clusters, and creates an Event if the rollout has just halted.
-func (c *Controller) advanceRollout(fwd *forwarding) {
+func (c *Controller) advanceRollout(fwd *forwarding, now time.Time) {
 	before := fwd.stage
-	hadEarlierRules := fwd.startNext(c.clusters)
+	hadEarlierRules := fwd.startNext(c.clusters, func(id string) bool { return c.attemptsAnother(fwd, id) }, now)
 	for _, id := range hadEarlierRules {
 		c.forgetUnknownZones(id) // only the first rollout in a cluster keeps the zones that it finds there
 	}
@@ -198,7 +198,7 @@ func (c *Controller) enqueue(jobs map[request]*job) {
 // whyRolledBack returns the first cluster that was rolled back, and the reason.
 func (fwd *forwarding) whyRolledBack() string {
 	for _, clusterStatus := range fwd.clusterStatuses() {
-		if clusterStatus.State == v1alpha1.StateRolledBack {
+		if clusterStatus.State == v1alpha1.StateRolledBack || (fwd.hasFailed(clusterStatus) && clusterStatus.RolledBack != "") {
 			return "cluster " + clusterStatus.Name + " was rolled back: " + clusterStatus.RolledBack
 		}
 	}

@@ -26,7 +26,8 @@ const sampleEvery = 20
 //   - Damage begins in a single cluster.
 //   - The status claims nothing that does not work.
 //   - A misspelled selector loses nothing, and the status names it. An edit that means the same loses nothing either.
-//   - Reverting the edit restores everything.
+//   - Reverting the edit restores everything, also after a second edit.
+//   - The DNSForwarding that is not edited stays ready, and reaches a cluster that loses its rules.
 func TestEditsKeepAllProperties(t *testing.T) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64)
 	if err != nil {
@@ -47,6 +48,9 @@ func TestEditsKeepAllProperties(t *testing.T) {
 		run++
 		passed := t.Run(edit.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { checkEdit(t, setup, edit) })
+			if isAboutUpstreams(edit) {
+				synctest.Test(t, func(t *testing.T) { checkRefusedEdit(t, setup, edit) })
+			}
 		})
 		if !passed {
 			broken++
@@ -64,6 +68,8 @@ func isRegression(edit edittest.Edit) bool {
 		"remove spec.externalDNS.installs[0].namespace",
 		"misspell spec.externalDNS.installs[0].clusterSelector.matchLabels",
 		"landscape rename",
+		"shop misspell spec.rules[0].upstreams[0]",
+		"landscape misspell spec.rules[0].zones[0]",
 		"landscape recreate",
 		"shop from sibling spec.rules[0].zones[0]=lab.example",
 		"restore [1 0]",
@@ -88,6 +94,9 @@ func checkEdit(t *testing.T, setup edittest.Setup, edit edittest.Edit) {
 		w.restart()
 		w.watch(20 * time.Second)
 		w.checkStatus()
+	}
+	if isAboutUpstreams(edit) {
+		w.checkOthersAreReady(edit)
 	}
 	if refersToNothing(edit) {
 		w.checkNothingLost("a reference to nothing")

@@ -117,6 +117,22 @@ func (w *fixture) resolves(wish rollout.Wish) bool {
 	return w.served == nil || !slices.ContainsFunc(rulesOf(wish), isUnserved)
 }
 
+// unserved returns the zones that make a report unresolved.
+func (w *fixture) unserved(r rollout.Report, wish rollout.Wish) (zones []string) {
+	for _, rule := range rulesOf(wish) {
+		if w.served != nil && !slices.Contains(w.served, rule) && r.Condition(rollout.Resolving).Status == metav1.ConditionFalse {
+			zones = append(zones, zoneOfRule(rule)+".")
+		}
+	}
+	return zones
+}
+
+// gateRefuses reports whether a trial pod finds a new rule whose upstream does not answer.
+func (w *fixture) gateRefuses(existing []string, wish rollout.Wish) bool {
+	isNewAndUnserved := func(rule string) bool { return !slices.Contains(existing, rule) && !slices.Contains(w.served, rule) }
+	return w.hasGate && slices.ContainsFunc(rulesOf(wish), isNewAndUnserved)
+}
+
 func (w *fixture) forwarded(c rollout.Cluster) (names []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -212,6 +228,7 @@ func (w *fixture) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish
 // Check implements controller.Engine.
 func (w *fixture) Check(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
 	r, err := w.checkRules(ctx, c, wish)
+	r.FailingZones = w.unserved(r, wish)
 	r.Forwarded = w.forwarded(c)
 	return r, err
 }
@@ -256,6 +273,7 @@ func warned(r rollout.Report, behavior string) rollout.Report {
 // Apply implements controller.Engine.
 func (w *fixture) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
 	r, err := w.applyRules(ctx, c, wish)
+	r.FailingZones = w.unserved(r, wish)
 	r.Forwarded = w.forwarded(c)
 	return r, err
 }
@@ -266,7 +284,10 @@ func (w *fixture) applyRules(ctx context.Context, c rollout.Cluster, wish rollou
 		return rollout.Report{}, err
 	}
 	defer endCall()
-	behavior, _ := w.snapshot(s)
+	behavior, existing := w.snapshot(s)
+	if w.gateRefuses(existing, wish) {
+		return report(whenRefused(), "the upstreams do not answer the forwarded zones"), nil
+	}
 	switch behavior {
 	case "unsupported":
 		return report(whenUnsupported(), "no cluster DNS"), nil

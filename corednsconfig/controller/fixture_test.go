@@ -41,6 +41,7 @@ type fixture struct {
 	helm     *helm              // nil: external-dns is not managed
 	central  controller.Central // nil: no cluster can join
 	served   []string           // the rules whose upstream answers the zone; nil: all
+	hasGate  bool               // trial pods run, and refuse new rules that are not served
 
 	mu       sync.Mutex
 	clusters map[string]*spoke

@@ -34,6 +34,8 @@ type forwarding struct {
 	desiredInstalls map[string]desiredInstall    // for external-dns, by cluster
 	written         v1alpha1.DNSForwardingStatus // the last written status
 
+	retryAt map[string]time.Time // by cluster: when a refused revision may be attempted again
+
 	previousSpec                *v1alpha1.DNSForwardingSpec // the spec at the last decision; nil after an edit before this process started
 	unmatched                   []unmatched                 // the parts of spec.clusterSelector that match no cluster
 	deletionSeen                time.Time                   // when this process noticed that the object is being deleted
@@ -59,7 +61,7 @@ func newClusterState(c fleet.Cluster) *clusterState {
 func newForwarding(f *v1alpha1.DNSForwarding) *forwarding {
 	fwd := &forwarding{
 		revisions: map[string]v1alpha1.Revision{}, clusters: map[string]*v1alpha1.ClusterStatus{}, stage: f.Status.Stage,
-		written: f.Status,
+		written: f.Status, retryAt: map[string]time.Time{},
 	}
 	if f.Status.ObservedGeneration == f.Generation {
 		fwd.previousSpec = &f.Spec
@@ -104,7 +106,13 @@ func (fwd *forwarding) setNewest(newest v1alpha1.Revision) {
 	for _, clusterStatus := range fwd.clusters {
 		// After a restart, a cluster without rules keeps the state from the status, such as Refused or Planned.
 		keepsStoredState := isFirstRead && !hasRevision(clusterStatus)
-		if clusterStatus.LeavingSince == nil && clusterStatus.Revision != newest.Name && !keepsStoredState {
+		isOutdated := clusterStatus.Revision != newest.Name && !keepsStoredState
+		if u := clusterStatus.Unwritten; u != nil && !isAttempted(clusterStatus) { // a revision was taken back
+			if isOutdated = u.Revision != newest.Name; isOutdated {
+				clusterStatus.Unwritten = nil
+			}
+		}
+		if clusterStatus.LeavingSince == nil && isOutdated {
 			clusterStatus.State = v1alpha1.StatePending
 			clusterStatus.RolledBack = ""
 		}
@@ -255,7 +263,7 @@ func (fwd *forwarding) forgetUnusedRevision(clusterStatus *v1alpha1.ClusterStatu
 		}
 	}
 	if len(used) == 0 {
-		clusterStatus.Revision = ""
+		clusterStatus.Revision, clusterStatus.Unwritten = "", nil
 	}
 }
 
@@ -274,8 +282,8 @@ func (fwd *forwarding) setCondition(
 	meta.SetStatusCondition(&clusterStatus.Conditions, fwd.newCondition(condition, status, reason, message))
 }
 
-// startNext starts the rollout in the next clusters. It returns those in which earlier rules are replaced.
-func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []string) {
+// startNext starts the rollout in the next clusters, unless they are busy. It returns those in which earlier rules are replaced.
+func (fwd *forwarding) startNext(clusters map[string]*clusterState, isBusy func(id string) bool, now time.Time) (replaced []string) {
 	switch {
 	case fwd.deleting():
 		fwd.stage = v1alpha1.StageRemoving
@@ -298,7 +306,7 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 	members := fwd.members(clusters)
 	outcomes := make([]Outcome, len(members))
 	for i, id := range members {
-		outcomes[i] = fwd.outcomeOf(fwd.clusters[id], clusters[id])
+		outcomes[i] = fwd.outcomeOf(fwd.clusters[id], clusters[id], now)
 	}
 	stage, next := Next(outcomes, fwd.steps(members, clusters))
 	fwd.stage = stage
@@ -308,13 +316,13 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 
 	for _, i := range fwd.withoutOvertaking(next, members, clusters) {
 		clusterStatus := fwd.clusters[members[i]]
+		if isBusy(clusterStatus.Name) {
+			continue
+		}
 		if hasRevision(clusterStatus) {
 			replaced = append(replaced, clusterStatus.Name)
 		}
-		clusterStatus.Revision = fwd.newest.Name
-		clusterStatus.State = v1alpha1.StateUnderWay
-		clusterStatus.Diff = ""
-		clusterStatus.RolledBack = ""
+		fwd.beginAttempt(clusterStatus)
 	}
 	return replaced
 }
@@ -351,15 +359,20 @@ func (fwd *forwarding) members(clusters map[string]*clusterState) []string {
 
 // isMember reports whether a cluster takes part in rollouts: it is neither leaving, nor kept unchanged after a mistake in the selector.
 func isMember(clusterStatus *v1alpha1.ClusterStatus) bool {
-	return clusterStatus.LeavingSince == nil && keptMessage(clusterStatus, byClusterSelector) == ""
+	return clusterStatus.LeavingSince == nil && !isKept(clusterStatus, byClusterSelector)
 }
 
 // hasRevision reports whether rules have been assigned to a cluster.
 func hasRevision(clusterStatus *v1alpha1.ClusterStatus) bool { return clusterStatus.Revision != "" }
 
+// needsRemoval reports whether a cluster may have rules, or what an attempt to write them has stored there.
+func needsRemoval(clusterStatus *v1alpha1.ClusterStatus) bool {
+	return hasRevision(clusterStatus) || clusterStatus.Unwritten != nil
+}
+
 // hasAssignment reports whether rules or external-dns have been assigned to a cluster.
 func hasAssignment(clusterStatus *v1alpha1.ClusterStatus) bool {
-	return hasRevision(clusterStatus) || clusterStatus.ExternalDNS != nil
+	return needsRemoval(clusterStatus) || clusterStatus.ExternalDNS != nil
 }
 
 // inRolloutOrder sorts clusters: those with CanaryLabel first, the management cluster last.
@@ -401,7 +414,10 @@ func (fwd *forwarding) awaitsCheck(clusterStatus *v1alpha1.ClusterStatus, s *clu
 
 // outcomeOf converts the status of a cluster for [Next]. After the rules were assigned, the cluster is under way until its
 // job ends.
-func (fwd *forwarding) outcomeOf(clusterStatus *v1alpha1.ClusterStatus, s *clusterState) Outcome {
+func (fwd *forwarding) outcomeOf(clusterStatus *v1alpha1.ClusterStatus, s *clusterState, now time.Time) Outcome {
+	if fwd.hasFailed(clusterStatus) {
+		return fwd.outcomeAfterFailure(clusterStatus, s, now)
+	}
 	if clusterStatus.Revision == fwd.newest.Name {
 		switch clusterStatus.State {
 		case v1alpha1.StateUnderWay, v1alpha1.StatePending:

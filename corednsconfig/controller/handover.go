@@ -24,7 +24,8 @@ func (c *Controller) successorOf(fwd *forwarding, status *v1alpha1.ClusterStatus
 		if !other.isSuccessor(status.Name, leavingRules) {
 			continue
 		}
-		hasReachedCluster := other.clusters[status.Name].Revision == other.newest.Name
+		theirs := other.clusters[status.Name]
+		hasReachedCluster := theirs.Revision == other.newest.Name && !isAttempted(theirs)
 		if !hasReachedCluster {
 			return other.name(), false
 		}

@@ -203,7 +203,7 @@ func isUninstalling(release *v1alpha1.InstallStatus) bool { return release.Diges
 func (fwd *forwarding) forgetInstall(clusterStatus *v1alpha1.ClusterStatus) {
 	clusterStatus.ExternalDNS, clusterStatus.InstallDiff = nil, ""
 	meta.RemoveStatusCondition(&clusterStatus.Conditions, v1alpha1.ExternalDNSInstalled)
-	if clusterStatus.LeavingSince != nil && !hasRevision(clusterStatus) {
+	if clusterStatus.LeavingSince != nil && !needsRemoval(clusterStatus) {
 		delete(fwd.clusters, clusterStatus.Name)
 	}
 }
@@ -219,13 +219,13 @@ func (c *Controller) updateInstallCondition(fwd *forwarding, id string, holder *
 	clusterStatus := fwd.clusters[id]
 	s := c.clusters[id]
 	desired := fwd.desiredInstalls[id]
-	whyKept := keptMessage(clusterStatus, byInstallSelector) // not empty if a mistake in a selector would change the release
 	switch {
 	case holder != fwd:
 		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
 			"DNSForwarding "+holder.name()+" installs external-dns in this cluster. Specify spec.externalDNS in only one of the two")
 		return Blocked
-	case whyKept != "":
+	case isKept(clusterStatus, byInstallSelector): // a mistake in a selector would change the release
+		whyKept := meta.FindStatusCondition(clusterStatus.Conditions, v1alpha1.Kept).Message
 		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, whyKept)
 		return Blocked
 	case desired.err != nil:

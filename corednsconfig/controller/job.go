@@ -62,6 +62,7 @@ type job struct {
 	wish        rollout.Wish           // the desired rules of all contributors together
 	wishDigest  string                 // of wish
 	revisions   map[string]string      // the revision of each DNSForwarding that contributes to wish
+	attempted   string                 // the name whose revision has not been written here yet, if any
 	justStarted bool                   // the rollout of a contributor has just started here
 	stable      bool                   // the rules of all contributors are configured
 	withdrawn   []string               // names whose rules are to be removed

@@ -18,8 +18,8 @@ import (
 // cluster, the deselected clusters are kept unchanged. region=amerika is then an "unmatched part" of the selector. Only unmatched parts
 // that the edit has introduced count: if the label is taken off the last cluster instead, the removal is deliberate.
 //
-// The spec before the edit is soon forgotten, so the message of the condition Kept stores the cause. The cluster is kept for as long as
-// the part that this message names matches nothing.
+// The spec before the edit is soon forgotten, so the cluster's status stores the cause in keptFor. The cluster is kept for as long as that
+// part matches nothing.
 
 // Reasons of the condition Kept.
 const (
@@ -30,12 +30,10 @@ const (
 // noMatch is the reason of the conditions Ready, Stalled and ExternalDNS, and of an Event, while a cluster is kept.
 const noMatch = "NoMatch"
 
-// keptMessage returns the message of the condition Kept if it has this reason, or "".
-func keptMessage(status *v1alpha1.ClusterStatus, reason string) string {
-	if c := meta.FindStatusCondition(status.Conditions, v1alpha1.Kept); c != nil && c.Reason == reason {
-		return c.Message
-	}
-	return ""
+// isKept reports whether a cluster has the condition Kept with this reason.
+func isKept(status *v1alpha1.ClusterStatus, reason string) bool {
+	c := meta.FindStatusCondition(status.Conditions, v1alpha1.Kept)
+	return c != nil && c.Reason == reason
 }
 
 // keepDeselected updates which clusters are kept because of spec.clusterSelector.
@@ -57,10 +55,9 @@ func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 		isDeselected := !fwd.deleting() && s.isListed() && !fwd.selects(s.Cluster)
 		var causes []unmatched
 		if isConfigured && isDeselected {
-			storedCauses := namedBy(keptMessage(status, byClusterSelector), fwd.unmatched)
 			const hasAlternative = false // a DNSForwarding has only one spec.clusterSelector
 			newCauses := possibleCauses(added, formerSelector, s.Cluster, hasAlternative)
-			causes = slices.Concat(storedCauses, newCauses)
+			causes = slices.Concat(storedCauses(status, byClusterSelector, fwd.unmatched), newCauses)
 		}
 		fwd.setKept(status, byClusterSelector, causes, "Deselected clusters keep their rules and external-dns. "+
 			"To remove them on purpose, select only existing clusters, or delete the DNSForwarding")
@@ -75,7 +72,7 @@ func (fwd *forwarding) keepInstalls(clusters map[string]*clusterState) {
 	added := introduced(unmatchedInstalls(fwd.previousSpec, selected), all)
 	for id, status := range fwd.clusters {
 		s := clusters[id]
-		wholeClusterIsKept := keptMessage(status, byClusterSelector) != ""
+		wholeClusterIsKept := isKept(status, byClusterSelector)
 		if !fwd.cannotDecide(s) && !wholeClusterIsKept {
 			causes := fwd.affectingRelease(status, s, all, added)
 			fwd.setKept(status, byInstallSelector, causes, "The installed external-dns is kept. "+
@@ -102,17 +99,15 @@ func (fwd *forwarding) affectingRelease(status *v1alpha1.ClusterStatus, s *clust
 	index, selector := chosenInstall(&fwd.object.Spec, s.Cluster)
 	hasEntry := index >= 0
 	_, formerSelector := chosenInstall(fwd.previousSpec, s.Cluster)
-	storedMessage := keptMessage(status, byInstallSelector)
-	storedCauses := namedBy(storedMessage, all)
 	newCauses := possibleCauses(added, formerSelector, s.Cluster, hasEntry)
-	causes := slices.Concat(storedCauses, newCauses)
+	causes := slices.Concat(storedCauses(status, byInstallSelector, all), newCauses)
 	if !hasEntry {
 		return causes
 	}
 
 	// The cluster has an entry, but it may have fallen through to this one because its former entry no longer matches.
 	hasOtherEntry := fwd.previousSpec != nil && !equality.Semantic.DeepEqual(selector, formerSelector)
-	isAlreadyKept := storedMessage != ""
+	isAlreadyKept := isKept(status, byInstallSelector)
 	hasSameNameAndNamespace := samePlace(status.ExternalDNS, desired.wish)
 	if !hasOtherEntry && hasSameNameAndNamespace && !isAlreadyKept {
 		return nil // an ordinary upgrade
@@ -131,17 +126,13 @@ func chosenInstall(spec *v1alpha1.DNSForwardingSpec, c fleet.Cluster) (int, *v1a
 	return index, installs[index].ClusterSelector
 }
 
-// namedBy returns the unmatched parts that a message of the condition Kept is about. Such a message begins with the subject of its part,
-// but a long message can be truncated in the middle of that subject.
-func namedBy(message string, all []unmatched) (named []unmatched) {
-	beginning, isTruncated := strings.CutSuffix(message, "…")
-	for _, u := range all {
-		isCutWithinSubject := isTruncated && strings.HasPrefix(u.subject(), beginning)
-		if strings.HasPrefix(message, u.subject()) || isCutWithinSubject {
-			named = append(named, u)
-		}
+// storedCauses returns the unmatched parts for which a cluster is kept with this reason. If the status names none, any can be the cause.
+func storedCauses(status *v1alpha1.ClusterStatus, reason string, all []unmatched) []unmatched {
+	if !isKept(status, reason) {
+		return nil
 	}
-	return named
+	isOther := func(u unmatched) bool { return len(status.KeptFor) > 0 && !slices.Contains(status.KeptFor, u.what) }
+	return slices.DeleteFunc(slices.Clone(all), isOther)
 }
 
 // setKept sets the condition Kept with the first cause. Without causes, it removes the condition if it has this reason.
@@ -153,7 +144,9 @@ func (fwd *forwarding) setKept(status *v1alpha1.ClusterStatus, reason string, ca
 			sentence += "."
 		}
 		fwd.setCondition(status, v1alpha1.Kept, metav1.ConditionTrue, reason, sentence+" "+advice)
-	case keptMessage(status, reason) != "":
+		status.KeptFor = []string{causes[0].what}
+	case isKept(status, reason):
+		status.KeptFor = nil
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Kept)
 	}
 }

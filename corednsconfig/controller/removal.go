@@ -56,7 +56,7 @@ func (c *Controller) startNextRemovals(fwd *forwarding, now time.Time) {
 			continue
 		}
 		awaitedSuccessor, isReplaced := c.successorOf(fwd, status)
-		hasRules := hasRevision(status)
+		hasRules := needsRemoval(status)
 		// The steps limit the damage of a wrong removal. They are not needed if a successor has replaced the rules, there are
 		// no rules, or the cluster cannot be changed anyway.
 		needsNoStep := isReplaced || !hasRules || !c.clusters[id].isUsable()

@@ -56,7 +56,7 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	if j.report != nil {
 		s.rulesDigest = j.wishDigest
 	}
-	ready := c.recordRevisions(j, s)
+	ready := c.recordRevisions(j, s, now)
 	c.recordPlans(j, s)
 	rulesRemain := c.recordWithdrawals(j, s)
 
@@ -90,7 +90,7 @@ func (c *Controller) recordFailure(r request, j *job, s *clusterState) time.Dura
 
 // recordRevisions updates the statuses of the DNSForwardings whose rules the job was to apply. It returns false if one of them is
 // unresolved or refused.
-func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
+func (c *Controller) recordRevisions(j *job, s *clusterState, now time.Time) bool {
 	ready := true
 	for name, revision := range j.revisions {
 		fwd, status := c.statusOf(name, s.ID)
@@ -102,18 +102,26 @@ func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 			fwd.setReachable(status)
 		}
 		isCurrent := status.Revision == revision && status.LeavingSince == nil
-		if !isCurrent || j.report == nil {
+		if j.report == nil || (j.hasFailedAttempt() && name != j.attempted) {
+			continue // the next job reports on the other DNSForwardings, without the failed revision
+		}
+		describesOlderRules := fwd.isTakenBack(status)
+		if name == j.attempted && status.Revision == revision && isAttempted(status) {
+			fwd.endAttempt(status, *j.report, now)
+		}
+		if !isCurrent || describesOlderRules {
 			continue
 		}
 
-		fwd.copyReport(status, *j.report)
+		report := j.report.About(zonesOf(fwd.revisions[revision]))
+		fwd.copyReport(status, report)
 		if keepsUnknownZones(status) { // the cluster has forwarded zones that no DNSForwarding specifies
 			fwd.setUnknownZones(status, *j.report, j.wish)
 		}
 		if fwd.hasZoneConflict(status) {
 			continue // the state remains Refused while an older DNSForwarding has one of the zones
 		}
-		status.State = stateOf(*j.report)
+		status.State = stateOf(report)
 		if status.State == v1alpha1.StateUnresolved || status.State == v1alpha1.StateRefused {
 			ready = false
 		}
@@ -121,11 +129,18 @@ func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 	return ready
 }
 
+// hasFailedAttempt reports whether the job's report is about a revision that is taken back.
+func (j *job) hasFailedAttempt() bool { return j.attempted != "" && hasRejected(*j.report) }
+
 // recordPlans adds the job's plans to the statuses.
 func (c *Controller) recordPlans(j *job, s *clusterState) {
 	for name, plan := range j.plans {
 		if fwd, status := c.statusOf(name, s.ID); status != nil && status.LeavingSince == nil {
-			fwd.copyPlan(status, plan)
+			if fwd.isTakenBack(status) {
+				fwd.restoreFailure(status) // a plan does not include the tests that have failed
+			} else {
+				fwd.copyPlan(status, plan)
+			}
 			if !hasRevision(status) { // the first rollout keeps the zones that the plan has found in the cluster
 				fwd.setUnknownZones(status, plan.Report, j.toPlan[name].wish)
 			}
@@ -146,7 +161,7 @@ func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain boo
 			rulesRemain = true
 			continue
 		}
-		status.Revision = ""
+		status.Revision, status.Unwritten = "", nil
 		if status.ExternalDNS == nil { // otherwise the status is needed until external-dns is uninstalled
 			delete(fwd.clusters, s.ID)
 		}

@@ -13,13 +13,13 @@ func (s *clusterState) ruleJob(oldestFirst []*forwarding) *job {
 	var contributors []*forwarding
 	for _, fwd := range oldestFirst {
 		status := fwd.clusters[s.ID]
-		if status == nil || !hasRevision(status) {
+		if status == nil || !needsRemoval(status) {
 			continue
 		}
 		removalHasStarted := status.LeavingSince != nil && !awaitsRemoval(status)
 		if removalHasStarted {
 			j.withdrawn = append(j.withdrawn, fwd.name())
-		} else {
+		} else if hasRevision(status) {
 			contributors = append(contributors, fwd)
 		}
 	}
@@ -41,6 +41,9 @@ func (j *job) addRules(contributors []*forwarding) (contributions []contribution
 		status := fwd.clusters[j.cluster.ID]
 		contributions = append(contributions, fwd.assigned(status))
 		j.revisions[fwd.name()] = status.Revision
+		if isAttempted(status) {
+			j.attempted, j.justStarted = fwd.name(), true
+		}
 		keepUnknown = keepUnknown || keepsUnknownZones(status)
 		if j.domain == "" { // the oldest contributor that has one wins
 			j.domain = baseDomain(fwd.object, fwd.revisions[status.Revision], j.cluster)
@@ -55,11 +58,11 @@ func (j *job) addRules(contributors []*forwarding) (contributions []contribution
 }
 
 // addStates adds the states of the active contributors, and returns the names of the others. An inactive contributor waits for its
-// removal, or has lost a zone to an older one; the results of jobs do not change its state.
+// removal, has lost a zone to an older one, or has returned to its previous revision; the results of jobs do not change its state.
 func (j *job) addStates(contributors []*forwarding) (inactive []string) {
 	for _, fwd := range contributors {
 		status := fwd.clusters[j.cluster.ID]
-		if awaitsRemoval(status) || fwd.hasZoneConflict(status) {
+		if awaitsRemoval(status) || fwd.hasZoneConflict(status) || fwd.isTakenBack(status) {
 			inactive = append(inactive, fwd.name())
 		} else {
 			j.addState(fwd, status)

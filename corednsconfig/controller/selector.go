@@ -21,9 +21,6 @@ const maxQuote = 120
 // sourcesKey stands for the field sources. It is not a valid key of a label.
 const sourcesKey = "(sources)"
 
-// maxTypingErrors is by how many bytes a misspelled label can differ. Swapping two letters counts as two errors.
-const maxTypingErrors = 2
-
 // unmatched is a selector, or a part of one, that matches no cluster.
 type unmatched struct {
 	what         string // the source, label or selector that matches nothing
@@ -33,11 +30,8 @@ type unmatched struct {
 	installIndex int    // index in spec.externalDNS.installs
 }
 
-// subject is the beginning of the message. It does not depend on the position in a list.
-func (u unmatched) subject() string { return "no cluster matches " + u.what + " in " }
-
 func (u unmatched) String() string {
-	return u.subject() + u.field + secret.Clipped(u.suggestion, maxQuote)
+	return "no cluster matches " + u.what + " in " + u.field + secret.Clipped(u.suggestion, maxQuote)
 }
 
 // unmatchedClusters returns what matches no cluster in spec.clusterSelector.
@@ -167,7 +161,7 @@ func (u unmatched) isWholeSelector() bool { return u.key == "" }
 
 func (u unmatched) resemblesLabelOf(c fleet.Cluster) bool {
 	for key, value := range c.Labels {
-		if min(spelling.Edits(u.what, key), spelling.Edits(u.what, key+"="+value)) <= maxTypingErrors {
+		if spelling.IsTypoOfLabel(u.what, key) || spelling.IsTypoOfLabel(u.what, key+"="+value) {
 			return true
 		}
 	}

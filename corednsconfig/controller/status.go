@@ -41,6 +41,9 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 		})
 		out.Clusters = append(out.Clusters, *cluster)
 		usedRevisions[cluster.Revision] = true
+		if cluster.Unwritten != nil {
+			usedRevisions[cluster.Unwritten.Previous] = true
+		}
 		addToSummary(&out.Summary, cluster)
 	}
 	for _, name := range slices.Sorted(maps.Keys(fwd.revisions)) {
@@ -330,7 +333,7 @@ func (s shortening) applyTo(cluster *v1alpha1.ClusterStatus) {
 
 func (s shortening) drops(c metav1.Condition) bool {
 	if c.Type == v1alpha1.Kept {
-		return false // its message is read again after a restart
+		return false // the conditions of the DNSForwarding repeat its message after a restart
 	}
 	if s.dropAll {
 		return true

@@ -89,6 +89,10 @@ func settleUpstreams(f Forward) ([]netip.AddrPort, error) {
 // checkName returns an error if the zone cannot be forwarded. Valid are host names (RFC 1123 §2.1), also with
 // underscores.
 func checkName(zone string) error {
+	if zone == "" {
+		return errors.New(`zone ".": must be a domain name such as openmcp.cluster. Cluster DNS sends all other names to the DNS servers of ` +
+			"its nodes: to use your own, set them for the nodes' network, or in their resolv.conf")
+	}
 	if len(zone) > 253 {
 		return fmt.Errorf("zone %q: longer than 253 characters", zone)
 	}

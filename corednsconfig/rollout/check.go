@@ -63,6 +63,7 @@ func (r *rollout) reportResolving(ctx context.Context, polled round) error {
 		r.report.setUnknown(Resolving, unobservable, "no replica could be queried")
 	case len(got.failed) > 0:
 		r.report.setFalse(Resolving, "UpstreamsFailing", "%s", strings.Join(got.failed, "; "))
+		r.report.FailingZones = got.failedZones
 	default:
 		r.reportAnswers(got)
 	}
@@ -89,11 +90,12 @@ func (r *rollout) reportAnswers(got resolution) {
 
 // resolution is the result of querying the replicas for one or more names.
 type resolution struct {
-	queried    int           // the number of queries that reached a replica
-	failed     []string      // one message per name
-	rtt        time.Duration // of the last answered query
-	allQueried bool          // every replica was queried for every name
-	byReplica  map[string]answers
+	queried     int      // the number of queries that reached a replica
+	failed      []string // one message per name
+	failedZones []string
+	rtt         time.Duration // of the last answered query
+	allQueried  bool          // every replica was queried for every name
+	byReplica   map[string]answers
 }
 
 // complete reports whether every replica resolves every name.
@@ -130,6 +132,7 @@ func resolve(ctx context.Context, a *access, polled round, all []question) resol
 		out.addAnswers(got.byReplica)
 		out.queried += got.queried
 		out.failed = append(out.failed, got.failed...)
+		out.failedZones = append(out.failedZones, got.failedZones...)
 		out.allQueried = out.allQueried && got.allQueried
 		out.rtt = cmp.Or(got.rtt, out.rtt)
 	}
@@ -152,6 +155,7 @@ func queryReplicas(ctx context.Context, a *access, polled round, q question) res
 		out.queried++
 		if !p.OK {
 			out.failed = append(out.failed, fmt.Sprintf("pod %s: %s", r.pod.Name, p.Why))
+			out.failedZones = append(out.failedZones, q.Zone)
 			break
 		}
 		out.rtt = p.RTT

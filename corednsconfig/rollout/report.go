@@ -42,6 +42,16 @@ func (r Report) Is(conditionType string) bool {
 	return r.Condition(conditionType).Status == metav1.ConditionTrue
 }
 
+// About returns the report for somebody who only needs some of the zones. The upstreams of other zones do not concern them.
+func (r Report) About(zones []string) Report {
+	isFailing := func(zone string) bool { return slices.Contains(r.FailingZones, canonicalZone(zone)) }
+	if len(r.FailingZones) > 0 && !slices.ContainsFunc(zones, isFailing) {
+		r.Conditions = slices.Clone(r.Conditions)
+		r.setTrue(Resolving, "Resolving", "the replicas answer the zones")
+	}
+	return r
+}
+
 func (r *Report) set(conditionType string, status metav1.ConditionStatus, reason, format string, args ...any) {
 	if c := meta.FindStatusCondition(r.Conditions, conditionType); c != nil {
 		c.Status = status

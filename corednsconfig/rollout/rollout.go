@@ -125,6 +125,8 @@ type Report struct {
 	Conditions []metav1.Condition
 	// Forwarded are the zones that were last written to the cluster, as they were in the Wish.
 	Forwarded []string
+	// FailingZones are the zones that do not resolve, with a trailing dot, if Resolving is False because of their upstreams.
+	FailingZones []string
 	// Hash that each replica should report for its configuration, "sha512:…"; empty: unknown.
 	Hash string
 	// Replicas is the number of DNS pods, and LoadedReplicas of those that have loaded the desired configuration.

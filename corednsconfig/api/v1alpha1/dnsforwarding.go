@@ -129,6 +129,7 @@ type Domain string
 // +kubebuilder:validation:MinLength=1
 // +kubebuilder:validation:MaxLength=253
 // +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?([.][a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?)*$')",messageExpression="'\"' + self + '\": must be a domain name in lower case without a dot at the end, for example openmcp.cluster'"
+// +kubebuilder:validation:XValidation:rule="self != '.'",message="cluster DNS sends all other names to the DNS servers of its nodes: to use your own, set them for the nodes' network, or in their resolv.conf"
 // +kubebuilder:validation:XValidation:rule="self != 'local' && self != 'cluster.local' && !self.endsWith('.cluster.local')",messageExpression="'\"' + self + '\" overlaps cluster.local, the domain of a cluster\\'s own names: must be a domain of the landscape\\'s, for example openmcp.cluster'"
 // +kubebuilder:validation:XValidation:rule="!(self in ['arpa', 'in-addr.arpa', 'ip6.arpa'])",messageExpression="'\"' + self + '\" holds the reverse names of a cluster\\'s own Services: must be the zone of a network, for example 18.172.in-addr.arpa'"
 type Zone string

@@ -103,9 +103,16 @@ type ClusterStatus struct {
 	Name string `json:"name"`
 	// State summarizes the cluster's status.
 	State State `json:"state"`
-	// Revision is the revision last assigned to the cluster, if any.
+	// Revision is the revision that the cluster has, or is getting, if any.
 	// +optional
 	Revision string `json:"revision,omitempty"`
+	// Unwritten describes a revision that the rollout has assigned to the cluster, until it is written.
+	// +optional
+	Unwritten *Unwritten `json:"unwritten,omitempty"`
+	// KeptFor are the parts of a selector that match no cluster, and have caused the condition Kept.
+	// +optional
+	// +listType=atomic
+	KeptFor []string `json:"keptFor,omitempty"`
 	// Dialect is how the cluster's DNS is configured: corefile, custom-configmap, openshift, …
 	// +optional
 	Dialect string `json:"dialect,omitempty"`
@@ -120,7 +127,7 @@ type ClusterStatus struct {
 	// ProbeMilliseconds is the latency of the last answered probe query, rounded up.
 	// +optional
 	ProbeMilliseconds int32 `json:"probeMilliseconds,omitempty"`
-	// RolledBack explains why Revision was rolled back.
+	// RolledBack explains why the newest revision was rolled back.
 	// +optional
 	RolledBack string `json:"rolledBack,omitempty"`
 	// Conditions are Reachable, Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict and Degraded. Orphaned is
@@ -142,6 +149,18 @@ type ClusterStatus struct {
 	// LeavingSince is when the cluster was deselected or the DNSForwarding was deleted, and later when the removal reached it.
 	// +optional
 	LeavingSince *metav1.Time `json:"leavingSince,omitempty"`
+}
+
+// Unwritten is a revision that a cluster has not accepted yet.
+type Unwritten struct {
+	// Revision is its name.
+	Revision string `json:"revision"`
+	// Previous is the revision to which the cluster returns if it refuses this one, or is rolled back. It is empty if there is none.
+	// +optional
+	Previous string `json:"previous,omitempty"`
+	// Failures counts how often that has happened.
+	// +optional
+	Failures int32 `json:"failures,omitempty"`
 }
 
 // State summarizes a cluster's status.
