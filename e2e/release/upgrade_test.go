@@ -40,6 +40,9 @@ func TestUpgrade(t *testing.T) {
 	h.publishesNames()
 	if h.hasScenario(release.NothingYet) {
 		h.createRecords()
+		h.applyZonesToDelete("10.4.0.1")
+		h.addForeignRecordToArchive()
+		h.deleteZones()
 	}
 	h.applyIngress("first", "public", "first.example.org", "10.1.0.50")
 	h.awaitAnswer(h.Public.Addr, "first.example.org", "A", hub)
@@ -55,6 +58,10 @@ func TestUpgrade(t *testing.T) {
 		addedIngress:   "second",
 		helmArgs:       func(namespace string) []string { return h.Args("upgrade", h.scenarios[namespace]) },
 	})
+	if h.hasScenario(release.NothingYet) {
+		h.expectZonesReturn("10.4.0.2")
+		h.deleteZones()
+	}
 	h.eventually(func(context.Context) error {
 		if out := h.runSpokedns("spokedns confirm --from-namespace=confirmed -n " + release.Spoke); !strings.Contains(out, "has released") {
 			return errors.New(out)
@@ -70,6 +77,9 @@ func TestUpgrade(t *testing.T) {
 			return []string{"rollback", release.Release, "--namespace", namespace}
 		},
 	})
+	if h.hasScenario(release.NothingYet) {
+		h.expectZonesReturn("10.4.0.3")
+	}
 }
 
 // blockDeletionsIn publishes many names in each namespace, and deletes their objects, so that the Lease has blocked deletions.

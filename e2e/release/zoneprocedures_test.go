@@ -220,8 +220,14 @@ func (z *zoneTest) restoresObjects() {
 	z.kubectlInNamespace("delete", "dnsrecord/before")
 	z.installController()
 	z.requireAnswer(z.server, z.www, "A", recordAddress)
-	z.requireNoRecords(z.server, "before."+z.zone, "A")
+
+	// The controller waits for the missing DNSRecord, until it has seen its deletion.
+	z.await("condition=Degraded", z.zoneObject)
+	z.requireAnswer(z.server, "before."+z.zone, "A", recordAddress)
+	z.publish("before")
 	z.await("condition=Degraded=False", z.zoneObject)
+	z.kubectlInNamespace("delete", "dnsrecord/before")
+	z.requireNoRecords(z.server, "before."+z.zone, "A")
 }
 
 // imports imports a zone of a server outside the cluster, changes a record, and imports the exported file.

@@ -126,12 +126,20 @@ func TestOnlyOwnRecordsAreRepaired(t *testing.T) {
 
 	s.nsupdate(a, "update delete www."+z+" A", "update add www."+z+" 60 A 203.0.113.1", "update add extra."+z+" 60 A 203.0.113.2")
 	s.awaitAnswer("www."+z, "A", []string{"192.0.2.1"}, a, b)
-	if got := s.awaitCondition(zone, v1alpha1.Degraded, "True PrimariesDiffer"); !strings.Contains(got, "extra."+z) {
+	s.awaitAnswer("extra."+z, "A", []string{"203.0.113.2"}, a, b)
+	s.nsupdate(b, "update delete extra."+z, "update add extra."+z+" 60 A 203.0.113.4")
+	s.awaitAnswer("extra."+z, "A", []string{"203.0.113.4"}, a, b)
+
+	t.Log("an update that the controller has not seen happen is only reported")
+	b.Kill()
+	s.awaitCondition(zone, v1alpha1.Ready, "False NotServing")
+	s.nsupdate(a, "update add late."+z+" 60 A 203.0.113.2")
+	s.must(b.Restart(s.ctx))
+	if got := s.awaitCondition(zone, v1alpha1.Degraded, "True PrimariesDiffer"); !strings.Contains(got, "late."+z) {
 		t.Errorf("%q does not name what differs", got)
 	}
-	s.awaitAnswer("extra."+z, "A", []string{"203.0.113.2"}, a)
-	s.awaitAnswer("extra."+z, "A", nil, b)
-	s.nsupdate(a, "update delete extra."+z)
+	s.awaitAnswer("late."+z, "A", nil, b)
+	s.nsupdate(a, "update delete late."+z)
 	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 
 	t.Log("a DNSRecord conflicts with an unmanaged record")

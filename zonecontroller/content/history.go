@@ -18,6 +18,9 @@ type History struct {
 	Refused map[types.NamespacedName]Fault
 	// Held contains the DNSRecords whose published version is kept even if the zone does not allow their namespace.
 	Held map[types.NamespacedName]bool
+	// Absent contains the DNSRecords that may still come to the zone. Their published version is kept like that of a held one, but only
+	// until a new DNSRecord requests its name.
+	Absent map[types.NamespacedName]bool
 }
 
 // precedence decides conflicts between entries (parsed DNSRecords). The entry with the lower value wins. The values start at -2, so that
@@ -129,11 +132,16 @@ func (h History) precedenceOf(current *entry) precedence {
 // appendPublished appends the published version of each object that has no entry.
 func (h History) appendPublished(z *v1alpha1.DNSZone, entries []*entry) []*entry {
 	hasEntry := make(map[types.NamespacedName]bool, len(entries))
+	newTypes := map[string][]string{} // by name
 	for _, e := range entries {
 		hasEntry[e.id] = true
+		if e.precedence == fresh && len(h.Absent) > 0 {
+			newTypes[e.key.Name] = append(newTypes[e.key.Name], e.key.Type)
+		}
 	}
-	for id := range h.Published {
-		if hasEntry[id] {
+	for id, set := range h.Published {
+		replaces := func(newType string) bool { return newType == set.Type || newType == "CNAME" || set.Type == "CNAME" }
+		if hasEntry[id] || (h.Absent[id] && slices.ContainsFunc(newTypes[set.Name], replaces)) {
 			continue
 		}
 		if last := h.publishedEntry(z, id); last != nil {
@@ -146,7 +154,7 @@ func (h History) appendPublished(z *v1alpha1.DNSZone, entries []*entry) []*entry
 // publishedEntry returns the published version of an object, or nil if nothing is published or the zone does not allow the namespace.
 func (h History) publishedEntry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
 	last, known := h.Published[id]
-	isKept := h.Held[id] || Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace)
+	isKept := h.Held[id] || h.Absent[id] || Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace)
 	if !known || !isKept {
 		return nil
 	}

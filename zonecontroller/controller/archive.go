@@ -25,24 +25,24 @@ func (s *zoneServer) origin() archive.Origin {
 
 // archiveLastCopies saves the RRsets of other programs if no primary continues to serve the zone. After a failure, the server keeps the
 // zone. Secondaries are only read if no primary can be read.
-func (r *reconciliation) archiveLastCopies(ctx context.Context, leaving []*leavingServer) {
+func (f *foreignRecords) archiveLastCopies(ctx context.Context, leaving []*leavingServer) {
 	isServingPrimary := func(s *serverState) bool { return s.role == v1alpha1.Primary && s.serves() }
-	if slices.ContainsFunc(r.state.sortedServers(), isServingPrimary) {
+	if slices.ContainsFunc(f.state.sortedServers(), isServingPrimary) {
 		return
 	}
-	if hasCopy := r.archiveCopies(ctx, leaving, v1alpha1.Primary); !hasCopy {
-		r.archiveCopies(ctx, leaving, v1alpha1.Secondary)
+	if hasCopy := f.archiveCopies(ctx, leaving, v1alpha1.Primary); !hasCopy {
+		f.archiveCopies(ctx, leaving, v1alpha1.Secondary)
 	}
 }
 
 // archiveCopies calls archiveCopy for the servers with a role that are about to lose the zone, and reports whether any of them has a copy.
-func (r *reconciliation) archiveCopies(ctx context.Context, leaving []*leavingServer, role v1alpha1.Role) (hasCopy bool) {
+func (f *foreignRecords) archiveCopies(ctx context.Context, leaving []*leavingServer, role v1alpha1.Role) (hasCopy bool) {
 	for _, l := range leaving {
 		keepsZone := l.err != nil || l.successor != nil // the removal has failed, or another DNSZone takes the zone over
 		if l.role != role || keepsZone {
 			continue
 		}
-		if r.archiveCopy(ctx, l) {
+		if f.archiveCopy(ctx, l) {
 			hasCopy = true
 		}
 	}
@@ -51,7 +51,7 @@ func (r *reconciliation) archiveCopies(ctx context.Context, leaving []*leavingSe
 
 // archiveCopy saves the RRsets of other programs on one server, and stores a failure in l.err. It reports whether the server has a copy
 // of the zone, so that no secondary needs to be read instead.
-func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) (hasCopy bool) {
+func (f *foreignRecords) archiveCopy(ctx context.Context, l *leavingServer) (hasCopy bool) {
 	if !l.controlled() {
 		// Without a control channel, the zone is not deleted. So a primary keeps these RRsets itself.
 		return l.role == v1alpha1.Primary
@@ -65,44 +65,44 @@ func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) (has
 		}
 		return false
 	}
-	l.err = r.archiveForeign(ctx, l, live, soa.Serial)
+	l.err = f.archiveForeign(ctx, l, live, soa.Serial)
 	return true
 }
 
 // archiveForeign saves the RRsets in live that other programs have created.
-func (r *reconciliation) archiveForeign(ctx context.Context, l *leavingServer, live []backend.RRset, serial uint32) error {
+func (f *foreignRecords) archiveForeign(ctx context.Context, l *leavingServer, live []backend.RRset, serial uint32) error {
 	exact := l.verbatim(ctx, live) // the form from which a server gets exactly the same records back
 	foreign := slices.DeleteFunc(slices.Clone(exact.live), func(set backend.RRset) bool {
-		isApexNS := set.Type == "NS" && set.Name == r.state.name
-		return set.Type == "SOA" || isApexNS || r.Ledger.Has(l.ledger, set.Key)
+		isApexNS := set.Type == "NS" && set.Name == f.state.name
+		return set.Type == "SOA" || isApexNS || l.owners.has(set.Key)
 	})
 	if exact.err != nil || len(foreign) == 0 {
 		return exact.err
 	}
 
 	slices.SortFunc(foreign, func(a, b backend.RRset) int { return content.CompareKeys(a.Key, b.Key) })
-	saved, err := r.archive.Save(ctx, l.origin(), serial, foreign)
+	saved, err := f.archive.Save(ctx, l.origin(), serial, foreign)
 	if wasStored := saved.Parts > 0; wasStored {
-		r.Events.zone(r.zone, EventArchived, "%d RRsets of other programs on %s come back if the zone is created again before %s; to prevent "+
-			"that, delete the ConfigMaps %s/%s-*", len(foreign), l.name, saved.Expires.UTC().Format(deadlineLayout), r.Namespace, saved.Name)
+		f.Events.zone(f.zone, EventArchived, "%d RRsets of other programs on %s come back if the zone is created again before %s; to prevent "+
+			"that, delete the ConfigMaps %s/%s-*", len(foreign), l.name, saved.Expires.UTC().Format(deadlineLayout), f.Namespace, saved.Name)
 	}
 	return err
 }
 
 // withArchive adds the archived RRsets to initial, the content from other servers with which empty primaries are filled.
-func (r *reconciliation) withArchive(ctx context.Context, initial peerCopy, primaries []*primary) peerCopy {
+func (f *foreignRecords) withArchive(ctx context.Context, initial peerCopy, primaries []*primary) peerCopy {
 	var origins []archive.Origin
 	for _, p := range primaries {
 		origins = append(origins, p.origin())
 	}
-	copies, sets, err := r.archive.Find(ctx, origins)
+	copies, sets, err := f.archive.Find(ctx, origins)
 	isLost := slices.ContainsFunc(primaries, func(p *primary) bool { return p.lost })
 	// The error is ignored for a zone that a server has lost, so that it is restored even while the API server is down.
 	if err != nil && !isLost {
 		return peerCopy{err: err}
 	}
 	for _, c := range copies {
-		r.state.noteSerial(c.Serial)
+		f.state.noteSerial(c.Serial)
 	}
 	if len(copies) > 0 {
 		// Stop waiting for a secondary that is down: it has nothing newer than what was archived from the last primary.
@@ -114,13 +114,13 @@ func (r *reconciliation) withArchive(ctx context.Context, initial peerCopy, prim
 }
 
 // dropArchived deletes the copies that a primary has got completely, so that records that are deleted later do not come back.
-func (r *reconciliation) dropArchived(ctx context.Context, copies []archive.Copy, primaries []*primary) {
+func (f *foreignRecords) dropArchived(ctx context.Context, copies []archive.Copy, primaries []*primary) {
 	hasGotEverything := func(p *primary) bool { return p.filled && p.isRestored() }
 	if len(copies) == 0 || !slices.ContainsFunc(primaries, hasGotEverything) {
 		return
 	}
-	if err := r.archive.Drop(ctx, copies...); err != nil {
-		r.Log.Warn("restored records stay in the archive until they expire", "zone", r.state.key, "error", err)
+	if err := f.archive.Drop(ctx, copies...); err != nil {
+		f.Log.Warn("restored records stay in the archive until they expire", "zone", f.state.key, "error", err)
 	}
 }
 

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -18,7 +16,7 @@ import (
 
 // openCheckpoint reads the zone's checkpoint (state that survives a restore) and ledger (list of published RRsets), once per process.
 func (r *reconciliation) openCheckpoint(ctx context.Context) error {
-	if r.state.checkpoint != nil {
+	if r.state.owners != nil {
 		return nil
 	}
 	c, err := r.checkpoints.Open(ctx, r.zone)
@@ -39,8 +37,7 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 // applyCheckpoint initializes the zone's state from its checkpoint.
 func (r *reconciliation) applyCheckpoint(c *checkpoint.Checkpoint) {
 	z, saved := r.state, c.Zone()
-	z.checkpoint = c
-	z.versions = c.Records()
+	z.owners = newOwnership(r.Ledger, c, r.zone.UID, r.presentRecords(), r.now)
 	z.signing.Signing = saved.Signing
 	if !c.Exists() { // then only the status shows which DS records the parent zone may have
 		z.signing.Announced = r.zone.Status.DSRecords
@@ -53,9 +50,54 @@ func (r *reconciliation) applyCheckpoint(c *checkpoint.Checkpoint) {
 			state.location = s.Location
 		}
 	}
-	if saved.UID != r.zone.UID { // the DNSZone was restored or created again
-		z.awaited = awaited{objects: slices.Collect(maps.Keys(z.versions)), arrival: r.now}
+}
+
+// continueRetained lets a new DNSZone continue the ownership that a deleted DNSZone with another name has left on a selected server.
+func (r *reconciliation) continueRetained(ctx context.Context, selected selection) error {
+	owners := r.state.owners
+	mayBeInterrupted := owners.saved().UID != r.zone.UID && !r.state.searchedRetained
+	if !owners.isEmpty() && !mayBeInterrupted {
+		return nil
 	}
+	retained, err := r.checkpoints.Retained(ctx, r.state.name)
+	if err != nil {
+		return err
+	}
+	for _, former := range retained {
+		exists := slices.ContainsFunc(r.above, func(z v1alpha1.DNSZone) bool { return keyOf(&z) == former.Owner() })
+		servers := selected.among(former.Zone().Servers)
+		isRepeated := former.Zone().Ledger == owners.saved().Ledger
+		if exists || len(servers) == 0 || (!owners.isEmpty() && !isRepeated) {
+			continue
+		}
+		if err := owners.takeOver(ctx, former, servers); err != nil {
+			r.state.owners = nil // the next reconciliation reads how far it has got
+			return err
+		}
+		r.applyCheckpoint(owners.checkpoint)
+		r.state.restoreServers(owners.saved(), r.now)
+		r.Events.zone(r.zone, EventContinued, "the DNSZone continues the zone that DNSZone %s has left on %s, with all its records",
+			former.Owner(), servers[0].Name)
+		break
+	}
+	r.state.searchedRetained = true
+	return nil
+}
+
+// among returns those servers of a checkpoint that are selected, under their current names.
+func (s selection) among(saved []checkpoint.Server) (found []checkpoint.Server) {
+	for _, object := range s.servers {
+		isSame := func(server checkpoint.Server) bool {
+			hasAddress := server.Address != "" && canonicalAddress(server.Address, "53") == canonicalAddress(object.Spec.Address, "53")
+			return hasAddress && server.Role == object.Spec.Role
+		}
+		if i := slices.IndexFunc(saved, isSame); i >= 0 {
+			server := saved[i]
+			server.Name = keyOf(object).String()
+			found = append(found, server)
+		}
+	}
+	return found
 }
 
 // restoreServers takes the servers from a checkpoint, and the zone's serial from the primaries among them.
@@ -68,9 +110,6 @@ func (z *zoneState) restoreServers(saved checkpoint.Zone, now time.Time) {
 		}
 	}
 }
-
-// ledger returns the identifier of the zone's ledger.
-func (z *zoneState) ledger() types.UID { return z.checkpoint.Zone().Ledger }
 
 // lacksStatus reports whether a DNSZone is new or restored.
 func lacksStatus(z *v1alpha1.DNSZone) bool {
@@ -101,12 +140,9 @@ func serversOf(saved checkpoint.Zone) []v1alpha1.ZoneServer {
 
 // saveCheckpoint writes the changed parts of the checkpoint. A failure is returned as a problem for the zone's status.
 func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
-	before := r.state.checkpoint.Zone()
-	next := checkpoint.Zone{UID: r.zone.UID, Ledger: before.Ledger, Signing: r.state.signing.Signing}
+	before := r.state.owners.saved()
+	next := checkpoint.Zone{UID: r.zone.UID, Signing: r.state.signing.Signing}
 	next.ServerReferences, next.RecordReferences = r.appliedReferences()
-	if len(r.state.awaited.objects) > 0 {
-		next.UID = before.UID // the old UID makes the next process wait for the missing DNSRecords, too
-	}
 	for _, s := range r.state.sortedServers() {
 		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
 		if !r.state.needsLatestSerial(s) {
@@ -115,7 +151,7 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 		}
 		next.Servers = append(next.Servers, server)
 	}
-	if err := r.state.checkpoint.Save(ctx, next, r.state.versions); err != nil {
+	if err := r.state.owners.save(ctx, next); err != nil {
 		// The zone is still served, so this problem leaves it ready.
 		return []readiness{{ready: true, reason: ReasonLedger, message: fmt.Sprintf("a backup would lack the state of the zone: %v", err)}}
 	}
@@ -136,48 +172,4 @@ func savedSerial(saved checkpoint.Zone, server string) uint32 {
 		}
 	}
 	return 0
-}
-
-// awaited contains the DNSRecords that had published records in a backup, and are missing after its restore. They may have been deleted, or
-// be restored later than their zone.
-type awaited struct {
-	objects []types.NamespacedName
-	arrival time.Time // when the zone or the latest of its DNSRecords was restored
-}
-
-// How long to wait for a missing DNSRecord after the latest arrival. Restores and GitOps tools create the objects of a namespace together,
-// so a namespace without any DNSRecord is probably not restored yet, and gets more time.
-const (
-	awaitObject    = 5 * time.Second
-	awaitNamespace = time.Hour
-)
-
-// remaining returns the objects that are still awaited, and the earliest of their deadlines.
-func (a awaited) remaining(present map[types.NamespacedName]bool, now time.Time) (rest awaited, until time.Time) {
-	if len(a.objects) == 0 {
-		return a, time.Time{}
-	}
-	rest.arrival = a.arrival
-	if slices.ContainsFunc(a.objects, func(id types.NamespacedName) bool { return present[id] }) {
-		rest.arrival = now
-	}
-	namespaceHasRecords := map[string]bool{}
-	for id := range present {
-		namespaceHasRecords[id.Namespace] = true
-	}
-
-	for _, id := range a.objects {
-		end := rest.arrival.Add(awaitNamespace)
-		if namespaceHasRecords[id.Namespace] {
-			end = rest.arrival.Add(awaitObject)
-		}
-		if present[id] || !now.Before(end) {
-			continue
-		}
-		rest.objects = append(rest.objects, id)
-		if until.IsZero() || end.Before(until) {
-			until = end
-		}
-	}
-	return rest, until
 }

@@ -76,7 +76,7 @@ func (r *reconciliation) forgetUnusedKeys() {
 		r.Events.zone(r.zone, EventUnsigned, "the zone is no longer signed; resolvers reject it while the parent zone has these DS records: %q",
 			announced)
 	}
-	r.state.signing = signing{Signing: checkpoint.Signing{Policy: policy}}
+	r.state.signing = signing{Signing: checkpoint.Signing{Policy: policy, Signer: r.state.signing.Signer}}
 }
 
 // neededDSRecords returns the sorted DS records of the primaries. The earlier DS records are kept while the keys of any primary are
@@ -162,49 +162,6 @@ func (r *reconciliation) trusts(p *primary) bool {
 		return true
 	}
 	return len(p.ds) > 0 && subset(p.ds, announced)
-}
-
-// followSigner returns the settings for secondaries. Secondaries of a signed zone keep transferring from primaries with the same keys,
-// because resolvers reject signatures of keys that they have not cached, or that the parent zone does not know yet.
-func (r *reconciliation) followSigner(want *desiredZoneSettings, dsRecords []string, primaries []*primary) *desiredZoneSettings {
-	followed := *want
-	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
-		return &followed
-	}
-	// anyKeys are the DS records of all primaries. keys are narrowed below to those of the primary that the secondaries follow.
-	followed.anyKeys, followed.keys = dsRecords, dsRecords
-	signer := r.chooseSigner(primaries)
-	if signer == nil || want.keepPrimaries {
-		return &followed
-	}
-
-	r.state.signing.Signer = signer.name.String()
-	if len(signer.ds) > 0 {
-		followed.keys = signer.ds
-	}
-	followed.Primaries = nil
-	for _, p := range primaries {
-		if p.conn.err == nil && (p == signer || shareKey(p.ds, signer.ds)) {
-			followed.Primaries = append(followed.Primaries, p.conn.endpoint())
-		}
-	}
-	return &followed
-}
-
-// chooseSigner returns the primary whose signatures the secondaries get: the same as before, or else a working one with trusted keys,
-// or nil.
-func (r *reconciliation) chooseSigner(primaries []*primary) *primary {
-	for _, p := range primaries {
-		if p.name.String() == r.state.signing.Signer {
-			return p
-		}
-	}
-	for _, p := range primaries {
-		if p.err == nil && len(p.ds) > 0 && r.trusts(p) {
-			return p
-		}
-	}
-	return nil
 }
 
 func subset(part, all []string) bool {

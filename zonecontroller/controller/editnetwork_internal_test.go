@@ -65,6 +65,9 @@ func (n *network) answers() (all []string) {
 			if records == zoneAbsent {
 				continue
 			}
+			if child := s.records(splitZone); zone == example && s.role == v1alpha1.Primary && child != zoneAbsent {
+				records = withChild(records, child)
+			}
 			s.withLock(func() {
 				if s.role == v1alpha1.Primary && s.given[zone].DNSSECPolicy == "default" {
 					records += "; signatures" // a pseudo record, so that the end of signing counts as a lost answer
@@ -76,6 +79,16 @@ func (n *network) answers() (all []string) {
 		}
 	}
 	return all
+}
+
+// withChild returns the records that a server answers for example.org while it also has splitZone.
+func withChild(parent, child string) string {
+	isHidden := func(record string) bool { return strings.HasPrefix(record, "app ") }
+	records := slices.DeleteFunc(strings.Split(parent, "; "), isHidden)
+	if child != "" {
+		records = append(records, strings.ReplaceAll(child, splitZone, "app"))
+	}
+	return strings.Join(records, "; ")
 }
 
 // observe notes the expected answers that are missing. It is called after every change of a server.

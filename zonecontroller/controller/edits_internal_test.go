@@ -35,7 +35,9 @@ const sampleOfEdits = `public rename in two steps=0|` +
 	`restore .3 1 7|` +
 	`label of other zones|` +
 	`inner from sibling spec(.address=192.0.2.1)?$|` +
-	`second rename with`
+	`second rename with|` +
+	`public retain and return|` +
+	`public split`
 
 // editSettled is how long the controller gets after an edit.
 const editSettled = 8 * time.Second
@@ -56,7 +58,7 @@ func TestEditsKeepAllProperties(t *testing.T) {
 	sample := regexp.MustCompile(sampleOfEdits)
 	generated, rejected, broken := map[string]int{}, map[string]int{}, map[string]int{}
 
-	for _, e := range slices.Concat(edittest.Generate(setup, seed), serverEdits(setup)) {
+	for _, e := range slices.Concat(edittest.Generate(setup, seed), serverEdits(setup), zoneEdits(setup, seed)) {
 		if os.Getenv("EDITS") != "all" && !sample.MatchString(e.String()) {
 			continue
 		}
@@ -159,6 +161,7 @@ type editFixture struct {
 	*fixture
 	schemas crdSchemas
 	applied edittest.Setup
+	leases  []string // the answers that another program has added during the edit
 }
 
 func newEditFixture(t *testing.T, schemas crdSchemas, setup edittest.Setup) *editFixture {
@@ -197,12 +200,17 @@ func (w *editFixture) lost() []string {
 func (w *editFixture) check(e edittest.Edit) {
 	original, pause := w.applied, editSettled
 	if e.Operation == edittest.Restore {
-		w.loseObjects()
 		pause = time.Second / 2
+	}
+	if e.Operation == edittest.Restore || e.Operation == slowRestore {
+		w.loseObjects()
 	}
 	for _, step := range e.Steps {
 		w.apply(withReferences(step, e))
 		time.Sleep(pause)
+		if !requestsRemoval(e) {
+			w.writeLease()
+		}
 	}
 	w.restart()
 	time.Sleep(2*time.Second + clockOffset)
@@ -218,9 +226,19 @@ func (w *editFixture) check(e edittest.Edit) {
 	}
 	// No DNSServer names the spare server after the revert.
 	answers := slices.DeleteFunc(w.network.answers(), func(answer string) bool { return strings.HasPrefix(answer, "spare ") })
-	missing, added := lacking(w.network.expected, answers), lacking(answers, w.network.expected)
+	expected := slices.Concat(w.network.expected, w.leases)
+	missing, added := lacking(expected, answers), lacking(answers, expected)
 	if complaints := w.complaints(); len(missing)+len(added) > 0 || complaints != "" {
 		w.t.Errorf("after the revert, %q are missing, %q are added, and the statuses say %q", missing, added, complaints)
+	}
+}
+
+// writeLease lets another program add a name on the primary of the public example.org.
+func (w *editFixture) writeLease() {
+	name := fmt.Sprint("lease", len(w.leases))
+	w.servers["first"].write(example, name+"."+example, "A", "203.0.113.98")
+	for _, server := range []string{"first", "second", "follower"} {
+		w.leases = append(w.leases, server+" "+example+" "+name+" A=203.0.113.98")
 	}
 }
 

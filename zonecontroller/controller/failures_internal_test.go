@@ -111,29 +111,29 @@ func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 			}
 		}
 
-		a := w.server("a", v1alpha1.Primary, keyed("192.0.2.1:53"))
-		w.server("b", v1alpha1.Primary, keyed("192.0.2.2:53"))
+		w.server("a", v1alpha1.Primary, keyed("192.0.2.1:53"))
+		b := w.server("b", v1alpha1.Primary, keyed("192.0.2.2:53"))
 		c := w.server("c", v1alpha1.Secondary, keyed("192.0.2.3:53"))
 		w.server("d", v1alpha1.Secondary, keyed("192.0.2.4:53"))
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start()
 		time.Sleep(settled)
 
-		// The keys of one primary and one secondary become unreadable. Both must stay in the settings of a and c.
-		for _, name := range []string{"b", "d"} {
+		// The keys of the followed primary and of one secondary become unreadable. Both must stay in the settings of b and c.
+		for _, name := range []string{"a", "d"} {
 			w.delete(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name}})
 		}
 
 		for _, phase := range []string{"the same process", "another one"} {
 			time.Sleep(resync + time.Minute)
-			if got := a.settings(example).AllowTransfer; !slices.Equal(got, []string{"192.0.2.3", "192.0.2.4"}) {
+			if got := b.settings(example).AllowTransfer; !slices.Equal(got, []string{"192.0.2.3", "192.0.2.4"}) {
 				t.Errorf("%s: %v may transfer", phase, got)
 			}
 			var from []string
 			for _, p := range c.settings(example).Primaries {
 				from = append(from, p.Addr+" "+p.Key.Name)
 			}
-			if !slices.Equal(from, []string{"192.0.2.1:53 a", "192.0.2.2:53 b"}) {
+			if !slices.Equal(from, []string{"192.0.2.1:53 a"}) {
 				t.Errorf("%s: a secondary fetches from %v", phase, from)
 			}
 			w.restart()

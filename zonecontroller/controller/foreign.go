@@ -13,10 +13,20 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/internal/archive"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 )
 
 // Foreign RRsets are RRsets that other programs have created. They only exist on the zone's servers, so if a server loses them, they are
 // restored from another server.
+
+// foreignRecords preserves the foreign RRsets during one reconciliation: when a zone is created, lost, moved, split or deleted.
+type foreignRecords struct {
+	task
+	state        *zoneState
+	above, below []v1alpha1.DNSZone // as in reconciliation
+	archive      *archive.Archive
+	checkpoints  *checkpoint.Store
+}
 
 // foreignSets returns the RRsets of a server that are neither specified nor published by us, without the SOA.
 func foreignSets(live []backend.RRset, ours func(backend.Key) bool) map[backend.Key]*backend.RRset {
@@ -92,7 +102,8 @@ type peerCopy struct {
 	live []backend.RRset // nil if no server has the foreign RRsets
 	err  error           // a secondary that may have them cannot be reached
 
-	archived []archive.Copy // copies in the archive that live includes
+	archived []archive.Copy     // copies in the archive that live includes
+	versions checkpoint.Records // what the DNSRecords of a parent zone have published at the zone's names
 }
 
 // merge adds RRsets to a list, except those that it already has, or that a CNAME excludes.
@@ -117,7 +128,7 @@ func merge(sets, more []backend.RRset) []backend.RRset {
 
 // copyForEmpty returns the zone content from which empty primaries get the foreign RRsets. It reads nothing if no primary is empty.
 // The sources are, in the order of precedence: former addresses of the primaries, other servers, the archive, and the parent zone.
-func (r *reconciliation) copyForEmpty(
+func (f *foreignRecords) copyForEmpty(
 	ctx context.Context, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
 ) peerCopy {
 	if !slices.ContainsFunc(primaries, (*primary).lacksZone) {
@@ -131,7 +142,7 @@ func (r *reconciliation) copyForEmpty(
 			l.beforeFill, _, _ = l.readZone(ctx)
 		}
 	}
-	from := r.findCopy(ctx, primaries, others)
+	from := f.findCopy(ctx, primaries, others)
 	for _, p := range primaries {
 		from.live = merge(p.inherited, from.live) // inherited is the zone at the primary's former address
 	}
@@ -139,30 +150,30 @@ func (r *reconciliation) copyForEmpty(
 		return from
 	}
 
-	isNewZone := !r.state.wasServed() && from.live == nil && from.err == nil
+	isNewZone := !f.state.wasServed() && from.live == nil && from.err == nil
 	if isNewZone {
-		return r.withArchiveAndParent(ctx, from, primaries)
+		return f.withArchiveAndParent(ctx, from, primaries)
 	}
-	return r.withArchive(ctx, from, primaries)
+	return f.withArchive(ctx, from, primaries)
 }
 
 // withArchiveAndParent adds the archived RRsets, and those that the parent zone has at the zone's names. Both can exist: while a deleted
 // child zone was in the archive, its names may have got further records in the parent zone.
-func (r *reconciliation) withArchiveAndParent(ctx context.Context, from peerCopy, primaries []*primary) peerCopy {
-	ofParent := r.copyFromParent(ctx, primaries)
+func (f *foreignRecords) withArchiveAndParent(ctx context.Context, from peerCopy, primaries []*primary) peerCopy {
+	ofParent := f.copyFromParent(ctx, primaries)
 	if ofParent.err != nil {
 		return ofParent
 	}
-	from = r.withArchive(ctx, from, primaries)
+	from = f.withArchive(ctx, from, primaries)
 	if from.err == nil {
-		from.live = merge(from.live, ofParent.live)
+		from.live, from.versions = merge(from.live, ofParent.live), ofParent.versions
 	}
 	return from
 }
 
 // findCopy returns the content of another primary, or else the latest copy on one of the other servers. A secondary keeps lost
 // RRsets until its next transfer. If a server that may have a copy is unavailable, the result has an error until waitForForeign is over.
-func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, others []*zoneServer) peerCopy {
+func (f *foreignRecords) findCopy(ctx context.Context, primaries []*primary, others []*zoneServer) peerCopy {
 	if peers := completePrimaries(primaries); len(peers) > 0 {
 		return peers[0].verbatim(ctx, peers[0].live)
 	}
@@ -175,7 +186,7 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 		live, soa, err := s.readZone(ctx)
 		isRolledBack := rfc2136.Newer(s.serial, soa.Serial) // the server had a later serial before
 		if err == nil && !isRolledBack {
-			r.state.noteSerial(soa.Serial)
+			f.state.noteSerial(soa.Serial)
 			return s.verbatim(ctx, live)
 		}
 		isTemporary := classify(err) == unreachable || errors.As(err, new(*transferError))
@@ -188,7 +199,7 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 	if unavailable == nil {
 		return peerCopy{}
 	}
-	if end := r.state.startWaiting(r.now); r.now.Before(end) {
+	if end := f.state.startWaiting(f.now); f.now.Before(end) {
 		until := end.UTC().Format(time.TimeOnly + " MST")
 		return peerCopy{err: fmt.Errorf("records of other programs may be lost; waiting for them until %s: %w", until, unavailable)}
 	}
@@ -238,7 +249,7 @@ func (s *zoneServer) readZone(ctx context.Context) ([]backend.RRset, rfc2136.SOA
 }
 
 // planRestoration finds the foreign RRsets that each primary has lost, and stores the changes in its toRestore.
-func (r *reconciliation) planRestoration(ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer) {
+func (f *foreignRecords) planRestoration(ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer) {
 	hasCompletePrimary := len(completePrimaries(primaries)) > 0
 	hasUnreadPrimary := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
 	for _, p := range primaries {
@@ -250,8 +261,8 @@ func (r *reconciliation) planRestoration(ctx context.Context, plan *plan, primar
 		case p.inherited != nil && !p.filled: // it already had a zone, and gets the missing RRsets from its former address
 			p.toRestore = p.additionsFrom(merge(p.live, p.inherited), plan)
 		case p.rolledBack || canBeCompleted:
-			from := r.findCopy(ctx, primaries, secondaries)
-			r.planRestorationFrom(from, p, plan, hasUnreadPrimary)
+			from := f.findCopy(ctx, primaries, secondaries)
+			f.planRestorationFrom(from, p, plan, hasUnreadPrimary)
 		case p.incomplete:
 			// The secondaries have already transferred its incomplete content. Only a primary that was not read can have more.
 			p.incomplete = hasUnreadPrimary
@@ -259,7 +270,7 @@ func (r *reconciliation) planRestoration(ctx context.Context, plan *plan, primar
 	}
 }
 
-func (r *reconciliation) planRestorationFrom(from peerCopy, p *primary, plan *plan, hasUnreadPrimary bool) {
+func (f *foreignRecords) planRestorationFrom(from peerCopy, p *primary, plan *plan, hasUnreadPrimary bool) {
 	if from.err != nil {
 		p.err = from.err
 		return
@@ -268,8 +279,8 @@ func (r *reconciliation) planRestorationFrom(from peerCopy, p *primary, plan *pl
 	p.incomplete = from.live == nil && hasUnreadPrimary // no copy was found, but the unread primary may have one
 	if p.rolledBack && len(p.toRestore) > 0 {
 		// A higher serial would replace the copies on the secondaries. So for a limited time, the restoration must succeed first.
-		end := r.state.startWaiting(r.now)
-		p.restoreFirst = r.now.Before(end)
+		end := f.state.startWaiting(f.now)
+		p.restoreFirst = f.now.Before(end)
 	}
 }
 

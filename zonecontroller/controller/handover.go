@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -283,30 +282,20 @@ func (p *primary) takeOver(
 }
 
 // handOverChanges returns the changes for the foreign RRsets of a selected primary, and the RRsets that conflict with those of a leaving
-// primary. Values are only replaced if they were handed over before, and only deleted if they are in shared: both primaries had them.
-func handOverChanges(leaving, selected, handedOver, shared map[backend.Key]*backend.RRset) ([]backend.Change, []backend.Key) {
-	// An unchanged RRset is copied only once, because later edits or deletions on the new primary are intended.
-	pending := maps.Clone(leaving)
-	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool { return sameValues(handedOver[key], set) })
-	deletedOnSelected := deletedOn(selected, leaving, shared)
-	for _, set := range deletedOnSelected {
-		delete(pending, set.Key)
-	}
-
-	changes := restoration(selected, pending) // creates the pending RRsets that the selected primary lacks
+// primary. Values are only replaced if both primaries had them, or if they were handed over before. Only shared ones are deleted.
+func handOverChanges(leaving, selected, handedOver map[backend.Key]*backend.RRset, shared sharedSets) ([]backend.Change, []backend.Key) {
+	var changes []backend.Change
 	var conflicts []backend.Key
-	for key, set := range pending {
-		switch old := selected[key]; {
-		case old == nil || sameValues(old, set): // created above, or equal
-		case sameValues(handedOver[key], old): // since the last copy, it has changed only on the leaving primary
+	for _, key := range differences([]map[backend.Key]*backend.RRset{leaving, selected}) {
+		set, old := leaving[key], selected[key]
+		switch {
+		case sameValues(set, old): // only the TTL differs
+		case shared.isUnchanged(key, leaving), sameValues(handedOver[key], set): // later edits on the new primary are intended
+		case shared.isUnchanged(key, selected), old == nil, set != nil && sameValues(handedOver[key], old):
 			changes = append(changes, backend.Change{Old: old, New: set})
-		default:
+		case set != nil:
 			conflicts = append(conflicts, key)
 		}
-	}
-	deletedOnLeaving := deletedOn(leaving, selected, shared)
-	for _, set := range deletedOnLeaving {
-		changes = append(changes, backend.Change{Old: set})
 	}
 	return content.Units(changes), conflicts
 }

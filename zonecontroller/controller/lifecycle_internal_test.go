@@ -253,19 +253,19 @@ func TestRestoredObjectsStillOwnTheirRecords(t *testing.T) {
 		w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: "True Restoring"})
 		w.wantFirstReason("duplicate", v1alpha1.ReasonDuplicateZone)
 
-		// One DNSRecord arrives with a new value. The other one stays missing, and so counts as deleted.
+		// One DNSRecord arrives with a new value. The other one stays missing, and counts as deleted an hour later, despite a restart.
 		w.create(restored(recordObject("www", "zone", "A", "192.0.2.3")))
-		time.Sleep(settled)
+		time.Sleep(awaitRecords - time.Minute)
+		w.wantContent("old A=192.0.2.2; www A=192.0.2.3", a, c)
+		w.restart()
+		time.Sleep(time.Minute + settled)
 		w.wantContent("www A=192.0.2.3", a, c)
 		w.wantHealthyZone("zone")
 
 		w.delete(zoneObject("duplicate", example))
 		w.delete(zoneObject("zone", example))
 		time.Sleep(settled)
-		var left corev1.ConfigMapList
-		if err := w.stored.List(t.Context(), &left); err != nil || len(left.Items)+len(w.ledger) > 0 {
-			t.Errorf("%d checkpoints and %d ledgers are left: %v", len(left.Items), len(w.ledger), err)
-		}
+		w.wantNothingStored()
 	})
 }
 

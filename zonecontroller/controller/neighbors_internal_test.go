@@ -31,6 +31,13 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 		time.Sleep(editSettled)
 	}
 
+	differ := func(a, b *fakeServer) { // after its outage, it is unknown whether b has the older value
+		b.goDown()
+		write(a, "192.0.2.8")
+		b.comeUp()
+		time.Sleep(editSettled)
+	}
+
 	for name, c := range map[string]struct {
 		event func(a, b *fakeServer)
 		want  string
@@ -40,7 +47,7 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 		"lost on the old primary":    {func(a, _ *fakeServer) { lose(a) }, kept},
 		"lost on the new primary":    {func(_, b *fakeServer) { lose(b) }, kept},
 		"added again":                {func(a, b *fakeServer) { remove(a); remove(b); write(b, "192.0.2.7") }, kept},
-		"a conflict is resolved":     {func(a, _ *fakeServer) { write(a, "192.0.2.8"); remove(a) }, kept},
+		"a conflict is resolved":     {func(a, b *fakeServer) { differ(a, b); remove(a) }, kept},
 		"changed on the new primary": {func(a, b *fakeServer) { remove(a); write(b, "192.0.2.8") }, changed},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -58,21 +65,78 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 	}
 }
 
-// If another program's record is deleted on one of two primaries, the status warns that a move would delete it.
-func TestAMoveAnnouncesDeletions(t *testing.T) {
+// Another program writes to one primary at a time. The other primary and the secondary get each update, and the zone has no problem.
+func TestUpdatesOfOtherProgramsReachAllServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedFixture(t)
-		a.write(example, "pc."+example, "A", "192.0.2.7")
-		w.server("b", v1alpha1.Primary)
+		w, a, c := newServedFixture(t)
+		b := w.server("b", v1alpha1.Primary)
 		time.Sleep(editSettled)
-		a.deleteRRset(example, "pc."+example, "A")
+		for _, step := range []struct {
+			on     *fakeServer
+			values []string
+			want   string
+		}{
+			{a, []string{"192.0.2.7"}, "pc A=192.0.2.7; "},
+			{b, []string{"192.0.2.8"}, "pc A=192.0.2.8; "},
+			{a, nil, ""},
+			{b, []string{"192.0.2.8"}, "pc A=192.0.2.8; "},
+			{b, nil, ""},
+		} {
+			step.on.write(example, "pc."+example, "A", step.values...)
+			time.Sleep(editSettled)
+			w.wantContent(step.want+"www A=192.0.2.1", a, b, c)
+		}
+		w.wantHealthyZone("zone")
+		if followed := c.settings(example).Primaries; len(followed) != 1 || w.hasEvent(EventDiffer) {
+			t.Errorf("the secondary follows %v, and the Events are %q", followed, w.events)
+		}
+
+		// Nothing shows which of two concurrent updates is meant to last.
+		a.write(example, "pc."+example, "A", "192.0.2.7")
+		b.write(example, "pc."+example, "A", "192.0.2.8")
 		time.Sleep(editSettled)
 		w.wantDegraded("pc.example.org A")
-		w.wantDegraded("a move deletes")
+		w.wantContent("pc A=192.0.2.7; www A=192.0.2.1", a)
+		w.wantContent("pc A=192.0.2.8; www A=192.0.2.1", b)
 	})
 }
 
-// A new child zone gets a copy of other programs' records from its parent. shop gets none, because it is in another namespace, which
+// A DNSRecord of the parent zone is answered by a new child zone until it is moved there, replaced there, or deleted.
+func TestASplitKeepsTheDNSRecordsOfTheParent(t *testing.T) {
+	const lab = "lab." + example
+	app := func() *v1alpha1.DNSRecord { return recordObject("app.lab", "zone", "A", "192.0.2.5") }
+	move := func(r *v1alpha1.DNSRecord) { r.Spec = recordObject("app", "lab", "A", "192.0.2.6").Spec }
+	for name, c := range map[string]struct {
+		end  func(*fixture)
+		want string
+	}{
+		"moved":    {func(w *fixture) { change(w, app(), move) }, "app A=192.0.2.6"},
+		"replaced": {func(w *fixture) { w.create(recordObject("app", "lab", "A", "192.0.2.6")) }, "app A=192.0.2.6"},
+		"deleted":  {func(w *fixture) { w.delete(app()) }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, a, _ := newServedFixture(t)
+				w.create(app())
+				time.Sleep(editSettled)
+				w.create(zoneObject("lab", lab))
+				time.Sleep(editSettled)
+				w.restart()
+				time.Sleep(editSettled)
+				if got := a.records(lab); got != "app A=192.0.2.5" {
+					t.Errorf("after the split, the child zone has %q", got)
+				}
+				c.end(w)
+				time.Sleep(editSettled)
+				if got := a.records(lab); got != c.want {
+					t.Errorf("the child zone has %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+// A new child zone gets a copy of the records from its parent. shop gets none, because it is in another namespace, which
 // the parent does not list in childNamespaces.
 func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -87,7 +151,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		a.write(example, "pc."+shop, "A", "192.0.2.8")
 		w.create(zoneObject("lab", lab), tenant(zoneObject("shop", shop)))
 		time.Sleep(editSettled)
-		if got := a.records(lab); got != "pc A=192.0.2.7" {
+		if got := a.records(lab); got != "ours A=192.0.2.1; pc A=192.0.2.7" {
 			t.Errorf("the child zone has %q", got)
 		}
 		if got := a.records(shop); got != "" {
@@ -99,7 +163,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		a.deleteRRset(lab, "pc."+lab, "A")
 		a.withLock(func() { delete(a.zones, lab) })
 		time.Sleep(editSettled)
-		if got := a.records(lab); got != "" {
+		if got := a.records(lab); got != "ours A=192.0.2.1" {
 			t.Errorf("a deleted record is back after a loss: %q", got)
 		}
 	})

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/types"
-
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
@@ -58,7 +56,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 
 	p, changes := r.compareUntilStable(childZones(r.below, selected), contents)
 
-	renames := p.moves(r.state.versions) // the old and the new RRset of each DNSRecord whose name or type has changed
+	renames := p.moves(r.state.owners.versions) // the old and the new RRset of each DNSRecord whose name or type has changed
 	for i, s := range readable {
 		s.changes = slices.DeleteFunc(changes[i], func(c backend.Change) bool { return p.withheld[c.Key()] != nil })
 		content.Together(s.changes, renames) // a renamed RRset is only deleted if the server accepts the new one
@@ -77,7 +75,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 // compareUntilStable compares the desired RRsets with the servers. The result can change what is desired: a DNSRecord that was renamed to
 // a name of another program keeps its published version. So the comparison is repeated until there are no more such corrections.
 func (r *reconciliation) compareUntilStable(children content.Below, contents [][]backend.RRset) (*plan, [][]backend.Change) {
-	history := content.History{Published: r.state.versions, Held: r.held, Refused: map[types.NamespacedName]content.Fault{}}
+	history := r.state.owners.history(r.kept)
 	for {
 		p, changes := r.compare(newDesired(r.zone, r.records, history, children), contents)
 		if corrected := r.correctHistory(history, p, contents); !corrected {
@@ -100,13 +98,12 @@ func (r *reconciliation) addToLedger(ctx context.Context, p *plan, sets []backen
 	if len(fresh) == 0 {
 		return nil
 	}
-	return r.Ledger.Add(ctx, r.state.ledger(), fresh)
+	return r.state.owners.add(ctx, fresh)
 }
 
 // compare returns the conflicts of the desired RRsets with the content of the servers, and the changes for each.
 func (r *reconciliation) compare(want *desired, contents [][]backend.RRset) (*plan, [][]backend.Change) {
-	ledger := r.state.ledger()
-	inLedger := func(key backend.Key) bool { return r.Ledger.Has(ledger, key) }
+	inLedger := r.state.owners.has
 	want = want.withPrimaryAddress(content.PrimaryAddress(r.zone, want.sets, inLedger, contents...))
 	p := &plan{desired: want, withheld: map[backend.Key]error{}, compared: len(contents) > 0, inLedger: inLedger}
 	changes := make([][]backend.Change, len(contents))

@@ -24,7 +24,8 @@ type primary struct {
 	filled       bool            // its content was created in this reconciliation
 	changes      []backend.Change
 	updated      bool                  // all changes were applied, except for the RRsets in failed
-	toRestore    []backend.Change      // lost RRsets of other programs
+	toRestore    []backend.Change      // lost RRsets of other programs, and their updates on other primaries
+	restored     bool                  // toRestore was applied, except for the RRsets in failed
 	restoreFirst bool                  // write toRestore before raising the serial, because secondaries may have more lost RRsets
 	toVerify     map[backend.Key]bool  // RRsets that are changed in this reconciliation, or whose records are not ready
 	failed       map[backend.Key]error // rejected RRsets
@@ -210,10 +211,10 @@ func (p *primary) create(ctx context.Context, want *desiredZoneSettings, zone *z
 // the server rejects would fail the whole zone.
 func (r *reconciliation) initialContent(p *plan, foreign map[backend.Key]*backend.RRset, minSerial uint32) ([]backend.RRset, error) {
 	sets := p.sets
-	if len(r.state.versions) > 0 {
+	if len(r.state.owners.versions) > 0 {
 		var noCurrentRecords []v1alpha1.DNSRecord
 		var noChildZones content.Below
-		published := content.History{Published: r.state.versions, Held: r.held}
+		published := r.state.owners.history(r.kept)
 		sets = newDesired(r.zone, noCurrentRecords, published, noChildZones).sets
 	}
 	sets = slices.DeleteFunc(slices.Clone(sets), func(s backend.RRset) bool { return p.withheld[s.Key] != nil || foreign[s.Key] != nil })

@@ -32,7 +32,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *desiredZoneSett
 
 	// RRsets of other programs that the primary has lost are restored before the serial is raised, because secondaries only have them until
 	// they transfer a higher serial.
-	p.apply(ctx, plan, p.toRestore)
+	p.restored = p.apply(ctx, plan, p.toRestore)
 	secondariesMayHaveOnlyCopy := p.restoreFirst
 	if p.err != nil && secondariesMayHaveOnlyCopy {
 		return
@@ -184,12 +184,12 @@ func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries 
 	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHaveStaleSets) || r.state.hasLeavingPrimary() {
 		return
 	}
-	stale := slices.DeleteFunc(r.Ledger.Keys(r.state.ledger()), plan.has)
+	stale := slices.DeleteFunc(r.state.owners.keys(), plan.has)
 	stale = append(stale, plan.takenOver...)
 	if len(stale) == 0 {
 		return
 	}
-	if err := r.Ledger.Strike(ctx, r.state.ledger(), stale); err != nil {
+	if err := r.state.owners.strike(ctx, stale); err != nil {
 		r.Log.Warn("the ledger still has records that are no longer published", "zone", r.state.key, "error", err)
 	}
 }

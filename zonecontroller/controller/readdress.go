@@ -55,7 +55,7 @@ func (r *reconciliation) checkNewAddress(ctx context.Context, s *zoneServer) err
 }
 
 // readFormerMachines reads the zone at the former addresses of the primaries, and returns the problems for its status.
-func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*primary) (problems []readiness) {
+func (f *foreignRecords) readFormerMachines(ctx context.Context, primaries []*primary) (problems []readiness) {
 	for _, p := range primaries {
 		if p.err != nil || !p.hasNewAddress() {
 			continue
@@ -63,13 +63,13 @@ func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*pr
 		// If the server at the new address lacks the zone, or has an older version, it is not the same machine.
 		lacksCurrentZone := p.live == nil || p.rolledBack
 		if lacksCurrentZone && !p.hasChangedMachine() {
-			p.location.LeftAt = r.now // only when the change is first noticed
+			p.location.LeftAt = f.now // only when the change is first noticed
 		}
-		r.inheritFromFormer(ctx, p)
+		f.inheritFromFormer(ctx, p)
 
 		// For the same machine, LeftAt is zero. Then the deadline has passed, and the primary does not wait.
-		until := p.location.LeftAt.Add(orphanAfterOf(r.zone))
-		p.awaitsFormer = p.formerErr != nil && r.now.Before(until) && !r.state.hasUnmovedPeer(p.serverState)
+		until := p.location.LeftAt.Add(orphanAfterOf(f.zone))
+		p.awaitsFormer = p.formerErr != nil && f.now.Before(until) && !f.state.hasUnmovedPeer(p.serverState)
 		if p.awaitsFormer {
 			problems = append(problems, readiness{reason: ReasonServersFailing, message: fmt.Sprintf(
 				"%s may lack records of other programs, because its former spec.address %s cannot be read: %v; the controller gives up at %s "+
@@ -80,14 +80,14 @@ func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*pr
 }
 
 // inheritFromFormer stores the zone at a primary's former address in p.inherited. After a failure, it does nothing for formerRetry.
-func (r *reconciliation) inheritFromFormer(ctx context.Context, p *primary) {
-	if p.formerErr != nil && r.now.Sub(p.formerReadAt) < formerRetry {
+func (f *foreignRecords) inheritFromFormer(ctx context.Context, p *primary) {
+	if p.formerErr != nil && f.now.Sub(p.formerReadAt) < formerRetry {
 		return
 	}
-	former := r.readFormer(ctx, p)
+	former := f.readFormer(ctx, p)
 	p.inherited = former.live
 	p.formerErr = former.err
-	p.formerReadAt = r.now
+	p.formerReadAt = f.now
 }
 
 // hasChangedMachine reports whether the DNSServer's new address is known to be another machine. location.LeftAt is since when.
@@ -103,18 +103,18 @@ func (z *zoneState) hasUnmovedPeer(s *serverState) bool {
 }
 
 // readFormer transfers the zone from the former address of a primary, with its former key.
-func (r *reconciliation) readFormer(ctx context.Context, p *primary) peerCopy {
+func (f *foreignRecords) readFormer(ctx context.Context, p *primary) peerCopy {
 	object := &v1alpha1.DNSServer{ObjectMeta: p.object.ObjectMeta, Spec: v1alpha1.DNSServerSpec{Address: p.location.Address, Role: p.role}}
 	if p.location.TSIG != "" {
 		object.Spec.TSIG = &v1alpha1.SecretReference{Name: p.location.TSIG}
 	}
-	conn := newConnections(r.Secrets, r.Dial).get(ctx, object)
+	conn := newConnections(f.Secrets, f.Dial).get(ctx, object)
 	if conn.err != nil {
 		return peerCopy{err: conn.err}
 	}
 	defer conn.close()
 
-	former := zoneServer{task: r.task, conn: conn}
+	former := zoneServer{task: f.task, conn: conn}
 	brief, cancel := context.WithTimeout(ctx, formerTimeout)
 	defer cancel()
 	// A quick query comes first. If it fails, readZone returns its error without waiting for a transfer.
@@ -123,18 +123,18 @@ func (r *reconciliation) readFormer(ctx context.Context, p *primary) peerCopy {
 	if err != nil {
 		return peerCopy{err: err}
 	}
-	r.state.noteSerial(soa.Serial)
+	f.state.noteSerial(soa.Serial)
 	return former.verbatim(ctx, live)
 }
 
 // noteLocations stores the addresses of the servers that have the zone with all records.
-func (r *reconciliation) noteLocations(primaries []*primary, secondaries []*zoneServer) {
+func (f *foreignRecords) noteLocations(primaries []*primary, secondaries []*zoneServer) {
 	for _, p := range primaries {
 		if !p.isRestored() || p.awaitsFormer {
 			continue
 		}
 		if p.hasNewAddress() && p.hasChangedMachine() {
-			r.Events.zone(r.zone, EventOrphaned, "%s is another machine now; the server at %s keeps the zone", p.name, p.location.Address)
+			f.Events.zone(f.zone, EventOrphaned, "%s is another machine now; the server at %s keeps the zone", p.name, p.location.Address)
 		}
 		p.location = locationOf(p.object)
 		p.formerErr = nil

@@ -63,6 +63,7 @@ const (
 	EventLeft        = "Left"        // the zone was removed from a server
 	EventOrphaned    = "Orphaned"    // the removal was given up, and the server still has the zone
 	EventArchived    = "Archived"    // the records of other programs were saved before the zone was removed
+	EventContinued   = "Continued"   // the DNSZone has got the zone that a deleted DNSZone has left on a server
 	EventNewKeys     = "NewKeys"     // a primary signs with keys that the parent zone cannot know
 	EventUnsigned    = "Unsigned"    // signing was switched off
 	EventKeysRemoved = "KeysRemoved" // TSIG keys have lost their access to the zone

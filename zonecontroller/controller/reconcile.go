@@ -29,7 +29,8 @@ type reconciliation struct {
 	below   []v1alpha1.DNSZone
 	state   *zoneState
 
-	held map[types.NamespacedName]bool // DNSRecords that have left the zone by mistake, see holdRecords
+	kept    keptRecords
+	foreign *foreignRecords
 }
 
 // task contains the fields that all steps need.
@@ -150,6 +151,7 @@ func (r *reconciliation) load(ctx context.Context) (err error) {
 		return fmt.Errorf("list DNSServers: %w", err)
 	}
 	r.servers = servers.Items
+	r.foreign = &foreignRecords{task: r.task, state: r.state, above: r.above, below: r.below, archive: r.archive, checkpoints: r.checkpoints}
 	return errors.Join(r.recallServers(ctx, r.above), r.openCheckpoint(ctx))
 }
 
@@ -161,14 +163,18 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		return r.reject(ctx, fault), nil
 	}
 
+	if err := r.continueRetained(ctx, selected); err != nil {
+		r.reportUnread(err)
+		return result{}, err
+	}
+
 	// Keep what an edit has probably removed by mistake, and forget the DNSRecords that were really deleted.
 	policyProblems := r.holdPolicy()
 	recordProblems, err := r.holdRecords(ctx)
 	if err != nil {
 		return result{}, err
 	}
-	absentRecords, err := r.forgetDeleted(ctx)
-	if err != nil {
+	if err := r.forgetDeleted(ctx); err != nil {
 		return result{}, err
 	}
 
@@ -177,14 +183,15 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	leaving := r.openLeaving(ctx)
 	settings := newSettings(r.zone, primaries, secondaries)
 	r.readPrimaries(ctx, primaries, secondaries, settings)
-	addressProblems := r.readFormerMachines(ctx, primaries)
+	addressProblems := r.foreign.readFormerMachines(ctx, primaries)
 	r.state.overtake(secondaries) // raises the serial if a secondary is ahead, because it would ignore our changes
 	if err := r.register(ctx); err != nil {
 		return result{}, err
 	}
 
 	// Plan the changes, and create the zone on the primaries that lack it.
-	source := r.copyForEmpty(ctx, primaries, secondaries, leaving) // has the records of other programs
+	source := r.foreign.copyForEmpty(ctx, primaries, secondaries, leaving) // has the records of other programs
+	r.inherit(source.versions)
 	plan, err := r.plan(ctx, selected, primaries, source.live)
 	if err == nil {
 		if filled := r.fill(ctx, plan, settings, source, primaries, secondaries); filled {
@@ -198,10 +205,12 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	}
 
 	// Update the primaries.
-	r.noteShared(plan, primaries, leaving) // which records of other programs the primaries have in common
-	r.planRestoration(ctx, plan, primaries, secondaries)
+	r.foreign.noteShared(plan, primaries, leaving) // which records of other programs the primaries have in common
+	r.foreign.planRestoration(ctx, plan, primaries, secondaries)
+	planUpdates(ctx, plan, primaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
-	r.state.notePublished(plan, primaries)
+	r.foreign.noteSharedOfPrimaries(plan, primaries)
+	r.state.owners.notePublished(plan, primaries)
 	r.state.notePolicy(r.zone.Spec.DNSSECPolicy, primaries)
 	dsRecords := r.updateDSRecords(ctx, primaries)
 	restoredLostZone := r.setStates(primaries)
@@ -210,17 +219,19 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	// Update the secondaries, remove the zone from deselected servers, and clean up.
 	catalogProblems := r.addToCatalogs(ctx, primaries, secondaries)
 	released, serverProblems := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
-	secondarySettings := r.followSigner(settings, dsRecords, primaries) // a signed zone must come from primaries with the same keys
-	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, secondarySettings, r.state.serial, primaries) })
+	withOnePrimary := r.followOne(settings, dsRecords, primaries)
+	forEach(secondaries, func(s *zoneServer) {
+		s.follow(ctx, s.chooseSettings(settings, withOnePrimary), r.state.serial, primaries)
+	})
 	mustRaiseSerial := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
 	r.pruneLedger(ctx, plan, primaries)
-	r.dropArchived(ctx, source.archived, primaries)
-	r.noteLocations(primaries, secondaries)
+	r.foreign.dropArchived(ctx, source.archived, primaries)
+	r.foreign.noteLocations(primaries, secondaries)
 
 	// Save the checkpoint, and write the status.
 	problems := slices.Concat(
-		plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), absentRecords.problems(r.state.awaited.objects),
+		plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), r.state.owners.problems(),
 		policyProblems, recordProblems, serverProblems, addressProblems,
 	)
 	problems = append(problems, r.saveCheckpoint(ctx)...)
@@ -230,10 +241,10 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	r.writeStatus(status)
 
 	hasServerLeft := len(r.state.servers) < len(primaries)+len(secondaries)+len(leaving)
-	keepsFormerRecords := absentRecords.moving || len(r.held) > 0
+	keepsFormerRecords := r.kept.areElsewhere || len(r.kept.held) > 0
 	return result{
 		again:       restoredLostZone || mustRaiseSerial || hasServerLeft,
-		due:         absentRecords.until,
+		due:         r.state.owners.deadline(),
 		incomplete:  keepsFormerRecords || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()

@@ -49,7 +49,7 @@ func (r *reconciliation) whyServerIsHeld(s *v1alpha1.DNSServer) string {
 		all = append(all, &r.servers[i])
 	}
 	references := serverReferences(r.zone)
-	applied := r.state.checkpoint.Zone().ServerReferences
+	applied := r.state.owners.saved().ServerReferences
 	mistakeInSelector := references.Unresolved(applied, all).Explain("DNSServer", s)
 	mistakeInLabel := references.Misspelled(applied, s)
 	return cmp.Or(mistakeInSelector, mistakeInLabel)
@@ -58,7 +58,7 @@ func (r *reconciliation) whyServerIsHeld(s *v1alpha1.DNSServer) string {
 // misspelledNamespace describes an entry of allowedNamespaces that is a typing error for a namespace, or returns "".
 func misspelledNamespace(s *v1alpha1.DNSServer, namespace string) string {
 	for _, allowed := range s.Spec.AllowedNamespaces {
-		if reference.IsTypo(allowed, namespace) {
+		if spelling.IsTypoOfReplaced(allowed, namespace) {
 			return fmt.Sprintf("spec.allowedNamespaces of %s has %q (did you mean %s?); correct the value, or delete the DNSZone if the "+
 				"removal is intended", keyOf(s), allowed, namespace)
 		}
@@ -79,20 +79,21 @@ func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
 	}
 
 	references := recordReferences(r.zone)
-	applied := r.state.checkpoint.Zone().RecordReferences
+	applied := r.state.owners.saved().RecordReferences
 	unmatchedNamespaces := namespaceReferences(r.zone).Unresolved(applied, all)
 	unmatchedSelectors := references.Unresolved(applied, selectable)
-	r.held = map[types.NamespacedName]bool{}
+	r.kept.held = map[types.NamespacedName]bool{}
 	var texts []string
 	for _, record := range former {
 		var why string
 		if r.allows(record.Namespace) { // so it has left because of a selector or a label
 			why = cmp.Or(unmatchedSelectors.Explain("DNSRecord", record), references.Misspelled(applied, record))
 		} else {
-			why = unmatchedNamespaces.Explain("DNSRecord", record)
+			// The controller cannot read namespaces, so one without DNSRecords may well exist.
+			why = unmatchedNamespaces.Resembling(record).Explain("DNSRecord", record)
 		}
 		if why != "" {
-			r.held[keyOf(record)] = true
+			r.kept.held[keyOf(record)] = true
 			texts = append(texts, fmt.Sprintf("%s, are kept unchanged: %s", keyOf(record), why))
 		}
 	}
@@ -130,7 +131,7 @@ func (r *reconciliation) formerMembers(ctx context.Context) (former []*v1alpha1.
 	for i := range r.records {
 		isMember[keyOf(&r.records[i])] = r.allows(r.records[i].Namespace)
 	}
-	publishedRecords := r.state.versions
+	publishedRecords := r.state.owners.versions
 	for id := range publishedRecords {
 		if isMember[id] {
 			continue
@@ -150,13 +151,13 @@ func (r *reconciliation) formerMembers(ctx context.Context) (former []*v1alpha1.
 
 // appliedReferences returns the references for the checkpoint. They stay as they were until every removal is complete.
 func (r *reconciliation) appliedReferences() (servers, records []string) {
-	before := r.state.checkpoint.Zone()
+	before := r.state.owners.saved()
 	servers, records = before.ServerReferences, before.RecordReferences
 	if _, selected := r.state.countServers(); selected == len(r.state.servers) { // no server is leaving
 		servers = serverReferences(r.zone).IDs()
 	}
-	awaitsRestoredRecords := len(r.state.awaited.objects) > 0 // DNSRecords of a backup are still missing
-	if len(r.held) == 0 && !awaitsRestoredRecords {
+	awaitsRestoredRecords := len(r.state.owners.missing) > 0 // DNSRecords of a backup are still missing
+	if len(r.kept.held) == 0 && !awaitsRestoredRecords {
 		records = slices.Concat(namespaceReferences(r.zone), recordReferences(r.zone)).IDs()
 	}
 	return servers, records

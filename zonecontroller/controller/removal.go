@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
-
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -32,7 +30,7 @@ func orphanAfterOf(z *v1alpha1.DNSZone) time.Duration {
 // leavingServer is a server from which the zone is being removed.
 type leavingServer struct {
 	zoneServer
-	ledger        types.UID  // identifies the list of the RRsets that we have published in the zone
+	owners        *ownership
 	successor     *successor // the DNSZone that takes over the zone on this server, or nil
 	keptByCatalog string     // catalog zone because of which the server keeps the zone
 
@@ -41,7 +39,10 @@ type leavingServer struct {
 
 // remove removes a zone that is being deleted from all servers, and then its finalizer.
 func (r *reconciliation) remove(ctx context.Context) (result, error) {
-	if r.zone.Spec.DeletionPolicy == v1alpha1.Retain { // the ledger and the checkpoint stay, too, for a DNSZone that is created again
+	if r.zone.Spec.DeletionPolicy == v1alpha1.Retain { // the ownership stays, too, for the next DNSZone
+		if err := r.state.owners.checkpoint.Retain(ctx); err != nil {
+			return result{}, err
+		}
 		err := r.removeFinalizer(ctx, r.zone)
 		return result{gone: err == nil}, err
 	}
@@ -58,10 +59,7 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 		return result{incomplete: true}, ctx.Err()
 	}
 
-	if err := r.Ledger.Drop(ctx, r.state.ledger()); err != nil {
-		return result{}, fmt.Errorf("drop the ledger: %w", err)
-	}
-	if err := r.state.checkpoint.Drop(ctx); err != nil {
+	if err := r.state.owners.drop(ctx); err != nil {
 		return result{}, err
 	}
 	err := r.removeFinalizer(ctx, r.zone)
@@ -84,13 +82,15 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 // release removes the zone from servers that are no longer selected. A zone that we did not create remains, without our records. It
 // reports whether the remaining servers must raise their serial above that of a removed primary. secondaries are those that stay.
 func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (mustRaiseSerial bool) {
-	r.archiveLastCopies(ctx, leaving)
-	if r.zone.DeletionTimestamp != nil {
+	r.foreign.archiveLastCopies(ctx, leaving)
+	hasParent := func(l *leavingServer) bool { return r.foreign.parentOn(l.name) != nil }
+	if r.zone.DeletionTimestamp != nil && !slices.ContainsFunc(leaving, hasParent) {
 		// Our records are deleted first, so that servers that still transfer the zone do not keep them.
 		withdrawRecords(ctx, leaving)
 		r.removeFromServers(ctx, leaving, secondaries)
 	} else {
-		// The zone continues elsewhere. Our records are deleted last, because its secondaries may still transfer from a leaving primary.
+		// The names continue on other servers, or in the parent zone. Our records are deleted last, because secondaries may still transfer
+		// from a leaving primary, and because an empty zone would hide the parent's records.
 		r.removeFromServers(ctx, leaving, secondaries)
 		withdrawRecords(ctx, leaving)
 		mustRaiseSerial = r.state.overtakeLeaving(leaving)
@@ -205,7 +205,7 @@ func (r *reconciliation) newLeavingServer(ctx context.Context, s *serverState) *
 		delete(r.state.servers, s.name)
 		return nil
 	}
-	l := &leavingServer{zoneServer: r.server(ctx, s, &r.servers[i]), ledger: r.state.ledger()}
+	l := &leavingServer{zoneServer: r.server(ctx, s, &r.servers[i]), owners: r.state.owners}
 	if l.err == nil {
 		l.successor, l.err = r.successor(ctx, l.object)
 	}
@@ -226,7 +226,7 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 	}
 
 	needed := glue(l.zone.Spec.ZoneName, live)
-	isDeletable := func(key backend.Key) bool { return !needed[key] && l.Ledger.Has(l.ledger, key) }
+	isDeletable := func(key backend.Key) bool { return !needed[key] && l.owners.has(key) }
 	var nothingWanted []backend.RRset
 	changes, _ := content.Changes(nothingWanted, isDeletable, live)
 	if l.successor != nil {

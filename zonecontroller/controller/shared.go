@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -11,14 +13,15 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// When a zone moves from one primary to another, the RRsets of other programs (foreign RRsets) move with it. If only one of the two
-// primaries has such an RRset, a program has either added it there, or deleted it on the other one. To distinguish these cases, the
-// controller remembers the foreign RRsets that it has seen on both, and calls them shared.
+// Programs such as a DHCP server write to only one primary. If two primaries differ in such a foreign RRset, it may have been changed on
+// either. So the controller remembers the foreign RRsets that it has seen on both, and calls them shared. The primary that still has the
+// shared version, or still lacks the RRset, then gets the update from the other one.
 
 // sharedSets are the RRsets of other programs that two primaries had with the same values. It is immutable.
 type sharedSets struct {
-	sets   map[backend.Key]*backend.RRset
-	epochs [2]epoch // the epochs of both primaries at that time
+	sets        map[backend.Key]*backend.RRset
+	unexplained map[backend.Key]bool // they differ, and it is unknown which version is newer; nil before the first comparison
+	epochs      [2]epoch             // the epochs of both primaries at that time
 }
 
 // epoch changes whenever a primary may have lost RRsets, or may be another machine. A missing RRset then proves no deletion.
@@ -30,75 +33,145 @@ type epoch struct {
 
 func (s *zoneServer) epoch() epoch { return epoch{s.conn, s.conn.recoveredAt(), s.resetAt} }
 
-// sharedWith returns the RRsets that s and another primary both had in their current epochs.
-func (s *zoneServer) sharedWith(p *primary) map[backend.Key]*backend.RRset {
+// sharedWith returns what s and another primary both had in their current epochs.
+func (s *zoneServer) sharedWith(p *primary) sharedSets {
 	if known := s.shared[p.name]; known.epochs == [2]epoch{s.epoch(), p.epoch()} {
-		return known.sets
+		return known
 	}
-	return nil
+	return sharedSets{}
 }
 
 // updateShared stores what s shares with another primary, given the current foreign RRsets of both.
 func (s *zoneServer) updateShared(p *primary, here, there map[backend.Key]*backend.RRset) {
-	next := map[types.NamespacedName]sharedSets{}
-	maps.Copy(next, s.shared)
-	sets := nextShared(s.sharedWith(p), here, there)
-	next[p.name] = sharedSets{sets: sets, epochs: [2]epoch{s.epoch(), p.epoch()}}
-	s.shared = next
+	next := s.sharedWith(p).next(here, there)
+	next.epochs = [2]epoch{s.epoch(), p.epoch()}
+	all := map[types.NamespacedName]sharedSets{} // the stored state of the last reconciliation keeps the former map
+	maps.Copy(all, s.shared)
+	all[p.name] = next
+	s.shared = all
 }
 
 // noteShared updates the shared RRsets of all primaries that were read.
-func (r *reconciliation) noteShared(plan *plan, primaries []*primary, leaving []*leavingServer) {
+func (f *foreignRecords) noteShared(plan *plan, primaries []*primary, leaving []*leavingServer) {
 	for _, p := range primaries {
 		wasJustCreated := p.filled
 		if mayHaveLostRRsets := p.lost || wasJustCreated || !p.serves(); mayHaveLostRRsets {
-			p.resetAt = r.now // begins a new epoch
+			p.resetAt = f.now // begins a new epoch
 		}
 	}
-	for _, p := range primaries {
-		r.noteSharedOfServer(&p.zoneServer, p.live, plan, primaries)
-	}
+	f.noteSharedOfPrimaries(plan, primaries)
 	for _, l := range leaving {
-		// beforeFill is what the server had before this reconciliation created the zone on other primaries.
-		r.noteSharedOfServer(&l.zoneServer, l.beforeFill, plan, primaries)
+		if l.beforeFill != nil { // what the server had before this reconciliation created the zone on other primaries
+			f.noteSharedOfServer(&l.zoneServer, foreignSets(l.beforeFill, plan.ours), plan, primaries)
+		}
 	}
 }
 
-// noteSharedOfServer updates what s shares with each other primary. live is the zone's content on s, or nil if it was not read.
-func (r *reconciliation) noteSharedOfServer(s *zoneServer, live []backend.RRset, plan *plan, primaries []*primary) {
+// noteSharedOfPrimaries updates what the selected primaries share, including the updates that they have accepted from us.
+func (f *foreignRecords) noteSharedOfPrimaries(plan *plan, primaries []*primary) {
+	for _, p := range primaries {
+		if p.live != nil && len(primaries) > 1 {
+			f.noteSharedOfServer(&p.zoneServer, p.foreign(plan), plan, primaries)
+		}
+	}
+}
+
+// noteSharedOfServer updates what s shares with each other primary. foreign are the foreign RRsets of s.
+func (f *foreignRecords) noteSharedOfServer(s *zoneServer, foreign map[backend.Key]*backend.RRset, plan *plan, primaries []*primary) {
 	s.shared = maps.Clone(s.shared) // the stored state of the last reconciliation has the same map
-	isFormerServer := func(name types.NamespacedName, _ sharedSets) bool { return r.state.servers[name] == nil }
+	isFormerServer := func(name types.NamespacedName, _ sharedSets) bool { return f.state.servers[name] == nil }
 	maps.DeleteFunc(s.shared, isFormerServer)
 	for _, p := range primaries {
-		bothWereRead := live != nil && p.live != nil
-		if p.name != s.name && bothWereRead {
-			s.updateShared(p, foreignSets(live, plan.ours), foreignSets(p.live, plan.ours))
+		if p.name != s.name && p.live != nil {
+			s.updateShared(p, foreign, p.foreign(plan))
 		}
 	}
 }
 
-// nextShared returns the RRsets that two servers have, and the formerly shared ones that one has deleted and the other has not changed.
-// If the latter were forgotten, they would look like additions on the server that still has them.
-func nextShared(before, a, b map[backend.Key]*backend.RRset) map[backend.Key]*backend.RRset {
-	next := map[backend.Key]*backend.RRset{}
-	for key, set := range a {
-		if sameValues(set, b[key]) {
-			next[key] = set
+// foreign returns the foreign RRsets of a primary, with those changes of toRestore that it has accepted.
+func (p *primary) foreign(plan *plan) map[backend.Key]*backend.RRset {
+	sets := foreignSets(p.live, plan.ours)
+	for _, c := range p.toRestore {
+		switch {
+		case !p.restored || p.failed[c.Key()] != nil:
+		case c.New == nil:
+			delete(sets, c.Key())
+		default:
+			sets[c.Key()] = c.New
 		}
 	}
-	for _, set := range slices.Concat(deletedOn(a, b, before), deletedOn(b, a, before)) {
-		next[set.Key] = set
+	return sets
+}
+
+// planUpdates adds to toRestore of each primary the updates that other programs have made on another one.
+func planUpdates(ctx context.Context, plan *plan, primaries []*primary) {
+	complete := slices.DeleteFunc(completePrimaries(primaries), func(p *primary) bool { return p.err != nil })
+	for _, source := range complete {
+		for _, p := range complete {
+			if p == source {
+				continue
+			}
+			updates := source.sharedWith(p).updates(source.foreign(plan), p.foreign(plan))
+			updates = slices.DeleteFunc(updates, func(c backend.Change) bool {
+				return slices.ContainsFunc(p.toRestore, func(planned backend.Change) bool { return planned.Key() == c.Key() })
+			})
+			p.toRestore = append(p.toRestore, source.verbatimChanges(ctx, updates)...)
+		}
+	}
+}
+
+// verbatimChanges returns changes whose new RRsets are exactly those of the primary. After an error, the next reconciliation tries again.
+func (p *primary) verbatimChanges(ctx context.Context, changes []backend.Change) []backend.Change {
+	if len(changes) == 0 {
+		return nil
+	}
+	ctx, cancel := p.withCallTimeout(ctx)
+	defer cancel()
+	exact := p.verbatim(ctx, p.live)
+	if exact.err != nil {
+		return nil
+	}
+	sets := allSets(exact.live)
+	for i, c := range changes {
+		if c.New != nil {
+			changes[i].New = cmp.Or(sets[c.Key()], c.New)
+		}
+	}
+	return content.Units(changes)
+}
+
+// next returns what two servers share, given their current foreign RRsets. A shared version is remembered as long as one of them has it.
+func (before sharedSets) next(a, b map[backend.Key]*backend.RRset) sharedSets {
+	next := sharedSets{sets: map[backend.Key]*backend.RRset{}, unexplained: map[backend.Key]bool{}}
+	for _, server := range []map[backend.Key]*backend.RRset{a, b} {
+		for key := range server {
+			switch {
+			case sameValues(a[key], b[key]):
+				next.sets[key] = a[key]
+			case !before.isUnchanged(key, a) && !before.isUnchanged(key, b):
+				next.unexplained[key] = true
+			case before.sets[key] != nil:
+				next.sets[key] = before.sets[key]
+			}
+		}
 	}
 	return next
 }
 
-// deletedOn returns the shared RRsets that one server no longer has, and that are unchanged on the other one.
-func deletedOn(one, other, shared map[backend.Key]*backend.RRset) (sets []*backend.RRset) {
-	for key, set := range shared {
-		if one[key] == nil && sameValues(set, other[key]) {
-			sets = append(sets, other[key])
+// isUnchanged reports whether a server has the shared version of an RRset, or lacks one that both servers have lacked.
+func (before sharedSets) isUnchanged(key backend.Key, server map[backend.Key]*backend.RRset) bool {
+	if before.unexplained == nil || before.unexplained[key] {
+		return false
+	}
+	return (before.sets[key] == nil && server[key] == nil) || sameValues(before.sets[key], server[key])
+}
+
+// updates returns the changes that repeat on target what has only changed on source.
+func (before sharedSets) updates(source, target map[backend.Key]*backend.RRset) (changes []backend.Change) {
+	for _, key := range differences([]map[backend.Key]*backend.RRset{source, target}) {
+		if before.isUnchanged(key, target) && !sameValues(source[key], target[key]) {
+			changes = append(changes, backend.Change{Old: target[key], New: source[key]})
 		}
 	}
-	slices.SortFunc(sets, func(a, b *backend.RRset) int { return content.CompareKeys(a.Key, b.Key) })
-	return sets
+	return changes
 }

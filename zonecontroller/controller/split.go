@@ -3,88 +3,88 @@ package controller
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 )
 
-// A server answers from the closest zone. So a new child zone starts with the RRsets that other programs have at its names in the parent
-// zone on the same server. Nothing is deleted in the parent zone, so that the split can be reverted.
+// A server answers from the closest zone. So a new child zone starts with the RRsets at its names in the parent zone on the
+// same server. Nothing is deleted in the parent zone, so that the split can be reverted.
 
-// copyFromParent returns the RRsets of other programs that the new zone would hide on its primaries.
-func (r *reconciliation) copyFromParent(ctx context.Context, primaries []*primary) (from peerCopy) {
+// copyFromParent returns the RRsets that the new zone would hide on its primaries.
+func (f *foreignRecords) copyFromParent(ctx context.Context, primaries []*primary) peerCopy {
+	from := peerCopy{versions: checkpoint.Records{}}
 	for _, p := range primaries {
-		parent := r.parentOn(p)
-		if parent == nil || !p.lacksZone() || !content.Allows(parent.Namespace, parent.Spec.ChildNamespaces, r.zone.Namespace) {
+		parent := f.parentOn(p.name)
+		if parent == nil || !p.lacksZone() || !content.Allows(parent.Namespace, parent.Spec.ChildNamespaces, f.zone.Namespace) {
 			continue
 		}
-		sets, err := r.readParent(ctx, p, parent)
+		hidden, err := f.readParent(ctx, p, parent)
 		if err != nil {
 			return peerCopy{err: fmt.Errorf("the zone is not created yet, because it may hide records of DNSZone %s: %w", keyOf(parent), err)}
 		}
-		from.live = merge(from.live, sets)
+		from.live = merge(from.live, hidden.live)
+		maps.Copy(from.versions, hidden.versions)
 	}
 	return from
 }
 
-// parentOn returns the closest zone above this one on a primary, or nil.
-func (r *reconciliation) parentOn(p *primary) *v1alpha1.DNSZone {
-	for i := range r.above { // the longest names are first
-		z := &r.above[i]
-		if z.Spec.ZoneName != r.state.name && slices.Contains(servedOn(z), p.name) {
+// parentOn returns the closest zone above this one on a server, or nil.
+func (f *foreignRecords) parentOn(server types.NamespacedName) *v1alpha1.DNSZone {
+	for i := range f.above { // the longest names are first
+		z := &f.above[i]
+		if z.Spec.ZoneName != f.state.name && slices.Contains(servedOn(z), server) {
 			return z
 		}
 	}
 	return nil
 }
 
-// readParent returns the RRsets of other programs that belong into this zone from the parent zone on a primary.
-func (r *reconciliation) readParent(ctx context.Context, p *primary, parent *v1alpha1.DNSZone) ([]backend.RRset, error) {
+// readParent returns the RRsets that belong into this zone from the parent zone on a primary.
+func (f *foreignRecords) readParent(ctx context.Context, p *primary, parent *v1alpha1.DNSZone) (peerCopy, error) {
 	source := p.zoneServer // a copy that reads the parent zone from the same server
 	source.zone = parent
 	// The zones below this one are included, because the RRsets at their names belong into them.
-	children := childZones(r.below, selection{servers: []*v1alpha1.DNSServer{p.object}})
-	children[r.state.name] = r.zone
+	children := childZones(f.below, selection{servers: []*v1alpha1.DNSServer{p.object}})
+	children[f.state.name] = f.zone
 	readHidden := func() ([]backend.RRset, error) {
 		live, _, err := source.readZone(ctx)
 		if classify(err) == notServed {
 			return nil, nil
 		}
-		return setsForChild(parent.Spec.ZoneName, live, children, r.zone), err
+		return setsForChild(parent.Spec.ZoneName, live, children, f.zone), err
 	}
 
 	before, err := readHidden()
 	if len(before) == 0 { // there is nothing to copy, or the transfer has failed
-		return nil, err
+		return peerCopy{}, err
 	}
-	isPublishedByParent, err := r.loadLedgerOf(ctx, parent)
+	saved, err := f.checkpoints.Open(ctx, parent)
+	if err == nil {
+		err = f.Ledger.Load(ctx, saved.Zone().Ledger)
+	}
 	if err != nil {
-		return nil, err
+		return peerCopy{}, err
 	}
-	foreign := foreignSets(before, isPublishedByParent)
+	foreign := foreignSets(before, func(key backend.Key) bool { return f.Ledger.Has(saved.Zone().Ledger, key) })
 
 	// The parent zone is reconciled concurrently. An RRset that has just left its ledger looks foreign, but is gone at the second read.
 	after, err := readHidden()
 	if err != nil {
-		return nil, err
+		return peerCopy{}, err
 	}
+	hidden, versions := allSets(after), saved.Records()
+	maps.DeleteFunc(versions, func(_ types.NamespacedName, set backend.RRset) bool { return hidden[set.Key] == nil })
 	stillForeign := slices.DeleteFunc(after, func(set backend.RRset) bool { return foreign[set.Key] == nil })
 	exact := source.verbatim(ctx, stillForeign) // in a form that creates exactly the same records
-	return exact.live, exact.err
-}
-
-// loadLedgerOf returns a function that reports whether we have published an RRset in another zone.
-func (r *reconciliation) loadLedgerOf(ctx context.Context, z *v1alpha1.DNSZone) (func(backend.Key) bool, error) {
-	saved, err := r.checkpoints.Zone(ctx, z)
-	if err != nil {
-		return nil, err
-	}
-	if err := r.Ledger.Load(ctx, saved.Ledger); err != nil {
-		return nil, err
-	}
-	return func(key backend.Key) bool { return r.Ledger.Has(saved.Ledger, key) }, nil
+	exact.versions = versions
+	return exact, exact.err
 }
 
 // setsForChild returns the RRsets of a parent zone that one of its children hides, and can have itself.

@@ -38,10 +38,9 @@ type zoneState struct {
 	tries              int                               // consecutive reconciliations with problems
 	pauseUntil         time.Time                         // the earliest start of the next reconciliation
 
-	checkpoint *checkpoint.Checkpoint // nil until openCheckpoint has succeeded
-	versions   checkpoint.Records     // the last published version of each DNSRecord
-	awaited    awaited
-	signing    signing
+	owners           *ownership // nil until openCheckpoint has succeeded
+	searchedRetained bool       // continueRetained has succeeded
+	signing          signing
 
 	records, ready, published int // counts for metrics: all DNSRecords, ready DNSRecords, published RRsets
 }
@@ -71,6 +70,8 @@ type serverState struct {
 	// comparedAt is when the copy of a secondary was last compared with the primary, and diverged whether it was different.
 	comparedAt time.Time
 	diverged   bool
+	// needsAllPrimaries: the secondary has stayed behind while it followed one primary, which it may be unable to reach.
+	needsAllPrimaries bool
 	// handedOver are the RRsets of other programs that were already copied from this deselected primary to the selected primaries.
 	handedOver map[backend.Key]*backend.RRset
 	ds         []string  // the last known keys of a primary, as DS records

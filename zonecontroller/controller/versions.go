@@ -3,9 +3,9 @@ package controller
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,68 +13,75 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 )
 
-// A version is the RRset that one DNSRecord contributes to the zone. zoneState.versions has the published ones, plan.parts the next ones.
+// A version is the RRset that one DNSRecord contributes to the zone. ownership.versions has the published ones, plan.parts the next ones.
 // The published version of a DNSRecord stays in DNS until the object is deleted, or the primaries have its next version.
 
-// absence describes the published versions that are kept although their objects are not in the zone.
-type absence struct {
-	moving bool      // some objects name another zone, which does not answer them yet
-	until  time.Time // when the wait for restored objects ends; zero: none are awaited
+// keptRecords are the DNSRecords whose published versions are kept although they are not in the zone.
+type keptRecords struct {
+	held   map[types.NamespacedName]bool // they have left it by mistake, see holdRecords
+	absent map[types.NamespacedName]bool // they are missing, or still in the parent zone
+	// areElsewhere means that some are in another zone, whose events do not cause a reconciliation of this one.
+	areElsewhere bool
 }
 
-// forgetDeleted removes the published versions of objects that have left the zone.
-func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err error) {
+func (r *reconciliation) presentRecords() map[types.NamespacedName]bool {
 	present := make(map[types.NamespacedName]bool, len(r.records))
 	for i := range r.records {
 		if r.records[i].DeletionTimestamp == nil {
 			present[keyOf(&r.records[i])] = true
 		}
 	}
-	// After a restore, DNSRecords that may still arrive count as present.
-	r.state.awaited, kept.until = r.state.awaited.remaining(present, r.now)
-	for _, id := range r.state.awaited.objects {
-		present[id] = true
-	}
+	return present
+}
 
-	for id := range r.state.versions {
-		if present[id] || r.held[id] { // a held DNSRecord has left the zone by mistake
+// forgetDeleted removes the published versions of objects that have left the zone, and notes in r.kept why others stay.
+func (r *reconciliation) forgetDeleted(ctx context.Context) error {
+	owners, present := r.state.owners, r.presentRecords()
+	owners.noteArrivals(present, r.now)
+	r.kept.absent = maps.Clone(owners.missing)
+	for id := range owners.versions {
+		if present[id] || r.kept.held[id] || r.kept.absent[id] {
 			continue
 		}
-		isMoving, err := r.isMovingToOtherZone(ctx, id)
-		if err != nil {
-			return kept, err
+		var record v1alpha1.DNSRecord
+		err := r.client.Get(ctx, id, &record)
+		if client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("read DNSRecord %s: %w", id, err)
 		}
-		if isMoving {
-			kept.moving = true
-		} else {
-			delete(r.state.versions, id)
+		exists := err == nil && record.DeletionTimestamp == nil
+		switch {
+		case exists && r.isHiddenInParent(&record):
+			r.kept.absent[id], r.kept.areElsewhere = true, true
+		case exists && content.ZoneOf(&record) != noZone && !content.Answered(&record): // it moves to a zone that does not answer it yet
+			r.kept.areElsewhere = true
+		default:
+			delete(owners.versions, id)
 		}
 	}
-	return kept, nil
+	return nil
 }
 
-// isMovingToOtherZone reports whether a DNSRecord that has left this zone names another one, which does not answer it yet.
-func (r *reconciliation) isMovingToOtherZone(ctx context.Context, id types.NamespacedName) (bool, error) {
-	var record v1alpha1.DNSRecord
-	if err := r.client.Get(ctx, id, &record); client.IgnoreNotFound(err) != nil {
-		return false, fmt.Errorf("read DNSRecord %s: %w", id, err)
+// inherit keeps the records of a parent zone's DNSRecords, which this zone would otherwise hide from its first moment.
+func (r *reconciliation) inherit(versions checkpoint.Records) {
+	for id, set := range versions {
+		r.state.owners.versions[id] = set
+		r.kept.absent[id], r.kept.areElsewhere = true, true
 	}
-	namesOtherZone := content.ZoneOf(&record) != noZone // false if the DNSRecord was not found
-	return record.DeletionTimestamp == nil && namesOtherZone && !content.Answered(&record), nil
 }
 
-// problems reports the DNSRecords that are missing after a restore.
-func (a absence) problems(missing []types.NamespacedName) []readiness {
-	if len(missing) == 0 {
-		return nil
-	}
-	first := slices.MinFunc(missing, func(a, b types.NamespacedName) int { return strings.Compare(a.String(), b.String()) })
-	return []readiness{{reason: ReasonRestoring, message: fmt.Sprintf(
-		"the DNSZone was restored or created again, but %d of its DNSRecords are missing, such as %s; their records are kept at least until %s",
-		len(missing), first, a.until.UTC().Format(time.TimeOnly+" MST"),
-	)}}
+// isHiddenInParent reports whether a DNSRecord of a parent zone requests the name that this zone has published for it.
+func (r *reconciliation) isHiddenInParent(record *v1alpha1.DNSRecord) bool {
+	id := keyOf(record)
+	return slices.ContainsFunc(r.above, func(parent v1alpha1.DNSZone) bool {
+		if parent.Spec.ZoneName == r.state.name {
+			return false
+		}
+		requested, _ := content.History{}.Records(&parent, []v1alpha1.DNSRecord{*record})
+		return requested.Parts[id].Key == r.state.owners.versions[id].Key
+	})
 }
 
 // correctHistory updates the history with conflicts and published RRsets found on the servers, and reports whether to plan again.
@@ -132,21 +139,4 @@ func (p *plan) moves(versions map[types.NamespacedName]backend.RRset) (pairs [][
 		}
 	}
 	return pairs
-}
-
-// notePublished stores the versions that the primaries have accepted.
-func (z *zoneState) notePublished(p *plan, primaries []*primary) {
-	if !slices.ContainsFunc(primaries, func(s *primary) bool { return s.updated }) {
-		return
-	}
-	for id := range z.versions {
-		if _, wanted := p.parts[id]; !wanted {
-			delete(z.versions, id)
-		}
-	}
-	for id, part := range p.parts {
-		if p.withheld[part.Key] == nil && !slices.ContainsFunc(primaries, func(s *primary) bool { return s.failed[part.Key] != nil }) {
-			z.versions[id] = part
-		}
-	}
 }

@@ -38,8 +38,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	if differ := p.foreignDifferences(primaries); len(differ) > 0 {
 		add(
 			ReasonPrimariesDiffer,
-			fmt.Sprintf("the primaries have different records of other programs: %s; change them so that they are the same: "+
-				"a move deletes what was deleted on one of them", listKeys(differ)),
+			fmt.Sprintf("the primaries have different records of other programs: %s; change them so that they are the same", listKeys(differ)),
 		)
 	}
 
@@ -77,7 +76,7 @@ func (p *plan) problemsOn(s *primary) (all []readiness) {
 func (p *plan) foreignDifferences(primaries []*primary) []backend.Key {
 	var foreign []map[backend.Key]*backend.RRset
 	for _, s := range completePrimaries(primaries) {
-		foreign = append(foreign, foreignSets(s.live, p.ours))
+		foreign = append(foreign, s.foreign(p))
 	}
 	return differences(foreign)
 }

@@ -13,6 +13,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -32,17 +33,24 @@ type Zone struct {
 	Ledger  types.UID `json:"ledger"` // identifies the ledger (the list of published RRsets): the DNSZone's first UID
 	Servers []Server  `json:"servers,omitempty"`
 	Signing
+	Missing Missing `json:"missing,omitzero"`
 
 	// The values of selectors and of recordNamespaces that were last applied completely.
 	ServerReferences []string `json:"serverReferences,omitempty"`
 	RecordReferences []string `json:"recordReferences,omitempty"`
 }
 
+// Missing says since when a DNSZone that continues the checkpoint of another one has waited for DNSRecords.
+type Missing struct {
+	For   types.UID `json:"for"` // the waiting DNSZone; a further restore begins another wait
+	Since time.Time `json:"since"`
+}
+
 // Signing is the state of a zone's DNSSEC.
 type Signing struct {
 	Policy    string   `json:"dnssecPolicy,omitempty"` // the last policy that all primaries have accepted
 	Announced []string `json:"dsRecords,omitempty"`    // the DS records that the parent zone is assumed to have
-	Signer    string   `json:"signer,omitempty"`       // the primary whose signatures the secondaries have
+	Signer    string   `json:"signer,omitempty"`       // the primary that the secondaries follow, also without DNSSEC
 }
 
 // Server is a DNSServer that has the zone, or may have it.
@@ -67,14 +75,19 @@ type Records = map[types.NamespacedName]backend.RRset
 type Store struct {
 	client    client.Client
 	namespace string
+	retaining sync.Mutex // DNSZones with one zone name share a list
 }
 
 // NewStore returns a store. The client must not have a cache. If it is nil, nothing is read or written.
-func NewStore(c client.Client, namespace string) *Store { return &Store{c, namespace} }
+func NewStore(c client.Client, namespace string) *Store {
+	return &Store{client: c, namespace: namespace}
+}
 
 // Checkpoint is the checkpoint of one DNSZone. It is not safe for concurrent use.
 type Checkpoint struct {
 	store  *Store
+	owner  types.NamespacedName // the DNSZone
+	name   string               // the zone's name in DNS
 	prefix string
 	zone   Zone
 	parts  []*part
@@ -109,6 +122,7 @@ func (s *Store) Zone(ctx context.Context, z *v1alpha1.DNSZone) (Zone, error) {
 func (s *Store) read(ctx context.Context, z *v1alpha1.DNSZone, maxParts int) (*Checkpoint, error) {
 	sum := sha256.Sum256([]byte(z.Namespace + "/" + z.Name + "/" + z.Spec.ZoneName))
 	c := &Checkpoint{store: s, prefix: fmt.Sprintf("spokedns-checkpoint-%x", sum[:16]), zone: Zone{UID: z.UID, Ledger: z.UID}}
+	c.owner, c.name = client.ObjectKeyFromObject(z), z.Spec.ZoneName
 	if s.client == nil {
 		return c, nil
 	}
@@ -130,6 +144,9 @@ func (s *Store) read(ctx context.Context, z *v1alpha1.DNSZone, maxParts int) (*C
 
 // Exists reports whether the checkpoint was ever saved.
 func (c *Checkpoint) Exists() bool { return len(c.parts) > 0 }
+
+// Owner returns the name of the checkpoint's DNSZone.
+func (c *Checkpoint) Owner() types.NamespacedName { return c.owner }
 
 // Zone returns the part that is about the whole zone.
 func (c *Checkpoint) Zone() Zone { return c.zone }
@@ -257,7 +274,7 @@ func (c *Checkpoint) Drop(ctx context.Context) error {
 		}
 	}
 	c.parts = nil
-	return nil
+	return c.setRetained(ctx, false)
 }
 
 func (c *Checkpoint) object(i int) *corev1.ConfigMap {

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -99,6 +98,13 @@ func (l List) Unresolved(applied []string, objects []metav1.Object) List {
 	})
 }
 
+// Resembling returns the references that are a typing error for a value of an object.
+func (l List) Resembling(o metav1.Object) List {
+	return slices.DeleteFunc(slices.Clone(l), func(r Reference) bool {
+		return !slices.ContainsFunc(r.candidates(o), func(meant string) bool { return spelling.IsTypoOfLabel(r.value, meant) })
+	})
+}
+
 // Explain describes the first reference in a result of Unresolved, and suggests the closest value of the object that has left the zone.
 // It returns "" for an empty list.
 func (l List) Explain(kind string, left metav1.Object) string {
@@ -122,7 +128,7 @@ func (l List) Misspelled(applied []string, left metav1.Object) string {
 		}
 		for _, label := range r.candidates(left) {
 			isRequested := slices.ContainsFunc(l, func(other Reference) bool { return other.value == label })
-			if !isRequested && IsTypo(label, r.value) {
+			if !isRequested && spelling.IsTypoOfLabel(label, r.value) {
 				return fmt.Sprintf("%s does not match the label %q of %s/%s (did you mean %s?); correct the label, or remove it if the removal "+
 					"is intended", r.field, label, left.GetNamespace(), left.GetName(), r.value)
 			}
@@ -130,17 +136,3 @@ func (l List) Misspelled(applied []string, left metav1.Object) string {
 	}
 	return ""
 }
-
-// IsTypo reports whether a name, or a label as key=value, is very probably meant to be another one. Values like "a" and "b" are not.
-func IsTypo(text, meant string) bool {
-	key, value, _ := strings.Cut(text, "=")
-	meantKey, meantValue, _ := strings.Cut(meant, "=")
-	if key == meantKey {
-		return isMisspelledWord(value, meantValue)
-	}
-	return value == meantValue && isMisspelledWord(key, meantKey)
-}
-
-// isMisspelledWord extends spelling.IsTypo to words of three letters, which are common in labels. That function needs four characters, so
-// both words are padded with an arbitrary one.
-func isMisspelledWord(word, meant string) bool { return spelling.IsTypo("="+word, "="+meant) }

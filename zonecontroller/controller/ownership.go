@@ -1,0 +1,161 @@
+package controller
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
+)
+
+// awaitRecords is how long the records of missing DNSRecords are kept after the last of the others has arrived.
+const awaitRecords = time.Hour
+
+// ownership says who owns each RRset of a zone, and since when its DNSRecord is missing. It belongs to the zone on its servers, and not to
+// a DNSZone: one that is restored, created again or given another name continues it. Only the zone's reconciliation uses it.
+type ownership struct {
+	ledger     Ledger                 // which RRsets are ours; it is written before they are published
+	checkpoint *checkpoint.Checkpoint // stores the other fields, after the RRsets are published
+	versions   checkpoint.Records     // the last published version of each DNSRecord
+
+	missing      map[types.NamespacedName]bool // the DNSRecords of the former DNSZone that have not arrived at this one
+	missingSince time.Time
+}
+
+// newOwnership returns the ownership in a checkpoint, for the DNSZone with a UID. present are the DNSRecords of that DNSZone.
+func newOwnership(ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, present map[types.NamespacedName]bool, now time.Time) *ownership {
+	o := &ownership{ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now}
+	saved := c.Zone()
+	if saved.UID == zone {
+		return o
+	}
+	for id := range o.versions {
+		if !present[id] {
+			o.missing[id] = true
+		}
+	}
+	if saved.Missing.For == zone {
+		o.missingSince = saved.Missing.Since
+	}
+	return o
+}
+
+// saved returns what was last saved about the whole zone.
+func (o *ownership) saved() checkpoint.Zone { return o.checkpoint.Zone() }
+
+// isEmpty reports whether no server has served the zone under this ownership.
+func (o *ownership) isEmpty() bool {
+	return len(o.versions) == 0 && !slices.ContainsFunc(o.saved().Servers, func(s checkpoint.Server) bool { return s.Serial != 0 })
+}
+
+func (o *ownership) has(key backend.Key) bool { return o.ledger.Has(o.saved().Ledger, key) }
+
+func (o *ownership) keys() []backend.Key { return o.ledger.Keys(o.saved().Ledger) }
+
+func (o *ownership) add(ctx context.Context, keys []backend.Key) error {
+	return o.ledger.Add(ctx, o.saved().Ledger, keys)
+}
+
+func (o *ownership) strike(ctx context.Context, keys []backend.Key) error {
+	return o.ledger.Strike(ctx, o.saved().Ledger, keys)
+}
+
+// noteArrivals ends the wait for the DNSRecords that are present or replaced, and for all others once its time is over.
+func (o *ownership) noteArrivals(present map[types.NamespacedName]bool, now time.Time) {
+	for id := range o.missing {
+		if present[id] {
+			o.missingSince = now
+		}
+		if _, isPublished := o.versions[id]; present[id] || !isPublished {
+			delete(o.missing, id)
+		}
+	}
+	if !now.Before(o.deadline()) {
+		clear(o.missing)
+	}
+}
+
+// deadline returns when the records of missing DNSRecords are deleted, or zero if none is missing.
+func (o *ownership) deadline() time.Time {
+	if len(o.missing) == 0 {
+		return time.Time{}
+	}
+	return o.missingSince.Add(awaitRecords)
+}
+
+// problems reports the missing DNSRecords.
+func (o *ownership) problems() []readiness {
+	if len(o.missing) == 0 {
+		return nil
+	}
+	byName := func(a, b types.NamespacedName) int { return strings.Compare(a.String(), b.String()) }
+	return []readiness{{reason: ReasonRestoring, message: fmt.Sprintf(
+		"the zone has the records of %d DNSRecords of its former DNSZone that are missing, such as %s; they are kept at least until %s",
+		len(o.missing), slices.MinFunc(slices.Collect(maps.Keys(o.missing)), byName), o.deadline().UTC().Format(time.TimeOnly+" MST"),
+	)}}
+}
+
+// notePublished stores the versions that the primaries have accepted.
+func (o *ownership) notePublished(p *plan, primaries []*primary) {
+	if !slices.ContainsFunc(primaries, func(s *primary) bool { return s.updated }) {
+		return
+	}
+	for id := range o.versions {
+		if _, wanted := p.parts[id]; !wanted {
+			delete(o.versions, id)
+			delete(o.missing, id)
+		}
+	}
+	for id, part := range p.parts {
+		if p.withheld[part.Key] == nil && !slices.ContainsFunc(primaries, func(s *primary) bool { return s.failed[part.Key] != nil }) {
+			o.versions[id] = part
+		}
+	}
+}
+
+// history returns the published versions, for the decision which DNSRecords the zone gets.
+func (o *ownership) history(kept keptRecords) content.History {
+	return content.History{Published: o.versions, Held: kept.held, Absent: kept.absent, Refused: map[types.NamespacedName]content.Fault{}}
+}
+
+// save stores the ownership together with the other facts about the zone in next, whose UID is that of the current DNSZone.
+func (o *ownership) save(ctx context.Context, next checkpoint.Zone) error {
+	next.Ledger = o.saved().Ledger
+	if len(o.missing) > 0 { // the former UID makes the next process wait, too
+		next.Missing = checkpoint.Missing{For: next.UID, Since: o.missingSince.UTC().Truncate(time.Second)}
+		next.UID = o.saved().UID
+	}
+	return o.checkpoint.Save(ctx, next, o.versions)
+}
+
+// takeOver replaces an empty ownership with that of a deleted DNSZone, as far as it concerns some servers. The caller must then read the
+// checkpoint like a restored one. After an interruption, takeOver can be repeated.
+func (o *ownership) takeOver(ctx context.Context, former *checkpoint.Checkpoint, servers []checkpoint.Server) error {
+	next := former.Zone()
+	next.Servers = servers
+	if o.saved().Ledger != next.Ledger {
+		if err := errors.Join(o.ledger.Load(ctx, next.Ledger), o.ledger.Drop(ctx, o.saved().Ledger)); err != nil {
+			return err
+		}
+	}
+	if err := o.checkpoint.Save(ctx, next, former.Records()); err != nil {
+		return err
+	}
+	return former.Drop(ctx)
+}
+
+// drop deletes all that is stored, after the zone has left its servers.
+func (o *ownership) drop(ctx context.Context) error {
+	if err := o.ledger.Drop(ctx, o.saved().Ledger); err != nil {
+		return fmt.Errorf("drop the ledger: %w", err)
+	}
+	return o.checkpoint.Drop(ctx)
+}
