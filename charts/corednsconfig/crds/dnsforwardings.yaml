@@ -434,6 +434,10 @@ spec:
                             name in lower case without a dot at the end, for example
                             openmcp.cluster'''
                           rule: self.matches('^[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?([.][a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?)*$')
+                        - message: 'cluster DNS sends all other names to the DNS servers
+                            of its nodes: to use your own, set them for the nodes''
+                            network, or in their resolv.conf'
+                          rule: self != '.'
                         - messageExpression: '''"'' + self + ''" overlaps cluster.local,
                             the domain of a cluster\''s own names: must be a domain
                             of the landscape\''s, for example openmcp.cluster'''
@@ -582,6 +586,13 @@ spec:
                       description: InstallDiff shows the planned changes to external-dns
                         in mode Plan.
                       type: string
+                    keptFor:
+                      description: KeptFor are the parts of a selector that match
+                        no cluster, and have caused the condition Kept.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
                     leavingSince:
                       description: LeavingSince is when the cluster was deselected
                         or the DNSForwarding was deleted, and later when the removal
@@ -606,15 +617,35 @@ spec:
                       format: int32
                       type: integer
                     revision:
-                      description: Revision is the revision last assigned to the cluster,
-                        if any.
+                      description: Revision is the revision that the cluster has,
+                        or is getting, if any.
                       type: string
                     rolledBack:
-                      description: RolledBack explains why Revision was rolled back.
+                      description: RolledBack explains why the newest revision was
+                        rolled back.
                       type: string
                     state:
                       description: State summarizes the cluster's status.
                       type: string
+                    unwritten:
+                      description: Unwritten describes a revision that the rollout
+                        has assigned to the cluster, until it is written.
+                      properties:
+                        failures:
+                          description: Failures counts how often that has happened.
+                          format: int32
+                          type: integer
+                        previous:
+                          description: Previous is the revision to which the cluster
+                            returns if it refuses this one, or is rolled back. It
+                            is empty if there is none.
+                          type: string
+                        revision:
+                          description: Revision is its name.
+                          type: string
+                      required:
+                      - revision
+                      type: object
                   required:
                   - name
                   - state
