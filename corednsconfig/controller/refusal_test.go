@@ -18,7 +18,8 @@ import (
 // isAboutUpstreams reports whether an edit can give a zone an upstream that does not answer it, without taking the zone from another
 // DNSForwarding.
 func isAboutUpstreams(edit edittest.Edit) bool {
-	return strings.HasPrefix(edit.Field, "spec.rules[].upstreams") || (edit.Field == "spec.rules[].zones[]" && edit.Operation == edittest.Misspell)
+	misspellsZone := edit.Field == "spec.rules[].zones[]" && edit.Operation == edittest.Misspell
+	return misspellsZone || strings.HasPrefix(edit.Field, "spec.rules[].upstreams")
 }
 
 // checkRefusedEdit applies an edit in clusters with trial pods, which refuse it if an upstream does not answer.

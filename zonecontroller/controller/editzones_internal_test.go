@@ -50,7 +50,8 @@ func zoneEdits(setup edittest.Setup, seed uint64) (edits []edittest.Edit) {
 			child := setup[slices.IndexFunc(setup, func(o edittest.Object) bool { return o.Name == "internal" })]
 			child = withField(withField(child, "spec.zoneName", splitZone), "spec.serverSelector.matchLabels.site", "hub")
 			child.Name = "child"
-			edits = append(edits, edittest.Edit{Operation: split, Object: zone, Steps: []edittest.Setup{slices.Concat(setup, edittest.Setup{child})}})
+			withChild := slices.Concat(setup, edittest.Setup{child})
+			edits = append(edits, edittest.Edit{Operation: split, Object: zone, Steps: []edittest.Setup{withChild}})
 		}
 	}
 	return edits

@@ -31,7 +31,9 @@ type ownership struct {
 }
 
 // newOwnership returns the ownership in a checkpoint, for the DNSZone with a UID. present are the DNSRecords of that DNSZone.
-func newOwnership(ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, present map[types.NamespacedName]bool, now time.Time) *ownership {
+func newOwnership(
+	ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, present map[types.NamespacedName]bool, now time.Time,
+) *ownership {
 	o := &ownership{ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now}
 	saved := c.Zone()
 	if saved.UID == zone {

@@ -56,7 +56,7 @@ func (c Command) prepare(ctx context.Context, log *slog.Logger) ([]string, error
 		if err := m.setDataAside(); err != nil {
 			return nil, err
 		}
-		log.WarnContext(ctx, "the cluster has no member with the ID in this member's data, so it joins without them", "keptWithSuffix", asideSuffix)
+		log.WarnContext(ctx, "the cluster has removed this member's ID, so the member joins without its data", "keptWithSuffix", asideSuffix)
 	}
 	for {
 		flags, err := c.tryWithoutData(ctx, log, m)

@@ -64,8 +64,8 @@ func lastBlockAmong(candidates []*Candidate) (last time.Time) {
 }
 
 // groupLimited returns the candidates that count towards the limit now, and by owner those that are settled: they are blocked and do not
-// count, or their deletion is intended. A record that was just filtered out does not count yet, because another external-dns that shares the
-// webhook may still request it.
+// count, or their deletion is intended. A record that was just filtered out does not count yet, because another external-dns that shares
+// the webhook may still request it.
 func (r *review) groupLimited(
 	candidates []*Candidate, counts func(*Candidate) bool,
 ) (groups map[limitGroup][]*Candidate, settled map[string][]*Candidate) {

@@ -50,7 +50,8 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 	if edit := example.finding.Suspicion; edit != "" {
 		refusal.Message += fmt.Sprintf("%s, such as %s: %s", namespaceList(refusal.ByNamespace), example.Name, edit)
 	} else {
-		refusal.Message += fmt.Sprintf(": that is more than %.0f%% of the records of owner %q%s. Example: %s: %s. The limit is rails.maxDeleteShare. %s",
+		refusal.Message += fmt.Sprintf(": that is more than %.0f%% of the records of owner %q%s. Example: %s: %s. "+
+			"The limit is rails.maxDeleteShare. %s",
 			example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace), example.Name, example.finding.Reason, confirmAdvice)
 	}
 	return refusal, true
