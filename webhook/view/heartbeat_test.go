@@ -212,3 +212,20 @@ func TestADrainEndsWithTheHeartbeat(t *testing.T) {
 		}
 	})
 }
+
+// The copy has the first public name. If it wrote a heartbeat beside it, it would later take the first cluster's public names for its own.
+func TestACopyWritesNoHeartbeatInAnotherZone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1", "spoke-1")
+		first, copied, restarted := all[0], all[1], all[2]
+		restarted.cluster = copied.cluster
+		setHeartbeat(heartbeatOn, all...)
+		first.request("a internal wiki 10.1.0.1")
+		copied.request("a public app 10.2.0.1")
+		first.request("a internal wiki 10.1.0.1", "a public late 10.1.0.1")
+		runSpokes(20*time.Minute, first)
+		restarted.request("a public app 10.2.0.1")
+		runSpokes(10*time.Minute, restarted)
+		first.expect("late", hubAddress, "10.1.0.1")
+	})
+}

@@ -101,8 +101,25 @@ func mostUrgent(due []*sharedUpdate) (urgent []*sharedUpdate) {
 	return urgent
 }
 
+// mayCreate reports whether all zones show that no other cluster runs with this owner ID. Otherwise the names with that ID may be those of
+// the other cluster, which then needs the place for its own heartbeat.
+func (h *Heartbeats) mayCreate(clusterID string, snapshot *zones.Snapshot) bool {
+	for _, membership := range snapshot.Zoning.Of {
+		if membership.IsPending() {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(snapshot.Contents, func(content zones.Content) bool {
+		if content.Shared == nil { // the zone has never been listed
+			return false
+		}
+		existing, found := content.Shared.OwnInstallation()
+		return found && existing.Cluster != clusterID && existing.PresenceAt(time.Now()) == share.Running
+	})
+}
+
 // domainFor returns where a zone gets this cluster's heartbeat, or "" if it has no names there, or may not write one.
-func (h *Heartbeats) domainFor(content *zones.Content, snapshot *zones.Snapshot) string {
+func (h *Heartbeats) domainFor(content *zones.Content, snapshot *zones.Snapshot, mayCreate bool) string {
 	if _, exists := content.Shared.OwnInstallation(); exists {
 		for range snapshot.OwnNames(content) {
 			return content.Zone // the heartbeat stays where it is
@@ -110,7 +127,7 @@ func (h *Heartbeats) domainFor(content *zones.Content, snapshot *zones.Snapshot)
 		return ""
 	}
 	for _, domain := range heartbeatDomains(content.ViewZone, slices.Collect(snapshot.OwnNames(content))) {
-		if !h.Memory.isDenied(content.View, domain) {
+		if mayCreate && !h.Memory.isDenied(content.View, domain) {
 			return domain
 		}
 	}
@@ -126,6 +143,7 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 		return snapshot.ContentOf(h.Zones.Views.ByName[zone.view].In(zone.name)) == nil
 	}
 	h.Memory.forgetProblems(isUnlisted)
+	mayCreate := h.mayCreate(clusterID, snapshot)
 
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
@@ -138,7 +156,7 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 		}
 		domain := ""
 		if wantsHeartbeat {
-			domain = h.domainFor(content, snapshot)
+			domain = h.domainFor(content, snapshot, mayCreate)
 		}
 		changes := h.Memory.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, domain)
 		existing, _ := content.Shared.OwnInstallation()
