@@ -58,14 +58,17 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], res
 			return errors.Join(publishErr, err)
 		}
 	}
-	a.storeDecisions(ctx)
+	a.storeDecisions(ctx, publishErr)
 	return publishErr
 }
 
 // storeDecisions makes the decisions of all parts available until the next Adjust, and reports the objects that the rules have refused.
-func (a *adjusting) storeDecisions(ctx context.Context) {
+func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	last := a.results.current()
 	decided := &result{siteTargets: siteTargetsOf(a.special, last.siteTargets, a.views, a.snapshot), shares: a.policies}
+	if publishErr == nil && a.snapshot != nil {
+		decided.zoning = a.snapshot.Zoning
+	}
 	if a.index == nil {
 		decided.unpublished = unpublishedOf(a.special, a.refused)
 	}

@@ -99,12 +99,16 @@ func (k *knowledge) isHeld(n NameInView) bool {
 	return isDecided && d.action == policy.Hold
 }
 
-// isInUnusedZone reports whether a name is in a zone that synchronizations leave out now, for example because it cannot be read.
+// isInUnusedZone reports whether a name is in a zone that the last synchronization has left out, or the next one will, for example because
+// it cannot be read.
 func (k *knowledge) isInUnusedZone(n NameInView) bool {
 	v := k.views.ByName[n.View]
 	if v == nil {
 		return false
 	}
 	zone, isInUse := k.zoning.ZoneOf(v, n.Host)
-	return zone != "" && !isInUse
+	if isInUse && k.result.zoning != nil {
+		_, isInUse = k.result.zoning.ZoneOf(v, n.Host)
+	}
+	return zone != "" && (!isInUse || k.result.zoning == nil)
 }

@@ -16,6 +16,7 @@ type result struct {
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
 	contested   map[hostKey]string // a warning for each published name that another cluster has, too
+	zoning      *zones.Zoning      // the zones whose deletions were reviewed; nil if that has failed
 	inherited   bool               // the result was decided with an earlier configuration
 }
 
