@@ -122,3 +122,36 @@ func TestAQuestionReadsItsName(t *testing.T) {
 		check(t, "state", string(s.rig.Explain("www.example.org")[0].State), string(view.Published))
 	})
 }
+
+// listsLater is a backend with many zones, which lists example.org after a minute.
+type listsLater struct {
+	backend.Backend
+	listedAt time.Time
+}
+
+func (b listsLater) Prefetch([]string) []string {
+	if time.Now().Before(b.listedAt) {
+		return []string{"example.org"}
+	}
+	return nil
+}
+
+// A command such as takeover has only one synchronization.
+func TestACommandWaitsForTheZonesOfItsNames(t *testing.T) {
+	for once, want := range map[bool]string{true: hubAddress, false: noAddress} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startSpokes(t, "spoke-1")[0]
+			s.edit = func(c *setup) { c.views[0].Zones = []string{"example.org", "sub.example.org"} }
+			s.change = func(c *view.Config) { c.SynchronizesOnce = once }
+			s.wrap = func(v *view.View) {
+				if v.Name == "public" {
+					v.Backend = listsLater{v.Backend, time.Now().Add(time.Minute)}
+				}
+			}
+			s.names.Exclusive = false
+			s.reload()
+			s.requestFor(time.Second, "a public shop 10.1.0.1")
+			s.expect("shop", want, "10.1.0.1")
+		})
+	}
+}

@@ -95,6 +95,8 @@ type Config struct {
 	DryRun bool
 	// Thorough makes every Adjust search for outdated records that external-dns does not own, even if that takes long.
 	Thorough bool
+	// SynchronizesOnce is for a command that writes to the zones. With many zones, it cannot leave any names to a later synchronization.
+	SynchronizesOnce bool
 	// MaxDeleteShare is the largest fraction of an owner's records in a zone that may be deleted at once. The default is 0.5. A value of 1 or
 	// more disables the limit.
 	MaxDeleteShare float64
@@ -173,8 +175,9 @@ func New(c Config) (*Provider, error) {
 				p.deletions.NoteExisting(s)
 			}
 		},
-		Requested: func() iter.Seq[string] { return claim.Hosts(p.facts.objects()) },
-		Foreign:   func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
+		Requested:       func() iter.Seq[string] { return claim.Hosts(p.facts.objects()) },
+		AwaitsRequested: c.SynchronizesOnce,
+		Foreign:         func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
 	})
 	p.connect(newLasting())
 	return p, nil

@@ -69,7 +69,7 @@ func (s *Server) Backend(view int) backend.Backend { return s.backends[view].Bac
 
 // WriteZones ends the run on copies: from now on, the zones themselves are changed.
 func (s *Server) WriteZones(ctx context.Context) error {
-	s.copies = nil
+	s.copies, s.isCommand = nil, true
 	return s.Use(ctx, s.Configuration(), reopenBackends)
 }
 

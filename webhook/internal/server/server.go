@@ -60,6 +60,7 @@ type Server struct {
 	targetsFile         atomic.Pointer[config.File] // the configuration whose targets are followed and checked
 	leadership          leadership
 	state               stateStore
+	isCommand           bool                // it began on copies of the zones; see WriteZones
 	confirmations       *confirmation.Store // nil without a Lease for the state
 	reloader            *config.Reloader
 	readyz              readyzHandler
@@ -316,6 +317,7 @@ func (s *Server) newProvider(
 		}
 	} else {
 		c.DryRun = f.DryRun
+		c.SynchronizesOnce = s.isCommand
 		c.Heartbeat = f.Heartbeat
 		c.Version = s.invocation.ProgramVersion
 		c.Cluster = s.ClusterID

@@ -54,8 +54,10 @@ type Config struct {
 	Foreign func(*View, backend.Key) bool
 	// Requested returns the host names that objects request; nil: they are unknown.
 	Requested func() iter.Seq[string]
-	Log       *slog.Logger
-	Metrics   *Metrics
+	// AwaitsRequested lets a listing wait for the zones with such names, even if a backend has many zones.
+	AwaitsRequested bool
+	Log             *slog.Logger
+	Metrics         *Metrics
 }
 
 // Lister lists the zones of the views, and keeps the last result.
@@ -221,7 +223,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 		if err != nil {
 			return last, err
 		}
-		next.Zoning = found.withWaiting(z.Views.All, z.prefetch(found))
+		next.Zoning = found.withWaiting(z.Views.All, z.prefetch(ctx, found))
 	}
 	// Each zone in use gets a Content without records, which listAll fills.
 	for _, zone := range next.Zoning.Places {
