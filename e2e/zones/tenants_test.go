@@ -139,7 +139,7 @@ func TestTenantsAreIsolated(t *testing.T) {
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.ZoneNames = nil })
 	s.awaitCondition(own, v1alpha1.Ready, "True Serving")
 	s.awaitCondition(hijack, v1alpha1.Ready, "True Serving")
-	s.awaitAnswer("www."+s.zone, "A", nil, a)
+	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, a) // the parent allows the child zone, which starts with its records
 	for _, text := range []string{
 		s.awaitCondition(www, v1alpha1.Ready, "False HiddenByChildZone"), s.awaitCondition(zone, v1alpha1.Degraded, "True HiddenByChildZone"),
 	} {
