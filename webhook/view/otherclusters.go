@@ -47,6 +47,10 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 		return nil
 	}
 	if !o.rules.Exclusive() {
+		// Apply creates no record whose ownership record has another owner, even if that is all that is left of the other record.
+		o.noteOccupied(slices.DeleteFunc(holders, func(h exclusive.Holder) bool {
+			return h.IsOwn || h.Exists || h.View != record.View || h.Key != record.Key
+		}))
 		return nil
 	}
 	switch result {

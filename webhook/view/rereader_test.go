@@ -102,6 +102,30 @@ func TestARecordThatIsInTheWayIsReadAgain(t *testing.T) {
 	})
 }
 
+func TestAnOwnershipRecordWithoutItsRecordIsReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		s.names.Exclusive = false
+		leftover := &backend.RRset{
+			Key: backend.Key{Name: "_owner-a.crm.example.org", Type: "TXT"}, TTL: time.Minute,
+			Values: []string{"heritage=external-dns,external-dns/owner=spoke-2"},
+		}
+		byHand := func(c backend.Change) {
+			if err := s.zones["public"].Apply(t.Context(), "example.org", []backend.Change{c}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		byHand(backend.Change{New: leftover})
+		s.cachePublicView()
+		s.request("a public crm 10.1.0.1")
+		s.expect("crm", noAddress, "10.1.0.1")
+
+		byHand(backend.Change{Old: leftover})
+		s.runSeconds(60)
+		s.expect("crm", hubAddress, "10.1.0.1")
+	})
+}
+
 func TestAQuestionReadsItsName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSpokes(t, "spoke-1")[0]
