@@ -283,6 +283,15 @@ simulate: ## Run HISTORIES random histories of each kind, on all cores (SEED=n: 
 	  bin/simulation -results="$$results" -first=$$first -histories=$(HISTORIES) -verdict $(SIMULATIONS); exit $$status
 	$(call elapsed,$(HISTORIES) histories of each kind are accepted)
 
+CACHE_HISTORIES ?= 1000
+.PHONY: simulate-caches
+simulate-caches: ## Run CACHE_HISTORIES random histories with caches and narrow permissions (SEED=n: the first seed, by default random)
+	$(call heading,simulation of caches)
+	go test -vet=off ./webhook/internal/simulation/manyspokes -timeout=0 -histories=$(CACHE_HISTORIES) \
+	  -first=$(or $(SEED),$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')) \
+	  -run $(call select,TestRandomChangesArriveDespiteCaches,webhook/internal/simulation/manyspokes)
+	$(call elapsed,$(CACHE_HISTORIES) histories with caches have passed)
+
 EDITED := webhook/internal/simulation zonecontroller/controller corednsconfig/controller
 .PHONY: edits
 edits: ## Apply and revert all generated edits of the webhook's configuration and of the objects (SEED=n: other typing errors)

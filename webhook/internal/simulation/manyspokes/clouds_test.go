@@ -3,12 +3,16 @@ package manyspokes
 import (
 	"context"
 	"encoding/json"
+	"encoding/xml"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"golang.org/x/oauth2"
 	"sigs.k8s.io/external-dns/endpoint"
@@ -42,15 +46,22 @@ const (
 	withoutRateLimit = false
 )
 
-// cloud is a fake service with a public and a private zone.
+// zoneKey identifies a zone of a cloud. subzone is "", or the labels before the usual zone's name with a dot at the end.
+func zoneKey(kind, subzone string) string { return subzone + kind }
+
+// cloud is a fake service with a public and a private zone, and those that are added. The argument key is a zoneKey.
 type cloud struct {
 	http.Handler
-	counts func() map[string]int // the number of requests by operation
-	put    func(kind string, r backend.RRset)
-	remove func(kind, host string)
+	counts  func() map[string]int // the number of requests by operation
+	addZone func(kind, subzone string)
+	put     func(key string, r backend.RRset)
+	remove  func(key string, r backend.Key)
+	records func(key string) []backend.RRset // without TTLs
+	// written returns the zoneKey and the names of a request that changes records. It returns no names for other requests.
+	written func(path string, body []byte) (key string, names []string)
+	denial  string // the body of the response to a request that lacks a permission
 	// rejectNext makes the next write fail as invalid. label is the first one of its host.
 	rejectNext func(label string)
-	hosts      func(kind string) map[string]bool // those with an A record
 	// opener returns how one spoke opens its backends. It adds only the endpoint and credentials to their settings.
 	opener func(http.RoundTripper, apicall.Observer) func(config.View) backend.Backend
 	peer   func(kind string, c *upstream.Config) provider.Provider // external-dns's own provider
@@ -66,6 +77,11 @@ func (c *cloud) requests() (n int) {
 	return n
 }
 
+// clouds returns the constructors of the fakes by the name of their example.
+func clouds() map[string]func(t *testing.T, isLimited bool) *cloud {
+	return map[string]func(*testing.T, bool) *cloud{"aws": newRoute53, "azure": newAzure, "google": newGoogle}
+}
+
 // newRoute53 returns a fake with the token bucket that AWS documents for an account.
 func newRoute53(t *testing.T, isLimited bool) *cloud {
 	t.Helper()
@@ -76,25 +92,43 @@ func newRoute53(t *testing.T, isLimited bool) *cloud {
 	s := route53test.New(o)
 	t.Cleanup(s.Close)
 	s.AddRole("arn:aws:iam::444455556666:role/dns", "", "*")
-	ids := map[string]string{
+	ids := &zoneIDs{ids: map[string]string{
 		public: s.AddZone(route53test.Zone{Name: zone}), private: s.AddZone(route53test.Zone{Name: zone, Private: true}),
-	}
+	}}
 	setenv(t, "AWS_CA_BUNDLE=", "AWS_PROFILE=", "AWS_CONFIG_FILE="+os.DevNull, "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull,
 		"AWS_EC2_METADATA_DISABLED=true", "AWS_REGION=us-east-1", "AWS_ENDPOINT_URL="+s.URL, "AWS_SESSION_TOKEN=",
 		"AWS_ACCESS_KEY_ID="+route53test.AccessKeyID, "AWS_SECRET_ACCESS_KEY="+route53test.SecretAccessKey)
 
 	return &cloud{
 		Handler: s, counts: s.Counts,
-		put: func(kind string, r backend.RRset) {
-			s.Put(ids[kind], route53test.RecordSet{Name: r.Name, Type: r.Type, TTL: new(int64(r.TTL.Seconds())), Values: quoted(r)})
+		addZone: func(kind, subzone string) {
+			ids.set(zoneKey(kind, subzone), s.AddZone(route53test.Zone{Name: subzone + zone, Private: kind == private}))
 		},
-		remove: func(kind, host string) { s.Remove(ids[kind], host, "A", "") },
+		put: func(key string, r backend.RRset) {
+			s.Put(ids.of(key), route53test.RecordSet{Name: r.Name, Type: r.Type, TTL: new(int64(r.TTL.Seconds())), Values: quoted(r)})
+		},
+		remove: func(key string, r backend.Key) { s.Remove(ids.of(key), r.Name, r.Type, "") },
 		rejectNext: func(string) {
 			s.Inject(route53test.Fault{Operation: "ChangeResourceRecordSets", Status: http.StatusBadRequest, Code: "InvalidChangeBatch"})
 		},
-		hosts: func(kind string) map[string]bool {
-			return hostsOf(s.Records(ids[kind]), func(r route53test.RecordSet) (string, string) { return r.Name, r.Type })
+		records: func(key string) (all []backend.RRset) {
+			for _, r := range s.Records(ids.of(key)) {
+				all = append(all, rrset(r.Name, r.Type, r.Values...))
+			}
+			return all
 		},
+		written: func(path string, body []byte) (string, []string) {
+			var request struct {
+				Names []string `xml:"ChangeBatch>Changes>Change>ResourceRecordSet>Name"`
+			}
+			if key := ids.keyIn(path); key != "" {
+				mustSucceed(xml.Unmarshal(body, &request))
+				return key, request.Names
+			}
+			return "", nil
+		},
+		denial: `<ErrorResponse><Error><Type>Sender</Type><Code>AccessDenied</Code><Message>` + notPermitted +
+			`</Message></Error></ErrorResponse>`,
 		opener: func(through http.RoundTripper, observe apicall.Observer) func(config.View) backend.Backend {
 			budgets := &route53.Budgets{Transport: through}
 			return func(v config.View) backend.Backend {
@@ -119,19 +153,30 @@ func newAzure(t *testing.T, isLimited bool) *cloud {
 	}
 	s := must(azurednstest.Start(o))
 	t.Cleanup(func() { _ = s.Close() })
-	ids := map[string]string{
-		public: s.AddZone(subscription, "dns", zone, azurednstest.Public), private: s.AddZone(subscription, "dns", zone, azurednstest.Private),
+	ids := &zoneIDs{ids: map[string]string{}}
+	addZone := func(kind, subzone string) {
+		kinds := map[string]azurednstest.Kind{public: azurednstest.Public, private: azurednstest.Private}
+		ids.set(zoneKey(kind, subzone), s.AddZone(subscription, "dns", subzone+zone, kinds[kind]))
 	}
+	addZone(public, "")
+	addZone(private, "")
 	setenv(t, append(s.IdentityEnvironment(), "SSL_CERT_FILE="+s.CAFile())...)
 
 	return &cloud{
 		Handler: s, counts: s.Counts,
-		put:        func(kind string, r backend.RRset) { s.Put(ids[kind], r) },
-		remove:     func(kind, host string) { s.Remove(ids[kind], backend.Key{Name: host, Type: "A"}) },
+		addZone:    addZone,
+		put:        func(key string, r backend.RRset) { s.Put(ids.of(key), r) },
+		remove:     func(key string, r backend.Key) { s.Remove(ids.of(key), r) },
 		rejectNext: func(label string) { s.Refuse("A/"+label, http.StatusBadRequest) },
-		hosts: func(kind string) map[string]bool {
-			return hostsOf(s.Records(ids[kind]), func(r backend.RRset) (string, string) { return r.Name, r.Type })
+		records:    func(key string) []backend.RRset { return s.Records(ids.of(key)) },
+		written: func(path string, _ []byte) (string, []string) {
+			if key := ids.keyIn(path); key != "" {
+				parts := strings.Split(path, "/") // The path ends with the zone, the type and the relative name.
+				return key, []string{parts[len(parts)-1] + "." + parts[len(parts)-3]}
+			}
+			return "", nil
 		},
+		denial: `{"error": {"code": "AuthorizationFailed", "message": "` + notPermitted + `"}}`,
 		opener: func(through http.RoundTripper, observe apicall.Observer) func(config.View) backend.Backend {
 			return func(v config.View) backend.Backend {
 				c := settingsOf[azuredns.Config](v)
@@ -159,23 +204,45 @@ func newGoogle(t *testing.T, _ bool) *cloud {
 	s := must(clouddnstest.New())
 	t.Cleanup(func() { _ = s.Close() })
 	projects := map[string]string{public: "dns-public-1234", private: "hub-network-1234"}
-	for kind, project := range projects {
-		s.AddZone(clouddnstest.Zone{Project: project, Name: kind, DNSName: zone, Visibility: kind})
+	projectOf := func(key string) string { return projects[key[strings.LastIndex(key, ".")+1:]] }
+	ids := &zoneIDs{ids: map[string]string{}}
+	addZone := func(kind, subzone string) {
+		name := strings.ReplaceAll(zoneKey(kind, subzone), ".", "-")
+		ids.set(zoneKey(kind, subzone), name)
+		s.AddZone(clouddnstest.Zone{Project: projects[kind], Name: name, DNSName: subzone + zone, Visibility: kind})
 	}
+	addZone(public, "")
+	addZone(private, "")
 	setenv(t, "GCE_METADATA_HOST="+s.Host(), "GOOGLE_APPLICATION_CREDENTIALS="+fileWith(t, s.KeyFile(projects[public])))
 
 	return &cloud{
 		Handler: s, counts: s.Counts,
-		put: func(kind string, r backend.RRset) {
-			s.Put(projects[kind], kind, clouddnstest.Record{Name: r.Name + ".", Type: r.Type, TTL: int64(r.TTL.Seconds()), Rrdatas: quoted(r)})
+		addZone: addZone,
+		put: func(key string, r backend.RRset) {
+			record := clouddnstest.Record{Name: r.Name + ".", Type: r.Type, TTL: int64(r.TTL.Seconds()), Rrdatas: quoted(r)}
+			s.Put(projectOf(key), ids.of(key), record)
 		},
-		remove: func(kind, host string) { s.Remove(projects[kind], kind, host+".", "A") },
+		remove: func(key string, r backend.Key) { s.Remove(projectOf(key), ids.of(key), r.Name+".", r.Type) },
 		rejectNext: func(string) {
 			s.Fail(clouddnstest.Fault{Operation: "changes.create", Status: http.StatusBadRequest, Reason: "invalid", Message: "Invalid value"})
 		},
-		hosts: func(kind string) map[string]bool {
-			return hostsOf(s.Records(projects[kind], kind), func(r clouddnstest.Record) (string, string) { return r.Name, r.Type })
+		records: func(key string) (all []backend.RRset) {
+			for _, r := range s.Records(projectOf(key), ids.of(key)) {
+				all = append(all, rrset(r.Name, r.Type, r.Rrdatas...))
+			}
+			return all
 		},
+		written: func(path string, body []byte) (key string, names []string) {
+			if key = ids.keyIn(path); key != "" {
+				var request struct{ Additions, Deletions []clouddnstest.Record }
+				mustSucceed(json.Unmarshal(body, &request))
+				for _, r := range slices.Concat(request.Additions, request.Deletions) {
+					names = append(names, r.Name)
+				}
+			}
+			return key, names
+		},
+		denial: `{"error": {"code": 403, "message": "` + notPermitted + `", "errors": [{"reason": "forbidden"}]}}`,
 		opener: func(through http.RoundTripper, observe apicall.Observer) func(config.View) backend.Backend {
 			return func(v config.View) backend.Backend {
 				return must(clouddns.NewWithTransport(settingsOf[clouddns.Config](v), through, observe, nil))
@@ -195,20 +262,63 @@ func settingsOf[C any](v config.View) C {
 	return *c
 }
 
-func hostsOf[R any](records []R, keyOf func(R) (name, typ string)) map[string]bool {
+// hosts returns the names that have an A record.
+func (c *cloud) hosts(key string) map[string]bool {
 	hosts := map[string]bool{}
-	for _, r := range records {
-		if name, typ := keyOf(r); typ == "A" {
-			hosts[strings.TrimSuffix(name, ".")] = true
+	for _, r := range c.records(key) {
+		if r.Type == "A" {
+			hosts[r.Name] = true
 		}
 	}
 	return hosts
+}
+
+// rrset returns an RRset with the default TTL. It removes the dots at the end of the name and the values.
+func rrset(name, typ string, values ...string) backend.RRset {
+	r := backend.RRset{Key: backend.Key{Name: strings.TrimSuffix(name, "."), Type: typ}, TTL: 5 * time.Minute}
+	for _, value := range values {
+		r.Values = append(r.Values, strings.TrimSuffix(value, "."))
+	}
+	return r
+}
+
+// zoneIDs has what identifies each zone in the paths of a service, by zoneKey.
+type zoneIDs struct {
+	mu  sync.Mutex
+	ids map[string]string
+}
+
+func (z *zoneIDs) set(key, id string) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.ids[key] = id
+}
+
+func (z *zoneIDs) of(key string) string {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	return z.ids[key]
+}
+
+// keyIn returns the key of the zone that a path leads into, or "".
+func (z *zoneIDs) keyIn(path string) string {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	for key, id := range z.ids {
+		if strings.Contains(strings.ToLower(path), "/"+strings.ToLower(strings.TrimPrefix(id, "/"))+"/") {
+			return key
+		}
+	}
+	return ""
 }
 
 // quoted returns the only value of an RRset as in a zone file.
 func quoted(r backend.RRset) []string {
 	if r.Type == "TXT" {
 		return []string{strconv.Quote(r.Values[0])}
+	}
+	if r.Type == "CNAME" {
+		return []string{r.Values[0] + "."}
 	}
 	return r.Values
 }

@@ -1,3 +1,4 @@
-// Package manyspokes has only tests. They count the requests of many spokes that share their zones: real webhooks with the values of the
-// hub-and-spoke examples, on the fakes of the clouds, in simulated time. `make bench` runs them at full size.
+// Package manyspokes has only tests. They run spokes that share their zones: real webhooks with the values of the hub-and-spoke examples,
+// on the fakes of the clouds, in simulated time. Most count requests, and `make bench` runs those at full size. Random histories check that
+// caches and narrow permissions hold up no change, and `make simulate-caches` runs more of those.
 package manyspokes

@@ -14,7 +14,7 @@ import (
 // request for each attempt.
 func TestOneRejectedRecord(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	for name, newCloud := range map[string]func(*testing.T, bool) *cloud{"aws": newRoute53, "azure": newAzure, "google": newGoogle} {
+	for name, newCloud := range clouds() {
 		t.Run(name, func(t *testing.T) {
 			var r result
 			c := newCloud(t, withRateLimit)

@@ -22,7 +22,7 @@ import (
 // its own spoke, and does not repeat an empty plan if its objects and the webhook's responses are the same.
 type protocol struct {
 	webhook        http.Handler
-	infix          string // of the spoke's hosts
+	infix          string // of the spoke's hosts; "" turns both savings off
 	objectsChanged atomic.Bool
 
 	buffer            bytes.Buffer
@@ -52,7 +52,7 @@ func (p *protocol) synchronize(ctx context.Context, e *externaldns.ExternalDNS) 
 	if err != nil {
 		return err
 	}
-	if !bytes.Equal(records, p.records) {
+	if p.infix == "" || !bytes.Equal(records, p.records) {
 		p.records = append(p.records[:0], records...) // a copy, because the next call reuses the buffer
 		p.isIdle = false
 		isOfOtherSpoke := func(e *endpoint.Endpoint) bool { return !strings.Contains(e.DNSName, p.infix) }

@@ -25,7 +25,7 @@ var (
 	period  = flag.Duration("period", 20*time.Minute, "simulated time in which requests are counted")
 	results = flag.String("results", "", "directory for the results, which are then not compared with any goal")
 	zones   = flag.Int("zones", 40, "number of zones in the test with many")
-	trace   = flag.Bool("trace", false, "print the log of the first webhook")
+	trace   = flag.Bool("trace", false, "print the log of the first webhook; in random histories, of all webhooks")
 )
 
 // result is what e2e/cmd/bench reads.
@@ -46,8 +46,7 @@ func (r result) store(name string) bool {
 // external-dns with its own provider for that cloud.
 func TestSpokesWithTheExamples(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	clouds := map[string]func(*testing.T, bool) *cloud{"aws": newRoute53, "azure": newAzure, "google": newGoogle}
-	for name, newCloud := range clouds {
+	for name, newCloud := range clouds() {
 		t.Run(name, func(t *testing.T) {
 			var r result
 			w := newWorkload()
@@ -100,7 +99,7 @@ func simulate(t *testing.T, example string, c *cloud, w workload) (r result) {
 		events.Go(func() {
 			// The deletions are spread evenly over the first half of the period.
 			time.Sleep(*period / 2 * time.Duration(i) / time.Duration(len(all)))
-			timesToRepair[i] = n.timeToArrive(existing[0], func() { c.remove(private, existing[0].host()) })
+			timesToRepair[i] = n.timeToArrive(existing[0], func() { c.remove(private, rrset(existing[0].host(), "A").Key) })
 		})
 	}
 

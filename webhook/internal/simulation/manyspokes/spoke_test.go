@@ -80,6 +80,7 @@ type spoke struct {
 	number   int
 	api      *manifest.Server
 	edit     func(config fields) // changes the example; it may be nil
+	log      *slog.Logger
 	protocol protocol
 	ready    chan struct{} // closed after the first synchronization with all zones
 
@@ -89,6 +90,11 @@ type spoke struct {
 
 func newSpoke(number int, existing []ingress) *spoke {
 	s := &spoke{number: number, ready: make(chan struct{}), objects: map[string]*unstructured.Unstructured{}}
+	s.protocol.infix = infixOf(number)
+	s.log = slog.New(slog.DiscardHandler)
+	if *trace && number == 0 {
+		s.log = slog.New(slog.NewTextHandler(os.Stdout, nil))
+	}
 	for _, name := range []string{"kube-system", "dns", "team"} {
 		metadata := fields{"name": name, "uid": name + ownerOf(number)}
 		s.objects[name] = &unstructured.Unstructured{Object: fields{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}}
@@ -118,16 +124,10 @@ func (s *spoke) apply(c change) {
 
 // run synchronizes until ctx ends. Like external-dns, it checks once a second whether the interval is over.
 func (s *spoke) run(ctx context.Context, example string, network server.Network, e *externaldns.ExternalDNS) {
-	log := slog.New(slog.DiscardHandler)
-	if *trace && s.number == 0 {
-		log = slog.New(slog.NewTextHandler(os.Stdout, nil))
-	}
-
 	f, interval := valuesOf(example, s.number, s.edit)
-	webhook := must(server.New(&commandline.Invocation{}, f, s.api.Config(), log, new(slog.LevelVar)))
+	webhook := must(server.New(&commandline.Invocation{}, f, s.api.Config(), s.log, new(slog.LevelVar)))
 	handler, stop, err := webhook.StartOn(ctx, network, f)
 	s.protocol.webhook = must(handler, err)
-	s.protocol.infix = infixOf(s.number)
 	defer stop()
 
 	isReady := false

@@ -3,6 +3,7 @@ package manyspokes
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -21,6 +22,8 @@ type ingress struct {
 	spoke, number int
 	address       string
 	subzone       string // the labels between the host's first one and the zone, with a dot at the end
+	isInternal    bool   // whatever its number is
+	isPaused      bool
 }
 
 func ownerOf(spoke int) string { return fmt.Sprint("spoke-", spoke) }
@@ -31,7 +34,7 @@ func infixOf(spoke int) string { return "-" + ownerOf(spoke) + "." }
 func (i ingress) name() string     { return fmt.Sprint("app", i.number) }
 func (i ingress) host() string     { return i.name() + infixOf(i.spoke) + i.subzone + zone }
 func (i ingress) resource() string { return "ingress/team/" + i.name() }
-func (i ingress) isPublic() bool   { return i.number%5 == 0 }
+func (i ingress) isPublic() bool   { return i.number%5 == 0 && !i.isInternal }
 
 // addresses returns its address by the kind of zone.
 func (i ingress) addresses() map[string]string {
@@ -46,12 +49,34 @@ func (i ingress) object() *unstructured.Unstructured {
 	if i.isPublic() {
 		class = public
 	}
+	metadata := fields{"namespace": "team", "name": i.name(), "uid": i.host()}
+	if i.isPaused {
+		metadata["annotations"] = fields{"external-dns.alpha.kubernetes.io/webhook-pause": "incident"}
+	}
+	address := fields{"ip": i.address}
+	if typeOf(i.address) == "CNAME" {
+		address = fields{"hostname": i.address}
+	}
 	return &unstructured.Unstructured{Object: fields{
 		"apiVersion": "networking.k8s.io/v1", "kind": "Ingress",
-		"metadata": fields{"namespace": "team", "name": i.name(), "uid": i.host()},
+		"metadata": metadata,
 		"spec":     fields{"ingressClassName": class, "rules": []any{fields{"host": i.host()}}},
-		"status":   fields{"loadBalancer": fields{"ingress": []any{fields{"ip": i.address}}}},
+		"status":   fields{"loadBalancer": fields{"ingress": []any{address}}},
 	}}
+}
+
+// typeOf returns the type of the record for an IPv4 address or a host name.
+func typeOf(address string) string {
+	if _, err := netip.ParseAddr(address); err != nil {
+		return "CNAME"
+	}
+	return "A"
+}
+
+// ownership returns the record that makes a spoke the owner of the host's A record.
+func (i ingress) ownership(spoke int) backend.RRset {
+	text := "heritage=external-dns,external-dns/owner=" + ownerOf(spoke) + ",external-dns/resource=" + i.resource()
+	return rrset("_owner-a."+i.host(), "TXT", text)
 }
 
 // change creates, changes or deletes an Ingress.
@@ -107,10 +132,9 @@ func newWorkload() workload {
 // fill puts the records of the existing objects into the zones.
 func (w workload) fill(c *cloud) {
 	for _, i := range slices.Concat(w.existing...) {
-		text := "heritage=external-dns,external-dns/owner=" + ownerOf(i.spoke) + ",external-dns/resource=" + i.resource()
 		for kind, address := range i.addresses() {
-			c.put(kind, backend.RRset{Key: backend.Key{Name: i.host(), Type: "A"}, TTL: 5 * time.Minute, Values: []string{address}})
-			c.put(kind, backend.RRset{Key: backend.Key{Name: "_owner-a." + i.host(), Type: "TXT"}, TTL: 5 * time.Minute, Values: []string{text}})
+			c.put(kind, rrset(i.host(), "A", address))
+			c.put(kind, i.ownership(i.spoke))
 		}
 	}
 }
