@@ -45,6 +45,8 @@ type Units struct {
 
 type failedUnit struct {
 	Retry
+	// byLimit has a Retry for each limit of the delay. The failures of an outage must not lengthen the delay after a rejection.
+	byLimit  map[time.Duration]Retry
 	changes  []backend.Change
 	existing map[string]string // the result of Existing for its names, after the attempt
 	err      error
@@ -166,23 +168,29 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 	for _, unit := range backend.Units(changes) {
 		unitName := unit[0].Group()
 		err := errorOf(unit, byKey)
-		if err == nil || longestDelayAfter(err) == 0 {
+		if err == nil {
 			delete(u.failed, unitName)
+			continue
+		}
+		limit := longestDelayAfter(err)
+		if limit == 0 {
 			continue
 		}
 
 		f := u.find(unit, existing) // if the same unit has failed before, its delay keeps growing
 		if f == nil {
-			f = &failedUnit{changes: copyOf(unit), existing: map[string]string{}}
+			f = &failedUnit{changes: copyOf(unit), existing: map[string]string{}, byLimit: map[time.Duration]Retry{}}
 		}
 		for _, c := range unit {
 			f.existing[c.Key().Name] = existing(c.Key().Name)
 		}
 		f.err, f.failedAt = err, now
-		f.NoteFailure(ctx, longestDelayAfter(err))
+		f.Retry = f.byLimit[limit]
+		f.NoteFailure(ctx, limit)
 		if backend.KindOf(err) == backend.Rejected { // a retry rarely helps, so the delay grows twice as fast
 			f.failures++
 		}
+		f.byLimit[limit] = f.Retry
 		u.failed[unitName] = f
 	}
 }
