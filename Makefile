@@ -312,7 +312,7 @@ new-seeds: HISTORIES = 5000
 new-seeds: SCENARIOS = 100
 new-seeds: ## Run the property tests, simulate, edits and compare with new random cases (SEED=n: repeat a run)
 	@seed=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) + 1))); echo "to repeat these cases: make new-seeds SEED=$$seed"; \
-	  $(MAKE) --keep-going unit simulate edits compare RAPID_SEED=$$seed SEED=$$seed HISTORIES=$(HISTORIES) SCENARIOS=$(SCENARIOS)
+	  $(MAKE) --keep-going unit simulate simulate-caches edits compare RAPID_SEED=$$seed SEED=$$seed HISTORIES=$(HISTORIES) SCENARIOS=$(SCENARIOS)
 
 # A pipeline keeps no files, so the input of a failure is printed.
 FUZZTIME ?= 30s

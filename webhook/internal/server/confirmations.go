@@ -39,6 +39,13 @@ func (s *Server) followConfirmations(ctx context.Context) {
 	}
 }
 
+// resumeConfirmations reads the confirmations before the first synchronization, in which their names would count against other deletions.
+func (s *Server) resumeConfirmations(ctx context.Context) {
+	if p := s.Current().Provider(); p != nil && s.confirmations != nil {
+		_, _ = s.applyConfirmations(ctx, p) // followConfirmations tries again
+	}
+}
+
 // applyConfirmations reads the confirmations, reports the new ones, and removes those that have had their effect.
 func (s *Server) applyConfirmations(ctx context.Context, p *view.Provider) (found bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout())

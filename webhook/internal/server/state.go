@@ -152,6 +152,7 @@ func (s *Server) resumeAfterRestart(ctx context.Context) {
 		before, err := s.readState(ctx)
 		if err == nil {
 			s.resume(before)
+			s.resumeConfirmations(ctx)
 			s.leadership.allowWrites()
 			return
 		}
