@@ -25,6 +25,7 @@ const ClientsFailing = "ClientsFailing"
 type trialFindings struct {
 	Unanswered        string `json:"unanswered,omitempty"` // what the addresses that clients use did not answer
 	UnusableUpstreams string `json:"unusableUpstreams,omitempty"`
+	ZonesOfUnusable   string `json:"zonesOfUnusable,omitempty"` // the zones that these upstreams do not answer, separated by spaces
 	OtherAnswers      string `json:"otherAnswers,omitempty"`    // names that the cluster answers unlike their upstreams
 	ComparedAnswers   string `json:"comparedAnswers,omitempty"` // the digest of the replicas' answers at that time
 }
@@ -74,7 +75,7 @@ func (r *rollout) runTrials(ctx context.Context) (trialFindings, error) {
 	for i, addr := range addrs {
 		trials.Go(func() { problems[i], answersByAddress[i] = r.queryAsClient(clientsCtx, addr) })
 	}
-	unusable, byUpstream := r.queryUpstreams(ctx) // each upstream has its own timeout
+	unusable, zonesOfUnusable, byUpstream := r.queryUpstreams(ctx) // each upstream has its own timeout
 	trials.Wait()
 	if err := ctx.Err(); err != nil {
 		return trialFindings{}, err
@@ -88,6 +89,7 @@ func (r *rollout) runTrials(ctx context.Context) (trialFindings, error) {
 	found := trialFindings{
 		Unanswered:        joinProblems(problems),
 		UnusableUpstreams: unusable,
+		ZonesOfUnusable:   strings.Join(zonesOfUnusable, " "),
 		OtherAnswers:      r.otherAnswers(byServer, byUpstream),
 		ComparedAnswers:   digestOf(r.replicaAnswers),
 	}
@@ -123,12 +125,16 @@ func joinProblems(problems []string) string {
 // reportClients updates the condition Resolving from the stored findings.
 func (r *rollout) reportClients() {
 	usesTrialPods := r.wish.Gate != GateOff
+	r.report.FailingZones = nil
 	switch {
 	case r.state.Unanswered != "" && usesTrialPods:
 		r.report.setFalse(Resolving, ClientsFailing, "the replicas respond, but their clients get no responses: %s", r.state.Unanswered)
 	case r.state.UnusableUpstreams != "" && usesTrialPods:
 		r.report.setFalse(Resolving, UpstreamUnusable,
 			"the zones resolve, but not at every upstream: %s. Repair it, or correct spec.rules[].upstreams", r.state.UnusableUpstreams)
+		if r.state.OtherAnswers == "" { // otherwise any zone may have a problem
+			r.report.FailingZones = strings.Fields(r.state.ZonesOfUnusable)
+		}
 	case r.state.OtherAnswers != "" && usesTrialPods:
 		r.report.setFalse(Resolving, OtherAnswer, "another server answers the zones: %s. If this lasts, a replica has not loaded the rules, "+
 			"or a DNS cache on the nodes or another server block takes the queries", r.state.OtherAnswers)

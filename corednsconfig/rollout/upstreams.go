@@ -19,10 +19,10 @@ const UpstreamUnusable = "UpstreamUnusable"
 // maxUpstreamTrials is how many of these pods run in a cluster at the same time.
 const maxUpstreamTrials = 4
 
-// queryUpstreams returns a message for each upstream that does not answer one of its zones, and the answers of all.
-func (r *rollout) queryUpstreams(ctx context.Context) (string, map[netip.AddrPort]answers) {
+// queryUpstreams returns a message for each upstream that does not answer one of its zones, these zones, and the answers of all.
+func (r *rollout) queryUpstreams(ctx context.Context) (problem string, zones []string, _ map[netip.AddrPort]answers) {
 	if len(r.dns.Cluster.Addresses) == 0 {
-		return "", nil // a trial needs the address of the cluster's DNS
+		return "", nil, nil // a trial needs the address of the cluster's DNS
 	}
 	queries := r.questionsByUpstream()
 	upstreams := slices.SortedFunc(maps.Keys(queries), netip.AddrPort.Compare)
@@ -42,8 +42,13 @@ func (r *rollout) queryUpstreams(ctx context.Context) (string, map[netip.AddrPor
 	byUpstream := map[netip.AddrPort]answers{}
 	for i, upstream := range upstreams {
 		byUpstream[upstream] = got[i]
+		for _, q := range queries[upstream] {
+			if problems[i] != "" && got[i][q.Name] == "" {
+				zones = append(zones, q.Zone)
+			}
+		}
 	}
-	return joinProblems(problems), byUpstream
+	return joinProblems(problems), zones, byUpstream
 }
 
 func (r *rollout) questionsByUpstream() map[netip.AddrPort][]question {
