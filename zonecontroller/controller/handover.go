@@ -37,7 +37,9 @@ func (r *reconciliation) handOver(
 		want.keepPrimaries = true // the secondaries continue to transfer the zone from their current primaries
 	}
 
-	for _, l := range leaving {
+	whySecondariesStay := whyNotReplaced
+	primariesFirst := func(a, b *leavingServer) int { return cmp.Compare(a.role, b.role) }
+	for _, l := range slices.SortedStableFunc(slices.Values(leaving), primariesFirst) {
 		isObjectDeleted := l.object.DeletionTimestamp != nil
 		deletedWithoutPrimary := isObjectDeleted && len(primaries) == 0
 		mistake := r.whyServerIsHeld(l.object) // such as a misspelled label; "" if there is none
@@ -56,8 +58,11 @@ func (r *reconciliation) handOver(
 		case deletedWithoutPrimary: // there is nothing to wait for
 		case l.role == v1alpha1.Primary:
 			err = l.handOverPrimary(ctx, plan, serving, whyNotReplaced)
+			if whySecondariesStay == nil && errors.As(err, new(keepError)) {
+				whySecondariesStay = keepError{fmt.Errorf("it keeps the zone as long as %s does", l.name)}
+			}
 		case !isObjectDeleted: // a deselected secondary; one whose DNSServer is deleted waits for no replacement
-			err = l.checkSecondaryReplaced(ctx, secondaries, whyNotReplaced)
+			err = l.checkSecondaryReplaced(ctx, secondaries, whySecondariesStay)
 		}
 		if err == nil { // despite its other address, l can be one of the selected servers
 			err = l.checkDistinct(ctx, selected)

@@ -98,6 +98,14 @@ func TestUpdatesOfOtherProgramsReachAllServers(t *testing.T) {
 		w.wantDegraded("pc.example.org A")
 		w.wantContent("pc A=192.0.2.7; www A=192.0.2.1", a)
 		w.wantContent("pc A=192.0.2.8; www A=192.0.2.1", b)
+
+		// The old servers stay until the next update has decided.
+		w.selectServers("b")
+		w.wantContent("pc A=192.0.2.7; www A=192.0.2.1", a, c)
+		w.selectServers("a", "b", "c")
+		b.write(example, "pc."+example, "A", "192.0.2.9")
+		time.Sleep(editSettled)
+		w.wantContent("pc A=192.0.2.9; www A=192.0.2.1", a, b, c)
 	})
 }
 
@@ -107,12 +115,14 @@ func TestASplitKeepsTheDNSRecordsOfTheParent(t *testing.T) {
 	app := func() *v1alpha1.DNSRecord { return recordObject("app.lab", "zone", "A", "192.0.2.5") }
 	move := func(r *v1alpha1.DNSRecord) { r.Spec = recordObject("app", "lab", "A", "192.0.2.6").Spec }
 	for name, c := range map[string]struct {
-		end  func(*fixture)
-		want string
+		end            func(*fixture)
+		want, degraded string
 	}{
-		"moved":    {func(w *fixture) { change(w, app(), move) }, "app A=192.0.2.6"},
-		"replaced": {func(w *fixture) { w.create(recordObject("app", "lab", "A", "192.0.2.6")) }, "app A=192.0.2.6"},
-		"deleted":  {func(w *fixture) { w.delete(app()) }, ""},
+		"moved": {func(w *fixture) { change(w, app(), move) }, "app A=192.0.2.6", "False AsWished"},
+		"replaced": {
+			func(w *fixture) { w.create(recordObject("app", "lab", "A", "192.0.2.6")) }, "app A=192.0.2.6", "True HiddenByChildZone",
+		},
+		"deleted": {func(w *fixture) { w.delete(app()) }, "", "False AsWished"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -131,6 +141,7 @@ func TestASplitKeepsTheDNSRecordsOfTheParent(t *testing.T) {
 				if got := a.records(lab); got != c.want {
 					t.Errorf("the child zone has %q, want %q", got, c.want)
 				}
+				w.wantCondition(zoneObject("zone", example), v1alpha1.Degraded, c.degraded)
 			})
 		})
 	}

@@ -100,7 +100,7 @@ func (o *ownership) problems() []readiness {
 	}
 	byName := func(a, b types.NamespacedName) int { return strings.Compare(a.String(), b.String()) }
 	return []readiness{{reason: ReasonRestoring, message: fmt.Sprintf(
-		"the zone has the records of %d DNSRecords of its former DNSZone that are missing, such as %s; they are kept at least until %s",
+		"DNSRecords of the zone's former DNSZone are missing (%d), such as %s; their records are kept at least until %s",
 		len(o.missing), slices.MinFunc(slices.Collect(maps.Keys(o.missing)), byName), o.deadline().UTC().Format(time.TimeOnly+" MST"),
 	)}}
 }

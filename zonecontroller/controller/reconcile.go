@@ -225,7 +225,6 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	})
 	mustRaiseSerial := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
-	r.pruneLedger(ctx, plan, primaries)
 	r.foreign.dropArchived(ctx, source.archived, primaries)
 	r.foreign.noteLocations(primaries, secondaries)
 
@@ -234,6 +233,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), r.state.owners.problems(),
 		policyProblems, recordProblems, serverProblems, addressProblems,
 	)
+	r.pruneLedger(ctx, plan, primaries) // last, because the RRsets that were just deleted would now look like those of other programs
 	problems = append(problems, r.saveCheckpoint(ctx)...)
 	r.reportProblems(problems)
 	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries)+plan.unspecifiedAddress())

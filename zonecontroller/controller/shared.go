@@ -19,9 +19,10 @@ import (
 
 // sharedSets are the RRsets of other programs that two primaries had with the same values. It is immutable.
 type sharedSets struct {
-	sets        map[backend.Key]*backend.RRset
-	unexplained map[backend.Key]bool // they differ, and it is unknown which version is newer; nil before the first comparison
-	epochs      [2]epoch             // the epochs of both primaries at that time
+	sets map[backend.Key]*backend.RRset
+	// unexplained are the versions of both primaries where they differ, and it is unknown which is newer. It is nil before a comparison.
+	unexplained map[backend.Key][2]*backend.RRset
+	epochs      [2]epoch // the epochs of both primaries at that time
 }
 
 // epoch changes whenever a primary may have lost RRsets, or may be another machine. A missing RRset then proves no deletion.
@@ -142,28 +143,44 @@ func (p *primary) verbatimChanges(ctx context.Context, changes []backend.Change)
 
 // next returns what two servers share, given their current foreign RRsets. A shared version is remembered as long as one of them has it.
 func (before sharedSets) next(a, b map[backend.Key]*backend.RRset) sharedSets {
-	next := sharedSets{sets: map[backend.Key]*backend.RRset{}, unexplained: map[backend.Key]bool{}}
+	next := sharedSets{sets: map[backend.Key]*backend.RRset{}, unexplained: map[backend.Key][2]*backend.RRset{}}
 	for _, server := range []map[backend.Key]*backend.RRset{a, b} {
 		for key := range server {
-			switch {
-			case sameValues(a[key], b[key]):
-				next.sets[key] = a[key]
-			case !before.isUnchanged(key, a) && !before.isUnchanged(key, b):
-				next.unexplained[key] = true
-			case before.sets[key] != nil:
-				next.sets[key] = before.sets[key]
+			switch shared, isKnown := before.sharedVersion(key, a, b); {
+			case !isKnown:
+				next.unexplained[key] = [2]*backend.RRset{a[key], b[key]}
+			case shared != nil:
+				next.sets[key] = shared
 			}
 		}
 	}
 	return next
 }
 
+// sharedVersion returns the version of an RRset that both servers have, or that only one of them has replaced. That can be nil.
+func (before sharedSets) sharedVersion(key backend.Key, a, b map[backend.Key]*backend.RRset) (_ *backend.RRset, isKnown bool) {
+	seen, hasDiffered := before.unexplained[key]
+	hasChangedOnA, hasChangedOnB := !isSameVersion(seen[0], a[key]), !isSameVersion(seen[1], b[key])
+	switch {
+	case sameValues(a[key], b[key]):
+		return a[key], true
+	case before.isUnchanged(key, a) || before.isUnchanged(key, b):
+		return before.sets[key], true
+	case !hasDiffered || hasChangedOnA == hasChangedOnB:
+		return nil, false
+	// A further update shows which version is newer. A deletion does not, because users delete the version that they do not want.
+	case hasChangedOnA:
+		return b[key], a[key] != nil
+	}
+	return a[key], b[key] != nil
+}
+
+func isSameVersion(a, b *backend.RRset) bool { return (a == nil && b == nil) || sameValues(a, b) }
+
 // isUnchanged reports whether a server has the shared version of an RRset, or lacks one that both servers have lacked.
 func (before sharedSets) isUnchanged(key backend.Key, server map[backend.Key]*backend.RRset) bool {
-	if before.unexplained == nil || before.unexplained[key] {
-		return false
-	}
-	return (before.sets[key] == nil && server[key] == nil) || sameValues(before.sets[key], server[key])
+	_, isUnexplained := before.unexplained[key]
+	return before.unexplained != nil && !isUnexplained && isSameVersion(before.sets[key], server[key])
 }
 
 // updates returns the changes that repeat on target what has only changed on source.
