@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -108,4 +109,28 @@ func (w *editedFleet) checkRetryIsGradual(edit edittest.Edit) {
 	w.watch(rolloutTime)
 	w.checkAllReady()
 	w.whilePaused(func() { w.served = servedZones() })
+}
+
+// One DNSForwarding is edited while another one is refused. The checks of its former revision must not make a cluster look as if it had
+// the edit.
+func TestAnEditReachesAllClustersBesideARefusal(t *testing.T) {
+	for pause := time.Second; pause <= 12*time.Second; pause += time.Second {
+		synctest.Test(t, func(t *testing.T) {
+			w := newEditedFleet(t)
+			setup := workingSetup(t)
+			w.apply(setup)
+			w.whilePaused(func() { w.served = append(w.served, "more.example>10.0.0.53") })
+			w.hasGate = true
+			edited := withZoneInOthers(setup, "shop", "more.example")
+			for _, step := range []edittest.Setup{edited, withZoneInOthers(edited, "landscape", "unserved.example")} {
+				specs, _ := admitted(step)
+				w.store.sync(specs)
+				w.wake()
+				w.watch(pause)
+			}
+			w.watch(rolloutTime)
+			w.checkOthersAreReady(edittest.Edit{Object: setup[1]})
+			w.checkStatus()
+		})
+	}
 }

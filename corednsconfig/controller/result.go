@@ -121,6 +121,9 @@ func (c *Controller) recordRevisions(j *job, s *clusterState, now time.Time) boo
 		if fwd.hasZoneConflict(status) {
 			continue // the state remains Refused while an older DNSForwarding has one of the zones
 		}
+		if revision != fwd.newest.Name && status.State != v1alpha1.StateUnreachable {
+			continue // the plan of the newest rules sets the state; Ready would keep the rollout from reaching the cluster
+		}
 		status.State = stateOf(report)
 		if status.State == v1alpha1.StateUnresolved || status.State == v1alpha1.StateRefused {
 			ready = false
