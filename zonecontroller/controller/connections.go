@@ -219,13 +219,24 @@ func (c *connection) detectRestart() bool {
 	before := c.dialsAtPoll
 	c.dialsAtPoll = c.dialCount()
 	isStable := c.dialsAtPoll == before
-	hasReconnected := c.dialsAtPoll > max(c.dialsAtRecovery, 1) // the first connection is no sign of a restart
-	if !isStable || !hasReconnected {
+	if !isStable || !c.hasReconnected() {
 		return false
 	}
 	c.recovered = time.Now()
 	c.dialsAtRecovery = c.dialsAtPoll
 	return true
+}
+
+// hasReconnected reports whether the client has dialed again since the last restart that was noted. The caller must hold mu.
+func (c *connection) hasReconnected() bool {
+	return c.dialCount() > max(c.dialsAtRecovery, 1) // the first connection is no sign of a restart
+}
+
+// mayHaveRestarted reports whether detectRestart has yet to note a restart.
+func (c *connection) mayHaveRestarted() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.hasReconnected()
 }
 
 // recoveredAt returns when the server may have restarted last, or zero.

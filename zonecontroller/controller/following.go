@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
@@ -53,8 +54,9 @@ func (r *reconciliation) chooseFollowed(primaries []*primary, isSigned bool) *pr
 // chooseSettings returns the settings of a secondary: all lists all primaries, and one is the result of followOne. Without DNSSEC, any
 // primary is better than none, and a secondary may only reach the one at its own site.
 func (s *zoneServer) chooseSettings(all, one *desiredZoneSettings) *desiredZoneSettings {
-	s.needsAllPrimaries = len(all.Primaries) > 1 && (s.needsAllPrimaries || s.refreshDue(s.now))
-	if !nameserver.Signs(s.zone.Spec.DNSSECPolicy) && (s.needsAllPrimaries || !s.hasServed()) {
+	lacksFirstTransfer := !s.hasServed() && s.state != v1alpha1.Pending
+	s.needsAllPrimaries = len(all.Primaries) > 1 && (s.needsAllPrimaries || s.refreshDue(s.now) || lacksFirstTransfer)
+	if s.needsAllPrimaries && !nameserver.Signs(s.zone.Spec.DNSSECPolicy) {
 		return all
 	}
 	return one

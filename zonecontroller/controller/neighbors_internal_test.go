@@ -65,6 +65,21 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 	}
 }
 
+// If another program's record is missing on one of two primaries, the other keeps it, and the status warns that a move would delete it.
+func TestAMoveAnnouncesDeletions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedFixture(t)
+		a.write(example, "pc."+example, "A", "192.0.2.7")
+		b := w.server("b", v1alpha1.Primary)
+		time.Sleep(editSettled)
+		a.deleteRRset(example, "pc."+example, "A")
+		time.Sleep(editSettled)
+		w.wantContent("pc A=192.0.2.7; www A=192.0.2.1", b)
+		w.wantDegraded("pc.example.org A")
+		w.wantDegraded("a move deletes")
+	})
+}
+
 // Another program writes to one primary at a time. The other primary and the secondary get each update, and the zone has no problem.
 func TestUpdatesOfOtherProgramsReachAllServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -78,9 +93,7 @@ func TestUpdatesOfOtherProgramsReachAllServers(t *testing.T) {
 		}{
 			{a, []string{"192.0.2.7"}, "pc A=192.0.2.7; "},
 			{b, []string{"192.0.2.8"}, "pc A=192.0.2.8; "},
-			{a, nil, ""},
-			{b, []string{"192.0.2.8"}, "pc A=192.0.2.8; "},
-			{b, nil, ""},
+			{a, []string{"192.0.2.6"}, "pc A=192.0.2.6; "},
 		} {
 			step.on.write(example, "pc."+example, "A", step.values...)
 			time.Sleep(editSettled)

@@ -109,7 +109,7 @@ func planUpdates(ctx context.Context, plan *plan, primaries []*primary) {
 	complete := slices.DeleteFunc(completePrimaries(primaries), func(p *primary) bool { return p.err != nil })
 	for _, source := range complete {
 		for _, p := range complete {
-			if p == source {
+			if p == source || source.conn.mayHaveRestarted() { // it may have been restored from a backup
 				continue
 			}
 			updates := source.sharedWith(p).updates(source.foreign(plan), p.foreign(plan))
@@ -183,12 +183,15 @@ func (before sharedSets) isUnchanged(key backend.Key, server map[backend.Key]*ba
 	return before.unexplained != nil && !isUnexplained && isSameVersion(before.sets[key], server[key])
 }
 
-// updates returns the changes that repeat on target what has only changed on source.
+// updates returns the changes that repeat on target what has only changed on source. An RRset is only deleted if another type takes its
+// place: source may have been restored from a backup with a higher serial, and target then has the only copy.
 func (before sharedSets) updates(source, target map[backend.Key]*backend.RRset) (changes []backend.Change) {
+	getsRRset := map[string]bool{}
 	for _, key := range differences([]map[backend.Key]*backend.RRset{source, target}) {
 		if before.isUnchanged(key, target) && !sameValues(source[key], target[key]) {
 			changes = append(changes, backend.Change{Old: target[key], New: source[key]})
+			getsRRset[key.Name] = getsRRset[key.Name] || target[key] == nil
 		}
 	}
-	return changes
+	return slices.DeleteFunc(changes, func(c backend.Change) bool { return c.New == nil && !getsRRset[c.Key().Name] })
 }

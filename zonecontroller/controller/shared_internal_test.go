@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// A program makes any updates on one primary between two comparisons. Both primaries then have what a single server would have.
+// A program adds and changes RRsets on one primary between two comparisons. Both primaries then have what a single server would have.
 func TestTwoPrimariesFollowOneWriter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		primaries := [2]map[backend.Key]*backend.RRset{{}, {}}
@@ -18,20 +18,14 @@ func TestTwoPrimariesFollowOneWriter(t *testing.T) {
 		for range rapid.IntRange(1, 8).Draw(t, "rounds") {
 			written := primaries[rapid.IntRange(0, 1).Draw(t, "primary")]
 			for range rapid.IntRange(0, 3).Draw(t, "updates") {
-				set := rrset(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "name"), "TXT", rapid.SampledFrom([]string{"", "x", "y"}).Draw(t, "value"))
+				set := rrset(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "name"), "TXT", rapid.SampledFrom([]string{"x", "y"}).Draw(t, "value"))
 				written[set.Key], single[set.Key] = &set, &set
-				if set.Values[0] == "" {
-					delete(written, set.Key)
-					delete(single, set.Key)
-				}
 			}
 
 			shared = shared.next(primaries[0], primaries[1])
 			for i, changes := range [][]backend.Change{shared.updates(primaries[1], primaries[0]), shared.updates(primaries[0], primaries[1])} {
 				for _, c := range changes {
-					if primaries[i][c.Key()] = c.New; c.New == nil {
-						delete(primaries[i], c.Key())
-					}
+					primaries[i][c.Key()] = c.New
 				}
 			}
 			shared = shared.next(primaries[0], primaries[1])

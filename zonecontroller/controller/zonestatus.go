@@ -38,7 +38,8 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	if differ := p.foreignDifferences(primaries); len(differ) > 0 {
 		add(
 			ReasonPrimariesDiffer,
-			fmt.Sprintf("the primaries have different records of other programs: %s; change them so that they are the same", listKeys(differ)),
+			fmt.Sprintf("the primaries have different records of other programs: %s; change them so that they are the same: "+
+				"a move deletes what was deleted on one of them", listKeys(differ)),
 		)
 	}
 
