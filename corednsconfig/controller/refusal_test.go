@@ -111,26 +111,30 @@ func (w *editedFleet) checkRetryIsGradual(edit edittest.Edit) {
 	w.whilePaused(func() { w.served = servedZones() })
 }
 
-// One DNSForwarding is edited while another one is refused. The checks of its former revision must not make a cluster look as if it had
-// the edit.
-func TestAnEditReachesAllClustersBesideARefusal(t *testing.T) {
-	for pause := time.Second; pause <= 12*time.Second; pause += time.Second {
-		synctest.Test(t, func(t *testing.T) {
-			w := newEditedFleet(t)
-			setup := workingSetup(t)
-			w.apply(setup)
-			w.whilePaused(func() { w.served = append(w.served, "more.example>10.0.0.53") })
-			w.hasGate = true
-			edited := withZoneInOthers(setup, "shop", "more.example")
-			for _, step := range []edittest.Setup{edited, withZoneInOthers(edited, "landscape", "unserved.example")} {
-				specs, _ := admitted(step)
-				w.store.sync(specs)
-				w.wake()
-				w.watch(pause)
-			}
-			w.watch(rolloutTime)
-			w.checkOthersAreReady(edittest.Edit{Object: setup[1]})
-			w.checkStatus()
-		})
-	}
+// A refused DNSForwarding is deleted during the rollout of another one. Its removal checks the former revision of that one in a cluster,
+// which must not make the cluster look as if it had the new revision.
+func TestAnEditReachesAllClustersBesideARemoval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, numbered(4)...)
+		w.hasGate, w.served = true, []string{"a.example>10.0.0.53", "b.example>10.0.0.53"}
+		for _, s := range w.clusters {
+			s.applyTime = callTime
+		}
+		w.clusters[numbered(1)[0]].applyTime = time.Minute // the others wait for this canary
+		w.start(forwarding("landscape", "a.example"))
+		time.Sleep(5 * time.Minute)
+		refused := forwarding("refused", "unserved.example")
+		refused.Spec.ClusterSelector = &v1alpha1.ClusterSelector{}
+		refused.Spec.ClusterSelector.MatchLabels = map[string]string{"name": "c001"}
+		w.create(refused)
+		time.Sleep(10 * time.Second)
+
+		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Zones = []v1alpha1.Zone{"b.example"} })
+		time.Sleep(5 * time.Second)
+		w.delete("refused")
+		time.Sleep(4 * time.Minute)
+		if got := w.contents(); strings.Count(got, "b.example") != 4 {
+			t.Errorf("the clusters have %s, and the states are %s", got, w.states("landscape"))
+		}
+	})
 }
