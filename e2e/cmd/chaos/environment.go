@@ -47,6 +47,8 @@ type environment struct {
 	model         *model
 	otherWriter   *otherWriter
 	killed        map[*stack.Part]bool
+
+	deletedRecords map[string]string // the manifests of deleted DNSRecords, by their names
 }
 
 func newEnvironment(dir string) *environment {

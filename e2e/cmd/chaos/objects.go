@@ -115,7 +115,7 @@ func (env *environment) uncrowd(ctx context.Context, e *expected, zone, name str
 	key := keyOf(zone, name)
 	e.setDesired(key, uncrowdedRRset(name))
 	delete(e.ignored, key)
-	return env.api.Delete(ctx, record(zone, name+"b", name))
+	return env.deleteRecord(ctx, zone, name+"b", name)
 }
 
 // uncrowdedRRset returns the TTL and the values of the even numbers, in the format of the model.

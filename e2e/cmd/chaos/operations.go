@@ -90,7 +90,7 @@ func (env *environment) doOnName(ctx context.Context, e *expected, s step) error
 	case "unrecord":
 		delete(e.mistaken, name)
 		e.setDesired(keyOf(zone, name), absent)
-		return env.api.Delete(ctx, record(zone, name, name))
+		return env.deleteRecord(ctx, zone, name, name)
 	case "crowd":
 		return env.crowd(ctx, e, zone, name)
 	case "uncrowd":

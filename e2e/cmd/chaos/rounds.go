@@ -87,7 +87,7 @@ func (c *campaign) awaitConvergence(ctx context.Context) (loss error, err error)
 func (c *campaign) verify(ctx context.Context) error {
 	for _, pause := range []time.Duration{0, 2500 * time.Millisecond} {
 		time.Sleep(pause)
-		if err := errors.Join(c.otherWriter.retryPending(ctx), c.compareAll(ctx)); err != nil {
+		if err := errors.Join(c.endWaitForDeleted(ctx), c.otherWriter.retryPending(ctx), c.compareAll(ctx)); err != nil {
 			return err
 		}
 	}
