@@ -65,6 +65,18 @@ func TestTheNextDNSZoneContinuesARetainedZone(t *testing.T) {
 	}
 }
 
+// A DNSRecord that returns with a misspelled zone keeps its record, and the zone does not wait for it.
+func TestADNSRecordWithAnotherZoneIsNotMissing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a := newRetainedFixture(t)
+		w.create(restored(zoneObject("zone", example)),
+			restored(recordObject("www", "zone", "A", "192.0.2.1")), restored(recordObject("vpn", "znoe", "A", "192.0.2.2")))
+		time.Sleep(settled)
+		w.wantContent("pc A=192.0.2.7; vpn A=192.0.2.2; www A=192.0.2.1", a)
+		w.wantHealthyZone("zone")
+	})
+}
+
 func TestARetainedZoneIsContinuedDespiteACrash(t *testing.T) {
 	const steps = 10 // more than the first reconciliation needs
 	for step := 1; step <= steps; step++ {

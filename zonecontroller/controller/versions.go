@@ -43,7 +43,7 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) error {
 	owners.noteArrivals(present, r.now)
 	r.kept.absent = maps.Clone(owners.missing)
 	for id := range owners.versions {
-		if present[id] || r.kept.held[id] || r.kept.absent[id] {
+		if present[id] || r.kept.held[id] {
 			continue
 		}
 		var record v1alpha1.DNSRecord
@@ -52,10 +52,15 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) error {
 			return fmt.Errorf("read DNSRecord %s: %w", id, err)
 		}
 		exists := err == nil && record.DeletionTimestamp == nil
+		isMoving := exists && content.ZoneOf(&record) != noZone && !content.Answered(&record) // to a zone that does not answer it yet
+		if isMoving && r.allows(id.Namespace) {                                               // it has arrived, but names another DNSZone
+			delete(owners.missing, id)
+		}
 		switch {
+		case owners.missing[id]:
 		case exists && r.isHiddenInParent(&record):
 			r.kept.absent[id], r.kept.areElsewhere = true, true
-		case exists && content.ZoneOf(&record) != noZone && !content.Answered(&record): // it moves to a zone that does not answer it yet
+		case isMoving:
 			r.kept.areElsewhere = true
 		default:
 			delete(owners.versions, id)
