@@ -132,8 +132,8 @@ func (rv *review) mayStillRequest(owner *requestInView) bool {
 		}
 		mayHaveLostAddress := rv.host.run.facts.Interrupted != "" // unnoticed, while the watch is interrupted
 		return mayHaveLostAddress && !hasGivenUpName()
-	case retention.NotReportedYet: // it has just got an address
-		return !hasGivenUpName()
+	case retention.NotReportedYet: // it has just got an address; once external-dns has read that, it reports all hosts of the object
+		return !hasGivenUpName() && !rv.record.IsObjectReported
 	}
 	return c.Pending || isUnserved(c, rv.host.name)
 }

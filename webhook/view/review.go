@@ -34,12 +34,20 @@ func (a *adjusted) addEvidence(candidates []*deletion.Candidate, rails deletion.
 	}
 	sources := retention.Sources{}   // from which sources external-dns reports objects
 	progress := retention.Progress{} // how far external-dns has caught up with the objects
+	isReported := map[string]bool{}  // the objects of the candidates
+	for _, candidate := range candidates {
+		isReported[candidate.Label()] = false
+	}
 	for e := range a.in.all() {
+		if _, hasCandidate := isReported[e.Object]; hasCandidate {
+			isReported[e.Object] = true
+		}
 		sources.Add(e.Object)
 		progress.Add(a.known.Claims, e.Object, e.Targets)
 	}
 	for _, candidate := range candidates {
 		candidate.Record.Progress = progress
+		candidate.Record.IsObjectReported = isReported[candidate.Label()]
 		// Guess which filter of external-dns is the reason, in case it does not report the object of the record.
 		candidate.Record.Filter = sources.FilterOf(candidate.Label(), rails.EmptiesZones())
 	}

@@ -156,10 +156,10 @@ func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
 // isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
 func (r *run) isHeld(at name) bool { return r.moments[r.now].holds(at) }
 
-// isHeldAfterEdit reports whether a name is held because a reloaded rule selects no object. TestEditsKeepAllProperties checks that hold.
+// isHeldAfterEdit reports whether a name is held because a reload looks like a mistake. TestEditsKeepAllProperties checks that hold.
 func (r *run) isHeldAfterEdit(at name) bool {
 	wasReloaded := slices.ContainsFunc(r.momentsSoFar(), func(m moment) bool { return m.Reload != nil })
-	return wasReloaded && r.isExplainedAs(at, func(n view.Name) bool { return strings.Contains(n.Why, "selects no object") })
+	return wasReloaded && r.isExplainedAs(at, func(n view.Name) bool { return n.Situation == view.Suspicious && !n.DeletionBlocked })
 }
 
 func (r *run) wasJustHeld(at name) bool {

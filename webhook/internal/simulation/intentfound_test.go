@@ -51,7 +51,14 @@ func intentHistories() map[string]*intentHistory {
 	restart, confirmAll, confirmA := intent{Action: restartLeader}, intent{Action: confirm}, intent{Action: confirm, Value: "a"}
 	restoreAll := intent{Action: applyObjects, Workloads: workloadNames()}
 	hasTwoReplicas := func(h *intentHistory) { h.Installation.TwoReplicas = true }
+	hasOneRoute := func(h *intentHistory) {
+		h.Installation.Sources, h.Rewrites = []string{"gateway-httproute"}, false
+		h.Workloads = []workload{{Name: "wiki", Kind: "httproute", Namespace: "a"}}
+	}
 	return map[string]*intentHistory{
+		"a route returns with another host after a restart": sixIngresses(intent{Action: rename, Workloads: []string{"wiki"}},
+			deleting("wiki"), restart, intent{Action: applyObjects, Workloads: []string{"wiki"}}).where(hasOneRoute),
+
 		"one namespace is confirmed":         sixIngresses(blocked, confirmA.thenWaiting(long)),
 		"a confirmation survives a restart":  sixIngresses(blocked, confirmA, restart.thenWaiting(long)),
 		"a confirmation survives the leader": sixIngresses(blocked, confirmA, restart.thenWaiting(long)).where(hasTwoReplicas),
@@ -72,6 +79,10 @@ func intentHistories() map[string]*intentHistory {
 		"a restored object is deleted before a restart":    sixIngresses(deletingMost(), restoreAll, deleting("wiki"), restart),
 		"an object is deleted after a restart":             sixIngresses(blocked, restart, deleting("billing")),
 		"a deletion waits during a restart":                sixIngresses(blocked, deleting("billing"), restart),
+		"a name that a private target has blocked is made internal": sixIngresses(editing(privateTarget), deletingMost(), restoreAll,
+			hidingBy(byAnnotation, "wiki")),
+		"a name that a private target has blocked is made internal after a restart": sixIngresses(editing(privateTarget), deletingMost(),
+			restoreAll, restart, hidingBy(byAnnotation, "wiki")),
 		"a host leaves the list of a rule with a private target": sixIngresses(editing(privateTarget), hidingBy(byHostList, "billing")).
 			where(func(h *intentHistory) { h.ListsPublic = true }),
 		"a host leaves the list of a mistyped rule": sixIngresses(editing(mistypedRule), hidingBy(byHostList, "billing")).

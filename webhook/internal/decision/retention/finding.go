@@ -23,6 +23,14 @@ func (f Finding) Remaining(values []string) []string {
 // MustGo reports whether the record contradicts the rules, and is not merely unrequested.
 func (f Finding) MustGo() bool { return f.Cause == ExcludedByRule || f.Cause == Replaced }
 
+// Exclusion returns why a record must go, or "" if it is merely unrequested.
+func (f Finding) Exclusion() string {
+	if !f.MustGo() {
+		return ""
+	}
+	return f.Reason
+}
+
 // HasObject reports whether the cause shows that the record's name has an object, or that the configuration excludes it.
 func (f Finding) HasObject() bool {
 	return f.Cause != NoObjectLeft && f.Cause != DefinitionMissing && f.Cause != Held

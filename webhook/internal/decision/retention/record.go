@@ -22,6 +22,9 @@ type Record struct {
 	Progress     Progress  // how far external-dns has read the changes of objects
 	Filter       Filter    // the probable reason if external-dns does not report Object
 
+	// IsObjectReported means that external-dns reports Object, for any name.
+	IsObjectReported bool
+
 	// IsRevoked means that the client deletes the record, although its last Adjust has requested it. That client is a webhook in front of
 	// this one, which has made its own decision.
 	IsRevoked bool

@@ -60,7 +60,7 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 
 // shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. It ignores blocks that began after the
 // zone was first read, because Tracker.pending has them. If a view was renamed, the blocks under its former name are used.
-func (r *review) shareBeforeRestart(candidate *Candidate, key Key) (share float64) {
+func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
 	readSince := r.readSince[zoneKey{candidate.View, candidate.viewZone.Zone}]
 	for _, block := range r.blocked {
 		beganAfterFirstRead := !readSince.IsZero() && !block.Since.Before(readSince)
@@ -68,7 +68,8 @@ func (r *review) shareBeforeRestart(candidate *Candidate, key Key) (share float6
 			continue
 		}
 		isAboutRecord := block.Zone == candidate.viewZone.Zone && block.Owner == candidate.owner &&
-			block.Namespace == ownership.Namespace(candidate.object) && block.Records.has(key)
+			block.Namespace == ownership.Namespace(candidate.object) &&
+			block.Records.has(candidate.Key) && block.Records.has(candidate.keyWithExclusion())
 		if !isAboutRecord {
 			continue
 		}
@@ -80,9 +81,10 @@ func (r *review) shareBeforeRestart(candidate *Candidate, key Key) (share float6
 	return share
 }
 
-// asExclusion returns the second key that Blocked.Records has for a record that was blocked although the rules exclude it.
-func asExclusion(k Key) Key {
-	k.Type += " excluded"
+// keyWithExclusion returns the second key that Blocked.Records has for a record that must go. It is the same as long as the reason is.
+func (d *Candidate) keyWithExclusion() Key {
+	k := d.Key
+	k.Type += d.finding.Exclusion()
 	return k
 }
 
@@ -116,10 +118,8 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 			View: candidate.View, Zone: candidate.viewZone.Zone, Owner: candidate.owner, Namespace: ownership.Namespace(candidate.object),
 			Share: share, Since: r.Now,
 		}
-		current[blocked.key()], records[blocked.key()] = blocked, append(records[blocked.key()], candidate.Key)
-		if candidate.finding.MustGo() || candidate.restoredExclusion {
-			records[blocked.key()] = append(records[blocked.key()], asExclusion(candidate.Key))
-		}
+		current[blocked.key()] = blocked
+		records[blocked.key()] = append(records[blocked.key()], candidate.Key, candidate.keyWithExclusion())
 	}
 	for key, blocked := range current {
 		if before, known := r.blocked[key]; known {
@@ -183,7 +183,7 @@ func (r *review) removeRequested(blocks map[blockedKey]Blocked) {
 		}
 		for key.Name = range byName {
 			if r.requests(key) {
-				requested[key.View][hashOf(key)], requested[key.View][hashOf(asExclusion(key))] = true, true
+				requested[key.View][hashOf(key)] = true
 			}
 		}
 	}

@@ -95,7 +95,7 @@ func (r *review) store(candidate *Candidate) {
 // if the record was waiting for a zone that had just joined its view.
 func (r *review) resumeProgress(candidate *Candidate) {
 	before, wasPending := r.pending[candidate.Key]
-	hasSameCause := before.finding.Cause == candidate.finding.Cause
+	hasSameCause := before.finding.Cause == candidate.finding.Cause && !candidate.isNewlyExcluded(&before)
 	waitedForNewZone := before.newZone != ""
 	stillHasNoObject := !before.finding.HasObject() && !candidate.finding.HasObject()
 	switch {
@@ -137,13 +137,11 @@ func (r *review) setDelay(candidate *Candidate) {
 // the zone was first read. The result stays in restoredShare, because the limit may only apply to the candidate in a later review.
 func (r *review) restoreBlock(candidate *Candidate) {
 	before, wasPending := r.pending[candidate.Key]
-	candidate.restoredShare, candidate.restoredExclusion = before.restoredShare, before.restoredExclusion
-	if !wasPending && r.isNewlyReadable(zoneKey{candidate.View, candidate.viewZone.Zone}) {
-		candidate.restoredShare = r.shareBeforeRestart(candidate, candidate.Key)
-		candidate.restoredExclusion = r.shareBeforeRestart(candidate, asExclusion(candidate.Key)) > 0
-	}
-	if isNewlyExcluded := candidate.finding.MustGo() && !candidate.restoredExclusion; isNewlyExcluded {
-		candidate.restoredShare = 0 // the block was for another cause, and must not keep a name from being made internal
+	switch {
+	case wasPending && !candidate.isNewlyExcluded(&before):
+		candidate.restoredShare = before.restoredShare
+	case r.isNewlyReadable(zoneKey{candidate.View, candidate.viewZone.Zone}):
+		candidate.restoredShare = r.shareBeforeRestart(candidate)
 	}
 	isBlocked := candidate.blockedShare != 0
 	if !isBlocked && candidate.isLimited() {

@@ -89,8 +89,6 @@ type pendingDeletion struct {
 	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
 	newZone       string    // a message if the delay is longer, because the zone has just joined its view
 	restoredShare float64   // the blockedShare before the webhook's restart
-	// restoredExclusion is true if the rules already excluded the record when it was blocked before the restart.
-	restoredExclusion bool
 	progress
 }
 
@@ -102,6 +100,12 @@ type progress struct {
 	offeredAt    time.Time // when the record was first left out of a response, so that external-dns could delete it
 	attempted    bool      // external-dns has requested the deletion
 	announced    bool      // see Reviewed.First
+}
+
+// isNewlyExcluded reports whether the record must go for another reason than before. No earlier block applies to it then, so that a name
+// can always be made internal.
+func (d *pendingDeletion) isNewlyExcluded(before *pendingDeletion) bool {
+	return d.finding.MustGo() && d.finding.Exclusion() != before.finding.Exclusion()
 }
 
 // markIntended lifts a block, and prevents another one.
