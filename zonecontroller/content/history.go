@@ -140,7 +140,7 @@ func (h History) appendPublished(z *v1alpha1.DNSZone, entries []*entry) []*entry
 		}
 	}
 	for id, set := range h.Published {
-		replaces := func(newType string) bool { return newType == set.Type || newType == "CNAME" || set.Type == "CNAME" }
+		replaces := func(newType string) bool { return Displaces(newType, set.Type) }
 		if hasEntry[id] || (h.Absent[id] && slices.ContainsFunc(newTypes[set.Name], replaces)) {
 			continue
 		}

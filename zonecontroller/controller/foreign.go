@@ -117,7 +117,7 @@ func merge(sets, more []backend.RRset) []backend.RRset {
 		typesAt[set.Name] = append(typesAt[set.Name], set.Type)
 	}
 	for _, set := range more {
-		excludes := func(other string) bool { return other == set.Type || other == "CNAME" || set.Type == "CNAME" }
+		excludes := func(other string) bool { return content.Displaces(other, set.Type) }
 		if !slices.ContainsFunc(typesAt[set.Name], excludes) {
 			all = append(all, set)
 			typesAt[set.Name] = append(typesAt[set.Name], set.Type)

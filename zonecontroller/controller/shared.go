@@ -63,30 +63,45 @@ func (f *foreignRecords) noteShared(plan *plan, primaries []*primary, leaving []
 	f.noteSharedOfPrimaries(plan, primaries)
 	for _, l := range leaving {
 		if l.beforeFill != nil { // what the server had before this reconciliation created the zone on other primaries
-			f.noteSharedOfServer(&l.zoneServer, foreignSets(l.beforeFill, plan.ours), plan, primaries)
+			f.noteSharedOfServer(&l.zoneServer, foreignSets(l.beforeFill, plan.ours), foreignOfEach(primaries, plan))
 		}
 	}
 }
 
 // noteSharedOfPrimaries updates what the selected primaries share, including the updates that they have accepted from us.
 func (f *foreignRecords) noteSharedOfPrimaries(plan *plan, primaries []*primary) {
-	for _, p := range primaries {
-		if p.live != nil && len(primaries) > 1 {
-			f.noteSharedOfServer(&p.zoneServer, p.foreign(plan), plan, primaries)
-		}
+	if len(primaries) < 2 {
+		return
+	}
+	foreign := foreignOfEach(primaries, plan)
+	for p, sets := range foreign {
+		f.noteSharedOfServer(&p.zoneServer, sets, foreign)
 	}
 }
 
 // noteSharedOfServer updates what s shares with each other primary. foreign are the foreign RRsets of s.
-func (f *foreignRecords) noteSharedOfServer(s *zoneServer, foreign map[backend.Key]*backend.RRset, plan *plan, primaries []*primary) {
+func (f *foreignRecords) noteSharedOfServer(s *zoneServer, foreign map[backend.Key]*backend.RRset, primaries foreignByPrimary) {
 	s.shared = maps.Clone(s.shared) // the stored state of the last reconciliation has the same map
 	isFormerServer := func(name types.NamespacedName, _ sharedSets) bool { return f.state.servers[name] == nil }
 	maps.DeleteFunc(s.shared, isFormerServer)
-	for _, p := range primaries {
-		if p.name != s.name && p.live != nil {
-			s.updateShared(p, foreign, p.foreign(plan))
+	for p, ofPrimary := range primaries {
+		if p.name != s.name {
+			s.updateShared(p, foreign, ofPrimary)
 		}
 	}
+}
+
+// foreignByPrimary has the foreign RRsets of each primary that was read.
+type foreignByPrimary map[*primary]map[backend.Key]*backend.RRset
+
+func foreignOfEach(primaries []*primary, plan *plan) foreignByPrimary {
+	all := foreignByPrimary{}
+	for _, p := range primaries {
+		if p.live != nil {
+			all[p] = p.foreign(plan)
+		}
+	}
+	return all
 }
 
 // foreign returns the foreign RRsets of a primary, with those changes of toRestore that it has accepted.
@@ -107,12 +122,16 @@ func (p *primary) foreign(plan *plan) map[backend.Key]*backend.RRset {
 // planUpdates adds to toRestore of each primary the updates that other programs have made on another one.
 func planUpdates(ctx context.Context, plan *plan, primaries []*primary) {
 	complete := slices.DeleteFunc(completePrimaries(primaries), func(p *primary) bool { return p.err != nil })
+	if len(complete) < 2 {
+		return
+	}
+	foreign := foreignOfEach(complete, plan)
 	for _, source := range complete {
 		for _, p := range complete {
 			if p == source || source.conn.mayHaveRestarted() { // it may have been restored from a backup
 				continue
 			}
-			updates := source.sharedWith(p).updates(source.foreign(plan), p.foreign(plan))
+			updates := source.sharedWith(p).updates(foreign[source], foreign[p])
 			updates = slices.DeleteFunc(updates, func(c backend.Change) bool {
 				return slices.ContainsFunc(p.toRestore, func(planned backend.Change) bool { return planned.Key() == c.Key() })
 			})
@@ -183,15 +202,20 @@ func (before sharedSets) isUnchanged(key backend.Key, server map[backend.Key]*ba
 	return before.unexplained != nil && !isUnexplained && isSameVersion(before.sets[key], server[key])
 }
 
-// updates returns the changes that repeat on target what has only changed on source. An RRset is only deleted if another type takes its
-// place: source may have been restored from a backup with a higher serial, and target then has the only copy.
+// updates returns the changes that repeat on target what has only changed on source. An RRset is only deleted if a new one displaces
+// it: source may have been restored from a backup with a higher serial, and target then has the only copy.
 func (before sharedSets) updates(source, target map[backend.Key]*backend.RRset) (changes []backend.Change) {
-	getsRRset := map[string]bool{}
+	newTypes := map[string][]string{} // by name
 	for _, key := range differences([]map[backend.Key]*backend.RRset{source, target}) {
 		if before.isUnchanged(key, target) && !sameValues(source[key], target[key]) {
 			changes = append(changes, backend.Change{Old: target[key], New: source[key]})
-			getsRRset[key.Name] = getsRRset[key.Name] || target[key] == nil
+			if target[key] == nil {
+				newTypes[key.Name] = append(newTypes[key.Name], key.Type)
+			}
 		}
 	}
-	return slices.DeleteFunc(changes, func(c backend.Change) bool { return c.New == nil && !getsRRset[c.Key().Name] })
+	return slices.DeleteFunc(changes, func(c backend.Change) bool {
+		displacesIt := func(newType string) bool { return content.Displaces(newType, c.Key().Type) }
+		return c.New == nil && !slices.ContainsFunc(newTypes[c.Key().Name], displacesIt)
+	})
 }

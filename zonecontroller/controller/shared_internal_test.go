@@ -2,6 +2,7 @@ package controller
 
 import (
 	"maps"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -34,4 +35,22 @@ func TestTwoPrimariesFollowOneWriter(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The source may have been restored from a backup, so the target only loses an RRset that cannot exist beside a new one.
+func TestADeletionIsOnlyRepeatedForACNAME(t *testing.T) {
+	for _, tt := range []struct {
+		old, next string
+		isDeleted bool
+	}{{"A", "TXT", false}, {"A", "AAAA", false}, {"A", "CNAME", true}, {"CNAME", "TXT", true}} {
+		old, next := rrset("a", tt.old, "x"), rrset("a", tt.next, "y")
+		target := map[backend.Key]*backend.RRset{old.Key: &old}
+		changes := sharedSets{}.next(target, target).updates(map[backend.Key]*backend.RRset{next.Key: &next}, target)
+
+		isDeleted := slices.ContainsFunc(changes, func(c backend.Change) bool { return c.New == nil })
+		isCreated := slices.ContainsFunc(changes, func(c backend.Change) bool { return c.New == &next })
+		if isDeleted != tt.isDeleted || !isCreated {
+			t.Errorf("%s becomes %s: the changes are %v; want the new RRset, and a deletion: %t", tt.old, tt.next, changes, tt.isDeleted)
+		}
+	}
 }
