@@ -11,6 +11,25 @@ import (
 // does not prevent the changes and repairs of the others. To know which revision has failed, a cluster attempts only one at a time. After
 // a refusal, the cluster waits, and then needs another place in a step of the rollout.
 
+// toStored returns a cluster's status for the object. Its Revision is the one last assigned, and not the one to which the cluster has
+// returned: a client waits for that Revision, and then reads the State.
+func toStored(status *v1alpha1.ClusterStatus) *v1alpha1.ClusterStatus {
+	stored := status.DeepCopy()
+	if stored.Unwritten != nil {
+		stored.Revision = stored.Unwritten.Revision
+	}
+	return stored
+}
+
+// fromStored is the reverse of toStored. A further attempt that was under way begins again.
+func fromStored(stored *v1alpha1.ClusterStatus) *v1alpha1.ClusterStatus {
+	status := stored.DeepCopy()
+	if status.Unwritten != nil && status.Unwritten.Failures > 0 {
+		status.Revision = status.Unwritten.Previous
+	}
+	return status
+}
+
 // isAttempted reports whether the next job of a cluster writes a revision for the first time.
 func isAttempted(status *v1alpha1.ClusterStatus) bool {
 	return status != nil && status.Unwritten != nil && status.Unwritten.Revision == status.Revision

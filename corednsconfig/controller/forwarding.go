@@ -70,7 +70,7 @@ func newForwarding(f *v1alpha1.DNSForwarding) *forwarding {
 		fwd.revisions[r.Name] = r
 	}
 	for i := range f.Status.Clusters {
-		c := f.Status.Clusters[i].DeepCopy()
+		c := fromStored(&f.Status.Clusters[i])
 		if _, known := fwd.revisions[c.Revision]; !known {
 			c.Revision = "" // its rules are unknown, so the cluster is handled like a new one
 		}

@@ -35,7 +35,7 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 
 	usedRevisions := map[string]bool{fwd.newest.Name: true}
 	for _, cluster := range fwd.clusterStatuses() {
-		cluster = cluster.DeepCopy()
+		cluster = toStored(cluster)
 		slices.SortFunc(cluster.Conditions, func(a, b metav1.Condition) int {
 			return cmp.Compare(conditionOrder(a.Type), conditionOrder(b.Type))
 		})

@@ -617,12 +617,11 @@ spec:
                       format: int32
                       type: integer
                     revision:
-                      description: Revision is the revision that the cluster has,
-                        or is getting, if any.
+                      description: Revision is the revision last assigned to the cluster,
+                        if any.
                       type: string
                     rolledBack:
-                      description: RolledBack explains why the newest revision was
-                        rolled back.
+                      description: RolledBack explains why Revision was rolled back.
                       type: string
                     state:
                       description: State summarizes the cluster's status.

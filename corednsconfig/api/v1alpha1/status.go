@@ -103,7 +103,7 @@ type ClusterStatus struct {
 	Name string `json:"name"`
 	// State summarizes the cluster's status.
 	State State `json:"state"`
-	// Revision is the revision that the cluster has, or is getting, if any.
+	// Revision is the revision last assigned to the cluster, if any.
 	// +optional
 	Revision string `json:"revision,omitempty"`
 	// Unwritten describes a revision that the rollout has assigned to the cluster, until it is written.
@@ -127,7 +127,7 @@ type ClusterStatus struct {
 	// ProbeMilliseconds is the latency of the last answered probe query, rounded up.
 	// +optional
 	ProbeMilliseconds int32 `json:"probeMilliseconds,omitempty"`
-	// RolledBack explains why the newest revision was rolled back.
+	// RolledBack explains why Revision was rolled back.
 	// +optional
 	RolledBack string `json:"rolledBack,omitempty"`
 	// Conditions are Reachable, Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict and Degraded. Orphaned is
