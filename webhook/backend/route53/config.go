@@ -15,11 +15,12 @@ import (
 // Config contains which hosted zones are used, and the credentials. Missing credentials are read as AWS's own tools read them: from the
 // environment, shared files, or the metadata of a pod or machine.
 type Config struct {
-	Region   string   `yaml:"region"   name:"region"    help:"AWS region, which tells the partition: Route 53 has no regions. Default: that of the environment, else us-east-1." env:"AWS_REGION" placeholder:"REGION"`
-	ZoneIDs  []string `yaml:"zoneIDs"  name:"zone-ids"  help:"Ids of the hosted zones; default: found by name." env:"AWS_HOSTED_ZONE_ID" placeholder:"ID"`
-	ZoneType string   `yaml:"zoneType" name:"zone-type" help:"Only zones of this type: public or private." placeholder:"TYPE"`
-	ZoneTags []string `yaml:"zoneTags" name:"zone-tags" help:"Only zones with all these tags: key, or key=value." placeholder:"TAG"`
-	VPC      string   `yaml:"vpc"      name:"vpc"       help:"Only private zones of this VPC: vpc-…, or region/vpc-…." placeholder:"VPC"`
+	Region    string   `yaml:"region"   name:"region"    help:"AWS region, which tells the partition: Route 53 has no regions. Default: that of the environment, else us-east-1." env:"AWS_REGION" placeholder:"REGION"`
+	ZoneIDs   []string `yaml:"zoneIDs"  name:"zone-ids"  help:"Ids of the hosted zones; default: found by name." env:"AWS_HOSTED_ZONE_ID" placeholder:"ID"`
+	ListZones bool     `yaml:"listZones" name:"list-zones" help:"Find the zones of zoneIDs with ListHostedZones, as external-dns does, instead of GetHostedZone."`
+	ZoneType  string   `yaml:"zoneType" name:"zone-type" help:"Only zones of this type: public or private." placeholder:"TYPE"`
+	ZoneTags  []string `yaml:"zoneTags" name:"zone-tags" help:"Only zones with all these tags: key, or key=value." placeholder:"TAG"`
+	VPC       string   `yaml:"vpc"      name:"vpc"       help:"Only private zones of this VPC: vpc-…, or region/vpc-…." placeholder:"VPC"`
 
 	Profile      string      `yaml:"profile"       name:"profile"         help:"Profile of AWS's shared configuration files." placeholder:"NAME"`
 	AccessKeyID  string      `yaml:"accessKeyID"   name:"access-key-id"   help:"Id of an access key." env:"AWS_ACCESS_KEY_ID" placeholder:"ID"`

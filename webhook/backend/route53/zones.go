@@ -135,7 +135,7 @@ func (a *account) listZones(ctx context.Context, _ string) ([]hostedZone, error)
 	}
 	var all []hostedZone
 	switch {
-	case len(a.config.ZoneIDs) > 0:
+	case len(a.config.ZoneIDs) > 0 && !a.config.ListZones:
 		all, err = a.zonesByID(ctx, client)
 	case a.config.VPC != "":
 		all, err = a.zonesOfVPC(ctx, client)
@@ -151,7 +151,10 @@ func (a *account) listZones(ctx context.Context, _ string) ([]hostedZone, error)
 		}
 		return a.config.ZoneType == typePrivate
 	}
-	return slices.DeleteFunc(all, hasOtherType), nil
+	hasOtherID := func(z hostedZone) bool {
+		return len(a.config.ZoneIDs) > 0 && !slices.ContainsFunc(a.config.ZoneIDs, func(id string) bool { return zoneID(id) == z.id })
+	}
+	return slices.DeleteFunc(all, func(z hostedZone) bool { return hasOtherType(z) || hasOtherID(z) }), nil
 }
 
 // zonesByID reads each zone separately, which needs no permission to list the account's zones.

@@ -44,6 +44,12 @@ func TestZones(t *testing.T) {
 			calls:  "GetHostedZone",
 		},
 		{
+			name:   "by id in the list",
+			change: func(c *route53.Config) { c.ZoneIDs, c.ListZones = []string{"/hostedzone/ZPRIVATE"}, true },
+			want:   "10.0.0.1",
+			calls:  "ListHostedZones",
+		},
+		{
 			name:   "by unknown ID",
 			change: func(c *route53.Config) { c.ZoneIDs = []string{"ZNOWHERE"} },
 			want:   "there is no such hosted zone with zoneIDs ZNOWHERE",
