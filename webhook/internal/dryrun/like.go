@@ -1,6 +1,7 @@
 package dryrun
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -21,7 +22,8 @@ import (
 // Like are the flags that select the external-dns to simulate, and limit the time for reading.
 type Like struct {
 	Object    string        `name:"like" env:"-" group:"Command" placeholder:"FILE|KIND/NAME" help:"Take the configuration and external-dns's flags from a file with the output of helm template, or only the flags from the Deployment or Pod that runs it, as deployment/external-dns."`
-	Namespace string        `short:"n" env:"-" group:"Command" default:"default" placeholder:"NAME" help:"Namespace of that object, of manifests without one, and of a site's ConfigMap."`
+	Namespace string        `short:"n" env:"-" group:"Command" default:"default" placeholder:"NAME" help:"Namespace of the webhook's pod or the object of --like, of manifests without one, and of a site's ConfigMap."`
+	Release   string        `name:"external-dns-version" env:"-" group:"Command" placeholder:"VERSION" help:"Version of external-dns, such as v0.20.0. Default: that of --like or of the chart's pod, else the latest."`
 	Timeout   time.Duration `env:"-" group:"Command" default:"1m" placeholder:"TIME" help:"How long reading the cluster and the zones may take."`
 }
 
@@ -69,6 +71,7 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	}
 	var running *externaldns.Running
 	s.like = l
+	s.version = cmp.Or(l.Release, os.Getenv("EXTERNAL_DNS_VERSION")) // the chart sets the variable
 	if s.Release != nil {
 		running = s.Release.ExternalDNS
 		s.namespace = s.Release.Namespace
@@ -82,7 +85,9 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	}
 
 	s.OtherProvider = running.HasOtherProvider()
-	s.useVersionOf(running)
+	if l.Release == "" {
+		s.useVersionOf(running)
+	}
 	s.noteFlagsOfOtherVersion(running)
 	return s.mergeFlagsOf(running)
 }
@@ -153,3 +158,6 @@ func (s *Settings) useVersionOf(running *externaldns.Running) {
 	s.Notes = append(s.Notes, fmt.Sprintf("external-dns %s has another provider: planned for v0.%d, which the chart installs",
 		running.Release, externaldns.Latest))
 }
+
+// Version returns the version of external-dns after UseFlagsOf. It is "" for the latest.
+func (s *Settings) Version() string { return s.version }

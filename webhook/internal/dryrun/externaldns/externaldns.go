@@ -34,7 +34,11 @@ type ExternalDNS struct {
 	warnings *warnings
 	webhook  extdns.Provider
 
-	current, desired []*endpoint.Endpoint // of the last synchronization
+	created map[endpoint.EndpointKey]bool // the aliases of all synchronizations; see asFormerAlias
+
+	// These fields are from the last synchronization.
+	current, desired    []*endpoint.Endpoint
+	unrecognizedAliases map[endpoint.EndpointKey]bool
 }
 
 // New starts to read the objects that the flags select, until ctx is canceled. The flags have the meaning that they have in this release of
@@ -59,6 +63,7 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 		release:   release,
 		warnings:  collectWarnings(),
 		webhook:   webhook,
+		created:   map[endpoint.EndpointKey]bool{},
 	}
 	for _, conflict := range e.newerFlags.conflicts(config.Sources) {
 		e.warnings.add(conflict)
@@ -105,7 +110,8 @@ func (e *ExternalDNS) Unowned() (all []*endpoint.Endpoint) {
 		}
 	}
 	for _, c := range e.current {
-		if d := desired[planKey(c)]; d != nil && !c.IsOwnedBy(e.OwnerID()) && e.filter.Match(d.DNSName) {
+		isOwned := c.IsOwnedBy(e.OwnerID()) && !e.unrecognizedAliases[c.Key()]
+		if d := desired[planKey(c)]; d != nil && !isOwned && e.filter.Match(d.DNSName) {
 			all = append(all, &endpoint.Endpoint{
 				DNSName:          c.DNSName,
 				RecordType:       c.RecordType,
@@ -132,7 +138,8 @@ func planKey(e *endpoint.Endpoint) endpoint.EndpointKey {
 
 // Synchronize runs one synchronization, like external-dns's controller. It returns the planned changes.
 func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
-	registry, err := e.newRegistry(ctx)
+	p := &webhookProvider{ctx: ctx, webhook: e.webhook}
+	registry, err := e.newRegistry(p)
 	if err != nil {
 		return nil, err
 	}
@@ -149,6 +156,9 @@ func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
 		return nil, err
 	}
 	e.current, e.desired = current, desired
+	if e.unrecognizedAliases, err = e.findUnrecognizedAliases(ctx, p.listed); err != nil {
+		return nil, err
+	}
 
 	changes, err := calculate(plan.Plan{
 		Policies:       []plan.Policy{e.policy},
@@ -165,6 +175,11 @@ func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
 	}
 	if !changes.HasChanges() {
 		return changes, nil
+	}
+	for _, record := range changes.Create {
+		if e.asFormerAlias(record) != nil {
+			e.created[record.Key()] = true
+		}
 	}
 	return changes, registry.ApplyChanges(ctx, changes)
 }
@@ -188,8 +203,7 @@ func (e *ExternalDNS) endpoints(ctx context.Context) ([]*endpoint.Endpoint, erro
 }
 
 // newRegistry returns the registry that the flags select.
-func (e *ExternalDNS) newRegistry(ctx context.Context) (registry.Registry, error) {
-	p := &webhookProvider{ctx, e.webhook}
+func (e *ExternalDNS) newRegistry(p provider.Provider) (registry.Registry, error) {
 	if e.config.Registry == upstream.RegistryNoop {
 		return noop.New(e.config, p)
 	}

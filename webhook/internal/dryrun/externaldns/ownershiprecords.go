@@ -22,7 +22,13 @@ func (e *ExternalDNS) OwnershipRecords(ctx context.Context, records []*endpoint.
 	if err != nil {
 		return nil, err
 	}
-	if err := registry.ApplyChanges(ctx, &plan.Changes{Create: slices.Clone(records)}); err != nil {
+	created := slices.Clone(records)
+	for _, record := range records {
+		if former := e.asFormerAlias(record); former != nil {
+			created = append(created, former)
+		}
+	}
+	if err := registry.ApplyChanges(ctx, &plan.Changes{Create: created}); err != nil {
 		return nil, err
 	}
 	isOther := func(e *endpoint.Endpoint) bool { return e.Labels[endpoint.OwnedRecordLabelKey] == "" }

@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/source"
@@ -140,6 +141,25 @@ func otherAPIVersions(release string) (all []apiVersion) {
 		)
 	}
 	return all
+}
+
+// RequiredAPI returns the resource that a release reads for a source in a fixed version, or the zero value if all releases read the
+// version that every CRD has.
+func RequiredAPI(release, name string) schema.GroupVersionResource {
+	linked := map[string]schema.GroupVersionResource{
+		types.GatewayTlsRoute:     {Group: gatewayGroup, Version: "v1", Resource: "tlsroutes"},
+		types.GatewayTcpRoute:     {Group: gatewayGroup, Version: "v1alpha2", Resource: "tcproutes"},
+		types.GatewayUdpRoute:     {Group: gatewayGroup, Version: "v1alpha2", Resource: "udproutes"},
+		types.GatewayGrpcRoute:    {Group: gatewayGroup, Version: "v1", Resource: "grpcroutes"},
+		types.IstioGateway:        {Group: "networking.istio.io", Version: "v1", Resource: "gateways"},
+		types.IstioVirtualService: {Group: "networking.istio.io", Version: "v1", Resource: "virtualservices"},
+	}[name]
+	for _, v := range otherAPIVersions(release) {
+		if v.group == linked.Group && v.resource == linked.Resource {
+			linked.Version = v.read
+		}
+	}
+	return linked
 }
 
 // adaptSource changes the configuration of one source so that it behaves as in a release. It returns the cluster that the source must read.

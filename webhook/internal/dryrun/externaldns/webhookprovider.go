@@ -17,6 +17,7 @@ import (
 type webhookProvider struct {
 	ctx     context.Context //nolint:containedctx // external-dns's AdjustEndpoints has none
 	webhook extdns.Provider
+	listed  []*endpoint.Endpoint // the last result of Records
 }
 
 // Records implements provider.Provider.
@@ -25,7 +26,8 @@ func (p *webhookProvider) Records(ctx context.Context) ([]*endpoint.Endpoint, er
 	if err != nil {
 		return nil, err
 	}
-	return throughJSON(records)
+	p.listed, err = throughJSON(records)
+	return p.listed, err
 }
 
 // AdjustEndpoints implements provider.Provider.

@@ -256,7 +256,8 @@ func (z *Zones) describedBy(text *endpoint.Endpoint) (keys []endpoint.EndpointKe
 	typeByHost := maps.Collect(ownership.Records(text.DNSName))
 	for _, host := range z.hostsOf(v, text.DNSName) {
 		for _, typ := range z.recordTypes[viewHost{v, host}] {
-			if typeByHost[host] == "" || typeByHost[host] == typ {
+			mayBeFormerAlias := typeByHost[host] == endpoint.RecordTypeCNAME && typ == endpoint.RecordTypeA // before external-dns v0.22
+			if typeByHost[host] == "" || typeByHost[host] == typ || mayBeFormerAlias {
 				keys = append(keys, endpoint.EndpointKey{DNSName: host, RecordType: typ, SetIdentifier: text.SetIdentifier})
 			}
 		}
