@@ -174,21 +174,18 @@ func (c *comparison) followChange(r *release, objects []object, previous plan) p
 func (c *comparison) goBack(r *release, objects []object) {
 	r.webhook.Stop()
 	instances := slices.Clone(c.instances)
-	version := c.scenario.release
-	hasTakenBack := r.takeOver(wayBack, stepBack)
-	if !hasTakenBack {
-		// All names keep the first instance's owner ID, so a second instance needs the same ownership flags.
-		instances[len(instances)-1].ownership = instances[0].ownership
+	r.takeOver(wayBack, stepBack)
+	for i, in := range instances {
+		if flags := r.flagsToGoBack(in); flags != nil {
+			instances[i].ownership = flags
+		}
 	}
 	if etcd, isEtcd := c.ours.(*etcdSite); isEtcd {
 		etcd.deleteGuards() // external-dns would take these keys of the webhook for values
 	}
-	if c.provider == "aws" {
-		version = newerRelease // the way back needs v0.22 or later for aliases in Route 53
-	}
 	c.apply(objects)
 	c.expectEqual(wayBack, func() bool {
-		c.synchronize(version, c.ours, instances...)
+		c.synchronize(c.scenario.release, c.ours, instances...)
 		return true
 	})
 }

@@ -133,7 +133,7 @@ func (r *release) render(settings string) {
 var podOnlyFlag = regexp.MustCompile(`^--(webhook-provider-url|metrics-address|webhook-server)`)
 
 // container returns the flags and the variables of a container, or nil if the pod lacks it. The variables are those that direct
-// programs to the fake service, those from Secrets, and the settings of the AWS SDK.
+// programs to the fake service, those from Secrets, the settings of the AWS SDK, and the version of external-dns.
 func (r *release) container(name string) (args, env []string) {
 	for _, c := range slices.Concat(r.pod.InitContainers, r.pod.Containers) {
 		if c.Name != name {
@@ -144,7 +144,7 @@ func (r *release) container(name string) (args, env []string) {
 		for _, e := range c.Env {
 			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
 				env = append(env, e.Name+"="+r.secrets[e.ValueFrom.SecretKeyRef.Name])
-			} else if strings.HasPrefix(e.Name, "AWS_") {
+			} else if strings.HasPrefix(e.Name, "AWS_") || e.Name == "EXTERNAL_DNS_VERSION" {
 				env = append(env, e.Name+"="+e.Value)
 			}
 		}
@@ -176,7 +176,8 @@ func (r *release) startWebhook() {
 // synchronize runs one synchronization of the release's external-dns.
 func (r *release) synchronize() result {
 	args, env := r.container("external-dns")
-	return r.externalDNS(newerRelease, env, append(args, "--webhook-provider-url="+r.webhook.Labelled))
+	_, tag, _ := strings.Cut(r.pod.Containers[0].Image, ":")
+	return r.externalDNS(strings.TrimSuffix(tag, ".0"), env, append(args, "--webhook-provider-url="+r.webhook.Labelled))
 }
 
 // The beginnings of the command lines that convert prints. Those for the way back are comments.
@@ -201,14 +202,19 @@ func (r *release) runPrinted(prefix, command string, flags ...string) (all []res
 	return all
 }
 
-// takeOver runs the printed takeover commands that begin with the prefix, and reports whether there are any.
-func (r *release) takeOver(p property, prefix string) bool {
-	results := r.runPrinted(prefix, "takeover", "--yes")
-	for _, taken := range results {
+// flagsToGoBack returns the ownership flags that the steps give an instance for the way back, or nil.
+func (r *release) flagsToGoBack(in instance) []string {
+	_, rest, _ := strings.Cut(r.steps, "give deployment/"+in.name+" these flags:\n    # ")
+	line, _, _ := strings.Cut(rest, "\n")
+	return slices.Collect(strings.FieldsSeq(line))
+}
+
+// takeOver runs the printed takeover commands that begin with the prefix.
+func (r *release) takeOver(p property, prefix string) {
+	for _, taken := range r.runPrinted(prefix, "takeover", "--yes") {
 		hasNothingToDo := strings.Contains(taken.stderr, "no object requests a host name") // later steps would notice a missed name
 		if taken.status != 0 && !hasNothingToDo {
 			r.fail(p, "takeover has failed:\n%s%s", taken.stdout, taken.stderr)
 		}
 	}
-	return results != nil
 }

@@ -64,8 +64,7 @@ func (in *instance) rejectRemainingProviderFlags(kind string) {
 
 // convertInterval makes the release send no more periodic requests than the instance did.
 func (in *instance) convertInterval(kind string, b tree) {
-	given := in.take("interval")
-	interval := cmp.Or(given, "1m")
+	interval := cmp.Or(in.take("interval"), "1m")
 	hasCacheSetting := !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind)
 	if hasCacheSetting {
 		b.set("cache", cmp.Or(in.take("provider-cache-time"), interval))
@@ -74,14 +73,9 @@ func (in *instance) convertInterval(kind string, b tree) {
 		b.set("zoneCache", in.take(in.cloud()+"-zones-cache-duration"))
 	}
 	polls := in.storesOwnersElsewhere() || slices.Contains(in.sources, "skipper-routegroup")
-	switch {
-	case polls: // each synchronization sends requests that bypass the webhook and its cache
+	if polls { // each synchronization sends requests that bypass the webhook and its cache
 		in.values.set("externalDNS.interval", interval)
 		in.values.set("externalDNS.events", in.takeSwitch("events"))
-	case given != "":
-		readInterval := cmp.Or[any](b["cache"], "second") // "every 1m", or "every second" without a cache
-		in.note("Changes are published at once instead of after --interval=%s, and zones are read every %s. "+
-			"To keep the interval, set webhook.externalDNS.interval.", given, readInterval)
 	}
 }
 
@@ -118,10 +112,7 @@ func (in *instance) rfc2136() tree {
 
 	ttl := in.take("rfc2136-min-ttl")
 	b.set("minTTL", ttl)
-	b.set("defaultTTL", cmp.Or(ttl, "1s"))
-	if ttl == "" {
-		in.note("Without --rfc2136-min-ttl, its default TTL is 0. The lowest defaultTTL of the webhook is 1s.")
-	}
+	b.set("defaultTTL", cmp.Or(ttl, "1s")) // external-dns has 0, which the webhook does not allow
 	return b
 }
 
@@ -153,14 +144,12 @@ func (in *instance) gandi() tree {
 func (in *instance) route53() tree {
 	b := tree{}
 	b.set("zoneIDs", in.takeAll("zone-id-filter"))
+	b.set("listZones", b["zoneIDs"] != nil) // the policy of external-dns does not allow to get a zone by its ID
 	b.set("zoneType", in.take("aws-zone-type"))
 	b.set("zoneTags", in.takeAll("aws-zone-tags"))
 	b.set("roles", in.takeAll("aws-assume-role"))
 	b.set("preferCNAME", in.takeSwitch("aws-prefer-cname"))
 	b.set("ignoreTargetHealth", in.take("aws-evaluate-target-health") == "false")
-	if in.Before(22) && b["preferCNAME"] == nil { // external-dns before v0.22
-		in.note("The new external-dns gives each alias a further ownership record, and the type AAAA if it lacks that. The plan shows both.")
-	}
 	if len(in.flags["aws-profile"]) == 1 { // the backend has one profile; several remain in the flags, and are reported
 		b.set("profile", in.take("aws-profile"))
 	}

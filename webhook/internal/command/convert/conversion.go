@@ -3,7 +3,6 @@ package convert
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
 // conversion merges several instances of external-dns into the values of one Helm release.
@@ -27,6 +25,9 @@ type conversion struct {
 	values     tree              // the resulting values for the chart webhook
 	webhookEnv map[string]corev1.EnvVar
 	planFlags  []string // the flags of the new external-dns that the webhook's configuration does not repeat
+	release    string   // the version of the new external-dns
+
+	withIdentity []*instance // those whose cloud may grant access to their ServiceAccount
 
 	problems, notes, preparations []string
 }
@@ -34,17 +35,15 @@ type conversion struct {
 // instance is one external-dns. Flags and variables are removed when they are converted, so that the rest can be reported.
 type instance struct {
 	*conversion
-	*externaldns.Running
-	namespace, object string
-	name              string // the name of the view that replaces the instance
-	provider          string
-	sources           []string
-	account           corev1.ServiceAccount // empty if it cannot be read
-	ownership         []string              // the values of ownershipFlags
-	selection         []string              // the flags that select its objects and names
-	flags             map[string][]string
-	env               []corev1.EnvVar
-	get               getter
+	origin
+	name      string // the name of the view that replaces the instance
+	provider  string
+	sources   []string
+	account   corev1.ServiceAccount // empty if it cannot be read
+	ownership []string              // the values of ownershipFlags
+	selection []string              // the flags that select its objects and names
+	flags     map[string][]string
+	env       []corev1.EnvVar
 
 	// The conversion sets these fields.
 	scope            scope
@@ -56,17 +55,11 @@ type instance struct {
 	sharesView       bool   // its view also replaces an earlier instance
 }
 
-// getter reads a Secret, ConfigMap or ServiceAccount in an instance's namespace. It returns false if the object cannot be read.
-type getter func(kind, name string, into any) bool
-
 var notInViewName = regexp.MustCompile(`external-?dns|\bdns\b|[^a-z0-9]+`)
 
-func (c *conversion) add(namespace, object string, running *externaldns.Running, get getter) error {
-	if running == nil || hasSpokednsSidecar(running) {
-		return errors.New("it already runs spokedns")
-	}
-	in := &instance{conversion: c, Running: running, namespace: namespace, object: object, get: get}
-	get("ServiceAccount", cmp.Or(in.Pod.ServiceAccountName, "default"), &in.account)
+func (c *conversion) add(o origin) {
+	in := &instance{conversion: c, origin: o}
+	in.get("ServiceAccount", in.accountName(), &in.account)
 	if len(c.instances) > 0 {
 		in.renameCopies(c.instances[0].namespace)
 	}
@@ -76,7 +69,6 @@ func (c *conversion) add(namespace, object string, running *externaldns.Running,
 	in.sources = in.takeAll("source")
 	in.name = c.viewNameFor(in)
 	c.instances = append(c.instances, in)
-	return nil
 }
 
 // viewNameFor returns "public" for deployment/external-dns-public, or the provider if nothing is left of the object's name.
@@ -92,10 +84,6 @@ func (c *conversion) viewNameFor(in *instance) string {
 	return name
 }
 
-func hasSpokednsSidecar(running *externaldns.Running) bool {
-	return running.Sidecar() != nil && !running.HasOtherProvider()
-}
-
 func (c *conversion) convert() {
 	c.convertSharedSettings()
 	for _, in := range c.instances {
@@ -104,10 +92,12 @@ func (c *conversion) convert() {
 			c.addView(v)
 		}
 		in.convertPod()
+		in.convertMonitoring()
 	}
 	for _, v := range c.views { // by name, so that another values file can change single settings
 		c.values.set("config.views."+v.name, v.values())
 	}
+	c.convertServiceAccount()
 	c.convertResources()
 	c.checkRegistry()
 	c.convertRemainingFlags()
@@ -133,6 +123,7 @@ func (in *instance) problem(format string, args ...any) {
 	in.problems = appendNew(in.problems, in.object+": "+fmt.Sprintf(format, args...))
 }
 
+// note asks users for a decision. What needs none is left out.
 func (in *instance) note(format string, args ...any) {
 	in.notes = appendNew(in.notes, in.object+": "+fmt.Sprintf(format, args...))
 }

@@ -43,6 +43,11 @@ spec:
 // plain is deployment without extras.
 func plain(name, flags string) string { return deployment(name, flags, extras{}) }
 
+// withMetadata returns a function that adds fields to the metadata of the pods in manifests.
+func withMetadata(fields string) func(string) string {
+	return strings.NewReplacer("template:\n", "template:\n    metadata: {"+fields+"}\n").Replace
+}
+
 func object(kind, metadata, rest string) string {
 	return fmt.Sprintf("---\n{apiVersion: v1, kind: %s, metadata: {%s}, %s}\n", kind, metadata, rest)
 }
@@ -101,8 +106,11 @@ func TestConversions(t *testing.T) {
 
 	const awsKeyInEnv = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
 	privateAWSWithoutCredentials := plain("b", "--provider=aws --aws-zone-type=private")
-	withPodAnnotation := strings.NewReplacer(
-		"template:\n", "template:\n    metadata: {annotations: {iam.amazonaws.com/role: writer}}\n").Replace
+	withPodAnnotation := withMetadata("annotations: {iam.amazonaws.com/role: writer}")
+	serviceMonitor := func(release, selector string) string {
+		return fmt.Sprintf("---\n{apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: {name: %s, labels: {release: %[1]s, "+
+			"helm.sh/chart: old}}, spec: {selector: {matchLabels: {%s}}, endpoints: [{interval: 1m}]}}\n", release, selector)
+	}
 
 	azureJSON := `{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `
 	azureJSON = strings.ReplaceAll(azureJSON, "ID", `"00000000-0000-0000-0000-000000000001"`)
@@ -160,7 +168,7 @@ func TestConversions(t *testing.T) {
 		},
 		"a better prefix": {
 			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--txt-prefix=%{record_type}."),
-			want:      []string{"make it the first --like"},
+			want:      []string{"txtPrefix:%{record_type}.,"},
 		},
 		"etcd": {
 			manifests: deployment("a", "--provider=coredns", extras{
@@ -180,7 +188,9 @@ func TestConversions(t *testing.T) {
 			want: []string{
 				"roleArn:arn:aws:iam::123456789012:role/a",
 				"webIdentity:{role:arn:aws:iam::123456789012:role/b",
-				"grant it to default/dns-webhook",
+				"serviceAccount:{create:false,name:a}",
+				"ServiceAccount default/b, also grant it to default/a",
+				"set webhook.serviceAccount.create to true, and repeat step 5",
 			},
 		},
 		"two key files at one path": {
@@ -241,7 +251,6 @@ func TestConversions(t *testing.T) {
 			manifests: plain("a", rfc2136Flags+"--rfc2136-insecure --ingress-class=a") +
 				plain("b", rfc2136Flags+"--rfc2136-insecure --txt-owner-id=b"),
 			want: []string{
-				"shares view a",
 				"ingressClasses:[a],kinds:[ingress]}},{action:keep,match:{kinds:[ingress]}},{action:drop}",
 				"# kubectl",
 			},
@@ -265,11 +274,27 @@ func TestConversions(t *testing.T) {
 			}),
 			want: []string{
 				"affinity:{nodeAffinity:{}}",
-				"left out: podAntiAffinity",
 				"limits:{memory:64Mi},requests:{memory:64Mi}",
 				"cache:5m",
-				"--interval=5m",
 			},
+		},
+		"a prefix for a zone's own name in the second instance": {
+			manifests: plain("a", inMemoryFlags+"--txt-owner-id=a") + plain("b", inMemoryFlags+"--txt-owner-id=b --txt-prefix=b-%{record_type}."),
+			want:      []string{"txtOwnerId:b", "--install dns-b ", "--from-owner=a", "give deployment/external-dns-a these flags"},
+		},
+		"a zone's ID": {
+			manifests: plain("a", "--provider=aws --zone-id-filter=Z1"),
+			want:      []string{"listZones:true"},
+		},
+		"a ServiceMonitor": {
+			manifests: withMetadata("labels: {app: old}")(plain("a", inMemoryFlags)) +
+				object("Service", "name: s, labels: {of: old}", "spec: {selector: {app: old}}") +
+				serviceMonitor("other", "of: other") + serviceMonitor("prometheus", "of: old"),
+			want: []string{"serviceMonitor:{enabled:true,interval:1m,labels:{release:prometheus}}"},
+		},
+		"annotations for Prometheus": {
+			manifests: withMetadata("annotations: {prometheus.io/scrape: 'true', prometheus.io/port: '9000'}")(plain("a", inMemoryFlags)),
+			want:      []string{"podAnnotations:{prometheus.io/port:7979,prometheus.io/scrape:true}"},
 		},
 		"DynamoDB": {
 			manifests: deployment("a", "--provider=aws --registry=dynamodb", extras{container: awsKeyInEnv}),

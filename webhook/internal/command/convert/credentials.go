@@ -118,25 +118,3 @@ func (in *instance) volume(mount corev1.VolumeMount) (found corev1.Volume) {
 	}
 	return found
 }
-
-// convertIdentity returns the cloud identity of the instance's ServiceAccount. The new pod gets it, unless an identity is already set.
-func (in *instance) convertIdentity(setting, annotation string) string {
-	isAccountUnreadable := in.account.Name == "" && in.Pod.ServiceAccountName != ""
-	if isAccountUnreadable {
-		in.problem("Its ServiceAccount cannot be read. If that has the annotation %s, copy it to webhook.identity.%s.", annotation, setting)
-	}
-	identity := in.account.Annotations[annotation]
-	in.identity = identity
-	// All instances become views of one pod, so an instance without an identity would get that of another one in the same cloud.
-	for _, other := range in.instances {
-		if identity == "" && other.cloud() == in.cloud() && other.account.Annotations[annotation] != "" {
-			in.problem("Its view would use the identity of %s. Set its own in the backend, or %s.", other.object, ownRelease)
-		}
-	}
-	if in.values.get("identity."+setting) == nil {
-		in.values.set("identity."+setting, identity)
-	}
-	in.prepare("If your cloud grants %s to the ServiceAccount %s/%s, also grant it to %s/dns-webhook.",
-		cmp.Or(identity, "access"), in.namespace, cmp.Or(in.Pod.ServiceAccountName, "default"), in.instances[0].namespace)
-	return identity
-}

@@ -34,7 +34,6 @@ func (in *instance) readScope() (s scope) {
 	if isCloud && !hasZoneFlag {
 		// With --aws-zone-match-parent or --zone-name-filter, a domain such as dev.example.org can be in a parent zone, example.org.
 		s.filter.ParentZones = matchesParent || namedZones != nil
-		in.note("Its view finds the zones at the service. For a fixed list instead, run convert with --zone=example.org for each zone.")
 		return s
 	}
 
@@ -56,10 +55,8 @@ func (in *instance) readDomainFilter() (filter zonesource.DomainFilter) {
 	include, exclude := in.takeAll("domain-filter"), in.takeAll("exclude-domains")
 	filter.RegexInclude = in.take("regex-domain-filter")
 	filter.RegexExclude = in.take("regex-domain-exclusion")
-	if filter.RegexInclude == "" && filter.RegexExclude == "" {
+	if filter.RegexInclude == "" && filter.RegexExclude == "" { // otherwise external-dns ignores the lists
 		filter.Include, filter.Exclude = canonicalDomains(include), canonicalDomains(exclude)
-	} else if len(include)+len(exclude) > 0 {
-		in.note("--domain-filter and --exclude-domains are left out, because external-dns ignores them beside a regular expression.")
 	}
 	return filter
 }

@@ -77,8 +77,7 @@ func (in *instance) convertVariable(e corev1.EnvVar) {
 	}
 	earlier, exists := in.webhookEnv[e.Name]
 	switch {
-	case !neededVariable.MatchString(e.Name):
-		in.note("The variable %s is not needed.", e.Name)
+	case !neededVariable.MatchString(e.Name): // no backend reads it
 	case unintendedReader != nil:
 		in.problem("%s differs from %s, and is left out, because all views would read it. "+
 			"Set it in the backend of the instance's view (docs/configuration.md).", e.Name, unintendedReader.object)

@@ -79,9 +79,7 @@ func (in *instance) convertRanges(view, match tree) {
 
 func (in *instance) takeRanges(flag string) (all []netip.Prefix) {
 	for _, text := range in.takeAll(flag) {
-		if p, err := netip.ParsePrefix(text); err != nil {
-			in.note("--%s=%s is not an address range, so external-dns ignores it.", flag, text)
-		} else {
+		if p, err := netip.ParsePrefix(text); err == nil { // external-dns ignores other values, too
 			all = append(all, p.Masked())
 		}
 	}

@@ -11,15 +11,18 @@ import (
 )
 
 var (
-	// ofOldRelease matches the labels and annotations that only describe the old release, or its port for metrics.
+	// ofOldRelease matches the labels and annotations that only describe the old release.
 	ofOldRelease = regexp.MustCompile(`^(app|k8s-app|name|application|component|version|release|chart|heritage|pod-template-hash)$|` +
-		`^checksum|(^|\.)(app\.kubernetes\.io|helm\.sh|kubectl\.kubernetes\.io|fluxcd\.io|argoproj\.io|prometheus\.io)/`)
+		`^checksum|(^|\.)(app\.kubernetes\.io|helm\.sh|kubectl\.kubernetes\.io|fluxcd\.io|argoproj\.io)/`)
 	// ofIdentity matches the keys that the chart sets from the value identity.
 	ofIdentity = regexp.MustCompile(`^(eks\.amazonaws\.com/role-arn|iam\.gke\.io/gcp-service-account|` +
 		`azure\.workload\.identity/(use|client-id))$`)
 	// mayBeIdentity matches the keys with which other agents give credentials to a pod.
 	mayBeIdentity = regexp.MustCompile(`(?i)role|identity|idbinding|iam\.|vault`)
 )
+
+// externalDNSMetricsPort is that of the chart.
+const externalDNSMetricsPort = "7979"
 
 // convertPod converts the settings of the pod. The new pod has those of the first instance.
 func (in *instance) convertPod() {
@@ -28,7 +31,7 @@ func (in *instance) convertPod() {
 		maps.Copy(in.values, in.scheduling())
 	}
 	if !reflect.DeepEqual(in.scheduling(), first.scheduling()) {
-		in.note("The new pod has the nodeSelector, tolerations, affinity, priority and pull secrets of %s, which differ.", first.object)
+		in.note("Check that its DNS service can be reached from the nodes of %s, whose scheduling the values have.", first.object)
 	}
 
 	in.convertMetadata("podLabels", func(owner *instance) map[string]string { return owner.Metadata.Labels })
@@ -40,7 +43,7 @@ func (in *instance) convertPod() {
 
 func (in *instance) reportUnconvertedPodSettings() {
 	if unused := in.unusedPodSettings(); unused != nil {
-		in.note("These parts of its pod are left out: %s.", strings.Join(unused, ", "))
+		in.note("Check that it works without these parts of its pod, which are left out: %s.", strings.Join(unused, ", "))
 	}
 	hasOwnResolver := in.Pod.DNSConfig != nil && len(in.Pod.DNSConfig.Nameservers)+len(in.Pod.DNSConfig.Searches) > 0
 	if in.Pod.HostNetwork || hasOwnResolver || len(in.Pod.HostAliases) > 0 {
@@ -72,7 +75,6 @@ func (in *instance) convertMetadata(path string, read func(*instance) map[string
 	if !isSetByEarlierInstance {
 		converted = map[string]string{}
 	}
-	var unused []string
 	for _, key := range slices.Sorted(maps.Keys(read(in))) {
 		value := read(in)[key]
 		hasOtherValueInSameCloud := func(other *instance) bool { return other.cloud() == in.cloud() && read(other)[key] != value }
@@ -81,34 +83,29 @@ func (in *instance) convertMetadata(path string, read func(*instance) map[string
 		differsBetweenInstances := conflicts || slices.ContainsFunc(in.instances, hasOtherValueInSameCloud)
 		switch {
 		case ofIdentity.MatchString(key) && in.values["identity"] != nil: // the chart sets it
-		case ofOldRelease.MatchString(key):
-			unused = append(unused, key)
+		case ofOldRelease.MatchString(key): // it does not apply to the new pod
+		case key == "prometheus.io/port":
+			converted[key] = externalDNSMetricsPort
+			in.values.set(path, converted)
 		case isCredential(key), hasCredential(value):
 			in.problem("%s may contain a credential, and is not printed. Add it to webhook.%s.", key, path)
 		case mayBeIdentity.MatchString(key) && differsBetweenInstances:
 			in.problem("%s is left out, because it would apply to the views of other instances, too. Therefore %s.", key, ownRelease)
 		case conflicts:
-			unused = append(unused, key)
+			in.note("Its %s differs from the one in webhook.%s. Choose one of them.", key, path)
 		default:
 			converted[key] = value
 			in.values.set(path, converted)
 		}
 	}
-	if unused != nil {
-		in.note("These are not copied to %s: %s.", path, strings.Join(unused, ", "))
-	}
 }
 
-// unusedPodSettings names the settings that the chart lacks, or that refer to the old pods.
+// unusedPodSettings names the settings that the chart lacks, and on which the DNS service or the cluster may depend.
 func (in *instance) unusedPodSettings() (names []string) {
 	settings := map[string]bool{
-		"podAntiAffinity":           in.Pod.Affinity != nil && in.Pod.Affinity.PodAntiAffinity != nil,
-		"topologySpreadConstraints": len(in.Pod.TopologySpreadConstraints) > 0,
-		"securityContext":           in.Container.SecurityContext != nil,
-		"runtimeClassName":          in.Pod.RuntimeClassName != nil,
-		"schedulerName":             in.Pod.SchedulerName != "" && in.Pod.SchedulerName != corev1.DefaultSchedulerName,
-		"dnsConfig":                 in.Pod.DNSConfig != nil,
-		"dnsPolicy":                 in.Pod.DNSPolicy == corev1.DNSDefault,
+		"runtimeClassName": in.Pod.RuntimeClassName != nil,
+		"schedulerName":    in.Pod.SchedulerName != "" && in.Pod.SchedulerName != corev1.DefaultSchedulerName,
+		"dnsPolicy":        in.Pod.DNSPolicy == corev1.DNSDefault,
 	}
 	for name, isSet := range settings {
 		if isSet {
@@ -153,7 +150,6 @@ func (c *conversion) convertResources() {
 	}
 	if len(requests) > 0 {
 		c.values.set("externalDNS.resources", corev1.ResourceRequirements{Requests: requests, Limits: limits})
-		c.notes = append(c.notes, "The resources are only those of external-dns. For large zones, also raise webhook.webhook.resources.")
 	}
 }
 

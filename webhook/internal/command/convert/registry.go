@@ -45,6 +45,6 @@ func (c *conversion) checkRegistry() {
 	for _, in := range c.instances[1:] {
 		in.problem("With --registry=%s, its records cannot get another owner or view, so %s.", registry, ownRelease)
 	}
-	c.instances[0].note("plan cannot read --registry=%s, so it treats all requested names as owned, and shows no deletions.", registry)
+	c.instances[0].note("Check that the rules keep all its names: plan cannot read --registry=%s, and shows no deletions.", registry)
 	c.planFlags = externaldns.MergeFlags([]string{"--registry=noop", "--policy=upsert-only"}, c.planFlags)
 }

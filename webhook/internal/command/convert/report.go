@@ -2,7 +2,9 @@ package convert
 
 import (
 	"fmt"
+	"hash/crc32"
 	"io"
+	"path"
 	"slices"
 	"strings"
 
@@ -23,10 +25,30 @@ func (c *conversion) report(to io.Writer) {
 	}
 }
 
+// helmRelease returns the name of the new release. It follows from the name of the first instance, so that no other conversion in the
+// namespace has it: deployment/external-dns-public becomes dns-public.
+func (c *conversion) helmRelease() string {
+	first := c.instances[0]
+	workload := strings.ReplaceAll(path.Base(first.object), ".", "-")
+	name := strings.TrimPrefix(workload, "external-")
+	isOldRelease := func(in *instance) bool { return in.Metadata.Labels["app.kubernetes.io/instance"] == name }
+	if !strings.HasPrefix(workload, "external-dns") || slices.ContainsFunc(c.instances, isOldRelease) {
+		name = workload + "-spokedns"
+	}
+	const maxLength, hashLength = 42, 8 // the chart shortens longer names
+	if len(name) > maxLength {
+		name = fmt.Sprintf("%s%08x", name[:maxLength-hashLength], crc32.ChecksumIEEE([]byte(name)))
+	}
+	return name
+}
+
+// deployment returns the name of the new release's objects.
+func (c *conversion) deployment() string { return c.helmRelease() + "-webhook" }
+
 // steps returns the steps from the installation on. Each has a line of text, and a line for each command.
 func (c *conversion) steps() []string {
 	first := c.instances[0]
-	install := "helm upgrade --install dns charts/spokedns -n " + first.namespace + " --values my-values.yaml --wait"
+	install := "helm upgrade --install " + c.helmRelease() + " charts/spokedns -n " + first.namespace + " --values my-values.yaml --wait"
 	ownerFlags := c.fromOwnerFlags()
 
 	steps := []string{
@@ -35,19 +57,43 @@ func (c *conversion) steps() []string {
 		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + c.commandInPod("plan", nil, ownerFlags...),
 		"Stop the old instances. If Flux or Argo CD manages them, suspend that first:" + c.stopCommands(),
 	}
-	if takeover := c.takeoverCommands(ownerFlags); takeover != "" {
+	if takeover := c.takeoverCommands(); takeover != "" {
 		steps = append(steps,
 			"Take over the other instance's names, whatever their prefix. Otherwise, they no longer follow their objects:"+takeover)
 	}
-	steps = append(steps,
-		"End the dry run. The restart applies that at once:\n"+install+"\nkubectl -n "+first.namespace+" rollout restart deploy/dns-webhook",
-		"When all works, uninstall the old releases. If `helm get manifest` lists Secrets or ConfigMaps that the values name, "+
-			"first replace these by copies of your own.")
-	if rollback := c.rollbackCommands(); rollback != "" { // the command is a comment, so that nobody runs it with the others
-		steps = append(steps, "Only to go back: install the dry run again, and return the names to their old owner ID:"+
-			strings.ReplaceAll(rollback, "\n", "\n# "))
+	steps = append(steps, "End the dry run. The restart applies that at once:\n"+install+
+		"\nkubectl -n "+first.namespace+" rollout restart deploy/"+c.deployment())
+	ending := len(steps)
+	steps = append(steps, "When all works, uninstall the old releases. If `helm get manifest` lists Secrets or ConfigMaps that the values "+
+		"name, first replace these by copies of your own.")
+	if account := c.values.get("serviceAccount.name"); account != nil {
+		steps = append(steps, fmt.Sprintf("If that has deleted the ServiceAccount %s, set webhook.serviceAccount.create to true, "+
+			"and repeat step %d.", account, len(c.preparations)+ending))
+	}
+	return append(steps, c.stepsBack()...)
+}
+
+// stepsBack returns what the old instances need to own their names again. The commands are comments, so that nobody runs them with the
+// others.
+func (c *conversion) stepsBack() (steps []string) {
+	if commands := c.rollbackCommands(); commands != "" {
+		steps = append(steps, "Only to go back: install the dry run again, and let the old instances own their names:"+
+			strings.ReplaceAll(commands, "\n", "\n# "))
+	}
+	for _, in := range c.instances {
+		if c.needsTakeover(in) && !in.sharesView {
+			steps = append(steps, "Only to go back: give "+in.object+" these flags:\n# "+strings.Join(c.instances[0].ownershipArgs(), " "))
+		}
 	}
 	return steps
+}
+
+// ownershipArgs returns the ownershipFlags with the values of the instance.
+func (in *instance) ownershipArgs() (args []string) {
+	for i, flag := range ownershipFlags() {
+		args = append(args, "--"+flag+"="+in.ownership[i])
+	}
+	return args
 }
 
 // needsTakeover reports whether the new release, which gets the owner ID and prefix of the first instance, would not own an instance's
@@ -73,32 +119,45 @@ func (c *conversion) stopCommands() (lines string) {
 	return lines
 }
 
-func (c *conversion) takeoverCommands(ownerFlags []string) (lines string) {
-	for _, ownerFlag := range ownerFlags {
-		lines += c.commandInPod("takeover", nil, ownerFlag, "--skip-unowned", "--no-dry-run")
+func (c *conversion) takeoverCommands() string {
+	var lines []string
+	for _, in := range c.instances {
+		if c.needsTakeover(in) {
+			lines = appendNew(lines, in.takeoverCommand(in, nil))
+		}
 	}
-	return lines
+	return strings.Join(lines, "")
 }
 
-// rollbackCommands returns the takeovers with which the instances that share a view get their names back from the new release.
-func (c *conversion) rollbackCommands() (lines string) {
-	fromNewRelease := "--from-owner=" + c.instances[0].ownership[ownerIDIndex]
+// rollbackCommands returns the takeovers with which the instances that share a view get their names back from the new release, and with
+// which aliases get the ownership records of an older external-dns.
+func (c *conversion) rollbackCommands() string {
+	var lines []string
 	for _, in := range c.instances {
-		if !c.needsTakeover(in) || !in.sharesView {
-			continue
+		if in.hasFormerAliases() && c.release != in.Release {
+			lines = appendNew(lines, in.takeoverCommand(c.instances[0], nil))
 		}
-		oldFlags := slices.Clone(in.selection)
-		for i, flag := range ownershipFlags() {
-			oldFlags = append(oldFlags, "--"+flag+"="+in.ownership[i])
-		}
-		lines += c.commandInPod("takeover", oldFlags, fromNewRelease, "--skip-unowned", "--no-dry-run")
 	}
-	return lines
+	for _, in := range c.instances {
+		if c.needsTakeover(in) && in.sharesView {
+			lines = append(lines, in.takeoverCommand(c.instances[0], slices.Concat(in.selection, in.ownershipArgs())))
+		}
+	}
+	return strings.Join(lines, "")
+}
+
+// takeoverCommand returns the command that takes the names of an owner, with ownership records that the instance could read.
+func (in *instance) takeoverCommand(from *instance, externalDNSFlags []string) string {
+	args := []string{"--from-owner=" + from.ownership[ownerIDIndex], "--skip-unowned", "--no-dry-run"}
+	if in.hasFormerAliases() {
+		args = append(args, "--external-dns-version="+in.Release)
+	}
+	return in.commandInPod("takeover", externalDNSFlags, args...)
 }
 
 // commandInPod returns a line break, followed by the command line that runs plan or takeover in the new pod.
 func (c *conversion) commandInPod(command string, externalDNSFlags []string, args ...string) string {
-	line := "\nkubectl -n " + c.instances[0].namespace + " exec -i deploy/dns-webhook -c webhook -- /spokedns " + command
+	line := "\nkubectl -n " + c.instances[0].namespace + " exec -i deploy/" + c.deployment() + " -c webhook -- /spokedns " + command
 	if slices.ContainsFunc(c.views, func(v *newView) bool { return v.scope.findsZonesAtService() }) {
 		args = append(slices.Clip(args), "--timeout=15m") // Route 53 lists at most five zones in a second
 	}

@@ -29,11 +29,8 @@ func ownershipFlags() []string {
 	return []string{"txt-owner-id", "txt-prefix", "txt-suffix", "txt-wildcard-replacement"}
 }
 
-// The positions of two of the ownershipFlags.
-const (
-	ownerIDIndex = 0
-	prefixIndex  = 1
-)
+// ownerIDIndex is the position of the owner ID in ownershipFlags.
+const ownerIDIndex = 0
 
 // convertSharedSettings sets the values of the one external-dns that replaces all instances.
 func (c *conversion) convertSharedSettings() {
@@ -50,7 +47,7 @@ func (c *conversion) convertSharedSettings() {
 
 	c.convertPolicy(dns)
 	c.convertRecordTypes(dns)
-	c.convertAnnotationPrefixes(dns)
+	c.convertImage(dns, c.convertAnnotationPrefixes(dns))
 	dns.set("eventsEmit", c.takeFromAll("events-emit", noAdvice))
 	dns.set("gateway.listenerSets", slices.Contains(c.takeFromAll("gateway-listener-sets", noAdvice), "true"))
 	dns.set("ingressClasses", c.ingressClasses())
@@ -80,16 +77,11 @@ func (c *conversion) convertRecordTypes(dns tree) {
 // convertOwnership reads the ownershipFlags of all instances. The new external-dns gets those of the first one.
 func (c *conversion) convertOwnership(dns tree) {
 	first := c.instances[0]
-	// With a prefix such as _owner-%{record_type}., even the ownership record of the apex is inside the zone.
-	suitsApex := regexp.MustCompile(`%\{record_type}.*\.$`).MatchString
 	for _, in := range c.instances {
 		for _, flag := range ownershipFlags() {
 			in.ownership = append(in.ownership, in.take(flag))
 		}
 		in.ownership[ownerIDIndex] = cmp.Or(in.ownership[ownerIDIndex], "default")
-		if suitsApex(in.ownership[prefixIndex]) && !suitsApex(first.ownership[prefixIndex]) {
-			in.note("If it publishes a zone's own name, make it the first --like: only its --txt-prefix works for that name.")
-		}
 	}
 	for i, key := range []string{"txtOwnerId", "txtPrefix", "txtSuffix", "txtWildcardReplacement"} {
 		dns[key] = first.ownership[i]
@@ -145,25 +137,26 @@ func (c *conversion) takeFromAll(flag, advice string, defaults ...string) (all [
 	return all
 }
 
-func (c *conversion) convertAnnotationPrefixes(dns tree) {
+// convertAnnotationPrefixes returns the prefixes that the instances read. The chart always reads the alpha prefix by default, and adds
+// the newer one if it can.
+func (c *conversion) convertAnnotationPrefixes(dns tree) (prefixes []string) {
 	// Flags has the default prefix of a known release, too. An unknown release may read either standard prefix.
 	lacksPrefixFlag := func(in *instance) bool { return !externaldns.HasFlag(in.Flags, "annotation-prefix") }
 	hasUnknownPrefix := slices.ContainsFunc(c.instances, lacksPrefixFlag)
-	prefixes := c.takeFromAll("annotation-prefix", noAdvice, externaldns.Prefix)
+	prefixes = c.takeFromAll("annotation-prefix", noAdvice, externaldns.Prefix)
 	readsLegacyPrefix := slices.Contains(c.takeFromAll(externaldns.LegacyPrefixFlag, noAdvice), "true")
 	if readsLegacyPrefix || hasUnknownPrefix {
-		prefixes = append(prefixes, externaldns.AlphaPrefix)
+		prefixes = appendNew(prefixes, externaldns.AlphaPrefix)
 	}
 	isCustom := func(p string) bool { return p != externaldns.Prefix && p != externaldns.AlphaPrefix }
 	switch {
-	case len(prefixes) == 1:
+	case len(prefixes) == 1 && prefixes[0] != externaldns.AlphaPrefix:
 		dns.set("annotationPrefix", prefixes[0])
 	case slices.ContainsFunc(prefixes, isCustom):
 		c.problems = append(c.problems, "--annotation-prefix is "+strings.Join(prefixes, " and ")+", but applies to all views. "+
 			"Give the objects one prefix and the annotation webhook-view, or convert each instance alone, for a release of its own.")
-	default:
-		c.notes = append(c.notes, "All views read annotations with both of external-dns's own prefixes.")
 	}
+	return prefixes
 }
 
 // otherWithDifferentFlag returns another instance that the flag applies to and that has a different value for it, or nil.
@@ -182,21 +175,12 @@ func (c *conversion) otherWithDifferentFlag(in *instance, flag string) *instance
 // convertRemainingFlags passes flags on to the new external-dns, or reports them.
 func (c *conversion) convertRemainingFlags() {
 	for _, in := range c.instances {
-		in.dropUnneededFlags()
+		for _, flag := range in.flagsMatching(unneededFlags + "|" + providerFlags) {
+			delete(in.flags, flag)
+		}
 		for _, flag := range in.remainingFlags() {
 			c.convertRemainingFlag(in, flag)
 		}
-	}
-}
-
-func (in *instance) dropUnneededFlags() {
-	var unused []string
-	for _, flag := range in.flagsMatching(unneededFlags + "|" + providerFlags) {
-		unused = append(unused, spelled(flag))
-		delete(in.flags, flag)
-	}
-	if unused != nil {
-		in.note("These flags are left out, because they have no effect on records here: %s.", strings.Join(unused, ", "))
 	}
 }
 

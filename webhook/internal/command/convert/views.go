@@ -31,10 +31,9 @@ func (in *instance) convertViews() []*newView {
 		return []*newView{v}
 	}
 	if in.storesOwnersElsewhere() {
-		in.note("Each name is only written to the longest zone that contains it. external-dns also writes it to the other private zones.")
+		in.note("If you have a public and a private hosted zone for one name, set zoneType in the backend of view %s.", in.name)
 		return []*newView{v}
 	}
-	in.note("It writes to public and private hosted zones, so it becomes two views. If you have no zones of one type, remove that view.")
 	return []*newView{v.withZoneType("public"), v.withZoneType("private")}
 }
 
@@ -147,19 +146,17 @@ func (v *newView) merge(other *newView) (difference string) {
 		return "their domain filters cannot be combined"
 	}
 
-	added := other.instances[0]
-	added.note("It shares view %s with %s, because both can write to the same zones.", v.name, v.instances[0].object)
 	v.scope = combined
 	v.instances = slices.Concat(withoutExclusions, withExclusions)
-	added.sharesView = true
+	other.instances[0].sharesView = true
 	return ""
 }
 
-// differingKey returns the first setting that has different values, or "". It ignores the durations of caches.
+// differingKey returns the first setting that has different values, or "". It ignores those that do not select or change records.
 func differingKey(a, b tree) string {
 	keysOfA, keysOfB := slices.Sorted(maps.Keys(a)), slices.Sorted(maps.Keys(b))
 	for _, key := range slices.Concat(keysOfA, keysOfB) {
-		if key != "cache" && key != "zoneCache" && !reflect.DeepEqual(a[key], b[key]) {
+		if !slices.Contains([]string{"cache", "zoneCache", "listZones"}, key) && !reflect.DeepEqual(a[key], b[key]) {
 			return key
 		}
 	}

@@ -1,0 +1,84 @@
+package convert
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+)
+
+// Minor versions of external-dns.
+const (
+	oldestSupported   = 20
+	firstWithNewNames = 22 // for the prefix of annotations, and for the ownership records of aliases
+	firstWithBoth     = 23 // it can read both of its prefixes
+)
+
+var (
+	// publicRepository matches the repositories of the Kubernetes project, which the chart uses by default.
+	publicRepository = regexp.MustCompile(`^(registry\.k8s\.io|k8s\.gcr\.io|\w+\.gcr\.io/k8s-artifacts-prod)/`)
+	// upstreamTag matches the tags of that project. Other vendors have other tags, and other images.
+	upstreamTag = regexp.MustCompile(`^v\d+\.\d+\.\d+$`)
+)
+
+// convertImage keeps the image of the newest instance, so that the cluster needs no other CRDs, and the registry no other image.
+func (c *conversion) convertImage(dns tree, prefixes []string) {
+	chartTag := fmt.Sprintf("v0.%d.0", externaldns.Latest)
+	c.release = chartTag
+	in, running := c.newestInstance()
+	if in == nil {
+		return
+	}
+
+	tag := fmt.Sprintf("v%d.%d.%d", running.Major(), running.Minor(), running.Patch())
+	if in.Before(oldestSupported) {
+		tag = fmt.Sprintf("v0.%d.0", oldestSupported)
+	}
+	// Teams can only rename their annotations with a later release, and that reads Ingresses and Services in the same way.
+	upgradesSafely := in.Before(firstWithNewNames) && !slices.ContainsFunc(c.instances, (*instance).hasVersionedSource)
+	needsBothPrefixes := in.Before(firstWithBoth) && len(prefixes) > 1
+	if !upgradesSafely && !needsBothPrefixes {
+		c.release = tag
+	}
+	if c.release != chartTag {
+		dns.set("image.tag", c.release)
+	}
+
+	repository, _, _ := strings.Cut(in.Container.Image, ":"+in.Release)
+	if isMirror := upstreamTag.MatchString(in.Release) && !publicRepository.MatchString(repository); !isMirror {
+		return
+	}
+	dns.set("image.repository", repository)
+	switch {
+	case c.release == in.Release:
+		dns.set("image.tag", c.release) // the registry may lack the default of a later chart
+	case tag == in.Release && !needsBothPrefixes:
+		in.note("If your registry lacks %s:%s, set webhook.externalDNS.image.tag to %s.", repository, c.release, tag)
+	default:
+		in.prepare("Copy external-dns %s to %s, unless your registry has it.", c.release, repository)
+	}
+}
+
+// newestInstance returns the instance with the highest version, or nil if no image has a version as its tag.
+func (c *conversion) newestInstance() (newest *instance, highest *version.Version) {
+	for _, in := range c.instances {
+		if v, err := version.ParseGeneric(in.Release); err == nil && (newest == nil || v.GreaterThan(highest)) {
+			newest, highest = in, v
+		}
+	}
+	return newest, highest
+}
+
+// hasVersionedSource reports whether the instance has a source for which a later release can need other CRDs, or find other names.
+func (in *instance) hasVersionedSource() bool {
+	return slices.ContainsFunc(in.sources, func(source string) bool { return source != "ingress" && source != "service" })
+}
+
+// hasFormerAliases reports whether the instance only recognizes an alias in Route 53 by an ownership record for a CNAME.
+func (in *instance) hasFormerAliases() bool {
+	return in.provider == "aws" && in.Before(firstWithNewNames) && in.values.get("externalDNS.registry") == "txt"
+}

@@ -1,0 +1,135 @@
+package convert
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
+)
+
+// origin is a workload that runs external-dns, in a cluster or in a file, with the other objects of its namespace.
+type origin struct {
+	*externaldns.Running
+	namespace, object string
+	get               getter
+	list              lister
+}
+
+// getter reads a Secret, ConfigMap or ServiceAccount. It returns false if the object cannot be read.
+type getter func(kind, name string, into any) bool
+
+// lister returns the objects of a kind as JSON, as far as they can be read.
+type lister func(apiVersion, kind string) []json.RawMessage
+
+// listed returns the objects of a kind. It skips invalid ones.
+func listed[T any](list lister, apiVersion, kind string) (all []T) {
+	for _, text := range list(apiVersion, kind) {
+		var object T
+		if json.Unmarshal(text, &object) == nil {
+			all = append(all, object)
+		}
+	}
+	return all
+}
+
+// read returns the workloads of all --like, beginning with the one whose owner ID and prefix the new release gets.
+func (opts *flags) read(ctx context.Context, version string) (all []origin, err error) {
+	for _, like := range opts.Like {
+		var found []origin
+		if externaldns.IsObject(like) {
+			found, err = opts.readCluster(ctx, like, version)
+		} else {
+			found, err = opts.readFile(like)
+		}
+		if err == nil && slices.ContainsFunc(found, origin.runsSpokedns) {
+			err = errors.New("it already runs spokedns")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--like=%s: %w", like, err)
+		}
+		all = append(all, found...)
+	}
+	if i := slices.IndexFunc(all, origin.canOwnApex); i > 0 {
+		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
+	}
+	return all, nil
+}
+
+func (o origin) runsSpokedns() bool {
+	return o.Running == nil || o.Sidecar() != nil && !o.HasOtherProvider()
+}
+
+// With a prefix such as _owner-%{record_type}., even the ownership record of a zone's own name is inside the zone.
+var prefixForApex = regexp.MustCompile(`%\{record_type}.*\.$`)
+
+func (o origin) canOwnApex() bool {
+	prefix, _ := externaldns.FlagValue(o.Flags, "txt-prefix")
+	return prefixForApex.MatchString(prefix)
+}
+
+func (opts *flags) readCluster(ctx context.Context, object, version string) ([]origin, error) {
+	cluster, err := opts.Config("spokedns-webhook/" + version)
+	if err != nil {
+		return nil, err
+	}
+	running, err := externaldns.FindRunning(ctx, cluster, opts.Namespace, object)
+	if err != nil {
+		return nil, fmt.Errorf("in namespace %s (--namespace): %w", opts.Namespace, err)
+	}
+	api, err := listwatch.New(cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	pathOf := func(apiVersion, kind string) string {
+		root := "/apis/"
+		if apiVersion == "v1" {
+			root = "/api/"
+		}
+		return root + apiVersion + "/namespaces/" + opts.Namespace + "/" + strings.ToLower(kind) + "s"
+	}
+	get := func(kind, name string, into any) bool { return api.Get(ctx, pathOf("v1", kind)+"/"+name, into) == nil }
+	list := func(apiVersion, kind string) []json.RawMessage {
+		var found struct{ Items []json.RawMessage }
+		_ = api.Get(ctx, pathOf(apiVersion, kind), &found) // most clusters lack some CRDs
+		return found.Items
+	}
+	return []origin{{running, opts.Namespace, object, get, list}}, nil
+}
+
+func (opts *flags) readFile(file string) (all []origin, _ error) {
+	content, err := manifest.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("must be deployment/NAME, or a file with the output of helm template: %w", err)
+	}
+	if err := release.CheckWorkloads(file, content); err != nil {
+		return nil, err
+	}
+	releases, err := release.ParseAll(file, content, opts.Namespace)
+	for _, r := range releases {
+		get := func(kind, name string, into any) bool {
+			u := r.Objects.Find(manifest.Ref{Kind: kind, Namespace: r.Namespace, Name: name})
+			return u != nil && runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, into) == nil
+		}
+		list := func(_, kind string) (found []json.RawMessage) {
+			for _, u := range r.Objects.OfKind(kind) {
+				if text, err := u.MarshalJSON(); err == nil && u.GetNamespace() == r.Namespace {
+					found = append(found, text)
+				}
+			}
+			return found
+		}
+		all = append(all, origin{r.ExternalDNS, r.Namespace, strings.ToLower(r.Kind) + "/" + r.Name, get, list})
+	}
+	return all, err
+}
