@@ -239,7 +239,7 @@ func TestAnIdleClusterIsGreen(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range dashboards(t)["webhook"].Panels {
-		if !strings.HasPrefix(p.Title, "Last loop") {
+		if !strings.HasPrefix(p.Title, "Time since the last synchronization") {
 			continue
 		}
 		greenUntil := *p.FieldConfig.Defaults.Thresholds.Steps[1].Value // where the second color begins
@@ -247,5 +247,5 @@ func TestAnIdleClusterIsGreen(t *testing.T) {
 			return
 		}
 	}
-	t.Errorf("the panel for the last loop must be green for a minute longer than %s", idleWait)
+	t.Errorf("the panel for the last synchronization must be green for a minute longer than %s", idleWait)
 }

@@ -68,3 +68,13 @@ $(kubectl -n {{ .Release.Namespace }} get lease {{ $name }} -o jsonpath=pod/{.sp
 deploy/{{ $name }}
 {{- end -}}
 {{- end }}
+
+{{- /* The end of the notes. */ -}}
+{{- define "webhook.doctor" -}}
+{{- if not .Values.companionOnly }}
+
+Check the installation:
+
+  spokedns doctor -n {{ .Release.Namespace }}
+{{- end -}}
+{{- end }}
