@@ -29,7 +29,8 @@ func main() {
 	minutes := flag.Float64("minutes", 5, "start no new round after this many minutes")
 	seed := flag.Uint64("seed", 0, "seed of an earlier run, to repeat its operations (default: a random seed)")
 	keepGoing := flag.Bool("keep-going", false, "continue after a round has failed")
-	timeout := flag.Duration("patience", 90*time.Second, "time within which all zones must be correct after a round")
+	// After an outage of its zone, the webhook itself keeps the record of a deleted object for 90 seconds.
+	timeout := flag.Duration("patience", 2*time.Minute, "time within which all zones must be correct after a round")
 	play := flag.String("play", "", "file with operations to run instead of random ones; an empty line ends a round")
 	without := flag.String("without", "",
 		"comma-separated operations to skip; the name \"secondary\" skips the check of the secondary server")
