@@ -58,7 +58,7 @@ func (f Flags) Parser(target any, options ...kong.Option) (*Parser, error) {
 	}
 
 	nameEnvironment(k.Model.Node)
-	k.Model.HelpFlag.Help = "Print this and exit."
+	k.Model.HelpFlag.Help = "Print this help and exit."
 	p := &Parser{Kong: k}
 	k.Exit = func(int) { p.done = true }
 	return p, nil

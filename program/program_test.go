@@ -65,7 +65,7 @@ func TestHelpAndVersion(t *testing.T) {
 	if err != nil || !done {
 		t.Fatalf("done %v, %v", done, err)
 	}
-	for _, want := range []string{"[ZONE, DNS_ZONE]", "Say nothing.\n", "How often (default 1m). [EVERY]", "Print this and exit."} {
+	for _, want := range []string{"[ZONE, DNS_ZONE]", "Say nothing.\n", "How often (default 1m). [EVERY]", "Print this help and exit."} {
 		if !strings.Contains(out, want) {
 			t.Errorf("help lacks %q:\n%s", want, out)
 		}

@@ -16,7 +16,8 @@ func TestExplain(t *testing.T) {
 	for _, typed := range []string{"www.example.org", "WWW.Example.ORG."} {
 		text, err := runCommand(t, "explain", typed, pages)
 		for _, want := range []string{
-			"www.example.org\n", "view public, zone example.org: pending", "rewrite to hub by rule 1", "    action: rewrite\n", "    target: hub\n",
+			"www.example.org: pending in view public: ", "view public, zone example.org: pending",
+			"rewrite to hub by rule 1", "    action: rewrite\n", "    target: hub\n",
 		} {
 			if err != nil || !strings.Contains(text, want) {
 				t.Errorf("%s: no %q in (%v)\n%s", typed, want, err, text)

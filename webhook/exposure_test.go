@@ -255,7 +255,7 @@ func TestPlanWarnsOfAnInternalNameThatARoutePublishes(t *testing.T) {
 	for _, view := range []string{rules, rules + ", prefer: [httproute, ingress]"} {
 		got := planOf(t, shop+"---"+twoGateways, view)
 		for _, want := range []string{
-			"WARNING: view public drops ingress/shop/admin, but publishes its name admin.example.org for httproute/a/admin\n",
+			"Note: view public drops ingress/shop/admin, but publishes its name admin.example.org for httproute/a/admin\n",
 			`WARNING: views[0].rules[0].match.ingressClasses: "nginx-internal": view public drops Ingresses by class, but publishes all Services`,
 		} {
 			if !strings.Contains(got, want) {

@@ -50,7 +50,7 @@ const (
 
 func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	restartExternalDNS := func(c stack.ExternalDNSConfig) {
 		s.dns.Stop()
@@ -89,14 +89,14 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 
 func TestExplainSaysWhyANameIsMissing(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 
 	// Each name is missing for another reason: shop for the dry run, mqtt because Services are not read, and wiki for the rules.
 	rules := "- {match: {ingressClasses: [nginx]}, action: rewrite, target: hub}\n- {action: drop}"
 	s.apply(shopIngress())
 	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: "dryRun: true\nkubernetes: {kinds: [ingress]}\n"},
 		stack.ExternalDNSConfig{Sources: []string{"ingress"}})
-	s.awaitOutput("spokedns explain "+s.name("shop"), `pending\s+why +this is a dry run`)
+	s.awaitOutput("spokedns explain "+s.name("shop"), `pending in view public: this is a dry run`)
 	s.awaitOutput(quickDoctor, "WARN .* dry run")
 	s.awaitOutput("spokedns explain "+s.name("mqtt"), `webhook\.externalDNS\.sources.* service`)
 

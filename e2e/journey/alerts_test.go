@@ -12,7 +12,7 @@ import (
 // A webhook that works gets a wrong TSIG key, and then exits.
 func TestAlertsForAWrongKey(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	own := s.ownBIND()
 	c := setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}
 	s.start(c, stack.ExternalDNSConfig{})
@@ -41,7 +41,7 @@ func TestAlertsForAWrongKey(t *testing.T) {
 // A name is held until the ConfigMap with the site's address exists.
 func TestAlertForAnUnknownSiteAddress(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	s.apply(shopIngress())
 	s.startAtWAN(atWAN{backend: s.bind()}, stack.ExternalDNSConfig{})
 	alerttest.Served(t, "webhook", "spokedns_decisions", s.webhook.Status)

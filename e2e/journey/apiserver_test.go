@@ -15,7 +15,7 @@ import (
 // continues when the server resumes.
 func TestAPIServerHangKeepsPublishedRecords(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	s.ownCluster()
 	dns := bind(s)
 	c := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}

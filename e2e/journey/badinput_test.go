@@ -27,7 +27,7 @@ func TestPublishingStartsWhenTheServerIsUp(t *testing.T) {
 	t.Parallel()
 	t.Run("BIND", func(t *testing.T) {
 		t.Parallel()
-		s := newSite(t)
+		s := newFaultySite(t)
 		own := s.ownBIND()
 		own.stop()
 		s.start(setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}, stack.ExternalDNSConfig{})
@@ -40,7 +40,7 @@ func TestPublishingStartsWhenTheServerIsUp(t *testing.T) {
 	})
 	t.Run("etcd", func(t *testing.T) {
 		t.Parallel()
-		s := newSite(t)
+		s := newFaultySite(t)
 		own := s.ownEtcd(stack.EtcdConfig{NoSync: true})
 		own.stop()
 		s.start(setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}, stack.ExternalDNSConfig{})
@@ -55,7 +55,7 @@ func TestPublishingStartsWhenTheServerIsUp(t *testing.T) {
 
 func TestWrongTSIGKeyIsNamed(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	own := s.ownBIND()
 	for what, backend := range map[string]string{
 		"secret":    strings.Replace(own.backend, own.secret, wrongTSIGSecret, 1),
@@ -81,7 +81,7 @@ func TestWrongTSIGKeyIsNamed(t *testing.T) {
 
 func TestZoneMissingOnTheServerIsNamed(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules, zones: []string{s.zone}}}}, stack.ExternalDNSConfig{})
 	s.apply(shopIngress())
 	bind(s).answers("shop", "A", hub4)
@@ -96,7 +96,7 @@ func TestZoneMissingOnTheServerIsNamed(t *testing.T) {
 
 func TestWrongEtcdPasswordIsReportedButNotLogged(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	own := s.ownEtcd(stack.EtcdConfig{NoSync: true, RootPassword: "correct"})
 	right := setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}
 	wrong := right
@@ -119,7 +119,7 @@ func TestWrongEtcdPasswordIsReportedButNotLogged(t *testing.T) {
 // names.
 func TestMalformedEtcdKeyIsReportedAndKept(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := coreDNS(s)
 	client, err := s.shared.etcd.Client()
 	s.must(err)
@@ -149,6 +149,7 @@ func TestMalformedEtcdKeyIsReportedAndKept(t *testing.T) {
 func TestInvalidEndpointsDoNotBlockValidOnes(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		const keep = "- action: keep"
 		s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: svc.backend(s), rules: keep}}}.yaml(s)})
 		// A label may have at most 63 characters.
@@ -182,7 +183,7 @@ func TestInvalidEndpointsDoNotBlockValidOnes(t *testing.T) {
 
 func TestBadConfigurationOnReloadKeepsTheOld(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	good := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
 	s.start(good, stack.ExternalDNSConfig{})
@@ -220,7 +221,7 @@ func TestBadConfigurationOnReloadKeepsTheOld(t *testing.T) {
 // An invalid request gets a 4xx status. If a retry could succeed, the status must be one at which external-dns does not exit.
 func TestMalformedRequestsGetTheRightStatus(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}.yaml(s)})
 	const media = "application/external.dns.webhook+json;version=1"
 	huge := strings.NewReader("[" + strings.Repeat(" ", 100<<20) + "]")

@@ -82,7 +82,7 @@ func (s *site) startWithIPController(
 // The Internet connection is down for a while, and then returns with a new address.
 func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	const before, after = "8.8.4.4", "9.9.9.10"
 	internet, controller := s.startWithIPController(stack.SiteConfig{Router: true}, before, nil, nil)
@@ -112,7 +112,7 @@ func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 // The clocks jump and are corrected while the site's address changes. A previous address must never be published again.
 func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	clocks := map[string]stack.Clock{}
 	programs := map[string]string{}
 	for _, name := range []string{"ipcontroller", "webhook"} {

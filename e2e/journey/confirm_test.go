@@ -42,7 +42,7 @@ func thirtyHosts(name string) ingress {
 // A user confirms blocked deletions. Before the answer, more deletions are blocked, and before the deletion, the leader changes.
 func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.allow("spokedns-webhook", `
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}

@@ -79,7 +79,7 @@ func TestApplyResumesAfterAWebhookCrash(t *testing.T) {
 		t.Run(svc.name, func(t *testing.T) {
 			t.Parallel()
 			const n = 20_000
-			s := newSite(t)
+			s := newFaultySite(t)
 			dns := svc.in(s)
 			config := stack.WebhookConfig{
 				ConfigYAML: setup{views: []view{{name: "public", backend: svc.slowBackend(s), rules: "- action: keep"}}}.yaml(s),
@@ -132,12 +132,12 @@ func TestApplyResumesAfterADNSServerRestart(t *testing.T) {
 	}
 	t.Run("BIND", func(t *testing.T) {
 		t.Parallel()
-		s := newSite(t)
+		s := newFaultySite(t)
 		run(t, s, s.ownBIND())
 	})
 	t.Run("etcd", func(t *testing.T) {
 		t.Parallel()
-		s := newSite(t)
+		s := newFaultySite(t)
 		run(t, s, s.ownEtcd(stack.EtcdConfig{}))
 	})
 }
@@ -148,7 +148,7 @@ func TestLargeApplyIsSpreadOverSynchronizations(t *testing.T) {
 	for _, svc := range dnsServices() {
 		t.Run(svc.name, func(t *testing.T) {
 			const n = 100_000
-			s := newSite(t)
+			s := newFaultySite(t)
 			dns := svc.in(s)
 			s.startWebhook(stack.WebhookConfig{
 				ConfigYAML: setup{views: []view{{name: "public", backend: svc.slowBackend(s), rules: "- action: keep"}}}.yaml(s),

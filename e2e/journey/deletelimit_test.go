@@ -12,6 +12,7 @@ import (
 func TestMassDeletionIsBlockedUntilTheLimitIsRaised(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		c := setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}
 		s.start(c, stack.ExternalDNSConfig{})
 		fleet := ingress{name: "fleet", class: "nginx", at: []string{"10.1.0.10"}}
@@ -43,7 +44,7 @@ func TestMassDeletionIsBlockedUntilTheLimitIsRaised(t *testing.T) {
 // Without --source=ingress, external-dns skips Ingresses that still exist. Their names are kept, but that of a deleted Service is removed.
 func TestNamesOutliveAForgottenSource(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}, stack.ExternalDNSConfig{})
 	for i := range 6 {

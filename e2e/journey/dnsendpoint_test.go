@@ -48,6 +48,7 @@ func TestDNSEndpointRecordsArePublished(t *testing.T) {
 func TestApexAndSupportedWildcardsArePublished(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, stack.ExternalDNSConfig{})
 
 		s.apply(ingress{name: "all", class: "nginx", hosts: []string{"@", "*.apps", "www"}, at: []string{"10.1.0.10"}})

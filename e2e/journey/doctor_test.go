@@ -10,7 +10,7 @@ import (
 // The real external-dns shows that each mistake has the effect that doctor describes.
 func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	applyIngress := func(name string, annotations map[string]string, at ...string) {
 		s.apply(ingress{name: name, class: "nginx", hosts: []string{name}, at: at, annotations: annotations})
@@ -57,7 +57,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 
 	// The remaining reports come from the running webhook.
 	s.awaitOutput(quickDoctor, `WARN .* override.*"soon"`)
-	s.awaitOutput("spokedns explain "+s.name("override"), `has the annotation webhook-ttl="soon"`)
+	s.awaitOutput("spokedns explain "+s.name("override"), `has the annotation external-dns.kubernetes.io/webhook-ttl="soon"`)
 	s.nsupdate("A", "override", "10.7.7.7")
 	s.awaitOutput("spokedns explain "+s.name("override"), "external-dns has undone that")
 	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no usable address")

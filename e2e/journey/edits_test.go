@@ -11,7 +11,7 @@ import (
 // Each edit arrives in a new pod, so the webhook knows the previous rules only from the state in its Lease.
 func TestWrongEditsAndAPausedName(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.allow("spokedns-webhook", `
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}`)

@@ -15,7 +15,7 @@ import (
 // view. No name is ever missing, and no internal one is ever public.
 func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	own := s.ownBIND()
 	public, internal := bind(s), own.server
 	const publicIngress, internalIngress, publicGateway, internalGateway = "10.1.0.10", "10.1.0.11", "10.1.0.20", "10.1.0.21"

@@ -45,7 +45,7 @@ func TestFailoverNeedsNoSynchronization(t *testing.T) {
 	const names = 1000 // must match the Event below
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
 		// Failover is disabled in the other cluster, so only this cluster's webhook could change its names.
-		other := newSite(t)
+		other := newFaultySite(t)
 		other.zone = s.zone
 		other.apply(ingress{name: "theirs", class: "nginx", hosts: []string{"theirs"}, at: []string{"10.1.0.10"}})
 		other.writeWAN(firstWAN4, noWAN6, time.Now())

@@ -12,7 +12,7 @@ import (
 // The webhook uses the same quorum as the ipcontroller. It never writes the ConfigMap, and uses it as soon as it exists.
 func TestWebhookDetectsTheAddressWithoutAConfigMap(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	providers, err := stack.NewSite(s.own.Dir, stack.SiteConfig{}, netip.MustParseAddr(firstWAN4))
 	s.must(err)

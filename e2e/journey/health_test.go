@@ -30,7 +30,7 @@ func TestAnswersFollowReadiness(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, blue *site, svc dnsService, dns server) {
 		const blueIP, greenIP, redIP = "203.0.113.1", "203.0.113.2", "203.0.113.3"
-		green, red := newSite(t), newSite(t)
+		green, red := newFaultySite(t), newFaultySite(t)
 		green.zone, red.zone = blue.zone, blue.zone
 		start := func(s *site, owner, address, backend string) {
 			s.Helper()
@@ -103,6 +103,7 @@ func (s *site) listen(address string) net.Listener {
 func TestFailedHubAddressIsRemoved(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		one := s.listen("127.0.0.2:0")
 		_, port, _ := net.SplitHostPort(one.Addr().String())
 		two := s.listen("127.0.0.3:" + port)

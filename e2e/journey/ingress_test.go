@@ -48,7 +48,7 @@ func TestIngressWithoutAClassUsesTheDefault(t *testing.T) {
 // not depend on that choice.
 func TestSharedHostIsStable(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}, stack.ExternalDNSConfig{})
 
@@ -125,7 +125,7 @@ func TestDualStackNamesGetOnlyTheHubsFamilies(t *testing.T) {
 func TestAnnotationsOverrideRulesUnlessDisabled(t *testing.T) {
 	t.Parallel()
 	const prefix = "external-dns.alpha.kubernetes.io/"
-	s := newSite(t)
+	s := newFaultySite(t)
 	public, internal := bind(s), coreDNS(s)
 	both := setup{views: []view{
 		{name: "public", backend: s.bind(), rules: hubRules},
@@ -168,6 +168,7 @@ func TestAnnotationsOverrideRulesUnlessDisabled(t *testing.T) {
 func TestHubHostNameIsPublishedAsCNAME(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		c := setup{hub: []string{"edge.example.net"}, views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}
 		s.start(c, stack.ExternalDNSConfig{})
 		s.apply(ingress{name: "shop", class: "nginx", hosts: []string{"shop", "@"}, at: []string{"10.1.0.10", "fd00:1::10"}})
@@ -190,7 +191,7 @@ func TestHubHostNameIsPublishedAsCNAME(t *testing.T) {
 // During an upgrade, an ingress controller clears the status of its Ingresses, so that external-dns skips them.
 func TestNamesOutliveTheStatusOfTheirIngress(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	public, internal := bind(s), coreDNS(s)
 	s.start(splitHorizon(s), stack.ExternalDNSConfig{})
 	shop := ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}

@@ -12,7 +12,7 @@ import (
 // what to set and keeps all records. With the right prefix, all names follow the rules.
 func TestMigrationFromPlainExternalDNSKeepsNames(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	key := s.shared.bind.Key
 	host, port, err := net.SplitHostPort(s.shared.bind.Addr)

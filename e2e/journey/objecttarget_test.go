@@ -54,7 +54,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t)
+			s := newFaultySite(t)
 			dns := bind(s)
 			hosts := []string{"shop", "bare"}
 			s.apply(edge("10.2.0.1"), shopIngress(), ingress{name: "bare", class: "nginx", hosts: []string{"bare"}})
@@ -110,7 +110,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 // The addresses of a Service are checked, including one that it gets later.
 func TestFailedServiceAddressIsRemoved(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	first := s.listen("127.0.0.2:0")
 	_, port, _ := net.SplitHostPort(first.Addr().String())

@@ -13,7 +13,7 @@ func TestClustersInOneZoneKeepTheirOwnNames(t *testing.T) {
 	for _, svc := range dnsServices() {
 		t.Run(svc.name, func(t *testing.T) {
 			t.Parallel()
-			east, west := newSite(t), newSite(t)
+			east, west := newFaultySite(t), newFaultySite(t)
 			west.zone = east.zone
 			dns := svc.in(east)
 			setupOf := func(hub string) setup {
@@ -58,7 +58,7 @@ func TestDuplicateOwnerIDCausesNoDeletions(t *testing.T) {
 	for _, withNamespace := range []bool{true, false} {
 		t.Run(fmt.Sprintf("namespace configured %t", withNamespace), func(t *testing.T) {
 			t.Parallel()
-			east, west := newSite(t), newSite(t)
+			east, west := newFaultySite(t), newFaultySite(t)
 			west.zone = east.zone
 			dns := bind(east)
 			start := func(s *site, hub string) {
@@ -151,6 +151,7 @@ func (s *site) setupWithOwner(id string) setup {
 // A cluster gets another owner ID. external-dns replaces it in all ownership records, and the flag for that can be removed afterwards.
 func TestOwnerIDIsChanged(t *testing.T) {
 	everyVersion(t, func(s *site, config stack.ExternalDNSConfig, readsOwnership bool) {
+		s.hasFaults = true
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop", "*.shop"}, at: []string{"10.1.0.10"}}
 		ownershipText := func(id string) string {
@@ -189,6 +190,7 @@ func TestOwnerIDIsChanged(t *testing.T) {
 // In the args of a Deployment, the quotes of --txt-owner-id="blue" are a part of the value.
 func TestQuotedOwnerIDWorksWithAWarning(t *testing.T) {
 	everyVersion(t, func(s *site, config stack.ExternalDNSConfig, readsOwnership bool) {
+		s.hasFaults = true
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
 		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("blue").yaml(s)})
@@ -210,6 +212,7 @@ func TestQuotedOwnerIDWorksWithAWarning(t *testing.T) {
 // external-dns has another --txt-prefix than the webhook is configured with. It gets no error when an object is deleted.
 func TestMismatchedTXTPrefixCausesNoErrors(t *testing.T) {
 	everyVersion(t, func(s *site, config stack.ExternalDNSConfig, readsOwnership bool) {
+		s.hasFaults = true
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx", hosts: []string{"shop", "*.shop"}, at: []string{"10.1.0.10"}}
 		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("e2e").yaml(s)})

@@ -14,7 +14,7 @@ func TestNamesAreKeptWhileObjectsAreBrieflyMissing(t *testing.T) {
 	const deleteAfter = 30 * time.Second // the default
 	const missingFor = 20 * time.Second
 	const tolerance = time.Second
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: "- action: keep"}}},
 		stack.ExternalDNSConfig{Sources: []string{"ingress", "gateway-httproute"}})

@@ -12,7 +12,7 @@ import (
 // granted, and publishes all other names.
 func TestMissingPermissionHoldsOnlyAffectedNames(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	permissions := []rbacv1.PolicyRule{
 		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: []string{"get", "list", "watch"}},

@@ -81,7 +81,7 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 	for _, version := range []string{"v0.20", "v0.24"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t)
+			s := newFaultySite(t)
 			externalDNS := stack.ExternalDNSConfig{Version: version, Sources: []string{"ingress", "service", "gateway-httproute", "crd"}}
 			s.start(splitHorizon(s), externalDNS)
 			s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
@@ -161,7 +161,7 @@ spec:
 // The names were created manually, or by a cluster that no longer exists.
 func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.nsupdate("A", "byhand", "192.0.2.1")
 	config := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}

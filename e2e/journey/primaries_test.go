@@ -15,7 +15,7 @@ import (
 // is back, the webhook restores its records, although external-dns requests no changes.
 func TestEmptiedPrimaryIsRestored(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	startPrimary := func(name string) *stack.Named {
 		primary, err := s.own.Named(s.ctx, stack.NamedConfig{Name: name, Zones: []string{s.zone}})
 		s.must(err)

@@ -18,7 +18,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 	for _, how := range []string{"restart", "another leader", "another name of the view"} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t)
+			s := newFaultySite(t)
 			healthyHub := s.listen("127.0.0.2:0")
 			_, port, _ := net.SplitHostPort(healthyHub.Addr().String())
 			failingHub := s.listen("127.0.0.3:" + port)

@@ -27,7 +27,7 @@ func (s *site) explains(host string, texts ...string) {
 // external-dns → the webhook → external-dns's provider for PowerDNS → PowerDNS, which is unreachable for a while.
 func TestChainedPowerDNSRecoversFromAnOutage(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	p, err := s.own.PowerDNS(s.ctx, "", s.zone)
 	s.must(err)
 	_, err = s.own.WebhookServer(s.ctx, stack.WebhookServerConfig{

@@ -14,7 +14,7 @@ import (
 // kept, even if an object requests the same name and address and is then deleted.
 func TestCRDRegistryKeepsUnownedRecords(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	zone := bind(s)
 	s.allow("external-dns", `
   - {apiGroups: [externaldns.k8s.io], resources: [dnsrecords], verbs: [get, list, watch, create, update, delete]}

@@ -107,6 +107,7 @@ func (s *site) awaitLeader(p *pod, want float64) {
 func TestTwoReplicasOneWriter(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		s.allow("spokedns-webhook", `
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [external-dns], verbs: [get, update]}`)

@@ -18,7 +18,7 @@ const firstStart, secondStart = "", "-again"
 // address. external-dns applies no changes in the steady state.
 func TestThreeClustersShareAName(t *testing.T) {
 	t.Parallel()
-	blue, green, red := newSite(t), newSite(t), newSite(t)
+	blue, green, red := newFaultySite(t), newFaultySite(t), newFaultySite(t)
 	green.zone, red.zone = blue.zone, blue.zone
 	dns := bind(blue)
 	redsLinkToDNS := newProxy(blue, blue.shared.bind.Addr)
@@ -83,7 +83,7 @@ func TestLastWorkingAddressIsKeptWhilePodsRestart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			one, two := newSite(t), newSite(t)
+			one, two := newFaultySite(t), newFaultySite(t)
 			two.zone = one.zone
 			dns := bind(one)
 			owners := []string{"one", "two"}
@@ -115,7 +115,7 @@ func TestLastWorkingAddressIsKeptWhilePodsRestart(t *testing.T) {
 // command removes its records from all shared names.
 func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 	t.Parallel()
-	removed, survivor := newSite(t), newSite(t)
+	removed, survivor := newFaultySite(t), newFaultySite(t)
 	survivor.zone = removed.zone
 	dns := bind(removed)
 	ingressAt := func(name, address string) ingress {

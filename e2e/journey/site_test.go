@@ -45,14 +45,25 @@ type site struct {
 
 	webhook *stack.Webhook
 	dns     *stack.ExternalDNS
+
+	hasFaults bool // see newFaultySite
 }
 
+// newSite returns a site whose test makes no mistake, and causes no fault. The test fails if the webhook warns of anything.
 func newSite(t *testing.T) *site {
 	t.Helper()
 	p := shared(t)
 	zone := p.takeZone(t)
 	s := &site{T: t, ctx: t.Context(), shared: p, own: stack.ForTest(t), zone: zone, ns: strings.ReplaceAll(zone, ".", "-")}
 	s.must(p.api.ApplyYAML(s.ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.ns+"}"))
+	return s
+}
+
+// newFaultySite returns a site whose test gives the webhook a reason for warnings.
+func newFaultySite(t *testing.T) *site {
+	t.Helper()
+	s := newSite(t)
+	s.hasFaults = true
 	return s
 }
 
@@ -185,6 +196,7 @@ func (s *site) startWebhook(c stack.WebhookConfig) {
 	var err error
 	s.webhook, err = s.own.Webhook(s.ctx, c)
 	s.must(err)
+	s.expectQuiet(s.webhook)
 }
 
 func (s *site) startExternalDNS(c stack.ExternalDNSConfig) {

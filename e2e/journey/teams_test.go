@@ -108,7 +108,7 @@ func (s *site) startForTeamsWithRules(names, public, internal string) setup {
 // A name belongs to the namespace that requested it first.
 func TestANameBelongsToOneTeam(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	public, internal := bind(s), coreDNS(s)
 	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
@@ -162,7 +162,7 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 // A team that publishes _acme-challenge.www can get a certificate for www.
 func TestOnlyTheHostsOwnerCanPublishACMEChallenges(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
@@ -190,7 +190,7 @@ func TestOnlyTheHostsOwnerCanPublishACMEChallenges(t *testing.T) {
 // names.allow applies to every kind of object. A name that was published before the restriction is kept until its object is deleted.
 func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	c := s.startForTeams("{}")
 	a, b := s.team("a"), s.team("b")
@@ -239,7 +239,7 @@ func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 
 func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
@@ -267,7 +267,7 @@ func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 // A team's record at _owner-a.HOST would take the place of an ownership record, and so keep HOST from being published.
 func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	dns := bind(s)
 	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
@@ -287,7 +287,7 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 // A team that can only create Kubernetes objects must not be able to add values to another team's names, whether they are shared or not.
 func TestObjectsCannotForgeSharedRecords(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	s.startForTeamsWithRules("{exclusive: true}",
 		"- {action: keep, share: true, match: {hosts: ["+s.name("shop")+"]}}", "- {action: keep, share: true}")
 	a, b := s.team("a"), s.team("b")

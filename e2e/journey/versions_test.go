@@ -12,7 +12,7 @@ func TestEveryExternalDNS(t *testing.T) {
 	for _, version := range []string{"v0.20", "v0.24"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t)
+			s := newFaultySite(t)
 			public, internal := bind(s), coreDNS(s)
 			s.start(splitHorizon(s), stack.ExternalDNSConfig{Version: version, Sources: []string{"ingress", "service", "gateway-httproute"}})
 

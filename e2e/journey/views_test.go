@@ -21,7 +21,7 @@ func splitHorizon(s *site) setup {
 
 func TestOneExternalDNSUpdatesTwoViewsIndependently(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	public, internal := bind(s), coreDNS(s)
 	s.start(splitHorizon(s), stack.ExternalDNSConfig{})
 
@@ -61,7 +61,7 @@ func TestOneExternalDNSUpdatesTwoViewsIndependently(t *testing.T) {
 // While the server of one view is down, that view loses no records, and the other view still creates and deletes names.
 func TestAViewWhoseServerIsDownRecovers(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newFaultySite(t)
 	own := s.ownBIND()
 	both := splitHorizon(s)
 	both.views[0].backend = own.backend

@@ -126,6 +126,7 @@ func (s *site) writeWAN(v4, v6 string, detected time.Time) {
 func TestNamesFollowTheSitesAddress(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		s.startAtWAN(atWAN{backend: svc.backend(s)}, stack.ExternalDNSConfig{})
 		shop := shopIngress()
 		s.apply(shop, ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11"}})
@@ -192,6 +193,7 @@ func (s *site) corruptWAN(key, value string) {
 func TestApexFollowsTheSitesAddress(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.hasFaults = true
 		s.startAtWAN(atWAN{backend: svc.backend(s)}, stack.ExternalDNSConfig{Sources: []string{"crd"}})
 		s.writeWAN(firstWAN4, noWAN6, time.Now())
 		s.apply(dnsEndpoint{name: "root", records: []*endpoint.Endpoint{{DNSName: "@", RecordType: "A", Targets: endpoint.Targets{"192.0.2.1"}}}})

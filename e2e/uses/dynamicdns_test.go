@@ -47,6 +47,7 @@ func (s *suite) beginDynamicDNS() func(*suite) {
 	if !strings.Contains(explained, "published") || strings.Contains(explained, "held") {
 		s.Errorf("want a name that is published, and not held:\n%s", explained)
 	}
+	s.expectQuiet(example, "webhook")
 	address.Store(second)
 
 	return func(s *suite) {

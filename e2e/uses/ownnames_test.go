@@ -89,7 +89,7 @@ func (s *suite) ownNames() {
 	})
 	s.awaitAnswers(server, want)
 	s.passesHelmTest(example)
-	s.expectQuietLog(example, "webhook", "coredns")
+	s.expectQuiet(example, "webhook", "coredns")
 
 	s.losesNoAnswer(server, "shop.own.example", func() {
 		s.install(example, zones, `webhook.replicas=2`, `webhook.podAnnotations={"upgraded":"yes"}`)
@@ -139,6 +139,8 @@ func (s *suite) ownNamesAndPublic() {
 		"shop.split.example A": "10.1.0.4", "admin.split.example A": "10.1.0.5", "blog.split.example A": "203.0.113.80",
 		"missing.split.example A": "NXDOMAIN", "example.net A": "REFUSED",
 	})
+
+	s.expectQuiet(example, "webhook", "coredns")
 
 	s.losesNoAnswer(server, "admin.split.example", func() {
 		s.install(example, append(values, `webhook.podAnnotations={"upgraded":"once"}`)...)

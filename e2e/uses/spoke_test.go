@@ -48,5 +48,5 @@ func (s *suite) spoke() {
 	s.awaitAnswers(server, answers{
 		"app1.spoke.example A": "203.0.113.10", "app2.spoke.example A": "NXDOMAIN", "admin.spoke.example A": "10.1.0.6",
 	})
-	s.expectQuietLog(example, "webhook")
+	s.expectQuiet(example, "webhook")
 }

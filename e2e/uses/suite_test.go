@@ -99,9 +99,20 @@ func (s *suite) passesHelmTest(namespace string) {
 	}
 }
 
-// expectQuietLog fails the test if one of these containers of the webhook's pods has logged a warning or an error.
-func (s *suite) expectQuietLog(namespace string, containers ...string) {
+// expectQuiet fails the test if doctor, which also evaluates the alerts, or an Event of the webhook has a warning, or if one of these
+// containers of its pods has logged one.
+func (s *suite) expectQuiet(namespace string, containers ...string) {
 	s.Helper()
+	s.eventually(func(ctx context.Context) error {
+		report, err := s.Kubectl(ctx, "exec", "--namespace", namespace, "deploy/dns-webhook", "-c", "webhook", "--", "/spokedns", "doctor")
+		if err != nil || !strings.Contains(report, " 0 failed, 0 with a warning") {
+			return fmt.Errorf("doctor has the error %w, and prints:\n%s", err, report)
+		}
+		return nil
+	})
+	if events := s.kubectl("get", "events", "-A", "--field-selector=type=Warning,source=spokedns-webhook", "--output=name"); events != "" {
+		s.Errorf("the webhook has created warnings:\n%s", s.kubectl("get", "events", "-A", "--field-selector=source=spokedns-webhook"))
+	}
 	for _, container := range containers {
 		log := s.kubectl("logs", "--namespace", namespace, "--selector=app.kubernetes.io/name=spokedns-webhook", "-c", container, "--tail=-1")
 		for _, line := range regexp.MustCompile(`(?im)^.*(level=(warn|error)|\[(warning|error)\]).*$`).FindAllString(log, -1) {

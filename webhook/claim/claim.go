@@ -90,6 +90,23 @@ func KindOf(word string) string {
 	return word
 }
 
+// KindOfAlias is like KindOf, but also accepts the other words that kubectl does, such as ingresses or ing.
+func KindOfAlias(word string) string {
+	switch kind := KindOf(word); kind {
+	case "ing", "ingresses":
+		return "ingress"
+	case "dnsendpoints":
+		return "crd"
+	case "svc":
+		return "service"
+	default:
+		if one := strings.TrimSuffix(kind, "s"); slices.Contains(Kinds(), one) {
+			return one
+		}
+		return kind
+	}
+}
+
 // ParseRef parses a "resource" label, such as "ingress/shop/front" or "node/n1".
 func ParseRef(label string) (Ref, bool) {
 	kind, rest, _ := strings.Cut(label, "/")

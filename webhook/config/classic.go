@@ -18,7 +18,7 @@ import (
 type Classic struct {
 	Zones                 []string `name:"zone" env:"ZONE,AZURE_DNS_ZONE,GCP_DNS_ZONE,AWS_DNS_ZONE,TARGET_DOMAIN_FQDN" placeholder:"NAME" help:"Zone to publish into, like example.org; repeat the flag or separate several by commas."`
 	RecordNameRoot        string   `name:"record-name-root" placeholder:"NAME" help:"Publish only at and below this name of each zone, for example home; @ is the whole zone. The service must find home.example.org in its zone example.org, as backend gandi does."`
-	Backend               string   `env:"BACKEND,CLOUD_PROVIDER" placeholder:"KIND" help:"Where the zones live: ${backends}."`
+	Backend               string   `env:"BACKEND,CLOUD_PROVIDER" placeholder:"KIND" help:"DNS service that has the zones: ${backends}."`
 	CustomIP              []string `name:"custom-ip" placeholder:"ADDRESS" help:"What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both with a comma between, a host name, or wan for the site's changing public IPv4 address. Without it nothing is rewritten."`
 	Hosts                 []string `name:"custom-ip-host" placeholder:"NAME" help:"Name that gets the custom address although no object requests it; several with commas."`
 	KeepAliases           bool     `name:"keep-aliases" help:"Keep the CNAME of a DNSEndpoint or an ExternalName Service that points outside the zones, instead of publishing the custom address."`

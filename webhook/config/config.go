@@ -41,7 +41,7 @@ type View struct {
 	policy.View  `yaml:",inline"`
 	ZonesFrom    *zonesource.From         `yaml:"zonesFrom" help:"DNSZone objects that bring more zones to this view, without a restart; {} for all of them."`
 	DomainFilter *zonesource.DomainFilter `yaml:"domainFilter" help:"The only names that this view reads and changes; {} for all. Without zones and zonesFrom, the backends route53, azuredns and clouddns find the zones that it selects."`
-	Backend      Section                  `yaml:"backend" help:"Where the zones live: one key, the kind of backend, with its settings below."`
+	Backend      Section                  `yaml:"backend" help:"DNS service that has the zones: one key, the kind of backend, with its settings below."`
 }
 
 // FindsZonesAtService reports whether the view has the zones of its DNS service that DomainFilter selects.

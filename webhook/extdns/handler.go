@@ -177,7 +177,7 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 // levelOf returns the level at which a failed call is logged.
 func (h *handler) levelOf(err error) slog.Level {
 	isLoggedAlready := h.options.Told != nil && h.options.Told(err)
-	if isLoggedAlready {
+	if hasClientStopped := errors.Is(err, context.Canceled); isLoggedAlready || hasClientStopped {
 		return slog.LevelDebug
 	}
 	return slog.LevelWarn

@@ -82,7 +82,7 @@ func Handler(source func() Source, version string) http.Handler {
 		sendJSON(w, http.StatusOK, e)
 	})
 	serve("/objects/{kind}/{namespace}/{name}", func(w http.ResponseWriter, r *http.Request, s Source) {
-		object := claim.Ref{Kind: kindOf(r.PathValue("kind")), Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}
+		object := claim.Ref{Kind: claim.KindOfAlias(r.PathValue("kind")), Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}
 		names, err := requested(r.Context(), s, object)
 		if err != nil {
 			sendJSON(w, statusOf(err), Problem{err.Error()})
@@ -120,23 +120,6 @@ func statusOf(err error) int {
 		return http.StatusNotFound
 	}
 	return http.StatusServiceUnavailable
-}
-
-// kindOf returns the kind for a word that kubectl accepts, for example ingress for ingresses or ing.
-func kindOf(word string) string {
-	switch kind := claim.KindOf(word); kind {
-	case "ing", "ingresses":
-		return "ingress"
-	case "dnsendpoints":
-		return "crd"
-	case "svc":
-		return "service"
-	default:
-		if one := strings.TrimSuffix(kind, "s"); slices.Contains(claim.Kinds(), one) {
-			return one
-		}
-		return kind
-	}
 }
 
 // requested returns the host names that an object requests. It returns an error if none of them is in a zone of the views.

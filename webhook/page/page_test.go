@@ -181,7 +181,7 @@ func TestTextForTerminals(t *testing.T) {
 	if err := pagetest.Site(moment()).One(pagetest.Host).Text(&b); err != nil {
 		t.Fatal(err)
 	}
-	const want = `www.example.org
+	const want = `www.example.org: published in views public, internal
 
 view public, zone example.org: published
   records   A 203.0.113.10, TTL 60

@@ -13,10 +13,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Text writes the state of the name for a terminal.
+// Text writes the state of the name for a terminal. The first line is the answer, and the next is what to do.
 func (e Explanation) Text(w io.Writer) error {
 	var b strings.Builder
-	b.WriteString(Plain(e.Host) + "\n")
+	a := e.answer()
+	b.WriteString(oneLine(e.Host+": "+a.state) + "\n")
+	if a.toDo != "" {
+		b.WriteString("  " + oneLine(a.toDo) + "\n")
+	}
 	if e.Standby != "" {
 		b.WriteString("  " + Plain(e.Standby) + ". Query the leader instead\n")
 	}
@@ -31,10 +35,13 @@ func (e Explanation) Text(w io.Writer) error {
 	}
 	for _, n := range e.Views {
 		fmt.Fprintf(&b, "\nview %s, zone %s: %s\n", Plain(n.View), Plain(n.Zone), n.State.Text())
+		if n.Why == a.why {
+			n.Why = ""
+		}
 		for _, f := range facts(n) {
 			head := f.name
 			for _, line := range f.lines {
-				fmt.Fprintf(&b, "  %-9s %s\n", head, Plain(strings.ReplaceAll(line, "\n", "; ")))
+				fmt.Fprintf(&b, "  %-9s %s\n", head, oneLine(line))
 				head = ""
 			}
 		}
@@ -46,6 +53,8 @@ func (e Explanation) Text(w io.Writer) error {
 	_, err := io.WriteString(w, b.String())
 	return err
 }
+
+func oneLine(text string) string { return Plain(strings.ReplaceAll(text, "\n", "; ")) }
 
 // fact is a labelled group of lines.
 type fact struct {

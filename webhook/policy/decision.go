@@ -54,6 +54,9 @@ type Detail struct {
 	Suspicious bool
 	// AwaitsObject means that the host is held for an incomplete object. The caller decides how long its records stay.
 	AwaitsObject bool
+	// IsLagging means that the host is held, because external-dns and the webhook have read different versions of its objects. That is
+	// normal for a moment after each change.
+	IsLagging bool
 }
 
 // String returns, for example, "public www.example.org: rewrite to hub by rule 2 (everything) for ingress/shop/front".
@@ -123,6 +126,9 @@ func (d *Detail) String() string {
 		if message != "" {
 			parts = append(parts, message)
 		}
+	}
+	for _, ref := range d.Dropped {
+		parts = append(parts, "the view drops "+ref.String())
 	}
 	for _, s := range d.Ignored {
 		parts = append(parts, "ignored: "+s)

@@ -22,6 +22,7 @@ type host struct {
 	requests   []request      // what each object requests, sorted
 	claims     []*claim.Claim // the claim of each request
 	holdReason string         // why the host must be held in all views that do not exclude it
+	isLagging  bool           // see Detail.IsLagging
 	ignored    []string       // messages about ignored annotations and classes
 	refused    []Refusal      // the claims that may not use the host
 
@@ -62,7 +63,9 @@ func (h *host) gatherRequests(entries []entry) {
 	missingObject := h.addRequestsFromLabels(entries)
 	h.holdReason = h.whyOutdated()
 	h.removeFiltered()
-	if len(h.requests) == 0 && missingObject != "" {
+	lacksOnlyObject := len(h.requests) == 0 && missingObject != ""
+	h.isLagging = h.run.facts.Interrupted == "" && (h.holdReason != "" || lacksOnlyObject)
+	if lacksOnlyObject {
 		h.claims = nil
 		h.holdReason = missingObject + " does not exist, or has not been read yet"
 		return

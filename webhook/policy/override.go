@@ -228,7 +228,7 @@ func (req *request) reportIneffective() {
 	isRouteWithTarget := text != "" && strings.HasPrefix(claim.Source(req.claim.Kind), "gateway-")
 	isOther := func(target string) bool { return !slices.Contains(req.claim.Targets, strings.TrimSuffix(target, ".")) }
 	if isRouteWithTarget && slices.ContainsFunc(words(text), isOther) { // many routes repeat the target of their Gateway
-		req.ignore("target", text, "external-dns reads this annotation from the Gateway only; use webhook-target")
+		req.ignore("target", text, "external-dns reads this annotation from the Gateway only; use "+newerPrefix+"webhook-target")
 	}
 }
 
@@ -250,7 +250,7 @@ func (req *request) ignore(name, text, why string) {
 	if text != "" {
 		text = " " + strconv.Quote(text)
 	}
-	req.ignored = append(req.ignored, refText(req.claim)+": "+name+text+": "+why)
+	req.ignored = append(req.ignored, refText(req.claim)+": "+keyIn(req.claim, name)+text+": "+why)
 }
 
 // words splits a list at commas and white space.

@@ -229,7 +229,7 @@ func TestTargetAnnotationOfRoutes(t *testing.T) {
 		c := www(newer+"target", "other.example.net")
 		c.Kind = kind
 		r := adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(c)}, ep("www.example.org A 10.0.0.1", from(kind+"/a/www")))
-		if got := strings.Contains(r.Decisions[0].String(), "from the Gateway only; use webhook-target"); got != ignored {
+		if got := strings.Contains(r.Decisions[0].String(), "from the Gateway only; use "+newer+"webhook-target"); got != ignored {
 			t.Errorf("%s: %s", kind, r.Decisions[0])
 		}
 	}

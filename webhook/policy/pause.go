@@ -22,8 +22,8 @@ func (req *request) isPaused() bool {
 }
 
 func (req *requestInView) pauseReason() string {
-	reason := refText(req.claim) + " is paused by its annotation webhook-pause " + strconv.Quote(req.texts.pause) +
-		", so the records stay as they are until you remove it"
+	reason := refText(req.claim) + " is paused by its annotation " + keyIn(req.claim, "webhook-pause") + " " +
+		strconv.Quote(req.texts.pause) + ", so the records stay as they are until you remove it"
 	if req.danglingEdit != nil {
 		reason += "; " + req.danglingEdit.String()
 	}

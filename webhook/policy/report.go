@@ -74,5 +74,6 @@ func (h *host) detailOf(decided *verdict) *Detail {
 
 		Suspicious:   decided.isSuspicious,
 		AwaitsObject: decided.holds == awaitsObject,
+		IsLagging:    h.isLagging && decided.reason == h.holdReason,
 	}
 }

@@ -34,7 +34,7 @@ func (req *requestInView) stateReason(state retention.State, record *retention.R
 		if !c.Names(req.host.name) {
 			return fmt.Sprintf("%s may request the name, and has no address now", c.Ref)
 		}
-		return fmt.Sprintf("%s requests the name but has no usable address. %s", c.Ref, adviceWithoutAddress(c))
+		return fmt.Sprintf("%s requests the name but has no usable address. %s", c.Ref, req.host.run.policy.adviceWithoutAddress(c))
 	}
 	return ""
 }
@@ -53,15 +53,16 @@ func (req *requestInView) omissionReason(record *retention.Record) string {
 }
 
 // adviceWithoutAddress returns what users can do about an object without an address.
-func adviceWithoutAddress(c *claim.Claim) string {
+func (p *Policy) adviceWithoutAddress(c *claim.Claim) string {
 	switch {
 	case c.Kind == "crd":
 		return "Check its targets"
 	case claim.Source(c.Kind) == "traefik-proxy":
-		return "Traefik's routers never get one: add the annotation target, or rewrite it by a rule with evenWithoutAddress"
+		return "Traefik's routers never get one: add the annotation " + p.AnnotationKey("target") +
+			", or rewrite it by a rule with evenWithoutAddress"
 	case c.ServiceType == "ClusterIP":
 		return "If it is headless, no ready pod matches its selector. " +
-			"Otherwise, its type is ClusterIP: give it the type LoadBalancer, or use the annotation internal-hostname"
+			"Otherwise, its type is ClusterIP: give it the type LoadBalancer, or use the annotation " + p.AnnotationKey("internal-hostname")
 	case c.ServiceType == "NodePort":
 		return "With externalTrafficPolicy: Local, a running pod must match its selector"
 	case c.Pending && (c.Kind == "ingress" || c.Kind == "service"):

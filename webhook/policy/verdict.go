@@ -37,10 +37,11 @@ func (o *outcome) hasSameEffect(b *outcome) bool {
 	return !keepsOwnAddresses || o.byGateway == b.byGateway
 }
 
-// contradicts reports whether both have different actions, or rewrite to different values.
+// contradicts reports whether both publish a name in different ways. A drop contradicts nothing: with split-horizon DNS, each view can
+// have its own object for a name.
 func (o *outcome) contradicts(b *outcome) bool {
 	if o.action != b.action {
-		return true
+		return o.action != Drop && b.action != Drop
 	}
 	return o.action == Rewrite && !o.answer.equal(b.answer)
 }
@@ -213,7 +214,7 @@ func (req *requestInView) affectsAddress() bool {
 
 // droppedBesideOthers returns the claims that the view drops, if it publishes the host for another one.
 func (hv *hostInView) droppedBesideOthers() (dropped []claim.Ref) {
-	if winner, differ := hv.winner(); !differ || winner.action == Drop {
+	if winner, _ := hv.winner(); winner == nil || winner.action == Drop {
 		return nil
 	}
 	for _, req := range hv.requests {

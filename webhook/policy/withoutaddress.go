@@ -69,9 +69,6 @@ func (hv *hostInView) recsWithPlaceholders(decided *verdict) []rec {
 		}
 		recs = append(slices.Clip(recs), own)
 		added = true
-		if decided.action == Rewrite && req.isIncludedWithoutAddress() {
-			decided.note = refText(req.claim) + " has no address, so externalDNSFilters applies instead of external-dns's own filters"
-		}
 	}
 	if added {
 		slices.SortFunc(recs, func(a, b rec) int { return a.compare(&b) })

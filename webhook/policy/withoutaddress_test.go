@@ -107,8 +107,8 @@ func TestObjectsWithoutAddressHaveTheirAnnotations(t *testing.T) {
 	}
 	same(t, r.Endpoints[1:2], eps(
 		ep("www.example.org A 203.0.113.10", from("ingressroute/a/www"), ttl(120), id("blue"), prop("webhook/weight", "5"))))
-	if got := r.Decisions[1].String(); !strings.Contains(got, "has no address") || !strings.Contains(got, "externalDNSFilters") {
-		t.Errorf("the decision does not say what is unknown: %s", got)
+	if got := r.Decisions[1].String(); got != "public www.example.org: rewrite to hub by rule 1 for ingressroute/a/www" {
+		t.Errorf("the decision is %s", got)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 // This file says why a view lacks a name.
 
-const dryRunReason = "this is a dry run (dryRun), so the webhook changes no record"
+const dryRunReason = "this is a dry run (dryRun), so the webhook changes no record. Remove that setting to make the change"
 
 // isExcluded reports whether the rules of a view exclude all objects of a host, whatever external-dns has read of them.
 func (k *knowledge) isExcluded(v *zones.View, host string) bool {
@@ -74,14 +74,19 @@ func (k *knowledge) missingObjectHints(n *Name) []string {
 	if former, isKnown := claim.ParseRef(n.Object); isKnown { // the name was published for this object, so only its source matters
 		sources = slices.DeleteFunc(sources, func(source string) bool { return source != claim.Source(former.Kind) })
 	}
-	if len(n.Claims) > 0 || len(sources) == 0 {
+	if len(sources) == 0 || k.isWanted(n.Host) {
 		return nil
 	}
 	return []string{
 		"if an object should request it, run `spokedns doctor`, which checks annotations and DNSRecords",
-		"the annotation hostname belongs on a Service, Ingress or route, not on a Deployment or Pod",
+		"the annotation " + k.rules.AnnotationKey("hostname") + " belongs on a Service, Ingress or route, not on a Deployment or Pod",
 		"the object's source may be missing (in the chart: webhook.externalDNS.sources), such as " + strings.Join(sources, ", "),
 	}
+}
+
+// isWanted reports whether an object requests a host, even if it is a route that no Gateway accepts.
+func (k *knowledge) isWanted(host string) bool {
+	return k.facts != nil && slices.ContainsFunc(k.facts.ByHost(host), func(c *claim.Claim) bool { return c.Names(host) || c.Wants(host) })
 }
 
 // wildcardHint describes the closest wildcard above a name without records, or returns "".

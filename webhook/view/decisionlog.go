@@ -45,6 +45,7 @@ type decisionLog struct {
 	failureNote        string              // a summary of these failures, for users
 	failuresAreCurrent bool                // an Apply has determined the failures since the synchronization started
 	warnedOwner        string              // the owner ID in the last warning of warnOfOwner
+	lastStart          int64               // of the last round, in Unix time
 }
 
 // reasons explain the state of names. The key of each map is reasons.hostHash; a collision only gives a name a wrong explanation.
@@ -85,6 +86,14 @@ type decision struct {
 	since int64 // when the decision was first made, in Unix time
 }
 
+// usualLag is how long external-dns and the webhook can have different versions of an object before that is reported.
+const usualLag = time.Minute
+
+// isUsualLag reports whether a name was only held for a moment at a Unix time, as after every change of its objects.
+func (d decision) isUsualLag(at int64) bool {
+	return d.ruling != nil && d.isLagging && at-d.since < int64(usualLag/time.Second)
+}
+
 // ruling is the part of a decision that many names have in common. It is stored once for all of them.
 type ruling struct {
 	action          policy.Action
@@ -99,6 +108,7 @@ type ruling struct {
 	hasConflict  bool // the objects of the name contradict each other
 	isSuspicious bool // see policy.Detail.Suspicious
 	isTaken      bool // another namespace has the name
+	isLagging    bool // see policy.Detail.IsLagging
 }
 
 // hash hashes lists of strings: "a", "bc" and "ab", "c" differ.
@@ -143,9 +153,9 @@ func (h *hash) addClaims(d *policy.Decision) *hash {
 // decisionRound collects the decisions of one Adjust. When the round ends, they replace the decisions in the decisionLog.
 type decisionRound struct {
 	*decisionLog
-	before        reasons
-	rulingsBefore map[uint64]*ruling
-	start         int64 // in Unix time
+	before               reasons
+	rulingsBefore        map[uint64]*ruling
+	start, previousStart int64 // of this round and the last one, in Unix time
 
 	current        map[uint64]decision
 	currentRulings map[uint64]*ruling
@@ -160,7 +170,7 @@ func (l *decisionLog) newRound(names int) *decisionRound {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return &decisionRound{
-		decisionLog: l, before: l.reasons, rulingsBefore: l.rulings, start: time.Now().Unix(),
+		decisionLog: l, before: l.reasons, rulingsBefore: l.rulings, start: time.Now().Unix(), previousStart: l.lastStart,
 		current: make(map[uint64]decision, max(names, len(l.decisions))), currentRulings: map[uint64]*ruling{},
 		counts: map[[2]string]int{}, failing: map[string]int{},
 	}
@@ -188,10 +198,9 @@ func newRuling(d *policy.Decision) *ruling {
 	r.detail = d.Detail.String()
 	r.ignoredSettings = d.Detail.Ignored
 	r.inNoView = d.Detail.InNoView
-	// It is no conflict if the view drops one of the objects: an internal and a public object often have the same name.
-	r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0
+	r.hasConflict = d.Detail.Conflict != ""
 	r.dropped = slices.Clone(d.Detail.Dropped)
-	r.isSuspicious = d.Detail.Suspicious
+	r.isSuspicious, r.isLagging = d.Detail.Suspicious, d.Detail.IsLagging
 	for _, refused := range d.Detail.Refused {
 		r.denied = append(r.denied, Denial{refused.Claim.Ref, refused.String()})
 		r.isTaken = r.isTaken || refused.Holder != nil
@@ -204,8 +213,13 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 	debug := log.Enabled(ctx, slog.LevelDebug)
 	for i := range decisions {
 		d := &decisions[i]
-		round.count(d)
-		if !round.store(d) {
+		isNew := round.store(d)
+		level := slog.LevelInfo
+		if !round.isUsualLag(d) {
+			level = levelOf(d)
+			round.count(d)
+		}
+		if !isNew {
 			if debug {
 				log.DebugContext(ctx, "decision, as before", "decision", d.String())
 			}
@@ -215,10 +229,15 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 			round.dropped = append(round.dropped, *d)
 		}
 		if round.changed < maxLogLines || debug {
-			log.Log(ctx, levelOf(d), "decision", "decision", d.String())
+			log.Log(ctx, level, "decision", "decision", d.String())
 		}
 		round.changed++
 	}
+}
+
+// isUsualLag is decision.isUsualLag for a decision of this round.
+func (round *decisionRound) isUsualLag(d *policy.Decision) bool {
+	return d.Detail != nil && d.Detail.IsLagging && round.current[round.hostHash(d.View, d.Host)].isUsualLag(round.start)
 }
 
 // count counts a decision for the metrics.
@@ -229,7 +248,7 @@ func (round *decisionRound) count(d *policy.Decision) {
 	}
 }
 
-// store adds a decision to the round, and reports whether it differs from the last decision about its name.
+// store adds a decision to the round, and reports whether it differs from the last decision about its name, or has become unusual.
 func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 	h := newHash(round.seed)
 	rulingHash := h.addRuling(d).Sum64()
@@ -243,7 +262,7 @@ func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 		latest.since = before.since
 	}
 	round.current[key] = latest
-	return isNew
+	return isNew || latest.isUsualLag(round.previousStart) && !latest.isUsualLag(round.start)
 }
 
 // needsDroppedNotice reports whether the objects of a name get an Event because it is excluded. Objects that are not allowed to use the
@@ -268,7 +287,7 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 			l.previousDecisions[key] = value
 		}
 	}
-	l.decisions, l.rulings = round.current, round.currentRulings
+	l.decisions, l.rulings, l.lastStart = round.current, round.currentRulings, round.start
 	zones.Replace(m.decisions, round.counts)
 	failing := gauge.NewUpdate(m.failing)
 	for view, n := range round.failing {

@@ -71,16 +71,11 @@ func within(name string, zones []string) bool {
 	return slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(name, zone) })
 }
 
-// zonelessNotes returns a message for each view whose domain filter has found no zone.
+// zonelessNotes returns a message if no view has found a zone. A single view can have none, like that for private zones in most accounts.
 func zonelessNotes(lister *zones.Lister) (notes []string) {
-	hasZone := map[*zones.View]bool{}
-	for zone := range lister.Zoning().Of {
-		hasZone[zone.View] = true
-	}
-	for _, v := range lister.Views.All {
-		if v.Names != nil && !hasZone[v] && lister.Last() != nil { // Last is nil until the zones have been listed
-			notes = append(notes, "view "+v.Name+" has found no zone: correct its domainFilter, or remove the view")
-		}
+	searches := func(v *zones.View) bool { return v.Names != nil }
+	if lister.Last() != nil && len(lister.Zoning().Of) == 0 && slices.ContainsFunc(lister.Views.All, searches) { // Last is nil until a listing
+		notes = append(notes, "no view has found a zone, so nothing is published: correct the domainFilter or the backend")
 	}
 	return notes
 }

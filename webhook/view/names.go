@@ -187,7 +187,7 @@ func (k *knowledge) explain(host string) []Name {
 	for _, v := range k.views.All {
 		if zone, isInUse := k.zoning.ZoneOf(v, host); zone != "" {
 			n := k.name(v, zone, host)
-			n.Hints = slices.Concat(k.hints(&n), origins(k.claims(host), host), undoneEdits(n.History))
+			n.Hints = slices.Concat(k.hints(&n), origins(k.claims(host), host), k.undoneEdits(n.History))
 			n.RecordsUnknown = !isInUse
 			names = append(names, n)
 		}

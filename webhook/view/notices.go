@@ -27,6 +27,7 @@ type Notice struct {
 }
 
 // noticesOf returns notices about names that are held, have ignored settings, are in no zone or view, or are newly excluded by a rule.
+// All decisions have a Detail.
 func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []policy.Decision) (notices []Notice) {
 	notifyObjects := func(d *policy.Decision, s State, situation Situation, why string) {
 		for _, c := range d.Claims {
@@ -36,8 +37,6 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 	for i := range decisions {
 		d := &decisions[i]
 		switch {
-		case d.Detail == nil:
-			continue
 		case d.Detail.Suspicious:
 			notifyObjects(d, Held, Suspicious, d.Detail.Reason)
 		case d.Action == policy.Hold && d.Detail.AwaitsObject:

@@ -48,8 +48,7 @@ func annotationFacts(c *claim.Claim) (facts []string) {
 	}
 	// The annotations that affect records, each with an optional remark for the end of its sentence.
 	effects := map[string]string{
-		"target": ", which external-dns uses instead of its status. " +
-			"A rule with rewrite replaces it, unless the object has webhook-target=keep",
+		"target":            ", which external-dns uses instead of its status. The rules apply to that address",
 		"internal-hostname": ", whose names get the cluster IP",
 		"ttl":               "",
 		"set-identifier":    "",
@@ -66,22 +65,27 @@ func annotationFacts(c *claim.Claim) (facts []string) {
 	for _, key := range slices.Sorted(maps.Keys(c.Annotations)) {
 		prefix, name, _ := strings.Cut(key, "/")
 		if effect, affectsRecords := effects[name]; affectsRecords && strings.HasPrefix(prefix, "external-dns.") {
-			facts = append(facts, fmt.Sprintf("has the annotation %s=%.100q%s", name, c.Annotations[key], effect))
+			facts = append(facts, fmt.Sprintf("has the annotation %s=%.100q%s", key, c.Annotations[key], effect))
 		}
 	}
 	return facts
 }
 
-// undoneEdits describes the last change of a name, if it has replaced values that this process had not written.
-func undoneEdits(history []Change) []string {
+// undoneEdits describes the last change of a name, if it has restored the values of the one before. A mere repetition of that change
+// does not count: both the webhook and external-dns can write a new address.
+func (k *knowledge) undoneEdits(history []Change) []string {
 	if len(history) == 0 || len(history[0].New) == 0 { // the latest change is first, and a deletion has no new values
 		return nil
 	}
 	last, earlier := history[0], history[1:]
 	i := slices.IndexFunc(earlier, func(c Change) bool { return c.Type == last.Type && c.SetID == last.SetID })
-	if i < 0 || slices.Equal(earlier[i].New, last.Old) {
+	if i < 0 || !slices.Equal(earlier[i].New, last.New) {
+		return nil
+	}
+	if isRepeated := last.Old != nil && slices.Equal(earlier[i].Old, last.Old); isRepeated || slices.Equal(last.Old, last.New) {
 		return nil
 	}
 	return []string{"a person or another program has changed the record in the zone, and external-dns has undone that. " +
-		"To change it, use the annotation target; to keep a manual edit, webhook-pause"}
+		"To change it, use the annotation " + k.rules.AnnotationKey("target") + ". To keep a manual edit, use " +
+		k.rules.AnnotationKey("webhook-pause")}
 }

@@ -65,7 +65,7 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 		return Taken, until
 	case isPending && (s == Leaving || s == Held):
 		return situationOf(&verdict)
-	case s == Leaving, s == Unasked && len(k.claims(host)) == 0:
+	case s == Leaving, s == Unasked && !k.isWanted(host):
 		return "", until
 	}
 	return NeedsCorrection, until

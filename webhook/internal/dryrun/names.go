@@ -224,7 +224,8 @@ func (s *Session) obstacle(c *claim.Claim, host string, attachment watch.Attachm
 	case len(types) > 0:
 		return "external-dns's --managed-record-types (in the chart: webhook.externalDNS.managedRecordTypes) lacks " + strings.Join(types, ", ")
 	case c.ServiceType == "ClusterIP" && len(c.TargetsOf(host)) == 0 && s.settings.Manifests != nil:
-		return "external-dns publishes type ClusterIP only with the annotation internal-hostname or target, or --publish-internal-services"
+		return "external-dns publishes type ClusterIP only with the annotation " + s.rules.AnnotationKey("internal-hostname") + " or " +
+			s.rules.AnnotationKey("target") + ", or --publish-internal-services"
 	}
 	return attachment.Rejected
 }

@@ -101,11 +101,14 @@ func (s *Session) gatewayAnnotations() (warnings []string) {
 	return warnings
 }
 
-// viewsWithoutZones returns a warning for each view that has searched its service, and has found no zone.
-func (s *Session) viewsWithoutZones() (warnings []string) {
+// missingZones returns a warning if the views have searched their services, and none has found a zone.
+func (s *Session) missingZones() (warnings []string) {
 	for i, v := range s.Configuration().Views {
-		if v.FindsZonesAtService() && !s.settings.EmptyZones && len(s.ZoneCopy(i).Names()) == 0 {
-			warnings = append(warnings, "view "+v.Name+" has no zone, and publishes nothing: correct its domainFilter or backend, or remove it")
+		if len(s.ZoneCopy(i).Names()) > 0 {
+			return nil
+		}
+		if v.FindsZonesAtService() && !s.settings.EmptyZones {
+			warnings = []string{"no view has found a zone, so nothing is published: correct the domainFilter or the backend"}
 		}
 	}
 	return warnings

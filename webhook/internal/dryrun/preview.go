@@ -54,6 +54,9 @@ func (s *Session) Preview(ctx context.Context, baseline map[string]Zones) (*prev
 	}
 	s.addWarnings(p)
 	p.Sort()
+	for i := range p.Views {
+		p.Notes = append(p.Notes, p.Views[i].PublishedDespiteDrop()...)
+	}
 	return p, nil
 }
 
@@ -103,7 +106,7 @@ func (s *Session) addViews(p *preview.Plan, names map[string][]view.Name, zones 
 
 // addWarnings adds the warnings about the configuration, and about what the plan cannot show.
 func (s *Session) addWarnings(p *preview.Plan) {
-	p.Warnings = slices.Concat(p.Warnings, s.viewsWithoutZones(), s.keptByPolicy(p),
+	p.Warnings = slices.Concat(p.Warnings, s.missingZones(), s.keptByPolicy(p),
 		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
 	for _, warning := range s.Configuration().Doubts() {

@@ -94,7 +94,7 @@ func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
 		state.Counts = listing.All // counts the names of all states, so it is the same in each listing
 		state.Examples = append(state.Examples, listing.Names...)
 	}
-	state.Doubtful = p.Doubtful(view.DefaultLimit)
+	state.Doubtful = p.Doubtful(diagnosis.MaxDoubtful)
 	return state
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 )
 
@@ -30,4 +31,11 @@ func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (
 		return nil, nil, err
 	}
 	return s.protocolHandler(ctx, f.Server, noPassword), stop, nil
+}
+
+// Diagnose returns what doctor gets from a Server of StartOn, while external-dns is connected. The alerts consider all metrics since the
+// start.
+func (s *Server) Diagnose(ctx context.Context) diagnosis.Report {
+	h := &diagnosisHandler{server: s, metrics: diagnosis.NewSampler(s.registry), openRequests: 1}
+	return diagnosis.Judge(h.state(ctx))
 }

@@ -70,15 +70,27 @@ type objectPageSource struct {
 
 var _ page.Objects = objectPageSource{}
 
-// Explain implements page.Source. For a name that nobody requests, it adds the similar ones.
+// Explain implements page.Source. It adds what is wrong with the objects of the name, or the similar names if it has none.
 func (s objectPageSource) Explain(host string) []view.Name {
 	names := s.pageSource.Explain(host)
-	similar := sync.OnceValue(func() []string { return similarNames(host, s.watcher.Snapshot()) })
+	objects := s.watcher.Snapshot()
+	requesters := slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool { return !c.Names(host) && !c.Wants(host) })
+	var problems []string
+	for _, c := range requesters {
+		if problem := ObjectProblem(s.watcher, c); problem != "" {
+			problems = append(problems, c.String()+" requests the name, but "+problem)
+		}
+	}
+
+	similar := sync.OnceValue(func() []string { return similarNames(host, objects) })
 	for i := range names {
-		n := &names[i]
-		isUnrequested := n.State == view.Unasked || n.State == view.Leaving
-		if len(n.Claims) == 0 && isUnrequested {
+		switch n := &names[i]; {
+		case len(requesters) == 0 && (n.State == view.Unasked || n.State == view.Leaving):
 			n.Hints = slices.Concat(similar(), n.Hints)
+		case n.State == view.Unasked && len(problems) == len(requesters):
+			n.Why, n.Hints = problems[0], slices.Concat(problems[1:], n.Hints)
+		default:
+			n.Hints = slices.Concat(problems, n.Hints)
 		}
 	}
 	return names

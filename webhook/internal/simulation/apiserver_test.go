@@ -29,6 +29,8 @@ type apiServer struct {
 	watches   map[*http.Request]context.CancelFunc
 	leases    map[string]coordination.Lease
 	discovery map[string]cachedResponse // by path: the webhook repeats these requests every five seconds
+
+	onWarning func(event string) // gets each Event of the type Warning; it can be nil
 }
 
 type cachedResponse struct {
@@ -133,6 +135,9 @@ func (s *apiServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	case strings.Contains(r.URL.Path, "/leases"):
 		return s.lease(r), nil
 	case r.Method == http.MethodPost: // an Event
+		if event := string(must(io.ReadAll(r.Body))); s.onWarning != nil && strings.Contains(event, `"type":"Warning"`) {
+			s.onWarning(event)
+		}
 		return respond(r, http.StatusCreated, []byte("{}")), nil
 	case r.URL.Path == "/api/v1" || isGroupVersion:
 		return s.discover(r), nil

@@ -57,6 +57,10 @@ func generateIntents(seed uint64) *intentHistory {
 	for range pick(g, 2, 3, 4, 5, 6, 8) {
 		h.Steps = append(h.Steps, g.intent(h))
 	}
+	if g.chance(15) { // Nothing in this history may cause a warning.
+		h.Steps = slices.DeleteFunc(h.Steps, func(step intent) bool { return !step.isOrdinary() })
+		h.Rails.MaxDeleteMin = 100
+	}
 	return h
 }
 

@@ -61,6 +61,7 @@ func (r *intentRun) expect() {
 		r.allowConfirmations(server)
 		r.requireConfirmations(server)
 	}
+	r.expectQuiet()
 }
 
 // updateGoal sets the goal of a name. Its deadline stays unless the goal changes, or the object of a name that waits.

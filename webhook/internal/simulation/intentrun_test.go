@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,6 +22,8 @@ type intentRun struct {
 	intents         *intentHistory
 	specs           []settledSpec // at the start, and after each step
 	stopExternalDNS func()
+	mayWarn         atomic.Bool // see expectQuiet
+	firstWarning    atomic.Pointer[string]
 
 	// The mutex of the run protects these fields.
 	step         int           // the index of the current spec
@@ -48,6 +51,8 @@ func simulateIntentsWith(t *testing.T, h *intentHistory, log *slog.Logger, tampe
 		for _, at := range namesIn(r.Config, r.hosts) {
 			r.expectations = append(r.expectations, &expectation{name: at})
 		}
+		r.log = slog.New(warningsOf{log.Handler(), r})
+		r.api.onWarning = func(event string) { r.warn("an Event", event) }
 		tamper(r)
 		r.execute(ctx)
 		found = r.failures
@@ -66,6 +71,7 @@ func (r *intentRun) execute(ctx context.Context) {
 			r.log.Info("STEP", "number", i+1, "step", step)
 			r.locked(func() { r.step = i + 1 })
 			r.executeStep(ctx, step)
+			r.checkQuiet(ctx)
 		}
 	}
 
@@ -74,6 +80,7 @@ func (r *intentRun) execute(ctx context.Context) {
 	r.log.Info("LAST CONFIRMATION")
 	r.confirm(ctx, "")
 	r.awaitDeadlines()
+	r.checkQuiet(ctx)
 
 	r.stopExternalDNS()
 	r.stopReplicas()

@@ -26,11 +26,11 @@ views:
     backend:
       gandi: {endpoint: %q, %s}
 `
-	const nothingReported = "own targets\nerror: <nil>" // the output ends with the description of the rules
+	const nothingReported = "The configuration is valid.\nerror: <nil>"
 
 	// want is a part of the output, which is followed by "error: " and the error.
 	for _, c := range []struct{ mode, endpoint, token, want string }{
-		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: nothingReported},
+		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "own targets\nerror: <nil>"},
 		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: right", want: nothingReported},
 		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "error: view public: gandi"},
 		{mode: "warn", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "WARNING: view public: gandi"},

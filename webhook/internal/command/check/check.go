@@ -38,7 +38,11 @@ func Run(f *config.File, stdout io.Writer) error {
 				"external-dns's registry noop and policy upsert-only (docs/guides/home-lab.md)\n", v.Name)
 		}
 	}
-	_, err = io.WriteString(stdout, f.Describe())
+	description := f.Describe()
+	if isHelmHook := os.Getenv("CHECK_ACCESS") != ""; isHelmHook { // Helm prints the output as one line of its log
+		description = "The configuration is valid.\n"
+	}
+	_, err = io.WriteString(stdout, description)
 	return err
 }
 

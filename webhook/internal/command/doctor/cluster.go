@@ -49,6 +49,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	})
 
 	d.checkKinds(r)
+	d.checkSources(ctx, r)
 	d.checkPaused(r)
 	d.checkObjects(r)
 	d.checkRules(r)

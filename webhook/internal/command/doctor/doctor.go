@@ -48,7 +48,7 @@ type flags struct {
 	Below    []string       `env:"-" group:"Command" placeholder:"DOMAIN" help:"Put that record into this subdomain of its zone."`
 	Wait     *time.Duration `env:"-" group:"Command" placeholder:"TIME" help:"How long name servers may take to answer with that record. Default: 1m to 4m, depending on the service."`
 	Resolver string         `env:"-" group:"Command" placeholder:"ADDRESS" help:"Resolver for the addresses of root servers and internal name servers. Default: the first in /etc/resolv.conf."`
-	Output   string         `short:"o" env:"-" group:"Command" default:"text" enum:"text,json" placeholder:"FORMAT" help:"Form of the answer: text or json."`
+	Output   string         `short:"o" env:"-" group:"Command" default:"text" enum:"text,json" placeholder:"FORMAT" help:"Output format: text or json."`
 	URL      string         `name:"url" env:"-" group:"Command" placeholder:"URL" help:"Address of a running webhook's pages. Without a configuration, only that webhook is asked."`
 	pod.Selection
 	dryrun.Like
@@ -186,6 +186,10 @@ func (d *doctor) check(ctx context.Context) *report {
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
 	}
+	if !slices.ContainsFunc(parts, (*report).isAboutZoneOrFailure) {
+		all.add(warning, "zones", "no view has found a zone, so nothing is published",
+			"correct the domainFilter or the backend, or set parentZones if the domains are parts of a zone")
+	}
 	// The running webhook is asked last, to compare its report with the results so far, but its report is shown first.
 	all.Checks = append(d.checkLeader(ctx, all.Checks), all.Checks...)
 	return all
@@ -247,8 +251,7 @@ func (d *doctor) findZones(ctx context.Context, service backend.ZoneFinder, v co
 	if err != nil {
 		r.add(failed, "access", err.Error(), fixFor(err, v.Backend.Kind))
 	} else if len(found) == 0 {
-		r.add(warning, "zones", "the view has found no zone; its domainFilter selects "+v.DomainFilter.String(),
-			"correct domainFilter, set parentZones if the domains are parts of a zone, or remove the view")
+		r.add(passed, "zones", "the view has found no zone; its domainFilter selects "+v.DomainFilter.String(), "")
 	}
 	for _, z := range found {
 		zones = append(zones, z.Name)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"unicode"
@@ -36,6 +37,11 @@ type report struct {
 
 func (r *report) add(s status, check, message, fix string) {
 	r.Checks = append(r.Checks, result{Status: s, View: r.view, Zone: r.zone, Check: check, Message: message, Fix: fix})
+}
+
+// isAboutZoneOrFailure reports whether the report shows that a zone was found, or why that is unknown.
+func (r *report) isAboutZoneOrFailure() bool {
+	return r.zone != "" || slices.ContainsFunc(r.Checks, func(c result) bool { return c.Status == failed || c.Status == skipped })
 }
 
 // oneLine replaces line breaks and terminal escape characters, which logs and records can contain, by spaces.
@@ -72,10 +78,26 @@ func (r *report) write(to io.Writer, format string) (err error) {
 	return err
 }
 
-// writeTable prints a line for each check, and the number of checks with each status.
+// writeTable prints a line for each check. The problems come last, where a terminal still shows them, and the failures last of all.
 func (r *report) writeTable(to io.Writer, count map[status]int) error {
 	table := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	r.writeLines(table, passed, skipped)
+	fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n",
+		count[passed], count[failed], count[warning], count[skipped])
+	if count[warning]+count[failed] > 0 {
+		fmt.Fprintln(table)
+	}
+	r.writeLines(table, warning)
+	r.writeLines(table, failed)
+	return table.Flush()
+}
+
+// writeLines prints the checks that have one of the statuses.
+func (r *report) writeLines(to io.Writer, statuses ...status) {
 	for _, c := range r.Checks {
+		if !slices.Contains(statuses, c.Status) {
+			continue
+		}
 		word := string(c.Status)
 		if c.Status == failed || c.Status == warning {
 			word = strings.ToUpper(word)
@@ -83,11 +105,8 @@ func (r *report) writeTable(to io.Writer, count map[status]int) error {
 		if c.Fix != "" {
 			c.Message = asSentence(c.Message) + " Fix: " + c.Fix
 		}
-		fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
+		fmt.Fprintf(to, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
 	}
-	fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n",
-		count[passed], count[failed], count[warning], count[skipped])
-	return table.Flush()
 }
 
 // fixFor returns what users can do about an error of a backend.

@@ -46,6 +46,6 @@ func (d *doctor) checkPaused(r *report) {
 	}
 	if len(paused) > 0 {
 		r.add(warning, "objects", "the names of "+strings.Join(paused, ", ")+" are paused, and are not updated",
-			"remove the annotation webhook-pause when the incident is over")
+			"remove the annotation "+d.rules.AnnotationKey("webhook-pause")+" when the incident is over")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/pages"
@@ -30,7 +32,7 @@ and the reasons.
 The first uses the kubeconfig like kubectl, and needs permission to get
 pods/proxy, or pods/exec if the pages listen on 127.0.0.1. The last waits until
 DNS returns what the object specifies now, and fails with the reason if it does
-not.`
+not. Without these permissions, an object is explained from its Events.`
 
 // explanation contains the flags and arguments of the command.
 type explanation struct {
@@ -70,6 +72,12 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	}
 
 	known, err := e.askUntilPublished(ctx, object)
+	if isForbidden(err) && e.Output == "text" && e.Wait == 0 {
+		if object.Namespace == "" {
+			return fmt.Errorf("%w. Without this permission, name your object instead, such as ingress/NAMESPACE/NAME", err)
+		}
+		return e.explainFromEvents(ctx, object, stdout)
+	}
 	if err != nil {
 		return err
 	}
@@ -166,5 +174,7 @@ func (e *explanation) askAboutHosts(ctx context.Context, client *pages.Client, r
 	}
 	return knownNames{text: out.Bytes(), missing: missing, final: excluded}, nil
 }
+
+func isForbidden(err error) bool { return listwatch.Refused(err, http.StatusForbidden) }
 
 func isNotFound(err error) bool { return errors.As(err, new(page.NotFound)) }

@@ -9,8 +9,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// maxDroppedWarnings limits the warnings of publishedDespiteDrop for each view.
-const maxDroppedWarnings = 20
+// maxDroppedNotes limits the notes of PublishedDespiteDrop for each view.
+const maxDroppedNotes = 5
 
 // warnings returns the warnings about names, followed by the warnings about the configuration.
 func (p *Plan) warnings() (all []string) {
@@ -24,7 +24,7 @@ func (p *Plan) warnings() (all []string) {
 			all = append(all, fmt.Sprintf("%s PUBLIC in view %s with another address than the assumed %s; plan with the expected --address: %s",
 				Counted(len(hosts), "name may be", "names may be"), v.Name, p.Assumed, strings.Join(hosts, ", ")))
 		}
-		all = slices.Concat(all, v.publishedDespiteDrop(), v.answeredByWildcard(), v.conflicts())
+		all = slices.Concat(all, v.answeredByWildcard(), v.conflicts())
 	}
 	return append(all, p.Warnings...)
 }
@@ -39,8 +39,9 @@ func (v *View) hosts(selected func(*Name) bool) (hosts []string) {
 	return hosts
 }
 
-// publishedDespiteDrop returns a warning for each name that the view publishes, although it drops an object with that name.
-func (v *View) publishedDespiteDrop() (all []string) {
+// PublishedDespiteDrop returns a note for each name that the view publishes, although it drops an object with that name. That is no
+// warning, because split-horizon DNS often has one object for each view.
+func (v *View) PublishedDespiteDrop() (all []string) {
 	for i := range v.Names {
 		if n := &v.Names[i]; len(n.Dropped) > 0 && hasAddress(n.After) {
 			others := slices.DeleteFunc(slices.Clone(n.Claims), func(object string) bool { return slices.Contains(n.Dropped, object) })
@@ -48,8 +49,8 @@ func (v *View) publishedDespiteDrop() (all []string) {
 				v.Name, strings.Join(n.Dropped, ", "), n.Host, cmp.Or(strings.Join(others, ", "), "another object")))
 		}
 	}
-	if more := len(all) - maxDroppedWarnings; more > 1 { // a summary of one warning would save no line
-		all = append(all[:maxDroppedWarnings], fmt.Sprintf("view %s publishes %d more names of objects that it drops", v.Name, more))
+	if more := len(all) - maxDroppedNotes; more > 1 { // a summary of one note would save no line
+		all = append(all[:maxDroppedNotes], fmt.Sprintf("view %s publishes %d more names of objects that it drops", v.Name, more))
 	}
 	return all
 }

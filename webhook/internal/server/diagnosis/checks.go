@@ -59,7 +59,8 @@ func (s *State) hasUnexplainedWait() bool {
 	return s.Counts[view.Waiting] > 0 && !isStopped
 }
 
-// checkNames returns lines about blocked deletions and about names with problems. One last line counts the names in all other states.
+// checkNames returns lines about blocked deletions and about names with problems. One last line counts the names in all other
+// states, except those that external-dns does not request: checkDoubtful reports them, unless a filter or a rule excludes them.
 func (s *State) checkNames() (all []Result) {
 	blockedDeletions := s.Health.Stopped
 	for _, why := range blockedDeletions {
@@ -69,7 +70,7 @@ func (s *State) checkNames() (all []Result) {
 	for _, state := range view.States() {
 		examples := s.examplesOf(state)
 		all = append(all, examples...)
-		if len(examples) == 0 && s.Counts[state] > 0 {
+		if len(examples) == 0 && s.Counts[state] > 0 && state != view.Unasked {
 			counts = append(counts, fmt.Sprint(s.Counts[state], " ", state.Text()))
 		}
 	}
@@ -87,36 +88,54 @@ func (s *State) isProblem(n *view.Name) bool {
 	case view.Leaving:
 		return len(n.Claims) > 0 && !s.DryRun // an object still requests it
 	}
-	return true
+	return slices.Contains(ReportedStates(), n.State) // its state may have changed since it was listed
 }
 
 // examplesOf returns the lines about the names in a state.
 func (s *State) examplesOf(state view.State) []Result {
 	names := slices.DeleteFunc(slices.Clone(s.Examples), func(n view.Name) bool { return n.State != state || !s.isProblem(&n) })
 	count := max(s.Counts[state], len(names)) // the counts can be a little older
-	return linesAbout(names, fmt.Sprintf(" (%d in this state)", count))
+	return linesAbout(names, func(int) string { return fmt.Sprintf(" (%d in this state)", count) })
 }
 
 func (s *State) checkDoubtful() []Result {
-	const noCount = ""
-	return linesAbout(s.Doubtful, noCount)
+	return linesAbout(s.Doubtful, func(hosts int) string {
+		switch {
+		case len(s.Doubtful) == MaxDoubtful:
+			return fmt.Sprintf(" (at least %d names)", hosts)
+		case hosts > 1:
+			return fmt.Sprintf(" (%d names)", hosts)
+		}
+		return ""
+	})
 }
+
+// MaxDoubtful is the largest number of State.Doubtful.
+const MaxDoubtful = 1000
 
 // maxReasons is the largest number of lines for one group of names.
 const maxReasons = 8
 
-// linesAbout returns one line for each distinct reason, with the first name that has it. countNote follows the state in each message.
-func linesAbout(names []view.Name, countNote string) (all []Result) {
-	var seen []string
-	for _, n := range names {
-		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), n.State.Text()+": ") // the message already has the state
-		generalWhy := withoutNames(why, &n)                                       // the same for "a.org is paused" and "b.org is paused"
-		if slices.Contains(seen, generalWhy) || len(all) == maxReasons {
-			continue
+// linesAbout returns one line for each distinct reason, with the first name that has it. countNote gets the number of hosts with that
+// reason, and its result follows the state.
+func linesAbout(names []view.Name, countNote func(hosts int) string) (all []Result) {
+	whyOf := func(n *view.Name) string { // the message already has the state
+		return strings.TrimPrefix(cmp.Or(n.Why, n.Decision), n.State.Text()+": ")
+	}
+	generalWhy := func(n *view.Name) string { return withoutNames(whyOf(n), n) } // the same for "a.org is paused" and "b.org is paused"
+
+	var examples []*view.Name
+	hosts := map[string]map[string]bool{} // by generalWhy
+	for i := range names {
+		n := &names[i]
+		why := generalWhy(n)
+		if hosts[why] == nil {
+			examples, hosts[why] = append(examples, n), map[string]bool{}
 		}
-		seen = append(seen, generalWhy)
-		message := n.Host + ": " + n.State.Text() + countNote + ": " + why
-		all = append(all, resultForName(&n, message))
+		hosts[why][n.Host] = true
+	}
+	for _, n := range examples[:min(len(examples), maxReasons)] {
+		all = append(all, resultForName(n, n.Host+": "+n.State.Text()+countNote(len(hosts[generalWhy(n)]))+": "+whyOf(n)))
 	}
 	return all
 }

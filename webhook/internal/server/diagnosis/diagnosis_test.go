@@ -168,3 +168,22 @@ func TestAnIncreaseCountsForTenMinutes(t *testing.T) {
 		}
 	})
 }
+
+func TestMissingNamesAreCountedAndNeverPass(t *testing.T) {
+	s := healthy()
+	for _, host := range []string{"a.org", "b.org", "c.org"} {
+		for _, name := range []string{"public", "internal"} {
+			s.Counts[view.Unasked]++
+			s.Doubtful = append(s.Doubtful, view.Name{View: name, Host: host, State: view.Unasked, Why: host + " has no address"})
+		}
+	}
+	want := []string{"warn names: a.org: not requested by external-dns (3 names): a.org has no address"}
+	if got := problems(s); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	for _, c := range Judge(s).Checks {
+		if c.Status == Passed && strings.Contains(c.Message, view.Unasked.Text()) {
+			t.Errorf("the missing names pass: %+v", c)
+		}
+	}
+}

@@ -71,6 +71,22 @@ func (k Keys) Mistakes(c *claim.Claim) (all []string) {
 	return all
 }
 
+// MistakesOfGateway returns the annotations of a Gateway that have no effect. With a hostname, they are for the Gateway's Service, to which
+// some controllers copy them.
+func (k Keys) MistakesOfGateway(annotations map[string]string) (all []string) {
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		prefix, name := k.split(key)
+		switch {
+		case !slices.Contains(k.Prefixes, prefix) || name == "target" || name == "controller":
+		case name == "hostname" || name == "internal-hostname":
+			return nil
+		default:
+			all = append(all, "the annotation "+key+" has no effect on a Gateway: it belongs on each route")
+		}
+	}
+	return all
+}
+
 func (k Keys) checkLabel(c *claim.Claim, key string) string {
 	_, name := k.split(key)
 	isAnnotationName := slices.Contains(names(), name) || isOverride(name)

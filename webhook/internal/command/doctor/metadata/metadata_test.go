@@ -89,3 +89,16 @@ func FuzzOnlyKeysOfConcernHaveMistakes(f *testing.F) {
 		}
 	})
 }
+
+func TestMistakesOfGateway(t *testing.T) {
+	const prefix = "external-dns.kubernetes.io/"
+	for names, want := range map[string]int{"target": 0, "target cloudflare-proxied": 1, "ttl aws-weight": 2, "aws-weight hostname ttl": 0} {
+		annotations := map[string]string{"cert-manager.io/issuer": "x"}
+		for name := range strings.FieldsSeq(names) {
+			annotations[prefix+name] = "x"
+		}
+		if got := (Keys{Prefixes: []string{prefix}}).MistakesOfGateway(annotations); len(got) != want {
+			t.Errorf("%s: got %q, want %d mistakes", names, got, want)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/page"
 )
 
@@ -64,7 +65,7 @@ func fetch(ctx context.Context, client *http.Client, from *url.URL) ([]byte, err
 	case problem.Error != "":
 		return nil, errors.New(problem.Error)
 	case problem.Message != "":
-		return nil, fmt.Errorf("the API server: %s", problem.Message)
+		return nil, fmt.Errorf("the API server: %w", &listwatch.Refusal{Code: resp.StatusCode, Message: problem.Message})
 	}
 	return nil, fmt.Errorf("%s responds with %s; the address of the webhook's pages is server.pagesListen", from.Redacted(), resp.Status)
 }

@@ -1,0 +1,75 @@
+package page
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// answer is the beginning of the text about a name.
+type answer struct {
+	state string // the states in the views, or the most urgent problem
+	toDo  string // "" if there is no problem
+	why   string // the view.Name.Why that these two contain
+}
+
+// sentenceEnd matches the end of the first sentence of a reason. Advice follows it.
+var sentenceEnd = regexp.MustCompile(`\. [A-Z]`)
+
+func (e Explanation) answer() answer {
+	var parts []string
+	for _, state := range view.States() {
+		same := slices.DeleteFunc(slices.Clone(e.Views), func(n view.Name) bool { return n.State != state })
+		if len(same) == 0 {
+			continue
+		}
+		if first := same[0]; state != view.Published && state != view.Dropped {
+			same = slices.DeleteFunc(same, func(n view.Name) bool { return n.Why != first.Why })
+			return problemOf(&first, inViews(same))
+		}
+		parts = append(parts, state.Text()+inViews(same))
+	}
+	return answer{state: strings.Join(parts, "; ")}
+}
+
+func inViews(names []view.Name) string {
+	var views []string
+	for i := range names {
+		views = append(views, names[i].View)
+	}
+	if len(views) == 1 {
+		return " in view " + views[0]
+	}
+	return " in views " + strings.Join(views, ", ")
+}
+
+func problemOf(n *view.Name, where string) answer {
+	a := answer{state: n.State.Text() + where, toDo: toDo(n), why: n.Why}
+	reason := strings.TrimPrefix(n.Why, n.State.Text()+": ")
+	if end := sentenceEnd.FindStringIndex(reason); end != nil {
+		reason, a.toDo = reason[:end[0]], reason[end[1]-1:]
+	}
+	if reason != "" {
+		a.state += ": " + reason
+	}
+	return a
+}
+
+// toDo returns the advice for a name whose reason has none.
+func toDo(n *view.Name) string {
+	switch {
+	case n.Situation == view.Suspicious:
+		return "Revert the change, or run `spokedns confirm`"
+	case n.Situation == view.Taken:
+		return "Ask its owner to release it, or run `spokedns takeover`"
+	case n.Situation == view.NeedsCorrection:
+		return "Correct that. `spokedns doctor` checks all objects and the installation"
+	case n.State == view.Unasked:
+		return "Create an object with this host name, or check the one that should have it"
+	case n.State == view.Foreign:
+		return "Change it in the program or cluster that has created it"
+	}
+	return "Wait, because that ends by itself"
+}
