@@ -115,6 +115,28 @@ func TestSplitKeepsRecords(t *testing.T) {
 	s.awaitAnswerAt(a.Addr, pc, "TXT", `"a" "b"`)
 }
 
+// A deleted child zone only leaves its records to a parent zone that is prepared for its names.
+func TestUndoingASplitKeepsRecords(t *testing.T) {
+	s := newFixture(t)
+	a := s.primary("a")
+	parent := s.dnszone("zone", s.zone)
+	s.create(parent)
+	s.awaitCondition(parent, v1alpha1.Ready, "True Serving")
+	s.addUnmanaged(a, s.zone, "printer.lab."+s.zone+" 60 A 192.0.2.1")
+	for _, name := range []string{"lab", "closed"} {
+		child := s.dnszone(name, name+"."+s.zone)
+		s.create(child)
+		s.awaitCondition(child, v1alpha1.Ready, "True Serving")
+		s.addUnmanaged(a, name+"."+s.zone, "pc."+name+"."+s.zone+" 60 A 192.0.2.2")
+		s.delete(child)
+		s.awaitDeleted(child)
+	}
+
+	s.awaitAnswerAt(a.Addr, "printer.lab."+s.zone, "A", "192.0.2.1")
+	s.awaitAnswerAt(a.Addr, "pc.lab."+s.zone, "A", "192.0.2.2")
+	s.awaitNoAddressAt(a.Addr, "pc.closed."+s.zone)
+}
+
 // A zone moves from a to b. While both have it, another program deletes one record only on a, and another only on b. After the move,
 // both records are gone.
 func TestMoveKeepsDeletions(t *testing.T) {

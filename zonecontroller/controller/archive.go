@@ -71,13 +71,9 @@ func (f *foreignRecords) archiveCopy(ctx context.Context, l *leavingServer) (has
 
 // archiveForeign saves the RRsets in live that other programs have created.
 func (f *foreignRecords) archiveForeign(ctx context.Context, l *leavingServer, live []backend.RRset, serial uint32) error {
-	exact := l.verbatim(ctx, live) // the form from which a server gets exactly the same records back
-	foreign := slices.DeleteFunc(slices.Clone(exact.live), func(set backend.RRset) bool {
-		isApexNS := set.Type == "NS" && set.Name == f.state.name
-		return set.Type == "SOA" || isApexNS || l.owners.has(set.Key)
-	})
-	if exact.err != nil || len(foreign) == 0 {
-		return exact.err
+	foreign, err := l.exactForeign(ctx, live)
+	if err != nil || len(foreign) == 0 {
+		return err
 	}
 
 	slices.SortFunc(foreign, func(a, b backend.RRset) int { return content.CompareKeys(a.Key, b.Key) })
@@ -87,6 +83,15 @@ func (f *foreignRecords) archiveForeign(ctx context.Context, l *leavingServer, l
 			"that, delete the ConfigMaps %s/%s-*", len(foreign), l.name, saved.Expires.UTC().Format(deadlineLayout), f.Namespace, saved.Name)
 	}
 	return err
+}
+
+// exactForeign returns the RRsets in live that other programs have created, in the form from which a server gets the same records.
+func (l *leavingServer) exactForeign(ctx context.Context, live []backend.RRset) ([]backend.RRset, error) {
+	exact := l.verbatim(ctx, live)
+	return slices.DeleteFunc(slices.Clone(exact.live), func(set backend.RRset) bool {
+		isApexNS := set.Type == "NS" && set.Name == l.zone.Spec.ZoneName
+		return set.Type == "SOA" || isApexNS || l.owners.has(set.Key)
+	}), exact.err
 }
 
 // withArchive adds the archived RRsets to initial, the content from other servers with which empty primaries are filled.

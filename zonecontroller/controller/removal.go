@@ -83,6 +83,9 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 // reports whether the remaining servers must raise their serial above that of a removed primary. secondaries are those that stay.
 func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (mustRaiseSerial bool) {
 	r.foreign.archiveLastCopies(ctx, leaving)
+	if r.zone.DeletionTimestamp != nil {
+		r.foreign.returnToParent(ctx, leaving)
+	}
 	hasParent := func(l *leavingServer) bool { return r.foreign.parentOn(l.name) != nil }
 	if r.zone.DeletionTimestamp != nil && !slices.ContainsFunc(leaving, hasParent) {
 		// Our records are deleted first, so that servers that still transfer the zone do not keep them.

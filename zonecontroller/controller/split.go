@@ -50,9 +50,7 @@ func (f *foreignRecords) parentOn(server types.NamespacedName) *v1alpha1.DNSZone
 func (f *foreignRecords) readParent(ctx context.Context, p *primary, parent *v1alpha1.DNSZone) (peerCopy, error) {
 	source := p.zoneServer // a copy that reads the parent zone from the same server
 	source.zone = parent
-	// The zones below this one are included, because the RRsets at their names belong into them.
-	children := childZones(f.below, selection{servers: []*v1alpha1.DNSServer{p.object}})
-	children[f.state.name] = f.zone
+	children := f.childrenOn(p.object)
 	readHidden := func() ([]backend.RRset, error) {
 		live, _, err := source.readZone(ctx)
 		if classify(err) == notServed {
@@ -85,6 +83,54 @@ func (f *foreignRecords) readParent(ctx context.Context, p *primary, parent *v1a
 	exact := source.verbatim(ctx, stillForeign) // in a form that creates exactly the same records
 	exact.versions = versions
 	return exact, exact.err
+}
+
+// returnToParent copies the RRsets of other programs into the parent zone, if the deletion of this zone reverts a split. It does if the
+// parent zone has RRsets at this zone's names. Otherwise, these names are meant to disappear. After a failure, the server keeps the zone.
+func (f *foreignRecords) returnToParent(ctx context.Context, leaving []*leavingServer) {
+	for _, l := range workingServers(leaving, v1alpha1.Primary) {
+		parent := f.parentOn(l.name)
+		losesZone := l.successor == nil && l.controlled()
+		if !losesZone || parent == nil || parent.Namespace != f.zone.Namespace || parent.DeletionTimestamp != nil {
+			continue
+		}
+		if err := f.copyToParent(ctx, l, parent); err != nil && classify(err) != notServed {
+			l.noteError(fmt.Errorf("the records of other programs cannot be copied to DNSZone %s: %w", keyOf(parent), err))
+		}
+	}
+}
+
+// copyToParent adds the RRsets that the parent zone lacks. It keeps existing ones, because other programs may already write there.
+func (f *foreignRecords) copyToParent(ctx context.Context, l *leavingServer, parent *v1alpha1.DNSZone) error {
+	target := l.zoneServer // a copy that reads the parent zone from the same server
+	target.zone = parent
+	inParent, _, err := target.readZone(ctx)
+	if err != nil {
+		return err
+	}
+	if hidden := setsForChild(parent.Spec.ZoneName, withoutDelegations(inParent), f.childrenOn(l.object), f.zone); len(hidden) == 0 {
+		return nil
+	}
+	live, _, err := l.readZone(ctx)
+	if err != nil {
+		return err
+	}
+	foreign, err := l.exactForeign(ctx, live)
+	additions := restoration(allSets(inParent), allSets(merge(inParent, foreign)))
+	if err != nil || len(additions) == 0 {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, l.Call)
+	defer cancel()
+	return l.conn.DNS.Apply(ctx, parent.Spec.ZoneName, additions)
+}
+
+// childrenOn returns this zone, and those below it on a server, because the RRsets at their names belong into them.
+func (f *foreignRecords) childrenOn(server *v1alpha1.DNSServer) content.Below {
+	children := childZones(f.below, selection{servers: []*v1alpha1.DNSServer{server}})
+	children[f.state.name] = f.zone
+	return children
 }
 
 // setsForChild returns the RRsets of a parent zone that one of its children hides, and can have itself.
