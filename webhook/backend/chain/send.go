@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -321,8 +322,12 @@ func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) 
 		}
 	}
 
+	level := slog.LevelInfo // services choose TTLs and add properties, as Cloudflare does for each proxied record
+	if slices.ContainsFunc(altered, func(w write) bool { return len(w.current.Values) < len(w.New.Values) }) {
+		level = slog.LevelWarn
+	}
 	if len(altered) > 0 {
-		b.log.WarnContext(ctx, "the service has stored records with another TTL, other properties or fewer values; they are not written again",
+		b.log.Log(ctx, level, "the service has stored records with another TTL, other properties or fewer values; they are not written again",
 			"zone", r.call.zone, "records", len(altered), "example", altered[0].Key().String(),
 			"requested", describe(altered[0].New), "stored", describe(altered[0].current))
 	}

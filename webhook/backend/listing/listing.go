@@ -6,7 +6,6 @@ package listing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -76,7 +75,7 @@ func (c *Cache[T]) Get(ctx context.Context, name string, list func(ctx context.C
 		if err := c.ctx.Err(); err != nil {
 			c.mu.Unlock()
 			var none T
-			return none, errors.New("the backend is closed")
+			return none, fmt.Errorf("the backend is closed: %w", err)
 		}
 		f = &flight[T]{done: make(chan struct{})}
 		z.flight = f

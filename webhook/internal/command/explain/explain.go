@@ -163,7 +163,12 @@ func (e *explanation) askAboutHosts(ctx context.Context, client *pages.Client, r
 		excluded = excluded || len(explained.Excluded()) > 0
 		if e.Output == "json" {
 			out.Write(body)
-		} else if err := explained.Text(&out); err != nil {
+			continue
+		}
+		for _, denial := range explained.Denied(requested.Object) { // the name itself may be published, for another object
+			fmt.Fprintf(&out, "%s may not use %s in %s\n", requested.Object, page.Plain(host), page.Plain(denial))
+		}
+		if err := explained.Text(&out); err != nil {
 			return knownNames{}, err
 		}
 	}
