@@ -64,7 +64,8 @@ func TestUsualObjectsCauseNoWarning(t *testing.T) {
 	envoy := gateway{name: "eg", class: "eg"}
 	route := httpRoute{name: "backend", gateway: "eg", hosts: []string{"www"}}
 	routeSolver := httpRoute{name: "cm-acme-http-solver-y", gateway: "eg", hosts: []string{"www"}}
-	s.apply(app, inside, envoy, route)
+	redirect := httpRoute{name: "tls-redirect", gateway: "eg"}
+	s.apply(app, inside, envoy, route, redirect)
 	s.settle()
 	app.at, inside.at, envoy.at = []string{"10.1.0.1"}, []string{"10.1.0.2"}, []string{"10.1.0.3"}
 	s.apply(app, inside, envoy, solver, routeSolver)
@@ -79,6 +80,12 @@ func TestUsualObjectsCauseNoWarning(t *testing.T) {
 	inside.at = []string{"10.1.0.4"}
 	s.apply(inside)
 	s.settle()
+	// All tests share the cluster, so only the lines about this one count.
+	ownWarning := regexp.MustCompile(`(?m)^(WARN|FAIL) .*(objects .*/` + s.ns + `/|` + s.zone + `)`)
+	report := s.doctor("--url="+s.webhook.Status, "--", "--txt-owner-id=e2e", "--txt-prefix=_owner-%{record_type}.", "--namespace="+s.ns)
+	if !strings.Contains(report, " passed, 0 failed") || ownWarning.MatchString(report) {
+		s.Errorf("want no warning from doctor:\n%s", report)
+	}
 	s.awaitOutput("spokedns doctor", healthy)
 	plan, err := exec.CommandContext(s.ctx, s.shared.program, "plan", "--config="+s.webhook.ConfigFile,
 		"--kubeconfig="+s.shared.api.Kubeconfig, "--", "--txt-owner-id=e2e", "--txt-prefix=_owner-%{record_type}.", "--namespace="+s.ns,
@@ -149,7 +156,7 @@ func TestADeveloperExplainsAnObjectFromItsEvents(t *testing.T) {
 		}
 		return nil
 	}))
-	if out, err := explain(s.name("shop")); err == nil || !strings.Contains(out, "name your object instead") {
+	if out, err := explain(s.name("shop")); err == nil || !strings.Contains(out, "only name your object") {
 		s.Errorf("error %v, and:\n%s", err, out)
 	}
 }

@@ -31,7 +31,11 @@ func (e Explanation) answer() answer {
 		}
 		parts = append(parts, state.Text()+inViews(same))
 	}
-	return answer{state: strings.Join(parts, "; ")}
+	a := answer{state: strings.Join(parts, "; ")}
+	if len(e.Excluded()) > 0 {
+		a.toDo = "If it should be published, change its object or the rules. Each view below says which rules do not match"
+	}
+	return a
 }
 
 func inViews(names []view.Name) string {
@@ -67,7 +71,7 @@ func toDo(n *view.Name) string {
 	case n.Situation == view.NeedsCorrection:
 		return "Correct that. `spokedns doctor` checks all objects and the installation"
 	case n.State == view.Unasked:
-		return "Create an object with this host name, or check the one that should have it"
+		return "If an object should request it, run `spokedns doctor`, which finds wrong annotations"
 	case n.State == view.Foreign:
 		return "Change it in the program or cluster that has created it"
 	}

@@ -78,7 +78,6 @@ func (k *knowledge) missingObjectHints(n *Name) []string {
 		return nil
 	}
 	return []string{
-		"if an object should request it, run `spokedns doctor`, which checks annotations and DNSRecords",
 		"the annotation " + k.rules.AnnotationKey("hostname") + " belongs on a Service, Ingress or route, not on a Deployment or Pod",
 		"the object's source may be missing (in the chart: webhook.externalDNS.sources), such as " + strings.Join(sources, ", "),
 	}

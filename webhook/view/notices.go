@@ -52,7 +52,7 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		}
 	}
 	for _, o := range outside {
-		notices = appendNotice(notices, o.Object, Notice{Host: o.Host, State: Unasked, Why: "add its zone to zones to publish it from here"})
+		notices = appendNotice(notices, o.Object, Notice{Host: o.Host, State: Unasked, Why: "correct the name, or add its zone to zones"})
 	}
 	for i := range dropped {
 		d := &dropped[i]

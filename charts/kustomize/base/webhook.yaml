@@ -291,7 +291,7 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             # Variables, because older images do not know the flags.
-            - {name: EXTERNAL_DNS_VERSION, value: "v0.24.0"} # for plan and takeover
+            - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}
             - {name: IDLE_WAIT, value: 5m}

@@ -96,7 +96,7 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             # Variables, because older images do not know the flags.
-            - {name: EXTERNAL_DNS_VERSION, value: {{ .Values.externalDNS.image.tag | toString | quote }}} # for plan and takeover
+            - {name: TAG_OF_EXTERNAL_DNS, value: {{ .Values.externalDNS.image.tag | toString | quote }}} # for plan and takeover
             - {name: STATE_LEASE, value: {{ include "webhook.fullname" . | quote }}}
             {{- if $standsBy }}
             - {name: STANDBY_WAIT, value: 24h}

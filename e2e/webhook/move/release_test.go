@@ -144,7 +144,7 @@ func (r *release) container(name string) (args, env []string) {
 		for _, e := range c.Env {
 			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
 				env = append(env, e.Name+"="+r.secrets[e.ValueFrom.SecretKeyRef.Name])
-			} else if strings.HasPrefix(e.Name, "AWS_") || e.Name == "EXTERNAL_DNS_VERSION" {
+			} else if strings.HasPrefix(e.Name, "AWS_") || e.Name == "TAG_OF_EXTERNAL_DNS" {
 				env = append(env, e.Name+"="+e.Value)
 			}
 		}

@@ -61,8 +61,10 @@ func (r *route) attachment(s *store, host string) Attachment {
 			continue
 		}
 		out.Named = append(out.Named, found.gateway)
-		listenersOfHost := r.servedHosts(r.listeners(s, p, found))[host]
+		listeners := r.listeners(s, p, found)
+		listenersOfHost := r.servedHosts(listeners)[host]
 		switch {
+		case host == hostsOfListeners && len(listeners) > 0: // like a redirect to HTTPS, the route serves all hosts, and requests none
 		case listenersOfHost == nil:
 			reasons = union(reasons, []string{p.describe() + " " + r.rejection(s, p, found)})
 		case p.resource == gateways:

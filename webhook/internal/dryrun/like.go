@@ -71,7 +71,8 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	}
 	var running *externaldns.Running
 	s.like = l
-	s.version = cmp.Or(l.Release, os.Getenv("EXTERNAL_DNS_VERSION")) // the chart sets the variable
+	// The chart sets the variable. external-dns would take a name that begins with EXTERNAL_DNS for one of its flags.
+	s.version = cmp.Or(l.Release, os.Getenv("TAG_OF_EXTERNAL_DNS"))
 	if s.Release != nil {
 		running = s.Release.ExternalDNS
 		s.namespace = s.Release.Namespace

@@ -18,7 +18,8 @@ func ObjectProblem(w *watch.Watcher, c *claim.Claim) string {
 		return "external-dns uses its spec.externalIPs, and ignores the address of its load balancer"
 	case len(c.Unserved) > 0 && len(c.Hosts) == 0:
 		attachment := w.Attachment(c.Ref, c.Unserved[0])
-		if attachment.Mesh { // the route names no Gateway, because it is only for clients in the cluster
+		requestsNoName := c.Unserved[0] == "" && attachment.Rejected == ""
+		if attachment.Mesh || requestsNoName {
 			return ""
 		}
 		return "no Gateway accepts it: " + cmp.Or(attachment.Rejected, "check its Accepted condition")

@@ -292,6 +292,16 @@ func TestConversions(t *testing.T) {
 				serviceMonitor("other", "of: other") + serviceMonitor("prometheus", "of: old"),
 			want: []string{"serviceMonitor:{enabled:true,interval:1m,labels:{release:prometheus}}"},
 		},
+		"a PodMonitor in another namespace": {
+			manifests: withMetadata("labels: {app: old}")(plain("a", inMemoryFlags)) + "---\n{apiVersion: monitoring.coreos.com/v1, " +
+				"kind: PodMonitor, metadata: {name: m, namespace: monitoring}, " +
+				"spec: {selector: {matchLabels: {app: old}}, namespaceSelector: {matchNames: [default]}}}",
+			want: []string{"serviceMonitor:{enabled:true}", "replaces monitoring/m"},
+		},
+		"DNSEndpoints": {
+			manifests: plain("a", inMemoryFlags+"--source=crd"),
+			want:      []string{"the next step deletes all DNSEndpoints"},
+		},
 		"annotations for Prometheus": {
 			manifests: withMetadata("annotations: {prometheus.io/scrape: 'true', prometheus.io/port: '9000'}")(plain("a", inMemoryFlags)),
 			want:      []string{"podAnnotations:{prometheus.io/port:7979,prometheus.io/scrape:true}"},

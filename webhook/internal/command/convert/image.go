@@ -49,7 +49,12 @@ func (c *conversion) convertImage(dns tree, prefixes []string) {
 	}
 
 	repository, _, _ := strings.Cut(in.Container.Image, ":"+in.Release)
-	if isMirror := upstreamTag.MatchString(in.Release) && !publicRepository.MatchString(repository); !isMirror {
+	if publicRepository.MatchString(repository) {
+		return
+	}
+	if !upstreamTag.MatchString(in.Release) {
+		in.note("The chart needs the Kubernetes project's image of external-dns %s instead of %s. "+
+			"If the cluster cannot pull that, copy it to your registry, and set webhook.externalDNS.image.repository.", c.release, repository)
 		return
 	}
 	dns.set("image.repository", repository)

@@ -17,7 +17,7 @@ func TestTheImageIsKept(t *testing.T) {
 	for _, tt := range []struct{ image, flags, wantImage, wantPrefix, wantAdvice string }{
 		{publicImage + "v0.20.0", routes, "tag:v0.20.0", "", ""},
 		{publicImage + "v0.14.2", routes, "tag:v0.20.0", "", ""},
-		{"bitnami/external-dns:0.21.0-debian-12-r1", routes, "tag:v0.21.0", "", ""},
+		{"bitnami/external-dns:0.21.0-debian-12-r1", routes, "tag:v0.21.0", "", "copy it to your registry"},
 		{publicImage + "v0.22.0", "", "tag:v0.22.0", "external-dns.kubernetes.io/", ""},
 		{publicImage + "v0.24.0", "--annotation-prefix=external-dns.alpha.kubernetes.io/", "", "", ""},
 		{publicImage + "v0.20.0", "", "", "", ""},

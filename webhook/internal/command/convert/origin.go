@@ -28,12 +28,12 @@ type origin struct {
 // getter reads a Secret, ConfigMap or ServiceAccount. It returns false if the object cannot be read.
 type getter func(kind, name string, into any) bool
 
-// lister returns the objects of a kind as JSON, as far as they can be read.
-type lister func(apiVersion, kind string) []json.RawMessage
+// lister returns the objects of a kind in all namespaces as JSON, as far as they can be read.
+type lister func(groupPath, kind string) []json.RawMessage
 
 // listed returns the objects of a kind. It skips invalid ones.
-func listed[T any](list lister, apiVersion, kind string) (all []T) {
-	for _, text := range list(apiVersion, kind) {
+func listed[T any](list lister, groupPath, kind string) (all []T) {
+	for _, text := range list(groupPath, kind) {
 		var object T
 		if json.Unmarshal(text, &object) == nil {
 			all = append(all, object)
@@ -91,17 +91,16 @@ func (opts *flags) readCluster(ctx context.Context, object, version string) ([]o
 		return nil, err
 	}
 
-	pathOf := func(apiVersion, kind string) string {
-		root := "/apis/"
-		if apiVersion == "v1" {
-			root = "/api/"
-		}
-		return root + apiVersion + "/namespaces/" + opts.Namespace + "/" + strings.ToLower(kind) + "s"
+	inNamespace := "/namespaces/" + opts.Namespace
+	resourceOf := func(kind string) string { return "/" + strings.ToLower(kind) + "s" }
+	get := func(kind, name string, into any) bool {
+		return api.Get(ctx, "/api/v1"+inNamespace+resourceOf(kind)+"/"+name, into) == nil
 	}
-	get := func(kind, name string, into any) bool { return api.Get(ctx, pathOf("v1", kind)+"/"+name, into) == nil }
-	list := func(apiVersion, kind string) []json.RawMessage {
+	list := func(group, kind string) []json.RawMessage {
 		var found struct{ Items []json.RawMessage }
-		_ = api.Get(ctx, pathOf(apiVersion, kind), &found) // most clusters lack some CRDs
+		if api.Get(ctx, group+resourceOf(kind), &found) != nil {
+			_ = api.Get(ctx, group+inNamespace+resourceOf(kind), &found) // the cluster may also lack the CRD
+		}
 		return found.Items
 	}
 	return []origin{{running, opts.Namespace, object, get, list}}, nil
@@ -123,7 +122,7 @@ func (opts *flags) readFile(file string) (all []origin, _ error) {
 		}
 		list := func(_, kind string) (found []json.RawMessage) {
 			for _, u := range r.Objects.OfKind(kind) {
-				if text, err := u.MarshalJSON(); err == nil && u.GetNamespace() == r.Namespace {
+				if text, err := u.MarshalJSON(); err == nil {
 					found = append(found, text)
 				}
 			}

@@ -64,6 +64,10 @@ func (c *conversion) steps() []string {
 	steps = append(steps, "End the dry run. The restart applies that at once:\n"+install+
 		"\nkubectl -n "+first.namespace+" rollout restart deploy/"+c.deployment())
 	ending := len(steps)
+	if slices.ContainsFunc(c.instances, func(in *instance) bool { return slices.Contains(in.sources, "crd") }) {
+		steps = append(steps, "If `helm get manifest` of an old release lists the CRD of DNSEndpoints, upgrade that release to add the "+
+			"annotation helm.sh/resource-policy=keep to it. Otherwise, the next step deletes all DNSEndpoints.")
+	}
 	steps = append(steps, "When all works, uninstall the old releases. If `helm get manifest` lists Secrets or ConfigMaps that the values "+
 		"name, first replace these by copies of your own.")
 	if account := c.values.get("serviceAccount.name"); account != nil {
@@ -77,12 +81,12 @@ func (c *conversion) steps() []string {
 // others.
 func (c *conversion) stepsBack() (steps []string) {
 	if commands := c.rollbackCommands(); commands != "" {
-		steps = append(steps, "Only to go back: install the dry run again, and let the old instances own their names:"+
+		steps = append(steps, "Only to go back (see the guide): repeat the dry run's installation, and let the old instances own their names:"+
 			strings.ReplaceAll(commands, "\n", "\n# "))
 	}
 	for _, in := range c.instances {
 		if c.needsTakeover(in) && !in.sharesView {
-			steps = append(steps, "Only to go back: give "+in.object+" these flags:\n# "+strings.Join(c.instances[0].ownershipArgs(), " "))
+			steps = append(steps, "Only to go back (see the guide): give "+in.object+" these flags:\n# "+strings.Join(c.instances[0].ownershipArgs(), " "))
 		}
 	}
 	return steps

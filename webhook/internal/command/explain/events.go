@@ -44,7 +44,7 @@ func (e *explanation) explainFromEvents(ctx context.Context, object claim.Ref, t
 	return err
 }
 
-// describeEvents returns the text for the Events of an object. It begins with the latest warning.
+// describeEvents returns the text for the Events of an object. It begins with the latest warning, or else with the latest Event.
 func describeEvents(object claim.Ref, events []corev1.Event, now time.Time) string {
 	slices.SortStableFunc(events, func(a, b corev1.Event) int { return b.LastTimestamp.Compare(a.LastTimestamp.Time) })
 	lineOf := func(event *corev1.Event) string {
@@ -52,12 +52,13 @@ func describeEvents(object claim.Ref, events []corev1.Event, now time.Time) stri
 	}
 
 	var b strings.Builder
-	if i := slices.IndexFunc(events, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning }); i >= 0 {
-		fmt.Fprintf(&b, "%s: %s\n  Correct that, unless you have done so since\n", object, lineOf(&events[i]))
+	if len(events) > 0 {
+		i := max(0, slices.IndexFunc(events, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning }))
+		fmt.Fprintf(&b, "%s: %s\n  Correct that, unless it is intended or outdated\n", object, lineOf(&events[i]))
 		events = slices.Delete(events, i, i+1)
 	} else {
-		fmt.Fprintf(&b, "%s: the webhook has reported no warning in the last hour\n", object)
-		fmt.Fprintf(&b, "  If a name does not resolve, check that the object has an address: %s\n", page.Kubectl(object))
+		fmt.Fprintf(&b, "%s: the webhook has reported nothing in the last hour\n", object)
+		fmt.Fprintf(&b, "  If a name does not resolve, check that the object exists, and has an address: %s\n", page.Kubectl(object))
 	}
 	for i := range events {
 		fmt.Fprintf(&b, "  %s\n", lineOf(&events[i]))

@@ -72,9 +72,9 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	}
 
 	known, err := e.askUntilPublished(ctx, object)
-	if isForbidden(err) && e.Output == "text" && e.Wait == 0 {
-		if object.Namespace == "" {
-			return fmt.Errorf("%w. Without this permission, name your object instead, such as ingress/NAMESPACE/NAME", err)
+	if isForbidden(err) {
+		if object.Namespace == "" || e.Output != "text" || e.Wait > 0 {
+			return fmt.Errorf("%w. Without this permission, only name your object, such as ingress/NAMESPACE/NAME, to get its Events", err)
 		}
 		return e.explainFromEvents(ctx, object, stdout)
 	}
