@@ -64,6 +64,9 @@ func (a *adjusting) hasOutdatedObject(e *endpoint.Endpoint) bool {
 	if owner.Evidence != zones.ConfiguredName || !owner.State.MayBeOurs() || !a.hasPassed(e.DNSName, owner.Object(), object) {
 		return false
 	}
+	if zone, _ := a.snapshot.Zoning.ZoneAround(v, a.registry.TextName(key.Name, key.Type)); zone == "" {
+		return false // external-dns would write the new ownership record outside the zone, so the older one stays
+	}
 	// Another cluster with our owner ID may keep writing its own object back. Then the update is not repeated.
 	return a.snapshot.HasValues(v, key, e.Targets) && !a.repeats.isReverted(deletion.KeyOf(v, owner.Record.Key), object)
 }

@@ -194,3 +194,15 @@ func TestOwnershipRecordOfASharedNameFollowsTheNamespace(t *testing.T) {
 		}
 	})
 }
+
+// The apex can only have an ownership record in the old format, which external-dns never writes again.
+func TestOwnershipRecordOfTheApexIsNotRequestedForEver(t *testing.T) {
+	dns := migratedWithTXTPrefix(t, withoutTXTPrefix)
+	dns.putManually("example.org", "A", "203.0.113.1")
+	dns.putManually("example.org", "TXT", ownedByMe+",external-dns/resource=ingress/shop/former")
+	apex := host("shop", "A", "example.org", "203.0.113.1")
+	apex.claim.Targets = []string{"203.0.113.1"}
+	dns.setObjects([]object{apex})
+	dns.settle(t)
+	dns.wantRecord(t, "the apex stays", "example.org", "A", "203.0.113.1")
+}

@@ -21,7 +21,7 @@ func intendedDifferences() map[string]string {
 		"a zone's own name without an ownership record": "it is only requested with a suitable prefix, or with an old ownership record",
 		"nested private zones in Route 53":              "the child zone is only private if its parent is not",
 		"a wildcard or a group in etcd":                 "neither is generated for the provider coredns",
-		"an alias in Route 53":                          "ownership records are not compared, and the way back uses v0.24",
+		"an alias in Route 53":                          "ownership records are not compared",
 	}
 }
 

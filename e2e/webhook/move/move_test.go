@@ -141,7 +141,7 @@ func (c *comparison) move(r *release) plan {
 			break
 		}
 		if round == maxRounds {
-			c.fail(changesNothing, "each synchronization has changes or fails")
+			c.fail(changesNothing, "each synchronization has changes or fails:\n%s", synchronized.stderr)
 		}
 	}
 	if after := recordsOf(c.ours); !slices.Equal(before, after) {
