@@ -32,7 +32,11 @@ func (e Explanation) answer() answer {
 		parts = append(parts, state.Text()+inViews(same))
 	}
 	a := answer{state: strings.Join(parts, "; ")}
-	if len(e.Excluded()) > 0 {
+	switch {
+	case len(e.Excluded()) == 0:
+	case len(e.WithoutZone) > 0:
+		a.toDo = "If it should be published, change its object or the rules, or add its zone to view " + strings.Join(e.WithoutZone, " or ")
+	default:
 		a.toDo = "If it should be published, change its object or the rules. Each view below says which rules do not match"
 	}
 	return a

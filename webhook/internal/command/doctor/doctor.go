@@ -186,9 +186,8 @@ func (d *doctor) check(ctx context.Context) *report {
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
 	}
-	if !slices.ContainsFunc(parts, (*report).isAboutZoneOrFailure) {
-		all.add(warning, "zones", "no view has found a zone, so nothing is published",
-			"correct the domainFilter or the backend, or set parentZones if the domains are parts of a zone")
+	if !slices.ContainsFunc(parts, (*report).explainsZones) {
+		all.add(warning, "zones", "no view has found a zone, so nothing is published", fixForMissingZone)
 	}
 	// The running webhook is asked last, to compare its report with the results so far, but its report is shown first.
 	all.Checks = append(d.checkLeader(ctx, all.Checks), all.Checks...)
@@ -251,7 +250,7 @@ func (d *doctor) findZones(ctx context.Context, service backend.ZoneFinder, v co
 	if err != nil {
 		r.add(failed, "access", err.Error(), fixFor(err, v.Backend.Kind))
 	} else if len(found) == 0 {
-		r.add(passed, "zones", "the view has found no zone; its domainFilter selects "+v.DomainFilter.String(), "")
+		d.reportMissingZone(v, r)
 	}
 	for _, z := range found {
 		zones = append(zones, z.Name)

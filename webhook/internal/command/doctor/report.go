@@ -39,9 +39,9 @@ func (r *report) add(s status, check, message, fix string) {
 	r.Checks = append(r.Checks, result{Status: s, View: r.view, Zone: r.zone, Check: check, Message: message, Fix: fix})
 }
 
-// isAboutZoneOrFailure reports whether the report shows that a zone was found, or why that is unknown.
-func (r *report) isAboutZoneOrFailure() bool {
-	return r.zone != "" || slices.ContainsFunc(r.Checks, func(c result) bool { return c.Status == failed || c.Status == skipped })
+// explainsZones reports whether the report shows that a zone was found, or why not.
+func (r *report) explainsZones() bool {
+	return r.zone != "" || slices.ContainsFunc(r.Checks, func(c result) bool { return c.Status != passed })
 }
 
 // oneLine replaces line breaks and terminal escape characters, which logs and records can contain, by spaces.

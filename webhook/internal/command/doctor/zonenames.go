@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
@@ -50,6 +51,30 @@ func missedZone(host string, zones []string) string {
 	}
 	return ""
 }
+
+// reportMissingZone reports a view that has found no zone at its service. That is only a problem for names that no other view wants.
+func (d *doctor) reportMissingZone(v config.View, r *report) {
+	message := "the view has found no zone; its domainFilter selects " + v.DomainFilter.String()
+	var unpublished []string
+	if d.cluster != nil {
+		rules := d.cluster.Current().Provider().Rules()
+		for c := range claim.All(d.cluster.Watcher().Snapshot()) {
+			for _, host := range c.Hosts {
+				wants := func(in config.View) bool { return rules.Excludes(in.Name, c, host) == policy.NotExcluded }
+				if wants(v) && !slices.ContainsFunc(d.file.Views, func(other config.View) bool { return other.Name != v.Name && wants(other) }) {
+					unpublished = append(unpublished, host)
+				}
+			}
+		}
+	}
+	if len(unpublished) == 0 {
+		r.add(passed, "zones", message, "")
+		return
+	}
+	r.add(warning, "zones", message+". No other view publishes "+describe(unpublished), fixForMissingZone)
+}
+
+const fixForMissingZone = "correct the domainFilter or the backend, or set parentZones if the domains are parts of a zone"
 
 // whyNoZone describes a view without zones.
 func (d *doctor) whyNoZone(v config.View) string {
