@@ -86,7 +86,7 @@ alerts:
       Target {{ "{{ $labels.target }}" }} follows {{ "{{ $labels.object }}" }}, which is missing, unreadable or without an address.
       Names keep the last address.
   - alert: SpokednsSiteAddressFallback
-    expr: 'max by (target, family) (spokedns_wan_ip_fallback{ {{- $of -}} }) > 0'
+    expr: 'max by (target, family) (spokedns_wan_ip_fallback{ {{- $of -}} }) > 0 unless on (target) max by (target) (spokedns_wan_ip_written{ {{- $of -}} }) == 0'
     for: 5m
     severity: warning
     summary: 'Site {{ "{{ $labels.target }}" }} is published with an address that the webhook detected itself. Does its ipcontroller run?'

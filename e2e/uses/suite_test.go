@@ -103,13 +103,10 @@ func (s *suite) passesHelmTest(namespace string) {
 // containers of its pods has logged one.
 func (s *suite) expectQuiet(namespace string, containers ...string) {
 	s.Helper()
-	s.eventually(func(ctx context.Context) error {
-		report, err := s.Kubectl(ctx, "exec", "--namespace", namespace, "deploy/dns-webhook", "-c", "webhook", "--", "/spokedns", "doctor")
-		if err != nil || !strings.Contains(report, " 0 failed, 0 with a warning") {
-			return fmt.Errorf("doctor has the error %w, and prints:\n%s", err, report)
-		}
-		return nil
-	})
+	report, err := s.Kubectl(s.Context(), "exec", "--namespace", namespace, "deploy/dns-webhook", "-c", "webhook", "--", "/spokedns", "doctor")
+	if err != nil || !strings.Contains(report, " 0 failed, 0 with a warning") {
+		s.Errorf("doctor has the error %v, and prints:\n%s", err, report)
+	}
 	if events := s.kubectl("get", "events", "-A", "--field-selector=type=Warning,source=spokedns-webhook", "--output=name"); events != "" {
 		s.Errorf("the webhook has created warnings:\n%s", s.kubectl("get", "events", "-A", "--field-selector=source=spokedns-webhook"))
 	}

@@ -54,8 +54,8 @@ type Detail struct {
 	Suspicious bool
 	// AwaitsObject means that the host is held for an incomplete object. The caller decides how long its records stay.
 	AwaitsObject bool
-	// IsLagging means that the host is held, because external-dns and the webhook have read different versions of its objects. That is
-	// normal for a moment after each change.
+	// IsLagging means that the host is held for a reason that is normal for a moment: external-dns and the webhook have read different
+	// versions of its objects, or the site's address is being detected for the first time.
 	IsLagging bool
 }
 

@@ -40,6 +40,9 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 		decided.reason = hv.host.pendingReason
 	}
 	out.Detail = hv.host.detailOf(decided)
+	if isHeld && out.Detail != nil && hv.host.run.sites[out.Site].V4.IsPending {
+		out.Detail.IsLagging = true
+	}
 	return out
 }
 

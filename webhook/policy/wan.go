@@ -14,6 +14,8 @@ type Reading struct {
 	Addr   netip.Addr // valid if the address is known
 	Absent bool       // the site has no address of this family, or it is not managed
 	Why    string     // why the address is unknown
+	// IsPending means that the address is only unknown because its first detection has just begun.
+	IsPending bool
 }
 
 // Site contains the public addresses of a site.

@@ -132,6 +132,7 @@ func (h *hash) addRuling(d *policy.Decision) *hash {
 	h.add(string(d.Action), d.Target)
 	maphash.WriteComparable(&h.Hash, d.Rule)
 	if d.Detail != nil {
+		maphash.WriteComparable(&h.Hash, d.Detail.IsLagging)
 		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note, d.Detail.InNoView).add(d.Detail.Ignored...)
 		for _, r := range d.Detail.Refused {
 			h.add(r.Claim.Ref.String(), r.String())

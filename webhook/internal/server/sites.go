@@ -52,13 +52,14 @@ type sites struct {
 	readers map[source]*siteReader
 	targets map[string]siteTarget // of the configuration in use
 
-	known, confirmed, fallback, clocks *prometheus.Desc
+	known, confirmed, fallback, written, clocks *prometheus.Desc
 }
 
 // siteReader is a running wanip.Reader.
 type siteReader struct {
 	*wanip.Reader
-	stop context.CancelFunc
+	stop      context.CancelFunc
+	startedAt time.Time
 
 	mu   sync.Mutex
 	seen []netip.Addr // the addresses that were valid since the webhook started, latest last
@@ -114,6 +115,8 @@ func newSites(cluster *rest.Config, log *slog.Logger) *sites {
 			"When a site's address was last confirmed, in Unix time.", byFamily, nil),
 		fallback: prometheus.NewDesc("spokedns_wan_ip_fallback",
 			"1 while a site's address is one that was found out here, because the ConfigMap's is stale or missing.", byFamily, nil),
+		written: prometheus.NewDesc("spokedns_wan_ip_written",
+			"1 if the ConfigMap of a site's address has had an IPv4 address since the webhook started.", []string{"target"}, nil),
 		clocks: prometheus.NewDesc("spokedns_wan_ip_clock_wrong",
 			"1 while a time in the ConfigMap of a site's address cannot be right, so that a clock is wrong.", []string{"target"}, nil),
 	}
@@ -217,7 +220,7 @@ func (s *sites) update(ctx context.Context, targets map[string]siteTarget) error
 
 // newReader returns a reader for a target. It knows the addresses that other readers of the same ConfigMap have seen.
 func (s *sites) newReader(t siteTarget) (*siteReader, error) {
-	r := &siteReader{}
+	r := &siteReader{startedAt: time.Now()}
 	for from, other := range s.readers {
 		if from.configMap == t.configMap {
 			other.mu.Lock()
@@ -270,12 +273,17 @@ func (s *sites) lookUp(target string) (t siteTarget, r *siteReader, snapshot wan
 
 // site implements Site of view.Config.
 func (s *sites) site(target string) policy.Site {
-	_, _, snapshot, ok := s.lookUp(target)
+	t, r, snapshot, ok := s.lookUp(target)
 	if !ok {
 		return policy.Site{}
 	}
-	return policy.Site{V4: policyReading(snapshot.IPv4), V6: policyReading(snapshot.IPv6)}
+	site := policy.Site{V4: policyReading(snapshot.IPv4), V6: policyReading(snapshot.IPv6)}
+	site.V4.IsPending = t.fallback != "" && snapshot.IPv4.Kind == wanip.Unknown && time.Since(r.startedAt) < firstDetection
+	return site
 }
+
+// firstDetection is how long the webhook's own detection of an address can usually take.
+const firstDetection = 30 * time.Second
 
 // moves implements Moves of view.Config for the targets with addresses of a site.
 func (s *sites) moves(target string) view.Moves {
@@ -308,6 +316,7 @@ func (s *sites) Describe(to chan<- *prometheus.Desc) {
 	to <- s.known
 	to <- s.confirmed
 	to <- s.fallback
+	to <- s.written
 	to <- s.clocks
 }
 
@@ -324,6 +333,7 @@ func (s *sites) Collect(to chan<- prometheus.Metric) {
 		for _, family := range wanip.Families() {
 			s.collectFamily(to, target, family, snapshot.Of(family))
 		}
+		to <- prometheus.MustNewConstMetric(s.written, prometheus.GaugeValue, oneIf(snapshot.State.Of(wanip.IPv4).Addr.IsValid()), target)
 		to <- prometheus.MustNewConstMetric(s.clocks, prometheus.GaugeValue, oneIf(snapshot.Clocks != ""), target)
 	}
 }

@@ -148,8 +148,8 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(families) != 2 {
-		t.Fatalf("got the metrics %v, want two", families)
+	if len(families) != 3 {
+		t.Fatalf("got the metrics %v, want three", families)
 	}
 	known := families[1] // sorted after spokedns_wan_ip_clock_wrong
 	if known.GetName() != "spokedns_wan_ip_known" || known.GetMetric()[0].GetGauge().GetValue() != 0 {

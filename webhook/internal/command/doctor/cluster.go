@@ -45,7 +45,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	await(ctx, min(maxReadTime, d.Timeout), func() bool {
 		targets = d.checkTargets()
 		zones, zonesErr = cluster.FoundZones()
-		return zonesErr == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status == failed })
+		return zonesErr == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status != passed })
 	})
 
 	d.checkKinds(r)
@@ -124,10 +124,14 @@ func (d *doctor) checkTargets() *report {
 		if d.file.Targets[name].WANIP != nil {
 			fix = "check that ipcontroller runs, and that the webhook may read its ConfigMap (docs/wan-ip.md)"
 		}
-		if addresses, problem := d.cluster.TargetAddresses(name); problem != "" || len(addresses) == 0 {
-			r.add(failed, "target", name+": "+cmp.Or(problem, "it has no address"), fix)
-		} else {
+		addresses, problem := d.cluster.TargetAddresses(name)
+		switch site := d.targets[name].WANIP; {
+		case problem == "" && len(addresses) > 0:
 			r.add(passed, "target", name+" has "+strings.Join(addresses, ", "), "")
+		case site != nil && site.Detect != nil: // the running webhook reports it if that fails
+			r.add(skipped, "target", name+": the webhook detects the address itself, because "+cmp.Or(problem, "the ConfigMap has none"), "")
+		default:
+			r.add(failed, "target", name+": "+cmp.Or(problem, "it has no address"), fix)
 		}
 	}
 	return r

@@ -58,6 +58,7 @@ type flags struct {
 type doctor struct {
 	*flags
 	file      *config.File
+	targets   map[string]policy.Target // as configured; those of file never detect addresses
 	settings  *dryrun.Settings
 	rules     *policy.Policy
 	selection *externaldns.Selection // nil if the flags of external-dns are unknown
@@ -124,6 +125,7 @@ func (d *doctor) configure(ctx context.Context) (err error) {
 	if err := s.UseFlagsOf(limited, d.Like); err != nil {
 		return err
 	}
+	d.targets = d.file.Targets
 	d.file = s.Effective(d.file)
 	d.rules, err = policy.New(d.file.Policy())
 	return err

@@ -38,6 +38,10 @@ func (s *State) alerts() []alert {
 	isUnpublished := func(m Series) bool { return m.Labels["state"] != "published" && m.Value > 0 }
 	isFailure := func(m Series) bool { return m.Labels["result"] != "success" && m.Increase > 0 }
 	expiresSoon := func(m Series) bool { return m.asTime().Sub(s.Now) < certificateWarning }
+	replacesIPController := func(m Series) bool {
+		isNeverWritten := func(written Series) bool { return written.Labels["target"] == m.Labels["target"] && written.Value == 0 }
+		return m.Value > 0 && len(s.where("wan_ip_written", isNeverWritten)) == 0
+	}
 
 	isStale := s.cannotList() || s.ago(s.lastListing()) > maxSilence
 	worksNow := !s.isFailing() && s.Counts[view.Failed] == 0 && !slices.ContainsFunc(s.Zones, isUnavailable)
@@ -110,7 +114,7 @@ func (s *State) alerts() []alert {
 		},
 		{
 			name: "SpokednsSiteAddressFallback", status: Warning, meaning: "ipcontroller gives no address",
-			causes: s.where("wan_ip_fallback", isPositive),
+			causes: s.where("wan_ip_fallback", replacesIPController),
 		},
 		{
 			name: "SpokednsFailoverIncomplete", status: Warning, meaning: "names get new addresses late",

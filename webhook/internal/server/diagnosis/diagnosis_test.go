@@ -115,6 +115,7 @@ func TestJudge(t *testing.T) {
 
 // seriesFor returns a series for each selector of an alert's rule, with the labels and a value that make it fire.
 func seriesFor(rule string) (all []Series) {
+	rule, _, _ = strings.Cut(rule, " unless ") // the alert fires without the series of an exception
 	selectors := regexp.MustCompile(`spokedns_(\w+)\{(?:(\w+)="(\w+)")?`)
 	for _, selector := range selectors.FindAllStringSubmatch(rule, -1) {
 		metric, label, value := selector[1], selector[2], selector[3]
@@ -184,6 +185,18 @@ func TestMissingNamesAreCountedAndNeverPass(t *testing.T) {
 	for _, c := range Judge(s).Checks {
 		if c.Status == Passed && strings.Contains(c.Message, view.Unasked.Text()) {
 			t.Errorf("the missing names pass: %+v", c)
+		}
+	}
+}
+
+func TestASiteWithoutIPControllerIsQuiet(t *testing.T) {
+	for written, want := range map[float64]int{0: 0, 1: 1} {
+		s := healthy()
+		labels := map[string]string{"target": "site"}
+		s.Metrics = append(s.Metrics, Series{Name: "wan_ip_fallback", Labels: labels, Value: 1},
+			Series{Name: "wan_ip_written", Labels: labels, Value: written})
+		if got := problems(s); len(got) != want {
+			t.Errorf("written is %g: got %q, want %d problems", written, got, want)
 		}
 	}
 }
