@@ -55,7 +55,7 @@ func (a *adjuster) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 		return nil
 	}
 	c := a.changes()
-	complete, outdated := insync.Complete(in, facts, c.Recent, now)
+	complete, outdated := insync.Complete(in, facts, a.rules.FilteredBy, c.Recent, now)
 	if complete {
 		a.synchronization.CaughtUp(c.Version)
 	}

@@ -21,10 +21,15 @@ type Endpoint struct {
 	Targets []string
 }
 
+// Filter returns the setting that makes external-dns ignore a host of an object, or "".
+type Filter func(c *claim.Claim, host string) string
+
 // Complete reports whether the endpoints of external-dns contain everything that the claims (the watched objects) request. changes are the
 // last changes of claims. behind are the host names whose last change external-dns has not seen yet.
-func Complete(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) (complete bool, behind []string) {
-	behind = outdated(endpoints, claims, changes, now)
+func Complete(
+	endpoints iter.Seq[*Endpoint], claims claim.Facts, filter Filter, changes []claim.Change, now time.Time,
+) (complete bool, behind []string) {
+	behind = outdated(endpoints, claims, filter, changes, now)
 	return len(behind) == 0 && allKnown(endpoints, claims) && hasTemplateNames(endpoints, claims, changes, now), behind
 }
 
@@ -95,7 +100,7 @@ func Predictable(claims claim.Facts) bool {
 }
 
 // outdated returns the host names that have just changed, and for which external-dns has other targets than the claims.
-func outdated(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) (hosts []string) {
+func outdated(endpoints iter.Seq[*Endpoint], claims claim.Facts, filter Filter, changes []claim.Change, now time.Time) (hosts []string) {
 	changed := justChangedHosts(claims, changes, now)
 	if len(changed) == 0 {
 		return nil
@@ -108,7 +113,7 @@ func outdated(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim
 		}
 	}
 	for host := range changed {
-		found, requested := foundTargets[host], requestedTargets(claims, host)
+		found, requested := foundTargets[host], requestedTargets(claims, filter, host)
 		if !containsAll(found, requested) || !containsAll(requested, found) {
 			hosts = append(hosts, host)
 		}
@@ -135,9 +140,9 @@ func justChangedHosts(claims claim.Facts, changes []claim.Change, now time.Time)
 	return hosts
 }
 
-func requestedTargets(claims claim.Facts, host string) (targets []string) {
+func requestedTargets(claims claim.Facts, filter Filter, host string) (targets []string) {
 	for _, c := range claims.ByHost(host) {
-		if requestsHost := c.Names(host); requestsHost {
+		if c.Names(host) && filter(c, host) == "" {
 			targets = append(targets, c.TargetsOf(host)...)
 		}
 	}

@@ -27,7 +27,34 @@ func TestChangeOfAnObjectWithoutHostsIsAwaited(t *testing.T) {
 		"the current address":  {endpoints: reported("10.0.0.2"), want: true},
 		"there is no template": {after: time.Minute, want: true},
 	} {
-		if got, _ := insync.Complete(slices.Values(c.endpoints), index.Snapshot(), changes, changes[0].At.Add(c.after)); got != c.want {
+		got, _ := insync.Complete(slices.Values(c.endpoints), index.Snapshot(), filterBy(""), changes, changes[0].At.Add(c.after))
+		if got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func filterBy(setting string) insync.Filter {
+	return func(*claim.Claim, string) string { return setting }
+}
+
+// A change of labels leaves the targets as they are. external-dns has only read it when it no longer reports the object.
+func TestAnObjectThatAFilterHasJustExcludedIsAwaited(t *testing.T) {
+	const host = "shop.example.org"
+	index := claim.NewIndex()
+	ingress := claim.Ref{Kind: "ingress", Namespace: "a", Name: "shop"}
+	index.Put(&claim.Claim{Ref: ingress, Hosts: []string{host}, Targets: []string{"10.0.0.2"}})
+	changes := index.Changes().Recent
+	reported := []*insync.Endpoint{{Host: host, Object: "ingress/a/shop", Targets: []string{"10.0.0.2"}}}
+	for name, c := range map[string]struct {
+		endpoints []*insync.Endpoint
+		want      bool
+	}{
+		"still reported":     {endpoints: reported},
+		"no longer reported": {want: true},
+	} {
+		got, _ := insync.Complete(slices.Values(c.endpoints), index.Snapshot(), filterBy("labelFilter"), changes, changes[0].At)
+		if got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
