@@ -156,10 +156,22 @@ func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
 // isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
 func (r *run) isHeld(at name) bool { return r.moments[r.now].holds(at) }
 
-// isHeldAfterEdit reports whether a name is held because a reload looks like a mistake. TestEditsKeepAllProperties checks that hold.
+// isHeldAfterEdit reports whether a name is held because a reload, or a new address of a target, looks like a mistake.
+// TestEditsKeepAllProperties checks that hold.
 func (r *run) isHeldAfterEdit(at name) bool {
-	wasReloaded := slices.ContainsFunc(r.momentsSoFar(), func(m moment) bool { return m.Reload != nil })
-	return wasReloaded && r.isExplainedAs(at, func(n view.Name) bool { return n.Situation == view.Suspicious && !n.DeletionBlocked })
+	isEdit := func(m moment) bool { return m.Reload != nil || m.differsInTargetFrom(r.moments[r.now]) }
+	return slices.ContainsFunc(r.momentsSoFar(), isEdit) &&
+		r.isExplainedAs(at, func(n view.Name) bool { return n.Situation == view.Suspicious && !n.DeletionBlocked })
+}
+
+// differsInTargetFrom reports whether the Service or Gateway of a target had another address than it has now.
+func (m moment) differsInTargetFrom(now moment) bool {
+	for _, settings := range now.config.Targets {
+		if _, followed := settings.Follows(); followed != nil && m.addresses[followed.Name][0] != now.addresses[followed.Name][0] {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *run) wasJustHeld(at name) bool {

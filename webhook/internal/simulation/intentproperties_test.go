@@ -28,6 +28,7 @@ type expectation struct {
 	notBefore   time.Duration // the name keeps its records until then, even if its removal is confirmed
 	due         time.Duration // the name has reached its goal by then, unless it awaits a confirmation
 	countsUntil time.Duration // until then, the removal counts towards the limit together with later ones
+	sentUntil   time.Duration // until then, an allowed deletion can arrive from a synchronization that began before the step
 
 	mayBeBlocked bool          // the removal may need a confirmation
 	mustStay     string        // why the name must keep its records; "": it may reach its goal
@@ -93,6 +94,9 @@ func (r *intentRun) setGoal(e *expectation, next goal, existing records) {
 	e.countsUntil = e.due + eventTime
 	if e.wasPublished && next.reason == isGone {
 		e.notBefore = r.elapsed() + next.delay
+	}
+	if wasAllowed := before.isRemoval() && before.mustStay == "" && r.elapsed() >= before.notBefore; wasAllowed {
+		e.sentUntil = r.elapsed() + 2*r.Installation.Latency // before Adjust and before Apply
 	}
 	// A blocked removal stays blocked if only its reason changes, unless the step makes the name internal.
 	isMadeInternal := next.reason == isMadeHidden && r.step > 0 && r.intents.Steps[r.step-1].Action == makeInternal
@@ -168,6 +172,7 @@ func (r *intentRun) checkListing(namespace string, listed, chosen []name) {
 // checkWrite checks a change of a name by the webhook.
 func (r *intentRun) checkWrite(e *expectation, before, after records) {
 	switch {
+	case len(after) == 0 && r.elapsed() < e.sentUntil: // the deletion has crossed the step
 	case e.mustStay != "" && len(after) == 0:
 		r.report(releasesExactly, e, "has lost its records, although %s", e.mustStay)
 	case len(after) == 0 && r.elapsed() < e.notBefore:
