@@ -16,7 +16,9 @@ func TestTheTextBeginsWithTheAnswerAndWhatToDo(t *testing.T) {
 	for want, views := range map[string][]view.Name{
 		"published in view internal; excluded by a rule in view public\n\n": {published, {View: "public", State: view.Dropped}},
 		"held in view public: a is missing\n  Create it\n":                  {published, held("public", "held: a is missing. Create it")},
-		"held in views a, c: x.org is wrong\n  Revert the change, or run":   {held("a", "x.org is wrong"), held("b", "y"), held("c", "x.org is wrong")},
+		"held in views a, c: x.org is wrong\n  Revert the change, or run": {
+			held("a", "x.org is wrong"), held("b", "y"), held("c", "x.org is wrong"),
+		},
 	} {
 		var b strings.Builder
 		if err := (page.Explanation{Host: "www", Views: views}).Text(&b); err != nil {

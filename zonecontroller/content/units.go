@@ -68,10 +68,10 @@ func Together(changes []backend.Change, pairs [][2]backend.Key) {
 	}
 }
 
-// isAddressOrNS reports whether records of a type specify where a name is served.
 // Displaces reports whether RRsets of two types cannot both exist at one name: the types are the same, or one of them is a CNAME.
 func Displaces(a, b string) bool { return a == b || a == "CNAME" || b == "CNAME" }
 
+// isAddressOrNS reports whether records of a type specify where a name is served.
 func isAddressOrNS(typ string) bool { return isAddressType(typ) || typ == "NS" }
 
 func isAddressType(typ string) bool { return typ == "A" || typ == "AAAA" }

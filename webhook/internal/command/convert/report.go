@@ -86,7 +86,8 @@ func (c *conversion) stepsBack() (steps []string) {
 	}
 	for _, in := range c.instances {
 		if c.needsTakeover(in) && !in.sharesView {
-			steps = append(steps, "Only to go back (see the guide): give "+in.object+" these flags:\n# "+strings.Join(c.instances[0].ownershipArgs(), " "))
+			flags := strings.Join(c.instances[0].ownershipArgs(), " ")
+			steps = append(steps, "Only to go back (see the guide): give "+in.object+" these flags:\n# "+flags)
 		}
 	}
 	return steps

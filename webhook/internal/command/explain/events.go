@@ -63,7 +63,8 @@ func describeEvents(object claim.Ref, events []corev1.Event, now time.Time) stri
 	for i := range events {
 		fmt.Fprintf(&b, "  %s\n", lineOf(&events[i]))
 	}
-	b.WriteString("\nYou may not ask the webhook, so this is only from the object's Events. They do not show the records, whether a problem has\n" +
-		"ended, or whether the object exists and external-dns reads it. Your platform team gets that from the same command.\n")
+	b.WriteString("\nYou may not ask the webhook, so this is only from the object's Events.\n" +
+		"They do not show the records, whether a problem has ended, or whether the object exists and external-dns reads it.\n" +
+		"Your platform team gets that from the same command.\n")
 	return b.String()
 }
