@@ -42,6 +42,8 @@ type siteTarget struct {
 	detect detect.Plan // how the webhook itself detects the address, as a fallback
 }
 
+func (t siteTarget) uses(f wanip.Family) bool { return f == wanip.IPv4 && t.v4 || f == wanip.IPv6 && t.v6 }
+
 // sites reads the public addresses of sites from ConfigMaps. The addresses are kept when the configuration changes.
 type sites struct {
 	cluster        *rest.Config
@@ -291,14 +293,14 @@ func (s *sites) moves(target string) view.Moves {
 	if !ok {
 		return view.Moves{}
 	}
-	move := func(used bool, f wanip.Family) view.Move {
+	move := func(f wanip.Family) view.Move {
 		current := snapshot.Of(f)
-		if !used || current.Kind != wanip.Known {
+		if !t.uses(f) || current.Kind != wanip.Known {
 			return view.Move{}
 		}
 		return view.Move{To: current.Addr, From: r.former(snapshot, f)}
 	}
-	return view.Moves{V4: move(t.v4, wanip.IPv4), V6: move(t.v6, wanip.IPv6)}
+	return view.Moves{V4: move(wanip.IPv4), V6: move(wanip.IPv6)}
 }
 
 func policyReading(r wanip.Reading) policy.Reading {
@@ -326,12 +328,14 @@ func (s *sites) Collect(to chan<- prometheus.Metric) {
 	targets := slices.Sorted(maps.Keys(s.targets))
 	s.mu.Unlock()
 	for _, target := range targets {
-		_, _, snapshot, ok := s.lookUp(target)
+		t, _, snapshot, ok := s.lookUp(target)
 		if !ok {
 			continue
 		}
 		for _, family := range wanip.Families() {
-			s.collectFamily(to, target, family, snapshot.Of(family))
+			if t.uses(family) {
+				s.collectFamily(to, target, family, snapshot.Of(family))
+			}
 		}
 		to <- prometheus.MustNewConstMetric(s.written, prometheus.GaugeValue, oneIf(snapshot.State.Of(wanip.IPv4).Addr.IsValid()), target)
 		to <- prometheus.MustNewConstMetric(s.clocks, prometheus.GaugeValue, oneIf(snapshot.Clocks != ""), target)

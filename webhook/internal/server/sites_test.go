@@ -116,7 +116,7 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	registry.MustRegister(s)
 	one := source{configMap: configMap{"dns", "one"}}
 	other := source{configMap: configMap{"dns", "other"}}
-	targetWith := func(from source) siteTarget { return siteTarget{source: from, v4: true, v6: true} }
+	targetWith := func(from source) siteTarget { return siteTarget{source: from, v4: true} }
 	err := s.update(t.Context(), map[string]siteTarget{"a": targetWith(one), "b": targetWith(one), "c": targetWith(other)})
 	if err != nil {
 		t.Fatal(err)
@@ -154,6 +154,9 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	known := families[1] // sorted after spokedns_wan_ip_clock_wrong
 	if known.GetName() != "spokedns_wan_ip_known" || known.GetMetric()[0].GetGauge().GetValue() != 0 {
 		t.Errorf("got the metrics %v, want that the address is unknown", families)
+	}
+	if len(known.GetMetric()) != 1 {
+		t.Errorf("got %v, want only the family that the target uses", known)
 	}
 }
 
