@@ -151,7 +151,8 @@ func TestADeveloperExplainsAnObjectFromItsEvents(t *testing.T) {
 	}
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
 		out, err := explain("ing/" + s.ns + "/shop")
-		if answer, _, _ := strings.Cut(out, "\n"); err != nil || !strings.Contains(answer, "pubilc") || !strings.Contains(out, "They do not show") {
+		answer, _, _ := strings.Cut(out, "\n")
+		if err != nil || !strings.Contains(answer, "pubilc") || !strings.Contains(out, "They do not show") {
 			return fmt.Errorf("error %w, and:\n%s", err, out)
 		}
 		return nil
