@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -164,10 +166,16 @@ func (r *run) isHeldAfterEdit(at name) bool {
 		r.isExplainedAs(at, func(n view.Name) bool { return n.Situation == view.Suspicious && !n.DeletionBlocked })
 }
 
-// differsInTargetFrom reports whether the Service or Gateway of a target had another address than it has now.
+// differsInTargetFrom reports whether the Service, Gateway or site of a target had another address than it has now.
 func (m moment) differsInTargetFrom(now moment) bool {
 	for _, settings := range now.config.Targets {
-		if _, followed := settings.Follows(); followed != nil && m.addresses[followed.Name][0] != now.addresses[followed.Name][0] {
+		var source string
+		if _, followed := settings.Follows(); followed != nil {
+			source = followed.Name
+		} else if settings.WANIP != nil {
+			source = settings.WANIP.Name
+		}
+		if !slices.Equal(m.addresses[source], now.addresses[source]) {
 			return true
 		}
 	}
@@ -495,7 +503,13 @@ func (r *run) isRestoredAgain(at name) bool {
 // hasUnknownFilter reports whether a name has an object that external-dns filters out, and the configuration does not say so.
 // Such a filter is unknown to the webhook: externalDNSFilters lacks it.
 func (r *run) hasUnknownFilter(at name) bool {
-	return r.Installation.FiltersUnknown && r.Exclusion == byLabelFilter && r.hasExcludedObject(at)
+	selector, err := labels.Parse(r.Installation.LabelFilter)
+	mustSucceed(err)
+	isFiltered := func(o object) bool {
+		return o.Excluded && r.Exclusion == byLabelFilter || !selector.Matches(labels.Set(o.Labels))
+	}
+	hasFiltered := func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), isFiltered) }
+	return r.Installation.FiltersUnknown && r.inRecentMoment(hasFiltered)
 }
 
 // mayBeRecordOfExcluded reports whether a name has an excluded object, and nothing shows whether its records are that object's.
