@@ -32,6 +32,7 @@ func TestAnswersFollowReadiness(t *testing.T) {
 		const blueIP, greenIP, redIP = "203.0.113.1", "203.0.113.2", "203.0.113.3"
 		green, red := newFaultySite(t), newFaultySite(t)
 		green.zone, red.zone = blue.zone, blue.zone
+		blue.hasFaults = true // it loses the connection to the server
 		start := func(s *site, owner, address, backend string) {
 			s.Helper()
 			config := setup{

@@ -81,7 +81,7 @@ func TestUsualObjectsCauseNoWarning(t *testing.T) {
 	s.apply(inside)
 	s.settle()
 	// All tests share the cluster, so only the lines about this one count.
-	ownWarning := regexp.MustCompile(`(?m)^(WARN|FAIL) .*(objects .*/` + s.ns + `/|` + s.zone + `)`)
+	ownWarning := regexp.MustCompile(`(?m)^(WARN|FAIL) +(\S+ ` + s.zone + `|.*objects .*/` + s.ns + `/|.*\.` + s.zone + `)`)
 	report := s.doctor("--url="+s.webhook.Status, "--", "--txt-owner-id=e2e", "--txt-prefix=_owner-%{record_type}.", "--namespace="+s.ns)
 	if !strings.Contains(report, " passed, 0 failed") || ownWarning.MatchString(report) {
 		s.Errorf("want no warning from doctor:\n%s", report)

@@ -50,6 +50,7 @@ func (s *site) startAtWAN(c atWAN, x stack.ExternalDNSConfig) {
 
 func (s *site) startWebhookAtWAN(c atWAN) {
 	s.Helper()
+	s.hasFaults = true // the webhook may read no routes, and has no Lease
 	read := []string{"get", "list", "watch"}
 	identity, err := s.shared.api.Identity(s.ctx, "wan-"+s.ns, []rbacv1.PolicyRule{
 		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: read},
