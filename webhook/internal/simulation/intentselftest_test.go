@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,7 @@ func TestAChangeThatDoesNotArriveIsNoticed(t *testing.T) {
 				r.Config.Rails = new(r.intents.Rails)
 				c.falsify(r.Config.Rails)
 			})
+			found = slices.DeleteFunc(found, func(v violation) bool { return v.property == isQuiet }) // a needless hold also warns
 			if len(found) == 0 || found[0].property != c.want || !strings.Contains(found[0].message, c.message) {
 				t.Errorf("the violations are %v, want one of %q with %q", found, c.want, c.message)
 			}
