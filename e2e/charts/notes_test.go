@@ -96,7 +96,8 @@ func TestNotesShowHowToInstallMissingCRDs(t *testing.T) {
 			t.Errorf("%s: warned %t:\n%s", set, warned, output)
 		}
 		if wantWarning {
-			want = append(want, "kubectl -n dns rollout restart deploy/edge-webhook")
+			want = append(want, "kubectl -n dns rollout restart deploy/edge-webhook",
+				"kubectl -n dns exec deploy/edge-webhook -c webhook -- /spokedns doctor")
 		}
 		if diff := cmp.Diff(want, commandsIn(warning)); diff != "" {
 			t.Errorf("%s: -want +got\n%s", set, diff)

@@ -75,6 +75,6 @@ deploy/{{ $name }}
 
 Check the installation:
 
-  spokedns doctor -n {{ .Release.Namespace }}
+  kubectl -n {{ .Release.Namespace }} exec {{ include "webhook.writer" . }} -c webhook -- /spokedns doctor
 {{- end -}}
 {{- end }}
