@@ -74,7 +74,7 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 	}
 	want := []string{
 		"POD_NAME=metadata.name", "POD_NAMESPACE=metadata.namespace", "POD_UID=metadata.uid", "POD_IP=status.podIP",
-		"STATE_LEASE=edge-webhook", "STANDBY_WAIT=24h", "IDLE_WAIT=5m", "SINGLE_REPLICA=true",
+		"TAG_OF_EXTERNAL_DNS=v0.24.0", "STATE_LEASE=edge-webhook", "STANDBY_WAIT=24h", "IDLE_WAIT=5m", "SINGLE_REPLICA=true",
 	}
 	if diff := cmp.Diff(want, env); diff != "" {
 		t.Error(diff)
