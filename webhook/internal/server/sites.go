@@ -42,7 +42,9 @@ type siteTarget struct {
 	detect detect.Plan // how the webhook itself detects the address, as a fallback
 }
 
-func (t siteTarget) uses(f wanip.Family) bool { return f == wanip.IPv4 && t.v4 || f == wanip.IPv6 && t.v6 }
+func (t siteTarget) uses(f wanip.Family) bool {
+	return f == wanip.IPv4 && t.v4 || f == wanip.IPv6 && t.v6
+}
 
 // sites reads the public addresses of sites from ConfigMaps. The addresses are kept when the configuration changes.
 type sites struct {
