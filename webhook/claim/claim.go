@@ -243,6 +243,9 @@ func (c *Claim) Names(host string) bool {
 	return found
 }
 
+// Requests reports whether the object requests the host, even if it is a Route that no Gateway accepts now.
+func (c *Claim) Requests(host string) bool { return c.Names(host) || c.Wants(host) }
+
 // OnlyBeside reports whether the object requests only records other than addresses and CNAMEs for the host. See Beside.
 func (c *Claim) OnlyBeside(host string) bool {
 	_, found := slices.BinarySearch(c.Beside, host)

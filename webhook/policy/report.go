@@ -40,8 +40,10 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 		decided.reason = hv.host.pendingReason
 	}
 	out.Detail = hv.host.detailOf(decided)
-	if isHeld && out.Detail != nil && hv.host.run.sites[out.Site].V4.IsPending {
-		out.Detail.IsLagging = true
+	if out.Detail != nil {
+		awaitsObjects := hv.host.isLagging && decided.reason == hv.host.holdReason
+		awaitsDetection := isHeld && hv.host.run.sites[out.Site].V4.IsPending
+		out.Detail.IsLagging = awaitsObjects || awaitsDetection
 	}
 	return out
 }
@@ -77,6 +79,5 @@ func (h *host) detailOf(decided *verdict) *Detail {
 
 		Suspicious:   decided.isSuspicious,
 		AwaitsObject: decided.holds == awaitsObject,
-		IsLagging:    h.isLagging && decided.reason == h.holdReason,
 	}
 }

@@ -80,7 +80,7 @@ func (rv *review) inactiveRequests() (inactive []*requestInView) {
 		return found
 	}
 	for _, c := range rv.host.run.facts.Claims.ByHost(rv.host.name) {
-		if requestsHost(c, rv.host.name) && !isActive(c.Ref) {
+		if c.Requests(rv.host.name) && !isActive(c.Ref) {
 			inactive = append(inactive, rv.inView.inactiveRequest(rv.host.run.knownRequest(c, rv.host.name)))
 		}
 	}
@@ -94,9 +94,6 @@ func (rv *review) inactiveRequests() (inactive []*requestInView) {
 	}
 	return inactive
 }
-
-// requestsHost reports whether an object requests a host, even if it is a route that no Gateway accepts now.
-func requestsHost(c *claim.Claim, host string) bool { return c.Names(host) || c.Wants(host) }
 
 // requestOfOwner returns the request of the object in the ownership record, and whether that object may still request the host.
 func (rv *review) requestOfOwner() (owner *requestInView, mayRequest bool) {
@@ -172,7 +169,7 @@ func (rv *review) describe(req *requestInView) (o retention.Object, concerned bo
 // isUnrelated reports whether what the rules say about an object concerns other records than this one.
 func (rv *review) isUnrelated(o *retention.Object, c *claim.Claim) bool {
 	if o.Own {
-		return !requestsHost(c, rv.host.name) && rv.isReportedAfterItsEnd()
+		return !c.Requests(rv.host.name) && rv.isReportedAfterItsEnd()
 	}
 	return o.Values != nil && !requestsSetID(c, rv.record)
 }

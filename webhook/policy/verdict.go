@@ -214,6 +214,9 @@ func (req *requestInView) affectsAddress() bool {
 
 // droppedBesideOthers returns the claims that the view drops, if it publishes the host for another one.
 func (hv *hostInView) droppedBesideOthers() (dropped []claim.Ref) {
+	if len(hv.requests) < 2 {
+		return nil
+	}
 	if winner, _ := hv.winner(); winner == nil || winner.action == Drop {
 		return nil
 	}

@@ -85,7 +85,7 @@ func (k *knowledge) missingObjectHints(n *Name) []string {
 
 // isWanted reports whether an object requests a host, even if it is a route that no Gateway accepts.
 func (k *knowledge) isWanted(host string) bool {
-	return k.facts != nil && slices.ContainsFunc(k.facts.ByHost(host), func(c *claim.Claim) bool { return c.Names(host) || c.Wants(host) })
+	return k.facts != nil && slices.ContainsFunc(k.facts.ByHost(host), func(c *claim.Claim) bool { return c.Requests(host) })
 }
 
 // wildcardHint describes the closest wildcard above a name without records, or returns "".

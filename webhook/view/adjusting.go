@@ -144,7 +144,12 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 // conclude logs the result of all parts, and returns the notices for the users of objects.
 func (a *adjusting) conclude(ctx context.Context) []Notice {
 	a.decisionLog.logRefusals(ctx, a.log, a.metrics, a.refused)
-	unusual := slices.DeleteFunc(slices.Clone(a.special), func(d policy.Decision) bool { return d.Detail == nil || a.round.isUsualLag(&d) })
+	var unusual []policy.Decision
+	for i := range a.special {
+		if d := &a.special[i]; d.Detail != nil && !a.round.isUsualLag(d) {
+			unusual = append(unusual, *d)
+		}
+	}
 	notices := append(noticesOf(unusual, a.outside, a.round.dropped), noticesOfRefusals(a.refused)...)
 	if a.others != nil {
 		notices = append(notices, a.others.sortedNotices()...)

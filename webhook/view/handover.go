@@ -87,7 +87,7 @@ func (a *adjusting) hasPassed(host, from, to string) bool {
 	}
 	requestsHost := func(ref claim.Ref) bool {
 		c := a.known.Claims.ByRef(ref)
-		return c != nil && (c.Names(host) || c.Wants(host))
+		return c != nil && c.Requests(host)
 	}
 	return from != "" && !a.registry.Elsewhere(from) && requestsHost(current) && !requestsHost(former)
 }

@@ -74,7 +74,7 @@ var _ page.Objects = objectPageSource{}
 func (s objectPageSource) Explain(host string) []view.Name {
 	names := s.pageSource.Explain(host)
 	objects := s.watcher.Snapshot()
-	requesters := slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool { return !c.Names(host) && !c.Wants(host) })
+	requesters := slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool { return !c.Requests(host) })
 	var problems []string
 	for _, c := range requesters {
 		if problem := ObjectProblem(s.watcher, c); problem != "" {

@@ -17,13 +17,12 @@ import (
 // accessTimeout limits the wait for all services together.
 const accessTimeout = 10 * time.Second
 
-// Access returns an error if a service refuses the credentials of a view. It does nothing without the variables of the chart's Job:
-//
-//   - CHECK_ACCESS is "fail", or "warn" if the release may be about to replace the credentials. It also applies to invalid files.
-//   - RELEASE_SERVERS are the release's own Services and addresses. They only cause warnings, because their keys may be about to change.
+// Access returns an error if a service refuses the credentials of a view. It does nothing outside the chart's Job.
+// The variable RELEASE_SERVERS has the release's own Services and addresses. They only cause warnings, because their keys may be about
+// to change.
 func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
-	mode := os.Getenv("CHECK_ACCESS")
-	if mode != "fail" && mode != "warn" {
+	mode := currentJob()
+	if mode == outsideJob {
 		return nil
 	}
 
@@ -45,7 +44,7 @@ func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
 		switch {
 		case !backendkind.IsRefusal(err):
 			fmt.Fprintf(stdout, "The credentials of view %s were not checked: %v. Run helm test afterwards.\n", v.Name, err)
-		case mode == "warn" || backendkind.UsesServer(v.Backend.Settings, strings.Fields(os.Getenv("RELEASE_SERVERS"))):
+		case mode == lenientJob || backendkind.UsesServer(v.Backend.Settings, strings.Fields(os.Getenv("RELEASE_SERVERS"))):
 			fmt.Fprintf(stdout, "WARNING: view %s: %v. This release may correct that. Run helm test afterwards.\n", v.Name, err)
 		default:
 			refused = append(refused, fmt.Errorf("view %s: %w", v.Name, err))

@@ -39,7 +39,7 @@ func Run(f *config.File, stdout io.Writer) error {
 		}
 	}
 	description := f.Describe()
-	if isHelmHook := os.Getenv("CHECK_ACCESS") != ""; isHelmHook { // Helm prints the output as one line of its log
+	if currentJob() != outsideJob { // Helm prints the output as one line of its log
 		description = "The configuration is valid.\n"
 	}
 	_, err = io.WriteString(stdout, description)
@@ -57,8 +57,7 @@ func checkFiles(f *config.File, stdout io.Writer) (absent []string, err error) {
 		return nil, backendkind.CheckSharing(f, backends)
 	}
 	absent, err = splitFileErrors(err)
-	releaseMayReplaceFiles := os.Getenv("CHECK_ACCESS") == "warn" // set by the chart's Job
-	if err != nil && releaseMayReplaceFiles {
+	if err != nil && currentJob() == lenientJob {
 		fmt.Fprintf(stdout, "WARNING: %v. This release may correct that. Run spokedns doctor afterwards.\n", err)
 		return absent, nil
 	}

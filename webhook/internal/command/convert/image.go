@@ -13,9 +13,9 @@ import (
 
 // Minor versions of external-dns.
 const (
-	oldestSupported   = 20
-	firstWithNewNames = 22 // for the prefix of annotations, and for the ownership records of aliases
-	firstWithBoth     = 23 // it can read both of its prefixes
+	oldestSupported    = 20
+	firstWithNewPrefix = 22 // of annotations
+	firstWithBoth      = 23 // it can read both of its prefixes
 )
 
 var (
@@ -39,7 +39,7 @@ func (c *conversion) convertImage(dns tree, prefixes []string) {
 		tag = fmt.Sprintf("v0.%d.0", oldestSupported)
 	}
 	// Teams can only rename their annotations with a later release, and that reads Ingresses and Services in the same way.
-	upgradesSafely := in.Before(firstWithNewNames) && !slices.ContainsFunc(c.instances, (*instance).hasVersionedSource)
+	upgradesSafely := in.Before(firstWithNewPrefix) && !slices.ContainsFunc(c.instances, (*instance).hasVersionedSource)
 	needsBothPrefixes := in.Before(firstWithBoth) && len(prefixes) > 1
 	if !upgradesSafely && !needsBothPrefixes {
 		c.release = tag
@@ -85,5 +85,5 @@ func (in *instance) hasVersionedSource() bool {
 
 // hasFormerAliases reports whether the instance only recognizes an alias in Route 53 by an ownership record for a CNAME.
 func (in *instance) hasFormerAliases() bool {
-	return in.provider == "aws" && in.Before(firstWithNewNames) && in.values.get("externalDNS.registry") == "txt"
+	return in.provider == "aws" && in.Before(externaldns.FirstWithAliasOwnership) && in.values.get("externalDNS.registry") == "txt"
 }

@@ -154,8 +154,8 @@ func (t *takeover) isUnrequested(viewName, zone, host string) bool {
 		if n.State == view.Dropped { // a rule excludes the name from this view
 			return true
 		}
-		// Foreign means that the records are unmanaged. Wants covers the routes that no Gateway accepts now.
-		requestsHost := func(c *claim.Claim) bool { return c.Names(host) || c.Wants(host) }
+		// Foreign means that the records are unmanaged.
+		requestsHost := func(c *claim.Claim) bool { return c.Requests(host) }
 		return n.State == view.Foreign && !slices.ContainsFunc(t.Watcher().Snapshot().ByHost(host), requestsHost)
 	})
 }

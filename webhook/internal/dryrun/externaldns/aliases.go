@@ -6,13 +6,14 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
-// Before v0.22, external-dns gives an alias of type A in Route 53 the ownership record of a CNAME, and recognizes no other. Later
-// releases write that of an A record, and read both.
+// FirstWithAliasOwnership is the first minor version that gives an alias of type A in Route 53 the ownership record of an A record. It also
+// reads that of a CNAME, which is the only one that earlier versions write and recognize.
+const FirstWithAliasOwnership = 22
 
 // asFormerAlias returns a record as the CNAME whose ownership record the release requires for it, or nil if it requires none.
 func (e *ExternalDNS) asFormerAlias(record *endpoint.Endpoint) *endpoint.Endpoint {
 	isAlias, _ := record.GetBoolProviderSpecificProperty("alias")
-	if !isBefore(e.release, 22) || !isAlias || record.RecordType != endpoint.RecordTypeA {
+	if !isBefore(e.release, FirstWithAliasOwnership) || !isAlias || record.RecordType != endpoint.RecordTypeA {
 		return nil
 	}
 	former := record.DeepCopy()
