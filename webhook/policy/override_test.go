@@ -1,6 +1,7 @@
 package policy_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -301,5 +302,24 @@ func TestConflictsAreReported(t *testing.T) {
 		if got := r.Decisions[0].String(); got != want {
 			t.Errorf("decision %q, want %q", got, want)
 		}
+	}
+}
+
+// With split-horizon DNS, each view can have its own object for a name.
+func TestOnlyPublishedObjectsConflict(t *testing.T) {
+	const host = "www.example.org"
+	config := splitHorizon()
+	config.Targets = map[string]policy.Target{"hub": hub["hub"], "other": {Static: []string{"198.51.100.7"}}}
+	public, dropped := ingress("a/public", "nginx", host, "10.0.0.1"), ingress("a/internal", "nginx-internal", host, "10.0.0.2")
+	differing := annotated(ingress("a/other", "nginx", host, "10.0.0.1"), newer+"webhook-target", "other")
+	inPublicView := func(claims ...*claim.Claim) *policy.Detail {
+		r := adjust(t, config, policy.Facts{Claims: objects(claims...)}, ep(host+" A 10.0.0.1 10.0.0.2", from("ingress/a/public")))
+		return r.Decisions[slices.IndexFunc(r.Decisions, func(d policy.Decision) bool { return d.View == "public" })].Detail
+	}
+	if d := inPublicView(public, dropped); d == nil || d.Conflict != "" || !slices.Equal(d.Dropped, []claim.Ref{dropped.Ref}) {
+		t.Errorf("%v, want a dropped object without a conflict", d)
+	}
+	if d := inPublicView(public, dropped, differing); d == nil || !strings.Contains(d.Conflict, "ingress/a/other is for rewrite to other") {
+		t.Errorf("%v, want a conflict of the published objects", d)
 	}
 }

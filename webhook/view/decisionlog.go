@@ -199,8 +199,7 @@ func newRuling(d *policy.Decision) *ruling {
 	r.detail = d.Detail.String()
 	r.ignoredSettings = d.Detail.Ignored
 	r.inNoView = d.Detail.InNoView
-	// It is no conflict if the view drops one of the objects: an internal and a public object often have the same name.
-	r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0
+	r.hasConflict = d.Detail.Conflict != ""
 	r.dropped = slices.Clone(d.Detail.Dropped)
 	r.isSuspicious, r.isLagging = d.Detail.Suspicious, d.Detail.IsLagging
 	for _, refused := range d.Detail.Refused {

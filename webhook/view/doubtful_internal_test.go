@@ -7,8 +7,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Objects with the same host differ. That only counts as a conflict if no rule drops one of them.
-func TestADroppedObjectBesideAPublishedOneIsNoConflict(t *testing.T) {
+// The rules only report a conflict between published objects, so a further object that is dropped must not hide it.
+func TestAConflictCountsBesideADroppedObject(t *testing.T) {
 	hasConflict := func(dropped ...claim.Ref) bool {
 		const expectedNames, anyHash = 0, 0
 		d := &policy.Decision{Detail: &policy.Detail{Conflict: "they differ", Dropped: dropped}}
@@ -18,7 +18,7 @@ func TestADroppedObjectBesideAPublishedOneIsNoConflict(t *testing.T) {
 	if !hasConflict() {
 		t.Error("published objects that differ are no conflict")
 	}
-	if hasConflict(claim.Ref{Kind: "ingress", Namespace: "a", Name: "internal"}) {
-		t.Error("a dropped object is a conflict")
+	if !hasConflict(claim.Ref{Kind: "ingress", Namespace: "a", Name: "internal"}) {
+		t.Error("a dropped object hides the conflict")
 	}
 }
