@@ -62,5 +62,5 @@ func Judge(s *State) Report {
 	}
 	checks := slices.Concat([]Result{s.checkSynchronization()}, s.checkConfiguration(), s.checkZones(), s.checkNames())
 	checks = slices.Concat(checks, s.checkDoubtful(), s.checkWarnings(checks), s.checkAlerts())
-	return Report{Checks: checks, Settling: !s.hasSynchronized() || s.hasUnexplainedWait()}
+	return Report{Checks: checks, Settling: !s.hasSynchronized() || s.awaitsFirstListing() || s.hasUnexplainedWait()}
 }

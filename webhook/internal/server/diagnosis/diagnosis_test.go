@@ -200,3 +200,18 @@ func TestASiteWithoutIPControllerIsQuiet(t *testing.T) {
 		}
 	}
 }
+
+func TestAReportSettlesWithTheFirstListing(t *testing.T) {
+	s := healthy()
+	if Judge(s).Settling {
+		t.Error("a webhook that has listed its zones is settling")
+	}
+	s.Metrics = nil
+	if !Judge(s).Settling {
+		t.Error("a webhook that has started between two calls of a synchronization is not settling")
+	}
+	s.addFailure("records", 0)
+	if Judge(s).Settling {
+		t.Error("a webhook whose first listing has failed is settling")
+	}
+}

@@ -46,6 +46,10 @@ func (s *State) cannotList() bool {
 	return hasFailed(call) && call.At.After(s.lastListing())
 }
 
+// awaitsFirstListing reports whether external-dns has not requested the records from this process yet. It can have got them from the
+// previous one, and have continued that synchronization here.
+func (s *State) awaitsFirstListing() bool { return s.lastListing().IsZero() && !s.cannotList() }
+
 // isFailing reports whether the last synchronization has failed.
 func (s *State) isFailing() bool {
 	apply, adjust := s.lastCall(extdns.CallApply), s.lastCall(extdns.CallAdjust)
