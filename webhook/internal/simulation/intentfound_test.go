@@ -79,6 +79,7 @@ func intentHistories() map[string]*intentHistory {
 		"a restored object is deleted before a restart":    sixIngresses(deletingMost(), restoreAll, deleting("wiki"), restart),
 		"an object is deleted after a restart":             sixIngresses(blocked, restart, deleting("billing")),
 		"a deletion waits during a restart":                sixIngresses(blocked, deleting("billing"), restart),
+		"a deletion waits while a filter is mistyped":      sixIngresses(blocked, deleting("billing"), editing(mistypedFilter)),
 		"a name that a private target has blocked is made internal": sixIngresses(editing(privateTarget), deletingMost(), restoreAll,
 			hidingBy(byAnnotation, "wiki")),
 		"a name that a private target has blocked is made internal after a restart": sixIngresses(editing(privateTarget), deletingMost(),

@@ -60,7 +60,7 @@ func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 	}
 	for _, d := range candidates {
 		if d.isLimited() && d.finding.Suspicion != "" {
-			d.block(r.Limit.Share, r.Now)
+			d.blockedShare = r.Limit.Share // without blockedAt, because an edit does not make further objects disappear
 		}
 	}
 	r.applyLimit(candidates, content)

@@ -96,7 +96,7 @@ type pendingDeletion struct {
 type progress struct {
 	since        time.Time // when the cause was first found
 	blockedShare float64   // the rails.maxDeleteShare that blocks the deletion; 0 if the deletion is not blocked
-	blockedAt    time.Time // when the limit first blocked it; zero if that was before the webhook's restart
+	blockedAt    time.Time // when the limit first blocked it; zero if an edit did, or if that was before the webhook's restart
 	offeredAt    time.Time // when the record was first left out of a response, so that external-dns could delete it
 	attempted    bool      // external-dns has requested the deletion
 	announced    bool      // see Reviewed.First
