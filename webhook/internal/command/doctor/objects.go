@@ -31,7 +31,7 @@ func keysOf(f *config.File) metadata.Keys {
 // checkObjects reports mistakes in the objects that external-dns reads.
 func (d *doctor) checkObjects(r *report) {
 	keys := keysOf(d.file)
-	found := findings{}
+	found, optOuts := findings{}, findings{}
 	for c := range claim.All(d.cluster.Watcher().Snapshot()) {
 		const noSpecificHost = ""
 		if isFilteredOut := d.rules.FilteredBy(c, noSpecificHost) != ""; isFilteredOut {
@@ -41,6 +41,8 @@ func (d *doctor) checkObjects(r *report) {
 		for _, mistake := range mistakes {
 			found.add(c.String(), mistake)
 		}
+		optOuts.add(c.String(), keys.OptOut(c))
 	}
 	found.report(r, warning, "objects", "correct the object")
+	optOuts.report(r, passed, "objects", "")
 }

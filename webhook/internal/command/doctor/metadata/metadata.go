@@ -71,6 +71,15 @@ func (k Keys) Mistakes(c *claim.Claim) (all []string) {
 	return all
 }
 
+// OptOut describes the annotation with which an object asks external-dns to ignore it, or returns "".
+func (k Keys) OptOut(c *claim.Claim) string {
+	key := k.keyFor(c, "controller")
+	if value := c.Annotations[key]; key != "" && value != ownController && checkValue(c, "controller", value) == "" {
+		return fmt.Sprintf("external-dns ignores the object, because the annotation %s is %.200q", key, value)
+	}
+	return ""
+}
+
 // MistakesOfGateway returns the annotations of a Gateway that have no effect. With a hostname, they are for the Gateway's Service, to which
 // some controllers copy them.
 func (k Keys) MistakesOfGateway(annotations map[string]string) (all []string) {

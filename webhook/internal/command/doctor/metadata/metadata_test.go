@@ -42,7 +42,8 @@ func TestMistakes(t *testing.T) {
 		`annotations: {P/internal-hostname: a.example.org}`:                      "only reads it on a Service",
 		`annotations: {P/target: 10.0.0.300}`:                                    "must be IP addresses",
 		`annotations: {P/ttl: 5 min}`:                                            "a duration such as 5m",
-		`annotations: {P/controller: nginx}`:                                     "ignores the object",
+		`annotations: {P/controller: dns-controler}`:                             "ignores the object",
+		`annotations: {P/controller: external-dns}`:                              "ignores the object",
 		`annotations: {P/ingress-hostname-source: annotation}`:                   "defined-hosts-only or annotation-only",
 		`{hosts: [], annotations: {P/ingress-hostname-source: annotation-only}}`: "without a host name",
 		`annotations: {P/target: 10.0.0.1, A/target: 10.0.0.2}`:                  "has another value",
@@ -63,6 +64,18 @@ func TestMistakes(t *testing.T) {
 		}
 		if len(got) != wantCount || !strings.Contains(strings.Join(got, ""), want) {
 			t.Errorf("%s: got %q, want %q", metadata, got, want)
+		}
+	}
+}
+
+func TestAnotherControllerIsReportedButNoMistake(t *testing.T) {
+	for value, isOptOut := range map[string]bool{"none": true, "nginx": true, "": true, "dns-controller": false} {
+		c := ingress(map[string]string{alpha + "controller": value})
+		if got := keys().OptOut(c); strings.Contains(got, "ignores the object") != isOptOut {
+			t.Errorf("%q: got %q, want an opt-out: %v", value, got, isOptOut)
+		}
+		if got := keys().Mistakes(c); len(got) > 0 {
+			t.Errorf("%q: got the mistakes %q", value, got)
 		}
 	}
 }

@@ -13,6 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
+// ownController is the only value of the annotation controller with which external-dns reads an object.
+const ownController = "dns-controller"
+
 // checkValue returns what is wrong with the value of one of external-dns's annotations, or "".
 func checkValue(c *claim.Claim, name, value string) string {
 	if want := requirement(c, name, value); want != "" {
@@ -40,8 +43,8 @@ func requirement(c *claim.Claim, name, value string) string {
 		return "must be IP addresses or a complete host name, separated by commas"
 	case name == "ttl" && externaldns.InvalidTTL(c) != "":
 		return "must be a positive number of seconds, or a duration such as 5m"
-	case name == "controller" && value != "dns-controller":
-		return "external-dns ignores the object, unless that is dns-controller or is removed"
+	case name == "controller" && value != ownController && intendedWord(value, []string{ownController, "external-dns"}) != "":
+		return "external-dns ignores the object, unless that is " + ownController + " or is removed"
 	case choices != nil && !slices.ContainsFunc(choices, isChosen):
 		return "must be " + strings.Join(choices, " or ")
 	case name == "ingress-hostname-source" && len(c.Hosts) == 0:
