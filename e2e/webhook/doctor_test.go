@@ -304,4 +304,5 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	doctorListsTheSpokes(t, api)
 	takeoverRefusesARunningSpoke(t, api)
 	takeoverShowsThatANameBecomesPublic(t, api)
+	doctorFindsALateHeartbeat(t, api)
 }

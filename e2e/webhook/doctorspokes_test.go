@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -62,14 +63,32 @@ func doctorListsTheSpokes(t *testing.T, api *stack.APIServer) {
 			"warn owners: not encrypted yet",
 			`ok owners: "encrypted" has`,
 		},
-		"txtOwnerID: encrypted" + withKey: {
-			"warn owners: such as ingress/shop/encrypted",
-			"warn owners: no current heartbeat",
-		},
+		// Before its first heartbeat, as during a dry run, a cluster is not late with one.
+		"txtOwnerID: encrypted" + withKey: {"warn owners: such as ingress/shop/encrypted"},
 	} {
 		config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true", "externalDNS: {"+settings+"}")
 		wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), append(want, adviceForSilentOwner)...)
 	}
+}
+
+// doctorFindsALateHeartbeat gives the owner older a heartbeat of this cluster, which is two hours old.
+func doctorFindsALateHeartbeat(t *testing.T, api *stack.APIServer) {
+	system, err := api.Clientset.CoreV1().Namespaces().Get(t.Context(), metav1.NamespaceSystem, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster := sha256.Sum256([]byte(system.UID))
+	nsupdate := exec.CommandContext(t.Context(), "nsupdate", "-y", "hmac-sha256:k:"+doctorSecret)
+	nsupdate.Stdin = strings.NewReader(fmt.Sprintf(
+		"server %s\nzone spokes.org\nadd %s.spokes.org 60 TXT \"spokedns-cluster/2 owner=older cluster=%x version=1.2.3 at=%s\"\nsend\n",
+		firstServer, heartbeatLabels("older"), cluster[:6], time.Now().Add(-2*time.Hour).UTC().Format(time.RFC3339)))
+	if out, err := nsupdate.CombinedOutput(); err != nil {
+		t.Fatalf("nsupdate: %v: %s", err, out)
+	}
+
+	config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true", "externalDNS: {txtOwnerID: older}")
+	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig),
+		"warn owners: no current heartbeat", "warn owners: such as ingress/shop/older")
 }
 
 // older.spokes.org exists only in the internal view. After a takeover, this cluster would also publish it in the public view.
