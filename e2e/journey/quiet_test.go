@@ -100,6 +100,27 @@ func TestUsualObjectsCauseNoWarning(t *testing.T) {
 	s.settle()
 }
 
+// The API server refuses Events in a namespace that is being deleted, with the same status as for a missing permission.
+func TestADeletedNamespaceCausesNoWarning(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dns := bind(s)
+	const rules = "- {match: {ingressClasses: [public]}, action: keep}\n- {action: drop}"
+	config := setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}}
+	s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s), Env: []string{"POD_NAMESPACE=default"}})
+	s.startExternalDNS(stack.ExternalDNSConfig{})
+	app := ingress{name: "app", class: "public", hosts: []string{"app"}, at: []string{"10.1.0.1"}}
+	s.apply(app)
+	dns.answers("app", "A", "10.1.0.1")
+
+	// Without a controller for namespaces, the objects stay.
+	s.must(s.shared.api.Clientset.CoreV1().Namespaces().Delete(s.ctx, s.ns, metav1.DeleteOptions{}))
+	app.class = "internal" // the webhook reports that in an Event
+	s.apply(app)
+	dns.answers("app", "A")
+	s.settle()
+}
+
 func TestDoctorAndExplainGiveTheSameReason(t *testing.T) {
 	t.Parallel()
 	s := newFaultySite(t)

@@ -11,8 +11,11 @@ import (
 	"os"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 )
@@ -55,12 +58,15 @@ func (s *Server) createReplicaEvent(ctx context.Context, typ, reason, message st
 	}()
 }
 
-// createObjectEvent creates an Event on an object that requests a name.
+// createObjectEvent creates an Event on an object that requests a name, unless the object is gone.
 func (s *Server) createObjectEvent(ctx context.Context, e objectEvent) error {
 	if err := s.leadership.standby(); err != nil {
 		return err
 	}
 	object, err := s.watcher.Object(ctx, e.object)
+	if isDeleted := listwatch.Refused(err, http.StatusNotFound); isDeleted {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -70,7 +76,8 @@ func (s *Server) createObjectEvent(ctx context.Context, e objectEvent) error {
 // errEventsForbidden is returned without the permission to create Events, which is optional.
 var errEventsForbidden = errors.New("the permission to create Events is missing")
 
-// createEvent creates an Event on an object. `kubectl describe` only shows it if the object's UID is correct.
+// createEvent creates an Event on an object, unless its namespace is being deleted. `kubectl describe` only shows it if the object's UID
+// is correct.
 func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ, reason, message string) error {
 	client, err := rest.HTTPClientFor(cfg)
 	if err != nil {
@@ -115,11 +122,21 @@ func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ
 	if resp.StatusCode == http.StatusCreated {
 		return nil
 	}
+	const maxStatusBytes = 1 << 16
+	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxStatusBytes))
+	return errorOfRefusedEvent(resp.StatusCode, answer)
+}
+
+// errorOfRefusedEvent returns the error for a response of the API server, or nil if it only refuses because it is deleting the namespace.
+func errorOfRefusedEvent(code int, answer []byte) error {
+	var refusal apierrors.StatusError
+	if json.Unmarshal(answer, &refusal.ErrStatus) == nil && apierrors.HasStatusCause(&refusal, corev1.NamespaceTerminatingCause) {
+		return nil
+	}
 	const maxErrorBytes = 512
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBytes))
-	err = fmt.Errorf("%s: %s", resp.Status, bytes.TrimSpace(answer))
-	if resp.StatusCode == http.StatusForbidden {
-		err = fmt.Errorf("%w: %w", errEventsForbidden, err)
+	err := fmt.Errorf("%d %s: %s", code, http.StatusText(code), secret.Clipped(string(bytes.TrimSpace(answer)), maxErrorBytes))
+	if code == http.StatusForbidden {
+		return fmt.Errorf("%w: %w", errEventsForbidden, err)
 	}
 	return err
 }
