@@ -107,7 +107,7 @@ func TestADeletedNamespaceCausesNoWarning(t *testing.T) {
 	dns := bind(s)
 	const rules = "- {match: {ingressClasses: [public]}, action: keep}\n- {action: drop}"
 	config := setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}}
-	s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s), Env: []string{"POD_NAMESPACE=default"}})
+	s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s), Env: []string{"POD_NAMESPACE=default", "STATE_LEASE=" + s.ns}})
 	s.startExternalDNS(stack.ExternalDNSConfig{})
 	app := ingress{name: "app", class: "public", hosts: []string{"app"}, at: []string{"10.1.0.1"}}
 	s.apply(app)
