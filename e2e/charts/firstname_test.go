@@ -43,7 +43,7 @@ func (s server) leadsToAFirstName(t *testing.T) {
 		if service, err = s.client.CoreV1().Services(fresh).UpdateStatus(t.Context(), service, metav1.UpdateOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		want := "dig " + test.want + " +short hello.example.org\n/spokedns explain hello.example.org\n"
+		want := "dig " + test.want + " +short hello.example.org\n/spokedns explain hello.example.org\n/spokedns doctor\n"
 		if out := s.runShell(commandsIn(output)); !strings.HasSuffix(out, want) {
 			t.Errorf("%+v: want at the end\n%sgot\n%s", test.ingress, want, out)
 		}
