@@ -74,7 +74,7 @@ func (k Keys) Mistakes(c *claim.Claim) (all []string) {
 // OptOut describes the annotation with which an object asks external-dns to ignore it, or returns "".
 func (k Keys) OptOut(c *claim.Claim) string {
 	key := k.keyFor(c, "controller")
-	if value := c.Annotations[key]; key != "" && value != ownController && checkValue(c, "controller", value) == "" {
+	if value := c.Annotations[key]; key != "" && isOptOut(c, value) {
 		return fmt.Sprintf("external-dns ignores the object, because the annotation %s is %.200q", key, value)
 	}
 	return ""

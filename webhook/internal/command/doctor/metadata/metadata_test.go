@@ -43,6 +43,7 @@ func TestMistakes(t *testing.T) {
 		`annotations: {P/target: 10.0.0.300}`:                                    "must be IP addresses",
 		`annotations: {P/ttl: 5 min}`:                                            "a duration such as 5m",
 		`annotations: {P/controller: dns-controler}`:                             "ignores the object",
+		`{ingressClass: nginx, annotations: {P/controller: nginx}}`:              "ignores the object",
 		`annotations: {P/controller: external-dns}`:                              "ignores the object",
 		`annotations: {P/ingress-hostname-source: annotation}`:                   "defined-hosts-only or annotation-only",
 		`{hosts: [], annotations: {P/ingress-hostname-source: annotation-only}}`: "without a host name",
@@ -69,7 +70,7 @@ func TestMistakes(t *testing.T) {
 }
 
 func TestAnotherControllerIsReportedButNoMistake(t *testing.T) {
-	for value, isOptOut := range map[string]bool{"none": true, "nginx": true, "": true, "dns-controller": false} {
+	for value, isOptOut := range map[string]bool{"none": true, "other": true, "": true, "dns-controller": false} {
 		c := ingress(map[string]string{alpha + "controller": value})
 		if got := keys().OptOut(c); strings.Contains(got, "ignores the object") != isOptOut {
 			t.Errorf("%q: got %q, want an opt-out: %v", value, got, isOptOut)

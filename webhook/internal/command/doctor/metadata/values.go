@@ -43,7 +43,7 @@ func requirement(c *claim.Claim, name, value string) string {
 		return "must be IP addresses or a complete host name, separated by commas"
 	case name == "ttl" && externaldns.InvalidTTL(c) != "":
 		return "must be a positive number of seconds, or a duration such as 5m"
-	case name == "controller" && value != ownController && intendedWord(value, []string{ownController, "external-dns"}) != "":
+	case name == "controller" && value != ownController && !isOptOut(c, value):
 		return "external-dns ignores the object, unless that is " + ownController + " or is removed"
 	case choices != nil && !slices.ContainsFunc(choices, isChosen):
 		return "must be " + strings.Join(choices, " or ")
@@ -51,6 +51,13 @@ func requirement(c *claim.Claim, name, value string) string {
 		return "that leaves the object without a host name; remove it"
 	}
 	return ""
+}
+
+// isOptOut reports whether a value of the annotation controller is meant to hide the object. Users also mistake the annotation for one that
+// names external-dns, or their ingress controller.
+func isOptOut(c *claim.Claim, value string) bool {
+	namesIngressController := value != "" && value == c.IngressClass
+	return !namesIngressController && intendedWord(value, []string{ownController, "external-dns"}) == ""
 }
 
 // isListOf reports whether all items of a list are valid. external-dns removes spaces, but no line breaks between the items.
