@@ -2,6 +2,9 @@ package charts_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -324,15 +327,17 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			output, err := os.ReadFile(w.Log)
-			if err != nil {
-				t.Fatal(err)
+			// The webhook must use all its read permissions, and need no others. It can be ready just before it logs its last watch.
+			var output []byte
+			if err := stack.Eventually(t.Context(), stack.Patience, func(context.Context) (err error) {
+				output, err = os.ReadFile(w.Log)
+				return errors.Join(err, checkReadPermissionsInUse(r, string(output)))
+			}); err != nil {
+				t.Error(err)
 			}
-			// The webhook must use all its read permissions, and need no others.
 			if strings.Contains(string(output), "level=WARN") {
 				t.Errorf("the webhook warns:\n%s", output)
 			}
-			expectReadPermissionsInUse(t, r, string(output))
 		})
 	}
 }
@@ -366,9 +371,8 @@ func argsForOneRunWithoutWebhook(chartArgs []string, kubeconfig string) []string
 	return append(args, "--kubeconfig="+kubeconfig, "--once", "--metrics-address=127.0.0.1:0", "--inmemory-zone=example.org")
 }
 
-// expectReadPermissionsInUse checks that the webhook's log names each resource that it may read.
-func expectReadPermissionsInUse(t *testing.T, r release, output string) {
-	t.Helper()
+// checkReadPermissionsInUse checks that the webhook's log names each resource that it may read.
+func checkReadPermissionsInUse(r release, output string) error {
 	for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
 		if strings.HasSuffix(role.Name, ":external-dns") {
 			continue
@@ -378,10 +382,11 @@ func expectReadPermissionsInUse(t *testing.T, r release, output string) {
 				continue // the Gateway API has moved these kinds to another group, so the server has no CRD for them
 			}
 			if !strings.Contains(output, "resource="+resource+" state=") {
-				t.Errorf("the webhook may read %s, and does not:\n%s", resource, output)
+				return fmt.Errorf("the webhook may read %s, and does not:\n%s", resource, output)
 			}
 		}
 	}
+	return nil
 }
 
 // readableResources returns the resources for which the rules allow more than creating, such as "services" or
