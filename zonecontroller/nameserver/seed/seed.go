@@ -17,6 +17,8 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/spokedns/spokedns/internal/dnsport"
+
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
@@ -52,14 +54,8 @@ type Server struct {
 
 // New opens the port. Call Serve to respond.
 func New(ctx context.Context, cfg Config) (*Server, error) {
-	lc := net.ListenConfig{}
-	tcp, err := lc.Listen(ctx, "tcp", cfg.Listen)
+	tcp, udp, err := dnsport.Listen(ctx, cfg.Listen)
 	if err != nil {
-		return nil, fmt.Errorf("seed: %w", err)
-	}
-	udp, err := lc.ListenPacket(ctx, "udp", tcp.Addr().String())
-	if err != nil {
-		_ = tcp.Close()
 		return nil, fmt.Errorf("seed: %w", err)
 	}
 	advertise := cmp.Or(cfg.Advertise, tcp.Addr().String())

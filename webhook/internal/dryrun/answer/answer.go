@@ -14,6 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/internal/dnsname"
+	"github.com/spokedns/spokedns/internal/dnsport"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -38,13 +39,8 @@ type content struct {
 func Listen(ctx context.Context, address string) (*Server, error) {
 	s := &Server{ctx: ctx}
 	s.Replace(nil, nil)
-	var lc net.ListenConfig
 	var err error
-	if s.tcp, err = lc.Listen(ctx, "tcp", address); err != nil {
-		return nil, err
-	}
-	if s.udp, err = lc.ListenPacket(ctx, "udp", s.tcp.Addr().String()); err != nil {
-		_ = s.tcp.Close() // nothing was served
+	if s.tcp, s.udp, err = dnsport.Listen(ctx, address); err != nil {
 		return nil, err
 	}
 	return s, nil
