@@ -249,7 +249,6 @@ linters:
           list-mode: lax
           allow:
             - github.com/spokedns/spokedns/webhook/internal/command/internal
-            - github.com/spokedns/spokedns/webhook/internal/command/doctor/metadata
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
             - {pkg: github.com/spokedns/spokedns/webhook/internal/command/, desc: "commands must not import each other"}

@@ -2,6 +2,7 @@ package journey_test
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -24,6 +25,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	applyIngress("ipv6", noAnnotations, "2001:db8::1")         // excluded by the flags below
 	applyIngress("waiting", noAnnotations)                     // no address
 	s.apply(service{name: "mail", hosts: []string{"mail"}, at: []string{"10.1.0.5"}, externalIPs: []string{"10.1.0.6"}})
+	applyIngress("typo", map[string]string{"external-dns.io/hostname": s.name("extra")}, "10.1.0.8")
 	s.apply(ingress{name: "previews", class: "nginx", hosts: []string{"*.preview"}, at: []string{"10.1.0.7"}})
 
 	flags := []string{"--exclude-domains=" + s.name("staging"), "--exclude-record-types=AAAA", "--dry-run"}
@@ -31,6 +33,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	dns.answers("store", "A", "10.1.0.1")
 	dns.answers("mail", "A", "10.1.0.6")
 	dns.awaitNoRecords("ignored", "A")
+	dns.awaitNoRecords("extra", "A")
 	dns.awaitNoRecords("staging", "A")
 	dns.awaitNoRecords("ipv6", "AAAA")
 
@@ -53,6 +56,19 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 		if !regexp.MustCompile("WARN .*" + want).MatchString(report) {
 			t.Errorf("want a warning like %s in:\n%s", want, report)
 		}
+	}
+
+	// explain gives the same reasons: for a published name, a missing name, and an object without a name.
+	for subject, reason := range map[string]string{
+		s.name("store"): "the annotation external-dns.kubernetes.io/targets is ignored: it must be external-dns.kubernetes.io/target",
+		s.name("extra"): "the annotation external-dns.io/hostname is ignored: it must be external-dns.kubernetes.io/hostname",
+
+		"ingress/" + s.ns + "/ignored 2>&1 || true": `the annotation external-dns.kubernetes.io/controller is "nginx"`,
+	} {
+		if !strings.Contains(report, reason) {
+			t.Errorf("want %s in:\n%s", reason, report)
+		}
+		s.awaitOutput("spokedns explain "+subject, regexp.QuoteMeta(reason))
 	}
 
 	// The remaining reports come from the running webhook.

@@ -142,6 +142,9 @@ type Claim struct {
 	GatewayClasses []string          // classes of the Gateways a Route is attached to, sorted
 	Labels         map[string]string // the object's labels that rules use
 	Annotations    map[string]string // the object's annotations that rules and overrides use
+	// Ignored has further labels and annotations, in which users may have made a mistake. No decision reads them. It is nil unless
+	// watch.Keep.Ignored selects some.
+	Ignored *Metadata
 	// Targets are the addresses and host names in the status or the target annotation of the object, canonical and sorted. It is empty if
 	// they do not depend on the object and its Gateways alone, as for headless and NodePort Services. TargetsOf returns the targets of one
 	// host.
@@ -207,6 +210,9 @@ type Claim struct {
 	// Unknown is why the class could not be determined, such as "gateway infra/public: forbidden". It is empty if the class is known.
 	Unknown string
 }
+
+// Metadata contains labels and annotations of an object.
+type Metadata struct{ Labels, Annotations map[string]string }
 
 // Property is a setting for one record of a host.
 type Property struct{ Type, SetID, Name, Value string }

@@ -75,7 +75,7 @@ func toDo(n *view.Name) string {
 	case n.Situation == view.NeedsCorrection:
 		return "Correct that. `spokedns doctor` checks all objects and the installation"
 	case n.State == view.Unasked:
-		return "If an object should request it, run `spokedns doctor`, which finds wrong annotations"
+		return "If an object should request it, correct that object. `spokedns doctor` checks all objects and the installation"
 	case n.State == view.Foreign:
 		return "Change it in the program or cluster that has created it"
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/idn"
+	"github.com/spokedns/spokedns/webhook/internal/base/annotation"
 )
 
 // Keep selects the labels and annotations of objects that are kept for rules; a nil function selects none. Annotations of external-dns,
@@ -19,6 +20,8 @@ import (
 type Keep struct {
 	Label      func(key string) bool
 	Annotation func(key string) bool
+	// Ignored selects those of the other labels and annotations that are kept in Claim.Ignored.
+	Ignored func(key string) bool
 	// Services enables Claim.Services.
 	Services bool
 	// WithoutAddress enables Claim.WithoutAddress and Claim.HostGateways.
@@ -45,10 +48,10 @@ type reader struct {
 }
 
 // ownPrefix is the prefix of external-dns's annotations in claims, whatever prefix they have in the objects.
-const ownPrefix = "external-dns.kubernetes.io/"
+const ownPrefix = annotation.Prefix
 
 // olderPrefix is the prefix of external-dns's annotations before v0.22.
-const olderPrefix = "external-dns.alpha.kubernetes.io/"
+const olderPrefix = annotation.AlphaPrefix
 
 func newReader(keep Keep, prefix string) *reader {
 	if prefix != "" {
@@ -72,13 +75,26 @@ func (m *meta) key() key { return key{intern(m.Namespace), m.Name} }
 
 // baseClaim returns a claim with the metadata of an object.
 func (r *reader) baseClaim(kind string, m *meta) *claim.Claim {
-	return &claim.Claim{
+	c := &claim.Claim{
 		Ref:           claim.Ref{Kind: kind, Namespace: intern(m.Namespace), Name: m.Name},
 		Labels:        r.keptLabels(m),
 		Annotations:   r.annotations(m),
 		Created:       m.CreationTimestamp,
 		IsTerminating: !m.DeletionTimestamp.IsZero(),
 	}
+	labels, annotations := r.ignored(m.Labels, c.Labels), r.ignored(m.Annotations, c.Annotations)
+	if labels != nil || annotations != nil {
+		c.Ignored = &claim.Metadata{Labels: labels, Annotations: annotations}
+	}
+	return c
+}
+
+// ignored returns those of an object's labels or annotations that are not kept, and that Keep.Ignored selects.
+func (r *reader) ignored(all, kept map[string]string) map[string]string {
+	return filter(all, func(key string) bool {
+		_, isKept := kept[key]
+		return !isKept && r.keep.Ignored != nil && r.keep.Ignored(key)
+	})
 }
 
 func (r *reader) keptLabels(m *meta) map[string]string {
@@ -172,7 +188,7 @@ func (r *reader) targetAnnotation(m *meta) []string {
 // isIgnored reports whether external-dns ignores the object, because an annotation assigns it to another controller.
 func (r *reader) isIgnored(m *meta) bool {
 	v, ok := r.annotation(m, "controller")
-	return ok && v != "dns-controller"
+	return ok && v != annotation.OwnController
 }
 
 // splitList splits a list in the same way as external-dns, so that every name that external-dns publishes has a claim.

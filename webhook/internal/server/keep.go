@@ -17,12 +17,7 @@ type keptFields struct {
 	// formerKeys are the keys of the labels and annotations that only earlier rules read. They are needed to compare which objects the
 	// rules select before and after an edit.
 	formerKeys []string
-
-	isInspected func(key string) bool // see KeepMetadata
 }
-
-// KeepMetadata makes the watcher keep further labels and annotations, for inspection. It must be called before Use.
-func (s *Server) KeepMetadata(isInspected func(key string) bool) { s.kept.isInspected = isInspected }
 
 // keepFields makes the watcher read all objects again if it lacks fields for these rules, or for earlier ones. The caller must hold mu.
 func (s *Server) keepFields(f *config.File, rules *policy.Policy, earlier ruleedit.Memory) {
@@ -52,15 +47,10 @@ func (k keptFields) isSufficientFor(f *config.File, formerKeys []string) bool {
 
 // forWatcher returns the settings with which the watcher keeps these fields. They refer to a copy of k, so they need no lock.
 func (k keptFields) forWatcher() watch.Keep {
-	isAlsoKept := func(key string) bool {
-		if slices.Contains(k.formerKeys, key) {
-			return true
-		}
-		return k.isInspected != nil && k.isInspected(key)
-	}
 	return watch.Keep{
-		Label:          func(key string) bool { return k.rules.ReadsLabel(key) || isAlsoKept(key) },
-		Annotation:     func(key string) bool { return k.rules.ReadsAnnotation(key) || isAlsoKept(key) },
+		Label:          func(key string) bool { return k.rules.ReadsLabel(key) || slices.Contains(k.formerKeys, key) },
+		Annotation:     func(key string) bool { return k.rules.ReadsAnnotation(key) || slices.Contains(k.formerKeys, key) },
+		Ignored:        MetadataKeys(k.file).Concerns,
 		Services:       k.file.Policy().NeedsReadyEndpoints(),
 		WithoutAddress: k.rules.IncludesWithoutAddress(),
 		Gateway:        k.rules.SelectedGateways(),

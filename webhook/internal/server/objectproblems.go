@@ -2,12 +2,53 @@ package server
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/base/annotation"
+	"github.com/spokedns/spokedns/webhook/internal/server/metadata"
 )
+
+// MetadataKeys returns the labels and annotations that are read with a configuration.
+func MetadataKeys(f *config.File) metadata.Keys {
+	keys := metadata.Keys{Prefixes: f.Filters.AnnotationPrefixes}
+	if f.Kubernetes.AnnotationPrefix != "" {
+		keys.Prefixes = []string{f.Kubernetes.AnnotationPrefix}
+	} else if len(keys.Prefixes) != 1 { // there are only two prefixes, and an empty list means both
+		keys.Prefixes = []string{annotation.Prefix, annotation.AlphaPrefix}
+	}
+	for _, v := range f.Views {
+		for _, rule := range v.Rules {
+			keys.Labels = slices.AppendSeq(keys.Labels, maps.Keys(rule.Match.Labels))
+			keys.Annotations = slices.AppendSeq(keys.Annotations, maps.Keys(rule.Match.Annotations))
+		}
+	}
+	return keys
+}
+
+// whyWithoutName returns the labels and annotations that may keep an object from requesting a name, or "".
+func whyWithoutName(keys metadata.Keys, c *claim.Claim) string {
+	return cmp.Or(keys.OptOut(c), strings.Join(keys.Mistakes(c), "; "))
+}
+
+// failedRequests describes the objects that are meant to request a host, but do not.
+func failedRequests(keys metadata.Keys, host string, objects claim.Facts) (all []string) {
+	for c := range claim.All(objects) {
+		if !keys.Intends(c, host) {
+			continue
+		}
+		if why := whyWithoutName(keys, c); why != "" {
+			all = append(all, c.String()+" does not request the name: "+why)
+		}
+	}
+	slices.Sort(all)
+	return all[:min(len(all), maxSimilar)]
+}
 
 // ObjectProblem returns why an object has no address, or not the expected one, or "". Both doctor and explain give this reason.
 func ObjectProblem(w *watch.Watcher, c *claim.Claim) string {

@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -73,24 +72,27 @@ var _ page.Objects = objectPageSource{}
 // Explain implements page.Source. It adds what is wrong with the objects of the name, or the similar names if it has none.
 func (s objectPageSource) Explain(host string) []view.Name {
 	names := s.pageSource.Explain(host)
-	objects := s.watcher.Snapshot()
+	objects, keys := s.watcher.Snapshot(), MetadataKeys(s.file)
 	requesters := slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool { return !c.Requests(host) })
-	var problems []string
+	var causes, hints []string // Only a cause can be why external-dns does not request the name.
 	for _, c := range requesters {
 		if problem := ObjectProblem(s.watcher, c); problem != "" {
-			problems = append(problems, c.String()+" requests the name, but "+problem)
+			causes = append(causes, c.String()+" requests the name, but "+problem)
+		}
+		for _, mistake := range keys.Mistakes(c) {
+			hints = append(hints, c.String()+": "+mistake)
 		}
 	}
+	isMissing := func(n view.Name) bool { return n.State == view.Unasked || n.State == view.Leaving }
+	if len(requesters) == 0 && slices.ContainsFunc(names, isMissing) {
+		causes, hints = failedRequests(keys, host, objects), similarNames(host, objects)
+	}
 
-	similar := sync.OnceValue(func() []string { return similarNames(host, objects) })
 	for i := range names {
-		switch n := &names[i]; {
-		case len(requesters) == 0 && (n.State == view.Unasked || n.State == view.Leaving):
-			n.Hints = slices.Concat(similar(), n.Hints)
-		case n.State == view.Unasked && len(problems) == len(requesters):
-			n.Why, n.Hints = problems[0], slices.Concat(problems[1:], n.Hints)
-		default:
-			n.Hints = slices.Concat(problems, n.Hints)
+		if n := &names[i]; n.State == view.Unasked && len(causes) >= max(len(requesters), 1) {
+			n.Why, n.Hints = causes[0], slices.Concat(causes[1:], hints, n.Hints)
+		} else {
+			n.Hints = slices.Concat(causes, hints, n.Hints)
 		}
 	}
 	return names
@@ -120,8 +122,8 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 		// Every new route begins like this, so the error is temporary, unlike page.NotFound.
 		return nil, fmt.Errorf("%s requests names, but no Gateway accepts it: %s", object, s.whyUnserved(object, c.Unserved[0]))
 	default:
-		return nil, page.NotFound(object.String() + " requests no host name that external-dns reads, in its spec or annotations. " +
-			"`spokedns doctor` checks its annotations")
+		why := cmp.Or(whyWithoutName(MetadataKeys(s.file), c), "external-dns finds none in its spec or annotations")
+		return nil, page.NotFound(object.String() + " requests no host name: " + why)
 	}
 }
 

@@ -1,5 +1,5 @@
 // Package annotation lists the annotations that the webhook reads on Kubernetes objects. docs/developers/annotations.md is generated
-// from the lists, whose texts are Markdown. The command doctor uses the names to find misspelled annotations.
+// from the lists, whose texts are Markdown. Package metadata uses the names to find misspelled annotations.
 package annotation
 
 // Annotation describes one annotation.

@@ -75,7 +75,6 @@ func (d *doctor) newWebhookInMemory(ctx context.Context) (*server.Server, error)
 	if err != nil {
 		return nil, err
 	}
-	webhook.KeepMetadata(keysOf(d.file).Concerns) // the labels and annotations in which checkObjects looks for mistakes
 	const reopenBackends = false
 	return webhook, webhook.Use(ctx, &inMemory, reopenBackends)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/server"
 )
 
 // checkSources checks what only external-dns needs of the cluster: the versions of CRDs, and the annotations of Gateways.
@@ -56,7 +57,7 @@ func (d *doctor) checkVersion(ctx context.Context, api *listwatch.Client, source
 
 // checkGateways reports annotations of Gateways that external-dns only reads from routes.
 func (d *doctor) checkGateways(ctx context.Context, api *listwatch.Client, r *report) {
-	keys := keysOf(d.file)
+	keys := server.MetadataKeys(d.file)
 	found := findings{}
 	_, err := api.List(ctx, "/apis/gateway.networking.k8s.io/v1/gateways", url.Values{}, func(read listwatch.Decode) error {
 		var gateway metav1.PartialObjectMetadata

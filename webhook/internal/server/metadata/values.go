@@ -10,11 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/idn"
-	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/base/annotation"
 )
-
-// ownController is the only value of the annotation controller with which external-dns reads an object.
-const ownController = "dns-controller"
 
 // checkValue returns what is wrong with the value of one of external-dns's annotations, or "".
 func checkValue(c *claim.Claim, name, value string) string {
@@ -26,7 +23,6 @@ func checkValue(c *claim.Claim, name, value string) string {
 
 // requirement returns the requirement that a value does not meet, or "".
 func requirement(c *claim.Claim, name, value string) string {
-	isHostname := name == "hostname" || name == "internal-hostname"
 	choices := map[string][]string{
 		"access":                  {"public", "private"},
 		"endpoints-type":          {"NodeExternalIP", "HostIP"},
@@ -37,14 +33,14 @@ func requirement(c *claim.Claim, name, value string) string {
 	switch {
 	case name == "internal-hostname" && c.Kind != "service":
 		return "external-dns only reads it on a Service; use the annotation hostname"
-	case isHostname && !isListOf(value, isHost):
+	case isHostname(name) && !isListOf(value, isHost):
 		return "must be complete host names, separated by commas"
 	case name == "target" && !isListOf(value, isTarget):
 		return "must be IP addresses or a complete host name, separated by commas"
-	case name == "ttl" && externaldns.InvalidTTL(c) != "":
+	case name == "ttl" && value != "" && !annotation.IsTTL(value):
 		return "must be a positive number of seconds, or a duration such as 5m"
-	case name == "controller" && value != ownController && !isOptOut(c, value):
-		return "external-dns ignores the object, unless that is " + ownController + " or is removed"
+	case name == "controller" && value != annotation.OwnController && !isOptOut(c, value):
+		return "external-dns ignores the object, unless that is " + annotation.OwnController + " or is removed"
 	case choices != nil && !slices.ContainsFunc(choices, isChosen):
 		return "must be " + strings.Join(choices, " or ")
 	case name == "ingress-hostname-source" && len(c.Hosts) == 0:
@@ -53,11 +49,13 @@ func requirement(c *claim.Claim, name, value string) string {
 	return ""
 }
 
+func isHostname(name string) bool { return name == "hostname" || name == "internal-hostname" }
+
 // isOptOut reports whether a value of the annotation controller is meant to hide the object. Users also mistake the annotation for one that
 // names external-dns, or their ingress controller.
 func isOptOut(c *claim.Claim, value string) bool {
 	namesIngressController := value != "" && value == c.IngressClass
-	return !namesIngressController && intendedWord(value, []string{ownController, "external-dns"}) == ""
+	return !namesIngressController && intendedWord(value, []string{annotation.OwnController, "external-dns"}) == ""
 }
 
 // isListOf reports whether all items of a list are valid. external-dns removes spaces, but no line breaks between the items.

@@ -99,9 +99,34 @@ func FuzzOnlyKeysOfConcernHaveMistakes(f *testing.F) {
 	f.Add("/", ",")
 	f.Fuzz(func(t *testing.T, key, value string) {
 		if got := keys().Mistakes(ingress(map[string]string{key: value})); len(got) > 0 && !keys().Concerns(key) {
-			t.Errorf("doctor would not read %q, and miss %q", key, got)
+			t.Errorf("the watcher would not keep %q, and miss %q", key, got)
 		}
 	})
+}
+
+func TestIntends(t *testing.T) {
+	for _, tt := range []struct {
+		key, value string
+		want       bool
+	}{
+		{prefix + "hostnames", "a.example.org, Shop.example.org.", true},
+		{"external-dns.io/hostname", "shop.example.org", true},
+		{prefix + "hostname", "https://shop.example.org/cart", true},
+		{prefix + "hostname", "a.example.org\nshop.example.org", true},
+		{alpha + "internal-hostname", `["shop.example.org"]`, true},
+		{prefix + "hostnames", "www.shop.example.org", false},
+		{prefix + "target", "shop.example.org", false},
+		{"example.org/hostname", "shop.example.org", false},
+	} {
+		pair := map[string]string{tt.key: tt.value}
+		for _, c := range []*claim.Claim{
+			{Annotations: pair}, {Ignored: &claim.Metadata{Annotations: pair}}, {Ignored: &claim.Metadata{Labels: pair}},
+		} {
+			if got := keys().Intends(c, "shop.example.org"); got != tt.want {
+				t.Errorf("%+v: got %t", tt, got)
+			}
+		}
+	}
 }
 
 func TestMistakesOfGateway(t *testing.T) {

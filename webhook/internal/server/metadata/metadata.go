@@ -6,11 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/annotation"
-	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
 // Keys are the labels and annotations that an installation reads.
@@ -58,6 +58,7 @@ func intendedWord(word string, known []string) string {
 
 // Mistakes returns what is probably wrong with the metadata of an object.
 func (k Keys) Mistakes(c *claim.Claim) (all []string) {
+	c = withIgnored(c)
 	for _, key := range slices.Sorted(maps.Keys(c.Labels)) {
 		if why := k.checkLabel(c, key); why != "" {
 			all = append(all, "the label "+key+" "+why)
@@ -69,6 +70,39 @@ func (k Keys) Mistakes(c *claim.Claim) (all []string) {
 		}
 	}
 	return all
+}
+
+// withIgnored returns a claim whose labels and annotations include the ignored ones.
+func withIgnored(c *claim.Claim) *claim.Claim {
+	if c.Ignored == nil {
+		return c
+	}
+	union := func(a, b map[string]string) map[string]string {
+		all := map[string]string{}
+		maps.Copy(all, a)
+		maps.Copy(all, b)
+		return all
+	}
+	complete := *c
+	complete.Labels, complete.Annotations = union(c.Labels, c.Ignored.Labels), union(c.Annotations, c.Ignored.Annotations)
+	return &complete
+}
+
+// Intends reports whether a host is in a label or an annotation that is meant to be external-dns's annotation for host names.
+func (k Keys) Intends(c *claim.Claim, host string) bool {
+	c = withIgnored(c)
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,;:/"'[]`, r) }
+	isHost := func(word string) bool { return strings.EqualFold(strings.TrimSuffix(word, "."), host) }
+	for _, metadata := range []map[string]string{c.Labels, c.Annotations} {
+		for key, value := range metadata {
+			_, name := k.split(key)
+			hasHost := slices.ContainsFunc(strings.FieldsFunc(value, isSeparator), isHost)
+			if hasHost && k.isForExternalDNS(key) && isHostname(spelling.Nearest(name, names())) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // OptOut describes the annotation with which an object asks external-dns to ignore it, or returns "".
@@ -87,7 +121,7 @@ func (k Keys) MistakesOfGateway(annotations map[string]string) (all []string) {
 		prefix, name := k.split(key)
 		switch {
 		case !slices.Contains(k.Prefixes, prefix) || name == "target" || name == "controller":
-		case name == "hostname" || name == "internal-hostname":
+		case isHostname(name):
 			return nil
 		default:
 			all = append(all, "the annotation "+key+" has no effect on a Gateway: it belongs on each route")
@@ -134,7 +168,7 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string) string {
 	prefix, name := k.split(key)
 	intendedName := spelling.Nearest(name, names())
 	if isOverride(name) {
-		if prefix == externaldns.Prefix || prefix == externaldns.AlphaPrefix {
+		if prefix == annotation.Prefix || prefix == annotation.AlphaPrefix {
 			return "" // the rules check these overrides
 		}
 		intendedName = name
