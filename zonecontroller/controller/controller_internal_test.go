@@ -226,8 +226,8 @@ func TestLostZoneIsRestored(t *testing.T) {
 					if !w.hasEvent(EventHealed) {
 						t.Errorf("%q", w.events)
 					}
-					if a.zones[example].serial() != b.zones[example].serial() {
-						t.Errorf("serials %d and %d", a.zones[example].serial(), b.zones[example].serial())
+					if a.copyOf(example).serial() != b.copyOf(example).serial() {
+						t.Errorf("serials %d and %d", a.copyOf(example).serial(), b.copyOf(example).serial())
 					}
 
 					// The secondary still receives changes.
@@ -275,7 +275,7 @@ func TestLargeRRsetsAreAddedAfterTheZoneIsCreated(t *testing.T) {
 		a.loseZones()
 		time.Sleep(settled)
 		for _, name := range []string{"many.example.org", "foreign.example.org"} {
-			if got := len(a.zones[example].sets[backend.Key{Name: name, Type: "A"}].Values); got != len(many) {
+			if got := len(a.copyOf(example).sets[backend.Key{Name: name, Type: "A"}].Values); got != len(many) {
 				t.Errorf("%s has %d values", name, got)
 			}
 		}
@@ -317,7 +317,7 @@ func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 					b.write(example, "later.example.org", "TXT", "y")
 					time.Sleep(settled)
 				}
-				serial := a.zones[example].serial()
+				serial := a.copyOf(example).serial()
 				if c.outage {
 					b.goDown()
 					time.AfterFunc(settled, b.comeUp)
@@ -332,7 +332,7 @@ func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 				time.Sleep(2 * time.Minute)
 				w.wantContent(c.want, a)
 				w.wantZone("zone", zoneConditions{ready: "True Serving", accepted: "True Accepted", degraded: c.degraded})
-				if now := a.zones[example].serial(); now <= serial {
+				if now := a.copyOf(example).serial(); now <= serial {
 					t.Errorf("serial %d, before the backup %d: secondaries do not follow", now, serial)
 				}
 			})
@@ -702,8 +702,8 @@ func TestSecondariesFollowTheCatalogZone(t *testing.T) {
 
 		a.loseZones()
 		time.Sleep(settled)
-		if got := len(a.zones["catalog.example"].sets); got != 4 { // NS, version, two members
-			t.Errorf("%v", a.zones["catalog.example"].sets)
+		if got := len(a.copyOf("catalog.example").sets); got != 4 { // NS, version, two members
+			t.Errorf("%v", a.copyOf("catalog.example").sets)
 		}
 
 		z := w.zone("zone")

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -156,22 +155,22 @@ func TestZoneSettingsAreReappliedRegularly(t *testing.T) {
 		w.create(zoneObject("zone", example))
 		w.start()
 		time.Sleep(settled)
-		// ensured counts the writes of a zone's settings. There must be one in each resync interval.
-		first := map[*fakeServer]int{a: a.ensured[example], c: c.ensured[example]}
+		// The controller must write a zone's settings once in each resync interval.
+		first := map[*fakeServer]int{a: a.timesEnsured(example), c: c.timesEnsured(example)}
 		time.Sleep(3 * resync)
 		for s, before := range first {
-			if more := s.ensured[example] - before; more < 2 || more > 3 {
+			if more := s.timesEnsured(example) - before; more < 2 || more > 3 {
 				t.Errorf("%s was given its settings %d times in %s, want once in %s", s.name, more, 3*resync, resync)
 			}
 		}
 
 		// The return of the primary also makes the controller write the settings of the secondary.
-		before := c.ensured[example]
+		before := c.timesEnsured(example)
 		a.goDown()
 		time.Sleep(settled)
 		a.comeUp()
 		time.Sleep(settled)
-		if more := c.ensured[example] - before; more == 0 || more > 2 {
+		if more := c.timesEnsured(example) - before; more == 0 || more > 2 {
 			t.Errorf("after another server came back, it was given its settings %d times", more)
 		}
 	})
@@ -357,11 +356,7 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 			time.Sleep(settled)
 
 			// The backup of the catalog zone lists only first.example. Three later changes raise the serial on the secondary.
-			var backup fakeZone
-			a.withLock(func() {
-				backup = *a.zones[catalogZone]
-				backup.sets = maps.Clone(backup.sets)
-			})
+			backup := a.copyOf(catalogZone)
 			second := zoneObject("second", "second.example")
 			w.create(second)
 			time.Sleep(settled)
@@ -374,7 +369,7 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 			if restarts {
 				w.process.stop()
 			}
-			a.withLock(func() { a.zones[catalogZone] = &backup })
+			a.withLock(func() { a.zones[catalogZone] = backup })
 			w.create(zoneObject("zone", example))
 			if restarts {
 				w.restart()

@@ -112,6 +112,22 @@ func (s *fakeServer) write(zone, name, typ string, values ...string) {
 
 func (s *fakeServer) deleteRRset(zone, name, typ string) { s.write(zone, name, typ) }
 
+// copyOf returns a copy of a zone, which a test can read while the controller runs.
+func (s *fakeServer) copyOf(zone string) *fakeZone {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	z := *s.zones[zone]
+	z.sets = maps.Clone(z.sets)
+	return &z
+}
+
+// timesEnsured returns how often the settings of a zone were written.
+func (s *fakeServer) timesEnsured(zone string) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ensured[zone]
+}
+
 func (s *fakeServer) goDown() { s.withLock(func() { s.up = false }) }
 
 func (s *fakeServer) comeUp() { s.withLock(func() { s.up = true }) }

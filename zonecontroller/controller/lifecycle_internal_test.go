@@ -279,7 +279,7 @@ func TestAPrimaryIsRestoredTogetherWithTheObjects(t *testing.T) {
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 				w.start()
 				time.Sleep(settled)
-				serialOfBackup := a.zones[example].serial()
+				serialOfBackup := a.copyOf(example).serial()
 				a.write(example, "dhcp."+example, "A", "192.0.2.9")
 				if role == v1alpha1.Primary {
 					b.write(example, "dhcp."+example, "A", "192.0.2.9")

@@ -58,7 +58,8 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 		if late < -time.Second || late > 10*time.Second {
 			t.Errorf("%+v, want serial %d since %s", behind, old.Serial, changed)
 		}
-		for _, part := range []string{fmt.Sprintf("at serial %d since", old.Serial), fmt.Sprintf("the zone has %d", a.zones[example].serial())} {
+		current := a.copyOf(example).serial()
+		for _, part := range []string{fmt.Sprintf("at serial %d since", old.Serial), fmt.Sprintf("the zone has %d", current)} {
 			if !strings.Contains(behind.Message, part) {
 				t.Errorf("%q does not contain %q", behind.Message, part)
 			}
@@ -66,8 +67,7 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 
 		counts := func() (refreshed, checked int) {
 			c.withLock(func() { refreshed = c.refreshed })
-			a.withLock(func() { checked = a.ensured[example] })
-			return refreshed, checked
+			return refreshed, a.timesEnsured(example)
 		}
 		if refreshed, _ := counts(); refreshed == 0 || !w.hasEvent(EventBehind) {
 			t.Errorf("it was refreshed %d times; %q", refreshed, w.events)
