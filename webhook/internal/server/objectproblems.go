@@ -39,10 +39,7 @@ func whyWithoutName(keys metadata.Keys, c *claim.Claim) string {
 // failedRequests describes the objects that are meant to request a host, but do not.
 func failedRequests(keys metadata.Keys, host string, objects claim.Facts) (all []string) {
 	for c := range claim.All(objects) {
-		if !keys.Intends(c, host) {
-			continue
-		}
-		if why := whyWithoutName(keys, c); why != "" {
+		if why := keys.WhyNotRequested(c, host); why != "" {
 			all = append(all, c.String()+" does not request the name: "+why)
 		}
 	}

@@ -2,6 +2,7 @@
 package metadata
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -57,15 +58,19 @@ func intendedWord(word string, known []string) string {
 }
 
 // Mistakes returns what is probably wrong with the metadata of an object.
-func (k Keys) Mistakes(c *claim.Claim) (all []string) {
-	c = withIgnored(c)
+func (k Keys) Mistakes(c *claim.Claim) []string {
+	return k.mistakesIn(withIgnored(c), func(string) bool { return true })
+}
+
+// mistakesIn returns the mistakes in the selected labels and annotations.
+func (k Keys) mistakesIn(c *claim.Claim, isSelected func(key string) bool) (all []string) {
 	for _, key := range slices.Sorted(maps.Keys(c.Labels)) {
-		if why := k.checkLabel(c, key); why != "" {
+		if why := k.checkLabel(c, key); why != "" && isSelected(key) {
 			all = append(all, "the label "+key+" "+why)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Annotations)) {
-		if why := k.checkAnnotation(c, key); why != "" {
+		if why := k.checkAnnotation(c, key); why != "" && isSelected(key) {
 			all = append(all, "the annotation "+key+" "+why)
 		}
 	}
@@ -88,21 +93,26 @@ func withIgnored(c *claim.Claim) *claim.Claim {
 	return &complete
 }
 
-// Intends reports whether a host is in a label or an annotation that is meant to be external-dns's annotation for host names.
-func (k Keys) Intends(c *claim.Claim, host string) bool {
+// WhyNotRequested returns why an object does not request a host that it has in a label or an annotation for host names, or "".
+func (k Keys) WhyNotRequested(c *claim.Claim, host string) string {
 	c = withIgnored(c)
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,;:/"'[]`, r) }
 	isHost := func(word string) bool { return strings.EqualFold(strings.TrimSuffix(word, "."), host) }
+	var keysWithHost []string
 	for _, metadata := range []map[string]string{c.Labels, c.Annotations} {
 		for key, value := range metadata {
 			_, name := k.split(key)
 			hasHost := slices.ContainsFunc(strings.FieldsFunc(value, isSeparator), isHost)
 			if hasHost && k.isForExternalDNS(key) && isHostname(spelling.Nearest(name, names())) {
-				return true
+				keysWithHost = append(keysWithHost, key)
 			}
 		}
 	}
-	return false
+	if keysWithHost == nil {
+		return ""
+	}
+	isCause := func(key string) bool { return slices.Contains(keysWithHost, key) || key == k.keyFor(c, "controller") }
+	return cmp.Or(k.OptOut(c), strings.Join(k.mistakesIn(c, isCause), "; "))
 }
 
 // OptOut describes the annotation with which an object asks external-dns to ignore it, or returns "".

@@ -104,7 +104,7 @@ func FuzzOnlyKeysOfConcernHaveMistakes(f *testing.F) {
 	})
 }
 
-func TestIntends(t *testing.T) {
+func TestWhyNotRequestedFindsTheHost(t *testing.T) {
 	for _, tt := range []struct {
 		key, value string
 		want       bool
@@ -119,13 +119,31 @@ func TestIntends(t *testing.T) {
 		{"example.org/hostname", "shop.example.org", false},
 	} {
 		pair := map[string]string{tt.key: tt.value}
-		for _, c := range []*claim.Claim{
-			{Annotations: pair}, {Ignored: &claim.Metadata{Annotations: pair}}, {Ignored: &claim.Metadata{Labels: pair}},
-		} {
-			if got := keys().Intends(c, "shop.example.org"); got != tt.want {
-				t.Errorf("%+v: got %t", tt, got)
+		for _, c := range []*claim.Claim{{Annotations: pair}, {Ignored: &claim.Metadata{Annotations: pair}}} {
+			if got := keys().WhyNotRequested(c, "shop.example.org"); strings.Contains(got, tt.key) != tt.want {
+				t.Errorf("%+v: got %q", tt, got)
 			}
 		}
+	}
+
+	labeled := &claim.Claim{Ignored: &claim.Metadata{Labels: map[string]string{prefix + "hostname": "shop.example.org"}}}
+	if got := keys().WhyNotRequested(labeled, "shop.example.org"); !strings.Contains(got, "must be an annotation") {
+		t.Errorf("got %q for a label", got)
+	}
+}
+
+func TestWhyNotRequestedBlamesNoOtherMistake(t *testing.T) {
+	c := &claim.Claim{
+		Annotations: map[string]string{prefix + "hostname": "www.example.org", prefix + "tagret": "10.0.0.1"},
+		Ignored:     &claim.Metadata{Annotations: map[string]string{alpha + "hostname": "shop.example.org"}},
+	}
+	k := Keys{Prefixes: []string{prefix}}
+	if got := k.WhyNotRequested(c, "shop.example.org"); got != "" {
+		t.Errorf("got %q for an annotation that may be for another external-dns", got)
+	}
+	c.Annotations[prefix+"controller"] = "dns-controler"
+	if got := k.WhyNotRequested(c, "www.example.org"); !strings.Contains(got, "dns-controler") || strings.Contains(got, "tagret") {
+		t.Errorf("got %q, want only the annotation controller", got)
 	}
 }
 
