@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   podSelector:
@@ -32,7 +32,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 ---
 apiVersion: v1
@@ -43,7 +43,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 data:
   config.yaml: |
@@ -107,7 +107,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [services], verbs: [get, list, watch]}
@@ -121,7 +121,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [services], verbs: [get, list, watch]}
@@ -137,7 +137,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook"}
 subjects:
@@ -150,7 +150,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "dns:spokedns-webhook:external-dns"}
 subjects:
@@ -165,7 +165,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
@@ -180,7 +180,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 rules:
   - {apiGroups: [""], resources: [events], verbs: [create]}
@@ -193,7 +193,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-lease}
 subjects:
@@ -207,7 +207,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: spokedns-webhook-events}
 subjects:
@@ -222,7 +222,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   clusterIP: None
@@ -241,7 +241,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-webhook
     app.kubernetes.io/instance: spokedns
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/part-of: spokedns
 spec:
   replicas: 1
@@ -256,7 +256,7 @@ spec:
       labels:
         app.kubernetes.io/name: spokedns-webhook
         app.kubernetes.io/instance: spokedns
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0"
         app.kubernetes.io/part-of: spokedns
       annotations:
         kubectl.kubernetes.io/default-container: webhook
@@ -276,7 +276,7 @@ spec:
         # A sidecar: it starts before external-dns, and stops after it.
         - name: webhook
           restartPolicy: Always
-          image: spokedns/webhook:0.6.0
+          image: spokedns/webhook:0.7.0
           imagePullPolicy: IfNotPresent
           args:
             - --config=/etc/spokedns/config.yaml
