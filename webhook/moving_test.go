@@ -135,7 +135,7 @@ func runTakeover(t *testing.T, kubeconfig string, flags ...string) (output strin
 
 func onAzure(t *testing.T) map[string]string {
 	t.Helper()
-	s, err := azurednstest.Start(azurednstest.Options{})
+	s, err := azurednstest.Start(azurednstest.Options{}.WithQuota())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func onGoogle(t *testing.T) map[string]string {
 
 func onAWS(t *testing.T) map[string]string {
 	t.Helper()
-	s := route53test.New(route53test.Options{})
+	s := route53test.New(route53test.Options{}.WithQuota())
 	t.Cleanup(s.Close)
 	return map[string]string{
 		"CLOUD_PROVIDER":     "aws",
@@ -186,7 +186,7 @@ func onAWS(t *testing.T) map[string]string {
 
 func onGandi(t *testing.T) map[string]string {
 	t.Helper()
-	s, err := ganditest.New(ganditest.Options{Domains: []string{"example.org"}})
+	s, err := ganditest.New(ganditest.Options{Domains: []string{"example.org"}}.WithQuota())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func privateAzure(t *testing.T) *cloud { return azure(t, azurednstest.Private) }
 func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 	t.Helper()
 	const subscription = "33333333-3333-3333-3333-333333333333"
-	fake := azurednstest.New(azurednstest.Options{})
+	fake := azurednstest.New(azurednstest.Options{}.WithQuota())
 	zone := fake.AddZone(subscription, "dns", cloudZone, kind)
 	injector := &faultInjector{Handler: fake}
 	server := injector.serve(t, (*httptest.Server).StartTLS)
@@ -124,7 +124,7 @@ func google(t *testing.T) *cloud {
 func aws(t *testing.T) *cloud {
 	t.Helper()
 	const role, token = "arn:aws:iam::" + route53test.Account + ":role/dns", "projected-token"
-	fake := route53test.New(route53test.Options{})
+	fake := route53test.New(route53test.Options{}.WithQuota())
 	t.Cleanup(fake.Close)
 	fake.AddRole(role, "", "*")
 	fake.AddToken(token, role)
@@ -163,7 +163,7 @@ func aws(t *testing.T) *cloud {
 // gandi authenticates with a personal access token.
 func gandi(t *testing.T) *cloud {
 	t.Helper()
-	fake, err := ganditest.New(ganditest.Options{Domains: []string{cloudZone}})
+	fake, err := ganditest.New(ganditest.Options{Domains: []string{cloudZone}}.WithQuota())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -230,7 +230,7 @@ func doctorChecksTheKindOfZone(t *testing.T) {
 		{addresses: "private", isPrivateZone: true, want: "ok write: "},
 		{addresses: "[public, private]", isPrivateZone: true, want: "ok write: "},
 	} {
-		aws := route53test.New(route53test.Options{})
+		aws := route53test.New(route53test.Options{}.WithQuota())
 		t.Cleanup(aws.Close)
 		aws.AddZone(route53test.Zone{Name: "example.org", Private: c.isPrivateZone})
 		backend := fmt.Sprintf("route53: {region: us-east-1, endpoint: %q, accessKeyID: %q, secretKey: %q}",

@@ -84,7 +84,7 @@ func TestCloudsAcceptTheEnvironmentOfReplacedOperators(t *testing.T) {
 // onAzure is the hub-and-spoke operator with a managed identity, whose tokens come from the instance metadata service.
 func onAzure(*testing.T) dropIn {
 	const subscription = "33333333-3333-3333-3333-333333333333"
-	fake := azurednstest.New(azurednstest.Options{})
+	fake := azurednstest.New(azurednstest.Options{}.WithQuota())
 	zone := fake.AddZone(subscription, "dns", "example.org", azurednstest.Public)
 	return dropIn{
 		env: []string{
@@ -129,7 +129,7 @@ func onGoogle(t *testing.T) dropIn {
 // onAWS is the hub-and-spoke operator with an access key.
 func onAWS(t *testing.T) dropIn {
 	t.Helper()
-	fake := route53test.New(route53test.Options{})
+	fake := route53test.New(route53test.Options{}.WithQuota())
 	t.Cleanup(fake.Close)
 	zone := fake.AddZone(route53test.Zone{Name: "example.org"})
 	return dropIn{
@@ -152,7 +152,7 @@ func onAWS(t *testing.T) dropIn {
 // onGandi is the dynamic DNS operator with an API key.
 func onGandi(t *testing.T) dropIn {
 	t.Helper()
-	fake, err := ganditest.New(ganditest.Options{Domains: []string{"example.org"}})
+	fake, err := ganditest.New(ganditest.Options{Domains: []string{"example.org"}}.WithQuota())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,6 +38,7 @@ type route53Site struct {
 }
 
 func newRoute53(t *testing.T, zones []zone) *route53Site {
+	// The comparison runs many synchronizations of both programs without a pause, so the fake has no quota.
 	s := &route53Site{cloud{t: t, zones: zones}, route53test.New(route53test.Options{})}
 	t.Cleanup(s.fake.Close)
 	s.fake.AddHealthCheck(healthCheck)
@@ -109,6 +110,7 @@ type azureSite struct {
 }
 
 func newAzure(t *testing.T, zones []zone) *azureSite {
+	// The fake has no quota, for the same reason as that of Route 53.
 	s := &azureSite{cloud{t: t, zones: zones}, must(azurednstest.Start(azurednstest.Options{}))(t)}
 	t.Cleanup(func() { check(t, s.fake.Close()) })
 	s.platform = slices.Concat(withoutInternet(t, nil), s.fake.IdentityEnvironment(), []string{"SSL_CERT_FILE=" + s.fake.CAFile()})

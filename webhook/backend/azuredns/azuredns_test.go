@@ -32,6 +32,12 @@ type azure struct {
 
 func start(t *testing.T, o azurednstest.Options) *azure {
 	t.Helper()
+	return startWithoutQuota(t, o.WithQuota())
+}
+
+// startWithoutQuota returns a fake that only has the limits in the options.
+func startWithoutQuota(t *testing.T, o azurednstest.Options) *azure {
+	t.Helper()
 	s, err := azurednstest.Start(o)
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +96,8 @@ func harness(kind azurednstest.Kind, configure func(*azuredns.Config), o azuredn
 	return backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
-			a := start(t, o)
+			// The suite makes thousands of requests in seconds, so the fake has no quota.
+			a := startWithoutQuota(t, o)
 			ids := map[string]string{}
 			for _, name := range []string{"zone.example", "other.example"} {
 				ids[name] = a.AddZone(sub, group, name, kind)

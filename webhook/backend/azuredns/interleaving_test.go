@@ -141,7 +141,7 @@ func TestClustersThatLeaveTogetherLeaveNoRecords(t *testing.T) {
 		3: {0, 0, 1, 1, 1, 0, 2, 2, 0, 0, 2, 0, 0, 0, 0, 2, 2},
 	} {
 		t.Run(fmt.Sprint(count, " clusters"), func(t *testing.T) {
-			a := start(t, azurednstest.Options{})
+			a := startWithoutQuota(t, azurednstest.Options{}) // all interleavings run in one zone, without a pause
 			id := a.AddZone(sub, group, sharedZone, azurednstest.Private)
 			var clusters []*sharer
 			for number := range count {

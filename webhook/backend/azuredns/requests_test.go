@@ -10,7 +10,8 @@ import (
 // 10,000 names with ownership records take 22 requests to list: one for the zones, and one for each page of 1,000.
 func TestRequestsToListTenThousandNames(t *testing.T) {
 	t.Parallel()
-	a := start(t, azurednstest.Options{MaxRecordSets: -1}) // no limit
+	// With the quota, so many writes would take more than an hour.
+	a := startWithoutQuota(t, azurednstest.Options{MaxRecordSets: -1}) // no limit
 	id := a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	const names = 10_000
 	for i := range names {

@@ -90,7 +90,8 @@ func requireRequests(t *testing.T, s *ganditest.Server, want map[string]int) {
 func TestNumberOfRequests(t *testing.T) {
 	t.Parallel()
 	const n = 1000
-	s, b := startWithRecords(t)
+	s := startWithoutQuota(t, ganditest.Options{Domains: []string{zone}}) // with the quota, so many writes would take minutes
+	b := openBackend(t, s, gandi.Config{})
 	// hosts returns an address and then an ownership record for each name. Only the addresses depend on the generation.
 	hosts := func(generation int) (all []backend.RRset) {
 		for i := range n {

@@ -37,7 +37,8 @@ func harness(zone, other string, o ganditest.Options) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
-			s := startFake(t, o)
+			// The suite makes thousands of requests in seconds, so the fake has no quota.
+			s := startWithoutQuota(t, o)
 			return backendtest.Subject{
 				Backend: openBackend(t, s, gandi.Config{}),
 				Zone:    zone,
@@ -62,6 +63,12 @@ func domainOf(zone string) string {
 }
 
 func startFake(t *testing.T, o ganditest.Options) *ganditest.Server {
+	t.Helper()
+	return startWithoutQuota(t, o.WithQuota())
+}
+
+// startWithoutQuota returns a fake that only has the limits in the options.
+func startWithoutQuota(t *testing.T, o ganditest.Options) *ganditest.Server {
 	t.Helper()
 	s, err := ganditest.New(o)
 	if err != nil {

@@ -361,7 +361,7 @@ func TestSettingsOfAliases(t *testing.T) {
 // Private zones have no aliases of CloudFront distributions. A zone is known to be private from the settings, or after it was found.
 func TestDistributionsInAPrivateZone(t *testing.T) {
 	t.Parallel()
-	s := route53test.New(route53test.Options{})
+	s := route53test.New(route53test.Options{}.WithQuota())
 	t.Cleanup(s.Close)
 	s.AddZone(route53test.Zone{Name: "zone.example", Private: true, VPCs: []route53test.VPC{{Region: "eu-west-1", ID: "vpc-1"}}})
 	with := func(change func(*route53.Config)) route53.Config {

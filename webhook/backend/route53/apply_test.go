@@ -45,6 +45,13 @@ func (o *observed) count(what string) int {
 func start(t *testing.T, o route53test.Options, change ...func(*route53.Config)) (*route53test.Server, *route53.Backend, string,
 	*observed) {
 	t.Helper()
+	return startWithoutQuota(t, o.WithQuota(), change...)
+}
+
+// startWithoutQuota is like start, but the fake only has the limits in the options.
+func startWithoutQuota(t *testing.T, o route53test.Options, change ...func(*route53.Config)) (*route53test.Server, *route53.Backend, string,
+	*observed) {
+	t.Helper()
 	s := route53test.New(o)
 	t.Cleanup(s.Close)
 	id := s.AddZone(route53test.Zone{Name: "zone.example"})
@@ -145,7 +152,7 @@ func totalRequests(s *route53test.Server) (total int) {
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	const names = 10_000
-	s, b, _, _ := start(t, route53test.Options{})
+	s, b, _, _ := startWithoutQuota(t, route53test.Options{}) // throttled requests would be counted, too
 	applyAndCount := func(what string, changes []backend.Change) {
 		t.Helper()
 		s.Reset()

@@ -13,7 +13,7 @@ import (
 
 func TestTheCacheAgreesWithTheService(t *testing.T) {
 	t.Parallel()
-	s := route53test.New(route53test.Options{})
+	s := route53test.New(route53test.Options{}.WithQuota())
 	t.Cleanup(s.Close)
 	s.AddZone(route53test.Zone{Name: "zone.example"})
 	c := settings(s)

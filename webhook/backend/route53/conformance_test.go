@@ -48,6 +48,7 @@ func harness(o route53test.Options) backendtest.Harness {
 		Unknown:  "unknown.example",
 		Policies: samples(),
 		Fresh: func(t *testing.T) backendtest.Subject {
+			// The suite makes thousands of requests in seconds, so the fake has no quota.
 			s := route53test.New(o)
 			t.Cleanup(s.Close)
 			s.AddHealthCheck("11111111-2222-3333-4444-555555555555")

@@ -15,7 +15,7 @@ func TestResponseWithoutAPageIsNoEmptyZone(t *testing.T) {
 	t.Parallel()
 	for name, body := range map[string]string{"no body": "", "other XML": "<status>ok</status>"} {
 		t.Run(name, func(t *testing.T) {
-			s := route53test.New(route53test.Options{})
+			s := route53test.New(route53test.Options{}.WithQuota())
 			t.Cleanup(s.Close)
 			s.AddZone(route53test.Zone{Name: "zone.example"})
 			proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

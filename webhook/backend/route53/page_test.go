@@ -17,7 +17,7 @@ import (
 // A web page is XML, too. It is neither an empty zone nor a successful change.
 func TestWebPageIsNoResponse(t *testing.T) {
 	t.Parallel()
-	s := route53test.New(route53test.Options{})
+	s := route53test.New(route53test.Options{}.WithQuota())
 	t.Cleanup(s.Close)
 	s.AddZone(route53test.Zone{Name: "zone.example"})
 	var showsLoginPage atomic.Bool

@@ -123,7 +123,7 @@ func TestWaysToAuthenticate(t *testing.T) {
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			withoutEnvironment(t)
-			s := route53test.New(route53test.Options{})
+			s := route53test.New(route53test.Options{}.WithQuota())
 			defer s.Close()
 			s.AddZone(route53test.Zone{Name: "zone.example"})
 			s.AddRole(hub, "", "arn:aws:iam::"+route53test.Account+":user/administrator")
@@ -147,7 +147,7 @@ func TestWaysToAuthenticate(t *testing.T) {
 
 // Kubernetes replaces the mounted file of a Secret while the webhook runs.
 func TestCorrectedFilesAreReadAgain(t *testing.T) {
-	s := route53test.New(route53test.Options{})
+	s := route53test.New(route53test.Options{}.WithQuota())
 	defer s.Close()
 	s.AddZone(route53test.Zone{Name: "zone.example"})
 	front := httptest.NewTLSServer(s)

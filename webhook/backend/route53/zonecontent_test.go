@@ -348,7 +348,7 @@ func TestCacheOfListings(t *testing.T) {
 // Two backends with one account together stay below its rate limit.
 func TestBackendsShareTheRateLimitOfAnAccount(t *testing.T) {
 	t.Parallel()
-	s := route53test.New(route53test.Options{PerSecond: 6, PageSize: 1})
+	s := route53test.New(route53test.Options{PerSecond: 6, PageSize: 1}.WithQuota())
 	defer s.Close()
 	s.AddZone(route53test.Zone{Name: "zone.example"})
 	s.AddZone(route53test.Zone{Name: "other.example"})

@@ -95,7 +95,7 @@ func TestZones(t *testing.T) {
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			t.Parallel()
-			s := route53test.New(route53test.Options{PageSize: 2})
+			s := route53test.New(route53test.Options{PageSize: 2}.WithQuota())
 			defer s.Close()
 			for _, z := range []struct {
 				zone    route53test.Zone

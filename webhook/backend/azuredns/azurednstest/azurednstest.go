@@ -43,10 +43,21 @@ type Options struct {
 	MaxText int
 	// ListingsPerMinute limits the requests that list a zone. Azure allows 60, and 100 for private zones. 0: no limit.
 	ListingsPerMinute int
+	// ChangesPerMinute limits the writes and deletes in a zone. Azure allows 200, and 60 for private zones. 0: no limit.
+	ChangesPerMinute int
 	// Bucket limits the reads, the writes and the deletes of a subscription. The zero value is no limit.
 	Bucket Bucket
 	// TokenLife is how long an access token is valid. 0: an hour.
 	TokenLife time.Duration
+}
+
+// WithQuota returns the options with the rate limits that Azure documents for a public zone, and for the writes of a subscription. It keeps
+// the limits that are set.
+func (o Options) WithQuota() Options {
+	o.ListingsPerMinute = cmp.Or(o.ListingsPerMinute, 60)
+	o.ChangesPerMinute = cmp.Or(o.ChangesPerMinute, 200)
+	o.Bucket = cmp.Or(o.Bucket, Bucket{Size: 200, PerSecond: 10})
+	return o
 }
 
 // Bucket is a token bucket: Size requests at once, refilled by PerSecond.

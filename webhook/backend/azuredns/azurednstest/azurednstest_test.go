@@ -39,7 +39,7 @@ type azure struct {
 
 func start(t *testing.T, o azurednstest.Options) *azure {
 	t.Helper()
-	s, err := azurednstest.Start(o)
+	s, err := azurednstest.Start(o.WithQuota())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -91,7 +91,10 @@ func throttled(retryAfter time.Duration) error {
 // limit takes a token of the subscription's bucket for reads, writes or deletes, and returns in a header how many are left
 // (request-limits-and-throttling, "Regional throttling and token bucket algorithm"). mu is locked.
 func (s *Server) limit(c call, header http.Header) error {
-	if strings.HasPrefix(c.operation, "RecordSets_List") && !s.allowListing(c.scope()) {
+	if strings.HasPrefix(c.operation, "RecordSets_List") && !s.allow(c.scope()+" listings", s.options.ListingsPerMinute) {
+		return throttled(time.Minute)
+	}
+	if c.Method != http.MethodGet && !s.allow(c.scope()+" changes", s.options.ChangesPerMinute) {
 		return throttled(time.Minute)
 	}
 
@@ -117,9 +120,8 @@ func (s *Server) limit(c call, header http.Header) error {
 	return nil
 }
 
-// allowListing counts a request that lists a zone, and reports whether it is within the limit. mu is locked.
-func (s *Server) allowListing(scope string) bool {
-	perMinute := s.options.ListingsPerMinute
+// allow counts a request, and reports whether it is within the limit of its scope. mu is locked.
+func (s *Server) allow(scope string, perMinute int) bool {
 	if perMinute <= 0 {
 		return true
 	}

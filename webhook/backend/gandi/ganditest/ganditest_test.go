@@ -18,7 +18,7 @@ import (
 func started(t *testing.T, o ganditest.Options) *ganditest.Server {
 	t.Helper()
 	o.Domains = append(o.Domains, "example.org")
-	s, err := ganditest.New(o)
+	s, err := ganditest.New(o.WithQuota())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,6 +43,12 @@ type Options struct {
 	MissingName bool          // a name without records is 404 instead of an empty list; the service's response is not known
 }
 
+// WithQuota returns the options with the rate limit that Gandi documents, unless they have another one.
+func (o Options) WithQuota() Options {
+	o.PerMinute = cmp.Or(o.PerMinute, 1000)
+	return o
+}
+
 // Server is the service. It is also an http.Handler for api.gandi.net behind a proxy.
 type Server struct {
 	requests

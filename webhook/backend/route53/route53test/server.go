@@ -40,6 +40,14 @@ type Options struct {
 	CredentialLife time.Duration
 }
 
+// WithQuota returns the options with the rate limit that AWS documents for an account, unless they have another one.
+func (o Options) WithQuota() Options {
+	if o.PerSecond == 0 {
+		o.PerSecond, o.Burst = 10, 50
+	}
+	return o
+}
+
 func (o Options) newLimit() (isExceeded func() bool) {
 	if o.Burst == 0 {
 		quota := &apicalltest.Quota{Requests: o.PerSecond, Per: time.Second}

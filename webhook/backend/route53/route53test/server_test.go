@@ -19,7 +19,7 @@ import (
 // start returns a fake with a zone, and a client of the SDK that does not repeat requests.
 func start(t *testing.T, o route53test.Options) (*route53test.Server, *route53.Client, string) {
 	t.Helper()
-	s := route53test.New(o)
+	s := route53test.New(o.WithQuota())
 	t.Cleanup(s.Close)
 	api := client(s, credentials.NewStaticCredentialsProvider(route53test.AccessKeyID, route53test.SecretAccessKey, ""))
 	zone := s.AddZone(route53test.Zone{Name: "zone.example"})
@@ -503,7 +503,7 @@ func TestRejections(t *testing.T) {
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			t.Parallel()
-			s := route53test.New(route53test.Options{})
+			s := route53test.New(route53test.Options{}.WithQuota())
 			defer s.Close()
 			s.AddHealthCheck("check")
 			zone := s.AddZone(route53test.Zone{Name: "zone.example", ID: "ZONE"})
