@@ -15,6 +15,8 @@ type Field struct {
 	Index   []int  // for reflect.Value.FieldByIndex
 	Type    reflect.Type
 	Secret  bool // never printed
+
+	Automatic bool // the default is setting.Automatic
 }
 
 // Fields returns the settings of a struct type in order, including those of inlined structs. Fields without a yaml tag are not settings.
@@ -33,6 +35,7 @@ func Fields(t reflect.Type) []Field {
 		if name == "" || name == "-" || !f.IsExported() {
 			continue
 		}
+		_, automatic := f.Tag.Lookup("automatic")
 		out = append(out, Field{
 			Name:    name,
 			Help:    f.Tag.Get("help"),
@@ -40,6 +43,8 @@ func Fields(t reflect.Type) []Field {
 			Index:   f.Index,
 			Type:    f.Type,
 			Secret:  f.Type.Kind() == reflect.String && secret.Named(name),
+
+			Automatic: automatic,
 		})
 	}
 	return out

@@ -18,7 +18,7 @@ import (
 const Redacted = secret.Hidden
 
 // YAML returns the configuration as an equivalent file, in which defaults are included and secrets are replaced by Redacted. Empty
-// settings are omitted if they are empty by default.
+// settings are omitted if they are empty by default, and so are those that the program chooses by itself.
 func (f *File) YAML() (string, error) {
 	out, err := yaml.MarshalWithOptions(encode(reflect.ValueOf(f)), yaml.IndentSequence(true))
 	return string(out), err
@@ -93,6 +93,9 @@ func encode(v reflect.Value) any {
 
 // encodeField encodes one setting. It returns false if the setting can be omitted.
 func encodeField(f Field, v reflect.Value) (any, bool) {
+	if f.Automatic {
+		return encode(v), v.Interface() != setting.Automatic
+	}
 	isStruct := v.Kind() == reflect.Struct && !setting.IsText(v.Type())
 	if v.IsZero() && f.Default == "" && !isStruct {
 		return nil, false

@@ -36,6 +36,7 @@ func (k Kinds) New(kind string) (Settings, error) {
 	}
 	s := fresh()
 	setting.Defaults(s)
+	setting.SetAutomatic(s, func(any) bool { return false })
 	return s, nil
 }
 

@@ -80,10 +80,10 @@ func (e *Errors) Add(field string, value any, want string) {
 	*e = append(*e, &Error{Field: field, Value: fmt.Sprint(value), Want: want})
 }
 
-// CheckDurations reports negative durations.
+// CheckDurations reports negative durations, except Automatic.
 func (e *Errors) CheckDurations(settings map[string]time.Duration) {
 	for _, field := range slices.Sorted(maps.Keys(settings)) {
-		if settings[field] < 0 {
+		if settings[field] < 0 && settings[field] != Automatic {
 			e.Add(field, settings[field], "must be a duration that is not negative, for example 10s")
 		}
 	}

@@ -11,6 +11,24 @@ import (
 	"time"
 )
 
+// Automatic is the value of a duration that the program chooses by itself. It is valid for settings with the tag automatic, such as the
+// Cache of a backend. The webhook uses it if users omit such a setting. Defaults does not, because zero has a meaning of its own there.
+const Automatic time.Duration = math.MinInt64
+
+// SetAutomatic sets the settings with the tag automatic to Automatic, except those for whose address isGiven is true. settings is a pointer
+// to a struct. SetAutomatic ignores pointers to other values.
+func SetAutomatic(settings any, isGiven func(field any) bool) {
+	v := reflect.ValueOf(settings).Elem()
+	if v.Kind() != reflect.Struct {
+		return
+	}
+	for structField, field := range v.Fields() {
+		if _, hasTag := structField.Tag.Lookup("automatic"); hasTag && !isGiven(field.Addr().Interface()) {
+			field.SetInt(int64(Automatic))
+		}
+	}
+}
+
 // Defaults sets all settings with zero values to the value of their default tag. settings is a pointer to a struct. Defaults ignores
 // pointers to other values.
 func Defaults(settings any) { setDefaults(reflect.ValueOf(settings).Elem()) }

@@ -3,7 +3,7 @@
 global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
   externalDNS:
-    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
+    # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: datacenter-1
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}

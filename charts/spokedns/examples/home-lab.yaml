@@ -22,7 +22,7 @@ webhook:
     views:
       public:
         zones: [example.org]
-        backend: {chain: {provider: cloudflare, cache: 1m}} # Cloudflare limits the rate of requests
+        backend: {chain: {provider: cloudflare}}
         addresses: public # never a private address
         rules: # set your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one

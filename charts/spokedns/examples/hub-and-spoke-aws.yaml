@@ -5,9 +5,8 @@ webhook:
   identity:
     aws: {roleArn: "arn:aws:iam::111122223333:role/spokedns"}
   externalDNS:
-    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
+    # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 2s
   config:
     names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
@@ -18,9 +17,6 @@ webhook:
           route53:
             zoneType: public
             roles: ["arn:aws:iam::444455556666:role/dns"]
-            cache: 19m # all spokes share the limits of the service; a record that somebody deletes is back within 20 minutes
-            zoneCache: 24h
-            requestsPerSecond: 1 # AWS allows ten for all spokes together
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
@@ -36,9 +32,6 @@ webhook:
           route53:
             zoneType: private
             roles: ["arn:aws:iam::444455556666:role/dns"]
-            cache: 19m
-            zoneCache: 24h
-            requestsPerSecond: 1
         rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

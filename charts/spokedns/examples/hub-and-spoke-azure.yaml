@@ -5,9 +5,8 @@ webhook:
   identity:
     azure: {clientId: 22222222-2222-2222-2222-222222222222}
   externalDNS:
-    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
+    # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 2s
   config:
     names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
@@ -19,8 +18,6 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: public
-            cache: 19m # all spokes share the limits of the service; a record that somebody deletes is back within 20 minutes
-            zoneCache: 24h
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
@@ -37,8 +34,6 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: private
-            cache: 19m
-            zoneCache: 24h
         rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

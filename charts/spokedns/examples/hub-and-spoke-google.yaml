@@ -5,9 +5,8 @@ webhook:
   identity:
     google: {serviceAccount: spokedns@dns-public-1234.iam.gserviceaccount.com}
   externalDNS:
-    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
+    # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 2s
   config:
     names: {exclusive: true} # each name belongs to one namespace
     heartbeat: true          # shows the other spokes that this one runs
@@ -18,8 +17,6 @@ webhook:
           clouddns:
             projects: [dns-public-1234]
             visibility: public
-            cache: 19m # all spokes share the limits of the service; a record that somebody deletes is back within 20 minutes
-            zoneCache: 24h
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
@@ -35,8 +32,6 @@ webhook:
           clouddns:
             projects: [hub-network-1234]
             visibility: private
-            cache: 19m
-            zoneCache: 24h
         rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

@@ -15,7 +15,7 @@ internalDNS:
     example.org: {nameServers: [{hostname: ns1.example.org, ipv4Addresses: [10.0.0.53]}]}
 webhook:
   externalDNS:
-    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
+    # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: cluster-1
   secrets:
     - {secretName: public-dns-tsig, mountPath: /etc/public-dns}

@@ -4,7 +4,7 @@
 global: {spokednsRegistry: registry.example.org/spokedns}
 webhook:
   externalDNS:
-    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
+    # sources: [ingress, service, gateway-httproute]   # if the Gateway API is installed
     txtOwnerId: spoke-1
   config:
     names: {exclusive: true} # each name belongs to one namespace

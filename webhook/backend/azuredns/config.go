@@ -30,7 +30,7 @@ type Config struct {
 
 	Timeout    time.Duration `yaml:"timeout"    name:"timeout"     help:"Longest wait for one answer." default:"10s"`
 	DefaultTTL time.Duration `yaml:"defaultTTL" name:"default-ttl" help:"TTL of records that specify none." default:"5m"`
-	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all." default:"0s"`
+	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
 	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long a found zone is remembered." default:"5m"`
 
 	// The default rate limits are Azure Resource Manager's for one principal and subscription: buckets of 250 reads, 200 writes and 200

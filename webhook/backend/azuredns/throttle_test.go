@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // allRequests is more requests than a test with a lasting fault sends.
@@ -183,26 +182,13 @@ func TestServiceWithoutResponses(t *testing.T) {
 	a.requireRecords(t, id, "www A 192.0.2.1")
 }
 
-// Each spoke synchronizes six times, as it does in a minute with the example's interval.
-func TestFiftySpokesWithTheChartsExample(t *testing.T) {
+// Each spoke synchronizes six times, as it does in an idle minute.
+func TestFiftySpokesWithTheDefaultCache(t *testing.T) {
 	t.Parallel()
-	example, err := os.ReadFile("../../../charts/spokedns/examples/hub-and-spoke-azure.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	caches := regexp.MustCompile(`cache: (\w+)`).FindAllSubmatch(example, -1)
-	if len(caches) != 2 {
-		t.Fatalf("both views must have a cache: %q", caches)
-	}
-
 	a := start(t, azurednstest.Options{ListingsPerMinute: 60})
 	a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	c := a.config()
-	firstDuration := string(caches[0][1])
-	c.Cache, err = time.ParseDuration(firstDuration)
-	if err != nil || c.Cache < time.Minute {
-		t.Fatalf("cache: %s, %v", c.Cache, err)
-	}
+	c.Cache = setting.Automatic
 
 	const spokes, synchronizations = 50, 6
 	for range spokes {

@@ -62,6 +62,7 @@ var (
 	_ backend.Backend   = (*Backend)(nil)
 	_ backend.Adjuster  = (*Backend)(nil)
 	_ backend.Refresher = (*Backend)(nil)
+	_ backend.Expirer   = (*Backend)(nil)
 	_ backend.Postponer = (*Backend)(nil)
 	_ backend.Closer    = (*Backend)(nil)
 	_ backend.Resumer   = (*Backend)(nil)

@@ -23,7 +23,7 @@ type Config struct {
 	Password     string          `yaml:"password"     name:"password"      help:"Password of the user." placeholder:"PASSWORD"`
 	PasswordFile string          `yaml:"passwordFile" name:"password-file" help:"File with the password, read for every request." placeholder:"FILE"`
 	TLS          clienttls.Files `yaml:"tls"          embed:""             prefix:"tls-"`
-	Cache        time.Duration   `yaml:"cache"        name:"cache"         help:"How long a listing is used again; 0s: not at all." default:"0s"`
+	Cache        time.Duration   `yaml:"cache"        name:"cache"         help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
 	Types        []string        `yaml:"types"        name:"types"         help:"Record types that the other webhook stores and lists, if not all of A, AAAA, CNAME, MX, NAPTR, NS, PTR, SRV, TXT." placeholder:"TYPE"`
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // In these tests, the peer is a fake of the provider to which the backend passes its changes. Its method Held returns its records, and
@@ -210,6 +211,68 @@ func TestCloseFinishesTheRunningChange(t *testing.T) {
 			if held, faults := p.Held(), p.Faults(); len(held) != 2 || faults != (chaintest.Faults{}) {
 				t.Errorf("the peer has %v, want the address and its ownership record; %+v", held, faults)
 			}
+		}
+	})
+}
+
+// listFor lists the zone once a second, with the timeout of external-dns. It returns how often that has failed.
+func listFor(t *testing.T, b *Backend, d time.Duration) (failures int) {
+	t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Second) {
+		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+		if _, err := b.List(ctx, testZone); err != nil {
+			failures++
+		}
+		cancel()
+	}
+	return failures
+}
+
+func TestAFailingProviderIsListedOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.Replace = func(w http.ResponseWriter, r *http.Request) bool {
+			isListing := r.URL.Path == "/records"
+			if isListing {
+				w.WriteHeader(http.StatusInternalServerError)
+			}
+			return isListing
+		}
+		b, _ := openOn(t, Config{Cache: setting.Automatic}, toPeer(p, immediately))
+		listFor(t, b, 5*time.Minute)
+		p.Requests()
+		if failures, listings := listFor(t, b, time.Hour), p.Requests()["GET /records"]; failures != 3600 || listings > 60 {
+			t.Errorf("%d failures and %d listings in an hour", failures, listings)
+		}
+		p.Do(func() { p.Replace = nil })
+		if failures := listFor(t, b, 5*time.Minute); failures > 80 {
+			t.Errorf("%d failures after the provider has recovered", failures)
+		}
+	})
+}
+
+func TestTheCacheOfASlowProviderIsRenewedWithoutFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.ListTime = 20 * time.Second
+		b, _ := openOn(t, Config{Cache: setting.Automatic, Timeout: time.Minute}, toPeer(p, immediately))
+		listFor(t, b, time.Minute)
+		p.Requests()
+		if failures, listings := listFor(t, b, time.Hour), p.Requests()["GET /records"]; failures > 0 || listings != 18 {
+			t.Errorf("%d failures and %d listings in an hour, want a listing every 200 seconds", failures, listings)
+		}
+	})
+}
+
+func TestANewLeaderDoesNotUseTheCache(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		b, _ := openOn(t, Config{Cache: setting.Automatic}, toPeer(p, immediately))
+		listFor(t, b, time.Second)
+		p.Put(endpointForPeer(address("www", "192.0.2.1")))
+		b.Expire()
+		if sets, err := b.List(t.Context(), testZone); err != nil || len(sets) != 1 {
+			t.Errorf("got %v, %v", sets, err)
 		}
 	})
 }

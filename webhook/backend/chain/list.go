@@ -3,15 +3,24 @@ package chain
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
+	"github.com/spokedns/spokedns/webhook/backend/internal/cachetime"
 )
 
-// maxListingAge is how long a listing is used again if its callers cannot wait for the next one.
-const maxListingAge = 2 * time.Minute
+const (
+	// maxListingAge is how long a listing is used beyond the time of the cache, if its callers cannot wait for the next one.
+	maxListingAge = 2 * time.Minute
+	// assumedPageSize is the number of record sets for which the other webhook is assumed to need one request to its service.
+	assumedPageSize = 500
+	// maxRetryDelay is the longest delay before a failed listing is repeated. With its jitter, it is at least a minute.
+	maxRetryDelay = 80 * time.Second
+)
 
 // content is one listing, with its time.
 type content struct {
@@ -26,18 +35,29 @@ func (c *content) ended() time.Time { return c.began.Add(c.took) }
 // listResult is the result of the last listing: its content, or its error.
 type listResult struct {
 	content
-	err error
+	err   error
+	retry backoff.Retry // delays the next listing, if the other webhook keeps responding with errors
 }
 
 // List implements backend.Backend.
 func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
-	return b.listSince(ctx, zone, time.Now().Add(-b.config.Cache))
+	return b.listSince(ctx, zone, time.Now().Add(-b.lifetime()))
 }
 
-var _ backend.Refresher = (*Backend)(nil)
+// lifetime returns how long the last listing is used again. It has all zones, so their number is no additional cost.
+func (b *Backend) lifetime() time.Duration {
+	var cost cachetime.Cost
+	if last := b.lastListing.Load(); last != nil && last.err == nil {
+		cost = cachetime.Cost{Pages: 1 + len(last.sets)/assumedPageSize, Took: last.took}
+	}
+	return cachetime.Of(b.config.Cache, cost)
+}
+
+// Expire implements backend.Expirer.
+func (b *Backend) Expire() { b.lastListing.Store(nil) }
 
 // UsesCache implements backend.Refresher.
-func (b *Backend) UsesCache() bool { return b.config.Cache > 0 }
+func (b *Backend) UsesCache() bool { return b.lifetime() > 0 }
 
 // Refresh implements backend.Refresher. The protocol can only list all records.
 func (b *Backend) Refresh(ctx context.Context, zone string, _ []backend.Key) error {
@@ -56,6 +76,9 @@ func (b *Backend) listSince(ctx context.Context, zone string, since time.Time) (
 	}
 	if _, err := b.filterFor(ctx, op, zone); err != nil {
 		return nil, err
+	}
+	if last := b.lastListing.Load(); last != nil && !last.retry.IsDue() {
+		return nil, &backend.Error{Kind: kindOf(last.err), Op: op, Zone: zone, Err: last.err}
 	}
 	c, err := b.recentListing(ctx, since)
 	if err != nil {
@@ -80,11 +103,10 @@ func (b *Backend) recentListing(ctx context.Context, since time.Time) (content, 
 	deadline, hasDeadline := ctx.Deadline()
 	timeNeeded := 2 * last.took // with a margin for a slower listing
 	canWait := !hasDeadline || deadline.Sub(now) >= timeNeeded
-	age := now.Sub(last.ended())
-	if canWait || age > maxListingAge {
+	if canWait || since.Sub(last.ended()) > maxListingAge {
 		return b.awaitListing(ctx, now, last)
 	}
-	if age > maxListingAge/2 {
+	if now.Sub(last.ended()) > maxListingAge/2 {
 		b.startListing(ctx) // to replace the last listing before it is too old
 	}
 	return last.content, nil
@@ -127,8 +149,20 @@ func (b *Backend) list(ctx context.Context, last content) (content, error) {
 	c := content{began: time.Now(), writes: b.peer.writes.Load()}
 	c.records, err = b.requestRecords(ctx, last.records)
 	c.took = time.Since(c.began)
-	b.lastListing.Store(&listResult{c, err})
+	b.lastListing.Store(&listResult{c, err, b.retryAfter(ctx, err)})
 	return c, err
+}
+
+// retryAfter returns the delay after a listing. There is none if the other webhook has not responded, for example because it is starting.
+func (b *Backend) retryAfter(ctx context.Context, err error) (retry backoff.Retry) {
+	if !errors.As(err, new(*statusError)) || !b.UsesCache() {
+		return retry
+	}
+	if last := b.lastListing.Load(); last != nil {
+		retry = last.retry
+	}
+	retry.NoteFailure(ctx, min(maxRetryDelay, 2*b.lifetime()))
+	return retry
 }
 
 // requestRecords requests all records. Unchanged zones are the same slices as in the last listing.

@@ -46,7 +46,7 @@ type record struct {
 	Values []string `json:"rrset_values"`
 }
 
-func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, error) {
+func newClient(c Config, through http.RoundTripper, observe apicall.Observer, log *slog.Logger) (*client, error) {
 	base := http.DefaultTransport.(*http.Transport).Clone()
 	base.DialContext = (&net.Dialer{Timeout: c.Timeout}).DialContext
 	base.TLSHandshakeTimeout = c.Timeout
@@ -56,6 +56,9 @@ func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, e
 	if err != nil {
 		return nil, setting.Under("tls", err)
 	}
+	if through == nil {
+		through = transport
+	}
 
 	// The burst counts towards the requests per minute, so the steady rate is reduced by it.
 	burst := max(1, c.RequestsPerMinute/15) // the requests of four seconds
@@ -63,7 +66,7 @@ func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, e
 	limiter := rate.NewLimiter(rate.Limit(perSecond), burst)
 	return &client{
 		http: apicall.Client(apicall.Options{
-			Base: transport, Limiter: limiter, Operation: operation, Observe: observe, Log: log,
+			Base: through, Limiter: limiter, Operation: operation, Observe: observe, Log: log,
 		}),
 		limiter:   limiter,
 		endpoint:  strings.TrimRight(c.Endpoint, "/"),

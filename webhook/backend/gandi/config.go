@@ -25,7 +25,7 @@ type Config struct {
 	RequestsPerMinute       int             `yaml:"requestsPerMinute"       name:"requests-per-minute"        help:"Most requests in a minute. Gandi allows 1000 from one IP address, for all who share it." default:"900"`
 	Timeout                 time.Duration   `yaml:"timeout"                 name:"timeout"                    help:"Longest wait for one answer." default:"10s"`
 	DefaultTTL              time.Duration   `yaml:"defaultTTL"              name:"default-ttl"                help:"TTL of records that specify none, from 5m to 720h." default:"5m"`
-	Cache                   time.Duration   `yaml:"cache"                   name:"cache"                      help:"How long a listing of a zone is used again; 0s: not at all." default:"0s"`
+	Cache                   time.Duration   `yaml:"cache"                   name:"cache"                      help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
 	ZoneCache               time.Duration   `yaml:"zoneCache"               name:"zone-cache"                 help:"How long it is remembered which domain holds a zone." default:"5m"`
 }
 

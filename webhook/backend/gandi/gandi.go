@@ -43,11 +43,16 @@ var (
 
 // New returns a backend; it does no network I/O. observe is called for every request and can be nil. Errors are a *setting.Error about c.
 func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
+	return NewWithTransport(c, nil, observe, log)
+}
+
+// NewWithTransport is like New, but sends all requests through a transport, for example to a fake in simulated time. nil is the default.
+func NewWithTransport(c Config, through http.RoundTripper, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
 	c = setting.WithDefaults(c)
-	client, err := newClient(c, observe, log)
+	client, err := newClient(c, through, observe, log)
 	if err != nil {
 		return nil, err
 	}

@@ -81,7 +81,7 @@ func TestAPIErrorsContainTheMessageOfTheService(t *testing.T) {
 func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	t.Parallel()
 	for _, perMinute := range []int{1, 10, 60, 900, 1000, 100000} {
-		c, err := newClient(setting.WithDefaults(Config{PersonalAccessToken: "x", RequestsPerMinute: perMinute}), nil, nil)
+		c, err := newClient(setting.WithDefaults(Config{PersonalAccessToken: "x", RequestsPerMinute: perMinute}), nil, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // Find implements hosted.Service. It returns the domain that contains a zone: the zone itself, or the nearest name above it that the
@@ -137,6 +138,7 @@ func (a *account) tryReadDomain(ctx context.Context, domain string, t *traffic) 
 		return nil, errChangedBetweenPages
 	}
 	t.pages.Store(int64(pages))
+	hosted.NotePages(ctx, pages)
 	return all, nil
 }
 

@@ -36,7 +36,7 @@ type Config struct {
 	IgnoreTargetHealth bool `yaml:"ignoreTargetHealth" name:"ignore-target-health" help:"Aliases answer with unhealthy targets too, unless webhook/aws-evaluate-target-health says otherwise."`
 
 	DefaultTTL time.Duration `yaml:"defaultTTL" name:"default-ttl" help:"TTL of records that specify none." default:"5m"`
-	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all." default:"0s"`
+	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all. By default, from 75s for one small zone to 19m for large or many ones." placeholder:"TIME" automatic:""`
 	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long a found zone is remembered." default:"5m"`
 
 	RequestsPerSecond int           `yaml:"requestsPerSecond" name:"requests-per-second" help:"Most requests a second; AWS grants an account 10." default:"5"`

@@ -18,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Flags are the flags of every command. The environment variable of a flag is its name in upper case: LOG_LEVEL for --log-level.
@@ -192,8 +193,11 @@ func (in *Invocation) OtherFile(name string, content []byte) (*config.File, erro
 
 // overlay applies the options from flags and environment.
 func (in *Invocation) overlay(f *config.File) {
-	f.Overlay(&in.Options, func(field any) bool { return in.given[field] != "" })
+	f.Overlay(&in.Options, in.isGiven)
 }
+
+// isGiven reports whether a flag or variable has set the field with this address.
+func (in *Invocation) isGiven(field any) bool { return in.given[field] != "" }
 
 // fileless builds the configuration from the flags and variables that replace a file.
 func (in *Invocation) fileless() (*config.File, error) {
@@ -213,6 +217,7 @@ func (in *Invocation) fileless() (*config.File, error) {
 			}
 		}
 	}
+	setting.SetAutomatic(settings, in.isGiven)
 	return in.Classic.File(settings)
 }
 

@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // configured returns the configuration in effect as a file.
@@ -258,6 +261,44 @@ func TestSomeSettingsRequireKubernetes(t *testing.T) {
 	for _, want := range []string{"views[1].zonesFrom: requires kubernetes.enabled", "names: requires kubernetes.enabled"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want %s", err, want)
+		}
+	}
+}
+
+func TestOnlyAnOmittedCacheIsAutomatic(t *testing.T) {
+	file := func(more string) []string {
+		return []string{"--config", configFile(t, "views: [{name: a, zones: [example.org], backend: {chain: {provider: pdns"+more+"}}}]")}
+	}
+	flags := func(more ...string) []string {
+		return append(more, "--zone=example.org", "--backend=chain", "--chain-provider=pdns")
+	}
+	for _, c := range []struct {
+		args     []string
+		variable string
+		want     time.Duration
+	}{
+		{file(""), "", setting.Automatic},
+		{file(", cache: null"), "", setting.Automatic},
+		{file(", cache: 0"), "", 0},
+		{file(", cache: 0s"), "", 0},
+		{file(", cache: 1h"), "", time.Hour},
+		{flags(), "", setting.Automatic},
+		{flags("--chain-cache=0s"), "", 0},
+		{flags(), "0s", 0},
+		{flags(), "1h", time.Hour},
+	} {
+		t.Setenv("CHAIN_CACHE", c.variable)
+		printed, err := configured(t, c.args...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f, err := decode("printed.yaml", []byte(printed))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := f.Views[0].Backend.Settings.(*chain.Config).Cache
+		if got != c.want || strings.Contains(printed, "cache:") == (got == setting.Automatic) {
+			t.Errorf("%+v: got %s from:\n%s", c, got, printed)
 		}
 	}
 }

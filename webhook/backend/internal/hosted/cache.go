@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
+	"github.com/spokedns/spokedns/webhook/backend/internal/cachetime"
 )
 
 // cachedZone is what is known about a zone. Reads and writes update its listing, which is renewed in the background. With a lifetime of 0,
@@ -29,6 +30,8 @@ type cachedZone[Z comparable, R any] struct {
 	journal   journal[R]             // the last listing, with the results of later reads and writes
 	returned  *batchwrite.Content[R] // what List has returned last
 	schedule  schedule               // when that listing is renewed, and when it expires
+	pages     int                    // the requests of that listing
+	took      time.Duration          // its duration
 	listing   *job                   // the listing in progress, or nil
 	pace      *pace                  // of that listing
 	abandoned []sharedRead           // reads whose callers have timed out
@@ -58,6 +61,13 @@ func (b *Backend[Z, R]) Expire() {
 		z.schedule.expire()
 		z.mu.Unlock()
 	}
+}
+
+// lifetime returns how long a listing is used again. The caller must hold mu.
+func (z *cachedZone[Z, R]) lifetime() time.Duration {
+	cost := z.backend.prefetcher.cost()
+	cost.Pages, cost.Took = z.pages, z.took
+	return cachetime.Of(z.backend.cache, cost)
 }
 
 // tick advances the logical clock and returns its value.
@@ -112,7 +122,7 @@ func (z *cachedZone[Z, R]) expireIfZoneReplaced(ctx context.Context) {
 
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	z.lookupRetry.note(ctx, err, z.backend.lifetime())
+	z.lookupRetry.note(ctx, err, z.lifetime())
 	isSameZone := err == nil && id == z.id
 	if isTemporaryFailure || isSameZone {
 		return
@@ -123,7 +133,7 @@ func (z *cachedZone[Z, R]) expireIfZoneReplaced(ctx context.Context) {
 // isUsable reports whether List may return the last listing. The caller must hold mu.
 func (z *cachedZone[Z, R]) isUsable(now time.Time) bool {
 	isRenewing := z.listing != nil || z.listingRetry.err != nil || z.backend.prefetcher.isActive()
-	return z.schedule.isUsable(now, z.backend.lifetime(), isRenewing)
+	return z.schedule.isUsable(now, z.lifetime(), isRenewing)
 }
 
 // isRenewalDue reports whether a usable listing should be replaced. The caller must hold mu.
@@ -145,7 +155,7 @@ func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 	case z.isRenewalDue(now):
 		z.startListing()
 	}
-	listing := z.listing
+	listing, p := z.listing, z.pace
 	z.mu.Unlock()
 
 	if isUsable {
@@ -160,6 +170,9 @@ func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 		// If listings take longer to fail than callers wait, callers would only ever see timeouts. So the last cause is added.
 		why := fmt.Errorf("%w; the previous listing failed: %w", backend.Errors(err)[0].Err, backend.Errors(lastErr)[0].Err)
 		return &backend.Error{Kind: backend.Temporary, Err: why}
+	}
+	if hasTimedOut && p.wasThrottled.Load() {
+		return &backend.Error{Kind: backend.Temporary, Err: fmt.Errorf("throttled by the service; %w", backend.Errors(err)[0].Err)}
 	}
 	return err
 }
@@ -186,7 +199,7 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 // startListing starts a listing, unless one is in progress. The caller must hold mu.
 func (z *cachedZone[Z, R]) startListing() {
 	if z.listing == nil {
-		p := newPace(z.backend.lifetime())
+		p := newPace(z.lifetime())
 		z.pace = p
 		z.listing = z.backend.background.start(func(ctx context.Context) error { return z.list(ctx, p) })
 	}
@@ -205,7 +218,7 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 		listed *batchwrite.Content[R]
 	)
 	last, _ := z.last()
-	began := z.tick()
+	began, startTime := z.tick(), time.Now()
 	err := catchPanic(func() (err error) {
 		id, listed, err = z.backend.service.Read(p.in(ctx), z.name, last.Content)
 		return err
@@ -217,7 +230,7 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.listing = nil
-	z.listingRetry.note(ctx, err, z.backend.lifetime())
+	z.listingRetry.note(ctx, err, z.lifetime())
 	if err != nil {
 		if backend.KindOf(err) != backend.Temporary {
 			z.schedule.expire() // waiting does not help, so users see the error at once
@@ -230,7 +243,8 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 		z.failed = &backoff.Units{}
 	}
 	z.journal.replace(listed, z.returned, began)
-	z.schedule.noteListing(ctx, time.Now(), z.backend.lifetime(), p.wasThrottled.Load())
+	z.pages, z.took = p.pages, time.Since(startTime)
+	z.schedule.noteListing(ctx, time.Now(), z.lifetime(), p.wasThrottled.Load())
 	return nil
 }
 

@@ -1,7 +1,9 @@
 package hosted_test
 
 import (
+	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -177,4 +179,17 @@ func TestAnOldListingDoesNotChangeAnothersRecord(t *testing.T) {
 			s.requireListed("a=1 b=theirs", c.requests)
 		})
 	}
+}
+
+func TestACallerThatTimesOutLearnsOfThrottling(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.Expire()
+		s.inject("list", fault{err: errThrottled})
+		ctx, cancel := context.WithTimeout(s.t.Context(), 15*time.Second)
+		defer cancel()
+		if _, err := s.List(ctx, zone); err == nil || !strings.Contains(err.Error(), "throttled") {
+			s.t.Errorf("got %v", err)
+		}
+	})
 }

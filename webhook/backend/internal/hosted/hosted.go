@@ -35,7 +35,7 @@ type Backend[Z comparable, R any] struct {
 	limits  backend.Limits
 	states  batchwrite.ZoneStates[R] // by name of the zone
 
-	cache      time.Duration // the setting; see lifetime
+	cache      time.Duration // the setting; see cachedZone.lifetime
 	prefetcher prefetcher
 	background *background
 	mu         sync.Mutex
@@ -54,11 +54,11 @@ type content[Z comparable, R any] struct {
 	zone Z
 }
 
-// New returns a backend. cache is how long a listing of a zone is used again; with 0, each List reads the zone.
+// New returns a backend. cache is how long a listing of a zone is used again, or setting.Automatic; with 0, each List reads the zone.
 func New[Z comparable, R any](service Service[Z, R], ops Ops, limits backend.Limits, cache time.Duration) *Backend[Z, R] {
 	return &Backend[Z, R]{
 		service: service, ops: ops, limits: limits,
-		cache: max(cache, 0), background: newBackground(), caches: map[string]*cachedZone[Z, R]{},
+		cache: cache, background: newBackground(), caches: map[string]*cachedZone[Z, R]{},
 	}
 }
 

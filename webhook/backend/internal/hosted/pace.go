@@ -59,6 +59,13 @@ func NoteThrottled(ctx context.Context) {
 	}
 }
 
+// NotePages tells the listing of ctx, if there is one, how many pages it has. It is for a Service that does not call Page.
+func NotePages(ctx context.Context, pages int) {
+	if p, isListing := ctx.Value(paceKey{}).(*pace); isListing {
+		p.pages = pages
+	}
+}
+
 // Page requests the next page. In a listing for the cache, it repeats that as long as the service throttles it: if many clusters began
 // their listings again instead, none would reach the last page.
 func Page[T any](ctx context.Context, isThrottled func(error) bool, request func() (T, error)) (T, error) {

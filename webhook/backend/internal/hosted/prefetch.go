@@ -6,13 +6,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend/internal/cachetime"
 )
 
 const (
 	// maxRoundTime is the longest time that the listings of all zones may take, if callers are to wait for them.
 	maxRoundTime = 3 * time.Second
-	// roundsPerLifetime limits the listings in the background to this fraction of the service's rate.
-	roundsPerLifetime = 4
 	// defaultRate is the requests per second of a Service that is not RateLimited.
 	defaultRate = 10
 )
@@ -25,18 +25,19 @@ type RateLimited interface {
 // prefetcher is the state of the listings in the background, if a backend has many zones. One listing runs at a time, so that a change
 // never waits behind more than one of their requests.
 type prefetcher struct {
-	minLifetime atomic.Int64 // a time.Duration; 0 while the backend has few zones
+	zoneCount atomic.Int64
+	roundTime atomic.Int64 // a time.Duration; 0 while the backend has few zones
 
 	mu        sync.Mutex
 	zones     []string // the most urgent first
 	isRunning bool
 }
 
-func (p *prefetcher) isActive() bool { return p.minLifetime.Load() > 0 }
+func (p *prefetcher) isActive() bool { return p.roundTime.Load() > 0 }
 
-// lifetime returns how long a listing is used again.
-func (b *Backend[Z, R]) lifetime() time.Duration {
-	return max(b.cache, time.Duration(b.prefetcher.minLifetime.Load()))
+// cost returns what the number of zones contributes to the cost of a listing.
+func (p *prefetcher) cost() cachetime.Cost {
+	return cachetime.Cost{Zones: int(p.zoneCount.Load()), Round: time.Duration(p.roundTime.Load())}
 }
 
 // Prefetch implements backend.Prefetcher.
@@ -46,12 +47,13 @@ func (b *Backend[Z, R]) Prefetch(zones []string) (pending []string) {
 		rate = limited.RequestsPerSecond()
 	}
 	p := &b.prefetcher
+	p.zoneCount.Store(int64(len(zones)))
 	roundTime := time.Duration(float64(len(zones)) / rate * float64(time.Second))
 	if roundTime <= maxRoundTime {
-		p.minLifetime.Store(0)
+		p.roundTime.Store(0)
 		return nil
 	}
-	p.minLifetime.Store(int64(roundsPerLifetime * roundTime))
+	p.roundTime.Store(int64(roundTime))
 	for _, name := range zones {
 		if b.cached(name).need() == needsFirstListing {
 			pending = append(pending, name)

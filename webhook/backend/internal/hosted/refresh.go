@@ -9,6 +9,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
+	"github.com/spokedns/spokedns/webhook/backend/internal/cachetime"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // RangeReader is implemented by a batchwrite.Service that can read several names in one request.
@@ -28,7 +30,7 @@ type sharedRead struct {
 }
 
 // UsesCache implements backend.Refresher.
-func (b *Backend[Z, R]) UsesCache() bool { return b.lifetime() > 0 }
+func (b *Backend[Z, R]) UsesCache() bool { return cachetime.Of(b.cache, b.prefetcher.cost()) > 0 }
 
 // Refresh implements backend.Refresher.
 func (b *Backend[Z, R]) Refresh(ctx context.Context, zone string, keys []backend.Key) error {
@@ -123,7 +125,7 @@ func (z *cachedZone[Z, R]) rereadFailedWrites(ctx context.Context) error {
 	if ctx.Err() == nil { // a timeout of the caller does not count as a failure of the service
 		z.mu.Lock()
 		defer z.mu.Unlock()
-		z.rereadRetry.note(ctx, err, z.backend.lifetime())
+		z.rereadRetry.note(ctx, err, z.lifetime())
 	}
 	return err
 }
@@ -138,6 +140,9 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 	names, types := typesByName(keys)
 	zone := &Zone[Z, R]{ID: last.zone, Name: z.name, Listed: last.Content, backend: z.backend, isReadOnly: true}
 	batches := z.backend.service.Batches(ctx, zone, nil) // no changes: only its methods for reading are used
+	if isOnePage := last.Count < batches.Page; isOnePage && z.backend.cache == setting.Automatic {
+		return z.renewEarly(ctx)
+	}
 	if ranges, ok := batches.Service.(RangeReader[R]); ok {
 		return z.readRanges(ctx, ranges, zone.ID, names)
 	}
@@ -156,6 +161,17 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 		group.Go(func() error { return catchPanic(read) })
 	}
 	return group.Wait()
+}
+
+// renewEarly lists the zone now, instead of at its next renewal. So keys that are read regularly cause hardly any additional requests.
+func (z *cachedZone[Z, R]) renewEarly(ctx context.Context) error {
+	if err := z.listNow(ctx); err != nil {
+		return err
+	}
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.schedule.renewal = time.Now().Add(z.schedule.period)
+	return nil
 }
 
 // readRanges reads all records of the names into the cache.

@@ -19,9 +19,10 @@ const (
 // schedule decides when a zone is listed again. Listings have a fixed period and a random phase, so that those of clusters that start
 // together are spread evenly from the second one on.
 type schedule struct {
-	listed      time.Time // the end of the last listing; zero if it must not be used
-	renewal     time.Time // when the next one is due
-	isUnclaimed bool      // no caller has received the last listing
+	listed      time.Time     // the end of the last listing; zero if it must not be used
+	renewal     time.Time     // when the next one is due
+	period      time.Duration // between two renewals
+	isUnclaimed bool          // no caller has received the last listing
 }
 
 // noteListing schedules the next listing. After a throttled one, the phase changes, because other clusters probably have the same.
@@ -32,11 +33,14 @@ func (s *schedule) noteListing(ctx context.Context, now time.Time, lifetime time
 	}
 	period := lifetime - lifetime/20 // 5 % shorter, so that a renewal begins before the listing expires
 	switch {
-	case s.renewal.IsZero():
-		s.renewal = now.Add(-sleep.Jitter(ctx, period)) // the first listing chooses the phase
+	case period/2 >= s.period, s.renewal.Sub(now) > lifetime:
+		// The first listing chooses the phase. So does one after which the former phase does not fit the period: the clusters of a zone
+		// that has grown would all renew in a small part of it.
+		s.renewal = now.Add(-sleep.Jitter(ctx, period))
 	case wasThrottled:
 		s.renewal = s.renewal.Add(-sleep.Jitter(ctx, period) / 3) // up to a third of a period earlier
 	}
+	s.period = period
 
 	// The renewal advances by whole periods, which keeps its phase, until it is more than 2 % of the lifetime away.
 	earliest := now.Add(lifetime / 50)

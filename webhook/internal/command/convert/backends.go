@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
@@ -62,12 +63,25 @@ func (in *instance) rejectRemainingProviderFlags(kind string) {
 	}
 }
 
+// cacheFor returns the time between the listings of an instance. It returns "" for external-dns's default, which needs no setting.
+func cacheFor(interval, providerCacheTime string) string {
+	synchronizesEvery, _ := time.ParseDuration(interval) // external-dns does not start with an invalid duration
+	cachesFor, _ := time.ParseDuration(providerCacheTime)
+	switch {
+	case cachesFor > synchronizesEvery:
+		return providerCacheTime
+	case synchronizesEvery == time.Minute:
+		return ""
+	}
+	return interval
+}
+
 // convertInterval makes the release send no more periodic requests than the instance did.
 func (in *instance) convertInterval(kind string, b tree) {
 	interval := cmp.Or(in.take("interval"), "1m")
 	hasCacheSetting := !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind)
 	if hasCacheSetting {
-		b.set("cache", cmp.Or(in.take("provider-cache-time"), interval))
+		b.set("cache", cacheFor(interval, in.take("provider-cache-time")))
 	}
 	if kind == "route53" || kind == "azuredns" {
 		b.set("zoneCache", in.take(in.cloud()+"-zones-cache-duration"))

@@ -538,3 +538,13 @@ func TestNestedMountsMoveTogether(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnUnusualIntervalBecomesACache(t *testing.T) {
+	for _, c := range []struct{ interval, providerCacheTime, want string }{
+		{"1m", "", ""}, {"60s", "0s", ""}, {"10s", "", "10s"}, {"5m", "2m", "5m"}, {"1m", "2m", "2m"},
+	} {
+		if got := cacheFor(c.interval, c.providerCacheTime); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}

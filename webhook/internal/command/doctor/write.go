@@ -57,6 +57,11 @@ func (z *zone) checkWrite(ctx context.Context) {
 // to be deleted.
 func (z *zone) deleteTestRecord(ctx context.Context, key backend.Key) (wasListed bool, err error) {
 	err = z.retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
+		if cache, hasCache := z.Backend.(backend.Refresher); hasCache {
+			if err := cache.Refresh(ctx, z.zone, []backend.Key{key}); err != nil {
+				return err
+			}
+		}
 		records, listErr := z.List(ctx, z.zone)
 		record := ownRecord(records, key)
 		wasListed = record != nil

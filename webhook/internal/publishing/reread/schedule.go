@@ -12,12 +12,16 @@ const (
 	firstDelay = 4 * time.Second
 	// maxDelay leaves time for a synchronization, so that a cache delays no change by more than a minute.
 	maxDelay = 45 * time.Second
+	// Obstacles can stay for months. After lastingAge, they are read less often than external-dns alone lists a zone.
+	lastingAge   = 10 * time.Minute
+	lastingDelay = 65 * time.Second
 )
 
 // Schedule has the times for some obstacles that are read together. The zero value has none.
 type Schedule[T comparable] struct {
 	obstacles map[T]bool
 	delay     time.Duration // between the last read and the next one
+	first time.Time // the first read of the newest obstacle
 	next      time.Time
 }
 
@@ -36,7 +40,14 @@ func (s *Schedule[T]) TakeDue(now time.Time) []T {
 	if now.Before(s.next) {
 		return nil
 	}
-	s.delay = min(max(firstDelay, 2*s.delay), maxDelay)
+	switch {
+	case s.delay == 0:
+		s.delay, s.first = firstDelay, now
+	case now.Sub(s.first) < lastingAge:
+		s.delay = min(2*s.delay, maxDelay)
+	default:
+		s.delay = lastingDelay
+	}
 	s.next = now.Add(s.delay)
 	return slices.Collect(maps.Keys(s.obstacles))
 }

@@ -28,3 +28,15 @@ func TestObstaclesAreReadSoonAndThenLessOften(t *testing.T) {
 		t.Errorf("the obstacles are read in the seconds %s, want %s", got, want)
 	}
 }
+
+func TestALastingObstacleIsReadAlmostOnceAMinute(t *testing.T) {
+	var s reread.Schedule[string]
+	var readsByHour [3]int
+	for second := range 3 * 3600 {
+		s.Set(map[string]bool{"www": true})
+		readsByHour[second/3600] += len(s.TakeDue(time.Unix(int64(second), 0)))
+	}
+	if reads := readsByHour[2]; reads < 55 || reads > 56 {
+		t.Errorf("%d reads in an hour, want 55 or 56", reads)
+	}
+}

@@ -54,15 +54,18 @@ func shrink(t *testing.T, h history, found []string) (history, []string) {
 	return h, found
 }
 
-// violationsOf runs a history with and without its caches, and compares the time that each change takes.
+// violationsOf runs a history with its caches, with the default one and without any, and compares the time that each change takes.
 func violationsOf(t *testing.T, h history) []string {
 	t.Helper()
-	cached, uncached := execute(t, h), execute(t, h.withoutCaches())
-	found := slices.Concat(cached.failures, uncached.failures)
-	for i, with := range cached.arrivals {
-		if without := uncached.arrivals[i]; with.took > without.took+with.allowance+priceOfCache {
-			found = append(found, fmt.Sprintf("%s: takes %s with a cache, and %s without", with.change, with.took, without.took))
+	uncached := execute(t, h.withoutCaches())
+	found := uncached.failures
+	for _, cached := range []*run{execute(t, h), execute(t, h.withDefaultCache())} {
+		for i, with := range cached.arrivals {
+			if without := uncached.arrivals[i]; with.took > without.took+with.allowance+priceOfCache {
+				cached.fail("%s: takes %s, and %s without a cache", with.change, with.took, without.took)
+			}
 		}
+		found = append(found, cached.failures...)
 	}
 	return found
 }
@@ -83,14 +86,15 @@ type run struct {
 func (r *run) fail(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.failures = append(r.failures, fmt.Sprintf("cache %s: ", r.Cache)+fmt.Sprintf(format, args...))
+	r.failures = append(r.failures, fmt.Sprintf("cache %s: ", r.cacheName())+fmt.Sprintf(format, args...))
 }
 
 func execute(t *testing.T, h history) *run {
 	t.Helper()
-	r := &run{history: h, cloud: clouds()[h.Cloud](t, withoutRateLimit), log: slog.New(slog.DiscardHandler)}
+	isLimited := h.Cache != 0 // Spokes without a cache exceed the quota, but must show how soon a change can arrive.
+	r := &run{history: h, cloud: clouds()[h.Cloud](t, isLimited), log: slog.New(slog.DiscardHandler)}
 	if *trace {
-		r.log = slog.New(slog.NewTextHandler(os.Stdout, nil)).With("cache", h.Cache)
+		r.log = slog.New(slog.NewTextHandler(os.Stdout, nil)).With("cache", h.cacheName())
 	}
 	if h.TeamHasZones {
 		r.cloud.addZone(public, team)

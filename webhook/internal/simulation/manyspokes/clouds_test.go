@@ -40,7 +40,7 @@ const (
 	private = "private"
 )
 
-// The values of isLimited, which says whether a fake throttles requests.
+// The values of isLimited, which says whether a fake throttles requests. The peer runs without a limit, so that its retries do not count.
 const (
 	withRateLimit    = true
 	withoutRateLimit = false
@@ -65,6 +65,8 @@ type cloud struct {
 	// opener returns how one spoke opens its backends. It adds only the endpoint and credentials to their settings.
 	opener func(http.RoundTripper, apicall.Observer) func(config.View) backend.Backend
 	peer   func(kind string, c *upstream.Config) provider.Provider // external-dns's own provider
+	// peerListing is the requests of that provider for a small zone, if it does not run here.
+	peerListing int
 }
 
 // requests returns the number of requests so far, except those for credentials.
@@ -87,7 +89,7 @@ func newRoute53(t *testing.T, isLimited bool) *cloud {
 	t.Helper()
 	var o route53test.Options
 	if isLimited {
-		o = route53test.Options{PerSecond: 10, Burst: 50}
+		o = o.WithQuota()
 	}
 	s := route53test.New(o)
 	t.Cleanup(s.Close)
@@ -148,8 +150,7 @@ func newAzure(t *testing.T, isLimited bool) *cloud {
 	const subscription = "00000000-0000-0000-0000-000000000000"
 	var o azurednstest.Options
 	if isLimited { // the lower limits of the two kinds of zones, as if all spokes had one identity
-		o.ListingsPerMinute = 60
-		o.Bucket = azurednstest.Bucket{Size: 200, PerSecond: 10}
+		o = azurednstest.Options{ChangesPerMinute: 60}.WithQuota()
 	}
 	s := must(azurednstest.Start(o))
 	t.Cleanup(func() { _ = s.Close() })
@@ -198,12 +199,17 @@ func newAzure(t *testing.T, isLimited bool) *cloud {
 	}
 }
 
+// googleProjects returns the projects of the example, by the kind of their zones.
+func googleProjects() map[string]string {
+	return map[string]string{public: "dns-public-1234", private: "hub-network-1234"}
+}
+
 // newGoogle returns a fake that limits the size of pages and changes, but not the rate of requests.
 func newGoogle(t *testing.T, _ bool) *cloud {
 	t.Helper()
 	s := must(clouddnstest.New())
 	t.Cleanup(func() { _ = s.Close() })
-	projects := map[string]string{public: "dns-public-1234", private: "hub-network-1234"}
+	projects := googleProjects()
 	projectOf := func(key string) string { return projects[key[strings.LastIndex(key, ".")+1:]] }
 	ids := &zoneIDs{ids: map[string]string{}}
 	addZone := func(kind, subzone string) {

@@ -12,14 +12,27 @@ import (
 
 // The service rejects one new name for the whole time. The webhook needs no more requests than the peer, which is assumed to need only one
 // request for each attempt.
-func TestOneRejectedRecord(t *testing.T) {
+func TestOneRejectedRecord(t *testing.T) { testRejectedRecord(t, withSecondView) }
+
+func TestOneRejectedRecordWithLongCaches(t *testing.T) { testRejectedRecord(t, withLongCaches) }
+
+// With exclusive names, each attempt also reads the owners. At Azure, the frequent first attempts then take an hour to average out.
+func TestOneRejectedRecordWithTheExamples(t *testing.T) {
+	usual := *period
+	t.Cleanup(func() { *period = usual })
+	*period = time.Hour
+	testRejectedRecord(t, longExample)
+}
+
+func testRejectedRecord(t *testing.T, v values) {
+	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
 	for name, newCloud := range clouds() {
 		t.Run(name, func(t *testing.T) {
 			var r result
 			c := newCloud(t, withRateLimit)
 			rejected := ingress{number: 5, address: "10.0.0.1"} // a public name, so both zones reject it
-			w := workload{existing: [][]ingress{{{address: "10.0.0.1"}}}}
+			w := workload{existing: [][]ingress{{{address: "10.0.0.1"}}}, values: v}
 			w.fill(c)
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())

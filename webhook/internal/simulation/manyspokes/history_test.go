@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // team is the subzone to which the permissions of the second spoke can be limited.
@@ -69,6 +71,12 @@ func generate(seed uint64) history {
 	return h
 }
 
+// withDefaultCache returns the same history for spokes without the setting cache.
+func (h history) withDefaultCache() history {
+	h.Cache = setting.Automatic
+	return h
+}
+
 // withoutCaches returns the same history for spokes that read everything in each synchronization.
 func (h history) withoutCaches() history {
 	h.Cache, h.ZoneCache = 0, 0
@@ -84,7 +92,9 @@ func (h history) edit(config fields) {
 		for _, b := range view["backend"].(fields) {
 			settings := b.(fields)
 			settings["cache"], settings["zoneCache"] = h.Cache.String(), h.ZoneCache.String()
-			delete(settings, "requestsPerSecond") // At a low rate, a few zones would be listed in the background even without cache.
+			if h.Cache == setting.Automatic {
+				delete(settings, "cache")
+			}
 		}
 		if h.FindsZones {
 			delete(view, "zones")
@@ -101,4 +111,12 @@ func (h history) teamSubzone() string {
 		return team
 	}
 	return ""
+}
+
+// cacheName describes the setting cache in messages.
+func (h history) cacheName() string {
+	if h.Cache == setting.Automatic {
+		return "by default"
+	}
+	return h.Cache.String()
 }

@@ -55,14 +55,14 @@ func findsPublicZones(config fields) {
 
 // simulateManyZones starts a spoke with a name in the last zone. Then it creates a name in another zone each minute, beginning at once,
 // and finally one in a new zone.
-func simulateManyZones(t *testing.T, a *account, edit func(fields)) (r result) {
+func simulateManyZones(t *testing.T, a *account, v values) (r result) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
 	defer cancel()
 	inZone := func(n int) ingress { return ingress{number: 5 * n, address: "10.0.0.1", subzone: subzoneOf(n)} } // all are public
 	n, count := &network{cloud: a.cloud}, len(a.ids)
-	running, took := start(ctx, t, "aws", n, workload{existing: [][]ingress{{inZone(count - 1)}}, edit: edit})
+	running, took := start(ctx, t, "aws", n, workload{existing: [][]ingress{{inZone(count - 1)}}, values: v, edit: findsPublicZones})
 	r.Ready = took
 
 	for minute := range int(period.Minutes()) - 1 {
@@ -82,11 +82,16 @@ func simulateManyZones(t *testing.T, a *account, edit func(fields)) (r result) {
 }
 
 // The requests include those of the start. The peer is assumed to need one request for each new name.
-func TestManyZones(t *testing.T) {
+func TestManyZones(t *testing.T) { testManyZones(t, shortExample) }
+
+func TestManyZonesWithLongCaches(t *testing.T) { testManyZones(t, withLongCaches) }
+
+func testManyZones(t *testing.T, v values) {
+	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
 	var r result
 	a := newAccount(t, withRateLimit, *zones)
-	synctest.Test(t, func(t *testing.T) { r = simulateManyZones(t, a, findsPublicZones) })
+	synctest.Test(t, func(t *testing.T) { r = simulateManyZones(t, a, v) })
 
 	peer := newAccount(t, withoutRateLimit, *zones)
 	must(peer.peer(public, peerSettings()).Records(t.Context()))
@@ -97,15 +102,22 @@ func TestManyZones(t *testing.T) {
 	}
 }
 
-func TestManyZonesNeedNoSetting(t *testing.T) {
+func TestManyZonesNeedNoSetting(t *testing.T) { testEightyZones(t, longExample) }
+
+func TestManyZonesWorkWithoutACache(t *testing.T) {
+	testEightyZones(t, func(service string) fields {
+		config := longExample(service)
+		config["views"].(fields)[public].(fields)["backend"] = fields{"route53": fields{"zoneType": public, "cache": "0s"}}
+		return config
+	})
+}
+
+func testEightyZones(t *testing.T, v values) {
+	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
-	withDefaults := func(config fields) {
-		findsPublicZones(config)
-		config["views"].(fields)[public].(fields)["backend"] = fields{"route53": fields{"zoneType": public}}
-	}
 	a := newAccount(t, withRateLimit, 80)
 	synctest.Test(t, func(t *testing.T) {
-		if r := simulateManyZones(t, a, withDefaults); r.Throttled > 0 || r.Ready > 15*time.Second || r.NewName > 15*time.Second {
+		if r := simulateManyZones(t, a, v); r.Throttled > 0 || r.Ready > 15*time.Second || r.NewName > 15*time.Second {
 			t.Errorf("got %+v, want no throttled request, and the start and a new name in 15s", r)
 		}
 	})

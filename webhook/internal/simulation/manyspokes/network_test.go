@@ -22,6 +22,7 @@ const latency = 100 * time.Millisecond
 type network struct {
 	*cloud
 	throttled, rejections atomic.Int64
+	delay                 time.Duration // is added to the latency
 
 	mu      sync.Mutex
 	awaited map[ingress]chan struct{}
@@ -42,7 +43,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 		body = must(io.ReadAll(r.Body))
 		_ = r.Body.Close()
 	}
-	if err := sleep.For(r.Context(), latency+sleep.Jitter(r.Context(), latency)); err != nil {
+	if err := sleep.For(r.Context(), n.delay+latency+sleep.Jitter(r.Context(), latency)); err != nil {
 		return nil, err
 	}
 

@@ -42,14 +42,22 @@ func (r result) store(name string) bool {
 	return *results != ""
 }
 
-// The spokes run with the chart's hub-and-spoke example for each cloud. Their requests are compared with those of the peer, which is
-// external-dns with its own provider for that cloud.
-func TestSpokesWithTheExamples(t *testing.T) {
+func TestSpokesWithTheDefaults(t *testing.T) { testSpokes(t, withSecondView, 100) }
+
+func TestSpokesWithTheExamples(t *testing.T) { testSpokes(t, longExample, 100) }
+
+func TestSpokesWithLongCaches(t *testing.T) { testSpokes(t, withLongCaches, 50) }
+
+// testSpokes runs spokes in each cloud. They may make a percentage of the requests of the peer, which is external-dns with its own provider
+// for that cloud.
+func testSpokes(t *testing.T, v values, percent int) {
+	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
 	for name, newCloud := range clouds() {
 		t.Run(name, func(t *testing.T) {
 			var r result
 			w := newWorkload()
+			w.values = v
 			c := newCloud(t, withRateLimit)
 			w.fill(c)
 			synctest.Test(t, func(t *testing.T) { r = simulate(t, name, c, w) })
@@ -60,10 +68,10 @@ func TestSpokesWithTheExamples(t *testing.T) {
 				return
 			}
 			// A listing of these small zones is one request, so the peer needs few, too.
-			hasTooManyRequests := r.Requests > r.PeerRequests/2 || r.Throttled > 0
+			hasTooManyRequests := r.Requests > r.PeerRequests*percent/100 || r.Throttled > 0
 			isTooSlow := r.NewName > 15*time.Second || r.Repair > 20*time.Minute || r.Ready > time.Minute
 			if hasTooManyRequests || isTooSlow {
-				t.Error("want at most half the peer's requests, none throttled, a new name in 15s, a repair in 20m, and a start in 1m")
+				t.Errorf("want at most %d %% of the peer's requests, none throttled, a new name in 15s, a repair in 20m, and a start in 1m", percent)
 			}
 		})
 	}
@@ -121,6 +129,9 @@ func start(ctx context.Context, t *testing.T, example string, n *network, w work
 	for number, existing := range w.existing {
 		s := newSpoke(number, existing)
 		s.edit = w.edit
+		if w.values != nil {
+			s.values = w.values
+		}
 		e := must(externaldns.New(ctx, flagsOf(number), "", s.api.Config(), &s.protocol))
 		all = append(all, s)
 		go func() {

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/goccy/go-yaml"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/spokedns/spokedns/internal/sleep"
@@ -32,23 +31,9 @@ func flagsOf(spoke int) []string {
 	}
 }
 
-// valuesOf returns the configuration in an example with what the chart adds, and external-dns's interval.
-func valuesOf(example string, spoke int, edit func(config fields)) (*config.File, time.Duration) {
-	var values struct {
-		Webhook struct {
-			Config      fields
-			ExternalDNS struct {
-				Sources  []string
-				Interval string
-			}
-		}
-	}
-	path := "../../../../charts/spokedns/examples/hub-and-spoke-" + example + ".yaml"
-	asJSON := must(yaml.YAMLToJSON(must(os.ReadFile(path))))
-	mustSucceed(json.Unmarshal(asJSON, &values))
-
-	c := values.Webhook.Config
-	sources := values.Webhook.ExternalDNS.Sources
+// configurationOf returns the section config with what the chart adds, and external-dns's interval.
+func configurationOf(c fields, spoke int, edit func(config fields)) (*config.File, time.Duration) {
+	sources, interval := chartDefaults()
 	c["externalDNS"] = fields{"registry": "txt", "txtOwnerID": ownerOf(spoke), "txtPrefix": txtPrefix, "txtWildcardReplacement": "any"}
 	c["externalDNSFilters"] = fields{"sources": sources}
 	c["kubernetes"] = fields{"kinds": sources}
@@ -60,9 +45,7 @@ func valuesOf(example string, spoke int, edit func(config fields)) (*config.File
 		c["views"] = viewList(byName)
 	}
 
-	f := must(config.Decode(path, must(json.Marshal(c)), backendkind.All()))
-	interval := must(time.ParseDuration(values.Webhook.ExternalDNS.Interval))
-	return f, interval
+	return must(config.Decode("config.yaml", must(json.Marshal(c)), backendkind.All())), interval
 }
 
 // viewList converts views by name, which the chart accepts, to the list that the webhook reads.
@@ -79,6 +62,7 @@ func viewList(byName fields) (views []fields) {
 type spoke struct {
 	number   int
 	api      *manifest.Server
+	values   values
 	edit     func(config fields) // changes the example; it may be nil
 	log      *slog.Logger
 	protocol protocol
@@ -89,7 +73,7 @@ type spoke struct {
 }
 
 func newSpoke(number int, existing []ingress) *spoke {
-	s := &spoke{number: number, ready: make(chan struct{}), objects: map[string]*unstructured.Unstructured{}}
+	s := &spoke{number: number, values: longExample, ready: make(chan struct{}), objects: map[string]*unstructured.Unstructured{}}
 	s.protocol.infix = infixOf(number)
 	s.log = slog.New(slog.DiscardHandler)
 	if *trace && number == 0 {
@@ -124,7 +108,7 @@ func (s *spoke) apply(c change) {
 
 // run synchronizes until ctx ends. Like external-dns, it checks once a second whether the interval is over.
 func (s *spoke) run(ctx context.Context, example string, network server.Network, e *externaldns.ExternalDNS) {
-	f, interval := valuesOf(example, s.number, s.edit)
+	f, interval := configurationOf(s.values(example), s.number, s.edit)
 	webhook := must(server.New(&commandline.Invocation{}, f, s.api.Config(), s.log, new(slog.LevelVar)))
 	handler, stop, err := webhook.StartOn(ctx, network, f)
 	s.protocol.webhook = must(handler, err)

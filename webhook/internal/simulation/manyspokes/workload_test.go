@@ -89,6 +89,7 @@ type change struct {
 type workload struct {
 	existing [][]ingress // by spoke
 	changes  []change
+	values   values              // nil is longExample
 	edit     func(config fields) // changes the example; it may be nil
 }
 
