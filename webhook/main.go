@@ -140,10 +140,7 @@ func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	switch {
 	case flags.Check:
-		if err := check.Run(f, stdout); err != nil {
-			return err
-		}
-		return check.Access(ctx, f, stdout)
+		return check.Run(ctx, in, f, stdout)
 	case flags.PrintConfig:
 		text, err := f.YAML()
 		if err != nil {

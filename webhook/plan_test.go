@@ -69,11 +69,14 @@ func TestPlanWithoutClusterAndDNS(t *testing.T) {
 		t.Errorf("got %v, want the exit status of a plan that changes something", err)
 	}
 	const want = `default: example.org, taken to be empty
-  + admin.example.org  10.1.2.3      keep by rule 1 (excluded), for ingress/shop/admin
+  + admin.example.org  10.1.2.3      keep by rule 1 (own-address), for ingress/shop/admin
   + www.example.org    203.0.113.10  rewrite to custom-ip by rule 2 (everything), for ingress/shop/shop
 
 Note: 1 object has no address yet, such as Ingress shop/shop: planned with address 10.0.0.1 (--address)
 Note: 1 name is in none of the zones, such as www.example.net
+WARNING: view default publishes private addresses for 1 name, such as admin.example.org (10.1.2.3). Its zones may be public. ` +
+		`To keep them out, set addresses: public in the view (in the chart: webhook.config.views.default; without a file: create one with ` +
+		`--print-config). If they are intended, set addresses: [public, private]
 2 to create.
 `
 	if diff := cmp.Diff(want, got); diff != "" {

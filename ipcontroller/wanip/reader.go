@@ -56,8 +56,9 @@ type Reader struct {
 	nameSelector url.Values // selects the ConfigMap by its name, as a Role restricted by resourceNames requires
 	fullName     string     // namespace and name of the ConfigMap: "dns/spokedns-wan-ip"
 
-	mu     sync.Mutex
-	memory memory
+	mu      sync.Mutex
+	memory  memory
+	wasRead chan struct{} // closed when memory.read becomes true
 
 	notifyMu sync.Mutex
 	notified [2]Reading // the IPv4 and IPv6 readings at the last call of ReaderConfig.Changed
@@ -72,6 +73,8 @@ type Snapshot struct {
 	Problem string
 	// Clocks describes a time in the ConfigMap that shows that a clock is wrong. It is empty if all times are plausible.
 	Clocks string
+	// IsStarting is true until the first attempt to read the ConfigMap has ended, and the first call of Fallback, if that is needed.
+	IsStarting bool
 }
 
 // Of returns the reading of a family.
@@ -96,7 +99,7 @@ func NewReader(c ReaderConfig) (*Reader, error) {
 	return &Reader{
 		config: c, api: api, path: "/api/v1/namespaces/" + url.PathEscape(c.Namespace) + "/configmaps",
 		nameSelector: url.Values{"fieldSelector": {"metadata.name=" + c.Name}}, fullName: fullName,
-		memory: memory{problem: "ConfigMap " + fullName + " has not been read yet"},
+		memory: memory{problem: "ConfigMap " + fullName + " has not been read yet"}, wasRead: make(chan struct{}),
 	}, nil
 }
 
@@ -108,7 +111,20 @@ func (r *Reader) Snapshot(now time.Time) Snapshot {
 	return Snapshot{
 		IPv4: m.reading(IPv4, now), IPv6: m.reading(IPv6, now),
 		State: m.state, Problem: joinReasons(m.problem, m.watchProblem), Clocks: m.clockProblem(now),
+		IsStarting: r.isStarting(now),
 	}
+}
+
+// isStarting returns Snapshot.IsStarting. The caller must hold mu.
+func (r *Reader) isStarting(now time.Time) bool {
+	m := &r.memory
+	if !m.read {
+		return m.watchProblem == ""
+	}
+	return r.config.Fallback != nil && slices.ContainsFunc(r.config.FallbackFamilies, func(f Family) bool {
+		wasTried := m.fallback[index(f)].observed || m.fallbackErrors[index(f)] != ""
+		return !wasTried && m.reading(f, now).Kind == Unknown
+	})
 }
 
 // Run watches the ConfigMap until the context ends, then returns nil.
@@ -178,6 +194,9 @@ func (r *Reader) watch(ctx context.Context, version string, opened func()) (stri
 func (r *Reader) configMapRead(cm *corev1.ConfigMap) {
 	r.updateMemory(func(m *memory, now time.Time) {
 		m.watchProblem = ""
+		if !m.read {
+			close(r.wasRead)
+		}
 		if cm == nil {
 			m.configMapMissing("there is no ConfigMap "+r.fullName, now)
 			return
@@ -248,6 +267,11 @@ func (r *Reader) notify() {
 // fallBack detects addresses, one family after the other, while the ConfigMap has no valid ones.
 func (r *Reader) fallBack(ctx context.Context) {
 	started := time.Now()
+	select {
+	case <-r.wasRead:
+	case <-time.After(checkInterval):
+	case <-ctx.Done():
+	}
 	for ctx.Err() == nil {
 		wait := checkInterval
 		for _, f := range r.config.FallbackFamilies {

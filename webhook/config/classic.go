@@ -68,7 +68,7 @@ func (c Classic) File(settings Settings) (*File, error) {
 		f.Targets = map[string]policy.Target{classicTarget: customTarget(addresses)}
 		if classes := nonEmpty(c.ExcludeIngressClasses); len(classes) > 0 {
 			view.Rules = append(view.Rules, policy.Rule{
-				Name: "excluded", Match: policy.Match{IngressClasses: classes}, Action: policy.Keep,
+				Name: "own-address", Match: policy.Match{IngressClasses: classes}, Action: policy.Keep,
 			})
 		}
 		if len(hosts) > 0 {

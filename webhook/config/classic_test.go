@@ -28,7 +28,7 @@ views:
     ttl: 5m
     backend: {memory: {}}
     rules:
-      - {name: excluded, match: {ingressClasses: [nginx-internal]}, action: keep}
+      - {name: own-address, match: {ingressClasses: [nginx-internal]}, action: keep}
       - {name: everything, action: rewrite, target: custom-ip}
 targets:
   custom-ip: {static: [203.0.113.10]}
@@ -63,7 +63,7 @@ views:
     ttl: 1m
     backend: {memory: {}}
     rules:
-      - {name: excluded, match: {ingressClasses: [internal, admin]}, action: keep}
+      - {name: own-address, match: {ingressClasses: [internal, admin]}, action: keep}
       - {name: everything, action: rewrite, target: custom-ip}
 targets:
   custom-ip: {static: [203.0.113.10, "2001:db8::10"]}

@@ -44,6 +44,15 @@ type View struct {
 	Backend      Section                  `yaml:"backend" help:"DNS service that has the zones: one key, the kind of backend, with its settings below."`
 }
 
+// Where tells users where the settings of the view are. The chart has the same place for the view of its short form.
+func (v View) Where() string {
+	places := "in the chart: webhook.config.views." + v.Name
+	if v.Name == classicView {
+		places += "; without a file: create one with --print-config"
+	}
+	return "in the view (" + places + ")"
+}
+
 // FindsZonesAtService reports whether the view has the zones of its DNS service that DomainFilter selects.
 func (v View) FindsZonesAtService() bool {
 	_, canFind := v.Backend.Settings.(zoneFinder)

@@ -37,6 +37,8 @@ type Reloader struct {
 	// Apply activates a content. forced is true after a signal. Then files to which the configuration refers may have changed, even if the
 	// configuration has not.
 	Apply func(ctx context.Context, content []byte, forced bool) error
+	// IsForSuccessor, if set, reports whether a content is meant for the process that replaces this one. Such a content is ignored.
+	IsForSuccessor func(content []byte) bool
 	// Failed, if set, is called with the error for each content that could not be applied.
 	Failed func(ctx context.Context, err error)
 	// Retry is the interval between retries of a failed Apply: a missing file or service may have become available. The default is 10 s.
@@ -181,17 +183,29 @@ func (r *Reloader) retry(ctx context.Context) {
 // errAlreadyActive is returned by activate if the content is already active.
 var errAlreadyActive = errors.New("in use already")
 
+// errForSuccessor is returned by activate for a content that IsForSuccessor selects.
+var errForSuccessor = errors.New("meant for the next process")
+
 // activate calls Apply. Unless the reload is forced, it skips the active content, to which an invalid file may have been changed back.
 func (r *Reloader) activate(ctx context.Context, content []byte) error {
 	r.lastRead = content
 	if bytes.Equal(content, r.Applied) && !r.forced {
 		return errAlreadyActive
 	}
+	if r.IsForSuccessor != nil && r.IsForSuccessor(content) {
+		return errForSuccessor
+	}
 	return r.Apply(ctx, content, r.forced)
 }
 
 // recordResult stores, logs and counts the result of reading and activating a content.
 func (r *Reloader) recordResult(ctx context.Context, content []byte, err error) {
+	if errors.Is(err, errForSuccessor) {
+		r.setRefused(nil)
+		r.metrics.success.Set(1)
+		r.Log.Info("the new configuration is for the pod that replaces this one, and the previous one stays active until then", "file", r.Path)
+		return
+	}
 	if errors.Is(err, errAlreadyActive) {
 		r.setRefused(nil)
 		r.metrics.success.Set(1)

@@ -76,9 +76,10 @@ func follow(t *testing.T, path string) *runningReloader {
 			}
 			return nil
 		},
-		Failed: func(_ context.Context, err error) { f.failed <- err },
-		Retry:  20 * time.Millisecond,
-		Log:    slog.New(slog.NewTextHandler(f.log, nil)),
+		IsForSuccessor: func(content []byte) bool { return string(content) == "for the next pod" },
+		Failed:         func(_ context.Context, err error) { f.failed <- err },
+		Retry:          20 * time.Millisecond,
+		Log:            slog.New(slog.NewTextHandler(f.log, nil)),
 	}
 	r.Register(f.reg)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -308,5 +309,19 @@ func TestReloadNamesTheDirectoryItCannotFollow(t *testing.T) {
 	err := r.Run(t.Context(), nil)
 	if err == nil || !strings.Contains(err.Error(), r.Path) {
 		t.Errorf("got %v, want an error naming %s", err, r.Path)
+	}
+}
+
+func TestTheContentForASuccessorIsIgnored(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "config.yaml")
+	write(t, path, "first")
+	f := follow(t, path)
+	write(t, path, "wrong")
+	f.expectMetrics(t, reloadCounts{failures: 1})
+	write(t, path, "for the next pod")
+	f.expectMetrics(t, reloadCounts{failures: 1, lastSucceeded: 1})
+	write(t, path, "second")
+	if got := await(t, f.applied); got != "second" {
+		t.Errorf("%q was applied", got)
 	}
 }

@@ -262,6 +262,10 @@ func (r Registry) Text() string { return "heritage=external-dns,external-dns/own
 // the ownership record again.
 const TakenOver = "taken-over"
 
+// KeepsProperties is a label in the ownership record of a record that had settings of its DNS service when it was taken over, such as
+// Cloudflare's proxy. The webhook keeps these settings and the label.
+const KeepsProperties = "keeps-properties"
+
 // MayMigrate is a label of existing records whose owner ID external-dns may have to replace. It is in no ownership record.
 const MayMigrate = "may-migrate"
 

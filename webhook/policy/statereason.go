@@ -34,7 +34,7 @@ func (req *requestInView) stateReason(state retention.State, record *retention.R
 		if !c.Names(req.host.name) {
 			return fmt.Sprintf("%s may request the name, and has no address now", c.Ref)
 		}
-		return fmt.Sprintf("%s requests the name but has no usable address. %s", c.Ref, req.host.run.policy.adviceWithoutAddress(c))
+		return fmt.Sprintf("%s requests the name but has no usable address. %s", c.Ref, req.host.run.policy.AdviceWithoutAddress(c))
 	}
 	return ""
 }
@@ -52,8 +52,8 @@ func (req *requestInView) omissionReason(record *retention.Record) string {
 	return fmt.Sprintf("%s requests the name, but external-dns does not report the object. Probable cause: %s", c.Ref, record.Filter)
 }
 
-// adviceWithoutAddress returns what users can do about an object without an address.
-func (p *Policy) adviceWithoutAddress(c *claim.Claim) string {
+// AdviceWithoutAddress returns what users can do about an object without an address.
+func (p *Policy) AdviceWithoutAddress(c *claim.Claim) string {
 	switch {
 	case c.Kind == "crd":
 		return "Check its targets"

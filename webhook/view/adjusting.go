@@ -5,6 +5,8 @@ import (
 	"errors"
 	"iter"
 	"slices"
+	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/endpoint"
@@ -100,6 +102,7 @@ func (a *adjusting) isSpecial(d *policy.Decision) bool {
 
 // publish converts the endpoints that the rules returned for a part to the form in which the views store them, and responds with them.
 func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, last bool, respond func([]*endpoint.Endpoint)) error {
+	a.keepProperties(decided)
 	converted, rejected, err := a.fitter.inServiceForm(ctx, decided)
 	if err != nil {
 		return err
@@ -120,7 +123,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	a.refused = append(a.refused, slices.Concat(refused, besideAddresses, notOwned)...)
 
 	if a.comparesRecords {
-		differences, err := a.comparer.findDifferences(out)
+		differences, err := a.comparer.findDifferences(out, sync.OnceValue(a.keptUnchanged))
 		if err != nil {
 			return err
 		}
@@ -156,6 +159,7 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 	}
 	if a.comparesRecords {
 		notices = append(notices, a.mismatches.report(ctx, a.log, a.metrics, a.differences, a.snapshot)...)
+		notices = append(notices, a.noticesWithoutAddress(time.Now())...)
 	}
 	return notices
 }

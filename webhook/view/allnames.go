@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -42,7 +41,7 @@ func (k *knowledge) namesWithRecords() [][]listed {
 
 // namesWithoutRecords returns each requested host once for every view that has a zone for it, but no record.
 func (k *knowledge) namesWithoutRecords() [][]listed {
-	hosts := slices.Collect(claim.Hosts(k.facts))
+	hosts := slices.Collect(k.rules.RequestedHosts(k.facts))
 	if k.facts == nil { // no objects are watched, so only the last Adjust shows what is requested
 		hosts = k.result.unpublished // from unpublishedOf
 	}

@@ -3,7 +3,6 @@ package view
 import (
 	"slices"
 
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -12,7 +11,7 @@ import (
 // such as Failed or Held are omitted.
 func (k *knowledge) doubtful(limit int) (names []Name) {
 	rules := k.rulesWithFacts()
-	for _, host := range slices.Sorted(claim.Hosts(k.facts)) {
+	for _, host := range slices.Sorted(k.rules.RequestedHosts(k.facts)) {
 		for _, v := range k.views.All {
 			zone, isInUse := k.zoning.ZoneOf(v, host)
 			if len(names) == limit || !isInUse || !k.isDoubtful(v, host, rules) {
@@ -33,5 +32,5 @@ func (k *knowledge) isDoubtful(v *zones.View, host string, rules policy.Parts) b
 		return d.hasConflict || len(d.ignoredSettings) > 0 || len(d.denied) > 0 || d.inNoView != ""
 	}
 	// Without a decision, external-dns has not requested the host. That is only expected if all its objects are excluded.
-	return slices.ContainsFunc(k.claims(host), func(c *claim.Claim) bool { return rules.Excludes(v.Name, c, host) == policy.NotExcluded })
+	return rules.IsRequested(v.Name, host)
 }

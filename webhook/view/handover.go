@@ -31,9 +31,7 @@ func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 	kept := a.keptUnchanged()
 	for _, e := range moved {
 		v, _, _ := a.views.ViewOf(e.SetIdentifier)
-		name := hostKey{v.Name, e.DNSName}
-		ref, _ := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey])
-		if !kept[keptName{name, allNamespaces}] && !kept[keptName{name, ref.Namespace}] {
+		if !kept.has(v, e) {
 			// The value differs from "true", which the registry of external-dns can set on the existing record.
 			update := endpoint.ProviderSpecificProperty{Name: zones.ForceUpdate, Value: "object"}
 			e.ProviderSpecific = append(slices.Clip(e.ProviderSpecific), update)
@@ -101,9 +99,19 @@ type keptName struct {
 // allNamespaces makes a keptName apply to all records of the name.
 const allNamespaces = ""
 
+// keptNames is a set of such names.
+type keptNames map[keptName]bool
+
+// has reports whether a record in the response is only kept.
+func (kept keptNames) has(v *zones.View, e *endpoint.Endpoint) bool {
+	name := hostKey{v.Name, e.DNSName}
+	ref, _ := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey])
+	return kept[keptName{name, allNamespaces}] || kept[keptName{name, ref.Namespace}]
+}
+
 // keptUnchanged returns the names that are held or refused.
-func (a *adjusting) keptUnchanged() map[keptName]bool {
-	kept := map[keptName]bool{}
+func (a *adjusting) keptUnchanged() keptNames {
+	kept := keptNames{}
 	for _, r := range a.refused {
 		kept[keptName{hostKey{r.view.Name, r.key.Name}, allNamespaces}] = true
 	}

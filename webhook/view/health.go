@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -82,6 +83,7 @@ type ZoneHealth struct {
 	View, Zone   string
 	Waits        string // why it is not used now
 	Since, Error string // since when it cannot be read, and why
+	Refusal      string // the backend.Kind of that error, unless it is temporary
 }
 
 // ZoneHealth returns the states of all zones, sorted.
@@ -89,6 +91,9 @@ func (p *Provider) ZoneHealth() (all []ZoneHealth) {
 	for at, membership := range p.zones.Zoning().Of {
 		z := ZoneHealth{View: at.View.Name, Zone: at.Zone, Waits: membership.Waits}
 		z.Since, z.Error = p.zones.Trouble(at)
+		if kind := p.zones.KindOfTrouble(at); kind != backend.Temporary {
+			z.Refusal = kind.String()
+		}
 		all = append(all, z)
 	}
 	slices.SortFunc(all, func(a, b ZoneHealth) int {

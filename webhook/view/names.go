@@ -27,7 +27,7 @@ const (
 	Held      State = "held"      // its records are kept unchanged, because required information is unavailable
 	Refused   State = "refused"   // its namespace is not allowed to use it, or the view cannot store its records
 	Failed    State = "failed"    // its last change failed, or its deletion is blocked
-	LeftAlone State = "left"      // external-dns does not own its records, which are outdated or another cluster's
+	LeftAlone State = "left"      // external-dns does not own its records, so they follow no change
 	Dropped   State = "dropped"   // a rule excludes it from the view
 	Unasked   State = "unasked"   // an object requests it, but external-dns does not
 	Leaving   State = "leaving"   // its deletion is pending: external-dns published it and no longer requests it

@@ -16,6 +16,7 @@ type Notice struct {
 	//   - Held, Refused, LeftAlone, Dropped: the name is in this state.
 	//   - Published: settings of the object are ignored.
 	//   - Unasked: Host is in no zone.
+	//   - Waiting: the object has no address.
 	//   - Leaving: the rules exclude a record, but it has not been deleted.
 	//   - Foreign: the name is published, but another cluster has it, too.
 	State State

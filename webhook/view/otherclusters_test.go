@@ -202,3 +202,21 @@ func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 		})
 	}
 }
+
+// Such a record would not follow the next address.
+func TestARecordWithoutAnOwnerIsReportedWhateverItsValue(t *testing.T) {
+	for _, address := range []string{hubAddress, "203.0.113.99"} {
+		withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
+			manual := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: time.Hour, Values: []string{address}}
+			if err := s.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: manual}}); err != nil {
+				t.Fatal(err)
+			}
+			s.request("shop public www 10.1.0.1")
+			s.expect("www", address, "10.1.0.1")
+			s.expectNotice(view.LeftAlone, "spokedns takeover")
+			names := s.rig.Explain("www.example.org")
+			check(t, "state in view public", string(names[0].State), string(view.LeftAlone))
+			check(t, "state in view internal", string(names[1].State), string(view.Published))
+		})
+	}
+}

@@ -21,8 +21,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// ownershipMismatches finds names whose records differ from what external-dns requests, and that it does not update because it does not own
-// them. external-dns does not report them.
+// ownershipMismatches finds the requested names that external-dns does not update, because it does not own their records. external-dns
+// does not report them.
 //
 // Each Adjust finds the differences, one for each requested record. Apply forgets those that external-dns tries to correct. If the next
 // Adjust finds one of the others again, external-dns has ignored it, and its name is reported. The maps use difference.hostHash as keys.
@@ -69,7 +69,7 @@ func (o *ownershipMismatches) currentNotes() []string {
 	return o.notes
 }
 
-// difference is an existing record that differs from what external-dns requests, or beside which a requested record is missing.
+// difference is an existing record with other values or another owner than requested, or beside which a requested record is missing.
 type difference struct {
 	view     *zones.View
 	existing *endpoint.Endpoint
@@ -102,12 +102,12 @@ type comparer struct {
 	others   *otherClusters // nil if there are none
 }
 
-// findDifferences compares what external-dns requests with the existing records.
-func (c *comparer) findDifferences(requested []*endpoint.Endpoint) ([]difference, error) {
+// findDifferences compares what external-dns requests with the existing records. kept returns the names that stay as they are.
+func (c *comparer) findDifferences(requested []*endpoint.Endpoint, kept func() keptNames) ([]difference, error) {
 	found := make([][]difference, parallel.Chunks(len(requested)))
 	err := parallel.InChunks(len(requested), func(chunk, from, to int) {
 		for _, e := range requested[from:to] {
-			if d, differs := c.differenceOf(e); differs {
+			if d, differs := c.differenceOf(e, kept); differs {
 				found[chunk] = append(found[chunk], d)
 			}
 		}
@@ -115,13 +115,13 @@ func (c *comparer) findDifferences(requested []*endpoint.Endpoint) ([]difference
 	return slices.Concat(found...), err
 }
 
-// differenceOf compares a requested record with the existing records of its name. A record of another cluster differs even if it has the
-// same values, as all names behind one hub have.
-func (c *comparer) differenceOf(e *endpoint.Endpoint) (d difference, differs bool) {
+// differenceOf compares a requested record with the existing records of its name. A record of another cluster, or without an owner,
+// differs even if it has the same values, because it would not follow the next address.
+func (c *comparer) differenceOf(e *endpoint.Endpoint, kept func() keptNames) (d difference, differs bool) {
 	v, setID, _ := c.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	isOfOtherCluster := c.others.owns(v, key)
-	if !isOfOtherCluster && c.snapshot.HasValues(v, key, e.Targets) {
+	isNotOurs := c.others.owns(v, key) || c.lacksOwner(v, key) && !kept().has(v, e)
+	if !isNotOurs && c.snapshot.HasValues(v, key, e.Targets) {
 		return d, false // a shortcut for nearly all records, because Published allocates memory
 	}
 	published := c.snapshot.Published(v.Name, e.DNSName)
@@ -133,7 +133,7 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint) (d difference, differs boo
 	for _, s := range published {
 		switch {
 		case s.SetIdentifier != e.SetIdentifier: // external-dns plans each set identifier separately
-		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets) && !isOfOtherCluster:
+		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets) && !isNotOurs:
 			return d, false
 		case replaces(s.RecordType, e.RecordType), replaces(e.RecordType, s.RecordType):
 			d.existing = s
@@ -153,6 +153,12 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint) (d difference, differs boo
 	d.existing = &endpoint.Endpoint{}
 	zones.Fill(d.existing, foreign, e.SetIdentifier)
 	return d, true
+}
+
+// lacksOwner reports whether a record certainly has no ownership record. If the configuration does not repeat the owner ID of external-dns,
+// it may not repeat its registry or its suffix either.
+func (c *comparer) lacksOwner(v *zones.View, key backend.Key) bool {
+	return c.registry.Owner() != "default" && c.snapshot.OwnerOf(v, key).State == zones.NoOwner
 }
 
 // report stores the differences, and reports those that already existed in the last Adjust and that external-dns has not changed since.
@@ -187,7 +193,7 @@ func (o *ownershipMismatches) report(
 		}
 	}
 	if newNames > maxLogLines {
-		log.WarnContext(ctx, "more records that external-dns does not own are outdated than are shown", "names", newNames, "shown", maxLogLines)
+		log.WarnContext(ctx, "more records that external-dns does not own are requested than are shown", "names", newNames, "shown", maxLogLines)
 	}
 
 	o.reported = whyByHost

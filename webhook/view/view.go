@@ -175,7 +175,7 @@ func New(c Config) (*Provider, error) {
 				p.deletions.NoteExisting(s)
 			}
 		},
-		Requested:       func() iter.Seq[string] { return claim.Hosts(p.facts.objects()) },
+		Requested:       func() iter.Seq[string] { return p.config.Policy.RequestedHosts(p.facts.objects()) },
 		AwaitsRequested: c.SynchronizesOnce,
 		Foreign:         func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
 	})

@@ -286,3 +286,25 @@ func TestDroppedObjectDoesNotAffectHowLongALostAddressIsKept(t *testing.T) {
 		})
 	}
 }
+
+// Only the view that would publish the name reports it, and only when the address is late.
+func TestAnObjectThatGetsNoAddressGetsANotice(t *testing.T) {
+	withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
+		o := ingressFor("internal", "www.example.org").withoutAddress()
+		o.claim.WithoutAddress, o.claim.Created = o.claim.Hosts, time.Now()
+		s.setObjects([]object{o})
+		waiting := func() (views string) {
+			for _, n := range s.notices {
+				if n.State == view.Waiting {
+					views += n.View
+				}
+			}
+			return views
+		}
+		runSpokes(time.Minute, s)
+		check(t, "in the first minute", waiting(), "")
+		runSpokes(time.Minute, s)
+		check(t, "afterwards", waiting(), "internal")
+		s.expectNotice(view.Waiting, "evenWithoutAddress")
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -67,6 +68,15 @@ const (
 
 // HasOnlyPublicZones reports whether the settings exclude the zones of Private DNS.
 func (c Config) HasOnlyPublicZones() bool { return c.Type == string(public) }
+
+// HasOnlyPrivateZones reports whether the settings exclude the zones of Azure DNS.
+func (c Config) HasOnlyPrivateZones() bool {
+	isPublic := func(id string) bool {
+		z, _ := parseZoneID(id) // Validate reports the error
+		return z.kind == public
+	}
+	return c.Type == string(private) || len(c.Subscriptions) == 0 && !slices.ContainsFunc(c.Zones, isPublic)
+}
 
 // Places identifies where the zones are. Views with a common place publish into the same zones.
 func (c Config) Places() []string {

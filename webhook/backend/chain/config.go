@@ -140,3 +140,6 @@ func (c Config) password() (string, error) {
 
 // LearnsZones marks that the zones of a view are optional: by default, they are those of the other webhook's domain filter.
 func (Config) LearnsZones() {}
+
+// HasOnlyPublicZones reports whether the provider is known to have no private zones.
+func (c Config) HasOnlyPublicZones() bool { return c.Provider == "cloudflare" }

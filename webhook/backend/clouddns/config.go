@@ -35,6 +35,9 @@ const (
 // HasOnlyPublicZones reports whether the settings exclude private zones.
 func (c Config) HasOnlyPublicZones() bool { return c.Visibility == public }
 
+// HasOnlyPrivateZones reports whether the settings exclude public zones.
+func (c Config) HasOnlyPrivateZones() bool { return c.Visibility == private }
+
 // Places identifies where the zones are. Views with a common place publish into the same zones.
 func (c Config) Places() []string {
 	projectSource := any(c.Projects)

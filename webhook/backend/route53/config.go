@@ -55,6 +55,9 @@ type WebIdentity struct {
 // HasOnlyPublicZones reports whether the settings exclude private hosted zones.
 func (c Config) HasOnlyPublicZones() bool { return c.ZoneType == typePublic }
 
+// HasOnlyPrivateZones reports whether the settings exclude public hosted zones.
+func (c Config) HasOnlyPrivateZones() bool { return c.ZoneType == typePrivate }
+
 // Places identifies where the zones are. Views with a common place publish into the same zones.
 func (c Config) Places() []string {
 	return []string{fmt.Sprintf("%q", []any{

@@ -26,10 +26,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// IsRefusal reports whether a service has refused credentials. They are tried in a Job of the chart, which may lack a file or a trusted CA
-// that the webhook has. Errors with these causes say nothing about the credentials.
+// IsRefusal reports whether a service has refused credentials or a zone. They are tried in a Job of the chart, which may lack a file or a
+// trusted CA that the webhook has. Errors with these causes say nothing about the credentials.
 func IsRefusal(err error) bool {
-	if backend.KindOf(err) != backend.Denied {
+	if backend.KindOf(err) == backend.Temporary {
 		return false
 	}
 	lacksFile := errors.Is(err, fs.ErrNotExist)
@@ -37,44 +37,56 @@ func IsRefusal(err error) bool {
 	return !lacksFile && !lacksCA
 }
 
-// TryCredentials makes a read-only request with the credentials of a view. If they cannot be tried, the error says why.
-func TryCredentials(ctx context.Context, v config.View) error {
+// TryCredentials reads the zones of a view with its credentials. If they cannot be tried, the error says why. If they work, it calls then
+// with the open backend.
+func TryCredentials(ctx context.Context, v config.View, then func(Opened)) error {
+	hasZones := len(v.Zones) > 0 || v.FindsZonesAtService()
 	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
-		firstZone := cmp.Or(v.CanonicalZones()...)
 		const rootZone = "."
-		return tryKey(ctx, *c, cmp.Or(firstZone, rootZone))
+		// The two run at the same time, so that a server that does not respond leaves time for the others.
+		var keyErr, zonesErr error
+		var both sync.WaitGroup
+		both.Go(func() { keyErr = tryKey(ctx, *c, cmp.Or(cmp.Or(v.CanonicalZones()...), rootZone)) })
+		if hasZones {
+			zonesErr = tryReading(ctx, v, then)
+		}
+		both.Wait()
+		return mostCertain(keyErr, zonesErr)
 	}
-	if IsLocal(v) {
+	switch {
+	case IsLocal(v):
 		return nil // it needs none
-	}
-	if !hasCredentials(v.Backend.Settings) {
+	case !hasCredentials(v.Backend.Settings):
 		return errors.New("the configuration has no key, password or token that works outside the webhook's pod")
-	}
-	if canReadZones := len(v.Zones) > 0 || v.FindsZonesAtService(); !canReadZones {
+	case !hasZones:
 		return errors.New("the configuration has no zone to read")
 	}
-	return tryReading(ctx, v)
+	return tryReading(ctx, v, then)
 }
 
-// tryReading reads the first zone of a view, or the list in which it finds its zones.
-func tryReading(ctx context.Context, v config.View) error {
+func tryReading(ctx context.Context, v config.View, then func(Opened)) error {
 	log := slog.New(slog.DiscardHandler)
 	opened, err := new(Opener).OpenAll([]config.View{v}, nil, view.NewMetrics(prometheus.NewRegistry()), log)
 	if err != nil {
 		return err
 	}
 	defer Close(opened, nil, log)
-	if service, canFind := opened[0].Backend.(backend.ZoneFinder); canFind && v.FindsZonesAtService() {
-		selectsNoZone := func(string) bool { return false }
-		_, err = service.FindZones(ctx, selectsNoZone)
-		return err
+	if err = opened[0].TryZones(ctx); err == nil {
+		then(opened[0])
 	}
-	_, err = opened[0].List(ctx, v.CanonicalZones()[0])
 	return err
 }
 
-// tryKey sends signed queries to each server, and returns the first refusal, or else the first error. It does not try a zone transfer,
-// which can also be refused because the zone does not exist yet, or because the server does not allow the Job's address.
+// mostCertain returns the first refusal, or else the first error.
+func mostCertain(errs ...error) error {
+	if i := slices.IndexFunc(errs, IsRefusal); i >= 0 {
+		return errs[i]
+	}
+	return cmp.Or(errs...)
+}
+
+// tryKey sends signed queries to each server, and returns the first refusal, or else the first error. A zone transfer would succeed as long
+// as one server accepts the key.
 func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 	results := make([]error, len(c.Servers))
 	var all sync.WaitGroup
@@ -90,10 +102,7 @@ func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 		})
 	}
 	all.Wait()
-	if i := slices.IndexFunc(results, IsRefusal); i >= 0 {
-		return results[i]
-	}
-	return cmp.Or(results...)
+	return mostCertain(results...)
 }
 
 // sendSignedQuery queries the SOA record of a zone at the only server of c.

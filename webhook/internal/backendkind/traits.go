@@ -20,13 +20,10 @@ func (o Opened) IsForInternet() bool {
 // IsInternal reports whether the view is only for internal clients, according to its addresses, or otherwise its name.
 func (o Opened) IsInternal() bool {
 	if o.View.Addresses == nil {
-		return o.HasInternalName()
+		return o.View.HasInternalName()
 	}
 	return !slices.ContainsFunc(o.View.Addresses, func(text string) bool { return !isPrivateRange(text) })
 }
-
-// HasInternalName reports whether the name of the view says that it is for internal clients.
-func (o Opened) HasInternalName() bool { return o.View.Name == "internal" || o.View.Name == "private" }
 
 // AllowsPrivate reports whether the addresses of the view explicitly include private ones.
 func (o Opened) AllowsPrivate() bool { return slices.ContainsFunc(o.View.Addresses, isPrivateRange) }

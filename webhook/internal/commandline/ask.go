@@ -11,5 +11,8 @@ import (
 func Ask(question string, stdin io.Reader, stdout io.Writer) bool {
 	fmt.Fprint(stdout, question+" [y/N] ")
 	line, _ := bufio.NewReader(stdin).ReadString('\n')
+	if line == "" {
+		fmt.Fprintln(stdout, "\nThere is no input. To agree, add --yes.")
+	}
 	return strings.EqualFold(strings.TrimSpace(line), "y") || strings.EqualFold(strings.TrimSpace(line), "yes")
 }

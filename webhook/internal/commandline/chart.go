@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"regexp"
 	"slices"
 
@@ -17,6 +18,15 @@ import (
 
 // ChartConfig is the configuration file in a pod of the chart.
 const ChartConfig = "/etc/spokedns/config.yaml"
+
+var startupChecksum = regexp.MustCompile(`(?m)^# checksum/startup: (\w+)`)
+
+// IsForAnotherPod reports whether the chart has written a configuration for a pod with other zones or backends than this one. That pod only
+// replaces this one if they work, which would protect nothing if this pod applied them meanwhile.
+func IsForAnotherPod(content []byte) bool {
+	own, found := os.Getenv("STARTUP_CHECKSUM"), startupChecksum.FindSubmatch(content)
+	return own != "" && found != nil && string(found[1]) != own
+}
 
 // Pod is how a rendered chart starts the webhook.
 type Pod struct {

@@ -118,7 +118,7 @@ func TestClassicEnvironmentOfTheHubAndSpokeOperator(t *testing.T) {
       - example.org
     ttl: 10m
     rules:
-      - name: excluded
+      - name: own-address
         match:
           ingressClasses:
             - nginx-internal

@@ -151,6 +151,7 @@ func (s *Session) start(f *config.File) error {
 	if err := <-earlyStart; err != nil {
 		return err
 	}
+	s.AwaitSites(s.ctx)
 	return s.UpdateExternalDNS() // it keeps an external-dns that already runs with the right flags
 }
 
@@ -160,15 +161,17 @@ func (s *Session) Stop() {
 	s.Close()
 }
 
-// Effective returns the configuration with the flags of external-dns. A dry run may run at another site, so it never detects
-// addresses: it reads a site's address from the ConfigMap in the namespace of external-dns.
+// Effective returns the configuration with the flags of external-dns. Outside the webhook's pod, a dry run may run at another
+// site, so it detects no address there: it only reads the ConfigMap in the namespace of external-dns.
 func (s *Settings) Effective(f *config.File) *config.File {
 	f = s.withFlags(f)
 	f.Targets = maps.Clone(f.Targets)
 	for name, target := range f.Targets {
 		if target.WANIP != nil {
 			site := *target.WANIP
-			site.Detect = nil
+			if !s.runsInPod() {
+				site.Detect = nil
+			}
 			site.Namespace = cmp.Or(site.Namespace, s.namespace)
 			target.WANIP = &site
 			f.Targets[name] = target

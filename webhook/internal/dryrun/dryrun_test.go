@@ -56,7 +56,7 @@ func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
 	const outsideAPod, leftUnset = "", ""
 	for podNamespace, want := range map[string]string{outsideAPod: "edge", "dns": leftUnset} {
 		t.Setenv("POD_NAMESPACE", podNamespace)
-		settings := Settings{}
+		settings := Settings{Invocation: &commandline.Invocation{}}
 		if err := settings.UseFlagsOf(t.Context(), Like{Namespace: "edge"}); err != nil {
 			t.Fatal(err)
 		}
@@ -67,5 +67,13 @@ func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
 		if site.Namespace != want || site.Detect != nil || named.Namespace != "wan" {
 			t.Errorf("in namespace %q: %+v and %+v, want namespaces %q and wan, and no detection", podNamespace, site, named, want)
 		}
+	}
+}
+
+func TestInThePodADryRunDetectsTheAddress(t *testing.T) {
+	settings := Settings{Invocation: &commandline.Invocation{Config: commandline.ChartConfig}}
+	f := settings.Effective(&config.File{Targets: map[string]policy.Target{"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}}})
+	if f.Targets["site"].WANIP.Detect == nil {
+		t.Error("the dry run would hold the names that the webhook publishes")
 	}
 }

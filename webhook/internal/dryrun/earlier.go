@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
@@ -97,7 +96,7 @@ func (s *Session) hiddenEffects() (warnings []string) {
 	isSharedByClusters := func(n view.Name) bool { return len(n.Parts) > 0 }
 	var abandoned, shared []string
 	baseOwner := base.ExternalDNS.OwnerID()
-	for host := range claim.Hosts(s.Watcher().Snapshot()) {
+	for host := range s.rules.RequestedHosts(s.Watcher().Snapshot()) {
 		// Explain returns one entry for each view with a zone for the host.
 		publishedInBase := slices.DeleteFunc(base.Current().Provider().Explain(host), hasNoRecords)
 		hasFewerViews := len(s.Current().Provider().Explain(host)) < len(publishedInBase)

@@ -47,7 +47,7 @@ func (s *Session) outsideZones(byView map[string][]view.Name) string {
 		}
 	}
 	count, example := 0, ""
-	for host := range claim.Hosts(s.Watcher().Snapshot()) {
+	for host := range s.rules.RequestedHosts(s.Watcher().Snapshot()) {
 		if !isInside[host] && !s.isInZoneOfAView(host) {
 			count++
 			example = max(example, host) // max makes the choice independent of the order

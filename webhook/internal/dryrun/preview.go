@@ -109,8 +109,15 @@ func (s *Session) addWarnings(p *preview.Plan) {
 	p.Warnings = slices.Concat(p.Warnings, s.missingZones(), s.keptByPolicy(p),
 		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
-	for _, warning := range s.Configuration().Doubts() {
+	f := s.Configuration()
+	for _, warning := range slices.Concat(f.Doubts(), f.Policy().UnusedTargets(s.Watcher().Snapshot())) {
 		p.Warnings = append(p.Warnings, warning.Error())
+	}
+	for i, v := range f.Views {
+		if advice := f.PrivateAddressAdvice(v); advice != "" && len(v.Rules) > 0 { // without rules, Doubts has that advice
+			warnings, notes := p.PrivateAddresses(&p.Views[i], advice)
+			p.Warnings, p.Notes = append(p.Warnings, warnings...), append(p.Notes, notes...)
+		}
 	}
 	if p.Count(preview.Delete) > 0 { // the names may have moved to objects of an ignored kind
 		p.Warnings = append(p.Warnings, s.ignoredKinds()...)
@@ -207,7 +214,7 @@ func (s *Session) markUnowned(p *preview.Plan) map[string][]string {
 		views = append(views, v.Name)
 	}
 	unowned := map[viewHost]bool{}
-	for _, e := range s.ExternalDNS.Unowned() {
+	for _, e := range s.Unowned() {
 		viewName, _, _ := policy.SplitSetID(views, e.SetIdentifier)
 		unowned[viewHost{viewName, e.DNSName}] = true
 	}

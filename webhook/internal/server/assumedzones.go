@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
@@ -18,7 +18,7 @@ func (s *Server) assumedZones(f *config.File) map[string][]zonesource.Zone {
 		if !v.FindsZonesAtService() {
 			continue
 		}
-		names := s.probableZones(*v.DomainFilter)
+		names := s.probableZones(*v.DomainFilter, f.Policy())
 		// A plan compares two runs. If the planned change deletes the last name of a zone, only the earlier run can have guessed that zone.
 		if earlierRun := s.copies.Earlier; earlierRun != nil {
 			names = withEarlierZones(names, earlierRun.ZoneCopy(i).Names())
@@ -39,14 +39,14 @@ func withEarlierZones(guessed, earlier []string) []string {
 }
 
 // probableZones returns the domains of a filter, or the second-level domains of the requested names that it selects.
-func (s *Server) probableZones(filter zonesource.DomainFilter) (names []string) {
+func (s *Server) probableZones(filter zonesource.DomainFilter, rules policy.Config) (names []string) {
 	domainsAreZones := len(filter.Include) > 0 && !filter.ParentZones
 	knowsRequestedNames := s.watcher != nil
 	if !knowsRequestedNames || domainsAreZones {
 		return filter.Domains()
 	}
 	selected := filter.Names()
-	for host := range claim.Hosts(s.watcher.Snapshot()) {
+	for host := range rules.RequestedHosts(s.watcher.Snapshot()) {
 		if selected.Match(host) {
 			labels := strings.Split(strings.TrimPrefix(host, "*."), ".")
 			lastTwo := labels[max(0, len(labels)-2):]

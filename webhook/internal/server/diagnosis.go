@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -86,6 +87,7 @@ func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
 	}
 	p := s.Current().Provider()
 	state.DryRun = s.Configuration().DryRun
+	state.HasNewSite = s.sites.anyNew(func(site wanip.Snapshot) bool { return site.IsStarting || site.IPv4.Kind == wanip.Known })
 	state.Health = source.Health()
 	state.Zones = p.ZoneHealth()
 	state.Warnings = slices.Concat(state.Warnings, p.Warnings(), s.targets.Notes())

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/program/election"
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
@@ -50,6 +52,14 @@ func (s *Server) TargetAddresses(name string) (addresses []string, problem strin
 	return addresses, problem
 }
 
+// AwaitSites waits until the address of each site is known, the first attempt to get it has failed, or ctx ends.
+func (s *Server) AwaitSites(ctx context.Context) {
+	const pollInterval = 10 * time.Millisecond
+	for ctx.Err() == nil && s.sites.anyNew(func(site wanip.Snapshot) bool { return site.IsStarting }) {
+		listwatch.Wait(ctx, pollInterval)
+	}
+}
+
 // FoundZones returns the zones from DNSZones, by view.
 func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
 	s.mu.Lock()
@@ -79,7 +89,7 @@ func (s *Server) ReadEdits(ctx context.Context) error {
 		return nil
 	}
 
-	leases, err := s.leases()
+	leases, err := leasesIn(s.cluster)
 	if err != nil {
 		return err
 	}
@@ -105,12 +115,12 @@ func (s *Server) UnmatchedValues() (dangling, misspelled []ruleedit.Dangling) {
 }
 
 // LeaderAddress returns the address of the running leader's web pages, from its Lease.
-func (s *Server) LeaderAddress(ctx context.Context) (string, error) {
-	leases, err := s.leases()
+func LeaderAddress(ctx context.Context, cluster *rest.Config, name string) (string, error) {
+	leases, err := leasesIn(cluster)
 	if err != nil {
 		return "", err
 	}
-	lease, err := leases.Get(ctx, s.Configuration().Server.Lease, metav1.GetOptions{})
+	lease, err := leases.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return "", err
 	}

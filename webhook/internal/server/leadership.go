@@ -206,7 +206,7 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 		return nil
 	}
 
-	leases, err := s.leases()
+	leases, err := leasesIn(s.cluster)
 	if err != nil {
 		return err
 	}
@@ -304,13 +304,13 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 	return nil
 }
 
-// leases returns a client for the Leases in the webhook's namespace.
-func (s *Server) leases() (coordinationclient.LeaseInterface, error) {
+// leasesIn returns a client for the Leases in the webhook's namespace.
+func leasesIn(cluster *rest.Config) (coordinationclient.LeaseInterface, error) {
 	namespace, err := program.Namespace(os.Getenv("POD_NAMESPACE"), "")
 	if err != nil {
 		return nil, errors.New("server.lease, server.stateLease: the namespace of the Lease is not known; set POD_NAMESPACE to it")
 	}
-	api := rest.CopyConfig(s.cluster)
+	api := rest.CopyConfig(cluster)
 	api.Timeout = leaseRequestTimeout()
 	client, err := coordinationclient.NewForConfig(api)
 	if err != nil {

@@ -187,6 +187,7 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 		view.Foreign:   {typ: eventWarning, reason: "NameContested", message: "Published, although another cluster has the name, too"},
 		view.Leaving:   {typ: eventWarning, reason: "NameStillPublished", message: "Still published, although the rules exclude it"},
 		view.Dropped:   {typ: eventNormal, reason: reasonDropped, message: "Not published in this view"},
+		view.Waiting:   {typ: eventNormal, reason: "NameWithoutAddress", message: "Not published, because the object has no address"},
 		view.Unasked:   {typ: eventNormal, reason: "NameOutsideZones", message: "Not published, because it is in none of the zones"},
 	}
 

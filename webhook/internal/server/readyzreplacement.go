@@ -147,7 +147,7 @@ func (s *Server) tryViews(ctx context.Context, leader string) error {
 
 // tryView reads from the service of one view. A failure is either blocking, because this pod is its cause, or an outage.
 func tryView(ctx context.Context, b backendkind.Opened, found []zonesource.Zone, leader string) (blocking, outage error) {
-	err := readOneZone(ctx, b, found)
+	err := readZones(ctx, b, found)
 	if err == nil {
 		return nil, nil
 	}
@@ -163,25 +163,17 @@ func tryView(ctx context.Context, b backendkind.Opened, found []zonesource.Zone,
 	}
 }
 
-// readOneZone reads the first zone of a view, or the list in which the view finds its zones. found are its zones from DNSZones.
-func readOneZone(ctx context.Context, b backendkind.Opened, found []zonesource.Zone) (err error) {
+// readZones tries the zones of a view. found are its zones from DNSZones.
+func readZones(ctx context.Context, b backendkind.Opened, found []zonesource.Zone) error {
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
-	zones := slices.Clone(b.View.CanonicalZones())
+	var ready []string
 	for _, zone := range found {
-		if zone.State == zonesource.Ready {
-			zones = append(zones, zone.Name)
+		if zone.State == zonesource.Ready && !b.View.FindsZonesAtService() {
+			ready = append(ready, zone.Name)
 		}
 	}
-	service, canFind := b.Backend.(backend.ZoneFinder)
-	switch {
-	case canFind && b.View.FindsZonesAtService():
-		noZone := func(string) bool { return false } // only the success of the request matters
-		_, err = service.FindZones(ctx, noZone)
-	case len(zones) > 0:
-		_, err = b.List(ctx, zones[0])
-	}
-	return err
+	return b.TryZones(ctx, ready...)
 }
 
 // blocksReplacement reports whether an error of reading a view comes from this pod, and not from an outage of the service.
@@ -189,7 +181,7 @@ func blocksReplacement(err error, usesSidecar bool, inLeader viewState) bool {
 	switch {
 	case usesSidecar && errors.Is(err, syscall.ECONNREFUSED): // the provider does not run
 		return true
-	case backend.KindOf(err) == backend.Denied:
+	case backend.KindOf(err) != backend.Temporary: // the service has refused the credentials or a zone
 		return inLeader != viewFails // if the leader fails, too, this replica is no worse
 	case errors.Is(err, context.DeadlineExceeded):
 		return false

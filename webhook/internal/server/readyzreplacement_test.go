@@ -44,6 +44,7 @@ func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
 	anyState := []viewState{viewWorks, viewUnknown, viewFails}
 	refused := errorOfStoppedProvider(t)
 	denied := &backend.Error{Kind: backend.Denied, Err: errors.New("403")}
+	rejected := &backend.Error{Kind: backend.Rejected, Err: errors.New("404")}
 	for name, c := range map[string]struct {
 		err            error
 		sidecar        bool
@@ -54,6 +55,7 @@ func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
 		"the provider is slow":        {err: context.DeadlineExceeded, sidecar: true, blocksIfLeader: nil},
 		"the service is unreachable":  {err: refused, blocksIfLeader: nil},
 		"the service fails":           {err: errors.New("500"), blocksIfLeader: nil},
+		"the zone does not exist":     {err: rejected, blocksIfLeader: []viewState{viewWorks, viewUnknown}},
 		"the credentials are refused": {err: denied, blocksIfLeader: []viewState{viewWorks, viewUnknown}},
 	} {
 		for _, inLeader := range anyState {

@@ -203,10 +203,11 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 // startBackgroundWork starts everything that runs beside the requests of external-dns. content is the current configuration file.
 func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 	s.reloader = &config.Reloader{
-		Path:    s.invocation.Config,
-		Applied: content,
-		Apply:   s.reload,
-		Log:     s.log,
+		Path:           s.invocation.Config,
+		Applied:        content,
+		Apply:          s.reload,
+		IsForSuccessor: commandline.IsForAnotherPod,
+		Log:            s.log,
 		Failed: func(ctx context.Context, err error) {
 			s.createPodEvent(ctx, eventWarning, "ConfigurationRefused", err.Error())
 		},

@@ -289,6 +289,18 @@ func (s *sites) site(target string) policy.Site {
 // firstDetection is how long the webhook's own detection of an address can usually take.
 const firstDetection = 30 * time.Second
 
+// anyNew reports whether a reader that has started less than firstDetection ago has a snapshot that matches.
+func (s *sites) anyNew(matches func(wanip.Snapshot) bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.readers {
+		if time.Since(r.startedAt) < firstDetection && matches(r.Snapshot(time.Now())) {
+			return true
+		}
+	}
+	return false
+}
+
 // moves implements Moves of view.Config for the targets with addresses of a site.
 func (s *sites) moves(target string) view.Moves {
 	t, r, snapshot, ok := s.lookUp(target)

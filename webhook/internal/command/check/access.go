@@ -5,22 +5,25 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // accessTimeout limits the wait for all services together.
 const accessTimeout = 10 * time.Second
 
-// Access returns an error if a service refuses the credentials of a view. It does nothing outside the chart's Job.
-// The variable RELEASE_SERVERS has the release's own Services and addresses. They only cause warnings, because their keys may be about
-// to change.
-func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
+// checkAccess returns an error if a service refuses the credentials or a zone of a view. It also warns of hosts in the configuration whose
+// records have no owner. It does nothing outside the chart's Job.
+func checkAccess(ctx context.Context, f *config.File, stdout io.Writer) error {
 	mode := currentJob()
 	if mode == outsideJob {
 		return nil
@@ -29,14 +32,22 @@ func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, accessTimeout)
 	defer cancel()
 	results := make([]error, len(f.Views))
+	unowned := make([][]string, len(f.Views))
 	var all sync.WaitGroup
 	for i, v := range f.Views {
-		all.Go(func() { results[i] = backendkind.TryCredentials(ctx, v) })
+		all.Go(func() {
+			results[i] = backendkind.TryCredentials(ctx, v, func(b backendkind.Opened) { unowned[i] = unownedHosts(ctx, f, b) })
+		})
 	}
 	all.Wait()
 
 	var refused []error
 	for i, v := range f.Views {
+		if len(unowned[i]) > 0 {
+			fmt.Fprintf(stdout, "WARNING: view %s: these names have records without an owner, which are never updated: %s. "+
+				"To let external-dns manage them, run `%s takeover` when the pod has this configuration\n",
+				v.Name, strings.Join(unowned[i], ", "), releaseCommand())
+		}
 		err := results[i]
 		if err == nil {
 			continue
@@ -44,11 +55,31 @@ func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
 		switch {
 		case !backendkind.IsRefusal(err):
 			fmt.Fprintf(stdout, "The credentials of view %s were not checked: %v. Run helm test afterwards.\n", v.Name, err)
-		case mode == lenientJob || backendkind.UsesServer(v.Backend.Settings, strings.Fields(os.Getenv("RELEASE_SERVERS"))):
+		case mode == lenientJob || usesOwnServer(v):
 			fmt.Fprintf(stdout, "WARNING: view %s: %v. This release may correct that. Run helm test afterwards.\n", v.Name, err)
 		default:
-			refused = append(refused, fmt.Errorf("view %s: %w", v.Name, err))
+			cause := backend.Errors(err)[0]
+			refused = append(refused, fmt.Errorf("view %s: %w. Fix: %s", v.Name, err, backendkind.Advice(v, cause.Zone, cause.Kind)))
 		}
 	}
 	return errors.Join(refused...)
+}
+
+// unownedHosts returns the hosts that the configuration itself requests in a view, and whose records have no owner.
+func unownedHosts(ctx context.Context, f *config.File, b backendkind.Opened) (unowned []string) {
+	registry := ownership.New(f.ExternalDNS)
+	rules, err := policy.New(f.Policy())
+	if err != nil || !registry.UsesTXTRecords() || releaseCommand() == "" {
+		return nil
+	}
+	hosts := slices.DeleteFunc(slices.Collect(rules.RequestedHosts(nil)), func(host string) bool {
+		return !rules.InParts(policy.Facts{}).IsRequested(b.View.Name, host)
+	})
+	for _, zone := range b.View.CanonicalZones() {
+		if slices.ContainsFunc(hosts, func(host string) bool { return backend.InZone(host, zone) }) {
+			records, _ := b.List(ctx, zone) // the running webhook reports these names, too
+			unowned = append(unowned, owners.Unowned(b.View, zone, records, registry)...)
+		}
+	}
+	return slices.DeleteFunc(unowned, func(host string) bool { return !slices.Contains(hosts, host) })
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestOnlyARefusalFailsTheAccessCheck(t *testing.T) {
-	fake, err := ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: "right"})
+	fake, err := ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: "right"}.WithQuota())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,5 +66,38 @@ func TestUncheckedCredentialsAreReportedWithTheCause(t *testing.T) {
 		if err != nil || !strings.Contains(reported, cause) {
 			t.Errorf("%s: want the cause %q, got the error %v and\n%s", settings, cause, err, output)
 		}
+	}
+}
+
+func TestTheJobReadsAllZonesAndReportsUnownedHosts(t *testing.T) {
+	fake, err := ganditest.New(ganditest.Options{Domains: []string{"example.org", "example.net"}, Token: "right"}.WithQuota())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fake.Close()
+	for _, name := range []string{"home", "owned", "printer"} {
+		fake.Put("example.org", ganditest.Record{Name: name, Type: "A", TTL: 300, Values: []string{"203.0.113.10"}})
+	}
+	fake.Put("example.org", ganditest.Record{
+		Name: "a-owned", Type: "TXT", TTL: 300, Values: []string{`"heritage=external-dns,external-dns/owner=default"`},
+	})
+	const configuration = `
+views:
+  - name: public
+    zones: [example.org, %s]
+    backend: {gandi: {endpoint: %q, personalAccessToken: right}}
+    rules: [{match: {hosts: [home.example.org, owned.example.org, new.example.org]}, action: rewrite, target: a, evenWithoutObject: true}]
+targets: {a: {static: [203.0.113.10]}}
+`
+	t.Setenv("CHECK_ACCESS", "fail")
+	t.Setenv("RELEASE_COMMAND", "in-pod")
+	output, err := checked(t, fmt.Sprintf(configuration, "example.net", fake.URL()))
+	const want = "updated: home.example.org. To let external-dns manage them, run `in-pod takeover`"
+	if err != nil || !strings.Contains(output, want) {
+		t.Errorf("got %v and %q, want %q", err, output, want)
+	}
+	output, err = checked(t, fmt.Sprintf(configuration, "exmaple.net", fake.URL()))
+	if err == nil || !strings.Contains(err.Error(), "exmaple.net") || strings.Contains(output, "valid") {
+		t.Errorf("with a misspelled zone, got %v and %q", err, output)
 	}
 }

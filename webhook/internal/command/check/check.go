@@ -2,6 +2,7 @@
 package check
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,12 +17,21 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/setting"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // Run returns the mistakes in a configuration, or prints warnings and a description of its rules.
-func Run(f *config.File, stdout io.Writer) error {
+func Run(ctx context.Context, in *commandline.Invocation, f *config.File, stdout io.Writer) error {
+	if currentJob() == installedJob {
+		return checkInstalled(ctx, f, leaderOf(in, f), stdout)
+	}
+	warnings, mistake := chartFindings()
+	if mistake != "" {
+		return errors.New(mistake)
+	}
+	fmt.Fprint(stdout, warnings)
 	absent, err := checkFiles(f, stdout)
 	if err != nil {
 		return err
@@ -29,7 +39,7 @@ func Run(f *config.File, stdout io.Writer) error {
 	for _, file := range absent {
 		fmt.Fprintln(stdout, describeAbsent(file, os.Getenv("SECRET_MOUNTS")))
 	}
-	for _, warning := range f.Doubts() {
+	for _, warning := range slices.Concat(f.Doubts(), f.Policy().UnusedTargets(nil)) {
 		fmt.Fprintf(stdout, "WARNING: %v\n", warning)
 	}
 	for _, v := range f.Views {
@@ -37,6 +47,9 @@ func Run(f *config.File, stdout io.Writer) error {
 			fmt.Fprintf(stdout, "WARNING: view %s: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with "+
 				"external-dns's registry noop and policy upsert-only (docs/guides/home-lab.md)\n", v.Name)
 		}
+	}
+	if err := checkAccess(ctx, f, stdout); err != nil {
+		return err
 	}
 	description := f.Describe()
 	if currentJob() != outsideJob { // Helm prints the output as one line of its log

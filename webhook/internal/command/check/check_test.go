@@ -28,9 +28,7 @@ func checked(t *testing.T, content string) (string, error) {
 		return "", err
 	}
 	var out bytes.Buffer
-	if err = Run(f, &out); err == nil {
-		err = Access(t.Context(), f, &out)
-	}
+	err = Run(t.Context(), in, f, &out)
 	return out.String(), err
 }
 

@@ -38,6 +38,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	await(ctx, d.Timeout, func() bool {
 		return !slices.ContainsFunc(cluster.Watcher().Status(), func(s watch.Status) bool { return s.State == watch.Listing })
 	})
+	cluster.AwaitSites(ctx)
 	// The readers of targets and DNSZones report a problem until they have read their objects.
 	var targets *report
 	var zonesErr error

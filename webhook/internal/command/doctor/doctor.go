@@ -58,7 +58,7 @@ type flags struct {
 type doctor struct {
 	*flags
 	file      *config.File
-	targets   map[string]policy.Target // as configured; those of file never detect addresses
+	targets   map[string]policy.Target // as configured; outside the pod, those of file detect no addresses
 	settings  *dryrun.Settings
 	rules     *policy.Policy
 	selection *externaldns.Selection // nil if the flags of external-dns are unknown
@@ -235,7 +235,7 @@ func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, dnsZones []z
 		})
 	}
 	if err != nil {
-		r.add(failed, "access", err.Error(), fixFor(err, b.View.Backend.Kind))
+		r.add(failed, "access", err.Error(), fixFor(err, b.View))
 	} else if len(zones) == 0 {
 		r.add(failed, "zones", d.whyNoZone(b.View), "set zones, or create a DNSZone that zonesFrom selects and doctor can read")
 	}
@@ -250,7 +250,7 @@ func (d *doctor) findZones(ctx context.Context, service backend.ZoneFinder, v co
 		return err
 	})
 	if err != nil {
-		r.add(failed, "access", err.Error(), fixFor(err, v.Backend.Kind))
+		r.add(failed, "access", err.Error(), fixFor(err, v))
 	} else if len(found) == 0 {
 		d.reportMissingZone(v, r)
 	}

@@ -3,27 +3,19 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net"
-	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pages"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
 
-const (
-	settlingTime  = 20 * time.Second // for an election and a synchronization
-	leaderTimeout = 15 * time.Second
-	maxReportSize = 16 << 20
-)
+const settlingTime = 20 * time.Second // for an election and a synchronization
 
 // checkLeader returns what the running webhook reports. It waits for one that has just started, is publishing a change, or has not yet
 // noticed that a zone is back. own are the results of the other checks.
@@ -55,14 +47,14 @@ func hasAccess(results []result, viewName, zoneName string) bool {
 }
 
 func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
-	pages := d.URL
-	if pages == "" && d.settings.Invocation.Config == commandline.ChartConfig {
-		pages = d.localURL()
+	address := d.URL
+	if address == "" && d.settings.Invocation.Config == commandline.ChartConfig {
+		address = d.localURL()
 	}
-	if pages == "" {
+	if address == "" {
 		return aboutLeader(skipped, "no running webhook is asked. Omit the configuration to check a release, or add --url", "")
 	}
-	found, err := requestReport(ctx, pages)
+	found, err := pages.Diagnosis(ctx, address)
 	// In the pod of helm test, no webhook listens.
 	isTestPod := d.URL == "" && errors.Is(err, syscall.ECONNREFUSED)
 	switch {
@@ -80,13 +72,13 @@ func (d *doctor) askLeaseHolder(ctx context.Context) diagnosis.Report {
 	if d.cluster == nil || d.file.Server.Lease == "" {
 		return aboutLeader(skipped, "the running webhook has no Lease with its address", askInPod)
 	}
-	address, err := d.cluster.LeaderAddress(ctx)
+	address, err := server.LeaderAddress(ctx, d.settings.Cluster, d.file.Server.Lease)
 	if err != nil {
 		missing := aboutLeader(failed, "no webhook leads (alert SpokednsNotSynced): "+err.Error(), askInPod)
 		missing.Settling = true
 		return missing
 	}
-	found, err := requestReport(ctx, "http://"+address)
+	found, err := pages.Diagnosis(ctx, "http://"+address)
 	if err != nil { // a service mesh may not admit this pod
 		return aboutLeader(warning, "the leader runs, but cannot be asked from here: "+err.Error(), askInPod)
 	}
@@ -104,28 +96,4 @@ func (d *doctor) localURL() string {
 		host = "127.0.0.1"
 	}
 	return "http://" + net.JoinHostPort(host, port)
-}
-
-func requestReport(ctx context.Context, pages string) (found diagnosis.Report, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(pages, "/")+diagnosis.Path, nil)
-	if err != nil || request.URL.Host == "" {
-		return found, errors.New("its address must be like http://127.0.0.1:8080")
-	}
-	withoutProxy := &http.Client{Timeout: leaderTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
-	response, err := withoutProxy.Do(request)
-	if failure, hasURL := errors.AsType[*url.Error](err); hasURL {
-		err = failure.Err // omits the URL, because its path can be from the Lease, which not every user may read
-	}
-	if err != nil {
-		return found, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode == http.StatusNotFound {
-		return aboutLeader(warning, "the running webhook is an older release, or has its pages at another port", "finish the upgrade"), nil
-	}
-	err = json.NewDecoder(io.LimitReader(response.Body, maxReportSize)).Decode(&found)
-	if err != nil || len(found.Checks) == 0 {
-		return found, fmt.Errorf("the response (%s) is not from a webhook", response.Status)
-	}
-	return found, nil
 }

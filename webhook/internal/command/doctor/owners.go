@@ -39,7 +39,7 @@ func (z *zone) checkOwners(ctx context.Context) {
 
 	knowsAllOwners := z.checkEncryption(registry)
 	if knowsAllOwners {
-		z.checkUnowned(names)
+		z.checkUnowned(registry)
 		z.checkOtherFamily(all, ownID)
 	}
 	if knowsAllOwners || len(names[ownID]) > 0 {
@@ -84,25 +84,11 @@ func namesByOwner(all []owners.Owned, shared *share.Zone, installations map[stri
 	return names
 }
 
-// checkUnowned reports requested names whose addresses have no ownership record. byOwner has the names that have one.
-func (z *zone) checkUnowned(byOwner map[string][]string) {
-	isParent := func(zone string) bool { return zone != z.zone && backend.InZone(z.zone, zone) }
-	// The ownership record of the apex can be in a parent zone.
-	mayHaveOwner := map[string]bool{z.zone: slices.ContainsFunc(z.View.CanonicalZones(), isParent)}
-	for _, hosts := range byOwner {
-		for _, host := range hosts {
-			mayHaveOwner[host] = true
-		}
-	}
-
-	var unowned []string
-	for _, r := range z.records {
-		if zones.IsAddressOrCNAME(r.Type) && !mayHaveOwner[r.Name] {
-			unowned = append(unowned, r.Name)
-		}
-	}
-	if requested := z.requested(unowned); len(requested) > 0 {
-		z.add(warning, "owners", "objects here request "+describe(requested)+", whose records have no ownership record, and are never updated",
+// checkUnowned reports requested names whose addresses have no ownership record.
+func (z *zone) checkUnowned(registry ownership.Registry) {
+	if requested := z.requested(owners.Unowned(z.View, z.zone, z.records, registry)); len(requested) > 0 {
+		z.add(warning, "owners",
+			"this cluster requests "+describe(requested)+", whose records have no ownership record, and are never updated",
 			"unless another program manages them, run `spokedns takeover`")
 	}
 }
@@ -123,7 +109,8 @@ func (z *zone) checkOtherFamily(all []owners.Owned, ownID string) {
 			found.add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated")
 		}
 	}
-	found.report(z.report, warning, "owners", "delete it, unless it is intended")
+	found.report(z.report, warning, "owners",
+		"unless it is intended, delete it, or give the target an address of that family, and run `spokedns takeover`")
 }
 
 // checkEncryption warns of ownership records that the webhook cannot decrypt. It returns true if there are none.
@@ -280,19 +267,13 @@ func lastSeen(installation share.Installation) string {
 	return fmt.Sprintf("; version %q, last seen %s", installation.Version, zones.Stamp(installation.LastSeen))
 }
 
-// requested returns the subset of hosts that objects request in this view.
+// requested returns the subset of hosts that objects or the configuration request in this view.
 func (z *zone) requested(hosts []string) []string {
-	if z.cluster == nil {
-		return nil
+	rules := z.rules.InParts(policy.Facts{})
+	if z.cluster != nil {
+		rules = z.cluster.Current().Provider().Rules()
 	}
-	objects := z.cluster.Watcher().Snapshot()
-	rules := z.cluster.Current().Provider().Rules()
-	isRequested := func(host string) bool {
-		return slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
-			return c.Names(host) && rules.Excludes(z.view, c, host) == policy.NotExcluded
-		})
-	}
-	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !isRequested(host) })
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !rules.IsRequested(z.view, host) })
 }
 
 // describe returns the number of different names, and an example.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
@@ -109,19 +111,5 @@ func (r *report) writeLines(to io.Writer, statuses ...status) {
 	}
 }
 
-// fixFor returns what users can do about an error of a backend.
-func fixFor(err error, kind string) string {
-	advice := "check the address of the service, whether it runs, and firewalls and network policies"
-	switch backend.KindOf(err) {
-	case backend.Denied:
-		advice = "check the server and the credentials, and grant them the permissions for this zone"
-		if kind == "rfc2136" {
-			advice += ". It must be a primary, must have loaded the key in the view's tsig, and must allow updates, transfers and queries"
-		}
-	case backend.Rejected:
-		advice = "check that the zone exists, and that the settings name its server, subscription or project"
-	case backend.Conflict:
-		advice = "unless another doctor is running, two views write to one zone, so internal records may be public: check their keys"
-	}
-	return advice + " (docs/backends/" + kind + ".md)"
-}
+// fixFor returns what users can do about an error of a view's backend.
+func fixFor(err error, v config.View) string { return backendkind.Advice(v, "", backend.KindOf(err)) }

@@ -15,6 +15,9 @@ func (d *doctor) checkRules(r *report) {
 	if d.cluster.Watcher().Synced() != nil {
 		return // checkKinds reports that
 	}
+	for _, unused := range d.file.Policy().UnusedTargets(d.cluster.Watcher().Snapshot()) {
+		r.add(warning, "target", unused.Error(), "")
+	}
 	dangling, misspelled := d.cluster.UnmatchedValues()
 	for _, edit := range dangling {
 		r.add(failed, "rules", edit.Effect(), edit.Remedy())

@@ -34,7 +34,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 		z.checkPrimaries("write")
 		z.checkAnswers(ctx, current)
 	} else {
-		z.add(failed, "write", err.Error(), fixFor(err, z.View.Backend.Kind)+". If only a subdomain may be changed, add --below")
+		z.add(failed, "write", err.Error(), fixFor(err, z.View)+". If only a subdomain may be changed, add --below")
 	}
 
 	wasListed, cleanupErr := z.deleteTestRecord(ctx, key)
@@ -42,7 +42,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 	switch {
 	case cleanupErr != nil:
 		z.add(failed, "write", key.String()+" may be left: "+cleanupErr.Error(),
-			fixFor(cleanupErr, z.View.Backend.Kind)+", then repeat --write")
+			fixFor(cleanupErr, z.View)+", then repeat --write")
 	case err != nil: // reported above
 	case !wasListed && mayStoreNoText:
 		z.add(skipped, "write", key.String()+" was accepted, but is not listed: the provider stores no TXT records, or makes a dry run", "")

@@ -69,7 +69,7 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 		asIdentity = "as " + z.hosting.Identity + ": "
 	}
 	if listErr != nil {
-		z.add(failed, "access", asIdentity+listErr.Error(), fixFor(listErr, kind))
+		z.add(failed, "access", asIdentity+listErr.Error(), backendkind.Advice(z.View, z.zone, backend.KindOf(listErr)))
 		return false
 	}
 	z.add(passed, "access", asIdentity+kind+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")
@@ -81,7 +81,7 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 func (z *zone) checkPrimaries(check string) {
 	if withPrimaries, ok := z.Backend.(backend.Degraded); ok {
 		for _, away := range withPrimaries.Away(z.zone) {
-			z.add(failed, check, fmt.Sprintf("server %s: %v", away.Server, away.Err), fixFor(away.Err, z.View.Backend.Kind))
+			z.add(failed, check, fmt.Sprintf("server %s: %v", away.Server, away.Err), fixFor(away.Err, z.View))
 		}
 	}
 }
@@ -94,9 +94,9 @@ func (z *zone) checkZoneKind() {
 		}
 		return "use a service with " + kind + " zones"
 	}
-	const intended = ". If this is intended, set addresses: [public, private] in the view"
+	intended := ". If this is intended, set addresses: [public, private] " + z.View.Where()
 	switch {
-	case z.HasInternalName() && z.IsForInternet() && !z.AllowsPrivate():
+	case z.View.HasInternalName() && z.IsForInternet() && !z.AllowsPrivate():
 		z.add(warning, "zones", "the view is called "+z.view+", but its addresses excludes all names with private addresses",
 			"remove addresses from this view, or set it to [public, private]")
 	case z.hosting.Public && z.IsInternal():

@@ -8,9 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
@@ -21,7 +19,7 @@ func (d *doctor) checkSpelling(zones []string, r *report) {
 	}
 	var outside []string
 	missed := map[string][]string{} // by zone
-	for host := range claim.Hosts(d.cluster.Watcher().Snapshot()) {
+	for host := range d.rules.RequestedHosts(d.cluster.Watcher().Snapshot()) {
 		if zone := missedZone(host, zones); zone != "" {
 			missed[zone] = append(missed[zone], host)
 		} else if !slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(host, zone) }) {
@@ -58,12 +56,10 @@ func (d *doctor) reportMissingZone(v config.View, r *report) {
 	var unpublished []string
 	if d.cluster != nil {
 		rules := d.cluster.Current().Provider().Rules()
-		for c := range claim.All(d.cluster.Watcher().Snapshot()) {
-			for _, host := range c.Hosts {
-				wants := func(in config.View) bool { return rules.Excludes(in.Name, c, host) == policy.NotExcluded }
-				if wants(v) && !slices.ContainsFunc(d.file.Views, func(other config.View) bool { return other.Name != v.Name && wants(other) }) {
-					unpublished = append(unpublished, host)
-				}
+		for host := range d.rules.RequestedHosts(d.cluster.Watcher().Snapshot()) {
+			isOtherPublisher := func(other config.View) bool { return other.Name != v.Name && rules.IsRequested(other.Name, host) }
+			if rules.IsRequested(v.Name, host) && !slices.ContainsFunc(d.file.Views, isOtherPublisher) {
+				unpublished = append(unpublished, host)
 			}
 		}
 	}

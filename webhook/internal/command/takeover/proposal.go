@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"sigs.k8s.io/external-dns/plan"
@@ -58,11 +59,15 @@ func (t *takeover) propose(ctx context.Context, opts *flags, stdout io.Writer) (
 	}
 
 	for _, n := range p.names {
-		if canTake(n) {
-			p.taken++
+		if !canTake(n) {
+			fmt.Fprintf(stdout, "%s %s is left: %s\n", n.View, n.Host, n.Left)
 			continue
 		}
-		fmt.Fprintf(stdout, "%s %s is left: %s\n", n.View, n.Host, n.Left)
+		p.taken++
+		for _, r := range n.Kept {
+			fmt.Fprintf(stdout, "%s %s %s %s stays, but is never updated, because the view has no address of that family for the name. "+
+				"Add one, and run this command again, or delete the record.\n", n.View, n.Host, r.Type, strings.Join(r.Values, " "))
+		}
 	}
 	return p, nil
 }
@@ -83,11 +88,11 @@ func (t *takeover) rehearse(ctx context.Context, p *proposal, stdout io.Writer) 
 	if p.taken == 0 {
 		return nil
 	}
-	unownedBefore := len(t.ExternalDNS.Unowned())
+	unownedBefore := len(t.Unowned())
 	if err := t.tryInCopies(ctx, p.names, p.changes, stdout); err != nil {
 		return err
 	}
-	if tookAnyName := len(t.ExternalDNS.Unowned()) != unownedBefore; tookAnyName {
+	if tookAnyName := len(t.Unowned()) != unownedBefore; tookAnyName {
 		return nil
 	}
 	if len(p.shared)+len(p.deletions) == 0 {

@@ -33,8 +33,8 @@ by another tool.
 The first runs in the pod of the installed release, and the second here.
 
 external-dns changes only records with its ownership record. This command
-creates one for each name that an object of the cluster requests and that has no
-owner. Its values are kept until external-dns's next synchronization. The
+creates one for each name that an object or the configuration requests and that
+has no owner. Its values are kept until external-dns's next synchronization. The
 command first shows the changes, and writes nothing without a yes. Flags of
 external-dns follow after --. Flags of the webhook are accepted, too.
 
@@ -124,15 +124,14 @@ func (opts *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin
 		return err
 	}
 	defer session.Stop()
-	// With a wrong context, or before the objects are restored, all shared names of the other owner would be deleted.
-	if !externaldns.HasFlag(settings.Flags, "source") && !requestsHosts(session.Watcher().Snapshot()) {
-		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
-	}
 
 	t := &takeover{Session: session, fromOwner: opts.FromOwner, log: settings.Log}
 	p, err := t.propose(readCtx, opts, stdout)
 	if err != nil {
 		return err
+	}
+	if !externaldns.HasFlag(settings.Flags, "source") && t.lacksObjects(p) {
+		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
 	}
 	if p.taken+len(p.shared)+len(p.deletions) == 0 {
 		t.showNothingToDo(stdout)
@@ -178,22 +177,27 @@ func (opts *flags) ignoreFiltersOfOneView(settings *dryrun.Settings, f *config.F
 	}
 }
 
-// requestsHosts reports whether any object requests a host name.
-func requestsHosts(objects claim.Facts) bool {
-	for range claim.Hosts(objects) {
-		return true
+// lacksObjects reports whether the context seems to be wrong, or the objects are not restored yet. All names of the other owner would then
+// be removed, so the hosts of the configuration only suffice for a proposal that removes nothing.
+func (t *takeover) lacksObjects(p *proposal) bool {
+	requested := t.Configuration().Policy().RequestedHosts
+	if len(p.shared)+len(p.deletions) > 0 {
+		requested = claim.Hosts
 	}
-	return false
+	for range requested(t.Watcher().Snapshot()) {
+		return false
+	}
+	return true
 }
 
 // tryInCopies writes the ownership records to the copies of the zones, and prints what external-dns changes in its next synchronization.
 func (t *takeover) tryInCopies(ctx context.Context, names []adoption.Name, changes *plan.Changes, to io.Writer) error {
-	unownedBefore := len(t.ExternalDNS.Unowned())
+	unownedBefore := len(t.Unowned())
 	applyErr := t.Current().Apply(ctx, changes)
 	if err := t.Synchronize(ctx); err != nil {
 		return err
 	}
-	failedForAll := applyErr != nil && len(t.ExternalDNS.Unowned()) == unownedBefore
+	failedForAll := applyErr != nil && len(t.Unowned()) == unownedBefore
 	if failedForAll {
 		_, err := fmt.Fprintln(to, applyErr)
 		return err

@@ -4,6 +4,7 @@ package intree
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 )
 
@@ -29,10 +30,23 @@ func ProviderOf(property string) string {
 func WithCurrentNames(properties map[string]string) map[string]string {
 	current := maps.Clone(properties)
 	for name, value := range properties {
-		if _, attribute, isOlder := strings.Cut(name, CloudflareAnnotation); isOlder {
+		if newer := CurrentName(name); newer != name {
 			delete(current, name)
-			current["cloudflare/"+attribute] = cmp.Or(properties["cloudflare/"+attribute], value)
+			current[newer] = cmp.Or(properties[newer], value)
 		}
 	}
 	return current
+}
+
+// IsKeptInTakeover reports whether a property is one that users set in Cloudflare's dashboard, and that its provider would reset.
+func IsKeptInTakeover(property string) bool {
+	return slices.Contains([]string{"cloudflare/proxied", "cloudflare/record-comment", "cloudflare/tags"}, CurrentName(property))
+}
+
+// CurrentName returns the name that a property has since v0.24.
+func CurrentName(property string) string {
+	if _, attribute, isOlder := strings.Cut(property, CloudflareAnnotation); isOlder {
+		return "cloudflare/" + attribute
+	}
+	return property
 }

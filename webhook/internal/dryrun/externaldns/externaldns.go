@@ -112,19 +112,39 @@ func (e *ExternalDNS) Unowned() (all []*endpoint.Endpoint) {
 	for _, c := range e.current {
 		isOwned := c.IsOwnedBy(e.OwnerID()) && !e.unrecognizedAliases[c.Key()]
 		if d := desired[planKey(c)]; d != nil && !isOwned && e.filter.Match(d.DNSName) {
+			labels := endpoint.Labels{endpoint.ResourceLabelKey: d.Labels[endpoint.ResourceLabelKey], ownership.TakenOver: "true"}
+			if kept := d.Labels[ownership.KeepsProperties]; kept != "" {
+				labels[ownership.KeepsProperties] = kept
+			}
 			all = append(all, &endpoint.Endpoint{
-				DNSName:          c.DNSName,
-				RecordType:       c.RecordType,
-				SetIdentifier:    c.SetIdentifier,
-				ProviderSpecific: c.ProviderSpecific,
-				Labels: endpoint.Labels{
-					endpoint.ResourceLabelKey: d.Labels[endpoint.ResourceLabelKey],
-					ownership.TakenOver:       "true",
-				},
+				DNSName: c.DNSName, RecordType: c.RecordType, SetIdentifier: c.SetIdentifier, ProviderSpecific: c.ProviderSpecific, Labels: labels,
 			})
 		}
 	}
 	return all
+}
+
+// OtherFamilies returns the keys of the existing addresses that are not requested, at names whose other family exists and is requested.
+// external-dns updates such a name without owning them, and would delete them if it did.
+func (e *ExternalDNS) OtherFamilies() map[endpoint.EndpointKey]bool {
+	keysOf := func(records []*endpoint.Endpoint) map[endpoint.EndpointKey]bool {
+		keys := make(map[endpoint.EndpointKey]bool, len(records))
+		for _, r := range records {
+			keys[r.Key()] = true
+		}
+		return keys
+	}
+	exists, isRequested := keysOf(e.current), keysOf(e.desired)
+	otherFamily := map[string]string{endpoint.RecordTypeA: endpoint.RecordTypeAAAA, endpoint.RecordTypeAAAA: endpoint.RecordTypeA}
+	found := map[endpoint.EndpointKey]bool{}
+	for key := range exists {
+		other := key
+		other.RecordType = otherFamily[key.RecordType]
+		if !isRequested[key] && isRequested[other] && exists[other] {
+			found[key] = true
+		}
+	}
+	return found
 }
 
 // planKey returns the same key for the A, AAAA and CNAME records of a name, because external-dns changes them together.

@@ -3,9 +3,11 @@ package preview
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -27,6 +29,46 @@ func (p *Plan) warnings() (all []string) {
 		all = slices.Concat(all, v.answeredByWildcard(), v.conflicts())
 	}
 	return append(all, p.Warnings...)
+}
+
+// PrivateAddresses returns a warning if a view publishes private addresses, although its zones are probably public. If these addresses are
+// only assumed, it returns a note instead. advice is what users can do about them.
+func (p *Plan) PrivateAddresses(v *View, advice string) (warnings, notes []string) {
+	var known, assumed []string
+	for i := range v.Names {
+		n := &v.Names[i]
+		address := firstPrivate(n.After)
+		switch _, isAssumed := p.Placeholders.Lookup(address); {
+		case n.State != view.Published || address == "":
+		case isAssumed:
+			assumed = append(assumed, n.Host)
+		default:
+			known = append(known, n.Host+" ("+address+")")
+		}
+	}
+	describe := func(verb string, hosts []string) []string {
+		return []string{fmt.Sprintf("view %s %s private addresses for %s, such as %s. %s",
+			v.Name, verb, Counted(len(hosts), "name", "names"), hosts[0], advice)}
+	}
+	switch {
+	case len(known) > 0:
+		return describe("publishes", known), nil
+	case len(assumed) > 0:
+		return nil, describe("may publish", assumed)
+	}
+	return nil, nil
+}
+
+// firstPrivate returns the first private address in some records, or "".
+func firstPrivate(records []view.Record) string {
+	for _, r := range addressRecords(records) {
+		for _, value := range r.Values {
+			if address, err := netip.ParseAddr(value); err == nil && privateip.Is(address) {
+				return value
+			}
+		}
+	}
+	return ""
 }
 
 // hosts returns the selected host names.

@@ -19,8 +19,9 @@ func (z *Lister) Readable() map[string]bool {
 	for _, zone := range zoning.Places { // the zones of all views that are updated
 		readable[zone.View.Name] = true
 	}
-	for _, zone := range zoning.Places {
-		if unreadableSince, _ := z.Trouble(zone); unreadableSince != "" {
+	for zone, membership := range zoning.Of {
+		mustBeReadable := membership.isUpdated() || membership.IsUnreadable()
+		if unreadableSince, _ := z.Trouble(zone); mustBeReadable && unreadableSince != "" {
 			readable[zone.View.Name] = false
 		}
 	}

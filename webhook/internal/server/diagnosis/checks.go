@@ -36,7 +36,7 @@ func (s *State) checkZones() (all []Result) {
 		r := Result{Status: Passed, View: z.View, Zone: z.Zone, Check: "zone", Message: "the running webhook reads it"}
 		switch {
 		case z.Error != "":
-			r.Status = Failed
+			r.Status, r.Refusal = Failed, z.Refusal
 			r.Message = "for the running webhook, it is " + z.Since + ": " + z.Error
 			r.Fix = "see the check access. If that passes and this lasts, restart the pod, which may have former credentials"
 		case z.Waits != "":

@@ -30,6 +30,8 @@ type Result struct {
 	Check   string `json:"check"`
 	Message string `json:"message"`
 	Fix     string `json:"fix,omitempty"`
+	// Refusal is set if a DNS service responds, but does not let the webhook read the zone. It is a backend.Kind: denied or rejected.
+	Refusal string `json:"refusal,omitempty"`
 }
 
 // Report is what a webhook says about itself.
@@ -45,6 +47,7 @@ type State struct {
 	LastRequest time.Time // when a request of external-dns was last open; zero if there was none
 	LogCommand  string    // prints the log of external-dns; "" outside a pod
 	DryRun      bool
+	HasNewSite  bool   // the first address of a site is being read, or has just been read
 	ReloadError string // why the configuration file is not applied
 	Health      view.Health
 	Zones       []view.ZoneHealth
@@ -62,5 +65,6 @@ func Judge(s *State) Report {
 	}
 	checks := slices.Concat([]Result{s.checkSynchronization()}, s.checkConfiguration(), s.checkZones(), s.checkNames())
 	checks = slices.Concat(checks, s.checkDoubtful(), s.checkWarnings(checks), s.checkAlerts())
-	return Report{Checks: checks, Settling: !s.hasSynchronized() || s.awaitsFirstListing() || s.hasUnexplainedWait()}
+	awaitsSite := s.HasNewSite && s.Counts[view.Held] > 0
+	return Report{Checks: checks, Settling: !s.hasSynchronized() || s.awaitsFirstListing() || s.hasUnexplainedWait() || awaitsSite}
 }

@@ -47,7 +47,7 @@ func synchronize(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]v
 
 // findCandidates returns the requested names of all views that external-dns does not own.
 func findCandidates(s *dryrun.Session, zones *Zones, statesByView map[string][]view.Name, fromOwner string) (candidates []Name) {
-	unowned := s.ExternalDNS.Unowned()
+	unowned := s.Unowned()
 	for _, v := range viewsOf(s) {
 		candidates = append(candidates, zones.Names(statesByView[v], unowned, s.ExternalDNS.OwnerID(), fromOwner)...)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -21,6 +22,7 @@ type Name struct {
 	View, Host string
 	Left       string               // why external-dns must not take ownership; "" if it can
 	Records    []*endpoint.Endpoint // the existing records to take ownership of, without their values
+	Kept       []view.Record        // the addresses of the other family, which stay without an owner
 
 	claims []claim.Ref
 }
@@ -160,11 +162,21 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 	for _, n := range names {
 		key := viewHost{n.View, n.Host}
 		isRequested := len(n.Claims) > 0 || n.Decision != "" // only external-dns knows names from templates, and objects of other kinds
-		if !isRequested || !wantsToPublish(n.State) || len(records[key]) == 0 {
+		if !isRequested || len(records[key]) == 0 {
+			continue
+		}
+		if n.State == view.Held { // it is unknown what external-dns would do with the records
+			all = append(all, Name{View: n.View, Host: n.Host, Left: n.Why})
+		}
+		if !wantsToPublish(n.State) {
 			continue
 		}
 		found := Name{View: n.View, Host: n.Host, Records: records[key], claims: slices.Concat(n.Claims, labeledObjects(records[key]))}
 		found.Left = z.Left(found, own, from)
+		found.Kept = slices.DeleteFunc(slices.Clone(n.Records), func(r view.Record) bool {
+			isTaken := slices.ContainsFunc(found.Records, func(e *endpoint.Endpoint) bool { return e.RecordType == r.Type })
+			return isTaken || r.Owner != "" || !zones.IsAddressOrCNAME(r.Type)
+		})
 		all = append(all, found)
 	}
 	return all
