@@ -4,7 +4,6 @@ global.spokednsRegistry: {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
 zones: {items: {type: string, minLength: 1}}
 backend:
   maxProperties: 1
-  propertyNames: {enum: [azuredns, chain, clouddns, coredns, etcd, file, gandi, memory, rfc2136, route53]}
   additionalProperties: {type: [object, "null"]}
 customIP: {type: [string, array], items: {type: string}}
 excludeIngressClasses: {items: {type: string, minLength: 1}}

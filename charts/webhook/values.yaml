@@ -11,7 +11,7 @@ global:
 zones: []
 
 # The DNS service with its settings (docs/backends.md), such as route53: {}. The setting secretName names the Secret with the credential
-# (docs/credentials.md). coredns: {} runs a name server in the pod.
+# (docs/credentials.md). cloudflare: {secretName: NAME} runs external-dns's provider, and coredns: {} a name server, in the pod.
 backend: {}
 
 # What to publish instead of the cluster's own addresses: an IPv4 address, an IPv6 address, both, a host name, or wan for the site's
@@ -57,12 +57,13 @@ image:
 # Secrets with registry credentials.
 imagePullSecrets: []
 
-# The webhook's configuration file: views, rules and targets (docs/configuration.md). Use either views or the short form. views
-# is a list, or a map by name. With a map, a later values file can change single settings, or remove a view with null. The chart fills in
-# the section externalDNS from the values below externalDNS, and the default of kubernetes.kinds from externalDNS.sources.
+# The webhook's configuration file: views, rules and targets (docs/configuration.md). With the short form, views.default adds rules and
+# settings to its view. views is a list, or a map by name. With a map, a later values file can change single settings, or remove a view with
+# null. The chart fills in the section externalDNS from the values below externalDNS, and the default of kubernetes.kinds from
+# externalDNS.sources.
 config: {}
 
-# Providers of external-dns for DNS services that have no backend in spokedns, such as Cloudflare, by name (docs/backends/services.md).
+# Providers of external-dns for DNS services that have no backend in spokedns, such as OVHcloud, by name (docs/backends/services.md).
 # Each provider runs in its own container. A view selects a provider with backend.chain.provider.
 providers: {}
 
@@ -98,7 +99,8 @@ coredns:
     limits: {memory: 512Mi}
 
 check:
-  # Check the configuration and its keys in a Job before installations and upgrades (docs/install.md). Also adds the pod of helm test.
+  # Check the configuration, keys and zones in a Job before installations and upgrades, and the running webhook after an installation
+  # (docs/install.md). Also adds the pod of helm test.
   enabled: true
 
 # The webhook's container.
@@ -151,8 +153,7 @@ externalDNS:
   # sync creates, updates and deletes records; upsert-only never deletes; create-only only creates.
   policy: sync
   # Minimum interval between synchronizations. The webhook starts a synchronization when an object or a zone changes, and otherwise after
-  # ten seconds (--max-wait). In a large cluster without changes, it waits up to five minutes (--idle-wait). If the DNS service limits
-  # requests, set the backend's cache, or use 1m or more.
+  # ten seconds (--max-wait). In a large cluster without changes, it waits up to five minutes (--idle-wait).
   interval: 900ms
   # Also synchronize five seconds after an object has changed. Useful only with a long interval.
   events: false

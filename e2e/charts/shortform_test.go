@@ -132,6 +132,7 @@ func TestSecretNameMountsTheCredential(t *testing.T) {
 }
 
 func TestShortFormRefusesWrongValues(t *testing.T) {
+	const growing = shortValues + "backend: {route53: {}}\ncustomIP: wan\nconfig: {views: {default: "
 	const view = "config: {views: {a: {zones: [a.example], backend: {coredns: {}}}"
 	for values, want := range map[string]string{
 		shortValues + view + "}}": "config.views: must not be combined with the short form (zones)",
@@ -156,6 +157,15 @@ func TestShortFormRefusesWrongValues(t *testing.T) {
 		shortValues + "backend: {route53: {}}\ncustomIP: auto":            `customIP: "auto": must be`,
 		shortValues + "backend: {coredns: {}}\nconfig: {dryRun: true}":    "backend.coredns: must not be combined with config.dryRun",
 		shortValues + "backend: {coreDNS: {}}":                            "'coredns'",
+
+		shortValues + "backend: {hetzner: {}}":                                "For another DNS service, use {chain: {provider: NAME}}",
+		shortValues + "backend: {cloudflare: {}}":                             "backend.cloudflare.secretName: must be the name of a Secret",
+		shortValues + "backend: {cloudflare: {secretName: a, proxied: true}}": "into providers.cloudflare.args",
+
+		growing + "{zones: [a.example]}}}":    "config.views.default.zones: must not be combined with the short form",
+		growing + "{ttl: 1m}}}\nttl: 2m":      "config.views.default.ttl: 1m: must not be combined with the value ttl",
+		growing + "{rules: {action: drop}}}}": "must be a list of rules",
+		growing + "{rules: [drop]}}}":         `rules[0]: "drop": must be a rule`,
 	} {
 		_, err := manifest(t, chartDir(t, "webhook"), valuesFile(t, values), "--set", "image.repository=r/w")
 		if err == nil || !strings.Contains(err.Error(), want) {

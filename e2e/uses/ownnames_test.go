@@ -88,6 +88,9 @@ func (s *suite) ownNames() {
 		"both.default.own.example A": "10.1.0.8", "a.apps.own.example A": "NXDOMAIN",
 	})
 	s.awaitAnswers(server, want)
+	s.find(s.spokedns(example, "explain", "shop.own.example"), "^shop.own.example: published")
+	s.find(s.spokedns(example, "takeover"), "No names to take over")
+	s.find(s.spokedns(example, "plan"), "Nothing to do")
 	s.passesHelmTest(example)
 	s.expectQuiet(example, "webhook", "coredns")
 

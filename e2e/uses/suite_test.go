@@ -1,6 +1,7 @@
 package uses_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -22,13 +23,14 @@ const waitTimeout = 7 * time.Minute
 type suite struct {
 	*testing.T
 	*release.Environment
+	quietSince time.Time // earlier warnings in logs were expected
 }
 
 // TestUses installs each example into a namespace of one cluster. All releases see all objects, so each has a zone of its own.
 func TestUses(t *testing.T) {
 	environment := release.New(t.TempDir())
 	t.Cleanup(environment.Close)
-	s := &suite{t, environment}
+	s := &suite{T: t, Environment: environment}
 	s.must(s.Build(t.Context()))
 	s.must(s.StartCluster(t.Context()))
 	crds, err := stack.GatewayAPICRDs("standard")
@@ -41,13 +43,14 @@ func TestUses(t *testing.T) {
 		test func(*suite)
 	}{
 		{"spoke", (*suite).spoke},
+		{"cloudflare", (*suite).cloudflare},
 		{"own-names-and-public", (*suite).ownNamesAndPublic},
 		{"own-names", (*suite).ownNames},
 		{"zones-as-objects", (*suite).zonesAsObjects},
 		{"dynamic-dns", addressHasChanged},
 	} {
 		t.Run(use.name, func(t *testing.T) {
-			s := &suite{t, environment}
+			s := &suite{T: t, Environment: environment}
 			defer s.describeFailure(use.name)
 			use.test(s)
 		})
@@ -78,14 +81,19 @@ func (s *suite) kubectl(args ...string) string {
 // environment requires, as for --set-json.
 func (s *suite) install(example string, set ...string) string {
 	s.Helper()
-	s.must(s.Namespace(s.Context(), example))
-	scenario := release.Scenario{Namespace: example, Example: example, Set: set}
-	out, err := s.Helm(s.Context(), s.Args("upgrade", scenario, "--install", "--wait")...)
+	out, err := s.tryInstall(release.Scenario{Namespace: example, Example: example, Set: set})
 	s.must(err)
 	if strings.Contains(out, "WARNING") {
 		s.Errorf("the installation prints a warning:\n%s", out)
 	}
 	return out
+}
+
+// tryInstall is install for a release that may fail or warn.
+func (s *suite) tryInstall(scenario release.Scenario, flags ...string) (string, error) {
+	s.Helper()
+	s.must(s.Namespace(s.Context(), scenario.Namespace))
+	return s.Helm(s.Context(), s.Args("upgrade", scenario, append(flags, "--install", "--wait")...)...)
 }
 
 // passesHelmTest runs doctor for the release in a namespace.
@@ -111,7 +119,8 @@ func (s *suite) expectQuiet(namespace string, containers ...string) {
 		s.Errorf("the webhook has created warnings:\n%s", s.kubectl("get", "events", "-A", "--field-selector=source=spokedns-webhook"))
 	}
 	for _, container := range containers {
-		log := s.kubectl("logs", "--namespace", namespace, "--selector=app.kubernetes.io/name=spokedns-webhook", "-c", container, "--tail=-1")
+		log := s.kubectl("logs", "--namespace", namespace, "--selector=app.kubernetes.io/name=spokedns-webhook", "-c", container, "--tail=-1",
+			"--since-time="+cmp.Or(s.quietSince, time.Unix(0, 0)).Format(time.RFC3339))
 		for _, line := range regexp.MustCompile(`(?im)^.*(level=(warn|error)|\[(warning|error)\]).*$`).FindAllString(log, -1) {
 			s.Errorf("%s has logged %s", container, line)
 		}

@@ -99,6 +99,7 @@ data:
       - action: drop
       zones:
       - example.org
+    # checksum/startup: f6251c483585b43c
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -292,6 +293,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             # Variables, because older images do not know the flags.
             - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
+            - {name: STARTUP_CHECKSUM, value: "f6251c483585b43c"}
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}
             - {name: IDLE_WAIT, value: 5m}

@@ -65,3 +65,19 @@ Put it into a Secret, and set a variable in {{ $.at }}.env with valueFrom.secret
 {{- include "webhook.exposedInContainer" (dict "at" (printf "extraContainers[%d]" $i) "container" $container) -}}
 {{- end -}}
 {{- end }}
+
+{{- /* Has a line for each key of a Secret that a variable requires, and that .existing lacks. .own names the Secrets of the release. */ -}}
+{{- define "webhook.missingSecretKeys" -}}
+{{- $values := .root.Values -}}
+{{- $data := dict -}}
+{{- range .existing -}}{{- $_ := set $data .metadata.name (.data | default dict) -}}{{- end -}}
+{{- range concat (list $values.webhook $values.externalDNS) (values ($values.providers | default dict)) -}}
+{{- range (.).env -}}
+{{- with (.valueFrom).secretKeyRef -}}
+{{- if not (or .optional (has .name $.own) (hasKey (get $data .name | default dict) .key)) -}}
+WARNING: Secret {{ .name }} with the key {{ .key }} does not exist: create it, unless this release does. The pod only starts when it exists.
+{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}

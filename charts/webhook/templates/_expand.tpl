@@ -1,6 +1,6 @@
 {{- /*
-Replaces the abbreviations in the values with what they stand for, so that all other templates read only config, secrets and externalDNS.
-Every file of this chart calls it first, and only the first call has an effect. It adds two entries to the chart's context:
+Replaces the abbreviations in the values with what they stand for, so that all other templates read only config, secrets, providers and
+externalDNS. Every file of this chart calls it first, and only the first call has an effect. It adds two entries to the chart's context:
 
   .longForm  the values that replace the short form, as YAML; empty without the short form
   .coreDNS   zones and forward of the view with backend coredns; empty without one
@@ -19,6 +19,7 @@ Every file of this chart calls it first, and only the first call has an effect. 
 {{- $at := ternary "" (printf (ternary "config.views.%v." "config.views[%v]." $isMap) $key) (not (empty $.longForm)) -}}
 {{- include "webhook.omitReplacedBackend" $view -}}
 {{- include "webhook.expandCoreDNS" (dict "root" $ "view" $view "at" $at) -}}
+{{- include "webhook.expandCloudflare" (dict "root" $ "view" $view "at" $at) -}}
 {{- include "webhook.expandSecretName" (dict "root" $ "view" $view "at" $at) -}}
 {{- end -}}
 {{- end -}}
@@ -52,11 +53,8 @@ Every file of this chart calls it first, and only the first call has an effect. 
 {{- if and (kindIs "map" $settings) (hasKey $files $kind) (hasKey $settings "secretName") -}}
 {{- $name := toString $settings.secretName -}}
 {{- $at := printf "%sbackend.%s.secretName" $.at $kind -}}
-{{- if not (regexMatch "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$" $name) -}}
-{{- /* Without the value, which may be the credential itself. */ -}}
-{{- fail (printf "%s: must be the name of a Secret in the release's namespace that has the key %s" $at (first (get $files $kind))) -}}
-{{- end -}}
 {{- $key := index (get $files $kind) 0 -}}
+{{- include "webhook.checkSecretName" (dict "at" $at "name" $name "key" $key) -}}
 {{- $section := index (get $files $kind) 1 -}}
 {{- $setting := index (get $files $kind) 2 -}}
 {{- $holder := $settings -}}
@@ -72,5 +70,43 @@ Every file of this chart calls it first, and only the first call has an effect. 
 {{- $_ := unset $settings "secretName" -}}
 {{- $_ := set $.root.Values "secrets" (append ($.root.Values.secrets | default list) $secret | uniq) -}}
 {{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- /* Fails unless .name can be the name of a Secret. The message lacks the value, which may be the credential itself. */ -}}
+{{- define "webhook.checkSecretName" -}}
+{{- if not (regexMatch "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$" (toString .name)) -}}
+{{- fail (printf "%s: must be the name of a Secret in the release's namespace that has the key %s" .at .key) -}}
+{{- end -}}
+{{- end }}
+
+{{- /* Replaces a view's backend cloudflare with chain and external-dns's provider. providers.cloudflare can add to that provider. */ -}}
+{{- define "webhook.expandCloudflare" -}}
+{{- if and (kindIs "map" .view.backend) (hasKey .view.backend "cloudflare") -}}
+{{- $at := print .at "backend.cloudflare" -}}
+{{- $settings := ternary .view.backend.cloudflare dict (kindIs "map" .view.backend.cloudflare) -}}
+{{- range omit $settings "secretName" "cache" "timeout" | keys | sortAlpha -}}
+{{- fail (printf "%s.%s: must be secretName, cache or timeout; put the provider's flags, such as --cloudflare-proxied, into providers.cloudflare.args" $at .) -}}
+{{- end -}}
+{{- include "webhook.checkSecretName" (dict "at" (print $at ".secretName") "name" $settings.secretName "key" "token") -}}
+{{- $providers := deepCopy (.root.Values.providers | default dict) -}}
+{{- $provider := $providers.cloudflare | default dict -}}
+{{- $token := dict "name" "CF_API_TOKEN" "valueFrom" (dict "secretKeyRef" (dict "name" (toString $settings.secretName) "key" "token")) -}}
+{{- range without ($provider.env | default list) $token -}}
+{{- if eq .name $token.name -}}
+{{- fail (printf "%s.secretName: %q: must be the only token for Cloudflare, but another view or providers.cloudflare.env has one, too" $at $settings.secretName) -}}
+{{- end -}}
+{{- end -}}
+{{- /* Without a filter, the provider reads all zones of the account. A zone of the view can be a subdomain in one of them. */ -}}
+{{- $args := $provider.args | default list -}}
+{{- range .view.zones -}}
+{{- $labels := toString . | lower | trimSuffix "." | splitList "." -}}
+{{- range until (max 1 (sub (len $labels) 1) | int) -}}
+{{- $args = append $args (print "--domain-filter=" (slice $labels . | join ".")) -}}
+{{- end -}}
+{{- end -}}
+{{- $_ := set (set $provider "args" (uniq $args)) "env" (append ($provider.env | default list) $token | uniq) -}}
+{{- $_ := set .root.Values "providers" (set $providers "cloudflare" $provider) -}}
+{{- $_ := set (unset .view.backend "cloudflare") "chain" (set (omit $settings "secretName") "provider" "cloudflare") -}}
 {{- end -}}
 {{- end }}

@@ -276,12 +276,16 @@ namespace: {{ . | quote }}
 {{- toYaml (mergeOverwrite $config $own) -}}
 {{- end }}
 
-{{- /* The settings that require a new pod, or with zones, would otherwise apply only after minutes. */ -}}
+{{- /* The checksum of the settings that require a new pod. It includes the zones, and the backends that can need the identity or the
+providers of the pod, because a new pod tries them before it replaces the old one. */ -}}
 {{- define "webhook.startup" -}}
 {{- $config := include "webhook.config" . | fromYaml -}}
 {{- $zones := list -}}
-{{- range $config.views -}}{{- $zones = append $zones (pick . "name" "zones") -}}{{- end -}}
-{{- dict "zones" $zones "kubernetes" $config.kubernetes "logFormat" ($config.log | default dict).format | toJson -}}
+{{- range $config.views -}}
+{{- $backend := ternary .backend dict (kindIs "map" .backend) -}}
+{{- $zones = append $zones (merge (pick . "name" "zones") (pick $backend "azuredns" "clouddns" "route53" "chain")) -}}
+{{- end -}}
+{{- dict "zones" $zones "kubernetes" $config.kubernetes "logFormat" ($config.log | default dict).format | toJson | sha256sum | trunc 16 -}}
 {{- end }}
 
 {{- /* Checks the provider that a view selects, and sets its URL in the view, unless it is the webhook's default. */ -}}
@@ -302,7 +306,7 @@ namespace: {{ . | quote }}
 {{- end -}}
 {{- range $zone := .view.zones -}}
 {{- $served := empty $filters -}}
-{{- range $filters -}}{{- $served = or $served (hasSuffix (print "." .) (print "." (trimSuffix "." $zone))) -}}{{- end -}}
+{{- range $filters -}}{{- $served = or $served (hasSuffix (print "." . | lower) (print "." (trimSuffix "." $zone) | lower)) -}}{{- end -}}
 {{- if not $served -}}
 {{- fail (printf "providers.%s.args: --domain-filter: must include zone %s of view %s; add --domain-filter=%s, or remove all" $name $zone $.view.name $zone) -}}
 {{- end -}}

@@ -1,49 +1,42 @@
-{{- /*
-Warns of missing CRDs, with the commands that install them. Without a source's CRD, external-dns exits, and Kubernetes waits longer
-before each restart, unless the pod is restarted. "helm template" does not know the cluster's CRDs.
-*/ -}}
+{{- /* Warns of missing CRDs. Without a source's CRD, external-dns exits, and Kubernetes waits longer before each restart. */ -}}
 {{- define "webhook.absent" -}}
-{{- $absent := list -}}
-{{- $products := false -}}
-{{- $apply := list -}}
-{{- $gateway := "gateway.networking.k8s.io" -}}
-{{- $channel := ternary "experimental" "standard" (has "gateway-udproute" .Values.externalDNS.sources) -}}
-{{- $gatewayAPI := printf "https://github.com/kubernetes-sigs/gateway-api/releases/download/v1.6.3/%s-install.yaml" $channel -}}
-{{- $externalDNS := printf "https://raw.githubusercontent.com/kubernetes-sigs/external-dns/%s/config/crd/standard" (.Values.externalDNS.image.tag | default "v0.24.0") -}}
-{{- $apis := dict "crd" "externaldns.k8s.io/v1alpha1/DNSEndpoint" "traefik-proxy" "traefik.io/v1alpha1"
-  "istio-gateway" "networking.istio.io/v1" "istio-virtualservice" "networking.istio.io/v1"
-  "gateway-httproute" (print $gateway "/v1/HTTPRoute") "gateway-grpcroute" (print $gateway "/v1/GRPCRoute")
-  "gateway-tlsroute" (print $gateway "/v1/TLSRoute") "gateway-tcproute" (print $gateway "/v1/TCPRoute")
-  "gateway-udproute" (print $gateway "/v1alpha2/UDPRoute") -}}
-{{- range $source := .Values.externalDNS.sources -}}
-{{- with get $apis $source -}}
-{{- if not ($.Capabilities.APIVersions.Has .) -}}
-{{- $absent = append $absent (printf "source %s (%s)" $source .) -}}
-{{- if hasPrefix "gateway-" $source -}}
-{{- $apply = append $apply $gatewayAPI -}}
-{{- else if eq $source "crd" -}}
-{{- $apply = append $apply (print $externalDNS "/dnsendpoints.externaldns.k8s.io.yaml") -}}
-{{- else -}}
-{{- $products = true -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- if and (eq .Values.externalDNS.registry "crd") (not (.Capabilities.APIVersions.Has "externaldns.k8s.io/v1alpha1/DNSRecord")) -}}
-{{- $absent = append $absent "registry crd (externaldns.k8s.io/v1alpha1/DNSRecord)" -}}
-{{- $apply = append $apply (print $externalDNS "/dnsrecords.externaldns.k8s.io.yaml") -}}
-{{- end -}}
-{{- if and (include "webhook.findsZones" .) (not (.Capabilities.APIVersions.Has "dns.spokedns.io/v1alpha1/DNSZone")) -}}
-{{- $absent = append $absent "zonesFrom (dns.spokedns.io/v1alpha1/DNSZone)" -}}
-{{- $apply = append $apply "charts/zonecontroller/crds" -}}
-{{- end -}}
-{{- with $absent }}
-WARNING: {{ if $.Release.IsUpgrade }}the new pod cannot start, and the old one continues{{ else }}no name is published{{ end }}, because this cluster lacks the CRDs for {{ join ", " . }}.
-Install them{{ if $products }} (Istio and Traefik include theirs){{ end }}, or remove what needs them from the values. Then restart the pod, because Kubernetes may otherwise wait for minutes:
-{{ range uniq $apply }}
-  kubectl apply --server-side -f {{ . }}
-{{- end }}
+{{- with include "webhook.missingCRDs" . }}
+WARNING: {{ if $.Release.IsUpgrade }}the new pod cannot start, and the old one continues{{ else }}no name is published{{ end }}, because {{ . }}
+
+Then restart the pod, because Kubernetes may otherwise wait for minutes:
+
   kubectl -n {{ $.Release.Namespace }} rollout restart deploy/{{ include "webhook.fullname" $ }}
+{{- end -}}
+{{- end }}
+
+{{- /* Warns of values that have no effect. Earlier releases accept them, so they are not refused. */ -}}
+{{- define "webhook.unused" -}}
+{{- $backends := dict -}}
+{{- $chains := list -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
+{{- range $kind, $settings := .backend -}}{{- $_ := set $backends $kind true -}}{{- end -}}
+{{- with (.backend).chain -}}{{- $chains = append $chains (.provider | default "url") -}}{{- end -}}
+{{- end -}}
+{{- if and .longForm (ne (toJson .Values.excludeIngressClasses) `["nginx-internal"]`) .Values.excludeIngressClasses (not (contains "name: own-address" .longForm)) }}
+WARNING: excludeIngressClasses has no effect, because it only exempts classes from customIP. To keep a class out of the zones, set config.views.default.rules: [{match: {ingressClasses: {{ toJson .Values.excludeIngressClasses }}}, action: drop}].
+{{- end -}}
+{{- $static := (get (.Values.config.targets | default dict) "custom-ip" | default dict).static -}}
+{{- if and .Values.customIP $static (ne (join "," $static) (join "," .Values.customIP | nospace | splitList "," | compact | join ",")) }}
+WARNING: customIP has no effect, because config.targets.custom-ip.static replaces it. Remove one of them.
+{{- end -}}
+{{- range $name, $provider := .Values.providers -}}
+{{- if not (or (has $name $chains) (has "url" $chains)) }}
+WARNING: providers.{{ $name }} has no effect, because no view has the backend {chain: {provider: {{ $name }}}}.
+{{- end -}}
+{{- end -}}
+{{- $mayUseAnyCloud := or $chains .Values.extraContainers .Values.extraVolumes .Values.externalSecrets (has .Values.externalDNS.registry (list "dynamodb" "aws-sd")) -}}
+{{- range $cloud, $kind := dict "azure" "azuredns" "aws" "route53" "google" "clouddns" -}}
+{{- if and (get $.Values.identity $cloud | default dict | values | compact) (not (hasKey $backends $kind)) (not $mayUseAnyCloud) }}
+WARNING: identity.{{ $cloud }} has no effect, because no view has the backend {{ $kind }}.
+{{- end -}}
+{{- end -}}
+{{- if and (not .coreDNS) (omit .Values.coredns.service "type" "ipFamilyPolicy" | values | compact) }}
+WARNING: coredns.service has no effect, because no view has the backend coredns.
 {{- end -}}
 {{- end }}
 
@@ -73,7 +66,7 @@ deploy/{{ $name }}
 {{- define "webhook.doctor" -}}
 {{- if not .Values.companionOnly }}
 
-Check the installation:
+Check the installation. The other commands of spokedns run in the same way:
 
   kubectl -n {{ .Release.Namespace }} exec {{ include "webhook.writer" . }} -c webhook -- /spokedns doctor
 {{- end -}}

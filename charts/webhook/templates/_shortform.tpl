@@ -1,26 +1,42 @@
 {{- /* Adds the view of the short form to the values, and prints the values that say the same without it. The program's flags --zone,
---backend and --custom-ip create the same view. */ -}}
+--backend and --custom-ip create the same view. config.views.default can add settings and rules to it. */ -}}
 {{- define "webhook.expandShortForm" -}}
 {{- $given := dict "zones" .Values.zones "backend" .Values.backend "customIP" .Values.customIP "hosts" .Values.hosts
   "ttl" (ne (toString .Values.ttl) "5m") "excludeIngressClasses" (ne (toJson .Values.excludeIngressClasses) `["nginx-internal"]`) -}}
 {{- $names := list -}}
 {{- range $name, $value := $given -}}{{- if $value -}}{{- $names = append $names $name -}}{{- end -}}{{- end -}}
 {{- if $names -}}
-{{- if .Values.config.views -}}
-{{- fail (printf "config.views: must not be combined with the short form (%s), which stands for one view; remove one of the two forms (docs/install.md#the-short-form)" (join ", " $names)) -}}
+{{- $views := .Values.config.views | default dict -}}
+{{- if or (not (kindIs "map" $views)) (omit $views "default" | values | compact) -}}
+{{- fail (printf "config.views: must not be combined with the short form (%s), which stands for the view default; put further rules and settings into config.views.default, or remove one of the two forms (docs/install.md#the-short-form)" (join ", " $names)) -}}
+{{- end -}}
+{{- $more := $views.default | default dict -}}
+{{- range pick $more "zones" "backend" | keys | sortAlpha -}}
+{{- fail (printf "config.views.default.%s: must not be combined with the short form (%s); set the value %[1]s instead, or remove the short form" . (join ", " $names)) -}}
+{{- end -}}
+{{- if and (hasKey $more "ttl") $given.ttl -}}
+{{- fail (printf "config.views.default.ttl: %v: must not be combined with the value ttl; remove one of them" $more.ttl) -}}
 {{- else if not .Values.zones -}}
 {{- fail "zones: must be the zones to publish into, such as [example.org]" -}}
 {{- else if not .Values.backend -}}
 {{- fail "backend: must be a DNS service with its settings, such as {route53: {}} (docs/backends.md), or {coredns: {}} for a name server in the pod" -}}
+{{- end -}}
+{{- $kinds := list "azuredns" "chain" "clouddns" "cloudflare" "coredns" "etcd" "file" "gandi" "memory" "rfc2136" "route53" -}}
+{{- range keys .Values.backend -}}
+{{- if not (has . $kinds) -}}
+{{- fail (printf "backend: %q: must be one of '%s'. For another DNS service, use {chain: {provider: NAME}} with a provider of external-dns (docs/backends/services.md)" . (join "', '" $kinds)) -}}
+{{- end -}}
 {{- end -}}
 {{- $view := dict "zones" .Values.zones "backend" (deepCopy .Values.backend) -}}
 {{- $ttl := ternary (printf "%d" (int .Values.ttl)) (toString .Values.ttl) (not (kindIs "string" .Values.ttl)) -}}
 {{- $_ := set $view "ttl" (regexReplaceAll "^[0-9]+$" $ttl "${0}s") -}}
 {{- $long := dict "config" (dict "views" (dict "default" $view)) -}}
 {{- include "webhook.addCustomIP" (dict "root" . "config" $long.config) -}}
+{{- include "webhook.addRules" (dict "root" . "config" $long.config "own" $more.rules) -}}
 {{- if hasKey .Values.backend "coredns" -}}
 {{- include "webhook.addOwnNames" (dict "root" . "long" $long) -}}
 {{- end -}}
+{{- range $name, $value := omit $more "rules" -}}{{- $_ := set $view $name $value -}}{{- end -}}
 {{- $_ := set .Values "config" (mergeOverwrite (deepCopy $long.config) (omit .Values.config "views")) -}}
 {{- $_ := set .Values "externalDNS" (mergeOverwrite .Values.externalDNS ($long.externalDNS | default dict)) -}}
 {{- $_ := set $long "config" .Values.config -}}
@@ -28,7 +44,7 @@
 {{- end -}}
 {{- end }}
 
-{{- /* Adds the target of customIP, and the rules that rewrite to it. */ -}}
+{{- /* Adds the target of customIP. */ -}}
 {{- define "webhook.addCustomIP" -}}
 {{- $values := .root.Values -}}
 {{- $addresses := join "," .root.Values.customIP | nospace | splitList "," | compact -}}
@@ -42,10 +58,6 @@
 {{- end -}}
 {{- end -}}
 {{- $_ := set .config "targets" (dict "custom-ip" (ternary (dict "wanIP" (dict "families" (list "ipv4") "detect" dict)) (dict "static" $addresses) $isWAN)) -}}
-{{- $rules := list -}}
-{{- with $values.excludeIngressClasses -}}
-{{- $rules = append $rules (dict "name" "excluded" "match" (dict "ingressClasses" .) "action" "keep") -}}
-{{- end -}}
 {{- range $host := $values.hosts -}}
 {{- $isInZone := false -}}
 {{- range $values.zones -}}
@@ -55,14 +67,42 @@
 {{- fail (printf "hosts: %q: must be a complete name in one of the zones, such as home.%s" $host (first $values.zones)) -}}
 {{- end -}}
 {{- end -}}
-{{- with $values.hosts -}}
-{{- $rules = append $rules (dict "name" "hosts" "match" (dict "hosts" .) "action" "rewrite" "target" "custom-ip" "evenWithoutObject" true) -}}
-{{- end -}}
-{{- $rules = append $rules (dict "name" "everything" "action" "rewrite" "target" "custom-ip" "keepAliases" true) -}}
-{{- $_ := set .config.views.default "rules" $rules -}}
 {{- else if $values.hosts -}}
 {{- fail (printf "customIP: must be the address of the hosts %s, or wan" (join ", " $values.hosts)) -}}
 {{- end -}}
+{{- end }}
+
+{{- /* Adds the user's rules (.own), and then those of customIP. A last rule without a match replaces the one for all other names. The
+excluded classes are an exception to its rewrite, so they get no rule if it has another action. */ -}}
+{{- define "webhook.addRules" -}}
+{{- $values := .root.Values -}}
+{{- $rules := .own | default list -}}
+{{- if not (kindIs "slice" $rules) -}}
+{{- fail (printf "config.views.default.rules: %s: must be a list of rules (docs/policy.md)" (toJson $rules)) -}}
+{{- end -}}
+{{- if .config.targets -}}
+{{- $rewrite := dict "action" "rewrite" "target" "custom-ip" "keepAliases" true -}}
+{{- range $i, $rule := $rules -}}
+{{- if not (kindIs "map" $rule) -}}
+{{- fail (printf "config.views.default.rules[%d]: %s: must be a rule, such as {action: drop}" $i (toJson $rule)) -}}
+{{- else if and (eq (toString $rule.action) "rewrite") (not $rule.target) -}}
+{{- range $name, $value := $rewrite -}}{{- $_ := set $rule $name (dig $name $value $rule) -}}{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- $last := merge (dict "name" "everything") $rewrite -}}
+{{- if and $rules (not (last $rules).match) -}}
+{{- $last = last $rules -}}
+{{- $rules = initial $rules -}}
+{{- end -}}
+{{- if and $values.excludeIngressClasses (eq (toString $last.action) "rewrite") -}}
+{{- $rules = append $rules (dict "name" "own-address" "match" (dict "ingressClasses" $values.excludeIngressClasses) "action" "keep") -}}
+{{- end -}}
+{{- with $values.hosts -}}
+{{- $rules = append $rules (dict "name" "hosts" "match" (dict "hosts" .) "action" "rewrite" "target" "custom-ip" "evenWithoutObject" true) -}}
+{{- end -}}
+{{- $rules = append $rules $last -}}
+{{- end -}}
+{{- if $rules -}}{{- $_ := set .config.views.default "rules" $rules -}}{{- end -}}
 {{- end }}
 
 {{- /* Adds the names that a cluster's own name server answers: those of its routes, and NAME.NAMESPACE of its load balancers. Values of

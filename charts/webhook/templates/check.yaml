@@ -10,8 +10,11 @@ a rollback: after a failed hook, the release would stay pending-rollback. */ -}}
 {{- range .Values.externalSecrets }}
 {{- $own = append $own .name }}
 {{- end }}
+{{- /* A parent chart other than ours may install CRDs in the same release. */ -}}
+{{- $mayBringCRDs := not (has .Template.BasePath (list "webhook/templates" "spokedns/charts/webhook/templates")) }}
 {{- range .Values.extraObjects }}
 {{- $object := tpl (toYaml .) $ | fromYaml }}
+{{- $mayBringCRDs = or $mayBringCRDs (eq (toString $object.kind) "CustomResourceDefinition") }}
 {{- if hasSuffix "Secret" (toString $object.kind) }}
 {{- $own = append $own ($object.metadata).name }}
 {{- end }}
@@ -47,6 +50,31 @@ a rollback: after a failed hook, the release would stay pending-rollback. */ -}}
 {{- $env = append $env . }}
 {{- end }}
 {{- end }}
+{{- with .Values.externalDNS.txtEncryptSecret }}
+{{- $env = prepend $env (dict "name" "EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY" "valueFrom" (dict "secretKeyRef" (dict "name" . "key" "key" "optional" true))) }}
+{{- end }}
+{{- /* With --wait, Helm prints no notes if the pod cannot start, so the Job prints the cause before. */ -}}
+{{- if $existing }}
+{{- $warnings := include "webhook.missingSecretKeys" (dict "root" . "existing" $existing.items "own" $own) }}
+{{- with include "webhook.missingCRDs" . }}
+{{- if $mayBringCRDs }}
+{{- $warnings = print $warnings "WARNING: " . "\n" }}
+{{- else }}
+{{- $env = append $env (dict "name" "CHART_ERROR" "value" .) }}
+{{- end }}
+{{- end }}
+{{- with $warnings }}
+{{- $env = append $env (dict "name" "CHART_WARNINGS" "value" .) }}
+{{- end }}
+{{- end }}
+{{- $jobs := list (dict "name" $name "hook" "pre-install,pre-upgrade" "mode" (ternary "warn" "fail" $secretsMayChange) "config" $name) }}
+{{- /* A second Job asks the first pod, which has the cloud identity, the providers and the objects. Argo CD would also run it after upgrades,
+when the pod may still have its former configuration. */ -}}
+{{- $hasOnlyOwnZones := and .coreDNS (eq (include "webhook.views" . | fromJsonArray | len) 1) }}
+{{- if and $existing .Release.IsInstall (include "webhook.elects" .) (not $hasOnlyOwnZones) }}
+{{- $fullname := include "webhook.fullname" . }}
+{{- $jobs = append $jobs (dict "name" (print $fullname "-installed") "hook" "post-install" "mode" "installed" "config" $fullname) }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -61,17 +89,21 @@ metadata:
 data:
   config.yaml: |
     {{- include "webhook.config" . | nindent 4 }}
+{{- range $job := $jobs }}
+{{- $asksPod := eq $job.mode "installed" }}
+{{- with $ }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}
+  name: {{ $job.name }}
   namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "webhook.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook: {{ $job.hook }}
+    {{- /* No upgrade would replace the second Job, so doctor would still report its failure after a correction. */}}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded{{ if $asksPod }},hook-failed{{ end }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   backoffLimit: 0
@@ -88,10 +120,10 @@ spec:
         {{- toYaml (merge (dict "sidecar.istio.io/inject" "false") .Values.podLabels) | nindent 8 }}
     spec:
       restartPolicy: Never
-      {{- if not .Values.serviceAccount.create }}
+      {{- if or $asksPod (not .Values.serviceAccount.create) }}
       serviceAccountName: {{ include "webhook.serviceAccountName" . }}
       {{- end }}
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ $asksPod }}
       enableServiceLinks: false
       securityContext:
         {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) (.Values.podSecurityContext | default dict)) | nindent 8 }}
@@ -109,12 +141,18 @@ spec:
           args:
             - --check
             - --config=/etc/spokedns/config.yaml
+            {{- if $asksPod }}
+            - --lease={{ include "webhook.fullname" . }}
+            {{- end }}
             {{- range .Values.webhook.extraArgs }}
             - {{ . | quote }}
             {{- end }}
           env:
             - {name: SECRET_MOUNTS, value: {{ join " " $mounts | quote }}} # to report which Secret is missing
-            - {name: CHECK_ACCESS, value: {{ ternary "warn" "fail" $secretsMayChange }}}
+            - {name: CHECK_ACCESS, value: {{ $job.mode }}}
+            {{- if eq $job.name (last $jobs).name }}
+            - {name: RELEASE_COMMAND, value: "kubectl -n {{ .Release.Namespace }} exec -i deploy/{{ include "webhook.fullname" . }} -c webhook -- /spokedns"}
+            {{- end }}
             - name: RELEASE_SERVERS # from chart spokedns
               valueFrom: {configMapKeyRef: {name: {{ include "webhook.fullname" . }}-servers-check, key: servers, optional: true}}
             {{- with $env }}
@@ -145,7 +183,7 @@ spec:
             {{- end }}
       volumes:
         - name: config
-          configMap: {name: {{ $name }}}
+          configMap: {name: {{ $job.config }}}
         {{- with $volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -161,4 +199,6 @@ spec:
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}
+{{- end }}
 {{- end }}

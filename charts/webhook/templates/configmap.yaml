@@ -1,5 +1,5 @@
 {{- include "webhook.expand" . -}}
-{{- /* The running webhook takes a change. What it cannot take is in the checksum of the pod's template. */ -}}
+{{- /* The running webhook applies a change, unless the checksum differs from its own. A new pod then starts. */ -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -10,6 +10,7 @@ metadata:
 data:
   config.yaml: |
     {{- include "webhook.config" . | nindent 4 }}
+    # checksum/startup: {{ include "webhook.startup" . }}
   {{- if .coreDNS }}
   Corefile: |
     {{- include "webhook.corefile" . | trim | nindent 4 }}

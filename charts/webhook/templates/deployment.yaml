@@ -46,7 +46,7 @@ spec:
         {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: webhook
-        checksum/startup: {{ include "webhook.startup" . | sha256sum | trunc 16 | quote }}
+        checksum/startup: {{ include "webhook.startup" . | quote }}
         {{- if .coreDNS }}
         checksum/corefile: {{ include "webhook.corefile" . | sha256sum | trunc 16 | quote }}
         {{- end }}
@@ -97,6 +97,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             # Variables, because older images do not know the flags.
             - {name: TAG_OF_EXTERNAL_DNS, value: {{ .Values.externalDNS.image.tag | toString | quote }}} # for plan and takeover
+            - {name: STARTUP_CHECKSUM, value: {{ include "webhook.startup" . | quote }}}
             - {name: STATE_LEASE, value: {{ include "webhook.fullname" . | quote }}}
             {{- if $standsBy }}
             - {name: STANDBY_WAIT, value: 24h}

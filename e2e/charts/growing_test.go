@@ -1,0 +1,79 @@
+package charts_test
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// Each addition that the manual shows changes the names that it promises, and no others.
+func TestShortFormTakesRulesAndSettings(t *testing.T) {
+	var objects strings.Builder
+	for host, class := range map[string]string{"shop": "public", "app.dev": "nginx", "admin": "nginx-internal"} {
+		fmt.Fprintf(&objects, "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: %s},\n"+
+			"  spec: {ingressClassName: %s, rules: [{host: %[1]s.example.org}]}, status: {loadBalancer: {ingress: [{ip: 10.1.0.5}]}}}\n", host, class)
+	}
+	const admin, app, home, shop = "admin 10.1.0.5", "app.dev 203.0.113.10", "home 203.0.113.10", "shop 203.0.113.10"
+	page := strings.Join(strings.Fields(readFile(t, stack.Root(), "docs", "install.md")), " ")
+	for addition, want := range map[string][]string{
+		"":                  {admin, app, home, shop},
+		"addresses: public": {app, home, shop},
+		"rules: - {match: {ingressClasses: [nginx-internal]}, action: drop}":            {app, home, shop},
+		"rules: [{match: {ingressClasses: [public]}, action: rewrite}, {action: drop}]": {home, shop},
+		"rules: [{action: rewrite, evenWithoutAddress: true}]":                          {admin, app, home, shop},
+		"domainFilter: {include: [dev.example.org]}":                                    {app},
+	} {
+		if !strings.Contains(page, addition) {
+			t.Errorf("the manual lacks %q", addition)
+		}
+		values := shortValues + "backend: {cloudflare: {secretName: token}}\ncustomIP: 203.0.113.10\nhosts: [home.example.org]\n" +
+			"config:\n  views:\n    default:\n      " + strings.Replace(addition, " - ", "\n      - ", 1)
+		release, err := manifest(t, chartDir(t, "webhook"), valuesFile(t, values))
+		if err != nil {
+			t.Fatal(err)
+		}
+		args := []string{"plan", "--like=" + yamlFile(t, release), "--file=" + yamlFile(t, objects.String())}
+		out, _ := exec.CommandContext(t.Context(), stack.WebhookProgram(t), args...).CombinedOutput() // it exits with 2 for changes
+		var got []string
+		for _, line := range submatches(`(?m)^  \+ (\S+ +\S+)`, string(out)) {
+			got = append(got, strings.Join(strings.Fields(strings.Replace(line, ".example.org", "", 1)), " "))
+		}
+		warns := strings.Contains(string(out), "WARNING: view default publishes private addresses")
+		if !slices.Equal(got, want) || warns != slices.Contains(want, admin) {
+			t.Errorf("%s: want %q, and a warning only for a private address:\n%s", addition, want, out)
+		}
+	}
+}
+
+func TestNotesWarnOfValuesWithoutEffect(t *testing.T) {
+	const ipv6 = "ipcontroller: {ipv6: {mode: echo}}\n"
+	const families = "webhook: {config: {targets: {custom-ip: {wanIP: {families: [ipv4, ipv6]}}}}}"
+	const ipcontroller = "install: {ipcontroller: true}\n"
+	example := filepath.Join(stack.Root(), "charts", "spokedns", "examples", "dynamic-dns.yaml")
+	for values, want := range map[string][]string{
+		ipcontroller:                   nil,
+		ipcontroller + ipv6 + families: nil,
+		ipcontroller + ipv6:            {"customIP: wan"},
+		ipcontroller + families:        {"the target"},
+		ipv6 + families:                {"ipcontroller.ipv6 has"},
+
+		"webhook: {excludeIngressClasses: [a]}":                                                     nil,
+		"webhook: {excludeIngressClasses: [a], customIP: '', hosts: []}":                            {"excludeIngressClasses has"},
+		"webhook: {customIP: 203.0.113.1, config: {targets: {custom-ip: {static: [203.0.113.2]}}}}": {"customIP has"},
+		"webhook: {providers: {cloudflare: {}}}":                                                    {"providers.cloudflare has"},
+		"webhook: {identity: {aws: {roleArn: 'arn:aws:iam::111122223333:role/a'}}}":                 {"identity.aws has"},
+		"webhook: {coredns: {service: {loadBalancerIP: 10.0.0.53}}}":                                {"coredns.service has"},
+	} {
+		output := notes(t, "edge", chartDir(t, "spokedns"), "--dry-run=client", "--values", example, "--values", valuesFile(t, values))
+		if diff := cmp.Diff(want, submatches(`WARNING: (\S+ \S+)`, output)); diff != "" {
+			t.Errorf("%s: -want +got\n%s", values, diff)
+		}
+	}
+}
