@@ -45,7 +45,10 @@ func (a *adjusting) noticesWithoutAddress(now time.Time) (notices []Notice) {
 		if now.Sub(c.Created) < usualWaitForAddress {
 			continue
 		}
-		for _, host := range c.WithoutAddress {
+		for _, host := range c.Hosts {
+			if !c.Awaits(host) && !c.LacksAddress(host) {
+				continue
+			}
 			for _, v := range a.views.All {
 				_, isDecided := last.decision(last.hostHash(v.Name, host))
 				isMissing := !isDecided && a.known.Covers(v.Name, host) && len(a.snapshot.Published(v.Name, host)) == 0

@@ -291,7 +291,7 @@ func TestDroppedObjectDoesNotAffectHowLongALostAddressIsKept(t *testing.T) {
 func TestAnObjectThatGetsNoAddressGetsANotice(t *testing.T) {
 	withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
 		o := ingressFor("internal", "www.example.org").withoutAddress()
-		o.claim.WithoutAddress, o.claim.Created = o.claim.Hosts, time.Now()
+		o.claim.Created = time.Now()
 		s.setObjects([]object{o})
 		waiting := func() (views string) {
 			for _, n := range s.notices {

@@ -53,10 +53,10 @@ a rollback: after a failed hook, the release would stay pending-rollback. */ -}}
 {{- with .Values.externalDNS.txtEncryptSecret }}
 {{- $env = prepend $env (dict "name" "EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY" "valueFrom" (dict "secretKeyRef" (dict "name" . "key" "key" "optional" true))) }}
 {{- end }}
-{{- /* With --wait, Helm prints no notes if the pod cannot start, so the Job prints the cause before. */ -}}
+{{- /* With --wait, Helm prints no notes if the pod cannot start, so the Job prints the cause before. Helm shows that in one line. */ -}}
 {{- if $existing }}
 {{- $warnings := include "webhook.missingSecretKeys" (dict "root" . "existing" $existing.items "own" $own) }}
-{{- with include "webhook.missingCRDs" . }}
+{{- with include "webhook.missingCRDs" . | replace ":\n\n " ":" | replace "\n " ";" | replace "\n" " " }}
 {{- if $mayBringCRDs }}
 {{- $warnings = print $warnings "WARNING: " . "\n" }}
 {{- else }}

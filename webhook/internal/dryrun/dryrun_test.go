@@ -71,7 +71,7 @@ func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
 }
 
 func TestInThePodADryRunDetectsTheAddress(t *testing.T) {
-	settings := Settings{Invocation: &commandline.Invocation{Config: commandline.ChartConfig}}
+	settings := Settings{Invocation: &commandline.Invocation{Flags: commandline.Flags{Config: commandline.ChartConfig}}}
 	f := settings.Effective(&config.File{Targets: map[string]policy.Target{"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}}})
 	if f.Targets["site"].WANIP.Detect == nil {
 		t.Error("the dry run would hold the names that the webhook publishes")
