@@ -103,7 +103,7 @@ func startTwoReleases(t *testing.T) *migration {
 	}
 	m.ensureNamespace(namespace)
 	for i := range migratedNames {
-		m.applyIngress(i, fmt.Sprint("10.1.0.", i+1))
+		m.applyIngress(i, fmt.Sprint("198.51.100.", i+1))
 	}
 
 	example, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "examples", "two-releases.yaml"))
@@ -217,7 +217,7 @@ func (m *migration) watchForChangedAnswers() (stop func()) {
 	})
 }
 
-// answers returns the addresses and the TTL of the names that exist, by view and number: "public 0" → "[10.1.0.1] 10m0s".
+// answers returns the addresses and the TTL of the names that exist, by view and number: "public 0" → "[198.51.100.1] 10m0s".
 func (m *migration) answers() map[string]string {
 	found := map[string]string{}
 	for view, named := range m.servers {

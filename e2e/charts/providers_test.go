@@ -46,8 +46,8 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 		"provider-pdns":  {writeTimeout, "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", "EXTERNAL_DNS_PDNS_API_KEY", "/etc/powerdns"},
 		"provider-unifi": {"UNIFI_HOST", "SERVER_PORT"},
 		"webhook": {
-			"POD_NAME", "POD_NAMESPACE", "POD_UID", "POD_IP", "TAG_OF_EXTERNAL_DNS", "STATE_LEASE", "STANDBY_WAIT", "IDLE_WAIT",
-			"SINGLE_REPLICA", "/etc/spokedns", "/etc/tsig",
+			"POD_NAME", "POD_NAMESPACE", "POD_UID", "POD_IP", "TAG_OF_EXTERNAL_DNS", "FLAGS_OF_EXTERNAL_DNS", "STARTUP_CHECKSUM",
+			"STATE_LEASE", "STANDBY_WAIT", "IDLE_WAIT", "SINGLE_REPLICA", "/etc/spokedns", "/etc/tsig",
 		},
 		"external-dns": {"EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE"},
 	} {

@@ -72,9 +72,13 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 		}
 		env = append(env, e.Name+"="+e.Value)
 	}
+	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	want := []string{
 		"POD_NAME=metadata.name", "POD_NAMESPACE=metadata.namespace", "POD_UID=metadata.uid", "POD_IP=status.podIP",
-		"TAG_OF_EXTERNAL_DNS=v0.24.0", "STATE_LEASE=edge-webhook", "STANDBY_WAIT=24h", "IDLE_WAIT=5m", "SINGLE_REPLICA=true",
+		"TAG_OF_EXTERNAL_DNS=v0.24.0",
+		`FLAGS_OF_EXTERNAL_DNS=["--policy=sync","--managed-record-types=A","--managed-record-types=AAAA","--managed-record-types=CNAME"]`,
+		"STARTUP_CHECKSUM=" + submatches(`# checksum/startup: (\w+)`, config)[0],
+		"STATE_LEASE=edge-webhook", "STANDBY_WAIT=24h", "IDLE_WAIT=5m", "SINGLE_REPLICA=true",
 	}
 	if diff := cmp.Diff(want, env); diff != "" {
 		t.Error(diff)

@@ -293,6 +293,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             # Variables, because older images do not know the flags.
             - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
+            - {name: FLAGS_OF_EXTERNAL_DNS, value: "[\"--policy=sync\",\"--managed-record-types=A\",\"--managed-record-types=AAAA\",\"--managed-record-types=CNAME\"]"}
             - {name: STARTUP_CHECKSUM, value: "f6251c483585b43c"}
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}

@@ -7,6 +7,9 @@ webhook:
     sources: [gateway-httproute, ingress, service]
     txtOwnerId: home
   providers:
+    cloudflare:
+      args: [--domain-filter=example.org] # add --cloudflare-proxied for Cloudflare's proxy
+      env: [{name: CF_API_TOKEN, valueFrom: {secretKeyRef: {name: cloudflare, key: token}}}]
     lan:
       image: ghcr.io/home-operations/external-dns-unifi-webhook:TAG
       port: 8889 # the provider cloudflare uses 8888
@@ -19,7 +22,7 @@ webhook:
     views:
       public:
         zones: [example.org]
-        backend: {cloudflare: {secretName: cloudflare}}
+        backend: {chain: {provider: cloudflare}}
         addresses: public # never a private address
         rules: # set your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one

@@ -84,6 +84,9 @@ externalDNS. Every file of this chart calls it first, and only the first call ha
 {{- define "webhook.expandCloudflare" -}}
 {{- if and (kindIs "map" .view.backend) (hasKey .view.backend "cloudflare") -}}
 {{- $at := print .at "backend.cloudflare" -}}
+{{- range omit .view.backend "cloudflare" | keys | sortAlpha -}}
+{{- fail (printf "%s: must not be combined with backend.%s; set one of them to null" $at .) -}}
+{{- end -}}
 {{- $settings := ternary .view.backend.cloudflare dict (kindIs "map" .view.backend.cloudflare) -}}
 {{- range omit $settings "secretName" "cache" "timeout" | keys | sortAlpha -}}
 {{- fail (printf "%s.%s: must be secretName, cache or timeout; put the provider's flags, such as --cloudflare-proxied, into providers.cloudflare.args" $at .) -}}

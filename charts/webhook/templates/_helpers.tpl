@@ -343,6 +343,18 @@ source "empty" does not work in any release.) */ -}}
 {{- end -}}
 {{- end }}
 
+{{- /* The flags of external-dns that decide its names, and that the configuration does not repeat, as a JSON list. Commands that users
+start in the pod need them, because they may not read the pod itself. */ -}}
+{{- define "webhook.furtherFlags" -}}
+{{- $flags := list -}}
+{{- if not .Values.drain -}}
+{{- $flags = prepend (.Values.externalDNS.extraArgs | default list) (print "--policy=" .Values.externalDNS.policy) -}}
+{{- end -}}
+{{- range .Values.externalDNS.managedRecordTypes -}}{{- $flags = append $flags (print "--managed-record-types=" .) -}}{{- end -}}
+{{- with .Values.externalDNS.fqdnTemplate -}}{{- $flags = append $flags (print "--fqdn-template=" .) -}}{{- end -}}
+{{- toJson $flags -}}
+{{- end }}
+
 {{- /* Ports of the backends, as a JSON list under "ports". */ -}}
 {{- define "webhook.backendPorts" -}}
 {{- $ports := list -}}

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -75,5 +76,16 @@ func TestInThePodADryRunDetectsTheAddress(t *testing.T) {
 	f := settings.Effective(&config.File{Targets: map[string]policy.Target{"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}}})
 	if f.Targets["site"].WANIP.Detect == nil {
 		t.Error("the dry run would hold the names that the webhook publishes")
+	}
+}
+
+func TestInThePodADryRunHasTheFlagsOfTheChart(t *testing.T) {
+	t.Setenv("FLAGS_OF_EXTERNAL_DNS",
+		`["--policy=sync", "--fqdn-template={{.Name}}.example.org", "--source=node", "--of-a-fork", "--domain-filter=$(SECRET)"]`)
+	inPod := &commandline.Invocation{Flags: commandline.Flags{Config: commandline.ChartConfig}}
+	settings := Settings{Invocation: inPod, Flags: []string{"--policy=upsert-only"}}
+	err := settings.UseFlagsOf(t.Context(), Like{})
+	if want := []string{"--policy=upsert-only", "--fqdn-template={{.Name}}.example.org"}; err != nil || !slices.Equal(settings.Flags, want) {
+		t.Errorf("got %q and %v, want %q", settings.Flags, err, want)
 	}
 }

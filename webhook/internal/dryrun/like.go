@@ -3,7 +3,9 @@ package dryrun
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -82,6 +84,7 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 		}
 	}
 	if running == nil {
+		s.useFlagsOfPod()
 		return nil
 	}
 
@@ -91,6 +94,21 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	}
 	s.noteFlagsOfOtherVersion(running)
 	return s.mergeFlagsOf(running)
+}
+
+// useFlagsOfPod adds the flags that the chart gives to the external-dns in this pod, except those that the configuration repeats.
+func (s *Settings) useFlagsOfPod() {
+	var flags []string
+	if !s.runsInPod() || json.Unmarshal([]byte(os.Getenv("FLAGS_OF_EXTERNAL_DNS")), &flags) != nil {
+		return // earlier charts do not set the variable
+	}
+	texts, lists := repeatedFlags(&config.File{})
+	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(texts)), maps.Keys(lists)) {
+		flags = externaldns.WithValues(flags, name, nil)
+	}
+	flags, _ = externaldns.SplitKnown(flags)
+	flags, _ = externaldns.SplitHidden(flags)
+	s.Flags = externaldns.MergeFlags(s.Flags, flags)
 }
 
 // noteFlagsOfOtherVersion adds notes about the flags that are renamed or unknown in the simulated version of external-dns.

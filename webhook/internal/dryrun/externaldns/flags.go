@@ -155,8 +155,8 @@ func knownFlags() map[string]flagDefinition {
 	return all
 }
 
-// splitKnown separates knownFlags from other flags. Renamed flags get their new name.
-func splitKnown(args []string) (kept, unknown []string) {
+// SplitKnown separates knownFlags from other flags. Renamed flags get their new name.
+func SplitKnown(args []string) (kept, unknown []string) {
 	known := knownFlags()
 	for _, f := range splitFlags(args) {
 		if name := RenamedFlags()[f.name]; name != "" {

@@ -32,7 +32,7 @@ func TestFlagsAndReleaseAreReadFromTheContainer(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if _, unknown := splitKnown(got); !cmp.Equal(unknown, []string{"--future-flag=true"}) {
+	if _, unknown := SplitKnown(got); !cmp.Equal(unknown, []string{"--future-flag=true"}) {
 		t.Errorf("the unknown flags are %q, want only --future-flag", unknown)
 	}
 
@@ -88,7 +88,7 @@ func TestFlagsBehaveAsInTheGivenRelease(t *testing.T) {
 
 func TestFlagsOfTheLatestReleaseAreKnown(t *testing.T) {
 	args := []string{"--rfc2136-axfr-insecure", "--crd-registry-namespace=dns", "--webhook-provider-idle-timeout=30s"}
-	if kept, _ := splitKnown(args); !cmp.Equal(kept, args) {
+	if kept, _ := SplitKnown(args); !cmp.Equal(kept, args) {
 		t.Errorf("the known flags are %q, want %q", kept, args)
 	}
 	want := map[string][]string{"rfc2136-axfr-insecure": {"true"}, "crd-registry-namespace": {"dns"}}

@@ -141,7 +141,7 @@ func RunningIn(pod *corev1.PodSpec) *Running {
 				r.Renamed = append(r.Renamed, old)
 			}
 		}
-		r.Flags, r.Unknown = splitKnown(withDefaultPrefix(flags, r.Release))
+		r.Flags, r.Unknown = SplitKnown(withDefaultPrefix(flags, r.Release))
 		return r
 	}
 	return nil
