@@ -298,6 +298,7 @@ func (p publisher) synchronize(t *testing.T) {
 // require checks the records in the zone. For ownership records, it compares only the owner.
 func (p publisher) require(t *testing.T, what string, want ...[]string) {
 	t.Helper()
+	p.Backend(0).(backend.Expirer).Expire() // other processes write to the zone, too
 	zone, err := p.Backend(0).List(t.Context(), p.Configuration().Views[0].CanonicalZones()[0])
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ const (
 	// maxDelay leaves time for a synchronization, so that a cache delays no change by more than a minute.
 	maxDelay = 45 * time.Second
 	// Obstacles can stay for months. After lastingAge, they are read less often than external-dns alone lists a zone.
-	lastingAge   = 10 * time.Minute
+	lastingAge   = 15 * time.Minute
 	lastingDelay = 65 * time.Second
 )
 

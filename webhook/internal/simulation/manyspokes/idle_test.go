@@ -64,7 +64,7 @@ func (s idleSpoke) simulate(t *testing.T, service string, c *cloud) (r result) {
 	w := workload{existing: [][]ingress{append(slices.Clone(obstructed), published)}, values: shortExample}
 	running, ready := start(ctx, t, service, &network{cloud: c, delay: s.delay}, w)
 
-	time.Sleep(11 * time.Minute) // new obstacles are read more often
+	time.Sleep(16 * time.Minute) // new obstacles are read more often
 	before := c.requests()
 	time.Sleep(*period)
 	r.Ready, r.Requests = ready, c.requests()-before
