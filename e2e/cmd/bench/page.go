@@ -36,8 +36,8 @@ For [your own external-dns](own-external-dns.md), set the resources in its chart
 	pageSpokes = `
 ## Many spokes in one zone
 
-Each spoke has the values of the hub-and-spoke example. All names are in one private zone, and a fifth also in the public one.
-Times are the slowest of the run.
+Each spoke has the values of the example spoke.yaml, and a second view. All names are in one private zone, and a fifth also in the public
+one. Times are the slowest of the run.
 
 | one hour | requests of the peer | ours | throttled | a new name is written | ready, if all start at once | a deleted record is back |
 |---|---|---|---|---|---|---|
@@ -47,12 +47,13 @@ Times are the slowest of the run.
   ready; requests are throttled before that. Requests for credentials are not counted.
 - Half of the changes are new names, a quarter new addresses, and a quarter deletions. Somebody also deletes a record of each spoke.
 - The fake of Route 53 has the token bucket that AWS documents for an account: 50 requests, and 10 more a second.
-- That of Azure allows 60 pages a minute for each zone, and 10 reads, writes and deletes a second. That of Google has no rate limit.
+- That of Azure allows 60 pages and 60 changes a minute for each zone, and 10 reads, writes and deletes a second. That of Google has no
+  rate limit.
 - The peer is the provider of external-dns v0.22 with its default interval, for each spoke and zone, on a fake without a rate limit. It
   makes all changes. Its listing is counted once, and multiplied by the number of synchronizations.
 `
 	pageOneSpoke = `
-## Many zones, and a rejected record
+## One spoke
 
 | one hour | requests of the peer | ours | a new name is written | ready |
 |---|---|---|---|---|
@@ -60,6 +61,10 @@ Times are the slowest of the run.
 	pageOneSpokeMethod = `
 The values, the fakes and the peer are as above, but the peer is assumed to need only one request for each write. With many zones, the hour
 includes the start. The spoke is ready when its existing name is published, and lists the other zones afterwards.
+
+Only the spoke with the rejected record has the second view. An idle spoke has one name, and gets the new one after the hour. The peer does
+not run for Gandi and chain. At Gandi, it is assumed to list the domains and the records once a minute. For chain, the figures are the
+listings of the other webhook, such as Cloudflare's provider.
 `
 	pageMethod = `
 ## How it was measured

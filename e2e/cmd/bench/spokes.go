@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -39,7 +40,7 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 	changes := changesPerSpoke * spokes
 	zones := zonesPerSpoke * spokes
 	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=1h",
-		"-run=^(TestSpokesWithTheExamples|TestOneRejectedRecord|TestManyZones)$",
+		"-run=^(TestSpokesWithTheDefaults|TestOneIdleSpoke|TestOneRejectedRecord|TestManyZones)$",
 		"./webhook/internal/simulation/manyspokes", "-args", "-results="+dir,
 		"-period=1h", fmt.Sprint("-spokes=", spokes), fmt.Sprint("-names=", names), fmt.Sprint("-changes=", changes),
 		fmt.Sprint("-zones=", zones))
@@ -56,8 +57,14 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 		errs = append(errs, cmp.Or(err, json.Unmarshal(content, &result)))
 		return result
 	}
-	rows := []row{read("zones").zonesRow(fmt.Sprintf("Route 53: one spoke, %d zones, 60 new names", zones))}
-	for _, cloud := range []struct{ test, name string }{{"aws", "Route 53"}, {"azure", "Azure"}, {"google", "Google"}} {
+	type service struct{ test, name string }
+	clouds := []service{{"aws", "Route 53"}, {"azure", "Azure"}, {"google", "Google"}}
+	var rows []row
+	for _, s := range slices.Concat(clouds, []service{{"gandi", "Gandi"}, {"chain", "chain"}}) {
+		rows = append(rows, read("idle-"+s.test).oneSpokeRow(s.name+": one idle spoke", 100))
+	}
+	rows = append(rows, read("zones").oneSpokeRow(fmt.Sprintf("Route 53: one spoke, %d zones, 60 new names", zones), 20))
+	for _, cloud := range clouds {
 		rows = append(rows,
 			read(cloud.test).row(fmt.Sprintf("%s: %d spokes, %d names, %d changes", cloud.name, spokes, names, changes)),
 			read("rejected-"+cloud.test).rejectedRow(cloud.name+": one spoke, one rejected record"))
@@ -81,8 +88,8 @@ func (s spokesResult) rejectedRow(work string) row {
 	return r
 }
 
-func (s spokesResult) zonesRow(work string) row {
-	r := s.requestsRow(work, 20)
+func (s spokesResult) oneSpokeRow(work string, percent float64) row {
+	r := s.requestsRow(work, percent)
 	r.ours = append(r.ours, textCell("a new name", "%.1f s", s.NewName.Seconds()), textCell("the start", "%.0f s", s.Ready.Seconds()))
 	r.targetWithin(15*time.Second, timeCell("a new name", samples{s.NewName}))
 	r.targetWithin(3*time.Minute, timeCell("the start", samples{s.Ready}))
