@@ -21,7 +21,7 @@ const (
 type Schedule[T comparable] struct {
 	obstacles map[T]bool
 	delay     time.Duration // between the last read and the next one
-	first time.Time // the first read of the newest obstacle
+	first     time.Time     // the first read of the newest obstacle
 	next      time.Time
 }
 
