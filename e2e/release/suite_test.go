@@ -129,7 +129,7 @@ func (h *suite) must(err error) {
 func (h *suite) startGandi() (at string, authority []byte) {
 	h.Helper()
 	var err error
-	h.gandi, err = ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: release.GandiToken})
+	h.gandi, err = ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: release.GandiToken}.WithQuota())
 	h.must(err)
 	h.Cleanup(func() { _ = h.gandi.Close() })
 

@@ -17,8 +17,8 @@ import (
 // reload, like the caches.
 type obstacles struct {
 	mu      sync.Mutex
-	records map[hostKey]*reread.Schedule[backend.Key] // by view and zone
-	outside reread.Schedule[string]                   // the host names for which a view may find a zone
+	records map[string]*reread.Schedule[backend.Key] // by view, because chain lists all its zones for each read
+	outside reread.Schedule[string]                  // the host names for which a view may find a zone
 	paused  map[hostKey]bool
 	resumed []hostKey // the names whose pause has ended since the last read; users may have changed their records
 }
@@ -55,13 +55,17 @@ func (o *obstacles) set(found *adjustObstacles, views *zones.Views, registry own
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	records := map[hostKey]*reread.Schedule[backend.Key]{}
+	byView := map[string]map[backend.Key]bool{}
 	for at, keys := range cached {
-		zone := hostKey{at.View.Name, at.Zone}
-		if records[zone] = o.records[zone]; records[zone] == nil {
-			records[zone] = &reread.Schedule[backend.Key]{}
+		maps.Copy(keys, byView[at.View.Name])
+		byView[at.View.Name] = keys
+	}
+	records := map[string]*reread.Schedule[backend.Key]{}
+	for view, keys := range byView {
+		if records[view] = o.records[view]; records[view] == nil {
+			records[view] = &reread.Schedule[backend.Key]{}
 		}
-		records[zone].Set(keys)
+		records[view].Set(keys)
 	}
 	maps.DeleteFunc(o.paused, func(name hostKey, _ bool) bool { return paused[name] })
 	o.resumed = slices.AppendSeq(o.resumed, maps.Keys(o.paused))
@@ -74,9 +78,9 @@ func (o *obstacles) takeDue(snapshot *zones.Snapshot, views *zones.Views, regist
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	due, now := zones.Refresh{}, time.Now()
-	for zone, schedule := range o.records {
+	for view, schedule := range o.records {
 		for _, key := range schedule.TakeDue(now) {
-			if v := views.ByName[zone.view]; v != nil {
+			if v := views.ByName[view]; v != nil {
 				due.Add(snapshot.Zoning, v, key)
 			}
 		}
