@@ -2,9 +2,7 @@
 # The keyword kubernetes names a type of the Kubernetes API, or a list of that type.
 global.spokednsRegistry: {pattern: "^([^:/@\\s]+(:[0-9]+)?(/[^:@\\s]*)?)?$"}
 zones: {items: {type: string, minLength: 1}}
-backend:
-  maxProperties: 1
-  additionalProperties: {type: [object, "null"]}
+backend: {additionalProperties: {type: [object, "null"]}}
 customIP: {type: [string, array], items: {type: string}}
 excludeIngressClasses: {items: {type: string, minLength: 1}}
 hosts: {items: {type: string, minLength: 1}}

@@ -56,13 +56,18 @@ func TestNotesWarnOfValuesWithoutEffect(t *testing.T) {
 	const ipv6 = "ipcontroller: {ipv6: {mode: echo}}\n"
 	const families = "webhook: {config: {targets: {custom-ip: {wanIP: {families: [ipv4, ipv6]}}}}}"
 	const ipcontroller = "install: {ipcontroller: true}\n"
+	const cloudflare = "webhook: {backend: {gandi: null, cloudflare: {secretName: a}}"
 	example := filepath.Join(stack.Root(), "charts", "spokedns", "examples", "dynamic-dns.yaml")
 	for values, want := range map[string][]string{
 		ipcontroller:                   nil,
 		ipcontroller + ipv6 + families: nil,
 		ipcontroller + ipv6:            {"customIP: wan"},
-		ipcontroller + families:        {"the target"},
-		ipv6 + families:                {"ipcontroller.ipv6 has"},
+		ipcontroller + families:        {"IPv6 needs"},
+		ipv6 + families:                {"IPv6 needs"},
+		families:                       {"IPv6 needs"},
+
+		cloudflare + "}": nil,
+		cloudflare + ", externalDNS: {extraArgs: [--cloudflare-proxied]}}": {"--cloudflare-proxied has"},
 
 		"webhook: {excludeIngressClasses: [a]}":                                                     nil,
 		"webhook: {excludeIngressClasses: [a], customIP: '', hosts: []}":                            {"excludeIngressClasses has"},

@@ -166,6 +166,10 @@ func TestShortFormRefusesWrongValues(t *testing.T) {
 		growing + "{ttl: 1m}}}\nttl: 2m":      "config.views.default.ttl: 1m: must not be combined with the value ttl",
 		growing + "{rules: {action: drop}}}}": "must be a list of rules",
 		growing + "{rules: [drop]}}}":         `rules[0]: "drop": must be a rule`,
+
+		growing + "{rules: [{match: {hosts: [a.example.org]}, action: drop}]}}}\nhosts: [a.example.org]": "must not be in the value hosts",
+
+		shortValues + "backend: {gandi: {}, route53: {}}": "backend: gandi, route53: must be one DNS service",
 	} {
 		_, err := manifest(t, chartDir(t, "webhook"), valuesFile(t, values), "--set", "image.repository=r/w")
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -18,18 +18,24 @@ Then restart the pod, because Kubernetes may otherwise wait for minutes:
 {{- with (.backend).chain -}}{{- $chains = append $chains (.provider | default "url") -}}{{- end -}}
 {{- end -}}
 {{- if and .longForm (ne (toJson .Values.excludeIngressClasses) `["nginx-internal"]`) .Values.excludeIngressClasses (not (contains "name: own-address" .longForm)) }}
-WARNING: excludeIngressClasses has no effect, because it only exempts classes from customIP. To keep a class out of the zones, set config.views.default.rules: [{match: {ingressClasses: {{ toJson .Values.excludeIngressClasses }}}, action: drop}].
+WARNING: excludeIngressClasses has no effect, because it only exempts classes from the rewrite of all other names to customIP. Remove it. A rule can keep a class out of the zones (docs/install.md#add-a-rule-or-a-setting).
 {{- end -}}
 {{- $static := (get (.Values.config.targets | default dict) "custom-ip" | default dict).static -}}
 {{- if and .Values.customIP $static (ne (join "," $static) (join "," .Values.customIP | nospace | splitList "," | compact | join ",")) }}
-WARNING: customIP has no effect, because config.targets.custom-ip.static replaces it. Remove one of them.
+WARNING: customIP has no effect, because config.targets.custom-ip.static replaces it. Put these addresses into customIP, and remove that setting.
 {{- end -}}
 {{- range $name, $provider := .Values.providers -}}
 {{- if not (or (has $name $chains) (has "url" $chains)) }}
 WARNING: providers.{{ $name }} has no effect, because no view has the backend {chain: {provider: {{ $name }}}}.
 {{- end -}}
+{{- range $.Values.externalDNS.extraArgs -}}
+{{- /* The registry dynamodb reads the flags for AWS. */ -}}
+{{- if and (hasPrefix (print "--" $name "-") .) (not $provider.image) (ne $name "aws") }}
+WARNING: {{ splitList "=" . | first }} has no effect in externalDNS.extraArgs. Move it to providers.{{ $name }}.args.
 {{- end -}}
-{{- $mayUseAnyCloud := or $chains .Values.extraContainers .Values.extraVolumes .Values.externalSecrets (has .Values.externalDNS.registry (list "dynamodb" "aws-sd")) -}}
+{{- end -}}
+{{- end -}}
+{{- $mayUseAnyCloud := or (without $chains "cloudflare") .Values.extraContainers .Values.extraVolumes .Values.externalSecrets (has .Values.externalDNS.registry (list "dynamodb" "aws-sd")) -}}
 {{- range $cloud, $kind := dict "azure" "azuredns" "aws" "route53" "google" "clouddns" -}}
 {{- if and (get $.Values.identity $cloud | default dict | values | compact) (not (hasKey $backends $kind)) (not $mayUseAnyCloud) }}
 WARNING: identity.{{ $cloud }} has no effect, because no view has the backend {{ $kind }}.

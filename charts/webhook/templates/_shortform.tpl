@@ -22,6 +22,11 @@
 {{- fail "backend: must be a DNS service with its settings, such as {route53: {}} (docs/backends.md), or {coredns: {}} for a name server in the pod" -}}
 {{- end -}}
 {{- $kinds := list "azuredns" "chain" "clouddns" "cloudflare" "coredns" "etcd" "file" "gandi" "memory" "rfc2136" "route53" -}}
+{{- $_ := set .Values "backend" (deepCopy .Values.backend) -}}
+{{- include "webhook.omitReplacedBackend" .Values -}}
+{{- if gt (len .Values.backend) 1 -}}
+{{- fail (printf "backend: %s: must be one DNS service; to replace that of an earlier values file, set it to null" (keys .Values.backend | sortAlpha | join ", ")) -}}
+{{- end -}}
 {{- range keys .Values.backend -}}
 {{- if not (has . $kinds) -}}
 {{- fail (printf "backend: %q: must be one of '%s'. For another DNS service, use {chain: {provider: NAME}} with a provider of external-dns (docs/backends/services.md)" . (join "', '" $kinds)) -}}
@@ -87,6 +92,11 @@ excluded classes are an exception to its rewrite, so they get no rule if it has 
 {{- fail (printf "config.views.default.rules[%d]: %s: must be a rule, such as {action: drop}" $i (toJson $rule)) -}}
 {{- else if and (eq (toString $rule.action) "rewrite") (not $rule.target) -}}
 {{- range $name, $value := $rewrite -}}{{- $_ := set $rule $name (dig $name $value $rule) -}}{{- end -}}
+{{- end -}}
+{{- range $values.hosts -}}
+{{- if and (kindIs "map" $rule.match) (eq (len $rule.match) 1) (contains (toJson .) (toJson $rule.match.hosts)) (not (hasPrefix "*" .)) -}}
+{{- fail (printf "config.views.default.rules[%d].match.hosts: %q: must not be in the value hosts, too, to which no other rule applies; remove it there, and give a rewrite evenWithoutObject: true" $i .) -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- $last := merge (dict "name" "everything") $rewrite -}}
