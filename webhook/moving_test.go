@@ -316,3 +316,40 @@ func (p publisher) require(t *testing.T, what string, want ...[]string) {
 		t.Errorf("%s (-want +got):\n%s", what, diff)
 	}
 }
+
+// The cluster has no object, and the target no IPv6 address at first.
+func TestTakeoverOfHostsKeepsTheOtherFamily(t *testing.T) {
+	for name, value := range onGandi(t) {
+		t.Setenv(name, value)
+	}
+	t.Setenv("CUSTOM_IP", "203.0.113.20")
+	t.Setenv("CUSTOM_IP_HOST", "home.example.org,six.home.example.org")
+	hosts := []string{"home.example.org", "six.home.example.org"}
+	ipv6 := func(address string) []string {
+		return []string{hosts[0] + " 300 AAAA " + address, hosts[1] + " 300 AAAA " + address}
+	}
+	cluster := clusterWith(t, nil)
+	webhook := startPublisher(t, cluster)
+	webhook.put(t, append(ipv6("2001:db8::10"), "home.example.org 300 A 203.0.113.10"))
+	takeOver := func(want ...string) {
+		t.Helper()
+		output, err := runTakeover(t, cluster, chartFlags()[1:]...) // without --source, as in the pod
+		if err != nil || slices.ContainsFunc(want, func(text string) bool { return !strings.Contains(output, text) }) {
+			t.Fatalf("got %v, want %q in:\n%s", err, want, output)
+		}
+		startPublisher(t, cluster).synchronize(t)
+	}
+
+	takeOver("default home.example.org AAAA 2001:db8::10 stays", "six.home.example.org is left", "1 name belongs")
+	moved := addressRecords(hosts[:1], "203.0.113.20")
+	webhook.require(t, "only the A record follows", ipv6("2001:db8::10"), moved, ownershipOf(moved))
+
+	t.Setenv("CUSTOM_IP", "203.0.113.20,2001:db8::20")
+	output, _ := runCommand(t, append([]string{"plan", "--kubeconfig=" + cluster, "--"}, chartFlags()...)...)
+	if want := "2 names with no ownership record"; !strings.Contains(output, want) {
+		t.Errorf("want %q in:\n%s", want, output)
+	}
+	takeOver("2 names belong")
+	moved = append(addressRecords(hosts, "203.0.113.20"), ipv6("2001:db8::20")...)
+	webhook.require(t, "both families follow", moved, ownershipOf(moved))
+}

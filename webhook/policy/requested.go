@@ -17,6 +17,11 @@ func (c Config) RequestedHosts(objects claim.Facts) iter.Seq[string] {
 	return requestedHosts(c.listedHosts(), objects)
 }
 
+// ListedHosts returns the host names that the configuration itself requests in the view, sorted.
+func (v View) ListedHosts() []string {
+	return slices.Sorted(Config{Views: []View{v}}.RequestedHosts(nil))
+}
+
 func requestedHosts(listed map[string][]string, objects claim.Facts) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for host := range listed {

@@ -2,6 +2,7 @@ package backendkind_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -57,5 +58,32 @@ func TestCustomIPGetsNoWarning(t *testing.T) {
 	}
 	if warnings := f.Doubts(); len(warnings) > 0 {
 		t.Error(warnings)
+	}
+}
+
+func TestADomainFilterThatExcludesTheZonesOrHostsGetsAWarning(t *testing.T) {
+	const views = `
+targets: {hub: {static: [203.0.113.10]}}
+views:
+  - name: main
+    zones: [example.org]
+    backend: {memory: {}}
+    rules: [{match: {hosts: [home.dev.example.org]}, action: rewrite, target: hub, evenWithoutObject: true}]
+    domainFilter: `
+	for filter, want := range map[string]string{
+		"{}":               "<nil>",
+		"{include: [org]}": "<nil>",
+		"{include: [.dev.example.org, example.net]}": "<nil>",
+		"{include: [dev.exmaple.org]}":               "excludes all of example.org",
+		"{include: [qa.example.org]}":                "excludes home.dev.example.org",
+		"{regexExclude: home}":                       "excludes home.dev.example.org",
+	} {
+		f, err := config.Decode("config", []byte(views+filter), backendkind.All())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(errors.Join(f.Doubts()...)); !strings.HasSuffix(got, want) {
+			t.Errorf("%s: got %q, want %q", filter, got, want)
+		}
 	}
 }

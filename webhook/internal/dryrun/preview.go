@@ -113,16 +113,23 @@ func (s *Session) addWarnings(p *preview.Plan) {
 	for _, warning := range slices.Concat(f.Doubts(), f.Policy().UnusedTargets(s.Watcher().Snapshot())) {
 		p.Warnings = append(p.Warnings, warning.Error())
 	}
-	for i, v := range f.Views {
-		if advice := f.PrivateAddressAdvice(v); advice != "" && len(v.Rules) > 0 { // without rules, Doubts has that advice
-			warnings, notes := p.PrivateAddresses(&p.Views[i], advice)
-			p.Warnings, p.Notes = append(p.Warnings, warnings...), append(p.Notes, notes...)
-		}
-	}
+	s.WarnOfPrivateAddresses(p)
 	if p.Count(preview.Delete) > 0 { // the names may have moved to objects of an ignored kind
 		p.Warnings = append(p.Warnings, s.ignoredKinds()...)
 	} else {
 		p.Notes = append(p.Notes, s.ignoredKinds()...)
+	}
+}
+
+// WarnOfPrivateAddresses adds a message about the private addresses in each view of a plan whose zones are probably public.
+func (s *Session) WarnOfPrivateAddresses(p *preview.Plan) {
+	f := s.Configuration()
+	for _, v := range f.Views {
+		i := slices.IndexFunc(p.Views, func(shown preview.View) bool { return shown.Name == v.Name })
+		if advice := f.PrivateAddressAdvice(v); advice != "" && i >= 0 {
+			warnings, notes := p.PrivateAddresses(&p.Views[i], advice)
+			p.Warnings, p.Notes = append(p.Warnings, warnings...), append(p.Notes, notes...)
+		}
 	}
 }
 
@@ -213,10 +220,11 @@ func (s *Session) markUnowned(p *preview.Plan) map[string][]string {
 	for _, v := range p.Views {
 		views = append(views, v.Name)
 	}
-	unowned := map[viewHost]bool{}
+	owners := map[viewHost]string{} // of the records that external-dns does not own; another record of the name can be its own
 	for _, e := range s.Unowned() {
 		viewName, _, _ := policy.SplitSetID(views, e.SetIdentifier)
-		unowned[viewHost{viewName, e.DNSName}] = true
+		name := viewHost{viewName, e.DNSName}
+		owners[name] = max(owners[name], s.ownerOf(e))
 	}
 
 	hosts := map[string][]string{} // by owner
@@ -224,13 +232,14 @@ func (s *Session) markUnowned(p *preview.Plan) map[string][]string {
 		for i := range v.Names {
 			n := &v.Names[i]
 			isUnchanged := n.Action == preview.Keep || n.Action == preview.LeaveUnowned
-			if !unowned[viewHost{v.Name, n.Host}] || !isUnchanged {
+			owner, isUnowned := owners[viewHost{v.Name, n.Host}]
+			if !isUnowned || !isUnchanged {
 				continue
 			}
-			hosts[n.Owner] = append(hosts[n.Owner], n.Host)
+			hosts[owner] = append(hosts[owner], n.Host)
 			if n.Action == preview.Keep {
 				n.Action = preview.LeaveUnowned
-				n.Why = "the records have the requested values, but " + s.describeOwner(n.Owner)
+				n.Why = "the records have the requested values, but " + s.describeOwner(owner)
 			}
 		}
 	}

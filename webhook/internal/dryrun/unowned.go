@@ -8,7 +8,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
-	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // Unowned returns the existing records that external-dns must own to update the requested names, with the labels for their ownership
@@ -21,10 +20,10 @@ func (s *Session) Unowned() (needed []*endpoint.Endpoint) {
 	isOtherFamily := s.ExternalDNS.OtherFamilies()
 	isKept := func(p endpoint.ProviderSpecificProperty) bool { return intree.IsKeptInTakeover(p.Name) }
 	for _, e := range unowned {
-		if isOtherFamily[e.Key()] && s.lacksOwner(e) {
+		if isOtherFamily[e.Key()] && s.ownerOf(e) == "" {
 			continue
 		}
-		if slices.ContainsFunc(e.ProviderSpecific, isKept) && s.lacksOwner(e) {
+		if slices.ContainsFunc(e.ProviderSpecific, isKept) && s.ownerOf(e) == "" {
 			e.Labels[ownership.KeepsProperties] = "true"
 		}
 		needed = append(needed, e)
@@ -32,11 +31,21 @@ func (s *Session) Unowned() (needed []*endpoint.Endpoint) {
 	return needed
 }
 
-// lacksOwner reports whether an existing record has no ownership record, with any prefix.
-func (s *Session) lacksOwner(e *endpoint.Endpoint) bool {
+// ownerOf returns the owner ID of an existing record, whatever the prefix of its ownership record, or "".
+func (s *Session) ownerOf(e *endpoint.Endpoint) string {
 	viewName, _, _ := policy.SplitSetID(s.rules.Views(), e.SetIdentifier)
-	isOwned := func(r view.Record) bool { return r.Type == e.RecordType && r.Owner != "" }
-	return !slices.ContainsFunc(s.Current().Provider().Explain(e.DNSName), func(n view.Name) bool {
-		return n.View == viewName && slices.ContainsFunc(n.Records, isOwned)
-	})
+	for _, n := range s.Current().Provider().Explain(e.DNSName) {
+		if n.View != viewName {
+			continue
+		}
+		if isShared := len(n.Parts) > 0; isShared {
+			return n.Owner
+		}
+		for _, r := range n.Records {
+			if r.Type == e.RecordType && r.Owner != "" {
+				return r.Owner
+			}
+		}
+	}
+	return ""
 }

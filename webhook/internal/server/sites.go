@@ -283,6 +283,9 @@ func (s *sites) site(target string) policy.Site {
 	}
 	site := policy.Site{V4: policyReading(snapshot.IPv4), V6: policyReading(snapshot.IPv6)}
 	site.V4.IsPending = t.fallback != "" && snapshot.IPv4.Kind == wanip.Unknown && time.Since(r.startedAt) < firstDetection
+	if site.V4.IsPending && snapshot.IsStarting {
+		site.V4.Why = "the webhook is still detecting it"
+	}
 	return site
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
 	"github.com/spokedns/spokedns/webhook/ownership"
-	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // accessTimeout limits the wait for all services together.
@@ -68,13 +67,10 @@ func checkAccess(ctx context.Context, f *config.File, stdout io.Writer) error {
 // unownedHosts returns the hosts that the configuration itself requests in a view, and whose records have no owner.
 func unownedHosts(ctx context.Context, f *config.File, b backendkind.Opened) (unowned []string) {
 	registry := ownership.New(f.ExternalDNS)
-	rules, err := policy.New(f.Policy())
-	if err != nil || !registry.UsesTXTRecords() || releaseCommand() == "" {
+	if !registry.UsesTXTRecords() || releaseCommand() == "" {
 		return nil
 	}
-	hosts := slices.DeleteFunc(slices.Collect(rules.RequestedHosts(nil)), func(host string) bool {
-		return !rules.InParts(policy.Facts{}).IsRequested(b.View.Name, host)
-	})
+	hosts := b.View.ListedHosts()
 	for _, zone := range b.View.CanonicalZones() {
 		if slices.ContainsFunc(hosts, func(host string) bool { return backend.InZone(host, zone) }) {
 			records, _ := b.List(ctx, zone) // the running webhook reports these names, too

@@ -273,7 +273,8 @@ func (z *zone) requested(hosts []string) []string {
 	if z.cluster != nil {
 		rules = z.cluster.Current().Provider().Rules()
 	}
-	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !rules.IsRequested(z.view, host) })
+	selected := z.View.NameFilter()
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !selected.Match(host) || !rules.IsRequested(z.view, host) })
 }
 
 // describe returns the number of different names, and an example.

@@ -212,6 +212,7 @@ func (t *takeover) tryInCopies(ctx context.Context, names []adoption.Name, chang
 	}
 
 	limitToTaken(p, names)
+	t.WarnOfPrivateAddresses(p)
 	fmt.Fprintf(to, "Owner %s would own these records, and update them in its next synchronization:\n\n", t.ExternalDNS.OwnerID())
 	const withUnchanged = true
 	return p.Write(to, "text", withUnchanged)

@@ -124,25 +124,18 @@ func (e *ExternalDNS) Unowned() (all []*endpoint.Endpoint) {
 	return all
 }
 
-// OtherFamilies returns the keys of the existing addresses that are not requested, at names whose other family exists and is requested.
-// external-dns updates such a name without owning them, and would delete them if it did.
+// OtherFamilies returns the keys of the address records that are not requested, at names that request the other family. external-dns
+// deletes such a record if it owns it.
 func (e *ExternalDNS) OtherFamilies() map[endpoint.EndpointKey]bool {
-	keysOf := func(records []*endpoint.Endpoint) map[endpoint.EndpointKey]bool {
-		keys := make(map[endpoint.EndpointKey]bool, len(records))
-		for _, r := range records {
-			keys[r.Key()] = true
-		}
-		return keys
-	}
-	exists, isRequested := keysOf(e.current), keysOf(e.desired)
 	otherFamily := map[string]string{endpoint.RecordTypeA: endpoint.RecordTypeAAAA, endpoint.RecordTypeAAAA: endpoint.RecordTypeA}
 	found := map[endpoint.EndpointKey]bool{}
-	for key := range exists {
-		other := key
-		other.RecordType = otherFamily[key.RecordType]
-		if !isRequested[key] && isRequested[other] && exists[other] {
-			found[key] = true
+	for _, d := range e.desired {
+		if other, isAddress := otherFamily[d.RecordType]; isAddress {
+			found[endpoint.EndpointKey{DNSName: d.DNSName, RecordType: other, SetIdentifier: d.SetIdentifier}] = true
 		}
+	}
+	for _, d := range e.desired {
+		delete(found, d.Key())
 	}
 	return found
 }

@@ -162,13 +162,12 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 	for _, n := range names {
 		key := viewHost{n.View, n.Host}
 		isRequested := len(n.Claims) > 0 || n.Decision != "" // only external-dns knows names from templates, and objects of other kinds
-		if !isRequested || len(records[key]) == 0 {
-			continue
-		}
-		if n.State == view.Held { // it is unknown what external-dns would do with the records
+		needsOwner := len(records[key]) > 0
+		// It is unknown what external-dns would do with the records of a held name.
+		if n.State == view.Held && needsOwner || n.State == view.LeftAlone && !needsOwner {
 			all = append(all, Name{View: n.View, Host: n.Host, Left: n.Why})
 		}
-		if !wantsToPublish(n.State) {
+		if !isRequested || !needsOwner || !wantsToPublish(n.State) {
 			continue
 		}
 		found := Name{View: n.View, Host: n.Host, Records: records[key], claims: slices.Concat(n.Claims, labeledObjects(records[key]))}
