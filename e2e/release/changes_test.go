@@ -46,9 +46,11 @@ func (h *suite) appliesRoutineChanges() {
 		}
 	}
 
-	// A source whose CRD is missing: the old pod keeps publishing.
+	// A source whose CRD is missing: Helm refuses the upgrade. Without that check, the old pod keeps publishing.
+	const withoutCRD = `--set-json=webhook.externalDNS.sources=["ingress","gateway-httproute"]`
 	before := h.pod(release.Spoke, "webhook")
-	h.upgradeScenario(release.Spoke, "--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)
+	h.helmFails("gateway-httproute", h.Args("upgrade", h.scenarios[release.Spoke], withoutCRD)...)
+	h.upgradeScenario(release.Spoke, withoutCRD, "--no-hooks")
 	h.eventually(func(ctx context.Context) error { return h.checkNewPodCrashed(ctx, release.Spoke, before.Name) })
 	h.applyIngress("meanwhile", "public", "meanwhile.example.org", "10.1.0.71")
 	h.awaitAnswer(h.Public.Addr, "meanwhile.example.org", "A", hub)
