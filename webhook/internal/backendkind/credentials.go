@@ -29,7 +29,8 @@ import (
 // IsRefusal reports whether a service has refused credentials or a zone. They are tried in a Job of the chart, which may lack a file or a
 // trusted CA that the webhook has. Errors with these causes say nothing about the credentials.
 func IsRefusal(err error) bool {
-	if backend.KindOf(err) == backend.Temporary {
+	isTemporary := func(e *backend.Error) bool { return e.Kind == backend.Temporary }
+	if err == nil || slices.ContainsFunc(backend.Errors(err), isTemporary) { // the server that is down may have the zone
 		return false
 	}
 	lacksFile := errors.Is(err, fs.ErrNotExist)

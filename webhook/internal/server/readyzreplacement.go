@@ -106,12 +106,7 @@ func (s *Server) startReplacementCheck(ctx context.Context) {
 	if s.leadership.election == nil {
 		return
 	}
-	s.readyz.readable = func() map[string]bool {
-		if p := s.Current().Provider(); p != nil {
-			return p.Readable()
-		}
-		return nil
-	}
+	s.readyz.readable = s.readable
 	s.readyz.replacement.leaderAddress = s.leadership.leaderAddress
 	try := func(leader string) error { return s.tryViews(ctx, leader) }
 	go s.readyz.replacement.run(ctx, s.leadership.mayWrite, try, func(err error) {
@@ -151,10 +146,19 @@ func tryView(ctx context.Context, b backendkind.Opened, found []zonesource.Zone,
 	if err == nil {
 		return nil, nil
 	}
-	inLeader := viewsOfLeader(ctx, leader)[b.View.Name]
+	inLeader := viewsOfLeader(ctx, leader)
+	failsInLeader := func(zone string) bool { return inLeader[zoneKey(b.View.Name, zone)] == viewFails }
+	if cause := backend.Errors(err)[0]; cause.Kind != backend.Temporary && failsInLeader(cause.Zone) {
+		// This replica is no worse in such zones, so the others decide.
+		b.View.Zones = slices.DeleteFunc(b.View.CanonicalZones(), failsInLeader)
+		found = slices.DeleteFunc(slices.Clone(found), func(zone zonesource.Zone) bool { return failsInLeader(zone.Name) })
+		if err = readZones(ctx, b, found); err == nil {
+			return nil, nil
+		}
+	}
 	usesSidecar := backendkind.UsesSidecar(b.View.Backend.Settings) // a provider in this pod forwards the requests to the service
 	switch {
-	case blocksReplacement(err, usesSidecar, inLeader):
+	case blocksReplacement(err, usesSidecar, inLeader[b.View.Name]):
 		return fmt.Errorf("view %s: %w", b.View.Name, err), nil
 	case usesSidecar:
 		return nil, errProviderOutage

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 )
 
 // A replacement is a new replica in a rolling update. It makes trials, in which it reads from each DNS service, and stays unready while it
@@ -189,6 +191,45 @@ func TestAReplacementReadsTheViewsOfTheLeader(t *testing.T) {
 		got := viewsOfLeader(t.Context(), leader.Listener.Addr().String()+"/replicas/x")
 		if !maps.Equal(got, map[string]viewState{"public": wantPublic, "internal": viewFails}) {
 			t.Errorf("synchronized %t: %v", synchronized, got)
+		}
+	}
+}
+
+// refusingBackend is a backend that can only list one zone.
+type refusingBackend struct {
+	backend.Backend
+	readable string
+}
+
+func (b refusingBackend) List(_ context.Context, zone string) ([]backend.RRset, error) {
+	if zone == b.readable {
+		return nil, nil
+	}
+	return nil, &backend.Error{Kind: backend.Rejected, Zone: zone, Err: errors.New("refused")}
+}
+
+func TestAReplacementMayOnlyLackTheZonesThatTheLeaderLacks(t *testing.T) {
+	readyz := &readyzHandler{
+		ready:    func() ([]string, error) { return nil, nil },
+		readable: func() map[string]bool { return map[string]bool{"public": true, "public/gone.example": false} },
+	}
+	readyz.synchronized.Store(true)
+	leader := httptest.NewServer(readyz)
+	defer leader.Close()
+	for _, c := range []struct {
+		zones, readable string
+		isBlocked       bool
+	}{
+		{"gone.example example.org", "example.org", false},
+		{"gone.example", "", false},
+		{"gone.example example.org", "", true},
+		{"gone.example example.org exmaple.com", "example.org", true},
+		{"example.org", "", true},
+	} {
+		b := backendkind.Opened{Backend: refusingBackend{readable: c.readable}}
+		b.View.Name, b.View.Zones = "public", strings.Fields(c.zones)
+		if blocking, outage := tryView(t.Context(), b, nil, leader.Listener.Addr().String()); (blocking != nil) != c.isBlocked || outage != nil {
+			t.Errorf("%+v: got %v and %v", c, blocking, outage)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// viewsHeader is a header of the response of /readyz. It has the state of each view, in the format of a URL's query.
+// viewsHeader is a header of the response of /readyz. It has the state of each view, and of each failing zone, as a URL's query.
 const viewsHeader = "Spokedns-Views"
 
 // viewState says whether a replica can publish names in a view.
@@ -19,6 +19,24 @@ const (
 	viewWorks   viewState = "works"
 	viewFails   viewState = "fails"
 )
+
+// zoneKey returns the key of a zone in viewsHeader.
+func zoneKey(view, zone string) string { return view + "/" + zone }
+
+// readable reports which views can be read, and which zones cannot. A view continues without a zone that its service refuses.
+func (s *Server) readable() map[string]bool {
+	p := s.Current().Provider()
+	if p == nil {
+		return nil
+	}
+	readable := p.Readable()
+	for _, z := range p.ZoneHealth() {
+		if z.Since != "" {
+			readable[zoneKey(z.View, z.Zone)] = false
+		}
+	}
+	return readable
+}
 
 // encodeViews returns the value of viewsHeader. No view works before external-dns has synchronized.
 func encodeViews(readable map[string]bool, synchronized bool) string {

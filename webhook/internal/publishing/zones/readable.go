@@ -19,9 +19,8 @@ func (z *Lister) Readable() map[string]bool {
 	for _, zone := range zoning.Places { // the zones of all views that are updated
 		readable[zone.View.Name] = true
 	}
-	for zone, membership := range zoning.Of {
-		mustBeReadable := membership.isUpdated() || membership.IsUnreadable()
-		if unreadableSince, _ := z.Trouble(zone); mustBeReadable && unreadableSince != "" {
+	for _, zone := range zoning.Places {
+		if unreadableSince, _ := z.Trouble(zone); unreadableSince != "" {
 			readable[zone.View.Name] = false
 		}
 	}
