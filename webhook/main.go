@@ -25,6 +25,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/command/plan"
 	"github.com/spokedns/spokedns/webhook/internal/command/takeover"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 )
 
@@ -150,5 +151,6 @@ func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	interrupt.NeedsCleanup(ctx)
+	in.Manages = externaldns.ManagedByChart()
 	return server.Run(ctx, in, f, content, stderr)
 }

@@ -73,6 +73,7 @@ type adjustSettings struct {
 	views    *zones.Views
 	rules    *policy.Policy
 	registry ownership.Registry
+	manages  func(host, recordType string) bool
 	rails    deletion.Settings
 	index    Claims               // nil if the webhook does not watch objects
 	changes  func() claim.Changes // nil if they are unknown
@@ -159,7 +160,7 @@ func (a *adjuster) begin(input adjustInput, nameCount int) *adjusting {
 	return &adjusting{
 		adjuster: a, adjustInput: input, others: others, policies: policies,
 		fitter:          &fitter{views: a.views, registry: a.registry, snapshot: snapshot, policies: policies, others: others},
-		comparer:        &comparer{views: a.views, registry: a.registry, snapshot: snapshot, others: others},
+		comparer:        &comparer{views: a.views, registry: a.registry, manages: a.manages, snapshot: snapshot, others: others},
 		round:           a.decisionLog.newRound(nameCount),
 		requested:       make([]deletion.Key, 0, nameCount),
 		comparesRecords: a.thorough || a.mismatches.comparisonDue(nameCount, time.Now()),

@@ -220,3 +220,17 @@ func TestARecordWithoutAnOwnerIsReportedWhateverItsValue(t *testing.T) {
 		})
 	}
 }
+
+func TestARecordThatExternalDNSExcludesNeedsNoOwner(t *testing.T) {
+	withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
+		manual := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: time.Hour, Values: []string{hubAddress}}
+		if err := s.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: manual}}); err != nil {
+			t.Fatal(err)
+		}
+		s.change = func(c *view.Config) { c.Manages = func(host, _ string) bool { return host != manual.Name } }
+		s.reload()
+		s.request("shop public www 10.1.0.1")
+		s.expect("www", hubAddress, "10.1.0.1")
+		check(t, "state in view public", string(s.rig.Explain(manual.Name)[0].State), string(view.Published))
+	})
+}

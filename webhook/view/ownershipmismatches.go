@@ -98,6 +98,7 @@ func (d *difference) existingHash(seed maphash.Seed) uint64 {
 type comparer struct {
 	views    *zones.Views
 	registry ownership.Registry
+	manages  func(host, recordType string) bool
 	snapshot *zones.Snapshot
 	others   *otherClusters // nil if there are none
 }
@@ -155,10 +156,19 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept func() keptNames) (d 
 	return d, true
 }
 
-// lacksOwner reports whether a record certainly has no ownership record. If the configuration does not repeat the owner ID of external-dns,
-// it may not repeat its registry or its suffix either.
+// lacksOwner reports whether a record needs an ownership record, and has none.
 func (c *comparer) lacksOwner(v *zones.View, key backend.Key) bool {
-	return c.registry.Owner() != "default" && c.snapshot.OwnerOf(v, key).State == zones.NoOwner
+	return c.snapshot.OwnerOf(v, key).State == zones.NoOwner && c.manages(key.Name, key.Type)
+}
+
+// manages returns Manages, or assumes the default flags of external-dns. If the configuration does not repeat its owner ID, it may not
+// repeat its registry or its suffix either, so that no record is known to need an owner.
+func (c *Config) manages() func(host, recordType string) bool {
+	if c.Manages != nil {
+		return c.Manages
+	}
+	isRepeated := c.Registry.Owner() != "default"
+	return func(_, recordType string) bool { return isRepeated && zones.IsAddressOrCNAME(recordType) }
 }
 
 // report stores the differences, and reports those that already existed in the last Adjust and that external-dns has not changed since.

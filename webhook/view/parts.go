@@ -100,7 +100,7 @@ func (p *Provider) connectRequests() {
 	p.adjuster = &adjuster{
 		adjustSettings: adjustSettings{
 			views: views, rules: c.Policy, registry: c.Registry, rails: c.rails(), index: c.Claims, changes: c.Changes,
-			partSize: partSizeFor(views), dryRun: c.DryRun, thorough: c.Thorough, otherSources: c.OtherSources,
+			partSize: partSizeFor(views), dryRun: c.DryRun, thorough: c.Thorough, otherSources: c.OtherSources, manages: c.manages(),
 			reportRefusals: c.Refused, notifyUsers: c.Tell, log: c.Log, metrics: c.Metrics,
 		},
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,

@@ -95,6 +95,8 @@ type Config struct {
 	DryRun bool
 	// Thorough makes every Adjust search for outdated records that external-dns does not own, even if that takes long.
 	Thorough bool
+	// Manages reports whether the flags of external-dns select a record. It is nil unless these flags are known, and Registry repeats them.
+	Manages func(host, recordType string) bool
 	// SynchronizesOnce is for a command that writes to the zones. With many zones, it cannot leave any names to a later synchronization.
 	SynchronizesOnce bool
 	// MaxDeleteShare is the largest fraction of an owner's records in a zone that may be deleted at once. The default is 0.5. A value of 1 or

@@ -343,8 +343,8 @@ source "empty" does not work in any release.) */ -}}
 {{- end -}}
 {{- end }}
 
-{{- /* The flags of external-dns that decide its names, and that the configuration does not repeat, as a JSON list. Commands that users
-start in the pod need them, because they may not read the pod itself. */ -}}
+{{- /* The flags of external-dns that decide its names, and that the configuration does not repeat, as a JSON list. The webhook and its
+commands need them, because they may not read the pod itself. */ -}}
 {{- define "webhook.furtherFlags" -}}
 {{- $flags := list -}}
 {{- if not .Values.drain -}}

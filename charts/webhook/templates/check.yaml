@@ -150,6 +150,7 @@ spec:
           env:
             - {name: SECRET_MOUNTS, value: {{ join " " $mounts | quote }}} # to report which Secret is missing
             - {name: CHECK_ACCESS, value: {{ $job.mode }}}
+            - {name: FLAGS_OF_EXTERNAL_DNS, value: {{ include "webhook.furtherFlags" . | quote }}}
             {{- if eq $job.name (last $jobs).name }}
             - {name: RELEASE_COMMAND, value: "kubectl -n {{ .Release.Namespace }} exec -i deploy/{{ include "webhook.fullname" . }} -c webhook -- /spokedns"}
             {{- end }}

@@ -40,6 +40,9 @@ type Invocation struct {
 	ProgramVersion string
 
 	given map[any]string // address of each field that was set → its flag or variable
+
+	// Manages reports whether the flags of external-dns select a record. It is nil if they are unknown.
+	Manages func(host, recordType string) bool
 }
 
 // Command is a command of the program. Its help shows its own flags before those of the configuration.

@@ -3,7 +3,6 @@ package dryrun
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -98,16 +97,14 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 
 // useFlagsOfPod adds the flags that the chart gives to the external-dns in this pod, except those that the configuration repeats.
 func (s *Settings) useFlagsOfPod() {
-	var flags []string
-	if !s.runsInPod() || json.Unmarshal([]byte(os.Getenv("FLAGS_OF_EXTERNAL_DNS")), &flags) != nil {
-		return // earlier charts do not set the variable
+	flags, areKnown := externaldns.FlagsOfChart()
+	if !areKnown || !s.runsInPod() {
+		return
 	}
 	texts, lists := repeatedFlags(&config.File{})
 	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(texts)), maps.Keys(lists)) {
 		flags = externaldns.WithValues(flags, name, nil)
 	}
-	flags, _ = externaldns.SplitKnown(flags)
-	flags, _ = externaldns.SplitHidden(flags)
 	s.Flags = externaldns.MergeFlags(s.Flags, flags)
 }
 

@@ -68,7 +68,21 @@ func (h *diagnosisHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	report := diagnosis.Judge(h.state(r.Context()))
+	report.Misspelled = h.misspelledZones()
 	_ = json.NewEncoder(w).Encode(report) // fails only if the client has disconnected
+}
+
+func (h *diagnosisHandler) misspelledZones() []string {
+	f, watcher := h.server.Configuration(), h.server.Watcher()
+	if f == nil || watcher == nil {
+		return nil
+	}
+	var zones []string
+	for _, v := range f.Views {
+		zones = append(zones, v.CanonicalZones()...)
+	}
+	slices.Sort(zones)
+	return diagnosis.MisspelledZones(slices.Compact(zones), f.Policy().RequestedHosts(watcher.Snapshot()))
 }
 
 func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {

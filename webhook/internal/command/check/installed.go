@@ -97,5 +97,5 @@ func problemsIn(report diagnosis.Report, f *config.File) (warnings []string, ref
 			warnings = append(warnings, message)
 		}
 	}
-	return warnings, refused
+	return append(warnings, report.Misspelled...), refused
 }

@@ -43,6 +43,7 @@ func TestOnlyALastingRefusalFailsAnInstallation(t *testing.T) {
 		"missing permission": {reports{report(diagnosis.Failed, "cloud", "zone", "denied")}, "^error: .*grant them the permissions"},
 		"outage":             {reports{report(diagnosis.Failed, "cloud", "zone", "")}, warning},
 		"unowned name":       {reports{starting, report(diagnosis.Warning, "cloud", "names", "")}, warning},
+		"misspelled zone":    {reports{{Misspelled: []string{"check both"}}}, "^WARNING: check both\nerror: <nil>$"},
 		"no pod":             {reports{nil}, "^The running webhook was not checked: no Lease.*\nerror: <nil>$"},
 		"slow pod":           {reports{starting}, "^The running webhook was not checked: .*\nerror: <nil>$"},
 	} {

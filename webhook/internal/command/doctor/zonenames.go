@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
@@ -20,7 +20,7 @@ func (d *doctor) checkSpelling(zones []string, r *report) {
 	var outside []string
 	missed := map[string][]string{} // by zone
 	for host := range d.rules.RequestedHosts(d.cluster.Watcher().Snapshot()) {
-		if zone := missedZone(host, zones); zone != "" {
+		if zone := diagnosis.MissedZone(host, zones); zone != "" {
 			missed[zone] = append(missed[zone], host)
 		} else if !slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(host, zone) }) {
 			outside = append(outside, host)
@@ -32,22 +32,6 @@ func (d *doctor) checkSpelling(zones []string, r *report) {
 	for _, zone := range slices.Sorted(maps.Keys(missed)) {
 		r.add(warning, "zones", "the view has the zone "+zone+", but none for "+describe(missed[zone]), "correct the zone or these names")
 	}
-}
-
-// missedZone returns the zone that a host outside all zones would be in without a typing error, or "".
-func missedZone(host string, zones []string) string {
-	if slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(host, zone) }) {
-		return ""
-	}
-	labels := strings.Split(host, ".")
-	for _, zone := range zones {
-		labelsInZone := strings.Count(zone, ".") + 1
-		domain := labels[max(0, len(labels)-labelsInZone):]
-		if spelling.IsTypo(strings.Join(domain, "."), zone) {
-			return zone
-		}
-	}
-	return ""
 }
 
 // reportMissingZone reports a view that has found no zone at its service. That is only a problem for names that no other view wants.

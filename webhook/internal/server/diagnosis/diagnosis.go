@@ -39,6 +39,8 @@ type Report struct {
 	Checks []Result `json:"checks"`
 	// Settling is true if a problem is normal for a few seconds after a start or a change.
 	Settling bool `json:"settling,omitempty"`
+	// Misspelled is the result of MisspelledZones, for the Job of the chart, which cannot read objects.
+	Misspelled []string `json:"misspelled,omitempty"`
 }
 
 // State is what a webhook knows at one moment.

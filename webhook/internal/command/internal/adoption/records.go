@@ -163,8 +163,10 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 		key := viewHost{n.View, n.Host}
 		isRequested := len(n.Claims) > 0 || n.Decision != "" // only external-dns knows names from templates, and objects of other kinds
 		needsOwner := len(records[key]) > 0
-		// It is unknown what external-dns would do with the records of a held name.
-		if n.State == view.Held && needsOwner || n.State == view.LeftAlone && !needsOwner {
+		switch {
+		case n.State == view.Held && needsOwner: // it is unknown what external-dns would do with its records
+			all = append(all, Name{View: n.View, Host: n.Host, Left: n.Why + ". Run takeover when the name is no longer held"})
+		case n.State == view.LeftAlone && !needsOwner:
 			all = append(all, Name{View: n.View, Host: n.Host, Left: n.Why})
 		}
 		if !isRequested || !needsOwner || !wantsToPublish(n.State) {

@@ -33,7 +33,10 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 			records: []string{"www CNAME lb.example.net"},
 			want:    "CNAME",
 		},
-		{name: "held", host: "www", state: view.Held, records: []string{"www A 192.0.2.1"}, want: ""},
+		{
+			name: "held", host: "www", state: view.Held, records: []string{"www A 192.0.2.1"},
+			want: "its reason. Run takeover when the name is no longer held",
+		},
 		{
 			name:    "other owner",
 			host:    "www",
@@ -135,7 +138,7 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 				records = append(records, &endpoint.Endpoint{DNSName: parts[0] + ".example.org", RecordType: parts[1], Targets: parts[2:]})
 			}
 			claims := []claim.Ref{{Kind: "ingress", Namespace: "shop", Name: "www"}}
-			names := []view.Name{{View: "public", Host: c.host + ".example.org", State: c.state, Claims: claims}}
+			names := []view.Name{{View: "public", Host: c.host + ".example.org", State: c.state, Why: "its reason", Claims: claims}}
 			zones := Read(records, func(string) string { return "public" })
 
 			const ownID = "me"

@@ -5,12 +5,14 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// Unowned returns the names in a zone of a view that have an address or a CNAME, and no owner, sorted.
+// Unowned returns the names in a zone of a view that have an address or a CNAME, and no owner, sorted. It omits the records that the
+// chart's external-dns ignores.
 func Unowned(v config.View, zone string, records []backend.RRset, registry ownership.Registry) (hosts []string) {
 	isParent := func(other string) bool { return other != zone && backend.InZone(zone, other) }
 	// The ownership record of the apex can be in a parent zone.
@@ -22,8 +24,9 @@ func Unowned(v config.View, zone string, records []backend.RRset, registry owner
 		mayHaveOwner[host] = true
 	}
 
+	manages := externaldns.ManagedByChart()
 	for _, r := range records {
-		if zones.IsAddressOrCNAME(r.Type) && !mayHaveOwner[r.Name] {
+		if zones.IsAddressOrCNAME(r.Type) && !mayHaveOwner[r.Name] && (manages == nil || manages(r.Name, r.Type)) {
 			hosts = append(hosts, r.Name)
 		}
 	}
