@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -34,6 +35,15 @@ func (s *Server) reload(ctx context.Context, content []byte, forced bool) error 
 		return err
 	}
 	return s.Use(ctx, f, forced)
+}
+
+// isForSuccessor reports whether a new pod starts with a configuration. This one reports an invalid one, because that pod cannot.
+func (s *Server) isForSuccessor(content []byte) bool {
+	if !commandline.IsForAnotherPod(content) {
+		return false
+	}
+	_, err := s.invocation.File(content)
+	return err == nil
 }
 
 // The values for Use's parameter reopen.

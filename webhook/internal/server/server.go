@@ -206,7 +206,7 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 		Path:           s.invocation.Config,
 		Applied:        content,
 		Apply:          s.reload,
-		IsForSuccessor: commandline.IsForAnotherPod,
+		IsForSuccessor: s.isForSuccessor,
 		Log:            s.log,
 		Failed: func(ctx context.Context, err error) {
 			s.createPodEvent(ctx, eventWarning, "ConfigurationRefused", err.Error())
