@@ -18,7 +18,8 @@ func TestShortFormTakesRulesAndSettings(t *testing.T) {
 	var objects strings.Builder
 	for host, class := range map[string]string{"shop": "public", "app.dev": "nginx", "admin": "nginx-internal"} {
 		fmt.Fprintf(&objects, "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: %s},\n"+
-			"  spec: {ingressClassName: %s, rules: [{host: %[1]s.example.org}]}, status: {loadBalancer: {ingress: [{ip: 10.1.0.5}]}}}\n", host, class)
+			"  spec: {ingressClassName: %s, rules: [{host: %[1]s.example.org}]}, status: {loadBalancer: {ingress: [{ip: 10.1.0.5}]}}}\n",
+			host, class)
 	}
 	const admin, app, home, shop = "admin 10.1.0.5", "app.dev 203.0.113.10", "home 203.0.113.10", "shop 203.0.113.10"
 	page := strings.Join(strings.Fields(readFile(t, stack.Root(), "docs", "install.md")), " ")

@@ -24,7 +24,8 @@ func (s *suite) spoke() {
 		record("spoke.example", "MX", "10 mail.example.net"), record("printer.spoke.example", "A", "203.0.113.10"),
 		record("other.spoke.example", "A", "203.0.113.10"), record("_owner-a.other.spoke.example", "TXT", ownedBy("spoke-2")),
 	}
-	for _, r := range append(ofOthers, record("same.spoke.example", "A", "203.0.113.10"), record("old.spoke.example", "CNAME", "example.net")) {
+	same, old := record("same.spoke.example", "A", "203.0.113.10"), record("old.spoke.example", "CNAME", "example.net")
+	for _, r := range append(ofOthers, same, old) {
 		azure.Put(zone, r)
 	}
 	server := s.serveAddresses(func(name string) []string {
