@@ -78,6 +78,8 @@ type difference struct {
 
 	requestedType string
 	neighborhood  neighborhood // the effect of other programs' records at the name; unobstructed if existing is to be replaced
+
+	lacksOnlyOwner bool // external-dns has nothing to write, so no second Adjust is needed, and none may follow soon
 }
 
 func (d *difference) hostHash(seed maphash.Seed) uint64 {
@@ -121,8 +123,9 @@ func (c *comparer) findDifferences(requested []*endpoint.Endpoint, kept func() k
 func (c *comparer) differenceOf(e *endpoint.Endpoint, kept func() keptNames) (d difference, differs bool) {
 	v, setID, _ := c.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	isNotOurs := c.others.owns(v, key) || c.lacksOwner(v, key) && !kept().has(v, e)
-	if !isNotOurs && c.snapshot.HasValues(v, key, e.Targets) {
+	lacksOwner := c.lacksOwner(v, key) && !kept().has(v, e)
+	isNotOurs, hasValues := lacksOwner || c.others.owns(v, key), c.snapshot.HasValues(v, key, e.Targets)
+	if !isNotOurs && hasValues {
 		return d, false // a shortcut for nearly all records, because Published allocates memory
 	}
 	published := c.snapshot.Published(v.Name, e.DNSName)
@@ -131,6 +134,7 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept func() keptNames) (d 
 	}
 
 	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
+	d.lacksOnlyOwner = lacksOwner && hasValues
 	for _, s := range published {
 		switch {
 		case s.SetIdentifier != e.SetIdentifier: // external-dns plans each set identifier separately
@@ -229,7 +233,7 @@ func (o *ownershipMismatches) storeDifferences(differences []difference) (ignore
 		if hasEarlierDifference || willBeCreated {
 			continue
 		}
-		if previous[host].existing == m.existing {
+		if previous[host].existing == m.existing || d.lacksOnlyOwner {
 			ignored = append(ignored, d)
 		}
 		if why := o.reported[host]; why != "" {
