@@ -170,6 +170,10 @@ type Claim struct {
 	IsTerminating bool
 	// HidesLoadBalancer is true for a Service that publishes its spec.externalIPs instead of the different address of its load balancer.
 	HidesLoadBalancer bool
+	// IsUnexposed is true if the object names hosts, but its spec requests no address outside the cluster: it is a Route without parents, or a
+	// Service of the type ClusterIP that is not headless. ClusterIP is the address of such a Service.
+	IsUnexposed bool
+	ClusterIP   string
 	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.

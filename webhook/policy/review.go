@@ -85,8 +85,11 @@ func (rv *review) inactiveRequests() (inactive []*requestInView) {
 		}
 	}
 
+	if rv.record.Object == (claim.Ref{}) {
+		return append(inactive, rv.unreportedOfUnreadableKinds()...)
+	}
 	isItsObject := func(req *requestInView) bool { return req.claim.Ref == rv.record.Object }
-	if rv.record.Object == (claim.Ref{}) || isActive(rv.record.Object) || slices.ContainsFunc(inactive, isItsObject) {
+	if isActive(rv.record.Object) || slices.ContainsFunc(inactive, isItsObject) {
 		return inactive
 	}
 	if owner, mayRequest := rv.requestOfOwner(); mayRequest {
@@ -154,6 +157,10 @@ func (rv *review) describe(req *requestInView) (o retention.Object, concerned bo
 	if !requestsType || isRefusedRival {
 		return o, false
 	}
+	if why := rv.whyUnexposed(req); why != "" && !req.isPaused() { // like an object whose host was removed
+		rv.record.Unrequested = why
+		return o, false
+	}
 
 	// The rules want the object and external-dns reports it, yet the record is not in the result. So the cause may concern the whole host.
 	if o.Ruling.Result == retention.Wanted && o.State == retention.Reported {
@@ -164,6 +171,24 @@ func (rv *review) describe(req *requestInView) (o retention.Object, concerned bo
 		rv.describeIncluded(&o, req)
 	}
 	return o, true
+}
+
+// whyUnexposed returns how the spec of an object shows that it will not have the addresses of the record again, or "".
+func (rv *review) whyUnexposed(req *requestInView) string {
+	c, values := req.claim, rv.record.Values
+	if !c.IsUnexposed || req.targets != nil || len(values) == 0 {
+		return ""
+	}
+	if req.state == retention.AwaitsGateway {
+		return c.String() + " has no parentRefs, so no Gateway serves it"
+	}
+	// With --publish-internal-services, external-dns publishes such Services. So it may omit a cluster IP by mistake, and also a Service that
+	// is filtered out by something other than its type.
+	isFilteredByType := req.state == retention.FilteredOut && rv.host.run.policy.FilteredBy(c, rv.host.name) == filtersField+".serviceTypes"
+	if (req.state == retention.AddressUnknown || isFilteredByType) && !slices.Contains(values, c.ClusterIP) {
+		return c.String() + " has the type ClusterIP, so it has no address to publish"
+	}
+	return ""
 }
 
 // isUnrelated reports whether what the rules say about an object concerns other records than this one.
@@ -193,6 +218,9 @@ func (rv *review) objectOf(req *requestInView) (o retention.Object, requestsType
 func (rv *review) describeIncluded(o *retention.Object, req *requestInView) {
 	if rv.record.Type == addressTypes {
 		o.Values = slices.Concat(o.Values, req.rewrittenValues())
+	}
+	if rv.record.Object == (claim.Ref{}) && req.isOfUnreadableKind() { // only the values can show that the record is its own
+		o.Values = slices.Concat(o.Values, req.possibleTargets())
 	}
 	isHeldWithHost := o.State == retention.Outdated || o.HasPlaceholder
 	if isHeldWithHost && rv.host.holdReason != "" {

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -47,6 +48,37 @@ func (r *run) lastRead(req *request) *claim.Claim {
 		return lastKnown.ByRef(req.claim.Ref)
 	}
 	return nil
+}
+
+// unreportedOfUnreadableKinds returns the objects that requested the host before their kind became unreadable, unless external-dns reports
+// that kind for the host. It reports only one of two equal endpoints, so a record that names no object may still be theirs.
+func (rv *review) unreportedOfUnreadableKinds() (requests []*requestInView) {
+	h, unreadable := rv.host, whyUnreadable(rv.host.run.facts.Claims)
+	for _, kind := range slices.Sorted(maps.Keys(unreadable)) {
+		lastKnown := claim.LastKnown(h.run.facts.Claims, kind)
+		if lastKnown == nil || slices.ContainsFunc(h.claims, func(c *claim.Claim) bool { return c.Kind == kind }) {
+			continue
+		}
+		for _, c := range lastKnown.ByHost(h.name) {
+			if c.Kind == kind && c.Names(h.name) && h.run.policy.FilteredBy(c, h.name) == "" {
+				requests = append(requests, rv.inView.inactiveRequest(unreadableRequest(c.Ref, unreadable[kind])))
+			}
+		}
+	}
+	return requests
+}
+
+// possibleTargets returns the addresses that an object of an unreadable kind had last, and those that external-dns reports with its label.
+func (req *requestInView) possibleTargets() (targets []string) {
+	if req.lastRead != nil {
+		targets = append(targets, req.lastRead.TargetsOf(req.host.name)...)
+	}
+	for _, rc := range req.host.reported {
+		if req.isInLabelOf(rc) {
+			targets = append(targets, rc.targets...)
+		}
+	}
+	return targets
 }
 
 // mayHaveUnreportedTargets reports whether external-dns reports none of the last known addresses of an unreadable object. A flag such as

@@ -225,6 +225,15 @@ spec: {type: ClusterIP, clusterIP: None}`,
 			label: "service/a/s",
 			want:  claim.Claim{Hosts: []string{"s.example.org"}},
 		},
+		"service: only a cluster IP": {
+			objects: `
+apiVersion: v1
+kind: Service
+metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
+spec: {type: ClusterIP, clusterIP: 10.96.0.9}`,
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, IsUnexposed: true, ClusterIP: "10.96.0.9"},
+		},
 		"service: internationalized names": {
 			objects: `
 apiVersion: v1

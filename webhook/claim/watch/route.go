@@ -125,6 +125,7 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 	}
 	r.setServices(out.base, spec.backends())
 	out.parents, out.base.UnresolvedRefs = readParents(m.Namespace, spec, status)
+	out.base.IsUnexposed = len(spec.ParentRefs) == 0
 	return out
 }
 

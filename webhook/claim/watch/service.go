@@ -57,6 +57,9 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	if !r.isIgnored(m) {
 		r.setServiceHosts(c, m, public, internal)
 	}
+	if len(c.Hosts) > 0 && public == nil && cmp.Or(spec.Type, "ClusterIP") == "ClusterIP" && spec.ClusterIP != "None" {
+		c.IsUnexposed, c.ClusterIP = true, spec.ClusterIP
+	}
 	if len(external) == 0 {
 		return standalone{c} // it has no address that another object could publish
 	}

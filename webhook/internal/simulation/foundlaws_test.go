@@ -72,6 +72,8 @@ func missingInformationHistories() map[string]*history {
 	nodePort.NodePort = true
 	const gatewayKind = "parent"                                           // the kind "gateway" is that of Istio
 	publicListeners := policy.Match{Gateways: []string{"infra/outer/*t*"}} // http, tls and tcp, but not office
+	dropped := routeOn("inner").ofKind("grpcroute").excluded()
+	dropped.Name = "o2"
 	all := missingGatewayHistories()
 	maps.Copy(all, map[string]*history{
 		"a record stays if its weighted form is refused": withoutRules().
@@ -88,6 +90,14 @@ func missingInformationHistories() map[string]*history {
 			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
 			withObjects(public, ingress("o2", www, "10.1.0.2")).
 			then(begin(addressLost, "o2"), beginExternalDNSLag(), step{End: &fault{addressLost, "o2"}}),
+
+		"without a registry, a dropped route does not take the name of an unreadable one": withoutRules().
+			withSources("gateway-grpcroute", "gateway-httproute").
+			where(func(h *history) {
+				h.Installation.NoRegistry, h.Installation.Labelled, h.Exclusion = true, false, byLabelRule
+			}).
+			withObjects(dropped, routeOn("inner")).
+			then(begin(forbidden, "httproute"), forAMinute(step{})),
 
 		"a name stays while its Gateway cannot be read": withRules(toHubEvenWithoutAddress()).
 			withSources("gateway-httproute").

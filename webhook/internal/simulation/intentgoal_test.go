@@ -69,11 +69,15 @@ func (h *intentHistory) goalOf(s settledSpec, at name, exists bool) goal {
 		return goal{reason: isPaused}
 	}
 
+	if w.ServiceType == "ClusterIP" && !s.filtersOut(w) { // Its spec says that it has no address, so this is like a removed host.
+		return goal{noRecords, isGone, h.Rails.DeleteAfter}
+	}
+
 	// If an object is unreported for several reasons, the longest delay is allowed.
 	var delay time.Duration
 	// A rewritten name stays while only the address of its object is missing. A route that its Gateway rejects lacks more than that.
 	staysWithoutAddress := exists && !isFormerHost && isPublic && h.Rewrites && w.Kind != "httproute"
-	if w.lacksAddress() && !staysWithoutAddress || w.ServiceType == "ClusterIP" {
+	if w.lacksAddress() && !staysWithoutAddress {
 		delay = h.Rails.KeepAddresses
 	}
 	if s.filtersOut(w) {
