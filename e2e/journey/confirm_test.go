@@ -6,7 +6,9 @@ import (
 	"io"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
@@ -99,5 +101,36 @@ func TestConfirmationReleasesExactlyTheListedNames(t *testing.T) {
 		t.Errorf("got %v:\n%s", err, out)
 	}
 	dns.awaitNoRecords("tool0", "A")
+	dns.answersNow("shop", "A", hub4)
+}
+
+// A pipeline deletes its previews and confirms at once. external-dns only synchronizes after the command has begun.
+func TestConfirmationWaitsForTheNextSynchronization(t *testing.T) {
+	t.Parallel()
+	s := newFaultySite(t)
+	dns := bind(s)
+	s.allow("spokedns-webhook", `
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}`)
+	previews := thirtyHosts("preview")
+	s.apply(previews, shopIngress())
+	leader := s.startPod(podName, setup{
+		views:   []view{{name: "public", backend: s.bind(), rules: hubRules}},
+		options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\nrails: {deleteAfter: 1s}\n",
+	})
+	dns.answers("preview29", "A", hub4)
+
+	s.must(leader.dns.Freeze())
+	s.remove(previews)
+	out, err := s.confirm(s.shared.identity.webhook, nil, "--yes", "--timeout=2s")
+	if err == nil || !strings.Contains(out, "external-dns has not synchronized since this command began") {
+		t.Errorf("without a synchronization, got %v:\n%s", err, out)
+	}
+
+	time.AfterFunc(2*time.Second, func() { _ = leader.dns.Signal(syscall.SIGCONT) }) // otherwise, the command fails
+	out, err = s.confirm(s.shared.identity.webhook, nil, "--yes")
+	if err != nil || !strings.Contains(out, "has released 30 changes") {
+		t.Errorf("got %v:\n%s", err, out)
+	}
+	dns.awaitNoRecords("preview0", "A")
 	dns.answersNow("shop", "A", hub4)
 }

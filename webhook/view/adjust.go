@@ -128,7 +128,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	notices := call.conclude(ctx)
 	kept, err := a.retainer.recordsToKeep(ctx, &adjusted{
-		adjustInput: call.adjustInput, began: began, requested: call.requested, refused: call.refused,
+		adjustInput: call.adjustInput, began: began, requested: call.requested, refused: call.refused, special: call.special,
 	})
 	if err != nil {
 		return err
@@ -139,15 +139,17 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 		a.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
 	notices = append(notices, kept.notices...)
-	found := &adjustObstacles{snapshot: snapshot, notices: notices, decisions: call.special, occupied: call.others.occupiedRecords()}
-	a.obstacles.set(found, a.views, a.registry)
+	a.obstacles.set(&adjustObstacles{
+		snapshot: snapshot, notices: notices, decisions: call.special,
+		occupied: call.others.occupiedRecords(), besideOtherCluster: kept.besideOtherCluster,
+	}, a.views, a.registry)
 	if a.notifyUsers != nil {
 		a.notifyUsers(ctx, notices)
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		a.synchronization.Adjusted(synchronization.Adjustment{
 			Objects: claims, ListedAt: snapshot.ListedAt, Requested: nameCount, OutdatedHosts: outdatedHosts,
-			IsStable: call.stability(claims, kept),
+			DecidedUpTo: call.decidedUpTo(kept), IsStable: call.stability(claims, kept),
 		}, time.Now())
 	}
 	return nil

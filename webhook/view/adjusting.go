@@ -164,6 +164,16 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 	return notices
 }
 
+// decidedUpTo returns synchronization.Adjustment.DecidedUpTo.
+func (a *adjusting) decidedUpTo(kept retained) time.Time {
+	for i := range a.special {
+		if a.round.isUsualLag(&a.special[i]) {
+			return time.Time{}
+		}
+	}
+	return kept.decidedUpTo
+}
+
 // stability returns synchronization.Adjustment.IsStable. kept are the records whose deletion is pending.
 func (a *adjusting) stability(claims claim.Facts, kept retained) func() bool {
 	allDecided := a.adjuster.allDecided // the stored function must not keep a, and with it the request, in memory

@@ -10,6 +10,7 @@ import (
 )
 
 // A name is Suspicious while the deletion limit or a dangling edit keeps it from changing. A user's confirmation lifts both for that name.
+// It also allows to delete a record that another cluster with our owner ID may have created.
 // The caller stores the confirmations, and passes them to Confirm.
 
 // NameInView identifies a host name in a view.
@@ -36,10 +37,10 @@ func (c *confirmations) replace(all []NameInView) (hasNew bool) {
 	return hasNew
 }
 
-// MayNeedConfirmation reports whether a name may be Suspicious. It is fast.
+// MayNeedConfirmation reports whether a name may await a confirmation. It is fast.
 func (p *Provider) MayNeedConfirmation() bool {
 	_, dangling := p.ruleEdits.get()
-	return len(dangling)+len(p.deletions.Blocked()) > 0
+	return len(dangling) > 0 || p.deletions.MayNeedConfirmation()
 }
 
 // Confirm replaces the confirmed names, and returns those that still need their confirmation. The caller must discard the others, so that

@@ -29,7 +29,7 @@ type explainer struct {
 	history         *history.History
 	rereader        *rereader
 
-	survey parallel.Fresh[[][]listed] // the states of all names
+	survey parallel.Fresh[survey]
 }
 
 // setup is the part of the configuration that explains names.
@@ -119,8 +119,14 @@ func (r *reasons) forChanges(pending []deletion.Verdict) func(*write.Entry) stri
 // Explain returns the state of a host name in each view that has a zone for it.
 func (p *Provider) Explain(host string) []Name { return p.explainer.knowledge().explain(host) }
 
-// Names returns a page of the names that match a query.
-func (p *Provider) Names(q Query) Listing { return p.explainer.names(q) }
+// Names returns a page of the names that match a query. A query for Suspicious names also ends Quiet, because `spokedns confirm` waits for
+// the next synchronization.
+func (p *Provider) Names(q Query) Listing {
+	if q.Situation == Suspicious {
+		p.synchronization.Invalidate()
+	}
+	return p.explainer.names(q)
+}
 
 // Hosts returns every host name that has a record in a zone of the views, or that an object requests there, sorted.
 func (p *Provider) Hosts() []string { return p.explainer.knowledge().hosts() }

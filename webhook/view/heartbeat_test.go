@@ -2,11 +2,13 @@ package view_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -108,22 +110,56 @@ func TestARebuiltClusterWithdrawsWhatItHasCreated(t *testing.T) {
 	})
 }
 
-// A cluster withdraws a name that its predecessor has created, and that it has published itself. If the other cluster turns out to run, and
-// writes the name again, the name stays.
-func TestANameBecomesInternalBesideAnotherHeartbeat(t *testing.T) {
+// A clone makes one name internal, and deletes the object of another. Both records stay until they are confirmed. If the other cluster
+// turns out to run, and writes them again, the same confirmation does not delete them twice.
+func TestAnotherClustersRecordsNeedAConfirmation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startSpokes(t, "spoke-1", "spoke-1")
 		first, second := all[0], all[1]
 		setHeartbeat(heartbeatOn, all...)
-		first.request("a public blog 10.1.0.1", "a public www 10.1.0.1")
-		second.request("a public blog 10.1.0.1", "a public www 10.1.0.1")
+		for _, s := range all {
+			s.request("a public blog 10.1.0.1", "a public www 10.1.0.1", "a public api 10.1.0.1")
+		}
 		second.request("a internal blog 10.1.0.1")
+		second.expectNotice(view.Leaving, "spokedns confirm")
+		for _, label := range []string{"blog", "www", "api"} {
+			second.expect(label, hubAddress, "10.1.0.1")
+			if n := second.rig.Explain(label + ".example.org")[0]; n.Situation != view.Taken || !n.DeletionBlocked {
+				t.Errorf("%s is not offered for a confirmation: %+v", label, n)
+			}
+		}
+		check(t, "may need a confirmation", fmt.Sprint(second.rig.MayNeedConfirmation()), "true")
+
+		second.rig.Confirm([]view.NameInView{{View: "public", Host: "blog.example.org"}, {View: "public", Host: "api.example.org"}})
+		runSpokes(time.Minute, second)
 		second.expect("blog", noAddress, "10.1.0.1")
+		second.expect("api", noAddress, "10.1.0.1")
 		second.expect("www", hubAddress, "10.1.0.1")
 
 		runSpokes(time.Minute, first)
 		runSpokes(30*time.Minute, second)
 		second.expect("blog", hubAddress, "10.1.0.1")
+		second.expect("api", hubAddress, "10.1.0.1")
+	})
+}
+
+func TestACacheDoesNotHideThatAnotherClustersHeartbeatIsDeleted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		former, rebuilt := all[0], all[1]
+		setHeartbeat(heartbeatOn, all...)
+		former.request("a public blog 10.1.0.1")
+		rebuilt.cachePublicView()
+		rebuilt.request("a internal blog 10.1.0.1")
+		rebuilt.expect("blog", hubAddress, "10.1.0.1")
+
+		records := former.list("public")
+		heartbeat := &records[slices.IndexFunc(records, func(r backend.RRset) bool { return strings.HasPrefix(r.Name, "_clusters._") })]
+		if err := former.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{Old: heartbeat}}); err != nil {
+			t.Fatal(err)
+		}
+		rebuilt.runSeconds(60)
+		rebuilt.expect("blog", noAddress, "10.1.0.1")
 	})
 }
 

@@ -48,17 +48,29 @@ type Listing struct {
 	Names  []Name        `json:"names"`          // sorted by host, and in the order of the views
 	Next   string        `json:"next,omitempty"` // Query.After of the next page
 	Owners []Owner       `json:"owners"`         // of the zones that Query.View and Query.Zone select
+
+	// SecondsBehind is how long ago an object can have changed whose names do not show that yet.
+	SecondsBehind float64 `json:"secondsBehind"`
+}
+
+// survey is the states of all names.
+type survey struct {
+	chunks [][]listed
+	upTo   time.Time // they show all changes of objects before this time
 }
 
 // names returns a page of the names that match a query.
 func (e *explainer) names(q Query) Listing {
-	chunks, determinedAt := e.survey.Get(func() [][]listed { return e.knowledge().allNames() })
+	all, determinedAt := e.survey.Get(func() survey {
+		upTo := e.synchronization.CompleteUpTo(time.Now()) // first, so that the states are at least that new
+		return survey{chunks: e.knowledge().allNames(), upTo: upTo}
+	})
 	k := e.knowledge()
 	states := States()
 	matching, total := make([]int, len(states)), make([]int, len(states)) // numbers of names, by their index in states
 	namespaceHosts := k.hostsOf(q.Namespace)
 	chosen := page{views: k.views.All, after: q.After, limit: cmp.Or(q.Limit, DefaultLimit)}
-	for _, chunk := range chunks {
+	for _, chunk := range all.chunks {
 		for i := range chunk {
 			n := &chunk[i]
 			total[n.state]++
@@ -74,7 +86,7 @@ func (e *explainer) names(q Query) Listing {
 	chosen.cut()
 
 	out := Listing{
-		At: determinedAt, Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
+		At: determinedAt, SecondsBehind: time.Since(all.upTo).Seconds(), Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
 		States: countsByState(matching), All: countsByState(total), Names: make([]Name, len(chosen.names)),
 	}
 	for i, n := range chosen.names {

@@ -12,7 +12,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -88,7 +87,7 @@ type Name struct {
 
 	Hints []string `json:"hints,omitempty"` // which rules, filters, sources or annotations cause the state; only from Explain
 
-	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // its records are kept, because their deletion looks like a mistake
+	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // its records are kept until a user confirms their deletion
 	RecordsUnknown  bool `json:"recordsUnknown,omitempty"`  // its zone cannot be read
 }
 
@@ -206,7 +205,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
 	n.Situation, n.Until = k.situation(v.In(zone), host, n.State)
-	n.DeletionBlocked = n.State == Failed && k.verdicts[k.hostHash(v.Name, host)].Action == deletion.Block
+	n.DeletionBlocked = (n.State == Failed || n.State == LeftAlone) && k.verdicts[k.hostHash(v.Name, host)].NeedsConfirmation()
 	if d, decided := k.decisionForHost(v, host); decided {
 		n.setDecision(d)
 	}

@@ -29,6 +29,8 @@ type adjustObstacles struct {
 	notices   []Notice
 	decisions []policy.Decision
 	occupied  map[zones.ViewRecord]bool // the records of other clusters that keep requested ones from being published
+
+	besideOtherCluster map[zones.ViewZone]bool // see retained
 }
 
 // set replaces the obstacles.
@@ -36,6 +38,11 @@ func (o *obstacles) set(found *adjustObstacles, views *zones.Views, registry own
 	cached, outside := zones.Refresh{}, map[string]bool{}
 	for record := range found.occupied {
 		cached.Add(found.snapshot.Zoning, record.View, record.Key)
+	}
+	for at := range found.besideOtherCluster {
+		if heartbeat, exists := found.snapshot.ContentOf(at).Shared.OwnInstallation(); exists {
+			cached.Add(found.snapshot.Zoning, at.View, heartbeat.Record().Key)
+		}
 	}
 	for i := range found.notices {
 		n := &found.notices[i]

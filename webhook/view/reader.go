@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
@@ -22,7 +23,7 @@ type reader struct {
 
 // list begins a synchronization, and returns the existing records for external-dns.
 func (r *reader) list(ctx context.Context) (Labelled, error) {
-	r.synchronization.Begin()
+	r.synchronization.Begin(time.Now())
 	snapshot, err := r.startSynchronization(ctx)
 	if err != nil {
 		return Labelled{}, err

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -64,6 +65,18 @@ type adjusted struct {
 	began     time.Time
 	requested []deletion.Key // the keys of the endpoints in the response
 	refused   []refusal
+	special   []policy.Decision // see adjusting
+}
+
+// heldByEdit returns deletion.Input.HeldByEdit.
+func (a *adjusted) heldByEdit() map[deletion.Key]bool {
+	held := map[deletion.Key]bool{}
+	for i := range a.special {
+		if d := &a.special[i]; d.Detail != nil && d.Detail.Suspicious {
+			held[deletion.Key{View: d.View, Name: d.Host}] = true
+		}
+	}
+	return held
 }
 
 // retained is what an Adjust does about the records that it does not request.
@@ -71,6 +84,9 @@ type retained struct {
 	endpoints []*endpoint.Endpoint // they are added to the response, so that external-dns does not delete them
 	notices   []Notice
 	isPending bool // a later synchronization may keep or delete other records, even if nothing changes
+
+	decidedUpTo        time.Time               // for the records that were last requested earlier, it is known whether the limit blocks them
+	besideOtherCluster map[zones.ViewZone]bool // the zones in which the heartbeat of another cluster keeps records
 }
 
 // appendKept appends existing RRsets as endpoints for the response to an Adjust. object is their label "resource".
@@ -86,6 +102,7 @@ func (r *retainer) appendKept(to []*endpoint.Endpoint, view, object string, rrse
 // recordsToKeep returns the records that external-dns does not request and must not delete yet.
 func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained, _ error) {
 	in := r.deletionInput(a.snapshot)
+	in.HeldByEdit = a.heldByEdit()
 	candidates, err := r.deletions.Unrequested(in, a.requested, a.began)
 	if err != nil {
 		return retained{}, err
@@ -96,7 +113,14 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 	reviewed, refusals := r.deletions.ReviewUnrequested(in, candidates)
 	r.reportBlocked(ctx, refusals)
 
-	for _, record := range reviewed {
+	out.decidedUpTo, out.besideOtherCluster = a.began, map[zones.ViewZone]bool{}
+	for i, record := range reviewed {
+		if requestedAt := candidates[i].Record.RequestedAt; record.AwaitsLimit() && requestedAt.Before(out.decidedUpTo) {
+			out.decidedUpTo = requestedAt
+		}
+		if record.Cause == retention.OtherCluster {
+			out.besideOtherCluster[candidates[i].Zone()] = true
+		}
 		out.endpoints = r.appendKept(out.endpoints, record.View, record.Label, record.Kept)
 		awaitsDeletion := record.MustGo() && !record.IsIgnored
 		out.isPending = out.isPending || len(record.Kept) > 0 || awaitsDeletion

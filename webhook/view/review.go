@@ -21,7 +21,7 @@ func (r *retainer) review(ctx context.Context, candidates []*deletion.Candidate,
 	rules := r.rules.InParts(a.known) // applies the rules to one name after the other
 	for _, candidate := range candidates {
 		if why := r.whyOwnerIDIsInUse(ctx, a.snapshot.ContentOf(candidate.Zone()), candidate.Owner()); why != "" {
-			r.deletions.NoteOtherCluster(candidate, why)
+			r.deletions.NoteOtherCluster(candidate, why, r.confirmed.has)
 		}
 		candidate.SetFinding(rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name])))
 	}

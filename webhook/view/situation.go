@@ -86,7 +86,7 @@ func situationOf(v *deletion.Verdict) (_ Situation, until time.Time) {
 		return Delayed, v.Until
 	case v.Action == deletion.Delete && !v.IsIgnored:
 		return "", until
-	case v.Cause == retention.OtherPublisher:
+	case v.Cause == retention.OtherPublisher, v.Cause == retention.OtherCluster:
 		return Taken, until
 	}
 	return NeedsCorrection, until

@@ -147,7 +147,7 @@ func stateOf(v deletion.Verdict) State {
 		return Refused
 	case retention.ReplacementUnwritten:
 		return Failed
-	case retention.OtherPublisher:
+	case retention.OtherPublisher, retention.OtherCluster:
 		return LeftAlone
 	}
 	return Leaving

@@ -149,6 +149,11 @@ func ownerHistories() map[string]*fleetHistory {
 			},
 			Steps: []fleetStep{{In: red, Share: shareEnabled}, {In: red, TakeOver: &takeOver{From: blue}}},
 		},
+		"a clone makes a public name internal": {
+			Settings: fleetSettings{Heartbeat: true, ToHub: true},
+			Spokes:   []spokeSettings{{Name: blue, Apps: []app{{Host: www, Class: bothViews}}}},
+			Steps:    []fleetStep{{In: blue, Wait: time.Minute}, {In: blue, Copy: true}},
+		},
 		"a cluster copies the owner ID of the second priority": {
 			Settings: exclusive,
 			Spokes:   []spokeSettings{withWWW(blue, shareAsFirst), withWWW(green, shareAsSecond)},

@@ -64,7 +64,7 @@ type fleetStep struct {
 	Reconnect  bool    // ends Disconnect and Pause
 	Start      bool
 	TakeOver   *takeOver
-	Copy       bool // a cluster with the same owner ID and without objects runs for a while
+	Copy       bool // a cluster with the same owner ID and some of its objects runs for a while
 	Wait       time.Duration
 }
 

@@ -33,7 +33,7 @@ func (f *fleet) rebuild(s *spoke) {
 // then have treated its records there as those of another cluster.
 func (s *spoke) hasFormerHeartbeat(server int) bool { return len(s.formerHeartbeats[server]) > 0 }
 
-// deleteFormerHeartbeats does what the webhook of a rebuilt cluster advises, so that a history need not wait for an hour.
+// deleteFormerHeartbeats deletes the heartbeats of a rebuilt cluster's predecessor by hand, so that a history need not wait for an hour.
 func (f *fleet) deleteFormerHeartbeats(s *spoke) {
 	for server, former := range s.formerHeartbeats {
 		for _, r := range former {
@@ -42,9 +42,9 @@ func (f *fleet) deleteFormerHeartbeats(s *spoke) {
 	}
 }
 
-// runCopy runs a cluster with the owner ID of a working one, for longer than all delays of a deletion. It has no objects, and its changes
-// are checked as those of any other cluster. Only a heartbeat keeps the copy from deleting the original's records, so no copy is started
-// without one.
+// runCopy runs a cluster with the owner ID of a working one, for longer than all delays of a deletion. Its users make its objects
+// internal, and then delete them. Its changes are checked as those of any other cluster. Only a heartbeat keeps the copy from
+// deleting the original's records, so no copy is started without one.
 func (f *fleet) runCopy(ctx context.Context, original *spoke) {
 	if !original.state().works() {
 		return
@@ -54,7 +54,29 @@ func (f *fleet) runCopy(ctx context.Context, original *spoke) {
 	}
 	second := f.newSpoke(ctx, original.spokeSettings)
 	second.identity += "-copy"
-	second.enter(ctx, spokeState{share: original.state().share})
+	f.wait(spokeReactionTime)
+	cloned := f.appsInBothViews(original)
+	internal := slices.Clone(cloned)
+	for i := range internal {
+		internal[i].Class = ""
+	}
+	for _, apps := range [][]app{cloned, internal, nil} {
+		second.enter(ctx, spokeState{share: original.state().share, apps: apps})
+		f.wait(spokeReactionTime)
+	}
 	f.wait(newZoneDelay)
 	second.stop()
+}
+
+// appsInBothViews returns the objects for which a cluster alone has the requested records in both views, so a copy need not write them.
+func (f *fleet) appsInBothViews(s *spoke) []app {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	isSettled := func(at name) bool {
+		requested, stored := s.requestIn(s.state(), at), f.stored[at]
+		return !requested.shares() && !stored.shared && stored.has(s.Name) && slices.Equal(stored.answer, requested.values)
+	}
+	return slices.DeleteFunc(slices.Clone(s.state().apps), func(a app) bool {
+		return !isSettled(name{internalServer, a.Host}) || !isSettled(name{publicServer, a.Host})
+	})
 }

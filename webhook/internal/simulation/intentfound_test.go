@@ -69,6 +69,16 @@ func intentHistories() map[string]*intentHistory {
 		"a mistyped filter is meant": sixIngresses(editing(mistypedFilter).thenWaiting(long), confirmA.thenWaiting(2*long)),
 		"a paused name is not confirmed with a mistyped rule": sixIngresses(editing(mistypedRule),
 			intent{Action: pause, Workloads: []string{"wiki"}}, confirmAll.thenWaiting(long)),
+		"a deletion waits while other names are confirmed": sixIngresses(editing(privateTarget), deleting("grafana", "careers", "billing"),
+			confirmAll, restart.thenWaiting(long)).where(func(h *intentHistory) {
+			// With a name that only the internal view has, the deletions exceed the limit there, and are confirmed, too.
+			h.Workloads = append(h.Workloads, workload{Name: "forum", Kind: "ingress", Namespace: "a", HiddenBy: byLabel})
+			h.Steps[1].Workloads = append(h.Steps[1].Workloads, "forum")
+		}),
+		"a Service becomes a ClusterIP": sixIngresses(intent{Action: setServiceType, Value: "ClusterIP", Workloads: []string{"wiki"}}).
+			where(func(h *intentHistory) {
+				h.Installation.Sources, h.Workloads[4].Kind = []string{"ingress", "service"}, "service"
+			}),
 		"a private target is meant": sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
 
 		"a name is made internal beside blocked deletions": sixIngresses(blocked, hidingBy(byLabel, "billing")),

@@ -2,6 +2,7 @@
 package confirm
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -27,17 +28,19 @@ const about = `Confirm deletions and changes that look like a mistake to the run
     spokedns confirm
     spokedns confirm --from-namespace=previews
 
-The webhook keeps the records if very many names would be deleted at once, or if
-an edited rule or filter seems to be wrong. This command lists these names, asks,
-and releases exactly the listed ones. It finds the webhook like spokedns explain,
-and also needs permission to get and update its Lease.`
+The webhook keeps the records if very many names would be deleted at once, if an
+edited rule or filter seems to be wrong, or if another cluster with the same owner
+ID may have created them. This command waits for external-dns's next
+synchronization, lists these names, asks, and releases exactly the listed ones. It
+finds the webhook like spokedns explain, and also needs permission to get and
+update its Lease.`
 
 // command contains the flags of the command.
 type command struct {
 	FromNamespace *string       `env:"-" placeholder:"NAME" help:"Only the names of the objects in this namespace."`
 	Yes           bool          `short:"y" env:"-" help:"Do not ask."`
 	Output        string        `short:"o" env:"-" default:"text" enum:"text,json" help:"What to print, text or json. With json, the names are only listed."`
-	Timeout       time.Duration `env:"-" placeholder:"TIME" default:"2m" help:"Longest time to wait until the webhook has released the names."`
+	Timeout       time.Duration `env:"-" placeholder:"TIME" default:"2m" help:"Longest time to wait for external-dns's next synchronization, and then until the webhook has released the names."`
 
 	pages.Connection
 
@@ -66,15 +69,22 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 
 	c.Locate(ctx, version)
-	listed, err := c.list(ctx)
+	listed, err := c.listCurrent(ctx)
 	switch {
-	case err != nil:
+	case err != nil && !errors.Is(err, errBehind):
 		return err
 	case c.Output == "json":
-		return json.NewEncoder(stdout).Encode(listed)
-	case len(listed.Names) == 0:
-		return c.reportNothing(ctx, stdout)
+		return cmp.Or(json.NewEncoder(stdout).Encode(listed), err)
+	case len(listed.Names) > 0: // these can be confirmed, even if there may be more
+		return cmp.Or(c.confirm(ctx, listed, stdin, stdout), err)
+	case err != nil:
+		return err
 	}
+	return c.reportNothing(ctx, stdout)
+}
+
+// confirm shows the names, asks, and releases them.
+func (c *command) confirm(ctx context.Context, listed listing, stdin io.Reader, stdout io.Writer) error {
 	listed.print(stdout)
 	store, err := c.openLease(ctx, listed.Lease)
 	if err != nil {
@@ -112,6 +122,7 @@ func (c *command) release(ctx context.Context, store *lease, agreed []confirmati
 	isAgreed, isStored := setOf(agreed), map[confirmation.Name]bool{}
 	for {
 		current, err := c.list(ctx)
+		isKnown := err == nil && current.SecondsBehind != unknownAge
 		left := slices.DeleteFunc(current.keys(), func(n confirmation.Name) bool { return !isAgreed[n] })
 		unstored := slices.DeleteFunc(slices.Clone(left), func(n confirmation.Name) bool { return isStored[n] })
 		added, addErr := store.addAsManyAsFit(ctx, unstored)
@@ -122,10 +133,10 @@ func (c *command) release(ctx context.Context, store *lease, agreed []confirmati
 		switch {
 		case addErr != nil:
 			return addErr
-		case err == nil && len(left) == 0 && len(isStored) == 0:
+		case isKnown && len(left) == 0 && len(isStored) == 0:
 			fmt.Fprintln(stdout, "None of them needs a confirmation any more.")
 			return nil
-		case err == nil && len(left) == 0:
+		case isKnown && len(left) == 0:
 			fmt.Fprintf(stdout, "The webhook has released %s.\n", preview.Counted(len(isStored), "change", "changes"))
 			return nil
 		case time.Now().After(deadline) || sleep.For(ctx, pollInterval) != nil: // the leader may change, so errors are retried

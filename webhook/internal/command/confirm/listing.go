@@ -8,10 +8,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"net/url"
+	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pages"
 	"github.com/spokedns/spokedns/webhook/internal/confirmation"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -19,21 +25,50 @@ import (
 
 // listing is the names that need a confirmation, and the JSON of the command.
 type listing struct {
-	Lease string      `json:"lease,omitempty"` // see view.Health
-	Names []view.Name `json:"names"`
+	Lease         string      `json:"lease,omitempty"` // see view.Health
+	Names         []view.Name `json:"names"`
+	SecondsBehind float64     `json:"secondsBehind"` // see view.Listing
+}
+
+// watchDelay is how long a change of an object may take to reach the webhook or external-dns.
+const watchDelay = time.Second
+
+// errBehind means that a listing may lack the names of objects that have changed before the command began.
+var errBehind = errors.New("external-dns has not synchronized since this command began, so further names may need a confirmation. " +
+	"Check that it runs, or use a longer --timeout")
+
+// listCurrent waits for a listing that shows all changes that were made before the call. After the timeout, it returns the last listing and
+// errBehind. The webhook reports an age and not a time, because its clock may differ from ours.
+func (c *command) listCurrent(ctx context.Context) (listing, error) {
+	start := time.Now()
+	for attempt := 1; ; attempt++ {
+		waited := time.Since(start)
+		listed, err := c.list(ctx)
+		switch {
+		case err == nil && listed.SecondsBehind < (waited-watchDelay).Seconds():
+			return listed, nil
+		case err != nil && attempt == 1: // later, the leader may have changed
+			return listed, err
+		case time.Since(start) > c.Timeout:
+			return listed, cmp.Or(err, errBehind)
+		}
+		if err := sleep.For(ctx, pollInterval); err != nil {
+			return listed, err
+		}
+	}
 }
 
 // list requests the names from the leader. If its pages cannot be reached from here, the command lists them in its pod.
 func (c *command) list(ctx context.Context) (all listing, _ error) {
-	args := []string{"confirm", "--output=json"}
-	query := url.Values{"situation": {string(view.Suspicious)}, "limit": {"1000"}}
+	args := []string{"confirm", "--output=json", "--timeout=1ns"} // this process does the waiting
+	query := url.Values{"limit": {"1000"}}
 	if c.FromNamespace != nil {
 		args = append(args, "--from-namespace="+*c.FromNamespace)
 		query.Set("namespace", *c.FromNamespace)
 	}
 	if found, _ := c.FindPod(ctx); found != nil && !found.ServesPagesAt(c.Port) {
 		var out, messages bytes.Buffer
-		if err := found.Exec(ctx, args, nil, &out, &messages); err != nil {
+		if err := found.Exec(ctx, args, nil, &out, &messages); err != nil && out.Len() == 0 { // errBehind comes with a listing
 			return all, fmt.Errorf("list the names in pod %s: %s", found.Name, cmp.Or(strings.TrimSpace(messages.String()), err.Error()))
 		}
 		return all, json.Unmarshal(out.Bytes(), &all)
@@ -44,32 +79,40 @@ func (c *command) list(ctx context.Context) (all listing, _ error) {
 		return all, err
 	}
 	all.Names = []view.Name{}
+	for _, situation := range []view.Situation{view.Suspicious, view.Taken} {
+		query.Set("situation", string(situation))
+		if err := all.addPages(ctx, client, maps.Clone(query)); err != nil {
+			return listing{}, err
+		}
+	}
+	return all, nil
+}
+
+// addPages adds the names that match a query, and need a confirmation.
+func (l *listing) addPages(ctx context.Context, client *pages.Client, query url.Values) error {
+	needsNone := func(n view.Name) bool { return n.Situation == view.Taken && !n.DeletionBlocked }
 	for {
 		var names page.Names
 		if _, err := client.Get(ctx, &names, query, "names"); err != nil {
-			return listing{}, err
+			return err
 		}
-		if err := whyUnknown(&names.Health); err != nil {
-			return listing{}, err
+		if names.Health.Standby != "" {
+			return errors.New(names.Health.Standby)
 		}
-		all.Lease, all.Names = names.Health.Lease, append(all.Names, names.Names...)
+		if !names.Health.HasSynchronized {
+			names.SecondsBehind = unknownAge
+		}
+		l.Lease, l.SecondsBehind = names.Health.Lease, max(l.SecondsBehind, names.SecondsBehind)
+		l.Names = append(l.Names, slices.DeleteFunc(names.Names, needsNone)...)
 		if names.Next == "" {
-			return all, nil
+			return nil
 		}
 		query.Set("after", names.Next)
 	}
 }
 
-// whyUnknown returns an error if a webhook cannot know which names need a confirmation.
-func whyUnknown(h *view.Health) error {
-	if h.Standby != "" {
-		return errors.New(h.Standby)
-	}
-	if !h.HasSynchronized {
-		return errors.New("external-dns has not synchronized since the webhook has started or read its configuration: try again in a moment")
-	}
-	return nil
-}
+// unknownAge is listing.SecondsBehind if external-dns has not synchronized since the webhook has started or read its configuration.
+const unknownAge = math.MaxFloat64
 
 func (l listing) keys() (keys []confirmation.Name) {
 	for i := range l.Names {
@@ -80,9 +123,11 @@ func (l listing) keys() (keys []confirmation.Name) {
 
 // print writes one table for each effect that a confirmation can have.
 func (l listing) print(w io.Writer) {
-	var deleted, changed, published []view.Name
+	var ofOtherCluster, deleted, changed, published []view.Name
 	for _, n := range l.Names {
 		switch {
+		case n.Situation == view.Taken:
+			ofOtherCluster = append(ofOtherCluster, n)
 		case n.DeletionBlocked:
 			deleted = append(deleted, n)
 		case len(n.Records) > 0:
@@ -92,6 +137,7 @@ func (l listing) print(w io.Writer) {
 		}
 	}
 	printTable(w, "These names will be deleted:", deleted)
+	printTable(w, "These names will be deleted, although ANOTHER CLUSTER with the same owner ID may still use them:", ofOtherCluster)
 	printTable(w, "These names will follow the edited configuration, which can delete or change them:", changed)
 	printTable(w, "These names have no record now, and the edited configuration can PUBLISH them:", published)
 }

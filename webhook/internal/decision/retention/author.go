@@ -1,32 +1,43 @@
 package retention
 
-// Author is who may have written a record that has our owner ID. Ownership records do not show that, if an owner ID was copied.
+// Author is who has written a record that has our owner ID, as far as its history shows. Ownership records do not show that, if an owner
+// ID was copied.
 type Author int8
 
-// The authors. The sign of another cluster is a heartbeat with our owner ID, or a record that appears although we have not requested it.
+// The authors.
 const (
-	ThisCluster   Author = iota // it has created the record, or there is no sign of another cluster
-	EitherCluster               // this cluster has published the record, but not created it, and another one has a heartbeat
-	BackupOrOther               // the record has appeared: it comes from a restored backup, or from another cluster
-	Other                       // a user, or the cluster that has the heartbeat
+	ThisCluster   Author = iota // it has requested the record, or has found it at its start
+	BackupOrOther               // the record has appeared without a request: it comes from a restored backup, or from another cluster
+	User                        // a user has replaced the record
 	RunningOther                // the record has appeared again after this cluster had deleted it
 )
 
 // allowsRemoval reports whether this cluster may remove a record of that author. isItsObject means that the record names an object of this
 // cluster.
 //
-// A rebuilt cluster must be able to replace its records and to make its names internal, and so must a cluster whose zone was restored. So
-// a record that contradicts the rules is removed once. Only another cluster would write it again, and it is then kept.
+// A cluster whose zone was restored must be able to replace its records and to make its names internal. So a record that contradicts the
+// rules is removed once. Only another cluster would write it again, and it is then kept.
 func (a Author) allowsRemoval(isExcluded, isReplaced, isItsObject bool) bool {
 	switch a {
 	case ThisCluster:
 		return true
-	case EitherCluster:
-		return isReplaced || isExcluded && isItsObject
 	case BackupOrOther:
 		return (isReplaced || isExcluded) && isItsObject
-	case Other:
+	case User:
 		return isReplaced
 	}
 	return false
+}
+
+// besideOtherCluster returns what becomes of a finding if another cluster may have created the record, for this reason.
+//
+// A replacement counts as an update, which a rebuilt cluster has to make. Users are only asked about records that no object needs.
+func (f Finding) besideOtherCluster(why string) Finding {
+	switch f.Cause {
+	case Replaced, ReplacementUnwritten, OtherPublisher:
+		return f
+	case ObjectIncomplete, Held, ReplacementRefused:
+		return Finding{Cause: OtherPublisher, Reason: f.Reason + ". Also, " + why}
+	}
+	return Finding{Cause: OtherCluster, Reason: f.Reason + ", but " + why, Object: f.Object, IsExcluded: f.Cause == ExcludedByRule}
 }

@@ -27,11 +27,21 @@ const (
 	ReplacementRefused                // while it lasts: the view cannot store the record that would take its place
 	ReplacementUnwritten              // while it lasts: external-dns does not write the record that would take its place
 	OtherPublisher                    // while it lasts: a user or another cluster with our owner ID may be its Author
+	OtherCluster                      // until a user confirms the deletion, or the heartbeat of another cluster with our owner ID ends
 )
 
 // Decide returns why a record is kept or deleted. objects are all that request it, or may do so. The "own" object among them is the
 // one for which the record was published.
 func Decide(record *Record, objects []Object) Finding {
+	found := decideAlone(record, objects)
+	if record.OtherCluster != "" {
+		return found.besideOtherCluster(record.OtherCluster)
+	}
+	return found
+}
+
+// decideAlone is Decide for a cluster that finds no other heartbeat with its owner ID.
+func decideAlone(record *Record, objects []Object) Finding {
 	kept := longestKept(record, objects)
 	exclusion, isExcluded := exclusionOf(record, objects)
 	isReplaced := record.Replacement == ReplacementRequested || record.Replacement == ReplacementOmitted

@@ -36,7 +36,8 @@ func TestDecide(t *testing.T) {
 	hub := Record{Values: []string{hubValue}}    // rewritten to the hub's address
 	direct := Record{Values: []string{ownValue}} // with the address of its own object
 	foreign := Record{Values: hub.Values, Author: BackupOrOther}
-	manual := Record{Values: hub.Values, Author: Other}
+	manual := Record{Values: hub.Values, Author: User}
+	cloned := Record{Values: hub.Values, OtherCluster: "its heartbeat"}
 	unreported := Record{Object: claim.Ref{Name: "own"}, IsUnreported: true}
 	excluded := own(Reported, Excluded)
 	waiting := other(AwaitsAddress, Wanted)
@@ -66,13 +67,20 @@ func TestDecide(t *testing.T) {
 		"its replacement is refused":     {Record{Replacement: ReplacementNotStorable}, nil, ReplacementRefused},
 		"its replacement is omitted":     {Record{Replacement: ReplacementOmitted}, nil, ReplacementUnwritten},
 		"a user's record is excluded":    {manual, []Object{excluded}, OtherPublisher},
-		"a user's record is replaced":    {Record{Author: Other, Replacement: ReplacementRequested}, nil, Replaced},
+		"a user's record is replaced":    {Record{Author: User, Replacement: ReplacementRequested}, nil, Replaced},
 		"unreported, its object is gone": {unreported, nil, NoObjectLeft},
 		"unreported, it is excluded":     {unreported, []Object{own(Omitted, Excluded)}, ExcludedByRule},
 		"unreported, with a successor":   {unreported, []Object{own(Omitted, Excluded), other(Omitted, Wanted)}, Held},
 		"unreported, of no object":       {Record{IsUnreported: true}, nil, Held},
 		"unreported and unwatched":       {Record{IsUnreported: true, Object: unreported.Object, Interrupted: "EOF"}, nil, Held},
 		"a webhook in front deletes":     {Record{IsRevoked: true}, []Object{waiting}, ExcludedByRule},
+		"a clone lacks its object":       {cloned, nil, OtherCluster},
+		"a clone excludes it":            {cloned, []Object{excluded}, OtherCluster},
+		"a clone filters it out":         {cloned, []Object{own(FilteredOut, Wanted)}, OtherCluster},
+		"a clone awaits an address":      {cloned, []Object{waiting}, OtherPublisher},
+		"a clone holds it":               {cloned, []Object{own(Unreadable, Unknown)}, OtherPublisher},
+		"a clone replaces it":            {Record{OtherCluster: "its heartbeat", Replacement: ReplacementRequested}, nil, Replaced},
+		"it has appeared in a clone":     {Record{OtherCluster: "its heartbeat", Author: BackupOrOther}, nil, OtherPublisher},
 		"it has appeared":                {foreign, nil, OtherPublisher},
 		"it is restored and excluded":    {foreign, []Object{excluded}, ExcludedByRule},
 		"another instance selects it":    {foreign, []Object{own(Omitted, Excluded)}, OtherPublisher},
@@ -130,6 +138,11 @@ func checkLaws(t *rapid.T) {
 	}
 	if again := Decide(record, rapid.Permutation(objects).Draw(t, "order")); again.Cause != got.Cause {
 		t.Errorf("the order of the objects changes %+v to %+v", got, again)
+	}
+
+	record.OtherCluster = "its heartbeat"
+	if beside := Decide(record, objects); beside.Cause < ReplacementUnwritten && beside.Cause != Replaced || beside.Withdrawn != nil {
+		t.Errorf("the record of another cluster is not kept as it is: %+v", beside)
 	}
 }
 

@@ -8,11 +8,12 @@ import (
 
 // Finding is the decision about a record.
 type Finding struct {
-	Cause     Cause
-	Reason    string    // the cause, for users
-	Object    claim.Ref // the object that is the cause, if there is one
-	Suspicion string    // describes the edit of the configuration that is the cause, if it looks like a mistake
-	Withdrawn []string  // the values that the record loses while it is kept
+	Cause      Cause
+	Reason     string    // the cause, for users
+	Object     claim.Ref // the object that is the cause, if there is one
+	Suspicion  string    // describes the edit of the configuration that is the cause, if it looks like a mistake
+	Withdrawn  []string  // the values that the record loses while it is kept
+	IsExcluded bool      // the Cause is OtherCluster, and would otherwise be ExcludedByRule
 }
 
 // Remaining returns the values that a kept record still has. It does not modify the slice.

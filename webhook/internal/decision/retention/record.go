@@ -18,6 +18,7 @@ type Record struct {
 	HasOwnership bool      // the record has an ownership record that the webhook can read
 	Author       Author    // who may have written the record, although it has our owner ID
 	Foreign      string    // why the Author is not ThisCluster, for users
+	OtherCluster string    // why a cluster with a heartbeat may have created it; "" if this one has, or a user has confirmed its deletion
 	RequestedAt  time.Time // when the last synchronization began that requested the record
 	Progress     Progress  // how far external-dns has read the changes of objects
 	Filter       Filter    // the probable reason if external-dns does not report Object

@@ -195,7 +195,7 @@ func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones
 	h.note(ctx, u.ViewZone, reasonHeartbeatFailed, problem)
 }
 
-const onlyOwnAreDeleted = "nothing is deleted except what this cluster has published itself, because "
+const onlyOwnAreDeleted = "nothing is deleted except what this cluster has created itself, because "
 
 // WhyOwnerIDIsInUse returns a message if a zone's records with an owner ID may be those of another cluster, or "". content may be nil.
 //
@@ -219,10 +219,10 @@ func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Conte
 	case clusterID == existing.Cluster:
 		return ""
 	}
-	return fmt.Sprintf(onlyOwnAreDeleted+"another cluster has a heartbeat with the same owner ID %q. "+
+	return fmt.Sprintf(onlyOwnAreDeleted+"another cluster has a heartbeat with the same owner ID %q (%s). "+
 		"Give this cluster its own ID, without --migrate-from-txt-owner. "+
-		"If this cluster replaces that one, deletions begin after an hour without a new heartbeat, or when you delete %s",
-		existing.Owner, existing.Record().Key)
+		"If this cluster replaces that one, run `spokedns confirm`, or wait for an hour without a new heartbeat",
+		existing.Owner, existing.Record().Name)
 }
 
 // The reasons of Events about heartbeats.

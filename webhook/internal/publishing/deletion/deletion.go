@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -61,6 +62,8 @@ type Input struct {
 	Now      time.Time
 	// IsConfirmed reports whether a user has confirmed the deletion of a name. It may be nil.
 	IsConfirmed func(view, name string) bool
+	// HeldByEdit has the names that a suspicious edit holds until it is confirmed or reverted. Its keys only have a View and a Name.
+	HeldByEdit map[Key]bool
 }
 
 // Pending returns the verdicts about the records that were not requested in the last review.
@@ -72,6 +75,18 @@ func (t *Tracker) Pending(now time.Time) []Verdict {
 		all = append(all, d.verdict(key, now))
 	}
 	return all
+}
+
+// MayNeedConfirmation reports whether a deletion awaits a confirmation, or did so before the webhook's restart.
+func (t *Tracker) MayNeedConfirmation() bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	for _, d := range t.pending {
+		if d.finding.Cause == retention.OtherCluster {
+			return true
+		}
+	}
+	return len(t.blocked) > 0
 }
 
 // AnyDue reports whether the delay of a record has ended since the last review.

@@ -36,6 +36,8 @@ type limitGroup struct {
 // requests deletions if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only that namespace is
 // blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
 func (r *review) applyLimit(candidates []*Candidate, content *zones.Content) {
+	content = r.withoutHeldByEdit(content)
+
 	// What is blocked does not count against later changes. But objects disappear or fail one after the other, so all that have
 	// done so until shortly after a block are also judged together. An exclusion is never part of such an event, so that a name can always
 	// be made internal.
@@ -48,6 +50,18 @@ func (r *review) applyLimit(candidates []*Candidate, content *zones.Content) {
 			r.limitDeletionsOf(group, members, settled[group.owner], content)
 		}
 	}
+}
+
+// withoutHeldByEdit returns a zone without the names that a suspicious edit holds. If they counted as staying, their confirmation would
+// make the waiting deletions exceed the limit, and a second confirmation would be needed.
+func (r *review) withoutHeldByEdit(content *zones.Content) *zones.Content {
+	if len(r.HeldByEdit) == 0 {
+		return content
+	}
+	isHeld := func(set backend.RRset) bool {
+		return r.HeldByEdit[Key{View: content.View.Name, Name: set.Name}] && r.requests(GroupOf(content.View, set.Key))
+	}
+	return &zones.Content{ViewZone: content.ViewZone, RRsets: slices.DeleteFunc(slices.Clone(content.RRsets), isHeld)}
 }
 
 // eventDuration is how long after a block further missing objects are assumed to have the same reason.
@@ -71,11 +85,10 @@ func (r *review) groupLimited(
 ) (groups map[limitGroup][]*Candidate, settled map[string][]*Candidate) {
 	groups, settled = map[limitGroup][]*Candidate{}, map[string][]*Candidate{}
 	for _, d := range candidates {
-		wasJustFilteredOut := d.isFilteredOut() && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
 		switch {
 		case d.isIntended, d.blockedShare > 0 && !counts(d):
 			settled[d.owner] = append(settled[d.owner], d)
-		case d.isLimited() && counts(d) && !wasJustFilteredOut:
+		case d.isLimited() && counts(d) && !r.verdict(d).wasJustFilteredOut():
 			group := limitGroup{owner: d.owner, incomplete: d.finding.Cause == retention.ObjectIncomplete}
 			groups[group] = append(groups[group], d)
 		}

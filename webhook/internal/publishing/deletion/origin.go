@@ -27,6 +27,7 @@ const (
 	originInitial                 // created before the webhook first read the zone
 	originRequested               // external-dns requested it
 	originManual                  // a user created it in place of a record that external-dns had requested
+	originConfirmed               // another cluster may have created it, and a user has confirmed its deletion
 )
 
 // NoteExisting stores the records of zones that the webhook reads for the first time.
@@ -78,7 +79,7 @@ func (t *Tracker) noteDeletion(change Change) {
 	key := GroupOf(change.View, change.Key)
 	state := t.states.add(key)
 	switch state.origin(change.Key.Type) {
-	case originOther: // the other program may create it again: see noteIfReturned
+	case originOther, originConfirmed: // the other program may create it again: see noteIfReturned
 		t.removedAt[key] = t.pending[key].offeredAt // when external-dns was first allowed to delete it
 	case originRequested: // a backup may restore it: see originOf
 		if len(t.deletedFor) == maxDeletedRecords {
@@ -159,20 +160,21 @@ func (t *Tracker) IsRequested(k Key) bool {
 }
 
 // NoteOtherCluster adds to a candidate that another cluster may use its owner ID, and why. That does not matter for a record that this
-// cluster has created.
-func (t *Tracker) NoteOtherCluster(c *Candidate, why string) {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	state := t.states.get(c.Key)
-	switch {
-	case !slices.ContainsFunc(c.types, func(typ string) bool { return state.created&typeBit(typ) == 0 }):
-		return
-	case !slices.ContainsFunc(c.types, func(typ string) bool { return state.origin(typ) != originRequested }):
-		c.Record.Author = retention.EitherCluster
-	default:
-		c.Record.Author = max(c.Record.Author, retention.Other)
+// cluster has created, or whose deletion a user has confirmed.
+func (t *Tracker) NoteOtherCluster(c *Candidate, why string, isConfirmed func(view, name string) bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	state := t.states.add(c.Key)
+	for _, typ := range c.types {
+		switch {
+		case state.created&typeBit(typ) != 0:
+		case !isConfirmed(c.View, c.Name):
+			c.Record.OtherCluster = why
+		case c.Record.Author == retention.ThisCluster:
+			state.setOrigin(typ, originConfirmed)
+			delete(t.deletedFor, Key{c.View, c.Name, typ, c.SetID})
+		}
 	}
-	c.Record.Foreign = why
 }
 
 // WasDesired reports whether external-dns has requested a record, and has not deleted it since.
@@ -200,7 +202,7 @@ func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced 
 		return nil
 	}
 	record := &candidate.Record
-	isManual := record.Author == retention.Other
+	isManual := record.Author == retention.User
 	if isManual && isReplaced() {
 		record.Replacement = retention.ReplacementRequested
 	}
@@ -226,7 +228,7 @@ func (t *Tracker) describeOrigin(c *Candidate, key backend.Key, registry ownersh
 	}
 	c.Record.Author, c.Record.Foreign = retention.BackupOrOther, err.Error()
 	if recordOrigin == originManual {
-		c.Record.Author = retention.Other
+		c.Record.Author = retention.User
 	}
 	return true
 }
@@ -236,7 +238,7 @@ func (t *Tracker) describeOrigin(c *Candidate, key backend.Key, registry ownersh
 func (o origin) deletionError(owner, object string, elsewhere bool) error {
 	remedy := "restart this webhook"
 	switch {
-	case o == originRequested:
+	case o == originRequested, o == originConfirmed:
 		return nil
 	case o == originInitial && !elsewhere:
 		return nil

@@ -65,9 +65,23 @@ func (v Verdict) IsRecent() bool { return v.at.Sub(v.Since) < otherInstanceGrace
 // IsDelayed reports whether the delay has an end, and has not reached it.
 func (v Verdict) IsDelayed() bool { return v.at.Before(v.Until) }
 
-// IsLeftOver reports whether the rules do not allow the record, and it only exists because of the limit, or of external-dns.
+// wasJustFilteredOut reports whether another external-dns that shares the webhook may still request the record.
+func (v Verdict) wasJustFilteredOut() bool {
+	return v.Cause == retention.NotSelected && v.IsDelayed() && v.IsRecent()
+}
+
+// AwaitsLimit reports whether the record does not count towards the limit yet, but will within a minute.
+func (v Verdict) AwaitsLimit() bool { return v.Action == Wait && v.wasJustFilteredOut() }
+
+// IsLeftOver reports whether the rules do not allow the record, and it only exists for lack of a confirmation, or because of
+// external-dns.
 func (v Verdict) IsLeftOver() bool {
-	return v.MustGo() && (v.IsIgnored || v.Action == Block)
+	return v.IsExcluded || v.MustGo() && (v.IsIgnored || v.Action == Block)
+}
+
+// NeedsConfirmation reports whether the record is kept until a user confirms its deletion.
+func (v Verdict) NeedsConfirmation() bool {
+	return v.Action == Block || v.Cause == retention.OtherCluster
 }
 
 // isReportedAsBlocked reports whether a blocked deletion is worth an alert. It is not while the cause is recent and the delay is still

@@ -3,6 +3,7 @@
 package synchronization
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -31,6 +32,10 @@ type State struct {
 	outdatedHosts map[string]bool // host names whose objects had changed before the last Adjust, without external-dns having read that
 	isStable      func() bool     // Adjustment.IsStable of the last Adjust; nil once the next synchronization has begun
 
+	beganAt      time.Time // external-dns reads its objects for the next Adjust after this time
+	adjustedUpTo time.Time // the last Adjust has decided about all changes of objects before this time
+	completeUpTo time.Time // the same for the last complete synchronization
+
 	hasChanges bool // external-dns has requested changes since the last Adjust
 	applying   int  // number of running calls of Apply
 
@@ -41,9 +46,10 @@ type State struct {
 }
 
 // Begin notes that external-dns requests the records. That ends the last synchronization, and nothing is known about the new one yet.
-func (s *State) Begin() {
+func (s *State) Begin(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.beganAt = now
 	s.inSyncVersion, s.isStable = nil, nil
 	s.end()
 }
@@ -57,7 +63,7 @@ func (s *State) End() {
 
 func (s *State) end() {
 	if s.isOutcomeKnown() {
-		s.published, s.publishedAt = s.adjusted, s.listedAt
+		s.published, s.publishedAt, s.completeUpTo = s.adjusted, s.listedAt, s.adjustedUpTo
 		s.idle = s.requested == 0 && !s.hasChanges
 	}
 }
@@ -114,6 +120,8 @@ type Adjustment struct {
 	ListedAt      time.Time   // the time of the listing
 	Requested     int         // the number of records that external-dns requests
 	OutdatedHosts []string    // the host names whose last change external-dns has not read yet
+	// DecidedUpTo is the time before which no change of an object awaits a later synchronization, if external-dns has read it.
+	DecidedUpTo time.Time
 	// IsStable reports whether another synchronization with the same objects and zones would have the same result. It may be slow, and is
 	// called at most once.
 	IsStable func() bool
@@ -125,6 +133,10 @@ func (s *State) Adjusted(a Adjustment, now time.Time) {
 	defer s.mu.Unlock()
 	s.end()
 	s.adjusted, s.adjustedAt, s.listedAt, s.requested = a.Objects, now, a.ListedAt, a.Requested
+	if upTo := slices.MinFunc([]time.Time{s.beganAt, a.DecidedUpTo}, time.Time.Compare); upTo.After(s.adjustedUpTo) {
+		s.adjustedUpTo = upTo
+	}
+	s.beganAt = now // an external-dns with a cache does not request the records each time
 	s.isStable = sync.OnceValue(a.IsStable)
 	s.hasChanges, s.viewsChanged = false, false
 	s.outdatedHosts = map[string]bool{}
@@ -163,7 +175,7 @@ func (s *State) Applying() (done func(Result)) {
 			s.inSyncVersion = version
 		}
 		if s.isOutcomeKnown() {
-			s.published, s.publishedAt = s.adjusted, s.listedAt
+			s.published, s.publishedAt, s.completeUpTo = s.adjusted, s.listedAt, s.adjustedUpTo
 		}
 	}
 }
@@ -223,6 +235,16 @@ func (s *State) CompleteListing(now time.Time) time.Time {
 		return s.listedAt
 	}
 	return s.publishedAt
+}
+
+// CompleteUpTo returns the time before which complete synchronizations have decided about all changes of objects, or the zero time.
+func (s *State) CompleteUpTo(now time.Time) time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.hasEndedWithoutApply(now) {
+		return s.adjustedUpTo
+	}
+	return s.completeUpTo
 }
 
 func (s *State) hasEndedWithoutApply(now time.Time) bool {

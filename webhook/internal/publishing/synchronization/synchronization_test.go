@@ -14,7 +14,7 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 // adjusted returns the state after the response to an Adjust, for version 7 of the objects.
 func adjusted(a synchronization.Adjustment) (*synchronization.State, *zones.Snapshot) {
 	s, listing := &synchronization.State{}, &zones.Snapshot{Records: &zones.Records{}}
-	s.Begin()
+	s.Begin(start)
 	s.Listed(listing)
 	s.Adjusting()
 	s.CaughtUp(7)
@@ -58,7 +58,7 @@ func TestASynchronizationWithoutChangesEndsAfterAWhile(t *testing.T) {
 
 func TestOnlyOneVersionIsInSyncUntilThereIsWork(t *testing.T) {
 	for name, event := range map[string]func(*synchronization.State){
-		"Begin": (*synchronization.State).Begin, "Invalidate": (*synchronization.State).Invalidate,
+		"Begin": func(s *synchronization.State) { s.Begin(start) }, "Invalidate": (*synchronization.State).Invalidate,
 	} {
 		s, _ := adjusted(synchronization.Adjustment{})
 		if !s.IsInSync(7) || s.IsInSync(8) {
@@ -112,10 +112,33 @@ func TestOnlyOneApplyGetsTheListing(t *testing.T) {
 func TestChangedViewsLastUntilTheNextAdjust(t *testing.T) {
 	var s synchronization.State
 	s.NoteNewViews()
-	if s.Begin(); !s.HaveViewsChanged() {
+	if s.Begin(start); !s.HaveViewsChanged() {
 		t.Error("a listing has ended the change")
 	}
 	if s.Adjusted(synchronization.Adjustment{}, start); s.HaveViewsChanged() {
 		t.Error("an Adjust has not ended the change")
 	}
+}
+
+func TestASynchronizationOnlyCoversTheChangesBeforeItsBeginning(t *testing.T) {
+	at := func(second int) time.Time { return start.Add(time.Duration(second) * time.Second) }
+	var s synchronization.State
+	expect := func(what string, now, want time.Time) {
+		t.Helper()
+		if got := s.CompleteUpTo(now); !got.Equal(want) {
+			t.Errorf("%s: complete up to %v, want %v", what, got, want)
+		}
+	}
+	s.Begin(at(0))
+	s.Adjusted(synchronization.Adjustment{DecidedUpTo: at(5)}, at(5))
+	expect("an Apply may follow", at(6), time.Time{})
+	expect("none has followed", at(9), at(0))
+	s.Adjusted(synchronization.Adjustment{DecidedUpTo: at(10)}, at(10))
+	expect("external-dns has used its cache", at(19), at(5))
+	s.Begin(at(20))
+	s.Adjusted(synchronization.Adjustment{}, at(21))
+	expect("external-dns is behind", at(29), at(5))
+	s.Begin(at(30))
+	s.Adjusted(synchronization.Adjustment{DecidedUpTo: at(20)}, at(31))
+	expect("a record awaits the limit", at(39), at(20))
 }
