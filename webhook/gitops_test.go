@@ -260,7 +260,7 @@ func TestPlanNamesTheCauseInTheManifests(t *testing.T) {
 		"record type": {
 			changed: objectOf("DNSEndpoint/a/b", noAnnotations, "endpoints: [{dnsName: b.example.org, recordType: TXT, targets: [a]}]"),
 			status:  exitUnpublished,
-			want:    []string{"lacks TXT"},
+			want:    []string{"does not manage the requested type TXT"},
 		},
 	})
 }
@@ -322,7 +322,7 @@ func TestPlanAcceptsWhatIsExcludedOnPurpose(t *testing.T) {
 			changed: www,
 			flags:   "--all -- --label-filter=a",
 			status:  exitUnchanged,
-			want:    []string{"--label-filter excludes Ingress a/www"},
+			want:    []string{"ingress/a/www requests the name, but external-dns's --label-filter excludes it"},
 		},
 		"other Gateway": {
 			changed:  rejected,
@@ -539,7 +539,7 @@ func TestPlanLikeARelease(t *testing.T) {
 
 	// The flags of external-dns change.
 	wantPlan(t, noStdin, like(withFlag("--ingress-class=nginx"), "--diff="+old), exitChanges,
-		"--ingress-class excludes Ingress shop/admin", "1 to delete")
+		"ingress/shop/admin requests the name, but external-dns's --ingress-class excludes it", "1 to delete")
 	wantPlan(t, noStdin, like(withOtherOwner, "--diff="+old), exitUnpublished, "spokedns takeover -n dns", "--from-owner=one")
 	wantPlan(t, noStdin, like(withFlag("--txt-prefix=x-"), "--diff="+old), exitUnpublished, "takeover")
 	wantPlan(t, noStdin, like(withoutSource), exitError, "no Deployment there runs external-dns")
@@ -669,7 +669,7 @@ func TestPlanSaysWhyRecordsStay(t *testing.T) {
 			changed: ingressOf("a/www", noAnnotations, "nginx"),
 			flags:   "-- --annotation-filter=team",
 			status:  exitUnpublished,
-			want:    []string{"excludes Ingress a/www. The record is kept"},
+			want:    []string{"ingress/a/www requests the name, but", "annotationFilter). The record is kept"},
 		},
 		"dropped under upsert-only": {
 			config:  viewWith("rules: [{match: {ingressClasses: [b]}, action: drop}]"),

@@ -218,10 +218,15 @@ func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
 			&text, "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web-%d}\nspec: {rules: [{host: %q}]}\n", i, host,
 		)
 	}
+	return clusterOf(t, text.String())
+}
 
+// clusterOf returns a cluster with the objects of some manifests.
+func clusterOf(t *testing.T, manifests string) (kubeconfig string) {
+	t.Helper()
 	objects, problems := manifest.Read(manifest.Input{
 		Paths:   []string{"-"},
-		Stdin:   strings.NewReader(text.String()),
+		Stdin:   strings.NewReader(manifests),
 		Address: netip.MustParseAddr("10.0.0.1"),
 	})
 	if len(problems) > 0 {

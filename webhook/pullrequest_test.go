@@ -176,7 +176,7 @@ func TestReasonsInAPlan(t *testing.T) {
 	annotated := func(annotation string) string {
 		return strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/"+annotation+"}, ", 1)
 	}
-	wantPlan(t, annotated("ttl: abc"), args, exitUnpublished, `ttl "abc": must be`, "1 with a setting that is ignored")
+	wantPlan(t, annotated("ttl: abc"), args, exitUnpublished, `ttl is "abc": must be`, "1 with a setting that is ignored")
 	wantPlan(t, annotated("ttl: 5m"), args, exitChanges, absent("ignored"))
 	wantPlan(t, annotated("webhook-view: none"), args, exitUnpublished, "held: ingress/shop/shop: ", absent("for ingress/shop/shop"))
 

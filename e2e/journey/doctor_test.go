@@ -46,7 +46,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	for _, want := range []string{
 		"store: .*targets is ignored: it must be external-dns.kubernetes.io/target",
 		`ignored: .*controller is "nginx"`,
-		"staging.*: excluded by external-dns's --exclude-domains=",
+		"staging.*: external-dns's --exclude-domains=.* excludes it",
 		"dangling.*: its CNAME record points to missing",
 		"ipv6.*: external-dns does not manage the requested type AAAA",
 		"store.*: clients also get an AAAA record",

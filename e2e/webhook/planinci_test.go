@@ -210,7 +210,7 @@ func TestPlanInCI(t *testing.T) {
 				{old: "wiki.example.org", changed: "new.example.org", comment: "1 to create, 1 to delete"},
 				{comment: "Nothing to do"},
 				{old: "zones:", changed: "ttl: 77s, zones:", comment: "2 to change"},
-				{old: "txtOwnerId:", changed: "labelFilter: a=b, txtOwnerId:", comment: "--label-filter excludes Ingress default/shop"},
+				{old: "txtOwnerId:", changed: "labelFilter: a=b, txtOwnerId:", comment: "--label-filter excludes it"},
 				{old: "txtOwnerId: one", changed: "txtOwnerId: two", comment: "spokedns takeover -n dns --from-owner=one", wantFailure: true},
 				{
 					old:         "zones:",

@@ -145,6 +145,9 @@ type Claim struct {
 	// Ignored has further labels and annotations, in which users may have made a mistake. No decision reads them. It is nil unless
 	// watch.Keep.Ignored selects some.
 	Ignored *Metadata
+	// SpecHosts are the host names in the spec of an object whose annotations may hide them from external-dns, sorted. No decision reads
+	// them. They are only set with watch.Keep.Ignored.
+	SpecHosts []string
 	// Targets are the addresses and host names in the status or the target annotation of the object, canonical and sorted. It is empty if
 	// they do not depend on the object and its Gateways alone, as for headless and NodePort Services. TargetsOf returns the targets of one
 	// host.

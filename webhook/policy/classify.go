@@ -1,13 +1,10 @@
 package policy
 
 import (
-	"fmt"
 	"slices"
-	"strings"
-
-	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/compat/recordvalue"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
@@ -105,13 +102,8 @@ func (h *host) classifyForType(req *request, typ string) retention.State {
 // whyInvalid returns why external-dns omits the values that an object has for a record such as SRV, or "" if they are valid.
 func whyInvalid(c *claim.Claim, host, typ string) string {
 	for _, value := range otherValues(c, host, typ) {
-		switch targets := (endpoint.Targets{value}); {
-		case typ == endpoint.RecordTypeSRV && !targets.ValidateSRVRecord():
-			return fmt.Sprintf(`the SRV target %q must be like "1 50 5060 sip.example.org.", with the final dot`, value)
-		case typ == endpoint.RecordTypeMX && !targets.ValidateMXRecord():
-			return fmt.Sprintf(`the MX target %q must be like "10 mail.example.org"`, value)
-		case typ == endpoint.RecordTypeNAPTR && !strings.HasSuffix(value, "."):
-			return fmt.Sprintf("the NAPTR target %q must end with a dot", value)
+		if why := recordvalue.WhyInvalid(typ, value); why != "" {
+			return why
 		}
 	}
 	return ""

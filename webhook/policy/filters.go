@@ -34,7 +34,7 @@ func (p *Policy) SelectedGateways() func(claim.Gateway) bool {
 	if f.GatewayName == "" && f.GatewayNamespace == "" && f.GatewayLabelFilter == "" {
 		return nil
 	}
-	return func(g claim.Gateway) bool { return f.gatewayFilter([]claim.Gateway{g}, false) == "" }
+	return func(g claim.Gateway) bool { return f.gatewayFilter([]claim.Gateway{g}, false) == nil }
 }
 
 // filtersField is the name of Filters in the configuration.
@@ -77,6 +77,15 @@ func (p *Policy) IncludesWithoutAddress() bool { return p.includesWithoutAddress
 
 // FilteredBy returns the setting because of which external-dns would not report a host of a claim even if it had an address, or "".
 func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
+	fields := p.ExcludingFilters(c, host)
+	if fields == nil {
+		return ""
+	}
+	return filtersField + "." + strings.Join(fields, " and ")
+}
+
+// ExcludingFilters returns the fields of externalDNSFilters that FilteredBy describes. A route can have one for each of its Gateways.
+func (p *Policy) ExcludingFilters(c *claim.Claim, host string) []string {
 	f := p.filters
 	excludes := func(list []string, value string) bool { return len(list) > 0 && !slices.Contains(list, value) }
 	var field string
@@ -96,19 +105,16 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 	case c.Kind == "service" && excludes(f.ServiceTypes, cmp.Or(c.ServiceType, "LoadBalancer")):
 		field = "serviceTypes"
 	case strings.HasPrefix(claim.Source(c.Kind), "istio-"): // the filters only apply to Gateways of the Gateway API
-		return ""
+		return nil
 	default:
-		field = f.gatewayFilter(c.HostGateways[host], c.LacksAddress(host))
+		return f.gatewayFilter(c.HostGateways[host], c.LacksAddress(host))
 	}
-	if field == "" {
-		return ""
-	}
-	return filtersField + "." + field
+	return []string{field}
 }
 
-// gatewayFilter returns the settings that exclude the Gateways, or "" if a Gateway passes the filters or the list is empty. The setting
+// gatewayFilter returns the settings that exclude the Gateways, or nil if a Gateway passes the filters or the list is empty. The setting
 // listenerSets only excludes hosts without an address, because it is also false if the user has not configured the filters at all.
-func (f *filters) gatewayFilter(gateways []claim.Gateway, withoutAddress bool) string {
+func (f *filters) gatewayFilter(gateways []claim.Gateway, withoutAddress bool) []string {
 	var fields []string
 	for _, g := range gateways {
 		switch {
@@ -121,8 +127,8 @@ func (f *filters) gatewayFilter(gateways []claim.Gateway, withoutAddress bool) s
 		case g.ListenerSet && !f.ListenerSets && withoutAddress:
 			fields = append(fields, "listenerSets")
 		default:
-			return ""
+			return nil
 		}
 	}
-	return strings.Join(sortedSet(fields), " and ")
+	return sortedSet(fields)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -55,9 +56,8 @@ func (k *knowledge) hints(n *Name) (all []string) {
 	}
 
 	for _, c := range k.claims(n.Host) {
-		if field := k.rules.FilteredBy(c, n.Host); field != "" {
-			all = append(all, filterHint(c, field))
-		} else if n.State == Dropped {
+		isExcluded := func(f finding.Finding) bool { return f.Object == c.Ref && f.Kind == finding.Filter }
+		if n.State == Dropped && !slices.ContainsFunc(n.Findings, isExcluded) {
 			all = append(all, k.rules.Mismatches(n.View, c, n.Host)...)
 		}
 	}
@@ -74,7 +74,7 @@ func (k *knowledge) missingObjectHints(n *Name) []string {
 	if former, isKnown := claim.ParseRef(n.Object); isKnown { // the name was published for this object, so only its source matters
 		sources = slices.DeleteFunc(sources, func(source string) bool { return source != claim.Source(former.Kind) })
 	}
-	if len(sources) == 0 || k.isWanted(n.Host) {
+	if len(sources) == 0 || k.isWanted(n.Host) || n.HasKnownCause() {
 		return nil
 	}
 	return []string{
@@ -103,23 +103,6 @@ func (k *knowledge) wildcardHint(n *Name) string {
 		}
 	}
 	return ""
-}
-
-// filterHint names the chart's value for the field of externalDNSFilters that excludes an object.
-func filterHint(c *claim.Claim, field string) string {
-	_, name, _ := strings.Cut(field, ".")
-	if name == "sources" {
-		return c.String() + " needs the source " + claim.Source(c.Kind) + " (in the chart: webhook.externalDNS.sources)"
-	}
-	switch { // the chart has other names for these fields
-	case strings.HasPrefix(name, "gateway"):
-		name = "gateway"
-	case name == "namespaces":
-		name = "namespace"
-	case name == "listenerSets":
-		name = "gateway.listenerSets"
-	}
-	return field + " excludes " + c.String() + " (in the chart: webhook.externalDNS." + name + ")"
 }
 
 // unreadSources returns the usual sources whose objects the webhook is not configured to read.

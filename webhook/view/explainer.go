@@ -7,6 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
@@ -59,6 +60,8 @@ type knowledge struct {
 	differingHosts   map[uint64]mismatch // the names whose records differ from the requested ones
 	filteredZones    []string            // zones that external-dns's domain filter excludes until it restarts
 
+	examiner *finding.Examiner
+
 	// These are looked up when they are needed, because a copy would take longer than the explanation of a name.
 	historyOf  func(view, host string) []history.Change
 	troubleOf  func(zones.ViewZone) (since, why string)
@@ -78,6 +81,7 @@ func (e *explainer) knowledge() *knowledge {
 	k.whyNotUpdated, k.differingHosts = e.mismatches.current()
 	k.publishedObjects, k.outdatedHosts = e.synchronization.LastComplete(time.Now())
 	k.facts = e.facts.objects()
+	k.examiner = finding.NewExaminer(e.facts.config.Installation, e.rules, nil, k.facts)
 	k.ruleFacts = sync.OnceValue(func() policy.Facts { return e.facts.of(k.facts, k.snapshot) })
 	return k
 }
@@ -116,8 +120,23 @@ func (r *reasons) forChanges(pending []deletion.Verdict) func(*write.Entry) stri
 	}
 }
 
-// Explain returns the state of a host name in each view that has a zone for it.
-func (p *Provider) Explain(host string) []Name { return p.explainer.knowledge().explain(host) }
+// Explain returns the state of a host name in each view that has a zone for it. It only examines the objects that request the name, so
+// it can be called for many names.
+func (p *Provider) Explain(host string) []Name {
+	return p.ExplainWith(host, finding.NewExaminer(p.config.Installation, p.config.Policy, nil, nil))
+}
+
+// ExplainWith is Explain with the result of Examiner. It exists for the commands and web pages.
+func (p *Provider) ExplainWith(host string, examiner *finding.Examiner) []Name {
+	k := p.explainer.knowledge()
+	k.examiner = examiner
+	return k.explain(host)
+}
+
+// Examiner returns an examiner of all current objects. flags is nil if those of external-dns are unknown.
+func (p *Provider) Examiner(flags finding.Flags) *finding.Examiner {
+	return finding.NewExaminer(p.config.Installation, p.config.Policy, flags, p.facts.objects())
+}
 
 // Names returns a page of the names that match a query. A query for Suspicious names also ends Quiet, because `spokedns confirm` waits for
 // the next synchronization.

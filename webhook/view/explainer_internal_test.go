@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -36,6 +37,7 @@ func TestStateFollowsFromKnowledge(t *testing.T) {
 		}
 		k.decisions = decided(policy.Keep)
 		change(k)
+		k.examiner = finding.NewExaminer(finding.Installation{}, k.rules, nil, nil)
 		if got := k.explain(host); len(got) != 1 || got[0].State != want || len(got[0].Records) != 1 {
 			t.Errorf("got %+v, want the state %s, and one record", got, want)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -86,6 +87,8 @@ type Name struct {
 	Until     time.Time `json:"until,omitzero"` // the end of the situation Delayed
 
 	Hints []string `json:"hints,omitempty"` // which rules, filters, sources or annotations cause the state; only from Explain
+
+	Findings []finding.Finding `json:"-"` // what Why and Hints say about objects; only from Explain, for the commands
 
 	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // its records are kept until a user confirms their deletion
 	RecordsUnknown  bool `json:"recordsUnknown,omitempty"`  // its zone cannot be read
@@ -186,7 +189,8 @@ func (k *knowledge) explain(host string) []Name {
 	for _, v := range k.views.All {
 		if zone, isInUse := k.zoning.ZoneOf(v, host); zone != "" {
 			n := k.name(v, zone, host)
-			n.Hints = slices.Concat(k.hints(&n), origins(k.claims(host), host), k.undoneEdits(n.History))
+			n.Findings = k.findings(&n)
+			n.Hints = slices.Concat(n.otherFindings(), k.hints(&n), origins(k.claims(host), host), k.undoneEdits(n.History))
 			n.RecordsUnknown = !isInUse
 			names = append(names, n)
 		}

@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -62,6 +63,24 @@ func TestANameBehindNAT(t *testing.T) {
 		synchronizeAndExpect("no mapping", "", unmapped)
 		if why := in.rig.Explain(host)[0].Why; !strings.Contains(why, "target hub has no mapping for 10.20.0.8") {
 			t.Errorf("the explanation is %q", why)
+		}
+	})
+}
+
+func TestABlockedDeletionNamesTheMissingMapping(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := withReaddressingSetup(t, behindNAT("10.20.0.0/29", "203.0.113.0/29"))
+		for _, address := range []string{"10.20.0.1", "10.20.0.8"} {
+			objects := []object{in.ingress("api", "api.example.org", "10.20.0.2")}
+			for i := range 25 {
+				objects = append(objects, in.ingress(fmt.Sprint("h", i), fmt.Sprintf("h%d.example.org", i), address))
+			}
+			in.updateObjects(objects)
+			in.synchronize(t)
+			in.synchronize(t)
+		}
+		if n := in.rig.Explain("h0.example.org")[0]; !n.DeletionBlocked || !strings.Contains(n.Why, "has no mapping for 10.20.0.8") {
+			t.Errorf("got %s: %s", n.State, n.Why)
 		}
 	})
 }

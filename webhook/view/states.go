@@ -3,12 +3,14 @@ package view
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -65,7 +67,7 @@ func (k *knowledge) stateWithoutOutages(v *zones.View, host string, exists bool)
 	case k.failedChanges[key] != "" && !isKeptOnPurpose:
 		return Failed, k.failedChanges[key]
 	case isDeletionPending:
-		return stateOf(verdict), verdict.Explanation()
+		return stateOf(verdict), k.explainVerdict(verdict)
 	case changed:
 		return Waiting, "external-dns has not synchronized since an object that requests the name has changed"
 	case k.wasReread != nil && k.wasReread(host):
@@ -124,8 +126,7 @@ func (k *knowledge) stateBeforeCreation(v *zones.View, host string, d decision) 
 	case !k.wasInLastResponse(v, host):
 		return Dropped, cmp.Or(d.detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
 	}
-	return Waiting, "external-dns creates the record in its next synchronization. " +
-		"If it does not, check its --managed-record-types and --domain-filter. `spokedns doctor` checks all its flags"
+	return Waiting, k.whyNotCreated(host)
 }
 
 // stateOf returns the state of a name whose deletion is pending.
@@ -168,15 +169,19 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 	case owner.State != zones.Ours:
 		return Foreign, "external-dns does not own it: its owner ID is " + owner.ID
 	}
-	return Leaving, k.findingFor(v, host).Reason
+	found := k.findingFor(v, host)
+	return Leaving, cmp.Or(k.causeOf(found.Object, host), found.Reason)
 }
 
 // stateOfMissing returns the state of a name that has no records, and that external-dns does not request.
 func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why string) {
 	found := k.findingFor(v, host)
+	cause := k.causeOf(found.Object, host)
 	switch {
 	case found.Cause == retention.NotSelected && k.lacksAddress(found.Object, host):
-		return Dropped, found.Reason
+		return Dropped, cmp.Or(cause, found.Reason)
+	case cause != "":
+		return Unasked, cause
 	case found.Cause == retention.ExcludedByRule:
 		return Unasked, "external-dns does not report " + found.Object.String() + ", and the rules exclude it from this view"
 	default:
@@ -184,9 +189,15 @@ func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why str
 	}
 }
 
-// findingFor returns what would be decided about the address of a host that external-dns does not request.
+// findingFor returns what would be decided about the address of a host that external-dns does not request. If its objects only request
+// other records, such as SRV, it decides about the first of those.
 func (k *knowledge) findingFor(v *zones.View, host string) retention.Finding {
-	record := retention.NewRecord(v.Name, host, endpoint.RecordTypeA, "", nil, "", false)
+	typ, objects := endpoint.RecordTypeA, finding.Requesters(k.facts, host)
+	requestsAddress := slices.ContainsFunc(objects, func(c *claim.Claim) bool { return !c.OnlyBeside(host) })
+	if len(objects) > 0 && !requestsAddress && len(objects[0].Others[host]) > 0 {
+		typ, _, _ = strings.Cut(objects[0].Others[host][0], " ")
+	}
+	record := retention.NewRecord(v.Name, host, typ, "", nil, "", false)
 	if len(k.decisions) == 0 && k.emptiesZones {
 		record.Filter = retention.EmptyLabelFilter // external-dns requests nothing on purpose, before the cluster is removed
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -64,6 +65,8 @@ type Config struct {
 	Claims     Claims // nil if no rule needs objects
 	// IngressClasses returns the IngressClasses of the cluster. It is nil if they are unknown.
 	IngressClasses func() []string
+	// Installation, if set, adds causes to the explanations of names. It exists for the webhook of this module.
+	Installation finding.Installation
 	// LastDefaultClass, if set, returns policy.Facts.LastDefaultClass.
 	LastDefaultClass func() string
 	// Changes returns the latest changes of the claims. It is nil if they are unknown.

@@ -131,7 +131,7 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		// A new label makes the filter exclude c. Its name is kept for a few minutes.
 		dns.setObjects([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
 		after(time.Minute, "just filtered", a, b, c)
-		if why := dns.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "externalDNSFilters.labelFilter excludes it") {
+		if why := dns.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "excludes it (externalDNSFilters.labelFilter") {
 			t.Errorf("the reason is %q", why)
 		}
 

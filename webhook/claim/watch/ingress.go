@@ -41,6 +41,7 @@ func (l loadBalancerAddresses) targets() []string {
 func (r *reader) behindLoadBalancer(kind string, m *meta, inSpec, inStatus []string) *claim.Claim {
 	c := r.baseClaim(kind, m)
 	c.Targets = firstNonNil(r.targetAnnotation(m), inStatus)
+	r.setSpecHosts(c, m, inSpec...)
 	if r.isIgnored(m) {
 		return c
 	}
@@ -73,8 +74,10 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 	c := r.baseClaim("ingress", m)
 	inStatus := status.targets()
 	c.Targets = firstNonNil(r.targetAnnotation(m), inStatus)
+	defined, inTLS := spec.hosts()
+	r.setSpecHosts(c, m, append(defined, inTLS...)...)
 	if !r.isIgnored(m) {
-		r.setIngressHosts(c, m, spec)
+		r.setIngressHosts(c, m, defined, inTLS)
 		c.Pending = c.Targets == nil
 		r.setWithoutAddress(c)
 		r.setIngressServices(c, spec)
@@ -87,16 +90,18 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 	return &ingress{base: c, status: inStatus}
 }
 
-// setIngressHosts sets Claim.Hosts and Claim.OnlyInTLS.
-func (r *reader) setIngressHosts(c *claim.Claim, m *meta, spec *ingressSpec) {
-	var defined, inTLS []string
+func (spec *ingressSpec) hosts() (defined, inTLS []string) {
 	for _, rule := range spec.Rules {
 		defined = append(defined, rule.Host)
 	}
 	for _, tls := range spec.TLS {
 		inTLS = append(inTLS, tls.Hosts...)
 	}
+	return defined, inTLS
+}
 
+// setIngressHosts sets Claim.Hosts and Claim.OnlyInTLS.
+func (r *reader) setIngressHosts(c *claim.Claim, m *meta, defined, inTLS []string) {
 	annotated := r.hostnames(m, "hostname")
 	if source, ok := r.annotation(m, "ingress-hostname-source"); ok {
 		switch strings.ToLower(source) {

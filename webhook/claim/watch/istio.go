@@ -36,12 +36,13 @@ func readIstioGateway(r *reader, m *meta, spec *istioGatewaySpec, _ *ignoredPart
 	if v, _ := r.annotation(m, "ingress"); v != "" {
 		g.ingress = parseReference(v, m.Namespace)
 	}
+	var names []string
+	for _, server := range spec.Servers {
+		names = append(names, withoutNamespaces(server.Hosts)...)
+	}
+	r.setSpecHosts(g.base, m, names...)
 	if !r.isIgnored(m) {
-		names := r.hostnames(m, "hostname")
-		for _, server := range spec.Servers {
-			names = append(names, withoutNamespaces(server.Hosts)...)
-		}
-		g.base.Hosts = canonicalHosts(names...)
+		g.base.Hosts = canonicalHosts(append(names, r.hostnames(m, "hostname")...)...)
 	}
 	return g
 }
@@ -101,8 +102,10 @@ type virtualServiceSpec struct {
 func readVirtualService(r *reader, m *meta, spec *virtualServiceSpec, _ *ignoredPart) object {
 	v := &virtualService{base: r.baseClaim("virtualservice", m), exportTo: spec.ExportTo, reader: r}
 	v.base.Targets = r.targetAnnotation(m)
+	names := withoutNamespaces(spec.Hosts)
+	r.setSpecHosts(v.base, m, names...)
 	if !r.isIgnored(m) {
-		v.hosts = append(withoutNamespaces(spec.Hosts), r.hostnames(m, "hostname")...)
+		v.hosts = append(names, r.hostnames(m, "hostname")...)
 	}
 	for _, g := range spec.Gateways {
 		if g != "" && g != "mesh" { // "mesh" stands for the sidecars, which accept no requests from outside the cluster

@@ -21,6 +21,7 @@ type openShiftRouteStatus struct {
 func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *openShiftRouteStatus) object {
 	c := r.baseClaim("route", m)
 	c.Targets = r.targetAnnotation(m)
+	r.setSpecHosts(c, m, spec.Host)
 	if r.isIgnored(m) {
 		return standalone{c}
 	}

@@ -20,7 +20,7 @@ import (
 type Keep struct {
 	Label      func(key string) bool
 	Annotation func(key string) bool
-	// Ignored selects those of the other labels and annotations that are kept in Claim.Ignored.
+	// Ignored selects those of the other labels and annotations that are kept in Claim.Ignored. It also enables Claim.SpecHosts.
 	Ignored func(key string) bool
 	// Services enables Claim.Services.
 	Services bool
@@ -189,6 +189,18 @@ func (r *reader) targetAnnotation(m *meta) []string {
 func (r *reader) isIgnored(m *meta) bool {
 	v, ok := r.annotation(m, "controller")
 	return ok && v != annotation.OwnController
+}
+
+// setSpecHosts sets Claim.SpecHosts.
+func (r *reader) setSpecHosts(c *claim.Claim, m *meta, hosts ...string) {
+	if r.keep.Ignored == nil || len(c.Annotations) == 0 {
+		return
+	}
+	_, hasIngressSource := r.annotation(m, "ingress-hostname-source")
+	_, hasGatewaySource := r.annotation(m, "gateway-hostname-source")
+	if r.isIgnored(m) || hasIngressSource || hasGatewaySource {
+		c.SpecHosts = canonicalHosts(hosts...)
+	}
 }
 
 // splitList splits a list in the same way as external-dns, so that every name that external-dns publishes has a claim.

@@ -120,6 +120,7 @@ type routeStatus struct {
 
 func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeStatus) object {
 	out := &route{base: r.baseClaim(p.kind, m), protocols: p.protocols, reader: r}
+	r.setSpecHosts(out.base, m, spec.Hostnames...)
 	if !r.isIgnored(m) {
 		out.hosts = r.routeHosts(m, spec.Hostnames)
 	}

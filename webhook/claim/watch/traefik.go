@@ -21,15 +21,16 @@ func readIngressRoute(kind string) func(*reader, *meta, *ingressRouteSpec, *igno
 		c := r.baseClaim(kind, m)
 		c.Targets = r.targetAnnotation(m)
 		c.IngressClass = intern(cmp.Or(spec.IngressClassName, m.Annotations[ingressClassAnnotation]))
+		var names []string
+		var backends []serviceRef
+		for _, route := range spec.Routes {
+			names = append(names, matchedHosts(route.Match)...)
+			backends = append(backends, route.Services...)
+		}
+		r.setSpecHosts(c, m, names...)
 		if !r.isIgnored(m) {
-			names := r.hostnames(m, "hostname")
-			var backends []serviceRef
-			for _, route := range spec.Routes {
-				names = append(names, matchedHosts(route.Match)...)
-				backends = append(backends, route.Services...)
-			}
 			r.setServices(c, backends)
-			c.Hosts = canonicalHosts(names...)
+			c.Hosts = canonicalHosts(append(names, r.hostnames(m, "hostname")...)...)
 			if c.Targets == nil && r.keep.WithoutAddress {
 				c.WithoutAddress = c.Hosts
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -93,7 +94,7 @@ func (s *Session) gatewayAnnotations() (warnings []string) {
 	}
 	hosts := s.settings.Manifests().GatewayHostnames()
 	for _, host := range slices.Sorted(maps.Keys(hosts)) {
-		if len(requesters(s.Watcher().Snapshot(), host)) == 0 && s.isInZoneOfAView(host) {
+		if len(finding.Requesters(s.Watcher().Snapshot(), host)) == 0 && s.isInZoneOfAView(host) {
 			warnings = append(warnings, fmt.Sprintf("%s is not published, because external-dns does not read the hostname annotation of %s: "+
 				"put it on a route, or into spec.infrastructure.annotations for the Gateway's Service", host, hosts[host]))
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -53,6 +54,7 @@ func (s *Session) Preview(ctx context.Context, baseline map[string]Zones) (*prev
 		p.Warnings = s.unownedWarnings(s.markUnowned(p))
 	}
 	s.addWarnings(p)
+	s.addFindings(p)
 	p.Sort()
 	for i := range p.Views {
 		p.Notes = append(p.Notes, p.Views[i].PublishedDespiteDrop()...)
@@ -165,7 +167,9 @@ func (s *Session) explainDeletion(n *preview.Name) {
 	objects := s.Watcher().Snapshot()
 	var reasons []string
 	for _, ref := range s.formerRequesters(n) {
-		if !slices.ContainsFunc(requesters(objects, n.Host), func(c *claim.Claim) bool { return c.Ref == ref }) {
+		c := objects.ByRef(ref)
+		isExplained := c != nil && s.Examiner().Why(c, n.Host, finding.Unreported).IsCause()
+		if !isExplained && !slices.Contains(finding.Requesters(objects, n.Host), c) {
 			reasons = append(reasons, manifest.RefOf(ref).String()+" "+s.whyGone(objects, ref))
 		}
 	}
@@ -185,7 +189,7 @@ func (s *Session) explainDeletion(n *preview.Name) {
 // formerRequesters returns the objects that requested a name before the planned change, or else the object in its ownership record.
 func (s *Session) formerRequesters(n *preview.Name) (refs []claim.Ref) {
 	if base := s.settings.base; base != nil {
-		for _, c := range requesters(base.Watcher().Snapshot(), n.Host) {
+		for _, c := range finding.Requesters(base.Watcher().Snapshot(), n.Host) {
 			refs = append(refs, c.Ref)
 		}
 	}

@@ -67,22 +67,7 @@ func (h *diagnosisHandler) withPages(pages http.Handler) http.Handler {
 func (h *diagnosisHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	report := diagnosis.Judge(h.state(r.Context()))
-	report.Misspelled = h.misspelledZones()
-	_ = json.NewEncoder(w).Encode(report) // fails only if the client has disconnected
-}
-
-func (h *diagnosisHandler) misspelledZones() []string {
-	f, watcher := h.server.Configuration(), h.server.Watcher()
-	if f == nil || watcher == nil {
-		return nil
-	}
-	var zones []string
-	for _, v := range f.Views {
-		zones = append(zones, v.CanonicalZones()...)
-	}
-	slices.Sort(zones)
-	return diagnosis.MisspelledZones(slices.Compact(zones), f.Policy().RequestedHosts(watcher.Snapshot()))
+	_ = json.NewEncoder(w).Encode(diagnosis.Judge(h.state(r.Context()))) // fails only if the client has disconnected
 }
 
 func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
@@ -111,6 +96,9 @@ func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
 		state.Examples = append(state.Examples, listing.Names...)
 	}
 	state.Doubtful = p.Doubtful(diagnosis.MaxDoubtful)
+	if s.watcher != nil {
+		state.Misspelled = diagnosis.MisspelledZones(p.Zones(), s.Configuration().Policy().RequestedHosts(s.watcher.Snapshot()))
+	}
 	return state
 }
 

@@ -7,11 +7,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -54,7 +56,7 @@ func (s pageSource) Health() view.Health {
 
 // Explain implements page.Source. It adds the text of the rules.
 func (s pageSource) Explain(host string) []view.Name {
-	names := s.Provider.Explain(host)
+	names := s.ExplainWith(host, s.Examiner(nil))
 	for i := range names {
 		names[i].RuleText = s.file.Rule(names[i].View, names[i].Rule)
 	}
@@ -69,30 +71,16 @@ type objectPageSource struct {
 
 var _ page.Objects = objectPageSource{}
 
-// Explain implements page.Source. It adds what is wrong with the objects of the name, or the similar names if it has none.
+// Explain implements page.Source. It adds the similar names if no object is meant to request the name.
 func (s objectPageSource) Explain(host string) []view.Name {
-	names := s.pageSource.Explain(host)
-	objects, keys := s.watcher.Snapshot(), MetadataKeys(s.file)
-	requesters := slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool { return !c.Requests(host) })
-	var causes, hints []string // Only a cause can be why external-dns does not request the name.
-	for _, c := range requesters {
-		if problem := ObjectProblem(s.watcher, c); problem != "" {
-			causes = append(causes, c.String()+" requests the name, but "+problem)
-		}
-		for _, mistake := range keys.Mistakes(c) {
-			hints = append(hints, c.String()+": "+mistake)
-		}
+	names, objects := s.pageSource.Explain(host), s.watcher.Snapshot()
+	if slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool { return c.Requests(host) }) {
+		return names
 	}
-	isMissing := func(n view.Name) bool { return n.State == view.Unasked || n.State == view.Leaving }
-	if len(requesters) == 0 && slices.ContainsFunc(names, isMissing) {
-		causes, hints = failedRequests(keys, host, objects), similarNames(host, objects)
-	}
-
+	similar := sync.OnceValue(func() []string { return similarNames(host, objects) })
 	for i := range names {
-		if n := &names[i]; n.State == view.Unasked && len(causes) >= max(len(requesters), 1) {
-			n.Why, n.Hints = causes[0], slices.Concat(causes[1:], hints, n.Hints)
-		} else {
-			n.Hints = slices.Concat(causes, hints, n.Hints)
+		if n := &names[i]; (n.State == view.Unasked || n.State == view.Leaving) && !n.HasKnownCause() {
+			n.Hints = slices.Concat(similar(), n.Hints)
 		}
 	}
 	return names
@@ -113,17 +101,25 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 		return nil, err
 	}
 	claims := s.watcher.Snapshot()
-	switch c := claims.ByRef(object); {
-	case c == nil:
+	c := claims.ByRef(object)
+	if c == nil {
 		return nil, errorForUnknownObject(object, claims)
-	case len(c.Hosts) > 0:
+	}
+	if slices.ContainsFunc(c.Hosts, func(host string) bool { return s.Provider.Explain(host) != nil }) {
+		return c.Hosts, nil
+	}
+
+	first := slices.Concat(c.Hosts, c.Unserved, []string{finding.NoHost})[0]
+	switch why := s.Examiner(nil).Why(c, first, finding.Unreported); {
+	case len(c.Hosts) > 0 && why.Kind != finding.Mistake:
 		return c.Hosts, nil
 	case len(c.Unserved) > 0:
 		// Every new route begins like this, so the error is temporary, unlike page.NotFound.
-		return nil, fmt.Errorf("%s requests names, but no Gateway accepts it: %s", object, s.whyUnserved(object, c.Unserved[0]))
+		reason := cmp.Or(why.Reason, "no Gateway accepts it: check its Accepted condition")
+		return nil, fmt.Errorf("%s requests names, but %s", object, reason)
 	default:
-		why := cmp.Or(whyWithoutName(MetadataKeys(s.file), c), "external-dns finds none in its spec or annotations")
-		return nil, page.NotFound(object.String() + " requests no host name: " + why)
+		reason := cmp.Or(why.Reason, "external-dns finds none in its spec or annotations")
+		return nil, page.NotFound(object.String() + " requests no host name: " + reason)
 	}
 }
 
@@ -140,13 +136,4 @@ func errorForUnknownObject(object claim.Ref, claims claim.Facts) error {
 		why = "the kind must be one of " + strings.Join(claim.Kinds(), ", ")
 	}
 	return page.NotFound(fmt.Sprintf("%s: the webhook does not watch objects of this kind: %s", object, why))
-}
-
-// whyUnserved returns why no Gateway accepts a host of a route. host is "" if the route only has the host names of its listeners.
-func (s objectPageSource) whyUnserved(route claim.Ref, host string) string {
-	const generalAdvice = "check its Accepted condition"
-	if host == "" {
-		return generalAdvice
-	}
-	return cmp.Or(s.watcher.Attachment(route, host).Rejected, generalAdvice)
 }

@@ -294,6 +294,7 @@ func (s *Server) newProvider(
 		Metrics:        s.metrics,
 		Places:         map[string]string{},
 		OtherSources:   !f.WatchesAllSources(),
+		Installation:   s.installation(f),
 		Manages:        s.invocation.Manages,
 	}
 	for i, v := range f.Views {

@@ -196,9 +196,9 @@ func (s *session) query(ctx context.Context) (*Table, error) {
 	}
 	hosts := slices.AppendSeq(provider.Hosts(), claim.Hosts(objects))
 	slices.Sort(hosts)
-	blocked := provider.Health().Stopped
+	blocked, examiner := provider.Health().Stopped, s.Examiner()
 	for _, host := range slices.Compact(hosts) {
-		t.Add(host, objects.ByHost(host), s.ExplainName(host), blocked)
+		t.Add(host, objects.ByHost(host), s.ExplainName(host, examiner), blocked)
 	}
 
 	queries, ctx := errgroup.WithContext(ctx)

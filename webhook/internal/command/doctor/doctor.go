@@ -22,7 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun"
-	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/internal/server/delegation"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -61,7 +61,7 @@ type doctor struct {
 	targets   map[string]policy.Target // as configured; outside the pod, those of file detect no addresses
 	settings  *dryrun.Settings
 	rules     *policy.Policy
-	selection *externaldns.Selection // nil if the flags of external-dns are unknown
+	selection finding.Flags // nil if the flags of external-dns are unknown
 	resolver  *delegation.Resolver
 	cluster   *server.Server // only reads objects; nil without a cluster
 }
@@ -151,8 +151,8 @@ func (d *doctor) check(ctx context.Context) *report {
 	for _, probableMistake := range d.file.Doubts() {
 		all.add(warning, "rules", probableMistake.Error(), "")
 	}
-	dnsZonesByView := d.checkCluster(ctx, all)
 	d.checkFlags(all)
+	dnsZonesByView := d.checkCluster(ctx, all)
 
 	var parts []*report // one for each view and zone, so that parallel checks have a fixed order
 	var running errgroup.Group
@@ -187,12 +187,13 @@ func (d *doctor) check(ctx context.Context) *report {
 
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
+		all.explained = append(all.explained, part.explained...)
 	}
 	if !slices.ContainsFunc(parts, (*report).explainsZones) {
 		all.add(warning, "zones", "no view has found a zone, so nothing is published", fixForMissingZone)
 	}
 	// The running webhook is asked last, to compare its report with the results so far, but its report is shown first.
-	all.Checks = append(d.checkLeader(ctx, all.Checks), all.Checks...)
+	all.Checks = append(all.withoutRepeated(d.checkLeader(ctx, all.Checks)), all.Checks...)
 	return all
 }
 

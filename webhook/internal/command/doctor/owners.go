@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -90,6 +91,7 @@ func (z *zone) checkUnowned(registry ownership.Registry) {
 		z.add(warning, "owners",
 			"this cluster requests "+describe(requested)+", whose records have no ownership record, and are never updated",
 			"unless another program manages them, run `spokedns takeover`")
+		z.markExplained(requested...)
 	}
 }
 
@@ -102,14 +104,14 @@ func (z *zone) checkOtherFamily(all []owners.Owned, ownID string) {
 			isOwnName[o.Record.Name] = true
 		}
 	}
-	found := findings{}
+	found := finding.Summary{}
 	for _, r := range z.records {
 		isPlainAddress := zones.IsAddressOrCNAME(r.Type) && r.SetID == "" && r.Attrs == nil
 		if isPlainAddress && isOwnName[r.Name] && !hasOwner[r.Key] {
-			found.add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated")
+			found.Add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated")
 		}
 	}
-	found.report(z.report, warning, "owners",
+	z.addAll(warning, "owners", found,
 		"unless it is intended, delete it, or give the target an address of that family, and run `spokedns takeover`")
 }
 

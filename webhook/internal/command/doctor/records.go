@@ -5,11 +5,12 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 )
 
 // checkRecords warns of records that a server accepts, but that clients cannot use.
 func (z *zone) checkRecords() {
-	brokenRecords(z.zone, z.records).report(z.report, warning, "records", "correct the record, or the object or rule that requests it")
+	z.addAll(warning, "records", brokenRecords(z.zone, z.records), "correct the record, or the object or rule that requests it")
 }
 
 // zoneIndex has what the records of a zone say about the targets of other records.
@@ -20,7 +21,7 @@ type zoneIndex struct {
 }
 
 // brokenRecords returns the mistakes that a zone shows by itself.
-func brokenRecords(zone string, records []backend.RRset) findings {
+func brokenRecords(zone string, records []backend.RRset) finding.Summary {
 	index := zoneIndex{zone: zone, exists: map[string]bool{}, aliases: map[string]string{}}
 	for _, r := range records {
 		index.exists[r.Name] = true
@@ -33,17 +34,17 @@ func brokenRecords(zone string, records []backend.RRset) findings {
 		}
 	}
 
-	found := findings{}
+	found := finding.Summary{}
 	for _, r := range records {
 		switch {
 		case r.Type == "TXT":
-			found.add(r.Name, checkPolicies(r.Values))
+			found.Add(r.Name, checkPolicies(r.Values))
 		case strings.Contains(r.Name, "."+zone+"."+zone):
-			found.add(r.Name, "the name has its zone twice")
+			found.Add(r.Name, "the name has its zone twice")
 		case slices.Contains([]string{"CNAME", "MX", "SRV", "NS"}, r.Type):
 			for _, value := range r.Values {
 				if why := index.checkTarget(r.Key, targetIn(value)); why != "" {
-					found.add(r.Name, "its "+r.Type+" record points to "+targetIn(value)+", which "+why)
+					found.Add(r.Name, "its "+r.Type+" record points to "+targetIn(value)+", which "+why)
 				}
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
 
@@ -34,11 +35,19 @@ const (
 type report struct {
 	Checks []result `json:"checks"`
 
-	view, zone string // add copies them into each result
+	view, zone string     // add copies them into each result
+	explained  []viewHost // see markExplained
 }
 
 func (r *report) add(s status, check, message, fix string) {
 	r.Checks = append(r.Checks, result{Status: s, View: r.view, Zone: r.zone, Check: check, Message: message, Fix: fix})
+}
+
+// addAll adds a line for each problem.
+func (r *report) addAll(s status, check string, problems finding.Summary, fix string) {
+	for _, line := range problems.Lines() {
+		r.add(s, check, line, fix)
+	}
 }
 
 // explainsZones reports whether the report shows that a zone was found, or why not.
@@ -94,11 +103,24 @@ func (r *report) writeTable(to io.Writer, count map[status]int) error {
 	return table.Flush()
 }
 
+// maxWarnings is the number of warnings that the table shows for one check of a zone.
+const maxWarnings = 15
+
 // writeLines prints the checks that have one of the statuses.
 func (r *report) writeLines(to io.Writer, statuses ...status) {
+	warnings := map[[3]string]int{}
 	for _, c := range r.Checks {
 		if !slices.Contains(statuses, c.Status) {
 			continue
+		}
+		if c.Status == warning {
+			check := [3]string{c.View, c.Zone, c.Check}
+			switch warnings[check]++; {
+			case warnings[check] == maxWarnings+1:
+				c.Message, c.Fix = "this check has more warnings. --output=json shows all", ""
+			case warnings[check] > maxWarnings:
+				continue
+			}
 		}
 		word := string(c.Status)
 		if c.Status == failed || c.Status == warning {

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 )
 
@@ -58,17 +59,17 @@ func (d *doctor) checkVersion(ctx context.Context, api *listwatch.Client, source
 // checkGateways reports annotations of Gateways that external-dns only reads from routes.
 func (d *doctor) checkGateways(ctx context.Context, api *listwatch.Client, r *report) {
 	keys := server.MetadataKeys(d.file)
-	found := findings{}
+	found := finding.Summary{}
 	_, err := api.List(ctx, "/apis/gateway.networking.k8s.io/v1/gateways", url.Values{}, func(read listwatch.Decode) error {
 		var gateway metav1.PartialObjectMetadata
 		err := read(&gateway)
 		for _, mistake := range keys.MistakesOfGateway(gateway.Annotations) {
-			found.add("gateway/"+gateway.Namespace+"/"+gateway.Name, mistake)
+			found.Add("gateway/"+gateway.Namespace+"/"+gateway.Name, mistake)
 		}
 		return err
 	})
 	if err != nil {
 		r.add(skipped, "objects", "the annotations of Gateways are not checked: "+err.Error(), "")
 	}
-	found.report(r, warning, "objects", "move the annotation")
+	r.addAll(warning, "objects", found, "move the annotation")
 }

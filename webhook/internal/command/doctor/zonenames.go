@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/internal/spelling"
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/zonesource"
@@ -17,20 +16,13 @@ func (d *doctor) checkSpelling(zones []string, r *report) {
 	if d.cluster == nil {
 		return
 	}
-	var outside []string
-	missed := map[string][]string{} // by zone
-	for host := range d.rules.RequestedHosts(d.cluster.Watcher().Snapshot()) {
-		if zone := diagnosis.MissedZone(host, zones); zone != "" {
-			missed[zone] = append(missed[zone], host)
-		} else if !slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(host, zone) }) {
-			outside = append(outside, host)
+	_, outside := diagnosis.SortIntoZones(zones, d.rules.RequestedHosts(d.cluster.Watcher().Snapshot()))
+	for _, zone := range slices.Sorted(maps.Keys(outside)) {
+		if names := describe(outside[zone]); zone == "" {
+			r.add(passed, "zones", "the view has no zone for "+names, "")
+		} else {
+			r.add(warning, "zones", "the view has the zone "+zone+", but none for "+names, "correct the zone or these names")
 		}
-	}
-	if len(outside) > 0 {
-		r.add(passed, "zones", "the view has no zone for "+describe(outside), "")
-	}
-	for _, zone := range slices.Sorted(maps.Keys(missed)) {
-		r.add(warning, "zones", "the view has the zone "+zone+", but none for "+describe(missed[zone]), "correct the zone or these names")
 	}
 }
 

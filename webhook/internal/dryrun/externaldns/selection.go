@@ -61,15 +61,24 @@ func (s *Selection) DomainFlags() string {
 // Manages reports whether the domain filters select a host name.
 func (s *Selection) Manages(host string) bool { return s.filter.Match(host) }
 
-// ExcludedBy returns the flags that can keep external-dns from reporting a host of an object that it reads; "" if none is set.
+// ExcludedBy returns the flags that keep external-dns from publishing a host of an object that it reads, or "".
 func (s *Selection) ExcludedBy(c *claim.Claim, host string) string {
 	nets := endpoint.NewTargetNetFilterWithExclusions(s.config.TargetNetFilter, s.config.ExcludeTargetNets)
 	if s.newerFlags.targets.IsEnabled() {
 		nets = s.newerFlags.targets
 	}
 	switch targets := c.TargetsOf(host); {
+	case !s.Manages(host):
+		return s.DomainFlags()
 	case nets.IsEnabled() && len(targets) > 0 && !slices.ContainsFunc(targets, nets.Match):
 		return "--target-net-filter or --exclude-target-net"
+	}
+	return ""
+}
+
+// IgnoredBy returns the flag that hides a field in which an object may have a host, or "". Another field can have the host, too.
+func (s *Selection) IgnoredBy(c *claim.Claim, host string) string {
+	switch {
 	case s.config.IgnoreHostnameAnnotation && strings.Contains(annotation(c, "hostname")+annotation(c, "internal-hostname"), host):
 		return "--ignore-hostname-annotation"
 	case c.Kind == "ingress" && s.config.IgnoreIngressRulesSpec && !slices.Contains(c.OnlyInTLS, host):
@@ -84,22 +93,15 @@ func (s *Selection) ExcludedBy(c *claim.Claim, host string) string {
 func (s *Selection) UnmanagedTypes(c *claim.Claim, host string) (types []string) {
 	for _, record := range c.Others[host] { // records other than addresses, each beginning with its type
 		typ, _, _ := strings.Cut(record, " ")
-		if !plan.IsManagedRecord(typ, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes) && !slices.Contains(types, typ) {
-			types = append(types, typ)
-		}
+		types = append(types, typ)
 	}
-	return types
-}
-
-// UnmanagedTargetTypes is like UnmanagedTypes for the addresses and host names of an object, which a rule may replace.
-func (s *Selection) UnmanagedTargetTypes(c *claim.Claim, host string) (types []string) {
 	for _, target := range c.TargetsOf(host) {
-		typ := endpoint.SuitableType(target)
-		if !plan.IsManagedRecord(typ, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes) && !slices.Contains(types, typ) {
-			types = append(types, typ)
-		}
+		types = append(types, endpoint.SuitableType(target))
 	}
-	return types
+	slices.Sort(types)
+	return slices.DeleteFunc(slices.Compact(types), func(typ string) bool {
+		return plan.IsManagedRecord(typ, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes)
+	})
 }
 
 // annotation returns an annotation of external-dns. A claim only has the annotations with a prefix that external-dns reads.

@@ -10,9 +10,6 @@ import (
 
 	"github.com/sirupsen/logrus" //nolint:depguard // the log of external-dns
 	"sigs.k8s.io/external-dns/endpoint"
-	"sigs.k8s.io/external-dns/source/annotations"
-
-	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // warnings collects the warnings and errors that external-dns logs. A repeated message is only kept once.
@@ -87,15 +84,6 @@ func (e *ExternalDNS) InvalidRecords() map[string]string {
 	e.warnings.mu.Lock()
 	defer e.warnings.mu.Unlock()
 	return e.warnings.invalid
-}
-
-// InvalidTTL returns why external-dns ignores the TTL annotation of an object, or "".
-func InvalidTTL(c *claim.Claim) string {
-	value := annotation(c, "ttl")
-	if value == "" || annotations.TTLFromAnnotations(map[string]string{annotations.TtlKey: value}, c.Ref.String()).IsConfigured() {
-		return ""
-	}
-	return fmt.Sprintf("%s: ttl %q: must be a positive number of seconds, or a duration such as 5m", c.Ref, value)
 }
 
 // Warnings returns what external-dns warned about, except InvalidRecords.

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -135,7 +136,10 @@ func linesAbout(names []view.Name, countNote func(hosts int) string) (all []Resu
 		hosts[why][n.Host] = true
 	}
 	for _, n := range examples[:min(len(examples), maxReasons)] {
-		all = append(all, resultForName(n, n.Host+": "+n.State.Text()+countNote(len(hosts[generalWhy(n)]))+": "+whyOf(n)))
+		same := slices.Sorted(maps.Keys(hosts[generalWhy(n)]))
+		line := resultForName(n, n.Host+": "+n.State.Text()+countNote(len(same))+": "+whyOf(n))
+		line.Hosts = same
+		all = append(all, line)
 	}
 	return all
 }

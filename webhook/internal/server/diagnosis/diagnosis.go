@@ -30,6 +30,8 @@ type Result struct {
 	Check   string `json:"check"`
 	Message string `json:"message"`
 	Fix     string `json:"fix,omitempty"`
+	// Hosts are the names that a line of the check "names" stands for, as far as the webhook has examined them.
+	Hosts []string `json:"hosts,omitempty"`
 	// Refusal is set if a DNS service responds, but does not let the webhook read the zone. It is a backend.Kind: denied or rejected.
 	Refusal string `json:"refusal,omitempty"`
 }
@@ -57,16 +59,18 @@ type State struct {
 	Counts      map[view.State]int
 	Examples    []view.Name // some names in each of ReportedStates
 	Doubtful    []view.Name // see view.Provider.Doubtful
+	Misspelled  []string    // see Report.Misspelled
 	Metrics     []Series
 }
 
 // Judge returns the results of all checks.
 func Judge(s *State) Report {
 	if s.Health.Standby != "" {
-		return Report{Checks: s.checkStandby(), Settling: true}
+		return Report{Checks: s.checkStandby(), Settling: true, Misspelled: s.Misspelled}
 	}
 	checks := slices.Concat([]Result{s.checkSynchronization()}, s.checkConfiguration(), s.checkZones(), s.checkNames())
 	checks = slices.Concat(checks, s.checkDoubtful(), s.checkWarnings(checks), s.checkAlerts())
 	awaitsSite := s.HasNewSite && s.Counts[view.Held] > 0
-	return Report{Checks: checks, Settling: !s.hasSynchronized() || s.awaitsFirstListing() || s.hasUnexplainedWait() || awaitsSite}
+	isSettling := !s.hasSynchronized() || s.awaitsFirstListing() || s.hasUnexplainedWait() || awaitsSite
+	return Report{Checks: checks, Settling: isSettling, Misspelled: s.Misspelled}
 }

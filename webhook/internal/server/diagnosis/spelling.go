@@ -13,24 +13,37 @@ import (
 // MisspelledZones returns a message for each zone that has none of the requested hosts, and would have one without a typing error. A
 // provider of external-dns reports such a zone as an empty one.
 func MisspelledZones(zones []string, hosts iter.Seq[string]) (messages []string) {
-	missed := map[string]string{} // an example for each zone
-	all := slices.Sorted(hosts)
-	for _, host := range all {
-		missed[MissedZone(host, zones)] = host
-	}
+	used, outside := SortIntoZones(zones, hosts)
 	for _, zone := range zones {
-		if missed[zone] != "" && !slices.ContainsFunc(all, func(host string) bool { return backend.InZone(host, zone) }) {
-			messages = append(messages, fmt.Sprintf("zone %s has no requested name, and %s is in no zone: check both", zone, missed[zone]))
+		if missed := outside[zone]; missed != nil && !used[zone] {
+			example := slices.Max(missed)
+			messages = append(messages, fmt.Sprintf("zone %s has no requested name, and %s is in no zone: check both", zone, example))
 		}
 	}
 	return messages
 }
 
-// MissedZone returns the zone that a host outside all zones would be in without a typing error, or "".
-func MissedZone(host string, zones []string) string {
-	if slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(host, zone) }) {
-		return ""
+// SortIntoZones returns the zones that contain one of the hosts, and the hosts that are in no zone. These are grouped by the zone that
+// they miss by a typing error, or by "".
+func SortIntoZones(zones []string, hosts iter.Seq[string]) (used map[string]bool, outside map[string][]string) {
+	used, outside = map[string]bool{}, map[string][]string{}
+	for host := range hosts {
+		isInside := false
+		for _, zone := range zones {
+			if backend.InZone(host, zone) {
+				used[zone], isInside = true, true
+			}
+		}
+		if !isInside {
+			zone := missedZone(host, zones)
+			outside[zone] = append(outside[zone], host)
+		}
 	}
+	return used, outside
+}
+
+// missedZone returns the zone that a host outside all zones would be in without a typing error, or "".
+func missedZone(host string, zones []string) string {
 	labels := strings.Split(host, ".")
 	for _, zone := range zones {
 		labelsInZone := strings.Count(zone, ".") + 1

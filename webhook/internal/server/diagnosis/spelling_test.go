@@ -1,11 +1,13 @@
 package diagnosis
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// For a host outside all zones, MissedZone returns the zone that would contain it without a typing error.
+// For a host outside all zones, SortIntoZones returns the zone that would contain it without a typing error.
 func TestMissedZone(t *testing.T) {
 	zones := []string{"exmaple.org", "example.com", "example.co"}
 	for host, want := range map[string]string{
@@ -15,7 +17,8 @@ func TestMissedZone(t *testing.T) {
 		"www.example.net": "",
 		"localhost":       "",
 	} {
-		if got := MissedZone(host, zones); got != want {
+		_, outside := SortIntoZones(zones, strings.FieldsSeq(host))
+		if got := strings.Join(slices.Collect(maps.Keys(outside)), " "); got != want {
 			t.Errorf("%s: got %q, want %q", host, got, want)
 		}
 	}

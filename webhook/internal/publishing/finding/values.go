@@ -1,4 +1,4 @@
-package metadata
+package finding
 
 import (
 	"fmt"
@@ -13,12 +13,22 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/annotation"
 )
 
-// checkValue returns what is wrong with the value of one of external-dns's annotations, or "".
-func checkValue(c *claim.Claim, name, value string) string {
-	if want := requirement(c, name, value); want != "" {
-		return fmt.Sprintf("is %.200q: %s", value, want)
+// checkValue returns what is wrong with the value of one of external-dns's annotations, or that it hides hosts.
+func (k Keys) checkValue(c *claim.Claim, key string) (Kind, string) {
+	_, name := k.split(key)
+	value := c.Annotations[key]
+	kind, text := Mistake, requirement(c, name, value)
+	switch {
+	case name == "controller" && isOptOut(c, value):
+		kind, text = ForOthers, "external-dns ignores the object"
+	case name == "ttl" && value != "" && !annotation.IsTTL(value):
+		kind, text = InvalidTTL, "must be a positive number of seconds, or a duration such as 5m"
+	case text == "" && key == k.hostnameSourceKey(c) && k.hiddenBySource(c, value) != "":
+		kind, text = ForOthers, "external-dns ignores "+k.hiddenBySource(c, value)
+	case text == "":
+		return None, ""
 	}
-	return ""
+	return kind, fmt.Sprintf("is %.200q: %s", value, text)
 }
 
 // requirement returns the requirement that a value does not meet, or "".
@@ -37,9 +47,7 @@ func requirement(c *claim.Claim, name, value string) string {
 		return "must be complete host names, separated by commas"
 	case name == "target" && !isListOf(value, isTarget):
 		return "must be IP addresses or a complete host name, separated by commas"
-	case name == "ttl" && value != "" && !annotation.IsTTL(value):
-		return "must be a positive number of seconds, or a duration such as 5m"
-	case name == "controller" && value != annotation.OwnController && !isOptOut(c, value):
+	case name == "controller" && value != annotation.OwnController:
 		return "external-dns ignores the object, unless that is " + annotation.OwnController + " or is removed"
 	case choices != nil && !slices.ContainsFunc(choices, isChosen):
 		return "must be " + strings.Join(choices, " or ")

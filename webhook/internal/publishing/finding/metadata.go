@@ -1,13 +1,10 @@
-// Package metadata finds mistakes in the labels and annotations of objects, which external-dns ignores without a message. It is pure.
-package metadata
+package finding
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -16,7 +13,7 @@ import (
 
 // Keys are the labels and annotations that an installation reads.
 type Keys struct {
-	Prefixes            []string // the prefixes of external-dns's annotations; there is at least one
+	Prefixes            []string // the prefixes of external-dns's annotations; none if they are unknown
 	Labels, Annotations []string // the keys that rules match
 }
 
@@ -57,21 +54,20 @@ func intendedWord(word string, known []string) string {
 	return ""
 }
 
-// Mistakes returns what is probably wrong with the metadata of an object.
-func (k Keys) Mistakes(c *claim.Claim) []string {
-	return k.mistakesIn(withIgnored(c), func(string) bool { return true })
-}
-
-// mistakesIn returns the mistakes in the selected labels and annotations.
-func (k Keys) mistakesIn(c *claim.Claim, isSelected func(key string) bool) (all []string) {
+// remarks returns the labels and annotations of an object that have no effect, or hide it. isUnused reports whether no object has a key.
+func (k Keys) remarks(c *claim.Claim, isUnused func(metadataKey) bool) (all []Finding) {
+	c = withIgnored(c)
+	if len(k.Prefixes) == 0 || len(c.Labels)+len(c.Annotations) == 0 {
+		return nil
+	}
 	for _, key := range slices.Sorted(maps.Keys(c.Labels)) {
-		if why := k.checkLabel(c, key); why != "" && isSelected(key) {
-			all = append(all, "the label "+key+" "+why)
+		if kind, why := k.checkLabel(c, key, isUnused); kind != None {
+			all = append(all, Finding{Kind: kind, Reason: "the label " + key + " " + why, Object: c.Ref, key: key})
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Annotations)) {
-		if why := k.checkAnnotation(c, key); why != "" && isSelected(key) {
-			all = append(all, "the annotation "+key+" "+why)
+		if kind, why := k.checkAnnotation(c, key, isUnused); kind != None {
+			all = append(all, Finding{Kind: kind, Reason: "the annotation " + key + " " + why, Object: c.Ref, key: key})
 		}
 	}
 	return all
@@ -93,37 +89,6 @@ func withIgnored(c *claim.Claim) *claim.Claim {
 	return &complete
 }
 
-// WhyNotRequested returns why an object does not request a host that it has in a label or an annotation for host names, or "".
-func (k Keys) WhyNotRequested(c *claim.Claim, host string) string {
-	c = withIgnored(c)
-	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,;:/"'[]`, r) }
-	isHost := func(word string) bool { return strings.EqualFold(strings.TrimSuffix(word, "."), host) }
-	var keysWithHost []string
-	for _, metadata := range []map[string]string{c.Labels, c.Annotations} {
-		for key, value := range metadata {
-			_, name := k.split(key)
-			hasHost := slices.ContainsFunc(strings.FieldsFunc(value, isSeparator), isHost)
-			if hasHost && k.isForExternalDNS(key) && isHostname(spelling.Nearest(name, names())) {
-				keysWithHost = append(keysWithHost, key)
-			}
-		}
-	}
-	if keysWithHost == nil {
-		return ""
-	}
-	isCause := func(key string) bool { return slices.Contains(keysWithHost, key) || key == k.keyFor(c, "controller") }
-	return cmp.Or(k.OptOut(c), strings.Join(k.mistakesIn(c, isCause), "; "))
-}
-
-// OptOut describes the annotation with which an object asks external-dns to ignore it, or returns "".
-func (k Keys) OptOut(c *claim.Claim) string {
-	key := k.keyFor(c, "controller")
-	if value := c.Annotations[key]; key != "" && isOptOut(c, value) {
-		return fmt.Sprintf("external-dns ignores the object, because the annotation %s is %.200q", key, value)
-	}
-	return ""
-}
-
 // MistakesOfGateway returns the annotations of a Gateway that have no effect. With a hostname, they are for the Gateway's Service, to which
 // some controllers copy them.
 func (k Keys) MistakesOfGateway(annotations map[string]string) (all []string) {
@@ -140,63 +105,72 @@ func (k Keys) MistakesOfGateway(annotations map[string]string) (all []string) {
 	return all
 }
 
-func (k Keys) checkLabel(c *claim.Claim, key string) string {
+func (k Keys) checkLabel(c *claim.Claim, key string, isUnused func(metadataKey) bool) (Kind, string) {
 	_, name := k.split(key)
 	isAnnotationName := slices.Contains(names(), name) || isOverride(name)
 	switch {
 	case slices.Contains(k.Labels, key):
-		return ""
+		return None, ""
 	case k.isForExternalDNS(key) && isAnnotationName:
-		return "is ignored: it must be an annotation"
+		return Mistake, "is ignored: it must be an annotation"
 	}
-	return k.checkKeyOfRules(c, key)
+	return k.checkKeyOfRules(c, key, isUnused)
 }
 
 // checkKeyOfRules checks whether a key that no rule reads is meant as one that the rules do read: it may be misspelled, or be a label
 // instead of an annotation, or the reverse.
-func (k Keys) checkKeyOfRules(c *claim.Claim, key string) string {
+func (k Keys) checkKeyOfRules(c *claim.Claim, key string, isUnused func(metadataKey) bool) (Kind, string) {
 	label, annotation := intendedWord(key, k.Labels), intendedWord(key, k.Annotations)
+	var read metadataKey
+	var text string
 	switch {
 	case len(c.Hosts) == 0:
-		return ""
+		return None, ""
 	case label != "" && c.Labels[label] == "":
-		return "is ignored: the rules read the label " + label
+		read.label, text = label, "the label "+label
 	case annotation != "" && c.Annotations[annotation] == "":
-		return "is ignored: the rules read the annotation " + annotation
+		read.annotation, text = annotation, "the annotation "+annotation
+	default:
+		return None, ""
 	}
-	return ""
+	if isUnused(read) {
+		return UnusedKey, "matches no rule: the rules read " + text + ", which no object has, so the mistake may be in the rules"
+	}
+	return Mistake, "is ignored: the rules read " + text
 }
 
-func (k Keys) checkAnnotation(c *claim.Claim, key string) string {
+func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadataKey) bool) (Kind, string) {
 	if slices.Contains(k.Annotations, key) {
-		return ""
+		return None, ""
 	}
 	if !k.isForExternalDNS(key) {
-		return k.checkKeyOfRules(c, key)
+		return k.checkKeyOfRules(c, key, isUnused)
 	}
 
 	prefix, name := k.split(key)
-	intendedName := spelling.Nearest(name, names())
+	intendedName := nearestName(name)
 	if isOverride(name) {
 		if prefix == annotation.Prefix || prefix == annotation.AlphaPrefix {
-			return "" // the rules check these overrides
+			return None, "" // the rules check these overrides
 		}
 		intendedName = name
 	}
 	if intendedName == "" {
-		return "" // unknown names are for providers or filters
+		return None, "" // unknown names are for providers or filters
 	}
 
 	keyInEffect := k.keyFor(c, intendedName)
 	switch {
 	case keyInEffect == "":
-		return "is ignored: it must be " + k.Prefixes[0] + intendedName
+		return Mistake, "is ignored: it must be " + k.Prefixes[0] + intendedName
 	case keyInEffect == key:
-		return checkValue(c, name, c.Annotations[key])
-	case slices.Contains(k.Prefixes, prefix) && c.Annotations[keyInEffect] != c.Annotations[key]:
-		return fmt.Sprintf("is ignored, because %s has another value: keep one of them", keyInEffect)
+		return k.checkValue(c, key)
+	case c.Annotations[keyInEffect] == c.Annotations[key]:
+		return None, ""
+	case slices.Contains(k.Prefixes, prefix):
+		return Mistake, fmt.Sprintf("is ignored, because %s has another value: keep one of them", keyInEffect)
 	}
-	return ""
+	return ForOthers, "is ignored, because this external-dns reads " + keyInEffect + ", which has another value"
 }
 
 // keyFor returns the annotation of an object from which external-dns reads a setting, or "".
@@ -212,6 +186,14 @@ func (k Keys) keyFor(c *claim.Claim, name string) string {
 // names returns the annotations of external-dns that are for no particular provider.
 func names() []string {
 	return slices.Sorted(slices.Values(annotation.Names(annotation.OfExternalDNS())))
+}
+
+// nearestName returns the one of names that is most similar to a name, or "".
+func nearestName(name string) string {
+	if name == "hostname" || name == "target" || name == "ttl" { // most objects have only these, which saves the edit distances
+		return name
+	}
+	return spelling.Nearest(name, names())
 }
 
 // isOverride reports whether an annotation is for the webhook, such as webhook-view.

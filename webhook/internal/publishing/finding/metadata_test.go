@@ -1,4 +1,4 @@
-package metadata
+package finding
 
 import (
 	"strings"
@@ -21,6 +21,16 @@ func keys() Keys {
 
 func ingress(annotations map[string]string) *claim.Claim {
 	return &claim.Claim{Ref: claim.Ref{Kind: "ingress"}, Hosts: []string{"www.example.org"}, Annotations: annotations}
+}
+
+// mistakes returns the remarks about an object that are not probably intended.
+func mistakes(c *claim.Claim) (all []string) {
+	for _, f := range NewExaminer(Installation{Keys: keys()}, nil, nil, nil).Remarks(c) {
+		if !f.Kind.IsExclusion() {
+			all = append(all, f.Reason)
+		}
+	}
+	return all
 }
 
 func TestMistakes(t *testing.T) {
@@ -58,7 +68,7 @@ func TestMistakes(t *testing.T) {
 		if err := yaml.Unmarshal([]byte(expanded), c); err != nil {
 			t.Fatal(err)
 		}
-		got := keys().Mistakes(c)
+		got := mistakes(c)
 		wantCount := 0
 		if want != "" {
 			wantCount = 1
@@ -72,10 +82,10 @@ func TestMistakes(t *testing.T) {
 func TestAnotherControllerIsReportedButNoMistake(t *testing.T) {
 	for value, isOptOut := range map[string]bool{"none": true, "other": true, "": true, "dns-controller": false} {
 		c := ingress(map[string]string{alpha + "controller": value})
-		if got := keys().OptOut(c); strings.Contains(got, "ignores the object") != isOptOut {
+		if got := keys().whyNotRequested(c, NoHost).Reason; strings.Contains(got, "ignores the object") != isOptOut {
 			t.Errorf("%q: got %q, want an opt-out: %v", value, got, isOptOut)
 		}
-		if got := keys().Mistakes(c); len(got) > 0 {
+		if got := mistakes(c); len(got) > 0 {
 			t.Errorf("%q: got the mistakes %q", value, got)
 		}
 	}
@@ -86,7 +96,7 @@ func TestAKeyWithAMissingLetterIsFound(t *testing.T) {
 		key := prefix + rapid.SampledFrom(names()).Draw(t, "name")
 		isLetter := func(i int) bool { return key[i] >= 'a' }
 		at := rapid.IntRange(0, len(key)-1).Filter(isLetter).Draw(t, "letter")
-		got := keys().Mistakes(ingress(map[string]string{key[:at] + key[at+1:]: "value"}))
+		got := mistakes(ingress(map[string]string{key[:at] + key[at+1:]: "value"}))
 		if len(got) != 1 || !strings.HasSuffix(got[0], "must be "+key) {
 			t.Fatalf("got %q, want %s", got, key)
 		}
@@ -98,7 +108,7 @@ func FuzzOnlyKeysOfConcernHaveMistakes(f *testing.F) {
 	f.Add("Exposure", "")
 	f.Add("/", ",")
 	f.Fuzz(func(t *testing.T, key, value string) {
-		if got := keys().Mistakes(ingress(map[string]string{key: value})); len(got) > 0 && !keys().Concerns(key) {
+		if got := mistakes(ingress(map[string]string{key: value})); len(got) > 0 && !keys().Concerns(key) {
 			t.Errorf("the watcher would not keep %q, and miss %q", key, got)
 		}
 	})
@@ -120,14 +130,14 @@ func TestWhyNotRequestedFindsTheHost(t *testing.T) {
 	} {
 		pair := map[string]string{tt.key: tt.value}
 		for _, c := range []*claim.Claim{{Annotations: pair}, {Ignored: &claim.Metadata{Annotations: pair}}} {
-			if got := keys().WhyNotRequested(c, "shop.example.org"); strings.Contains(got, tt.key) != tt.want {
+			if got := keys().whyNotRequested(c, "shop.example.org").Reason; strings.Contains(got, tt.key) != tt.want {
 				t.Errorf("%+v: got %q", tt, got)
 			}
 		}
 	}
 
 	labeled := &claim.Claim{Ignored: &claim.Metadata{Labels: map[string]string{prefix + "hostname": "shop.example.org"}}}
-	if got := keys().WhyNotRequested(labeled, "shop.example.org"); !strings.Contains(got, "must be an annotation") {
+	if got := keys().whyNotRequested(labeled, "shop.example.org").Reason; !strings.Contains(got, "must be an annotation") {
 		t.Errorf("got %q for a label", got)
 	}
 }
@@ -138,11 +148,11 @@ func TestWhyNotRequestedBlamesNoOtherMistake(t *testing.T) {
 		Ignored:     &claim.Metadata{Annotations: map[string]string{alpha + "hostname": "shop.example.org"}},
 	}
 	k := Keys{Prefixes: []string{prefix}}
-	if got := k.WhyNotRequested(c, "shop.example.org"); got != "" {
+	if got := k.whyNotRequested(c, "shop.example.org"); got.Kind != ForOthers || strings.Contains(got.Reason, "tagret") {
 		t.Errorf("got %q for an annotation that may be for another external-dns", got)
 	}
 	c.Annotations[prefix+"controller"] = "dns-controler"
-	if got := k.WhyNotRequested(c, "www.example.org"); !strings.Contains(got, "dns-controler") || strings.Contains(got, "tagret") {
+	if got := k.whyNotRequested(c, "www.example.org").Reason; !strings.Contains(got, "dns-controler") || strings.Contains(got, "tagret") {
 		t.Errorf("got %q, want only the annotation controller", got)
 	}
 }
