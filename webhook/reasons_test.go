@@ -56,7 +56,7 @@ func TestAllCommandsGiveTheSameReason(t *testing.T) {
 			"external-dns ignores the host names in its spec",
 		},
 		{
-			"annotation", "Ingress", "dns/ingress-hostname-source: defined-hosts-only, dns/hostname: HOST", "rules: [{host: b.example.org}]",
+			"defined", "Ingress", "dns/ingress-hostname-source: defined-hosts-only, dns/hostname: HOST", "rules: [{host: b.example.org}]",
 			"external-dns ignores its annotation hostname",
 		},
 		{"short", "Service", "dns/hostname: short", balancer, `is "short": must be complete host names`},
@@ -118,5 +118,13 @@ func TestOnlyTheTextOfDoctorOmitsWarnings(t *testing.T) {
 		if strings.Count(output, "ttl is") != want || strings.Contains(output, "--output=json shows all") != (format == "text") {
 			t.Errorf("want %d warnings:\n%s", want, output)
 		}
+	}
+}
+
+func TestExplainNamesAnObjectThatRequestsNoAddress(t *testing.T) {
+	object := objectOf("DNSEndpoint/a/b", noAnnotations, "endpoints: [{dnsName: b.example.org, recordType: TXT, targets: [a]}]")
+	pages := startWithoutEndpoints(t, "--config="+configFile(t, internalViewWith(defaultSettings)), "--kubeconfig="+clusterOf(t, object))
+	if output := outputOf(t, "explain", "b.example.org", "--url="+pages); !strings.Contains(output, "crd/a/b requests the name, but") {
+		t.Error(output)
 	}
 }
