@@ -196,8 +196,9 @@ func (z *zone) checkHeartbeat(ctx context.Context, installation share.Installati
 		z.add(failed, "owners", err.Error(), "allow that. Until then, the webhook writes no heartbeat, and may not delete names")
 	case isOfOtherCluster:
 		z.add(warning, "owners",
-			fmt.Sprintf("the heartbeat of owner ID %q is that of another cluster, so this one deletes nothing", installation.Owner),
-			copiedIDFix+"wait an hour, or delete "+installation.Record().String())
+			fmt.Sprintf("the heartbeat of owner ID %q is that of another cluster, so this one only deletes what it has created",
+				installation.Owner),
+			copiedIDFix+"run `spokedns confirm`, or wait an hour")
 	case !isEnabled:
 		z.add(warning, "owners", "heartbeat is off, but this owner ID still has one, so other clusters will report it as silent",
 			"unless another cluster has the same ID, delete "+installation.Record().String())
