@@ -111,7 +111,7 @@ func (c nameChange) returnsTo(s *spoke) bool {
 	if !slices.ContainsFunc(c.after.parts[s.Name].Values, joinsAnswer) {
 		return false
 	}
-	// A rebuilt cluster deletes nothing while the zone has its predecessor's heartbeat, so its stored records can get into the answer.
+	// A rebuilt cluster keeps its predecessor's records while the zone has that one's heartbeat, so they can get into the answer.
 	mayBeFromBeforeRebuild := s.hasFormerHeartbeat(c.at.server) && !c.before.parts[s.Name].Away
 	if mayBeFromBeforeRebuild {
 		return false

@@ -51,6 +51,10 @@ func intentHistories() map[string]*intentHistory {
 	restart, confirmAll, confirmA := intent{Action: restartLeader}, intent{Action: confirm}, intent{Action: confirm, Value: "a"}
 	restoreAll := intent{Action: applyObjects, Workloads: workloadNames()}
 	hasTwoReplicas := func(h *intentHistory) { h.Installation.TwoReplicas = true }
+	hasOneService := func(h *intentHistory) {
+		h.Installation.Sources, h.Workloads[4].Kind = []string{"ingress", "service"}, "service"
+	}
+	toClusterIP := intent{Action: setServiceType, Value: "ClusterIP", Workloads: []string{"wiki"}}
 	hasOneRoute := func(h *intentHistory) {
 		h.Installation.Sources, h.Rewrites = []string{"gateway-httproute"}, false
 		h.Workloads = []workload{{Name: "wiki", Kind: "httproute", Namespace: "a"}}
@@ -75,10 +79,10 @@ func intentHistories() map[string]*intentHistory {
 			h.Workloads = append(h.Workloads, workload{Name: "forum", Kind: "ingress", Namespace: "a", HiddenBy: byLabel})
 			h.Steps[1].Workloads = append(h.Steps[1].Workloads, "forum")
 		}),
-		"a Service becomes a ClusterIP": sixIngresses(intent{Action: setServiceType, Value: "ClusterIP", Workloads: []string{"wiki"}}).
-			where(func(h *intentHistory) {
-				h.Installation.Sources, h.Workloads[4].Kind = []string{"ingress", "service"}, "service"
-			}),
+		"a Service becomes a ClusterIP": sixIngresses(toClusterIP).where(hasOneService),
+		"a blocked ClusterIP is paused and resumed": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP,
+			intent{Action: pause, Workloads: []string{"wiki"}, Wait: long}, intent{Action: resume, Workloads: []string{"wiki"}}).
+			where(hasOneService),
 		"a private target is meant": sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
 
 		"a name is made internal beside blocked deletions": sixIngresses(blocked, hidingBy(byLabel, "billing")),

@@ -127,7 +127,7 @@ func longestKept(record *Record, objects []Object) Finding {
 	}
 	for _, o := range objects {
 		if cause := o.causeToKeep(); cause > longest.Cause {
-			longest = Finding{Cause: cause, Reason: o.Reason, Object: o.Ref}
+			longest = Finding{Cause: cause, Reason: o.Reason, Object: o.Ref, IsPaused: o.IsPaused}
 		}
 	}
 	return longest

@@ -14,6 +14,7 @@ type Finding struct {
 	Suspicion  string    // describes the edit of the configuration that is the cause, if it looks like a mistake
 	Withdrawn  []string  // the values that the record loses while it is kept
 	IsExcluded bool      // the Cause is OtherCluster, and would otherwise be ExcludedByRule
+	IsPaused   bool      // Object has the annotation webhook-pause
 }
 
 // Remaining returns the values that a kept record still has. It does not modify the slice.
@@ -34,5 +35,5 @@ func (f Finding) Exclusion() string {
 
 // HasObject reports whether the cause shows that the record's name has an object, or that the configuration excludes it.
 func (f Finding) HasObject() bool {
-	return f.Cause != NoObjectLeft && f.Cause != DefinitionMissing && f.Cause != Held
+	return f.IsPaused || f.Cause != NoObjectLeft && f.Cause != DefinitionMissing && f.Cause != Held
 }
