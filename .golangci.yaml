@@ -107,7 +107,7 @@ linters:
         ownership:
           files: ["**/webhook/ownership/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/webhook/setting]
+          allow: [github.com/spokedns/spokedns/webhook/setting, github.com/spokedns/spokedns/internal/ownername]
           deny: [{pkg: github.com/spokedns/spokedns, desc: "ownership works only with names and TXT values"}]
         page:
           files: ["**/ipcontroller/page/*.go", "!$test"]

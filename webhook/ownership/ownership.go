@@ -7,11 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unique"
 
 	"k8s.io/apimachinery/pkg/util/validation"
-	"sigs.k8s.io/external-dns/registry/mapper"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
@@ -54,34 +53,24 @@ type Registry struct {
 	kind, owner    string
 	namespace      string // "" for all namespaces
 	key            string // for encrypted ownership records; "" if there is none
-	names          mapper.AffixNameMapper
-	affixes        unique.Handle[affixes] // only set for the kind "txt"
-	untyped        affix                  // see UntypedTextName
-	wildcard       string                 // replaces the * of a wildcard in the names of ownership records; "" if nothing does
-	underscore     bool                   // the names of the ownership records are not valid host names
-	maxAddedLength int                    // by how many bytes the name of an ownership record can be longer than the record's name
+	format         ownername.Format
+	underscore     bool // the names of the ownership records are not valid host names
+	maxAddedLength int  // by how many bytes the name of an ownership record can be longer than the record's name
 }
 
 // New returns the Registry of an external-dns with these flags.
 func New(c Config) Registry {
-	withoutType := func(text string) string { return strings.ReplaceAll(strings.ToLower(text), "%{record_type}", "") }
-	untyped := affix{before: withoutType(c.TXTPrefix), after: withoutType(c.TXTSuffix)}
+	format := ownername.NewFormat(ownername.Affix{Prefix: c.TXTPrefix, Suffix: c.TXTSuffix, Wildcard: c.TXTWildcardReplacement})
 	const longestType = "-naptr"
-	r := Registry{
+	return Registry{
 		kind:           c.Registry,
 		owner:          c.TXTOwnerID,
 		namespace:      c.Namespace,
-		wildcard:       strings.ToLower(c.TXTWildcardReplacement),
-		names:          mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
+		format:         format,
 		key:            parseKey(c.TXTEncryptAESKey),
-		untyped:        untyped,
-		underscore:     strings.Contains(untyped.before+untyped.after, "_"),
+		underscore:     strings.Contains(format.Name("", ownername.AnyType), "_"),
 		maxAddedLength: len(c.TXTPrefix+c.TXTSuffix) + len(longestType) + len(c.TXTWildcardReplacement),
 	}
-	if r.kind == "txt" {
-		r.affixes = unique.Make(affixesOf(r.names))
-	}
-	return r
 }
 
 // Owner returns the owner ID of the external-dns.

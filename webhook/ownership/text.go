@@ -4,11 +4,11 @@ import (
 	"encoding/base64"
 	"fmt"
 	"iter"
-	"slices"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
-	"sigs.k8s.io/external-dns/registry/mapper"
+
+	"github.com/spokedns/spokedns/internal/ownername"
 )
 
 // Records yields the name and type of all records to which an ownership record may belong. Its name, txtName, consists of
@@ -19,92 +19,34 @@ func Records(txtName string) iter.Seq2[string, string] {
 		if !yield(txtName, "") {
 			return
 		}
-		wordStart := 0
-		for i := range len(txtName) {
-			if c := txtName[i]; c != '-' && c != '.' && c != '_' {
-				continue
-			}
-			typ := typeOf(txtName[wordStart:i])
-			wordStart = i + 1
-			if typ != "" && !yield(txtName[wordStart:], typ) {
+		for r := range ownername.Readings(txtName, ownername.Prefixed) {
+			if r.IsLiteral() && !yield(r.Host, r.Type) {
 				return
 			}
 		}
 	}
 }
 
-// WithAnyAffix yields more records to which an ownership record with this name could belong, if external-dns had a --txt-suffix or another
+// WithAnyAffix yields the records to which an ownership record with this name could belong, with any --txt-prefix, --txt-suffix and
 // --txt-wildcard-replacement. Most of them do not exist.
 func WithAnyAffix(txtName string) iter.Seq2[string, string] {
+	return typedRecords(ownername.Readings(txtName, ownername.Unusual))
+}
+
+func typedRecords(readings iter.Seq[ownername.Reading]) iter.Seq2[string, string] {
 	return func(yield func(name, typ string) bool) {
-		// The first label may replace a *: a-any.example.org can belong to *.example.org.
-		for name, typ := range Records(txtName) {
-			if typ == "" {
-				continue
-			}
-			_, parent, _ := strings.Cut(name, ".")
-			if !yield("*."+parent, typ) {
+		for r := range readings {
+			if r.Type != ownername.AnyType && !yield(r.Host, r.Type) {
 				return
 			}
 		}
-
-		// With a suffix, the type and the host's label can be anywhere in the first label: a-www-owner or www-owner-a.
-		first, rest, _ := strings.Cut(txtName, ".")
-		words := strings.FieldsFunc(first, func(c rune) bool { return c == '-' || c == '_' })
-		for _, word := range words {
-			typ := typeOf(word)
-			if typ == "" {
-				continue
-			}
-			if !yield("*."+rest, typ) {
-				return
-			}
-			for label := range labelsIn(first) {
-				if !yield(label+"."+rest, typ) {
-					return
-				}
-			}
-		}
 	}
-}
-
-// labelsIn yields all parts of a label that begin and end at a hyphen, an underscore or the end of the label. For a-www, they are
-// a, a-www and www.
-func labelsIn(label string) iter.Seq[string] {
-	separates := func(i int) bool { return label[i] == '-' || label[i] == '_' }
-	return func(yield func(string) bool) {
-		for from := range label {
-			if from > 0 && !separates(from-1) {
-				continue
-			}
-			for to := from + 1; to <= len(label); to++ {
-				endsWord := to == len(label) || separates(to)
-				if endsWord && !yield(label[from:to]) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// typeOf returns the record type that a word names in any case, or "".
-func typeOf(word string) string {
-	if len(word) > len(endpoint.RecordTypeNAPTR) { // no type has a longer name
-		return ""
-	}
-	if t := strings.ToUpper(word); slices.Contains(Types(), t) {
-		return t
-	}
-	return ""
 }
 
 // Types returns the record types that have ownership records.
 func Types() []string {
-	return []string{
-		endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME, endpoint.RecordTypeTXT, endpoint.RecordTypeNS,
-		endpoint.RecordTypeMX, endpoint.RecordTypeSRV, endpoint.RecordTypePTR, endpoint.RecordTypeNAPTR,
-		"CAA", "DS", "TLSA", "SSHFP", "SVCB", "HTTPS",
-	}
+	types := ownername.Types()
+	return types[:]
 }
 
 // Prefix returns the --txt-prefix that makes txtName the name of the ownership record for this name and type.
@@ -122,75 +64,25 @@ func Prefix(txtName, name, typ string) string {
 }
 
 // TextName returns the name of a record's ownership record.
-func (r Registry) TextName(name, typ string) string {
-	if r.kind != "txt" {
-		return r.names.ToTXTName(name, typ)
-	}
-	// The prepared affixes give the same result as external-dns's ToTXTName.
-	all := r.affixes.Value()
-	i := slices.IndexFunc(all[:], func(a affix) bool { return a.typ == typ })
-	if i < 0 {
-		return r.names.ToTXTName(name, typ)
-	}
-	label, rest := name, ""
-	if dot := strings.IndexByte(name, '.'); dot >= 0 {
-		label, rest = name[:dot], name[dot:]
-	}
-	if label == "*" && r.wildcard != "" {
-		label = r.wildcard
-	}
-	return all[i].before + label + all[i].after + rest
-}
+func (r Registry) TextName(name, typ string) string { return r.format.Name(name, typ) }
 
 // UntypedTextName returns the name of a host's ownership record in the format without a record type, which external-dns wrote until v0.17.
-func (r Registry) UntypedTextName(name string) string {
-	label, _, _ := strings.Cut(name, ".")
-	return r.untyped.before + label + r.untyped.after + name[len(label):]
-}
+func (r Registry) UntypedTextName(name string) string { return r.format.Name(name, ownername.AnyType) }
 
 // Notes reports whether txtName can be the name of the ownership record for a host's record with a type, or with any type if typ is "".
 // Clusters with a common zone can have different prefixes and suffixes. Notes recognizes every affix that is separated from the host by a
 // hyphen, a dot or an underscore.
 func (r Registry) Notes(txtName, host, typ string) bool {
-	if typ == "" {
-		return slices.ContainsFunc(Types(), func(typ string) bool { return r.Notes(txtName, host, typ) })
+	isAmong := func(records iter.Seq2[string, string]) bool {
+		for name, found := range records {
+			if name == host && (typ == ownername.AnyType || typ == found) {
+				return true
+			}
+		}
+		return false
 	}
-	if r.TextName(host, typ) == txtName {
-		return true
-	}
-
-	label, parent, _ := strings.Cut(host, ".")
-	affixed, hasSameParent := strings.CutSuffix(txtName, "."+parent)
-	return hasSameParent && isLabelWithAffix(affixed, label, strings.ToLower(typ))
-}
-
-// separators are the characters between the words in the name of an ownership record.
-const separators = "-._"
-
-// isLabelWithAffix reports whether affixed is the first label of a host, with an affix that names a lower-case record type.
-func isLabelWithAffix(affixed, label, typ string) bool {
-	if label == "*" && namesType(affixed, typ) { // any word can replace the *
-		return true
-	}
-	// A prefix, as in owner-a-www.
-	if prefix, ok := strings.CutSuffix(affixed, label); ok && prefix != "" {
-		endsWithSeparator := strings.ContainsAny(prefix[len(prefix)-1:], separators)
-		return endsWithSeparator && namesType(prefix, typ)
-	}
-	// A suffix without the type, as in a-www-owner. It is not empty, because a-www is handled above.
-	if suffix, ok := strings.CutPrefix(affixed, typ+"-"+label); ok {
-		return strings.ContainsAny(suffix[:1], separators)
-	}
-	// A suffix with the type, as in www-a-owner.
-	suffix, ok := strings.CutPrefix(affixed, label+"-")
-	return ok && !strings.Contains(suffix, ".") && namesType(suffix, typ)
-}
-
-// namesType reports whether a word of text ends with a record type. The type need not be a word of its own, because
-// --txt-prefix=extdns results in names such as extdnsa-www.
-func namesType(text, typ string) bool {
-	words := strings.FieldsFunc(text, func(c rune) bool { return strings.ContainsRune(separators, c) })
-	return slices.ContainsFunc(words, func(word string) bool { return strings.HasSuffix(word, typ) })
+	isConfigured := typ != ownername.AnyType && r.TextName(host, typ) == txtName // also for a type that Types lacks
+	return isConfigured || isAmong(typedRecords(r.format.Readings(txtName))) || isAmong(WithAnyAffix(txtName))
 }
 
 // HasUnderscoreNames reports whether the names of ownership records contain an underscore, as in _owner-a.www, so that no host can have the
@@ -199,60 +91,15 @@ func (r Registry) HasUnderscoreNames() bool { return r.underscore }
 
 // NotedAt yields the name and type of all records whose ownership record has this name. It is the inverse of TextName.
 func (r Registry) NotedAt(txtName string) iter.Seq2[string, string] {
-	return func(yield func(name, typ string) bool) {
-		if r.kind != "txt" {
-			return
-		}
-		for _, a := range r.affixes.Value() {
-			name, ok := a.cut(txtName)
-			if !ok {
-				continue
-			}
-			if !yield(name, a.typ) {
-				return
-			}
-			// The first label may be the replacement of a wildcard's *.
-			if first, rest, _ := strings.Cut(name, "."); first == r.wildcard && !yield("*."+rest, a.typ) {
-				return
-			}
-		}
-	}
+	return typedRecords(r.Format().Readings(txtName))
 }
 
-// affix is what external-dns adds before and after the first label of a record's name to get the name of the ownership record.
-type affix struct{ typ, before, after string }
-
-// affixes contains the affix of each of Types. It is an array, so that registries can be compared.
-type affixes [15]affix
-
-// affixesOf lets external-dns name the ownership records of a marker, and returns what it has added around the marker.
-func affixesOf(names mapper.AffixNameMapper) (all affixes) {
-	const marker = "\x00" // a first label that no affix contains
-	for i, typ := range Types() {
-		before, after, _ := strings.Cut(names.ToTXTName(marker+".", typ), marker)
-		all[i] = affix{typ, before, strings.TrimSuffix(after, ".")}
+// Format returns how the external-dns names its ownership records, or the zero Format if it writes none.
+func (r Registry) Format() ownername.Format {
+	if !r.UsesTXTRecords() {
+		return ownername.Format{}
 	}
-	return all
-}
-
-// cut removes the affix from the name of an ownership record.
-func (a affix) cut(txtName string) (name string, ok bool) {
-	name, ok = strings.CutPrefix(txtName, a.before)
-	if !ok {
-		return name, false
-	}
-	if a.after == "" {
-		return name, name != ""
-	}
-
-	// The suffix begins in the first label, and can continue with further labels: -txt.owner turns www.org into www-txt.owner.org.
-	first, _, _ := strings.Cut(name, ".")
-	suffixInFirstLabel, _, _ := strings.Cut(a.after, ".")
-	label, beginsSuffix := strings.CutSuffix(first, suffixInFirstLabel)
-	rest, hasWholeSuffix := strings.CutPrefix(name[len(label):], a.after)
-	endsLabel := rest == "" || rest[0] == '.'
-	isMatch := beginsSuffix && hasWholeSuffix && label != "" && endsLabel
-	return label + rest, isMatch
+	return r.format
 }
 
 // Text returns the shortest value of an ownership record of the external-dns.

@@ -9,6 +9,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -123,10 +124,10 @@ func namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key)
 			if owner == "" || snapshot.Identity().HasUsed(owner) || count[owner] == maxLabelsPerOwner {
 				continue
 			}
-			// The name of an ownership record suggests its record: a-www.example.org yields www.example.org and A. The old format has no type.
-			for name, typ := range ownership.Records(txt.Name) {
-				if typ != "" && isRequested(deletion.Key{View: content.View.Name, Name: name, Type: typ, SetID: txt.SetID}) {
-					names[hostKey{content.View.Name, name}] = true
+			for r := range ownername.Readings(txt.Name, ownername.Suffixed) {
+				key := deletion.Key{View: content.View.Name, Name: r.Host, Type: r.Type, SetID: txt.SetID}
+				if r.Type != ownername.AnyType && isRequested(key) && snapshot.OwnerOf(content.View, r.Key(txt)).ID == owner {
+					names[hostKey{content.View.Name, r.Host}] = true
 					count[owner]++
 					break
 				}

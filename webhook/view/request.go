@@ -85,10 +85,9 @@ func (r *request) bucketOf(host string) uint32 {
 	if name, err := backend.Name(host); err == nil {
 		host = name
 	}
-	if !r.registry.HasUnderscoreNames() { // names such as _owner-a.www are always reserved, whatever else is requested
-		for range r.registry.NotedAt(host) { // yields at least once if host could be the name of an ownership record
-			return lastBucket
-		}
+	// Names such as _owner-a.www are always reserved, whatever else is requested.
+	if !r.registry.HasUnderscoreNames() && r.registry.Format().Fits(host) {
+		return lastBucket
 	}
 	hostBytes := unsafe.Slice(unsafe.StringData(host), len(host)) // avoids a copy
 	return max(crc32.ChecksumIEEE(hostBytes), lastBucket+1)       // never lastBucket

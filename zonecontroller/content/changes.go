@@ -50,8 +50,7 @@ func Changes(wanted []backend.RRset, ours func(backend.Key) bool, live []backend
 	}
 	d.apex = apexOf(wanted, live)
 	d.ours = func(k backend.Key) bool { return d.isApex(k) || ours(k) }
-	isWantedOrOurs := func(k backend.Key) bool { return d.wanted[k] != nil || d.ours(k) }
-	d.owners = readOwners(live, isWantedOrOurs)
+	d.owners = readOwners(live, d.wanted, d.ours)
 
 	for i := range live {
 		d.keepOrDelete(&live[i])

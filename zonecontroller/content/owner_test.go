@@ -1,6 +1,7 @@
 package content_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -56,5 +57,29 @@ func TestOwnershipRecordsAreRecognized(t *testing.T) {
 				t.Errorf("the TXT record itself: owned %v", owned)
 			}
 		})
+	}
+}
+
+func TestWildcardWithAReplacementBelongsToExternalDNS(t *testing.T) {
+	t.Parallel()
+	wildcard := set("*.example.org", "A", 300, "192.0.2.1")
+	for name, c := range map[string]struct {
+		label, otherHost     string
+		isOurs, wantConflict bool
+	}{
+		"the chart's replacement":             {label: "any", otherHost: "www", wantConflict: true},
+		"adopted by mistake":                  {label: "any", otherHost: "www", isOurs: true, wantConflict: true},
+		"another replacement":                 {label: "all", otherHost: "www", wantConflict: true},
+		"a leftover beside our wildcard":      {label: "old", otherHost: "www", isOurs: true},
+		"the host any beside our wildcard":    {label: "any", otherHost: "any", isOurs: true},
+		"a host beside an unmanaged wildcard": {label: "www", otherHost: "www"},
+	} {
+		live := append(ownSets(), wildcard, set(c.otherHost+".example.org", "A", 300, "192.0.2.1"),
+			set("_owner-a."+c.label+".example.org", "TXT", 300, heritage))
+		ours := func(k backend.Key) bool { return c.isOurs && k == wildcard.Key }
+		_, conflicts := content.Changes(append(ownSets(), wildcard), ours, live)
+		if _, got := errors.AsType[*content.Owned](conflicts[wildcard.Key]); got != c.wantConflict {
+			t.Errorf("%s: got the conflicts %v", name, conflicts)
+		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
+	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -86,11 +87,12 @@ func (s *Session) objectsWithVariables() (objects []string) {
 // addViews adds each view to a plan, with the changes of its names. Both maps are by view.
 func (s *Session) addViews(p *preview.Plan, names map[string][]view.Name, zones map[string]Zones) {
 	withVariables := s.objectsWithVariables()
+	format := ownership.New(s.Configuration().ExternalDNS).Format()
 	for i, v := range s.Configuration().Views {
 		if v.ZonesFrom != nil && len(s.ZoneCopy(i).Names()) == 0 {
 			p.Notes = append(p.Notes, "view "+v.Name+" has its zones from DNSZones, and there are none: with --file, add the manifests with them")
 		}
-		changed, unrequestedCount := preview.Of(names[v.Name], zones[v.Name].Before, zones[v.Name].After, withVariables)
+		changed, unrequestedCount := preview.Of(names[v.Name], zones[v.Name].Before, zones[v.Name].After, format, withVariables)
 		for j := range changed {
 			s.explainDeletion(&changed[j])
 		}

@@ -100,7 +100,7 @@ func (g *generator) settingsWithoutSources() installation {
 	in.ForceDefault = in.DefaultTarget != "" && g.chance(60)
 	in.Labelled = in.Labelled && !in.NoRegistry
 	if in.TXTPrefix == "" {
-		in.TXTSuffix = maybe(g, 20, "-txt")
+		in.TXTSuffix = maybe(g, 20, "-txt", "-%{record_type}-own")
 	}
 	return in
 }

@@ -108,7 +108,7 @@ func (t *takeover) whyKept(o owners.Owned, ownersOfHost []string) string {
 	case len(o.Text.Values) > 1:
 		return "its ownership record " + o.Text.Name + " has other values, too"
 	case o.Ambiguous:
-		return "the ownership record " + o.Text.Name + " may be that of a wildcard, or of the name that replaces it"
+		return "the ownership record " + o.Text.Name + " may be that of another name. If the record is obsolete, delete both manually"
 	}
 	return ""
 }

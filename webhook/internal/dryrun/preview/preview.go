@@ -12,6 +12,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/placeholder"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
@@ -123,8 +124,8 @@ type Name struct {
 // Of returns what would happen to the names of one view. before and after are its zones, and names the state of each name after the
 // synchronization. unfilled lists the objects, such as ingress/shop/www, whose host names are only filled in when they are applied.
 // others is the number of names that no object requests.
-func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (all []Name, others int) {
-	oldHosts, newHosts := recordsByHost(before), recordsByHost(after)
+func Of(names []view.Name, before, after []backend.RRset, format ownername.Format, unfilled []string) (all []Name, others int) {
+	oldHosts, newHosts := recordsByHost(before, format), recordsByHost(after, format)
 	all = slices.Grow(all, len(names))
 	for _, n := range names {
 		old, current := oldHosts[n.Host], newHosts[n.Host]
@@ -205,7 +206,7 @@ type hostRecords struct {
 }
 
 // recordsByHost groups a zone by host name. A TXT record about a host, such as a-www or _shared.www, counts for that host.
-func recordsByHost(zone []backend.RRset) map[string]hostRecords {
+func recordsByHost(zone []backend.RRset, format ownername.Format) map[string]hostRecords {
 	names := make(map[string]hostRecords, len(zone))
 	for _, r := range zone {
 		if name, hasClusterRecords := share.HostOf(r.Name); hasClusterRecords {
@@ -218,13 +219,18 @@ func recordsByHost(zone []backend.RRset) map[string]hostRecords {
 			host := names[r.Name]
 			host.records = append(host.records, view.RecordOf(r))
 			names[r.Name] = host
-			continue
 		}
-		for name := range ownership.Records(r.Name) { // each host that the ownership record may be about
-			host := names[name]
-			host.ownership = append(host.ownership, r.Name+" "+strings.Join(r.Values, " "))
-			host.object = ownership.Labels(r.Values[0])[endpoint.ResourceLabelKey]
-			names[name] = host
+	}
+	ownerOf := func(r *backend.RRset) (string, bool) {
+		id := ownership.OwnerOf(r.Type, r.Values)
+		return id, id != ""
+	}
+	for text, m := range ownername.InZone(zone, format, ownerOf) {
+		if m.IsPlausible() {
+			host := names[m.Host]
+			host.ownership = append(host.ownership, text.Name+" "+strings.Join(text.Values, " "))
+			host.object = ownership.Labels(text.Values[0])[endpoint.ResourceLabelKey]
+			names[m.Host] = host
 		}
 	}
 	for _, host := range names {

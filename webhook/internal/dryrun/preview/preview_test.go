@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -97,7 +98,8 @@ func TestActions(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withUnknownHosts := []string{"ingress/shop/www"}
-			names, others := preview.Of([]view.Name{{Host: "www.example.org", State: c.state}}, c.before, c.after, withUnknownHosts)
+			states := []view.Name{{Host: "www.example.org", State: c.state}}
+			names, others := preview.Of(states, c.before, c.after, ownername.Format{}, withUnknownHosts)
 			if c.want == "" {
 				if len(names) != 0 || others != 1 {
 					t.Errorf("got %+v and %d others, want only one other name", names, others)

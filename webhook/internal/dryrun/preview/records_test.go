@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/placeholder"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
@@ -53,13 +54,32 @@ func TestPropertiesAreComparedAndShown(t *testing.T) {
 		{before: "a lb.test alias=true x=1", after: "a " + unknown + " x=2", format: "text", want: "A lb.test (a), x 1 → 2"},
 		{before: "a 10.1.1.1", after: "b " + unknown, format: "text", want: "10.1.1.1 (a) → unknown (b)"},
 	} {
-		names, _ := preview.Of([]view.Name{{Host: "www.example.org", State: view.Published}}, sets(c.before), sets(c.after), nil)
+		states := []view.Name{{Host: "www.example.org", State: view.Published}}
+		names, _ := preview.Of(states, sets(c.before), sets(c.after), ownername.Format{}, nil)
 		p := preview.Plan{Views: []preview.View{{Names: names}}, Placeholders: placeholders}
 		const realZones = true
 		p.IgnoreAssumedChanges(realZones)
 		var out strings.Builder
 		if err := p.Write(&out, c.format, withUnchanged); err != nil || !strings.Contains(out.String(), c.want) {
 			t.Errorf("from %q to %q: got %s (%v), want %q", c.before, c.after, &out, err, c.want)
+		}
+	}
+}
+
+func TestAnotherObjectIsAChangeWithEveryAffix(t *testing.T) {
+	const host = "*.apps.example.org"
+	for _, affix := range []ownername.Affix{{Prefix: "_owner-%{record_type}.", Wildcard: "any"}, {Suffix: "-prod"}, {Prefix: "edns"}} {
+		format := ownername.NewFormat(affix)
+		zone := func(object string) []backend.RRset {
+			value := "heritage=external-dns,external-dns/owner=me,external-dns/resource=" + object
+			return []backend.RRset{
+				{Key: backend.Key{Name: host, Type: "A"}, Values: []string{"203.0.113.1"}},
+				{Key: backend.Key{Name: format.Name(host, "A"), Type: "TXT"}, Values: []string{value}},
+			}
+		}
+		names, _ := preview.Of([]view.Name{{Host: host, State: view.Published}}, zone("ingress/a/old"), zone("ingress/a/new"), format, nil)
+		if names[0].Action != preview.ChangeOwnership || names[0].OldObject != "ingress/a/old" {
+			t.Errorf("%+v: got %+v", affix, names[0])
 		}
 	}
 }

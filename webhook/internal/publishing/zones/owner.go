@@ -78,7 +78,7 @@ func (r *Records) ownerInZone(v *View, k backend.Key) Owner {
 	name := r.registry.TextName(k.Name, k.Type)
 	o := Owner{Evidence: ConfiguredName, Record: r.ownershipRecordAt(v, name, k.SetID)}
 	if o.Record == nil {
-		o = Owner{Evidence: OtherName, Record: r.ownershipRecordWithOtherName(v, k)}
+		o = Owner{Evidence: OtherName, Record: r.ownershipRecordWithOtherName(v, k).record}
 	}
 	if o.Record != nil {
 		o.ID = OwnerIDIn(o.Record)

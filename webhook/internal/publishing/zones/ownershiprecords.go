@@ -2,10 +2,12 @@ package zones
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -16,63 +18,43 @@ type viewKey struct {
 	backend.Key
 }
 
-// anyType is the type in the key for an ownership record from before external-dns v0.12, which describes all records of its name.
-const anyType = ""
-
-// described returns the records that an ownership record may describe, such as the A record of www.example.org for a-www.example.org.
-func (r *Records) described(v *View, record *backend.RRset) (keys []backend.Key) {
-	for name, typ := range r.registry.NotedAt(record.Name) { // what the name means with the configured prefix or suffix
-		keys = append(keys, backend.Key{Name: name, Type: typ, SetID: record.SetID})
-	}
-	if keys != nil {
-		return keys
-	}
-	if keys = r.describedWithAnyPrefix(v, record); keys != nil {
-		return keys
-	}
-	// The name contains no type, so the ownership record has the old format.
-	return []backend.Key{{Name: record.Name, Type: anyType, SetID: record.SetID}}
-}
-
-// describedWithAnyPrefix is for an ownership record that another cluster has created, or external-dns when it had another prefix. Its name
-// can have several meanings: a-ns-1.example.org may describe the A record of ns-1.example.org, or the NS record of 1.example.org.
-// The first record that exists is returned, or all of them if none exists.
-func (r *Records) describedWithAnyPrefix(v *View, record *backend.RRset) (keys []backend.Key) {
-	for name, typ := range ownership.Records(record.Name) {
-		if typ == anyType {
-			continue
-		}
-		k := backend.Key{Name: name, Type: typ, SetID: record.SetID}
-		for _, set := range r.RRsets(v, name) {
-			if set.Key == k && !isOwnershipRecord(set) {
-				return []backend.Key{k}
-			}
-		}
-		keys = append(keys, k)
-	}
-	return keys
+// otherName is an ownership record whose name does not have the configured prefix or suffix, with the flags that result in its name.
+type otherName struct {
+	record *backend.RRset
+	affix  ownername.Affix
 }
 
 // findOwnershipWithOtherPrefix maps records to their ownership records, where these do not have the configured prefix or suffix.
-func (r *Records) findOwnershipWithOtherPrefix() map[viewKey]*backend.RRset {
-	byDescribedKey := map[viewKey]*backend.RRset{}
+func (r *Records) findOwnershipWithOtherPrefix() map[viewKey]otherName {
+	var texts []ownername.Text
+	var views []*View
+	var records []*backend.RRset
 	for content, record := range r.each() {
-		if !isOwnershipRecord(record) || r.hasConfiguredAffix(record.Name) {
-			continue
+		if id := OwnerIDIn(record); id != "" && !r.registry.Format().Fits(record.Name) {
+			texts = append(texts, ownername.Text{Name: record.Name, Owner: id})
+			views, records = append(views, content.View), append(records, record)
 		}
-		for _, k := range r.described(content.View, record) {
-			if _, known := byDescribedKey[viewKey{content.View, k}]; !known {
-				byDescribedKey[viewKey{content.View, k}] = record
+	}
+	exists := func(i int, host, typ string) bool {
+		return r.hasCovered(views[i], backend.Key{Name: host, Type: typ, SetID: records[i].SetID})
+	}
+	byDescribedKey := map[viewKey]otherName{}
+	for i, matches := range ownername.Read(texts, ownername.Format{}, exists) {
+		for _, m := range matches {
+			if k := (viewKey{views[i], m.Key(records[i])}); m.IsPlausible() && byDescribedKey[k].record == nil {
+				byDescribedKey[k] = otherName{records[i], m.Affix}
 			}
 		}
 	}
 	return byDescribedKey
 }
 
-// hasConfiguredAffix reports whether the name of an ownership record matches the configured prefix or suffix of external-dns.
-func (r *Records) hasConfiguredAffix(name string) bool {
-	for range r.registry.NotedAt(name) {
-		return true // one record that it can describe is enough
+// hasCovered reports whether a record exists for a key that an ownership record describes.
+func (r *Records) hasCovered(v *View, k backend.Key) bool {
+	for _, set := range r.RRsets(v, k.Name) {
+		if keyCovers(k, set) {
+			return true
+		}
 	}
 	return false
 }
@@ -83,7 +65,7 @@ func (r *Records) ownershipRecord(v *View, k backend.Key) *backend.RRset {
 	if record := r.configuredOwnershipRecord(v, k); record != nil {
 		return record
 	}
-	return r.ownershipRecordWithOtherName(v, k)
+	return r.ownershipRecordWithOtherName(v, k).record
 }
 
 func (r *Records) configuredOwnershipRecord(v *View, k backend.Key) *backend.RRset {
@@ -91,15 +73,16 @@ func (r *Records) configuredOwnershipRecord(v *View, k backend.Key) *backend.RRs
 }
 
 // ownershipRecordWithOtherName finds an ownership record with another prefix or suffix, or in an older format.
-func (r *Records) ownershipRecordWithOtherName(v *View, k backend.Key) *backend.RRset {
+func (r *Records) ownershipRecordWithOtherName(v *View, k backend.Key) otherName {
 	byDescribedKey := r.withOtherPrefix() // the cached result of findOwnershipWithOtherPrefix
-	record := cmp.Or(byDescribedKey[viewKey{v, k}], byDescribedKey[viewKey{v, backend.Key{Name: k.Name, Type: anyType, SetID: k.SetID}}])
-	if record == nil && r.isAlias(v, k) {
+	allTypes := backend.Key{Name: k.Name, Type: ownername.AnyType, SetID: k.SetID}
+	found := cmp.Or(byDescribedKey[viewKey{v, k}], byDescribedKey[viewKey{v, allTypes}])
+	if found.record == nil && r.isAlias(v, k) {
 		// Older releases of external-dns name the ownership record of an alias as if it were a CNAME, and later ones still accept that.
 		k.Type = endpoint.RecordTypeCNAME
-		return r.ownershipRecord(v, k)
+		return cmp.Or(otherName{record: r.configuredOwnershipRecord(v, k)}, byDescribedKey[viewKey{v, k}])
 	}
-	return record
+	return found
 }
 
 // lostLabels returns the labels of a record whose ownership record another program has deleted, or nil.
@@ -172,21 +155,33 @@ func (r *Records) restoreLostLabels(content, before *Content) {
 		if content.isUnchangedAt(i, former) || !isOwnershipRecord(former) {
 			continue
 		}
-		if r.isAmbiguous(former.Name) {
-			continue // it may have described another record, and external-dns would then delete a record that it does not own
-		}
 		if stillExists := r.ownershipRecordAt(content.View, former.Name, former.SetID) != nil; stillExists {
 			continue
 		}
-		for _, k := range r.described(content.View, former) {
-			restore(k, LabelsIn(former))
+		existed := func(_ int, host, typ string) bool {
+			k := backend.Key{Name: host, Type: typ, SetID: former.SetID}
+			return formerSets()[k] != nil || r.hasCovered(content.View, k)
+		}
+		for _, reading := range r.certainReadings(former.Name, existed) {
+			restore(reading.Key(former), LabelsIn(former))
 		}
 	}
 }
 
+// certainReadings returns the records that external-dns may delete because of an ownership record.
+func (r *Records) certainReadings(txtName string, exists func(text int, host, typ string) bool) []ownername.Reading {
+	if configured := slices.Collect(r.registry.Format().Readings(txtName)); configured != nil {
+		return configured
+	}
+	if best := ownername.Read([]ownername.Text{{Name: txtName}}, ownername.Format{}, exists)[0][0]; best.AllowsDeletion() {
+		return []ownername.Reading{best.Reading}
+	}
+	return nil
+}
+
 // keyCovers reports whether a key that an ownership record describes applies to a record with the same name.
 func keyCovers(k backend.Key, set *backend.RRset) bool {
-	coversType := set.Type == k.Type || k.Type == anyType
+	coversType := set.Type == k.Type || k.Type == ownername.AnyType
 	return set.SetID == k.SetID && coversType && !isOwnershipRecord(set)
 }
 
@@ -202,20 +197,6 @@ func (content *Content) byKey() map[backend.Key]*backend.RRset {
 		sets[content.RRsets[i].Key] = &content.RRsets[i]
 	}
 	return sets
-}
-
-// isAmbiguous reports whether an ownership record can describe several records, because its name does not follow from the settings.
-func (r *Records) isAmbiguous(name string) bool {
-	if r.hasConfiguredAffix(name) {
-		return false
-	}
-	meanings := 0
-	for _, typ := range ownership.Records(name) {
-		if typ != anyType {
-			meanings++
-		}
-	}
-	return meanings > 1
 }
 
 // typeInOwnershipName reports whether external-dns recognizes the record type in the name of an ownership record.

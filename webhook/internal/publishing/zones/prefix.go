@@ -6,20 +6,20 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // misnamed describes records whose ownership records external-dns does not find, because it had another prefix when it created them.
 type misnamed struct {
 	records int
-	prefix  string // the prefix with which external-dns finds them
-	example string // the name of one of the ownership records
+	affix   ownername.Affix // the flags with which external-dns finds them
+	example string          // the name of one of the ownership records
 }
 
 func (m misnamed) String() string {
 	return fmt.Sprintf("%d names have ownership records with another prefix, such as %s, so external-dns cannot update or delete them. "+
-		"Set --txt-prefix and externalDNS.txtPrefix to %q", m.records, m.example, m.prefix)
+		"Set %s", m.records, m.example, m.affix.Advice())
 }
 
 // findMisnamed finds the records of a zone whose ownership records do not have the names that the settings of external-dns produce.
@@ -34,8 +34,9 @@ func (r *Records) findMisnamed(content *Content) (found misnamed) {
 			continue
 		}
 		found.records++
-		found.prefix = ownership.Prefix(ownershipRecord.Name, set.Name, set.Type)
-		found.example = max(found.example, ownershipRecord.Name) // the same example for any order of the listing
+		if ownershipRecord.Name > found.example { // the same example for any order of the listing
+			found.example, found.affix = ownershipRecord.Name, r.ownershipRecordWithOtherName(content.View, set.Key).affix
+		}
 	}
 	return found
 }

@@ -26,7 +26,7 @@ type Records struct {
 	build    sync.Once                            // of byName
 
 	// These functions compute their results at the first call, see recordsOf.
-	withOtherPrefix           func() map[viewKey]*backend.RRset  // ownership records with another prefix, by the records that they describe
+	withOtherPrefix           func() map[viewKey]otherName       // ownership records with another prefix, by the records that they describe
 	owners                    func() ([]*backend.RRset, bool)    // the ownership record of every record; false: external-dns must find them
 	types                     func() typeFilter                  // which types a name may have
 	hasForeignOwnershipRecord func() bool                        // an ownership record has another owner ID than ours

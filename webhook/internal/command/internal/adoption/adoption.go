@@ -88,7 +88,7 @@ func ZonesOf(ctx context.Context, s *dryrun.Session) (*Zones, error) {
 		}
 	}
 	views := viewsOf(s)
-	return Read(records, func(id string) string {
+	return Read(records, registry.Format(), func(id string) string {
 		view, _, _ := policy.SplitSetID(views, id)
 		return view
 	}), nil

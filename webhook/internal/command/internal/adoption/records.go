@@ -2,13 +2,12 @@ package adoption
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -33,6 +32,7 @@ type Zones struct {
 	recordTypes      map[viewHost][]string // the types of the records
 	owners           map[viewHost][]owner
 	ownershipRecords map[endpoint.EndpointKey]*endpoint.Endpoint
+	matches          map[*endpoint.Endpoint][]ownername.Match // by ownership record
 }
 
 type viewHost struct{ view, host string }
@@ -45,17 +45,19 @@ type owner struct {
 }
 
 // Read indexes the records that external-dns receives. viewOf returns the view of a set identifier.
-func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones {
+func Read(records []*endpoint.Endpoint, configured ownername.Format, viewOf func(setID string) string) *Zones {
 	z := &Zones{
 		viewOf:           viewOf,
 		recordTypes:      map[viewHost][]string{},
 		owners:           map[viewHost][]owner{},
 		ownershipRecords: map[endpoint.EndpointKey]*endpoint.Endpoint{},
+		matches:          map[*endpoint.Endpoint][]ownername.Match{},
 	}
-	owners := map[*endpoint.Endpoint]owner{}
+	var texts []ownername.Text
+	var endpoints []*endpoint.Endpoint // of the texts
 	for _, e := range records {
 		if o, ok := ownerOf(e); ok {
-			owners[e] = o
+			texts, endpoints = append(texts, ownername.Text{Name: e.DNSName, Owner: o.id}), append(endpoints, e)
 			if isEncrypted := o.id == ""; !isEncrypted {
 				z.ownershipRecords[e.Key()] = e
 			}
@@ -64,10 +66,14 @@ func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones
 		name := viewHost{viewOf(e.SetIdentifier), e.DNSName}
 		z.recordTypes[name] = append(z.recordTypes[name], e.RecordType)
 	}
-	for e, o := range owners {
-		v := viewOf(e.SetIdentifier)
-		for _, host := range z.hostsOf(v, e.DNSName) {
-			z.owners[viewHost{v, host}] = append(z.owners[viewHost{v, host}], o)
+	exists := func(i int, host, typ string) bool { return z.recordsAt(endpoints[i].SetIdentifier, host, typ) != nil }
+	for i, matches := range ownername.Read(texts, configured, exists) {
+		e := endpoints[i]
+		o, _ := ownerOf(e)
+		z.matches[e] = matches
+		for _, m := range matches { // any match is enough to leave a name alone
+			name := viewHost{viewOf(e.SetIdentifier), m.Host}
+			z.owners[name] = append(z.owners[name], o)
 		}
 	}
 	return z
@@ -89,66 +95,6 @@ func ownerOf(e *endpoint.Endpoint) (o owner, ok bool) {
 		isEncrypted = isEncrypted || ownership.Sealed(text)
 	}
 	return o, isEncrypted
-}
-
-// hostsOf returns the hosts in a view that an ownership record may describe. Its owner's --txt-prefix and --txt-suffix are unknown.
-func (z *Zones) hostsOf(viewName, recordName string) (hosts []string) {
-	for host := range ownership.Records(recordName) {
-		hosts = append(hosts, host)
-	}
-
-	// With a suffix, another wildcard replacement, or before v0.12, the host can only be guessed. The longest existing one is chosen:
-	// a-www-api describes www-api if that exists, and otherwise www with the suffix -api.
-	longest := ""
-	for _, host := range possibleHosts(recordName) {
-		isLonger := len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*"))
-		if isLonger && z.recordTypes[viewHost{viewName, host}] != nil {
-			longest = host
-		}
-	}
-	if longest != "" {
-		hosts = append(hosts, longest)
-	}
-	return hosts
-}
-
-// possibleHosts returns the guesses for the host of an ownership record. Each separator in its name may end a prefix, end the replacement
-// of a wildcard, or begin a suffix.
-func possibleHosts(recordName string) (hosts []string) {
-	for i := range len(recordName) {
-		if !strings.ContainsRune("-._", rune(recordName[i])) {
-			continue
-		}
-		hosts = append(hosts, recordName[i+1:]) // x-www.example.org → www.example.org
-		if recordName[i] == '.' {
-			hosts = append(hosts, "*"+recordName[i:]) // a-any.example.org → *.example.org
-		}
-		hosts = append(hosts, withoutSuffix(recordName, i)...) // a-www-blue.example.org → www.example.org
-	}
-	return hosts
-}
-
-// withoutSuffix returns the hosts that remain if a suffix begins at an index. A suffix follows the host's first label, and may have dots.
-func withoutSuffix(recordName string, suffixStart int) (hosts []string) {
-	firstLabel, _, _ := strings.Cut(recordName, ".")
-	if suffixStart > len(firstLabel) {
-		return nil
-	}
-	hostStarts := []int{0}
-	if recordType, _, mayHaveType := strings.Cut(firstLabel, "-"); mayHaveType {
-		hostStarts = append(hostStarts, len(recordType+"-"))
-	}
-	for _, hostStart := range hostStarts {
-		if hostStart >= suffixStart {
-			continue
-		}
-		for suffixEnd := suffixStart; suffixEnd < len(recordName); suffixEnd++ {
-			if recordName[suffixEnd] == '.' {
-				hosts = append(hosts, recordName[hostStart:suffixStart]+recordName[suffixEnd:])
-			}
-		}
-	}
-	return hosts
 }
 
 // Names returns the names that objects request and that have records that external-dns does not own. from is another owner ID
@@ -254,7 +200,10 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 		if o, _ := ownerOf(e); o.id != from || written[key] || hasOtherValues {
 			continue
 		}
-		described := z.describedBy(e)
+		var described []endpoint.EndpointKey
+		for _, m := range z.matches[e] {
+			described = append(described, z.recordsAt(e.SetIdentifier, m.Host, m.Type)...)
+		}
 		describesOthers := slices.ContainsFunc(described, func(k endpoint.EndpointKey) bool { return !written[k] })
 		if len(described) > 0 && !describesOthers {
 			all = append(all, e.DeepCopy().WithLabel(endpoint.OwnedRecordLabelKey, described[0].DNSName))
@@ -263,16 +212,12 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 	return all
 }
 
-// describedBy returns the existing records that an ownership record may describe. If its name has a record type, only that type matches.
-func (z *Zones) describedBy(text *endpoint.Endpoint) (keys []endpoint.EndpointKey) {
-	v := z.viewOf(text.SetIdentifier)
-	typeByHost := maps.Collect(ownership.Records(text.DNSName))
-	for _, host := range z.hostsOf(v, text.DNSName) {
-		for _, typ := range z.recordTypes[viewHost{v, host}] {
-			mayBeFormerAlias := typeByHost[host] == endpoint.RecordTypeCNAME && typ == endpoint.RecordTypeA // before external-dns v0.22
-			if typeByHost[host] == "" || typeByHost[host] == typ || mayBeFormerAlias {
-				keys = append(keys, endpoint.EndpointKey{DNSName: host, RecordType: typ, SetIdentifier: text.SetIdentifier})
-			}
+// recordsAt returns the existing records of a host that an ownership record with a set identifier and a type in its name describes.
+func (z *Zones) recordsAt(setID, host, typeInName string) (keys []endpoint.EndpointKey) {
+	for _, typ := range z.recordTypes[viewHost{z.viewOf(setID), host}] {
+		mayBeFormerAlias := typeInName == endpoint.RecordTypeCNAME && typ == endpoint.RecordTypeA // before external-dns v0.22
+		if typeInName == ownername.AnyType || typeInName == typ || mayBeFormerAlias {
+			keys = append(keys, endpoint.EndpointKey{DNSName: host, RecordType: typ, SetIdentifier: setID})
 		}
 	}
 	return keys

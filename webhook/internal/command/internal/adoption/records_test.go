@@ -7,6 +7,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -139,7 +140,7 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 			}
 			claims := []claim.Ref{{Kind: "ingress", Namespace: "shop", Name: "www"}}
 			names := []view.Name{{View: "public", Host: c.host + ".example.org", State: c.state, Why: "its reason", Claims: claims}}
-			zones := Read(records, func(string) string { return "public" })
+			zones := Read(records, ownername.Format{}, func(string) string { return "public" })
 
 			const ownID = "me"
 			unowned := records[:1]
@@ -183,7 +184,7 @@ func TestOnlyOwnershipRecordsOfAdoptedRecordsAreSuperseded(t *testing.T) {
 		text("a-www", blue, "v=spf1"): 0, // the other value must stay
 		text("a-www", "heritage=external-dns,external-dns/owner=green"): 0,
 	} {
-		zones := Read(append(slices.Concat(adopted, others), e), func(string) string { return "public" })
+		zones := Read(append(slices.Concat(adopted, others), e), ownername.Format{}, func(string) string { return "public" })
 		newOwnershipRecords := []*endpoint.Endpoint{text("new-a.www")}
 		if got := zones.superseded(adopted, newOwnershipRecords, "blue"); len(got) != want {
 			t.Errorf("%v: %d records are superseded, want %d", e, len(got), want)
@@ -199,7 +200,7 @@ func TestANameThatOnlyExternalDNSReportsIsAdopted(t *testing.T) {
 		endpoint.NewEndpoint(host, "A", "10.0.0.1").WithLabel(endpoint.ResourceLabelKey, "node/n1"),
 		endpoint.NewEndpoint("x-a-"+host, "TXT", "heritage=external-dns,external-dns/owner=me,external-dns/resource=node/n1"),
 	}
-	zones := Read(records, func(string) string { return "public" })
+	zones := Read(records, ownername.Format{}, func(string) string { return "public" })
 	const ownID, noRemovedOwner = "me", ""
 	unowned := records[:1]
 	name := view.Name{View: "public", Host: host, State: view.LeftAlone}
