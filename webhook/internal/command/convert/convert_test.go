@@ -166,6 +166,14 @@ func TestConversions(t *testing.T) {
 			manifests: plain("a", inMemoryFlags+"--registry=noop") + plain("b", inMemoryFlags+"--registry=noop --txt-owner-id=b"),
 			want:      []string{"4. End the dry"},
 		},
+		"a key that may be limited to its prefix": {
+			manifests: plain("a", inMemoryFlags+"--txt-prefix=a-") + plain("b", rfc2136Flags+"--rfc2136-tsig-secret=HIDDEN --txt-prefix=b"),
+			want:      []string{"txtPrefix:b,"},
+		},
+		"a key that cannot keep its prefix": {
+			manifests: plain("a", inMemoryFlags+"--txt-prefix=%{record_type}.") + plain("b", rfc2136Flags+"--rfc2136-tsig-secret HIDDEN"),
+			want:      []string{"txtPrefix:%{record_type}.,", "such as a.www for the host www"},
+		},
 		"a better prefix": {
 			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--txt-prefix=%{record_type}."),
 			want:      []string{"txtPrefix:%{record_type}.,"},

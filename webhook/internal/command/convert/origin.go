@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
@@ -59,10 +60,34 @@ func (opts *flags) read(ctx context.Context, version string) (all []origin, err 
 		}
 		all = append(all, found...)
 	}
-	if i := slices.IndexFunc(all, origin.canOwnApex); i > 0 {
+	if i := indexOfOwner(all); i > 0 {
 		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
 	return all, nil
+}
+
+// indexOfOwner returns the workload that most needs to keep the names of its ownership records, or -1.
+func indexOfOwner(all []origin) int {
+	if i := slices.IndexFunc(all, origin.canOwnApex); i >= 0 {
+		return i
+	}
+	if i := slices.IndexFunc(all, origin.mayBeLimitedToNames); i >= 0 && all[i].format() != all[0].format() {
+		return i
+	}
+	return -1
+}
+
+// mayBeLimitedToNames reports whether the server may allow only certain names for the workload's key, as with BIND's update-policy.
+func (o origin) mayBeLimitedToNames() bool { return o.flag("provider") == "rfc2136" }
+
+func (o origin) format() ownername.Format {
+	affix := ownername.Affix{Prefix: o.flag("txt-prefix"), Suffix: o.flag("txt-suffix"), Wildcard: o.flag("txt-wildcard-replacement")}
+	return ownername.NewFormat(affix)
+}
+
+func (o origin) flag(name string) string {
+	value, _ := externaldns.FlagValue(o.Flags, name)
+	return value
 }
 
 func (o origin) runsSpokedns() bool {
@@ -72,10 +97,7 @@ func (o origin) runsSpokedns() bool {
 // With a prefix such as _owner-%{record_type}., even the ownership record of a zone's own name is inside the zone.
 var prefixForApex = regexp.MustCompile(`%\{record_type}.*\.$`)
 
-func (o origin) canOwnApex() bool {
-	prefix, _ := externaldns.FlagValue(o.Flags, "txt-prefix")
-	return prefixForApex.MatchString(prefix)
-}
+func (o origin) canOwnApex() bool { return prefixForApex.MatchString(o.flag("txt-prefix")) }
 
 func (opts *flags) readCluster(ctx context.Context, object, version string) ([]origin, error) {
 	cluster, err := opts.Config("spokedns-webhook/" + version)

@@ -82,6 +82,10 @@ func (c *conversion) convertOwnership(dns tree) {
 			in.ownership = append(in.ownership, in.take(flag))
 		}
 		in.ownership[ownerIDIndex] = cmp.Or(in.ownership[ownerIDIndex], "default")
+		if in.mayBeLimitedToNames() && in.format() != first.format() {
+			in.prepare("If the key of %s may only write certain names, allow the new ownership records, such as %s for the host www.",
+				in.object, first.format().Name("www", "A"))
+		}
 	}
 	for i, key := range []string{"txtOwnerId", "txtPrefix", "txtSuffix", "txtWildcardReplacement"} {
 		dns[key] = first.ownership[i]
