@@ -134,7 +134,7 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 			webhook:     read("services.", "ingresses.networking.k8s.io", "ingressclasses.networking.k8s.io", "gateways"+istio),
 			externalDNS: read("services.", "ingresses.networking.k8s.io", "gateways"+istio),
 		},
-		"openshift-route": {externalDNS: read("routes.route.openshift.io")},
+		"openshift-route": {webhook: read("routes.route.openshift.io"), externalDNS: read("routes.route.openshift.io")},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.sources={"+source+"}")
 		got := map[string][]string{}

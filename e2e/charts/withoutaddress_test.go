@@ -10,6 +10,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+
+	"github.com/spokedns/spokedns/internal/source"
 )
 
 const (
@@ -20,7 +22,7 @@ const (
 
 // watched are the parts of a configuration that select objects.
 type watched struct {
-	Kubernetes         struct{ Kinds []string }
+	Kubernetes         struct{ Kinds, OptionalKinds []string }
 	ExternalDNS        struct{ Namespace string }
 	ExternalDNSFilters map[string]any
 }
@@ -100,24 +102,43 @@ func TestFiltersInExtraArgsAreRefused(t *testing.T) {
 	render(t, dir, filterValues, "--set", onlyWithAddress, "--set-json", `externalDNS.extraArgs=["--label-filter=a"]`)
 }
 
-// The webhook watches the objects of OpenShift and Contour, and may read them, only if a rule needs them.
-func TestOpenShiftAndContourFollowEvenWithoutAddress(t *testing.T) {
+// The webhook watches the objects of OpenShift and Contour, and may read them, whatever the rules are.
+func TestOpenShiftAndContourAreAlwaysRead(t *testing.T) {
 	dir := chartDir(t, "webhook")
 	for _, mode := range []string{"companionOnly=false", "companionOnly=true,serviceAccount.name=external-dns"} {
-		for rule, want := range map[string]bool{onlyWithAddress: false, "config.views[0].rules[0].evenWithoutAddress=true": true} {
+		for _, rule := range []string{onlyWithAddress, "config.views[0].rules[0].evenWithoutAddress=true"} {
 			r := render(t, dir, filterValues, "--set", mode, "--set", rule)
 			kinds := checkedConfig(r).Kubernetes.Kinds
 			permissions := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook").Rules)
 			for kind, resource := range map[string]string{"route": "routes.route.openshift.io", "httpproxy": "httpproxies.projectcontour.io"} {
-				if slices.Contains(kinds, kind) != want {
+				if !slices.Contains(kinds, kind) {
 					t.Errorf("%s %s: kinds %q", mode, rule, kinds)
 				}
 				for _, verb := range []string{"get", "list", "watch"} {
-					if slices.Contains(permissions, verb+" "+resource+" *") != want {
-						t.Errorf("%s %s: may %s %s: %t", mode, rule, verb, resource, !want)
+					if !slices.Contains(permissions, verb+" "+resource+" *") {
+						t.Errorf("%s %s: may not %s %s", mode, rule, verb, resource)
 					}
 				}
 			}
+		}
+	}
+}
+
+func TestOwnRolesMayLackTheOptionalKinds(t *testing.T) {
+	r := render(t, chartDir(t, "webhook"), filterValues, "--set", "rbac.create=false,externalDNS.sources={ingress,openshift-route}")
+	got := checkedConfig(r).Kubernetes
+	if !slices.Equal(got.Kinds, []string{"ingress"}) || !slices.Equal(got.OptionalKinds, []string{"route"}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestHeartbeatHasItsPermissionWithEverySource(t *testing.T) {
+	dir := chartDir(t, "webhook")
+	for _, s := range source.All() {
+		r := render(t, dir, filterValues, "--set", "config.heartbeat=true,externalDNS.sources={"+s.Name+"}")
+		permissions := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook").Rules)
+		if !slices.Contains(permissions, "get namespaces. kube-system") {
+			t.Errorf("%s: got %q", s.Name, permissions)
 		}
 	}
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // TestUpgrade installs the last release, or the commit FROM, upgrades to this checkout as in docs/upgrading.md, and rolls back, while names
-// change. No lookup may fail, and both versions must understand the stored state.
+// change. No lookup may fail, and both versions must understand the stored state. One release keeps the earlier permissions.
 func TestUpgrade(t *testing.T) {
 	from := os.Getenv("FROM")
 	if from == "" {
@@ -38,6 +38,8 @@ func TestUpgrade(t *testing.T) {
 
 	h.installScenarios()
 	h.publishesNames()
+	h.installWithOwnRoles()
+	h.publishWithOwnRoles("host-first.example.org")
 	if h.hasScenario(release.NothingYet) {
 		h.createRecords()
 		h.applyZonesToDelete("10.4.0.1")
@@ -138,6 +140,8 @@ func (h *suite) changeVersion(answersBefore map[string]string, change versionCha
 
 	h.awaitAnswer(h.Public.Addr, change.addedIngress+".example.org", "A", hub)
 	h.awaitNoAddress(h.Public.Addr, change.removedIngress+".example.org")
+	h.publishWithOwnRoles("host-" + change.addedIngress + ".example.org")
+	h.awaitNoAddress(h.Public.Addr, "host-"+change.removedIngress+".example.org")
 	for server, client := range lookups {
 		h.expectNoFailures(change.name+": "+server, h.stopLookups(client))
 	}

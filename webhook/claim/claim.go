@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/source"
 )
 
 // Ref identifies an object, like the "resource" label of external-dns.
@@ -32,43 +34,14 @@ func (r Ref) MarshalJSON() ([]byte, error) {
 }
 
 // Kinds returns the kinds that package watch can read, as in Ref.
-func Kinds() []string {
-	return []string{
-		"ingress", "service", "httproute", "grpcroute", "tlsroute", "tcproute", "udproute", "crd",
-		"gateway", "virtualservice", "ingressroute", "ingressroutetcp", "ingressrouteudp",
-	}
-}
+func Kinds() []string { return source.Kinds(source.Required) }
 
 // OptionalKinds returns further kinds that package watch can read: those of OpenShift, Contour, Skipper, Kong and Emissary. Unless these
 // kinds are watched, the rules treat them like any unknown kind.
-func OptionalKinds() []string {
-	return []string{"route", "httpproxy", "routegroup", "tcpingress", "host"}
-}
+func OptionalKinds() []string { return source.Kinds(source.Optional) }
 
 // Source returns the --source of external-dns that reads objects of one of Kinds or OptionalKinds, and "" for other kinds.
-func Source(kind string) string {
-	switch kind {
-	case "ingress", "service", "crd":
-		return kind
-	case "httproute", "grpcroute", "tlsroute", "tcproute", "udproute":
-		return "gateway-" + kind
-	case "gateway", "virtualservice":
-		return "istio-" + kind
-	case "ingressroute", "ingressroutetcp", "ingressrouteudp":
-		return "traefik-proxy"
-	case "route":
-		return "openshift-route"
-	case "httpproxy":
-		return "contour-httpproxy"
-	case "routegroup":
-		return "skipper-routegroup"
-	case "tcpingress":
-		return "kong-tcpingress"
-	case "host":
-		return "ambassador-host"
-	}
-	return ""
-}
+func Source(kind string) string { return source.OfKind(kind) }
 
 // mergedAs returns one common name for all kinds of a source, because external-dns merges their endpoints. Only Traefik has several kinds.
 func mergedAs(kind string) string {
@@ -79,7 +52,9 @@ func mergedAs(kind string) string {
 }
 
 // MergedWith reports whether external-dns merges the object's endpoints with endpoints of a kind, and so may label them with that kind.
-func (r Ref) MergedWith(kind string) bool { return mergedAs(r.Kind) == mergedAs(kind) }
+func (r Ref) MergedWith(kind string) bool {
+	return r.Kind == kind || mergedAs(r.Kind) == mergedAs(kind)
+}
 
 // KindOf returns the kind, as in Ref, for a word that a user has written.
 func KindOf(word string) string {

@@ -16,6 +16,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/source"
 	"github.com/spokedns/spokedns/program/yamltext"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -80,35 +81,21 @@ func (f *File) Policy() policy.Config {
 	if len(filters.Sources) == 0 {
 		// By default, the sources are those of the configured kinds. A kind that is only watched because another kind depends on it, like
 		// the Services of Istio Gateways, is not a source.
-		for _, kind := range f.configuredKinds(claim.OptionalKinds()...) {
+		for _, kind := range f.WatchedKinds() {
 			filters.Sources = append(filters.Sources, claim.Source(kind))
 		}
 	}
 	return policy.Config{Views: views, Targets: f.Targets, Overrides: f.Overrides, Names: f.Names, Filters: filters}
 }
 
-// WatchedKinds returns the kinds of objects to watch. claim.OptionalKinds require more permissions, so "all" only includes those of
-// OpenShift and Contour, and only if rules need them.
+// WatchedKinds returns the kinds of objects to watch: the configured ones, and the claim.OptionalKinds of external-dns's sources. Those
+// that Kubernetes.Watched omits are only watched if the permission exists.
 func (f *File) WatchedKinds() []string {
-	const openShiftRoute, contourProxy = "route", "httpproxy"
-	if f.Policy().IncludesWithoutAddress() {
-		return f.configuredKinds(openShiftRoute, contourProxy)
-	}
-	byClass := func(r policy.Rule) bool { return len(r.Match.IngressClasses) > 0 }
-	if slices.ContainsFunc(f.Views, func(v View) bool { return slices.ContainsFunc(v.Rules, byClass) }) {
-		return f.configuredKinds(contourProxy)
-	}
-	return f.configuredKinds()
-}
-
-// configuredKinds returns the kinds in kubernetes.kinds, with "all" replaced by the usual kinds and optionalInAll.
-func (f *File) configuredKinds(optionalInAll ...string) []string {
 	kinds := f.Kubernetes.Watched()
-	if !slices.Contains(f.Kubernetes.Kinds, allKinds) {
-		return kinds
-	}
+	mayHaveAnySource := len(f.Filters.Sources) == 0 && slices.Contains(f.Kubernetes.Kinds, allKinds)
 	for _, kind := range claim.OptionalKinds() {
-		if slices.Contains(optionalInAll, kind) || slices.Contains(f.Kubernetes.Kinds, kind) {
+		isSource := slices.Contains(f.Filters.Sources, claim.Source(kind)) || slices.Contains(f.Kubernetes.OptionalKinds, kind)
+		if (isSource || mayHaveAnySource) && !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -119,19 +106,12 @@ func (f *File) configuredKinds(optionalInAll ...string) []string {
 func (f *File) WatchesAllSources() bool {
 	watched := f.WatchedKinds()
 	isUnwatched := func(kind string) bool { return !slices.Contains(watched, kind) }
-	for _, source := range f.Filters.Sources {
-		kinds := kindsOfSource(source)
-		if len(kinds) == 0 || slices.ContainsFunc(kinds, isUnwatched) {
+	for _, name := range f.Filters.Sources {
+		if s := source.Named(name); s.Support == source.Unread || slices.ContainsFunc(s.Kinds, isUnwatched) {
 			return false
 		}
 	}
 	return len(f.Filters.Sources) > 0 // without sources, it is unknown what external-dns reads
-}
-
-// kindsOfSource returns the kinds that a --source of external-dns reads, or none if the webhook cannot watch them.
-func kindsOfSource(source string) []string {
-	all := slices.Concat(claim.Kinds(), claim.OptionalKinds())
-	return slices.DeleteFunc(all, func(kind string) bool { return claim.Source(kind) != source })
 }
 
 // FindsZones reports whether DNSZone objects can add zones to a view.

@@ -77,6 +77,8 @@ type Kubernetes struct {
 	Context    string `yaml:"context" name:"kube-context" placeholder:"NAME" help:"Context of the kubeconfig; default: its current one."`
 	// An empty list means no kinds. The default only applies if the list is not set.
 	Kinds []string `yaml:"kinds" name:"kube-kinds" default:"all" placeholder:"KIND" help:"Kinds to watch, as rules name them, and what their names depend on. Names of objects of other kinds are held."`
+	// The chart sets this if it does not create the roles.
+	OptionalKinds []string `yaml:"optionalKinds" name:"kube-optional-kinds" placeholder:"KIND" help:"Kinds to watch only if the permission exists: route, httpproxy, routegroup, tcpingress or host. Not needed for those of externalDNSFilters.sources."`
 	// external-dns reads annotations with one prefix. If none is set, both of its own default prefixes are accepted.
 	AnnotationPrefix string `yaml:"annotationPrefix" name:"kube-annotation-prefix" placeholder:"PREFIX/" help:"The --annotation-prefix of external-dns; not needed for external-dns.kubernetes.io/ and external-dns.alpha.kubernetes.io/."`
 }
@@ -86,7 +88,8 @@ const allKinds = "all"
 // Watched returns the selected kinds. It never returns nil.
 func (k Kubernetes) Watched() []string {
 	if slices.Contains(k.Kinds, allKinds) {
-		return claim.Kinds()
+		isUnlisted := func(kind string) bool { return !slices.Contains(k.Kinds, kind) }
+		return append(claim.Kinds(), slices.DeleteFunc(claim.OptionalKinds(), isUnlisted)...)
 	}
 	return append([]string{}, k.Kinds...)
 }
@@ -97,6 +100,11 @@ func (k Kubernetes) validate() error {
 		if kind != allKinds && claim.Source(kind) == "" {
 			known := slices.Concat(claim.Kinds(), claim.OptionalKinds())
 			errs.Add(fmt.Sprintf("kinds[%d]", i), kind, "must be all, or one of "+strings.Join(known, ", "))
+		}
+	}
+	for i, kind := range k.OptionalKinds {
+		if !slices.Contains(claim.OptionalKinds(), kind) {
+			errs.Add(fmt.Sprintf("optionalKinds[%d]", i), kind, "must be one of "+strings.Join(claim.OptionalKinds(), ", "))
 		}
 	}
 	domain, ok := strings.CutSuffix(k.AnnotationPrefix, "/")

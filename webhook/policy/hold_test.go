@@ -26,6 +26,7 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 		c.GatewayClasses = []string{"internal"}
 	}
 
+	team := map[string]string{"team": "shop"}
 	published := records(
 		ep("www.example.org A 198.51.100.9", ttl(77)), ep("www.example.org TXT other"), ep("www.example.org AAAA 2001:db8::9"))
 	held := eps(
@@ -69,7 +70,7 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 		{
 			name: "labels of a kind that cannot be watched",
 			config: oneView(
-				policy.Rule{Match: policy.Match{Labels: map[string]string{"team": "shop"}}, Action: policy.Drop}),
+				policy.Rule{Match: policy.Match{Kinds: []string{"httproute"}, Labels: team}, Action: policy.Drop}),
 			claims: objects().deny("httproute", "httproutes: forbidden"),
 			want:   held,
 			reason: "httproutes: forbidden",
@@ -87,7 +88,7 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 			want:   held,
 			reason: "httproute/a/x does not exist",
 		},
-		{name: "a kind that is not watched", config: gatewayRule(), claims: objects(), want: rewritten},
+		{name: "a kind that is not watched", config: gatewayRule(), claims: objects(), want: held, reason: "does not read"},
 		{
 			name:   "another claim decides anyway",
 			config: gatewayRule(),
@@ -207,4 +208,34 @@ func TestMergedAddressesOfAnUnreadableKindAreHeld(t *testing.T) {
 	published := ep(shop+" A 198.51.100.1", from("ingress/a/www"))
 	facts := policy.Facts{Claims: objects().deny("ingress", "forbidden"), Published: records(published)}
 	same(t, adjust(t, c, facts, ep(shop+" A 10.0.0.2 198.51.100.1", from("ingress/a/www"))).Endpoints, eps(published))
+}
+
+// An object that the webhook does not read may have any labels and annotations, and any class that its kind can have.
+func TestUnreadObjectIsOnlyHeldByRulesThatCanMatch(t *testing.T) {
+	internal := map[string]string{"dns": "internal"}
+	for _, c := range []struct {
+		object, source        string
+		match                 policy.Match
+		wantHeld, wantWarning bool
+	}{
+		{"route/a/x", "openshift-route", policy.Match{Labels: internal}, true, false},
+		{"route/a/x", "openshift-route", policy.Match{LabelFilter: "!public"}, true, false},
+		{"route/a/x", "openshift-route", policy.Match{Labels: internal, Namespaces: []string{"b"}}, false, false},
+		{"route/a/x", "openshift-route", policy.Match{IngressClasses: []string{"internal"}}, false, false},
+		{"route/a/x", "openshift-route", policy.Match{GatewayClasses: []string{"internal"}}, false, false},
+		{"httpproxy/a/x", "contour-httpproxy", policy.Match{IngressClasses: []string{"internal"}}, true, false},
+		{"node/x", "node", policy.Match{Annotations: internal}, true, true},
+		{"node/x", "node", policy.Match{Annotations: internal, Kinds: []string{"ingress"}}, false, false},
+		{"", "pod", policy.Match{Labels: internal}, true, true},
+	} {
+		config := oneView(policy.Rule{Match: c.match, Action: policy.Drop})
+		config.Filters.Sources = []string{c.source}
+		r := adjust(t, config, policy.Facts{Claims: objects(), Published: records()}, ep("www.example.org A 10.0.0.1", from(c.object)))
+		if isHeld := r.Decisions[0].Action == policy.Hold; isHeld != c.wantHeld || isHeld != (len(r.Endpoints) == 0) {
+			t.Errorf("%q, %+v: got %v", c.object, c.match, r.Decisions[0])
+		}
+		if got := config.Doubts(); (len(got) > 0) != c.wantWarning {
+			t.Errorf("%s, %+v: got the warnings %v", c.source, c.match, got)
+		}
+	}
 }

@@ -118,12 +118,12 @@ func possibleClasses(kind string) (ingress, gateway bool) {
 	switch kind {
 	case "httproute", "grpcroute", "tlsroute", "tcproute", "udproute":
 		return false, true
-	case "ingress":
+	case "ingress", "httpproxy":
 		return true, false
-	case "service", "crd", "node":
-		return false, false
+	case "gateway", "virtualservice", "ingressroute", "ingressroutetcp", "ingressrouteudp":
+		return true, true
 	}
-	return true, true
+	return false, false
 }
 
 func matchAnyOf(globs []pattern.Pattern, values []string) bool {

@@ -47,7 +47,8 @@ type missingInfo int8
 
 const (
 	nothingMissing      missingInfo = iota
-	kindUnwatched                   // only the object's name is known, and rules treat it as if it had nothing else
+	clusterUnread                   // like kindUnwatched, but without Kubernetes; classes do not match, so that --custom-ip works
+	kindUnwatched                   // only the object's name is known, and that is no failure
 	defaultClassMissing             // the Ingress has no class, and a default class may have been deleted before the webhook started
 	classMissing                    // the object is known, but not its class or its Gateways
 	objectMissing                   // only the object's name is known
@@ -55,20 +56,22 @@ const (
 )
 
 // hasUnknownClassOrGateways reports whether the object may have any class, or further Gateways.
-func (req *request) hasUnknownClassOrGateways() bool { return req.missing >= classMissing }
+func (req *request) hasUnknownClassOrGateways() bool {
+	return req.missing >= classMissing || req.missing == kindUnwatched
+}
 
 // hasUnknownMetadata reports whether the object may have any labels and annotations.
-func (req *request) hasUnknownMetadata() bool { return req.missing >= objectMissing }
+func (req *request) hasUnknownMetadata() bool { return req.isLabelOnly() && !req.isOfConfiguration() }
 
 // isLabelOnly reports whether the claim is only known from the label of an endpoint, or from an ownership record.
 func (req *request) isLabelOnly() bool {
-	return req.missing == kindUnwatched || req.hasUnknownMetadata()
+	return req.missing == clusterUnread || req.missing == kindUnwatched || req.missing >= objectMissing
 }
 
 // isUnreadable reports whether the claim's targets are unknown, because the webhook cannot read its object or its Gateways now.
 func (req *request) isUnreadable() bool {
 	isKindExcluded := req.missingReason == claim.NotWanted // by kubernetes.kinds
-	return req.hasUnknownClassOrGateways() && req.targets == nil && !isKindExcluded
+	return req.missing >= classMissing && req.targets == nil && !isKindExcluded
 }
 
 // usesProperties reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which
@@ -120,7 +123,7 @@ func (r *run) knownRequest(c *claim.Claim, host string) request {
 // has not been read yet.
 func (r *run) requestByRef(ref claim.Ref, host string) (req request, ok bool) {
 	if r.facts.Claims == nil {
-		return request{claim: &claim.Claim{Ref: ref}, missing: kindUnwatched}, true
+		return request{claim: &claim.Claim{Ref: ref}, missing: clusterUnread}, true
 	}
 	if c := r.facts.Claims.ByRef(ref); c != nil {
 		return r.knownRequest(c, host), true

@@ -57,7 +57,11 @@ func (req *requestInView) unknownReason() string {
 		return refText(req.claim) + ": " + req.danglingEdit.String()
 	}
 	fallback := "external-dns does not report all its current addresses"
-	if req.missing == defaultClassMissing {
+	switch req.missing {
+	case clusterUnread, kindUnwatched:
+		fallback = "a rule depends on its labels, annotations or class, but the webhook does not read objects of this kind; " +
+			"limit the rule with match.kinds, or let the webhook read them (docs/kubernetes.md#unread-kinds)"
+	case defaultClassMissing:
 		fallback = "it has no class, and the cluster has no default IngressClass"
 	}
 	reason := cmp.Or(req.whyUncertain, req.missingReason, req.overrides.whyViewsUnknown, req.awaitedReason(), fallback)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/source"
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -34,6 +35,7 @@ func (c Config) Doubts() []error {
 			}
 		}
 		v.warnOfOpenKinds(path, c.Filters.Sources, &errs)
+		v.warnOfUnreadSources(path, c.Filters.Sources, &errs)
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
@@ -75,8 +77,7 @@ func (m Match) warnings(path string, errs *setting.Errors) {
 
 // kinds returns the kinds of external-dns's sources, and "dnsendpoint", which is another name for "crd".
 func kinds() []string {
-	others := []string{"dnsendpoint", "node", "f5-virtualserver", "f5-transportserver"}
-	return slices.Concat(claim.Kinds(), claim.OptionalKinds(), unlabeledKinds(), others)
+	return append(source.Kinds(source.Required, source.Optional, source.Unread), "dnsendpoint")
 }
 
 // maxTypos is the number of edits up to which a word counts as a misspelling of another word.
@@ -101,6 +102,28 @@ func unknownKind(kind string) string {
 		problem += "; did you mean " + meant + "?"
 	}
 	return problem
+}
+
+// warnOfUnreadSources warns of the first rule that needs the labels or annotations of objects that the webhook cannot read.
+func (v View) warnOfUnreadSources(path string, sources []string, errs *setting.Errors) {
+	for _, name := range sources {
+		s := source.Named(name)
+		if s.Support != source.Unread || s.Kinds == nil {
+			continue
+		}
+		object, host := v.exampleObject(s.Kinds[0])
+		for i := range v.Rules {
+			r := compileRule(i, v.Rules[i], nil)
+			match := r.matchObject(&request{claim: object, missing: kindUnwatched}, host)
+			if match == maybe {
+				errs.Add(fmt.Sprintf("%s.rules[%d].match", path, i), "", "has labels or annotations, but the webhook does not read "+
+					"the objects of source "+name+", so their names can be held; list the other kinds in match.kinds")
+			}
+			if match >= maybe {
+				break
+			}
+		}
+	}
 }
 
 // warnOfOpenKinds warns if a view drops Ingresses by their class, but publishes all objects of kinds that have no such class. sources are

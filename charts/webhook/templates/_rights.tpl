@@ -6,10 +6,22 @@
 {{- end -}}
 {{- end }}
 
-{{- define "webhook.gatewaySources" -}}
+{{- /* The entries of files/sources.yaml for the configured sources, as JSON. */ -}}
+{{- define "webhook.sources" -}}
+{{- $table := .Files.Get "files/sources.yaml" | fromYaml -}}
+{{- $sources := list -}}
 {{- range .Values.externalDNS.sources -}}
-{{- if hasPrefix "gateway-" . -}}true{{- end -}}
+{{- with get $table . -}}{{- $sources = append $sources . -}}{{- end -}}
 {{- end -}}
+{{- toJson $sources -}}
+{{- end }}
+
+{{- /* The rules to read a list of resources, each written as plural.group. */ -}}
+{{- define "webhook.readRules" -}}
+{{- range uniq . }}
+{{- $parts := splitList "." . }}
+- {apiGroups: [{{ rest $parts | join "." | default `""` }}], resources: [{{ first $parts }}], verbs: [get, list, watch]}
+{{- end }}
 {{- end }}
 
 {{- /* "true" if external-dns may publish Services of one of these types: include "webhook.anyServiceType" (list . "NodePort"). */ -}}
@@ -26,75 +38,24 @@
 
 {{- /* What external-dns reads, source by source. */ -}}
 {{- define "webhook.externalDNSRules" -}}
-{{- $read := "[get, list, watch]" -}}
-{{- if include "webhook.any" (list . "service" "istio-gateway" "istio-virtualservice" "gloo-proxy") }}
-- {apiGroups: [""], resources: [services], verbs: {{ $read }}}
-{{- end }}
-{{- $readsPods := include "webhook.anyServiceType" (list . "ClusterIP" "NodePort") }}
-{{- if $readsPods }}
-- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: {{ $read }}}
-{{- end }}
-{{- if or $readsPods (include "webhook.any" (list . "pod")) }}
-- {apiGroups: [""], resources: [pods], verbs: {{ $read }}}
-{{- end }}
-{{- if or (include "webhook.anyServiceType" (list . "NodePort")) (include "webhook.any" (list . "pod" "node")) }}
-- {apiGroups: [""], resources: [nodes], verbs: {{ $read }}}
-{{- end }}
-{{- if or .Values.drain (include "webhook.any" (list . "ingress" "istio-gateway" "istio-virtualservice" "gloo-proxy")) }}
-- {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.gatewaySources" . }}
-- {apiGroups: [""], resources: [namespaces], verbs: {{ $read }}}
-- apiGroups: [gateway.networking.k8s.io]
-  resources:
-    - gateways
-    {{- if .Values.externalDNS.gateway.listenerSets }}
-    - listenersets
-    {{- end }}
-    {{- range .Values.externalDNS.sources }}
-    {{- if hasPrefix "gateway-" . }}
-    - {{ trimPrefix "gateway-" . }}s
-    {{- end }}
-    {{- end }}
-  verbs: {{ $read }}
-{{- end }}
-{{- if include "webhook.any" (list . "crd") }}
-- {apiGroups: [externaldns.k8s.io], resources: [dnsendpoints], verbs: {{ $read }}}
+{{- $read := list -}}
+{{- range include "webhook.sources" . | fromJsonArray -}}
+{{- $read = concat $read .resources (.forExternalDNS | default list) -}}
+{{- end -}}
+{{- if include "webhook.anyServiceType" (list . "ClusterIP" "NodePort") -}}
+{{- $read = concat $read (list "endpointslices.discovery.k8s.io" "pods") -}}
+{{- end -}}
+{{- if include "webhook.anyServiceType" (list . "NodePort") -}}{{- $read = append $read "nodes" -}}{{- end -}}
+{{- if .Values.drain -}}{{- $read = append $read "ingresses.networking.k8s.io" -}}{{- end -}}
+{{- if and .Values.externalDNS.gateway.listenerSets (has "gateways.gateway.networking.k8s.io" $read) -}}
+{{- $read = append $read "listenersets.gateway.networking.k8s.io" -}}
+{{- end -}}
+{{- include "webhook.readRules" $read }}
+{{- if has "crd" .Values.externalDNS.sources }}
 - {apiGroups: [externaldns.k8s.io], resources: [dnsendpoints/status], verbs: [update]}
 {{- end }}
-{{- if include "webhook.any" (list . "istio-gateway" "istio-virtualservice") }}
-- {apiGroups: [networking.istio.io], resources: [gateways], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "istio-virtualservice") }}
-- {apiGroups: [networking.istio.io], resources: [virtualservices], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "traefik-proxy") }}
-- {apiGroups: [traefik.io], resources: [ingressroutes, ingressroutetcps, ingressrouteudps], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "contour-httpproxy") }}
-- {apiGroups: [projectcontour.io], resources: [httpproxies], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "openshift-route") }}
-- {apiGroups: [route.openshift.io], resources: [routes], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "f5-virtualserver") }}
-- {apiGroups: [cis.f5.com], resources: [virtualservers], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "f5-transportserver") }}
-- {apiGroups: [cis.f5.com], resources: [transportservers], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "ambassador-host") }}
-- {apiGroups: [getambassador.io], resources: [hosts, ingresses], verbs: {{ $read }}}
+{{- if has "ambassador-host" .Values.externalDNS.sources }}
 - {apiGroups: [""], resources: [services], verbs: [get]}
-{{- end }}
-{{- if include "webhook.any" (list . "kong-tcpingress") }}
-- {apiGroups: [configuration.konghq.com], resources: [tcpingresses], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "gloo-proxy") }}
-- {apiGroups: [gloo.solo.io, gateway.solo.io], resources: [proxies, virtualservices, gateways], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "skipper-routegroup") }}
-- {apiGroups: [zalando.org], resources: [routegroups], verbs: {{ $read }}}
 {{- end }}
 {{- if .Values.externalDNS.eventsEmit }}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch]}
@@ -107,23 +68,14 @@
 {{- /* The webhook's section kubernetes, as JSON: the kinds of the sources, which webhook.rules allows it to read, and the prefix of
 annotations if it is not one of external-dns's defaults. */ -}}
 {{- define "webhook.kubernetes" -}}
-{{- $kinds := list -}}
-{{- range .Values.externalDNS.sources -}}
-{{- if has . (list "ingress" "service" "crd") -}}
-{{- $kinds = append $kinds . -}}
-{{- else if hasPrefix "gateway-" . -}}
-{{- $kinds = append $kinds (trimPrefix "gateway-" .) -}}
-{{- else if hasPrefix "istio-" . -}}
-{{- $kinds = append $kinds (trimPrefix "istio-" .) -}}
-{{- else if eq . "traefik-proxy" -}}
-{{- $kinds = concat $kinds (list "ingressroute" "ingressroutetcp" "ingressrouteudp") -}}
-{{- else if and (eq . "contour-httpproxy") (include "webhook.readsHTTPProxies" $) -}}
-{{- $kinds = append $kinds "httpproxy" -}}
-{{- else if and (has . (list "openshift-route" "skipper-routegroup" "kong-tcpingress" "ambassador-host")) (include "webhook.readsOptionalKinds" $) -}}
-{{- $kinds = append $kinds (splitList "-" . | last) -}}
+{{- $told := dict "kinds" list -}}
+{{- range include "webhook.sources" . | fromJsonArray -}}
+{{- if ne .support "unread" -}}
+{{- /* The user's own roles may lack the optional kinds. */ -}}
+{{- $key := ternary "optionalKinds" "kinds" (and (eq .support "optional") (not $.Values.rbac.create)) -}}
+{{- $_ := set $told $key (concat (get $told $key | default list) .kinds) -}}
 {{- end -}}
 {{- end -}}
-{{- $told := dict "kinds" $kinds -}}
 {{- if not (has .Values.externalDNS.annotationPrefix (list "" "external-dns.alpha.kubernetes.io/" "external-dns.kubernetes.io/")) -}}
 {{- $_ := set $told "annotationPrefix" .Values.externalDNS.annotationPrefix -}}
 {{- end -}}
@@ -135,26 +87,6 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- range include "webhook.views" . | fromJsonArray -}}
 {{- range .rules -}}
 {{- if .evenWithoutAddress -}}true{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end }}
-
-{{- /* "true" if the webhook needs the objects of OpenShift, Contour, Skipper, Kong and Emissary: for a rule, for the annotations that a
-backend stores, or because the configuration names them. */ -}}
-{{- define "webhook.readsOptionalKinds" -}}
-{{- if regexMatch `"(route|httpproxy|routegroup|tcpingress|host)"` (toJson ((.Values.config).kubernetes).kinds) -}}true{{- end -}}
-{{- include "webhook.includesWithoutAddress" . -}}
-{{- range include "webhook.views" . | fromJsonArray -}}
-{{- if regexMatch `^\{"(route53|chain)":|"tags":true` (toJson .backend) -}}true{{- end -}}
-{{- end -}}
-{{- end }}
-
-{{- /* "true" if the webhook needs HTTPProxies. They are the only optional kind with a class. */ -}}
-{{- define "webhook.readsHTTPProxies" -}}
-{{- include "webhook.readsOptionalKinds" . -}}
-{{- range include "webhook.views" . | fromJsonArray -}}
-{{- range .rules -}}
-{{- if (.match).ingressClasses -}}true{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end }}
@@ -219,63 +151,20 @@ backend stores, or because the configuration names them. */ -}}
 
 {{- /* What the webhook reads (docs/kubernetes.md): the kinds of the sources, and the objects with their class and address. */ -}}
 {{- define "webhook.rules" -}}
-{{- $read := "[get, list, watch]" -}}
-{{- if include "webhook.any" (list . "service" "istio-gateway" "istio-virtualservice") }}
-- {apiGroups: [""], resources: [services], verbs: {{ $read }}}
+{{- $read := list -}}
+{{- range include "webhook.sources" . | fromJsonArray -}}
+{{- if ne .support "unread" -}}{{- $read = concat $read .resources (.forWebhook | default list) -}}{{- end -}}
+{{- end -}}
+{{- if include "webhook.readsNamespaces" . -}}{{- $read = append $read "namespaces" -}}{{- end -}}
+{{- if include "webhook.readies" . -}}{{- $read = append $read "endpointslices.discovery.k8s.io" -}}{{- end -}}
+{{- if include "webhook.findsZones" . -}}{{- $read = append $read "dnszones.dns.spokedns.io" -}}{{- end -}}
+{{- include "webhook.readRules" $read }}
+{{- if $read }}
+- {apiGroups: [""], resources: [events], verbs: [create]}
 {{- end }}
-{{- if include "webhook.any" (list . "ingress" "istio-gateway" "istio-virtualservice") }}
-- {apiGroups: [networking.k8s.io], resources: [ingresses, ingressclasses], verbs: {{ $read }}}
-{{- end }}
-{{- if or (include "webhook.gatewaySources" .) (include "webhook.readsNamespaces" .) }}
-- {apiGroups: [""], resources: [namespaces], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.gatewaySources" . }}
-- apiGroups: [gateway.networking.k8s.io]
-  resources:
-    - gateways
-    - listenersets
-    {{- range .Values.externalDNS.sources }}
-    {{- if hasPrefix "gateway-" . }}
-    - {{ trimPrefix "gateway-" . }}s
-    {{- end }}
-    {{- end }}
-  verbs: {{ $read }}
-- {apiGroups: [gateway.networking.x-k8s.io], resources: [xlistenersets], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "crd") }}
-- {apiGroups: [externaldns.k8s.io], resources: [dnsendpoints], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "istio-gateway" "istio-virtualservice") }}
-- {apiGroups: [networking.istio.io], resources: [gateways], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "istio-virtualservice") }}
-- {apiGroups: [networking.istio.io], resources: [virtualservices], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "traefik-proxy") }}
-- {apiGroups: [traefik.io], resources: [ingressroutes, ingressroutetcps, ingressrouteudps], verbs: {{ $read }}}
-{{- end }}
-{{- if and (include "webhook.any" (list . "contour-httpproxy")) (include "webhook.readsHTTPProxies" .) }}
-- {apiGroups: [projectcontour.io], resources: [httpproxies], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.readsOptionalKinds" . }}
-{{- if include "webhook.any" (list . "openshift-route") }}
-- {apiGroups: [route.openshift.io], resources: [routes], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "skipper-routegroup") }}
-- {apiGroups: [zalando.org], resources: [routegroups], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "kong-tcpingress") }}
-- {apiGroups: [configuration.konghq.com], resources: [tcpingresses], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "ambassador-host") }}
-- {apiGroups: [getambassador.io], resources: [hosts], verbs: {{ $read }}}
-- {apiGroups: [""], resources: [services], verbs: {{ $read }}}
-{{- end }}
-{{- end }}
-{{- if include "webhook.readies" . }}
-- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.findsZones" . }}
-- {apiGroups: [dns.spokedns.io], resources: [dnszones], verbs: {{ $read }}}
+{{- /* With heartbeat: false, the webhook needs the identity to remove its heartbeats. */}}
+{{- if hasKey (.Values.config | default dict) "heartbeat" }}
+# The identity of the cluster, for heartbeats.
+- {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
 {{- end }}
 {{- end }}

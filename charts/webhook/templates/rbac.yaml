@@ -13,12 +13,6 @@ metadata:
     {{- include "webhook.labels" $ | nindent 4 }}
 rules:
   {{- . | nindent 2 }}
-  - {apiGroups: [""], resources: [events], verbs: [create]}
-  {{- /* With heartbeat: false, the webhook needs the identity to remove its heartbeats. */}}
-  {{- if hasKey ($.Values.config | default dict) "heartbeat" }}
-  # The identity of the cluster, for heartbeats.
-  - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

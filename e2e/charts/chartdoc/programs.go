@@ -13,6 +13,8 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/internal/source"
 )
 
 // Permissions are the RBAC rules that corednsconfig needs for the DNS of its own cluster.
@@ -146,7 +148,20 @@ func FromPrograms(ctx context.Context, root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if files[filepath.Join(root, "charts", "webhook", "files", "sources.yaml")], err = sourcesTable(); err != nil {
+		return nil, err
+	}
 	zones, err := Zones(ctx, root)
 	maps.Copy(files, zones)
 	return files, err
+}
+
+// sourcesTable returns the sources of external-dns by name, as YAML.
+func sourcesTable() (string, error) {
+	byName := map[string]source.Source{}
+	for _, s := range source.All() {
+		byName[s.Name] = s
+	}
+	text, err := yaml.Marshal(byName)
+	return "# The kinds and resources of each source. \"make generate\" writes this file from internal/source.\n" + string(text), err
 }

@@ -32,6 +32,9 @@ func readEmissaryHost(r *reader, m *meta, spec *emissaryHostSpec, _ *ignoredPart
 
 func (h *emissaryHost) claim(s *store) *claim.Claim {
 	c := *h.base
+	if s.state[services].State == Unlisted {
+		return &c // like a headless Service, it gets the addresses that external-dns reports
+	}
 	if why := s.whyUnknown(services); why != "" {
 		c.Unknown = "service " + h.service.String() + ": " + why
 		return &c

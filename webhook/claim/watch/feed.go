@@ -49,6 +49,7 @@ func (f *feed) list(ctx context.Context) (string, error) {
 func (f *feed) watch(ctx context.Context, version string, opened func()) (string, error) {
 	connected := func() {
 		opened()
+		f.isDispensable.Store(false)
 		f.apiHealth.success(f.id())
 		f.report(Synced, "")
 	}
@@ -83,7 +84,10 @@ func (f *feed) failed(err error, brief bool) {
 		f.store.interrupt(f.resource, err)
 		f.log.Debug("watch interrupted", "resource", f.id(), "error", err)
 	case state == Forbidden:
-		f.report(Forbidden, err.Error())
+		if f.isDispensable.Load() {
+			state = Unlisted
+		}
+		f.report(state, err.Error())
 		f.store.replace(f.resource, nil) // forgets all objects, because they may have been deleted since
 	default:
 		f.report(state, err.Error())

@@ -66,3 +66,30 @@ func TestObjectsOfSkipperKongAndEmissary(t *testing.T) {
 		t.Error("a Host whose Service is missing does not await an address")
 	}
 }
+
+func TestKindWithoutPermissionIsLikeAnUnlistedOne(t *testing.T) {
+	c := clusterWithAllKinds(t)
+	c.serveKinds("/apis/zalando.org/v1", "routegroups")
+	c.serveKinds("/apis/getambassador.io/v3alpha1", "hosts")
+	c.apply(t, ofOtherControllers)
+	c.forbidden["/apis/zalando.org/v1/routegroups"], c.forbidden["/api/v1/services"] = true, true
+
+	required := start(t, c, watch.Keep{}, "routegroup")
+	if _, why := required.Snapshot().Watched("routegroup"); why == "" {
+		t.Error("a required kind has no reason, so its names would not be held")
+	}
+	w := startWith(t, c, watch.Config{Kinds: []string{}, IfPermitted: []string{"routegroup", "host"}})
+	for kind, want := range map[string]string{"routegroup": "", "service": claim.NotWanted} {
+		if watched, why := w.Snapshot().Watched(kind); watched || why != want {
+			t.Errorf("%s is watched: %t, with the reason %q, want %q", kind, watched, why, want)
+		}
+	}
+	if host := claimOf(w, "host/a/h"); host.Unknown != "" || host.Pending {
+		t.Errorf("a Host waits for its Service: %+v", host)
+	}
+
+	c.do(func() { c.forbidden = map[string]bool{} })
+	eventually(t, "with the permissions", func() string {
+		return failsIf(claimOf(w, "routegroup/a/r") == nil || claimOf(w, "host/a/h").Targets == nil, "the objects are not read")
+	})
+}

@@ -110,7 +110,7 @@ func (s *store) notStored(all []lookup) []lookup {
 	return slices.DeleteFunc(all, func(l lookup) bool { return s.objects[l.id][l.key] != nil })
 }
 
-// fetchAll fetches objects in parallel. It skips duplicates, resources without a feed, and objects that were not found a moment ago.
+// fetchAll fetches objects in parallel. It skips duplicates, unwatched resources, and objects that were not found a moment ago.
 func (w *Watcher) fetchAll(ctx context.Context, wanted []lookup) error {
 	errs := make([]error, len(wanted))
 	seen := map[lookup]bool{}
@@ -118,7 +118,7 @@ func (w *Watcher) fetchAll(ctx context.Context, wanted []lookup) error {
 	group.SetLimit(maxLookups)
 	for i, l := range wanted {
 		f := w.feed(l.id)
-		if f == nil || seen[l] || w.missing.has(l, time.Now()) {
+		if f == nil || f.isDispensable.Load() || seen[l] || w.missing.has(l, time.Now()) {
 			continue
 		}
 		seen[l] = true

@@ -3,6 +3,7 @@ package watch
 import (
 	"net/url"
 	"slices"
+	"sync/atomic"
 
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -39,6 +40,8 @@ type resource struct {
 	plural   string
 	read     func(r *reader, read decode) (meta, object, error)
 	affects  []string // the ids of resources whose claims depend on these objects
+
+	isDispensable atomic.Bool // only Config.IfPermitted needs the resource, and it has never been read
 }
 
 const (
@@ -115,12 +118,8 @@ func resources() []*resource {
 	)
 }
 
-// resourcesFor returns the resources of the kinds, and the resources on which their claims depend, directly or indirectly. If kinds is nil,
-// it returns all resources.
+// resourcesFor returns the resources of the kinds, and the resources on which their claims depend, directly or indirectly.
 func resourcesFor(all []*resource, kinds []string, withNamespaces bool) []*resource {
-	if kinds == nil {
-		return all
-	}
 	wanted := map[string]bool{namespaces: withNamespaces}
 	hasGrown := true
 	for hasGrown { // each round adds the resources that affect those of earlier rounds
@@ -141,6 +140,9 @@ func resourcesFor(all []*resource, kinds []string, withNamespaces bool) []*resou
 
 // hasClaims reports whether the objects request host names themselves, unlike IngressClasses, for example.
 func (r *resource) hasClaims() bool { return r.kind != "" }
+
+// isOptional reports whether the names of the objects are published even if the resource is Unlisted.
+func (r *resource) isOptional() bool { return slices.Contains(claim.OptionalKinds(), r.kind) }
 
 // id returns the name in RBAC rules and CRDs, such as "ingresses.networking.k8s.io".
 func (r *resource) id() string {

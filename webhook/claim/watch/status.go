@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // State describes whether the objects of a resource are known.
@@ -21,7 +22,7 @@ const (
 	Absent      State = "absent"      // the API server does not serve the resource: its CRD is missing
 	Forbidden   State = "forbidden"   // the permission to list or watch is missing
 	Unreachable State = "unreachable" // the API server does not respond, or with an unexpected error
-	Unlisted    State = "unlisted"    // excluded by the configuration
+	Unlisted    State = "unlisted"    // excluded by the configuration, or in Config.IfPermitted without the permission
 )
 
 // Status is the state of one watched resource.
@@ -61,6 +62,12 @@ func (s *store) report(r *resource, state State, reason string) bool {
 	}
 	s.state[r.id()] = current
 	if r.hasClaims() {
+		switch {
+		case state == Unlisted && r.isOptional():
+			reason = "" // any reason would hold its names
+		case state == Unlisted:
+			reason = claim.NotWanted
+		}
 		isComplete := state == Synced
 		s.index.Watch(r.kind, isComplete, reason)
 	}

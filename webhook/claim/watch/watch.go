@@ -26,6 +26,8 @@ type Config struct {
 	Keep   Keep
 	// Kinds are the kinds of claims to watch. The resources on which they depend are watched, too. nil means all of claim.Kinds.
 	Kinds []string
+	// IfPermitted are further kinds to watch. A resource that only they need counts as Unlisted if it has always been forbidden.
+	IfPermitted []string
 	// Namespaces enables watching the labels of namespaces even if no claim depends on them.
 	Namespaces bool
 	// AnnotationPrefix is the custom annotation prefix that external-dns is configured with, ending in "/". By default, both standard prefixes
@@ -61,17 +63,17 @@ func New(cfg Config) (*Watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Optional kinds that are not configured are left out completely. If they were reported as Unlisted below, the names of their objects
-	// would be held: kept unchanged for lack of information.
-	known := slices.DeleteFunc(resources(), func(r *resource) bool {
-		return slices.Contains(claim.OptionalKinds(), r.kind) && !slices.Contains(cfg.Kinds, r.kind)
-	})
+	if cfg.Kinds == nil {
+		cfg.Kinds = claim.Kinds()
+	}
+	kinds := slices.Concat(cfg.Kinds, cfg.IfPermitted)
+	known := slices.DeleteFunc(resources(), func(r *resource) bool { return r.isOptional() && !slices.Contains(kinds, r.kind) })
 	w := &Watcher{
 		api:     api,
 		log:     cfg.Logger,
 		prefix:  cfg.AnnotationPrefix,
 		poll:    cmp.Or(cfg.Poll, defaultPoll),
-		watched: resourcesFor(known, cfg.Kinds, cfg.Namespaces),
+		watched: resourcesFor(known, kinds, cfg.Namespaces),
 		missing: newNotFoundCache(),
 		feeds:   map[string]*feed{},
 	}
@@ -79,7 +81,9 @@ func New(cfg Config) (*Watcher, error) {
 	w.apiHealth = newAPIHealth(cfg.Logger)
 	w.store = newStore(known)
 	w.store.filtered = cfg.Keep.Filtered
+	required := resourcesFor(known, cfg.Kinds, cfg.Namespaces)
 	for _, r := range known {
+		r.isDispensable.Store(!slices.Contains(required, r))
 		if slices.Contains(w.watched, r) {
 			w.store.report(r, Listing, "not read yet")
 		} else {

@@ -134,7 +134,8 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	s.watcher, err = watch.New(watch.Config{
 		Client:           api,
 		Logger:           log,
-		Kinds:            f.WatchedKinds(),
+		Kinds:            f.Kubernetes.Watched(),
+		IfPermitted:      f.WatchedKinds(),
 		Namespaces:       f.Names.ReadsLabels(),
 		AnnotationPrefix: f.Kubernetes.AnnotationPrefix,
 	})

@@ -142,7 +142,7 @@ func (h *history) file(c configuration) *config.File {
 
 	f.Kubernetes.Kinds = h.watchedKinds()
 	if in.AllKinds {
-		f.Kubernetes.Kinds = append(claim.OptionalKinds(), "all")
+		f.Kubernetes.Kinds, f.Kubernetes.OptionalKinds = []string{"all"}, claim.OptionalKinds()
 	}
 	if in.Prefix == customPrefix {
 		f.Kubernetes.AnnotationPrefix = string(customPrefix)

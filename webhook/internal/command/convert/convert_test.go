@@ -148,7 +148,7 @@ func TestConversions(t *testing.T) {
 		},
 		"a filter of one instance for Contour": {
 			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--source=contour-httpproxy --label-filter=a"),
-			want:      []string{"kubernetes:{kinds:[ingress,httpproxy]}"},
+			want:      []string{"config:{views:", "kinds:[ingress,httpproxy],labelFilter:a"},
 		},
 		"a flag for a source of one instance": {
 			manifests: plain("a", inMemoryFlags) + plain("b", inMemoryFlags+"--source=service --publish-internal-services"),
@@ -513,7 +513,7 @@ func TestAFilterThatRulesCannotApplyIsNotConverted(t *testing.T) {
 		if text, err := converted(t, filtered); err != nil {
 			t.Errorf("%s alone: %v\n%s", flags, err, text)
 		}
-		if text, err := converted(t, plain("a", inMemoryFlags)+filtered); err == nil || !strings.Contains(text, "would drop its names") {
+		if text, err := converted(t, plain("a", inMemoryFlags)+filtered); err == nil || !strings.Contains(text, "would not publish") {
 			t.Errorf("%s beside another instance: %v\n%s", flags, err, text)
 		}
 	}

@@ -100,7 +100,7 @@ func (c *conversion) convertSharedFilters(dns tree) {
 		if c.otherWithDifferentFlag(first, flag) == nil && first.filterFitsChart(flag) {
 			dns.set(filters[flag], cmp.Or(c.takeFromAll(flag, noAdvice)...))
 		} else {
-			c.supportFilterInRules(flag)
+			c.checkFilterInRules(flag)
 		}
 	}
 }
