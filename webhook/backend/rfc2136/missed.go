@@ -1,11 +1,11 @@
 package rfc2136
 
 import (
-	"iter"
+	"cmp"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
 // catchUpChanges returns the changes that a server needs after it was excluded from reads and writes. existing is the server's zone, others
@@ -53,15 +53,17 @@ func appendIfEffective(changes []backend.Change, c backend.Change) []backend.Cha
 // ownedSets maps the RRsets that external-dns owns, and their ownership records, to the name that groups their changes (Change.Unit).
 func ownedSets(sets []backend.RRset) map[backend.Key]string {
 	units := map[backend.Key]string{}
-	for i := range sets {
-		ownership := &sets[i]
-		if !isOwnershipRecord(ownership) {
-			continue
+	ownerOf := func(r *backend.RRset) (string, bool) {
+		if !isOwnershipRecord(r) {
+			return "", false
 		}
-		units[ownership.Key] = ownership.Name // a unit of its own, unless the owned RRset is recognized
-		for owned := range keysOwnedBy(ownership.Name) {
-			units[owned] = owned.Name
-			units[ownership.Key] = owned.Name
+		owner, _, _ := strings.Cut(r.Values[0], ",external-dns/resource=") // it only has to distinguish the owners
+		return owner, true
+	}
+	for text, m := range ownername.InZone(sets, ownername.Format{}, ownerOf) {
+		units[text.Key] = cmp.Or(units[text.Key], text.Name) // a unit of its own, unless the owned RRset is recognized
+		if m.AllowsDeletion() {                              // external-dns corrects the other records itself
+			units[m.Key(text)], units[text.Key] = m.Host, m.Host
 		}
 	}
 	return units
@@ -69,27 +71,6 @@ func ownedSets(sets []backend.RRset) map[backend.Key]string {
 
 func isOwnershipRecord(r *backend.RRset) bool {
 	return r.Type == "TXT" && strings.HasPrefix(strings.TrimPrefix(r.Values[0], `"`), "heritage=external-dns,")
-}
-
-// keysOwnedBy yields the RRsets to which the name of an ownership record may refer: each word that is a type, with the rest as the name.
-// Both a-www and edns-a.www refer to the A records of www. Other formats (a suffix, a replacement for the asterisk) are not recognized;
-// external-dns corrects these records itself.
-func keysOwnedBy(ownershipName string) iter.Seq[backend.Key] {
-	return func(yield func(backend.Key) bool) {
-		rest := ownershipName
-		for {
-			separator := strings.IndexAny(rest, "-._")
-			if separator < 0 {
-				return
-			}
-			word := rest[:separator]
-			rest = rest[separator+1:]
-			t, isType := wire.TypeOf(strings.ToUpper(word))
-			if isType && !yield(backend.Key{Name: rest, Type: t.String()}) {
-				return
-			}
-		}
-	}
 }
 
 // successfulChanges returns the changes without an error, including unchanged RRsets, which a server needs if its zone was emptied.
