@@ -32,6 +32,18 @@ func Types() [typeCount]string {
 // Affix contains the --txt-prefix, --txt-suffix and --txt-wildcard-replacement of an external-dns.
 type Affix struct{ Prefix, Suffix, Wildcard string }
 
+// String describes the affix for users.
+func (a Affix) String() string {
+	text := fmt.Sprintf("the prefix %q", a.Prefix)
+	if a.Suffix != "" { // external-dns allows only one of both
+		text = fmt.Sprintf("the suffix %q", a.Suffix)
+	}
+	if a.Wildcard != "" {
+		text += fmt.Sprintf(" and the wildcard replacement %q", a.Wildcard)
+	}
+	return text
+}
+
 // Advice returns the settings of external-dns and of the webhook for the affix, as the end of a sentence that begins with "set".
 func (a Affix) Advice() string {
 	advice := fmt.Sprintf("--txt-prefix and externalDNS.txtPrefix to %q", a.Prefix)

@@ -151,15 +151,16 @@ func (z *zone) checkPrefixes(own []owners.Owned) {
 			hasExpectedPrefix[o.Record] = true
 		}
 	}
-	hidden := map[string][]string{} // by prefix
+	hidden := map[string][]string{} // by affix
 	for _, o := range own {
 		if !hasExpectedPrefix[o.Record] {
-			hidden[o.Prefix] = append(hidden[o.Prefix], o.Record.Name)
+			hidden[o.Affix.String()] = append(hidden[o.Affix.String()], o.Record.Name)
 		}
 	}
-	for _, prefix := range slices.Sorted(maps.Keys(hidden)) {
-		z.add(failed, "owners", fmt.Sprintf("external-dns does not find its ownership records with the prefix %q, for %s", prefix,
-			describe(hidden[prefix])), "set that --txt-prefix (in the chart: webhook.externalDNS.txtPrefix), or run `spokedns takeover`")
+	for _, affix := range slices.Sorted(maps.Keys(hidden)) {
+		z.add(failed, "owners", fmt.Sprintf("external-dns does not find its ownership records with %s, for %s", affix, describe(hidden[affix])),
+			"set that as --txt-prefix, --txt-suffix or --txt-wildcard-replacement (in the chart: webhook.externalDNS.txtPrefix and so on), "+
+				"or run `spokedns takeover`")
 	}
 }
 

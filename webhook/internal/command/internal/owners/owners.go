@@ -11,9 +11,9 @@ import (
 type Owned struct {
 	Record, Text *backend.RRset
 	Owner        string
-	OtherPrefix  bool   // the registry would not find the ownership record
-	Ambiguous    bool   // the ownership record may belong to another record instead
-	Prefix       string // the prefix in the ownership record's name
+	OtherPrefix  bool            // the registry would not find the ownership record
+	Ambiguous    bool            // the ownership record may belong to another record instead
+	Affix        ownername.Affix // the affix in the ownership record's name
 }
 
 // Of returns the records that have an ownership record with a record type in its name. It omits ownership records that may be leftovers.
@@ -31,7 +31,7 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 			id, _ := ownerOf(text)
 			all = append(all, Owned{
 				Record: records[m.Key(text)], Text: text, Owner: id,
-				OtherPrefix: m.Form != ownername.AsConfigured, Ambiguous: !m.AllowsDeletion(), Prefix: m.Affix.Prefix,
+				OtherPrefix: m.Form != ownername.AsConfigured, Ambiguous: !m.AllowsDeletion(), Affix: m.Affix,
 			})
 		}
 	}
