@@ -130,6 +130,18 @@ func (f Format) Name(host, typ string) string {
 	return a.before + label + a.after + parent
 }
 
+// Twin returns the other host whose ownership records have the same names, or "": any.example.org for *.example.org, and the reverse.
+func (f Format) Twin(host string) string {
+	switch label := firstLabel(host); {
+	case f.affix.Wildcard == "":
+	case label == "*":
+		return f.affix.Wildcard + host[len(label):]
+	case label == f.affix.Wildcard:
+		return "*" + host[len(label):]
+	}
+	return ""
+}
+
 // Readings yields the records whose ownership record has this name in the format. It is the inverse of Name.
 func (f Format) Readings(txtName string) iter.Seq[Reading] {
 	return func(yield func(Reading) bool) {

@@ -106,7 +106,7 @@ func (u usage) collect(txtName string, configured Format, exists func(Reading) b
 		case exists(r):
 			c.existing = append(c.existing, r)
 			u.add(r)
-		case r.Form == Unusual || r.Type == AnyType && (c.missing != nil || c.existing != nil):
+		case r.Form >= Unusual || r.Type == AnyType && (c.missing != nil || c.existing != nil):
 			// Nearly every name has such readings, so they only count if the record exists.
 		case c.existing == nil:
 			c.missing = append(c.missing, r)
@@ -117,7 +117,7 @@ func (u usage) collect(txtName string, configured Format, exists func(Reading) b
 	for r := range configured.Readings(txtName) {
 		lookUp(r)
 	}
-	for form := Prefixed; form <= Unusual && (c.existing == nil || u.count(c.existing[0]) < established); form++ {
+	for form := Prefixed; form <= Joined && (c.existing == nil || u.count(c.existing[0]) < established); form++ {
 		for _, r := range readingsIn(form, txtName) {
 			lookUp(r)
 		}
@@ -126,7 +126,11 @@ func (u usage) collect(txtName string, configured Format, exists func(Reading) b
 }
 
 func (u usage) choose(c candidates) (matches []Match) {
-	if c.existing != nil {
+	// An unusual scheme that fits only once is a coincidence, if the owner's other ownership records show that this one is a leftover.
+	if slices.ContainsFunc(c.missing, func(r Reading) bool { return u.count(r) > 0 }) {
+		c.existing = slices.DeleteFunc(c.existing, func(r Reading) bool { return r.Form >= Unusual && u.count(r) <= 1 && !r.fitsAnyLeftover() })
+	}
+	if len(c.existing) > 0 {
 		matches = u.chooseExisting(c)
 		if matches[0].AllowsDeletion() {
 			return matches
@@ -152,7 +156,7 @@ func (u usage) chooseExisting(c candidates) []Match {
 	for _, other := range c.existing[1:] {
 		isLonger := len(other.Host) > len(best.Host)
 		isBetter := u.count(other) > max(u.count(best), 1)
-		isAsGood := u.count(other) == u.count(best) && (other.Form != Unusual || isLonger)
+		isAsGood := u.count(other) == u.count(best) && (other.Form < Unusual || isLonger)
 		if !isBetter && !isAsGood || !other.competesWith(best) {
 			continue
 		}

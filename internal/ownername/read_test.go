@@ -47,27 +47,30 @@ func TestRead(t *testing.T) {
 		texts, hosts string
 		want         string // the matches of the first text; ! marks those that allow a deletion
 	}{
-		"configured":                   {chart, "_owner-a.www", "www * @", "www configured!"},
-		"configured wildcard":          {chart, "_owner-a.any", "* @", "* configured!"},
-		"a host called any":            {chart, "_owner-a.any", "any", "any configured!"},
-		"any beside a wildcard":        {chart, "_owner-a.any", "any *", "any ambiguous, * ambiguous"},
-		"guessed wildcard":             {unknown, "_owner-a.any", "*", "* guessed, any missing"},
-		"a leftover beside a wildcard": {plain, "a-old a-www a-api", "* www api", "* doubtful, old missing"},
-		"another prefix":               {chart, "old-a-www", "www * @", "www guessed!"},
-		"a prefix or a leftover":       {chart, "a-b-a-www", "www", "www doubtful, b-a-www missing"},
-		"a prefix that is used twice":  {chart, "a-b-a-www a-b-a-api", "www api", "www guessed!"},
-		"a prefix without a separator": {chart, "ednsa-www ednsa-api", "www api * @", "www guessed, ednsa-www missing"},
-		"a suffix":                     {chart, "a-www-prod a-api-prod", "www api", "www guessed, www-prod missing"},
-		"a suffix or a leftover":       {chart, "a-www-prod", "www", "www doubtful, www-prod missing"},
-		"leftovers with the same end":  {chart, "a-x-old a-y-old a-x a-y a-z", "x y z", "x doubtful, x-old missing"},
-		"a manual host with a suffix":  {plain, "a-api-prod a-www-prod", "api-prod api www", "api-prod ambiguous, api ambiguous"},
-		"a leftover with a suffix":     {chart, "a-api-prod a-www-prod", "api-prod www", "api-prod ambiguous"},
-		"nothing decides on a suffix":  {chart, "a-api-prod", "api-prod api", "api-prod ambiguous"},
-		"an owner without a suffix":    {chart, "a-api-prod a-www", "api-prod api www", "api-prod guessed!"},
-		"a type as suffix":             {chart, "www-a", "www @", "example.org ambiguous, www ambiguous"},
-		"before v0.12":                 {chart, "www", "www * @", "www guessed!"},
-		"before v0.12, with a prefix":  {chart, "txt.www txt.api", "www api", "www guessed, www missing"},
-		"another type":                 {chart, "aaaa-www", "www", "www missing"},
+		"configured":                     {chart, "_owner-a.www", "www * @", "www configured!"},
+		"configured wildcard":            {chart, "_owner-a.any", "* @", "* configured!"},
+		"a host called any":              {chart, "_owner-a.any", "any", "any configured!"},
+		"any beside a wildcard":          {chart, "_owner-a.any", "any *", "any ambiguous, * ambiguous"},
+		"guessed wildcard":               {unknown, "_owner-a.any", "*", "* guessed, any missing"},
+		"a leftover beside a wildcard":   {plain, "a-old a-www a-api", "* www api", "* doubtful, old missing"},
+		"another prefix":                 {chart, "old-a-www", "www * @", "www guessed!"},
+		"a prefix or a leftover":         {chart, "a-b-a-www", "www", "www doubtful, b-a-www missing"},
+		"a prefix that is used twice":    {chart, "a-b-a-www a-b-a-api", "www api", "www guessed!"},
+		"a prefix without a separator":   {chart, "ednsa-www ednsa-api", "www api * @", "www guessed, ednsa-www missing"},
+		"a suffix":                       {chart, "a-www-prod a-api-prod", "www api", "www guessed, www-prod missing"},
+		"a suffix or a leftover":         {chart, "a-www-prod", "www", "www doubtful, www-prod missing"},
+		"leftovers with the same end":    {chart, "a-x-old a-y-old a-x a-y a-z", "x y z", "x doubtful, x-old missing"},
+		"a manual host with a suffix":    {plain, "a-api-prod a-www-prod", "api-prod api www", "api-prod ambiguous, api ambiguous"},
+		"a leftover with a suffix":       {chart, "a-api-prod a-www-prod", "api-prod www", "api-prod ambiguous"},
+		"nothing decides on a suffix":    {chart, "a-api-prod", "api-prod api", "api-prod ambiguous"},
+		"an owner without a suffix":      {chart, "a-api-prod a-www", "api-prod api www", "api-prod guessed!"},
+		"a suffix without a separator":   {plain, "a-web2 a-shop2 a-db2", "web2 web shop db", "web2 ambiguous, web ambiguous"},
+		"hosts that end with a number":   {plain, "a-web2 a-web a-db2 a-db", "web2 web db2 db", "web2 configured!"},
+		"a leftover below a manual host": {chart, "_owner-a.eu.shop _owner-a.www", "shop www", "eu.shop missing, _owner.eu.shop missing"},
+		"a type as suffix":               {chart, "www-a", "www @", "example.org ambiguous, www ambiguous"},
+		"before v0.12":                   {chart, "www", "www * @", "www guessed!"},
+		"before v0.12, with a prefix":    {chart, "txt.www txt.api", "www api", "www guessed, www missing"},
+		"another type":                   {chart, "aaaa-www", "www", "www missing"},
 	} {
 		texts := qualified(c.texts)
 		var got []string
@@ -153,7 +156,7 @@ func FuzzReadings(f *testing.F) {
 		if len(name) > 253 || name != strings.ToLower(name) || strings.Contains(name, "%") {
 			return
 		}
-		for r := range ownername.Readings(name, ownername.Unusual) {
+		for r := range ownername.Readings(name, ownername.Joined) {
 			if got := ownername.NewFormat(r.Affix).Name(r.Host, r.Type); got != name {
 				t.Errorf("%+v results in %q, want %q", r, got, name)
 			}

@@ -23,7 +23,8 @@ const (
 	Prefixed          // the type is the last word before the host: a-www, edns-a.www
 	SameName          // the host's own name, without a type
 	Suffixed          // a suffix within the first label: a-www-edns, www-a
-	Unusual           // all others: ednsa-www, a-edns.www, a-www.edns, edns-www, and any label in place of a *
+	Unusual           // the others with a separator: ednsa-www, a-edns.www, a-www.edns, edns-www, and any label in place of a *
+	Joined            // a suffix without a separator: a-www2
 )
 
 // asWildcard returns the reading in which the first label of the host has replaced a *.
@@ -66,6 +67,14 @@ func readingsIn(form Form, txtName string) (all []Reading) {
 		}
 	}
 	add(Reading{Host: txtName, Type: AnyType, Form: SameName})
+	if word, name, _ := strings.Cut(txtName, "-"); form == Joined && typeOf(word) != AnyType {
+		label := firstLabel(name)
+		for i := 1; i < len(label); i++ {
+			if label[i] != '-' && label[i] != '_' {
+				add(Reading{label[:i] + name[len(label):], typeOf(word), Joined, Affix{Suffix: label[i:]}})
+			}
+		}
+	}
 	if form == Prefixed || form == Unusual {
 		cutPrefixes(txtName, form, add)
 	}

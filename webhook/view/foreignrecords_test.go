@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"sigs.k8s.io/external-dns/registry/txt"
@@ -151,4 +152,19 @@ func TestObjectsCannotUseTheSetIdentifierForForeignRecords(t *testing.T) {
 	dns.setObjects([]object{o})
 	dns.settle(t)
 	dns.checkShopState(t, view.Refused)
+}
+
+func TestAWildcardAndItsReplacementDoNotShareAnOwnershipRecord(t *testing.T) {
+	for requested, manual := range map[string]string{"*.apps": "any.apps", "any.apps": "*.apps"} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startSpokes(t, "spoke-1")[0]
+			s.ownership.TXTWildcardReplacement, s.config.TXTWildcardReplacement = "any", "any"
+			s.reload()
+			s.changeByHand(manual, noAddress, "198.51.100.9")
+			s.request("a public " + requested + " 10.1.0.1")
+			s.expect(manual, "198.51.100.9", noAddress)
+			s.expect(requested, noAddress, "10.1.0.1")
+			s.expectNotice(view.Refused, "--txt-wildcard-replacement")
+		})
+	}
 }

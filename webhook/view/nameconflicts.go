@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -77,7 +78,17 @@ func (c *nameChecker) conflict(v *zones.View, r *backend.RRset) error {
 	if err := c.checkTypeChange(v, r); err != nil {
 		return err
 	}
-	return c.checkOwnershipName(v, r)
+	return cmp.Or(c.checkOwnershipName(v, r), c.checkTwin(v, r))
+}
+
+// checkTwin returns an error if the ownership record of a new record would also describe a manual one, which external-dns would delete.
+func (c *nameChecker) checkTwin(v *zones.View, r *backend.RRset) error {
+	twin := backend.Key{Name: c.registry.Format().Twin(r.Name), Type: r.Type, SetID: r.SetID}
+	if twin.Name == "" || c.snapshot.RRset(v, twin) == nil || c.snapshot.OwnerOf(v, twin).State == zones.Ours {
+		return nil
+	}
+	return fmt.Errorf("its ownership record would also be that of %s, which external-dns does not own; remove that record, or set another "+
+		"--txt-wildcard-replacement (in the chart: webhook.externalDNS.txtWildcardReplacement) and run `spokedns takeover`", twin)
 }
 
 // checkOwnershipName returns an error if r has the name that the ownership record of another record needs. The owner of r could otherwise

@@ -62,7 +62,8 @@ func ownedSets(sets []backend.RRset) map[backend.Key]string {
 	}
 	for text, m := range ownername.InZone(sets, ownername.Format{}, ownerOf) {
 		units[text.Key] = cmp.Or(units[text.Key], text.Name) // a unit of its own, unless the owned RRset is recognized
-		if m.AllowsDeletion() {                              // external-dns corrects the other records itself
+		// external-dns corrects the other records itself.
+		if m.AllowsDeletion() || m.Certainty == ownername.Missing && m.IsLiteral() {
 			units[m.Key(text)], units[text.Key] = m.Host, m.Host
 		}
 	}

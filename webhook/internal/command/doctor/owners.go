@@ -145,15 +145,15 @@ func (z *zone) checkEncryption(registry ownership.Registry) bool {
 
 // checkPrefixes reports this cluster's ownership records that its external-dns does not find.
 func (z *zone) checkPrefixes(own []owners.Owned) {
-	hasExpectedPrefix := map[*backend.RRset]bool{} // a record can have several ownership records
+	hasExpectedPrefix := map[*backend.RRset]bool{} // by record and by ownership record, because each can match several of the other
 	for _, o := range own {
 		if !o.OtherPrefix {
-			hasExpectedPrefix[o.Record] = true
+			hasExpectedPrefix[o.Record], hasExpectedPrefix[o.Text] = true, true
 		}
 	}
 	hidden := map[string][]string{} // by affix
 	for _, o := range own {
-		if !hasExpectedPrefix[o.Record] {
+		if !hasExpectedPrefix[o.Record] && !hasExpectedPrefix[o.Text] {
 			hidden[o.Affix.String()] = append(hidden[o.Affix.String()], o.Record.Name)
 		}
 	}
