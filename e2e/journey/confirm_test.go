@@ -122,7 +122,7 @@ func TestConfirmationWaitsForTheNextSynchronization(t *testing.T) {
 	s.must(leader.dns.Freeze())
 	s.remove(previews)
 	out, err := s.confirm(s.shared.identity.webhook, nil, "--yes", "--timeout=2s")
-	if err == nil || !strings.Contains(out, "external-dns has not synchronized since this command began") {
+	if err == nil || !strings.Contains(out, "external-dns has not synchronized all zones since this command began") {
 		t.Errorf("without a synchronization, got %v:\n%s", err, out)
 	}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
@@ -59,8 +60,11 @@ func (req *requestInView) unknownReason() string {
 	fallback := "external-dns does not report all its current addresses"
 	switch req.missing {
 	case clusterUnread, kindUnwatched:
-		fallback = "a rule depends on its labels, annotations or class, but the webhook does not read objects of this kind; " +
-			"limit the rule with match.kinds, or let the webhook read them (docs/kubernetes.md#unread-kinds)"
+		advice := "if the rule is not meant for them, limit it with match.kinds"
+		if claim.Source(req.claim.Kind) != "" {
+			advice = "it needs the permission to list and watch them, and their kind in kubernetes.kinds"
+		}
+		fallback = "a rule depends on its labels, annotations or class, but the webhook does not read objects of this kind; " + advice
 	case defaultClassMissing:
 		fallback = "it has no class, and the cluster has no default IngressClass"
 	}

@@ -60,9 +60,11 @@ func (p *Policy) AdviceWithoutAddress(c *claim.Claim) string {
 	case claim.Source(c.Kind) == "traefik-proxy":
 		return "Traefik's routers never get one: add the annotation " + p.AnnotationKey("target") +
 			", or rewrite it by a rule with evenWithoutAddress"
+	case c.Kind == "service" && c.IsUnexposed:
+		return "Its type is ClusterIP: give it the type LoadBalancer, use the annotation " + p.AnnotationKey("internal-hostname") +
+			", or give external-dns --publish-internal-services"
 	case c.ServiceType == "ClusterIP":
-		return "If it is headless, no ready pod matches its selector. " +
-			"Otherwise, its type is ClusterIP: give it the type LoadBalancer, or use the annotation " + p.AnnotationKey("internal-hostname")
+		return "It is headless, and no ready pod matches its selector"
 	case c.ServiceType == "NodePort":
 		return "With externalTrafficPolicy: Local, a running pod must match its selector"
 	case c.Pending && (c.Kind == "ingress" || c.Kind == "service"):

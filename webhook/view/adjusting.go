@@ -71,9 +71,7 @@ func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	if publishErr == nil && a.snapshot != nil {
 		decided.zoning = a.snapshot.Zoning
 	}
-	if a.index == nil {
-		decided.unpublished = unpublishedOf(a.special, a.refused)
-	}
+	decided.unpublished = unpublishedOf(a.special, a.refused, a.known.Claims)
 	a.others.addTo(ctx, a.log, decided, last)
 	a.results.set(decided)
 	a.round.end(ctx, a.log, a.metrics)
@@ -166,10 +164,9 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 
 // decidedUpTo returns synchronization.Adjustment.DecidedUpTo.
 func (a *adjusting) decidedUpTo(kept retained) time.Time {
-	for i := range a.special {
-		if a.round.isUsualLag(&a.special[i]) {
-			return time.Time{}
-		}
+	isLagging := func(d policy.Decision) bool { return a.round.isUsualLag(&d) }
+	if a.known.Interrupted != "" || slices.ContainsFunc(a.special, isLagging) {
+		return time.Time{}
 	}
 	return kept.decidedUpTo
 }

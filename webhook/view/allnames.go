@@ -1,6 +1,7 @@
 package view
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -41,10 +42,8 @@ func (k *knowledge) namesWithRecords() [][]listed {
 
 // namesWithoutRecords returns each requested host once for every view that has a zone for it, but no record.
 func (k *knowledge) namesWithoutRecords() [][]listed {
-	hosts := slices.Collect(k.rules.RequestedHosts(k.facts))
-	if k.facts == nil { // no objects are watched, so only the last Adjust shows what is requested
-		hosts = k.result.unpublished // from unpublishedOf
-	}
+	hosts := slices.DeleteFunc(slices.Collect(k.rules.RequestedHosts(k.facts)), func(host string) bool { return k.result.unpublished[host] })
+	hosts = slices.AppendSeq(hosts, maps.Keys(k.result.unpublished))
 	return k.collectNames(len(hosts), func(i int, add addName) {
 		for _, v := range k.views.All {
 			if zone, _ := k.zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -72,8 +73,9 @@ func (p *Provider) Confirm(names []NameInView) (open []NameInView) {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(names), func(n NameInView) bool {
-		_, isPending := k.verdicts[k.hostHash(n.View, n.Host)]
-		return !isPending && !isAffected[n] && !k.isInUnusedZone(n)
+		verdict, isPending := k.verdicts[k.hostHash(n.View, n.Host)]
+		awaitsDeletion := isPending && verdict.Cause != retention.OtherPublisher // such as a record that another cluster has created again
+		return !awaitsDeletion && !isAffected[n] && !k.isInUnusedZone(n)
 	})
 }
 

@@ -232,3 +232,23 @@ func TestEachNameThatIsNotAsRequestedHasASituation(t *testing.T) {
 		check(t, "situations", strings.Join(got, " "), "www::false gone:delayed:true theirs:taken:false invalid:needs-correction:false")
 	})
 }
+
+func TestAListingIsBehindWhileAZoneIsUnavailable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		public := s.failIn("public")
+		behind := func() float64 {
+			defer time.Sleep(time.Minute) // until the cached listing has expired
+			return s.rig.Names(view.Query{}).SecondsBehind
+		}
+		s.request("a public www 10.1.0.1")
+		if got := behind(); got > 60 {
+			t.Errorf("after a synchronization, the listing is %v seconds behind", got)
+		}
+		public.failList(errDown)
+		s.runSeconds(600)
+		if got := behind(); got < 300 {
+			t.Errorf("in an outage of ten minutes, the listing is %v seconds behind", got)
+		}
+	})
+}

@@ -130,7 +130,8 @@ func TestAnotherClustersRecordsNeedAConfirmation(t *testing.T) {
 		}
 		check(t, "may need a confirmation", fmt.Sprint(second.rig.MayNeedConfirmation()), "true")
 
-		second.rig.Confirm([]view.NameInView{{View: "public", Host: "blog.example.org"}, {View: "public", Host: "api.example.org"}})
+		confirmed := []view.NameInView{{View: "public", Host: "blog.example.org"}, {View: "public", Host: "api.example.org"}}
+		second.rig.Confirm(confirmed)
 		runSpokes(time.Minute, second)
 		second.expect("blog", noAddress, "10.1.0.1")
 		second.expect("api", noAddress, "10.1.0.1")
@@ -140,6 +141,34 @@ func TestAnotherClustersRecordsNeedAConfirmation(t *testing.T) {
 		runSpokes(30*time.Minute, second)
 		second.expect("blog", hubAddress, "10.1.0.1")
 		second.expect("api", hubAddress, "10.1.0.1")
+		check(t, "confirmations that a restart would use again", fmt.Sprint(second.rig.Confirm(confirmed)), "[]")
+	})
+}
+
+func TestACloneKeepsItsRecordOnceTheOtherClusterHasWrittenIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		production, clone := all[0], all[1]
+		setHeartbeat(heartbeatOn, all...)
+		production.request("a internal www 10.1.0.1")
+		clone.request("a internal feature 10.2.0.1", "a internal test 10.2.0.1")
+		clone.request("a internal feature 10.2.0.1", "a internal test 10.2.0.2")
+		production.request("a internal www 10.1.0.1", "a internal feature 10.1.0.1")
+		clone.deleteIngresses()
+		clone.expect("feature", noAddress, "10.1.0.1")
+		clone.expect("test", noAddress, noAddress)
+	})
+}
+
+func TestACloneKeepsANameWhoseTypeItHasChanged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		production, clone := all[0], all[1]
+		setHeartbeat(heartbeatOn, all...)
+		production.request("a internal www 10.1.0.1")
+		clone.request("a internal www lb.example.net")
+		clone.deleteIngresses()
+		clone.expect("www", noAddress, "lb.example.net")
 	})
 }
 

@@ -1,9 +1,11 @@
 package view
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -13,8 +15,8 @@ import (
 type result struct {
 	siteTargets siteTargets    // the target that each name follows in a failover
 	shares      policiesByView // how each name is shared with other clusters
-	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
-	unpublished []string
+	// unpublished are the host names that external-dns requests and that are not published, if no watched object names them.
+	unpublished map[string]bool
 	contested   map[hostKey]string // a warning for each published name that another cluster has, too
 	zoning      *zones.Zoning      // the zones whose deletions were reviewed; nil if that has failed
 	inherited   bool               // the result was decided with an earlier configuration
@@ -95,21 +97,21 @@ func (r *result) afterReload(before, after *Config) *result {
 	return next
 }
 
-// unpublishedOf returns the host names that an Adjust does not publish. Only needed if the webhook does not watch the objects that request
-// them.
-func unpublishedOf(decisions []policy.Decision, refused []refusal) []string {
+// unpublishedOf returns the host names that an Adjust does not publish, unless the watched objects show them. objects may be nil.
+func unpublishedOf(decisions []policy.Decision, refused []refusal, objects claim.Facts) map[string]bool {
 	hosts := map[string]bool{}
+	add := func(host string) {
+		if objects == nil || !slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool { return c.Names(host) }) {
+			hosts[host] = true
+		}
+	}
 	for i := range decisions {
 		if d := &decisions[i]; d.Action == policy.Drop || d.Action == policy.Hold {
-			hosts[d.Host] = true
+			add(d.Host)
 		}
 	}
 	for i := range refused {
-		hosts[refused[i].key.Name] = true
+		add(refused[i].key.Name)
 	}
-	unpublished := make([]string, 0, len(hosts))
-	for host := range hosts {
-		unpublished = append(unpublished, host)
-	}
-	return unpublished
+	return hosts
 }

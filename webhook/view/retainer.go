@@ -85,7 +85,7 @@ type retained struct {
 	notices   []Notice
 	isPending bool // a later synchronization may keep or delete other records, even if nothing changes
 
-	decidedUpTo        time.Time               // for the records that were last requested earlier, it is known whether the limit blocks them
+	decidedUpTo        time.Time               // see deletion.Tracker.DecidedUpTo
 	besideOtherCluster map[zones.ViewZone]bool // the zones in which the heartbeat of another cluster keeps records
 }
 
@@ -113,11 +113,8 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 	reviewed, refusals := r.deletions.ReviewUnrequested(in, candidates)
 	r.reportBlocked(ctx, refusals)
 
-	out.decidedUpTo, out.besideOtherCluster = a.began, map[zones.ViewZone]bool{}
+	out.decidedUpTo, out.besideOtherCluster = r.deletions.DecidedUpTo(in), map[zones.ViewZone]bool{}
 	for i, record := range reviewed {
-		if requestedAt := candidates[i].Record.RequestedAt; record.AwaitsLimit() && requestedAt.Before(out.decidedUpTo) {
-			out.decidedUpTo = requestedAt
-		}
 		if record.Cause == retention.OtherCluster {
 			out.besideOtherCluster[candidates[i].Zone()] = true
 		}

@@ -110,6 +110,7 @@ func (s *spoke) requestFor(duration time.Duration, ingresses ...string) {
 			Created:      time.Unix(int64(i+1), 0),
 		}
 		e := a(c.Hosts[0], addresses[0]).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())
+		e.RecordType = endpoint.SuitableType(addresses[0])
 		objects = append(objects, object{claim: c, endpoints: eps{e}})
 	}
 	s.setObjects(objects)

@@ -69,7 +69,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 
 	c.Locate(ctx, version)
-	listed, err := c.listCurrent(ctx)
+	listed, err := c.listCurrent(ctx, stderr)
 	switch {
 	case err != nil && !errors.Is(err, errBehind):
 		return err

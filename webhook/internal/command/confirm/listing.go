@@ -34,23 +34,34 @@ type listing struct {
 const watchDelay = time.Second
 
 // errBehind means that a listing may lack the names of objects that have changed before the command began.
-var errBehind = errors.New("external-dns has not synchronized since this command began, so further names may need a confirmation. " +
-	"Check that it runs, or use a longer --timeout")
+var errBehind = errors.New("external-dns has not synchronized all zones since this command began, so further names may need a " +
+	"confirmation. Run `spokedns doctor`, or use a longer --timeout")
+
+// standbyError says why a replica is not the leader.
+type standbyError string
+
+func (e standbyError) Error() string { return string(e) }
+
+// silentAttempts is the number of listings after which the command says why it waits.
+const silentAttempts = 10
 
 // listCurrent waits for a listing that shows all changes that were made before the call. After the timeout, it returns the last listing and
 // errBehind. The webhook reports an age and not a time, because its clock may differ from ours.
-func (c *command) listCurrent(ctx context.Context) (listing, error) {
+func (c *command) listCurrent(ctx context.Context, stderr io.Writer) (listing, error) {
 	start := time.Now()
 	for attempt := 1; ; attempt++ {
 		waited := time.Since(start)
 		listed, err := c.list(ctx)
+		_, awaitsLeader := errors.AsType[standbyError](err)
 		switch {
 		case err == nil && listed.SecondsBehind < (waited-watchDelay).Seconds():
 			return listed, nil
-		case err != nil && attempt == 1: // later, the leader may have changed
+		case err != nil && attempt == 1 && !awaitsLeader: // later, the leader may have changed
 			return listed, err
 		case time.Since(start) > c.Timeout:
 			return listed, cmp.Or(err, errBehind)
+		case attempt == silentAttempts:
+			fmt.Fprintf(stderr, "Waiting up to %s until the webhook has decided about the latest changes in all zones.\n", c.Timeout)
 		}
 		if err := sleep.For(ctx, pollInterval); err != nil {
 			return listed, err
@@ -97,7 +108,7 @@ func (l *listing) addPages(ctx context.Context, client *pages.Client, query url.
 			return err
 		}
 		if names.Health.Standby != "" {
-			return errors.New(names.Health.Standby)
+			return standbyError(names.Health.Standby)
 		}
 		if !names.Health.HasSynchronized {
 			names.SecondsBehind = unknownAge

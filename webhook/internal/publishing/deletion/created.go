@@ -2,9 +2,12 @@ package deletion
 
 import (
 	"cmp"
+	"hash/crc32"
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
 )
 
 // maxCreated is the largest length of the result of Created, so that it fits into a Lease.
@@ -41,4 +44,29 @@ func (t *Tracker) RestoreCreated(all []Key) {
 	for _, key := range all {
 		t.states.add(key.group()).created |= typeBit(key.Type)
 	}
+}
+
+// isOnlyOurs reports whether this cluster has created an existing RRset, and has not seen that anybody else has changed it.
+func (s *recordState) isOnlyOurs(set *backend.RRset) bool {
+	written := s.written[indexInGroup(set.Type)]
+	return s.created&typeBit(set.Type) != 0 && (written == 0 || written == valuesHash(set))
+}
+
+// noteWrite stores the creation or update of an RRset.
+func (s *recordState) noteWrite(c Change) {
+	switch {
+	case c.Old == nil:
+		s.created |= typeBit(c.Key.Type)
+	case !s.isOnlyOurs(c.Old):
+		s.created &^= typeBit(c.Key.Type)
+	}
+	s.written[indexInGroup(c.Key.Type)] = valuesHash(c.New)
+}
+
+// valuesHash returns a hash of the values in any order. It is short, because there can be 100,000 records.
+func valuesHash(set *backend.RRset) (sum uint16) {
+	for _, value := range set.Values {
+		sum += uint16(crc32.ChecksumIEEE([]byte(value)))
+	}
+	return sum
 }

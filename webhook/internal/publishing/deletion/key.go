@@ -34,6 +34,7 @@ type recordState struct {
 	origins [maxTypesInGroup]origin // how each RRset of the group was created; see the method origin
 	types   uint8                   // the RRsets of the group that the last Adjust requested; see typeBit
 	created uint8                   // the RRsets of the group that this cluster is known to have created; see typeBit
+	written [maxTypesInGroup]uint16 // the valuesHash of what this process has last written to each RRset; 0 if it has written nothing
 	adjust  uint32                  // the number of the last Adjust in which external-dns requested the record; 0 if it never did
 	began   int64                   // when that Adjust began, in Unix nanoseconds
 }

@@ -52,6 +52,25 @@ func (r *review) applyLimit(candidates []*Candidate, content *zones.Content) {
 	}
 }
 
+// DecidedUpTo returns a time, at most in.Now: for each record that was last requested before it, the last review shows whether its deletion
+// is blocked. It is zero while a zone that has been read is unavailable.
+func (t *Tracker) DecidedUpTo(in Input) time.Time {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	for at, membership := range in.Snapshot.Zoning.Of {
+		if membership.Waits != "" && t.readZones[zoneKey{at.View.Name, at.Zone}] {
+			return time.Time{}
+		}
+	}
+	upTo := in.Now.UnixNano()
+	for key, d := range t.pending {
+		if v := d.verdict(key, in.Now); v.Action == Wait && (v.wasJustFilteredOut() || d.newZone != "") { // the limit applies later
+			upTo = min(upTo, t.states.get(key).began)
+		}
+	}
+	return time.Unix(0, upTo)
+}
+
 // withoutHeldByEdit returns a zone without the names that a suspicious edit holds. If they counted as staying, their confirmation would
 // make the waiting deletions exceed the limit, and a second confirmation would be needed.
 func (r *review) withoutHeldByEdit(content *zones.Content) *zones.Content {

@@ -61,16 +61,22 @@ func isOwnershipRecord(set *backend.RRset) bool { return zones.OwnerIDIn(set) !=
 func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	var inherited []Key // a record that replaces one that this cluster has not created is only an update
 	for change := range made {
+		key := GroupOf(change.View, change.Key)
+		state := t.states.add(key)
 		if change.New == nil {
+			if change.Old != nil && !state.isOnlyOurs(change.Old) {
+				inherited = append(inherited, key)
+			}
 			t.noteDeletion(change)
 			continue
 		}
-		state := t.states.add(GroupOf(change.View, change.Key))
 		state.setOrigin(change.Key.Type, originRequested)
-		if change.Old == nil {
-			state.created |= typeBit(change.Key.Type)
-		}
+		state.noteWrite(change)
+	}
+	for _, key := range inherited {
+		t.states.get(key).created = 0
 	}
 }
 
@@ -159,20 +165,20 @@ func (t *Tracker) IsRequested(k Key) bool {
 	return t.requests(k.group())
 }
 
-// NoteOtherCluster adds to a candidate that another cluster may use its owner ID, and why. That does not matter for a record that this
-// cluster has created, or whose deletion a user has confirmed.
+// NoteOtherCluster adds to a candidate that another cluster may use its owner ID, and why. That does not matter for a record that only
+// this cluster has written, or whose deletion a user has confirmed.
 func (t *Tracker) NoteOtherCluster(c *Candidate, why string, isConfirmed func(view, name string) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	state := t.states.add(c.Key)
-	for _, typ := range c.types {
+	for _, set := range c.rrsets {
 		switch {
-		case state.created&typeBit(typ) != 0:
+		case state.isOnlyOurs(set):
 		case !isConfirmed(c.View, c.Name):
 			c.Record.OtherCluster = why
 		case c.Record.Author == retention.ThisCluster:
-			state.setOrigin(typ, originConfirmed)
-			delete(t.deletedFor, Key{c.View, c.Name, typ, c.SetID})
+			state.setOrigin(set.Type, originConfirmed)
+			delete(t.deletedFor, KeyOf(c.viewZone.View, set.Key))
 		}
 	}
 }

@@ -70,9 +70,6 @@ func (v Verdict) wasJustFilteredOut() bool {
 	return v.Cause == retention.NotSelected && v.IsDelayed() && v.IsRecent()
 }
 
-// AwaitsLimit reports whether the record does not count towards the limit yet, but will within a minute.
-func (v Verdict) AwaitsLimit() bool { return v.Action == Wait && v.wasJustFilteredOut() }
-
 // IsLeftOver reports whether the rules do not allow the record, and it only exists for lack of a confirmation, or because of
 // external-dns.
 func (v Verdict) IsLeftOver() bool {
