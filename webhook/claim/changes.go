@@ -78,7 +78,9 @@ func hasPublishableHost(c *Claim) bool {
 }
 
 // mayHaveRecords reports whether an object has a host or an address. An address is enough: a template of external-dns may add a host.
-func mayHaveRecords(c *Claim) bool { return c != nil && len(c.Hosts)+len(c.Targets) > 0 }
+func mayHaveRecords(c *Claim) bool {
+	return c != nil && len(c.Hosts)+len(c.Unserved)+len(c.Targets) > 0
+}
 
 func (c *changes) signal() {
 	c.version++

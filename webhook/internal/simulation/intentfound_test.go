@@ -63,6 +63,12 @@ func intentHistories() map[string]*intentHistory {
 		"a route returns with another host after a restart": sixIngresses(intent{Action: rename, Workloads: []string{"wiki"}},
 			deleting("wiki"), restart, intent{Action: applyObjects, Workloads: []string{"wiki"}}).where(hasOneRoute),
 
+		"a rejected route is deleted": sixIngresses(restart, intent{Action: removeAddress, Workloads: []string{"wiki"}}, deleting("wiki")).
+			where(hasOneRoute).where(func(h *intentHistory) {
+			h.Installation.MaxWait, h.Rails.DeleteAfter = 10*time.Second, 10*time.Second
+			h.Workloads = append(h.Workloads, workload{Name: "login", Kind: "httproute", Namespace: "b"})
+		}),
+
 		"one namespace is confirmed":         sixIngresses(blocked, confirmA.thenWaiting(long)),
 		"a confirmation survives a restart":  sixIngresses(blocked, confirmA, restart.thenWaiting(long)),
 		"a confirmation survives the leader": sixIngresses(blocked, confirmA, restart.thenWaiting(long)).where(hasTwoReplicas),
