@@ -358,3 +358,23 @@ func TestTakeoverOfHostsKeepsTheOtherFamily(t *testing.T) {
 	moved = append(addressRecords(hosts, "203.0.113.20"), ipv6("2001:db8::20")...)
 	webhook.require(t, "both families follow", moved, ownershipOf(moved))
 }
+
+func TestTakeoverDeletesTheOtherFamilyOfAFormerServer(t *testing.T) {
+	for name, value := range onGandi(t) {
+		t.Setenv(name, value)
+	}
+	t.Setenv("CUSTOM_IP", "203.0.113.20")
+	hosts := []string{"moves.example.org", "stays.example.org"}
+	kept := []string{"stays.example.org 300 AAAA 2001:db8::20"}
+	cluster := clusterWith(t, hosts)
+	webhook := startPublisher(t, cluster)
+	webhook.put(t, []string{
+		"moves.example.org 300 A 203.0.113.10", "moves.example.org 300 AAAA 2001:db8::10", "stays.example.org 300 A 203.0.113.20", kept[0],
+	})
+	if output, err := runTakeover(t, cluster, chartFlags()...); err != nil {
+		t.Fatalf("%v:\n%s", err, output)
+	}
+	startPublisher(t, cluster).synchronize(t)
+	published := addressRecords(hosts, "203.0.113.20")
+	webhook.require(t, "after the takeover", kept, published, ownershipOf(published))
+}

@@ -6,6 +6,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -17,7 +18,7 @@ func (s *Session) Unowned() (needed []*endpoint.Endpoint) {
 	if len(unowned) == 0 {
 		return nil
 	}
-	isOtherFamily := s.ExternalDNS.OtherFamilies()
+	isOtherFamily := s.ExternalDNS.OtherFamilies(func(host string) bool { return len(finding.Requesters(s.Watcher().Snapshot(), host)) > 0 })
 	isKept := func(p endpoint.ProviderSpecificProperty) bool { return intree.IsKeptInTakeover(p.Name) }
 	for _, e := range unowned {
 		if isOtherFamily[e.Key()] && s.ownerOf(e) == "" {

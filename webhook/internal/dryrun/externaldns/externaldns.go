@@ -125,12 +125,14 @@ func (e *ExternalDNS) Unowned() (all []*endpoint.Endpoint) {
 }
 
 // OtherFamilies returns the keys of the address records that are not requested, at names that request the other family. external-dns
-// deletes such a record if it owns it.
-func (e *ExternalDNS) OtherFamilies() map[endpoint.EndpointKey]bool {
+// deletes such a record if it owns it. The name of an object that gets another address is omitted, because its other family leads to the
+// former server.
+func (e *ExternalDNS) OtherFamilies(hasObject func(host string) bool) map[endpoint.EndpointKey]bool {
+	isMoving := e.movingNames()
 	otherFamily := map[string]string{endpoint.RecordTypeA: endpoint.RecordTypeAAAA, endpoint.RecordTypeAAAA: endpoint.RecordTypeA}
 	found := map[endpoint.EndpointKey]bool{}
 	for _, d := range e.desired {
-		if other, isAddress := otherFamily[d.RecordType]; isAddress {
+		if other, isAddress := otherFamily[d.RecordType]; isAddress && (!isMoving[planKey(d)] || !hasObject(d.DNSName)) {
 			found[endpoint.EndpointKey{DNSName: d.DNSName, RecordType: other, SetIdentifier: d.SetIdentifier}] = true
 		}
 	}
@@ -138,6 +140,22 @@ func (e *ExternalDNS) OtherFamilies() map[endpoint.EndpointKey]bool {
 		delete(found, d.Key())
 	}
 	return found
+}
+
+// movingNames returns the planKey of each name with a record that keeps none of its values.
+func (e *ExternalDNS) movingNames() map[endpoint.EndpointKey]bool {
+	requested := make(map[endpoint.EndpointKey]endpoint.Targets, len(e.desired))
+	for _, d := range e.desired {
+		requested[d.Key()] = d.Targets
+	}
+	moving := map[endpoint.EndpointKey]bool{}
+	for _, c := range e.current {
+		exists := func(value string) bool { return slices.Contains(c.Targets, value) }
+		if values := requested[c.Key()]; values != nil && !slices.ContainsFunc(values, exists) {
+			moving[planKey(c)] = true
+		}
+	}
+	return moving
 }
 
 // planKey returns the same key for the A, AAAA and CNAME records of a name, because external-dns changes them together.
