@@ -364,12 +364,13 @@ func TestTakeoverDeletesTheOtherFamilyOfAFormerServer(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	t.Setenv("CUSTOM_IP", "203.0.113.20")
-	hosts := []string{"moves.example.org", "stays.example.org"}
-	kept := []string{"stays.example.org 300 AAAA 2001:db8::20"}
+	hosts := []string{"moves.home.example.org", "stays.home.example.org"}
+	kept := []string{"stays.home.example.org 300 AAAA 2001:db8::20"}
 	cluster := clusterWith(t, hosts)
 	webhook := startPublisher(t, cluster)
 	webhook.put(t, []string{
-		"moves.example.org 300 A 203.0.113.10", "moves.example.org 300 AAAA 2001:db8::10", "stays.example.org 300 A 203.0.113.20", kept[0],
+		"moves.home.example.org 300 A 203.0.113.10", "moves.home.example.org 300 AAAA 2001:db8::10",
+		"stays.home.example.org 300 A 203.0.113.20", kept[0],
 	})
 	if output, err := runTakeover(t, cluster, chartFlags()...); err != nil {
 		t.Fatalf("%v:\n%s", err, output)

@@ -106,7 +106,9 @@ func unpublishedOf(decisions []policy.Decision, refused []refusal, objects claim
 		}
 	}
 	for i := range decisions {
-		if d := &decisions[i]; d.Action == policy.Drop || d.Action == policy.Hold {
+		d := &decisions[i]
+		lacksObject := objects != nil && len(d.Claims) == 0 // it was just deleted, or will be read in a moment
+		if (d.Action == policy.Drop || d.Action == policy.Hold) && !lacksObject {
 			add(d.Host)
 		}
 	}
