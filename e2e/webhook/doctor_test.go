@@ -290,7 +290,7 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	config := doctorConfig(t, "public", "good.org", doctorBIND,
 		"targets: {hub: {static: [203.0.113.10]}, firewall: {nat: {10.20.0.0/29: 203.0.113.0/29}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), "ok objects: ingresses", "ok target: hub has 203.0.113.10",
-		"ok target: firewall has 203.0.113.0/29", "warn rules: no rule uses it")
+		"ok target: firewall has 203.0.113.0/29", "warn target: no rule uses it")
 
 	config = doctorConfig(t, "public", "owned.org", doctorBIND,
 		"externalDNS: {txtOwnerID: green}",
@@ -298,7 +298,7 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 		"targets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
 		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue",
-		"warn zones: (10.0.0.3)", "warn rules: no rule uses it")
+		"warn zones: (10.0.0.3)", "warn target: no rule uses it")
 
 	takeoverDeletesOnlyWhatIsCertain(t, api)
 	doctorListsTheSpokes(t, api)

@@ -149,7 +149,7 @@ func (d *doctor) check(ctx context.Context) *report {
 	defer cancel()
 	all := &report{}
 	for _, probableMistake := range d.file.Doubts() {
-		all.add(warning, "rules", probableMistake.Error(), "correct that setting, unless it is intended")
+		all.add(warning, "rules", probableMistake.Error(), doubtFix)
 	}
 	d.checkFlags(all)
 	dnsZonesByView := d.checkCluster(ctx, all)

@@ -135,3 +135,6 @@ func (r *report) writeLines(to io.Writer, statuses ...status) {
 
 // fixFor returns what users can do about an error of a view's backend.
 func fixFor(err error, v config.View) string { return backendkind.Advice(v, "", backend.KindOf(err)) }
+
+// doubtFix is the fix for a valid setting that is probably a mistake. The message has the details.
+const doubtFix = "correct that setting, unless it is intended"

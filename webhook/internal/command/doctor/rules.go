@@ -16,7 +16,7 @@ func (d *doctor) checkRules(r *report) {
 		return // checkKinds reports that
 	}
 	for _, unused := range d.file.Policy().UnusedTargets(d.cluster.Watcher().Snapshot()) {
-		r.add(warning, "target", unused.Error(), "")
+		r.add(warning, "target", unused.Error(), doubtFix)
 	}
 	dangling, misspelled := d.cluster.UnmatchedValues()
 	for _, edit := range dangling {
