@@ -66,7 +66,7 @@ func readOwners(live []backend.RRset, wanted map[backend.Key]*backend.RRset, isO
 // protects reports whether a match is enough to leave an RRset to external-dns. Every leftover has an unusual reading as the wildcard or
 // the parent of its host, which must not stop the updates of a DNSRecord.
 func protects(m ownername.Match, isOurs bool) bool {
-	if m.Affix.Wildcard == "" && m.Form != ownername.Unusual || m.Certainty >= ownername.Guessed {
+	if m.Affix.Wildcard == "" && m.Form < ownername.Unusual || m.Certainty >= ownername.Guessed {
 		return true
 	}
 	return !isOurs && (m.Affix.Wildcard != "" || m.Certainty == ownername.Ambiguous)

@@ -83,3 +83,13 @@ func TestWildcardWithAReplacementBelongsToExternalDNS(t *testing.T) {
 		}
 	}
 }
+
+// a-www2 could describe www with the suffix 2, but it is more likely a leftover of the host www2.
+func TestALeftoverDoesNotOwnTheBeginningOfItsHost(t *testing.T) {
+	t.Parallel()
+	www := set("www.example.org", "A", 300, "192.0.2.1")
+	leftover := set("a-www2.example.org", "TXT", 300, "heritage=external-dns,external-dns/owner=blue")
+	if owned := content.ExternalDNS([]backend.RRset{www, leftover})(www.Key); owned != nil {
+		t.Errorf("got %+v, want no owner", owned)
+	}
+}
