@@ -14,7 +14,7 @@ import (
 // seconds, because users often ask for a name just before they publish it.
 func (z *zone) firstContent() []byte {
 	server := strings.TrimSuffix(strings.Replace(z.cfg.LocalServer, "*", z.name, 1), ".")
-	return fmt.Appendf(nil, "@ 3600 IN SOA %s. hostmaster.%s. 1 7200 3600 1209600 5\n@ 3600 IN NS %[1]s.\n", server, z.name)
+	return fmt.Appendf(nil, "@ 5 IN SOA %s. hostmaster.%s. 1 7200 3600 1209600 5\n@ 3600 IN NS %[1]s.\n", server, z.name)
 }
 
 // Create creates the file of a zone for a local server, unless it exists. Without Config.LocalServer, it does nothing.
