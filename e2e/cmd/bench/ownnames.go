@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -24,56 +25,123 @@ const (
 )
 
 // ownNames measures the CoreDNS in the webhook's pod.
-func (b *bench) ownNames(ctx context.Context) ([]row, error) {
+func (b *bench) ownNames(ctx context.Context) (rows []row, _ error) {
 	c, err := b.startCluster(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := b.createIngresses(ctx, c, b.nameCount/10); err != nil {
-		return nil, err
+	for _, names := range []int{b.nameCount / 10, b.nameCount} {
+		if err := b.createIngresses(ctx, c, names); err != nil {
+			return nil, err
+		}
+		m, err := b.measureOwnNames(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		_, limit, err := b.externalDNSPart(ctx, c, b.fewSamples())
+		if err != nil {
+			return nil, err
+		}
+		rows = append(rows, m.rows(names, limit)...)
 	}
-	r := row{section: mainFigures, work: fmt.Sprintf("an object changes → the cluster's own CoreDNS answers it, %d names", c.hostCount)}
-	p, nameServer, err := b.startOwnNames(ctx, c)
+	return rows, nil
+}
+
+// ownNamesMeasurement has the times of a pod with CoreDNS, and the resources of each of its containers.
+type ownNamesMeasurement struct {
+	added, anyChange samples
+	cpuPerName       []time.Duration
+	memory           []memory
+}
+
+func (b *bench) measureOwnNames(ctx context.Context, c *cluster) (m ownNamesMeasurement, _ error) {
+	p, err := b.startOwnNames(ctx, c)
 	if err != nil {
-		return nil, err
+		return m, err
 	}
 	defer p.stop()
+	defer p.coreDNS.Stop()
 
-	var all samples
-	for k := range b.fewSamples() {
-		times, err := c.changeEachKind(ctx, nameServer, k)
-		if err != nil {
-			return nil, p.withLogs(err)
-		}
-		all = append(all, times...)
+	pids := []int{p.webhook.PID(), p.dns.PID(), p.coreDNS.PID()}
+	cpu, _, err := cpuDuring(pids, func() (err error) {
+		m.added, err = c.latency(ctx, p.nameServer, b.manySamples(), 3*time.Second, c.newIngress)
+		return errors.Join(err, sleep.For(ctx, untilWaiting))
+	})
+	if err != nil {
+		return m, p.withLogs(err)
 	}
-	slowest := timeCell(fmt.Sprintf("slowest of %d", len(all)), samples{slices.Max(all)})
-	r.limits = []cell{textCell("", "CoreDNS reads the file every 200 ms")}
-	r.ours = []cell{timeCell("", all), slowest}
-	r.targetWithin(3*time.Second, slowest)
-	return []row{r}, nil
+	for container, pid := range pids {
+		used, err := memoryOf(pid)
+		if err != nil {
+			return m, err
+		}
+		m.memory = append(m.memory, used)
+		m.cpuPerName = append(m.cpuPerName, cpu[container]/time.Duration(len(m.added)))
+	}
+	for k := range b.repeats {
+		times, err := c.changeEachKind(ctx, p.nameServer, k)
+		if err != nil {
+			return m, p.withLogs(err)
+		}
+		m.anyChange = append(m.anyChange, times...)
+	}
+	return m, nil
+}
+
+// rows returns a row for the time, and one for the resources. limit is the time of external-dns's own part.
+func (m ownNamesMeasurement) rows(names int, limit samples) []row {
+	all := slices.Concat(m.added, m.anyChange)
+	slowest := timeCell(fmt.Sprintf("slowest of %d changes", len(all)), samples{slices.Max(all)})
+	times := row{
+		section: mainFigures,
+		work:    fmt.Sprintf("a new Ingress has an address → the cluster's own CoreDNS answers it, %d names", names),
+		limits:  []cell{timeCell("external-dns's own part", limit), textCell("CoreDNS's interval", "200 ms")},
+		ours:    []cell{timeCell("", m.added), slowest},
+	}
+	times.targetWithin(3*time.Second, slowest)
+
+	describe := func(label string, cpu time.Duration, resident float64) cell {
+		return textCell(label, "%s, %.0f MB", formatDuration(cpu), resident)
+	}
+	used := row{work: fmt.Sprintf("the pod with the cluster's own CoreDNS: CPU time for a new name, and memory, %d names", names)}
+	cpu, resident := time.Duration(0), 0.0
+	var parts []cell
+	for container, program := range []string{"webhook", "external-dns", "CoreDNS"} {
+		cpu, resident = cpu+m.cpuPerName[container], resident+m.memory[container].resident
+		parts = append(parts, describe(program, m.cpuPerName[container], m.memory[container].resident))
+	}
+	used.limits = []cell{parts[externalDNSContainer]}
+	used.ours = append([]cell{describe("", cpu, resident)}, slices.Delete(parts, externalDNSContainer, externalDNSContainer+1)...)
+	return []row{times, used}
+}
+
+// ownNamesPod is a pod with CoreDNS.
+type ownNamesPod struct {
+	*pod
+	coreDNS    *stack.Part
+	nameServer string
 }
 
 // startOwnNames starts the programs of the pod, and returns when CoreDNS has all names.
-func (b *bench) startOwnNames(ctx context.Context, c *cluster) (p *pod, nameServer string, err error) {
-	directory := filepath.Join(b.stack.Dir, "zones")
+func (b *bench) startOwnNames(ctx context.Context, c *cluster) (p ownNamesPod, err error) {
+	directory := filepath.Join(b.stack.Dir, b.partName("zones"))
 	if err := os.Mkdir(directory, 0o700); err != nil {
-		return nil, "", err
+		return p, err
 	}
 	port, err := stack.FreePort()
 	if err != nil {
-		return nil, "", err
+		return p, err
 	}
-	p, err = b.startPod(ctx, c,
+	p.pod, err = b.startPod(ctx, c,
 		stack.WebhookConfig{ConfigYAML: fmt.Sprintf(ownNamesConfig, directory) + ownershipConfig, Patient: true},
 		stack.ExternalDNSConfig{ExtraArgs: []string{ownNamesTemplate, "--combine-fqdn-annotation", "--service-type-filter=LoadBalancer"}})
 	if err != nil {
-		return nil, "", err
+		return p, err
 	}
-	nameServer = fmt.Sprintf("127.0.0.1:%d", port)
-	hasAllNames := func(ctx context.Context) error { return c.awaitSample(ctx, nameServer) }
-	_, err = b.stack.RunCoreDNS(ctx, "", b.partName("coredns"), fmt.Sprintf(ownNamesCorefile, directory, port), hasAllNames)
-	return p, nameServer, err
+	p.nameServer = fmt.Sprintf("127.0.0.1:%d", port)
+	hasAllNames := func(ctx context.Context) error { return c.awaitSample(ctx, p.nameServer) }
+	p.coreDNS, err = b.stack.RunCoreDNS(ctx, "", b.partName("coredns"), fmt.Sprintf(ownNamesCorefile, directory, port), hasAllNames)
+	return p, err
 }
 
 // changeEachKind returns the times of four changes: a new and a changed Ingress, and a new and a deleted load balancer.

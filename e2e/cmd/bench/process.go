@@ -132,15 +132,9 @@ func (p *pod) pids() [containers]int { return [containers]int{p.webhook.PID(), p
 
 // cpuDuring returns the CPU times of the webhook and of external-dns during the work, and its duration.
 func (p *pod) cpuDuring(work func() error) (cpu [containers]time.Duration, took time.Duration, err error) {
-	webhook, webhookErr := usageOf(p.webhook.PID())
-	dns, dnsErr := usageOf(p.dns.PID())
-	took, err = elapsed(work)
-	for i, before := range []usage{webhook, dns} {
-		after, afterErr := usageOf(before.pid)
-		cpu[i] = after.cpu - before.cpu
-		err = errors.Join(err, afterErr)
-	}
-	return cpu, took, errors.Join(err, webhookErr, dnsErr)
+	pids := p.pids()
+	each, took, err := cpuDuring(pids[:], work)
+	return [containers]time.Duration(each), took, err
 }
 
 // awaitIdleSynchronization waits until external-dns has completed a synchronization without changes, and waits for the records again.

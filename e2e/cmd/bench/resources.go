@@ -27,6 +27,22 @@ func usageOf(pid int) (usage, error) {
 	return usage{pid, time.Duration(stat.CPUTime() * float64(time.Second))}, err
 }
 
+// cpuDuring returns the CPU time of each process during the work, and its duration.
+func cpuDuring(pids []int, work func() error) (cpu []time.Duration, took time.Duration, err error) {
+	cpu = make([]time.Duration, len(pids))
+	add := func(sign time.Duration) {
+		for i, pid := range pids {
+			used, usageErr := usageOf(pid)
+			cpu[i] += sign * used.cpu
+			err = errors.Join(err, usageErr)
+		}
+	}
+	add(-1)
+	took, workErr := elapsed(work)
+	add(+1)
+	return cpu, took, errors.Join(workErr, err)
+}
+
 // memory is the resident memory of a process, in MB.
 type memory struct {
 	resident, peak float64
