@@ -27,10 +27,17 @@ var errContent = errors.New("the zone file cannot be used")
 // content is a parsed zone file. It is never modified.
 type content struct {
 	*batchwrite.Content[raw]
-	file    []byte
-	records []record // in the file's order
-	trailer string   // the text after the last record
-	serial  uint32
+	served    file
+	ownership file // only a local server's zone has one
+	serial    uint32
+}
+
+// file is the text of a file, and its records.
+type file struct {
+	bytes     []byte
+	records   []record // in the file's order
+	trailer   string   // the text after the last record
+	generated Size     // of the records that $GENERATE creates
 }
 
 // record is a record and its text in the file.
@@ -39,6 +46,8 @@ type record struct {
 	key    backend.Key // zero if the name cannot be queried
 	before string      // the lines after the previous record: comments and directives
 	text   string      // empty if $GENERATE created the record
+
+	isExplicit bool // the text begins with the complete name, the TTL and the class, so it inherits nothing from the previous record
 }
 
 // isGenerated reports whether $GENERATE created the record.
@@ -52,42 +61,58 @@ func (r record) writtenName() string {
 	return ""
 }
 
-// parse parses a zone file. It does not include other files.
-func (z *zone) parse(file []byte) (*content, error) {
-	text := string(textfile.Decode(file))
+// parse parses a zone file, and the file with its ownership records. It does not include other files.
+func (z *zone) parse(served, ownership []byte) (_ *content, err error) {
+	c := &content{}
+	if c.served, err = z.parseFile(z.path, served); err != nil {
+		return nil, err
+	}
+	if c.serial, err = z.serialOf(c.served.records); err != nil {
+		return nil, cmp.Or(z.firstNameMistake(c.served.records), err) // a mistake in a name is the better explanation
+	}
+	if c.ownership, err = z.parseFile(z.ownershipPath(), ownership); err != nil {
+		return nil, err
+	}
+	c.Content = z.sets(slices.Concat(c.served.records, c.ownership.records))
+	return c, nil
+}
+
+func (z *zone) parseFile(path string, bytes []byte) (file, error) {
+	text := string(textfile.Decode(bytes))
 	if text != "" && !strings.HasSuffix(text, "\n") {
 		text += "\n"
 	}
-	var size Size
-	if err := size.Add(0, uint64(len(text))); err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", errContent, z.path, err)
+	f := file{bytes: bytes}
+	if err := f.checkSize(path); err != nil {
+		return file{}, err
 	}
-
-	c := &content{file: file}
-	scanner := z.newScanner(text)
+	scanner := z.newScanner(path, text)
 	for r, ok := scanner.next(); ok; r, ok = scanner.next() {
 		if r.key.Type == "RRSIG" {
-			return nil, fmt.Errorf("%w: %s is signed, and a change would break that; let the server sign", errContent, z.path)
+			return file{}, fmt.Errorf("%w: %s is signed, and a change would break that; let the server sign", errContent, path)
 		}
 		if r.isGenerated() { // the length of the text does not include it
-			if err := size.Add(1, uint64(dns.Len(r.RR))); err != nil {
-				return nil, fmt.Errorf("%w: %s: %w", errContent, z.path, err)
+			f.generated.records++
+			f.generated.text += uint64(dns.Len(r.RR))
+			if err := f.checkSize(path); err != nil {
+				return file{}, err
 			}
 		}
-		c.records = append(c.records, r)
+		f.records = append(f.records, r)
 	}
 	if err := scanner.parser.Err(); err != nil {
-		return nil, z.explain(err, text)
+		return file{}, z.explain(err, text)
 	}
+	f.trailer = text[scanner.offset:]
+	return f, nil
+}
 
-	serial, err := z.serialOf(c.records)
-	if err != nil {
-		return nil, cmp.Or(z.firstNameMistake(c.records), err) // a mistake in a name is the better explanation
+func (f *file) checkSize(path string) error {
+	size := f.generated
+	if err := size.Add(0, uint64(len(f.bytes))); err != nil {
+		return fmt.Errorf("%w: %s: %w", errContent, path, err)
 	}
-	c.serial = serial
-	c.trailer = text[scanner.offset:]
-	c.Content = z.sets(c.records)
-	return c, nil
+	return nil
 }
 
 // recordScanner reads the records of a zone file, each with its text.
@@ -99,9 +124,9 @@ type recordScanner struct {
 	offset int // where the previous record ends in text
 }
 
-func (z *zone) newScanner(text string) *recordScanner {
+func (z *zone) newScanner(path, text string) *recordScanner {
 	unread := strings.NewReader(text)
-	parser := dns.NewZoneParser(unread, dns.Fqdn(z.name), z.path)
+	parser := dns.NewZoneParser(unread, dns.Fqdn(z.name), path)
 	parser.SetDefaultTTL(0) // until $TTL or the SOA record sets one
 	return &recordScanner{zone: z, text: text, unread: unread, parser: parser}
 }
@@ -120,7 +145,8 @@ func (s *recordScanner) next() (record, bool) {
 	end := len(s.text) - s.unread.Len() // the parser does not read beyond the end of a record
 	before, text := splitText(s.text[s.offset:end])
 	s.offset = end
-	return record{RR: rr, key: s.zone.keyOf(rr.Header()), before: before, text: text}, true
+	isExplicit := strings.HasPrefix(text, fmt.Sprintf("%s %d IN ", rr.Header().Name, rr.Header().Ttl))
+	return record{RR: rr, key: s.zone.keyOf(rr.Header()), before: before, text: text, isExplicit: isExplicit}, true
 }
 
 // serialOf returns the serial of the zone's SOA record, which must be the only SOA record.
@@ -213,12 +239,4 @@ func (r record) value() string {
 		return backend.Text(data)
 	}
 	return data
-}
-
-// find returns the RRset with the key, or nil if there is none that this backend can change.
-func (c *content) find(key backend.Key) *backend.RRset {
-	if i := slices.IndexFunc(c.Names[key.Name], func(e entry) bool { return e.Key == key }); i >= 0 {
-		return c.Names[key.Name][i].Set
-	}
-	return nil
 }

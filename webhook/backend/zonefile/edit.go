@@ -1,8 +1,11 @@
 package zonefile
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,84 +32,134 @@ const (
 // errUnfit reports that the changed text does not have the intended meaning.
 var errUnfit = errors.New("it cannot be added to the zone file without changing other records")
 
-// applyEdits returns the content with the edits and a new serial. It parses the new text and checks that only the intended records have
-// changed.
-func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, error) {
-	next, err := z.parse([]byte(c.render(edits, serial)))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errUnfit, err)
-	}
+// replacements has the new records of each edited RRset in one file. A deleted RRset has none.
+type replacements map[backend.Key][]record
 
-	changed := map[backend.Key]bool{{Name: z.name, Type: "SOA"}: true}
+// applyEdits returns the content with the edits and a new serial, unless its text would have another meaning.
+func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, error) {
+	served, ownership := replacements{}, replacements{}
+	names := map[string][]entry{}
 	for _, e := range edits {
-		changed[e.Key()] = true
-		if !next.hasResultOf(e) {
+		key := e.Key()
+		lines, err := z.parseFile(z.path, []byte(recordLines(e.After)))
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errUnfit, err)
+		}
+		if !z.isResultOf(e, lines) {
 			return nil, errUnfit
+		}
+		served[key], ownership[key] = lines.records, nil
+		if e.After != nil && z.belongsInOwnershipFile(e.After.Set) {
+			served[key], ownership[key] = nil, lines.records
+		}
+
+		if _, isCopied := names[key.Name]; !isCopied {
+			names[key.Name] = slices.Clone(c.Names[key.Name])
+		}
+		names[key.Name] = slices.DeleteFunc(names[key.Name], func(old entry) bool { return old.Key == key })
+		if e.After != nil {
+			names[key.Name] = append(names[key.Name], *e.After)
 		}
 	}
 
-	unedited := func(c *content) []record {
-		return slices.DeleteFunc(slices.Clone(c.records), func(r record) bool { return changed[r.key] })
-	}
-	same := func(a, b record) bool { return a.Header().Ttl == b.Header().Ttl && dns.IsDuplicate(a.RR, b.RR) }
-	if next.serial != serial || !slices.EqualFunc(unedited(c), unedited(next), same) {
-		return nil, errUnfit
+	next := &content{Content: c.With(names), serial: serial}
+	next.served, next.ownership = c.served.with(served, serial), c.ownership.with(ownership, serial)
+	err := cmp.Or(next.served.checkSize(z.path), next.ownership.checkSize(z.ownershipPath()), z.checkMeaning(&next.served))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errUnfit, err)
 	}
 	return next, nil
 }
 
-// hasResultOf reports whether the content has the result of an edit.
-func (c *content) hasResultOf(e edit) bool {
-	got := c.find(e.Key())
-	if e.After == nil {
-		return got == nil
+// checkMeaning returns an error if the text of a file does not stand for its records. It only parses the records whose meaning depends on
+// their position, each with its predecessor, because a large file mostly has the explicit lines of this backend.
+func (z *zone) checkMeaning(f *file) error {
+	var excerpt bytes.Buffer
+	var want []record
+	for i, r := range f.records {
+		excerpt.WriteString(r.before)
+		isPredecessor := i+1 < len(f.records) && !f.records[i+1].isExplicit
+		if !r.isExplicit || isPredecessor || r.key.Type == "SOA" {
+			excerpt.WriteString(r.text)
+			want = append(want, r)
+		}
 	}
-	return got != nil && got.Same(e.After.Set) && got.TTL == e.After.Set.TTL
+	got, err := z.parseFile(z.path, excerpt.Bytes())
+	same := func(a, b record) bool { return a.Header().Ttl == b.Header().Ttl && dns.IsDuplicate(a.RR, b.RR) }
+	if err == nil && !slices.EqualFunc(got.records, want, same) {
+		return errors.New("another record depends on the changed lines")
+	}
+	return err
 }
 
-// render returns the text with the edits. A changed RRset is written in place of its first old record, and a new RRset at the end.
-func (c *content) render(edits []edit, serial uint32) string {
-	// unwritten has the new lines of each edited RRset. They are "" for a deletion, and once they have been written.
-	unwritten := make(map[backend.Key]string, len(edits))
-	for _, e := range edits {
-		unwritten[e.Key()] = recordLines(e.After)
+// isResultOf reports whether some lines have the result of an edit, and nothing else.
+func (z *zone) isResultOf(e edit, lines file) bool {
+	if e.After == nil {
+		return true
 	}
-	var b strings.Builder
+	isUnexpected := func(r record) bool { return r.key != e.Key() || r.before != "" }
+	if lines.trailer != "" || slices.ContainsFunc(lines.records, isUnexpected) {
+		return false
+	}
+	got := z.sets(lines.records).Sets
+	return len(got) == 1 && got[0].Same(e.After.Set) && got[0].TTL == e.After.Set.TTL
+}
+
+// with returns the file with other records and another serial. A changed RRset takes the place of its first old record, and new RRsets
+// are appended.
+func (f *file) with(changed replacements, serial uint32) file {
+	next := file{bytes: make([]byte, 0, len(f.bytes)+1<<10), records: make([]record, 0, len(f.records)+len(changed)), generated: f.generated}
+	add := func(records ...record) {
+		for _, r := range records {
+			r.before, next.trailer = next.trailer, ""
+			next.records = append(next.records, r)
+			next.bytes = append(append(next.bytes, r.before...), r.text...)
+		}
+	}
+
+	unwritten := maps.Clone(changed)
 	hasDefaultTTL := false // a $TTL was seen
 	followsChange := false // the preceding record was changed or deleted
-	for _, r := range c.records {
-		b.WriteString(r.before)
-		hasDefaultTTL = hasDefaultTTL || ttlDirective.MatchString(r.before)
-		text := r.text
-		if newLines, isEdited := unwritten[r.key]; isEdited {
-			text = newLines
-			unwritten[r.key] = ""
-			followsChange = true
-		} else if followsChange && !r.isGenerated() {
-			text = r.explicitText(hasDefaultTTL) // it may have inherited its name or TTL from the record that is gone
+	for _, r := range f.records {
+		next.trailer += r.before
+		hasDefaultTTL = hasDefaultTTL || r.before != "" && ttlDirective.MatchString(r.before)
+		if newRecords, isEdited := unwritten[r.key]; isEdited {
+			add(newRecords...)
+			unwritten[r.key], followsChange = nil, true
+			continue
+		}
+		if followsChange && !r.isGenerated() {
+			r.text = r.explicitText(hasDefaultTTL) // it may have inherited its name or TTL from the record that is gone
 			followsChange = false
 		}
-		if r.key.Type == "SOA" {
-			text = withSerial(text, serial)
-		}
-		b.WriteString(text)
+		add(r.withSerial(serial))
 	}
 
-	b.WriteString(c.trailer)
-	for _, e := range edits {
-		b.WriteString(unwritten[e.Key()]) // only new RRsets are left
+	next.trailer += f.trailer
+	byName := func(a, b backend.Key) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Type, b.Type))
 	}
-	return b.String()
+	for _, key := range slices.SortedFunc(maps.Keys(unwritten), byName) { // only new RRsets have records left
+		add(unwritten[key]...)
+	}
+	next.bytes = append(next.bytes, next.trailer...)
+	return next
 }
 
-// withSerial replaces the serial in the text of an SOA record.
-func withSerial(text string, serial uint32) string {
-	match := soaSerial.FindStringSubmatchIndex(text)
-	if match == nil {
-		return text
+// withSerial returns an SOA record with another serial, and any other record unchanged.
+func (r record) withSerial(serial uint32) record {
+	old, isSOA := r.RR.(*dns.SOA)
+	if !isSOA {
+		return r
 	}
-	start, end := match[2], match[3] // of the first group
-	return fmt.Sprint(text[:start], serial, text[end:])
+	soa := *old
+	soa.Serial = serial
+	r.RR = &soa
+	if match := soaSerial.FindStringSubmatchIndex(r.text); match != nil {
+		start, end := match[2], match[3] // of the first group
+		r.text = fmt.Sprint(r.text[:start], serial, r.text[end:])
+	}
+	return r
 }
 
 // explicitText returns the text of a record with its own name and TTL, so that it does not depend on the previous record.

@@ -1,7 +1,9 @@
 package zonefile
 
 import (
+	"fmt"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -49,14 +51,14 @@ func TestHandwrittenFilesAcceptEveryEdit(t *testing.T) {
 		text := oneOf("", "$TTL 2h\n") + "@ 1h SOA ns host ( 1 ; SOA\n 2 3 4 5 )\n"
 		for range rapid.IntRange(0, 12).Draw(t, "lines") {
 			lineBefore := oneOf("", "", "; note\n", "\n", "$ORIGIN sub\n", "$TTL 5\n", "$GENERATE 1-2 g$ A 192.0.2.$\n")
-			owner := oneOf("", "", "a", "B", "c.example.org.")
+			owner := oneOf("", "", "a", "B", "c.example.org.", "d.example.org.")
 			space := oneOf(" ", "\t ")
-			ttlAndClass := oneOf("", "", "60 ", "1h IN ", "IN ", "IN 7 ")
+			ttlAndClass := oneOf("", "", "60 ", "1h IN ", "IN ", "IN 7 ", "9 IN ", "8 IN ")
 			typeAndData := oneOf("A 192.0.2.1", "A (192.0.2.2\n)", "TXT a \"b ; c\"", "CAA 0 issue x", "MX 1 @")
 			lineEnd := oneOf("\n", " ; why\n")
 			text += lineBefore + owner + space + ttlAndClass + typeAndData + lineEnd
 		}
-		c, err := z.parse([]byte(text))
+		c, err := z.parse([]byte(text), nil)
 		if err != nil {
 			t.Fatalf("%v:\n%s", err, text)
 		}
@@ -74,8 +76,12 @@ func TestHandwrittenFilesAcceptEveryEdit(t *testing.T) {
 			}
 			edits = append(edits, e)
 		}
-		if _, err := z.applyEdits(c, edits, c.serial+1); err != nil {
-			t.Fatalf("%v:\n%s\nwas to become\n%s", err, text, c.render(edits, c.serial+1))
+		next, err := z.applyEdits(c, edits, c.serial+1)
+		if err == nil {
+			err = z.compareWithText(next)
+		}
+		if err != nil {
+			t.Fatalf("%v:\n%s", err, text)
 		}
 	})
 }
@@ -100,7 +106,7 @@ func FuzzEdited(f *testing.F) {
 		if largeRange.Match(text) {
 			return
 		}
-		c, err := z.parse(text)
+		c, err := z.parse(text, nil)
 		if err != nil {
 			return
 		}
@@ -115,8 +121,34 @@ func FuzzEdited(f *testing.F) {
 			}
 		}
 		next, err := z.applyEdits(c, edits, c.serial+1)
-		if err == nil && (next.find(key) == nil || next.serial != c.serial+1) {
-			t.Errorf("%q became %q", text, next.file)
+		if err != nil {
+			return
+		}
+		isCreated := slices.ContainsFunc(next.Sets, func(set backend.RRset) bool { return set.Key == key })
+		if err := z.compareWithText(next); err != nil || !isCreated || next.serial != c.serial+1 {
+			t.Errorf("%q became %q: %v", text, next.served.bytes, err)
 		}
 	})
+}
+
+// compareWithText returns an error if parsing the whole text of an edited content has another result.
+func (z *zone) compareWithText(c *content) error {
+	parsed, err := z.parse(c.served.bytes, c.ownership.bytes)
+	if err != nil {
+		return err
+	}
+	describe := func(c *content) (lines []string) {
+		for _, set := range c.Sets {
+			lines = append(lines, fmt.Sprint(set))
+		}
+		slices.Sort(lines)
+		for _, r := range c.served.records {
+			lines = append(lines, r.String())
+		}
+		return append(lines, fmt.Sprint(c.serial))
+	}
+	if got, want := describe(parsed), describe(c); !slices.Equal(got, want) {
+		return fmt.Errorf("%s has %q, want %q", c.served.bytes, got, want)
+	}
+	return nil
 }

@@ -10,30 +10,36 @@ import (
 	"strings"
 )
 
+// readableForAll is the mode of new files. The server and commands can run as other users.
+const readableForAll = 0o644
+
 // firstContent returns the content that a local server's zone has before its first change. Resolvers cache a negative answer for only five
-// seconds, because users often ask for a name just before they publish it.
+// seconds, because users often ask for a name just before they publish it. That is also the TTL of the SOA record, because CoreDNS
+// does not lower it in negative answers.
 func (z *zone) firstContent() []byte {
 	server := strings.TrimSuffix(strings.Replace(z.cfg.LocalServer, "*", z.name, 1), ".")
 	return fmt.Appendf(nil, "@ 5 IN SOA %s. hostmaster.%s. 1 7200 3600 1209600 5\n@ 3600 IN NS %[1]s.\n", server, z.name)
 }
 
-// Create creates the file of a zone for a local server, unless it exists. Without Config.LocalServer, it does nothing.
+// Create creates the file of a zone for a local server. From an existing file, it moves the ownership records to their own file. Without
+// Config.LocalServer, it does nothing.
 func (b *Backend) Create(ctx context.Context, name string) error {
 	if b.cfg.LocalServer == "" {
 		return nil
 	}
 	z := b.zone("file: create", name)
-	if _, err := os.Lstat(z.path); !errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
 	if err := z.create(ctx); err != nil {
 		return z.fail(err)
 	}
+	z.moveOwnershipRecords(ctx)
 	return nil
 }
 
-// create writes the first content under the lock, so that the server never reads a part of it.
+// create writes the first content of a local server's missing file under the lock, so that the server never reads a part of it.
 func (z *zone) create(ctx context.Context) error {
+	if _, err := os.Lstat(z.path); z.cfg.LocalServer == "" || !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
 	temporary, err := lock(ctx, filepath.Join(filepath.Dir(z.path), temporaryName))
 	if err != nil {
 		return err
@@ -42,7 +48,6 @@ func (z *zone) create(ctx context.Context) error {
 	if _, err := os.Lstat(z.path); err == nil { // another call has held the lock
 		return os.Remove(temporary.Name())
 	}
-	const readableForAll = 0o644 // the server can run as another user
 	if err := errors.Join(os.WriteFile(temporary.Name(), z.firstContent(), readableForAll), temporary.Chmod(readableForAll)); err != nil {
 		return errors.Join(err, os.Remove(temporary.Name()))
 	}

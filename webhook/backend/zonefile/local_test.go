@@ -7,17 +7,14 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/backendtest"
 	"github.com/spokedns/spokedns/webhook/backend/zonefile"
 )
 
 func TestMissingFileOfALocalServerIsCreated(t *testing.T) {
 	t.Parallel()
 	directory := t.TempDir()
-	b, err := zonefile.New(zonefile.Config{Directory: directory, LocalServer: "ns.*"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = b.Close() })
+	b := openLocal(t, directory)
 	expectInFile := func(zone, want string) {
 		t.Helper()
 		if text, err := os.ReadFile(filepath.Join(directory, "db."+zone)); !strings.Contains(string(text), want) {
@@ -41,6 +38,28 @@ func TestMissingFileOfALocalServerIsCreated(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectInFile(zone, "IN NS ns."+zone+".\n")
+		expectInFile(zone, "@ 5 IN SOA ")
 	}
 	expectInFile("a.example", "www.a.example. 300 IN A 10.0.0.1\n")
+}
+
+func TestConformanceOfALocalServer(t *testing.T) {
+	t.Parallel()
+	backendtest.Run(t, backendtest.Harness{Fresh: func(t *testing.T) backendtest.Subject {
+		directory := t.TempDir()
+		return backendtest.Subject{
+			Backend: openLocal(t, directory), Zone: "zone.example", Other: "other.example",
+			Reopen: func(t *testing.T) backend.Backend { return openLocal(t, directory) },
+		}
+	}})
+}
+
+func openLocal(t *testing.T, directory string) *zonefile.Backend {
+	t.Helper()
+	b, err := zonefile.New(zonefile.Config{Directory: directory, LocalServer: "ns.*"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = b.Close() })
+	return b
 }

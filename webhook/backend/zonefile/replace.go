@@ -84,8 +84,8 @@ func copyPermissions(temporary *os.File, path string) error {
 			const sameUser = -1
 			_ = temporary.Chown(sameUser, int(owner.Gid)) // setting only the group may be permitted
 		}
-		readableForAll := original.Mode()&0o004 != 0
-		if err != nil && !readableForAll {
+		isReadableForAll := original.Mode()&0o004 != 0
+		if err != nil && !isReadableForAll {
 			return fmt.Errorf("keep the owner of %s: %w; run the webhook as user %d, or make the file readable for everyone", path, err, owner.Uid)
 		}
 	}

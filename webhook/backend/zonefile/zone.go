@@ -33,38 +33,53 @@ type (
 type zone struct {
 	*Backend
 	op, name, path string
+	units          map[backend.Key]string // Change.Unit of the changes
 }
 
 // read returns the current content of the file.
 func (z *zone) read(ctx context.Context) (*content, error) {
-	var last []byte
+	var last *content // it is not parsed
 	for {
-		file, err := textfile.Raw(z.path)
-		if errors.Is(err, fs.ErrNotExist) && z.cfg.LocalServer != "" { // only Create and Send write, so that plan changes nothing
-			file, err = z.firstContent(), nil
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%w; %s", err, minimalZone)
-		}
+		served, ownership, err := z.readFiles()
 		if err != nil {
 			return nil, err
 		}
-		if known, ok := z.known.Load(z.name); ok && bytes.Equal(file, known.(*content).file) {
+		isCurrent := func(c *content) bool {
+			return bytes.Equal(served, c.served.bytes) && bytes.Equal(ownership, c.ownership.bytes)
+		}
+		if known, ok := z.known.Load(z.name); ok && isCurrent(known.(*content)) {
 			return known.(*content), nil
 		}
-		hasSettled := last != nil && bytes.Equal(file, last)
-		if hasSettled {
-			c, err := z.parse(file)
+		if hasSettled := last != nil && isCurrent(last); hasSettled {
+			c, err := z.parse(served, ownership)
 			if err == nil {
 				z.known.Store(z.name, c)
 			}
 			return c, err
 		}
-		last = file
+		last = &content{served: file{bytes: served}, ownership: file{bytes: ownership}}
 		if err := sleep.For(ctx, settleTime); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// readFiles returns the text of the zone file, and that of its ownership file.
+func (z *zone) readFiles() (served, ownership []byte, err error) {
+	served, err = textfile.Raw(z.path)
+	switch isMissing := errors.Is(err, fs.ErrNotExist); {
+	case isMissing && z.cfg.LocalServer != "": // only Create and Send write, so that plan changes nothing
+		served = z.firstContent()
+	case isMissing:
+		return nil, nil, fmt.Errorf("%w; %s", err, minimalZone)
+	case err != nil:
+		return nil, nil, err
+	}
+	ownership, err = textfile.Raw(z.ownershipPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return served, ownership, err
 }
 
 // Form implements batchwrite.Service.
@@ -98,10 +113,14 @@ func (z *zone) Cost(edit) batchwrite.Cost { return batchwrite.Cost{} }
 
 // Send implements batchwrite.Service. The RRsets to be replaced must still be in the file. Other records may have changed.
 func (z *zone) Send(ctx context.Context, edits []edit) error {
-	if err := z.Create(ctx, z.name); err != nil {
+	if err := z.create(ctx); err != nil {
 		return err
 	}
-	return replace(ctx, z.path, func() (old, text []byte, err error) {
+	ownership := &ownershipUpdate{path: z.ownershipPath()}
+	return ownership.end(replace(ctx, z.path, func() (old, text []byte, err error) {
+		if err := ownership.lock(ctx, z.cfg); err != nil {
+			return nil, nil, err
+		}
 		current, err := z.read(ctx)
 		if err != nil {
 			return nil, nil, err
@@ -114,8 +133,8 @@ func (z *zone) Send(ctx context.Context, edits []edit) error {
 			return nil, nil, err
 		}
 		z.known.Store(z.name, next) // if the write fails, the file differs and is parsed again
-		return current.file, next.file, nil
-	})
+		return current.served.bytes, next.served.bytes, ownership.begin(&current.ownership, &next.ownership, edits)
+	}))
 }
 
 // Refusal implements batchwrite.Service.

@@ -76,6 +76,10 @@ func (b *Backend) List(ctx context.Context, name string) ([]backend.RRset, error
 // Apply implements backend.Backend.
 func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Change) error {
 	z := b.zone("file: apply", name)
+	z.units = make(map[backend.Key]string, len(changes))
+	for _, c := range changes {
+		z.units[c.Key()] = c.Unit
+	}
 	doneWriting := b.listings.Writing(name)
 	defer doneWriting()
 	return batchwrite.Batches[raw]{
@@ -84,6 +88,5 @@ func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Chan
 }
 
 func (b *Backend) zone(op, name string) *zone {
-	file := strings.Replace(b.cfg.Name, "*", name, 1)
-	return &zone{Backend: b, op: op, name: name, path: filepath.Join(b.cfg.Directory, file)}
+	return &zone{Backend: b, op: op, name: name, path: filepath.Join(b.cfg.Directory, strings.Replace(b.cfg.Name, "*", name, 1))}
 }
