@@ -56,7 +56,10 @@ func (h *suite) runsReadmeCommands() {
 	_, notes, _ := strings.Cut(out, "\nNOTES:")
 	commandsInNotes := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(notes, -1)
 	const firstAnswer = "\n10.0.0.80\n" // the address of the Ingress that the notes create
-	h.expectContains(h.shell(checkout, strings.Join(commandsInNotes, "")), firstAnswer)
+	out = h.shell(checkout, strings.Join(commandsInNotes, ""))
+	h.expectContains(out, firstAnswer)
+	h.expectContains(out, "service/dns-webhook-dns has no address") // the test cluster has no load balancer
+	h.must(h.Address(h.Context(), "dns", "service/dns-webhook-dns", "10.1.0.53"))
 	h.awaitReady("dns")
 	h.passesHelmTest("dns")
 }

@@ -78,7 +78,7 @@ func (s *suite) ownNames() {
 	if pods := strings.Fields(s.kubectl("get", "pods", "--namespace", example, "--output=name")); len(pods) != 1 {
 		s.Errorf("got %q, want one pod", pods)
 	}
-	server := s.nameServer(example)
+	server := s.nameServer(example, "10.1.0.53")
 	s.must(checkAnswers(s.Context(), server, want)) // the first response is complete
 
 	s.must(s.Address(s.Context(), "default", "service/db", "10.1.0.16"))
@@ -91,6 +91,7 @@ func (s *suite) ownNames() {
 	s.find(s.spokedns(example, "explain", "shop.own.example"), "^shop.own.example: published")
 	s.find(s.spokedns(example, "takeover"), "No names to take over")
 	s.find(s.spokedns(example, "plan"), "Nothing to do")
+	s.find(s.spokedns(example, "doctor"), "the name server answers the pod at 10.1.0.53:53 over TCP")
 	s.passesHelmTest(example)
 	s.expectQuiet(example, "webhook", "coredns")
 
@@ -134,7 +135,7 @@ func (s *suite) ownNamesAndPublic() {
 	}
 
 	s.install(example, values...)
-	server := s.nameServer(example)
+	server := s.nameServer(example, "10.1.0.54")
 	s.ingress("shop.split.example", "public", "10.1.0.4")
 	s.ingress("admin.split.example", "internal", "10.1.0.5")
 	s.awaitAnswers(bind.Addr, answers{"shop.split.example A": "203.0.113.10", "admin.split.example A": "NXDOMAIN"})
@@ -174,9 +175,10 @@ func (s *suite) setStatus(object, status string) {
 	s.kubectl("patch", object, "--subresource=status", "--type=merge", `--patch={"status":`+status+`}`)
 }
 
-// nameServer waits until the CoreDNS of a release responds, and returns its address.
-func (s *suite) nameServer(namespace string) string {
+// nameServer gives the load balancer of a release's CoreDNS an address, waits until CoreDNS responds, and returns where tests reach it.
+func (s *suite) nameServer(namespace, loadBalancerIP string) string {
 	s.Helper()
+	s.must(s.Address(s.Context(), namespace, "service/dns-webhook-dns", loadBalancerIP))
 	server, err := s.Addr(s.Context(), namespace, "dns-webhook-dns")
 	s.must(err)
 	s.awaitAnswers(server, answers{"example.net A": "REFUSED"})

@@ -57,6 +57,16 @@ spec:
         - {port: {{ . }}, protocol: TCP}
     {{- end }}
     {{- end }}
+    {{- if .coreDNS }}
+    # doctor queries the name server. A policy applies to the port of the pod, not to port 53 of its Service.
+    - ports:
+        - {port: 1053, protocol: UDP}
+        - {port: 1053, protocol: TCP}
+      to:
+        - podSelector:
+            matchLabels:
+              {{- include "webhook.pods" . | nindent 14 }}
+    {{- end }}
     # The API server.
     - ports:
         {{- range .Values.networkPolicy.egress.apiServerPorts }}

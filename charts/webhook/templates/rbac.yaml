@@ -117,6 +117,30 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-events}
 subjects:
   - {{ $subject }}
+{{- if .coreDNS }}
+---
+# doctor reads the addresses of the name server.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-dns
+  namespace: {{ .Release.Namespace | toYaml }}
+  labels:
+    {{- include "webhook.labels" . | nindent 4 }}
+rules:
+  - {apiGroups: [""], resources: [services], resourceNames: [{{ include "webhook.coreDNSName" . }}], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-dns
+  namespace: {{ .Release.Namespace | toYaml }}
+  labels:
+    {{- include "webhook.labels" . | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-dns}
+subjects:
+  - {{ $subject }}
+{{- end }}
 {{- range $target, $settings := (.Values.config).targets }}
 {{- $read := dict }}
 {{- /* wanIP: {} is a target, too. */}}

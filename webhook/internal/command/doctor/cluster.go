@@ -14,7 +14,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
@@ -82,8 +81,7 @@ func (d *doctor) newWebhookInMemory(ctx context.Context) (*server.Server, error)
 
 // readEarlierRules reads the rules in the webhook's Lease. In the webhook's pod, a missing permission is one that the webhook lacks, too.
 func (d *doctor) readEarlierRules(ctx context.Context, r *report) {
-	isInPod := d.settings.Invocation.Config == commandline.ChartConfig
-	if err := d.cluster.ReadEdits(ctx); apierrors.IsForbidden(err) && isInPod {
+	if err := d.cluster.ReadEdits(ctx); apierrors.IsForbidden(err) && d.isInPod() {
 		r.add(failed, "objects", err.Error(), "allow the webhook to get and update its Lease. "+restoreRoles)
 	} else if err != nil {
 		r.add(skipped, "rules", "the rules are not compared with earlier ones, because the webhook's Lease cannot be read: "+err.Error(), "")

@@ -163,7 +163,7 @@ func (d *doctor) check(ctx context.Context) *report {
 		r := &report{view: v.Name}
 		parts = append(parts, r)
 		if backendkind.IsLocal(v) {
-			r.add(skipped, "access", "each replica has its own zone files, which only the running webhook can check", "")
+			d.checkLocalServer(ctx, v, r)
 			continue
 		}
 		opened, err := opener.OpenAll([]config.View{v}, nil, metrics, d.settings.Log)
@@ -187,6 +187,7 @@ func (d *doctor) check(ctx context.Context) *report {
 
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
+		all.Probes = append(all.Probes, part.Probes...)
 		all.explained = append(all.explained, part.explained...)
 	}
 	if !slices.ContainsFunc(parts, (*report).explainsZones) {
@@ -197,9 +198,12 @@ func (d *doctor) check(ctx context.Context) *report {
 	return all
 }
 
+// isInPod reports whether the command runs in a pod of the chart.
+func (d *doctor) isInPod() bool { return d.settings.Invocation.Config == commandline.ChartConfig }
+
 // fixForSettings returns what users can do if a backend cannot be opened.
 func (d *doctor) fixForSettings() string {
-	if d.settings.Invocation.Config == commandline.ChartConfig {
+	if d.isInPod() {
 		return "correct the setting, or the Secret that webhook.secrets mounts there. The name of a file is that of an entry in the Secret"
 	}
 	return "correct the setting, or run `spokedns doctor` without flags to use the files of the pod"

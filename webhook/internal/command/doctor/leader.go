@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/pages"
-	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
@@ -48,7 +47,7 @@ func hasAccess(results []result, viewName, zoneName string) bool {
 
 func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
 	address := d.URL
-	if address == "" && d.settings.Invocation.Config == commandline.ChartConfig {
+	if address == "" && d.isInPod() {
 		address = d.localURL()
 	}
 	if address == "" {

@@ -29,7 +29,11 @@ func (opts *flags) checkRelease(ctx context.Context, found *pod.Pod, args, exter
 		all.add(failed, "all", fmt.Sprintf("the checks cannot run in pod %s (%v): %s", found.Name, err, &stderr), "")
 	}
 
-	all.Checks = append(all.Checks, inside.Checks...)
+	// Both sides check the Service of the name server.
+	all.Checks = slices.DeleteFunc(all.Checks, func(own result) bool {
+		return slices.ContainsFunc(inside.Checks, func(c result) bool { return c.Message == own.Message })
+	})
+	all.Checks = slices.Concat(all.Checks, inside.Checks, sendProbes(ctx, inside.Probes, afterPod))
 	all.addProblems(found.PossibleCauses(ctx, all.problemText()))
 	return all.write(to, opts.Output)
 }

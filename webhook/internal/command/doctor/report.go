@@ -34,6 +34,7 @@ const (
 // report has the results of checks.
 type report struct {
 	Checks []result `json:"checks"`
+	Probes []probe  `json:"probes,omitempty"` // the queries that checkRelease repeats outside the cluster
 
 	view, zone string     // add copies them into each result
 	explained  []viewHost // see markExplained
@@ -52,7 +53,7 @@ func (r *report) addAll(s status, check string, problems finding.Summary, fix st
 
 // explainsZones reports whether the report shows that a zone was found, or why not.
 func (r *report) explainsZones() bool {
-	return r.zone != "" || slices.ContainsFunc(r.Checks, func(c result) bool { return c.Status != passed })
+	return r.zone != "" || slices.ContainsFunc(r.Checks, func(c result) bool { return c.Zone != "" || c.Status != passed })
 }
 
 // oneLine replaces line breaks and terminal escape characters, which logs and records can contain, by spaces.

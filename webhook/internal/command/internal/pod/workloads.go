@@ -81,17 +81,27 @@ func (in *inspection) checkServices(ctx context.Context, pods []corev1.Pod) {
 func serviceProblems(s *corev1.Service, pods []corev1.Pod) []Problem {
 	selector := labels.SelectorFromSet(s.Spec.Selector)
 	isSelected := func(p corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
-	problem := Problem{Severity: Suspicious, Fix: seeCommand("kubectl -n " + s.Namespace + " describe service " + s.Name)}
-	switch {
-	case len(pods) > 0 && !slices.ContainsFunc(pods, isSelected):
-		problem.Message = fmt.Sprintf("service/%s selects no pod with %s", s.Name, selector)
-		problem.Severity = Broken
-	case s.Spec.Type == corev1.ServiceTypeLoadBalancer && len(s.Status.LoadBalancer.Ingress)+len(s.Spec.ExternalIPs) == 0:
-		problem.Message = "the load balancer of service/" + s.Name + " has no address, so clients can only use its node port"
-	default:
+	if len(pods) > 0 && !slices.ContainsFunc(pods, isSelected) {
+		message := fmt.Sprintf("service/%s selects no pod with %s", s.Name, selector)
+		return []Problem{{Severity: Broken, Message: message, Fix: describeService(s)}}
+	}
+	return AddressProblems(s)
+}
+
+// AddressProblems returns a problem if a Service is a load balancer without an address.
+func AddressProblems(s *corev1.Service) []Problem {
+	if s.Spec.Type != corev1.ServiceTypeLoadBalancer || len(s.Status.LoadBalancer.Ingress)+len(s.Spec.ExternalIPs) > 0 {
 		return nil
 	}
-	return []Problem{problem}
+	return []Problem{{
+		Severity: Suspicious,
+		Message:  "the load balancer of service/" + s.Name + " has no address, so clients can only use its node port",
+		Fix:      describeService(s) + ", and the values for your platform in docs/load-balancers.md",
+	}}
+}
+
+func describeService(s *corev1.Service) string {
+	return seeCommand("kubectl -n " + s.Namespace + " describe service " + s.Name)
 }
 
 // checkSecrets reports deleted Secrets. A pod keeps their files, but its successor cannot start.
