@@ -45,10 +45,17 @@ coredns.nodeSelector: {additionalProperties: {type: string}}
 coredns.tolerations: {kubernetes: "[]Toleration"}
 coredns.affinity: {kubernetes: Affinity}
 service.type: {enum: [LoadBalancer, NodePort, ClusterIP]}
+service.platform: {enum: ["", aks, eks, gke, other]}
+service.protocols: {uniqueItems: true, items: {type: string, enum: [UDP, TCP]}}
 service.annotations: {additionalProperties: {type: string}}
+service.labels: {additionalProperties: {type: string}}
+service.clusterIP: {pattern: "^[0-9a-fA-F:.]*$"}
+service.externalIPs: {items: {type: string, pattern: "^[0-9a-fA-F:.]+$"}}
+service.nodePort: {minimum: 0, maximum: 65535}
 service.loadBalancerIP: {pattern: "^[0-9a-fA-F:.]*$"}
 service.loadBalancerSourceRanges: {items: {type: string, pattern: "^[0-9a-fA-F:.]+/[0-9]+$"}}
-service.externalTrafficPolicy: {enum: [Cluster, Local]}
+service.externalTrafficPolicy: {enum: ["", Cluster, Local]}
+service.ipFamilyPolicy: {enum: ["", SingleStack, PreferDualStack, RequireDualStack]}
 etcd.endpoints: {items: {type: string, pattern: "^https://[^/]+:[0-9]+$"}}
 etcd.image.repository: {minLength: 1}
 etcd.image.tag: {minLength: 1}

@@ -55,11 +55,17 @@ coredns.image.tag: {minLength: 1}
 coredns.image.digest: {pattern: "^(sha256:[0-9a-f]{64})?$"}
 coredns.image.pullPolicy: {enum: [Always, IfNotPresent, Never]}
 coredns.service.type: {enum: [LoadBalancer, NodePort, ClusterIP]}
+coredns.service.platform: {enum: ["", aks, eks, gke, other]}
+coredns.service.protocols: {uniqueItems: true, items: {type: string, enum: [UDP, TCP]}}
 coredns.service.annotations: {additionalProperties: {type: string}}
+coredns.service.labels: {additionalProperties: {type: string}}
 coredns.service.clusterIP: {pattern: "^[0-9a-fA-F:.]*$"}
+coredns.service.externalIPs: {items: {type: string, pattern: "^[0-9a-fA-F:.]+$"}}
+coredns.service.nodePort: {minimum: 0, maximum: 65535}
 coredns.service.loadBalancerIP: {pattern: "^[0-9a-fA-F:.]*$"}
 coredns.service.loadBalancerSourceRanges: {items: {type: string, pattern: "^[0-9a-fA-F:.]+/[0-9]+$"}}
-coredns.service.ipFamilyPolicy: {enum: [SingleStack, PreferDualStack, RequireDualStack]}
+coredns.service.externalTrafficPolicy: {enum: ["", Cluster, Local]}
+coredns.service.ipFamilyPolicy: {enum: ["", SingleStack, PreferDualStack, RequireDualStack]}
 coredns.resources: {kubernetes: ResourceRequirements}
 webhook.pagesListen: {pattern: "^(.*:[0-9]{1,5})?$"}
 webhook.extraArgs: {items: {type: string, pattern: "^--"}}

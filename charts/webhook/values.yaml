@@ -79,19 +79,32 @@ coredns:
     # Image pull policy.
     pullPolicy: IfNotPresent
   service:
-    # Type of the Service for port 53 (UDP and TCP).
+    # Type of the Service for port 53.
     type: LoadBalancer
-    # Annotations of the Service. Most clouds have one that makes the load balancer internal.
+    # The cloud whose defaults the load balancer gets, which make it internal (docs/load-balancers.md). With other, the chart has no
+    # defaults and no checks. Default: detected when the load balancer is created.
+    platform: ""
+    # Protocols of port 53: [UDP] or [UDP, TCP]. Default: both, unless the platform only supports one.
+    protocols: []
+    # Annotations of the Service.
     annotations: {}
+    # Additional labels of the Service.
+    labels: {}
     # The Service's cluster IP. Default: assigned by Kubernetes.
     clusterIP: ""
+    # Addresses of nodes at which the Service also answers on port 53.
+    externalIPs: []
+    # The port on every node, for both protocols. With 0, Kubernetes assigns one.
+    nodePort: 0
     # The Service's address, if the load balancer supports that.
     loadBalancerIP: ""
     # Class of the load balancer. Default: the cluster's.
     loadBalancerClass: ""
     # Networks that may send queries. Default: all that the load balancer admits.
     loadBalancerSourceRanges: []
-    # Whether the Service has one IP family or both.
+    # Local preserves the clients' addresses, and sends queries only to nodes with a pod. Default: Cluster, or Local for platform eks.
+    externalTrafficPolicy: ""
+    # Whether the Service has one IP family (default) or both.
     ipFamilyPolicy: SingleStack
   # CPU and memory of CoreDNS.
   resources:

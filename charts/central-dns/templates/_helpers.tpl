@@ -16,6 +16,12 @@ app.kubernetes.io/instance: {{ (first .).Release.Name | toYaml }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
+{{- /* Selects the same pods for a second Service. AKS Automatic rejects two Services with equal selectors. */ -}}
+{{- define "central.secondSelector" -}}
+{{ include "central.selector" . }}
+app.kubernetes.io/part-of: {{ get ((first .).Values.podLabels | default dict) "app.kubernetes.io/part-of" | default "spokedns" | quote }}
+{{- end }}
+
 {{- define "central.labels" -}}
 {{- $ := first . -}}
 {{ include "central.selector" . }}

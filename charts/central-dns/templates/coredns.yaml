@@ -106,42 +106,14 @@ spec:
         {{- include "central.apart" $who | nindent 8 }}
         {{- end }}
 ---
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | toYaml }}
-  labels:
-    {{- include "central.labels" $who | nindent 4 }}
-  {{- with .Values.service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  type: {{ .Values.service.type }}
-  {{- if eq .Values.service.type "LoadBalancer" }}
-  {{- with .Values.service.loadBalancerIP }}
-  loadBalancerIP: {{ . | quote }}
-  {{- end }}
-  {{- with .Values.service.loadBalancerClass }}
-  loadBalancerClass: {{ . }}
-  {{- end }}
-  {{- with .Values.service.loadBalancerSourceRanges }}
-  loadBalancerSourceRanges: {{ toJson . }}
-  {{- end }}
-  {{- end }}
-  {{- if ne .Values.service.type "ClusterIP" }}
-  externalTrafficPolicy: {{ .Values.service.externalTrafficPolicy }}
-  {{- end }}
-  selector:
-    {{- include "central.selector" $who | nindent 4 }}
-  ports:
-    - {name: dns, port: 53, targetPort: dns, protocol: UDP}
-    - {name: dns-tcp, port: 53, targetPort: dns-tcp, protocol: TCP}
-    {{- if .Values.server.tlsSecret }}
-    - {name: dns-tls, port: 853, targetPort: dns-tls, protocol: TCP}
-    - {name: dns-https, port: 443, targetPort: dns-https, protocol: TCP}
-    {{- end }}
+{{- $service := dict
+  "root" . "name" $name "values" .Values.service "path" "service"
+  "labels" (include "central.labels" $who) "selector" (include "central.selector" $who) }}
+{{- if .Values.server.tlsSecret }}
+{{- $_ := set $service "tcpPorts" (list (dict "name" "dns-tls" "port" 853) (dict "name" "dns-https" "port" 443)) }}
+{{- $_ := set $service "tcpUse" "server.tlsSecret" }}
+{{- end }}
+{{ include "central.dnsService" $service }}
 ---
 # Separate, so that the load balancer does not publish metrics.
 apiVersion: v1
@@ -154,7 +126,7 @@ metadata:
 spec:
   clusterIP: None
   selector:
-    {{- include "central.selector" $who | nindent 4 }}
+    {{- include "central.secondSelector" $who | nindent 4 }}
   ports:
     - {name: metrics, port: 9153, targetPort: metrics, protocol: TCP}
 {{- if .Values.podDisruptionBudget.enabled }}

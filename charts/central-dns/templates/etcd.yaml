@@ -207,7 +207,7 @@ spec:
   {{- end }}
   {{- end }}
   selector:
-    {{- include "central.selector" $who | nindent 4 }}
+    {{- include "central.secondSelector" $who | nindent 4 }}
   ports:
     - {name: client, port: 2379, targetPort: client, protocol: TCP}
 {{- if .Values.podDisruptionBudget.enabled }}

@@ -5,7 +5,7 @@
 {{- range $alias := list "internalDNS" "publicDNS" -}}
 {{- with get $.Subcharts $alias -}}
 {{- $values := .Values -}}
-{{- if ne $values.service.type "ClusterIP" -}}
+{{- if or (ne $values.service.type "ClusterIP") $values.service.externalIPs -}}
 {{- $servers = append $servers (include "nameserver.fullname" .) -}}
 {{- range $zone := keys $values.zones | sortAlpha -}}
 {{- if not (hasSuffix ".arpa" $zone) -}}
@@ -17,7 +17,7 @@
 {{- end -}}
 {{- with .Subcharts.webhook -}}
 {{- $values := .Values -}}
-{{- if and .coreDNS (ne $values.coredns.service.type "ClusterIP") -}}
+{{- if and .coreDNS (or (ne $values.coredns.service.type "ClusterIP") $values.coredns.service.externalIPs) -}}
 {{- $labels := printf "app.kubernetes.io/instance=%s,app.kubernetes.io/name=spokedns-webhook" .Release.Name -}}
 {{- $pod := printf "$(kubectl -n %s get pods -l %s -o name)" .Release.Namespace $labels -}}
 {{- $servers = prepend $servers (print (include "webhook.coreDNSName" .) " " $pod) -}}
@@ -25,7 +25,8 @@
 {{- end -}}
 {{- end -}}
 {{- if $servers -}}
-{{- $is := dict "namespace" .Release.Namespace "servers" $servers -}}
+{{- /* Up to Helm 3.13, tpl needs Template. */ -}}
+{{- $is := dict "namespace" .Release.Namespace "servers" $servers "Template" .Template -}}
 {{- $webhook := get .Subcharts "webhook" -}}
 {{- $values := ($webhook | default dict).Values -}}
 {{- if and $zones $webhook (not $values.companionOnly) (has "ingress" $values.externalDNS.sources) -}}

@@ -70,6 +70,9 @@ deploy/{{ $name }}
 
 {{- /* The end of the notes. */ -}}
 {{- define "webhook.doctor" -}}
+{{- if .coreDNS }}
+{{- include "webhook.dnsNote" (dict "root" . "name" (include "webhook.coreDNSName" .) "values" .Values.coredns.service) }}
+{{- end }}
 {{- if not .Values.companionOnly }}
 
 Check the installation. The other commands of spokedns run in the same way:

@@ -12,6 +12,10 @@ spec:
   clusterIP: None
   selector:
     {{- include "webhook.selector" . | nindent 4 }}
+    {{- if .coreDNS }}
+    # AKS Automatic rejects two Services with equal selectors.
+    app.kubernetes.io/part-of: {{ get (.Values.podLabels | default dict) "app.kubernetes.io/part-of" | default "spokedns" | quote }}
+    {{- end }}
   ports:
     - {name: webhook, port: 8080, targetPort: 8080, protocol: TCP}
     - {name: external-dns, port: 7979, targetPort: 7979, protocol: TCP}

@@ -23,7 +23,7 @@ func Values(dir string) ([]Value, error) {
 	return values, nil
 }
 
-// Generated returns the files that are generated from a chart's values, as content by path.
+// Generated returns the files of a chart that are generated from its values or copied from another chart, as content by path.
 func Generated(dir string) (map[string]string, error) {
 	values, err := Values(dir)
 	if err != nil {
@@ -50,7 +50,8 @@ func Generated(dir string) (map[string]string, error) {
 		}
 		readme = withoutCommon(readme, string(common))
 	}
-	return map[string]string{filepath.Join(dir, "values.schema.json"): string(schema), path: readme}, nil
+	files := map[string]string{filepath.Join(dir, "values.schema.json"): string(schema), path: readme}
+	return files, addDNSService(files, dir)
 }
 
 // Charts are the directories of the charts below root.
