@@ -77,6 +77,9 @@ func TestValuesMatchTemplates(t *testing.T) {
 			for _, m := range mention.FindAllStringSubmatch(text, -1) {
 				used = append(used, strings.TrimPrefix(m[1], "."))
 			}
+			for _, path := range submatches(`"values" \.Values\.([\w.]+) "path"`, text) {
+				used = append(used, usedByDNSService(t, dir, path)...)
+			}
 		}
 
 		var known []string
@@ -98,6 +101,17 @@ func TestValuesMatchTemplates(t *testing.T) {
 			}
 		}
 	}
+}
+
+// usedByDNSService returns the values below a path that the template of a name server's Service reads, directly or from its list of fields.
+func usedByDNSService(t *testing.T, dir, path string) (used []string) {
+	t.Helper()
+	text := readFile(t, dir, "templates", "_dnsservice.tpl")
+	fields := strings.Join(submatches(`\$fields :?= (.*)`, text), " ")
+	for _, name := range slices.Concat(submatches(`[$.]values\.(\w+)`, text), submatches(`"(\w+)"`, fields)) {
+		used = append(used, path+"."+name)
+	}
+	return used
 }
 
 func isAtOrBelow(path, parent string) bool {
