@@ -59,9 +59,11 @@ func (h *suite) runsReadmeCommands() {
 	out = h.shell(checkout, strings.Join(commandsInNotes, ""))
 	h.expectContains(out, firstAnswer)
 	h.expectContains(out, "service/dns-webhook-dns has no address") // the test cluster has no load balancer
-	h.must(h.Address(h.Context(), "dns", "service/dns-webhook-dns", "10.1.0.53"))
+	h.expectContains(h.runSpokedns("spokedns doctor -n dns"), "0 failed, 1 with a warning")
+	h.must(h.Address(h.Context(), "dns", "service/dns-webhook-dns", h.Cluster.NodeIP.String()))
 	h.awaitReady("dns")
 	h.passesHelmTest("dns")
+	h.expectContains(h.runSpokedns("spokedns doctor -n dns"), "the name server answers this computer")
 }
 
 // shell runs commands in a directory, which is also in PATH, and returns their output.
