@@ -35,7 +35,7 @@ const (
 func serverValues(t *testing.T, chart, service string) string {
 	t.Helper()
 	if chart == "webhook" {
-		return valuesFile(t, "{image: {repository: webhook}, zones: [example.org], backend: {coredns: {}}, coredns: {service: "+service+"}}")
+		return valuesFile(t, "{image: {repository: dns}, zones: [example.org], backend: {coredns: {}}, coredns: {service: "+service+"}}")
 	}
 	return "testdata/" + chart + "/least.yaml," + valuesFile(t, "service: "+service)
 }

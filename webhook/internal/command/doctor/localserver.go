@@ -27,7 +27,7 @@ func (d *doctor) checkLocalServer(ctx context.Context, v config.View, r *report)
 	}
 	service, err := d.readService(ctx, namespace, name)
 	if d.isInPod() && listwatch.Refused(err, http.StatusNotFound) {
-		r.add(failed, "server", "service/"+name+" does not exist, so no client reaches the name server", "upgrade the release to restore it")
+		r.add(failed, "server", "service/"+name+" does not exist, so no client reaches the name server", "upgrade the release")
 		return
 	} else if err != nil {
 		r.add(skipped, "server", "the name server is not queried, because service/"+name+" cannot be read: "+err.Error(), "")
