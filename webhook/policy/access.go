@@ -236,6 +236,11 @@ func (a *access) currentOwner(requests []request) *request {
 	oldestIn := func(namespaces []string) *request {
 		return oldestAllowed(requests, func(req *request) bool { return slices.Contains(namespaces, req.claim.Namespace) })
 	}
+	if holder, isKnown := a.run.facts.Holders[a.name]; isKnown {
+		if owner := oldestIn([]string{holder}); owner != nil {
+			return owner
+		}
+	}
 	ofAddresses, ofOthers := a.publishedNamespaces()
 	return cmp.Or(oldestIn(ofAddresses), oldestIn(ofOthers))
 }

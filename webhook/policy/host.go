@@ -136,7 +136,7 @@ func (h *host) complete(req *request) {
 	req.awaited = h.run.policy.awaitedGateways(req, h.name)
 	req.lastRead = h.run.lastRead(req)
 	req.state = h.classify(req)
-	h.run.markLostDefaultClass(req)
+	h.run.markLostDefaultClass(req, h.run.facts.LastDefaultClass)
 	h.run.markUnknownClass(req)
 	req.readOverrides(h.run.policy, h.disregarded)
 	for _, target := range req.targets {

@@ -59,6 +59,9 @@ func (hv *hostInView) init(h *host, v *view) *hostInView {
 	hv.requests = hv.requestMemory[:len(h.requests)]
 	for i, req := range hv.requests {
 		*req = requestInView{request: &h.requests[i], host: h, view: v, recs: hv.recs, outcomes: req.outcomes[:0]}
+		if req.hasLostClass && h.run.isLocal(v.name) {
+			req.request = h.run.withoutLostClass(h.requests[i])
+		}
 		req.findPublishedValues()
 	}
 	return hv

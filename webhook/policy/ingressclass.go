@@ -7,18 +7,26 @@ import (
 	"github.com/spokedns/spokedns/internal/spelling"
 )
 
-// markLostDefaultClass sets request.missing if an Ingress without a class may have lost its default class.
-func (r *run) markLostDefaultClass(req *request) {
+// markLostDefaultClass sets request.missing if an Ingress without a class may have lost its default class. last is that class, if it
+// is known.
+func (r *run) markLostDefaultClass(req *request, last string) {
 	lacksDefault := req.claim.IngressClass == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
 	if !lacksDefault {
 		return
 	}
-	if last := r.facts.LastDefaultClass; last != "" {
-		req.missing = classMissing
+	if last != "" {
+		req.missing, req.hasLostClass = classMissing, true
 		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
 	} else if r.policy.knownClasses {
 		req.missing = defaultClassMissing
 	}
+}
+
+// withoutLostClass returns a request as a process sees it that has started after the default class was deleted.
+func (r *run) withoutLostClass(req request) *request {
+	req.missing, req.missingReason = nothingMissing, ""
+	r.markLostDefaultClass(&req, "")
+	return &req
 }
 
 // markUnknownClass handles an Ingress whose class is neither in the cluster nor in a rule. With names.knownClasses, the class counts as

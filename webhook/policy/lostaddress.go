@@ -28,10 +28,7 @@ func (req *requestInView) findPublishedValues() {
 
 // publishedAddresses returns the existing A, AAAA and CNAME records of the host in a view, as far as they are known.
 func (h *host) publishedAddresses(v *view) (addresses []*endpoint.Endpoint) {
-	if h.run.facts.Published == nil {
-		return nil
-	}
-	for _, e := range h.run.facts.Published(v.name, h.name) {
+	for _, e := range h.published(v) {
 		if e != nil && isAddressType(e.RecordType) {
 			addresses = append(addresses, e)
 		}

@@ -39,6 +39,11 @@ func (o *Object) validate(path string, errs *setting.Errors) {
 type ObjectAddresses struct {
 	Values  []string // canonical addresses, or one host name; empty: none was ever known
 	Problem string   // why they are unknown, or may be outdated
+	IsGone  bool     // the object was read, and does not exist or has no address
+}
+
+func (o ObjectAddresses) whyUnknown(target string) string {
+	return "the address of target " + target + " is unknown: " + cmp.Or(o.Problem, "nothing has been read yet")
 }
 
 // followed returns the current values of a target that follows an object, and a message if they may be outdated.
@@ -49,7 +54,7 @@ func (r *run) followed(a *answer) (values *answer, note string) {
 		r.objects[a.name] = current
 	}
 	if len(current.Values) == 0 {
-		return &answer{invalid: "the address of target " + a.name + " is unknown: " + cmp.Or(current.Problem, "nothing has been read yet")}, ""
+		return &answer{invalid: current.whyUnknown(a.name)}, ""
 	}
 	if current.Problem != "" {
 		note = "target " + a.name + " keeps its last address: " + current.Problem

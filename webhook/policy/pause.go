@@ -16,9 +16,11 @@ func pauses(text string) bool {
 	return true
 }
 
-// isPaused reports whether the object holds its names. An object that external-dns ignores, or that may not use a name, has no effect.
-func (req *request) isPaused() bool {
-	return req.texts.pause != "" && pauses(req.texts.pause) && !req.refused && req.selection == selected
+// isPaused reports whether the object holds its names. An object that external-dns ignores, or that may not use a name, has no effect. A
+// local view ignores the annotation, because a new replica would have no records to hold.
+func (req *requestInView) isPaused() bool {
+	hasEffect := !req.refused && req.selection == selected
+	return req.texts.pause != "" && pauses(req.texts.pause) && hasEffect && !req.host.run.isLocal(req.view.name)
 }
 
 func (req *requestInView) pauseReason() string {

@@ -163,6 +163,10 @@ type Facts struct {
 	// Unreadable reports whether the view's zone for the name cannot be read now. That view then gets no decision and no endpoints for the
 	// name, and other views are not affected. nil: all zones can be read.
 	Unreadable func(view, name string) bool
+	// Local reports whether each replica has its own copy of a view. Its names then only depend on the objects. nil: no view is local.
+	Local func(view string) bool
+	// Holders is the last result of Parts.Holders, of this replica or of the leader.
+	Holders Holders
 	// Interrupted is why Claims may lack the latest changes; "": Claims is up to date.
 	Interrupted string
 	// Dangling is the result of Policy.Edits. The names that these edits would change are held.

@@ -218,7 +218,11 @@ func relabeled(recs []rec, ref *claim.Ref) []rec {
 func (p *publisher) resolve(a *answer) (values *answer, why string) {
 	if a.follows { // the target takes its values from a Service or Gateway
 		var note string
-		if a, note = p.host.run.followed(a); note != "" {
+		a, note = p.host.run.followed(a)
+		if current := p.host.run.objects[a.name]; current.IsGone && p.host.run.isLocal(p.view.name) { // a new replica knows no last address
+			return nil, current.whyUnknown(a.name)
+		}
+		if note != "" {
 			p.verdict.addHealthNote(note)
 		}
 	}

@@ -132,10 +132,10 @@ func (hv *hostInView) unreadyMessage(states readiness) string {
 // markUnpublishedAsRecovering keeps a request of unknown health out of the answer, if another request's address is published and its own
 // address is not. Such a request is new, or was excluded before, so it has to wait like one that recovers.
 func (hv *hostInView) markUnpublishedAsRecovering(states readiness) {
-	if hv.host.run.facts.Published == nil || len(states) < 2 {
+	if len(states) < 2 {
 		return
 	}
-	published := hv.host.run.facts.Published(hv.view.name, hv.host.name)
+	published := hv.host.published(hv.view)
 	isPublished := func(req *requestInView) bool {
 		return slices.ContainsFunc(hv.host.run.policy.withTranslations(req.targets), func(target string) bool {
 			return slices.ContainsFunc(published, func(e *endpoint.Endpoint) bool { return slices.Contains(e.Targets, target) })

@@ -23,6 +23,7 @@ type request struct {
 	awaited       []awaitedGateway // its Gateways that give it no address now
 	missing       missingInfo
 	missingReason string // why information is missing
+	hasLostClass  bool   // the process has seen the deletion of the object's default class
 
 	ttl       endpoint.TTL   // the value of the claim's annotation ttl; 0: none
 	texts     overrideTexts  // the overrides as they are written in annotations or properties

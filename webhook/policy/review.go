@@ -37,7 +37,7 @@ func (hv *hostInView) review(record *retention.Record, decided verdict) retentio
 }
 
 // finding describes the objects that request an existing record, and returns what package retention decides for them.
-// It first fills in the fields of the record that only the policy knows: Interrupted, Unrequested and Forbidden.
+// It first fills in the fields of the record that only the policy knows: Interrupted, Unrequested, Forbidden and IsStateless.
 func (rv *review) finding() retention.Finding {
 	rv.record.Interrupted = rv.host.run.facts.Interrupted
 	rv.record.Unrequested = "neither external-dns nor a known object requests it"
@@ -49,10 +49,12 @@ func (rv *review) finding() retention.Finding {
 	}
 
 	var objects []retention.Object
+	rv.record.IsStateless = rv.host.isStateless(rv.inView.view)
 	for _, requests := range [][]*requestInView{rv.inView.requests, rv.inactiveRequests()} {
 		for _, req := range requests {
 			if o, concerned := rv.describe(req); concerned {
 				objects = append(objects, o)
+				rv.record.IsStateless = rv.record.IsStateless && !rv.host.isUnread(req.request)
 			}
 		}
 	}

@@ -66,6 +66,7 @@ type adjuster struct {
 	addresses       *addressTracker
 	deletions       *deletion.Tracker
 	obstacles       *obstacles
+	holders         *holders
 }
 
 // adjustSettings is the part of the Config that an adjuster needs.

@@ -75,8 +75,10 @@ func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	a.others.addTo(ctx, a.log, decided, last)
 	a.results.set(decided)
 	a.round.end(ctx, a.log, a.metrics)
+	refused := refusalsOf(a.special)
+	a.holders.Store(new(a.rules.InParts(a.known).Holders(refused)))
 	if a.reportRefusals != nil {
-		a.reportRefusals(ctx, refusalsOf(a.special))
+		a.reportRefusals(ctx, refused)
 	}
 }
 

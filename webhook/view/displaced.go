@@ -34,7 +34,7 @@ func (r *retainer) keepInPlaceOf(
 
 	r.review(ctx, candidates, a)
 	for i, candidate := range candidates {
-		if candidate.Finding().Cause != retention.ExcludedByRule {
+		if cause := candidate.Finding().Cause; cause != retention.ExcludedByRule && cause != retention.NoObjectLeft {
 			kept = r.appendKept(kept, candidate.View, reasons[i].object, candidate.Remaining())
 			reasons[i].keepsPublished = true
 		}

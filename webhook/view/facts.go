@@ -18,6 +18,7 @@ type factSource struct {
 	views     *zones.Views
 	edits     *editMonitor
 	confirmed *confirmations
+	holders   *holders
 	deletions *deletion.Tracker
 }
 
@@ -39,7 +40,7 @@ func (f *factSource) of(claims claim.Facts, snapshot *zones.Snapshot) policy.Fac
 	c := f.config
 	facts := policy.Facts{
 		Claims: claims, Site: c.Site, Addresses: c.Addresses, Check: c.Check, Ready: c.Ready, NamespaceLabels: c.NamespaceLabels,
-		Confirmed: f.confirmed.has,
+		Confirmed: f.confirmed.has, Local: f.views.IsLocal, Holders: f.holders.get(),
 	}
 	if c.LastDefaultClass != nil {
 		facts.LastDefaultClass = c.LastDefaultClass()

@@ -165,7 +165,7 @@ func (f *fitter) checkAvailable(v *zones.View, r *backend.RRset, labels endpoint
 	if err := f.policies.sharedByOthers(v, r.Name, f.snapshot); err != nil {
 		return err
 	}
-	if f.others == nil { // there are no other clusters
+	if f.others == nil || v.Local { // there are no other clusters, or they do not share the view
 		return nil
 	}
 	record := exclusive.Record{Key: r.Key, View: v.Name, IsShared: f.policies[v.Name][r.Name].Share}
@@ -225,6 +225,9 @@ const (
 
 func (f *fitter) likenessOf(e *endpoint.Endpoint) likeness {
 	v, setID, _ := f.views.ViewOf(e.SetIdentifier)
+	if v.Local { // a new replica must make the same choice
+		return nothingInCommon
+	}
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 	if f.snapshot.HasValues(v, key, e.Targets) {
 		return sameTargets

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -23,10 +24,11 @@ type gate struct {
 	edits    *editMonitor
 	writer   *write.Writer
 
-	crd         *crdRegistry
-	deletions   *deletion.Tracker
-	repeats     *repeats
-	decisionLog *decisionLog
+	crd             *crdRegistry
+	deletions       *deletion.Tracker
+	repeats         *repeats
+	decisionLog     *decisionLog
+	synchronization *synchronization.State
 
 	log     *slog.Logger
 	metrics *Metrics
@@ -65,6 +67,9 @@ func (g *gate) carryOut(ctx context.Context, entries []*write.Entry, snapshot *z
 // write makes the changes in jobs, and tells the result of all entries to those who remember it. It overwrites the slice entries.
 func (g *gate) write(ctx context.Context, entries []*write.Entry, jobs []*write.Job, snapshot *zones.Snapshot, out *write.Outcome) error {
 	g.writer.Write(ctx, jobs, snapshot, out)
+	if out.Origin == write.FromPlan {
+		g.synchronization.NoteLocalFailure(localFailureIn(out))
+	}
 	if !g.writer.DryRun && g.registry.IgnoresZones() {
 		g.crd.noteAttempts(entries, out, snapshot)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 )
 
@@ -34,6 +35,19 @@ func (s *Switch) ApplyLocally(ctx context.Context, parts iter.Seq2[*plan.Changes
 	return s.do(func(p *Provider) error { return p.applier.applyIn(ctx, localViews, parts) })
 }
 
+// ErrLocalWrite marks an error of Published: the last synchronization could not write a local zone.
+var ErrLocalWrite = errors.New("the zone could not be written")
+
+// localFailureIn returns why a local zone could not be written, or nil. A record that every replica rejects does not count.
+func localFailureIn(out *write.Outcome) error {
+	for _, f := range out.Failures {
+		if v := f.Entry.View; v != nil && v.Local && (f.Kind == backend.Temporary || f.Kind == backend.Denied) {
+			return fmt.Errorf("view %s: %w: %w", v.Name, ErrLocalWrite, f.Err)
+		}
+	}
+	return nil
+}
+
 // Published returns why the local views may lack names, or nil if they have the result of a complete synchronization.
 func (p *Provider) Published() error {
 	if objects, _ := p.synchronization.LastComplete(time.Now()); objects == nil {
@@ -47,5 +61,5 @@ func (p *Provider) Published() error {
 			return fmt.Errorf("view %s: %s", b.View, b.Why)
 		}
 	}
-	return nil
+	return p.synchronization.LocalFailure(time.Now())
 }

@@ -64,10 +64,8 @@ type nameChecker struct {
 // conflict returns an error if the requested record r has a reserved name or set identifier, or cannot be published because of the
 // other records at its name.
 func (c *nameChecker) conflict(v *zones.View, r *backend.RRset) error {
-	for name := range ownership.Records(r.Name) { // r's own name, and the names for which r could be an ownership record
-		if backend.Reserved(name) {
-			return errReserved
-		}
+	if isReserved(r.Name) {
+		return errReserved
 	}
 	if strings.HasSuffix(r.SetID, besideSuffix) { // the webhook adds this suffix itself, and removes it before it writes
 		return errReservedSetID
@@ -79,6 +77,19 @@ func (c *nameChecker) conflict(v *zones.View, r *backend.RRset) error {
 		return err
 	}
 	return cmp.Or(c.checkOwnershipName(v, r), c.checkTwin(v, r))
+}
+
+// isReserved reports whether a name is reserved, or could be the ownership record of such a name.
+func isReserved(name string) bool {
+	if !strings.Contains(name, "_") { // this spares almost all names the search
+		return false
+	}
+	for described := range ownership.Records(name) {
+		if backend.Reserved(described) {
+			return true
+		}
+	}
+	return false
 }
 
 // checkTwin returns an error if the ownership record of a new record would also describe a manual one, which external-dns would delete.
@@ -108,7 +119,7 @@ func (c *nameChecker) checkOwnershipName(v *zones.View, r *backend.RRset) error 
 		if isAlwaysReserved {
 			return true
 		}
-		if c.snapshot.Has(v, r.Name, r.Type) {
+		if c.snapshot.Has(v, r.Name, r.Type) && !v.Local {
 			return false // an existing record is still updated
 		}
 		return c.snapshot.Has(v, ownedName, ownedType) || c.requested.has(v, ownedName, ownedType)
@@ -123,7 +134,14 @@ func (c *nameChecker) checkOwnershipName(v *zones.View, r *backend.RRset) error 
 
 // isNewBesideCNAME reports whether r is a new record, such as an MX, at the name of a CNAME that exists and is still requested.
 func isNewBesideCNAME(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested requestedRecords) bool {
-	if zones.IsAddressOrCNAME(r.Type) || snapshot.Has(v, r.Name, r.Type) {
+	switch {
+	case zones.IsAddressOrCNAME(r.Type):
+		return false
+	case v.Local: // it must not matter which record came first, and clients need the address most
+		zone, _ := snapshot.Zoning.ZoneOf(v, r.Name)
+		hasAddress := requested.has(v, r.Name, endpoint.RecordTypeA) || requested.has(v, r.Name, endpoint.RecordTypeAAAA)
+		return requested.has(v, r.Name, endpoint.RecordTypeCNAME) && !hasAddress && r.Name != zone
+	case snapshot.Has(v, r.Name, r.Type):
 		return false
 	}
 	cnameStays := snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) && requested.has(v, r.Name, endpoint.RecordTypeCNAME)
@@ -154,7 +172,7 @@ func (c *nameChecker) checkTypeChange(v *zones.View, r *backend.RRset) error {
 		}
 		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it", foreign.Type)
 	}
-	if r.Type == endpoint.RecordTypeCNAME {
+	if r.Type == endpoint.RecordTypeCNAME && !v.Local { // see isNewBesideCNAME
 		return checkCNAMEIsAlone(v, r.Name, c.requested)
 	}
 	return nil

@@ -56,7 +56,7 @@ func (g *nameGuard) refuseNamesOfOthers(entries []*write.Entry, snapshot *zones.
 	}
 	o.outdated = outdated
 	for _, x := range entries {
-		if x.CreatesRecord() {
+		if x.CreatesRecord() && !x.View.Local {
 			x.NotOwned = o.checkCreation(x, g.results.SharePolicies(x.View)[x.Unit])
 		}
 	}
@@ -116,7 +116,7 @@ func (g *nameGuard) refreshNeededBy(entries []*write.Entry, snapshot *zones.Snap
 		if x.Refused == nil && isShared(x) {
 			needed.AddZone(x.View.In(x.Zone))
 		}
-		if x.CreatesRecord() && g.rules.Exclusive() {
+		if x.CreatesRecord() && g.rules.Exclusive() && !x.View.Local {
 			g.addOwnershipRecords(needed, snapshot.Zoning, x.Unit)
 		}
 	}

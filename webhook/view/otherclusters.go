@@ -102,7 +102,9 @@ func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []
 
 func (o *otherClusters) holdersOf(host string) (holders []exclusive.Holder) {
 	for _, v := range o.views.All {
-		holders = append(holders, o.snapshot.Holders(v, host)...)
+		if !v.Local { // other clusters cannot see it, so it gives this one no name
+			holders = append(holders, o.snapshot.Holders(v, host)...)
+		}
 	}
 	return holders
 }

@@ -73,14 +73,14 @@ func (p *Provider) connectWriting() {
 	p.edits = &editMonitor{
 		rules: c.Policy, limit: c.rails().Limit, earlier: &p.ruleEdits, deletions: p.deletions, log: c.Log, warn: c.Warn, save: c.Save,
 	}
-	p.facts = &factSource{config: c, views: views, edits: p.edits, confirmed: &p.confirmed, deletions: p.deletions}
+	p.facts = &factSource{config: c, views: views, edits: p.edits, confirmed: &p.confirmed, holders: &p.holders, deletions: p.deletions}
 	p.retainer = &retainer{
 		rules: c.Policy, rails: c.rails(), zones: p.zones, facts: p.facts, confirmed: &p.confirmed, deletions: p.deletions,
 		whyOwnerIDIsInUse: p.heartbeats.WhyOwnerIDIsInUse, log: c.Log, warn: c.Warn, metrics: c.Metrics,
 	}
 	p.crd = &crdRegistry{crdMemory: &p.crdMemory, views: views, registry: c.Registry}
 	p.gate = &gate{
-		rules: c.Policy, registry: c.Registry, retainer: p.retainer, edits: p.edits, writer: p.writer,
+		rules: c.Policy, registry: c.Registry, retainer: p.retainer, edits: p.edits, writer: p.writer, synchronization: &p.synchronization,
 		crd: p.crd, deletions: p.deletions, repeats: &p.repeats, decisionLog: &p.decisionLog, log: c.Log, metrics: c.Metrics,
 	}
 }
@@ -106,7 +106,7 @@ func (p *Provider) connectRequests() {
 		reader: p.reader, zones: p.zones, facts: p.facts, edits: p.edits, guard: guard, crd: p.crd, retainer: p.retainer,
 		synchronization: &p.synchronization, results: p.results, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
 		repeats: &p.repeats, externalDNS: &p.externalDNS, addresses: &p.addresses, deletions: p.deletions, obstacles: &p.obstacles,
-		sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready},
+		holders: &p.holders, sharing: &sharePlanner{views: views, results: p.results, claims: c.Claims, ready: c.Ready},
 	}
 	p.applier = &applier{
 		rules: c.Policy, registry: c.Registry, failsOver: c.Moves != nil, renewZones: c.RenewZones,

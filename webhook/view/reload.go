@@ -24,6 +24,7 @@ type lasting struct {
 
 	ruleEdits          ruleEdits
 	confirmed          confirmations
+	holders            holders
 	obstacles          obstacles
 	heartbeatMemory    *clusters.HeartbeatMemory
 	hasSeenOtherOwners atomic.Bool

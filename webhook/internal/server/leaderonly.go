@@ -45,7 +45,7 @@ func (l leaderOnly) Labelled(ctx context.Context) (view.Labelled, error) {
 
 // Adjust implements extdns.Provider.
 func (l leaderOnly) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	ctx, done, err := l.begin(ctx)
+	ctx, done, err := l.beginAdjust(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (l leaderOnly) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*end
 func (l leaderOnly) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {
-	ctx, done, err := l.begin(ctx)
+	ctx, done, err := l.beginAdjust(ctx)
 	if err != nil {
 		return err
 	}
@@ -90,6 +90,16 @@ func (l leaderOnly) begin(ctx context.Context) (_ context.Context, done func(), 
 		return ctx, func() {}, nil
 	}
 	return inTerm, done, err
+}
+
+// beginAdjust is begin for a call that decides about names.
+func (l leaderOnly) beginAdjust(ctx context.Context) (_ context.Context, done func(), err error) {
+	if l.continuesLocally(l.leadership.standby()) {
+		if err := l.followLeader(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+	return l.begin(ctx)
 }
 
 // await returns when this replica may write a view, or ctx ends.

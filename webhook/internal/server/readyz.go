@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // readyzHandler serves /readyz. With ?require=external-dns, published or drained, a probe can require more than a ready webhook. Older
@@ -16,6 +18,7 @@ type readyzHandler struct {
 	ready        func() (notes []string, err error) // returns notes for the response, or why the webhook is not ready
 	drained      func() error                       // returns why external-dns may still have records to delete
 	published    func() error                       // returns why the local views may lack names
+	isLeader     func() bool                        // is also true without an election
 	readable     func() map[string]bool             // which views can be read, for other replicas; nil without an election
 	replacement  replacementCheck                   // keeps a new replica unready while it would work worse than the leader
 	synchronized atomic.Bool                        // external-dns has begun a synchronization
@@ -51,8 +54,10 @@ func (z *readyzHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		err = z.check(requirement)
 	}
-	if err != nil && requirement == "published" && z.hasPublished.Load() {
-		notes, err = append(notes, err.Error()), nil // an older answer of the local name server is better than none
+	// An older answer of the local name server is better than none, but not better than that of the leader.
+	leavesAnswersToLeader := errors.Is(err, view.ErrLocalWrite) && !z.isLeader()
+	if err != nil && requirement == "published" && z.hasPublished.Load() && !leavesAnswersToLeader {
+		notes, err = append(notes, err.Error()), nil
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

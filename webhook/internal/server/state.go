@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,6 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -25,6 +28,7 @@ type savedState struct {
 	Backends  map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
 	Edits     view.Edits                   `json:"edits,omitzero"`
 	Created   view.Created                 `json:"created,omitempty"`
+	Holders   policy.Holders               `json:"holders,omitempty"`
 }
 
 const (
@@ -37,6 +41,8 @@ const (
 // stateStore stores the state in a Lease.
 type stateStore struct {
 	*statelease.Lease // nil: the state is lost when the program exits
+
+	isFollowed atomic.Bool // followLeader has read the Lease
 
 	mu       sync.Mutex // held while the Lease is read or written
 	text     string     // the content of the Lease when it was last read or written
@@ -97,6 +103,7 @@ func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before
 		p.RestoreBlockedDeletions(before.Deletions)
 		p.RestoreEdits(before.Edits)
 		p.RestoreCreated(before.Created)
+		p.RestoreHolders(before.Holders)
 	}
 }
 
@@ -178,6 +185,7 @@ func (s *Server) saveState(ctx context.Context) {
 	s.mu.Lock()
 	current := savedState{
 		Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits(), Created: p.Created(),
+		Holders: p.Holders(),
 	}
 	s.mu.Unlock()
 	s.writeStateIfDue(ctx, current)
@@ -226,4 +234,26 @@ func (s *Server) readStateOnStandby(ctx context.Context) {
 		s.state.text = text
 		s.state.syncedAt = time.Now()
 	}
+}
+
+// followLeader gives a standby replica the part of the leader's state on which its local views depend. It only fails until it has once
+// succeeded.
+func (s *Server) followLeader(ctx context.Context) error {
+	isFirst := !s.state.isFollowed.Load()
+	if s.state.Lease == nil || !isFirst && !s.Configuration().Names.Exclusive {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout())
+	defer cancel()
+	text, err := s.state.Read(ctx)
+	if err != nil && isFirst && !apierrors.IsForbidden(err) {
+		return fmt.Errorf("read the state of the leader: %w", err)
+	}
+	var state savedState
+	_ = json.Unmarshal([]byte(text), &state) // the leader reports a state that it cannot read
+	s.Current().Provider().RestoreHolders(state.Holders)
+	if !s.state.isFollowed.Swap(true) { // afterwards, this replica has its own results of health checks
+		s.targets.Resume(state.Targets)
+	}
+	return nil
 }

@@ -16,7 +16,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
+	"github.com/spokedns/spokedns/webhook/backend/zonefile"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -51,7 +53,11 @@ func newNetwork(in installation) *network {
 	}
 
 	for i := range n.servers {
-		zones := must(memory.New(memory.Config{Zones: zonesOn(i), Limits: limits}))
+		c := memory.Config{Zones: zonesOn(i), Limits: limits}
+		if in.LocalView && i == permanentServer {
+			c.Limits = zonefile.Config{}.Limits()
+		}
+		zones := must(memory.New(c))
 		n.servers[i] = &dnsServer{Backend: zones, number: i, network: n, mu: &sync.Mutex{}}
 	}
 	return n
@@ -73,6 +79,9 @@ func (n *network) has(kind faultKind, subject string) bool {
 
 // serverOf returns the DNS server of a view. At an unknown address, there is one without our zones.
 func (n *network) serverOf(v config.View) *dnsServer {
+	if backendkind.IsLocal(v) {
+		return n.servers[permanentServer]
+	}
 	for _, s := range n.servers {
 		if slices.Contains(v.Backend.Settings.(*rfc2136.Config).Servers, serverAddress(s.number)) {
 			return s

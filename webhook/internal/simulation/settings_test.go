@@ -125,7 +125,7 @@ func (h *history) file(c configuration) *config.File {
 	if in.StateLease {
 		f.Server.StateLease = "state"
 	}
-	if in.TwoReplicas {
+	if in.TwoReplicas || in.LocalView {
 		f.Server.Lease = "leader"
 	}
 
@@ -198,12 +198,15 @@ func (h *history) view(v viewSettings) config.View {
 	if v.ZonesFrom != nil {
 		out.Zones = []string{parentZone}
 	}
+	if v.Server == permanentServer && h.Installation.LocalView {
+		makeLocal(&out)
+	}
 	dropMatches := map[exclusion]policy.Match{
 		byLabelRule:   {Labels: map[string]string{excludedLabel: "*"}},
 		byAddressRule: {TargetCIDRs: []string{excludedRange}},
 	}
 	if match, found := dropMatches[h.Exclusion]; found && v.Server == permanentServer {
-		out.Rules = append([]policy.Rule{{Match: match, Action: policy.Drop}}, v.Rules...)
+		out.Rules = append([]policy.Rule{{Match: match, Action: policy.Drop}}, out.Rules...)
 	}
 	return out
 }

@@ -39,6 +39,11 @@ func TestRandomIntendedChangesArrive(t *testing.T) {
 	runSeeds(t, cmp.Or(*histories, defaultIntents), generateIntents, simulateIntents)
 }
 
+func TestRandomPodsGiveTheSameAnswers(t *testing.T) {
+	const defaultPods = defaultHistories / 10
+	runSeeds(t, cmp.Or(*histories, defaultPods), generatePods, simulatePods)
+}
+
 // runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them. With -results, it only
 // stores the results.
 func runSeeds[T any, H anyHistory[T]](

@@ -5,6 +5,7 @@
 package retention
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -55,6 +56,8 @@ func decideAlone(record *Record, objects []Object) Finding {
 		return Finding{Cause: Held, Reason: "external-dns has not reported its objects yet"}
 	case isExcluded:
 		return exclusion
+	case record.IsStateless && record.Replacement != ReplacementRequested:
+		return Finding{Cause: NoObjectLeft, Reason: cmp.Or(record.Refusal, kept.Reason)}
 	case record.Replacement == ReplacementOmitted:
 		return Finding{Cause: ReplacementUnwritten, Reason: "not deleted, because its replacement is not written. " +
 			"Check external-dns's --managed-record-types, and whether the name has records of another owner"}

@@ -101,13 +101,17 @@ type selection struct {
 }
 
 func (s selection) matches(u *unstructured.Unstructured) bool {
+	return s.matchesIdentity(u) && s.labels.Matches(labels.Set(u.GetLabels()))
+}
+
+// matchesIdentity reports whether the kind, the namespace and the name of an object are selected. They never change.
+func (s selection) matchesIdentity(u *unstructured.Unstructured) bool {
 	if u.Object["kind"] != s.Kind { // a shortcut for most objects
 		return false
 	}
 	isInNamespace := s.namespace == "" || s.namespace == u.GetNamespace()
 	return u.GroupVersionKind().GroupKind() == s.GroupKind() && isInNamespace &&
-		s.fields.Matches(fields.Set{"metadata.name": u.GetName(), "metadata.namespace": u.GetNamespace()}) &&
-		s.labels.Matches(labels.Set(u.GetLabels()))
+		s.fields.Matches(fields.Set{"metadata.name": u.GetName(), "metadata.namespace": u.GetNamespace()})
 }
 
 // object returns an object in the requested API version. The fields that clients read are the same in all versions.
@@ -136,7 +140,7 @@ func (s *state) list(selected selection) []map[string]any {
 func (s *state) writeChanges(version int, selected selection, write func(event string, object map[string]any)) {
 	var changed []objectHistory
 	for _, history := range s.history {
-		if history.changedIn > version && history.object.GroupVersionKind().GroupKind() == selected.GroupKind() {
+		if history.changedIn > version && selected.matchesIdentity(history.object) {
 			changed = append(changed, history)
 		}
 	}

@@ -155,7 +155,7 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 			continue
 		}
 		domain := ""
-		if wantsHeartbeat {
+		if wantsHeartbeat && !content.View.Local { // no other cluster reads a local view
 			domain = h.domainFor(content, snapshot, mayCreate)
 		}
 		changes := h.Memory.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, domain)

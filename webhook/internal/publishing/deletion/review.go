@@ -3,6 +3,7 @@ package deletion
 import (
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -40,7 +41,7 @@ func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
 }
 
 // blockSuspicious blocks the deletions in a zone that look like a mistake: those that follow from a suspicious edit of the configuration,
-// and those that exceed the limit. With a limit of 1, nothing is blocked.
+// and those that exceed the limit. With a limit of 1, or in a local view, nothing is blocked.
 func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 	r.markReverted(candidates, zone)
 	for _, d := range candidates {
@@ -55,7 +56,7 @@ func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 		}
 	}
 	content := r.Snapshot.ContentOf(zone)
-	if r.Limit.Share >= 1 || content == nil {
+	if r.Limit.Share >= 1 || content == nil || zone.View.Local {
 		return
 	}
 	for _, d := range candidates {
@@ -119,6 +120,9 @@ func (r *review) setDelay(candidate *Candidate) {
 	if !expires {
 		return
 	}
+	if awaitsReading := candidate.finding.Cause == retention.ObjectIncomplete; candidate.viewZone.View.Local && !awaitsReading {
+		wait = 0 // a new replica lacks the record anyway
+	}
 	candidate.deleteAt = candidate.since.Add(wait)
 
 	// The names of a zone that has just joined its view can be missing from a request, so their delay begins after settlingTime.
@@ -138,6 +142,7 @@ func (r *review) setDelay(candidate *Candidate) {
 func (r *review) restoreBlock(candidate *Candidate) {
 	before, wasPending := r.pending[candidate.Key]
 	switch {
+	case candidate.viewZone.View.Local: // an earlier release may have stored a block
 	case wasPending && !candidate.isNewlyExcluded(&before):
 		candidate.restoredShare = before.restoredShare
 	case r.isNewlyReadable(zoneKey{candidate.View, candidate.viewZone.Zone}):

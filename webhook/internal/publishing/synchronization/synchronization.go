@@ -11,8 +11,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// planDuration is the maximum time between the response to an Adjust and the Apply that follows from it.
-const planDuration = 3 * time.Second
+// planDuration is the maximum time between the response to an Adjust and the Apply that follows from it. It grows by a second
+// for each recordsPerSecond, because a new pod would otherwise be ready with an empty zone on a slow node.
+const (
+	planDuration     = 3 * time.Second
+	recordsPerSecond = 1000
+)
 
 // State is where external-dns is in its synchronization, and what the last one has achieved. The zero value is the state before the first
 // one. Its lock is never held while another one is taken.
@@ -25,24 +29,27 @@ type State struct {
 	listing      *zones.Snapshot // what external-dns has received last, until its next Apply
 	viewsChanged bool            // the set identifiers in the last response to an Adjust have another meaning now
 
-	adjusted      claim.Facts     // the objects in the last Adjust; nil if none are watched, or its Apply was aborted
+	adjusted      outcome         // of the last Adjust, and of its Apply so far
 	adjustedAt    time.Time       // the time of the last Adjust
-	listedAt      time.Time       // the time of its listing
 	requested     int             // how many records external-dns requested in the last Adjust
 	outdatedHosts map[string]bool // host names whose objects had changed before the last Adjust, without external-dns having read that
 	isStable      func() bool     // Adjustment.IsStable of the last Adjust; nil once the next synchronization has begun
-
-	beganAt      time.Time // external-dns reads its objects for the next Adjust after this time
-	adjustedUpTo time.Time // the last Adjust has decided about all changes of objects before this time
-	completeUpTo time.Time // the same for the last complete synchronization
+	beganAt       time.Time       // external-dns reads its objects for the next Adjust after this time
 
 	hasChanges bool // external-dns has requested changes since the last Adjust
 	applying   int  // number of running calls of Apply
 
-	inSyncVersion *uint64     // the version of the objects that is completely published, or nil
-	published     claim.Facts // the objects in the last complete synchronization; nil before the first
-	publishedAt   time.Time   // the time of its listing
-	idle          bool        // in the last synchronization, external-dns requested no records and no deletions
+	inSyncVersion *uint64 // the version of the objects that is completely published, or nil
+	complete      outcome // of the last complete synchronization
+	idle          bool    // in the last synchronization, external-dns requested no records and no deletions
+}
+
+// outcome is what a synchronization has achieved.
+type outcome struct {
+	objects      claim.Facts // nil if none are watched, or its Apply was aborted
+	listedAt     time.Time   // the time of its listing
+	upTo         time.Time   // it has decided about all changes of objects before this time
+	localFailure error       // why it could not write a local zone
 }
 
 // Begin notes that external-dns requests the records. That ends the last synchronization, and nothing is known about the new one yet.
@@ -63,7 +70,7 @@ func (s *State) End() {
 
 func (s *State) end() {
 	if s.isOutcomeKnown() {
-		s.published, s.publishedAt, s.completeUpTo = s.adjusted, s.listedAt, s.adjustedUpTo
+		s.complete = s.adjusted
 		s.idle = s.requested == 0 && !s.hasChanges
 	}
 }
@@ -71,7 +78,7 @@ func (s *State) end() {
 // isOutcomeKnown reports whether it is known what has become of the last Adjust.
 // It is false while changes are being made, or if it is unknown which changes were made.
 func (s *State) isOutcomeKnown() bool {
-	hasUnknownChanges := s.adjusted == nil && s.hasChanges
+	hasUnknownChanges := s.adjusted.objects == nil && s.hasChanges
 	hasSeenAdjust := !s.adjustedAt.IsZero()
 	return s.applying == 0 && hasSeenAdjust && !hasUnknownChanges
 }
@@ -132,9 +139,10 @@ func (s *State) Adjusted(a Adjustment, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.end()
-	s.adjusted, s.adjustedAt, s.listedAt, s.requested = a.Objects, now, a.ListedAt, a.Requested
-	if upTo := slices.MinFunc([]time.Time{s.beganAt, a.DecidedUpTo}, time.Time.Compare); upTo.After(s.adjustedUpTo) {
-		s.adjustedUpTo = upTo
+	s.adjusted = outcome{objects: a.Objects, listedAt: a.ListedAt, upTo: s.adjusted.upTo}
+	s.adjustedAt, s.requested = now, a.Requested
+	if upTo := slices.MinFunc([]time.Time{s.beganAt, a.DecidedUpTo}, time.Time.Compare); upTo.After(s.adjusted.upTo) {
+		s.adjusted.upTo = upTo
 	}
 	s.beganAt = now // an external-dns with a cache does not request the records each time
 	s.isStable = sync.OnceValue(a.IsStable)
@@ -169,15 +177,22 @@ func (s *State) Applying() (done func(Result)) {
 		defer s.mu.Unlock()
 		s.applying--
 		if result == Aborted {
-			s.adjusted = nil
+			s.adjusted.objects = nil
 		}
 		if result == Succeeded {
 			s.inSyncVersion = version
 		}
 		if s.isOutcomeKnown() {
-			s.published, s.publishedAt, s.completeUpTo = s.adjusted, s.listedAt, s.adjustedUpTo
+			s.complete = s.adjusted
 		}
 	}
+}
+
+// NoteLocalFailure notes why the running Apply could not write a local zone, or nil if it could.
+func (s *State) NoteLocalFailure(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.adjusted.localFailure = err
 }
 
 // NoteNewViews notes that a reload has changed the meaning of the set identifiers that external-dns has received.
@@ -221,32 +236,34 @@ func (s *State) IsIdle() bool {
 func (s *State) LastComplete(now time.Time) (claim.Facts, map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.hasEndedWithoutApply(now) {
-		return s.adjusted, s.outdatedHosts
-	}
-	return s.published, s.outdatedHosts
+	return s.completeAt(now).objects, s.outdatedHosts
 }
 
 // CompleteListing returns the time of the listing that the last complete synchronization has used.
 func (s *State) CompleteListing(now time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.hasEndedWithoutApply(now) {
-		return s.listedAt
-	}
-	return s.publishedAt
+	return s.completeAt(now).listedAt
 }
 
 // CompleteUpTo returns the time before which complete synchronizations have decided about all changes of objects, or the zero time.
 func (s *State) CompleteUpTo(now time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.hasEndedWithoutApply(now) {
-		return s.adjustedUpTo
-	}
-	return s.completeUpTo
+	return s.completeAt(now).upTo
 }
 
-func (s *State) hasEndedWithoutApply(now time.Time) bool {
-	return now.Sub(s.adjustedAt) >= planDuration && s.isOutcomeKnown()
+// LocalFailure returns why the last complete synchronization could not write a local zone, or nil.
+func (s *State) LocalFailure(now time.Time) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.completeAt(now).localFailure
+}
+
+func (s *State) completeAt(now time.Time) outcome {
+	mayStillPlan := now.Sub(s.adjustedAt) < planDuration+time.Duration(s.requested/recordsPerSecond)*time.Second
+	if !mayStillPlan && s.isOutcomeKnown() {
+		return s.adjusted
+	}
+	return s.complete
 }

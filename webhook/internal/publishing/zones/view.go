@@ -52,6 +52,9 @@ type Views struct {
 	ByName map[string]*View
 }
 
+// IsLocal reports whether a view exists and is local.
+func (vs *Views) IsLocal(name string) bool { return vs.ByName[name] != nil && vs.ByName[name].Local }
+
 // SetID returns the set identifier that external-dns receives for an RRset of the view.
 func (vs *Views) SetID(v *View, own string) string {
 	if len(vs.Names) == 1 {

@@ -1,0 +1,47 @@
+package policy
+
+import (
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+)
+
+// Each replica has its own copy of a local view, and a new replica begins with an empty one. They only give the same answers if the rules
+// ignore what that copy has, and what the process remembers. The existing records only stand in for objects that cannot be read.
+
+func (r *run) isLocal(view string) bool { return r.facts.Local != nil && r.facts.Local(view) }
+
+// isStateless reports whether the view decides about the host as if it had no records.
+func (h *host) isStateless(v *view) bool {
+	if !h.run.isLocal(v.name) || h.holdReason != "" || h.run.facts.Interrupted != "" {
+		return false
+	}
+	return !slices.ContainsFunc(h.requests, func(req request) bool { return h.isUnread(&req) })
+}
+
+// isUnread reports whether the webhook or external-dns has not read the current version of an object, or of one that it depends on.
+func (h *host) isUnread(req *request) bool {
+	if req.state == retention.Unreadable || req.state == retention.Outdated || req.state == retention.NotReportedYet {
+		return true
+	}
+	lacksParent := req.claim.Unknown != "" && !req.claim.Unconfirmed
+	lacksClasses := req.missing == classMissing && req.claim.Kind == "ingress" && h.run.facts.IngressClasses == nil
+	lacksNamespace := req.whyUncertain != "" && h.run.grants.mayPublish(req.claim.Namespace, h.name) == maybe
+	return lacksParent || lacksClasses || lacksNamespace || req.missing >= objectMissing || req.selection == justExcluded
+}
+
+// published returns the existing records of the host that a decision in the view may depend on.
+func (h *host) published(v *view) []*endpoint.Endpoint {
+	if h.run.facts.Published == nil || h.isStateless(v) {
+		return nil
+	}
+	return h.run.facts.Published(v.name, h.name)
+}
+
+// isMeasured reports whether the values of an outcome come from health checks or from the detection of a site's address, and not from
+// objects. Without a result, even a local view keeps what it has.
+func (o *outcome) isMeasured() bool {
+	return o.action == Rewrite && (o.answer.checked || o.answer.isOfSite())
+}
