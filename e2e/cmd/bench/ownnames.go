@@ -1,8 +1,8 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -62,11 +62,11 @@ func (b *bench) measureOwnNames(ctx context.Context, c *cluster) (m ownNamesMeas
 	defer p.stop()
 	defer p.coreDNS.Stop()
 
+	if m.added, err = c.latency(ctx, p.nameServer, b.manySamples(), 3*time.Second, c.newIngress); err != nil {
+		return m, p.withLogs(err)
+	}
 	pids := []int{p.webhook.PID(), p.dns.PID(), p.coreDNS.PID()}
-	cpu, _, err := cpuDuring(pids, func() (err error) {
-		m.added, err = c.latency(ctx, p.nameServer, b.manySamples(), 3*time.Second, c.newIngress)
-		return errors.Join(err, sleep.For(ctx, untilWaiting))
-	})
+	cpu, _, err := cpuDuring(pids, func() error { return c.addNames(ctx, p.nameServer, b.fewSamples()) })
 	if err != nil {
 		return m, p.withLogs(err)
 	}
@@ -76,7 +76,7 @@ func (b *bench) measureOwnNames(ctx context.Context, c *cluster) (m ownNamesMeas
 			return m, err
 		}
 		m.memory = append(m.memory, used)
-		m.cpuPerName = append(m.cpuPerName, cpu[container]/time.Duration(len(m.added)))
+		m.cpuPerName = append(m.cpuPerName, cpu[container]/time.Duration(b.fewSamples()))
 	}
 	for k := range b.repeats {
 		times, err := c.changeEachKind(ctx, p.nameServer, k)
@@ -142,6 +142,24 @@ func (b *bench) startOwnNames(ctx context.Context, c *cluster) (p ownNamesPod, e
 	hasAllNames := func(ctx context.Context) error { return c.awaitSample(ctx, p.nameServer) }
 	p.coreDNS, err = b.stack.RunCoreDNS(ctx, "", b.partName("coredns"), fmt.Sprintf(ownNamesCorefile, directory, port), hasAllNames)
 	return p, err
+}
+
+// addNames publishes one new Ingress after the other. Unlike latency, it sends so few queries that they cost CoreDNS no CPU time.
+func (c *cluster) addNames(ctx context.Context, nameServer string, times int) error {
+	for range times {
+		k, err := c.newIngress(ctx)
+		if err != nil {
+			return err
+		}
+		address := hostAddress(k, firstGeneration)
+		if err := cmp.Or(c.setAddress(ctx, k, address), sleep.For(ctx, untilWaiting)); err != nil {
+			return err
+		}
+		if err := awaitAddress(ctx, nameServer, c.host(k), address); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // changeEachKind returns the times of four changes: a new and a changed Ingress, and a new and a deleted load balancer.
