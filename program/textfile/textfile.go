@@ -42,11 +42,15 @@ func Raw(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxSize+1))
-	if len(content) > maxSize {
+	var content bytes.Buffer
+	if info, err := file.Stat(); err == nil { // zone files are read often, and growing would copy them several times
+		content.Grow(int(min(info.Size(), maxSize)) + bytes.MinRead)
+	}
+	_, err = content.ReadFrom(io.LimitReader(file, maxSize+1))
+	if content.Len() > maxSize {
 		return nil, fmt.Errorf("%s: longer than %d MiB: %w", path, maxSize>>20, ErrUnfit)
 	}
-	return content, err
+	return content.Bytes(), err
 }
 
 // isShellPipe reports whether the file is a pipe from a shell, such as <(command) or /dev/stdin. Other pipes may have no

@@ -143,14 +143,15 @@ func DoubtfulID(owner string) string {
 // Of returns the owner in the value of an ownership record, or "" for other and encrypted values. It does not create a map of labels,
 // because a zone can have 100,000 ownership records.
 func Of(text string) string {
-	text, ok := strings.CutPrefix(Inner(text), "heritage=external-dns,")
+	const key = "external-dns/owner="
+	labels, ok := strings.CutPrefix(Inner(text), "heritage=external-dns,")
 	if !ok {
 		return ""
 	}
-	_, text, ok = strings.Cut(text, "external-dns/owner=")
-	if !ok {
-		return ""
+	owner, isFirst := strings.CutPrefix(labels, key) // much faster than a search
+	if !isFirst {
+		_, owner, _ = strings.Cut(labels, key)
 	}
-	owner, _, _ := strings.Cut(text, ",")
+	owner, _, _ = strings.Cut(owner, ",")
 	return owner
 }

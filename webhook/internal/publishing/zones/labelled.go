@@ -66,12 +66,23 @@ func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 		return nil, false
 	}
 	owners = make([]*backend.RRset, 0, r.Len())
+	isUsed := make(map[*backend.RRset]bool, r.Len()/2)
 	for content, set := range r.each() {
 		ownershipRecord, ok := r.findOwner(content, set)
 		if !ok {
 			return nil, false
 		}
 		owners = append(owners, ownershipRecord)
+		if ownershipRecord != set && typeInOwnershipName(set.Type) {
+			isUsed[ownershipRecord] = true
+		}
+	}
+	position := 0
+	for content, set := range r.each() {
+		if owners[position] == set && !isUsed[set] && !r.isUnderstood(content.View, set) {
+			return nil, false
+		}
+		position++
 	}
 	return owners, true
 }
@@ -79,7 +90,7 @@ func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 // findOwner is findOwners for one record. ownershipRecord is nil if the record has none.
 func (r *Records) findOwner(content *Content, set *backend.RRset) (ownershipRecord *backend.RRset, ok bool) {
 	if isOwnershipRecord(set) {
-		return set, r.isUnderstood(content.View, set)
+		return set, true
 	}
 	if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, resemblesOwnership) {
 		return nil, false // the registry may mistake this TXT record for an ownership record, and ignore the real ownership record
