@@ -58,20 +58,21 @@ func (s *suite) ownNames() {
 		"type":"Accepted","status":"True","reason":"Accepted","message":"","observedGeneration":1,
 		"lastTransitionTime":"2026-01-01T00:00:00Z"}]}]}`)
 	want := answers{
-		"shop.own.example A":           "10.1.0.4",
-		"SHOP.own.example A +tcp":      "10.1.0.4",
-		"shop.own.example AAAA":        "NODATA",
-		"shop.own.example MX":          "NODATA",
-		"a.apps.own.example A":         "10.1.0.4",
-		"db.default.own.example A":     "10.1.0.6",
-		"db.default.own.example AAAA":  "fd00::6",
-		"postgres.own.example A":       "10.1.0.6",
-		"both.default.own.example A":   "10.1.0.9", // the Ingress comes first, although the Service is older
-		"elb.default.own.example A":    "lb.example.net.",
-		"cart.own.example A":           "10.1.0.7",
-		"inside.default.own.example A": "NXDOMAIN",
-		"missing.own.example A":        "NXDOMAIN",
-		"example.net A":                "REFUSED",
+		"shop.own.example A":            "10.1.0.4",
+		"SHOP.own.example A +tcp":       "10.1.0.4",
+		"shop.own.example AAAA":         "NODATA",
+		"shop.own.example MX":           "NODATA",
+		"a.apps.own.example A":          "10.1.0.4",
+		"db.default.own.example A":      "10.1.0.6",
+		"db.default.own.example AAAA":   "fd00::6",
+		"postgres.own.example A":        "10.1.0.6",
+		"both.default.own.example A":    "10.1.0.9", // the Ingress comes first, although the Service is older
+		"elb.default.own.example A":     "lb.example.net.",
+		"cart.own.example A":            "10.1.0.7",
+		"inside.default.own.example A":  "NXDOMAIN",
+		"missing.own.example A":         "NXDOMAIN",
+		"_owner-a.shop.own.example TXT": "NXDOMAIN",
+		"example.net A":                 "REFUSED",
 	}
 
 	s.install(example, zones)

@@ -1,11 +1,17 @@
 package view_test
 
 import (
+	"context"
+	"errors"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
+	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
+	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -24,5 +30,36 @@ func TestLocalViewIsPublishedAfterItsFirstSynchronization(t *testing.T) {
 				t.Errorf("dryRun %t: got %v", dryRun, err)
 			}
 		})
+	}
+}
+
+// fullVolume is a backend whose writes fail with err, unless that is nil.
+type fullVolume struct {
+	backend.Backend
+	err error
+}
+
+func (b *fullVolume) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	if b.err != nil {
+		return &backend.Error{Kind: backend.Temporary, Zone: zone, Err: b.err}
+	}
+	return b.Backend.Apply(ctx, zone, changes)
+}
+
+func TestLocalViewIsNotPublishedWhileItsZoneCannotBeWritten(t *testing.T) {
+	s, volume := one(), &fullVolume{}
+	s.change = func(c *view.Config) {
+		volume.Backend, c.Views[0].Backend, c.Views[0].Local = c.Views[0].Backend, volume, true
+	}
+	p := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}}).rig
+	for _, volume.err = range []error{syscall.ENOSPC, syscall.ENOSPC, nil} {
+		desired, err := p.Adjust(t.Context(), []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1")})
+		if err != nil || p.Published() == nil {
+			t.Fatalf("got %v, %v; want the view to be unpublished before its write", err, p.Published())
+		}
+		_ = p.Apply(t.Context(), &plan.Changes{Create: desired})
+		if err := p.Published(); !errors.Is(err, volume.err) {
+			t.Errorf("got %v, want %v", err, volume.err)
+		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // The parameter require adds a condition to /readyz: that external-dns has requested the records, or that no records are left.
@@ -73,6 +75,22 @@ func TestReadyzStaysReadyOncePublished(t *testing.T) {
 		z.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz"+step.query, nil))
 		if w.Code != step.want {
 			t.Errorf("%+v: got %d %q", step, w.Code, w.Body)
+		}
+	}
+}
+
+func TestOnlyTheLeaderStaysReadyWithAZoneThatItCannotWrite(t *testing.T) {
+	for isLeader, want := range map[bool]int{true: http.StatusOK, false: http.StatusServiceUnavailable} {
+		z := &readyzHandler{
+			ready:     func() ([]string, error) { return nil, nil },
+			published: func() error { return view.ErrLocalWrite },
+			isLeader:  func() bool { return isLeader },
+		}
+		z.hasPublished.Store(true)
+		w := httptest.NewRecorder()
+		z.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz?require=published", nil))
+		if w.Code != want {
+			t.Errorf("leader %t: got %d %q, want %d", isLeader, w.Code, w.Body, want)
 		}
 	}
 }

@@ -47,6 +47,10 @@ func TestDecide(t *testing.T) {
 		objects []Object
 		want    Cause
 	}{
+		"local: it awaits an address":    {Record{IsStateless: true}, []Object{waiting}, NoObjectLeft},
+		"local: a refused replacement":   {Record{IsStateless: true, Replacement: ReplacementNotStorable}, nil, NoObjectLeft},
+		"local: a replacement":           {Record{IsStateless: true, Replacement: ReplacementRequested}, nil, Replaced},
+		"local: a manual record":         {Record{IsStateless: true, Author: User}, nil, OtherPublisher},
 		"no object":                      {hub, nil, NoObjectLeft},
 		"its object is excluded":         {hub, []Object{excluded}, ExcludedByRule},
 		"it is also filtered out":        {hub, []Object{own(FilteredOut, Excluded)}, ExcludedByRule},

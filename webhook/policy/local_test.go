@@ -1,0 +1,95 @@
+package policy_test
+
+import (
+	"fmt"
+	"maps"
+	"testing"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+const localHost = "pay.example.org"
+
+func allViewsAreLocal(string) bool { return true }
+
+func TestLocalViewOnlyKeepsRecordsOfUnreadObjects(t *testing.T) {
+	pay := func() *claim.Claim { return ingress("shop/pay", "nginx", localHost, "10.0.0.2") }
+	const prefix = "external-dns.kubernetes.io/"
+	for name, c := range map[string]struct {
+		objects *cluster
+		want    []string // a shared view keeps 10.0.0.1 in all cases
+	}{
+		"paused":          {objects(annotated(pay(), prefix+"webhook-pause", "incident")), []string{"10.0.0.2"}},
+		"misspelled view": {objects(annotated(pay(), prefix+"webhook-view", "nosuch")), nil},
+		"not read yet":    {objects(), []string{"10.0.0.1"}},
+		"forbidden":       {objects().deny("ingress", "forbidden"), []string{"10.0.0.1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := oneView(policy.Rule{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop})
+			facts := policy.Facts{Claims: c.objects, Published: records(ep(localHost + " A 10.0.0.1"))}
+			expect := func(addresses ...string) {
+				t.Helper()
+				var want []*endpoint.Endpoint
+				for _, address := range addresses {
+					want = append(want, ep(localHost+" A "+address, from("ingress/shop/pay")))
+				}
+				same(t, adjust(t, config, facts, ep(localHost+" A 10.0.0.2", from("ingress/shop/pay"))).Endpoints, want)
+			}
+			expect("10.0.0.1")
+			facts.Local = allViewsAreLocal
+			expect(c.want...)
+		})
+	}
+}
+
+func TestHolderOfANameComesBeforeTheOldestObject(t *testing.T) {
+	claims := []*claim.Claim{
+		createdAt(beforeOwner, ingress("blog/news", "nginx", localHost, "10.0.0.1")),
+		createdAt(ownerCreated, ingress("shop/pay", "nginx", localHost, "10.0.0.2")),
+	}
+	for holder, want := range map[string]string{"shop": "[blog]", "blog": "[shop]", "deleted": "[shop]"} {
+		facts := policy.Facts{Claims: objects(claims...), Published: records(), Holders: policy.Holders{localHost: holder}}
+		if got := refusedAt(adjust(t, exclusive(oneView()), facts, reportedFor(claims)...), localHost); fmt.Sprint(got) != want {
+			t.Errorf("holder %s: got refusals of %s, want %s", holder, got, want)
+		}
+	}
+}
+
+func TestHoldersLastAsLongAsTheContest(t *testing.T) {
+	blog, shop := ingress("blog/news", "nginx", localHost), ingress("shop/pay", "nginx", localHost)
+	ofShop, ofBlog := policy.Holders{localHost: "shop"}, policy.Holders{localHost: "blog"}
+	refusal := []policy.Refusal{{Claim: blog, Holder: shop, Host: localHost}}
+	for name, c := range map[string]struct {
+		objects      *cluster
+		refused      []policy.Refusal
+		before, want policy.Holders
+	}{
+		"a rival appears":          {objects(blog, shop), refusal, nil, ofShop},
+		"the holder changes":       {objects(blog, shop), refusal, ofBlog, ofShop},
+		"both lose their address":  {objects(blog, shop), nil, ofShop, ofShop},
+		"objects cannot be read":   {objects().deny("ingress", "forbidden"), nil, ofShop, ofShop},
+		"the rival is deleted":     {objects(shop), nil, ofShop, nil},
+		"the holder is deleted":    {objects(blog), nil, ofShop, nil},
+		"names.allow refuses blog": {objects(blog), []policy.Refusal{{Claim: blog, Host: localHost}}, nil, nil},
+	} {
+		rules, facts := compiled(t, exclusive(oneView())), policy.Facts{Claims: c.objects, Holders: c.before}
+		if got := rules.InParts(facts).Holders(c.refused); len(got) > 0 {
+			t.Errorf("%s: got %v without a local view", name, got)
+		}
+		facts.Local = allViewsAreLocal
+		if got := rules.InParts(facts).Holders(c.refused); !maps.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+
+	for i := range 10_000 {
+		refusal = append(refusal, policy.Refusal{Claim: shop, Holder: blog, Host: fmt.Sprint("a", i, ".example.org")})
+	}
+	got := compiled(t, exclusive(oneView())).InParts(policy.Facts{Local: allViewsAreLocal, Holders: ofShop}).Holders(refusal)
+	if len(got) < 1000 || len(got) > 2000 || got[localHost] != "shop" {
+		t.Errorf("got %d holders and %q; want as many as fit into a Lease, including the earlier one", len(got), got[localHost])
+	}
+}
