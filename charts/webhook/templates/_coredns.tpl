@@ -36,7 +36,7 @@
 {{- end -}}
 {{- end }}
 
-{{- /* CoreDNS's configuration. It has a server for each zone and none for ".", so CoreDNS refuses all other names. */ -}}
+{{- /* CoreDNS's configuration. docs/design/resolvers.md has the reasons. */ -}}
 {{- define "webhook.corefile" -}}
 {{- range $i, $zone := .coreDNS.zones }}
 {{ $zone }}:1053 {
@@ -46,6 +46,18 @@
         lameduck 5s
     }
     {{- end }}
+    metadata
+    view zone {
+        expr true
+    }
+    loadbalance
+    # Resolvers must keep the parent zone's delegation, because the name in this zone's NS record can be missing, or an alias.
+    minimal
+    template IN NS {
+        match ^{{ regexQuoteMeta $zone }}\.$
+        answer "{{ $zone }}. 0 IN NS {{ include "webhook.coreDNSName" $ }}.{{ $.Release.Namespace }}.{{ $zone }}."
+        fallthrough
+    }
     file /var/lib/spokedns-zones/db.{{ $zone }} {
         reload 200ms
         {{- if $.coreDNS.forward }}
@@ -56,9 +68,36 @@
     forward . {{ join " " . }} {
         max_concurrent 1000
     }
+    # Resolvers that follow a delegation request no recursion, and accept only authoritative answers.
+    header {
+        query set rd
+        response set aa
+    }
+    # This stores nothing. It limits how long resolvers cache a missing name, which the cluster can publish at any time.
+    cache {
+        success 1024 604800 0
+        denial 1024 5 0
+        servfail 0s
+        disable success
+        disable denial
+    }
     {{- end }}
 }
 {{- end }}
+# The targets of aliases. Only CoreDNS's own lookups have the metadata of a zone, so all queries of clients are refused.
+.:1053 {
+    view aliases {
+        expr metadata('view/name') == 'zone'
+    }
+    # After REFUSED, the answer has the alias alone, which most resolvers can follow.
+    rewrite continue rcode regex .* SERVFAIL REFUSED
+    rewrite continue rcode regex .* NXDOMAIN REFUSED
+    forward . /etc/resolv.conf {
+        max_concurrent 1000
+        prefer_udp
+        failfast_all_unhealthy_upstreams
+    }
+}
 {{- end }}
 
 {{- /* CoreDNS's container. */ -}}
