@@ -32,7 +32,7 @@ func landscape() central.Landscape {
 
 func server() central.Server {
 	return central.Server{
-		Wildcards: true, Health: ":8080", Ready: ":8181", Metrics: ":9153", Reload: true,
+		Wildcards: true, Health: ":8080", Ready: ":8181", Metrics: ":9153", Reload: true, ResolvConf: "/etc/resolv.conf",
 		Etcd: central.Etcd{
 			Endpoints: []string{"https://etcd-0.etcd:2379", "https://etcd-1.etcd:2379"},
 			CAFile:    "/etc/etcd-client/ca.crt", CertFile: "/etc/etcd-client/tls.crt", KeyFile: "/etc/etcd-client/tls.key",
@@ -327,7 +327,7 @@ func TestLandscapeProperties(t *testing.T) {
 		}
 
 		blocks, err := parse(text)
-		const wantBlocks = 2 // for the zones and for wildcards
+		const wantBlocks = 4 // for the zones and for wildcards, and for the aliases of both
 		if err != nil || len(blocks) != wantBlocks || len(blocks[0].Keys) != len(l.Zones) {
 			t.Fatalf("the Corefile reads back as %d blocks for zones %v: %v\n%s", len(blocks), l.Zones, err, text)
 		}
@@ -361,14 +361,15 @@ func FuzzServer(f *testing.F) {
 			return
 		}
 		blocks, err := parse(text)
-		const wantBlocks = 3 // for the zones, for wildcards and for upstreams
+		const wantBlocks = 4 // for the zones, for the targets of wildcards, for wildcards and for upstreams
 		if err != nil || len(blocks) != wantBlocks {
 			t.Fatalf("%d blocks, %v:\n%s", len(blocks), err, text)
 		}
 
 		for i, want := range []string{
-			"bind cache errors etcd forward health hosts loadbalance prometheus ready reload rewrite template tls",
-			"bind errors etcd rewrite",
+			"bind cache errors etcd forward health hosts loadbalance metadata prometheus ready reload rewrite template tls view",
+			"bind forward view",
+			"bind errors etcd metadata rewrite view",
 			"bind cache errors forward prometheus tls",
 		} {
 			for name := range blocks[i].Tokens {

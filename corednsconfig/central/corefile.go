@@ -26,6 +26,7 @@ func Corefile(l Landscape, s Server) (string, error) {
 	f.line("# The central DNS of %s, written by spokedns.", strings.Join(l.Zones, ", "))
 	f.zones(l, s)
 	if zones := forwardZones(l.Zones); s.Wildcards && len(zones) > 0 {
+		f.wildcardAliases(s, zones)
 		f.wildcards(l, s, zones)
 	}
 	for _, z := range s.ZoneFiles {
@@ -33,6 +34,8 @@ func Corefile(l Landscape, s Server) (string, error) {
 	}
 	if len(s.Upstreams) > 0 {
 		f.upstreams(s)
+	} else if s.ResolvConf != "" {
+		f.aliases(s)
 	}
 	return f.String(), nil
 }
@@ -54,6 +57,7 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 	}
 	f.lineIf(s.Ready != "", "ready %s", s.Ready)
 	f.reload(s)
+	f.markLookups()
 	f.line("loadbalance")
 	if len(wildcardZones) > 0 {
 		f.line("# The etcd plugin treats these labels as a query for all names; they can only mean the wildcard.")
@@ -105,6 +109,7 @@ func (f *corefileWriter) wildcards(l Landscape, s Server, zones []string) {
 	f.open("%s", origins("", zones, s.WildcardPort))
 	f.line("bind 127.0.0.1")
 	f.line("errors")
+	f.markLookups()
 	for _, zone := range zones {
 		f.line(`rewrite name regex ^[^.]+\.((?:.+\.)?%s)\.$ %s.{1} answer auto`, regexp.QuoteMeta(zone), WildcardLabel)
 	}

@@ -36,6 +36,9 @@ type Server struct {
 	// Upstreams are resolvers ("address:port", or an address) for names outside the zones, to which an alias may point.
 	// Then CoreDNS answers queries for any name.
 	Upstreams []string `yaml:"upstreams"`
+	// ResolvConf is a file such as /etc/resolv.conf. Without Upstreams, CoreDNS looks up the targets of aliases at its resolvers, and
+	// still refuses queries for names outside the zones. Default: such aliases are answered without an address.
+	ResolvConf string `yaml:"resolvConf"`
 	// ACMEDomain is the domain with the ACME challenges for certificates: _acme-challenge.web.<zone> is an alias of web
 	// in this domain.
 	ACMEDomain string `yaml:"acmeDomain"`
@@ -200,7 +203,7 @@ func (s Server) validateUpstreams() (errs fieldErrors) {
 func (s Server) validatePaths() (errs fieldErrors) {
 	for field, path := range map[string]string{
 		"tls.certFile": s.TLS.CertFile, "tls.keyFile": s.TLS.KeyFile, "etcd.caFile": s.Etcd.CAFile,
-		"etcd.certFile": s.Etcd.CertFile, "etcd.keyFile": s.Etcd.KeyFile,
+		"etcd.certFile": s.Etcd.CertFile, "etcd.keyFile": s.Etcd.KeyFile, "resolvConf": s.ResolvConf,
 	} {
 		if path != "" && !filePattern().MatchString(path) {
 			errs.add(field, path, validFile)

@@ -25,6 +25,8 @@ func (f *corefileWriter) zoneFileBlock(s Server, z ZoneFile) {
 	f.line("")
 	f.open("%s", s.origins([]string{z.Zone}))
 	f.common(s)
+	f.markLookups()
+	f.line("loadbalance")
 	f.line("file %s", z.File)
 	f.close()
 }

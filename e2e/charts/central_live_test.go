@@ -98,6 +98,7 @@ func newLocalCentralDNS(t *testing.T, r release) *localCentralDNS {
 		":5301", ports[5], // CoreDNS's wildcards
 		":9153", ports[6], // CoreDNS's metrics
 		":8080", ports[7], // CoreDNS's health
+		"/etc/resolv.conf {", "127.0.0.1:9 {", // no test may query the resolver of this machine
 	)
 	return c
 }

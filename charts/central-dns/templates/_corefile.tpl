@@ -58,17 +58,42 @@ cache {
 }
 {{- end }}
 
+{{- define "central.commonPlugins" -}}
+errors
+prometheus :9153
+{{- if .Values.server.tlsSecret }}
+tls /etc/dns-tls/tls.crt /etc/dns-tls/tls.key
+{{- end }}
+{{- end }}
+
+{{- define "central.markLookups" -}}
+metadata
+view zone {
+    expr true
+}
+{{- end }}
+
+{{- define "central.onlyLookups" -}}
+view aliases {
+    expr metadata('view/name') == 'zone'
+}
+{{- end }}
+
+{{- define "central.forwardLookups" -}}
+forward . /etc/resolv.conf {
+    max_concurrent 1000
+    prefer_udp
+    failfast_all_unhealthy_upstreams
+}
+{{- end }}
+
 {{- define "central.corefile" -}}
 {{- $zones := include "central.zones" . | fromJson -}}
 {{- $wildcards := and .Values.server.wildcards $zones.forward -}}
 {{- $soa := `authority "{{ .Zone }} 30 IN SOA ns.dns.{{ .Zone }} hostmaster.{{ .Zone }} 1 7200 1800 86400 30"` -}}
 # The central DNS of {{ .Values.landscape.zones | join ", " }}, written by spokedns.
 {{ include "central.origins" (dict "root" . "zones" .Values.landscape.zones) }} {
-    errors
-    prometheus :9153
-    {{- if .Values.server.tlsSecret }}
-    tls /etc/dns-tls/tls.crt /etc/dns-tls/tls.key
-    {{- end }}
+    {{- include "central.commonPlugins" $ | nindent 4 }}
     health :8080 {
         lameduck 5s
     }
@@ -81,6 +106,7 @@ cache {
         {{- end }}
         import /etc/etcd-client/tls.crt
     }
+    {{- include "central.markLookups" $ | nindent 4 }}
     loadbalance
     {{- if $wildcards }}
     # The etcd plugin treats these labels as a query for all names; they can only mean the wildcard.
@@ -123,9 +149,25 @@ cache {
 }
 {{- if $wildcards }}
 
+# The targets of wildcards that are aliases.
+{{ range $zones.forward }}{{ . }}:5301 {{ end }}.:5301 {
+    bind 127.0.0.1
+    {{- include "central.onlyLookups" $ | nindent 4 }}
+    forward . 127.0.0.1:1053 {
+        max_concurrent 1000
+        max_fails 0
+        prefer_udp
+        next REFUSED
+    }
+    {{- if not .Values.server.upstreams }}
+    {{- include "central.forwardLookups" $ | nindent 4 }}
+    {{- end }}
+}
+
 {{ range $i, $zone := $zones.forward }}{{ if $i }} {{ end }}{{ $zone }}:5301{{ end }} {
     bind 127.0.0.1
     errors
+    {{- include "central.markLookups" $ | nindent 4 }}
     {{- range $zones.forward }}
     rewrite name regex ^[^.]+\.((?:.+\.)?{{ regexQuoteMeta . }})\.$ _wildcard.{1} answer auto
     {{- end }}
@@ -135,24 +177,28 @@ cache {
 {{- range .Values.server.zoneFiles }}
 
 {{ include "central.origins" (dict "root" $ "zones" (list .zone)) }} {
-    errors
-    prometheus :9153
-    {{- if $.Values.server.tlsSecret }}
-    tls /etc/dns-tls/tls.crt /etc/dns-tls/tls.key
-    {{- end }}
+    {{- include "central.commonPlugins" $ | nindent 4 }}
+    {{- include "central.markLookups" $ | nindent 4 }}
+    loadbalance
     file /etc/coredns/zones/{{ .zone }}
 }
 {{- end }}
 {{- if .Values.server.upstreams }}
 
 {{ include "central.origins" (dict "root" . "zones" (list ".")) }} {
-    errors
-    prometheus :9153
-    {{- if .Values.server.tlsSecret }}
-    tls /etc/dns-tls/tls.crt /etc/dns-tls/tls.key
-    {{- end }}
+    {{- include "central.commonPlugins" $ | nindent 4 }}
     {{- include "central.cache" (dict "root" . "longest" (max (int .Values.server.maxTTLSeconds) 30)) | nindent 4 }}
     forward . {{ .Values.server.upstreams | join " " }}
+}
+{{- else }}
+
+# The targets of aliases. Queries of clients for these names are refused.
+{{ include "central.origins" (dict "root" . "zones" (list ".")) }} {
+    {{- include "central.commonPlugins" $ | nindent 4 }}
+    {{- include "central.onlyLookups" $ | nindent 4 }}
+    rewrite continue rcode regex .* SERVFAIL REFUSED
+    rewrite continue rcode regex .* NXDOMAIN REFUSED
+    {{- include "central.forwardLookups" $ | nindent 4 }}
 }
 {{- end }}
 {{ end }}
