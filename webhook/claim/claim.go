@@ -144,6 +144,8 @@ type Claim struct {
 	Gateways, Parents []Gateway
 	// OnlyInTLS are the Hosts that an Ingress only has in spec.tls, sorted.
 	OnlyInTLS []string
+	// InheritsHosts is true for a Route that names no host, so that its Hosts are those of its listeners.
+	InheritsHosts bool
 	// IsTerminating is true for an object that was deleted, and waits for its finalizers.
 	IsTerminating bool
 	// HidesLoadBalancer is true for a Service that publishes its spec.externalIPs instead of the different address of its load balancer.
@@ -229,6 +231,11 @@ func (c *Claim) LacksAddress(host string) bool {
 func (c *Claim) Names(host string) bool {
 	_, found := slices.BinarySearch(c.Hosts, host)
 	return found
+}
+
+// ImpliesWildcard reports whether the host is a wildcard that the object only has from its certificate or from a Gateway's listener.
+func (c *Claim) ImpliesWildcard(host string) bool {
+	return strings.HasPrefix(host, "*.") && (c.InheritsHosts && c.Names(host) || slices.Contains(c.OnlyInTLS, host))
 }
 
 // Requests reports whether the object requests the host, even if it is a Route that no Gateway accepts now.

@@ -22,3 +22,24 @@ func TestRefInJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestImpliesWildcard(t *testing.T) {
+	const wildcard, www = "*.example.org", "www.example.org"
+	hosts := []string{wildcard, www}
+	for name, tt := range map[string]struct {
+		object claim.Claim
+		want   bool
+	}{
+		"a rule":           {claim.Claim{Hosts: hosts}, false},
+		"a certificate":    {claim.Claim{Hosts: hosts, OnlyInTLS: hosts}, true},
+		"a listener":       {claim.Claim{Hosts: hosts, InheritsHosts: true}, true},
+		"another listener": {claim.Claim{Hosts: []string{www}, InheritsHosts: true}, false},
+	} {
+		if got := tt.object.ImpliesWildcard(wildcard); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+		if tt.object.ImpliesWildcard(www) {
+			t.Errorf("%s: %s counts as a wildcard", name, www)
+		}
+	}
+}

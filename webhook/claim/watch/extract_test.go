@@ -313,7 +313,7 @@ spec:
 		"httproute: one section, no names of its own": {
 			objects: withGateways(route("HTTPRoute", `rules: []`, noAnnotations, `{name: public, namespace: infra, sectionName: web}`)),
 			label:   "httproute/shop/r",
-			want:    claim.Claim{Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
+			want:    claim.Claim{InheritsHosts: true, Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"httproute: two listeners that select namespaces, and one allows the route": {
 			objects: `apiVersion: gateway.networking.k8s.io/v1
@@ -378,7 +378,7 @@ metadata: {name: shop, labels: {team: web}}
 		"httproute: its listener does not exist": {
 			objects: withGateways(routesToMissingListener),
 			label:   "httproute/shop/other",
-			want:    claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{""}}, // "" stands for the hosts of the listener
+			want:    claim.Claim{InheritsHosts: true, GatewayClasses: []string{"hub"}, Unserved: []string{""}}, // "": the listener's hosts
 		},
 		"grpcroute: a listener for its kind only": {
 			objects: withGateways(route("GRPCRoute", `hostnames: [grpc.example.com]`, noAnnotations, toPublic)),

@@ -124,6 +124,7 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 	if !r.isIgnored(m) {
 		out.hosts = r.routeHosts(m, spec.Hostnames)
 	}
+	out.base.InheritsHosts = slices.Contains(out.hosts, hostsOfListeners)
 	r.setServices(out.base, spec.backends())
 	out.parents, out.base.UnresolvedRefs = readParents(m.Namespace, spec, status)
 	out.base.IsUnexposed = len(spec.ParentRefs) == 0
