@@ -48,6 +48,9 @@ func expectedAnswers() map[string]example {
 		"home-lab":         {want: views{"public": publicAt(site), "internal": ownAddresses()}},
 		"home-lab/adguard": {base: "home-lab", want: views{"public": publicAt(site), "internal": ownAddresses()}},
 		"home-lab/pihole":  {want: views{"internal": ownAddresses()}},
+		"k8s-gateway": { // like k8s_gateway, it does not read external-dns.kubernetes.io/hostname
+			want: views{"default": ownAddresses().without("status", "mqtt", "db").with(loadBalancers)},
+		},
 		"landscape-center": {},
 		"landscape-cluster": { // it only reads Services of the type LoadBalancer
 			zone: "workload01.openmcp.cluster", want: views{"internal": ownAddresses().without("status", foreignMX)},
