@@ -44,7 +44,7 @@ NODE_PACKAGES   := named:bind9 dig:bind9-dnsutils ip:iproute2 containerd:contain
 PACKAGES        := $(SERVER_PACKAGES) $(DEMO_PACKAGES) $(IMAGE_PACKAGES) $(NODE_PACKAGES) /usr/share/doc/busybox-static:busybox-static \
                    nsupdate:bind9-dnsutils gcc:gcc jq:jq curl:curl chromium:chromium krb5kdc:krb5-kdc \
                    kadmin.local:krb5-admin-server samba:samba /usr/share/samba/setup/provision.ldif:samba-ad-provision \
-                   /usr/lib/*/samba/ldb/samba_dsdb.so:samba-dsdb-modules
+                   /usr/lib/*/samba/ldb/samba_dsdb.so:samba-dsdb-modules dnsmasq:dnsmasq-base unbound:unbound
 
 START  := $(shell date +%s)
 elapsed = @printf '\033[1m==> %s after %d s\033[0m\n' '$(1)' $$(($$(date +%s) - $(START)))
