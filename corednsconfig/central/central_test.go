@@ -327,8 +327,8 @@ func TestLandscapeProperties(t *testing.T) {
 		}
 
 		blocks, err := parse(text)
-		const wantBlocks = 4 // for the zones and for wildcards, and for the aliases of both
-		if err != nil || len(blocks) != wantBlocks || len(blocks[0].Keys) != len(l.Zones) {
+		const wantBlocks = 5 // for the zones and for wildcards, and three for aliases
+		if err != nil || len(blocks) != wantBlocks || len(blocks[1].Keys) != len(l.Zones) {
 			t.Fatalf("the Corefile reads back as %d blocks for zones %v: %v\n%s", len(blocks), l.Zones, err, text)
 		}
 	})
@@ -361,12 +361,13 @@ func FuzzServer(f *testing.F) {
 			return
 		}
 		blocks, err := parse(text)
-		const wantBlocks = 4 // for the zones, for the targets of wildcards, for wildcards and for upstreams
+		const wantBlocks = 5 // for the zones and for wildcards, each after that for their aliases, and for upstreams
 		if err != nil || len(blocks) != wantBlocks {
 			t.Fatalf("%d blocks, %v:\n%s", len(blocks), err, text)
 		}
 
 		for i, want := range []string{
+			"bind errors forward prometheus tls view",
 			"bind cache errors etcd forward health hosts loadbalance metadata prometheus ready reload rewrite template tls view",
 			"bind forward view",
 			"bind errors etcd metadata rewrite view",

@@ -24,6 +24,7 @@ func Corefile(l Landscape, s Server) (string, error) {
 	s = s.withDefaults()
 	f := &corefileWriter{}
 	f.line("# The central DNS of %s, written by spokedns.", strings.Join(l.Zones, ", "))
+	f.aliasesBetweenZones(l, s) // CoreDNS uses the first block whose view matches
 	f.zones(l, s)
 	if zones := forwardZones(l.Zones); s.Wildcards && len(zones) > 0 {
 		f.wildcardAliases(s, zones)
@@ -35,7 +36,7 @@ func Corefile(l Landscape, s Server) (string, error) {
 	if len(s.Upstreams) > 0 {
 		f.upstreams(s)
 	} else if s.ResolvConf != "" {
-		f.aliases(s)
+		f.outsideAliases(s)
 	}
 	return f.String(), nil
 }
@@ -48,6 +49,7 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 		wildcardZones = hostZones
 	}
 
+	f.line("")
 	f.open("%s", s.origins(l.Zones))
 	f.common(s)
 	if s.Health != "" {

@@ -79,11 +79,13 @@ func (n *network) checkAllKinds(s server) {
 func (n *network) checkCycles(s server) {
 	s.publish(names{
 		"cycle": "cycle.example.net", "after-cycle": "lb.example.net",
+		"here": "there.example.com", "there.example.com.": "here.example.org",
 		"*.ping": "a.pong.example.com", "*.pong.example.com.": "a.ping.example.org",
 	})
-	for _, name := range []string{"cycle", "a.ping"} {
+	for _, name := range []string{"cycle", "here", "a.ping"} {
 		n.query("udp", nameServer+":53", qualified(name), dns.TypeA)
 	}
+	n.awaitSilence()
 	n.await(names{"after-cycle": "198.51.100.7", "after-cycle.second-apps": "10.1.0.7"})
 }
 

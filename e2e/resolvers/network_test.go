@@ -3,11 +3,15 @@ package resolvers_test
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 const rootZone = `$TTL 3600
@@ -124,4 +128,28 @@ func (n *network) must(err error) {
 	if err != nil {
 		n.Fatal(err)
 	}
+}
+
+// awaitSilence waits for a second with fewer packets than a loop of queries has.
+func (n *network) awaitSilence() {
+	n.Helper()
+	const limit = 200
+	packets := func() int {
+		devices, err := os.ReadFile("/proc/net/dev")
+		n.must(err)
+		_, counters, _ := strings.Cut(string(devices), "lo:")
+		count, err := strconv.Atoi(strings.Fields(counters)[1])
+		n.must(err)
+		return count
+	}
+	n.must(stack.Eventually(n.Context(), time.Minute, func(ctx context.Context) error {
+		before := packets()
+		if err := sleep.For(ctx, time.Second); err != nil {
+			return err
+		}
+		if count := packets() - before; count > limit {
+			return fmt.Errorf("there are still %d packets in a second", count)
+		}
+		return nil
+	}))
 }

@@ -87,11 +87,29 @@ forward . /etc/resolv.conf {
 }
 {{- end }}
 
+{{- define "central.forwardToSelf" -}}
+forward . 127.0.0.1:1053 {
+    max_concurrent 100
+    max_connect_attempts 1
+    force_tcp
+    max_fails 0
+    next REFUSED
+}
+{{- end }}
+
 {{- define "central.corefile" -}}
 {{- $zones := include "central.zones" . | fromJson -}}
 {{- $wildcards := and .Values.server.wildcards $zones.forward -}}
 {{- $soa := `authority "{{ .Zone }} 30 IN SOA ns.dns.{{ .Zone }} hostmaster.{{ .Zone }} 1 7200 1800 86400 30"` -}}
 # The central DNS of {{ .Values.landscape.zones | join ", " }}, written by spokedns.
+
+# The targets of aliases between zones. The limit ends a cycle.
+{{ include "central.origins" (dict "root" . "zones" .Values.landscape.zones) }} {
+    {{- include "central.commonPlugins" $ | nindent 4 }}
+    {{- include "central.onlyLookups" $ | nindent 4 }}
+    {{- include "central.forwardToSelf" $ | nindent 4 }}
+}
+
 {{ include "central.origins" (dict "root" . "zones" .Values.landscape.zones) }} {
     {{- include "central.commonPlugins" $ | nindent 4 }}
     health :8080 {
@@ -153,12 +171,7 @@ forward . /etc/resolv.conf {
 {{ range $zones.forward }}{{ . }}:5301 {{ end }}.:5301 {
     bind 127.0.0.1
     {{- include "central.onlyLookups" $ | nindent 4 }}
-    forward . 127.0.0.1:1053 {
-        max_concurrent 1000
-        max_fails 0
-        prefer_udp
-        next REFUSED
-    }
+    {{- include "central.forwardToSelf" $ | nindent 4 }}
     {{- if not .Values.server.upstreams }}
     {{- include "central.forwardLookups" $ | nindent 4 }}
     {{- end }}
