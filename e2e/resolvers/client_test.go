@@ -86,7 +86,8 @@ func (n *network) expectNoOpenResolver() {
 	for _, source := range []string{nameServer, "127.0.0.1", "::1"} {
 		for _, protocol := range []string{"udp", "tcp"} {
 			for name, typ := range map[string]uint16{"lb.example.net": dns.TypeA, ".": dns.TypeNS, "org": dns.TypeDS, "root": dns.TypeANY} {
-				if got := n.query(protocol, net.JoinHostPort(source, "1053"), name, typ); got.Rcode != dns.RcodeRefused || len(got.Answer) > 0 {
+				got := n.query(protocol, net.JoinHostPort(source, "1053"), name, typ)
+				if got.Rcode != dns.RcodeRefused || len(got.Answer) > 0 {
 					n.Errorf("from %s over %s, want REFUSED:\n%s", source, protocol, got)
 				}
 			}

@@ -23,7 +23,7 @@ func TestObjectsOfK8sGateway(t *testing.T) {
 		want   names
 	}{
 		{loadBalancer("plain", own, ""), names{"plain.default": own}},
-		{loadBalancer("list", own, hostname+`"mqtt.example.org, Queue.example.org"}`), names{"mqtt": own, "queue": own, "list.default": ""}},
+		{loadBalancer("mq", own, hostname+`"mqtt.example.org, Queue.example.org"}`), names{"mqtt": own, "queue": own, "mq.default": ""}},
 		{loadBalancer("relative", own, hostname+`"nas, files.lan, smb.example.org"}`), names{"nas": own, "files.lan": own, "smb": own}},
 		{loadBalancer("wildcard", own, hostname+`"*.apps.example.org"}`), names{"shop.apps": own}},
 		{loadBalancer("apex", own, hostname+"example.org}"), names{"example.org.": own}},
