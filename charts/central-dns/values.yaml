@@ -30,8 +30,8 @@ server:
   staleForSeconds: 3600
   # Answer names without records from wildcards such as *.apps.example.org.
   wildcards: true
-  # DNS servers that resolve aliases to names outside the zones, as ADDRESS or ADDRESS:PORT. With upstreams, CoreDNS resolves any name, so
-  # let only your clusters reach it.
+  # DNS servers that resolve aliases to names outside the zones, as ADDRESS or ADDRESS:PORT. Default: the pod's resolver. With upstreams,
+  # CoreDNS resolves any name, so let only your clusters reach it.
   upstreams: []
   # Secret with a server certificate (tls.crt, tls.key), to serve DNS also over TLS on port 853 and HTTPS on port 443. A renewal needs no
   # restart.

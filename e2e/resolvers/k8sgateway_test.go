@@ -40,6 +40,8 @@ func TestObjectsOfK8sGateway(t *testing.T) {
 		{ingress("tunnel", own, public+"target: lb.example.net}", ""), names{"tunnel": own}},
 		{ingress("internal", own, public+"controller: none}", ""), names{"internal": own}},
 		{ingress("named", own, public+"hostname: extra.example.org}", ""), names{"named": own, "extra": ""}},
+		{ingress("secure", own, "", `tls: [{hosts: ["*.example.org"]}]`), names{"secure": own, "other": ""}},
+		{route("redirect", "", own, ""), names{"other": ""}},
 		{ingress("cloud", "lb.example.net", "", ""), names{"cloud": "198.51.100.7"}},
 		{route("cart", "cart.example.org", own, public+"target: 203.0.113.10}"), names{"cart": own}},
 	} {

@@ -1,6 +1,9 @@
 package resolvers_test
 
 import (
+	"os"
+	"os/exec"
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,6 +36,34 @@ func TestOwnNamesWithForward(t *testing.T) {
 		p.must(stack.EventuallyAnswers(t.Context(), resolver+":53", "example.org", "MX", "10 mail.example.net"))
 	}
 	p.checkAllKinds(p)
+}
+
+func TestImpliedWildcardsAreOnlyInOtherViews(t *testing.T) {
+	const views = `
+externalDNS: {sources: [ingress, gateway-httproute]}
+config:
+  views:
+    public: {backend: {rfc2136: null, memory: {}}, rules: [{action: rewrite, target: firewall}]}
+    internal:
+      ` + withForward
+	p := newPod(newNetwork(t), "own-names-and-public", views,
+		ingress("shop", "10.1.0.1", "", `tls: [{hosts: ["*.example.org", "*.apps.example.org", tls.example.org]}]`)+
+			ingress("*.apps", "10.1.0.2", "", "")+
+			route("redirect", "", "10.1.0.3", "")+
+			strings.Replace(ingress("any", "10.1.0.5", "", `tls: [{hosts: ["*.any.example.org"]}]`), "rules: [", "rules: [{}, ", 1)+
+			strings.NewReplacer("hostnames: []", "rules: [{backendRefs: [{name: web, port: 80}]}]", "*.", "*.all.").
+				Replace(route("all", "", "10.1.0.6", ""))+
+			route("preview", `"*.preview.example.org"`, "10.1.0.4", ""))
+	p.expect(names{"shop": "10.1.0.1", "tls": "10.1.0.1", "a.apps": "10.1.0.2", "a.preview": "10.1.0.4"})
+	p.expect(names{"a.any": "10.1.0.5", "a.all": "10.1.0.6", "blog": "203.0.113.81", "other": ""})
+
+	explain := exec.CommandContext(t.Context(), os.Getenv(webhookVariable), "explain", "*.example.org", "--url=http://127.0.0.1:8080")
+	out, err := explain.CombinedOutput()
+	for _, want := range []string{"203.0.113.10", "only under tls or in a listener"} {
+		if !strings.Contains(string(out), want) {
+			t.Errorf("want %q, got %v:\n%s", want, err, out)
+		}
+	}
 }
 
 // The apex cannot be an alias, so it gets the addresses of the ingress controller's Service.

@@ -146,6 +146,8 @@ type Claim struct {
 	OnlyInTLS []string
 	// InheritsHosts is true for a Route that names no host, so that its Hosts are those of its listeners.
 	InheritsHosts bool
+	// IsCatchAll is true for an object that has a backend for the hosts that it inherits, or for those in OnlyInTLS.
+	IsCatchAll bool
 	// IsTerminating is true for an object that was deleted, and waits for its finalizers.
 	IsTerminating bool
 	// HidesLoadBalancer is true for a Service that publishes its spec.externalIPs instead of the different address of its load balancer.
@@ -233,9 +235,10 @@ func (c *Claim) Names(host string) bool {
 	return found
 }
 
-// ImpliesWildcard reports whether the host is a wildcard that the object only has from its certificate or from a Gateway's listener.
+// ImpliesWildcard reports whether the host is a wildcard that the object only has from its certificate or from a Gateway's listener, and
+// for which it has no backend.
 func (c *Claim) ImpliesWildcard(host string) bool {
-	return strings.HasPrefix(host, "*.") && (c.InheritsHosts && c.Names(host) || slices.Contains(c.OnlyInTLS, host))
+	return strings.HasPrefix(host, "*.") && !c.IsCatchAll && (c.InheritsHosts && c.Names(host) || slices.Contains(c.OnlyInTLS, host))
 }
 
 // Requests reports whether the object requests the host, even if it is a Route that no Gateway accepts now.

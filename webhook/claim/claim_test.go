@@ -32,6 +32,7 @@ func TestImpliesWildcard(t *testing.T) {
 	}{
 		"a rule":           {claim.Claim{Hosts: hosts}, false},
 		"a certificate":    {claim.Claim{Hosts: hosts, OnlyInTLS: hosts}, true},
+		"a catch-all":      {claim.Claim{Hosts: hosts, InheritsHosts: true, IsCatchAll: true}, false},
 		"a listener":       {claim.Claim{Hosts: hosts, InheritsHosts: true}, true},
 		"another listener": {claim.Claim{Hosts: []string{www}, InheritsHosts: true}, false},
 	} {

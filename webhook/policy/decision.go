@@ -13,7 +13,7 @@ type Decision struct {
 	View   string
 	Host   string
 	Action Action         // Rewrite, Keep, Drop or Hold
-	Rule   int            // index of the view's rule that decided; otherwise NoRule, Override, Refused or NoAddress
+	Rule   int            // index of the view's rule that decided; otherwise NoRule, Override, Refused, NoAddress or Implied
 	Name   string         // name of that rule, if it has one
 	Target string         // the name of the target to which the host is rewritten, or the values of the override
 	Claims []*claim.Claim // all claims that request the host, sorted; must not be modified
@@ -34,8 +34,9 @@ const (
 	Override  = -2 // an annotation on one of the claims decided
 	Refused   = -3 // no claim is allowed to use the name
 	NoAddress = -4 // the view may publish none of the addresses; records of other types are not affected
+	Implied   = -5 // a local view omits a wildcard that is only in a certificate or a listener
 
-	superseded = -5 // the claim is not published, because another one is preferred
+	superseded = -6 // the claim is not published, because another one is preferred
 )
 
 // Detail is the part of a Decision that only few hosts have.
@@ -67,7 +68,7 @@ func (d Decision) String() string {
 	}
 	b.WriteString(d.Host + ": " + d.Outcome())
 	matchesNoRule := d.Rule == NoRule && d.Action != Hold
-	endsWithRemark := matchesNoRule || d.Rule == Refused || d.Rule == NoAddress // as in "keep, no rule matches"
+	endsWithRemark := matchesNoRule || d.Rule == Refused || d.Rule == NoAddress || d.Rule == Implied // as in "keep, no rule matches"
 	if endsWithRemark {
 		b.WriteString(",")
 	}
@@ -100,6 +101,8 @@ func (d *Decision) Outcome() string {
 		return what
 	case d.Rule == Refused:
 		what += ", not allowed"
+	case d.Rule == Implied:
+		what += ", the wildcard is only under tls or in a listener"
 	case d.Rule == Override:
 		what += " by annotation"
 	case d.Rule == NoRule:

@@ -19,7 +19,7 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	switch {
 	case isHeld:
 		out.Action = Hold
-	case decided.winner.rank == Refused, decided.winner.rank == Override, decided.winner.rank == NoAddress:
+	case slices.Contains([]int{Refused, Override, NoAddress, Implied}, decided.winner.rank):
 		out.Rule = decided.winner.rank // no rule has decided, so Rule gets this negative constant instead of an index
 	case decided.winner.rule != nil:
 		out.Rule, out.Name = decided.winner.rule.index, decided.winner.rule.name

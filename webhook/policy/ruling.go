@@ -107,6 +107,9 @@ func (req *requestInView) possibleOutcomes(buffer []outcome) []outcome {
 //   - yes: it matches, so the rules after it are not considered.
 func (req *requestInView) ruleOutcomes(atLeast certainty, buffer []outcome) []outcome {
 	out := buffer[:0]
+	if req.claim.ImpliesWildcard(req.host.name) && req.host.run.isLocal(req.view.name) { // it would hide all names that are hosted elsewhere
+		return append(out, outcome{action: Drop, rank: Implied})
+	}
 	addIfNew := func(o outcome) {
 		o = req.withOverrides(o)
 		if !slices.ContainsFunc(out, func(b outcome) bool { return b.hasSameEffect(&o) }) {

@@ -271,7 +271,7 @@ func (round *decisionRound) store(d *policy.Decision) (isNew bool) {
 func needsDroppedNotice(d *policy.Decision) bool {
 	excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
 	isDenied := d.Rule == policy.Refused
-	return excludes && !isDenied
+	return excludes && !isDenied && d.Rule != policy.Implied // a wildcard certificate is no request for a name
 }
 
 // end stores the decisions in the decisionLog, and their numbers in the metrics.

@@ -24,9 +24,8 @@ externalDNS. Every file of this chart calls it first, and only the first call ha
 {{- end -}}
 {{- end -}}
 {{- if and .coreDNS (eq $count 1) -}}
-{{- /* Nobody else writes these zones, and each new pod builds them again. So they need neither a unique owner nor deletion limits. */ -}}
+{{- /* Nobody else writes these zones, and each new pod builds them again. So they need no unique owner. */ -}}
 {{- $_ := set .Values.externalDNS "txtOwnerId" (.Values.externalDNS.txtOwnerId | default .Release.Name) -}}
-{{- $_ := set .Values.config "rails" (mergeOverwrite (dict "deleteAfter" "0s" "maxDeleteMin" 999999) (.Values.config.rails | default dict)) -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

@@ -16,11 +16,11 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// The settings of the chart for backend coredns, for a directory and a port.
+// The settings of the chart for backend coredns that affect a change, for a directory and a port.
 const (
 	ownNamesCorefile = appsZone + ":%[2]d {\n bind 127.0.0.1\n file %[1]s/db." + appsZone + " {\n reload 200ms\n }\n}\n"
 	ownNamesConfig   = "views: [{name: default, zones: [" + appsZone + "], prefer: [ingress, service],\n" +
-		"  backend: {file: {directory: %s, localServer: ns.*}}}]\nrails: {deleteAfter: 0s, maxDeleteMin: 999999}\n"
+		"  backend: {file: {directory: %s, localServer: ns.*}}}]\n"
 	ownNamesTemplate = `--fqdn-template={{if eq .Kind "Service"}}{{.Name}}.{{.Namespace}}.` + appsZone + `{{end}}`
 )
 

@@ -125,6 +125,7 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 		out.hosts = r.routeHosts(m, spec.Hostnames)
 	}
 	out.base.InheritsHosts = slices.Contains(out.hosts, hostsOfListeners)
+	out.base.IsCatchAll = out.base.InheritsHosts && len(spec.backends()) > 0
 	r.setServices(out.base, spec.backends())
 	out.parents, out.base.UnresolvedRefs = readParents(m.Namespace, spec, status)
 	out.base.IsUnexposed = len(spec.ParentRefs) == 0

@@ -123,6 +123,7 @@ type object struct {
 	NodePort     bool   // a Service has the address of a node
 	ClusterIP    bool   // a Service only has an address in the cluster, which external-dns does not publish
 	ExternalName string // a Service is an alias of this host
+	Certificate  string // a host that an Ingress has under tls
 	Text         string // a TXT record of a DNSEndpoint
 	Labels       map[string]string
 	Annotations  map[string]string

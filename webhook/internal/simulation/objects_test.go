@@ -326,6 +326,9 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 		if o.Class != "" {
 			spec["ingressClassName"] = o.Class
 		}
+		if o.Certificate != "" {
+			spec["tls"] = list{fields{"hosts": list{o.Certificate}}}
+		}
 		return spec, loadBalancer(addresses)
 	case "crd":
 		return m.dnsEndpoint(o), nil

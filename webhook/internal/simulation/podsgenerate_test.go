@@ -27,6 +27,11 @@ func generatePods(seed uint64) *history {
 		h.Objects = append(h.Objects, *owner)
 		h.Steps = slices.Insert(h.Steps, 0, step{Put: &older, Wait: pick(g, 0, 12*time.Second)})
 	}
+	for _, s := range h.Steps {
+		if s.Put != nil && s.Put.Kind == "ingress" && !s.Put.Templated {
+			s.Put.Certificate = maybe(g, 20, "*.apps."+parentZone)
+		}
+	}
 	return h
 }
 

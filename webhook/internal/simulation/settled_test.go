@@ -60,6 +60,9 @@ func (o object) hosts() []string {
 	if o.Templated {
 		all = []string{o.Name + "." + parentZone}
 	}
+	if o.Certificate != "" {
+		all = append(all, o.Certificate)
+	}
 	for key, value := range o.Annotations {
 		if strings.HasSuffix(key, "/hostname") {
 			all = append(all, strings.TrimSuffix(value, "."))

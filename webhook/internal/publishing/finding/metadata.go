@@ -150,7 +150,7 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadata
 	prefix, name := k.split(key)
 	intendedName := nearestName(name)
 	if isOverride(name) {
-		if prefix == annotation.Prefix || prefix == annotation.AlphaPrefix {
+		if isStandard(prefix) {
 			return None, "" // the rules check these overrides
 		}
 		intendedName = name
@@ -161,6 +161,8 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadata
 
 	keyInEffect := k.keyFor(c, intendedName)
 	switch {
+	case keyInEffect == "" && isStandard(prefix) && !isStandard(k.Prefixes[0]): // a custom prefix separates two installations
+		return ForOthers, "is for another external-dns: this one reads " + k.Prefixes[0] + intendedName
 	case keyInEffect == "":
 		return Mistake, "is ignored: it must be " + k.Prefixes[0] + intendedName
 	case keyInEffect == key:
@@ -171,6 +173,11 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string, isUnused func(metadata
 		return Mistake, fmt.Sprintf("is ignored, because %s has another value: keep one of them", keyInEffect)
 	}
 	return ForOthers, "is ignored, because this external-dns reads " + keyInEffect + ", which has another value"
+}
+
+// isStandard reports whether a prefix is one of external-dns's two defaults.
+func isStandard(prefix string) bool {
+	return prefix == annotation.Prefix || prefix == annotation.AlphaPrefix
 }
 
 // keyFor returns the annotation of an object from which external-dns reads a setting, or "".

@@ -157,6 +157,15 @@ func TestWhyNotRequestedBlamesNoOtherMistake(t *testing.T) {
 	}
 }
 
+func TestStandardAnnotationsAreForOthersWithACustomPrefix(t *testing.T) {
+	c := ingress(map[string]string{alpha + "target": "203.0.113.10"})
+	for read, want := range map[string]Kind{"lan.example.org/": ForOthers, prefix: Mistake} {
+		if got, why := (Keys{Prefixes: []string{read}}).checkAnnotation(c, alpha+"target", nil); got != want {
+			t.Errorf("with %s: got kind %d (%s), want %d", read, got, why, want)
+		}
+	}
+}
+
 func TestMistakesOfGateway(t *testing.T) {
 	const prefix = "external-dns.kubernetes.io/"
 	for names, want := range map[string]int{"target": 0, "target cloudflare-proxied": 1, "ttl aws-weight": 2, "aws-weight hostname ttl": 0} {
