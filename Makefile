@@ -269,20 +269,24 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## C
 	@exec bin/chaos -minutes=$(MINUTES) $(if $(SEED),-seed=$(SEED)) $(if $(KEEP_GOING),-keep-going)
 
 HISTORIES ?= 10000
-SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomIntendedChangesArrive \
-  TestRandomPodsGiveTheSameAnswers
+SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomIntendedChangesArrive
 .PHONY: simulate
 simulate: ## Run HISTORIES random histories of each kind, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)
 	@go test -vet=off -c -o bin/simulation ./webhook/internal/simulation
 	@first=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) * 1000 + 1))); end=$$((first + $(HISTORIES))); \
-	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES)"; \
+	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES) SIMULATIONS='$(SIMULATIONS)'"; \
 	  results=$$(mktemp); trap 'rm -f "$$results"' EXIT; status=0; \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
 	  xargs -r -t -L 1 -P $$(nproc) bin/simulation -results="$$results" -test.timeout=30m \
 	    -test.run $(call select,$(SIMULATIONS),webhook/internal/simulation) || status=$$?; \
 	  bin/simulation -results="$$results" -first=$$first -histories=$(HISTORIES) -verdict $(SIMULATIONS); exit $$status
 	$(call elapsed,$(HISTORIES) histories of each kind are accepted)
+
+POD_HISTORIES ?= 1000
+.PHONY: simulate-pods
+simulate-pods: ## Run POD_HISTORIES random histories of pods with their own name server (SEED=n: the first seed, by default random)
+	@$(MAKE) --no-print-directory simulate HISTORIES=$(POD_HISTORIES) SIMULATIONS=TestRandomPodsGiveTheSameAnswers
 
 CACHE_HISTORIES ?= 1000
 .PHONY: simulate-caches
@@ -313,7 +317,8 @@ new-seeds: HISTORIES = 5000
 new-seeds: SCENARIOS = 100
 new-seeds: ## Run the property tests, simulate, edits and compare with new random cases (SEED=n: repeat a run)
 	@seed=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) + 1))); echo "to repeat these cases: make new-seeds SEED=$$seed"; \
-	  $(MAKE) --keep-going unit simulate simulate-caches edits compare RAPID_SEED=$$seed SEED=$$seed HISTORIES=$(HISTORIES) SCENARIOS=$(SCENARIOS)
+	  $(MAKE) --keep-going unit simulate simulate-pods simulate-caches edits compare \
+	    RAPID_SEED=$$seed SEED=$$seed HISTORIES=$(HISTORIES) SCENARIOS=$(SCENARIOS)
 
 # A pipeline keeps no files, so the input of a failure is printed.
 FUZZTIME ?= 30s

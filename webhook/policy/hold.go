@@ -147,7 +147,7 @@ func (p *publisher) existing(requested *rec, ofType func(string) bool) (matching
 	if p.host.run.facts.Published == nil {
 		return nil, &UnpublishedError{View: p.view.name, Host: p.host.name, Reason: p.verdict.reason}
 	}
-	if p.host.isStateless(p.view) && !p.verdict.winner.isMeasured() {
+	if p.host.isStateless(p.view) && !p.isMeasured {
 		return nil, nil
 	}
 	if !p.fetched {

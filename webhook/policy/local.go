@@ -39,9 +39,3 @@ func (h *host) published(v *view) []*endpoint.Endpoint {
 	}
 	return h.run.facts.Published(v.name, h.name)
 }
-
-// isMeasured reports whether the values of an outcome come from health checks or from the detection of a site's address, and not from
-// objects. Without a result, even a local view keeps what it has.
-func (o *outcome) isMeasured() bool {
-	return o.action == Rewrite && (o.answer.checked || o.answer.isOfSite())
-}

@@ -23,6 +23,7 @@ type publisher struct {
 
 	withoutGateway bool                 // a record has no address of a Gateway that its rule matches
 	unmapped       []string             // the values that a target with nat has no mapping for
+	isMeasured     bool                 // the addresses depend on health checks or a detection; without a result, even a local view keeps them
 	fetched        bool                 // published has been read
 	published      []*endpoint.Endpoint // the existing records of the host in the view
 }

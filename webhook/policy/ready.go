@@ -193,6 +193,7 @@ func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
 	if !a.checked || p.host.run.facts.Check == nil {
 		return a, nil
 	}
+	p.isMeasured = true
 	v4, err := p.healthyOfFamily(rc, a, endpoint.RecordTypeA)
 	if err != nil {
 		return nil, err

@@ -68,7 +68,7 @@ func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
 		p.emitAnswer(recs, values)
 		return nil
 	}
-	p.verdict.reason = why
+	p.verdict.reason, p.isMeasured = why, true
 	cnames, err := p.existing(&recs[0], onlyType(endpoint.RecordTypeCNAME))
 	if err != nil {
 		return err

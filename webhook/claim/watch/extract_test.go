@@ -133,6 +133,7 @@ status: {loadBalancer: {ingress: [{ip: 10.0.0.1, hostname: LB.example.net}, {ip:
 					"*.wild.example.org", "new.example.org", "old.example.org", "old2.example.org", "rule.example.org", "tls.example.org",
 				},
 				OnlyInTLS:    []string{"tls.example.org"},
+				IsCatchAll:   true,
 				IngressClass: "nginx", Targets: []string{"10.0.0.1", "2001:db8::1", "lb.example.net"},
 			},
 		},

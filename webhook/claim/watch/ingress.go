@@ -68,16 +68,6 @@ type ingressSpec struct {
 	} `json:"tls"`
 }
 
-// servesAnyHost reports whether the Ingress has a rule without a host, or only a default backend.
-func (s *ingressSpec) servesAnyHost() bool {
-	for _, rule := range s.Rules {
-		if rule.Host == "" {
-			return true
-		}
-	}
-	return len(s.Rules) == 0
-}
-
 // readIngress reads an Ingress. Its hosts come from its rules, its TLS section and the hostname annotation, unless the annotation
 // ingress-hostname-source restricts these sources.
 func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) object {
@@ -85,10 +75,11 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 	inStatus := status.targets()
 	c.Targets = firstNonNil(r.targetAnnotation(m), inStatus)
 	defined, inTLS := spec.hosts()
+	servesAnyHost := len(defined) == 0 || slices.Contains(defined, "") // by its default backend, or by a rule without a host
 	r.setSpecHosts(c, m, append(defined, inTLS...)...)
 	if !r.isIgnored(m) {
 		r.setIngressHosts(c, m, defined, inTLS)
-		c.IsCatchAll = len(c.OnlyInTLS) > 0 && spec.servesAnyHost()
+		c.IsCatchAll = len(c.OnlyInTLS) > 0 && servesAnyHost
 		c.Pending = c.Targets == nil
 		r.setWithoutAddress(c)
 		r.setIngressServices(c, spec)

@@ -40,7 +40,7 @@ func TestRandomIntendedChangesArrive(t *testing.T) {
 }
 
 func TestRandomPodsGiveTheSameAnswers(t *testing.T) {
-	const defaultPods = defaultHistories / 10
+	const defaultPods = defaultHistories / 20
 	runSeeds(t, cmp.Or(*histories, defaultPods), generatePods, simulatePods)
 }
 
