@@ -77,7 +77,8 @@ listings of the other webhook, such as Cloudflare's provider.
 - Each name has an address record and an ownership record.
 - The peer lists fewer names if 100,000 would take it minutes. The ratio then understates the difference.
 - The limit does the same work without any safety checks. It is not tuned, so ours can be slightly faster. For a new object, it is
-  external-dns's own part: the time between the existing records and its requests, with a webhook that does nothing.
+  external-dns's own part: the time between the existing records and its requests, with a webhook that does nothing. For the
+  resources of a pod, it is what external-dns uses in that pod.
 - For the first synchronization and the hub's address, the two limits add up: external-dns encodes all changes before it sends the first.
 - The CPU while nothing changes is measured from one synchronization to the next, with the chart's ` + "`--idle-wait`" + `.
   Each one decides all names again. In between, the webhook polls the zone, and Go collects garbage every two minutes.

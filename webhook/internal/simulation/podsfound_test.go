@@ -3,6 +3,7 @@ package simulation
 import (
 	"log/slog"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -32,7 +33,8 @@ func TestPodsAgreeWhereASharedViewRemembers(t *testing.T) {
 		"alias, text":   withoutRules().withSources("ingress", "crd").withObjects(alias).then(step{Put: &text}),
 		"text, alias":   withoutRules().withSources("ingress", "crd").withObjects(text).then(step{Put: &alias}),
 		"target without an address": withRules(toHub()).withObjects(front).then(loses("edge")).where(func(h *history) {
-			h.Config.Targets["hub"] = policy.Target{Service: &policy.Object{Namespace: "infra", Name: "edge"}, Check: &policy.Check{TCP: 443}}
+			check := &policy.Check{TCP: 443, Every: 3 * time.Second, Failures: 2}
+			h.Config.Targets["hub"] = policy.Target{Service: &policy.Object{Namespace: "infra", Name: "edge"}, Check: check}
 		}),
 		"older object of another team": withoutRules().withObjects(front, rival).where(func(h *history) { h.Config.Names.Exclusive = true }).
 			then(step{Put: new(ingress("o1", shop, "10.1.0.1"))}, step{Restart: true}, loses("o1"), loses("o2")),
