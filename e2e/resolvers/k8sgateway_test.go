@@ -28,6 +28,7 @@ func TestObjectsOfK8sGateway(t *testing.T) {
 		{loadBalancer("wildcard", own, hostname+`"*.apps.example.org"}`), names{"shop.apps": own}},
 		{loadBalancer("apex", own, hostname+"example.org}"), names{"example.org.": own}},
 		{loadBalancer("older", own, public+"hostname: db.example.org}"), names{"db": own, "older.default": ""}},
+		{loadBalancer("lines", own, hostname+`"one.example.org,\ntwo.example.org\n"}`), names{"one": own, "two": own}},
 		{loadBalancer("both", own, public+"hostname: wan.example.org, coredns.io/hostname: in.example.org}"), names{"in": own, "wan": ""}},
 		{loadBalancer("target", own, public+"target: 203.0.113.10}"), names{"target.default": own}},
 		{loadBalancer("ignored", own, ignored), names{"ignored.default": ""}},

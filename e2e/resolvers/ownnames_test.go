@@ -66,6 +66,14 @@ config:
 	}
 }
 
+// These are the values for k3s.
+func TestNameServerAtTheAddressOfANodeHasItsName(t *testing.T) {
+	const values = "coredns: {service: {type: NodePort, externalIPs: [" + nameServer + "]}}"
+	p := newPod(newNetwork(t), "own-names", values, ingress("*", "10.1.0.1", "", ""))
+	p.expect(names{"dns-webhook-dns.dns": nameServer})
+	p.expect(names{"shop": "10.1.0.1"})
+}
+
 // The apex cannot be an alias, so it gets the addresses of the ingress controller's Service.
 func TestApexAtALoadBalancerWithAHostName(t *testing.T) {
 	p := newPod(newNetwork(t), "own-names", "externalDNS: {extraArgs: [--resolve-service-load-balancer-hostname]}",

@@ -16,6 +16,7 @@ webhook:
       {{else if eq .Kind "Service"}}
       {{if or (eq .Spec.Type "LoadBalancer") (eq (index .Annotations "k8s-gateway.dns/resolve-endpoints") "true")}}
       {{$annotated := or (index .Annotations "coredns.io/hostname") (index .Annotations "external-dns.alpha.kubernetes.io/hostname")}}
-      {{$names = print (or $annotated (print .Name "." .Namespace)) "," | toLower | replace " " "" | replace ".," "," | replace ",," ","}}
+      {{$names = print (or $annotated (print .Name "." .Namespace)) "," | toLower}}
+      {{$names = $names | replace " " "" | replace "\n" "" | replace ".," "," | replace ",," ","}}
       {{end}} {{end}}
       {{$names | replace "," (print "." $zone ",") | replace (print $zone "." $zone ",") (print $zone ",")}}

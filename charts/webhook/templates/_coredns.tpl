@@ -58,6 +58,20 @@
         answer "{{ $zone }}. 0 IN NS {{ include "webhook.coreDNSName" $ }}.{{ $.Release.Namespace }}.{{ $zone }}."
         fallthrough
     }
+    {{- with $.Values.coredns.service.externalIPs }}
+    # external-dns only gives the server's own name to a load balancer, and BIND drops the glue record of a missing name.
+    hosts /dev/null {
+        {{- range . }}
+        {{- if not (include "webhook.isAddress" (toString .)) }}
+        {{- fail (printf "coredns.service.externalIPs: %q: must be an IP address, such as 10.0.0.11" (toString .)) }}
+        {{- end }}
+        {{ . }} {{ include "webhook.coreDNSName" $ }}.{{ $.Release.Namespace }}.{{ $zone }}
+        {{- end }}
+        ttl 300
+        reload 0
+        fallthrough
+    }
+    {{- end }}
     file /var/lib/spokedns-zones/db.{{ $zone }} {
         reload 200ms
         {{- if $.coreDNS.forward }}
