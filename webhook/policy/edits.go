@@ -26,8 +26,7 @@ func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.
 // Edits compares the rules with earlier ones, and returns the dangling edits for Facts.Dangling, and the memory for the next call.
 // It exists for package view.
 func (p Parts) Edits(earlier ruleedit.Memory) ([]ruleedit.Dangling, ruleedit.Memory) {
-	objects := &inventory{p.run.policy, p.run.facts.Claims}
-	selections := slices.DeleteFunc(slices.Clone(p.run.policy.selections), func(r ruleedit.Rule) bool { return p.run.isLocal(r.View) })
+	selections, objects := p.run.policy.selections, &inventory{p.run.policy, p.run.facts.Claims}
 	ofConditions, next := earlier.FollowingEdits(selections).Compare(selections, objects)
 	ofTargets, next := next.CompareTargets(selections, ruleTargets{p.run, objects})
 	return append(ofConditions, ofTargets...), next

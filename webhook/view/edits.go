@@ -80,10 +80,10 @@ type editMonitor struct {
 	save      func(ctx context.Context)                         // see Config.Save
 }
 
-// find returns the edits that are dangling now.
+// find returns the edits that are dangling now, and hold names.
 func (m *editMonitor) find(facts policy.Facts) []ruleedit.Dangling {
 	dangling, _ := m.compare(facts)
-	return dangling
+	return slices.DeleteFunc(dangling, func(d ruleedit.Dangling) bool { return facts.Local(d.Rule.View) })
 }
 
 // compare returns the dangling edits, and the memory for the next comparison. It stores nothing.
@@ -103,7 +103,14 @@ func (m *editMonitor) accept(ctx context.Context, facts policy.Facts) {
 	alreadyWarned := m.notes()
 	dangling, nextMemory := m.compare(facts)
 	m.earlier.set(nextMemory, dangling)
-	for _, message := range m.notes() {
+	var applied []string
+	for _, d := range dangling {
+		if facts.Local(d.Rule.View) { // it holds no name that a user could confirm
+			m.earlier.accept(d)
+			applied = append(applied, d.Problem()+". The name server in the pod applies the edit at once, so revert it if names are missing")
+		}
+	}
+	for _, message := range append(m.notes(), applied...) {
 		if slices.Contains(alreadyWarned, message) {
 			continue
 		}

@@ -9,9 +9,14 @@ import (
 )
 
 // IsLocal reports whether each replica has its own copy of the view's zones, for a name server that runs beside it.
-func IsLocal(v config.View) bool {
-	c, isFile := v.Backend.Settings.(*zonefile.Config)
-	return isFile && c.LocalServer != ""
+func IsLocal(v config.View) bool { return LocalServer(v) != "" }
+
+// LocalServer returns the host name of that server, with * for the zone, or "" if the view is not local.
+func LocalServer(v config.View) string {
+	if c, isFile := v.Backend.Settings.(*zonefile.Config); isFile {
+		return c.LocalServer
+	}
+	return ""
 }
 
 // CreateLocalZones creates the missing files of local views, so that their server can answer before the first name is published.

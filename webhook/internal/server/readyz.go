@@ -18,7 +18,7 @@ type readyzHandler struct {
 	ready        func() (notes []string, err error) // returns notes for the response, or why the webhook is not ready
 	drained      func() error                       // returns why external-dns may still have records to delete
 	published    func() error                       // returns why the local views may lack names
-	isLeader     func() bool                        // is also true without an election
+	hasPeers     bool                               // other replicas run beside this one, and not only during an upgrade
 	readable     func() map[string]bool             // which views can be read, for other replicas; nil without an election
 	replacement  replacementCheck                   // keeps a new replica unready while it would work worse than the leader
 	synchronized atomic.Bool                        // external-dns has begun a synchronization
@@ -54,9 +54,9 @@ func (z *readyzHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		err = z.check(requirement)
 	}
-	// An older answer of the local name server is better than none, but not better than that of the leader.
-	leavesAnswersToLeader := errors.Is(err, view.ErrLocalWrite) && !z.isLeader()
-	if err != nil && requirement == "published" && z.hasPublished.Load() && !leavesAnswersToLeader {
+	// An older answer of the local name server is better than none, but not better than that of another replica.
+	leavesAnswersToPeers := z.hasPeers && errors.Is(err, view.ErrLocalWrite)
+	if err != nil && requirement == "published" && z.hasPublished.Load() && !leavesAnswersToPeers {
 		notes, err = append(notes, err.Error()), nil
 	}
 	if err != nil {

@@ -79,18 +79,18 @@ func TestReadyzStaysReadyOncePublished(t *testing.T) {
 	}
 }
 
-func TestOnlyTheLeaderStaysReadyWithAZoneThatItCannotWrite(t *testing.T) {
-	for isLeader, want := range map[bool]int{true: http.StatusOK, false: http.StatusServiceUnavailable} {
+func TestOnlyASingleReplicaStaysReadyWithAZoneThatItCannotWrite(t *testing.T) {
+	for hasPeers, want := range map[bool]int{false: http.StatusOK, true: http.StatusServiceUnavailable} {
 		z := &readyzHandler{
 			ready:     func() ([]string, error) { return nil, nil },
 			published: func() error { return view.ErrLocalWrite },
-			isLeader:  func() bool { return isLeader },
+			hasPeers:  hasPeers,
 		}
 		z.hasPublished.Store(true)
 		w := httptest.NewRecorder()
 		z.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz?require=published", nil))
 		if w.Code != want {
-			t.Errorf("leader %t: got %d %q, want %d", isLeader, w.Code, w.Body, want)
+			t.Errorf("peers %t: got %d %q, want %d", hasPeers, w.Code, w.Body, want)
 		}
 	}
 }

@@ -196,7 +196,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 	}
 	s.startReplacementCheck(ctx)
 	s.readyz.drained = func() error { return s.Current().Provider().Drained() }
-	s.readyz.isLeader = s.leadership.mayWrite
+	s.readyz.hasPeers = f.Server.Lease != "" && !f.Server.SingleReplica
 	s.readyz.published = func() error { return s.Current().Provider().Published() }
 
 	return func() {

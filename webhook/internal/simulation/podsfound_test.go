@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,8 +42,12 @@ func TestPodsAgreeWhereASharedViewRemembers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h.Installation.LocalView = true
-			for _, v := range simulatePods(t, h, slog.New(slog.DiscardHandler)) {
+			var log strings.Builder
+			for _, v := range simulatePods(t, h, slog.New(slog.NewTextHandler(&log, nil))) {
 				t.Errorf("%q: %s", v.property, v.message)
+			}
+			if warns := strings.Contains(log.String(), "applies the edit at once"); warns != (name == "mistyped rule") {
+				t.Errorf("a warning of an edit: got %t", warns)
 			}
 		})
 	}

@@ -13,8 +13,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/spokedns/spokedns/listwatch"
-	"github.com/spokedns/spokedns/webhook/backend/zonefile"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 )
 
@@ -50,10 +50,8 @@ func (d *doctor) checkLocalServer(ctx context.Context, v config.View, r *report)
 
 // serviceOf returns the Service of a view's local server, if the chart has named that server, as in dns-webhook-dns.NAMESPACE.*.
 func serviceOf(v config.View) (namespace, name string) {
-	if files, isFile := v.Backend.Settings.(*zonefile.Config); isFile {
-		if labels := strings.Split(files.LocalServer, "."); len(labels) == 3 && strings.HasSuffix(labels[0], "-dns") && labels[2] == "*" {
-			return labels[1], labels[0]
-		}
+	if labels := strings.Split(backendkind.LocalServer(v), "."); len(labels) == 3 && strings.HasSuffix(labels[0], "-dns") && labels[2] == "*" {
+		return labels[1], labels[0]
 	}
 	return "", ""
 }

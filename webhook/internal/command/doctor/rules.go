@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -48,7 +49,11 @@ func (d *doctor) checkPaused(r *report) {
 		paused = append(paused[:maxPausedNamed], fmt.Sprintf("%d more", len(paused)-maxPausedNamed))
 	}
 	if len(paused) > 0 {
-		r.add(warning, "objects", "the names of "+strings.Join(paused, ", ")+" are paused, and are not updated",
+		effect := "are not updated"
+		if slices.ContainsFunc(d.file.Views, backendkind.IsLocal) {
+			effect = "only the name server in the pod updates them"
+		}
+		r.add(warning, "objects", "the names of "+strings.Join(paused, ", ")+" are paused, and "+effect,
 			"remove the annotation "+d.rules.AnnotationKey("webhook-pause")+" when the incident is over")
 	}
 }
