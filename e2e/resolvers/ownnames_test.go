@@ -17,16 +17,16 @@ const (
 	withForward = "backend: {coredns: {forward: [" + publicServer + "]}}\n"
 )
 
-// The name in the zone's NS record does not exist here, as with views.
 func TestOwnNames(t *testing.T) {
 	p := newPod(newNetwork(t), "own-names", twoZones, "")
+	p.setOwnLoadBalancer(`{"ip": "` + nameServer + `"}`)
 	p.publish(names{"example.org.": "10.1.0.30"})
 	p.expect(names{"example.org.": "10.1.0.30", "blog": ""})
 	p.checkAllKinds(p)
 	p.expectQuiet()
 }
 
-// The name in the zone's NS record is an alias here, as on EKS.
+// The server's own name is an alias here, as on EKS.
 func TestOwnNamesWithForward(t *testing.T) {
 	p := newPod(newNetwork(t), "own-names", twoZones+withForward, "")
 	p.setOwnLoadBalancer(`{"hostname": "dns-lb.example.net"}`)
@@ -38,6 +38,7 @@ func TestOwnNamesWithForward(t *testing.T) {
 	p.checkAllKinds(p)
 }
 
+// With views, the name in the zone's NS record does not exist.
 func TestImpliedWildcardsAreOnlyInOtherViews(t *testing.T) {
 	const views = `
 externalDNS: {sources: [ingress, gateway-httproute]}
@@ -70,7 +71,7 @@ config:
 func TestNameServerAtTheAddressOfANodeHasItsName(t *testing.T) {
 	const values = "coredns: {service: {type: NodePort, externalIPs: [" + nameServer + "]}}"
 	p := newPod(newNetwork(t), "own-names", values, ingress("*", "10.1.0.1", "", ""))
-	p.expect(names{"dns-webhook-dns.dns": nameServer})
+	p.expect(names{"dns-webhook-dns.default": nameServer})
 	p.expect(names{"shop": "10.1.0.1"})
 }
 

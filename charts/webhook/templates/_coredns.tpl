@@ -51,13 +51,8 @@
         expr true
     }
     loadbalance
-    # Resolvers must keep the parent zone's delegation, because the name in this zone's NS record can be missing, or an alias.
+    # Resolvers keep the parent zone's delegation, because the name in this zone's NS record can be missing.
     minimal
-    template IN NS {
-        match ^{{ regexQuoteMeta $zone }}\.$
-        answer "{{ $zone }}. 0 IN NS {{ include "webhook.coreDNSName" $ }}.{{ $.Release.Namespace }}.{{ $zone }}."
-        fallthrough
-    }
     {{- with $.Values.coredns.service.externalIPs }}
     # external-dns only gives the server's own name to a load balancer, and BIND drops the glue record of a missing name.
     hosts /dev/null {

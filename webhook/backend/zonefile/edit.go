@@ -42,7 +42,7 @@ func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, er
 	for _, e := range edits {
 		key := e.Key()
 		lines, err := z.parseFile(z.path, []byte(recordLines(e.After)))
-		if err != nil {
+		if err := cmp.Or(err, z.followAlias(c, e, served)); err != nil {
 			return nil, fmt.Errorf("%w: %w", errUnfit, err)
 		}
 		if !z.isResultOf(e, lines) {

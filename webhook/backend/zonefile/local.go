@@ -7,7 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"github.com/spokedns/spokedns/webhook/backend"
 )
 
 // readableForAll is the mode of new files. The server and commands can run as other users.
@@ -17,8 +20,33 @@ const readableForAll = 0o644
 // seconds, because users often ask for a name just before they publish it. That is also the TTL of the SOA record, because CoreDNS
 // does not lower it in negative answers.
 func (z *zone) firstContent() []byte {
-	server := strings.TrimSuffix(strings.Replace(z.cfg.LocalServer, "*", z.name, 1), ".")
-	return fmt.Appendf(nil, "@ 5 IN SOA %s. hostmaster.%s. 1 7200 3600 1209600 5\n@ 3600 IN NS %[1]s.\n", server, z.name)
+	return fmt.Appendf(nil, "@ 5 IN SOA %s. hostmaster.%s. 1 7200 3600 1209600 5\n@ 3600 IN NS %[1]s.\n", z.serverName(), z.name)
+}
+
+// serverName returns the canonical name of the local server, or "".
+func (z *zone) serverName() string {
+	return strings.ToLower(strings.TrimSuffix(strings.Replace(z.cfg.LocalServer, "*", z.name, 1), "."))
+}
+
+// followAlias replaces the zone's NS record if an edit changes an alias at the name of the local server. That name is an alias if its load
+// balancer has a host name, and an NS record must not point to one (RFC 2181 §10.3). NS records that a user has written stay.
+func (z *zone) followAlias(c *content, e edit, changed replacements) error {
+	if e.Key() != (backend.Key{Name: z.serverName(), Type: "CNAME"}) {
+		return nil
+	}
+	nameWith := func(alias *entry) string {
+		if alias == nil {
+			return z.serverName() + "."
+		}
+		return alias.Set.Values[0] + "."
+	}
+	key := backend.Key{Name: z.name, Type: "NS"}
+	if slices.ContainsFunc(c.served.records, func(r record) bool { return r.key == key && r.value() != nameWith(e.Before) }) {
+		return nil
+	}
+	line, err := z.parseFile(z.path, fmt.Appendf(nil, "%s. 3600 IN NS %s\n", z.name, nameWith(e.After)))
+	changed[key] = line.records
+	return err
 }
 
 // Create creates the file of a zone for a local server. From an existing file, it moves the ownership records to their own file. Without

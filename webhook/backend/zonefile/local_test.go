@@ -43,6 +43,30 @@ func TestMissingFileOfALocalServerIsCreated(t *testing.T) {
 	expectInFile("a.example", "www.a.example. 300 IN A 10.0.0.1\n")
 }
 
+func TestNSRecordOfALocalServerIsNoAlias(t *testing.T) {
+	t.Parallel()
+	aliasTo := func(target string) *backend.RRset {
+		return &backend.RRset{Key: backend.Key{Name: "ns.db.example", Type: "CNAME"}, Values: []string{target}}
+	}
+	first, second := aliasTo("lb1.example.net"), aliasTo("lb2.example.net")
+	for file, want := range map[string][]string{
+		"":       {"lb1.example.net", "lb2.example.net", "ns.db.example"},
+		smallest: {"ns1.example.net", "ns1.example.net", "ns1.example.net"},
+	} {
+		directory := t.TempDir()
+		if file != "" {
+			save(t, filepath.Join(directory, "db.db.example"), file)
+		}
+		b := openLocal(t, directory)
+		for i, change := range []backend.Change{{New: first}, {Old: first, New: second}, {Old: second}} {
+			err := b.Apply(t.Context(), "db.example", []backend.Change{change})
+			if got := servedText(t, directory); err != nil || strings.Count(got, " NS ") != 1 || !strings.Contains(got, " NS "+want[i]+".\n") {
+				t.Errorf("got %q, %v; want only the name server %s", got, err, want[i])
+			}
+		}
+	}
+}
+
 func TestConformanceOfALocalServer(t *testing.T) {
 	t.Parallel()
 	backendtest.Run(t, backendtest.Harness{Fresh: func(t *testing.T) backendtest.Subject {
