@@ -113,6 +113,9 @@ func (fwd *forwarding) setNewest(newest v1alpha1.Revision) {
 			}
 		}
 		if clusterStatus.LeavingSince == nil && isOutdated {
+			if clusterStatus.State == v1alpha1.StateUnresolved {
+				clusterStatus.Baseline = v1alpha1.BaselineFailing
+			}
 			clusterStatus.State = v1alpha1.StatePending
 			clusterStatus.RolledBack = ""
 		}
@@ -308,7 +311,8 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState, isBusy func(
 	for i, id := range members {
 		outcomes[i] = fwd.outcomeOf(fwd.clusters[id], clusters[id], now)
 	}
-	stage, next := Next(outcomes, fwd.steps(members, clusters))
+	wasFailing := func(i int) bool { return fwd.clusters[members[i]].Baseline == v1alpha1.BaselineFailing }
+	stage, next := nextByBaseline(outcomes, wasFailing, fwd.steps(members, clusters))
 	fwd.stage = stage
 	if stage == v1alpha1.StageDone && fwd.whyKept() != "" {
 		fwd.stage = v1alpha1.StageRefused // some clusters are kept unchanged, because a selector matches nothing

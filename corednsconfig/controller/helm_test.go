@@ -27,6 +27,9 @@ type helm struct {
 	subdomains map[string]string // of the joined clusters
 }
 
+// crashing is a value with which the pods of a release never become ready.
+const crashing = "crashing"
+
 func newHelm() *helm {
 	return &helm{
 		releases: map[string]string{}, draining: map[string]bool{}, behavior: map[string]string{}, subdomains: map[string]string{},
@@ -55,6 +58,8 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 		return install.Report{}, errors.New("connection refused")
 	case "taken":
 		return install.Report{State: install.Failed, Reason: install.SubdomainRefused}, nil
+	case "foreign":
+		return install.Report{State: install.Failed, Reason: install.ForeignRelease}, nil
 	case "fail":
 		return install.Report{State: install.Failed, Reason: install.HelmFailed, Message: "attempting to grant"}, nil
 	}
@@ -87,6 +92,8 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 		h.releases[name] = releaseText(w)
 		record(install.Install)
 		return install.Report{State: install.Installing, Did: install.Install, NamespaceReady: true, Again: 10 * time.Second}, nil
+	case behavior == "no nodes" || w.Values["a"] == crashing:
+		return install.Report{State: install.Failed, Reason: install.Unhealthy, NamespaceReady: true}, nil
 	}
 	return install.Report{State: install.Installed, NamespaceReady: true, Message: "it is installed as specified"}, nil
 }

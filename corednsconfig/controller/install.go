@@ -161,7 +161,11 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 	}
 
 	fwd.skipUnaffected(members, outcomes) // clusters that the change does not affect must not count as its canaries
-	_, next := Next(outcomes, fwd.steps(members, c.clusters))
+	wasFailing := func(i int) bool { return wasInstallFailing(fwd.clusters[members[i]]) }
+	stage, next := nextByBaseline(outcomes, wasFailing, fwd.steps(members, c.clusters))
+	if fwd.stage == v1alpha1.StageDone && slices.Contains(outcomes, Waiting) {
+		fwd.stage = stage
+	}
 	for _, i := range next {
 		fwd.startInstall(members[i])
 	}
@@ -185,10 +189,11 @@ func (fwd *forwarding) startInstall(id string) {
 		startUninstall(clusterStatus.ExternalDNS)
 		return
 	}
-	ready := clusterStatus.ExternalDNS != nil && clusterStatus.ExternalDNS.NamespaceReady
-	clusterStatus.ExternalDNS = &v1alpha1.InstallStatus{
-		Namespace: desired.wish.Namespace, Release: desired.wish.Release, Digest: desired.digest, NamespaceReady: ready,
+	if clusterStatus.ExternalDNS == nil {
+		clusterStatus.ExternalDNS = &v1alpha1.InstallStatus{Namespace: desired.wish.Namespace, Release: desired.wish.Release}
+		clusterStatus.ExternalDNS.Baseline = v1alpha1.BaselineNew
 	}
+	clusterStatus.ExternalDNS.Digest = desired.digest
 	clusterStatus.InstallDiff = ""
 	fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing),
 		"it is the next in the rollout")
@@ -232,34 +237,23 @@ func (c *Controller) updateInstallCondition(fwd *forwarding, id string, holder *
 		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), desired.err.Error())
 		return Blocked
 	case clusterStatus.ExternalDNS != nil && clusterStatus.ExternalDNS.Digest == desired.digest:
-		return assignedInstallOutcome(clusterStatus)
+		return c.assignedInstallOutcome(clusterStatus)
 	case !s.isUsable():
 		return Blocked
 	case clusterStatus.ExternalDNS != nil && isUninstalling(clusterStatus.ExternalDNS) && !samePlace(clusterStatus.ExternalDNS, desired.wish):
 		// The release with the former name or namespace is being removed.
 		return c.startedOutcome(request{cluster: id, externalDNS: true})
 	}
+	outcome, awaited := Waiting, "earlier clusters in the rollout"
+	if isOffline(clusterStatus) {
+		outcome, awaited = Blocked, "the cluster's API server"
+	}
 	if !fwd.planning() {
-		fwd.setCondition(
-			clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installPending,
-			"waiting for earlier clusters in the rollout; an installed release is kept unchanged",
-		)
+		noteInstallBaseline(clusterStatus)
+		fwd.setCondition(clusterStatus, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installPending,
+			"waiting for "+awaited+"; an installed release is kept unchanged")
 	}
-	return Waiting
-}
-
-// assignedInstallOutcome returns the outcome in a cluster that the rollout of external-dns has reached.
-func assignedInstallOutcome(clusterStatus *v1alpha1.ClusterStatus) Outcome {
-	condition := meta.FindStatusCondition(clusterStatus.Conditions, v1alpha1.ExternalDNSInstalled)
-	switch {
-	case condition == nil || condition.Reason == string(install.Installing):
-		return UnderWay
-	case condition.Status == metav1.ConditionTrue:
-		return Good
-	case condition.Reason == string(install.SubdomainRefused):
-		return Skipped // this says nothing about the specification, so another cluster takes its place
-	}
-	return Unproven // the installation was started, and has not succeeded
+	return outcome
 }
 
 // installJob returns the job for external-dns in a cluster, or nil.
@@ -320,6 +314,7 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 	switch report.State {
 	case install.Installed:
 		c.retries.Forget(r)
+		clusterStatus.ExternalDNS.Baseline = v1alpha1.BaselineWorking
 		set(metav1.ConditionTrue, string(install.Installed), report.Message)
 		if report.Coverage == install.NoSources { // a new cluster often gets the Gateway API a little later
 			return min(c.opts.Drift, c.opts.Resync)

@@ -124,7 +124,9 @@ func (c *Controller) recordRevisions(j *job, s *clusterState, now time.Time) boo
 		if revision != fwd.newest.Name && status.State != v1alpha1.StateUnreachable {
 			continue // the plan of the newest rules sets the state; Ready would keep the rollout from reaching the cluster
 		}
-		status.State = stateOf(report)
+		if status.State = stateOf(report); status.State == v1alpha1.StateReady {
+			status.Baseline = v1alpha1.BaselineWorking
+		}
 		if status.State == v1alpha1.StateUnresolved || status.State == v1alpha1.StateRefused {
 			ready = false
 		}

@@ -29,15 +29,12 @@ type Steps struct {
 }
 
 // Next returns the step of a rollout, and the clusters that are next, as indices into the outcomes. The outcomes must be
-// in the order of the rollout. It is pure, and the only function that selects the next clusters.
+// in the order of the rollout. It is pure.
 //
 // All clusters of a step start at the same time. The next step starts when no cluster is under way, and most of them are
 // good. If nothing was written in a cluster, another one takes its place. A rollback in any cluster ends the rollout.
 func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
-	count := outcomeCounts{}
-	for _, o := range outcomes {
-		count[o]++
-	}
+	count := countOutcomes(outcomes)
 	if count[RolledBack] > 0 {
 		return v1alpha1.StageHalted, nil
 	}
@@ -84,6 +81,14 @@ func withLastAlone(next []int, outcomes []Outcome, count outcomeCounts) []int {
 
 // outcomeCounts has the number of clusters with each outcome.
 type outcomeCounts map[Outcome]int
+
+func countOutcomes(outcomes []Outcome) outcomeCounts {
+	count := outcomeCounts{}
+	for _, o := range outcomes {
+		count[o]++
+	}
+	return count
+}
 
 // started returns how many clusters take a place in a step.
 func (c outcomeCounts) started() int { return c[UnderWay] + c[Good] + c[Unproven] }

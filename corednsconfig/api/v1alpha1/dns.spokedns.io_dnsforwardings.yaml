@@ -486,6 +486,11 @@ spec:
                 items:
                   description: ClusterStatus describes one cluster.
                   properties:
+                    baseline:
+                      description: Baseline is Failing if the zones did not resolve
+                        before the newest revision, and have not since. Such a cluster
+                        is no canary.
+                      type: string
                     conditions:
                       description: |-
                         Conditions are Reachable, Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict and Degraded. Orphaned is
@@ -561,6 +566,11 @@ spec:
                       description: ExternalDNS describes the cluster's existing or
                         pending external-dns release.
                       properties:
+                        baseline:
+                          description: Baseline is New until the release runs for
+                            the first time, and Failing if it failed before the last
+                            change and has not run since.
+                          type: string
                         digest:
                           description: Digest identifies the chart, values and other
                             settings last assigned to the cluster. It is empty during

@@ -107,6 +107,9 @@ type InstallStatus struct {
 	// NamespaceReady is true once the namespace exists, so that permissions in it can be requested.
 	// +optional
 	NamespaceReady bool `json:"namespaceReady,omitempty"`
+	// Baseline is New until the release runs for the first time, and Failing if it failed before the last change and has not run since.
+	// +optional
+	Baseline Baseline `json:"baseline,omitempty"`
 }
 
 // InstallName is the default namespace and name of a release.

@@ -109,6 +109,9 @@ type ClusterStatus struct {
 	// Unwritten describes a revision that the rollout has assigned to the cluster, until it is written.
 	// +optional
 	Unwritten *Unwritten `json:"unwritten,omitempty"`
+	// Baseline is Failing if the zones did not resolve before the newest revision, and have not since. Such a cluster is no canary.
+	// +optional
+	Baseline Baseline `json:"baseline,omitempty"`
 	// KeptFor are the parts of a selector that match no cluster, and have caused the condition Kept.
 	// +optional
 	// +listType=atomic
@@ -150,6 +153,16 @@ type ClusterStatus struct {
 	// +optional
 	LeavingSince *metav1.Time `json:"leavingSince,omitempty"`
 }
+
+// Baseline is how a cluster worked before a change.
+type Baseline string
+
+// The baselines.
+const (
+	BaselineWorking Baseline = ""        // no failure is known, so a new one is probably due to the change
+	BaselineFailing Baseline = "Failing" // it failed before the change
+	BaselineNew     Baseline = "New"     // external-dns has never run in it
+)
 
 // Unwritten is a revision that a cluster has not accepted yet.
 type Unwritten struct {

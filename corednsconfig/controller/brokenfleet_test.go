@@ -1,0 +1,111 @@
+package controller_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+)
+
+// defect is how a cluster is broken: the behaviors of its rules and of its release.
+type defect struct {
+	rules, release string
+	// isOnlyKnownLater means that at a first rollout, it cannot be told from a bad specification.
+	isOnlyKnownLater bool
+}
+
+func defects() map[string]defect {
+	return map[string]defect{
+		"offline":              {rules: "hang", release: "hang"},
+		"failing API server":   {rules: "error", release: "error"},
+		"no permissions":       {rules: "forbidden", release: "error"},
+		"still being created":  {rules: "unsupported", release: "no nodes"},
+		"refuses everything":   {rules: "refuse", release: "fail"},
+		"has another release":  {rules: "conflict", release: "foreign"},
+		"cut off from the hub": {rules: "unresolved", release: "no nodes", isOnlyKnownLater: true},
+	}
+}
+
+// Broken clusters are in every position of a fleet, from the start or before an edit. A good change must reach all healthy clusters, and a
+// bad one only the first of them.
+func TestBrokenClustersDoNotChangeARollout(t *testing.T) {
+	for name, d := range defects() {
+		for _, layout := range []string{"x..", ".x.x", "xx.x."} { // x is a broken cluster
+			for _, change := range []string{"good first", "bad first", "good edit", "bad edit"} {
+				if isFirst := strings.HasSuffix(change, "first"); isFirst && d.isOnlyKnownLater {
+					continue
+				}
+				t.Run(name+"/"+layout+"/"+change, func(t *testing.T) {
+					t.Parallel()
+					synctest.Test(t, func(t *testing.T) { checkBrokenFleet(t, d, layout, change) })
+				})
+			}
+		}
+	}
+}
+
+func checkBrokenFleet(t *testing.T, d defect, layout, change string) {
+	ids := numbered(len(layout))
+	w := newInstallFixture(t, ids...)
+	w.served = []string{zone + ">10.0.0.53", zone + ">10.0.0.54"}
+	isBad := strings.HasPrefix(change, "bad")
+	value, upstream := "next", "10.0.0.54"
+	if isBad {
+		value, upstream = crashing, "10.0.0.99"
+	}
+	edit := func(f *v1alpha1.DNSForwarding) {
+		withExternalDNS(f, value).Spec.Rules[0].Upstreams = []v1alpha1.Upstream{v1alpha1.Upstream(upstream)}
+	}
+
+	f := withExternalDNS(forwarding("landscape", zone), "first")
+	if strings.HasSuffix(change, "first") {
+		w.breakClusters(layout, d)
+		edit(f)
+		w.start(f)
+	} else {
+		w.start(f)
+		time.Sleep(5 * time.Minute)
+		w.breakClusters(layout, d)
+		time.Sleep(11 * time.Minute) // for a full check
+		w.change("landscape", edit)
+	}
+	time.Sleep(30 * time.Second)
+	w.restart()
+	time.Sleep(8 * time.Minute)
+
+	for i, id := range ids {
+		hasRules := strings.Contains(w.contents(), fmt.Sprintf("%s=%s>%s", shortName(id), zone, upstream))
+		hasRelease := strings.Contains(w.helm.contents(), shortName(id)+"=external-dns/external-dns "+value)
+		want := !isBad || i == strings.Index(layout, ".")
+		if layout[i] == '.' && (hasRules != want || hasRelease != want) {
+			t.Errorf("%s has the rules: %t, and the release: %t; want %t\n%s\n%s",
+				id, hasRules, hasRelease, want, w.states("landscape"), w.installs("landscape"))
+		}
+	}
+}
+
+func (w *fixture) breakClusters(layout string, d defect) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i, id := range numbered(len(layout)) {
+		if layout[i] == 'x' {
+			w.clusters[id].behavior = d.rules
+			w.helm.setBehavior(shortName(id), d.release)
+		}
+	}
+}
+
+func TestStageIsNotDoneWhileInstallationsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newInstallFixture(t, numbered(2)...)
+		w.start(withExternalDNS(forwarding("landscape", zone), crashing))
+		time.Sleep(5 * time.Minute)
+		w.wantStates("landscape", "c000=Ready c001=Ready")
+		if got := w.get("landscape").Status.Stage; got != v1alpha1.StageCanary {
+			t.Errorf("got stage %s, want Canary", got)
+		}
+	})
+}
