@@ -36,7 +36,7 @@ func isKept(status *v1alpha1.ClusterStatus, reason string) bool {
 	return c != nil && c.Reason == reason
 }
 
-// keepDeselected updates which clusters are kept because of spec.clusterSelector.
+// keepDeselected updates which clusters are kept because of spec.clusterSelector, or because they have vanished together.
 func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 	listed := listedClusters(clusters)
 	fwd.unmatched = unmatchedClusters(&fwd.object.Spec, listed)
@@ -46,9 +46,10 @@ func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 		formerSelector = fwd.previousSpec.ClusterSelector
 	}
 
+	hasVanished := fwd.keepVanished(clusters)
 	for id, status := range fwd.clusters {
 		s := clusters[id]
-		if fwd.cannotDecide(s) {
+		if fwd.cannotDecide(s) || hasVanished[id] {
 			continue
 		}
 		isConfigured := status.LeavingSince == nil && hasAssignment(status)
