@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/corednsconfig/controller"
 )
 
 // defect is how a cluster is broken: the behaviors of its rules and of its release.
@@ -73,7 +74,7 @@ func checkBrokenFleet(t *testing.T, d defect, layout, change string) {
 		w.change("landscape", edit)
 	}
 	time.Sleep(30 * time.Second)
-	w.restart()
+	w.restartWithShortStatus("landscape")
 	time.Sleep(8 * time.Minute)
 
 	for i, id := range ids {
@@ -85,6 +86,19 @@ func checkBrokenFleet(t *testing.T, d defect, layout, change string) {
 				id, hasRules, hasRelease, want, w.states("landscape"), w.installs("landscape"))
 		}
 	}
+}
+
+// restartWithShortStatus restarts the controller with only as much status as a large landscape has.
+func (w *fixture) restartWithShortStatus(name string) {
+	w.stop()
+	f := w.get(name)
+	for i := range f.Status.Clusters {
+		controller.DropDetails(&f.Status.Clusters[i])
+	}
+	if err := w.api.Status().Update(w.t.Context(), f); err != nil {
+		w.t.Fatal(err)
+	}
+	w.restart()
 }
 
 func (w *fixture) breakClusters(layout string, d defect) {

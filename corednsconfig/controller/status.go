@@ -2,7 +2,6 @@ package controller
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,14 +12,6 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/program/secret"
-)
-
-// The API server accepts objects of up to 1.5 MiB. These limits are sufficient for 500 clusters. For more, texts are shortened.
-const (
-	maxMessage = 512       // bytes of a condition's message
-	maxDiff    = 8 << 10   // bytes of the diff of one cluster
-	maxDiffs   = 256 << 10 // bytes of all diffs
-	maxStatus  = 1 << 20   // bytes of the whole status
 )
 
 // status returns the status of the object.
@@ -265,86 +256,25 @@ func failureMessage(cluster *v1alpha1.ClusterStatus) string {
 	if cluster.RolledBack != "" {
 		return cluster.RolledBack
 	}
+	if c := decisiveCondition(cluster); c != nil {
+		return c.Message
+	}
+	return "see its conditions"
+}
+
+// decisiveCondition returns the condition that explains why a cluster does not resolve the zones, or nil.
+func decisiveCondition(cluster *v1alpha1.ClusterStatus) *metav1.Condition {
 	for _, condition := range []string{"Conflict", "Degraded"} {
 		if c := meta.FindStatusCondition(cluster.Conditions, condition); c != nil && c.Status == metav1.ConditionTrue {
-			return c.Message
+			return c
 		}
 	}
 	for _, status := range []metav1.ConditionStatus{metav1.ConditionFalse, metav1.ConditionUnknown} {
 		for _, condition := range []string{v1alpha1.Reachable, "Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving"} {
 			if c := meta.FindStatusCondition(cluster.Conditions, condition); c != nil && c.Status == status {
-				return c.Message
+				return c
 			}
 		}
 	}
-	return "see its conditions"
-}
-
-// truncate shortens texts until the status is small enough: first diffs, then messages of good conditions, then all
-// messages.
-func truncate(s *v1alpha1.DNSForwardingStatus) {
-	dropExcessDiffs(s)
-	for _, step := range []shortening{
-		{maxBytes: maxMessage, dropHealthy: true},
-		{maxBytes: shortMessage},
-		{maxBytes: shortestMessage},
-		{maxBytes: shortestMessage, dropAll: true},
-	} {
-		if text, _ := json.Marshal(s); len(text) <= maxStatus { // texts, numbers and times cannot fail
-			return
-		}
-		for i := range s.Clusters {
-			step.applyTo(&s.Clusters[i])
-		}
-	}
-}
-
-// dropExcessDiffs keeps the diffs of the first clusters, up to maxDiffs.
-func dropExcessDiffs(s *v1alpha1.DNSForwardingStatus) {
-	room := maxDiffs
-	for i := range s.Clusters {
-		c := &s.Clusters[i]
-		room -= len(c.Diff) + len(c.InstallDiff)
-		if room < 0 {
-			c.Diff, c.InstallDiff = "", ""
-		}
-	}
-}
-
-const shortMessage, shortestMessage = 128, 16 // bytes
-
-// shortening is a step of truncate. It drops some messages of conditions, and clips the others.
-type shortening struct {
-	maxBytes             int
-	dropHealthy, dropAll bool
-}
-
-func (s shortening) applyTo(cluster *v1alpha1.ClusterStatus) {
-	for i := range cluster.Conditions {
-		c := &cluster.Conditions[i]
-		if s.drops(*c) {
-			c.Message = ""
-		} else {
-			c.Message = secret.Clipped(c.Message, s.maxBytes)
-		}
-	}
-	cluster.RolledBack = secret.Clipped(cluster.RolledBack, max(s.maxBytes, shortMessage))
-}
-
-func (s shortening) drops(c metav1.Condition) bool {
-	if c.Type == v1alpha1.Kept {
-		return false // the conditions of the DNSForwarding repeat its message after a restart
-	}
-	if s.dropAll {
-		return true
-	}
-	return s.dropHealthy && isHealthy(c)
-}
-
-func isHealthy(c metav1.Condition) bool {
-	problems := []string{"Conflict", "Degraded", v1alpha1.Orphaned, v1alpha1.Warning, v1alpha1.UnknownZones}
-	if slices.Contains(problems, c.Type) {
-		return c.Status == metav1.ConditionFalse
-	}
-	return c.Status != metav1.ConditionFalse
+	return nil
 }

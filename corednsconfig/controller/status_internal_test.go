@@ -61,6 +61,40 @@ func TestTruncatedStatusFitsIntoAnObject(t *testing.T) {
 	})
 }
 
+// The status of 1,000 clusters fits twice over, and says why each one fails. It keeps what the controller needs after a restart.
+func TestStatusOfTwoThousandFailingClustersFits(t *testing.T) {
+	fwd := &forwarding{object: &v1alpha1.DNSForwarding{ObjectMeta: metav1.ObjectMeta{Generation: 12}}}
+	revision := revisionOf(fwd.object).Name
+	failing := v1alpha1.ClusterStatus{
+		State: v1alpha1.StateUnreachable, Revision: revision, Baseline: v1alpha1.BaselineFailing, Hash: strings.Repeat("h", 135),
+		Unwritten: &v1alpha1.Unwritten{Revision: revision, Previous: revision, Failures: 1},
+		ExternalDNS: &v1alpha1.InstallStatus{
+			Namespace: "external-dns", Release: "external-dns", Digest: "0123456789abcdef", NamespaceReady: true, Baseline: v1alpha1.BaselineNew,
+		},
+	}
+	for name := range strings.FieldsSeq("Reachable Detected Supported Validated Applied Loaded Resolving Conflict Degraded ExternalDNS") {
+		fwd.setCondition(&failing, name, metav1.ConditionFalse, "NoConnection", strings.Repeat("x", maxMessage))
+	}
+	var s v1alpha1.DNSForwardingStatus
+	for i := range 2000 {
+		failing.Name = fmt.Sprintf("kubeconfig/some-namespace/some-cluster-%d", i)
+		s.Clusters = append(s.Clusters, *failing.DeepCopy())
+	}
+	truncate(&s)
+	if text, err := json.Marshal(s); err != nil || len(text) > maxStatusSize {
+		t.Errorf("got %d bytes, %v; want at most %d", len(text), err, maxStatusSize)
+	}
+
+	last := s.Clusters[len(s.Clusters)-1]
+	if c := last.Conditions; len(c) != 2 || c[0].Type != v1alpha1.Reachable || c[0].Reason != "NoConnection" || c[1].Type != "ExternalDNS" {
+		t.Errorf("got the conditions %v, want Reachable and ExternalDNS with their reasons", c)
+	}
+	failing.Hash, failing.Conditions = "", last.Conditions
+	if diff := cmp.Diff(failing, last); diff != "" {
+		t.Errorf("-want +got\n%s", diff)
+	}
+}
+
 func revision(attempt string, rules ...v1alpha1.RevisionRule) v1alpha1.Revision {
 	return v1alpha1.Revision{Rules: rules, Attempt: attempt}
 }
