@@ -70,6 +70,7 @@ func (z *zone) parse(served, ownership []byte) (_ *content, err error) {
 	if c.serial, err = z.serialOf(c.served.records); err != nil {
 		return nil, cmp.Or(z.firstNameMistake(c.served.records), err) // a mistake in a name is the better explanation
 	}
+	c.served.records[len(c.served.records)-1].isExplicit = false // the parser accepts missing fields, but only at the end of the text
 	if c.ownership, err = z.parseFile(z.ownershipPath(), ownership); err != nil {
 		return nil, err
 	}

@@ -72,14 +72,14 @@ func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, er
 }
 
 // checkMeaning returns an error if the text of a file does not stand for its records. It only parses the records whose meaning depends on
-// their position, each with its predecessor, because a large file mostly has the explicit lines of this backend.
+// their position, each with its neighbors, because a large file mostly has the explicit lines of this backend.
 func (z *zone) checkMeaning(f *file) error {
 	var excerpt bytes.Buffer
 	var want []record
 	for i, r := range f.records {
 		excerpt.WriteString(r.before)
-		isPredecessor := i+1 < len(f.records) && !f.records[i+1].isExplicit
-		if !r.isExplicit || isPredecessor || r.key.Type == "SOA" {
+		withNeighbors := f.records[max(0, i-1):min(i+2, len(f.records))]
+		if slices.ContainsFunc(withNeighbors, func(r record) bool { return !r.isExplicit }) || r.key.Type == "SOA" {
 			excerpt.WriteString(r.text)
 			want = append(want, r)
 		}

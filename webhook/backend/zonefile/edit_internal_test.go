@@ -91,6 +91,7 @@ func FuzzEdited(f *testing.F) {
 	const soa = "@ 60 SOA a. b. 1 2 3 4 5\n"
 	for _, text := range []string{
 		soa + "a A 192.0.2.1\n\tA 192.0.2.2\n TXT x\nb 5 IN A 192.0.2.3",
+		"@ 0 SOA a b 0", "example.org. 5 IN SOA a. b. 0",
 		"$TTL 1h\n" + soa + "$ORIGIN x\n@ (\n MX 1 @ )\n$GENERATE 1-3 a$ A 10.0.0.$\n",
 		"a 1 A 192.0.2.1\n" + soa, soa + `a\ b TXT "(;" ; )` + "\n CNAME .\n", soa + "a\tA(192.0.2.1)\n(b)A 192.0.2.1\n",
 	} {
