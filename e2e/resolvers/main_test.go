@@ -41,11 +41,12 @@ const webhookVariable = "RESOLVERS_TEST_WEBHOOK"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(webhookVariable) != "" {
-		os.Exit(m.Run())
+		m.Run()
+		return
 	}
 	if err := runInNamespace(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "tests in a network namespace (needs root):", err)
-		os.Exit(1)
+		os.Exit(1) //nolint:forbidigo // TestMain is the main function of the tests
 	}
 }
 

@@ -29,17 +29,19 @@ func usageOf(pid int) (usage, error) {
 
 // cpuDuring returns the CPU time of each process during the work, and its duration.
 func cpuDuring(pids []int, work func() error) (cpu []time.Duration, took time.Duration, err error) {
-	cpu = make([]time.Duration, len(pids))
-	add := func(sign time.Duration) {
-		for i, pid := range pids {
+	sinceStart := func() (all []time.Duration) {
+		for _, pid := range pids {
 			used, usageErr := usageOf(pid)
-			cpu[i] += sign * used.cpu
-			err = errors.Join(err, usageErr)
+			all, err = append(all, used.cpu), errors.Join(err, usageErr)
 		}
+		return all
 	}
-	add(-1)
+	before := sinceStart()
 	took, workErr := elapsed(work)
-	add(+1)
+	cpu = sinceStart()
+	for i := range cpu {
+		cpu[i] -= before[i]
+	}
 	return cpu, took, errors.Join(workErr, err)
 }
 
