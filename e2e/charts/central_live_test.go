@@ -259,10 +259,10 @@ func (c *certificates) sign(template *x509.Certificate) (*x509.Certificate, *ecd
 }
 
 // issue writes the files of a Secret into the directory of that name.
-func (c *certificates) issue(name, commonName string) {
+func (c *certificates) issue(name, commonName string, dnsNames ...string) {
 	c.Helper()
 	certificate, key := c.sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: commonName}, KeyUsage: x509.KeyUsageDigitalSignature,
+		Subject: pkix.Name{CommonName: commonName}, DNSNames: dnsNames, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 	})
 	der, err := x509.MarshalPKCS8PrivateKey(key)

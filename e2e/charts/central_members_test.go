@@ -20,11 +20,14 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+const firstEtcdMember = "edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc"
+
 // etcdMembers runs the rendered commands of etcd's pods. It replaces only paths, host names and ports.
 type etcdMembers struct {
 	*testing.T
 	*stack.Stack
 	pod                                  corev1.PodSpec
+	ca                                   *certificates
 	clientPorts, peerPorts, metricsPorts []string
 	running                              [3]*stack.Part
 }
@@ -113,9 +116,9 @@ func newEtcdMembers(t *testing.T) *etcdMembers {
 		peerPorts:    freePorts(t, 3),
 		metricsPorts: freePorts(t, 3),
 	}
-	tls := newCertificates(t, m.Dir)
-	tls.issue("etcd-tls", "etcd")
-	tls.issue("etcd-root", "root")
+	m.ca = newCertificates(t, m.Dir)
+	m.ca.issue("etcd-tls", "etcd", firstEtcdMember)
+	m.ca.issue("etcd-root", "root")
 	program, err := stack.Program(t.Context(), "corednsconfig")
 	m.must(err)
 	if out, err := exec.Command(program, m.localArgs(0, m.pod.InitContainers[0].Args)...).CombinedOutput(); err != nil {
@@ -142,7 +145,7 @@ func (m *etcdMembers) localArgs(member int, args []string) (local []string) {
 		host := fmt.Sprintf("edge-central-dns-etcd-%d.edge-central-dns-etcd-members.dns.svc", i)
 		pairs = append(pairs,
 			host+":2380", "127.0.0.1"+port,
-			host, "127.0.0.1",
+			host+":2379", "127.0.0.1"+m.clientPorts[i],
 		)
 	}
 	for _, arg := range args {

@@ -90,6 +90,9 @@ spec:
             - --cert-file=/etc/etcd-tls/tls.crt
             - --key-file=/etc/etcd-tls/tls.key
             - --peer-client-cert-auth
+            # The CA also signs the clients' certificates, and no permissions apply on the peer port. All members use one certificate,
+            # which must have this name. Its common name depends on the issuer.
+            - --peer-cert-allowed-hostname={{ first (include "central.members" . | fromJson).hosts }}
             - --peer-trusted-ca-file=/etc/etcd-tls/ca.crt
             - --peer-cert-file=/etc/etcd-tls/tls.crt
             - --peer-key-file=/etc/etcd-tls/tls.key
