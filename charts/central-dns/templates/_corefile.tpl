@@ -6,13 +6,13 @@ compares the two.
 {{- if or (eq . "in-addr.arpa") (hasSuffix ".in-addr.arpa" .) (eq . "ip6.arpa") (hasSuffix ".ip6.arpa" .) -}}true{{- end -}}
 {{- end }}
 
-{{- /* All zones under "all": base domains and clusters' zones. Base domains without reverse zones under "forward". As JSON. */ -}}
+{{- /* All zones under "all": base domains, shared zones and clusters' zones. Base domains without reverse zones under "forward". As JSON. */ -}}
 {{- define "central.zones" -}}
 {{- $forward := list -}}
 {{- range .Values.landscape.zones -}}
 {{- if not (include "central.reverse" .) -}}{{- $forward = append $forward . -}}{{- end -}}
 {{- end -}}
-{{- $zones := .Values.landscape.zones -}}
+{{- $zones := concat .Values.landscape.zones (.Values.landscape.sharedZones | default list) -}}
 {{- range $cluster := .Values.landscape.clusters -}}
 {{- if $cluster.zones -}}
 {{- $zones = concat $zones $cluster.zones -}}
