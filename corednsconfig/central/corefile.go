@@ -61,16 +61,21 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 	f.reload(s)
 	f.markLookups()
 	f.line("loadbalance")
+	f.line("# Lookups of the type DS would bypass the blocks for aliases. The etcd plugin has records of neither type.")
+	f.line("rewrite continue type DS CAA") // CoreDNS restores the type only after a rule with stop, which answerFromCopies writes
 	if len(wildcardZones) > 0 {
 		f.line("# The etcd plugin treats these labels as a query for all names; they can only mean the wildcard.")
-		f.line(`rewrite name regex ^(?:\*|any)\.(.+)\.$ %s.{1} answer auto`, WildcardLabel)
+		f.line(`rewrite name regex ^(?:\*|any|\$|[^.]*/[^.]*)\.(.+)\.$ %s.{1} answer auto`, WildcardLabel)
 	}
+	f.answerFromCopies(l)
 	f.cache(s, s.MaxTTL)
 
 	// A query with the label * or "any" must not reach the etcd plugin, which would answer with the records of all matching names.
+	// Neither must the label $, whose key is a placeholder and so an alias of its parent, nor a slash, with which a name can have the key
+	// of another name. The plugin ignores the class of a query.
 	f.line("# At other places in a name, the name does not exist.")
-	f.open("template IN ANY %s", strings.Join(l.Zones, " "))
-	f.line(`match (^|\.)(any|\*)\.`)
+	f.open("template ANY ANY %s", strings.Join(l.Zones, " "))
+	f.line(`match (^|\.)(any|\*|\$)\.|/`)
 	f.line("rcode NXDOMAIN")
 	f.line(negativeSOA)
 	f.line("fallthrough")

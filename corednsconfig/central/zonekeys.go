@@ -10,15 +10,21 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Seed writes the landscape's own keys that are missing or differ, and deletes obsolete name servers from its zones. It
+// Seed writes the landscape's own keys that are missing or differ, and deletes obsolete name servers from its zones. It also
+// updates the copies from which CoreDNS answers for the base domains, and for other names above several zones. It
 // returns the keys that it wrote or deleted. kv must have the permissions of root.
 func Seed(ctx context.Context, kv clientv3.KV, l Landscape) ([]string, error) {
 	if err := l.Validate(); err != nil {
 		return nil, fmt.Errorf("central: %w", err)
 	}
 
+	keys, obsolete, err := l.copies(ctx, kv)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(keys, l.Keys())
+
 	var changed []string
-	keys := l.Keys()
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		// A transaction, so that only one of two concurrent calls writes the key.
 		isCurrent := clientv3.Compare(clientv3.Value(key), "=", keys[key])
@@ -44,14 +50,17 @@ func Seed(ctx context.Context, kv clientv3.KV, l Landscape) ([]string, error) {
 				continue
 			}
 			isNumberedServer := strings.Trim(key[len(dir):], "0123456789") == ""
-			if !isNumberedServer {
-				continue
+			if isNumberedServer {
+				obsolete = append(obsolete, key)
 			}
-			if _, err := kv.Delete(ctx, key); err != nil {
-				return changed, fmt.Errorf("central: delete %s: %w", key, err)
-			}
-			changed = append(changed, key)
 		}
+	}
+
+	for _, key := range obsolete {
+		if _, err := kv.Delete(ctx, key); err != nil {
+			return changed, fmt.Errorf("central: delete %s: %w", key, err)
+		}
+		changed = append(changed, key)
 	}
 	return changed, nil
 }

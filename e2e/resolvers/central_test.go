@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/miekg/dns"
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/corednsconfig/central"
@@ -94,6 +95,22 @@ func TestCentralDNS(t *testing.T) {
 	c.expect(names{"cloud.static": "198.51.100.7"})
 	c.expectRotation("several.static", 2)
 	c.checkAllKinds(c)
+}
+
+// The Corefile rewrites the names or types of these queries, which a resolver must not notice.
+func TestCentralDNSHasNoDataForRewrittenQueries(t *testing.T) {
+	c := newCentralDNS(newNetwork(t))
+	c.publish(names{"v4": "10.1.0.1", "here": "there.example.com", "there.example.com.": "here.example.org"})
+	for resolver, addr := range c.resolvers {
+		for typ, name := range map[uint16]string{dns.TypeTXT: "example.org", dns.TypeMX: "example.org", dns.TypeDS: "v4.example.org"} {
+			if response := c.query("udp", addr+":53", name, typ); response.Rcode != dns.RcodeSuccess || len(response.Answer) > 0 {
+				t.Errorf("%s must respond with NODATA:\n%v", resolver, response)
+			}
+		}
+	}
+	c.query("udp", nameServer+":53", "here.example.org", dns.TypeDS) // the cycle must end for this type, too
+	c.awaitSilence()
+	c.expect(names{"v4": "10.1.0.1"})
 }
 
 func TestCentralDNSWithUpstreams(t *testing.T) {

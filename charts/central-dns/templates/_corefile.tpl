@@ -23,6 +23,31 @@ compares the two.
 {{- dict "all" ($zones | uniq) "forward" $forward | toJson -}}
 {{- end }}
 
+{{- /* The names below the base domains that have several zones below them, as a sorted JSON list. */ -}}
+{{- define "central.commonParents" -}}
+{{- $seen := dict -}}
+{{- $parents := dict -}}
+{{- range $name := (include "central.zones" . | fromJson).all -}}
+{{- range splitList "." $name -}}
+{{- $name = trimPrefix (print . ".") $name -}}
+{{- range $base := $.Values.landscape.zones -}}
+{{- if hasSuffix (print "." $base) $name -}}
+{{- if hasKey $seen $name -}}{{- $_ := set $parents $name true -}}{{- end -}}
+{{- $_ := set $seen $name true -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- keys $parents | sortAlpha | toJson -}}
+{{- end }}
+
+{{- define "central.rewriteToCopies" -}}
+{{- range . }}
+    rewrite continue rcode exact {{ . }}. NXDOMAIN NOERROR
+    rewrite stop name exact {{ . }}. records._copy.{{ . }}.
+{{- end }}
+{{- end }}
+
 {{- /* Zones with each protocol that CoreDNS serves. */ -}}
 {{- define "central.origins" -}}
 {{- $zones := .zones -}}
@@ -126,14 +151,26 @@ forward . 127.0.0.1:1053 {
     }
     {{- include "central.markLookups" $ | nindent 4 }}
     loadbalance
+    # Lookups of the type DS would bypass the blocks for aliases. The etcd plugin has records of neither type.
+    rewrite continue type DS CAA
     {{- if $wildcards }}
     # The etcd plugin treats these labels as a query for all names; they can only mean the wildcard.
-    rewrite name regex ^(?:\*|any)\.(.+)\.$ _wildcard.{1} answer auto
+    rewrite name regex ^(?:\*|any|\$|[^.]*/[^.]*)\.(.+)\.$ _wildcard.{1} answer auto
+    {{- end }}
+    # The etcd plugin reads all keys below a name, so the names above the clusters are answered from copies.
+    {{- include "central.rewriteToCopies" (include "central.commonParents" . | fromJsonArray) }}
+    # For these types, a base domain has separate keys and needs no copy.
+    rewrite stop type A A
+    rewrite stop type AAAA AAAA
+    rewrite stop type NS NS
+    rewrite stop type CAA CAA
+    {{- range .Values.landscape.zones }}
+    {{- include "central.rewriteToCopies" (list . (print "apex.dns." .)) }}
     {{- end }}
     {{- include "central.cache" (dict "root" . "longest" (int .Values.server.maxTTLSeconds)) | nindent 4 }}
     # At other places in a name, the name does not exist.
-    template IN ANY {{ .Values.landscape.zones | join " " }} {
-        match (^|\.)(any|\*)\.
+    template ANY ANY {{ .Values.landscape.zones | join " " }} {
+        match (^|\.)(any|\*|\$)\.|/
         rcode NXDOMAIN
         {{ $soa }}
         fallthrough
