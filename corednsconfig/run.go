@@ -43,8 +43,8 @@ type runCommand struct {
 
 	Sources    []string      `name:"source" placeholder:"SOURCE" default:"Local,Kubeconfig,ClusterAPI,OpenMCP" enum:"Local,Kubeconfig,ClusterAPI,OpenMCP" group:"Clusters" help:"Sources of clusters: Local, Kubeconfig, ClusterAPI, OpenMCP."`
 	Annotation string        `default:"dns.openmcp.cloud/base-domain" group:"Clusters" help:"Annotation set to the base domain on each Cluster object once its cluster resolves that domain."`
-	Discover   time.Duration `default:"30s" group:"Clusters" help:"Interval between cluster discovery runs."`
-	Resync     time.Duration `default:"10m" group:"Clusters" help:"Interval between checks of an unchanged cluster."`
+	Discover   time.Duration `default:"10s" group:"Clusters" help:"Interval between cluster discovery runs."`
+	Resync     time.Duration `default:"30m" group:"Clusters" help:"Interval between full checks of an unchanged cluster."`
 	Drift      time.Duration `default:"1m" group:"Clusters" help:"Interval between quick checks of a cluster's forwarding rules."`
 	Parallel   int           `default:"50" group:"Clusters" help:"Number of clusters configured concurrently."`
 	Call       time.Duration `default:"10s" group:"Clusters" help:"Timeout for one request to a cluster."`
@@ -53,8 +53,9 @@ type runCommand struct {
 
 	ExternalDNS install.Source `embed:"" prefix:"external-dns-" group:"external-dns"`
 
-	CentralConfig string `placeholder:"FILE" group:"Joining" help:"File that describes the central DNS, for installs with join: true."`
+	CentralConfig string `placeholder:"FILE" group:"Joining" help:"File that describes the central DNS, for installs with join: true. Clusters also trust the CAs in trusted-cas.crt beside it."`
 	CentralCA     string `name:"central-ca" placeholder:"DIRECTORY" group:"Joining" help:"Directory with tls.crt and tls.key of the central etcd's CA."`
+	CentralMode   string `default:"Join" enum:"Join,Leave" group:"Joining" help:"Join, or Leave: no cluster joins, but those that leave still lose their credentials. The files may then be missing."`
 
 	Listen string `default:":8080" group:"Operations" help:"Address of /metrics, /healthz and /readyz."`
 }
@@ -127,12 +128,18 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 		Annotation: c.Annotation, UserAgent: userAgent(),
 		More: func(cluster fleet.Cluster) ([]fleet.Right, bool) { return rightsToRequest(reconciler, cluster) },
 	})
-	members, err := c.addRegistry(m, direct, log)
+	var installer *install.Engine // the same for the registry
+	joining, leaving, err := c.addRegistry(m, join.Options{
+		Client: direct, Log: log, Metrics: join.NewMetrics(metrics), Changed: func() { reconciler.CheckCredentials() },
+		Rivals: func(ctx context.Context, cluster, subdomain string) []join.Rival {
+			return rivalsOf(ctx, cluster, reconciler.Applicants(subdomain), installer)
+		},
+	})
 	if err != nil {
 		return err
 	}
-	installer, err := newInstaller(
-		c.ExternalDNS, install.Options{Platform: direct, Namespace: c.SecretsNamespace, Central: members, Call: c.Call},
+	installer, err = newInstaller(
+		c.ExternalDNS, install.Options{Platform: direct, Namespace: c.SecretsNamespace, Central: joining, Call: c.Call},
 	)
 	if err != nil {
 		return err
@@ -147,31 +154,10 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 
 	reconciler = controller.New(m.GetClient(), controller.Options{
 		Engine: engine, Fleet: clusters, Installer: installer, Namespace: c.Namespace, Log: log, Metrics: controller.NewMetrics(metrics),
-		Central: members, Events: controller.NewEvents(m.GetEventRecorder(ownName)),
+		Central: leaving, Events: controller.NewEvents(m.GetEventRecorder(ownName)),
 		Parallel: c.Parallel, Resync: c.Resync, Drift: c.Drift, Discover: c.Discover,
 	})
 	return reconciler.SetupWithManager(m)
-}
-
-// registry lets clusters join the central DNS, and leave it.
-type registry interface {
-	install.Central
-	controller.Central
-}
-
-// addRegistry adds the registry of joined clusters to the manager, which runs it on the leader. Without a central DNS, it returns nil.
-func (c *runCommand) addRegistry(m manager.Manager, direct client.Client, log *slog.Logger) (registry, error) {
-	if c.CentralConfig == "" {
-		return nil, nil
-	}
-	members, err := join.New(join.Options{
-		Config: c.CentralConfig, CA: c.CentralCA, Interval: c.Discover, Call: c.Call, Log: log,
-		Client: direct, ConfigMap: client.ObjectKey{Namespace: c.Namespace, Name: c.Lease + "-subdomains"},
-	})
-	if err != nil {
-		return nil, fmt.Errorf("--central-config and --central-ca: %w", err)
-	}
-	return members, m.Add(manager.RunnableFunc(members.Run))
 }
 
 // rightsToRequest returns the permissions for a cluster's AccessRequest, and whether they are known.

@@ -76,10 +76,10 @@ lease: spokedns-corednsconfig
 annotation: dns.openmcp.cloud/base-domain
 
 # Interval between listings of the clusters.
-discover: 30s
+discover: 10s
 
-# Interval between checks of an unchanged cluster.
-resync: 10m
+# Interval between full checks of an unchanged cluster (docs/landscape/rollouts.md).
+resync: 30m
 
 # Number of clusters that are configured at the same time.
 parallel: 50
@@ -181,7 +181,7 @@ prometheusRule:
   labels: {}
   # Additional labels of every alert.
   alertLabels: {}
-  # Alert this many days before a cluster's client certificate expires.
+  # Alert this many days before a certificate expires: in a kubeconfig, of a joined cluster, or of the central etcd and its CA.
   certificateDays: 14
   # URL of the runbooks. {alert} is replaced with the alert's name; without it, the name is appended. Empty: no links.
   runbookURL: https://github.com/spokedns/spokedns/blob/main/docs/runbooks/{alert}.md

@@ -97,7 +97,8 @@ func (l Landscape) checkJoinedRoles(roles []string) error {
 			continue
 		}
 		if zone := firstOverlap(l.listedZones(), l.joinedZones(subdomain)); zone != "" {
-			errs.add("a zone of landscape.clusters or landscape.sharedZones", zone, "outside the subdomain of the joined cluster "+subdomain)
+			errs.add("a zone of landscape.clusters or landscape.sharedZones", zone,
+				"outside the subdomain of the joined cluster "+subdomain+", until that has left")
 		}
 	}
 	return errors.Join(errs...)

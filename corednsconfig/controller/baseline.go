@@ -37,7 +37,8 @@ func nextByBaseline(outcomes []Outcome, wasFailing func(i int) bool, s Steps) (v
 		}
 	}
 	if s.LastAlone {
-		next = withLastAlone(next, outcomes, countOutcomes(outcomes))
+		evidence[UnderWay] = countOutcomes(outcomes)[UnderWay]
+		next = withLastAlone(next, outcomes, evidence)
 	}
 	return stage, next
 }

@@ -41,3 +41,12 @@ func TestFailingClustersDoNotChangeWhichOthersAreNext(t *testing.T) {
 		}
 	})
 }
+
+func TestTheManagementClusterOnlyWaitsForRunningChangesOfFailingClusters(t *testing.T) {
+	for other, want := range map[Outcome][]int{Unproven: {1}, UnderWay: nil, Waiting: {0}} {
+		_, got := nextByBaseline([]Outcome{other, Waiting}, func(i int) bool { return i == 0 }, Steps{LastAlone: true})
+		if !slices.Equal(got, want) {
+			t.Errorf("beside outcome %d: got %v, want %v", other, got, want)
+		}
+	}
+}

@@ -21,6 +21,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -76,11 +77,14 @@ type Controller struct {
 	queue   priorityqueue.PriorityQueue[request]
 	retries workqueue.TypedRateLimiter[request]
 
-	mu              sync.Mutex // for the fields that both controllers use
-	forwardings     map[string]*forwarding
-	clusters        map[string]*clusterState
-	jobs            map[request]*job             // the last ones that were enqueued
-	permissionCache map[string]cachedPermissions // for external-dns, by cluster
+	mu                sync.Mutex // for the fields that both controllers use
+	forwardings       map[string]*forwarding
+	clusters          map[string]*clusterState
+	jobs              map[request]*job             // the last ones that were enqueued
+	permissionCache   map[string]cachedPermissions // for external-dns, by cluster
+	credentialChanges int                          // the number of calls of CheckCredentials
+
+	pause atomic.Int64 // the time.Duration for which events are collected, if that is longer than Options.Settle
 
 	// Only Reconcile uses these fields.
 	orphans   map[string]struct{} // clusters whose membership in the central DNS is still to be ended
@@ -112,7 +116,7 @@ func New(c client.Client, opts Options) *Controller {
 func (c *Controller) SetupWithManager(m manager.Manager) error {
 	// Events within a short time are handled together.
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
-	enqueueSoon := func(q queue) { q.AddAfter(reconcile.Request{}, c.opts.Settle) }
+	enqueueSoon := func(q queue) { q.AddAfter(reconcile.Request{}, max(c.opts.Settle, time.Duration(c.pause.Load()))) }
 	afterSettling := handler.Funcs{
 		CreateFunc:  func(_ context.Context, _ event.CreateEvent, q queue) { enqueueSoon(q) },
 		UpdateFunc:  func(_ context.Context, _ event.UpdateEvent, q queue) { enqueueSoon(q) },
@@ -164,7 +168,8 @@ func (c *Controller) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 
 	c.read(list.Items)
 	c.discover(ctx)
-	jobs := c.decide(time.Now())
+	start := time.Now()
+	jobs := c.decide(start)
 	if err := c.dismissOrphans(ctx); err != nil {
 		return c.retryAfterError(err)
 	}
@@ -172,7 +177,10 @@ func (c *Controller) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 		return c.retryAfterError(err) // a job may only start if a status lists its cluster
 	}
 	c.enqueue(jobs)
-	return reconcile.Result{RequeueAfter: c.opts.Discover}, nil
+	// The status of a large landscape takes a second to write. Without a pause, a rollout would keep the API server busy with that.
+	const pausePerWork = 3
+	c.pause.Store(int64(pausePerWork * time.Since(start)))
+	return reconcile.Result{RequeueAfter: max(c.opts.Settle, c.opts.Discover-time.Since(c.listed))}, nil
 }
 
 // retryAfterError requests another call of Reconcile after an error. A conflict with another writer is not logged as an error.

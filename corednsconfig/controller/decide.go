@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
@@ -188,11 +189,22 @@ func (c *Controller) enqueue(jobs map[request]*job) {
 			j.changed = changed || last.changed // an earlier change may not have been started yet
 			if changed {
 				c.retries.Forget(r)
-				c.queue.Add(r)
+				c.queue.AddWithOpts(priorityqueue.AddOpts{Priority: new(c.priorityOf(r.cluster))}, r)
 			}
 		}
 	}
 	c.jobs = jobs
+}
+
+// priorityOf returns the priority of a cluster's changed jobs. After a restart, all jobs have changed, but most clusters need nothing.
+func (c *Controller) priorityOf(id string) int {
+	for _, fwd := range c.forwardings {
+		s := fwd.clusters[id]
+		if s != nil && (s.State != v1alpha1.StateReady || meta.IsStatusConditionFalse(s.Conditions, v1alpha1.ExternalDNSInstalled)) {
+			return changePriority
+		}
+	}
+	return repeatPriority
 }
 
 // whyRolledBack returns the first cluster that was rolled back, and the reason.

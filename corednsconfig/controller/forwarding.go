@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
@@ -32,6 +34,7 @@ type forwarding struct {
 	failedSource    v1alpha1.Source // a source of selected clusters that could not be listed, or empty
 	stage           v1alpha1.Stage
 	desiredInstalls map[string]desiredInstall    // for external-dns, by cluster
+	evaluated       map[string]evaluatedInstall  // the same before releases are kept, for the current spec
 	written         v1alpha1.DNSForwardingStatus // the last written status
 
 	retryAt map[string]time.Time // by cluster: when a refused revision may be attempted again
@@ -52,6 +55,9 @@ type clusterState struct {
 	planDigests    map[string]string // digest of the last planned rules, by DNSForwarding
 	triedRevisions map[string]string // last revision that was planned or failed, by DNSForwarding
 	nextCheck      time.Time         // time of the next full check
+
+	ruleFacts, installFacts *quickcheck.Facts // of the last jobs, for quick checks
+	nextInstallStep         time.Time         // even if installFacts hold
 }
 
 func newClusterState(c fleet.Cluster) *clusterState {
@@ -81,6 +87,9 @@ func newForwarding(f *v1alpha1.DNSForwarding) *forwarding {
 
 // read updates the forwarding after a change of the object.
 func (fwd *forwarding) read(f *v1alpha1.DNSForwarding) {
+	if fwd.object == nil || !equality.Semantic.DeepEqual(fwd.object.Spec.ExternalDNS, f.Spec.ExternalDNS) {
+		fwd.evaluated = map[string]evaluatedInstall{}
+	}
 	fwd.object = f
 	fwd.specError = ""
 	fwd.selector = labels.Everything()

@@ -3,6 +3,7 @@ package controller
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -49,12 +50,23 @@ type desiredInstall struct {
 	err       error // an error in its values or selectors; then the release is kept unchanged
 }
 
+// evaluatedInstall is the desired external-dns of a cluster with these labels.
+type evaluatedInstall struct {
+	desiredInstall
+	labels map[string]string
+}
+
 // desiredInstallOf returns what a DNSForwarding specifies for a cluster.
 func (c *Controller) desiredInstallOf(fwd *forwarding, cluster fleet.Cluster) desiredInstall {
 	if !fwd.selects(cluster) {
 		return desiredInstall{}
 	}
-	return c.specifiedInstall(fwd, cluster)
+	known, isKnown := fwd.evaluated[cluster.ID]
+	if !isKnown || !maps.Equal(known.labels, cluster.Labels) {
+		known = evaluatedInstall{c.specifiedInstall(fwd, cluster), maps.Clone(cluster.Labels)}
+		fwd.evaluated[cluster.ID] = known
+	}
+	return known.desiredInstall
 }
 
 // specifiedInstall returns what spec.externalDNS has for a cluster, even if the cluster is not selected.
@@ -111,7 +123,7 @@ func (c *Controller) addInstallJobs(oldestFirst []*forwarding, jobs map[request]
 		c.startNextUninstalls(fwd, now)
 	}
 	for id, fwd := range holders {
-		if j := fwd.installJob(c.clusters[id]); j != nil {
+		if j := fwd.installJob(c.clusters[id], c.credentialChanges); j != nil {
 			jobs[request{cluster: id, externalDNS: true}] = j
 		}
 	}
@@ -120,6 +132,7 @@ func (c *Controller) addInstallJobs(oldestFirst []*forwarding, jobs map[request]
 // updateDesiredInstalls evaluates spec.externalDNS for each cluster that is not leaving.
 func (c *Controller) updateDesiredInstalls(fwd *forwarding) {
 	fwd.desiredInstalls = map[string]desiredInstall{}
+	maps.DeleteFunc(fwd.evaluated, func(id string, _ evaluatedInstall) bool { return fwd.clusters[id] == nil })
 	for id, clusterStatus := range fwd.clusters {
 		if s := c.clusters[id]; s != nil && clusterStatus.LeavingSince == nil {
 			fwd.desiredInstalls[id] = c.desiredInstallOf(fwd, s.Cluster)
@@ -257,7 +270,7 @@ func (c *Controller) updateInstallCondition(fwd *forwarding, id string, holder *
 }
 
 // installJob returns the job for external-dns in a cluster, or nil.
-func (fwd *forwarding) installJob(s *clusterState) *job {
+func (fwd *forwarding) installJob(s *clusterState, credentialChanges int) *job {
 	desired := fwd.desiredInstalls[s.ID]
 	isRefused := fwd.specError != "" && !fwd.deleting()
 	if !s.isUsable() || desired.err != nil || isRefused {
@@ -281,12 +294,12 @@ func (fwd *forwarding) installJob(s *clusterState) *job {
 	case installed.Digest != desired.digest:
 		return nil // the installed release is kept until the rollout reaches this cluster
 	}
-	j.digest = digest([]any{j.kind, j.installFor, j.install.Namespace, j.install.Release, j.installDigest})
+	j.digest = digest([]any{j.kind, j.installFor, j.install.Namespace, j.install.Release, j.installDigest, s.Config.Host, credentialChanges})
 	return j
 }
 
 // recordInstall adds the result of a job for external-dns to the status, and returns the time until the next one.
-func (c *Controller) recordInstall(r request, j *job) time.Duration {
+func (c *Controller) recordInstall(r request, j *job, s *clusterState, now time.Time) time.Duration {
 	fwd, clusterStatus := c.statusOf(j.installFor, r.cluster)
 	if clusterStatus == nil {
 		return c.opts.Resync
@@ -316,10 +329,11 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 		c.retries.Forget(r)
 		clusterStatus.ExternalDNS.Baseline = v1alpha1.BaselineWorking
 		set(metav1.ConditionTrue, string(install.Installed), report.Message)
-		if report.Coverage == install.NoSources { // a new cluster often gets the Gateway API a little later
-			return min(c.opts.Drift, c.opts.Resync)
+		if report.Facts == nil {
+			return c.opts.Resync
 		}
-		return c.opts.Resync
+		s.installFacts, s.nextInstallStep = report.Facts, now.Add(c.opts.Resync)
+		return c.untilNextCheck(s.nextInstallStep, now)
 	case install.Gone:
 		c.retries.Forget(r)
 		fwd.forgetInstall(clusterStatus)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/install"
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
@@ -57,6 +58,9 @@ type job struct {
 	digest  string // of the whole job
 	changed bool   // the job differs from the last one that was started
 	kind    kind
+	// facts make the job unnecessary until fullCheckAt, as long as they hold. A job for forwarding rules replaces them.
+	facts       *quickcheck.Facts
+	fullCheckAt time.Time
 
 	// A job for forwarding rules has these fields.
 	wish        rollout.Wish           // the desired rules of all contributors together
@@ -119,6 +123,11 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 	if j == nil {
 		return reconcile.Result{RequeueAfter: again}, nil
 	}
+	if j.facts.Hold(ctx, j.cluster.Config) {
+		c.opts.Metrics.countJob(&job{kind: quickCheck}, time.Since(start), time.Now())
+		return reconcile.Result{RequeueAfter: c.untilNextCheck(j.fullCheckAt, time.Now()), Priority: new(quickPriority)}, nil
+	}
+	j.facts = nil
 	j.do(ctx, c.opts.Engine, c.opts.Fleet, c.opts.Installer)
 	if j.err == nil {
 		j.err = j.leaveAfterStep(ctx, c.opts.Central)
@@ -130,8 +139,25 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 	c.opts.Metrics.countJob(j, time.Since(start), time.Now())
 	c.log(j, time.Since(start))
 	again = c.recordResult(r, j, time.Now())
-	c.triggerReconcile()
-	return reconcile.Result{RequeueAfter: max(c.opts.Settle, again)}, nil
+	return reconcile.Result{RequeueAfter: max(c.opts.Settle, again), Priority: new(j.nextPriority())}, nil
+}
+
+// Priorities in the queue, which matter when all workers are busy.
+const (
+	repeatPriority = iota - 1 // further attempts, and the first checks of working clusters after a restart
+	changePriority
+	quickPriority // regular checks, which mostly take one request; so a repair does not wait for a long rollout
+)
+
+// nextPriority returns the priority of the cluster's next job of this kind.
+func (j *job) nextPriority() int {
+	switch {
+	case j.err != nil || j.installReport.State == install.Failed:
+		return repeatPriority
+	case j.installReport.Again > 0:
+		return changePriority
+	}
+	return quickPriority
 }
 
 // takeDueJob returns the part of a cluster's job that is due now. If there is none, it returns the time until the next check,
@@ -146,6 +172,9 @@ func (c *Controller) takeDueJob(r request, now time.Time) (*job, time.Duration) 
 	j := *c.jobs[r]
 	c.jobs[r].changed = false
 	if r.externalDNS {
+		if !j.changed && now.Before(s.nextInstallStep) {
+			j.facts, j.fullCheckAt = s.installFacts, s.nextInstallStep
+		}
 		return &j, 0
 	}
 
@@ -155,11 +184,11 @@ func (c *Controller) takeDueJob(r request, now time.Time) (*job, time.Duration) 
 	case j.changed || fullCheckIsDue:
 		j.kind = j.neededKind(fullCheckIsDue, upToDate)
 	case j.stable && upToDate:
-		j.kind = quickCheck
+		j.kind, j.facts, j.fullCheckAt = quickCheck, s.ruleFacts, s.nextCheck
 	}
 	j.toPlan = j.neededPlans(s, fullCheckIsDue)
 	if j.kind == noChange && len(j.toPlan) == 0 {
-		return nil, c.untilNextCheck(s, now)
+		return nil, c.untilNextCheck(s.nextCheck, now)
 	}
 	return &j, 0
 }
@@ -196,9 +225,9 @@ func (j *job) neededKind(fullCheckIsDue, upToDate bool) kind {
 }
 
 // untilNextCheck returns the time until the next quick or full check of a cluster.
-func (c *Controller) untilNextCheck(s *clusterState, now time.Time) time.Duration {
+func (c *Controller) untilNextCheck(fullCheckAt, now time.Time) time.Duration {
 	quickCheckInterval, shortestWait := c.opts.Drift, c.opts.Settle
-	untilFullCheck := s.nextCheck.Sub(now)
+	untilFullCheck := fullCheckAt.Sub(now)
 	untilAnyCheck := min(quickCheckInterval, untilFullCheck)
 	return max(shortestWait, untilAnyCheck)
 }
@@ -299,6 +328,7 @@ func (j *job) callEngine(ctx context.Context, e Engine) (*rollout.Report, error)
 		if err == nil && plan.Drifted && plan.RolledBack == "" {
 			return applyRules()
 		}
+		j.facts = plan.Facts
 		return nil, err
 	case fullCheck:
 		report, err := e.Check(ctx, j.target(), j.wish)
@@ -306,6 +336,7 @@ func (j *job) callEngine(ctx context.Context, e Engine) (*rollout.Report, error)
 		if err == nil && needsApply && report.RolledBack == "" {
 			return applyRules()
 		}
+		j.facts = report.Facts
 		return &report, err
 	default:
 		return applyRules()

@@ -7,12 +7,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/spokedns/spokedns/corednsconfig/controller"
+	"github.com/spokedns/spokedns/corednsconfig/internal/join"
 	"github.com/spokedns/spokedns/internal/metricsdoc"
 )
 
 // docs/metrics.md has every metric with its labels, and none that does not exist.
 func TestTheDocumentationHasTheseMetrics(t *testing.T) {
-	registered := metricsdoc.Registered(func(r prometheus.Registerer) { controller.NewMetrics(r) })
+	registered := metricsdoc.Registered(func(r prometheus.Registerer) {
+		controller.NewMetrics(r)
+		join.NewMetrics(r)
+	})
 	// The main program registers these, and the chart's test checks them.
 	registered["spokedns_corednsconfig_leader"] = []string{}
 	registered["spokedns_build_info"] = []string{"version"}

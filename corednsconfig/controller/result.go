@@ -38,11 +38,19 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	if s == nil {
 		return 0
 	}
+	before := c.progressOf(s.ID)
+	defer func() {
+		// A large landscape has a result each second. New texts and times can wait for the next listing.
+		if j.changed || c.progressOf(s.ID) != before {
+			c.triggerReconcile()
+		}
+	}()
 	if r.externalDNS {
-		return c.recordInstall(r, j)
+		s.installFacts = nil
+		return c.recordInstall(r, j, s, now)
 	}
 
-	s.checked = true
+	s.checked, s.ruleFacts = true, j.facts
 	for name, rules := range j.toPlan {
 		s.triedRevisions[name] = rules.revision
 	}
@@ -50,7 +58,7 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 		return c.recordFailure(r, j, s)
 	}
 	if j.kind == quickCheck && j.report == nil {
-		return c.untilNextCheck(s, now) // nothing has changed
+		return c.untilNextCheck(s.nextCheck, now) // nothing has changed
 	}
 
 	if j.report != nil {
@@ -70,7 +78,21 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 		c.retries.Forget(r)
 	}
 	s.nextCheck = now.Add(delay)
-	return c.untilNextCheck(s, now)
+	return c.untilNextCheck(s.nextCheck, now)
+}
+
+// progressOf returns a digest of the states and reasons in the statuses of a cluster.
+func (c *Controller) progressOf(id string) string {
+	progress := map[string][]any{}
+	for name, fwd := range c.forwardings {
+		if status := fwd.clusters[id]; status != nil {
+			progress[name] = []any{status.State, status.Revision, status.Unwritten, status.ExternalDNS}
+			for _, condition := range status.Conditions {
+				progress[name] = append(progress[name], condition.Status, condition.Reason)
+			}
+		}
+	}
+	return digest(progress)
 }
 
 // recordFailure adds the error of a job to the statuses, and returns the time until the next attempt.

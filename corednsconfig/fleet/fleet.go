@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/corednsconfig/internal/rotation"
 )
 
 // Cluster is a Kubernetes cluster of the landscape.
@@ -102,7 +103,10 @@ type Options struct {
 }
 
 // Fleet lists clusters. It is safe for concurrent use.
-type Fleet struct{ opts Options }
+type Fleet struct {
+	opts     Options
+	accesses rotation.Cache[access] // by ID
+}
 
 // DefaultAnnotation is the key of the annotation with the base domain.
 const DefaultAnnotation = "dns.openmcp.cloud/base-domain"
@@ -137,6 +141,7 @@ type Listing struct {
 func (f *Fleet) List(ctx context.Context, wanted func(Cluster) bool) Listing {
 	out := Listing{Clusters: map[string]Cluster{}, Failed: map[v1alpha1.Source]error{}}
 	idByHost := map[string]string{}
+	f.accesses.DropOldest(rereadsPerListing)
 	for _, source := range AllSources() {
 		if !slices.Contains(f.opts.Sources, source) {
 			continue
@@ -161,7 +166,7 @@ func (f *Fleet) list(ctx context.Context, source v1alpha1.Source, wanted func(Cl
 	switch source {
 	case v1alpha1.Local:
 		local := f.cluster(source, "", "local", nil)
-		return []Cluster{local.withConfig(rest.CopyConfig(f.opts.Local), nil)}, nil
+		return []Cluster{local.withConfig(f.opts.Local, nil)}, nil
 	case v1alpha1.Kubeconfig:
 		return f.clustersOfSecrets(ctx)
 	case v1alpha1.ClusterAPI:
@@ -211,6 +216,7 @@ func (f *Fleet) prepare(c Cluster, idByHost map[string]string) Cluster {
 		return c.withConfig(nil, &Unusable{SameCluster, text})
 	}
 	idByHost[c.Config.Host] = c.ID
+	c.Config = rest.CopyConfig(c.Config)
 	c.Config.UserAgent = f.opts.UserAgent
 	// Each cluster gets few requests, and a slow one does not delay the others.
 	c.Config.QPS, c.Config.Burst = 50, 100

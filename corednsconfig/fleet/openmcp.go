@@ -47,7 +47,13 @@ func (f *Fleet) openMCP(ctx context.Context, wanted func(Cluster) bool) ([]Clust
 		if isIgnored(u.GetAnnotations()) {
 			return c.withConfig(nil, &Unusable{Ignored, fmt.Sprintf("annotation %s or %s says ignore", dnsOperation, operation)})
 		}
-		return f.syncAccess(ctx, c, wanted(c))
+		isWanted, version := wanted(c), u.GetResourceVersion()
+		if isWanted {
+			rights, _ := f.rightsFor(c)
+			text, _ := json.Marshal(rights) // cannot fail for strings
+			version += fmt.Sprintf(" %x", sha256.Sum256(text))
+		}
+		return f.withCachedAccess(c, version, func() Cluster { return f.syncAccess(ctx, c, isWanted) })
 	}), nil
 }
 

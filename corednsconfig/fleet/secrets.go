@@ -31,8 +31,9 @@ func (f *Fleet) clustersOfSecrets(ctx context.Context) ([]Cluster, error) {
 		if s.DeletionTimestamp != nil {
 			continue
 		}
-		cfg, unusable := f.kubeconfig(s, "kubeconfig", "value", "config")
-		out = append(out, f.cluster(v1alpha1.Kubeconfig, s.Namespace, s.Name, s.Labels).withConfig(cfg, unusable))
+		c := f.cluster(v1alpha1.Kubeconfig, s.Namespace, s.Name, s.Labels)
+		parse := func() Cluster { return c.withConfig(f.kubeconfig(s, "kubeconfig", "value", "config")) }
+		out = append(out, f.withCachedAccess(c, s.ResourceVersion, parse))
 	}
 	return out, nil
 }
@@ -69,7 +70,8 @@ func (f *Fleet) clusterAPI(ctx context.Context) ([]Cluster, error) {
 	}
 	return inParallel(objects, func(u *unstructured.Unstructured) Cluster {
 		c := f.fromObject(v1alpha1.ClusterAPI, u)
-		return c.withConfig(f.readKubeconfig(ctx, c.Namespace, c.Name+"-kubeconfig", "value"))
+		read := func() Cluster { return c.withConfig(f.readKubeconfig(ctx, c.Namespace, c.Name+"-kubeconfig", "value")) }
+		return f.withCachedAccess(c, u.GetResourceVersion(), read)
 	}), nil
 }
 

@@ -8,6 +8,8 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 )
 
 // optionalAPI has the resources that a source of external-dns needs to start, and that not every cluster has.
@@ -64,6 +66,23 @@ func withServedSources(values map[string]any, served func(groupVersion string) (
 	}
 	settings["sources"] = kept
 	return values, coverage, nil
+}
+
+// omitUnservedSources applies withServedSources to the release.
+func (r *helmRelease) omitUnservedSources(ctx context.Context) (err error) {
+	known := map[string][]string{}
+	r.wish.Values, r.coverage, err = withServedSources(r.wish.Values, func(groupVersion string) (_ []string, err error) {
+		if _, isKnown := known[groupVersion]; !isKnown {
+			known[groupVersion], err = r.servedResources(ctx, groupVersion)
+		}
+		return known[groupVersion], err
+	})
+	for groupVersion, resources := range known {
+		if resources == nil { // a new cluster often gets the Gateway API a little later
+			r.facts.AddVersion(quickcheck.Often, "/apis/"+groupVersion, quickcheck.Absent)
+		}
+	}
+	return err
 }
 
 // servedResources returns the resources of a group version. Only the API server's own response NotFound means that there are none.

@@ -73,10 +73,8 @@ func (r *helmRelease) dryRun(ctx context.Context, u *unstructured.Unstructured) 
 	if err != nil {
 		return nil, err
 	}
-	u = u.DeepCopy()
-	unstructured.RemoveNestedField(u.Object, "metadata", "annotations", "postrenderer.helm.sh/postrender-filename")
-	addHelmMetadata(u, r.wish.Release, r.wish.Namespace)
-	return client.Apply(ctx, u.GetName(), u, metav1.ApplyOptions{FieldManager: manager, Force: true, DryRun: []string{metav1.DryRunAll}})
+	options := metav1.ApplyOptions{FieldManager: manager, Force: true, DryRun: []string{metav1.DryRunAll}}
+	return client.Apply(ctx, u.GetName(), r.withHelmMetadata(u), options)
 }
 
 // dryRunError returns the error with which the API server rejects an object.
@@ -120,15 +118,17 @@ func withoutEvents(u *unstructured.Unstructured) *unstructured.Unstructured {
 
 // canGrantMore reports whether a role was written without optional permissions that can be granted now.
 func (r *helmRelease) canGrantMore(ctx context.Context, written *unstructured.Unstructured) bool {
-	i := slices.IndexFunc(r.resources, func(u *unstructured.Unstructured) bool {
-		return u.GetKind() == written.GetKind() && u.GetName() == written.GetName() && u.GetNamespace() == written.GetNamespace()
-	})
-	if i < 0 {
+	if wasReduced := slices.Contains(r.eventRoles, nameOf(written)) && !grantsEvents(written); !wasReduced {
 		return false
 	}
-	specified := r.resources[i]
-	wasReduced := grantsEvents(specified) && !grantsEvents(written)
-	return wasReduced && r.dryRunError(ctx, specified) == nil
+	specified, err := r.opts.Chart.Render(ctx, r.wish)
+	return err == nil && slices.ContainsFunc(specified, func(u *unstructured.Unstructured) bool {
+		return nameOf(u) == nameOf(written) && grantsEvents(u) && r.dryRunError(ctx, u) == nil
+	})
+}
+
+func nameOf(u *unstructured.Unstructured) string {
+	return u.GetKind() + "/" + u.GetNamespace() + "/" + u.GetName()
 }
 
 func grantsEvents(role *unstructured.Unstructured) bool { return withoutEvents(role) != nil }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"helm.sh/helm/v4/pkg/kube"
+	"k8s.io/utils/lru"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
@@ -26,9 +27,19 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Engine installs and removes external-dns. It has no state, and is safe for concurrent use with one call per cluster at a
-// time.
-type Engine struct{ opts Options }
+// Engine installs and removes external-dns. It is safe for concurrent use with one call per cluster at a time.
+type Engine struct {
+	opts    Options
+	actions chan struct{} // has an element for each running action of Helm
+	valid   *lru.Cache    // the result of validate, by the digest of a specification
+}
+
+const (
+	// maxActions is how many actions of Helm run at the same time. They mostly need CPU time, so more would only make each one time out.
+	maxActions = 8
+	// maxValidated is more than the specifications of a large landscape during a rollout.
+	maxValidated = 10_000
+)
 
 // New returns an Engine. It also sets Helm's field manager, for the whole process.
 func New(opts Options) *Engine {
@@ -39,7 +50,7 @@ func New(opts Options) *Engine {
 	if kube.ManagedFieldsManager != manager {
 		kube.ManagedFieldsManager = manager
 	}
-	return &Engine{opts}
+	return &Engine{opts: opts, actions: make(chan struct{}, maxActions), valid: lru.New(maxValidated)}
 }
 
 // managedRelease is a release in a cluster, with its namespace and the copied Secrets.
@@ -101,6 +112,9 @@ func (e *Engine) Step(ctx context.Context, c Cluster, w Wish) (Report, error) {
 	}
 	report, err := e.step(ctx, release, release.wish)
 	report.Coverage = release.coverage
+	if report.State == Installed {
+		report.Facts = release.facts
+	}
 	return report, err
 }
 
@@ -142,7 +156,7 @@ func (e *Engine) stepInNamespace(ctx context.Context, release managedRelease, w 
 	}
 
 	step, why := Decide(wantedDigest, found, w.DrainTimeout)
-	if err := runStep(ctx, release, step, wantedDigest, found); err != nil {
+	if err := e.runStep(ctx, release, step, wantedDigest, found); err != nil {
 		return helmFailed(err)
 	}
 
@@ -186,7 +200,18 @@ func inspect(ctx context.Context, release managedRelease, wantedDigest string) (
 	return found, whyNotDrained, nil
 }
 
-func runStep(ctx context.Context, release managedRelease, step Step, digest string, found Found) error {
+// runStep waits for its turn, and calls Helm.
+func (e *Engine) runStep(ctx context.Context, release managedRelease, step Step, digest string, found Found) error {
+	if visibleStep(step) == DoNothing {
+		return nil
+	}
+	select {
+	case e.actions <- struct{}{}:
+		defer func() { <-e.actions }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+
 	switch step {
 	case Install:
 		return release.Install(ctx, digest)
@@ -243,8 +268,9 @@ func confirmInstalled(ctx context.Context, release managedRelease, w Wish, r Rep
 		r.Again = retryInterval
 		return r, nil
 	}
-	r.Message = why
-	return r.inProgress(Installing), nil
+	const agePerDelay = 10 // pods that have not started after a while often never do
+	r.State, r.Message, r.Again = Installing, why, max(pollInterval, age/agePerDelay)
+	return r, nil
 }
 
 // cleanUp removes the copied Secrets and the namespace after the release was uninstalled.

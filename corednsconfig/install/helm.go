@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"helm.sh/helm/v4/pkg/action"
@@ -16,10 +17,11 @@ import (
 	release "helm.sh/helm/v4/pkg/release/v1"
 	"helm.sh/helm/v4/pkg/storage"
 	"helm.sh/helm/v4/pkg/storage/driver"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 )
 
 // maxHistory is how many revisions of a release Helm keeps.
@@ -38,22 +40,25 @@ const (
 // helmRelease implements managedRelease with the Helm SDK.
 type helmRelease struct {
 	*Engine
-	wish      Wish // for a release that joins, with the values for this cluster
-	coverage  Coverage
-	getter    *getter
-	kube      kubernetes.Interface
-	dynamic   dynamic.Interface
-	resources []*unstructured.Unstructured // rendered from the specification
-	last      *release.Release             // the last revision, set by Find
+	wish     Wish // for a release that joins, with the values for this cluster
+	coverage Coverage
+	getter   *getter
+	kube     kubernetes.Interface
+	dynamic  dynamic.Interface
+
+	eventRoles   []string                  // the specified roles that can create Events, as from nameOf
+	hasNamespace bool                      // set by Namespace
+	last         *release.Release          // the last revision, set by Find
+	facts        *quickcheck.Facts         // what this step has read
+	deadline     atomic.Pointer[time.Time] // of Helm's current action
 }
 
-// connect renders the release and creates the clients for one step. They are not reused, because their caches for 200
+// connect validates the release and creates the clients for one step. They are not reused, because their caches for many
 // clusters would need much memory.
-func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (*helmRelease, error) {
-	var resources []*unstructured.Unstructured
+func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (_ *helmRelease, err error) {
+	r := &helmRelease{Engine: e, wish: w, facts: quickcheck.New(e.opts.Call)}
 	if w.wantsRelease() {
-		var err error
-		if resources, err = e.opts.Chart.Render(ctx, w); err != nil {
+		if r.eventRoles, err = e.validate(ctx, w); err != nil {
 			return nil, err
 		}
 	}
@@ -62,39 +67,56 @@ func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (*helmRelease, 
 	config.Timeout = e.opts.Call // for each request
 	config.WarningHandler = rest.NoWarnings{}
 	// Some of Helm's actions have no context, so actionTimeout is enforced by refusing later requests.
-	end := time.Now().Add(actionTimeout)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
-		return roundTripper(func(r *http.Request) (*http.Response, error) {
-			if time.Now().After(end) {
+		return roundTripper(func(request *http.Request) (*http.Response, error) {
+			if end := r.deadline.Load(); end != nil && time.Now().After(*end) {
 				return nil, context.DeadlineExceeded
 			}
-			return next.RoundTrip(r)
+			return next.RoundTrip(request)
 		})
 	})
 
-	g := newGetter(config, w.Namespace)
-	typed, err := kubernetes.NewForConfig(config)
-	if err != nil {
+	r.getter = newGetter(config, w.Namespace)
+	if r.kube, err = kubernetes.NewForConfig(config); err != nil {
 		return nil, err
 	}
-	untyped, err := dynamic.NewForConfig(config)
-	if err != nil {
+	if r.dynamic, err = dynamic.NewForConfig(config); err != nil {
 		return nil, err
 	}
-	r := &helmRelease{Engine: e, wish: w, getter: g, kube: typed, dynamic: untyped, resources: resources}
 	if w.joins() {
-		served := func(groupVersion string) ([]string, error) { return r.servedResources(ctx, groupVersion) }
-		r.wish.Values, r.coverage, err = withServedSources(w.Values, served)
+		err = r.omitUnservedSources(ctx)
 	}
 	return r, err
+}
+
+// validate renders each specification once, and returns its roles that can create Events.
+func (e *Engine) validate(ctx context.Context, w Wish) ([]string, error) {
+	digest := e.Digest(w)
+	cached, _ := e.valid.Get(digest)
+	eventRoles, isValid := cached.([]string)
+	if isValid {
+		return eventRoles, nil
+	}
+	resources, err := e.opts.Chart.Render(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range resources {
+		if grantsEvents(u) {
+			eventRoles = append(eventRoles, nameOf(u))
+		}
+	}
+	e.valid.Add(digest, eventRoles)
+	return eventRoles, nil
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// config returns the configuration of Helm's actions.
+// config returns the configuration for one of Helm's actions, and starts its timeout.
 func (r *helmRelease) config() *action.Configuration {
+	r.deadline.Store(new(time.Now().Add(actionTimeout)))
 	c := action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))
 	kubeClient := kube.New(r.getter)
 	kubeClient.Namespace = r.wish.Namespace

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 )
 
 // Cluster is a cluster and the access to its API server.
@@ -113,6 +114,8 @@ type Report struct {
 	Coverage Coverage
 	// Again is the time until the next step. 0: no step is necessary until something changes.
 	Again time.Duration
+	// Facts show whether an Installed release needs another step soon, with fewer requests than that step.
+	Facts *quickcheck.Facts `json:"-"`
 }
 
 // Labels on a release's Secrets and on what belongs to it.

@@ -30,7 +30,7 @@ func (r *helmRelease) join(ctx context.Context, cluster string) (Reason, string,
 		return "", "", err
 	}
 	if r.opts.Central == nil {
-		return JoinFailed, "join is true, so corednsconfig must run with --central-config and --central-ca (join.enabled in its chart)", nil
+		return JoinFailed, "join is true, so corednsconfig must run with --central-config and --central-ca (join: true in its chart)", nil
 	}
 	existing, err := r.credential(ctx)
 	if err != nil {
@@ -59,6 +59,22 @@ func (r *helmRelease) assumeCredential(ctx context.Context) error {
 		r.annotatePods(existing.Data)
 	}
 	return err
+}
+
+// Credential returns the data of the credential that a cluster has in a namespace, or nil if it has none.
+func (e *Engine) Credential(ctx context.Context, c Cluster, namespace string) (map[string][]byte, error) {
+	release, err := e.connect(ctx, c, Wish{Namespace: namespace})
+	if err != nil {
+		return nil, err
+	}
+	if exists, _, err := release.Namespace(ctx); !exists || err != nil { // we have no permissions in a namespace before it exists
+		return nil, err
+	}
+	existing, err := release.credential(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return existing.Data, nil
 }
 
 // credential returns the Secret with the cluster's credential, or an empty one.

@@ -19,12 +19,13 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 )
 
 // Drifted implements managedRelease. It describes the first object that must be written again, or returns "".
 //
-// It compares each object with the result of a dry run, in which the API server applies the manifest again. So differences in notation do
-// not matter, and fields that others have added are ignored.
+// It compares an object that may have changed with the result of a dry run, in which the API server applies the manifest again. So
+// differences in notation do not matter, and fields that others have added are ignored.
 func (r *helmRelease) Drifted(ctx context.Context) (string, error) {
 	resources, err := parseManifest(r.last.Manifest, r.wish.Namespace)
 	if err != nil {
@@ -44,12 +45,18 @@ func (r *helmRelease) Drifted(ctx context.Context) (string, error) {
 			return "", err
 		}
 
-		desired, err := r.dryRun(ctx, u)
-		if err != nil {
-			return "", fmt.Errorf("%s: %w", name, err)
+		if u.GetKind() == "Deployment" {
+			path := "/apis/apps/v1/namespaces/" + u.GetNamespace() + "/deployments/" + u.GetName()
+			r.facts.AddVersion(quickcheck.Rarely, path, existing.GetResourceVersion())
 		}
-		if !equalObjects(existing, desired) {
-			return name + " was changed", nil
+		if !isUntouched(existing, r.withHelmMetadata(u)) {
+			desired, err := r.dryRun(ctx, u)
+			if err != nil {
+				return "", fmt.Errorf("%s: %w", name, err)
+			}
+			if !equalObjects(existing, desired) {
+				return name + " was changed", nil
+			}
 		}
 		if r.canGrantMore(ctx, u) {
 			return name + " can now have all its permissions", nil
@@ -58,11 +65,14 @@ func (r *helmRelease) Drifted(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// addHelmMetadata adds the labels and annotations by which Helm recognizes its objects.
-func addHelmMetadata(u *unstructured.Unstructured, name, namespace string) {
-	annotations := labels.Set{"meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": namespace}
+// withHelmMetadata returns a copy with the labels and annotations by which Helm recognizes its objects.
+func (r *helmRelease) withHelmMetadata(u *unstructured.Unstructured) *unstructured.Unstructured {
+	u = u.DeepCopy()
+	unstructured.RemoveNestedField(u.Object, "metadata", "annotations", "postrenderer.helm.sh/postrender-filename")
+	annotations := labels.Set{"meta.helm.sh/release-name": r.wish.Release, "meta.helm.sh/release-namespace": r.wish.Namespace}
 	u.SetAnnotations(labels.Merge(u.GetAnnotations(), annotations))
 	u.SetLabels(labels.Merge(u.GetLabels(), labels.Set{managedBy: "Helm"}))
+	return u
 }
 
 // equalObjects compares two versions of an object without the API server's own metadata.

@@ -14,13 +14,18 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	corev1apply "k8s.io/client-go/applyconfigurations/core/v1"
 	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 )
 
 // Namespace implements managedRelease. A namespace that is being deleted counts as missing, and only then is there a reason.
 func (r *helmRelease) Namespace(ctx context.Context) (exists bool, reason string, err error) {
+	if r.hasNamespace {
+		return true, "", nil
+	}
 	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, r.wish.Namespace, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
@@ -30,6 +35,7 @@ func (r *helmRelease) Namespace(ctx context.Context) (exists bool, reason string
 	case ns.DeletionTimestamp != nil:
 		return false, "namespace " + ns.Name + " is being deleted", nil
 	}
+	r.hasNamespace = true
 	return true, "", nil
 }
 
@@ -123,11 +129,20 @@ func (r *helmRelease) Copy(ctx context.Context, secrets []v1alpha1.SecretCopy) (
 		if problem := reasonNotToCopy(source); problem != "" {
 			return SecretRefused, fmt.Sprintf("Secret %s is not copied: %s", s.Source, problem), nil
 		}
+		r.facts.Add(quickcheck.Rarely, r.hasSecretVersion(client.ObjectKeyFromObject(source), source.ResourceVersion))
 		if reason, problem, err := r.copy(ctx, source, s.Target); reason != "" || err != nil {
 			return reason, problem, err
 		}
 	}
 	return "", "", nil
+}
+
+// hasSecretVersion returns a test whether a Secret of the management cluster is unchanged.
+func (e *Engine) hasSecretVersion(key client.ObjectKey, version string) func(context.Context, *rest.Config) bool {
+	return func(ctx context.Context, _ *rest.Config) bool {
+		var s corev1.Secret
+		return e.opts.Platform.Get(ctx, key, &s) == nil && s.ResourceVersion == version
+	}
 }
 
 // reasonNotToCopy returns why a Secret must not leave the management cluster, or "". A kubeconfig, for example, gives
@@ -170,6 +185,7 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 			r.wish.Namespace, target,
 		), nil
 	}
+	r.facts.AddVersion(quickcheck.Rarely, "/api/v1/namespaces/"+r.wish.Namespace+"/secrets/"+target, existing.ResourceVersion)
 	return "", "", r.updateCopy(ctx, existing, desired)
 }
 

@@ -108,6 +108,7 @@ func (e *Engine) withCluster(ctx context.Context, c Cluster, w Wish, do func(*ro
 	if err == nil {
 		r.keepExistingZones()
 		err = do(r)
+		r.report.Facts = r.facts()
 		for _, f := range r.state.Wish {
 			r.report.Forwarded = append(r.report.Forwarded, f.Zones...)
 		}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
+	"github.com/spokedns/spokedns/corednsconfig/internal/quickcheck"
 )
 
 // Cluster is a cluster and the access to its API server.
@@ -148,6 +149,8 @@ type Report struct {
 	Restored time.Duration
 	// Warnings describe side effects of the configuration, and remaining manual steps.
 	Warnings []string
+	// Facts show whether the rules are still written, with fewer requests than Plan; nil: only Plan can tell.
+	Facts *quickcheck.Facts `json:"-"`
 }
 
 // Plan is a preview of Apply.

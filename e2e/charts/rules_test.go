@@ -78,6 +78,14 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 				"SpokednsForwardingCertificateExpires", `spokedns_corednsconfig_certificate_expiry_timestamp_seconds{cluster="c", %s}`,
 				"1e6x120", "2e6x120",
 			},
+			{
+				"SpokednsJoiningCertificateExpires", `spokedns_corednsconfig_central_expiry_timestamp_seconds{certificate="CA", %s}`,
+				"1e6x120", "2e6x120",
+			},
+			{
+				"SpokednsJoiningCertificateExpires", `spokedns_corednsconfig_credential_expiry_timestamp_seconds{cluster="c", %s}`,
+				"1e6x120", "2e6x120",
+			},
 			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="HelmFailed", %s}`, "1x120", "0x120"},
 			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="Installing", %s}`, untested, "1x120"},
 			{"SpokednsForwardingHeldUp", `spokedns_corednsconfig_clusters{state="Unresolved", %s}`, "1x120", "0x120"},

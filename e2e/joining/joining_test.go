@@ -1,3 +1,5 @@
+// Package joining tests how clusters join and leave a landscape, with the compiled corednsconfig, real API servers, etcd and CoreDNS.
+// No pods run here; package uses has a landscape with pods.
 package joining
 
 import (
@@ -6,9 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,10 +18,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/centertest"
 )
+
+// center adds members to a centertest.Center.
+type center struct{ *centertest.Center }
 
 // landscape is a center with its members, by subdomain. east and west have API servers of their own.
 type landscape struct {
@@ -33,9 +38,10 @@ func kubeconfigLabel() map[string]string { return map[string]string{v1alpha1.Kub
 
 // The DNSForwarding is created once, and never edited.
 func TestTwentyClustersJoinAndOneLeaves(t *testing.T) {
-	c := startCenter(t)
+	c := &center{centertest.Start(t)}
+	c.StartController("--discover=1s", "--resync=20s")
 	l := landscape{c, map[string]member{"east": c.startMember("east"), "west": c.startMember("west")}}
-	c.reportPodsAsReady(c.api)
+	c.reportPodsAsReady(c.API)
 	for _, step := range []struct {
 		name string
 		do   func()
@@ -60,25 +66,20 @@ func TestTwentyClustersJoinAndOneLeaves(t *testing.T) {
 
 func (l landscape) subdomains() []string { return slices.Sorted(maps.Keys(l.members)) }
 
-// documentedForwarding returns the DNSForwarding of the manual, which is that of the center's example.
-func (l landscape) documentedForwarding() string {
-	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "landscape", "joining.md"))
-	l.must(err)
-	text := string(regexp.MustCompile("(?s)## The generated DNSForwarding.*?```yaml\n(.*?)```").FindSubmatch(page)[1])
-	// No cluster here has a DNS or pods, so nothing uses the addresses.
-	return strings.NewReplacer(
-		"orphanAfter: 5m", "orphanAfter: 30s", "- join:", "- namespace: "+releaseNamespace+"\n        join:", "192.0.2.", "10.96.255.",
-	).Replace(text)
+// forwarding returns the DNSForwarding of the manual, with a shorter timeout and the members' namespace.
+func (c *center) forwarding() string {
+	return strings.NewReplacer("orphanAfter: 5m", "orphanAfter: 30s", "- join:", "- namespace: "+releaseNamespace+"\n        join:").
+		Replace(c.Forwarding())
 }
 
 func (l landscape) waitsForSetup() {
-	forwarding := l.documentedForwarding()
-	l.must(l.api.ApplyYAML(l.Context(), forwarding))
-	rights := l.run("rights", "--forwarding", stack.TempFile(l.T, "forwarding.yaml", []byte(forwarding)))
-	l.must(l.members["west"].api.ApplyYAML(l.Context(), rights))
+	forwarding := l.forwarding()
+	l.Must(l.API.ApplyYAML(l.Context(), forwarding))
+	rights := l.Command("rights", "--forwarding", stack.TempFile(l.T, "forwarding.yaml", []byte(forwarding)))
+	l.Must(l.members["west"].api.ApplyYAML(l.Context(), rights))
 	l.addSecret("west", l.members["west"], kubeconfigLabel())
 	l.awaitCondition("kubeconfig/dns/west", "JoinFailed", "run central-setup")
-	l.mustSetup()
+	l.MustSetup()
 }
 
 func (l landscape) twentyJoin() {
@@ -88,8 +89,8 @@ func (l landscape) twentyJoin() {
 		l.members[name] = l.simulateMember(i)
 		l.addSecret(name, l.members[name], kubeconfigLabel())
 	}
-	l.awaitUsers(l.subdomains())
-	l.eventually(func(ctx context.Context) error {
+	l.AwaitUsers(l.subdomains())
+	l.Eventually(func(ctx context.Context) error {
 		status, err := l.status(ctx)
 		installed := meta.FindStatusCondition(status.Conditions, v1alpha1.ExternalDNSInstalled)
 		if err == nil && (installed == nil || installed.Status != metav1.ConditionTrue || len(status.Clusters) != len(l.members)) {
@@ -102,20 +103,20 @@ func (l landscape) twentyJoin() {
 func (l landscape) writesOnlyOwnSubdomain() {
 	for own, m := range l.members {
 		credential := l.credentialOf(m)
-		l.must(l.publish(credential, own))
-		l.awaitAnswer("app."+own, "10.1.0.4")
+		l.Must(l.Publish(credential, own))
+		l.AwaitAnswer("app."+own, "10.1.0.4")
 		for _, other := range []string{"c2", "c19", "east", "listed", "dns", own + "0"} {
 			if other != own {
 				l.wantDenied(credential, other)
 			}
 		}
 	}
-	l.awaitAnswer("east") // the subdomain itself does not have the addresses of its names
+	l.AwaitAnswer("east") // the subdomain itself does not have the addresses of its names
 }
 
 func (l landscape) wantDenied(credential map[string][]byte, subdomain string) {
 	l.Helper()
-	if err := l.publish(credential, subdomain); !errors.Is(err, rpctypes.ErrPermissionDenied) {
+	if err := l.Publish(credential, subdomain); !errors.Is(err, rpctypes.ErrPermissionDenied) {
 		l.Errorf("a write to %s: %v, want that it is denied", subdomain, err)
 	}
 }
@@ -124,9 +125,9 @@ func (l landscape) addsSources() {
 	east := l.members["east"]
 	l.awaitSources(east, "ingress service")
 	crds, err := stack.GatewayAPICRDs("standard")
-	l.must(err)
+	l.Must(err)
 	const prefix = "gateway.networking.k8s.io_"
-	l.must(east.api.ApplyCRDs(l.Context(), filepath.Join(crds, prefix+"gateways.yaml"), filepath.Join(crds, prefix+"httproutes.yaml")))
+	l.Must(east.api.ApplyCRDs(l.Context(), filepath.Join(crds, prefix+"gateways.yaml"), filepath.Join(crds, prefix+"httproutes.yaml")))
 	l.awaitSources(east, "ingress service gateway-httproute")
 	l.awaitSources(l.members["west"], "ingress service")
 }
@@ -142,26 +143,26 @@ func (l landscape) refusesSubdomains() {
 		l.awaitCondition("kubeconfig/dns/"+name, "SubdomainRefused", why)
 	}
 	l.awaitCondition("openmcp/project-b/east", "SubdomainRefused", "openmcp/project-a/east has it")
-	l.awaitUsers(l.subdomains())
+	l.AwaitUsers(l.subdomains())
 
-	l.must(l.api.ApplyYAML(l.Context(), fmt.Sprintf(clusterObject, "project-b", "east", v1alpha1.SubdomainLabel+": east-b")))
+	l.Must(l.API.ApplyYAML(l.Context(), fmt.Sprintf(clusterObject, "project-b", "east", v1alpha1.SubdomainLabel+": east-b")))
 	l.members["east-b"] = second
-	l.must(l.publish(l.credentialOf(second), "east-b"))
+	l.Must(l.Publish(l.credentialOf(second), "east-b"))
 	l.wantDenied(l.credentialOf(second), "east")
 }
 
 func (l landscape) survivesSetup() {
-	l.mustSetup()
-	l.must(l.publish(l.credentialOf(l.members["west"]), "west"))
+	l.MustSetup()
+	l.Must(l.Publish(l.credentialOf(l.members["west"]), "west"))
 
-	l.list("west")
-	if out, err := l.setup(); err == nil || !strings.Contains(out, "outside the subdomain of the joined cluster west") {
+	l.List("west")
+	if out, err := l.Setup(); err == nil || !strings.Contains(out, "outside the subdomain of the joined cluster west") {
 		l.Errorf("central-setup with the zone of a joined cluster: %v\n%s", err, out)
 	}
-	l.list("listed")
-	l.mustSetup()
-	l.awaitUsers(l.subdomains())
-	l.awaitAnswer("app.west", "10.1.0.4")
+	l.List("listed")
+	l.MustSetup()
+	l.AwaitUsers(l.subdomains())
+	l.AwaitAnswer("app.west", "10.1.0.4")
 }
 
 const webhookConfig = `views:
@@ -184,35 +185,35 @@ func (l landscape) survivesRebuild() {
 	for subdomain, m := range l.members {
 		credentials[subdomain] = l.credentialOf(m)
 	}
-	l.mount("west-credential", credentials["west"])
-	webhook, err := l.stack.Webhook(l.Context(), stack.WebhookConfig{
-		ConfigYAML: fmt.Sprintf(webhookConfig, l.etcdURL(), l.path("west-credential")), Cluster: west.api,
+	l.Mount("west-credential", credentials["west"])
+	webhook, err := l.Stack.Webhook(l.Context(), stack.WebhookConfig{
+		ConfigYAML: fmt.Sprintf(webhookConfig, l.EtcdURL(), l.Path("west-credential")), Cluster: west.api,
 	})
-	l.must(err)
-	_, err = l.stack.ExternalDNS(l.Context(), stack.ExternalDNSConfig{Cluster: west.api, WebhookURL: webhook.API})
-	l.must(err)
-	l.must(west.api.ApplyYAML(l.Context(), fmt.Sprintf(ingress, "before")))
-	l.awaitAnswer("before.west", "10.2.0.8")
+	l.Must(err)
+	_, err = l.Stack.ExternalDNS(l.Context(), stack.ExternalDNSConfig{Cluster: west.api, WebhookURL: webhook.API})
+	l.Must(err)
+	l.Must(west.api.ApplyYAML(l.Context(), fmt.Sprintf(ingress, "before")))
+	l.AwaitAnswer("before.west", "10.2.0.8")
 
-	l.etcd.Kill()
-	l.startEmptyEtcd()
-	l.mustSetup()
-	l.awaitUsers(l.subdomains())
-	l.awaitAnswer("app.west") // no program publishes this name again
+	l.Etcd.Kill()
+	l.StartEmptyEtcd()
+	l.MustSetup()
+	l.AwaitUsers(l.subdomains())
+	l.AwaitAnswer("app.west") // no program publishes this name again
 	for subdomain, credential := range credentials {
-		l.eventually(func(context.Context) error { return l.publish(credential, subdomain) })
+		l.Eventually(func(context.Context) error { return l.Publish(credential, subdomain) })
 	}
 	l.wantDenied(credentials["west"], "east")
-	l.must(west.api.ApplyYAML(l.Context(), fmt.Sprintf(ingress, "after")))
-	l.awaitAnswer("after.west", "10.2.0.8")
-	l.awaitAnswer("before.west", "10.2.0.8")
+	l.Must(west.api.ApplyYAML(l.Context(), fmt.Sprintf(ingress, "after")))
+	l.AwaitAnswer("after.west", "10.2.0.8")
+	l.AwaitAnswer("before.west", "10.2.0.8")
 }
 
 func (l landscape) revokesReplacedCluster() {
 	former := l.credentialOf(l.members["c2"])
 	l.members["c2"] = l.simulateMember(40)
 	l.addSecret("c2", l.members["c2"], kubeconfigLabel())
-	l.must(l.publish(l.credentialOf(l.members["c2"]), "c2"))
+	l.Must(l.Publish(l.credentialOf(l.members["c2"]), "c2"))
 	l.wantDenied(former, "c2")
 }
 
@@ -220,14 +221,14 @@ func (l landscape) replacesDeletedCredential() {
 	m := l.members["c3"]
 	podAnnotations := func() map[string]string {
 		d, err := m.api.Clientset.AppsV1().Deployments(m.namespace).Get(l.Context(), "external-dns-webhook", metav1.GetOptions{})
-		l.must(err)
+		l.Must(err)
 		return d.Spec.Template.Annotations
 	}
 	former, before := l.credentialOf(m), podAnnotations()
-	l.must(m.api.Clientset.CoreV1().Secrets(m.namespace).Delete(l.Context(), v1alpha1.CredentialSecret, metav1.DeleteOptions{}))
-	l.must(l.publish(l.credentialOf(m), "c3"))
+	l.Must(m.api.Clientset.CoreV1().Secrets(m.namespace).Delete(l.Context(), v1alpha1.CredentialSecret, metav1.DeleteOptions{}))
+	l.Must(l.Publish(l.credentialOf(m), "c3"))
 	l.wantDenied(former, "c3")
-	l.eventually(func(context.Context) error {
+	l.Eventually(func(context.Context) error {
 		if maps.Equal(before, podAnnotations()) {
 			return errors.New("the pods keep their connection with the revoked certificate")
 		}
@@ -239,35 +240,35 @@ func (l landscape) survivesRename() {
 	m := l.members["c4"]
 	credential := l.credentialOf(m)
 	l.addSecret("renamed", m, map[string]string{v1alpha1.KubeconfigLabel: "true", v1alpha1.SubdomainLabel: "c4"})
-	l.must(l.api.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "c4", metav1.DeleteOptions{}))
+	l.Must(l.API.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "c4", metav1.DeleteOptions{}))
 	l.awaitEntry("c4", `"cluster":"kubeconfig/dns/renamed"`)
-	l.awaitAnswer("app.c4", "10.1.0.4")
-	l.must(l.publish(credential, "c4"))
+	l.AwaitAnswer("app.c4", "10.1.0.4")
+	l.Must(l.Publish(credential, "c4"))
 }
 
 func (l landscape) survivesLostConfigMap() {
-	configMaps := l.api.Clientset.CoreV1().ConfigMaps("dns")
+	configMaps := l.API.Clientset.CoreV1().ConfigMaps("dns")
 	l.addSecret("rival", l.simulateMember(42), map[string]string{v1alpha1.KubeconfigLabel: "true", v1alpha1.SubdomainLabel: "c5"})
 	l.awaitCondition("kubeconfig/dns/rival", "SubdomainRefused", "kubeconfig/dns/c5 has it")
 	credential := l.credentialOf(l.members["c5"])
 	backup, err := configMaps.Get(l.Context(), subdomainsConfigMap, metav1.GetOptions{})
-	l.must(err)
+	l.Must(err)
 
-	l.must(configMaps.Delete(l.Context(), subdomainsConfigMap, metav1.DeleteOptions{}))
+	l.Must(configMaps.Delete(l.Context(), subdomainsConfigMap, metav1.DeleteOptions{}))
 	for _, subdomain := range l.subdomains() {
 		l.awaitEntry(subdomain, backup.Data[subdomain])
 	}
-	l.must(l.publish(credential, "c5"))
+	l.Must(l.Publish(credential, "c5"))
 
-	l.must(l.api.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "rival", metav1.DeleteOptions{}))
+	l.Must(l.API.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "rival", metav1.DeleteOptions{}))
 	m := l.members["c5"]
-	l.must(m.api.Clientset.CoreV1().Secrets(m.namespace).Delete(l.Context(), v1alpha1.CredentialSecret, metav1.DeleteOptions{}))
+	l.Must(m.api.Clientset.CoreV1().Secrets(m.namespace).Delete(l.Context(), v1alpha1.CredentialSecret, metav1.DeleteOptions{}))
 	replaced := l.credentialOf(m)
 	backup.ResourceVersion, backup.UID = "", ""
 	_, err = configMaps.Update(l.Context(), backup, metav1.UpdateOptions{})
-	l.must(err)
+	l.Must(err)
 	pair, err := tls.X509KeyPair(replaced["tls.crt"], replaced["tls.key"])
-	l.must(err)
+	l.Must(err)
 	l.awaitEntry("c5", pair.Leaf.Subject.CommonName)
 	l.wantDenied(credential, "c5")
 }
@@ -277,8 +278,8 @@ const subdomainsConfigMap = "spokedns-corednsconfig-subdomains"
 // awaitEntry waits until the entry of a subdomain in the ConfigMap contains a text.
 func (l landscape) awaitEntry(subdomain, text string) {
 	l.Helper()
-	l.eventually(func(ctx context.Context) error {
-		all, err := l.api.Clientset.CoreV1().ConfigMaps("dns").Get(ctx, subdomainsConfigMap, metav1.GetOptions{})
+	l.Eventually(func(ctx context.Context) error {
+		all, err := l.API.Clientset.CoreV1().ConfigMaps("dns").Get(ctx, subdomainsConfigMap, metav1.GetOptions{})
 		if err == nil && !strings.Contains(all.Data[subdomain], text) {
 			err = fmt.Errorf("the entry of %s is %q, want %s", subdomain, all.Data[subdomain], text)
 		}
@@ -288,25 +289,28 @@ func (l landscape) awaitEntry(subdomain, text string) {
 
 func (l landscape) oneLeaves() {
 	former := l.credentialOf(l.members["west"])
-	l.must(l.api.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "west", metav1.DeleteOptions{}))
+	l.Must(l.API.Clientset.CoreV1().Secrets("dns").Delete(l.Context(), "west", metav1.DeleteOptions{}))
 	delete(l.members, "west")
-	l.awaitUsers(l.subdomains())
-	l.awaitAnswer("before.west") // although its external-dns still runs
+	l.AwaitUsers(l.subdomains())
+	l.AwaitAnswer("before.west") // although its external-dns still runs
 	l.wantDenied(former, "west")
 	for subdomain := range l.members {
-		l.awaitAnswer("app."+subdomain, "10.1.0.4")
+		l.AwaitAnswer("app."+subdomain, "10.1.0.4")
 	}
 
 	// The next cluster with that name does not make the former credential valid again.
 	next := l.simulateMember(41)
 	l.addSecret("west", next, kubeconfigLabel())
-	l.must(l.publish(l.credentialOf(next), "west"))
+	l.Must(l.Publish(l.credentialOf(next), "west"))
 	l.wantDenied(former, "west")
 }
 
+func (l landscape) forwardings() dynamic.ResourceInterface {
+	return l.API.Dynamic.Resource(schema.GroupVersionResource{Group: v1alpha1.Group, Version: "v1alpha1", Resource: "dnsforwardings"})
+}
+
 func (l landscape) status(ctx context.Context) (v1alpha1.DNSForwardingStatus, error) {
-	resource := schema.GroupVersionResource{Group: v1alpha1.Group, Version: "v1alpha1", Resource: "dnsforwardings"}
-	u, err := l.api.Dynamic.Resource(resource).Get(ctx, "landscape", metav1.GetOptions{})
+	u, err := l.forwardings().Get(ctx, "landscape", metav1.GetOptions{})
 	var f v1alpha1.DNSForwarding
 	if err == nil {
 		err = runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &f)
@@ -317,7 +321,7 @@ func (l landscape) status(ctx context.Context) (v1alpha1.DNSForwardingStatus, er
 // awaitCondition waits until a cluster's condition ExternalDNS has this reason, and a message that contains the text.
 func (l landscape) awaitCondition(cluster, reason, text string) {
 	l.Helper()
-	l.eventually(func(ctx context.Context) error {
+	l.Eventually(func(ctx context.Context) error {
 		status, err := l.status(ctx)
 		i := slices.IndexFunc(status.Clusters, func(s v1alpha1.ClusterStatus) bool { return s.Name == cluster })
 		if i < 0 {

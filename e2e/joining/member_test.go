@@ -38,13 +38,13 @@ type member struct {
 
 // startMember starts a cluster with an API server of its own. Its kubeconfig is for a ServiceAccount without permissions.
 func (c *center) startMember(name string) member {
-	api, err := c.stack.APIServer(c.Context(), stack.APIServerConfig{Name: name})
-	c.must(err)
+	api, err := c.Stack.APIServer(c.Context(), stack.APIServerConfig{Name: name})
+	c.Must(err)
 	const account = "{apiVersion: v1, kind: ServiceAccount, metadata: {name: spokedns-corednsconfig, namespace: kube-system}}"
-	c.must(api.ApplyYAML(c.Context(), account))
+	c.Must(api.ApplyYAML(c.Context(), account))
 	token, err := api.Clientset.CoreV1().ServiceAccounts("kube-system").CreateToken(
 		c.Context(), "spokedns-corednsconfig", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
-	c.must(err)
+	c.Must(err)
 	c.reportPodsAsReady(api)
 	return member{api, releaseNamespace, c.kubeconfig(api.Config.Host, api.Config.CAData, token.Status.Token)}
 }
@@ -53,12 +53,12 @@ func (c *center) startMember(name string) member {
 // namespace have the same length, so they can also be exchanged in Protobuf.
 func (c *center) simulateMember(number int) member {
 	namespace := strings.Replace(releaseNamespace, "xx", fmt.Sprintf("%02d", number), 1)
-	target, err := url.Parse(c.api.Config.Host)
-	c.must(err)
-	config := rest.CopyConfig(c.api.Config)
+	target, err := url.Parse(c.API.Config.Host)
+	c.Must(err)
+	config := rest.CopyConfig(c.API.Config)
 	config.DisableCompression = true
 	transport, err := rest.TransportFor(config)
-	c.must(err)
+	c.Must(err)
 	server := httptest.NewTLSServer(&httputil.ReverseProxy{
 		Transport: transport, ErrorLog: log.New(io.Discard, "", 0),
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -77,7 +77,7 @@ func (c *center) simulateMember(number int) member {
 	})
 	c.Cleanup(server.Close)
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	return member{c.api, namespace, c.kubeconfig(server.URL, ca, "unused")}
+	return member{c.API, namespace, c.kubeconfig(server.URL, ca, "unused")}
 }
 
 func replaced(body io.ReadCloser, from, to string) io.ReadCloser {
@@ -92,7 +92,7 @@ func (c *center) kubeconfig(server string, ca []byte, token string) []byte {
 		AuthInfos: map[string]*clientcmdapi.AuthInfo{"member": {Token: token}},
 		Contexts:  map[string]*clientcmdapi.Context{"member": {Cluster: "member", AuthInfo: "member"}}, CurrentContext: "member",
 	})
-	c.must(err)
+	c.Must(err)
 	return text
 }
 
@@ -128,7 +128,7 @@ func (c *center) repeat(do func(context.Context)) {
 
 // addSecret creates or changes the Secret with a member's kubeconfig.
 func (c *center) addSecret(name string, m member, labels map[string]string) {
-	c.must(c.api.Apply(c.Context(), &corev1.Secret{
+	c.Must(c.API.Apply(c.Context(), &corev1.Secret{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name, Labels: labels},
 		Data:       map[string][]byte{"kubeconfig": m.kubeconfig},
@@ -138,7 +138,7 @@ func (c *center) addSecret(name string, m member, labels map[string]string) {
 // credentialOf waits until a member has a credential.
 func (c *center) credentialOf(m member) (credential map[string][]byte) {
 	c.Helper()
-	c.eventually(func(ctx context.Context) error {
+	c.Eventually(func(ctx context.Context) error {
 		secret, err := m.api.Clientset.CoreV1().Secrets(m.namespace).Get(ctx, "etcd-client", metav1.GetOptions{})
 		if err == nil {
 			credential = secret.Data
@@ -151,7 +151,7 @@ func (c *center) credentialOf(m member) (credential map[string][]byte) {
 // awaitSources waits until a member's external-dns has exactly these sources.
 func (c *center) awaitSources(m member, want string) {
 	c.Helper()
-	c.eventually(func(ctx context.Context) error {
+	c.Eventually(func(ctx context.Context) error {
 		d, err := m.api.Clientset.AppsV1().Deployments(m.namespace).Get(ctx, "external-dns-webhook", metav1.GetOptions{})
 		if err != nil {
 			return err

@@ -29,10 +29,10 @@ subjects: [{kind: ServiceAccount, namespace: kube-system, name: spokedns-coredns
 
 // addCluster creates an openMCP Cluster, and grants its AccessRequest whenever that changes.
 func (c *center) addCluster(namespace, name string, m member) {
-	c.must(c.api.ApplyYAML(c.Context(), fmt.Sprintf(clusterObject, namespace, name, "")))
+	c.Must(c.API.ApplyYAML(c.Context(), fmt.Sprintf(clusterObject, namespace, name, "")))
 	secret := "granted-" + namespace
 	c.addSecret(secret, m, nil)
-	requests := c.api.Dynamic.Resource(
+	requests := c.API.Dynamic.Resource(
 		schema.GroupVersionResource{Group: "clusters.openmcp.cloud", Version: "v1alpha1", Resource: "accessrequests"},
 	).Namespace(namespace)
 	c.repeat(func(ctx context.Context) {

@@ -18,3 +18,7 @@ data:
   # What corednsconfig central-setup reads.
   central.yaml: |
     {{- include "central.description" . | nindent 4 }}
+  {{- with .Values.tls.trustedCAs }}
+  # corednsconfig gives these to the joined clusters.
+  trusted-cas.crt: {{ toJson . }}
+  {{- end }}

@@ -6,6 +6,21 @@
 {{- .Values.joinCASecret | default (printf "%s-ca" (include "corednsconfig.joinConfigMap" .)) -}}
 {{- end }}
 
+{{- /*
+The value of --central-mode, or nothing if corednsconfig gets no access to the central DNS. After join is turned off, the clusters must still
+lose their credentials. Argo CD has no lookup, so corednsconfig always keeps its access if it may read the CA's Secret anyway. A pinned
+image may be too old for that.
+*/ -}}
+{{- define "corednsconfig.centralMode" -}}
+{{- if .Values.join -}}
+Join
+{{- else if and .Values.rbac.create (not (or .Values.secretsNamespace .Values.image.tag .Values.image.digest)) -}}
+Leave
+{{- else if (lookup "v1" "ConfigMap" .Release.Namespace (print .Values.lease "-subdomains")).data -}}
+Leave
+{{- end -}}
+{{- end }}
+
 {{- /* The name of the DNSForwarding that chart spokedns creates for joining clusters, or nothing. */ -}}
 {{- define "corednsconfig.joinName" -}}
 {{- if and .Values.join (contains "spokedns/charts/corednsconfig/" .Template.BasePath) -}}landscape{{- end -}}

@@ -1,3 +1,4 @@
+{{- $centralMode := include "corednsconfig.centralMode" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -65,7 +66,7 @@ spec:
             {{- if .Values.externalDNS.credentialsSecret }}
             - --external-dns-credentials=/etc/charts
             {{- end }}
-            {{- if .Values.join }}
+            {{- if $centralMode }}
             - --central-config=/etc/central/central.yaml
             - --central-ca=/etc/central-ca
             {{- end }}
@@ -77,6 +78,9 @@ spec:
           env:
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            {{- if eq $centralMode "Leave" }}
+            - {name: CENTRAL_MODE, value: Leave}
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -100,12 +104,12 @@ spec:
             capabilities: {drop: [ALL]}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
-      {{- if or .Values.externalDNS.credentialsSecret .Values.join }}
+      {{- if or .Values.externalDNS.credentialsSecret $centralMode }}
           volumeMounts:
             {{- if .Values.externalDNS.credentialsSecret }}
             - {name: charts, mountPath: /etc/charts, readOnly: true}
             {{- end }}
-            {{- if .Values.join }}
+            {{- if $centralMode }}
             - {name: central, mountPath: /etc/central, readOnly: true}
             - {name: central-ca, mountPath: /etc/central-ca, readOnly: true}
             {{- end }}
@@ -114,13 +118,13 @@ spec:
         - name: charts
           secret: {secretName: {{ . }}}
         {{- end }}
-        {{- if .Values.join }}
+        {{- if $centralMode }}
         - name: central
           configMap:
             name: {{ include "corednsconfig.joinConfigMap" . | quote }}
-            items: [{key: central.yaml, path: central.yaml}]
+            optional: {{ not .Values.join }}
         - name: central-ca
-          secret: {secretName: {{ include "corednsconfig.joinCASecret" . | quote }}}
+          secret: {secretName: {{ include "corednsconfig.joinCASecret" . | quote }}, optional: {{ not .Values.join }}}
         {{- end }}
       {{- end }}
       {{- with .Values.nodeSelector }}

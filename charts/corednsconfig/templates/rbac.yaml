@@ -54,8 +54,10 @@ rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ .Values.lease | toYaml }}], verbs: [get, update]}
   - {apiGroups: ["", events.k8s.io], resources: [events], verbs: [create, patch]}
   {{- if .Values.join }}
-  # Which cluster has which subdomain.
   - {apiGroups: [""], resources: [configmaps], verbs: [create]}
+  {{- end }}
+  {{- if include "corednsconfig.centralMode" . }}
+  # Which cluster has which subdomain.
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ .Values.lease }}-subdomains], verbs: [get, update]}
   {{- end }}
   {{- if not .Values.secretsNamespace }}

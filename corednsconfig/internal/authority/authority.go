@@ -8,6 +8,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -96,6 +97,22 @@ func Parse(files Files) (Authority, error) {
 	return Authority{certificate: pair.Leaf, key: pair.PrivateKey, trusted: trusted}, nil
 }
 
+// Trusting returns an authority whose clients also trust the CAs in a PEM file.
+func (a Authority) Trusting(more []byte) Authority {
+	for block, rest := pem.Decode(more); block != nil; block, rest = pem.Decode(rest) {
+		if ca := encode(block.Type, block.Bytes); block.Type == "CERTIFICATE" && !bytes.Contains(a.trusted, ca) {
+			a.trusted = slices.Concat(bytes.TrimSpace(a.trusted), []byte("\n"), ca)
+		}
+	}
+	return a
+}
+
+// Fingerprint identifies the authority's own certificate together with the CAs that its clients trust.
+func (a Authority) Fingerprint() string { return fmt.Sprintf("%x", sha256.Sum256(a.trusted)) }
+
+// Expiry returns when the authority's own certificate expires.
+func (a Authority) Expiry() time.Time { return a.certificate.NotAfter }
+
 // Issue returns a new certificate with a new key.
 func (a Authority) Issue(s Subject, now time.Time) (Files, error) {
 	if now.After(a.certificate.NotAfter) {
@@ -171,13 +188,26 @@ func (f Files) CommonName() string {
 	return pair.Leaf.Subject.CommonName
 }
 
-// NameOf returns the common name of a certificate that this authority has issued, if the files also have its key. Otherwise it is "".
+// NameOf returns the common name of a certificate that this authority recognizes, or "".
 func (a Authority) NameOf(f Files) string {
-	pair, err := f.pair()
-	if err != nil || pair.Leaf.CheckSignatureFrom(a.certificate) != nil {
-		return ""
+	if leaf := a.Recognize(f); leaf != nil {
+		return leaf.Subject.CommonName
 	}
-	return pair.Leaf.Subject.CommonName
+	return ""
+}
+
+// Recognize returns the certificate in the files if they also have its key, and a trusted CA has issued it. It may have expired.
+func (a Authority) Recognize(f Files) *x509.Certificate {
+	pair, err := f.pair()
+	if err != nil {
+		return nil
+	}
+	for block, rest := pem.Decode(a.trusted); block != nil; block, rest = pem.Decode(rest) {
+		if ca, err := x509.ParseCertificate(block.Bytes); err == nil && pair.Leaf.CheckSignatureFrom(ca) == nil {
+			return pair.Leaf
+		}
+	}
+	return nil
 }
 
 // ClientTLS returns the configuration of a client with these files.

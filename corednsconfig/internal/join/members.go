@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 )
 
 // state is the state of a member.
@@ -22,6 +23,8 @@ type member struct {
 	State   state  `json:"state"`
 	// Successor is another ID under which the fleet has a cluster with this user's certificate, as after its Secret was renamed.
 	Successor string `json:"successor,omitempty"`
+	// Expires is the day on which its certificate expires. It is stored, because renewals fail in clusters that cannot be reached.
+	Expires string `json:"expires,omitempty"`
 }
 
 // members has the members by subdomain. Its methods are pure.
@@ -69,6 +72,18 @@ func (all members) withMember(subdomain, cluster, user string) (members, error) 
 	next[subdomain] = member{Cluster: cluster, User: user, State: joined}
 	return next, nil
 }
+
+// withExpiry notes when the certificate of a user expires.
+func (all members) withExpiry(subdomain, user string, end time.Time) members {
+	next := maps.Clone(all)
+	if m := next[subdomain]; m.User == user {
+		m.Expires = dayOf(end)
+		next[subdomain] = m
+	}
+	return next
+}
+
+func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
 // withSuccessor notes that a cluster has the credential of another one's subdomain.
 func (all members) withSuccessor(subdomain, cluster string) members {

@@ -5,6 +5,7 @@
 package join
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -15,13 +16,12 @@ import (
 	"sync"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/central"
-	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
 	"github.com/spokedns/spokedns/corednsconfig/internal/authority"
+	"github.com/spokedns/spokedns/corednsconfig/internal/rotation"
 )
 
 // Options configure a Registry.
@@ -35,7 +35,12 @@ type Options struct {
 	Interval time.Duration
 	// Call is the timeout of the first request to etcd.
 	Call time.Duration
-	Log  *slog.Logger
+	// Rivals returns the other clusters that ask for a subdomain.
+	Rivals func(ctx context.Context, cluster, subdomain string) []Rival
+	// Changed is called when Join must be called again for all clusters: the CAs have changed, or somebody has edited the ConfigMap.
+	Changed func()
+	Metrics *Metrics
+	Log     *slog.Logger
 }
 
 // Registry manages the joined clusters. It is safe for concurrent use.
@@ -44,38 +49,40 @@ type Registry struct {
 	store   *store
 	changed chan struct{} // a member has begun to leave
 
-	etcdWrites sync.Mutex // held from reading the members until etcd has their users, so that no revoked user is restored
+	etcdWrites   sync.Mutex
+	checkedZones rotation.Cache[[]string] // by user: the zones of the landscape for which its permissions were correct
+	trusted      string                   // the fingerprint of the CAs at the last synchronization
+	trustedBy    sync.Map                 // by subdomain: the fingerprint of the CAs with which its cluster was last seen
 }
-
-// changeTimeout limits a series of changes in etcd.
-const changeTimeout = time.Minute
 
 // New returns a Registry, or an error if its files cannot be used.
 func New(opts Options) (*Registry, error) {
-	r := &Registry{opts: opts, store: &store{client: opts.Client, key: opts.ConfigMap}, changed: make(chan struct{}, 1)}
-	if _, _, err := r.load(); err != nil {
+	r := &Registry{opts: opts, store: &store{client: opts.Client, key: opts.ConfigMap, edited: opts.Changed}, changed: make(chan struct{}, 1)}
+	c, err := r.load()
+	if err != nil {
 		return nil, err
 	}
+	r.trusted = c.issuer.Fingerprint()
 	return r, nil
 }
 
-func (r *Registry) load() (central.Config, authority.Authority, error) {
-	config, configErr := central.Load(r.opts.Config)
-	issuer, issuerErr := authority.Load(r.opts.CA)
-	return config, issuer, errors.Join(configErr, issuerErr)
+// applicant is a cluster that asks for a subdomain.
+type applicant struct {
+	cluster, subdomain string
+	credential         authority.Files // the one that it has, or nil
 }
 
-// Join implements install.Central. A cluster that has the certificate of its user keeps that user, and etcd is not needed. Any other gets
-// a new user, which revokes the former one: a cluster that was replaced under the same name can no longer write.
+// Join implements install.Central. A cluster that has the certificate of its user keeps that user. Any other gets a new user, which
+// revokes the former one: a cluster that was replaced under the same name can no longer write.
 func (r *Registry) Join(
 	ctx context.Context, cluster, subdomain string, current map[string][]byte,
 ) (credential map[string][]byte, refusal string, err error) {
-	config, issuer, err := r.load()
+	c, err := r.load()
 	if err != nil {
 		return nil, "", err
 	}
 	const advice = ". To choose another, set the cluster's label " + v1alpha1.SubdomainLabel
-	if problem := config.CheckSubdomain(subdomain); problem != nil {
+	if problem := c.CheckSubdomain(subdomain); problem != nil {
 		return nil, problem.Error() + advice, nil //nolint:nilerr // a refusal is a result
 	}
 	all, err := r.store.read(ctx)
@@ -83,80 +90,97 @@ func (r *Registry) Join(
 		return nil, "", err
 	}
 
-	user := all[subdomain].User
-	hasCurrentPath := strings.HasPrefix(user, config.Landscape.JoinedUser(subdomain, "")) // landscape.path can change
-	isMember := all[subdomain].State == joined && hasCurrentPath && authority.Files(current).CommonName() == user
-	rival := all.rival(subdomain, cluster)
-	asking := applicant{cluster: cluster, subdomain: subdomain, user: issuer.NameOf(current)}
-	switch {
-	case rival != "" && asking.user == user:
-		err = r.store.update(ctx, func(all members) (members, error) { return all.withSuccessor(subdomain, cluster), nil })
-	case rival == "" && !isMember:
-		user, rival, err = r.admit(ctx, config, issuer, asking)
+	a, m := applicant{cluster, subdomain, current}, all[subdomain]
+	hasCurrentPath := strings.HasPrefix(m.User, c.Landscape.JoinedUser(subdomain, "")) // landscape.path can change
+	var objection string
+	switch rival := all.rival(subdomain, cluster); {
+	case rival != "":
+		objection = rival + " has it"
+		if c.issuer.NameOf(current) == m.User {
+			err = r.store.update(ctx, func(all members) (members, error) { return all.withSuccessor(subdomain, cluster), nil })
+		}
+	case m.State == joined && hasCurrentPath && a.credential.CommonName() == m.User:
+		credential, err = r.renew(ctx, c, a, m)
+	default:
+		credential, objection, err = r.admit(ctx, c, a)
 	}
+	if err == nil && objection != "" {
+		refusal = fmt.Sprintf("subdomain is %q: must be one that no other cluster has, but %s", subdomain, objection) + advice
+	}
+	return credential, refusal, err
+}
+
+func (c center) credentialFor(user string, current authority.Files) (authority.Files, error) {
+	return c.issuer.Renew(current, authority.Subject{Name: user, Lifetime: authority.Year}, time.Now())
+}
+
+// renew returns the credential of a member. It only needs etcd for a new one: a wrong CA must not replace the credentials of all clusters.
+func (r *Registry) renew(ctx context.Context, c center, a applicant, m member) (authority.Files, error) {
+	if leaf := c.issuer.Recognize(a.credential); leaf != nil && dayOf(leaf.NotAfter) != m.Expires {
+		err := r.store.update(ctx, func(all members) (members, error) { return all.withExpiry(a.subdomain, m.User, leaf.NotAfter), nil })
+		if err != nil {
+			return nil, err
+		}
+	}
+	credential, err := c.credentialFor(m.User, a.credential)
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Equal(credential[authority.CertFile], a.credential[authority.CertFile]) {
+		r.trustedBy.Store(a.subdomain, c.issuer.Fingerprint())
+		return credential, nil
+	}
+	etcd, _, err := r.connect(ctx, c)
+	if err != nil {
+		return nil, fmt.Errorf("the cluster keeps its certificate until etcd accepts a new one: %w", err)
+	}
+	defer etcd.Close()
+	return credential, nil
+}
+
+// admit stores a member, and then creates its user. If the subdomain may be another cluster's, it only returns that objection.
+func (r *Registry) admit(ctx context.Context, c center, a applicant) (credential authority.Files, objection string, err error) {
+	byCertificates := r.contest(ctx, c, a)
+	etcd, hasAuthentication, err := r.connect(ctx, c)
 	if err != nil {
 		return nil, "", err
 	}
-	if rival != "" {
-		return nil, fmt.Sprintf("subdomain is %q: must be one that no other cluster has, but %s has it", subdomain, rival) + advice, nil
-	}
-	credential, err = issuer.Renew(current, authority.Subject{Name: user, Lifetime: authority.Year}, time.Now())
-	return credential, "", err
-}
-
-// applicant is a cluster that asks for a subdomain.
-type applicant struct {
-	cluster, subdomain string
-	user               string // in the certificate that it has; "" without a valid one
-}
-
-// admit stores a member, and then creates its user. If another cluster has the subdomain, it only returns that one.
-func (r *Registry) admit(
-	ctx context.Context, config central.Config, issuer authority.Authority, a applicant,
-) (user, rival string, err error) {
-	etcd, hasAuthentication, err := r.connect(ctx, config, issuer)
-	if err != nil {
-		return "", "", err
-	}
 	defer etcd.Close()
 	if !hasAuthentication {
-		return "", "", errors.New("authentication is off in the central etcd, so a credential could write all names: run central-setup")
+		return nil, "", errors.New("authentication is off in the central etcd, so a credential could write all names: run central-setup")
 	}
 
-	r.etcdWrites.Lock()
-	defer r.etcdWrites.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-	defer cancel()
-	all, err := r.store.read(ctx)
-	if rival = all.rival(a.subdomain, a.cluster); err != nil || rival != "" {
-		return "", rival, err
-	}
-	if all[a.subdomain].State == leaving {
-		if err := r.dismiss(ctx, etcd, config, a.subdomain); err != nil {
-			return "", "", err
+	err = r.changeEtcd(ctx, func(ctx context.Context, all members) error {
+		if all[a.subdomain].State == leaving {
+			if err := r.dismiss(ctx, etcd, c, a.subdomain); err != nil {
+				return err
+			}
 		}
-	}
-	existing, err := central.JoinedUsers(ctx, etcd, config.Landscape)
-	if err != nil {
-		return "", "", err
-	}
-
-	// After the ConfigMap was lost or restored, only etcd knows who has the subdomain.
-	switch users := existing[a.subdomain]; {
-	case slices.Contains(users, a.user):
-		user = a.user
-	case len(users) > 0 && all[a.subdomain].State != joined:
-		return "", "the cluster of etcd's user " + users[0], nil
-	default:
-		const idLength = 10 // 50 random bits
-		user = config.Landscape.JoinedUser(a.subdomain, strings.ToLower(rand.Text()[:idLength]))
-	}
-	if err := r.store.update(ctx, func(all members) (members, error) { return all.withMember(a.subdomain, a.cluster, user) }); err != nil {
-		return "", "", err
-	}
-	changes, err := central.Admit(ctx, etcd, config.Landscape, []central.JoinedCluster{{Subdomain: a.subdomain, User: user}})
-	r.log(changes)
-	return user, "", err
+		existing, err := central.JoinedUsers(ctx, etcd, c.Landscape)
+		if err != nil {
+			return err
+		}
+		user := c.issuer.NameOf(a.credential)
+		if objection = all.objectionTo(a, user, existing[a.subdomain], byCertificates); objection != "" {
+			return nil
+		}
+		if !slices.Contains(existing[a.subdomain], user) {
+			const idLength = 10 // 50 random bits
+			user = c.Landscape.JoinedUser(a.subdomain, strings.ToLower(rand.Text()[:idLength]))
+		}
+		if credential, err = c.credentialFor(user, a.credential); err != nil {
+			return err
+		}
+		err = r.store.update(ctx, func(all members) (members, error) {
+			next, err := all.withMember(a.subdomain, a.cluster, user)
+			return next.withExpiry(a.subdomain, user, time.Now().Add(authority.Year)), err
+		})
+		if err != nil {
+			return err
+		}
+		return r.createUsers(ctx, etcd, c, central.JoinedCluster{Subdomain: a.subdomain, User: user})
+	})
+	return credential, objection, err
 }
 
 // Leave implements controller.Central. It only stores that the cluster is leaving, so it also works while etcd is down.
@@ -174,110 +198,4 @@ func (r *Registry) Leave(ctx context.Context, cluster string) error {
 		}
 	}
 	return err
-}
-
-// Run calls Sync at each interval and after Leave, until ctx ends.
-func (r *Registry) Run(ctx context.Context) error {
-	for {
-		if err := r.Sync(ctx); err != nil && ctx.Err() == nil {
-			r.opts.Log.Warn("cannot update the users of joined clusters in the central etcd", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-r.changed:
-		case <-time.After(r.opts.Interval):
-		}
-	}
-}
-
-// Sync deletes the users and names of leaving members, and restores the users of the others. It never changes a subdomain without a
-// member, so the loss of the ConfigMap deletes nothing.
-func (r *Registry) Sync(ctx context.Context) error {
-	if all, err := r.store.read(ctx); err != nil || len(all) == 0 {
-		return err
-	}
-	config, issuer, err := r.load()
-	if err != nil {
-		return err
-	}
-	etcd, _, err := r.connect(ctx, config, issuer)
-	if err != nil {
-		return err
-	}
-	defer etcd.Close()
-
-	r.etcdWrites.Lock()
-	defer r.etcdWrites.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-	defer cancel()
-	all, err := r.store.read(ctx)
-	if err != nil {
-		return err
-	}
-	var errs []error
-	for _, subdomain := range all.in(leaving) {
-		errs = append(errs, r.dismiss(ctx, etcd, config, subdomain))
-	}
-	existing, err := central.JoinedUsers(ctx, etcd, config.Landscape)
-	if err != nil {
-		return errors.Join(append(errs, err)...)
-	}
-	var clusters []central.JoinedCluster
-	for _, subdomain := range all.in(joined) {
-		if users := existing[subdomain]; len(users) > 0 && !slices.Contains(users, all[subdomain].User) {
-			continue // the entry may be from a backup, and its user revoked; Join corrects it
-		}
-		if err := config.CheckSubdomain(subdomain); err != nil {
-			errs = append(errs, fmt.Errorf("cluster %s: %w", all[subdomain].Cluster, err))
-			continue
-		}
-		clusters = append(clusters, central.JoinedCluster{Subdomain: subdomain, User: all[subdomain].User})
-	}
-	changes, err := central.Admit(ctx, etcd, config.Landscape, clusters)
-	r.log(changes)
-	return errors.Join(append(errs, err)...)
-}
-
-// dismiss deletes the user and the names of a leaving member, and then frees its subdomain.
-func (r *Registry) dismiss(ctx context.Context, etcd *clientv3.Client, config central.Config, subdomain string) error {
-	changes, err := central.Dismiss(ctx, etcd, config, subdomain)
-	r.log(changes)
-	if err != nil {
-		return err
-	}
-	return r.store.update(ctx, func(all members) (members, error) { return all.withoutLeft(subdomain), nil })
-}
-
-// connect returns a client of etcd's user root, which the caller closes, once etcd has responded.
-func (r *Registry) connect(
-	ctx context.Context, config central.Config, issuer authority.Authority,
-) (etcd *clientv3.Client, hasAuthentication bool, err error) {
-	root, err := issuer.Issue(authority.Subject{Name: "root", Lifetime: time.Hour}, time.Now())
-	if err != nil {
-		return nil, false, err
-	}
-	tlsConfig, err := root.ClientTLS()
-	if err != nil {
-		return nil, false, err
-	}
-	options := etcdclient.Options{Endpoints: config.Server.Etcd.Endpoints}
-	if etcd, err = etcdclient.ConnectWithTLS(ctx, options, tlsConfig, r.opts.Call); err != nil {
-		return nil, false, err
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, r.opts.Call)
-	defer cancel()
-	status, err := etcd.AuthStatus(ctx)
-	if err != nil {
-		_ = etcd.Close() // the error of the request is the one to report
-		return nil, false, fmt.Errorf("central etcd at %s: %w", options.Servers(), err)
-	}
-	return etcd, status.Enabled, nil
-}
-
-func (r *Registry) log(changes []string) {
-	for _, change := range changes {
-		r.opts.Log.Info("changed the central etcd", "change", change)
-	}
 }

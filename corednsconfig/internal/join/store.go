@@ -16,11 +16,16 @@ import (
 type store struct {
 	client client.Client
 	key    client.ObjectKey
+	edited func() // is called when somebody else has changed or deleted the ConfigMap
 
-	writes sync.Mutex // spares the conflicts when many clusters change at once
+	mu      sync.Mutex // also spares the conflicts when many clusters change at once
+	version string     // of the ConfigMap that was last read or written
+	last    members    // its content; nil before the first read
 }
 
 func (s *store) read(ctx context.Context) (members, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	all, _, err := s.readObject(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read ConfigMap %s: %w", s.key, err)
@@ -35,14 +40,24 @@ func (s *store) readObject(ctx context.Context) (members, *corev1.ConfigMap, err
 		return nil, nil, err
 	}
 	object.Namespace, object.Name = s.key.Namespace, s.key.Name
+	if s.last != nil && s.version == object.ResourceVersion {
+		return s.last, object, nil
+	}
 	all, err := parseMembers(object.Data)
-	return all, object, err
+	if err != nil {
+		return nil, nil, err
+	}
+	if s.last != nil && !maps.Equal(s.last, all) {
+		s.edited()
+	}
+	s.version, s.last = object.ResourceVersion, all
+	return all, object, nil
 }
 
 // update applies a change to the current members, and writes the result if it differs.
 func (s *store) update(ctx context.Context, change func(members) (members, error)) error {
-	s.writes.Lock()
-	defer s.writes.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	hasOtherWriter := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
 	err := retry.OnError(retry.DefaultBackoff, hasOtherWriter, func() error {
 		all, object, err := s.readObject(ctx)
@@ -55,9 +70,14 @@ func (s *store) update(ctx context.Context, change func(members) (members, error
 		}
 		object.Data = next.encode()
 		if object.ResourceVersion == "" {
-			return s.client.Create(ctx, object)
+			err = s.client.Create(ctx, object)
+		} else {
+			err = s.client.Update(ctx, object)
 		}
-		return s.client.Update(ctx, object)
+		if err == nil {
+			s.version, s.last = object.ResourceVersion, next
+		}
+		return err
 	})
 	if err != nil {
 		return fmt.Errorf("change ConfigMap %s: %w", s.key, err)

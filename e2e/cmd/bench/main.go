@@ -38,6 +38,7 @@ type bench struct {
 	large     int          // names in the rows about large zones
 	repeats   int          // of work that takes less than about ten seconds
 	full      bool         // external-dns's providers list the large zones, too, which takes minutes
+	isQuick   bool         // the run only tests the benchmark
 	stack     *stack.Stack // servers of the current subject
 	parts     int          // number of names that partName has returned
 	progress  io.Writer
@@ -65,6 +66,7 @@ func subjects() []subject {
 		{"etcd", (*bench).etcd},
 		{"zones", (*bench).zones},
 		{"spokes", (*bench).spokes},
+		{"landscape", (*bench).landscape},
 	}
 }
 
@@ -77,13 +79,13 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	fs.IntVar(&b.repeats, "repeats", 3, "how often work is repeated that takes less than about ten seconds")
 	fs.BoolVar(&b.full, "full", false, "let external-dns's own providers list the large zones, too, which takes minutes")
 	only := fs.String("only", "", "comma-separated subjects to measure: "+strings.Join(subjectNames(), ", "))
-	quick := fs.Bool("quick", false, "measure a tenth of everything once, to test the benchmark")
+	fs.BoolVar(&b.isQuick, "quick", false, "measure a tenth of everything once, to test the benchmark")
 	out := fs.String("o", filepath.Join(stack.Root(), "docs", "performance.md"), "file for the result of a run of all subjects")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
 
-	if *quick {
+	if b.isQuick {
 		b.nameCount /= 10
 		b.large /= 10
 		b.repeats = 1
@@ -108,7 +110,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		date: time.Now(), command: "go run ./cmd/bench " + strings.Join(args, " "), machine: describeMachine(ctx), rows: rows,
 	}
 	fmt.Fprint(stdout, r.text())
-	if *only == "" && !*quick {
+	if *only == "" && !b.isQuick {
 		return os.WriteFile(*out, []byte(r.markdown()), 0o644)
 	}
 	return nil

@@ -66,6 +66,22 @@ Only the spoke with the rejected record has the second view. An idle spoke has o
 not run for Gandi and chain. At Gandi, it is assumed to list the domains and the records once a minute. For chain, the figures are the
 listings of the other webhook, such as Cloudflare's provider.
 `
+	pageLandscapes = `
+## A large landscape
+
+The clusters [join](landscape/joining.md) with the tutorial's DNSForwarding, and have 20 names each. Every twentieth is broken, including
+the first: it has no nodes, refuses connections, never responds, or rejects the token.
+
+| size | all join | one more joins | requests a minute to a cluster | to etcd | cores | status | memory of corednsconfig, etcd, CoreDNS |
+|---|---|---|---|---|---|---|---|
+`
+	pageLandscapesMethod = `
+- The center's API server, CoreDNS and one member of etcd (without fsync) are real. The clusters are simulated on the same machine, with
+  kubeconfig Secrets, two DNS replicas, and pods that start at once. Both landscapes run at the same time.
+- Requests and cores are corednsconfig's averages for half an hour without changes, which includes a full check of each cluster. A broken
+  cluster, or one with more replicas or a DNS cache on its nodes, gets more requests.
+- Memory is the peak. No webhook is connected to etcd, and CoreDNS gets few queries.
+`
 	pageMethod = `
 ## How it was measured
 
@@ -103,13 +119,14 @@ func (r report) markdown() string {
 		pageResources + tables[resources] +
 		pageSpokes + tables[manySpokes] + pageSpokesMethod +
 		pageOneSpoke + tables[oneSpoke] + pageOneSpokeMethod +
+		pageLandscapes + tables[landscapes] + pageLandscapesMethod +
 		"\n## Other work\n" + workColumns + tables[otherWork] +
 		pageMethod + footer
 }
 
 // markdown returns the row as a line of its table.
 func (r row) markdown() string {
-	hasColumnForEachCell := r.section == resources || r.section == manySpokes || r.section == oneSpoke
+	hasColumnForEachCell := r.section != otherWork && r.section != mainFigures
 	if hasColumnForEachCell {
 		columns := strings.ReplaceAll(figures(r.ours, withoutLabels), "<br>", " | ")
 		return fmt.Sprintf("| %s | %s |\n", r.work, columns)

@@ -28,6 +28,7 @@ const (
 	resources  // each cell of row.ours is a column
 	manySpokes // the same
 	oneSpoke   // the same
+	landscapes // the same
 )
 
 // cell is one measured value: a time or a text.
