@@ -125,7 +125,7 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 	}
 	if j.facts.Hold(ctx, j.cluster.Config) {
 		c.opts.Metrics.countJob(&job{kind: quickCheck}, time.Since(start), time.Now())
-		return reconcile.Result{RequeueAfter: c.untilNextCheck(j.fullCheckAt, time.Now()), Priority: new(quickPriority)}, nil
+		return reconcile.Result{RequeueAfter: c.untilNextCheck(j.fullCheckAt, time.Now()), Priority: new(followUpPriority)}, nil
 	}
 	j.facts = nil
 	j.do(ctx, c.opts.Engine, c.opts.Fleet, c.opts.Installer)
@@ -144,20 +144,18 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 
 // Priorities in the queue, which matter when all workers are busy.
 const (
-	repeatPriority = iota - 1 // further attempts, and the first checks of working clusters after a restart
+	repeatPriority = iota - 1 // attempts after a failure, and the first checks of working clusters after a restart
 	changePriority
-	quickPriority // regular checks, which mostly take one request; so a repair does not wait for a long rollout
+	// followUpPriority lets a started installation finish before the next one starts, and a repair overtake a long rollout.
+	followUpPriority
 )
 
-// nextPriority returns the priority of the cluster's next job of this kind.
+// nextPriority returns the priority of the job that follows from this one's result.
 func (j *job) nextPriority() int {
-	switch {
-	case j.err != nil || j.installReport.State == install.Failed:
+	if j.err != nil || j.installReport.State == install.Failed {
 		return repeatPriority
-	case j.installReport.Again > 0:
-		return changePriority
 	}
-	return quickPriority
+	return followUpPriority
 }
 
 // takeDueJob returns the part of a cluster's job that is due now. If there is none, it returns the time until the next check,
