@@ -100,7 +100,7 @@ etcd:
   image:
     # etcd's image repository.
     repository: gcr.io/etcd-development/etcd
-    # etcd's image tag, v3.5.8 or newer.
+    # etcd's image tag, v3.5.11 or newer.
     tag: v3.6.8
     # Image digest, which overrides the tag.
     digest: ""

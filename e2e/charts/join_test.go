@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
@@ -85,4 +87,26 @@ func TestACenterThatNoClusterCouldJoinIsRefused(t *testing.T) {
 		{`centralDNS.fullnameOverride="center"`, "must be center"},
 		{`corednsconfig.forwardings={"landscape":{"mode":"Plan"}}`, "corednsconfig.joinForwarding"},
 	})
+}
+
+func TestWithoutJoinCorednsconfigOnlyKeepsAnAccessThatItHasAnyway(t *testing.T) {
+	for values, want := range map[string]string{
+		"{secretsNamespace: clusters}":              "Join",
+		"{join: false}":                             "Leave",
+		"{join: false, secretsNamespace: clusters}": "",
+		"{join: false, image: {tag: 0.5.0}}":        "",
+		"{join: false, rbac: {create: false}}":      "",
+	} {
+		r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-center")+","+valuesFile(t, "corednsconfig: "+values))
+		pod, got := get[appsv1.Deployment](r, "Deployment", "edge-corednsconfig").Spec.Template.Spec, ""
+		if slices.Contains(pod.Containers[0].Args, "--central-ca=/etc/central-ca") {
+			got = "Join"
+			if slices.Contains(pod.Containers[0].Env, corev1.EnvVar{Name: "CENTRAL_MODE", Value: "Leave"}) {
+				got = "Leave"
+			}
+		}
+		if got != want || (len(pod.Volumes) == 0) != (want == "") {
+			t.Errorf("%s: mode %q with %d volumes, want %q", values, got, len(pod.Volumes), want)
+		}
+	}
 }

@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -50,15 +51,21 @@ func TestClustersJoinWhileSomeAreBroken(t *testing.T) {
 	for i := range f.healthy {
 		f.publishNames(i)
 	}
-	got.OneMoreJoins = f.timeToJoin(func() { f.add(count, noFault) })
 	time.Sleep(2 * minute) // the first quick check after a change still reads everything
 	f.measureIdle(&got, minute)
+	got.OneMoreJoins = f.timeToJoin(func() { f.add(count, noFault) })
 	for _, kind := range []string{"TXT", "A", "SRV", "MX"} {
 		_, err := stack.Query(t.Context(), f.DNSAddress(), "openmcp.cluster", kind)
 		f.Must(err)
 	}
 
-	status := forwardingOf(t, f.API, "landscape").Status
+	var status v1alpha1.DNSForwardingStatus
+	f.Eventually(func(context.Context) error {
+		if status = forwardingOf(t, f.API, "landscape").Status; int(status.Summary.Ready) != len(f.healthy) {
+			return fmt.Errorf("the status has %+v, want that %d clusters are ready", status.Summary, len(f.healthy))
+		}
+		return nil
+	})
 	got.StatusBytes, got.FailedSteps = len(toJSON(t, status)), f.countFailedSteps()
 	got.ControllerMemory, got.EtcdMemory, got.CoreDNSMemory = peakMemory(t, f.Controller), peakMemory(t, f.Etcd), peakMemory(t, f.CoreDNS)
 	t.Logf("%+v", got)
@@ -67,8 +74,8 @@ func TestClustersJoinWhileSomeAreBroken(t *testing.T) {
 		f.Must(err)
 		f.Must(os.WriteFile(file, text, 0o600))
 	}
-	if int(status.Summary.Ready) != len(f.healthy) || got.FailedSteps > 0 {
-		t.Errorf("%+v after %d failures, want that %d clusters are ready without any", status.Summary, got.FailedSteps, len(f.healthy))
+	if got.FailedSteps > 0 {
+		t.Errorf("%d steps have failed in healthy clusters", got.FailedSteps)
 	}
 	if got.ClusterRequests > 3 || got.EtcdRequests > 25*listingsPerMinute {
 		t.Errorf("a cluster gets %.1f requests a minute, and etcd %.0f: want at most 3, and 25 for each listing",

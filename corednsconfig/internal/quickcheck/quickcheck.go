@@ -19,7 +19,7 @@ type Period int
 // The periods. With one quick check a minute, a joined cluster gets fewer than three requests a minute, including its full checks.
 const (
 	Always Period = 1
-	Often  Period = 2
+	Often  Period = 3
 	Rarely Period = 10
 )
 

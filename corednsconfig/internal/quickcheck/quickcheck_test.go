@@ -51,7 +51,7 @@ func TestOnlyTheSameVersionHolds(t *testing.T) {
 
 func TestFactsAreTestedInTheirPeriods(t *testing.T) {
 	facts, got := quickcheck.New(time.Minute), map[quickcheck.Period]int{}
-	want := map[quickcheck.Period]int{quickcheck.Always: 29, quickcheck.Often: 14, quickcheck.Rarely: 2}
+	want := map[quickcheck.Period]int{quickcheck.Always: 29, quickcheck.Often: 9, quickcheck.Rarely: 2}
 	for period := range want {
 		facts.Add(period, func(context.Context, *rest.Config) bool {
 			got[period]++
