@@ -84,7 +84,7 @@ type Controller struct {
 	permissionCache   map[string]cachedPermissions // for external-dns, by cluster
 	credentialChanges int                          // the number of calls of CheckCredentials
 
-	pause atomic.Int64 // the time.Duration for which events are collected, if that is longer than Options.Settle
+	pausedUntil atomic.Int64 // Unix time in milliseconds, before which events are only collected
 
 	// Only Reconcile uses these fields.
 	orphans   map[string]struct{} // clusters whose membership in the central DNS is still to be ended
@@ -116,7 +116,9 @@ func New(c client.Client, opts Options) *Controller {
 func (c *Controller) SetupWithManager(m manager.Manager) error {
 	// Events within a short time are handled together.
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
-	enqueueSoon := func(q queue) { q.AddAfter(reconcile.Request{}, max(c.opts.Settle, time.Duration(c.pause.Load()))) }
+	enqueueSoon := func(q queue) {
+		q.AddAfter(reconcile.Request{}, max(c.opts.Settle, time.Until(time.UnixMilli(c.pausedUntil.Load()))))
+	}
 	afterSettling := handler.Funcs{
 		CreateFunc:  func(_ context.Context, _ event.CreateEvent, q queue) { enqueueSoon(q) },
 		UpdateFunc:  func(_ context.Context, _ event.UpdateEvent, q queue) { enqueueSoon(q) },
@@ -178,8 +180,8 @@ func (c *Controller) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	}
 	c.enqueue(jobs)
 	// The status of a large landscape takes a second to write. Without a pause, a rollout would keep the API server busy with that.
-	const pausePerWork = 3
-	c.pause.Store(int64(pausePerWork * time.Since(start)))
+	const pausePerWork = 2
+	c.pausedUntil.Store(time.Now().Add(pausePerWork * time.Since(start)).UnixMilli())
 	return reconcile.Result{RequeueAfter: max(c.opts.Settle, c.opts.Discover-time.Since(c.listed))}, nil
 }
 
