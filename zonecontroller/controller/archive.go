@@ -17,9 +17,10 @@ import (
 // RRsets, so they could not come back otherwise if the zone is created again.
 
 // origin identifies the copy of this server's zone in the archive.
-func (s *zoneServer) origin() archive.Origin {
+func (l *leavingServer) origin() archive.Origin {
 	return archive.Origin{
-		ZoneName: s.zone.Spec.ZoneName, Namespace: s.zone.Namespace, DNSZone: s.zone.Name, Server: serverIdentityOf(s.object),
+		ZoneName: l.zone.Spec.ZoneName, Namespace: l.zone.Namespace, DNSZone: l.zone.Name, Ledger: l.owners.saved().Ledger,
+		Server: serverIdentityOf(l.object), DNSServer: l.name.String(),
 	}
 }
 
@@ -96,11 +97,13 @@ func (l *leavingServer) exactForeign(ctx context.Context, live []backend.RRset) 
 
 // withArchive adds the archived RRsets to initial, the content from other servers with which empty primaries are filled.
 func (f *foreignRecords) withArchive(ctx context.Context, initial peerCopy, primaries []*primary) peerCopy {
-	var origins []archive.Origin
+	selected := selection{all: f.servers}
 	for _, p := range primaries {
-		origins = append(origins, p.origin())
+		selected.servers = append(selected.servers, p.object)
 	}
-	copies, sets, err := f.archive.Find(ctx, origins)
+	copies, sets, err := f.archive.Find(ctx, func(from archive.Origin) bool {
+		return ownsArchived(f.zone, f.state.owners.saved().Ledger, selected, from)
+	})
 	isLost := slices.ContainsFunc(primaries, func(p *primary) bool { return p.lost })
 	// The error is ignored for a zone that a server has lost, so that it is restored even while the API server is down.
 	if err != nil && !isLost {

@@ -19,7 +19,7 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 	if r.state.owners != nil {
 		return nil
 	}
-	c, err := r.checkpoints.Open(ctx, r.zone)
+	c, err := r.openOwnCheckpoint(ctx)
 	if err != nil {
 		return err
 	}
@@ -37,74 +37,34 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 // applyCheckpoint initializes the zone's state from its checkpoint.
 func (r *reconciliation) applyCheckpoint(c *checkpoint.Checkpoint) {
 	z, saved := r.state, c.Zone()
-	z.owners = newOwnership(r.Ledger, c, r.zone.UID, r.presentRecords(), r.now)
+	z.owners = newOwnership(r.Ledger, c, r.zone.UID, presentAmong(r.records), r.now)
 	z.signing.Signing = saved.Signing
 	if !c.Exists() { // then only the status shows which DS records the parent zone may have
 		z.signing.Announced = r.zone.Status.DSRecords
-	}
-	if lacksStatus(r.zone) {
-		z.restoreServers(saved, r.now)
 	}
 	for _, s := range saved.Servers {
 		if state := z.servers[serverName(&v1alpha1.ZoneServer{Name: s.Name})]; state != nil {
 			state.location = s.Location
 		}
 	}
+	if lacksStatus(r.zone) {
+		z.restoreServers(r.withCurrentNames(r.zone, saved.Servers), r.now)
+	}
 }
 
-// continueRetained lets a new DNSZone continue the ownership that a deleted DNSZone with another name has left on a selected server.
-func (r *reconciliation) continueRetained(ctx context.Context, selected selection) error {
-	owners := r.state.owners
-	mayBeInterrupted := owners.saved().UID != r.zone.UID && !r.state.searchedRetained
-	if !owners.isEmpty() && !mayBeInterrupted {
-		return nil
-	}
-	retained, err := r.checkpoints.Retained(ctx, r.state.name)
-	if err != nil {
-		return err
-	}
-	for _, former := range retained {
-		exists := slices.ContainsFunc(r.above, func(z v1alpha1.DNSZone) bool { return keyOf(&z) == former.Owner() })
-		servers := selected.among(former.Zone().Servers)
-		isRepeated := former.Zone().Ledger == owners.saved().Ledger
-		if exists || len(servers) == 0 || (!owners.isEmpty() && !isRepeated) {
-			continue
-		}
-		if err := owners.takeOver(ctx, former, servers); err != nil {
-			r.state.owners = nil // the next reconciliation reads how far it has got
-			return err
-		}
-		r.applyCheckpoint(owners.checkpoint)
-		r.state.restoreServers(owners.saved(), r.now)
-		r.Events.zone(r.zone, EventContinued, "the DNSZone continues the zone that DNSZone %s has left on %s, with all its records",
-			former.Owner(), servers[0].Name)
-		break
-	}
-	r.state.searchedRetained = true
-	return nil
+// withCurrentNames returns the saved servers of a DNSZone under the current names of their DNSServers.
+func (r *reconciliation) withCurrentNames(z *v1alpha1.DNSZone, saved []checkpoint.Server) []checkpoint.Server {
+	selected, _ := chooseServers(z, r.servers) // an invalid selector selects nothing
+	return slices.Concat(selected.partition(saved))
 }
 
-// among returns those servers of a checkpoint that are selected, under their current names.
-func (s selection) among(saved []checkpoint.Server) (found []checkpoint.Server) {
-	for _, object := range s.servers {
-		isSame := func(server checkpoint.Server) bool {
-			hasAddress := server.Address != "" && canonicalAddress(server.Address, "53") == canonicalAddress(object.Spec.Address, "53")
-			return hasAddress && server.Role == object.Spec.Role
-		}
-		if i := slices.IndexFunc(saved, isSame); i >= 0 {
-			server := saved[i]
-			server.Name = keyOf(object).String()
-			found = append(found, server)
-		}
-	}
-	return found
-}
-
-// restoreServers takes the servers from a checkpoint, and the zone's serial from the primaries among them.
-func (z *zoneState) restoreServers(saved checkpoint.Zone, now time.Time) {
-	z.addServers(serversOf(saved))
-	for _, s := range z.servers {
-		s.since = now
+// restoreServers adds the servers from a checkpoint, and takes the zone's serial from the primaries among them.
+func (z *zoneState) restoreServers(saved []checkpoint.Server, now time.Time) {
+	statuses := serversOf(saved)
+	z.addServers(statuses)
+	for i := range statuses {
+		s := z.servers[serverName(&statuses[i])]
+		s.since, s.location = now, saved[i].Location
 		if s.role == v1alpha1.Primary {
 			z.noteSerial(s.serial)
 		}
@@ -124,15 +84,21 @@ func (r *reconciliation) recallServers(ctx context.Context, zones []v1alpha1.DNS
 			if err != nil {
 				return err
 			}
-			z.Status.Servers = serversOf(saved)
+			if ownsCheckpoint(z, saved, r.servers) {
+				z.Status.Servers = serversOf(r.withCurrentNames(z, saved.Servers))
+			}
 		}
 	}
 	return nil
 }
 
-func serversOf(saved checkpoint.Zone) []v1alpha1.ZoneServer {
+func (s *serverState) forCheckpoint() checkpoint.Server {
+	return checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
+}
+
+func serversOf(saved []checkpoint.Server) []v1alpha1.ZoneServer {
 	var all []v1alpha1.ZoneServer
-	for _, s := range saved.Servers {
+	for _, s := range saved {
 		all = append(all, v1alpha1.ZoneServer{Name: s.Name, Role: s.Role, Serial: int64(s.Serial), State: v1alpha1.Pending})
 	}
 	return all
@@ -144,7 +110,7 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	next := checkpoint.Zone{UID: r.zone.UID, Signing: r.state.signing.Signing}
 	next.ServerReferences, next.RecordReferences = r.appliedReferences()
 	for _, s := range r.state.sortedServers() {
-		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
+		server := s.forCheckpoint()
 		if !r.state.needsLatestSerial(s) {
 			// Keep the saved serial, so that not every DNS update causes a write.
 			server.Serial = cmp.Or(savedSerial(before, server.Name), s.serial)

@@ -116,7 +116,8 @@ type Controller struct {
 	checkpoints  *checkpoint.Store
 	archive      *archive.Archive
 	catalogs     sync.Map                                           // name → *catalog
-	filling      sync.Map                                           // name of a zone → *sync.Mutex
+	filling      zoneLocks                                          // held while a zone is created
+	continuing   zoneLocks                                          // held while an ownership passes to another DNSZone
 	statuses     *statusWriter                                      // writes statuses of DNSRecords and DNSServers
 	zoneStatuses *statusWriter                                      // separate, because reconciliations wait for some writes
 	triggers     chan event.TypedGenericEvent[types.NamespacedName] // zones to reconcile

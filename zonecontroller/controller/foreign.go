@@ -23,7 +23,8 @@ import (
 type foreignRecords struct {
 	task
 	state        *zoneState
-	above, below []v1alpha1.DNSZone // as in reconciliation
+	servers      []v1alpha1.DNSServer // all DNSServers
+	above, below []v1alpha1.DNSZone   // as in reconciliation
 	archive      *archive.Archive
 	checkpoints  *checkpoint.Store
 }

@@ -2,7 +2,7 @@ package controller
 
 import (
 	"context"
-	"errors"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
@@ -56,6 +56,11 @@ func (o *ownership) saved() checkpoint.Zone { return o.checkpoint.Zone() }
 // isEmpty reports whether no server has served the zone under this ownership.
 func (o *ownership) isEmpty() bool {
 	return len(o.versions) == 0 && !slices.ContainsFunc(o.saved().Servers, func(s checkpoint.Server) bool { return s.Serial != 0 })
+}
+
+// isRenamedTo reports whether a DNSZone has got the zone by a renaming. A DNSRecord that does not exist is then deleted, and not late.
+func (o *ownership) isRenamedTo(zone types.UID) bool {
+	return slices.Contains(o.saved().RenamedTo, zone)
 }
 
 func (o *ownership) has(key backend.Key) bool { return o.ledger.Has(o.saved().Ledger, key) }
@@ -133,25 +138,80 @@ func (o *ownership) save(ctx context.Context, next checkpoint.Zone) error {
 	next.Ledger = o.saved().Ledger
 	if len(o.missing) > 0 { // the former UID makes the next process wait, too
 		next.Missing = checkpoint.Missing{For: next.UID, Since: o.missingSince.UTC().Truncate(time.Second)}
-		next.UID = o.saved().UID
+		next.UID, next.RenamedTo = o.saved().UID, o.saved().RenamedTo
+	}
+	if len(servedPrimaries(next.Servers)) == 0 { // a server can keep the zone after its DNSServer was deleted
+		next.LastPrimaries = servedPrimaries(o.saved().Places())
 	}
 	return o.checkpoint.Save(ctx, next, o.versions)
 }
 
-// takeOver replaces an empty ownership with that of a deleted DNSZone, as far as it concerns some servers. The caller must then read the
-// checkpoint like a restored one. After an interruption, takeOver can be repeated.
-func (o *ownership) takeOver(ctx context.Context, former *checkpoint.Checkpoint, servers []checkpoint.Server) error {
-	next := former.Zone()
-	next.Servers = servers
-	if o.saved().Ledger != next.Ledger {
-		if err := errors.Join(o.ledger.Load(ctx, next.Ledger), o.ledger.Drop(ctx, o.saved().Ledger)); err != nil {
+// merge adds the ownerships that former DNSZones have left on some servers, and starts the wait for their DNSRecords. The caller must
+// then read the checkpoint like a restored one.
+func (o *ownership) merge(
+	ctx context.Context, former []*checkpoint.Checkpoint, servers []checkpoint.Server, wait checkpoint.Missing,
+) error {
+	versions := checkpoint.Records{}
+	for _, c := range former {
+		if err := o.ledger.Load(ctx, c.Zone().Ledger); err != nil {
 			return err
 		}
+		if err := o.add(ctx, o.ledger.Keys(c.Zone().Ledger)); err != nil {
+			return err
+		}
+		maps.Copy(versions, c.Records())
 	}
-	if err := o.checkpoint.Save(ctx, next, former.Records()); err != nil {
+	maps.Copy(versions, o.versions)
+
+	next, first := o.saved(), former[0].Zone()
+	next.UID, next.RenamedTo, next.Missing = first.UID, first.RenamedTo, wait
+	if o.isEmpty() {
+		next.Signing, next.ServerReferences, next.RecordReferences = first.Signing, first.ServerReferences, first.RecordReferences
+	}
+	// The servers are saved after all versions, because the next process does not repeat the merge once it finds them.
+	if err := o.checkpoint.Save(ctx, next, versions); err != nil {
 		return err
 	}
-	return former.Drop(ctx)
+	next.Servers = slices.Concat(next.Servers, servers)
+	return o.checkpoint.Save(ctx, next, versions)
+}
+
+// limitFormer limits the ownership of a former DNSZone to the servers that this one has not got. Without a primary, it is deleted.
+func (o *ownership) limitFormer(ctx context.Context, former *checkpoint.Checkpoint, remaining []checkpoint.Server) error {
+	rest := former.Zone()
+	rest.Servers, rest.LastPrimaries = remaining, nil
+	switch {
+	case rest.Ledger == o.saved().Ledger: // an interrupted process has left the checkpoint under two names
+		return former.Drop(ctx)
+	case len(servedPrimaries(remaining)) > 0:
+		return former.Save(ctx, rest, former.Records())
+	}
+	return (&ownership{ledger: o.ledger, checkpoint: former}).drop(ctx)
+}
+
+// leave keeps the whole ownership for the next DNSZone.
+func (o *ownership) leave(ctx context.Context, renamedTo []types.UID) error {
+	if !o.checkpoint.Exists() {
+		return nil
+	}
+	left := o.saved()
+	left.RenamedTo = renamedTo
+	return o.checkpoint.Save(ctx, left, o.versions)
+}
+
+// leaveOn stores a separate ownership of some RRsets on one server, for the DNSZone that gets the zone there.
+func (o *ownership) leaveOn(ctx context.Context, server checkpoint.Server, next *successor, keys []backend.Key) error {
+	if !o.checkpoint.Exists() {
+		return nil
+	}
+	left := o.saved()
+	sum := sha256.Sum256([]byte(string(left.Ledger) + server.Name))
+	left.Ledger = types.UID(fmt.Sprintf("%x", sum[:16]))
+	left.Servers, left.LastPrimaries, left.RenamedTo = []checkpoint.Server{server}, nil, []types.UID{next.zone.UID}
+	if err := o.ledger.Add(ctx, left.Ledger, keys); err != nil {
+		return err
+	}
+	return o.checkpoint.SaveDetached(ctx, left, next.versions)
 }
 
 // drop deletes all that is stored, after the zone has left its servers.

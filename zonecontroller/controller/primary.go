@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -122,7 +121,8 @@ func (r *reconciliation) fill(
 	if len(empty) == 0 {
 		return false
 	}
-	unlock := r.lockFilling(r.state.name)
+	// A server identifies the initial content only by name and key, and two DNSZones with one name have different content.
+	unlock := r.filling.lock(r.state.name)
 	defer unlock()
 
 	foreign := foreignSets(from.live, plan.ours)
@@ -239,14 +239,6 @@ func (s *zoneServer) readSerial(ctx context.Context) {
 	if soa, err := s.soa(ctx); err == nil {
 		s.serial = soa.Serial
 	}
-}
-
-// lockFilling serializes the creation of zones with the same name. A server identifies the initial content only by name
-// and key, and two DNSZones with one name have different content.
-func (c *Controller) lockFilling(zone string) (unlock func()) {
-	lock, _ := c.filling.LoadOrStore(zone, &sync.Mutex{})
-	lock.(*sync.Mutex).Lock()
-	return lock.(*sync.Mutex).Unlock
 }
 
 // setStates updates the states of the primaries, and reports whether a lost zone was restored on a primary. The zone is then reconciled

@@ -22,7 +22,7 @@ const (
 )
 
 func locationOf(s *v1alpha1.DNSServer) checkpoint.Location {
-	l := checkpoint.Location{Address: s.Spec.Address}
+	l := checkpoint.Location{Address: s.Spec.Address, Identity: serverIdentityOf(s)}
 	if s.Spec.TSIG != nil {
 		l.TSIG = s.Spec.TSIG.Name
 	}

@@ -151,7 +151,9 @@ func (r *reconciliation) load(ctx context.Context) (err error) {
 		return fmt.Errorf("list DNSServers: %w", err)
 	}
 	r.servers = servers.Items
-	r.foreign = &foreignRecords{task: r.task, state: r.state, above: r.above, below: r.below, archive: r.archive, checkpoints: r.checkpoints}
+	r.foreign = &foreignRecords{
+		task: r.task, state: r.state, servers: r.servers, above: r.above, below: r.below, archive: r.archive, checkpoints: r.checkpoints,
+	}
 	return errors.Join(r.recallServers(ctx, r.above), r.openCheckpoint(ctx))
 }
 
@@ -163,7 +165,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		return r.reject(ctx, fault), nil
 	}
 
-	if err := r.continueRetained(ctx, selected); err != nil {
+	if err := r.continueFormer(ctx, selected); err != nil {
 		r.reportUnread(err)
 		return result{}, err
 	}

@@ -39,8 +39,8 @@ type leavingServer struct {
 
 // remove removes a zone that is being deleted from all servers, and then its finalizer.
 func (r *reconciliation) remove(ctx context.Context) (result, error) {
-	if r.zone.Spec.DeletionPolicy == v1alpha1.Retain { // the ownership stays, too, for the next DNSZone
-		if err := r.state.owners.checkpoint.Retain(ctx); err != nil {
+	if r.zone.Spec.DeletionPolicy == v1alpha1.Retain {
+		if err := r.retain(ctx); err != nil {
 			return result{}, err
 		}
 		err := r.removeFinalizer(ctx, r.zone)
@@ -114,7 +114,9 @@ func workingServers(leaving []*leavingServer, role v1alpha1.Role) []*leavingServ
 // withdrawRecords deletes our records from the leaving primaries.
 func withdrawRecords(ctx context.Context, leaving []*leavingServer) {
 	forEach(workingServers(leaving, v1alpha1.Primary), func(l *leavingServer) {
-		l.err = l.deleteOwnRecords(ctx)
+		if l.err = l.deleteOwnRecords(ctx); l.err == nil {
+			l.err = l.leaveToSuccessor(ctx)
+		}
 		isUpdateRejected := isRejectedByServer(l.err)
 		if !isUpdateRejected || l.successor != nil { // a successor still needs the zone
 			return
@@ -211,6 +213,9 @@ func (r *reconciliation) newLeavingServer(ctx context.Context, s *serverState) *
 	l := &leavingServer{zoneServer: r.server(ctx, s, &r.servers[i]), owners: r.state.owners}
 	if l.err == nil {
 		l.successor, l.err = r.successor(ctx, l.object)
+	}
+	if l.err == nil && l.successor != nil {
+		l.err = l.successor.checkSigning(r.state.signing)
 	}
 	return l
 }

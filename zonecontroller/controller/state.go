@@ -38,9 +38,9 @@ type zoneState struct {
 	tries              int                               // consecutive reconciliations with problems
 	pauseUntil         time.Time                         // the earliest start of the next reconciliation
 
-	owners           *ownership // nil until openCheckpoint has succeeded
-	searchedRetained bool       // continueRetained has succeeded
-	signing          signing
+	owners         *ownership // nil until openCheckpoint has succeeded
+	searchedFormer bool       // continueFormer has succeeded
+	signing        signing
 
 	records, ready, published int // counts for metrics: all DNSRecords, ready DNSRecords, published RRsets
 }

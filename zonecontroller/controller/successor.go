@@ -2,18 +2,24 @@ package controller
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 )
 
 // successor is another DNSZone for which a server keeps the zone, for example after the object was renamed.
 type successor struct {
+	zone      content.Claim
 	ledger    types.UID
+	versions  checkpoint.Records // our published versions that it continues
 	requested *desired
 }
 
@@ -28,7 +34,7 @@ func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServ
 		}
 		mayUseName := content.Fenced(server, other, claims) == nil
 		if mayUseName && r.isValidAndSelects(other.DNSZone, serverAliases) {
-			return r.loadSuccessor(ctx, other.DNSZone)
+			return r.loadSuccessor(ctx, other)
 		}
 	}
 	return nil, nil
@@ -41,25 +47,110 @@ func (r *reconciliation) isValidAndSelects(z *v1alpha1.DNSZone, server aliases) 
 	return err == nil && len(faults) == 0 && server.anyName(selected.has)
 }
 
-func (r *reconciliation) loadSuccessor(ctx context.Context, z *v1alpha1.DNSZone) (*successor, error) {
-	if z.Spec.DNSSECPolicy == "" && r.state.signing.mayHaveDS() {
-		return nil, fmt.Errorf(`DNSZone %s would take over the zone without signing it: set its spec.dnssecPolicy to %q, or to "none"`,
-			keyOf(z), r.state.signing.Policy)
-	}
-	saved, err := r.checkpoints.Zone(ctx, z)
+func (r *reconciliation) loadSuccessor(ctx context.Context, z content.Claim) (*successor, error) {
+	saved, err := r.checkpoints.Zone(ctx, z.DNSZone)
 	if err != nil {
 		return nil, err
 	}
-	records, err := r.recordsIn(ctx, z)
+	records, err := r.recordsIn(ctx, z.DNSZone)
 	if err != nil {
 		return nil, err
 	}
-	next := &successor{ledger: saved.Ledger, requested: newDesired(z, records, content.History{}, nil)}
-	return next, r.Ledger.Load(ctx, saved.Ledger)
+	history, err := r.historyFor(ctx, records)
+	if err != nil {
+		return nil, err
+	}
+	next := &successor{zone: z, ledger: z.UID, versions: history.Published, requested: newDesired(z.DNSZone, records, history, nil)}
+	if ownsCheckpoint(z.DNSZone, saved, r.servers) {
+		next.ledger = saved.Ledger
+	}
+	return next, r.Ledger.Load(ctx, next.ledger)
+}
+
+// historyFor returns our published versions of a successor's DNSRecords, and of those that the zone hides in its parent zone.
+func (r *reconciliation) historyFor(ctx context.Context, records []v1alpha1.DNSRecord) (content.History, error) {
+	history := content.History{Published: checkpoint.Records{}, Absent: map[types.NamespacedName]bool{}}
+	present := presentAmong(records)
+	for id, set := range r.state.owners.versions {
+		if present[id] {
+			history.Published[id] = set
+			continue
+		}
+		var record v1alpha1.DNSRecord
+		err := r.client.Get(ctx, id, &record)
+		if client.IgnoreNotFound(err) != nil {
+			return history, fmt.Errorf("read DNSRecord %s: %w", id, err)
+		}
+		if err == nil && r.isHiddenInParent(&record) {
+			history.Published[id], history.Absent[id] = set, true
+		}
+	}
+	return history, nil
+}
+
+// checkSigning returns an error if the successor would stop signing the zone by mistake.
+func (s *successor) checkSigning(last signing) error {
+	if s.zone.Spec.DNSSECPolicy != "" || !last.mayHaveDS() {
+		return nil
+	}
+	return fmt.Errorf(`DNSZone %s would take over the zone without signing it: set its spec.dnssecPolicy to %q, or to "none"`,
+		keyOf(s.zone), last.Policy)
+}
+
+// isRenaming reports whether the successor was applied with its DNSRecords before a DNSZone was deleted. Otherwise, they may be late.
+func (s *successor) isRenaming(deleted *v1alpha1.DNSZone, published checkpoint.Records) bool {
+	if deleted.DeletionTimestamp.Before(&s.zone.CreationTimestamp) {
+		return false
+	}
+	for _, set := range published {
+		if s.requested.has(set.Key) {
+			return true
+		}
+	}
+	return false
+}
+
+// retain leaves the zone with its ownership on all servers.
+func (r *reconciliation) retain(ctx context.Context) error {
+	owners := r.state.owners
+	if awaitsRestore := len(owners.missing) > 0 && !owners.isRenamedTo(r.zone.UID); awaitsRestore {
+		return owners.leave(ctx, nil)
+	}
+	var renamedTo []types.UID
+	for i := range r.servers {
+		if r.state.servers[keyOf(&r.servers[i])] == nil {
+			continue
+		}
+		next, err := r.successor(ctx, &r.servers[i])
+		if err != nil {
+			return err
+		}
+		if next != nil && next.isRenaming(r.zone, owners.versions) {
+			renamedTo = append(renamedTo, next.zone.UID)
+		}
+	}
+	return owners.leave(ctx, slices.Compact(renamedTo))
+}
+
+// leaveToSuccessor passes on the ownership of our RRsets on a primary, if another DNSZone is about to get the zone there.
+func (l *leavingServer) leaveToSuccessor(ctx context.Context) error {
+	if l.successor == nil || l.successor.zone.There || l.ConfigMaps == nil {
+		return nil
+	}
+	live, err := l.read(ctx)
+	if errors.Is(err, errNothingToKeep) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	remaining := allSets(live)
+	keys := slices.DeleteFunc(l.owners.keys(), func(key backend.Key) bool { return remaining[key] == nil })
+	return l.owners.leaveOn(ctx, l.forCheckpoint(), l.successor, keys)
 }
 
 // changesForSuccessor adapts the deletions of our RRsets. Those that the successor requests get its values instead, so that no name is
-// missing in between. The successor then takes ownership of the equal values.
+// missing in between.
 func (l *leavingServer) changesForSuccessor(deletions []backend.Change) (changes []backend.Change) {
 	requested := l.successor.requested
 	for _, c := range deletions {

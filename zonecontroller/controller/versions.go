@@ -27,11 +27,12 @@ type keptRecords struct {
 	areElsewhere bool
 }
 
-func (r *reconciliation) presentRecords() map[types.NamespacedName]bool {
-	present := make(map[types.NamespacedName]bool, len(r.records))
-	for i := range r.records {
-		if r.records[i].DeletionTimestamp == nil {
-			present[keyOf(&r.records[i])] = true
+// presentAmong returns the names of the DNSRecords that are not being deleted.
+func presentAmong(records []v1alpha1.DNSRecord) map[types.NamespacedName]bool {
+	present := make(map[types.NamespacedName]bool, len(records))
+	for i := range records {
+		if records[i].DeletionTimestamp == nil {
+			present[keyOf(&records[i])] = true
 		}
 	}
 	return present
@@ -39,7 +40,7 @@ func (r *reconciliation) presentRecords() map[types.NamespacedName]bool {
 
 // forgetDeleted removes the published versions of objects that have left the zone, and notes in r.kept why others stay.
 func (r *reconciliation) forgetDeleted(ctx context.Context) error {
-	owners, present := r.state.owners, r.presentRecords()
+	owners, present := r.state.owners, presentAmong(r.records)
 	owners.noteArrivals(present, r.now)
 	r.kept.absent = maps.Clone(owners.missing)
 	for id := range owners.versions {
@@ -53,11 +54,13 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) error {
 		}
 		exists := err == nil && record.DeletionTimestamp == nil
 		isMoving := exists && content.ZoneOf(&record) != noZone && !content.Answered(&record) // to a zone that does not answer it yet
-		if isMoving && r.allows(id.Namespace) {                                               // it has arrived, but names another DNSZone
+		hasArrivedElsewhere := isMoving && r.allows(id.Namespace)
+		if hasArrivedElsewhere || (!exists && owners.isRenamedTo(r.zone.UID)) {
 			delete(owners.missing, id)
 		}
 		switch {
 		case owners.missing[id]:
+			r.kept.areElsewhere = r.kept.areElsewhere || exists
 		case exists && r.isHiddenInParent(&record):
 			r.kept.absent[id], r.kept.areElsewhere = true, true
 		case isMoving:

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -26,13 +27,10 @@ type Origin struct {
 	Namespace string `json:"namespace"`
 	DNSZone   string `json:"dnsZone"`
 	Server    string `json:"server"` // its address and control channel
-}
 
-// continues reports whether a zone may get the records of an earlier one. The name in DNS is not enough, because an internal and a public
-// zone can share it, and another namespace can take it.
-func (o Origin) continues(earlier Origin) bool {
-	isRelated := o.DNSZone == earlier.DNSZone || o.Server == earlier.Server
-	return isRelated && o.ZoneName == earlier.ZoneName && o.Namespace == earlier.Namespace
+	// Copies of earlier releases lack these fields.
+	DNSServer string    `json:"dnsServer,omitempty"` // <namespace>/<name>
+	Ledger    types.UID `json:"ledger,omitempty"`
 }
 
 // Copy describes saved records.
@@ -88,15 +86,15 @@ func (a *Archive) Save(ctx context.Context, from Origin, serial uint32, sets []b
 	return saved, nil
 }
 
-// Find returns the copies for a zone that is created on some servers, and their records, the newest first.
-func (a *Archive) Find(ctx context.Context, zone []Origin) (found []Copy, sets []backend.RRset, err error) {
+// Find returns the copies whose origin matches, and their records, the newest first.
+func (a *Archive) Find(ctx context.Context, matches func(Origin) bool) (found []Copy, sets []backend.RRset, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err := a.loadIndex(ctx); err != nil {
 		return nil, nil, err
 	}
 	for _, c := range a.copies {
-		if c.isExpired() || !slices.ContainsFunc(zone, func(o Origin) bool { return o.continues(c.Origin) }) {
+		if c.isExpired() || !matches(c.Origin) {
 			continue
 		}
 		records, err := a.records(ctx, c)

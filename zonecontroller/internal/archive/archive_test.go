@@ -14,7 +14,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
-// Saved records return to a zone with the same name and namespace, if it also has the same DNSZone or the same server.
 func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, api := t.Context(), fake.NewClientBuilder().Build()
@@ -23,7 +22,7 @@ func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 			{Key: backend.Key{Name: "a b.example", Type: "TXT"}, TTL: time.Minute, Values: []string{"", "\xff\n\"", strings.Repeat("x", partSize)}},
 			{Key: backend.Key{Name: "example", Type: "TXT"}, Values: []string{"ab"}, Attrs: map[string]string{rfc2136.AttrData: "01610162"}},
 		}
-		origin := Origin{ZoneName: "example", Namespace: "dns", DNSZone: "internal", Server: "a"}
+		origin := Origin{ZoneName: "example", Namespace: "dns", DNSZone: "internal", Server: "a", DNSServer: "dns/a", Ledger: "first"}
 		const serial = 7
 		if saved, err := New(api, "dns").Save(ctx, origin, serial, sets); err != nil || saved.Parts != 2 { // the first RRset fills a part
 			t.Fatal(saved, err)
@@ -34,20 +33,14 @@ func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		for zone, want := range map[Origin][]backend.RRset{
-			{ZoneName: "example", Namespace: "dns", DNSZone: "renamed", Server: "a"}:   sets,
-			{ZoneName: "example", Namespace: "dns", DNSZone: "internal", Server: "b"}:  sets,
-			{ZoneName: "example", Namespace: "dns", DNSZone: "public", Server: "b"}:    nil,
-			{ZoneName: "example", Namespace: "team", DNSZone: "internal", Server: "a"}: nil,
-			{ZoneName: "test", Namespace: "dns", DNSZone: "internal", Server: "a"}:     nil,
-		} {
-			if _, got, err := a.Find(ctx, []Origin{zone}); err != nil || !reflect.DeepEqual(got, want) {
+		for zone, want := range map[Origin][]backend.RRset{origin: sets, {ZoneName: "test"}: nil} {
+			if _, got, err := a.Find(ctx, func(o Origin) bool { return o == zone }); err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%v gets %.20v, %v; want %.20v", zone, got, err, want)
 			}
 		}
 
 		time.Sleep(time.Hour)
-		if found, _, err := a.Find(ctx, []Origin{origin}); err != nil || len(found) > 0 {
+		if found, _, err := a.Find(ctx, func(Origin) bool { return true }); err != nil || len(found) > 0 {
 			t.Errorf("after the retention: %v, %v", found, err)
 		}
 

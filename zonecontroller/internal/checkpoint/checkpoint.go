@@ -2,7 +2,7 @@
 // UIDs and creation times, and without their statuses.
 //
 // A checkpoint consists of numbered ConfigMaps beside the ledger. Their names depend only on the DNSZone's namespace, name and zoneName,
-// so that they are found without the permission to list ConfigMaps.
+// so that they are found without the permission to list ConfigMaps. An index for each zoneName lets DNSZones with other names find them.
 package checkpoint
 
 import (
@@ -13,6 +13,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,11 +35,18 @@ type Zone struct {
 	Servers []Server  `json:"servers,omitempty"`
 	Signing
 	Missing Missing `json:"missing,omitzero"`
+	// LastPrimaries have served the zone last. They are only set while Servers has no primary that has served it.
+	LastPrimaries []Server `json:"lastPrimaries,omitempty"`
+	// RenamedTo are the DNSZones that already had the zone's DNSRecords when the DNSZone with UID left the zone.
+	RenamedTo []types.UID `json:"renamedTo,omitempty"`
 
 	// The values of selectors and of recordNamespaces that were last applied completely.
 	ServerReferences []string `json:"serverReferences,omitempty"`
 	RecordReferences []string `json:"recordReferences,omitempty"`
 }
+
+// Places returns all servers that may have the zone.
+func (z Zone) Places() []Server { return slices.Concat(z.Servers, z.LastPrimaries) }
 
 // Missing says since when a DNSZone that continues the checkpoint of another one has waited for DNSRecords.
 type Missing struct {
@@ -63,9 +71,10 @@ type Server struct {
 
 // Location is where a DNSServer last had the zone with all records.
 type Location struct {
-	Address string    `json:"address,omitempty"`
-	TSIG    string    `json:"tsig,omitempty"`  // name of the Secret
-	LeftAt  time.Time `json:"leftAt,omitzero"` // since when the DNSServer is another machine
+	Address  string    `json:"address,omitempty"`
+	Identity string    `json:"identity,omitempty"` // the address and the control channel, which distinguishes the views of a server
+	TSIG     string    `json:"tsig,omitempty"`     // name of the Secret
+	LeftAt   time.Time `json:"leftAt,omitzero"`    // since when the DNSServer is another machine
 }
 
 // Records contains the last published version of each DNSRecord.
@@ -75,7 +84,7 @@ type Records = map[types.NamespacedName]backend.RRset
 type Store struct {
 	client    client.Client
 	namespace string
-	retaining sync.Mutex // DNSZones with one zone name share a list
+	indexing  sync.Map // name of a zone → *sync.Mutex, because DNSZones with one zone name share an index
 }
 
 // NewStore returns a store. The client must not have a cache. If it is nil, nothing is read or written.
@@ -86,11 +95,13 @@ func NewStore(c client.Client, namespace string) *Store {
 // Checkpoint is the checkpoint of one DNSZone. It is not safe for concurrent use.
 type Checkpoint struct {
 	store  *Store
-	owner  types.NamespacedName // the DNSZone
+	owner  types.NamespacedName // the DNSZone; the name of a detached checkpoint has a suffix
 	name   string               // the zone's name in DNS
 	prefix string
 	zone   Zone
 	parts  []*part
+
+	isIndexed bool // Save has added it to the index
 }
 
 // part is one ConfigMap. The first one also contains the Zone.
@@ -145,8 +156,11 @@ func (s *Store) read(ctx context.Context, z *v1alpha1.DNSZone, maxParts int) (*C
 // Exists reports whether the checkpoint was ever saved.
 func (c *Checkpoint) Exists() bool { return len(c.parts) > 0 }
 
-// Owner returns the name of the checkpoint's DNSZone.
-func (c *Checkpoint) Owner() types.NamespacedName { return c.owner }
+// Owner returns the name of the DNSZone for which the checkpoint was written.
+func (c *Checkpoint) Owner() types.NamespacedName {
+	name, _, _ := strings.Cut(c.owner.Name, detachedSeparator)
+	return types.NamespacedName{Namespace: c.owner.Namespace, Name: name}
+}
 
 // Zone returns the part that is about the whole zone.
 func (c *Checkpoint) Zone() Zone { return c.zone }
@@ -179,7 +193,12 @@ func (c *Checkpoint) Save(ctx context.Context, zone Zone, records Records) error
 		}
 		p.changed = false
 	}
-	return nil
+	if c.isIndexed {
+		return nil
+	}
+	err := c.setIndexed(ctx, true)
+	c.isIndexed = err == nil
+	return err
 }
 
 // distribute puts records into the parts. A record stays in its part as long as that has room for it.
@@ -273,8 +292,8 @@ func (c *Checkpoint) Drop(ctx context.Context) error {
 			return c.failed("delete", i, err)
 		}
 	}
-	c.parts = nil
-	return c.setRetained(ctx, false)
+	c.parts, c.isIndexed = nil, false
+	return c.setIndexed(ctx, false)
 }
 
 func (c *Checkpoint) object(i int) *corev1.ConfigMap {
