@@ -129,6 +129,8 @@ func TestOnlyOwnRecordsAreRepaired(t *testing.T) {
 	s.awaitAnswer("extra."+z, "A", []string{"203.0.113.2"}, a, b)
 	s.nsupdate(b, "update delete extra."+z, "update add extra."+z+" 60 A 203.0.113.4")
 	s.awaitAnswer("extra."+z, "A", []string{"203.0.113.4"}, a, b)
+	s.nsupdate(b, "update delete extra."+z)
+	s.awaitAnswer("extra."+z, "A", nil, a, b)
 
 	t.Log("an update that the controller has not seen happen is only reported")
 	b.Kill()

@@ -208,10 +208,11 @@ func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
 // wantLedger checks that the ledger contains exactly the RRsets that the controller has published.
 func (w *fixture) wantLedger() {
 	w.t.Helper()
+	mayHaveCopy := strings.Contains(w.servers["dns/a"].records(example), "foreign")
 	var got []string
 	for _, keys := range w.ledger {
 		for key := range keys {
-			if key.Type != "NS" {
+			if isExpectedMark := key.Type == copiedToPrimary && mayHaveCopy; key.Type != "NS" && !isExpectedMark {
 				got = append(got, strings.TrimSuffix(key.Name, "."+example)+" "+key.Type)
 			}
 		}

@@ -32,6 +32,9 @@ type fakeServer struct {
 	refuses    func(backend.Change) error // returns an error for changes that it rejects
 	zones      map[string]*fakeZone
 
+	restarts uint64 // each one closes the connection for queries
+	redials  uint64 // the restarts that a query has noticed
+
 	// The state of a secondary.
 	catalogPrimaries []*fakeServer                 // primaries of a catalog zone
 	catalog          string                        // name of the catalog zone, which lists the zones to serve; "" if there is none
@@ -304,7 +307,15 @@ func (conn *fakeConn) SOA(_ context.Context, zone string) (rfc2136.SOA, error) {
 	}
 	conn.server.mu.Lock()
 	defer conn.server.mu.Unlock()
+	conn.server.redials = conn.server.restarts
 	return rfc2136.SOA{Serial: z.serial()}, nil
+}
+
+// Connections returns how many connections were opened for queries.
+func (conn *fakeConn) Connections() uint64 {
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
+	return 1 + conn.server.redials
 }
 
 // unsealed returns a zone if it allows transfers and updates.

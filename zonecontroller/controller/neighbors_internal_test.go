@@ -65,16 +65,16 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 	}
 }
 
-// If another program's record is missing on one of two primaries, the other keeps it, and the status warns that a move would delete it.
+// If the copy of another program's record is missing on a primary, the original stays, and the status warns that a move would delete it.
 func TestAMoveAnnouncesDeletions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
 		a.write(example, "pc."+example, "A", "192.0.2.7")
 		b := w.server("b", v1alpha1.Primary)
 		time.Sleep(editSettled)
-		a.deleteRRset(example, "pc."+example, "A")
+		b.deleteRRset(example, "pc."+example, "A")
 		time.Sleep(editSettled)
-		w.wantContent("pc A=192.0.2.7; www A=192.0.2.1", b)
+		w.wantContent("pc A=192.0.2.7; www A=192.0.2.1", a)
 		w.wantDegraded("pc.example.org A")
 		w.wantDegraded("a move deletes")
 	})

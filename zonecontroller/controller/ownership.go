@@ -28,13 +28,18 @@ type ownership struct {
 
 	missing      map[types.NamespacedName]bool // the DNSRecords of the former DNSZone that have not arrived at this one
 	missingSince time.Time
+
+	unsavedMarks map[backend.Key]bool // marks of copies that the ledger has not accepted yet
 }
 
 // newOwnership returns the ownership in a checkpoint, for the DNSZone with a UID. present are the DNSRecords of that DNSZone.
 func newOwnership(
 	ledger Ledger, c *checkpoint.Checkpoint, zone types.UID, present map[types.NamespacedName]bool, now time.Time,
 ) *ownership {
-	o := &ownership{ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now}
+	o := &ownership{
+		ledger: ledger, checkpoint: c, versions: c.Records(), missing: map[types.NamespacedName]bool{}, missingSince: now,
+		unsavedMarks: map[backend.Key]bool{},
+	}
 	saved := c.Zone()
 	if saved.UID == zone {
 		return o

@@ -31,6 +31,8 @@ type primary struct {
 	unsignedErr  error                 // it has no keys, although the zone is signed
 	wrongAnswers map[backend.Key]error // RRsets with other answers than specified
 
+	filledWith map[backend.Key]*backend.RRset // the RRsets of other programs with which it was filled
+
 	inherited    []backend.RRset // the zone at its former address
 	awaitsFormer bool            // its former address cannot be read, and may have the only copy of some RRsets
 }
@@ -136,7 +138,7 @@ func (r *reconciliation) fill(
 		if p.err != nil {
 			return
 		}
-		p.filled = true
+		p.filled, p.filledWith = true, foreign
 		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreign) // such as RRsets that were too large for the initial content
 		foundNoCopy := from.live == nil
 		p.incomplete = foundNoCopy && r.state.wasServed()

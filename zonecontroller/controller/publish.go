@@ -66,6 +66,12 @@ func (p *primary) readSerialAfterUpdate(ctx context.Context) {
 
 // logDeletions logs the RRsets that were deleted, because no object is left whose status could show that.
 func (p *primary) logDeletions() {
+	for _, c := range p.toRestore {
+		if c.New == nil && p.restored && p.failed[c.Key()] == nil {
+			p.Log.Info("record deleted, because another program has deleted it on another primary",
+				"server", p.name, "record", c.Key().String(), "values", c.Old.Values)
+		}
+	}
 	var keys []backend.Key
 	for _, c := range p.changes {
 		if c.New == nil && p.updated && p.failed[c.Key()] == nil {
@@ -179,12 +185,14 @@ func (p *primary) verifyByTransfer(ctx context.Context, referred []backend.RRset
 }
 
 // pruneLedger removes RRsets from the ledger (the list of our published RRsets) if no server has them, or other programs manage them.
-func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries []*primary) {
+// Of the marks for copies on primaries, it keeps those in existingMarks.
+func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries []*primary, existingMarks map[backend.Key]bool) {
 	mayHaveStaleSets := func(p *primary) bool { return p.err != nil || len(p.failed) > 0 }
 	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHaveStaleSets) || r.state.hasLeavingPrimary() {
 		return
 	}
-	stale := slices.DeleteFunc(r.state.owners.keys(), plan.has)
+	isNeeded := func(key backend.Key) bool { return plan.has(key) || existingMarks[key] }
+	stale := slices.DeleteFunc(r.state.owners.keys(), isNeeded)
 	stale = append(stale, plan.takenOver...)
 	if len(stale) == 0 {
 		return

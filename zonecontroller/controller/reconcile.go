@@ -209,7 +209,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	// Update the primaries.
 	r.foreign.noteShared(plan, primaries, leaving) // which records of other programs the primaries have in common
 	r.foreign.planRestoration(ctx, plan, primaries, secondaries)
-	planUpdates(ctx, plan, primaries)
+	r.foreign.planUpdates(ctx, plan, primaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
 	r.foreign.noteSharedOfPrimaries(plan, primaries)
 	r.state.owners.notePublished(plan, primaries)
@@ -235,7 +235,9 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		plan.problems(selected, primaries), catalogProblems, warnings(secondaries...), r.state.owners.problems(),
 		policyProblems, recordProblems, serverProblems, addressProblems,
 	)
-	r.pruneLedger(ctx, plan, primaries) // last, because the RRsets that were just deleted would now look like those of other programs
+	existingMarks, newMarks := copyMarks(plan, primaries)
+	problems = append(problems, r.state.owners.saveMarks(ctx, newMarks)...)
+	r.pruneLedger(ctx, plan, primaries, existingMarks) // last, because the RRsets that were just deleted would now look foreign
 	problems = append(problems, r.saveCheckpoint(ctx)...)
 	r.reportProblems(problems)
 	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries)+plan.unspecifiedAddress())

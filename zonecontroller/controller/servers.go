@@ -25,12 +25,16 @@ type zoneServer struct {
 	conn    *connection
 	err     error // why the zone is not served as specified
 	warning error // it serves the zone, but its settings cannot be updated
+
+	recoveredAt time.Time // that of conn, before anything was read from the server
 }
 
 // server returns a server with its connection.
 func (r *reconciliation) server(ctx context.Context, state *serverState, object *v1alpha1.DNSServer) zoneServer {
 	conn := r.connections.get(ctx, object)
-	return zoneServer{task: r.task, serverState: state, object: object, conn: conn, err: conn.whyUnavailable()}
+	return zoneServer{
+		task: r.task, serverState: state, object: object, conn: conn, err: conn.whyUnavailable(), recoveredAt: conn.recoveredAt(),
+	}
 }
 
 // openServers returns the selected servers, and starts the removal of the zone from its other servers.

@@ -22,7 +22,9 @@ type sharedSets struct {
 	sets map[backend.Key]*backend.RRset
 	// unexplained are the versions of both primaries where they differ, and it is unknown which is newer. It is nil before a comparison.
 	unexplained map[backend.Key][2]*backend.RRset
-	epochs      [2]epoch // the epochs of both primaries at that time
+	// deleted are the shared versions that the first primary has lost during its epoch, and that the second one still has.
+	deleted map[backend.Key]*backend.RRset
+	epochs  [2]epoch // the epochs of both primaries at that time
 }
 
 // epoch changes whenever a primary may have lost RRsets, or may be another machine. A missing RRset then proves no deletion.
@@ -33,6 +35,15 @@ type epoch struct {
 }
 
 func (s *zoneServer) epoch() epoch { return epoch{s.conn, s.conn.recoveredAt(), s.resetAt} }
+
+// epochWhenRead differs from epoch if the server has restarted during this reconciliation.
+func (s *zoneServer) epochWhenRead() epoch { return epoch{s.conn, s.recoveredAt, s.resetAt} }
+
+// hasRunWithoutRestart reports whether the server has run since the start of the epoch in which it was read.
+func (s *zoneServer) hasRunWithoutRestart(ctx context.Context) bool {
+	_, err := s.soa(ctx) // only the connection for queries shows a restart, and the transfer may have come before the next poll
+	return err == nil && !s.conn.mayHaveRestarted() && s.epoch() == s.epochWhenRead()
+}
 
 // sharedWith returns what s and another primary both had in their current epochs.
 func (s *zoneServer) sharedWith(p *primary) sharedSets {
@@ -45,7 +56,10 @@ func (s *zoneServer) sharedWith(p *primary) sharedSets {
 // updateShared stores what s shares with another primary, given the current foreign RRsets of both.
 func (s *zoneServer) updateShared(p *primary, here, there map[backend.Key]*backend.RRset) {
 	next := s.sharedWith(p).next(here, there)
-	next.epochs = [2]epoch{s.epoch(), p.epoch()}
+	if before := s.shared[p.name]; before.epochs[0] == s.epoch() { // an outage of p does not put a deletion on s in doubt
+		next.deleted = before.deletedOn(here, there)
+	}
+	next.epochs = [2]epoch{s.epochWhenRead(), p.epochWhenRead()}
 	all := map[types.NamespacedName]sharedSets{} // the stored state of the last reconciliation keeps the former map
 	maps.Copy(all, s.shared)
 	all[p.name] = next
@@ -120,31 +134,44 @@ func (p *primary) foreign(plan *plan) map[backend.Key]*backend.RRset {
 }
 
 // planUpdates adds to toRestore of each primary the updates that other programs have made on another one.
-func planUpdates(ctx context.Context, plan *plan, primaries []*primary) {
+func (f *foreignRecords) planUpdates(ctx context.Context, plan *plan, primaries []*primary) {
 	complete := slices.DeleteFunc(completePrimaries(primaries), func(p *primary) bool { return p.err != nil })
 	if len(complete) < 2 {
 		return
 	}
 	foreign := foreignOfEach(complete, plan)
+	hasOriginal := func(key backend.Key) bool { return f.state.owners.hasOriginal(key, foreign) }
 	for _, source := range complete {
 		for _, p := range complete {
-			if p == source || source.conn.mayHaveRestarted() { // it may have been restored from a backup
+			if p == source {
 				continue
 			}
-			updates := source.sharedWith(p).updates(foreign[source], foreign[p])
-			updates = slices.DeleteFunc(updates, func(c backend.Change) bool {
-				return slices.ContainsFunc(p.toRestore, func(planned backend.Change) bool { return planned.Key() == c.Key() })
-			})
-			p.toRestore = append(p.toRestore, source.verbatimChanges(ctx, updates)...)
+			shared := source.sharedWith(p)
+			updates := withoutRepeats(p.toRestore, slices.Concat(shared.updates(foreign[source], foreign[p]), shared.obsoleteCopies(hasOriginal)))
+			if len(updates) > 0 && source.hasRunWithoutRestart(ctx) { // otherwise it may have been restored from a backup
+				p.toRestore = append(p.toRestore, source.verbatimChanges(ctx, updates)...)
+			}
 		}
 	}
 }
 
+// withoutRepeats returns the first of the changes for each RRset that has no planned change.
+func withoutRepeats(planned, changes []backend.Change) (rest []backend.Change) {
+	hasChange := map[backend.Key]bool{}
+	for _, c := range planned {
+		hasChange[c.Key()] = true
+	}
+	for _, c := range changes {
+		if !hasChange[c.Key()] {
+			hasChange[c.Key()] = true
+			rest = append(rest, c)
+		}
+	}
+	return rest
+}
+
 // verbatimChanges returns changes whose new RRsets are exactly those of the primary. After an error, the next reconciliation tries again.
 func (p *primary) verbatimChanges(ctx context.Context, changes []backend.Change) []backend.Change {
-	if len(changes) == 0 {
-		return nil
-	}
 	ctx, cancel := p.withCallTimeout(ctx)
 	defer cancel()
 	exact := p.verbatim(ctx, p.live)
@@ -203,7 +230,7 @@ func (before sharedSets) isUnchanged(key backend.Key, server map[backend.Key]*ba
 }
 
 // updates returns the changes that repeat on target what has only changed on source. An RRset is only deleted if a new one displaces
-// it: source may have been restored from a backup with a higher serial, and target then has the only copy.
+// it: source may have been restored from a backup with a higher serial, and target may then have the only original.
 func (before sharedSets) updates(source, target map[backend.Key]*backend.RRset) (changes []backend.Change) {
 	newTypes := map[string][]string{} // by name
 	for _, key := range differences([]map[backend.Key]*backend.RRset{source, target}) {
@@ -218,4 +245,25 @@ func (before sharedSets) updates(source, target map[backend.Key]*backend.RRset) 
 		displacesIt := func(newType string) bool { return content.Displaces(newType, c.Key().Type) }
 		return c.New == nil && !slices.ContainsFunc(newTypes[c.Key().Name], displacesIt)
 	})
+}
+
+// deletedOn returns the RRsets that source has shared with target, and that only target still has.
+func (before sharedSets) deletedOn(source, target map[backend.Key]*backend.RRset) map[backend.Key]*backend.RRset {
+	deleted := map[backend.Key]*backend.RRset{}
+	for key, set := range target {
+		if source[key] == nil && sameValues(set, cmp.Or(before.sets[key], before.deleted[key])) {
+			deleted[key] = set
+		}
+	}
+	return deleted
+}
+
+// obsoleteCopies returns the deletions of the copies on the second primary whose original was deleted on the first one.
+func (before sharedSets) obsoleteCopies(hasOriginal func(backend.Key) bool) (changes []backend.Change) {
+	for _, key := range slices.SortedFunc(maps.Keys(before.deleted), content.CompareKeys) {
+		if !hasOriginal(key) {
+			changes = append(changes, backend.Change{Old: before.deleted[key]})
+		}
+	}
+	return changes
 }

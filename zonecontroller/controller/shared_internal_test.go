@@ -54,3 +54,22 @@ func TestADeletionIsOnlyRepeatedForACNAME(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnUnchangedCopyOfADeletedRRsetIsObsolete(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var sets [4]map[backend.Key]*backend.RRset // source and target, before and after
+		history := ""
+		for i := range sets {
+			value := rapid.SampledFrom([]string{"x", "-", "y"}).Draw(t, "value")
+			if history += value; value != "-" {
+				sets[i] = allSets([]backend.RRset{rrset("a", "TXT", value)})
+			}
+		}
+		isOriginal := rapid.Bool().Draw(t, "original")
+		shared := sharedSets{deleted: sharedSets{}.next(sets[0], sets[1]).deletedOn(sets[2], sets[3])}
+		changes := shared.obsoleteCopies(func(backend.Key) bool { return isOriginal })
+		if want := (history == "xx-x" || history == "yy-y") && !isOriginal; want != (len(changes) > 0) {
+			t.Fatalf("%s: the changes are %v, want a deletion: %t", history, changes, want)
+		}
+	})
+}

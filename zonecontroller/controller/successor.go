@@ -145,7 +145,7 @@ func (l *leavingServer) leaveToSuccessor(ctx context.Context) error {
 		return err
 	}
 	remaining := allSets(live)
-	keys := slices.DeleteFunc(l.owners.keys(), func(key backend.Key) bool { return remaining[key] == nil })
+	keys := slices.DeleteFunc(l.owners.keys(), func(key backend.Key) bool { return remaining[key] == nil && !isMark(key) })
 	return l.owners.leaveOn(ctx, l.forCheckpoint(), l.successor, keys)
 }
 
