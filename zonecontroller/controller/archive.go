@@ -20,7 +20,7 @@ import (
 func (l *leavingServer) origin() archive.Origin {
 	return archive.Origin{
 		ZoneName: l.zone.Spec.ZoneName, Namespace: l.zone.Namespace, DNSZone: l.zone.Name, Ledger: l.owners.saved().Ledger,
-		Server: serverIdentityOf(l.object), DNSServer: l.name.String(),
+		Server: serverIdentityOf(l.object), DNSServer: l.name.String(), ReturnedTo: l.returnedTo,
 	}
 }
 
@@ -102,7 +102,11 @@ func (f *foreignRecords) withArchive(ctx context.Context, initial peerCopy, prim
 		selected.servers = append(selected.servers, p.object)
 	}
 	copies, sets, err := f.archive.Find(ctx, func(from archive.Origin) bool {
-		return ownsArchived(f.zone, f.state.owners.saved().Ledger, selected, from)
+		parentHasNewer := func(p *primary) bool {
+			parent := f.parentOn(p.name)
+			return parent != nil && parent.UID == from.ReturnedTo
+		}
+		return !slices.ContainsFunc(primaries, parentHasNewer) && ownsArchived(f.zone, f.state.owners.saved().Ledger, selected, from)
 	})
 	isLost := slices.ContainsFunc(primaries, func(p *primary) bool { return p.lost })
 	// The error is ignored for a zone that a server has lost, so that it is restored even while the API server is down.

@@ -15,7 +15,8 @@ import (
 
 // The types of marks. No RRset has them, so releases without marks only remove them from the ledger.
 const (
-	copiedToPrimary = "copy"
+	copiedToPrimary  = "copy"
+	copiedFromParent = "split" // it stays as long as the zone, see returnToParent
 )
 
 func newMark(kind, place string, set *backend.RRset) backend.Key {
@@ -23,7 +24,12 @@ func newMark(kind, place string, set *backend.RRset) backend.Key {
 	return backend.Key{Name: fmt.Sprintf("%x", sum[:10]), Type: kind}
 }
 
-func isMark(key backend.Key) bool { return key.Type == copiedToPrimary }
+func isMark(key backend.Key) bool { return key.Type == copiedToPrimary || isSplitMark(key) }
+
+func isSplitMark(key backend.Key) bool { return key.Type == copiedFromParent }
+
+// splitMark returns the mark for an RRset that the zone has got from its parent zone.
+func splitMark(set *backend.RRset) backend.Key { return newMark(copiedFromParent, "", set) }
 
 // copyMark returns the mark for a copy on the primary. It does not depend on the name of the DNSServer.
 func (p *primary) copyMark(set *backend.RRset) backend.Key {

@@ -103,8 +103,9 @@ type peerCopy struct {
 	live []backend.RRset // nil if no server has the foreign RRsets
 	err  error           // a secondary that may have them cannot be reached
 
-	archived []archive.Copy     // copies in the archive that live includes
-	versions checkpoint.Records // what the DNSRecords of a parent zone have published at the zone's names
+	archived   []archive.Copy     // copies in the archive that live includes
+	versions   checkpoint.Records // what the DNSRecords of a parent zone have published at the zone's names
+	splitMarks []backend.Key      // not empty if the zone hides any RRset of a parent zone
 }
 
 // merge adds RRsets to a list, except those that it already has, or that a CNAME excludes.
@@ -167,7 +168,7 @@ func (f *foreignRecords) withArchiveAndParent(ctx context.Context, from peerCopy
 	}
 	from = f.withArchive(ctx, from, primaries)
 	if from.err == nil {
-		from.live, from.versions = merge(from.live, ofParent.live), ofParent.versions
+		from.live, from.versions, from.splitMarks = merge(from.live, ofParent.live), ofParent.versions, ofParent.splitMarks
 	}
 	return from
 }

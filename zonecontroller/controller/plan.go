@@ -85,9 +85,9 @@ func (r *reconciliation) compareUntilStable(children content.Below, contents [][
 	}
 }
 
-// addToLedger adds RRsets to the ledger if we publish them for the first time.
-func (r *reconciliation) addToLedger(ctx context.Context, p *plan, sets []backend.RRset) error {
-	var fresh []backend.Key
+// addToLedger adds RRsets to the ledger if we publish them for the first time, and marks of copies.
+func (r *reconciliation) addToLedger(ctx context.Context, p *plan, sets []backend.RRset, marks ...backend.Key) error {
+	fresh := slices.Clone(marks)
 	for i := range sets {
 		key := sets[i].Key
 		zoneNS := key.Type == "NS" && key.Name == p.soa.Name // always ours

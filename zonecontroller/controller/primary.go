@@ -163,7 +163,9 @@ func (r *reconciliation) contentToFill(
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context) ([]backend.RRset, error) { return sets, r.addToLedger(ctx, plan, sets) }, nil
+	return func(ctx context.Context) ([]backend.RRset, error) {
+		return sets, r.addToLedger(ctx, plan, sets, from.splitMarks...)
+	}, nil
 }
 
 // createAndRead creates the zone on the primary, and transfers it back. It stores a failure in p.err.

@@ -191,7 +191,7 @@ func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries 
 	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHaveStaleSets) || r.state.hasLeavingPrimary() {
 		return
 	}
-	isNeeded := func(key backend.Key) bool { return plan.has(key) || existingMarks[key] }
+	isNeeded := func(key backend.Key) bool { return plan.has(key) || existingMarks[key] || isSplitMark(key) }
 	stale := slices.DeleteFunc(r.state.owners.keys(), isNeeded)
 	stale = append(stale, plan.takenOver...)
 	if len(stale) == 0 {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -33,6 +35,7 @@ type leavingServer struct {
 	owners        *ownership
 	successor     *successor // the DNSZone that takes over the zone on this server, or nil
 	keptByCatalog string     // catalog zone because of which the server keeps the zone
+	returnedTo    types.UID  // the DNSZone of the parent zone that has got the RRsets of other programs
 
 	beforeFill []backend.RRset // the content of a primary before the zone was created on other primaries in this reconciliation
 }
@@ -82,10 +85,10 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 // release removes the zone from servers that are no longer selected. A zone that we did not create remains, without our records. It
 // reports whether the remaining servers must raise their serial above that of a removed primary. secondaries are those that stay.
 func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (mustRaiseSerial bool) {
-	r.foreign.archiveLastCopies(ctx, leaving)
 	if r.zone.DeletionTimestamp != nil {
 		r.foreign.returnToParent(ctx, leaving)
 	}
+	r.foreign.archiveLastCopies(ctx, leaving)
 	hasParent := func(l *leavingServer) bool { return r.foreign.parentOn(l.name) != nil }
 	if r.zone.DeletionTimestamp != nil && !slices.ContainsFunc(leaving, hasParent) {
 		// Our records are deleted first, so that servers that still transfer the zone do not keep them.

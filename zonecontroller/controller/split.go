@@ -32,6 +32,12 @@ func (f *foreignRecords) copyFromParent(ctx context.Context, primaries []*primar
 		from.live = merge(from.live, hidden.live)
 		maps.Copy(from.versions, hidden.versions)
 	}
+	for i := range from.live {
+		from.splitMarks = append(from.splitMarks, splitMark(&from.live[i]))
+	}
+	if len(from.versions) > 0 { // this mark only records the split, because the RRsets of the parent's DNSRecords must not be replaced
+		from.splitMarks = append(from.splitMarks, splitMark(&backend.RRset{}))
+	}
 	return from
 }
 
@@ -86,7 +92,8 @@ func (f *foreignRecords) readParent(ctx context.Context, p *primary, parent *v1a
 }
 
 // returnToParent copies the RRsets of other programs into the parent zone, if the deletion of this zone reverts a split. It does if the
-// parent zone has RRsets at this zone's names. Otherwise, these names are meant to disappear. After a failure, the server keeps the zone.
+// parent zone has RRsets at this zone's names, or had some when this zone was created. Otherwise, these names are meant to disappear.
+// After a failure, the server keeps the zone.
 func (f *foreignRecords) returnToParent(ctx context.Context, leaving []*leavingServer) {
 	for _, l := range workingServers(leaving, v1alpha1.Primary) {
 		parent := f.parentOn(l.name)
@@ -100,7 +107,7 @@ func (f *foreignRecords) returnToParent(ctx context.Context, leaving []*leavingS
 	}
 }
 
-// copyToParent adds the RRsets that the parent zone lacks. It keeps existing ones, because other programs may already write there.
+// copyToParent is returnToParent for one primary.
 func (f *foreignRecords) copyToParent(ctx context.Context, l *leavingServer, parent *v1alpha1.DNSZone) error {
 	target := l.zoneServer // a copy that reads the parent zone from the same server
 	target.zone = parent
@@ -108,7 +115,8 @@ func (f *foreignRecords) copyToParent(ctx context.Context, l *leavingServer, par
 	if err != nil {
 		return err
 	}
-	if hidden := setsForChild(parent.Spec.ZoneName, withoutDelegations(inParent), f.childrenOn(l.object), f.zone); len(hidden) == 0 {
+	hidden := setsForChild(parent.Spec.ZoneName, withoutDelegations(inParent), f.childrenOn(l.object), f.zone)
+	if len(hidden) == 0 && !slices.ContainsFunc(l.owners.keys(), isSplitMark) {
 		return nil
 	}
 	live, _, err := l.readZone(ctx)
@@ -116,14 +124,37 @@ func (f *foreignRecords) copyToParent(ctx context.Context, l *leavingServer, par
 		return err
 	}
 	foreign, err := l.exactForeign(ctx, live)
-	additions := restoration(allSets(inParent), allSets(merge(inParent, foreign)))
-	if err != nil || len(additions) == 0 {
+	if err != nil {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, l.Call)
+	ctx, cancel := l.withCallTimeout(ctx)
 	defer cancel()
-	return l.conn.DNS.Apply(ctx, parent.Spec.ZoneName, additions)
+	if changes := changesForParent(inParent, foreign, l.owners.has); len(changes) > 0 {
+		if err := l.conn.DNS.Apply(ctx, parent.Spec.ZoneName, changes); err != nil {
+			return err
+		}
+	}
+	l.returnedTo = parent.UID
+	return nil
+}
+
+// changesForParent returns the changes that give a parent zone the RRsets of its child. They only replace RRsets that are unchanged since
+// the split, because other programs may already write to the parent zone again.
+func changesForParent(inParent, inChild []backend.RRset, hasMark func(backend.Key) bool) (changes []backend.Change) {
+	var current, fromBeforeSplit []backend.RRset
+	for _, set := range inParent {
+		if hasMark(splitMark(&set)) {
+			fromBeforeSplit = append(fromBeforeSplit, set)
+		} else {
+			current = append(current, set)
+		}
+	}
+	before, after := allSets(inParent), allSets(merge(current, slices.Concat(inChild, fromBeforeSplit)))
+	for _, key := range differences([]map[backend.Key]*backend.RRset{before, after}) {
+		changes = append(changes, backend.Change{Old: before[key], New: after[key]})
+	}
+	return content.Units(changes)
 }
 
 // childrenOn returns this zone, and those below it on a server, because the RRsets at their names belong into them.

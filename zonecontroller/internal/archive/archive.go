@@ -29,8 +29,9 @@ type Origin struct {
 	Server    string `json:"server"` // its address and control channel
 
 	// Copies of earlier releases lack these fields.
-	DNSServer string    `json:"dnsServer,omitempty"` // <namespace>/<name>
-	Ledger    types.UID `json:"ledger,omitempty"`
+	DNSServer  string    `json:"dnsServer,omitempty"` // <namespace>/<name>
+	Ledger     types.UID `json:"ledger,omitempty"`
+	ReturnedTo types.UID `json:"returnedTo,omitempty"` // the DNSZone of a parent zone that has also got the records
 }
 
 // Copy describes saved records.
