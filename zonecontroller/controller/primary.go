@@ -31,6 +31,7 @@ type primary struct {
 	unsignedErr  error                 // it has no keys, although the zone is signed
 	wrongAnswers map[backend.Key]error // RRsets with other answers than specified
 
+	step       serialStep
 	filledWith map[backend.Key]*backend.RRset // the RRsets of other programs with which it was filled
 
 	inherited    []backend.RRset // the zone at its former address
@@ -76,6 +77,7 @@ func (p *primary) read(ctx context.Context) {
 		p.noteError(err)
 	default:
 		p.live = live
+		p.step = serialStep{p.serial, soa.Serial}
 		p.answer = served
 		p.unread = false // live includes all that other programs have written so far
 		p.rolledBack = p.hasServed() && rfc2136.Newer(p.serial, soa.Serial)

@@ -70,7 +70,7 @@ func (s *zoneServer) updateShared(p *primary, here, there map[backend.Key]*backe
 func (f *foreignRecords) noteShared(plan *plan, primaries []*primary, leaving []*leavingServer) {
 	for _, p := range primaries {
 		wasJustCreated := p.filled
-		if mayHaveLostRRsets := p.lost || wasJustCreated || !p.serves(); mayHaveLostRRsets {
+		if mayHaveLostRRsets := p.lost || wasJustCreated || !p.serves() || p.mayHaveLoadedBackup(plan); mayHaveLostRRsets {
 			p.resetAt = f.now // begins a new epoch
 		}
 	}
