@@ -34,6 +34,7 @@ type fakeServer struct {
 
 	restarts uint64 // each one closes the connection for queries
 	redials  uint64 // the restarts that a query has noticed
+	loads    int    // how often it has loaded a file while it was running
 
 	// The state of a secondary.
 	catalogPrimaries []*fakeServer                 // primaries of a catalog zone

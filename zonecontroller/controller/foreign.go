@@ -141,7 +141,7 @@ func (f *foreignRecords) copyForEmpty(
 		others = append(others, &l.zoneServer)
 		if l.role == v1alpha1.Primary {
 			// noteShared later compares this content with that of the new primaries. If it cannot be read, handOver reports that.
-			l.beforeFill, _, _ = l.readZone(ctx)
+			l.beforeFill, _, _ = l.readChecked(ctx)
 		}
 	}
 	from := f.findCopy(ctx, primaries, others)

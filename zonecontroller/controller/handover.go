@@ -140,7 +140,7 @@ func (r *reconciliation) checkReplacement(primaries, serving []*primary) error {
 
 // read returns the content of a leaving server and stores its serial. The error is errNothingToKeep, or that of the transfer.
 func (l *leavingServer) read(ctx context.Context) ([]backend.RRset, error) {
-	live, soa, err := l.readZone(ctx)
+	live, soa, err := l.readChecked(ctx)
 	mayHaveLostRecords := err != nil || rfc2136.Newer(l.serial, soa.Serial)
 	if mayHaveLostRecords {
 		l.resetAt = l.now // otherwise, lost RRsets would count as deleted, and be deleted on the selected primaries, too
@@ -174,6 +174,7 @@ func (l *leavingServer) handOverPrimary(ctx context.Context, plan *plan, serving
 		return whyNotReplaced
 	}
 
+	l.noteLoad(live, plan)
 	lacking, hasNewWrites, err := l.copyTo(ctx, plan, serving, live)
 	if err != nil {
 		return err

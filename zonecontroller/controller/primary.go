@@ -31,7 +31,6 @@ type primary struct {
 	unsignedErr  error                 // it has no keys, although the zone is signed
 	wrongAnswers map[backend.Key]error // RRsets with other answers than specified
 
-	step       serialStep
 	filledWith map[backend.Key]*backend.RRset // the RRsets of other programs with which it was filled
 
 	inherited    []backend.RRset // the zone at its former address
@@ -66,10 +65,7 @@ func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary
 
 // read transfers the zone, or finds out that it does not exist.
 func (p *primary) read(ctx context.Context) {
-	callTimeout := p.Call
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	live, soa, err := transfer(ctx, p.conn.DNS, p.zone.Spec.ZoneName)
+	live, soa, err := p.readChecked(ctx)
 	switch {
 	case classify(err) == notServed:
 		p.answer = notServed
@@ -77,7 +73,6 @@ func (p *primary) read(ctx context.Context) {
 		p.noteError(err)
 	default:
 		p.live = live
-		p.step = serialStep{p.serial, soa.Serial}
 		p.answer = served
 		p.unread = false // live includes all that other programs have written so far
 		p.rolledBack = p.hasServed() && rfc2136.Newer(p.serial, soa.Serial)

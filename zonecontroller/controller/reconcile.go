@@ -183,6 +183,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	// Read the servers.
 	primaries, secondaries := r.openServers(ctx, selected)
 	leaving := r.openLeaving(ctx)
+	checkLoadsOf(primaries, leaving)
 	settings := newSettings(r.zone, primaries, secondaries)
 	r.readPrimaries(ctx, primaries, secondaries, settings)
 	addressProblems := r.foreign.readFormerMachines(ctx, primaries)

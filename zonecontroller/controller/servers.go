@@ -27,6 +27,8 @@ type zoneServer struct {
 	warning error // it serves the zone, but its settings cannot be updated
 
 	recoveredAt time.Time // that of conn, before anything was read from the server
+	checksLoads bool      // it is one of several primaries
+	cause       cause     // of the changes that its last transfer has shown
 }
 
 // server returns a server with its connection.

@@ -32,12 +32,15 @@ type epoch struct {
 	conn        *connection
 	recoveredAt time.Time
 	resetAt     time.Time // when the zone was last created or found damaged on the primary
+	restores    int
 }
 
-func (s *zoneServer) epoch() epoch { return epoch{s.conn, s.conn.recoveredAt(), s.resetAt} }
+func (s *zoneServer) epoch() epoch { return epoch{s.conn, s.conn.recoveredAt(), s.resetAt, s.restores} }
 
 // epochWhenRead differs from epoch if the server has restarted during this reconciliation.
-func (s *zoneServer) epochWhenRead() epoch { return epoch{s.conn, s.recoveredAt, s.resetAt} }
+func (s *zoneServer) epochWhenRead() epoch {
+	return epoch{s.conn, s.recoveredAt, s.resetAt, s.restores}
+}
 
 // hasRunWithoutRestart reports whether the server has run since the start of the epoch in which it was read.
 func (s *zoneServer) hasRunWithoutRestart(ctx context.Context) bool {
@@ -69,14 +72,16 @@ func (s *zoneServer) updateShared(p *primary, here, there map[backend.Key]*backe
 // noteShared updates the shared RRsets of all primaries that were read.
 func (f *foreignRecords) noteShared(plan *plan, primaries []*primary, leaving []*leavingServer) {
 	for _, p := range primaries {
+		p.noteLoad(p.live, plan)
 		wasJustCreated := p.filled
-		if mayHaveLostRRsets := p.lost || wasJustCreated || !p.serves() || p.mayHaveLoadedBackup(plan); mayHaveLostRRsets {
+		if mayHaveLostRRsets := p.lost || wasJustCreated || !p.serves(); mayHaveLostRRsets {
 			p.resetAt = f.now // begins a new epoch
 		}
 	}
 	f.noteSharedOfPrimaries(plan, primaries)
 	for _, l := range leaving {
 		if l.beforeFill != nil { // what the server had before this reconciliation created the zone on other primaries
+			l.noteLoad(l.beforeFill, plan)
 			f.noteSharedOfServer(&l.zoneServer, foreignSets(l.beforeFill, plan.ours), foreignOfEach(primaries, plan))
 		}
 	}
@@ -147,7 +152,11 @@ func (f *foreignRecords) planUpdates(ctx context.Context, plan *plan, primaries 
 				continue
 			}
 			shared := source.sharedWith(p)
-			updates := withoutRepeats(p.toRestore, slices.Concat(shared.updates(foreign[source], foreign[p]), shared.obsoleteCopies(hasOriginal)))
+			updates := shared.updates(foreign[source], foreign[p])
+			if source.cause == causeUpdates {
+				updates = append(updates, shared.obsoleteCopies(hasOriginal)...)
+			}
+			updates = withoutRepeats(p.toRestore, updates)
 			if len(updates) > 0 && source.hasRunWithoutRestart(ctx) { // otherwise it may have been restored from a backup
 				p.toRestore = append(p.toRestore, source.verbatimChanges(ctx, updates)...)
 			}

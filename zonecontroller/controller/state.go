@@ -80,6 +80,11 @@ type serverState struct {
 	shared  map[types.NamespacedName]sharedSets // the foreign RRsets that a primary shares with each other primary
 	resetAt time.Time                           // when the zone was last created or found damaged on a primary
 
+	checked       checkedVersion // the last version of a primary that was checked for a load of its file
+	hasLoaded     bool           // a load was found, and its result has not been compared with shared yet
+	restores      int            // how many loads have lost or changed foreign RRsets
+	evidenceAfter time.Time      // when a control channel that has not responded is asked for loads again
+
 	location     checkpoint.Location
 	formerReadAt time.Time // when the zone was last requested from the server's former address
 	formerErr    error     // why that failed

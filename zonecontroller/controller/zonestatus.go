@@ -300,5 +300,6 @@ func (z *zoneState) incomplete(primaries []*primary, problems []readiness) bool 
 	}
 	return slices.ContainsFunc(z.sortedServers(), isNotServing) ||
 		slices.ContainsFunc(primaries, hasFailedRecords) ||
+		slices.ContainsFunc(primaries, (*primary).awaitsEvidence) ||
 		slices.ContainsFunc(problems, isRetried)
 }

@@ -115,6 +115,7 @@ type controller interface {
 	ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (changed bool, err error)
 	// thawCommand returns the command that ends the freeze of a zone, or "" if the zone is not frozen.
 	thawCommand(ctx context.Context, zone string) (string, error)
+	loadEvidence(ctx context.Context, zone string) (LoadEvidence, error)
 	refresh(ctx context.Context, zone string) error
 	retransfer(ctx context.Context, zone string) error
 	remove(ctx context.Context, zone string) error

@@ -183,6 +183,8 @@ type transfer struct {
 	stepTarget wire.Version  // version after the current difference
 	full       *zoneCopy     // result of a full transfer
 	patch      *patch        // result of an incremental transfer
+
+	journaled map[backend.Key]bool // if it is not nil, it gets the changed RRsets, and no copy is made
 }
 
 type phase int
@@ -237,6 +239,9 @@ func (t *transfer) record(r *wire.Record) error {
 			}
 		}
 		return t.boundary(v)
+	}
+	if t.journaled != nil {
+		return t.noteJournaled(r)
 	}
 	switch t.phase {
 	case opening:
@@ -302,7 +307,7 @@ func (t *transfer) memory() int {
 	if t.patch != nil {
 		return t.patch.memory + perRecord*t.count
 	}
-	return 0
+	return recordMemory(t.zone, "")*len(t.journaled) + perRecord*t.count
 }
 
 func (t *transfer) beginFull() {

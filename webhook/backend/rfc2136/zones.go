@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/miekg/dns"
 
@@ -210,6 +211,14 @@ func (z *Zones) limitConns(s *session) {
 // Connections returns how many connections were opened for queries so far. The server has not restarted as long as queries succeed and
 // the number stays the same.
 func (z *Zones) Connections() uint64 { return z.querier.opened.Load() }
+
+// Invalidate makes the next Transfer read the whole zone. It is needed if the zone may have changed without a new serial.
+func (z *Zones) Invalidate(zone string) {
+	_ = z.withSession(context.Background(), zone, func(s *session) error { // only a context that ends causes an error
+		s.lastFullTransfer = time.Time{}
+		return nil
+	})
+}
 
 // Forget releases the copy and the connection of a zone that is no longer managed.
 func (z *Zones) Forget(zone string) {

@@ -380,3 +380,22 @@ func TestQueriesEndWithTheirContext(t *testing.T) {
 		}
 	}
 }
+
+func TestInvalidateCausesAFullTransferForTheSameSerial(t *testing.T) {
+	t.Parallel()
+	f := startFake(t, func(q *dns.Msg) []*dns.Msg { return transfers{{"SOA 1", "SOA 1"}}.to(t, q) })
+	zones, err := rfc2136.NewZones(rfc2136.Config{Servers: []string{f.addr}, Timeout: 5 * time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = zones.Close() })
+	for range 2 {
+		if _, _, err := zones.Transfer(t.Context(), zone); err != nil {
+			t.Fatal(err)
+		}
+		zones.Invalidate(zone)
+	}
+	if got := f.questions(); got[len(got)-1] != "AXFR" {
+		t.Errorf("the queries are %q, want a full transfer last", got)
+	}
+}

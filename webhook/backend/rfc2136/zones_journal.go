@@ -1,0 +1,43 @@
+package rfc2136
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
+)
+
+// errNotIncremental ends a transfer for which only the differences are of use.
+var errNotIncremental = errors.New("the server sends the whole zone")
+
+// Journaled returns the RRsets that the server's journal shows as changed since a serial. It returns none if the server responds to the
+// IXFR query with the whole zone.
+func (z *Zones) Journaled(ctx context.Context, zone string, since uint32) (map[backend.Key]bool, error) {
+	s := newSession(z.server, zone, z.scope) // a response that is not read to its end must not close the connection of the zone's copy
+	defer s.close()
+	version := wire.Version{Serial: since}
+	t := &transfer{zone: zone, scope: z.scope, base: &zoneCopy{version: version}, journaled: map[backend.Key]bool{}}
+	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) { return wire.AppendQuery(b, id, zone, wire.IXFR, &version) })
+	if err == nil {
+		err = s.readTransfer(ctx, a, t)
+	}
+	if err != nil && !errors.Is(err, errNotIncremental) {
+		return nil, z.failed(opList, zone, err)
+	}
+	return t.journaled, nil
+}
+
+// noteJournaled processes a record other than the zone's SOA for Journaled.
+func (t *transfer) noteJournaled(r *wire.Record) error {
+	switch t.phase {
+	case opening:
+		return errNoStart
+	case choosing, filling:
+		return errNotIncremental
+	case removing, adding:
+		t.journaled[backend.Key{Name: r.Name, Type: r.Type.String()}] = true
+		return nil
+	}
+	return errTrailing
+}
