@@ -2,6 +2,7 @@ package controller
 
 import (
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -15,7 +16,7 @@ import (
 
 // locate returns the DNSServers that now describe a saved server.
 func locate(saved checkpoint.Server, all []v1alpha1.DNSServer) aliases {
-	hasName := func(s v1alpha1.DNSServer) bool { return keyOf(&s).String() == saved.Name }
+	hasName := func(s v1alpha1.DNSServer) bool { return keyOf(&s).String() == saved.Name && !isOtherView(saved, &s) }
 	hasLocation := func(s v1alpha1.DNSServer) bool {
 		if saved.Identity != "" {
 			return serverIdentityOf(&s) == saved.Identity
@@ -31,6 +32,26 @@ func locate(saved checkpoint.Server, all []v1alpha1.DNSServer) aliases {
 		}
 	}
 	return nil
+}
+
+// isOtherView reports whether a DNSServer describes another view at the address of a saved server. Its zones are for another audience.
+func isOtherView(saved checkpoint.Server, s *v1alpha1.DNSServer) bool {
+	address, view := addressAndView(serverIdentityOf(s))
+	if view == "" {
+		return false
+	}
+	if saved.Identity == "" { // earlier releases have saved only the key, which selects the view
+		return canonicalAddress(saved.Address, "53") == address && saved.TSIG != locationOf(s).TSIG
+	}
+	savedAddress, savedView := addressAndView(saved.Identity)
+	return savedAddress == address && savedView != "" && savedView != view
+}
+
+// addressAndView returns these parts of a result of serverIdentityOf.
+func addressAndView(identity string) (address, view string) {
+	address, controlAndView, _ := strings.Cut(identity, " ")
+	_, view, _ = strings.Cut(controlAndView, " ")
+	return address, view
 }
 
 // partition divides saved servers into the selected ones and the others, and gives them the current names of their DNSServers.
@@ -74,7 +95,8 @@ func ownsArchived(z *v1alpha1.DNSZone, ledger types.UID, selected selection, fro
 	}
 	server := checkpoint.Server{Name: from.DNSServer, Location: checkpoint.Location{Identity: from.Server}}
 	if nameIsOnlyEvidence := from.Ledger == "" && locate(server, selected.all) == nil; nameIsOnlyEvidence {
-		return from.DNSZone == z.Name
+		selectsOtherView := slices.ContainsFunc(selected.servers, func(s *v1alpha1.DNSServer) bool { return isOtherView(server, s) })
+		return from.DNSZone == z.Name && !selectsOtherView
 	}
 	return from.Ledger == ledger || selected.hasAny(server)
 }

@@ -73,6 +73,42 @@ func TestACheckpointBelongsToTheZoneOnItsServers(t *testing.T) {
 	}
 }
 
+func TestAnotherViewGetsNothingByReusingAllNames(t *testing.T) {
+	withKey := func(address, view string) v1alpha1.DNSServer {
+		s := primaryAt("a", address, view)
+		s.Spec.TSIG = &v1alpha1.SecretReference{Name: view}
+		return s
+	}
+	current := savedAs(withKey("192.0.2.1", "inside"))
+	earlier := current
+	earlier.Identity = ""
+	earlierCopy := archive.Origin{ZoneName: example, Namespace: "dns", DNSZone: "zone", Server: current.Identity}
+	currentCopy := earlierCopy
+	currentCopy.DNSServer, currentCopy.Ledger = "dns/a", "former"
+	for _, c := range []struct {
+		address, view string
+		want          bool
+	}{
+		{"192.0.2.1", "inside", true},
+		{"192.0.2.2", "inside", true},
+		{"192.0.2.1", "", true},
+		{"192.0.2.1", "outside", false},
+	} {
+		z, all := zoneOn("zone", "a"), []v1alpha1.DNSServer{withKey(c.address, c.view)}
+		for _, saved := range []checkpoint.Server{current, earlier} {
+			if got := ownsCheckpoint(z, checkpoint.Zone{Servers: []checkpoint.Server{saved}}, all); got != c.want {
+				t.Errorf("%+v: got %t for the checkpoint with %+v", c, got, saved)
+			}
+		}
+		selected, _ := chooseServers(z, all)
+		for _, from := range []archive.Origin{currentCopy, earlierCopy} {
+			if got := ownsArchived(z, z.UID, selected, from); got != c.want {
+				t.Errorf("%+v: got %t for the copy from %+v", c, got, from)
+			}
+		}
+	}
+}
+
 func TestAServerIsLocatedHoweverTheNamesAreExchanged(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := func() (all []v1alpha1.DNSServer) {
