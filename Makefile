@@ -299,10 +299,10 @@ simulate-caches: ## Run CACHE_HISTORIES random histories with caches and narrow 
 
 EDITED := webhook/internal/simulation zonecontroller/controller corednsconfig/controller
 .PHONY: edits
-edits: ## Apply and revert all generated edits of the webhook's configuration and of the objects (SEED=n: other typing errors)
+edits: ## Apply and revert all generated edits of configuration, objects and values for joining (SEED=n: other typing errors)
 	$(call heading,edits)
 	@EDITS=all EDITS_SEED=$(or $(SEED),1) GOGC=400 go test -vet=off -count=1 -timeout 0 \
-	  -run $(call select,TestEditsKeepAllProperties,$(EDITED)) $(EDITED:%=./%)
+	  -run $(call select,TestEditsKeepAllProperties TestEditsOfJoiningKeepAllProperties,$(EDITED)) $(EDITED:%=./%)
 	$(call elapsed,all edits have passed)
 
 SCENARIOS ?= 2000

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/internal/edittest"
 )
 
@@ -138,7 +139,7 @@ func validations(spec v1alpha1.DNSForwardingSpec) []bool {
 func selectorValidations(s *v1alpha1.ClusterSelector) (valid []bool) {
 	s = cmp.Or(s, &v1alpha1.ClusterSelector{})
 	for _, source := range s.Sources {
-		valid = append(valid, source == v1alpha1.Kubeconfig)
+		valid = append(valid, slices.Contains(fleet.AllSources(), source))
 	}
 	for _, e := range s.MatchExpressions {
 		valid = append(valid, e.Key != "", e.Operator != "")

@@ -29,12 +29,8 @@ const sampleEvery = 20
 //   - Reverting the edit restores everything, also after a second edit.
 //   - The DNSForwarding that is not edited stays ready, and reaches a cluster that loses its rules.
 func TestEditsKeepAllProperties(t *testing.T) {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
 	setup := workingSetup(t)
-	edits := edittest.Generate(setup, seed)
+	edits := edittest.Generate(setup, seedOfEdits(t))
 	var rejected, run, broken int
 	for i, edit := range edits {
 		if _, valid := admitted(edit.Steps[0]); !valid {
@@ -57,6 +53,15 @@ func TestEditsKeepAllProperties(t *testing.T) {
 		}
 	}
 	t.Logf("%d edits generated, %d rejected by the API server, %d run, %d broke a property", len(edits), rejected, run, broken)
+}
+
+func seedOfEdits(t *testing.T) uint64 {
+	t.Helper()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return seed
 }
 
 // isRegression reports whether an edit runs even if it is not in the sample.
@@ -123,11 +128,14 @@ func refersToNothing(edit edittest.Edit) bool {
 	return isTypo && strings.Contains(edit.Field, "clusterSelector") && !isUnused && !isShadowed
 }
 
-// answer is a zone that a cluster resolves, or ownNames.
+// answer is a zone that a cluster resolves, ownNames or membership.
 type answer struct{ cluster, zone string }
 
 // ownNames stands for the names that a cluster's external-dns publishes.
 const ownNames = "external-dns"
+
+// membership stands for a cluster's subdomain, credential and names in the central DNS.
+const membership = "membership"
 
 // editedFleet records which answers its clusters lose.
 type editedFleet struct {
@@ -135,6 +143,13 @@ type editedFleet struct {
 	store    *store
 	expected sets.Set[answer] // what worked before the edit
 	lost     sets.Set[answer] // those of them that were missing at any time since
+
+	hasMembers bool     // memberships count as answers
+	unlisted   []*spoke // the clusters that exist, but that the controller does not find
+}
+
+func (w *editedFleet) allClusters() []*spoke {
+	return slices.AppendSeq(slices.Clone(w.unlisted), maps.Values(w.clusters))
 }
 
 func newEditedFleet(t *testing.T) *editedFleet {
@@ -199,7 +214,7 @@ func (w *editedFleet) answers() sets.Set[answer] {
 	w.helm.mu.Lock()
 	defer w.helm.mu.Unlock()
 	all := sets.New[answer]()
-	for _, s := range w.clusters {
+	for _, s := range w.allClusters() {
 		for _, rule := range s.rules {
 			if slices.Contains(w.served, rule) {
 				all.Insert(answer{s.Name, zoneOfRule(rule)})
@@ -208,6 +223,9 @@ func (w *editedFleet) answers() sets.Set[answer] {
 		if w.helm.releases[s.Name] != "" && !w.helm.draining[s.Name] {
 			all.Insert(answer{s.Name, ownNames})
 		}
+		if w.hasMembers && w.helm.subdomains[s.Name] != "" {
+			all.Insert(answer{s.Name, membership})
+		}
 	}
 	return all
 }
@@ -215,7 +233,7 @@ func (w *editedFleet) answers() sets.Set[answer] {
 // configuration returns the releases and the sorted rules of all clusters.
 func (w *editedFleet) configuration() string {
 	rules := map[string][]string{}
-	for _, s := range w.clusters {
+	for _, s := range w.allClusters() {
 		_, current := w.snapshot(s)
 		rules[s.Name] = slices.Sorted(slices.Values(current))
 	}
