@@ -23,6 +23,7 @@ import (
 
 // TestUpgrade installs the last release, or the commit FROM, upgrades to this checkout as in docs/upgrading.md, and rolls back, while names
 // change. No lookup may fail, and both versions must understand the stored state. One release keeps the earlier permissions.
+// A joined cluster keeps its subdomain, its credential and its names.
 func TestUpgrade(t *testing.T) {
 	from := os.Getenv("FROM")
 	if from == "" {
@@ -36,7 +37,15 @@ func TestUpgrade(t *testing.T) {
 		return err != nil
 	})
 
+	if h.canJoin() {
+		h.scenarios[release.Center] = h.WithJoining(h.scenarios[release.Center])
+		defer h.describeFailure(release.Center, joinedNamespace)
+	}
+
 	h.installScenarios()
+	if h.canJoin() {
+		h.startJoining()
+	}
 	h.publishesNames()
 	h.installWithOwnRoles()
 	h.publishWithOwnRoles("host-first.example.org")
@@ -49,6 +58,10 @@ func TestUpgrade(t *testing.T) {
 	h.applyIngress("first", "public", "first.example.org", "10.1.0.50")
 	h.awaitAnswer(h.Public.Addr, "first.example.org", "A", hub)
 	h.blockDeletionsIn("confirmed", "blocked")
+	var joined membership
+	if h.canJoin() {
+		joined = h.awaitMembership()
+	}
 	answersBefore := h.queryAll()
 	t.Logf("%d names and types are answered", len(answersBefore))
 
@@ -58,6 +71,7 @@ func TestUpgrade(t *testing.T) {
 		name:           "the upgrade",
 		removedIngress: "first",
 		addedIngress:   "second",
+		membership:     joined,
 		helmArgs:       func(namespace string) []string { return h.Args("upgrade", h.scenarios[namespace]) },
 	})
 	if h.hasScenario(release.NothingYet) {
@@ -71,10 +85,13 @@ func TestUpgrade(t *testing.T) {
 		return nil
 	})
 	h.awaitNoAddress(h.Public.Addr, "confirmed1.example.org")
+
+	h.Package = h.earlier[0]
 	h.changeVersion(answersBefore, versionChange{
 		name:           "the rollback",
 		removedIngress: "second",
 		addedIngress:   "third",
+		membership:     joined,
 		helmArgs: func(namespace string) []string {
 			return []string{"rollback", release.Release, "--namespace", namespace}
 		},
@@ -112,6 +129,7 @@ func (h *suite) blockDeletionsIn(namespaces ...string) {
 type versionChange struct {
 	name                         string
 	removedIngress, addedIngress string
+	membership                   membership // of the joined cluster, before the change
 	helmArgs                     func(namespace string) []string
 }
 
@@ -119,8 +137,12 @@ type versionChange struct {
 func (h *suite) changeVersion(answersBefore map[string]string, change versionChange) {
 	h.Helper()
 	began := time.Now()
+	central := []string{shop, bank}
+	if h.canJoin() {
+		central = append(central, joinedBank)
+	}
 	lookups := map[string]*cluster.Lookups{}
-	for server, names := range map[string][]string{h.Public.Addr: {shop}, h.OnPremises.Addr: {shop}, h.centralAddr(): {shop, bank}} {
+	for server, names := range map[string][]string{h.Public.Addr: {shop}, h.OnPremises.Addr: {shop}, h.centralAddr(): central} {
 		lookups[server] = h.startLookups(server, names...)
 	}
 
@@ -142,6 +164,9 @@ func (h *suite) changeVersion(answersBefore map[string]string, change versionCha
 	h.awaitNoAddress(h.Public.Addr, change.removedIngress+".example.org")
 	h.publishWithOwnRoles("host-" + change.addedIngress + ".example.org")
 	h.awaitNoAddress(h.Public.Addr, "host-"+change.removedIngress+".example.org")
+	if h.canJoin() {
+		h.expectStillJoined(change)
+	}
 	for server, client := range lookups {
 		h.expectNoFailures(change.name+": "+server, h.stopLookups(client))
 	}
