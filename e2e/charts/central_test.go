@@ -28,6 +28,7 @@ func TestTheCentralCorefileMatchesCorednsconfig(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%v\n%s", err, cm.Data["central.yaml"])
 				}
+				config.Server.ResolvConf = "/etc/resolv.conf" // the file omits it, because older images of corednsconfig would reject the field
 				want, err := central.Corefile(config.Landscape, config.Server)
 				if err != nil {
 					t.Fatal(err)

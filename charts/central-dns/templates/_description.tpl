@@ -36,7 +36,6 @@ server:
   ready: ":8181"
   metrics: ":9153"
   reload: true
-  resolvConf: /etc/resolv.conf
   etcd:
     endpoints: {{ toJson (include "central.endpoints" . | fromJson).urls }}
     caFile: /etc/etcd-client/ca.crt
