@@ -28,8 +28,8 @@ import (
 const maxHistory = 5
 
 // actionTimeout limits one of Helm's actions. An action is not canceled when this process stops, because the release would
-// remain incomplete.
-const actionTimeout = time.Minute
+// remain incomplete. For the same reason it gets as much time as possible: only another process must not take it for interrupted.
+const actionTimeout = pendingTimeout - time.Minute
 
 // Whether an action withdraws the records, for validateObjects.
 const (

@@ -46,7 +46,13 @@ func New(opts Options) (*Engine, error) {
 	if opts.Notify == nil {
 		opts.Notify = func(string, Event) {}
 	}
-	if opts.Dial == nil {
+	if dial := opts.Dial; dial != nil {
+		opts.Dial = func(ctx context.Context, c Cluster, pod *corev1.Pod, port int) (net.Conn, error) {
+			ctx, cancel := context.WithTimeout(ctx, opts.Call)
+			defer cancel()
+			return dial(ctx, c, pod, port)
+		}
+	} else {
 		portForwarder := make(forwarder, maxForwards) // a channel, whose capacity limits the connections
 		opts.Dial = portForwarder.dial
 	}
@@ -209,11 +215,7 @@ func (e *Engine) open(c Cluster) (*access, error) {
 }
 
 func (a *access) port(pod *corev1.Pod, port int) dialer {
-	return func(ctx context.Context) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, a.timeout)
-		defer cancel()
-		return a.dial(ctx, pod, port)
-	}
+	return func(ctx context.Context) (net.Conn, error) { return a.dial(ctx, pod, port) }
 }
 
 // withTimeout limits a request, including the time for which the client's rate limiter delays it.

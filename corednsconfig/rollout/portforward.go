@@ -39,7 +39,7 @@ const (
 type forwarder chan struct{}
 
 // dial connects to a port of a pod. Every call opens a new connection, because some container runtimes break the existing
-// one after a port was closed.
+// one after a port was closed. The cluster's timeout begins after the wait for other connections.
 func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port int) (net.Conn, error) {
 	failed := func(err error) (net.Conn, error) {
 		return nil, fmt.Errorf("port-forward to pod %s/%s: %w", pod.Namespace, pod.Name, err)
@@ -49,6 +49,8 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 	case <-ctx.Done():
 		return failed(fmt.Errorf("wait for others to end: %w", ctx.Err()))
 	}
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Config.Timeout, defaultCall))
+	defer cancel()
 	conn, raw, err := upgrade(ctx, c.Config, pod)
 	if err != nil {
 		f.releaseSlot()

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -211,6 +212,22 @@ func TestPortForwardLimitsOpenConnections(t *testing.T) {
 		_ = conn.Close()
 	}
 	expectNoneOpen(t, f, connCounts)
+}
+
+func TestTheWaitForOtherConnectionsHasNoTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, dialed := make(forwarder, 1), errors.New("dialed")
+		f <- struct{}{}
+		time.AfterFunc(time.Hour, f.releaseSlot)
+		dial := func(context.Context, string, string) (net.Conn, error) { return nil, dialed }
+		c, pod := Cluster{Config: &rest.Config{Host: "http://127.0.0.1", Timeout: time.Second, Dial: dial}}, podNamed("coredns")
+		a := access{timeout: time.Second, dial: func(ctx context.Context, pod *corev1.Pod, port int) (net.Conn, error) {
+			return f.dial(ctx, c, pod, port)
+		}}
+		if _, err := a.port(&pod, echoes)(t.Context()); !errors.Is(err, dialed) {
+			t.Errorf("%v, want an attempt to connect", err)
+		}
+	})
 }
 
 // expectNoneOpen waits up to five seconds for all connections to close. A forwarder is a channel with one element for each open one.
