@@ -80,7 +80,8 @@ the first: it has no nodes, refuses connections, never responds, or rejects the 
   kubeconfig Secrets, two DNS replicas, and pods that start at once. Both landscapes run at the same time.
 - Requests and cores are corednsconfig's averages for half an hour without changes, which includes a full check of each cluster. A broken
   cluster, or one with more replicas or a DNS cache on its nodes, gets more requests.
-- Memory is the peak. No webhook is connected to etcd, and CoreDNS gets few queries.
+- Memory is the peak, with the chart's default limit as the goal of the garbage collector.
+  No webhook is connected to etcd, and CoreDNS gets few queries.
 `
 	pageMethod = `
 ## How it was measured
