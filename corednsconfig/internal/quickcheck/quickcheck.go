@@ -89,6 +89,9 @@ func (f *Facts) hasVersion(ctx context.Context, cluster *rest.Config, path, vers
 }
 
 func (f *Facts) getMetadata(ctx context.Context, cluster *rest.Config, path string) (*http.Response, error) {
+	// Quick checks keep their connection open. That of HTTP/2 is shared with Helm, and would keep buffers of the size of a release.
+	cluster = rest.CopyConfig(cluster)
+	cluster.NextProtos = []string{"http/1.1"}
 	client, err := rest.HTTPClientFor(cluster)
 	if err != nil {
 		return nil, err
