@@ -144,13 +144,14 @@ linters:
         fleet:
           files: ["**/corednsconfig/fleet/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/corednsconfig/api]
+          allow: [github.com/spokedns/spokedns/corednsconfig/api, github.com/spokedns/spokedns/corednsconfig/internal/rotation]
           deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "a package may import only lower layers"}]
         install:
           files: ["**/corednsconfig/install/*.go", "!$test"]
           list-mode: lax
           allow:
             - github.com/spokedns/spokedns/corednsconfig/api
+            - github.com/spokedns/spokedns/corednsconfig/internal/quickcheck
             - github.com/spokedns/spokedns/internal/rbac
             - github.com/spokedns/spokedns/program/textfile
           deny: [{pkg: github.com/spokedns/spokedns, desc: "the caller passes the chart"}]
@@ -160,7 +161,10 @@ linters:
         rollout:
           files: ["**/corednsconfig/rollout/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/corednsconfig/corefile, github.com/spokedns/spokedns/corednsconfig/dialect]
+          allow:
+            - github.com/spokedns/spokedns/corednsconfig/corefile
+            - github.com/spokedns/spokedns/corednsconfig/dialect
+            - github.com/spokedns/spokedns/corednsconfig/internal/quickcheck
           deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "a package may import only lower layers"}]
         zonecontroller:
           files: ["**/zonecontroller/**/*.go", "!$test"]
