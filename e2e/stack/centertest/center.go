@@ -127,8 +127,8 @@ func (c *Center) StartEtcd() {
 	program, err := stack.Tool("etcd")
 	c.Must(err)
 	peer := fmt.Sprintf("http://127.0.0.1:%d", c.peerPort)
-	cmd := exec.Command(program, "--data-dir", c.Path("data"), "--unsafe-no-fsync", "--log-level=warn", "--listen-metrics-urls", c.EtcdMetricsURL,
-		"--listen-client-urls", c.EtcdURL(), "--advertise-client-urls", c.EtcdURL(),
+	cmd := exec.Command(program, "--data-dir", c.Path("data"), "--unsafe-no-fsync", "--log-level=warn",
+		"--listen-client-urls", c.EtcdURL(), "--advertise-client-urls", c.EtcdURL(), "--listen-metrics-urls", c.EtcdMetricsURL,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer,
 		"--client-cert-auth", "--trusted-ca-file", c.Path("server", "ca.crt"),
 		"--cert-file", c.Path("server", "tls.crt"), "--key-file", c.Path("server", "tls.key"))
