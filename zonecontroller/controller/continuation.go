@@ -14,7 +14,7 @@ import (
 
 // openOwnCheckpoint reads the checkpoint under the DNSZone's name. One of another zone is detached from that name first.
 func (r *reconciliation) openOwnCheckpoint(ctx context.Context) (*checkpoint.Checkpoint, error) {
-	unlock := r.continuing.lock(r.state.name)
+	unlock := r.continuing.Lock(r.state.name)
 	defer unlock()
 	c, err := r.checkpoints.Open(ctx, r.zone)
 	if err != nil || ownsCheckpoint(r.zone, c.Zone(), r.servers) {
@@ -38,7 +38,7 @@ func (r *reconciliation) continueFormer(ctx context.Context, selected selection)
 		return nil
 	}
 	r.state.searchedFormer = false
-	unlock := r.continuing.lock(r.state.name)
+	unlock := r.continuing.Lock(r.state.name)
 	defer unlock()
 	former, err := r.formerCheckpoints(ctx, selected)
 	if err != nil {

@@ -39,6 +39,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/internal/archive"
 	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
+	"github.com/spokedns/spokedns/zonecontroller/internal/zonelock"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
@@ -116,8 +117,8 @@ type Controller struct {
 	checkpoints  *checkpoint.Store
 	archive      *archive.Archive
 	catalogs     sync.Map                                           // name → *catalog
-	filling      zoneLocks                                          // held while a zone is created
-	continuing   zoneLocks                                          // held while an ownership passes to another DNSZone
+	filling      zonelock.Locks                                     // held while a zone is created
+	continuing   zonelock.Locks                                     // held while an ownership passes to another DNSZone
 	statuses     *statusWriter                                      // writes statuses of DNSRecords and DNSServers
 	zoneStatuses *statusWriter                                      // separate, because reconciliations wait for some writes
 	triggers     chan event.TypedGenericEvent[types.NamespacedName] // zones to reconcile

@@ -121,7 +121,7 @@ func (r *reconciliation) fill(
 		return false
 	}
 	// A server identifies the initial content only by name and key, and two DNSZones with one name have different content.
-	unlock := r.filling.lock(r.state.name)
+	unlock := r.filling.Lock(r.state.name)
 	defer unlock()
 
 	foreign := foreignSets(from.live, plan.ours)

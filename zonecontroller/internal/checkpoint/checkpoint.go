@@ -14,7 +14,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -25,6 +24,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/internal/zonelock"
 	"github.com/spokedns/spokedns/zonecontroller/ledger"
 )
 
@@ -84,7 +84,7 @@ type Records = map[types.NamespacedName]backend.RRset
 type Store struct {
 	client    client.Client
 	namespace string
-	indexing  sync.Map // name of a zone → *sync.Mutex, because DNSZones with one zone name share an index
+	indexing  zonelock.Locks // DNSZones with one zone name share an index
 }
 
 // NewStore returns a store. The client must not have a cache. If it is nil, nothing is read or written.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -74,9 +73,8 @@ func (s *Store) readIndex(ctx context.Context, zoneName string) (*corev1.ConfigM
 
 func (c *Checkpoint) setIndexed(ctx context.Context, isIndexed bool) error {
 	s := c.store
-	lock, _ := s.indexing.LoadOrStore(c.name, &sync.Mutex{})
-	lock.(*sync.Mutex).Lock()
-	defer lock.(*sync.Mutex).Unlock()
+	unlock := s.indexing.Lock(c.name)
+	defer unlock()
 	list, err := s.readIndex(ctx, c.name)
 	if err != nil || s.client == nil {
 		return err
