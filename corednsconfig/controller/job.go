@@ -58,7 +58,7 @@ type job struct {
 	digest  string // of the whole job
 	changed bool   // the job differs from the last one that was started
 	kind    kind
-	// facts make the job unnecessary until fullCheckAt, as long as they hold. A job for forwarding rules replaces them.
+	// facts make the job unnecessary until fullCheckAt, as long as they hold.
 	facts       *quickcheck.Facts
 	fullCheckAt time.Time
 
@@ -80,7 +80,8 @@ type job struct {
 
 	// The result, which do sets.
 	err           error
-	report        *rollout.Report // nil after an error, or if nothing has changed
+	report        *rollout.Report   // nil after an error, or if nothing has changed
+	newRuleFacts  *quickcheck.Facts // of a check that has written nothing
 	plans         map[string]rollout.Plan
 	installReport install.Report
 	installPlan   string
@@ -127,7 +128,6 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 		c.opts.Metrics.countJob(&job{kind: quickCheck}, time.Since(start), time.Now())
 		return reconcile.Result{RequeueAfter: c.untilNextCheck(j.fullCheckAt, time.Now()), Priority: new(followUpPriority)}, nil
 	}
-	j.facts = nil
 	j.do(ctx, c.opts.Engine, c.opts.Fleet, c.opts.Installer)
 	if j.err == nil {
 		j.err = j.leaveAfterStep(ctx, c.opts.Central)
@@ -326,7 +326,7 @@ func (j *job) callEngine(ctx context.Context, e Engine) (*rollout.Report, error)
 		if err == nil && plan.Drifted && plan.RolledBack == "" {
 			return applyRules()
 		}
-		j.facts = plan.Facts
+		j.newRuleFacts = plan.Facts
 		return nil, err
 	case fullCheck:
 		report, err := e.Check(ctx, j.target(), j.wish)
@@ -334,7 +334,7 @@ func (j *job) callEngine(ctx context.Context, e Engine) (*rollout.Report, error)
 		if err == nil && needsApply && report.RolledBack == "" {
 			return applyRules()
 		}
-		j.facts = report.Facts
+		j.newRuleFacts = report.Facts
 		return &report, err
 	default:
 		return applyRules()

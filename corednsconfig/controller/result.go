@@ -50,7 +50,7 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 		return c.recordInstall(r, j, s, now)
 	}
 
-	s.checked, s.ruleFacts = true, j.facts
+	s.checked, s.ruleFacts = true, j.newRuleFacts
 	for name, rules := range j.toPlan {
 		s.triedRevisions[name] = rules.revision
 	}
