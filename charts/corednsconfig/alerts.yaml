@@ -32,10 +32,10 @@ alerts:
     severity: warning
     summary: 'The client certificate for cluster {{ "{{ $labels.cluster }}" }} expires in {{ "{{ humanizeDuration $value }}" }}.'
   - alert: SpokednsJoiningCertificateExpires
-    expr: 'min by (certificate, cluster) (spokedns_corednsconfig_central_expiry_timestamp_seconds{ {{- $of -}} } or spokedns_corednsconfig_credential_expiry_timestamp_seconds{ {{- $of -}} }) - time() < {{ mul 86400 .Values.prometheusRule.certificateDays }}'
+    expr: 'min by (certificate) (spokedns_corednsconfig_central_expiry_timestamp_seconds{ {{- $of -}} } or label_replace(spokedns_corednsconfig_credential_expiry_timestamp_seconds{ {{- $of -}} }, "certificate", "$1", "cluster", "(.*)")) - time() < {{ mul 86400 .Values.prometheusRule.certificateDays }}'
     for: 10m
     severity: warning
-    summary: 'The certificate of {{ "{{ $labels.certificate }}{{ $labels.cluster }}" }} in the central DNS expires in {{ "{{ humanizeDuration $value }}" }}.'
+    summary: 'The certificate of {{ "{{ $labels.certificate }}" }} in the central DNS expires in {{ "{{ humanizeDuration $value }}" }}.'
   - alert: SpokednsForwardingExternalDNSFails
     expr: 'max by (reason) (spokedns_corednsconfig_external_dns_clusters{reason!~"Installed|Installing|Draining|Removing|Gone|Planned", {{ $of }}}) > 0'
     for: 30m
