@@ -49,8 +49,8 @@ func (fwd *forwarding) keepVanished(clusters map[string]*clusterState) (kept map
 		if len(all) <= max(1, listed[source]) {
 			continue
 		}
-		message := fmt.Sprintf("%d clusters of source %s have vanished at once, and keep their names. Check secretsNamespace and sources "+
-			"of corednsconfig. If the clusters are gone, set annotation %s to a new value", len(all), source, v1alpha1.RetryAnnotation)
+		message := fmt.Sprintf("most clusters of source %s have vanished at once, and keep their names. Check secretsNamespace and sources "+
+			"of corednsconfig. If the clusters are gone, set annotation %s to a new value", source, v1alpha1.RetryAnnotation)
 		for _, status := range all {
 			fwd.setCondition(status, v1alpha1.Kept, metav1.ConditionTrue, byClusterSelector, message)
 			status.KeptFor, kept[status.Name] = cause, true

@@ -77,3 +77,11 @@ func TestACopyCannotReplaceTheCredential(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAnInvalidSubdomainNamesTheLabel(t *testing.T) {
+	const want = `label dns.spokedns.io/subdomain: "Team_A": must be lower-case letters, digits and hyphens`
+	w, err := WishOf(v1alpha1.Install{Join: true}, Place{ClusterName: "Team_A"}, 0)
+	if err == nil || err.Error() != want || w.wantsRelease() {
+		t.Errorf("got %+v and %v, want %s", w, err, want)
+	}
+}

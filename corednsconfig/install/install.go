@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
@@ -54,6 +55,11 @@ func WishOf(install v1alpha1.Install, place Place, drainTimeout time.Duration) (
 	subdomain := ""
 	if install.Join {
 		subdomain = place.ClusterName
+		if subdomain != "" && len(validation.IsDNS1123Subdomain(subdomain)) > 0 { // the name of an object is always valid
+			values, err = nil, &ValuesError{
+				"label " + v1alpha1.SubdomainLabel, fmt.Sprintf("%q: must be lower-case letters, digits and hyphens", subdomain),
+			}
+		}
 		isCredential := func(s v1alpha1.SecretCopy) bool { return s.Target == v1alpha1.CredentialSecret }
 		if i := slices.IndexFunc(install.Secrets, isCredential); i >= 0 {
 			values, err = nil, &ValuesError{

@@ -172,8 +172,7 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 
 	existing, err := secrets.Get(ctx, target, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		_, err = secrets.Create(ctx, desired, metav1.CreateOptions{})
-		return "", "", err
+		existing, err = secrets.Create(ctx, desired, metav1.CreateOptions{})
 	}
 	if err != nil {
 		return "", "", err

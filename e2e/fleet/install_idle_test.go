@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
@@ -48,5 +50,15 @@ func TestAnUnchangedReleaseNeedsFewRequests(t *testing.T) {
 	f.setSecret("dns", "etcd-of-spokes", "second")
 	if holdsTenTimes() {
 		t.Error("the quick checks miss the change of a copied Secret")
+	}
+
+	for range 2 {
+		facts = f.step(w, install.Installed, install.DoNothing).Facts
+		if err := f.admin.CoreV1().Secrets(w.Namespace).Delete(t.Context(), "etcd", metav1.DeleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if holdsTenTimes() {
+		t.Error("the quick checks miss the deletion of a copy that the last step has created")
 	}
 }
