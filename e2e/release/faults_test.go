@@ -48,7 +48,7 @@ func (h *suite) survivesCrashes() {
 	h.expectNoFailures("the central CoreDNS", h.stopLookups(internal))
 }
 
-// replaceCoreDNS deletes one replica of the central CoreDNS, as a drain does.
+// replaceCoreDNS deletes one replica of the central CoreDNS, as a drain does. It must still read etcd for the queries that reach it.
 func (h *suite) replaceCoreDNS() {
 	h.Helper()
 	pods, err := h.api.CoreV1().Pods(release.Center).List(h.Context(),
@@ -57,8 +57,13 @@ func (h *suite) replaceCoreDNS() {
 	if len(pods.Items) != 2 {
 		h.Fatalf("%d replicas of CoreDNS, want 2", len(pods.Items))
 	}
-	_, err = h.Kubectl(h.Context(), "delete", "pod", pods.Items[0].Name, "--namespace", release.Center)
-	h.must(err)
+	pod := pods.Items[0]
+	h.kubectl(release.Center, "delete", "pod", pod.Name, "--wait=false")
+	time.Sleep(2 * time.Second) // as a node that learns of the deletion late
+	out, err := h.Cluster.Exec(h.Context(), "dig", "+tries=1", "-p1053", "@"+pod.Status.PodIP, "not-cached."+bank)
+	if err != nil || !strings.Contains(out, "status: NXDOMAIN") {
+		h.Errorf("a terminating replica responds %s %v: want NXDOMAIN", out, err)
+	}
 }
 
 // reloadsConfiguration changes a setting with helm and rolls it back. The pod must not restart.

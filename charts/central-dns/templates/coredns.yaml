@@ -63,6 +63,11 @@ spec:
             httpGet: {path: /ready, port: 8181}
             periodSeconds: 5
             timeoutSeconds: 5
+          {{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}
+          lifecycle:
+            # CoreDNS disconnects from etcd before its lameduck time begins, so every node must have learned by then that this pod stops.
+            preStop: {sleep: {seconds: 10}}
+          {{- end }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
