@@ -118,10 +118,18 @@ func newSuite(t *testing.T, commits ...string) *suite {
 	return h
 }
 
+// Errorf also repeats the message after the logs of the pods, because a pipeline may only show the end of the output.
+func (h *suite) Errorf(format string, args ...any) {
+	h.Helper()
+	h.T.Errorf(format, args...)
+	h.Cleanup(func() { h.Logf("the failure again: "+format, args...) })
+}
+
 func (h *suite) must(err error) {
 	h.Helper()
 	if err != nil {
-		h.Fatal(err)
+		h.Errorf("%v", err)
+		h.FailNow()
 	}
 }
 
@@ -161,7 +169,7 @@ func (h *suite) eventually(check func(ctx context.Context) error) {
 func (h *suite) awaitAnswer(server, name, typ string, values ...string) {
 	h.Helper()
 	if err := stack.EventuallyAnswers(h.Context(), server, name, typ, values...); err != nil {
-		h.Error(err)
+		h.Errorf("%v", err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -150,6 +151,7 @@ func (h *suite) changeVersion(answersBefore map[string]string, change versionCha
 	h.must(err)
 	h.applyIngress(change.addedIngress, "public", change.addedIngress+".example.org", "10.1.0.50")
 	var group errgroup.Group
+	group.SetLimit(max(2, runtime.NumCPU())) // all pods share this machine; the center takes longest, so the others change beside it
 	for _, namespace := range h.namespaces {
 		group.Go(func() error {
 			if _, err := h.Helm(h.Context(), change.helmArgs(namespace)...); err != nil {
