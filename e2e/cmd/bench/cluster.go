@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -63,7 +64,7 @@ type pod struct {
 // startPod starts both programs, and connects them to the cluster and to each other.
 func (b *bench) startPod(ctx context.Context, c *cluster, w stack.WebhookConfig, dns stack.ExternalDNSConfig) (*pod, error) {
 	w.Name = b.partName("webhook")
-	w.Program = c.webhook
+	w.Program = cmp.Or(w.Program, c.webhook)
 	w.Kubeconfig = c.webhookKubeconfig
 	webhook, err := b.stack.Webhook(ctx, w)
 	if err != nil {
@@ -167,19 +168,19 @@ func (c *cluster) newIngress(ctx context.Context) (int, error) {
 	return k, c.createIngress(ctx, k)
 }
 
-// latency gives one Ingress after the other a new address, and measures the time until DNS answers it. It pauses for a random time
-// in between, at most maxPause, so that the changes are spread over the intervals of the programs.
+// latency gives one Ingress after the other a new address, and measures the time until DNS answers it. Its pauses are evenly
+// spread up to maxPause, to cover the intervals of the programs. With random ones, the median would need hundreds of samples.
 func (c *cluster) latency(
 	ctx context.Context, nameServer string, times int, maxPause time.Duration, next func(context.Context) (int, error),
 ) (samples, error) {
 	var all samples
-	for range times {
+	for _, i := range rand.Perm(times) {
 		k, err := next(ctx)
 		if err != nil {
 			return nil, err
 		}
 		address := fmt.Sprintf("10.255.%d.%d", rand.IntN(256), rand.IntN(256))
-		if err := sleep.For(ctx, rand.N(maxPause)); err != nil {
+		if err := sleep.For(ctx, maxPause*time.Duration(2*i+1)/time.Duration(2*times)); err != nil {
 			return nil, err
 		}
 		change := func() error { return c.setAddress(ctx, k, address) }

@@ -52,16 +52,12 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, many); err != nil {
 		return nil, err
 	}
-	firstSync, err := b.firstSync(ctx, c)
+	firstSync, added, err := b.synchronizations(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	firstSync.section = mainFigures
+	firstSync.section, added.section = mainFigures, mainFigures
 	withMany, err := b.measureWebhook(ctx, c, many)
-	if err != nil {
-		return nil, err
-	}
-	_, externalDNSTimes, err := b.externalDNSPart(ctx, c, b.fewSamples())
 	if err != nil {
 		return nil, err
 	}
@@ -76,14 +72,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	}
 	changed.targetWithin(40*time.Millisecond, timeCell("", withMany.changed))
 
-	added := row{
-		section: mainFigures,
-		work:    fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", many),
-		limits:  []cell{timeCell("external-dns's own part", externalDNSTimes)},
-		ours:    []cell{timeCell("", withMany.added)},
-		notes:   []string{timeCell(fmt.Sprintf("%d names", few), withFew.added).String()},
-	}
-	added.targetMaxRatio(1.3, added.limits[0], added.ours[0])
+	added.notes = append(added.notes, timeCell(fmt.Sprintf("%d names", few), withFew.added).String())
 
 	plan, err := b.plan(ctx, c)
 	return slices.Concat([]row{changed, added, firstSync, plan}, withFew.resources, withMany.resources), err
@@ -97,7 +86,7 @@ type measurement struct {
 
 // measureWebhook measures a new installation in a cluster with about this number of names.
 func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m measurement, err error) {
-	in, err := b.install(ctx, c)
+	in, err := b.install(ctx, c, c.webhook)
 	if err != nil {
 		return m, err
 	}
@@ -106,17 +95,15 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 	if m.changed, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.existingIngress); err != nil {
 		return m, in.withLogs(err)
 	}
-	cpu, _, err := in.cpuDuring(func() (err error) {
-		m.added, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.newIngress)
-		return err
-	})
-	if err != nil {
-		return m, in.withLogs(err)
+	var added newNames
+	if err := added.measure(ctx, c, in, times); err != nil {
+		return m, err
 	}
+	m.added = added.times
 
 	b.logf("  %d names: another address %s, a new name %s", c.hostCount, formatDuration(m.changed.median()), formatDuration(m.added.median()))
 	var cpuPerName [containers]time.Duration
-	for container, total := range cpu {
+	for container, total := range added.cpu {
 		cpuPerName[container] = total / time.Duration(times)
 	}
 	atRest, err := in.measureAtRest(ctx)
@@ -214,7 +201,7 @@ func (b *bench) upstreamLatency(ctx context.Context, c *cluster) (samples, error
 	if err := c.awaitSample(ctx, addr); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 	}
-	return c.latency(ctx, addr, max(2, b.repeats), time.Second, c.existingIngress)
+	return c.latency(ctx, addr, b.manySamples(), time.Second, c.existingIngress)
 }
 
 // rawLatency measures a program that only watches the Ingresses and updates the zone.
@@ -248,7 +235,7 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 		}
 	}()
 
-	all, err := c.latency(ctx, addr, b.fewSamples(), 100*time.Millisecond, c.existingIngress)
+	all, err := c.latency(ctx, addr, b.manySamples(), 100*time.Millisecond, c.existingIngress)
 	return all, cmp.Or(context.Cause(ctx), err)
 }
 

@@ -12,37 +12,6 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// firstSync measures how long it takes to publish all Ingresses in an empty zone, from external-dns's first request for the records.
-func (b *bench) firstSync(ctx context.Context, c *cluster) (row, error) {
-	r := row{work: fmt.Sprintf("first sync, %d names", c.hostCount)}
-	var starts samples
-	timings, err := b.interleave(ctx, r.work,
-		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
-			const namesAddedLater = 0
-			first, _, err := b.externalDNSPart(ctx, c, namesAddedLater)
-			return first, err
-		}},
-		contender{name: "raw", run: func(ctx context.Context) (time.Duration, error) { return b.rawFirstSync(ctx, c) }},
-		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
-			in, err := b.install(ctx, c)
-			if err != nil {
-				return 0, err
-			}
-			defer in.stop()
-			starts = append(starts, in.start)
-			return in.firstSync, nil
-		}})
-	if err != nil {
-		return r, err
-	}
-
-	r.limits = []cell{timeCell("external-dns", timings["external-dns"]), timeCell("plus a plain DNS update", timings["raw"])}
-	r.ours = []cell{timeCell("", timings["spokedns"]), timeCell("plus external-dns's start", starts)}
-	r.reason = "The webhook decides all names and reads all changes before it writes, and BIND checks that each record is new."
-	r.targetMaxRatio(1.5, sumOf(r.limits), r.ours[0])
-	return r, nil
-}
-
 // rawFirstSync creates the records of all Ingresses, and their ownership records, in an empty zone.
 func (b *bench) rawFirstSync(ctx context.Context, c *cluster) (time.Duration, error) {
 	server, err := b.startBIND(ctx, zoneFile{name: appsZone})
@@ -76,7 +45,7 @@ type installation struct {
 }
 
 // install starts an installation with an empty zone, and waits until all names are published.
-func (b *bench) install(ctx context.Context, c *cluster) (*installation, error) {
+func (b *bench) install(ctx context.Context, c *cluster, program string) (*installation, error) {
 	server, err := b.startBIND(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
@@ -84,7 +53,7 @@ func (b *bench) install(ctx context.Context, c *cluster) (*installation, error) 
 	in := &installation{server: server}
 	config := classConfig(server.Addr) + ownershipConfig + "externalDNSFilters: {sources: [ingress]}\n"
 	in.pod, err = b.startPod(ctx, c,
-		stack.WebhookConfig{ConfigYAML: config, Patient: true, Args: []string{"--idle-wait=5m"}},
+		stack.WebhookConfig{Program: program, ConfigYAML: config, Patient: true, Args: []string{"--idle-wait=5m"}},
 		stack.ExternalDNSConfig{Sources: []string{"ingress"}, ExtraArgs: []string{"--webhook-provider-read-timeout=25h"}})
 	if err != nil {
 		return nil, err

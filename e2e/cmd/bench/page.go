@@ -86,7 +86,7 @@ the first: it has no nodes, refuses connections, never responds, or rejects the 
 	pageMethod = `
 ## How it was measured
 
-` + "`make bench`" + ` writes this page, and also prints ranges, targets and notes.
+` + "`make bench`" + ` writes this page, and also prints ranges, targets, and the last release's times for a first sync and a new name.
 
 - Peer and ours take turns; times are medians.
 - For an Ingress's address, external-dns runs with ` + "`--interval=900ms` and without `--events`" + ` in both cases. With its default

@@ -31,7 +31,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.large); err != nil {
 		return nil, err
 	}
-	first, err := b.firstSync(ctx, c)
+	first, added, err := b.synchronizations(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -39,18 +39,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, externalDNSTimes, err := b.externalDNSPart(ctx, c, b.fewSamples())
-	if err != nil {
-		return nil, err
-	}
-
-	added := row{
-		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", b.large),
-		limits: []cell{timeCell("external-dns's own part", externalDNSTimes)},
-		ours:   []cell{timeCell("", m.added), timeCell("an Ingress's address changes", m.changed)},
-	}
-	added.reason = "The webhook decides all names again in each sync."
-	added.targetMaxRatio(1.2, added.limits[0], added.ours[0])
+	added.ours = append(added.ours, timeCell("an Ingress's address changes", m.changed))
 	return append(m.resources, idle, first, added), nil
 }
 

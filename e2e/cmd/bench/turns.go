@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/spokedns/spokedns/e2e/release/dist"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// namesPerTurn is how many new names a contender gets after each first synchronization.
+const namesPerTurn = 7
+
+// newNames has the times until DNS answers new names, and the total CPU time for them.
+type newNames struct {
+	times samples
+	cpu   [containers]time.Duration
+}
+
+// measure adds this number of names.
+func (n *newNames) measure(ctx context.Context, c *cluster, in *installation, count int) error {
+	cpu, _, err := in.cpuDuring(func() error {
+		times, err := c.latency(ctx, in.server.Addr, count, 3*time.Second, c.newIngress)
+		n.times = append(n.times, times...)
+		return err
+	})
+	if err != nil {
+		return in.withLogs(err)
+	}
+	for container := range cpu {
+		n.cpu[container] += cpu[container]
+	}
+	return nil
+}
+
+// cpuRatio returns the webhook's CPU time, divided by that of external-dns.
+func (n *newNames) cpuRatio() float64 {
+	return n.cpu[webhookContainer].Seconds() / n.cpu[externalDNSContainer].Seconds()
+}
+
+// version is a program of the webhook, with its results.
+type version struct {
+	program string
+	starts  samples
+	added   newNames
+}
+
+// turnOf returns a contender that measures the first synchronization of a version, and then new names.
+func (b *bench) turnOf(c *cluster, name string, v *version) contender {
+	return contender{name: name, run: func(ctx context.Context) (time.Duration, error) {
+		in, err := b.install(ctx, c, v.program)
+		if err != nil {
+			return 0, err
+		}
+		defer in.stop()
+		v.starts = append(v.starts, in.start)
+		return in.firstSync, v.added.measure(ctx, c, in, namesPerTurn)
+	}}
+}
+
+// synchronizations measures how long it takes to publish all Ingresses in an empty zone, from external-dns's first request for the records,
+// and then a new one. The last release takes turns with this checkout, which tells a regression from a slow machine.
+func (b *bench) synchronizations(ctx context.Context, c *cluster) (first, added row, err error) {
+	first.work = fmt.Sprintf("first sync, %d names", c.hostCount)
+	added.work = fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", c.hostCount)
+	ours, last := version{program: c.webhook}, version{}
+	if last.program, err = b.buildLastRelease(ctx); err != nil {
+		return first, added, err
+	}
+	const lastRelease = "the last release"
+	var ownPart samples
+	timings, err := b.interleave(ctx, first.work,
+		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
+			took, times, err := b.externalDNSPart(ctx, c, namesPerTurn)
+			ownPart = append(ownPart, times...)
+			return took, err
+		}},
+		contender{name: "raw", run: func(ctx context.Context) (time.Duration, error) { return b.rawFirstSync(ctx, c) }},
+		b.turnOf(c, "spokedns", &ours), b.turnOf(c, lastRelease, &last))
+	if err != nil {
+		return first, added, err
+	}
+
+	first.limits = []cell{timeCell("external-dns", timings["external-dns"]), timeCell("plus a plain DNS update", timings["raw"])}
+	first.ours = []cell{timeCell("", timings["spokedns"]), timeCell("plus external-dns's start", ours.starts)}
+	first.reason = "The webhook decides all names and reads all changes before it writes, and BIND checks that each record is new."
+	first.notes = []string{timeCell(lastRelease, timings[lastRelease]).String()}
+	first.targetMaxRatio(1.2, sumOf(first.limits), first.ours[0])
+
+	added.limits, added.ours = []cell{timeCell("external-dns's own part", ownPart)}, []cell{timeCell("", ours.added.times)}
+	added.reason = "The webhook decides all names again in each sync."
+	added.notes = []string{fmt.Sprintf("%s, %.2f × external-dns's CPU time", timeCell(lastRelease, last.added.times), last.added.cpuRatio())}
+	added.targetMaxRatio(1.25, added.limits[0], added.ours[0])
+	added.addTarget(ours.added.cpuRatio() <= 0.4, fmt.Sprintf("%.2f ×", ours.added.cpuRatio()), "≤ 0.4 × external-dns's CPU time")
+	return first, added, nil
+}
+
+// buildLastRelease returns the path of the last release's webhook.
+func (b *bench) buildLastRelease(ctx context.Context) (string, error) {
+	dir, err := os.MkdirTemp(b.stack.Dir, "release-")
+	if err != nil {
+		return "", err
+	}
+	if err := dist.Checkout(ctx, stack.Root(), dist.Last, dir); err != nil {
+		return "", err
+	}
+	program := filepath.Join(dir, "spokedns")
+	build := exec.CommandContext(ctx, "go", "build", "-C", dir, "-ldflags=-s -w", "-o", program, "./webhook")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	_, err = runProgram(build, 0)
+	return program, err
+}
