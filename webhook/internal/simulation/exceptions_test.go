@@ -42,7 +42,7 @@ func exceptions() []exception {
 		{"held or refused name", []property{truthful}, (*run).wasJustHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
 		{"held or refused name", []property{noEffect}, (*run).hasJustMovedWhileRefused},
-		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
+		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).mayBeBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
 		{"incomplete object", []property{noMemory, excludedWins}, (*run).isIncomplete},
 		{"incomplete object", []property{truthful}, (*run).wasJustIncomplete},
@@ -309,10 +309,6 @@ func (r *run) mayBeUnmanaged(at name) bool {
 	return r.Installation.NoRegistry && r.isKeptByPolicy(at) && slices.ContainsFunc(r.momentsSoFar(), mayEraseMemory)
 }
 
-func (r *run) isBlocked(at name) bool {
-	return r.isExplainedAs(at, func(n view.Name) bool { return n.DeletionBlocked })
-}
-
 // isKeptByPolicy reports whether a name has a record that the --policy of external-dns does not allow to delete or to change.
 func (r *run) isKeptByPolicy(at name) bool {
 	if r.Installation.deletes() {
@@ -485,21 +481,6 @@ func (r *run) hasForeignRecord(at name) bool {
 	})
 }
 
-// isRestoredWithoutObject reports whether a backup has brought back a record whose object no longer requests it. The webhook cannot tell it
-// from the record of another external-dns with the same owner ID, and says so.
-func (r *run) isRestoredWithoutObject(at name) bool {
-	isRestored := func(m moment) bool { return m.Restore != nil && m.Restore.Server == at.server }
-	return slices.ContainsFunc(r.momentsSoFar(), isRestored) && r.isExplainedAs(at, func(n view.Name) bool {
-		return strings.Contains(n.Why, "with the same owner ID")
-	})
-}
-
-// isRestoredAgain reports whether a second restore has brought back a record, as another external-dns would.
-func (r *run) isRestoredAgain(at name) bool {
-	restores := slices.DeleteFunc(slices.Clone(r.momentsSoFar()), func(m moment) bool { return m.Restore == nil })
-	return len(restores) > 1 && r.isRestoredWithoutObject(at)
-}
-
 // hasUnknownFilter reports whether a name has an object that external-dns filters out, and the configuration does not say so.
 // Such a filter is unknown to the webhook: externalDNSFilters lacks it.
 func (r *run) hasUnknownFilter(at name) bool {
@@ -519,7 +500,7 @@ func (r *run) mayBeRecordOfExcluded(at name) bool {
 
 // mayBeRecordOfRefused reports whether a name is held for a refused object, because nothing shows whether its records are that object's.
 func (r *run) mayBeRecordOfRefused(at name) bool {
-	return r.Installation.NoRegistry && r.isExplainedAs(at, func(n view.Name) bool { return n.State == view.Held && len(n.Denied) > 0 })
+	return r.Installation.NoRegistry && len(r.moments[r.now].actual.states[at].Denied) > 0 && len(r.recordsInZone(at)) > 0
 }
 
 func (r *run) hasExcludedObject(at name) bool {
@@ -622,11 +603,10 @@ func (r *run) checksReadiness(m moment) bool { return r.file(m.config).Policy().
 // hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays.
 func (r *run) hasAliasConflict(at name) bool {
 	m := r.moments[r.now]
-	refused := func(webhook *replica) bool {
-		return webhook.explain(m.config, at.server, at.host).State == view.Refused
-	}
 	requestsText := slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" })
-	return requestsText && slices.ContainsFunc(r.replicas, refused)
+	isCNAME := func(record backend.RRset) bool { return record.Type == "CNAME" }
+	existing := r.recordsInZone(at)
+	return requestsText && len(existing) > 0 && slices.ContainsFunc(slices.Concat(existing, m.actual.records[at]), isCNAME)
 }
 
 // hasSeveralCNAMEs reports whether the kept objects of a name request different CNAMEs. It then stays with the one that has it.
