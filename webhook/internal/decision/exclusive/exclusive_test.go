@@ -51,6 +51,10 @@ func TestDecide(t *testing.T) {
 		{"public www A green", "b: internal www A blue", exclusive.Refused},
 		{"public www A shared", "b: public www A shared; b: internal www A", exclusive.Allowed},
 		{"public www A shared", "b: internal www A", exclusive.Refused},
+		{"public www A shared", "b: public www A", exclusive.Occupied},
+		{"public www A", "b: public www A shared", exclusive.Occupied},
+		{"public www MX", "b: public www MX", exclusive.Occupied},
+		{"public www A", "b: internal www A; c: partner www A shared; me: partner www A shared", exclusive.Refused},
 		{"public www A", "b: internal www A shared", exclusive.Refused},
 		{"public www A", "b: internal www A shared; me: internal www A shared", exclusive.Allowed},
 		{"public _acme-challenge.www TXT", "b: internal www A", exclusive.Refused},
@@ -90,3 +94,14 @@ func checkProperties(t *rapid.T) {
 func TestDecideKeepsItsProperties(t *testing.T) { rapid.Check(t, checkProperties) }
 
 func FuzzDecide(f *testing.F) { f.Fuzz(rapid.MakeFuzz(checkProperties)) }
+
+func TestAHolderNamesItsOwner(t *testing.T) {
+	for owner, want := range map[string]string{
+		"b": `owner "b" has www in view public (see TXT a-www)`,
+		"":  "an owner with another encryption key has www in view public (see TXT a-www)",
+	} {
+		if got := (exclusive.Holder{Record: record("public www A"), Owner: owner, Text: "a-www"}).String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
