@@ -1,0 +1,297 @@
+package deletion
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+func second(n int) time.Time { return time.Date(2030, 1, 1, 0, 0, n, 0, time.UTC) }
+
+// finding returns the finding for which a letter stands in the tables.
+func finding(letter byte) retention.Finding {
+	return map[byte]retention.Finding{
+		'g': {Cause: retention.NoObjectLeft, Reason: "gone"},
+		'd': {Cause: retention.DefinitionMissing, Reason: "no definition"},
+		'f': {Cause: retention.NotSelected, Reason: "filtered"},
+		's': {Cause: retention.NotSelected, Suspicion: "a typing error"},
+		'i': {Cause: retention.ObjectIncomplete, Reason: "incomplete"},
+		'h': {Cause: retention.Held, Reason: "held"},
+		'c': {Cause: retention.OtherCluster, Reason: "cloned"},
+		'x': {Cause: retention.ExcludedByRule, Reason: "dropped"},
+		'y': {Cause: retention.ExcludedByRule, Reason: "forbidden"},
+	}[letter]
+}
+
+// site is a Tracker with the ten names of publishedZone, and the results of its last review.
+type site struct {
+	*Tracker
+	in           Input
+	zone         zones.ViewZone
+	neverDeletes bool
+	reviewed     []Reviewed
+	refusals     []Refusal
+}
+
+// play runs the steps of a history. A step such as "30 g.x" is a synchronization at second 30, with a finding for each name in their
+// order. Names with a dot or without a letter are requested. The zone never changes.
+func play(t *testing.T, history string) *site {
+	t.Helper()
+	in, _ := publishedZone(t)
+	s := &site{Tracker: NewTracker(), in: in, zone: in.Zoning.Places[0]}
+	s.in.Now = second(0)
+	for step := range strings.SplitSeq(history, ", ") {
+		switch verb, argument, _ := strings.Cut(step, " "); verb {
+		case "restart":
+			blocked, revertible := s.Blocked(), s.Revertible()
+			s.Tracker = NewTracker()
+			s.Restore(blocked, s.in.Now)
+			s.RestoreRevertible(revertible)
+		case "forget":
+			s.Forget(argument)
+		case "confirm-first":
+			s.in.IsConfirmed = func(_, name string) bool { return name == host(0) }
+		case "hold-last":
+			s.in.HeldByEdit = map[Key]bool{{View: "public", Name: host(9)}: true}
+		case "limit":
+			s.in.Limit.Share, _ = strconv.ParseFloat(argument, 64)
+		case "no-delay":
+			s.in.DeleteAfter = 0
+		case "upsert-only":
+			s.neverDeletes = true
+		case "local":
+			s.zone.View.Local = true
+		case "join":
+			s.in.Zoning.Of[s.zone] = zones.Membership{Since: s.in.Now}
+		case "outage":
+			s.in.Zoning.Of[s.zone] = zones.Membership{Waits: "no answer"}
+		case "rename":
+			s.zone.View.Name, s.in.Views.ByName = "renamed", map[string]*zones.View{"renamed": s.zone.View}
+		case "load":
+			s.in.Now = s.in.Now.Add(time.Second)
+			s.NoteConfiguration(argument, s.in.Now)
+		case "publish-first":
+			created := Change{ViewZone: s.zone, Key: backend.Key{Name: host(0), Type: "A"}, New: &backend.RRset{}}
+			s.NotePlanned(s.zone, slices.Values([]Change{created}), zoneWith(t, "txt", "").Snapshot, s.in.Now)
+		default:
+			at, err := strconv.Atoi(verb)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.in.Now = second(at)
+			s.synchronize(t, argument)
+		}
+	}
+	return s
+}
+
+func (s *site) synchronize(t *testing.T, letters string) {
+	t.Helper()
+	var requested []Key
+	findings := map[string]retention.Finding{}
+	for i := range publishedNames {
+		if i < len(letters) && letters[i] != '.' {
+			findings[host(i)] = finding(letters[i])
+		} else {
+			requested = append(requested, Key{View: s.zone.View.Name, Name: host(i), Type: "A"})
+		}
+	}
+	s.NoteExisting(s.in.Snapshot)
+	candidates, err := s.Unrequested(s.in, requested, s.in.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	slices.SortFunc(candidates, func(a, b *Candidate) int { return strings.Compare(a.Name, b.Name) })
+	for _, c := range candidates {
+		c.SetFinding(findings[c.Name])
+	}
+	s.reviewed, s.refusals = s.ReviewUnrequested(s.in, candidates)
+	if !s.neverDeletes {
+		s.DeletedBy(attempts(candidates), s.in.Snapshot)
+	}
+}
+
+// The result has a letter for each unrequested name: Keep, Wait, Block or Delete. The limit allows five deletions, and always two.
+func TestActions(t *testing.T) {
+	for name, c := range map[string]struct{ history, want string }{
+		"the delay runs":                        {"0 g, 29 g", "W"},
+		"the delay ends":                        {"0 g, 30 g", "D"},
+		"a new cause begins it again":           {"0 i, 30 g", "W"},
+		"so does a restart":                     {"0 g, restart, 30 g", "W"},
+		"so does another service":               {"0 g, forget public, 30 g", "W"},
+		"but not that of another view":          {"0 g, forget internal, 30 g", "D"},
+		"a new zone delays no exclusion":        {"join, 59 gx", "WD"},
+		"a new zone is not limited yet":         {"join, 59 gggggg", "WWWWWW"},
+		"a settled zone is":                     {"join, 60 gggggg", "BBBBBB"},
+		"a local view only waits for addresses": {"local, 0 ggggggi", "DDDDDDW"},
+
+		"two deletions are always allowed":    {"limit 0.1, 0 gg", "WW"},
+		"but not three":                       {"limit 0.1, 0 ggg", "BBB"},
+		"nor two by a filter":                 {"limit 0.1, 0 ff, 60 ff", "BB"},
+		"a filter within the limit":           {"0 fffff, 60 fffff", "WWWWW"},
+		"another external-dns may want them":  {"0 ffffff, 59 ffffff", "WWWWWW"},
+		"held records do not count":           {"0 ggggghh", "WWWWWKK"},
+		"incomplete objects count apart":      {"0 gggiiiiii", "WWWWWWWWW"},
+		"they are blocked after their delay":  {"0 iiiiii, 3600 iiiiii", "BBBBBB"},
+		"few exclusions are not blocked":      {"0 ggggxx", "BBBBDD"},
+		"more are":                            {"0 gggxxx", "BBBBBB"},
+		"a name that an edit holds is absent": {"hold-last, 0 ggggg", "BBBBB"},
+		"the other names are not":             {"hold-last, 0 gggg", "WWWW"},
+		"a suspicious edit":                   {"0 sg", "BW"},
+		"a suspicious edit without a limit":   {"limit 1, 0 s", "W"},
+
+		"a block outlasts a partial restore":   {"0 gggggg, 100 g", "B"},
+		"and the return of a CRD":              {"0 dddddd, 100 g", "B"},
+		"it ends when the object exists":       {"0 gggggg, 100 i", "W"},
+		"it ends with another exclusion":       {"0 xxxxxx, 100 xy", "BD"},
+		"it ends with a higher limit":          {"0 gggggg, limit 0.6, 100 gggggg", "DDDDDD"},
+		"it ends with a confirmation":          {"0 gggggg, confirm-first, 100 gg", "DB"},
+		"a confirmation ends a filter's delay": {"confirm-first, 0 ff", "DW"},
+		"but no other delay":                   {"confirm-first, 0 g", "W"},
+		"an object disappears soon after":      {"0 gggggg, 59 ggggggg", "BBBBBBB"},
+		"an object disappears later":           {"0 gggggg, 30 gggggg, 60 ggggggg", "BBBBBBW"},
+		"most of the rest disappears later":    {"0 gggggg, 60 ggggggggg", "BBBBBBBBB"},
+		"exclusions are no such event":         {"0 xxxxxx, 1 xxxxxxg", "BBBBBBW"},
+
+		"a block outlasts a restart":          {"0 gggggg, restart, 1 g.....g", "BW"},
+		"and two":                             {"0 gggggg, restart, 1 g, 100 g, restart, 101 g", "B"},
+		"and a new name of the view":          {"0 gggggg, restart, rename, 1 g", "B"},
+		"and a hold":                          {"0 gggggg, restart, 1 h, 100 g", "B"},
+		"a held record is not blocked":        {"0 gggggg, restart, 1 h", "K"},
+		"another exclusion after a restart":   {"0 xxxxxx, restart, 1 xy", "BD"},
+		"a request after a restart":           {"0 gggggg, restart, 1 g, 2 gg", "BW"},
+		"a local view ignores a stored block": {"0 gggggg, restart, local, 1 g", "D"},
+
+		"a revert is not blocked":            {"load a, load b, publish-first, load a, 9 xxxxxxx", "DBBBBBB"},
+		"a filter reverts after a restart":   {"load a, load b, publish-first, restart, rename, load c, 9 fffffff, 99 fffffff", "WBBBBBB"},
+		"a missing object is no revert":      {"load a, load b, publish-first, load a, 9 gggggg", "BBBBBB"},
+		"nor is a suspicious edit":           {"load a, load b, publish-first, load a, 9 s", "B"},
+		"the configuration is the same":      {"load a, load b, publish-first, load b, 9 xxxxxx", "BBBBBB"},
+		"the first configuration is no edit": {"load a, publish-first, load b, 9 xxxxxx", "BBBBBB"},
+		"published an hour after the edit":   {"load a, load b, 3602, publish-first, load a, 3609 xxxxxxx", "DBBBBBB"},
+		"published later":                    {"load a, load b, 3603, publish-first, load a, 3609 xxxxxx", "BBBBBB"},
+	} {
+		got := ""
+		for _, r := range play(t, c.history).reviewed {
+			got += map[Action]string{Keep: "K", Wait: "W", Block: "B", Delete: "D"}[r.Action]
+		}
+		if got != c.want {
+			t.Errorf("%s: %s: got %s, want %s", name, c.history, got, c.want)
+		}
+	}
+}
+
+func TestWhatExternalDNSAndUsersLearnAboutTheFirstName(t *testing.T) {
+	type response struct{ kept, announced, first, ignored, refused bool }
+	for history, want := range map[string]response{
+		"0 x":                              {},
+		"0 h, 59 h":                        {kept: true},
+		"0 h, 60 h":                        {kept: true, announced: true, first: true},
+		"0 h, 60 h, 61 h":                  {kept: true, announced: true},
+		"0 gggggg, 29 gggggg":              {kept: true},
+		"0 gggggg, 30 gggggg":              {kept: true, refused: true},
+		"0 gggggg, 60 gggggg":              {kept: true, refused: true},
+		"0 xxxxxx, 1 xxxxxx":               {kept: true, announced: true, refused: true},
+		"upsert-only, 0 x, 9 x":            {},
+		"upsert-only, 0 x, 10 x":           {announced: true, first: true, ignored: true},
+		"upsert-only, 0 gggggg, 30 gggggg": {},
+		"upsert-only, 0 gggggg, 30 gggggg, 40 gggggg": {ignored: true},
+		"upsert-only, 0 s, 60 s, 70 s":                {},
+		"join, 0 g":                                   {kept: true},
+		"join, limit 1, no-delay, 0 g":                {},
+	} {
+		s := play(t, history)
+		r := s.reviewed[0]
+		if got := (response{len(r.Kept) > 0, r.Announce, r.First, r.IsIgnored, len(s.Refusals()) > 0}); got != want {
+			t.Errorf("%s: got %+v, want %+v", history, got, want)
+		}
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	for history, c := range map[string]struct {
+		message string
+		isFirst bool
+	}{
+		"0 gggggg, 30 gggggg": {`more than 50% of the records of owner "me", for namespace shop. Example: h0.example.org: gone`, true},
+		"0 ggfggg, 60 ggfggg": {"Example: h2.example.org: filtered", true},
+		"0 ss, 60 ss, 61 ss":  {"2 records in view public, zone example.org, for namespace shop, such as h1.example.org: a typing error", false},
+	} {
+		if got := play(t, history).refusals; len(got) != 1 || !strings.Contains(got[0].Message, c.message) || got[0].First != c.isFirst {
+			t.Errorf("%s: got %+v, want %+v", history, got, c)
+		}
+	}
+}
+
+func TestMayNeedConfirmation(t *testing.T) {
+	for history, want := range map[string]bool{
+		"0 g":                              false,
+		"0 c":                              true,
+		"0 gggggg, restart":                true,
+		"0 gggggg, restart, 1":             false,
+		"0 xxxxxx, restart, 1, 60":         true,
+		"0 xxxxxx, restart, 1, 61":         false,
+		"0 gggggg, restart, rename, 1, 60": true,
+		"0 gggggg, restart, rename, 1, 61": false,
+	} {
+		if got := play(t, history).MayNeedConfirmation(); got != want {
+			t.Errorf("%s: got %t, want %t", history, got, want)
+		}
+	}
+}
+
+func TestAReviewIsDueWhenTheFirstDelayEnds(t *testing.T) {
+	for history, want := range map[string]bool{"0 igf": true, "1 igf": false, "0 xh": false, "0 gggggg": false} {
+		if got := play(t, history).AnyDue(second(30)); got != want {
+			t.Errorf("%s: got %t at second 30, want %t", history, got, want)
+		}
+	}
+}
+
+func TestDecidedUpTo(t *testing.T) {
+	for history, want := range map[string]time.Time{
+		"1, 5 g": second(5), "1, 5 f": second(1), "1, 5 s": second(5), "1, 5 f, 65 f": second(65), "1, join, 5 g": second(1), "1, outage": {},
+	} {
+		s := play(t, history)
+		if got := s.DecidedUpTo(s.in); !got.Equal(want) {
+			t.Errorf("%s: got %v, want %v", history, got, want)
+		}
+	}
+}
+
+func TestOnlyTheFormerConfigurationRevertsAPublication(t *testing.T) {
+	for configuration, want := range map[string]bool{"a": true, "b": false, "c": false} {
+		isReverted := play(t, "load a, load b, publish-first, load "+configuration).Reverted(func(_, _ string) string { return "example.org" })
+		if first, other := isReverted("public", host(0), "", ""), isReverted("public", host(1), "", ""); first != want || other {
+			t.Errorf("%s: got %t and %t, want %t and false", configuration, first, other, want)
+		}
+	}
+}
+
+func TestAStoredBlockWithoutHashesAppliesToItsWholeNamespace(t *testing.T) {
+	for _, c := range []struct {
+		view, zone, owner, namespace string
+		want                         Action
+	}{
+		{"public", "example.org", "me", "shop", Block},
+		{"internal", "example.org", "me", "shop", Wait},
+		{"public", "example.net", "me", "shop", Wait},
+		{"public", "example.org", "you", "shop", Wait},
+		{"public", "example.org", "me", "wiki", Wait},
+	} {
+		s := play(t, "restart")
+		s.in.Views.ByName["internal"] = &zones.View{}
+		s.Restore([]Blocked{{View: c.view, Zone: c.zone, Owner: c.owner, Namespace: c.namespace, Share: 0.5, Since: second(99)}}, second(0))
+		s.synchronize(t, "g")
+		s.synchronize(t, "gg")
+		if got := s.reviewed[1].Action; got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}
