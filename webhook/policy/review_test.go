@@ -1,0 +1,246 @@
+package policy_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func TestWhyAnUnreportedRecordStays(t *testing.T) {
+	checkFindings(t, map[string]situation{
+		"its object is gone": {
+			published: "ingress/a/x 10.0.0.1", cause: retention.NoObjectLeft, says: "neither external-dns nor a known object",
+		},
+		"its CRD is gone": {
+			published: "httproute/a/x 10.0.0.1", cause: retention.DefinitionMissing,
+		},
+		"its kind is never watched": {
+			rules: evenWithout, published: "node/a 10.0.0.1", cause: retention.NoObjectLeft,
+		},
+		"an optional kind is not needed": {
+			published: "httpproxy/a/x 10.0.0.1", cause: retention.NoObjectLeft,
+		},
+		"an optional kind is needed": {
+			rules: evenWithout, published: "httpproxy/a/x 10.0.0.1", cause: retention.DefinitionMissing,
+		},
+		"its kind is left out": {
+			unreadable: "ingress: " + claim.NotWanted, published: "ingress/a/x 10.0.0.1", cause: retention.NoObjectLeft,
+		},
+		"external-dns omits that kind, too": {
+			unreadable: "ingress: " + claim.NotWanted, published: "ingress/a/x 10.0.0.1",
+			record: retention.Record{Filter: retention.EmptyLabelFilter}, cause: retention.NotSelected, says: "kubernetes.kinds",
+		},
+		"the kind of a TXT record is unreadable": {
+			unreadable: "crd", published: "crd/a/x hello", cause: retention.Held,
+		},
+		"its object no longer has a TXT record": {
+			objects: "crd/a/x 10.0.0.1", published: "crd/a/x hello", cause: retention.NoObjectLeft,
+		},
+		"its TXT record is omitted": {
+			objects: "crd/a/x {others: {HOST: [TXT hello]}}", published: "crd/a/x hello", cause: retention.NotSelected,
+			says: "does not report the object",
+		},
+		"it is filtered out and has no address": {
+			config: "externalDNSFilters: {namespaces: [b]}", objects: "ingress/a/x {pending: true}", cause: retention.NotSelected,
+			says: "externalDNSFilters.namespaces excludes it",
+		},
+		"it has just got its address": {
+			before: "ingress/a/x {pending: true}", objects: "ingress/a/x 10.0.0.1", cause: retention.ObjectIncomplete, says: "has just got",
+		},
+		"external-dns has seen that": {
+			before: "ingress/a/x {pending: true}", objects: "ingress/a/x 10.0.0.1",
+			record: retention.Record{RequestedAt: time.Now().Add(time.Hour)}, cause: retention.NotSelected,
+		},
+		"a local view waits for external-dns, too": {
+			facts: policy.Facts{Local: allViewsAreLocal}, before: "ingress/a/x {pending: true}", objects: "ingress/a/x 10.0.0.1",
+			cause: retention.ObjectIncomplete,
+		},
+		"a template may name a pending object": {
+			objects: "ingress/a/x {hosts: [], pending: true}", cause: retention.ObjectIncomplete, says: "may request the name",
+		},
+		"or one with a new address": {
+			before: "ingress/a/x {hosts: [], pending: true}", objects: "ingress/a/x 10.0.0.1 {hosts: []}", cause: retention.ObjectIncomplete,
+		},
+		"unless external-dns reports it": {
+			before: "ingress/a/x {hosts: [], pending: true}", objects: "ingress/a/x 10.0.0.1 {hosts: []}",
+			record: retention.Record{IsObjectReported: true}, cause: retention.NoObjectLeft,
+		},
+		"it has other hosts": {
+			objects: "ingress/a/x 10.0.0.1 {hosts: []}", cause: retention.NoObjectLeft,
+		},
+		"it may have lost its address unnoticed": {
+			facts: policy.Facts{Interrupted: "EOF"}, objects: "ingress/a/x 10.0.0.1 {hosts: []}", cause: retention.Held,
+		},
+		"it has given up the host before": {
+			facts: policy.Facts{Interrupted: "EOF"}, before: "ingress/a/x 10.0.0.1", objects: "ingress/a/x 10.0.0.1 {hosts: []}",
+			cause: retention.NoObjectLeft,
+		},
+		"external-dns still reports a deleted object": {
+			before: "ingress/a/x 10.0.0.1", reported: "ingress/a/x 10.0.0.1", cause: retention.Held,
+		},
+		"an unreadable object had the host": {
+			unreadable: "ingress", before: "ingress/a/x 10.0.0.1", published: "- 10.0.0.1", cause: retention.Held,
+		},
+		"it was filtered out": {
+			config: "externalDNSFilters: {namespaces: [b]}", unreadable: "ingress", before: "ingress/a/x 10.0.0.1", published: "- 10.0.0.1",
+			cause: retention.NoObjectLeft,
+		},
+		"a record without an object may be that of an omitted one": {
+			objects: "ingress/a/x 10.0.0.1", published: "- 10.0.0.9", cause: retention.NotSelected,
+		},
+		"a paused object has its set identifier": {
+			objects:   "ingress/b/x 10.0.0.1 {annotations: {DNS/webhook-pause: now, DNS/set-identifier: blue}}",
+			published: "ingress/a/x 10.0.0.9 #blue", cause: retention.Held,
+		},
+		"it has another one": {
+			objects:   "ingress/b/x 10.0.0.1 {annotations: {DNS/webhook-pause: now, DNS/set-identifier: green}}",
+			published: "ingress/a/x 10.0.0.9 #blue", cause: retention.NoObjectLeft,
+		},
+		"a refused object waits for an address": {
+			config: "names: {allow: []}", objects: "ingress/b/x {pending: true}", published: "ingress/a/x 10.0.0.9",
+			cause: retention.NoObjectLeft,
+		},
+		"an allowed one does": {
+			objects: "ingress/b/x {pending: true}", published: "ingress/a/x 10.0.0.9", cause: retention.ObjectIncomplete,
+		},
+	})
+}
+
+func TestOnlyEvidenceExcludesARecord(t *testing.T) {
+	checkFindings(t, map[string]situation{
+		"its address is private after NAT": {
+			rules: allToNAT, view: "addresses: [public]", objects: "ingress/a/x 10.20.2.1", reported: "ingress/a/x 10.20.2.1",
+			cause: retention.ExcludedByRule, says: "with addresses: public",
+		},
+		"its target is private": {
+			rules: "{action: rewrite, target: lan}", view: "addresses: [public]", objects: "ingress/a/x {pending: true}",
+			cause: retention.ExcludedByRule,
+		},
+		"it may get an IPv6 address": {
+			rules: "{action: rewrite, target: lan, keepIPv6: true}", view: "addresses: [public]", objects: "ingress/a/x {pending: true}",
+			cause: retention.ObjectIncomplete,
+		},
+		"its nodes are private": {
+			view: "addresses: [public]", objects: "service/a/x", reported: "service/a/x 10.0.0.1", cause: retention.ExcludedByRule,
+		},
+		"its public address is not reported": {
+			view: "addresses: [public]", objects: "ingress/a/x 10.0.0.1 203.0.113.1", reported: "ingress/a/x 10.0.0.1",
+			cause: retention.ObjectIncomplete,
+		},
+		"its address is outside the range": {
+			rules: onlyPublicNet, objects: "ingress/a/x 10.0.0.1", reported: "ingress/a/x 10.0.0.1", cause: retention.ExcludedByRule,
+		},
+		"it has no address to compare": {
+			rules: onlyPublicNet, objects: "ingress/a/x {pending: true}", cause: retention.ObjectIncomplete,
+		},
+		"it never gets one": {
+			rules: onlyPublicNet, objects: "ingressroute/a/x {withoutAddress: [HOST]}", cause: retention.ExcludedByRule,
+		},
+		"it has lost its target annotation": {
+			rules: onlyPublicNet, objects: "ingressroute/a/x", cause: retention.ObjectIncomplete,
+		},
+		"it has no class": {
+			rules: onlyClassWAN, objects: "ingress/a/x 10.0.0.1 {hasDefaultClass: true}", reported: "ingress/a/x 10.0.0.1",
+			cause: retention.ExcludedByRule,
+		},
+		"its default class may have been deleted": {
+			rules: onlyClassWAN, config: "names: {knownClasses: true}", objects: "ingress/a/x 10.0.0.1 {hasDefaultClass: true}",
+			reported: "ingress/a/x 10.0.0.1", cause: retention.ObjectIncomplete, says: "no default IngressClass",
+		},
+		"its grant was reverted": {
+			config: "names: {allow: []}", facts: policy.Facts{Reverted: func(_, _, _, _ string) bool { return true }},
+			objects: "ingress/a/x 10.0.0.1", cause: retention.ExcludedByRule, says: "was reverted",
+		},
+		"it needs no grant": {
+			facts: policy.Facts{Reverted: func(_, _, _, _ string) bool { return true }}, objects: "ingress/a/x 10.0.0.1",
+			cause: retention.NotSelected,
+		},
+	})
+}
+
+func TestARecordWaitsForAGatewayThatWouldPublishIt(t *testing.T) {
+	const (
+		front     = "httproute/a/x 10.0.0.1"
+		plainHTTP = "name: edge, listeners: [http]"
+		unserved  = "httproute/a/x {hosts: [], unserved: [HOST], parents: [{namespace: net, name: lan, missing: true}]"
+	)
+	servedBy := func(gateway, parent string) string {
+		return front + " {gateways: [{namespace: net, targets: [10.0.0.1], " + gateway + "}], parents: [{namespace: net, " + parent + "}]}"
+	}
+	checkFindings(t, map[string]situation{
+		"it does not exist": {
+			rules: onlyEdge, objects: servedBy("name: lan", "name: edge, missing: true"), reported: front, cause: retention.ObjectIncomplete,
+			says: "net/edge does not exist",
+		},
+		"another one does not exist": {
+			rules: onlyEdge, objects: servedBy("name: lan", "name: other, missing: true"), reported: front, cause: retention.ExcludedByRule,
+		},
+		"a ListenerSet does not exist": {
+			rules: onlyEdge, objects: servedBy("name: lan", "missing: true"), reported: front, cause: retention.ObjectIncomplete,
+			says: "ListenerSets",
+		},
+		"its listener was removed": {
+			rules: onlyHTTPS, objects: servedBy(plainHTTP, "name: edge, allListeners: [http]"), reported: front,
+			cause: retention.ObjectIncomplete, says: "has no listener https",
+		},
+		"its listener has other hosts": {
+			rules: onlyHTTPS, objects: servedBy(plainHTTP, "name: edge, allListeners: [http, https]"), reported: front,
+			cause: retention.ExcludedByRule,
+		},
+		"the route names another listener": {
+			rules: onlyHTTPS, objects: servedBy(plainHTTP, plainHTTP+", allListeners: [http]"), reported: front,
+			cause: retention.ExcludedByRule,
+		},
+		"its listener does not accept the route": {
+			rules: onlyHTTPS, objects: servedBy(plainHTTP, "name: edge, unaccepted: {HOST: [https]}"), reported: front,
+			cause: retention.ObjectIncomplete, says: "on the listener https",
+		},
+		"the route names that listener": {
+			rules: onlyHTTPS, objects: servedBy(plainHTTP, "name: edge, listeners: [https], hosts: [HOST]"), reported: front,
+			cause: retention.ObjectIncomplete, says: "does not accept it now",
+		},
+		"its address is in the range": {
+			rules: onlyPublicNet, objects: servedBy("name: lan", "name: edge, targets: [203.0.113.1]"), reported: front,
+			cause: retention.ObjectIncomplete,
+		},
+		"its address is outside the range": {
+			rules: onlyPublicNet, objects: servedBy("name: lan", "name: edge, targets: [10.0.0.2]"), reported: front,
+			cause: retention.ExcludedByRule,
+		},
+		"its address is public": {
+			view: "addresses: [public]", objects: servedBy("name: lan", "name: edge, targets: [203.0.113.1]"), reported: front,
+			cause: retention.ObjectIncomplete,
+		},
+		"its address is private": {
+			view: "addresses: [public]", objects: servedBy("name: lan", "name: edge, targets: [10.0.0.2]"), reported: front,
+			cause: retention.ExcludedByRule,
+		},
+		"external-dns may read only that Gateway": {
+			objects: servedBy("name: lan", "name: edge, missing: true"), cause: retention.ObjectIncomplete,
+		},
+		"no Gateway serves the route": {
+			objects: unserved + "}", cause: retention.ObjectIncomplete, says: "accepts the route: its Gateway net/lan does not exist",
+		},
+		"its Gateway is unreadable": {
+			objects: unserved + ", unknown: forbidden}", cause: retention.Held,
+		},
+		"its Gateway has not been seen": {
+			objects: unserved + ", unknown: not found, unconfirmed: true}", cause: retention.ObjectIncomplete,
+		},
+		"a rule drops its Gateway by name": {
+			rules: "{match: {gateways: [net/lan]}, action: drop}", objects: unserved + "}", cause: retention.ExcludedByRule,
+		},
+		"a rule may drop it by class": {
+			rules: "{match: {gatewayClasses: [lan]}, action: drop}", objects: unserved + "}", cause: retention.ObjectIncomplete,
+		},
+		"a rule drops one of its listeners": {
+			rules: "{match: {gateways: [net/lan/http]}, action: drop}", objects: unserved + "}", cause: retention.ObjectIncomplete,
+		},
+		"the route had the hosts of a listener": {
+			objects: "httproute/a/x {hosts: [], unserved: ['']}", cause: retention.ObjectIncomplete, says: "Accepted condition",
+		},
+	})
+}
