@@ -96,3 +96,14 @@ func parse(t *rapid.T, value string) rfc2136.SOA {
 	}
 	return s
 }
+
+func TestTheMailboxOfAnSOABecomesAnEmailAddress(t *testing.T) {
+	for mailbox, want := range map[string]string{
+		"hostmaster.example.org.": "hostmaster@example.org", `first\046last.example.org`: "first.last@example.org",
+		"root": "root", "a!b.example.org": "a!b.example.org",
+	} {
+		if got := content.Email(mailbox); got != want {
+			t.Errorf("%s: got %q, want %q", mailbox, got, want)
+		}
+	}
+}
