@@ -44,6 +44,9 @@ func TestWhoseAddressesAMergedRecordHas(t *testing.T) {
 			rules: dropPrivate, objects: "crd/a/x 203.0.113.1; crd/b/x", reported: "crd/a/x 203.0.113.1; crd/b/x 10.0.0.9",
 			want: "crd/a/x 203.0.113.1",
 		},
+		"a flag adds an address to a DNSEndpoint": {
+			rules: dropPrivate, objects: "crd/a/x 203.0.113.1", reported: "crd/a/x 10.0.0.9 203.0.113.1", says: "drop by rule 1",
+		},
 		"a flag hides one address": {
 			rules: dropB, objects: "ingress/a/x 10.0.0.1 10.0.0.3; ingress/b/x 10.0.0.2", reported: "ingress/a/x 10.0.0.1 10.0.0.2",
 			want: "ingress/a/x 10.0.0.1",

@@ -151,3 +151,11 @@ func TestARecordFromNAT64HasThePropertiesOfItsDNSEndpoint(t *testing.T) {
 		}
 	}
 }
+
+func TestThePropertiesOfAReadableObjectReplaceThePublishedOnes(t *testing.T) {
+	const address = wwwHost + " A 10.0.0.1"
+	facts := policy.Facts{Claims: objects(www(newer+"azure-tags", "tier=front, empty=, team = shop"))}
+	facts.Published = records(ep(address, prop("aws/weight", "5")))
+	got := adjust(t, oneView(), facts, ep(address, from("ingress/a/www")))
+	same(t, got.Endpoints, eps(ep(address, from("ingress/a/www"), prop("azure/tags", "team=shop,tier=front"))))
+}
