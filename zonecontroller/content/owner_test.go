@@ -93,3 +93,12 @@ func TestALeftoverDoesNotOwnTheBeginningOfItsHost(t *testing.T) {
 		t.Errorf("got %+v, want no owner", owned)
 	}
 }
+
+// a-old.www could describe www with the prefix "%{record_type}-old.", but it is more likely a leftover of the host old.www.
+func TestALeftoverDoesNotOwnTheParentOfItsHost(t *testing.T) {
+	t.Parallel()
+	www := set("www.example.org", "A", 300, "192.0.2.1")
+	if owned := content.ExternalDNS([]backend.RRset{www, set("a-old.www.example.org", "TXT", 300, heritage)})(www.Key); owned != nil {
+		t.Errorf("got %+v, want no owner", owned)
+	}
+}

@@ -240,3 +240,18 @@ func TestNamesAreQualifiedAsInZoneFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLimitsOfAZonesNumbersAndMailbox(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		ttl, negativeTTL    int64
+		localLength, faults int
+	}{{1, 0, 1, 0}, {2147483647, 2147483647, 63, 0}, {0, -1, 0, 3}, {2147483648, 4294967296, 64, 3}} {
+		z := zone()
+		z.Spec.TTL, z.Spec.SOA.NegativeTTL = c.ttl, c.negativeTTL
+		z.Spec.SOA.AdminEmail = strings.Repeat("a", c.localLength) + "@example.org"
+		if _, faults := content.Zone(z); len(faults) != c.faults {
+			t.Errorf("%+v: got the faults %v", c, faults)
+		}
+	}
+}
