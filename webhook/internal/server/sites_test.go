@@ -1,10 +1,7 @@
 package server
 
 import (
-	"io"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"strings"
@@ -17,6 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/apiservertest"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -84,35 +82,10 @@ func TestConfigMapOfSite(t *testing.T) {
 	}
 }
 
-// neverResponds is the list of an apiServer that leaves all requests open.
-const neverResponds = ""
-
-// apiServer starts an API server that has a list of objects, in JSON. Its watches stay open without events.
-func apiServer(t *testing.T, list string) *rest.Config {
-	t.Helper()
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		isWatch := r.URL.Query().Get("watch") != ""
-		switch {
-		case list == neverResponds:
-			<-r.Context().Done()
-		case isWatch:
-			w.WriteHeader(http.StatusOK)
-			w.(http.Flusher).Flush()
-			<-r.Context().Done()
-		default:
-			_, _ = io.WriteString(w, list)
-		}
-	}))
-	t.Cleanup(s.Close)
-	return &rest.Config{Host: s.URL}
-}
-
 // Targets with the same ConfigMap share a reader, which runs until no target needs it.
 func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	noConfigMaps := `{"kind":"ConfigMapList","apiVersion":"v1","metadata":{"resourceVersion":"1"},"items":[]}`
-	s := newSites(apiServer(t, noConfigMaps), slog.New(slog.DiscardHandler))
+	s := newSites(apiservertest.New(t).Config(), slog.New(slog.DiscardHandler))
 	registry.MustRegister(s)
 	one := source{configMap: configMap{"dns", "one"}}
 	other := source{configMap: configMap{"dns", "other"}}
@@ -187,7 +160,9 @@ func TestFormerAddresses(t *testing.T) {
 // would start if the ConfigMap were known to be missing.
 func TestDetectionSettingsAreReloaded(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	s := newSites(apiServer(t, neverResponds), slog.New(slog.DiscardHandler))
+	api := apiservertest.New(t)
+	api.Fail(apiservertest.Fault{Silent: true})
+	s := newSites(api.Config(), slog.New(slog.DiscardHandler))
 	// reload sets the detection of the target "site". The target "other" has the same ConfigMap, and never has detection.
 	reload := func(site *policy.Detect) (otherReader, siteReader *siteReader) {
 		t.Helper()

@@ -3,110 +3,31 @@ package follow_test
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/internal/apiservertest"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 	"github.com/spokedns/spokedns/webhook/zonesource/follow"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// server is an http.RoundTripper that simulates an API server with DNSZones.
-type server struct {
-	mu     sync.Mutex
-	fault  fault
-	zones  []v1alpha1.DNSZone
-	events chan string   // lines of the watch
-	cut    chan struct{} // closing it ends the watch
-}
-
-// fault is how a server fails. With the zero value, the server works.
-type fault struct {
-	code int  // the status of every response; 0 means 200
-	down bool // connections are refused
-}
-
-func newServer(zones ...v1alpha1.DNSZone) *server {
-	return &server{zones: zones, events: make(chan string), cut: make(chan struct{})}
-}
-
-func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	answer := func(code int, body io.ReadCloser) (*http.Response, error) {
-		return &http.Response{StatusCode: code, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}, nil
-	}
-
-	switch {
-	case s.fault.down:
-		return nil, fmt.Errorf("connection refused")
-	case s.fault.code != 0:
-		status := fmt.Sprintf(`{"message":"status %d","code":%d}`, s.fault.code, s.fault.code)
-		return answer(s.fault.code, io.NopCloser(strings.NewReader(status)))
-	case r.URL.Path != "/apis/dns.spokedns.io/v1alpha1/dnszones":
-		return answer(http.StatusNotFound, io.NopCloser(strings.NewReader("")))
-	case r.URL.Query().Get("watch") == "":
-		list, err := json.Marshal(v1alpha1.DNSZoneList{ListMeta: metav1.ListMeta{ResourceVersion: "7"}, Items: s.zones})
-		return &http.Response{
-			StatusCode: http.StatusOK,
-			Header:     http.Header{"Content-Type": {"application/json"}},
-			Body:       io.NopCloser(strings.NewReader(string(list))),
-		}, err
-	}
-	body, stream := io.Pipe()
-	cut := s.cut
-	go func() {
-		for {
-			select {
-			case line := <-s.events:
-				_, _ = io.WriteString(stream, line)
-			case <-cut:
-				_ = stream.CloseWithError(io.ErrUnexpectedEOF)
-				return
-			case <-r.Context().Done():
-				_ = stream.CloseWithError(r.Context().Err())
-				return
-			}
-		}
-	}()
-	return answer(http.StatusOK, body)
-}
-
-func (s *server) set(f fault) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.fault = f
-}
-
-// disconnect ends the current watch. New watches can still be opened.
-func (s *server) disconnect() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	close(s.cut)
-	s.cut = make(chan struct{})
-}
-
-func (s *server) sendEvent(t *testing.T, kind string, z v1alpha1.DNSZone) {
+func encode(t *testing.T, z v1alpha1.DNSZone) string {
 	t.Helper()
-	z.ResourceVersion = "8"
-	line, err := json.Marshal(map[string]any{"type": kind, "object": z})
+	z.APIVersion, z.Kind = "dns.spokedns.io/v1alpha1", "DNSZone"
+	text, err := json.Marshal(z)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.events <- string(line)
-	synctest.Wait()
+	return string(text)
 }
 
 func zone(name string) v1alpha1.DNSZone {
@@ -122,9 +43,9 @@ func zone(name string) v1alpha1.DNSZone {
 }
 
 // startSource runs a Source until the test ends. It must be called in a synctest bubble.
-func startSource(t *testing.T, s *server) *follow.Source {
+func startSource(t *testing.T, s *apiservertest.Server) *follow.Source {
 	t.Helper()
-	source, err := follow.New(&rest.Config{Host: "http://server", Transport: s}, slog.New(slog.DiscardHandler))
+	source, err := follow.New(s.Config(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,14 +66,14 @@ func startSource(t *testing.T, s *server) *follow.Source {
 func TestObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one := zone("one")
-		s := newServer(one)
-		s.mu.Lock() // so that the server does not respond yet
+		s := apiservertest.New(t, encode(t, one))
+		s.Fail(apiservertest.Fault{Silent: true})
 		source := startSource(t, s)
 		if _, err := source.Objects(); err == nil || !strings.Contains(err.Error(), "not been read yet") {
 			t.Errorf("before anything was read: %v", err)
 		}
 
-		s.mu.Unlock()
+		s.Recover()
 		want := zonesource.Object{
 			Namespace: "dns", Name: "one", Labels: map[string]string{"team": "shop"},
 			Created: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Zone: "one.test",
@@ -175,21 +96,21 @@ func TestObjects(t *testing.T) {
 			{Type: "Accepted", Status: "True"},
 			{Type: "Ready", Status: "False", Message: "1 of 2 servers serve it"},
 		}
-		s.sendEvent(t, "MODIFIED", one)
+		s.Apply(encode(t, one))
 		want.Message = "1 of 2 servers serve it"
 		expect("not ready", want)
 
 		one.Status.Conditions[1] = metav1.Condition{Type: "Ready", Status: "True", Message: "2 of 2"}
-		s.sendEvent(t, "MODIFIED", one)
+		s.Apply(encode(t, one))
 		want.Ready, want.Message = true, "2 of 2"
 		expect("ready", want)
 
 		one.DeletionTimestamp = &metav1.Time{Time: time.Now()}
-		s.sendEvent(t, "MODIFIED", one)
+		s.Apply(encode(t, one))
 		want.Leaving = true
 		expect("being deleted", want)
 
-		s.sendEvent(t, "DELETED", one)
+		s.Delete(encode(t, one))
 		expect("gone")
 	})
 }
@@ -208,8 +129,8 @@ func TestObjectsExplainsWhyZonesAreUnknown(t *testing.T) {
 	} {
 		t.Run(label, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := newServer(zone("one"))
-				s.set(fault{code: row.code, down: row.down})
+				s := apiservertest.New(t, encode(t, zone("one")))
+				s.Fail(apiservertest.Fault{Status: row.code, Down: row.down})
 				source := startSource(t, s)
 				unknown := func(when string) {
 					t.Helper()
@@ -225,18 +146,17 @@ func TestObjectsExplainsWhyZonesAreUnknown(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 				unknown("at first")
-				s.set(fault{})
+				s.Recover()
 				time.Sleep(2 * listwatch.LastRetry)
 				known("recovered")
-				s.set(fault{code: row.code, down: row.down})
-				s.disconnect()
+				s.Fail(apiservertest.Fault{Status: row.code, Down: row.down})
 				if row.down || row.code >= http.StatusInternalServerError {
 					time.Sleep(listwatch.Patience / 2)
 					known("shortly after the connection was lost")
 				}
 				time.Sleep(listwatch.Patience + 2*listwatch.LastRetry)
 				unknown("lost")
-				s.set(fault{})
+				s.Recover()
 				time.Sleep(2 * listwatch.LastRetry)
 				known("recovered again")
 			})
@@ -249,12 +169,11 @@ func TestZonesStayKnownDuringABriefDenial(t *testing.T) {
 	for _, code := range []int{http.StatusForbidden, http.StatusUnauthorized} {
 		t.Run(http.StatusText(code), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := newServer(zone("one"))
+				s := apiservertest.New(t, encode(t, zone("one")))
 				source := startSource(t, s)
 				time.Sleep(time.Minute)
 
-				s.set(fault{code: code})
-				s.disconnect()
+				s.Fail(apiservertest.Fault{Status: code})
 				time.Sleep(listwatch.Patience / 2)
 				if got, err := source.Objects(); err != nil || len(got) != 1 {
 					t.Errorf("got %v, %v; want the zone that was read before", got, err)
