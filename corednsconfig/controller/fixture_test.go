@@ -26,6 +26,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/controller"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
+	"github.com/spokedns/spokedns/internal/clienttest"
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
@@ -119,7 +120,7 @@ func (w *fixture) start(forwardings ...*v1alpha1.DNSForwarding) {
 	if err := v1alpha1.AddToScheme(s); err != nil {
 		w.t.Fatal(err)
 	}
-	w.api = fake.NewClientBuilder().WithScheme(s).WithStatusSubresource(&v1alpha1.DNSForwarding{}).WithInterceptorFuncs(w.funcs).Build()
+	w.api = interceptor.NewClient(clienttest.Build(s, fake.NewClientBuilder().WithStatusSubresource(&v1alpha1.DNSForwarding{})), w.funcs)
 	for _, f := range forwardings {
 		w.create(f)
 	}

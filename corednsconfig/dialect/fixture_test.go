@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -25,7 +27,11 @@ func cluster(t *testing.T, name string, additions ...string) client.Client {
 	for _, addition := range additions {
 		objects = append(objects, objectsOf(t, filepath.Join("additions", addition))...)
 	}
-	return fake.NewClientBuilder().WithObjects(objects...).WithReturnManagedFields().Build()
+	s := runtime.NewScheme() // Each write of the fake client goes through all kinds of its scheme.
+	if err := corev1.AddToScheme(s); err != nil {
+		t.Fatal(err)
+	}
+	return fake.NewClientBuilder().WithScheme(s).WithObjects(objects...).WithReturnManagedFields().Build()
 }
 
 func objectsOf(t *testing.T, name string) []client.Object {

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
+	"github.com/spokedns/spokedns/internal/clienttest"
 )
 
 // fakeCluster simulates a cluster with one CoreDNS pod. At each connection, the pod loads its ConfigMap if it changed at least lag ago.
@@ -69,7 +70,7 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 	}
 	meta := metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}
 	labels := map[string]string{"k8s-app": "kube-dns"}
-	spoke.api = fake.NewClientBuilder().WithScheme(scheme.Scheme).WithObjects(
+	spoke.api = clienttest.Build(scheme.Scheme, fake.NewClientBuilder().WithObjects(
 		&corev1.Service{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-dns", Labels: labels},
 			Spec: corev1.ServiceSpec{ClusterIP: "10.96.0.10", ClusterIPs: []string{"10.96.0.10"}, Selector: labels, Ports: []corev1.ServicePort{
@@ -93,7 +94,7 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 				State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(time.Now().Add(-time.Hour))}},
 			}}},
 		},
-	).Build()
+	))
 	return spoke
 }
 

@@ -16,15 +16,14 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/apimachinery/pkg/types"
-	clienttesting "k8s.io/client-go/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/spokedns/spokedns/internal/clienttest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
@@ -91,16 +90,12 @@ func newFixture(t *testing.T) *fixture {
 	if err := errors.Join(v1alpha1.AddToScheme(s), corev1.AddToScheme(s)); err != nil {
 		t.Fatal(err)
 	}
-	newBuilder := func() *fake.ClientBuilder { // the default tracker spends most of a test's time on managed fields
-		tracker := clienttesting.NewObjectTracker(s, serializer.NewCodecFactory(s).UniversalDecoder())
-		return fake.NewClientBuilder().WithScheme(s).WithObjectTracker(tracker)
-	}
-	w.stored = newBuilder().Build()
-	b := newBuilder().WithStatusSubresource(&v1alpha1.DNSZone{}, &v1alpha1.DNSRecord{}, &v1alpha1.DNSServer{})
+	w.stored = clienttest.Build(s, fake.NewClientBuilder())
+	b := fake.NewClientBuilder().WithScheme(s).WithStatusSubresource(&v1alpha1.DNSZone{}, &v1alpha1.DNSRecord{}, &v1alpha1.DNSServer{})
 	if err := Index(t.Context(), indexes{b}); err != nil {
 		t.Fatal(err)
 	}
-	w.api = b.WithInterceptorFuncs(interceptor.Funcs{
+	w.api = interceptor.NewClient(clienttest.Build(s, b), interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 			defer w.wake()
 			return c.Create(ctx, o, opts...)
@@ -117,7 +112,7 @@ func newFixture(t *testing.T) *fixture {
 			defer w.wake()
 			return c.Delete(ctx, o, opts...)
 		},
-	}).Build()
+	})
 	return w
 }
 
