@@ -2,6 +2,8 @@ package controller_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/controller"
+	"github.com/spokedns/spokedns/internal/sampletest"
 )
 
 // defect is how a cluster is broken: the behaviors of its rules and of its release.
@@ -33,18 +36,24 @@ func defects() map[string]defect {
 // Broken clusters are in every position of a fleet, from the start or before an edit. A good change must reach all healthy clusters, and a
 // bad one only the first of them.
 func TestBrokenClustersDoNotChangeARollout(t *testing.T) {
-	for name, d := range defects() {
+	type combination struct{ defect, layout, change string }
+	var all []combination
+	byName := defects()
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		for _, layout := range []string{"x..", ".x.x", "xx.x."} { // x is a broken cluster
 			for _, change := range []string{"good first", "bad first", "good edit", "bad edit"} {
-				if isFirst := strings.HasSuffix(change, "first"); isFirst && d.isOnlyKnownLater {
+				if isFirst := strings.HasSuffix(change, "first"); isFirst && byName[name].isOnlyKnownLater {
 					continue
 				}
-				t.Run(name+"/"+layout+"/"+change, func(t *testing.T) {
-					t.Parallel()
-					synctest.Test(t, func(t *testing.T) { checkBrokenFleet(t, d, layout, change) })
-				})
+				all = append(all, combination{name, layout, change})
 			}
 		}
+	}
+	for _, c := range sampletest.Of(all) {
+		t.Run(c.defect+"/"+c.layout+"/"+c.change, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { checkBrokenFleet(t, byName[c.defect], c.layout, c.change) })
+		})
 	}
 }
 

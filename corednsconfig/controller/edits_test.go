@@ -17,6 +17,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/internal/edittest"
+	"github.com/spokedns/spokedns/internal/sampletest"
 )
 
 // Without EDITS=all, only one of every sampleEvery edits runs.
@@ -31,16 +32,18 @@ const sampleEvery = 20
 func TestEditsKeepAllProperties(t *testing.T) {
 	setup := workingSetup(t)
 	edits := edittest.Generate(setup, seedOfEdits(t))
+	var selected []edittest.Edit
 	var rejected, run, broken int
 	for i, edit := range edits {
 		if _, valid := admitted(edit.Steps[0]); !valid {
 			rejected++
 			continue
 		}
-		isSelected := os.Getenv("EDITS") == "all" || i%sampleEvery == 0 || isRegression(edit)
-		if !isSelected {
-			continue
+		if os.Getenv("EDITS") == "all" || i%sampleEvery == 0 || isRegression(edit) {
+			selected = append(selected, edit)
 		}
+	}
+	for _, edit := range sampletest.Of(selected) {
 		run++
 		passed := t.Run(edit.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { checkEdit(t, setup, edit) })

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
@@ -82,7 +83,7 @@ func TestAReusedNameLeadsToNoOtherZone(t *testing.T) {
 // atEachStep runs a test once for each step after which the controller can be killed. The test calls crash while the controller is stopped.
 func atEachStep(t *testing.T, test func(t *testing.T, crash func(*fixture))) {
 	t.Helper()
-	for step, killed := 1, true; killed; step++ {
+	for step, killed := 1, true; killed; step += sampletest.Stride() {
 		killed = false
 		t.Run(fmt.Sprint("after step ", step), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

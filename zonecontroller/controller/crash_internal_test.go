@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
@@ -116,7 +117,7 @@ func TestControllerRecoversFromACrashAtAnyStep(t *testing.T) {
 	for name, s := range scenarios() {
 		for _, after := range []bool{beforeStep, afterStep} {
 			t.Run(fmt.Sprintf("%s after=%t", name, after), func(t *testing.T) {
-				for killStep := 1; ; killStep++ {
+				for killStep := 1; ; killStep += sampletest.Stride() {
 					if killStep > 200 {
 						t.Fatal("the scenario needs more than 200 steps")
 					}
@@ -185,7 +186,7 @@ func (s scenario) killedAt(t *testing.T, killStep int, after bool) (killed bool)
 // The controller is killed at each step of creating a zone, and the DNSZone is deleted before the next process starts.
 func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
 	killed := true // false once the process finishes before the step
-	for killStep := 1; killed; killStep++ {
+	for killStep := 1; killed; killStep += sampletest.Stride() {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t)
 			a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)

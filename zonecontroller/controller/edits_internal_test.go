@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/spokedns/spokedns/internal/edittest"
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
@@ -58,21 +59,26 @@ func TestEditsKeepAllProperties(t *testing.T) {
 	sample := regexp.MustCompile(sampleOfEdits)
 	generated, rejected, broken := map[string]int{}, map[string]int{}, map[string]int{}
 
+	kindOf := func(e edittest.Edit) string { return cmp.Or(e.Object.Kind, "restore") }
+	var selected []edittest.Edit
 	for _, e := range slices.Concat(edittest.Generate(setup, seed), serverEdits(setup), zoneEdits(setup, seed)) {
 		if os.Getenv("EDITS") != "all" && !sample.MatchString(e.String()) {
 			continue
 		}
-		kind := cmp.Or(e.Object.Kind, "restore")
+		kind := kindOf(e)
 		generated[kind]++
 		if schemas.rejects(e) {
 			rejected[kind]++
 			continue
 		}
+		selected = append(selected, e)
+	}
+	for _, e := range sampletest.Of(selected) {
 		passed := t.Run(e.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { newEditFixture(t, schemas, setup).check(e) })
 		})
 		if !passed {
-			broken[kind]++
+			broken[kindOf(e)]++
 		}
 	}
 	t.Logf("generated: %v; rejected by the API server: %v; broke a property: %v", generated, rejected, broken)

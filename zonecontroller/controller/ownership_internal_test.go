@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
@@ -79,7 +80,7 @@ func TestADNSRecordWithAnotherZoneIsNotMissing(t *testing.T) {
 
 func TestARetainedZoneIsContinuedDespiteACrash(t *testing.T) {
 	const steps = 10 // more than the first reconciliation needs
-	for step := 1; step <= steps; step++ {
+	for step := 1; step <= steps; step += sampletest.Stride() {
 		t.Run(fmt.Sprint("after step ", step), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w, a := newRetainedFixture(t)

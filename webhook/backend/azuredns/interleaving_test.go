@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns"
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
@@ -148,7 +149,7 @@ func TestClustersThatLeaveTogetherLeaveNoRecords(t *testing.T) {
 				clusters = append(clusters, newSharer(t, a, number))
 			}
 			orders := [][]int{knownOrder}
-			for seed := range uint64(100) {
+			for seed := range sampletest.Size(uint64(100)) {
 				orders = append(orders, randomOrder(rand.New(rand.NewPCG(seed, 0)), count))
 			}
 

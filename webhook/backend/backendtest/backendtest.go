@@ -26,7 +26,7 @@ type Harness struct {
 	// unknown zones. List must then return no RRsets for them.
 	Unknown string
 
-	// Names is the number of names in the largest test zone. The default is 2,000.
+	// Names is the number of names in the largest test zone. The default is 2,000, or 200 with `go test -short`.
 	Names int
 
 	// Policies are samples of the attributes that the service stores, for backends whose Limits.Attrs is not empty.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -25,14 +26,14 @@ func scaleScenarios() []scenario {
 func checkRandomContents(t *testing.T, _ Harness, z *zone) {
 	random := rand.New(rand.NewPCG(1, 1))
 	const rounds = 12
-	for range rounds {
+	for range sampletest.Size(rounds) {
 		z.syncTo(t, randomRecords(random)...)
 	}
 }
 
 func checkManyNames(t *testing.T, h Harness, z *zone) {
 	const defaultNames = 2000
-	n := cmp.Or(h.Names, defaultNames)
+	n := cmp.Or(h.Names, sampletest.Size(defaultNames))
 	z.syncTo(t, hosts(n, 1)...)
 	z.syncTo(t, hosts(n, 2)...)
 	z.syncTo(t, hosts(n/2, 2)...)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/clouddns/clouddnstest"
 )
@@ -36,7 +37,7 @@ func TestChaos(t *testing.T) {
 				l.IndexedMessage = seed == 1
 			})
 			z := &chaos{random: rand.New(rand.NewPCG(seed, 7)), server: s, b: openBackend(t, c)}
-			for range 12 {
+			for range sampletest.Size(12) {
 				z.round(t)
 			}
 		})

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
@@ -84,7 +85,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 
 		random := rand.New(rand.NewPCG(1, 2))
 		const changes = 2000
-		for i := range changes {
+		for i := range sampletest.Size(changes) {
 			time.Sleep(time.Duration(random.ExpFloat64() * float64(40*time.Second)))
 			host := fmt.Sprintf("h%d.example.org", random.IntN(20))
 			address := fmt.Sprintf("10.0.%d.%d", i/250, i%250+1) // another one for each change

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/program/election"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
@@ -177,7 +178,7 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 		pods := []*pod{zone.startPod(leases, podNames[0], external), zone.startPod(leases, podNames[1], external)}
 		time.Sleep(time.Minute)
 
-		for round := range 1000 {
+		for round := range sampletest.Size(1000) {
 			changeNames := func() { zone.changeRandomNames(round, external, others) }
 			changeNames()
 

@@ -7,7 +7,7 @@
 // files intent*_test.go have a third, in which nothing fails, and each change has to arrive in time. The files pods*_test.go compare the
 // local name servers of several pods.
 //
-//	go test ./webhook/internal/simulation                              the histories of make test
+//	go test ./webhook/internal/simulation                              the histories of make test FULL=1
 //	go test ./webhook/internal/simulation -first=5000 -histories=100   the histories of other seeds
 //	go test ./webhook/internal/simulation -first=5042 -histories=1 -trace   one history, with the webhook's log and all changes of zones
 //

@@ -12,11 +12,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sampletest"
 )
 
 var (
 	firstSeed = flag.Uint64("first", 1, "seed of the first history")
-	histories = flag.Uint64("histories", 0, "number of histories of each kind; 0: as in make test")
+	histories = flag.Uint64("histories", 0, "number of histories of each kind; 0: the default of that kind")
 	failures  = flag.Int("failures", 1, "number of failing histories after which the simulation stops")
 	noShrink  = flag.Bool("quick", false, "do not shrink failing histories")
 	only      = flag.String("property", "", "report only the violations of this property")
@@ -26,28 +28,28 @@ var (
 )
 
 func TestRandomHistoriesKeepAllProperties(t *testing.T) {
-	runSeeds(t, cmp.Or(*histories, defaultHistories), generate, simulate)
+	runSeeds(t, defaultHistories, generate, simulate)
 }
 
 func TestRandomFleetsKeepAllProperties(t *testing.T) {
 	const defaultFleets = defaultHistories / 5
-	runSeeds(t, cmp.Or(*histories, defaultFleets), generateFleet, simulateFleet)
+	runSeeds(t, defaultFleets, generateFleet, simulateFleet)
 }
 
 func TestRandomIntendedChangesArrive(t *testing.T) {
 	const defaultIntents = defaultHistories / 8
-	runSeeds(t, cmp.Or(*histories, defaultIntents), generateIntents, simulateIntents)
+	runSeeds(t, defaultIntents, generateIntents, simulateIntents)
 }
 
 func TestRandomPodsGiveTheSameAnswers(t *testing.T) {
 	const defaultPods = defaultHistories / 20
-	runSeeds(t, cmp.Or(*histories, defaultPods), generatePods, simulatePods)
+	runSeeds(t, defaultPods, generatePods, simulatePods)
 }
 
 // runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them. With -results, it only
 // stores the results.
 func runSeeds[T any, H anyHistory[T]](
-	t *testing.T, count uint64, generate func(seed uint64) H, simulate func(*testing.T, H, *slog.Logger) []violation,
+	t *testing.T, defaultCount uint64, generate func(seed uint64) H, simulate func(*testing.T, H, *slog.Logger) []violation,
 ) {
 	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
@@ -56,6 +58,7 @@ func runSeeds[T any, H anyHistory[T]](
 	previousProcs := runtime.GOMAXPROCS(1) // the goroutines mostly wait for each other
 	defer runtime.GOMAXPROCS(previousProcs)
 	silent := slog.New(slog.DiscardHandler)
+	count := cmp.Or(*histories, sampletest.Size(defaultCount))
 	reported := 0
 
 	for seed := *firstSeed; seed < *firstSeed+count && reported < *failures; seed++ {

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
@@ -135,7 +136,7 @@ func TestChangedRecordsStayAfterOthersWereDeleted(t *testing.T) {
 		}
 	}
 
-	for range 200 { // each round has another order of map iteration
+	for range sampletest.Size(200) { // each round has another order of map iteration
 		c, err := NewStore(nil, "home").Open(t.Context(), dnsZone("first"))
 		if err != nil {
 			t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/server"
@@ -29,7 +30,7 @@ const priceOfCache = time.Minute
 
 func TestRandomChangesArriveDespiteCaches(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	for seed := *firstSeed; seed < *firstSeed+*histories; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+sampletest.Size(*histories); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			h := generate(seed)
 			if found := violationsOf(t, h); len(found) > 0 {

@@ -27,7 +27,7 @@ func TestOneRejectedRecordWithTheExamples(t *testing.T) {
 func testRejectedRecord(t *testing.T, v values) {
 	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
-	for name, newCloud := range clouds() {
+	for name, newCloud := range sampleOf(t, clouds()) {
 		t.Run(name, func(t *testing.T) {
 			var r result
 			c := newCloud(t, withRateLimit)

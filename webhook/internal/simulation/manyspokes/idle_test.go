@@ -26,7 +26,7 @@ func TestAnIdleSpokeWithLastingObstacles(t *testing.T) { idleSpoke{obstacles: 3}
 func (s idleSpoke) test(t *testing.T) {
 	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
-	for name, newService := range services() {
+	for name, newService := range sampleOf(t, services()) {
 		t.Run(name, func(t *testing.T) {
 			var r result
 			c := newService(t, withRateLimit)

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 )
@@ -53,7 +54,7 @@ func TestSpokesWithLongCaches(t *testing.T) { testSpokes(t, withLongCaches, 50) 
 func testSpokes(t *testing.T, v values, percent int) {
 	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
-	for name, newCloud := range clouds() {
+	for name, newCloud := range sampleOf(t, clouds()) {
 		t.Run(name, func(t *testing.T) {
 			var r result
 			w := newWorkload()
@@ -175,6 +176,16 @@ func (w workload) requireHosts(t *testing.T, c *cloud) {
 			t.Errorf("the %d hosts of the %s zone differ from the %d of the objects", len(got), kind, len(hosts))
 		}
 	}
+}
+
+// sampleOf returns the services with which a test is combined: all, or with -short one, which depends on the test's name.
+func sampleOf[T any](t *testing.T, all map[string]T) map[string]T {
+	sorted, sample := slices.Sorted(maps.Keys(all)), map[string]T{}
+	for i := range sampletest.Size(len(sorted)) {
+		name := sorted[(len(t.Name())+i)%len(sorted)]
+		sample[name] = all[name]
+	}
+	return sample
 }
 
 func mustSucceed(err error) {

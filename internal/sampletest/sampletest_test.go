@@ -1,0 +1,34 @@
+package sampletest_test
+
+import (
+	"flag"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/spokedns/spokedns/internal/sampletest"
+)
+
+func TestOnlyShortRunsHaveFewerCases(t *testing.T) {
+	setShort := func(isShort bool) {
+		if err := flag.Set("test.short", strconv.FormatBool(isShort)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	defer setShort(testing.Short())
+	twelve := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}
+	for _, row := range []struct {
+		isShort     bool
+		cases, want []int
+	}{
+		{false, twelve, twelve},
+		{true, twelve, []int{0, 6}},
+		{true, []int{7}, []int{7}},
+		{true, nil, nil},
+	} {
+		setShort(row.isShort)
+		if got := sampletest.Of(row.cases); !slices.Equal(got, row.want) {
+			t.Errorf("with -short=%t, the sample of %v is %v, want %v", row.isShort, row.cases, got, row.want)
+		}
+	}
+}
