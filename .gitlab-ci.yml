@@ -14,7 +14,7 @@ variables:
 test:
   rules: [{if: $CI_COMMIT_TAG != null || $CI_PIPELINE_SOURCE != "schedule"}]
   timeout: 3 hours
-  script: [make test check]
+  script: [make test check FULL=1]
 
 site:
   image: "node:22-bookworm"
@@ -36,7 +36,7 @@ nightly:
         mkdir /sys/fs/cgroup/job
         for pid in $(cat /sys/fs/cgroup/cgroup.procs); do echo "$pid" >/sys/fs/cgroup/job/cgroup.procs || true; done
       fi
-    - make --keep-going $TARGETS
+    - make --keep-going $TARGETS FULL=1
 
 release:
   extends: .privileged

@@ -56,12 +56,16 @@ select = '$(or $(shell e2e/scripts/select-tests '$(1)' $(2)),$(error target $@ s
 # $(call areas,e2e,Test) is the folders of AREA below e2e, or all that have tests. It stops make if one of them has no such function.
 areas = $(or $(shell e2e/scripts/select-areas $(1) $(2) $(AREA)),$(error target $@ selects no test))
 
+# `make help` shows these targets first.
+EVERYDAY := demo test build generate fmt check e2e
+
 .PHONY: help
 help: ## Show this list
 	@echo "spokedns: DNS for Kubernetes behind hubs, firewalls and changing addresses"
-	@echo
-	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-12s %s\n", $$1, $$2} /^## /{printf "%22s%s\n", "", substr($$0, 4)}' \
-	  $(MAKEFILE_LIST)
+	@awk -F':.*## ' -v everyday=' $(EVERYDAY) ' ' \
+	  /^[a-z0-9-]+:.*## / {isFirst = index(everyday, " " $$1 " ") > 0; list[isFirst] = list[isFirst] sprintf("  make %-15s %s\n", $$1, $$2)} \
+	  /^## / {list[isFirst] = list[isFirst] sprintf("%25s%s\n", "", substr($$0, 4))} \
+	  END {printf "\nEveryday targets:\n%s\nOther targets:\n%s", list[1], list[0]}' $(MAKEFILE_LIST)
 
 .PHONY: demo
 demo: ## Show the DNS answers of each view, and follow changes
@@ -87,16 +91,20 @@ endif
 	@exec bin/demo $(if $(WAN),-wan) $(if $(FLEET),-fleet) $(if $(ZONES),-zones) $(if $(CLUSTER),-cluster) $(if $(ONCE),-once)
 endif
 
+# With -short, every test runs, but with fewer random and generated cases. Only `make test` sets that flag.
+SHORT :=
+
 .PHONY: test test-all
-test: server-packages build ## Run the unit tests, the conformance tests and the demo (takes minutes)
-	@$(MAKE) -j 2 -o server-packages unit conformance
+test: server-packages build ## Run the unit tests, the conformance tests and the demo, with a sample of the generated cases
+## FULL=1: with as many cases as in .ci/run
+	@$(MAKE) -j 2 -o server-packages unit conformance SHORT=$(if $(FULL),,-short)
 	@$(MAKE) demo ONCE=1
 	$(call elapsed,tests have passed)
 
 # The nightly jobs divide these targets among themselves, because a job may take only three hours.
 ALL_TESTS := test check journeys upgrade e2e procedures oldest demos race
 test-all: ## Run everything of .ci/run and all suites, also after one has failed (takes hours; needs root)
-	@$(MAKE) --keep-going $(ALL_TESTS)
+	@$(MAKE) --keep-going $(ALL_TESTS) FULL=1
 	$(call elapsed,all suites have passed)
 
 .PHONY: build
@@ -104,9 +112,14 @@ build: $(PROGRAMS:%=bin/%) ## Build the programs into bin/
 
 # With GOGC=400, the compiler needs a sixth less time for large packages, and at most 700 MB.
 .PHONY: $(PROGRAMS:%=bin/%)
-$(PROGRAMS:%=bin/%): bin/%:
+$(PROGRAMS:%=bin/%): bin/%: | build-notice
 	$(call heading,build $* $(VERSION))
 	@GOGC=400 go build -ldflags '$(LDFLAGS)' -o $@ ./$*
+
+.PHONY: build-notice
+build-notice:
+	@[ -d bin ] || printf '%s\n' 'The first build downloads Go and the modules, and compiles the clients of Kubernetes and of the clouds.' \
+	  'That takes about five minutes on two cores, mostly without output. Later builds only compile what has changed.'
 
 PREFIX ?= $(HOME)/.local
 .PHONY: install
@@ -134,7 +147,7 @@ PARALLEL := -p $$(($$(nproc) + 1))
 
 # The slowest packages come first, so that no core is idle at the end.
 UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller ./webhook/backend/route53 ./ipcontroller ./webhook \
-         ./webhook/backend/... ./webhook/internal/simulation ./webhook/internal/server ./...
+         ./webhook/internal/simulation/... ./webhook/backend/... ./webhook/internal/server ./...
 
 # The cache of test results does not notice another seed.
 UNCACHED := $(if $(filter-out 1,$(RAPID_SEED)),-count=1)
@@ -142,7 +155,8 @@ UNCACHED := $(if $(filter-out 1,$(RAPID_SEED)),-count=1)
 .PHONY: unit race
 unit: ## Run the unit, property and fuzz-corpus tests
 	$(call heading,unit tests)
-	@GOGC=400 go test -vet=off -timeout 30m -p $$(($$(nproc) + 3)) $(UNCACHED) $(UNITS)
+	@echo '    The slowest packages come first. Go compiles their tests without output, which takes minutes the first time.'
+	@GOGC=400 go test -vet=off -timeout 30m -p $$(($$(nproc) + 3)) $(SHORT) $(UNCACHED) $(UNITS)
 
 race: ## Run the unit tests with the race detector, and a fifth of the random cases (AREA=webhook/view: only those below this folder)
 	$(call heading,unit tests with the race detector)
@@ -153,7 +167,7 @@ race: ## Run the unit tests with the race detector, and a fifth of the random ca
 .PHONY: conformance
 conformance: server-packages ## Run the backend conformance tests on Debian's BIND, Knot and PowerDNS
 	$(call heading,conformance tests)
-	@cd e2e && GOGC=400 go test -vet=off -count=1 backends/rfc2136_test.go
+	@cd e2e && GOGC=400 go test -vet=off -count=1 $(SHORT) backends/rfc2136_test.go
 
 # The servers that the tests start keep their own GOGC.
 E2E := cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags='-s -w' -count=1 -timeout 45m

@@ -17,4 +17,4 @@ jobs:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {fetch-depth: 0}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make --keep-going ${{ matrix.targets }}
+      - run: make --keep-going ${{ matrix.targets }} FULL=1

@@ -33,6 +33,21 @@ func TestNightlyJobsRunAllSuites(t *testing.T) {
 	}
 }
 
+// Without FULL=1, `make test` runs only a sample of the generated cases.
+func TestPipelinesRunAllCases(t *testing.T) {
+	runsTests := regexp.MustCompile(`(?m)^[^#\n]*(make test|make --keep-going|\$\(ALL_TESTS\)).*`)
+	for _, file := range []string{".ci/run", ".github/workflows/test.yaml", ".github/workflows/nightly.yaml", ".gitlab-ci.yml", "Makefile"} {
+		content, err := os.ReadFile(filepath.Join("..", "..", file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		commands := runsTests.FindAllString(string(content), -1)
+		if len(commands) == 0 || slices.ContainsFunc(commands, func(command string) bool { return !strings.Contains(command, "FULL=1") }) {
+			t.Errorf("%s runs the tests with %q, want FULL=1 in each command", file, commands)
+		}
+	}
+}
+
 func TestAreasAreTheFoldersWithTests(t *testing.T) {
 	script, err := filepath.Abs(filepath.Join("..", "scripts", "select-areas"))
 	if err != nil {
