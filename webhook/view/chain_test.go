@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 	"sigs.k8s.io/external-dns/registry/txt"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
@@ -171,10 +172,17 @@ func (c *chained) held() string {
 	return fmt.Sprint(counts)
 }
 
-// manyNames returns 1,000 names in two zones, with a property from a misspelt annotation.
+func numberOfManyNames() int { return sampletest.Size(1000) }
+
+// allHeld returns what held reports if all of manyNames have an address.
+func allHeld(address string) string {
+	return fmt.Sprintf("map[%s:%[2]d owner:%[2]d]", address, numberOfManyNames())
+}
+
+// manyNames returns names in two zones, with a property from a misspelt annotation.
 func manyNames(typ string, targets ...string) (all eps) {
 	topLevelDomains := []string{"org", "net"}
-	for i := range 1000 {
+	for i := range numberOfManyNames() {
 		e := endpoint.NewEndpoint(fmt.Sprintf("h%03d.example.%s", i, topLevelDomains[i%2]), typ, targets...)
 		all = append(all, e.WithProviderSpecific("webhook/tll", "60"))
 	}
@@ -194,7 +202,7 @@ func TestViewsShareAProvider(t *testing.T) {
 		c := startChained(t, peer, defaultChainTimeout,
 			policy.View{Name: "org", Zones: []string{"example.org"}}, policy.View{Name: "net", Zones: []string{"example.net"}})
 		c.settle("publish", manyNames("A", "203.0.113.1"))
-		if got, want := c.held(), "map[203.0.113.1:1000 owner:1000]"; got != want {
+		if got, want := c.held(), allHeld("203.0.113.1"); got != want {
 			t.Errorf("the provider has %s, want %s", got, want)
 		}
 	})

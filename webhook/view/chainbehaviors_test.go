@@ -5,6 +5,7 @@
 package view_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -39,10 +41,11 @@ func proxied(p *chaintest.Peer) {
 	storeAsProxied(p)
 }
 
-// With each behavior of real providers, 1,000 names are published, changed and deleted, and no record is written twice.
+// With each behavior of real providers, many names are published, changed and deleted, and no record is written twice.
 func TestBehaviorsOfProviders(t *testing.T) {
 	t.Parallel()
-	const slow, limit = 100 * time.Millisecond, 301 // an odd limit separates a record from its ownership record
+	const slow = 100 * time.Millisecond
+	limit := sampletest.Size(300) + 1 // an odd limit separates a record from its ownership record
 	for name, behavior := range map[string]func(*chaintest.Peer){
 		"slow":                       func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 10*time.Second },
 		"slow, stops on disconnect":  func(p *chaintest.Peer) { p.ChangeTime, p.StopsOnDisconnect = slow, true },
@@ -81,8 +84,8 @@ func TestBehaviorsOfProviders(t *testing.T) {
 					wanted eps
 					held   string
 				}{
-					{"publish", manyNames("A", "203.0.113.1", "203.0.113.9"), "map[203.0.113.1:1000 owner:1000]"},
-					{"change", manyNames("A", "203.0.113.2", "203.0.113.9"), "map[203.0.113.2:1000 owner:1000]"},
+					{"publish", manyNames("A", "203.0.113.1", "203.0.113.9"), allHeld("203.0.113.1")},
+					{"change", manyNames("A", "203.0.113.2", "203.0.113.9"), allHeld("203.0.113.2")},
 					{"delete", nil, "map[]"},
 				} {
 					c.settle(step.name, step.wanted)
@@ -99,7 +102,8 @@ func TestBehaviorsOfProviders(t *testing.T) {
 // Invalid records do not affect the others, whatever a provider does after an error, and their names keep the old address.
 func TestInvalidRecordsBehindProviders(t *testing.T) {
 	t.Parallel()
-	invalid := []string{"h007.example.net", "h500.example.org"}
+	names := numberOfManyNames()
+	invalid := []string{"h007.example.net", fmt.Sprintf("h%03d.example.org", names/2)}
 	for name, behavior := range map[string]func(*chaintest.Peer){
 		"stops":                func(p *chaintest.Peer) { p.NeedsListing = true },
 		"all or nothing":       func(p *chaintest.Peer) { p.NeedsListing, p.AllOrNothing = true, true },
@@ -125,7 +129,7 @@ func TestInvalidRecordsBehindProviders(t *testing.T) {
 				c.settle("publish", manyNames("A", "203.0.113.1"))
 				c.settle("change", manyNames("A", "203.0.113.2"), invalid...)
 				time.Sleep(time.Minute)
-				if got, want := c.held(), "map[203.0.113.1:2 203.0.113.2:998 owner:1000]"; got != want {
+				if got, want := c.held(), fmt.Sprintf("map[203.0.113.1:2 203.0.113.2:%d owner:%d]", names-2, names); got != want {
 					t.Errorf("the provider has %s, want %s", got, want)
 				}
 				if n := c.Explain(invalid[0])[0]; n.State != view.Failed {
