@@ -334,6 +334,14 @@ new-seeds: ## Run the property tests, simulate, edits and compare with new rando
 	  $(MAKE) --keep-going unit simulate simulate-pods simulate-caches edits compare \
 	    RAPID_SEED=$$seed SEED=$$seed HISTORIES=$(HISTORIES) SCENARIOS=$(SCENARIOS)
 
+MUTANTS   ?= 100
+DECISIONS := $(addprefix webhook/,policy internal/decision internal/publishing/deletion internal/publishing/zones ownership) \
+             zonecontroller/content
+.PHONY: mutants
+mutants: ## Count how many of MUTANTS small mistakes in decisions their package's tests notice (SEED=n; AREA=webhook/policy)
+	@e2e/scripts/install-packages jq:jq
+	@GOGC=400 e2e/scripts/mutate $(or $(SEED),$$RANDOM) $(MUTANTS) $(or $(AREA),$(DECISIONS))
+
 # A pipeline keeps no files, so the input of a failure is printed.
 FUZZTIME ?= 30s
 .PHONY: fuzz
