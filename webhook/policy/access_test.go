@@ -257,3 +257,25 @@ func TestRecordObjectTakesPrecedence(t *testing.T) {
 		t.Errorf("the refused namespaces are %q, want a", got)
 	}
 }
+
+func TestWhoOwnsTheBaseHostOfAName(t *testing.T) {
+	const rival = "; crd/b/x {hosts: [_dmarc.HOST]}"
+	for _, s := range []situation{
+		{config: "names: {exclusive: true}", objects: "ingress/a/x 10.0.0.1", says: "belongs to the owner of www.example.org"},
+		{
+			config: "names: {exclusive: true}", objects: "crd/a/x {hosts: [_dmarc.HOST, HOST]}",
+			says: "_dmarc.www.example.org belongs to namespace a",
+		},
+		{config: "names: {exclusive: true}, externalDNSFilters: {namespaces: [b]}", objects: "ingress/a/x 10.0.0.1", says: "keep"},
+		{
+			config:  "names: {exclusive: true, allow: [{namespaceLabels: {a: b}, hosts: ['*']}, {namespaces: [b], hosts: ['*']}]}",
+			objects: "ingress/a/x 10.0.0.1", says: "held: crd/b/x: the labels of namespace a",
+		},
+	} {
+		s.objects += rival
+		r, err := s.parts(t).Adjust(eps(ep("_dmarc.www.example.org TXT hello", from("crd/b/x"))), nil)
+		if got := fmt.Sprint(r.Decisions); err != nil || !strings.Contains(got, s.says) {
+			t.Errorf("%s with %s: got %s, %v, want %q", s.objects, s.config, got, err, s.says)
+		}
+	}
+}

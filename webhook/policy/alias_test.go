@@ -78,3 +78,16 @@ func TestAliasOfUnreadableObject(t *testing.T) {
 		t.Errorf("got %v and the endpoints %v, want the name to be held", r.Decisions, r.Endpoints)
 	}
 }
+
+func TestOnlyItsOwnAddressesShowWhetherAnObjectHasAnAlias(t *testing.T) {
+	checkRecords(t, map[string]situation{
+		"a dropped object has an address": {
+			rules: dropB + ", {action: rewrite, target: hub, keepAliases: true}", objects: "crd/a/x shop.test; ingress/b/x 10.0.0.2",
+			reported: "crd/a/x shop.test; ingress/b/x 10.0.0.2", want: "crd/a/x shop.test",
+		},
+		"it only has a TXT record": {
+			rules: "{action: rewrite, target: hub, keepAliases: true}", objects: "crd/a/x {beside: [HOST], others: {HOST: [TXT hello]}}",
+			reported: "crd/a/x hello", want: "crd/a/x hello", says: "rewrite to hub",
+		},
+	})
+}

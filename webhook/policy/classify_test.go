@@ -37,3 +37,10 @@ func TestAnInvalidObjectKeepsItsRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInvalidObjectKeepsARecordThatNamesNoObject(t *testing.T) {
+	record := retention.NewRecord("public", wwwHost, "SRV", "", []string{"0 5 443 old.example.org"}, "", true)
+	if got := (situation{objects: "crd/a/x {others: {HOST: [SRV wrong]}}"}).parts(t).Review(&record, nil); got.Cause != retention.Held {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -129,3 +129,68 @@ func TestARouteWithoutItsGatewayKeepsAnExclusiveName(t *testing.T) {
 	}
 	same(t, adjust(t, exclusive(oneView()), facts, ep(wwwHost+" A 10.0.0.2", from("ingress/b/www"))).Endpoints, nil)
 }
+
+func TestWhichGatewaysGiveARouteItsAddresses(t *testing.T) {
+	checkRecords(t, map[string]situation{
+		"a label selects one": {
+			rules: "{match: {gatewayLabelFilter: dns}, action: keep}, {action: drop}", objects: onTwoGateways + "}",
+			reported: "httproute/a/x 10.0.0.1 10.0.0.2", want: "httproute/a/x 10.0.0.1",
+		},
+		"the name and the class select different ones": {
+			rules:   "{match: {gateways: [net/edge], gatewayClasses: [lan]}, action: keep}, {action: drop}",
+			objects: onTwoGateways + ", gatewayClasses: [lan]}", reported: "httproute/a/x 10.0.0.1 10.0.0.2", says: "drop by rule 2",
+		},
+		"a Gateway without a class matches no class": {
+			rules: "{match: {gatewayClasses: ['*']}, action: keep}", objects: onTwoGateways + "}",
+			reported: "httproute/a/x 10.0.0.1 10.0.0.2", want: "httproute/a/x 10.0.0.2",
+		},
+		"the namespace differs": {
+			rules: "{match: {gateways: [other/edge]}, action: keep}, {action: drop}", objects: onTwoGateways + "}",
+			reported: "httproute/a/x 10.0.0.1 10.0.0.2", says: "drop by rule 2",
+		},
+		"an annotation replaces their addresses": {
+			rules: onlyEdge, objects: onTwoGateways + ", annotations: {hub-dns-operator.io/target-hostname: 10.0.0.9}}",
+			reported: "httproute/a/x 10.0.0.1 10.0.0.2", want: "httproute/a/x 10.0.0.9",
+		},
+		"an annotation translates the selected address": {
+			rules: onlyEdge, config: "targets: {nat: {nat: {10.0.0.0/24: 192.0.2.0/24}}}",
+			objects: onTwoGateways + ", annotations: {DNS/webhook-target: nat}}", reported: "httproute/a/x 10.0.0.1 10.0.0.2",
+			want: "httproute/a/x 192.0.2.1",
+		},
+		"external-dns only reports the other one": {
+			rules: onlyEdge, objects: onTwoGateways + "}", reported: "httproute/a/x 10.0.0.2", says: "reports no address of the Gateways",
+		},
+		"the selected one does not exist": {
+			rules: onlyEdge, objects: "httproute/a/x 10.0.0.1 {parents: [{namespace: net, name: edge, missing: true}]}",
+			reported: "httproute/a/x 10.0.0.1", says: "held: httproute/a/x: its Gateway net/edge does not exist",
+		},
+		"a refused route waits for none": {
+			rules: onlyEdge, config: "names: {allow: []}",
+			objects: "httproute/a/x 10.0.0.1 {parents: [{namespace: net, name: edge, missing: true}]}", reported: "httproute/a/x 10.0.0.1",
+			says: "drop, not allowed, for",
+		},
+		"a dropped route waits for none": {
+			rules: dropB, objects: "httproute/b/x 10.0.0.1 {parents: [{namespace: net, name: edge, missing: true}]}",
+			reported: "httproute/b/x 10.0.0.1", says: "drop by rule 1",
+		},
+		"a missing Gateway may select other IPv6 addresses": {
+			rules:   "{match: {gateways: [net/edge]}, action: rewrite, target: hub, keepIPv6: true}," + keepingIPv6,
+			objects: "httproute/a/x 10.0.0.1 {parents: [{namespace: net, name: edge, missing: true}]}", reported: "httproute/a/x 10.0.0.1",
+			says: "hold",
+		},
+		"a missing Gateway has the same target": {
+			rules:   "{match: {gateways: [net/edge]}, action: rewrite, target: hub}," + allToHub,
+			objects: "httproute/a/x 10.0.0.1 {parents: [{namespace: net, name: edge, missing: true}]}", reported: "httproute/a/x 10.0.0.1",
+			want: "httproute/a/x 203.0.113.10",
+		},
+		"a Gateway has the same name in another namespace": {
+			rules:    onlyEdge,
+			objects:  "httproute/a/x 10.0.0.1 {gateways: [{namespace: a, name: edge}], parents: [{namespace: net, name: edge, missing: true}]}",
+			reported: "httproute/a/x 10.0.0.1", says: "net/edge does not exist",
+		},
+	})
+}
+
+// onTwoGateways is an object of a situation, without its closing brace.
+const onTwoGateways = "httproute/a/x 10.0.0.1 10.0.0.2 {gateways: [{namespace: net, name: edge, labels: {dns: a}, targets: [10.0.0.1]}, " +
+	"{namespace: net, name: lan, class: lan, targets: [10.0.0.2]}]"

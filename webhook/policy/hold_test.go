@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -238,4 +239,34 @@ func TestUnreadObjectIsOnlyHeldByRulesThatCanMatch(t *testing.T) {
 			t.Errorf("%s, %+v: got the warnings %v", c.source, c.match, got)
 		}
 	}
+}
+
+func TestWhichDecisionsNeedTheExistingRecords(t *testing.T) {
+	checked := func(addresses string) string {
+		return "targets: {hub: {static: [" + addresses + "], check: {tcp: 1, every: 1s, failures: 1}}}"
+	}
+	facts := policy.Facts{Check: func(string, string, time.Duration) (policy.Health, error) { return policy.HealthUp, nil }}
+	for _, c := range []struct {
+		rules, config, reported string
+		fails                   bool
+	}{
+		{"{match: {labelFilter: dns}, action: drop}", "", "www.example.org TXT hello", true},
+		{allToHub, checked("192.0.2.1, 192.0.2.2"), "www.example.org A 10.0.0.1", true},
+		{allToHub, checked("'fd00::1', 'fd00::2'"), "www.example.org A 10.0.0.1", true},
+		{evenWithout, "names: {exclusive: true}", "_dmarc.example.org TXT hello", false},
+	} {
+		p := compiled(t, situation{rules: c.rules, config: c.config}.configuration(t))
+		_, err := p.Adjust(eps(ep(c.reported, from("crd/a/x"))), facts)
+		if errors.As(err, new(*policy.UnpublishedError)) != c.fails {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestTheRewriteOfAPendingHostIsNotHeld(t *testing.T) {
+	pending := policy.Facts{Pending: func(string) (string, bool) { return "it waits", false }}
+	checkRecords(t, map[string]situation{
+		"kept":      {facts: pending, reported: "node/a 10.0.0.1", want: "node/a 10.0.0.1", says: "held: it waits"},
+		"rewritten": {facts: pending, rules: keepingIPv6, reported: "node/a 2001:db8::1", want: "node/a 203.0.113.10", omits: "it waits"},
+	})
 }

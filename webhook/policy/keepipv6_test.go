@@ -48,3 +48,17 @@ func TestMatchWildcard(t *testing.T) {
 		same(t, r.Endpoints, eps(ep(want+" A 10.0.0.1")))
 	}
 }
+
+func TestWhoseIPv6AddressesAreKept(t *testing.T) {
+	checkRecords(t, map[string]situation{
+		"those of nodes beside a TXT record": {
+			rules: dropB + "," + keepingIPv6, objects: "service/a/x; crd/b/x {beside: [HOST], others: {HOST: [TXT hello]}}",
+			reported: "service/a/x 2001:db8::1", want: "service/a/x 203.0.113.10; service/a/x 2001:db8::1",
+		},
+		"not those of an undecided object": {
+			rules:    "{match: {ingressClasses: [wan]}, action: rewrite, target: hub, keepIPv6: true}",
+			objects:  "ingress/a/x 10.0.0.1 {ingressClass: wan}; ingress/b/x 2001:db8::2 {unknown: forbidden}",
+			reported: "ingress/a/x 10.0.0.1; ingress/b/x 2001:db8::2", want: "ingress/a/x 203.0.113.10",
+		},
+	})
+}

@@ -93,3 +93,46 @@ func TestHoldersLastAsLongAsTheContest(t *testing.T) {
 		t.Errorf("got %d holders and %q; want as many as fit into a Lease, including the earlier one", len(got), got[localHost])
 	}
 }
+
+func TestOnlyALocalViewOmitsTheWildcardOfACertificate(t *testing.T) {
+	s := situation{
+		otherView: internalView, objects: "ingress/a/x 10.0.0.1 {hosts: ['*.example.org'], onlyInTLS: ['*.example.org']}",
+		facts: policy.Facts{Local: func(view string) bool { return view == "internal" }},
+	}
+	const want = "[public *.example.org: keep, no rule matches, for ingress/a/x " +
+		"internal *.example.org: drop, the wildcard is only under tls or in a listener, for ingress/a/x]"
+	r, err := s.parts(t).Adjust(eps(ep("*.example.org A 10.0.0.1", from("ingress/a/x"))), nil)
+	if got := fmt.Sprint(r.Decisions); err != nil || got != want {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestOnlyALocalViewForgetsTheAddressOfADeletedTarget(t *testing.T) {
+	following := func(isLocal, isGone bool, want string) situation {
+		last := policy.ObjectAddresses{Values: []string{"192.0.2.1"}, IsGone: isGone}
+		return situation{
+			rules: allToHub, config: "targets: {hub: {service: {namespace: a, name: x}}}", reported: "node/a 10.0.0.1", want: want,
+			facts: policy.Facts{Local: func(string) bool { return isLocal }, Addresses: func(string) policy.ObjectAddresses { return last }},
+		}
+	}
+	checkRecords(t, map[string]situation{
+		"it is deleted":         following(true, true, ""),
+		"it exists":             following(true, false, "node/a 192.0.2.1"),
+		"the view is not local": following(false, true, "node/a 192.0.2.1"),
+	})
+}
+
+func TestWhichHoldersAreRemembered(t *testing.T) {
+	for _, s := range []situation{
+		{objects: "ingress/a/x; ingress/b/x", want: "a"},
+		{objects: "ingress/a/x; ingress/a/y"},
+		{objects: "ingress/b/x; ingress/c/x"},
+		{unreadable: "ingress", want: "a"},
+	} {
+		s.config = "names: {exclusive: true}"
+		s.facts = policy.Facts{Local: allViewsAreLocal, Holders: policy.Holders{wwwHost: "a", "outside.test": "a"}}
+		if got := s.parts(t).Holders(nil); got[wwwHost] != s.want || got["outside.test"] != "" {
+			t.Errorf("%s: got %v, want %q", s.objects+s.unreadable, got, s.want)
+		}
+	}
+}

@@ -62,3 +62,75 @@ func TestANewObjectHasNotLostAnAddress(t *testing.T) {
 	reported := ep(shop+" A 198.51.100.2", from("ingress/a/www"))
 	same(t, adjust(t, c, facts, reported).Endpoints, eps(reported))
 }
+
+func TestWhichRulesCanExplainTheRecordOfALostAddress(t *testing.T) {
+	checkRecords(t, map[string]situation{
+		"a rule for other objects comes first": {
+			rules: dropB + "," + privateToHub + ", {action: drop}", objects: "ingress/a/x {pending: true}",
+			published: "ingress/a/x 203.0.113.10", want: "ingress/a/x 203.0.113.10",
+		},
+		"a rule for all addresses comes first": {
+			rules: "{match: {namespaces: [a]}, action: keep}," + privateToHub, objects: "ingress/a/x {pending: true}",
+			published: "ingress/a/x 203.0.113.10", says: "has no address now",
+		},
+		"the range only applies to other objects": {
+			rules:   "{match: {namespaces: [b], targetCIDRs: [10.0.0.0/8]}, action: rewrite, target: hub}",
+			objects: "ingress/a/x {pending: true}", published: "ingress/a/x 203.0.113.10", says: "has no address now",
+		},
+		"a rule for an unknown class has the range": {
+			rules:   "{match: {ingressClasses: [lan], targetCIDRs: [10.0.0.0/8]}, action: rewrite, target: hub}",
+			objects: "ingress/a/x {pending: true, unknown: forbidden}", published: "ingress/a/x 203.0.113.10",
+			want: "ingress/a/x 203.0.113.10",
+		},
+		"the record is outside the kept range": {
+			rules: "{match: {targetCIDRs: [198.51.100.0/24]}, action: keep}," + allToHub, objects: "ingress/a/x {pending: true}",
+			published: "ingress/a/x 203.0.113.9", want: "ingress/a/x 203.0.113.10",
+		},
+		"a later rule keeps all addresses": {
+			rules: privateToHub + ", {action: keep}", objects: "ingress/a/x {pending: true}", published: "ingress/a/x 203.0.113.9",
+			says: "has no address now",
+		},
+		"the current rule needs no address": {
+			rules: "{match: {targetCIDRs: [10.0.0.0/8]}, action: keep}," + evenWithout, objects: "ingress/a/x {pending: true}",
+			published: "ingress/a/x 10.0.0.1", want: "ingress/a/x 203.0.113.10",
+		},
+		"the record names the object beside a rival": {
+			rules: privateToHub, objects: "ingress/a/x {pending: true}; ingress/b/x 192.0.2.1", reported: "ingress/b/x 192.0.2.1",
+			published: "ingress/a/x 203.0.113.10", want: "ingress/a/x 203.0.113.10",
+		},
+		"the record names the rival": {
+			rules: privateToHub, objects: "ingress/a/x {pending: true}; ingress/b/x 192.0.2.1", reported: "ingress/b/x 192.0.2.1",
+			published: "ingress/b/x 203.0.113.10", want: "ingress/b/x 192.0.2.1",
+		},
+		"the rival is refused": {
+			rules: privateToHub, config: "names: {exclusive: true}", objects: "ingress/a/x {pending: true}; ingress/b/x 192.0.2.1",
+			reported: "ingress/b/x 192.0.2.1", published: "- 203.0.113.10", want: "ingress/a/x 203.0.113.10",
+		},
+		"only a TXT record exists": {
+			rules: allToHub, objects: "ingress/a/x {pending: true}", published: "ingress/a/x hello", omits: "www",
+		},
+		"a local view ignores its record": {
+			rules: allToHub, facts: policy.Facts{Local: allViewsAreLocal}, objects: "ingress/a/x {pending: true}",
+			published: "ingress/a/x 203.0.113.10", omits: "www",
+		},
+		"a dropped object without a record needs no decision": {
+			rules: dropB, objects: "ingress/b/x {pending: true}", omits: "www",
+		},
+		"a pause holds the rewritten record": {
+			rules: allToHub, objects: "ingress/a/x {pending: true, annotations: {DNS/webhook-pause: now}}",
+			published: "ingress/a/x 203.0.113.9", want: "ingress/a/x 203.0.113.9", says: "is paused",
+		},
+		"a pause leaves the own address to the caller": {
+			objects: "ingress/a/x {pending: true, annotations: {DNS/webhook-pause: now}}", published: "ingress/a/x 10.0.0.1",
+		},
+		"an undecided object is not rewritten with another one": {
+			rules:   "{match: {namespaces: [b]}, action: rewrite, target: hub}," + dropLAN,
+			objects: "ingress/a/x {pending: true, unknown: forbidden}; ingress/b/x 10.0.0.2", reported: "ingress/b/x 10.0.0.2",
+			published: "ingress/a/x 203.0.113.10", want: "ingress/b/x 203.0.113.10",
+		},
+		"a range that is dropped explains no record": {
+			rules:   dropPrivate + ", {match: {targetCIDRs: [192.0.2.0/24]}, action: keep}, {action: drop}",
+			objects: "ingress/a/x {pending: true}", published: "ingress/a/x 203.0.113.10", says: "has no address now",
+		},
+	})
+}

@@ -50,6 +50,38 @@ func TestWhatAnUnreadableKindHolds(t *testing.T) {
 			rules: evenWithout, unreadable: "ingress: " + claim.NotWanted, objects: "service/b/x 10.0.0.2", reported: "service/b/x 10.0.0.2",
 			published: "ingress/a/x 203.0.113.9", want: "service/b/x 203.0.113.10",
 		},
+		"the record is that of a readable kind": {
+			rules: evenWithout, unreadable: "httproute", objects: "service/b/x 10.0.0.2", reported: "service/b/x 10.0.0.2",
+			published: "ingress/a/x 203.0.113.10", want: "service/b/x 203.0.113.10",
+		},
+		"its object only has a TXT record": {
+			unreadable: "crd", objects: "ingress/a/x 10.0.0.1", reported: "ingress/a/x 10.0.0.1; crd/a/x hello",
+			want: "ingress/a/x 10.0.0.1; crd/a/x hello",
+		},
+		"the object of the other kind is dropped": {
+			rules: "{match: {kinds: [service]}, action: drop}", unreadable: "ingress", objects: "service/a/x 10.0.0.2",
+			reported: "ingress/a/x 10.0.0.1; service/a/x 10.0.0.2", want: "ingress/a/x 10.0.0.1",
+		},
+		"a hidden object may be rewritten": {
+			rules: "{match: {namespaces: [b]}, action: rewrite, target: hub}", unreadable: "ingress", reported: "ingress/a/x 10.0.0.1",
+			says: "hold",
+		},
+		"a hidden object cannot change a rewrite": {
+			rules: dropB + "," + allToHub, unreadable: "ingress", reported: "ingress/a/x 10.0.0.1 10.0.0.2",
+			want: "ingress/a/x 203.0.113.10",
+		},
+		"only a wildcard had an override": {
+			unreadable: "ingress",
+			before:     "ingress/a/x 10.0.0.1; ingress/b/x 10.0.0.2 {hosts: ['*.example.org'], annotations: {DNS/webhook-ttl: '5'}}",
+			reported:   "ingress/a/x 10.0.0.1", want: "ingress/a/x 10.0.0.1",
+		},
+		"a second object had an override": {
+			unreadable: "ingress", before: "ingress/a/x 10.0.0.1; ingress/b/x 10.0.0.2 {annotations: {DNS/webhook-ttl: '5'}}",
+			reported: "ingress/a/x 10.0.0.1", says: "hold",
+		},
+		"its object is new": {
+			unreadable: "ingress", before: "ingress/b/x 10.0.0.2", reported: "ingress/a/x 10.0.0.1", says: "hold",
+		},
 	})
 }
 
@@ -112,6 +144,107 @@ func TestMissingClassesAddressesAndKeys(t *testing.T) {
 			config: "names: {allow: [{namespaceLabels: {dns: public}, hosts: ['*']}]}", facts: policy.Facts{Local: allViewsAreLocal},
 			objects: front, reported: front, published: front, want: front,
 		},
+		"another name is encrypted": {
+			config: "names: {exclusive: true}", facts: policy.Facts{Encrypted: func(_, _ string) bool { return false }},
+			objects: "ingress/a/x 10.0.0.1; ingress/b/x 10.0.0.2", reported: "ingress/a/x 10.0.0.1; ingress/b/x 10.0.0.2",
+			want: "ingress/a/x 10.0.0.1",
+		},
+		"an owner without a Gateway is filtered out": {
+			config:  "names: {exclusive: true}, externalDNSFilters: {namespaces: [a]}",
+			objects: front + "; httproute/b/x {hosts: [], unserved: [HOST]}", reported: front, published: "httproute/b/x 10.0.0.9",
+			want: front,
+		},
+		"an owner without a Gateway has no grant": {
+			config:  "names: {exclusive: true, allow: [{namespaces: [a], hosts: ['*']}]}",
+			objects: front + "; httproute/b/x {hosts: [], unserved: [HOST]}", reported: front, published: "httproute/b/x 10.0.0.9",
+			want: front,
+		},
+		"the former owner only has a wildcard": {
+			config: "names: {exclusive: true}", objects: front + "; ingress/b/x 10.0.0.2 {hosts: ['*.example.org']}", reported: front,
+			published: "ingress/b/x 10.0.0.2", want: front,
+		},
+		"the grant of the oldest object is unknown": {
+			config:  "names: {exclusive: true, allow: [{namespaceLabels: {a: b}, hosts: ['*']}, {namespaces: [b], hosts: ['*']}]}",
+			objects: "ingress/a/x 10.0.0.1; ingress/b/x 10.0.0.2", reported: "ingress/a/x 10.0.0.1; ingress/b/x 10.0.0.2", says: "hold",
+			omits: "not allowed",
+		},
+		"the age of a rival is unknown": {
+			config: "names: {exclusive: true}", objects: front, reported: front + "; node/a 10.0.0.2", published: "- 10.0.0.9",
+			want: "ingress/a/x 10.0.0.9", says: "node/a may be the oldest object",
+		},
+		"the age does not matter for a published name": {
+			config: "names: {exclusive: true}", objects: front, reported: front + "; node/a 10.0.0.2", published: front, want: front,
+			says: "not allowed for node/a",
+		},
+		"a local view keeps no record for an unknown age": {
+			config: "names: {exclusive: true}", facts: policy.Facts{Local: allViewsAreLocal},
+			objects:  front + "; ingress/b/x 10.0.0.2 {created: '0001-01-01T00:00:00Z'}",
+			reported: "ingress/a/x 10.0.0.1; ingress/b/x 10.0.0.2", published: "- 10.0.0.9", says: "its age is unknown",
+		},
+		"an object with an age comes before one without": {
+			objects:  "ingress/a/x 10.0.0.1 {created: '0001-01-01T00:00:00Z'}; service/a/x 10.0.0.2",
+			reported: "ingress/a/x 10.0.0.1; service/a/x 10.0.0.2", want: "service/a/x 10.0.0.2",
+		},
+		"a refused object does not keep a record of the configuration": {
+			config: "names: {allow: []}", reported: "- 10.0.0.1", published: "config/hosts 203.0.113.10", says: "namespace (none)",
+		},
+		"a refused object does not keep a record that a rule drops": {
+			rules: dropB, config: "names: {allow: []}", objects: "ingress/b/x 10.0.0.2", reported: "ingress/b/x 10.0.0.2",
+			published: "- 10.0.0.9", says: "drop",
+		},
+		"a refused object does not keep the record of another namespace": {
+			config: "names: {allow: []}", objects: "ingress/b/x 10.0.0.2", reported: "ingress/b/x 10.0.0.2",
+			published: "ingress/a/x 10.0.0.1", says: "drop",
+		},
+		"an unreadable class is not reported as deleted": {
+			rules: dropLAN, facts: policy.Facts{LastDefaultClass: "lan"}, objects: front + " {hasDefaultClass: true, unknown: forbidden}",
+			reported: front, says: "forbidden",
+		},
+		"a future address may be dropped by an earlier rule": {
+			rules: dropPrivate + "," + dropB + "," + evenWithout, objects: "ingress/a/x {pending: true, withoutAddress: [HOST]}",
+		},
+		"only the future addresses of others are dropped": {
+			rules:   "{match: {namespaces: [b], targetCIDRs: [10.0.0.0/8]}, action: drop}," + evenWithout,
+			objects: "ingress/a/x {pending: true, withoutAddress: [HOST]}", want: "ingress/a/x 203.0.113.10",
+		},
+		"the address of a future Gateway may be dropped": {
+			rules:   "{match: {gatewayClasses: [lan], targetCIDRs: [10.0.0.0/8]}, action: drop}," + evenWithout,
+			objects: "httproute/a/x {pending: true, withoutAddress: [HOST], parents: [{namespace: net, name: edge, missing: true}]}",
+		},
+		"a local view keeps its record while the site is unknown": {
+			rules: allToHub, config: "targets: {hub: {wanIP: {}}}", facts: policy.Facts{Local: allViewsAreLocal}, objects: front,
+			reported: front, published: "ingress/a/x 203.0.113.10", want: "ingress/a/x 203.0.113.10",
+		},
+		"a rule has the type of a Service": {
+			rules:    "{match: {serviceTypes: [NodePort]}, action: drop}",
+			objects:  "service/a/x 10.0.0.1 {serviceType: LoadBalancer}; service/b/x 10.0.0.2 {serviceType: NodePort}",
+			reported: "service/a/x 10.0.0.1 10.0.0.2", want: "service/a/x 10.0.0.1",
+		},
+		"a rule needs the labels of a kind that is never read": {
+			rules: "{match: {labelFilter: dns}, action: drop}", reported: "node/a 10.0.0.1", says: "limit it with match.kinds",
+		},
+		"a rule needs the labels of a kind that can be read": {
+			rules: "{match: {labelFilter: dns}, action: drop}", reported: "httpproxy/a/x 10.0.0.1", says: "it needs the permission",
+		},
+		"node addresses equal the address of a load balancer": {
+			rules: dropPrivate, objects: "service/a/x; service/b/x 10.0.0.2", reported: "service/a/x 10.0.0.2", says: "drop by rule 1",
+		},
+		"such addresses are outside the range": {
+			rules: dropPrivate, objects: "service/a/x; service/b/x 192.0.2.1", reported: "service/a/x 192.0.2.1",
+			want: "service/a/x 192.0.2.1",
+		},
+		"an unreadable class is not reported as misspelled": {
+			rules: dropLAN, config: "names: {knownClasses: true}", objects: front + " {ingressClass: other, unknown: forbidden}",
+			reported: front, says: "held: ingress/a/x: forbidden",
+		},
+		"the zones of the view are found elsewhere": {
+			rules: allToHub, facts: policy.Facts{Covers: func(_, _ string) bool { return false }}, objects: front, reported: front,
+			want: front, omits: "www",
+		},
+		"no health check runs": {
+			rules: allToHub, config: "targets: {hub: {static: [192.0.2.1, 192.0.2.2], check: {tcp: 1, every: 1s, failures: 1}}}",
+			objects: front, reported: front, want: "ingress/a/x 192.0.2.1 192.0.2.2",
+		},
 	})
 }
 
@@ -137,6 +270,37 @@ func TestWhenExternalDNSIsBehind(t *testing.T) {
 		},
 		"an interruption does not concern an unwatched kind": {
 			facts: policy.Facts{Interrupted: "EOF"}, reported: "node/a 10.0.0.1", want: "node/a 10.0.0.1",
+		},
+		"a dropped object is not held": {
+			rules: dropB, before: "ingress/b/x 10.0.0.2", objects: "ingress/b/x 10.0.0.3", reported: "ingress/b/x 10.0.0.2",
+			published: "ingress/b/x 10.0.0.2", says: "drop by rule 1",
+		},
+		"node addresses do not explain the address of an Ingress": {
+			before: "ingress/b/x 10.0.0.2; service/a/x 10.0.0.1", objects: "service/a/x; ingress/b/x 10.0.0.3",
+			reported: "ingress/b/x 10.0.0.2", says: "it still reports 10.0.0.2",
+		},
+		"a node has the former address of its Service": {
+			before: "service/a/x 10.0.0.1", objects: "service/a/x", reported: "service/a/x 10.0.0.1", want: "service/a/x 10.0.0.1",
+		},
+		"the nodes of a deleted Service do not concern an Ingress": {
+			before: "service/b/x", objects: "ingress/a/x 10.0.0.1", reported: "ingress/a/x 10.0.0.1 10.0.0.2",
+			want: "ingress/a/x 10.0.0.1 10.0.0.2",
+		},
+		"a former address does not match a range": {
+			rules: dropPrivate, before: "ingress/a/x 10.0.0.1", objects: "ingress/a/x {pending: true}", reported: "ingress/a/x 10.0.0.1",
+			says: "it still reports 10.0.0.1",
+		},
+		"it reports a deleted object with a default target": {
+			before: "ingress/b/x 10.0.0.2", objects: "ingress/a/x 10.0.0.1", reported: "ingress/b/x 203.0.113.9",
+			says: "it still reports ingress/b/x",
+		},
+		"an interruption holds an unknown address": {
+			facts: policy.Facts{Interrupted: "EOF"}, objects: "service/a/x", reported: "service/a/x 10.0.0.1",
+			says: "reports 10.0.0.1, and the objects may have changed: EOF",
+		},
+		"an interruption does not hold a known address": {
+			facts: policy.Facts{Interrupted: "EOF"}, objects: "ingress/a/x 10.0.0.1", reported: "ingress/a/x 10.0.0.1; - 10.0.0.2",
+			want: "ingress/a/x 10.0.0.1 10.0.0.2",
 		},
 	})
 }

@@ -22,6 +22,7 @@ import (
 type situation struct {
 	// These are YAML without the outer brackets: the rules of the view public, its other fields, and the rest of the configuration.
 	rules, view, config string
+	otherView           string // These are the fields of a second view, if there is one.
 	// An object is written as "ingress/a/www 10.0.0.1 {ingressClass: lan}", with its targets and further fields of claim.Claim. The
 	// oldest one comes first. before are the objects of a moment ago.
 	before, objects string
@@ -34,6 +35,7 @@ type situation struct {
 	want  string          // These are the resulting records, for checkRecords.
 	cause retention.Cause // This is the result for checkFindings.
 	says  string          // This is a part of the explanation.
+	omits string          // This is no part of the explanation. checkFindings ignores it.
 }
 
 func elements(list string) []string {
@@ -44,6 +46,9 @@ func elements(list string) []string {
 func (s situation) configuration(t *testing.T) policy.Config {
 	t.Helper()
 	var c policy.Config
+	if s.otherView != "" {
+		s.view += "}, {" + s.otherView
+	}
 	text := "{views: [{name: public, zones: [example.org], rules: [" + s.rules + "], " + s.view + "}], " + s.config + "}"
 	if err := yaml.UnmarshalWithOptions([]byte(text), &c, yaml.Strict()); err != nil {
 		t.Fatal(err)
@@ -143,6 +148,9 @@ func checkRecords(t *testing.T, table map[string]situation) {
 		if got := strings.Join(all, "; "); got != s.want || !strings.Contains(fmt.Sprint(r.Decisions), s.says) {
 			t.Errorf("%s: got %q and %v, want %q and %q", name, got, r.Decisions, s.want, s.says)
 		}
+		if s.omits != "" && strings.Contains(fmt.Sprint(r.Decisions), s.omits) {
+			t.Errorf("%s: got %v, want it without %q", name, r.Decisions, s.omits)
+		}
 	}
 }
 
@@ -168,6 +176,8 @@ const (
 	dropB         = "{match: {namespaces: [b]}, action: drop}"
 	dropLAN       = "{match: {ingressClasses: [lan]}, action: drop}"
 	dropPrivate   = "{match: {targetCIDRs: [10.0.0.0/8]}, action: drop}"
+	privateToHub  = "{match: {targetCIDRs: [10.0.0.0/8]}, action: rewrite, target: hub}"
+	keepingIPv6   = "{action: rewrite, target: hub, keepIPv6: true}"
 	allToHub      = "{action: rewrite, target: hub}"
 	allToNAT      = "{action: rewrite, target: nat}"
 	evenWithout   = "{action: rewrite, target: hub, evenWithoutAddress: true}"
@@ -176,3 +186,6 @@ const (
 	onlyHTTPS     = "{match: {gateways: [net/edge/https]}, action: keep}, {action: drop}"
 	onlyClassWAN  = "{match: {ingressClasses: [wan]}, action: keep}, {action: drop}"
 )
+
+// internalView is a value for situation.otherView.
+const internalView = "name: internal, zones: [example.org]"

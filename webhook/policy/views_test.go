@@ -82,3 +82,60 @@ func TestSetID(t *testing.T) {
 		t.Errorf("with one view: %q, %q, %v; want every set identifier to be its own", view, orig, ok)
 	}
 }
+
+func TestWhichViewsASetIdentifierLeaves(t *testing.T) {
+	checkRecords(t, map[string]situation{
+		"it names one view": {
+			otherView: internalView, objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: internal}}",
+			reported: "ingress/a/x 10.0.0.1 #internal", want: "ingress/a/x 10.0.0.1 #internal",
+			says: "the set identifier of ingress/a/x names the only view",
+		},
+		"a DNSEndpoint names one view": {
+			otherView: internalView, objects: "crd/a/x 10.0.0.1 {setIDs: [internal], hostSetIDs: {HOST: [internal]}}",
+			reported: "crd/a/x 10.0.0.1 #internal", want: "crd/a/x 10.0.0.1 #internal", says: "names the only view",
+		},
+		"it names no view": {
+			otherView: internalView, objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: blue}}",
+			reported: "ingress/a/x 10.0.0.1 #blue", want: "ingress/a/x 10.0.0.1 #internal/blue; ingress/a/x 10.0.0.1 #public/blue",
+		},
+		"external-dns does not read the annotation": {
+			otherView: internalView, config: "externalDNSFilters: {annotationPrefixes: [" + newer + "]}",
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: internal}}", reported: "ingress/a/x 10.0.0.1",
+			want: "ingress/a/x 10.0.0.1 #internal; ingress/a/x 10.0.0.1 #public",
+		},
+		"the annotation has the older prefix": {
+			otherView: internalView, objects: "ingress/a/x 10.0.0.1 {annotations: {" + older + "set-identifier: internal}}",
+			reported: "ingress/a/x 10.0.0.1 #internal", want: "ingress/a/x 10.0.0.1 #internal", says: "names the only view",
+		},
+		"external-dns has not read it yet": {
+			otherView: internalView, config: "externalDNSFilters: {annotationPrefixes: [" + newer + "]}", before: "ingress/a/x 10.0.0.1",
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: internal}}", reported: "ingress/a/x 10.0.0.1",
+			says: "public www.example.org: drop",
+		},
+		"external-dns may never read its prefix": {
+			otherView: internalView, before: "ingress/a/x 10.0.0.1",
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: internal}}", reported: "ingress/a/x 10.0.0.1",
+			says: "public www.example.org: hold",
+		},
+		"webhook-view names the other view": {
+			otherView: internalView,
+			objects:   "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: internal, DNS/webhook-view: public}}",
+			reported:  "ingress/a/x 10.0.0.1 #internal", says: "leaves the name in no view",
+		},
+		"its object has no address": {
+			rules: evenWithout, otherView: internalView,
+			objects: "ingress/a/x {withoutAddress: [HOST], annotations: {DNS/set-identifier: public}}",
+			want:    "ingress/a/x 203.0.113.10 #public",
+		},
+		"its object is not reported": {
+			rules: "{match: {namespaces: [a]}, action: rewrite, target: hub}", otherView: internalView,
+			objects:  "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: internal}}; ingress/b/x 10.0.0.2",
+			reported: "ingress/b/x 10.0.0.2", want: "ingress/b/x 10.0.0.2 #internal; ingress/b/x 10.0.0.2 #public",
+		},
+		"a held record belongs to the other view": {
+			rules: dropLAN, otherView: internalView, objects: "ingress/a/x 10.0.0.1 {unknown: forbidden}",
+			reported: "ingress/a/x 10.0.0.1", published: "ingress/a/x 10.0.0.8 #internal; ingress/a/x 10.0.0.9 #blue",
+			want: "ingress/a/x 10.0.0.1 #internal",
+		},
+	})
+}
