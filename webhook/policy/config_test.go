@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -144,6 +145,36 @@ func TestPolicyReportsItsViewsAndTheKeysThatRulesRead(t *testing.T) {
 	for key, want := range map[string]struct{ label, annotation bool }{"team": {label: true}, "example.org/zone": {annotation: true}} {
 		if p.ReadsLabel(key) != want.label || p.ReadsAnnotation(key) != want.annotation {
 			t.Errorf("%s: read as label %v, as annotation %v", key, p.ReadsLabel(key), p.ReadsAnnotation(key))
+		}
+	}
+}
+
+func TestOnlyARuleWithoutConditionsMatchesEverything(t *testing.T) {
+	for want, matches := range map[int][]string{
+		0: {"", "hosts: [a.test, '*']", "labelFilter: ' '"},
+		-1: {
+			"hosts: [a.test]", "wildcard: false", "kinds: [crd]", "namespaces: [a]", "serviceTypes: [NodePort]", "ingressClasses: [a]",
+			"gatewayClasses: [a]", "gateways: [a/b]", "labels: {a: b}", "annotations: {a: b}", "labelFilter: a", "targetCIDRs: [10.0.0.0/8]",
+		},
+	} {
+		for _, match := range matches {
+			if got := (situation{rules: "{match: {" + match + "}}"}).configuration(t).Views[0].CatchAll(); got != want {
+				t.Errorf("%s: got %d, want %d", match, got, want)
+			}
+		}
+	}
+}
+
+func TestATargetHasOnlyOneSource(t *testing.T) {
+	sources := []string{
+		"static: [192.0.2.1]", "wanIP: {}", "service: {namespace: a, name: x}", "gateway: {namespace: a, name: x}", "nat: {10.0.0.1: 192.0.2.1}",
+	}
+	for i, one := range sources {
+		for _, other := range sources[:i] {
+			err := situation{config: "targets: {t: {" + one + ", " + other + "}}"}.configuration(t).Validate()
+			if !strings.Contains(fmt.Sprint(err), ": set ") {
+				t.Errorf("%s with %s: got %v", one, other, err)
+			}
 		}
 	}
 }

@@ -70,3 +70,55 @@ func TestAnEditOfTheFiltersOnlyMakesTheirDeletionsSuspicious(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichObjectsADanglingEditConcerns(t *testing.T) {
+	const front, keepA = "ingress/a/x 192.0.2.1", "{match: {namespaces: [a]}, action: keep}, "
+	const misspelled = "{match: {ingressClasses: [pubilc]}, action: keep}, {action: drop}"
+	const other = "; ingress/b/x 10.0.0.2 {hosts: [b.test], ingressClass: public}"
+	afterClass := func(s situation) situation {
+		s.rules, s.objects, s.reported = misspelled, s.objects+other, front
+		return s.editedFrom(t, strings.Replace(misspelled, "pubilc", "public", 1), "")
+	}
+	afterTarget := func(s situation) situation {
+		s.rules, s.view, s.objects, s.reported = keepA+"{action: rewrite, target: lan}", "addresses: [public]", s.objects+other, front
+		return s.editedFrom(t, keepA+allToHub, "")
+	}
+	checkRecords(t, map[string]situation{
+		"another view is not held": afterClass(situation{
+			otherView: internalView + ", rules: [" + dropB + "]", objects: front + " {ingressClass: public}", want: front + " #internal",
+		}),
+		"the misspelled class is not suggested": afterClass(situation{objects: front + " {ingressClass: public}", omits: "mean pubilc"}),
+		"another class is dropped":              afterClass(situation{objects: front + " {ingressClass: lan}", says: "drop by rule 2"}),
+		"an unknown class has its own reason":   afterClass(situation{objects: front + " {unknown: forbidden}", says: "forbidden"}),
+		"a pause mentions the edit": afterClass(situation{
+			objects: front + " {ingressClass: public, annotations: {DNS/webhook-pause: now}}", says: "until you remove it; ",
+		}),
+		"another rule is not held":       afterTarget(situation{objects: front, want: front}),
+		"an annotation names the target": afterTarget(situation{objects: front + " {annotations: {DNS/webhook-target: lan}}", says: "hold"}),
+		"an annotation has another private address": afterTarget(situation{
+			objects: front + " {annotations: {DNS/webhook-target: 10.0.0.9}}", says: "drop, no address is left",
+		}),
+	})
+}
+
+func TestWhichEditsAreDangling(t *testing.T) {
+	for _, c := range []struct{ former, edited, objects, want string }{
+		{"serviceTypes: [NodePort]", "serviceTypes: [ClusterIP]", "service/a/x {serviceType: NodePort}", "ClusterIP"},
+		{"namespaces: [a]", "namespaces: [a], serviceTypes: [ClusterIP]", "ingress/a/x", ""},
+		{"kinds: [ingress]", "kinds: [ingres]", "ingress/a/x", "ingres"},
+		{"kinds: [ingress]", "kinds: [httproute]", "ingress/a/x", "httproute"},
+		{"kinds: [ingress]", "kinds: [pod]", "ingress/a/x", ""},
+		{"wildcard: false", "wildcard: true", "ingress/a/x", "wildcard"},
+		{"hosts: [www.example.org]", "hosts: [hone.example.org]", "ingress/a/x", "hone"},
+		{"hosts: [www.example.org]", "hosts: [home.example.org]", "ingress/a/x", ""},
+	} {
+		rules := func(match string) string {
+			return "{match: {hosts: [home.example.org]}, action: rewrite, target: hub, evenWithoutObject: true}, " +
+				"{match: {" + match + "}, action: keep}, {action: drop}"
+		}
+		s := situation{rules: rules(c.edited), objects: c.objects}.editedFrom(t, rules(c.former), "")
+		if got := problemsOf(s.facts.Dangling); !hasMessage(got, c.want) {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}

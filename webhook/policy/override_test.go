@@ -323,3 +323,51 @@ func TestOnlyPublishedObjectsConflict(t *testing.T) {
 		t.Errorf("%v, want a conflict of the published objects", d)
 	}
 }
+
+func TestTheLimitsOfAnnotations(t *testing.T) {
+	checkRecords(t, map[string]situation{
+		"the lowest TTL": {
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/webhook-ttl: 1s}}", reported: "ingress/a/x 10.0.0.1",
+			want: "ingress/a/x 10.0.0.1", omits: "ignored",
+		},
+		"the highest TTL": {
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/webhook-ttl: '2147483647'}}", reported: "ingress/a/x 10.0.0.1",
+			want: "ingress/a/x 10.0.0.1", omits: "ignored",
+		},
+		"a TTL above the highest": {
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/webhook-ttl: 2147483648s}}", reported: "ingress/a/x 10.0.0.1",
+			want: "ingress/a/x 10.0.0.1", says: "must be seconds",
+		},
+		"two host names": {
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/webhook-target: a.test b.test}}", reported: "ingress/a/x 10.0.0.1",
+			want: "ingress/a/x 10.0.0.1", says: `"b.test" is neither`,
+		},
+		"a list with tabs and line breaks": {
+			config:   "overrides: {target: true}",
+			objects:  `ingress/a/x 10.0.0.1 {annotations: {DNS/webhook-target: "192.0.2.1\t192.0.2.2\n"}}`,
+			reported: "ingress/a/x 10.0.0.1", want: "ingress/a/x 192.0.2.1 192.0.2.2",
+		},
+		"an override that is explicitly off": {
+			config: "overrides: {share: false}", objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/webhook-share: 'true'}}",
+			reported: "ingress/a/x 10.0.0.1", want: "ingress/a/x 10.0.0.1", says: "switched off",
+		},
+		"a route repeats the target of its Gateway": {
+			objects: "httproute/a/x lb.test {annotations: {DNS/target: lb.test.}}", reported: "httproute/a/x lb.test",
+			want: "httproute/a/x lb.test", omits: "ignored",
+		},
+		"a CNAME for node addresses": {
+			rules: allToHub, objects: "service/a/x {annotations: {hub-dns-operator.io/record-type: CNAME}}",
+			reported: "service/a/x 10.0.0.1", want: "service/a/x 203.0.113.10", says: "the object has none",
+		},
+		"a TXT record does not prevent the warning about no view": {
+			view: "addresses: [public]", objects: "ingress/a/x 192.0.2.1 {annotations: {DNS/webhook-target: lan}}",
+			reported: "ingress/a/x 192.0.2.1; ingress/a/x hello", want: "ingress/a/x hello",
+			says: "in no view (view public: addresses: public does not allow 10.9.9.9)",
+		},
+		"a name that would be held gets no such warning": {
+			rules: allToHub, view: "addresses: [public]", config: "targets: {hub: {wanIP: {}}}",
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/webhook-target: 10.0.0.9}}", reported: "ingress/a/x 10.0.0.1",
+			omits: "in no view",
+		},
+	})
+}

@@ -1,6 +1,8 @@
 package policy_test
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -158,4 +160,93 @@ func TestThePropertiesOfAReadableObjectReplaceThePublishedOnes(t *testing.T) {
 	facts.Published = records(ep(address, prop("aws/weight", "5")))
 	got := adjust(t, oneView(), facts, ep(address, from("ingress/a/www")))
 	same(t, got.Endpoints, eps(ep(address, from("ingress/a/www"), prop("azure/tags", "team=shop,tier=front"))))
+}
+
+// In this table, want has the properties of each published record.
+func TestWhichRecordsGetAProperty(t *testing.T) {
+	const weight = "providerProperties: {HOST: [{name: aws/weight, value: '1', "
+	const color = "hostProperties: {HOST: {webhook/color: red}}"
+	for name, s := range map[string]situation{
+		"its set identifier": {
+			objects: "crd/a/x 10.0.0.1 {" + weight + "type: A, setID: blue}]}}", reported: "crd/a/x 10.0.0.1; crd/a/x 10.0.0.1 #blue",
+			want: "[][{aws/weight 1}]",
+		},
+		"its view": {
+			otherView: internalView, objects: "crd/a/x 10.0.0.1 {" + weight + "type: A, setID: public}]}}",
+			reported: "crd/a/x 10.0.0.1 #internal; crd/a/x 10.0.0.1 #public", want: "[][{aws/weight 1}]",
+		},
+		"all views": {
+			otherView: internalView, objects: "crd/a/x 10.0.0.1 {" + weight + "type: A}]}}",
+			reported: "crd/a/x 10.0.0.1; crd/a/x hello #public", want: "[{aws/weight 1}][{aws/weight 1}][]",
+		},
+		"its TXT record": {
+			objects: "crd/a/x {" + weight + "type: TXT}]}}", reported: "crd/a/x 10.0.0.1; crd/a/x hello", want: "[][{aws/weight 1}]",
+		},
+		"its address beside another object": {
+			objects:  "crd/a/x 10.0.0.1 {" + color + "}; crd/b/x {beside: [HOST], others: {HOST: [TXT hello]}}",
+			reported: "crd/a/x 10.0.0.1; crd/b/x hello", want: "[{webhook/color red}][]",
+		},
+		"a TXT record that it shares": {
+			objects:  "crd/a/x 10.0.0.1 {others: {HOST: [TXT hi]}, " + color + "}; crd/b/x {beside: [HOST], others: {HOST: [TXT hello]}}",
+			reported: "crd/b/x hello hi", want: "[{webhook/color red}]",
+		},
+		"no TXT record that it has alone": {
+			objects: "crd/a/x 10.0.0.1 {others: {HOST: [TXT hi]}, " + color + "}; crd/b/x 10.0.0.2", reported: "crd/a/x hi", want: "[]",
+		},
+		"none that external-dns reports for a single object": {
+			objects: "crd/a/x 10.0.0.1 {annotations: {a: b}, " + color + "}", reported: "crd/a/x 10.0.0.1", want: "[]",
+		},
+		"a record without the set identifier of its only object": {
+			objects:  "ingress/a/x 10.0.0.1 {annotations: {DNS/set-identifier: blue, DNS/aws-weight: '1'}}",
+			reported: "ingress/a/x 10.0.0.1", want: "[{aws/weight 1}]",
+		},
+		"no record that displaces its CNAME": {
+			objects:  "ingress/a/x 10.0.0.1; ingress/b/x lb.test {annotations: {DNS/aws-weight: '1'}}",
+			reported: "ingress/a/x 10.0.0.1; ingress/b/x lb.test", want: "[]",
+		},
+		"a record with its node addresses": {
+			objects: "service/a/x 10.0.0.1; service/b/x {annotations: {DNS/aws-weight: '1'}}", reported: "service/a/x 10.0.0.1 10.0.0.2",
+			want: "[{aws/weight 1}]",
+		},
+		"a rewritten record with the address of another object": {
+			rules: allToHub, objects: "ingress/a/x 203.0.113.10; ingress/b/x 10.0.0.2 {annotations: {DNS/aws-weight: '1'}}",
+			reported: "ingress/a/x 203.0.113.10; ingress/b/x 10.0.0.2", want: "[{aws/weight 1}]",
+		},
+		"only alias with true": {
+			objects:  "ingress/a/x 10.0.0.1 {annotations: {DNS/alias: 'false', DNS/other: 'true', DNS/record-type: ptr}}",
+			reported: "ingress/a/x 10.0.0.1", want: "[{record-type ptr}]",
+		},
+		"alias without a rewrite": {
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/alias: 'true'}}", reported: "ingress/a/x 10.0.0.1", want: "[{alias true}]",
+		},
+		"only complete tags": {
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/azure-tags: 'b=2, =3, c=, a=1'}}", reported: "ingress/a/x 10.0.0.1",
+			want: "[{azure/tags a=1,b=2}]",
+		},
+		"no empty tags": {
+			objects: "ingress/a/x 10.0.0.1 {annotations: {DNS/azure-tags: ' '}}", reported: "ingress/a/x 10.0.0.1", want: "[]",
+		},
+	} {
+		got := ""
+		for _, e := range s.adjust(t).Endpoints {
+			got += fmt.Sprint([]endpoint.ProviderSpecificProperty(e.ProviderSpecific))
+		}
+		if got != s.want {
+			t.Errorf("%s: got %s, want %s", name, got, s.want)
+		}
+	}
+}
+
+func TestAReportedPropertyStaysWithItsRecord(t *testing.T) {
+	in := parseRecords("node/a 10.0.0.1; node/b 10.0.0.2 #blue; node/b hello; - 10.0.0.3 #green")
+	for _, e := range in {
+		e.SetProviderSpecificProperty("webhook/of-"+e.Targets[0], "true")
+	}
+	out := adjust(t, oneView(), policy.Facts{}, in...).Endpoints
+	isWrong := func(e *endpoint.Endpoint) bool {
+		return len(e.ProviderSpecific) != 1 || e.ProviderSpecific[0].Name != "webhook/of-"+e.Targets[0]
+	}
+	if len(out) != 4 || slices.ContainsFunc(out, isWrong) {
+		t.Errorf("got %v", out)
+	}
 }

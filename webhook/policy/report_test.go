@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -26,6 +28,15 @@ func TestWhatADecisionTellsItsCaller(t *testing.T) {
 		"only a dropped object": {rules: dropPrivate, objects: front + "; ingress/b/x 10.0.0.1", reported: front},
 		"a dropped object pauses": {
 			rules: dropB, objects: front + "; ingress/b/x 10.0.0.1 {annotations: {DNS/webhook-pause: now}}", reported: front, want: "dropped",
+		},
+		"a pause while external-dns is behind": {
+			before: front, objects: moved + " {annotations: {DNS/webhook-pause: now}}", reported: front, want: "paused unreported",
+		},
+		"an address by annotation": {
+			objects: front + " {annotations: {hub-dns-operator.io/target-hostname: 10.0.0.9}}", reported: front,
+		},
+		"a target that follows an object": {
+			rules: allToHub, config: "targets: {hub: {service: {namespace: a, name: x}}}", objects: front, reported: front, want: "site",
 		},
 	} {
 		d := s.adjust(t).Decisions[0]
@@ -75,5 +86,20 @@ func TestADroppedObjectDoesNotSetTheTTL(t *testing.T) {
 		if err != nil || fmt.Sprint(r.Endpoints[0].RecordTTL) != c.want {
 			t.Errorf("%+v: got %v, %v", c, r.Endpoints, err)
 		}
+	}
+}
+
+func TestEachPartHasOnlyItsOwnResult(t *testing.T) {
+	parts := situation{}.parts(t)
+	for _, size := range []int{1, 40, 40, 2} {
+		var in []*endpoint.Endpoint
+		for i := range size {
+			in = append(in, ep(fmt.Sprintf("host%02d.example.org A 10.0.%d.%d", i, size, i)))
+		}
+		r, err := parts.Adjust(in, []string{"a.test", "host00.example.org", "z.test"})
+		if err != nil || len(r.Decisions) != size || len(r.Outside) != 0 {
+			t.Errorf("%d names: got %+v, %v", size, r, err)
+		}
+		same(t, r.Endpoints, in)
 	}
 }

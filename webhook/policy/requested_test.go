@@ -65,3 +65,11 @@ func TestATargetIsUsedByARuleOrAnObject(t *testing.T) {
 		}
 	}
 }
+
+func TestAnObjectOnlyRequestsItsExactHostsInTheViewsThatPublishIt(t *testing.T) {
+	for objects, want := range map[string]bool{"ingress/a/x": true, "ingress/b/x": false, "ingress/a/x {hosts: ['*.example.org']}": false} {
+		if got := (situation{rules: dropB, objects: objects}).parts(t).IsRequested("public", wwwHost); got != want {
+			t.Errorf("%s: got %t", objects, got)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -97,5 +98,40 @@ func TestACNAMEToAnInvalidHostIsHeld(t *testing.T) {
 		if keepsItsAddress != held {
 			t.Errorf("%s: published %v; want it held: %t", target, r.Endpoints, held)
 		}
+	}
+}
+
+func TestReportedTargetsAreNormalizedOrHeld(t *testing.T) {
+	for reported, want := range map[string]string{
+		"A 10.0.0.1 10.0.0.1":  "IN A  10.0.0.1 [",
+		"AAAA fe80::1%eth0":    `"fe80::1%eth0" is no target for a record of type AAAA`,
+		"AAAA ::ffff:10.0.0.1": `"::ffff:10.0.0.1" is no target`,
+		"A b; A a; A c":        `"a" is no target`,
+		"A 10.0.0.1; A b":      `"b" is no target`,
+		"A b; A 10.0.0.1":      `"b" is no target`,
+	} {
+		var in []*endpoint.Endpoint
+		for _, text := range elements(reported) {
+			in = append(in, ep(wwwHost+" "+text))
+		}
+		r := adjust(t, oneView(), policy.Facts{Published: records()}, in...)
+		if got := fmt.Sprint(r.Endpoints, r.Decisions); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", reported, got, want)
+		}
+	}
+}
+
+func TestWhichNamesCanBeATarget(t *testing.T) {
+	for name, want := range map[string]bool{"lb.test": true, "lb": false, "a/b.test": false, "10.0.0.300": false, "lb.1a": true} {
+		if got := policy.IsHostName(name); got != want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestEachInvalidNameHasOneDecisionWithoutAView(t *testing.T) {
+	got := adjust(t, oneView(), policy.Facts{}, ep("b..test A 10.0.0.1"), ep("a..test A 10.0.0.1"), ep("b..test A 10.0.0.2")).Decisions
+	if len(got) != 2 || !strings.HasPrefix(got[0].String(), "a..test: hold; held: ") {
+		t.Errorf("got %v", got)
 	}
 }

@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -167,6 +168,54 @@ func TestDroppingOnlyAnIngressClassCausesAWarning(t *testing.T) {
 		}
 		if !warnsAsWanted {
 			t.Errorf("%s: %v, want %q", name, found, c.want)
+		}
+	}
+}
+
+func TestWhichRulesCauseAWarning(t *testing.T) {
+	const nodes = "externalDNSFilters: {sources: [connector, ingress, node]}"
+	for _, s := range []situation{
+		{rules: "{match: {kinds: ['*route']}, action: keep}"},
+		{rules: "{match: {kinds: [ingresses]}, action: keep}", says: "did you mean ingress?"},
+		{rules: "{match: {kinds: [deployment]}, action: keep}", says: "no source", omits: "did you mean"},
+		{rules: "{match: {kinds: [virtualservice-v2]}, action: keep}", says: "no source", omits: "did you mean"},
+		{rules: "{match: {kinds: [x]}, action: keep}", says: "no source", omits: "did you mean"},
+		{
+			rules: "{match: {ingressClasses: [wan]}, action: keep}, {match: {kinds: [Ingress]}, action: drop}",
+			says:  "all Services and all routes",
+		},
+		{rules: "{match: {ingressClasses: [wan]}, action: keep}, {match: {kinds: [crd]}, action: drop}"},
+		{rules: dropLAN + ", {action: keep}", says: "all Services and all routes"},
+		{rules: dropLAN + ", {action: keep}", view: "addresses: [public]"},
+		{rules: dropLAN + "," + allToHub, view: "addresses: [public]", says: "all Services and all routes"},
+		{rules: dropLAN + "," + onlyPublicNet},
+		{rules: dropLAN + "," + privateToHub + ", {action: drop}", says: "all Services and all routes"},
+		{rules: dropLAN + ", {match: {serviceTypes: [NodePort]}, action: drop}", says: "publishes all routes,"},
+		{
+			rules: dropLAN + ", {match: {hosts: ['*.example.org'], gateways: ['*']}, action: keep}, {action: drop}",
+			says:  "publishes all routes,",
+		},
+		{rules: dropLAN, config: "externalDNSFilters: {sources: [istio-virtualservice]}", says: "publishes all routes,"},
+		{rules: dropLAN, config: "externalDNSFilters: {sources: [ingress, crd]}"},
+		{otherView: "name: internal, rules: [" + dropLAN + "]", says: "view internal drops Ingresses"},
+		{
+			rules: "{match: {labelFilter: a}, action: drop}, {match: {labelFilter: b}, action: drop}", config: nodes, says: "rules[0]",
+			omits: "rules[1]",
+		},
+		{rules: "{match: {kinds: [node]}, action: keep}, {match: {labelFilter: a}, action: drop}", config: nodes},
+		{rules: "{match: {labelFilter: a}, action: drop}", config: "externalDNSFilters: {sources: [ingress]}"},
+	} {
+		got := strings.Trim(fmt.Sprint(s.configuration(t).Doubts()), "[]")
+		if !hasMessage(got, s.says) || s.omits != "" && strings.Contains(got, s.omits) {
+			t.Errorf("%s: got %q, want %q without %q", s.rules+s.view+s.otherView+s.config, got, s.says, s.omits)
+		}
+	}
+}
+
+func TestTheAdviceForAnUnusedTarget(t *testing.T) {
+	for rules, want := range map[string]string{dropB: "name it in a rule", allToHub: "the rules rewrite to hub"} {
+		if got := fmt.Sprint(situation{rules: rules}.configuration(t).UnusedTargets(nil)); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %q", rules, got, want)
 		}
 	}
 }

@@ -40,3 +40,14 @@ func TestRulesWithoutObjectAreValidated(t *testing.T) {
 		}
 	}
 }
+
+func TestAListedHostIsRequestedOnceAndIgnoresRulesForObjects(t *testing.T) {
+	s := situation{
+		rules: "{match: {hosts: ['*.org']}, action: drop}, " +
+			"{match: {hosts: [www.example.org, WWW.example.org.]}, action: rewrite, target: hub, evenWithoutObject: true}",
+	}
+	listed := compiled(t, s.configuration(t)).ListedEndpoints(nil)
+	same(t, listed, eps(ep("www.example.org A", from("config/hosts"))))
+	got := adjust(t, s.configuration(t), policy.Facts{}, listed...).Endpoints
+	same(t, got, eps(ep("www.example.org A 203.0.113.10", from("config/hosts"))))
+}
