@@ -47,6 +47,9 @@ func TestWhatAFindingShows(t *testing.T) {
 		"excluded":                   {objects: []Object{excluded}, want: shown{ExcludedByRule, true, false, "dropped"}},
 		"excluded, with a successor": {objects: []Object{excluded, other(Reported, Wanted)}, want: shown{cause: NoObjectLeft}},
 		"excluded in a clone":        {Record{OtherCluster: "its heartbeat"}, []Object{excluded}, shown{OtherCluster, true, true, ""}},
+		"only an excluded successor has its value during a hold": {
+			Record{Values: []string{otherValue}}, []Object{other(Reported, Excluded), {State: Unreadable}}, shown{ExcludedByRule, true, false, ""},
+		},
 	} {
 		f := Decide(&c.record, c.objects)
 		if got := (shown{f.Cause, f.HasObject(), f.IsExcluded, f.Exclusion()}); got != c.want {

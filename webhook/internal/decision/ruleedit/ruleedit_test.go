@@ -163,20 +163,22 @@ func (a address) WhyUnusable(Rule) string {
 
 func TestCompareTargets(t *testing.T) {
 	for history, want := range map[string]int{
-		"keep to hub > keep to private":                             1,
-		"keep to hub > rewrite to private > rewrite to private":     1,
-		"keep to hub > keep > keep to private":                      1,
-		"keep > keep to private":                                    0,
-		"keep to private > keep to private":                         0,
-		"keep to hub > keep to other":                               0,
-		"keep to hub > drop to private":                             0,
-		"view= to hub > view= to private":                           0,
-		"keep to hub > keep to private > confirm > keep to private": 0,
-		"ns=shop to hub > ns=shop ns=wiki to private":               1,
-		"ns=shop to private > ns=shop ns=wiki to private":           0,
-		"ns=shop to hub > ns=wiki to private":                       0,
-		"ns=shop to hub > view=lan ns=shop to private":              0,
-		"ns=shop to hub > ns=shop; ns=shop ns=wiki to private":      1,
+		"keep to hub > keep to private":                                            1,
+		"keep to hub > rewrite to private > rewrite to private":                    1,
+		"keep to hub > keep > keep to private":                                     1,
+		"keep > keep to private":                                                   0,
+		"keep to private > keep to private":                                        0,
+		"keep to hub > keep to other":                                              0,
+		"keep to hub > drop to private":                                            0,
+		"view= to hub > view= to private":                                          0,
+		"keep to hub > keep to private > confirm > keep to private":                0,
+		"ns=shop to hub > ns=shop ns=wiki to private":                              1,
+		"ns=shop to private > ns=shop ns=wiki to private":                          0,
+		"ns=shop to hub > ns=wiki to private":                                      0,
+		"ns=shop to hub > view=lan ns=shop to private":                             0,
+		"ns=shop to hub > ns=shop; ns=shop ns=wiki to private":                     1,
+		"keep to hub > keep to hub > keep to private":                              1,
+		"ns=shop to hub > ns=shop ns=wiki to private > ns=shop ns=wiki to private": 1,
 	} {
 		var memory Memory
 		var dangling []Dangling

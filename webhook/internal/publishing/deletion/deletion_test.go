@@ -207,3 +207,13 @@ func attempts(candidates []*Candidate) iter.Seq[Change] {
 	}
 	return slices.Values(changes)
 }
+
+func TestAKeptRecordLosesAnRRsetWithoutRemainingValues(t *testing.T) {
+	var d Candidate
+	d.add(&backend.RRset{Values: []string{"10.0.0.1", "192.0.2.1"}})
+	d.add(&backend.RRset{Values: []string{"fd00::1"}})
+	d.SetFinding(retention.Finding{Withdrawn: []string{"10.0.0.1", "fd00::1"}})
+	if got := d.Remaining(); len(got) != 1 || !slices.Equal(got[0].Values, []string{"192.0.2.1"}) {
+		t.Errorf("got %v", got)
+	}
+}

@@ -56,6 +56,8 @@ func TestExcessiveDeletionsAreBlockedByNamespace(t *testing.T) {
 			want:      []string{"a", "b", "c"},
 		},
 		{name: "unknown record counts", deletions: count{"a": 100, "b": 1}, records: nil, total: 110, want: []string{"a", "b"}},
+		{name: "half of the rest", deletions: count{"a": 100, "b": 5}, records: count{"a": 100, "b": 10}, total: 110, want: []string{"a"}},
+		{name: "only the zone exceeds it", deletions: count{"a": 30}, records: count{"a": 60}, total: 50, want: []string{"a"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := half.blocked(c.deletions, c.records, c.total); !slices.Equal(got, c.want) {

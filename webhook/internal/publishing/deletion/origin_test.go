@@ -71,3 +71,20 @@ func TestADeletionAtAFormerServiceDoesNotAllowOneAtTheNewService(t *testing.T) {
 		t.Error("another program's record at the new service can be deleted")
 	}
 }
+
+func TestOnlyARecordOfTheSameObjectCountsAsRestored(t *testing.T) {
+	for _, c := range []struct {
+		deletedFor, returnsFor string
+		mayBeDeleted           bool
+	}{{"ingress/a/x", "ingress/a/x", true}, {"ingress/a/x", "ingress/b/x", false}, {"", "", false}} {
+		tracker, zone := NewTracker(), (&zones.View{Name: "public"}).In("example.org")
+		record := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}}
+		deleted := Change{ViewZone: zone, Key: record.Key, Old: record, Owner: "default", Object: c.deletedFor}
+		tracker.NoteChanges(slices.Values([]Change{{ViewZone: zone, Key: record.Key, New: record}, deleted}))
+		tracker.Forget("another view")
+		deleted.Object = c.returnsFor
+		if err := tracker.CheckOrigin(deleted, ownership.New(ownership.Config{Registry: "txt"}), nil); (err == nil) != c.mayBeDeleted {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}

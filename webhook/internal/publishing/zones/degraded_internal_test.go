@@ -69,3 +69,9 @@ func TestDegradedViewIsLogged(t *testing.T) {
 		t.Errorf("%d servers are counted as excluded, want 0", n)
 	}
 }
+
+func TestAServerIsExcludedFromASingleZone(t *testing.T) {
+	if got := (excludedServer{zones: 1}).String(); !strings.Contains(got, "from a zone") {
+		t.Errorf("got %q", got)
+	}
+}

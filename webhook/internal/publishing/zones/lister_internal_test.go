@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -259,4 +260,71 @@ func TestWhatIsRefreshedInHalfOfTheTime(t *testing.T) {
 			expect(t, c, c.want, got...)
 		})
 	}
+}
+
+func TestUnknownZonesPauseChangesSinceTheFirstFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(ownership.Config{})
+		expect(t, "only configured zones", "<nil> <nil>", s.Ready(), s.Departed()(s.view.In("example.org")))
+		s.Found = func() (map[string][]zonesource.Zone, error) { return nil, errors.New("forbidden") }
+		for range 2 {
+			_, err := s.Begin(t.Context())
+			expect(t, s.Notes(), "view: list of zones: forbidden true", err, strings.Contains(fmt.Sprint(s.Notes()), "2000-01-01 00:00:00"))
+			time.Sleep(time.Minute)
+		}
+		expect(t, s.table(t), "true", strings.HasSuffix(s.table(t), "cannot be read: forbidden"))
+	})
+}
+
+func TestTheFirstListingAlwaysFindsTheZones(t *testing.T) {
+	s := newSite(ownership.Config{})
+	s.find("ready")
+	snapshot, err := s.Current(t.Context())
+	expect(t, "zones", "2 <nil>", len(snapshot.Contents), err)
+	expect(t, "an unknown zone has left", "true", s.Departed()(s.view.In("other.test")) != nil)
+}
+
+func TestEachNewReasonForARefusedZoneIsLogged(t *testing.T) {
+	s := newSite(ownership.Config{})
+	for _, why := range []string{"one", "one", "one", "two"} {
+		s.Found = func() (map[string][]zonesource.Zone, error) {
+			return map[string][]zonesource.Zone{"public": {{Name: "example.net", State: zonesource.Refused, Why: why}}}, nil
+		}
+		s.list(t, "")
+	}
+	expect(t, &s.log, "2", strings.Count(s.log.String(), "not in use"))
+}
+
+func TestANameOutsideTheDomainFilterHasNoZone(t *testing.T) {
+	s := newSite(ownership.Config{})
+	s.view.Names = endpoint.NewDomainFilter([]string{"dev.example.org"})
+	for name, want := range map[string]string{"dev.example.org": "example.org true", "www.example.org": "false"} {
+		zone, ok := s.Zoning().ZoneOf(s.view, name)
+		expect(t, name, want, zone, ok)
+	}
+}
+
+func TestANewChildZoneHidesTheNamesInItsParent(t *testing.T) {
+	s := newSite(ownership.Config{})
+	for _, c := range []struct{ zone, want string }{{"other.example.org", "true"}, {"sub.example.org", "false"}} {
+		s.Found = func() (map[string][]zonesource.Zone, error) {
+			return map[string][]zonesource.Zone{"public": {{Name: c.zone, State: zonesource.Ready}}}, nil
+		}
+		expect(t, c, c.want, s.list(t, "www.sub A 1").Has(s.view, "www.sub.example.org", "A"))
+	}
+}
+
+func TestASkippedZoneIsNotListedWhileItsServerIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		z := newTwoViews(t, 1)
+		z.internal.freeze()
+		z.CheckServers(t.Context())
+		z.expectZones(t, budget, onlyPublicZone)
+		start := time.Now()
+		z.expectZones(t, budget, onlyPublicZone)
+		expect(t, "the wait", "0s", time.Since(start))
+		z.public.freeze()
+		_, err := z.Begin(t.Context())
+		expect(t, err, "true", strings.Contains(fmt.Sprint(err), "view internal: zone z0.example"))
+	})
 }

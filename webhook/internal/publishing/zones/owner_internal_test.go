@@ -83,6 +83,13 @@ func TestOwnerOf(t *testing.T) {
 			prepare: func(r *Records, v *View) { r.identity.NoteWritten(v, &alias) },
 			want:    answer{state: Unreadable},
 		},
+		"a text that is no ownership record": {registry: "txt", zone: []backend.RRset{www, configured("hello")}},
+		"dynamodb, with an ownership record": {
+			registry: "dynamodb", zone: []backend.RRset{www, configured(of("me"))}, want: answer{Ours, OtherName, "me", false},
+		},
+		"crd, with another prefix": {
+			registry: "crd", zone: []backend.RRset{www, text("a-www.example.org", "", of("me"))}, want: answer{Ours, OtherName, "me", false},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := &View{Name: "public"}
@@ -101,4 +108,13 @@ func TestOwnerOf(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWhichOwnersMayBeOursOrAreEncrypted(t *testing.T) {
+	for state, want := range map[OwnerState]string{
+		Unreadable: "false true", Other: "false false", OursByUse: "true false", Ours: "true false",
+	} {
+		expect(t, state, want, state.MayBeOurs(), Owner{State: state, Evidence: ConfiguredName}.IsEncrypted())
+	}
+	expect(t, "a registry outside the zone", "false", Owner{State: Unreadable}.IsEncrypted())
 }

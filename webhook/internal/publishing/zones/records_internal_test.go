@@ -111,6 +111,7 @@ func TestOnlyAnUnchangedRecordKeepsTheOwnerOfADeletedOwnershipRecord(t *testing.
 		"www A 1; aaaa-www TXT owner=me > www A 1":      "",
 		"www A 1; a-www TXT/blue owner=me > www A 1":    "",
 		"www A 1; _owner-a.www TXT owner=me > www A 1":  "me",
+		"www A 1; www TXT owner=me > www A 1":           "me",
 	} {
 		snapshot := newSite(ownership.Config{}, "example.net").list(t, history)
 		expect(t, history, want, snapshot.Published("public", "www.example.org")[0].Labels["owner"])
@@ -159,6 +160,10 @@ func TestWhoHoldsAName(t *testing.T) {
 		{zone: "www A 1; a-www TXT sealed"},
 		{zone: "www A 1; a-www TXT sealed", hasKey: true, holders: "A of", hasOthers: true},
 		{zone: "www A 192.0.2.1; a-www TXT owner=shared-by-clusters; " + shared, holders: "shared of you", counts: "you:1", hasOthers: true},
+		{
+			zone: "www A 1; a-www TXT owner=shared-by-clusters", holders: "shared of shared-by-clusters", counts: "shared-by-clusters:1",
+			hasOthers: true,
+		},
 	} {
 		var flags ownership.Config
 		if c.hasKey {
@@ -219,15 +224,17 @@ func TestAnOldOwnershipRecordOfTheApexImpliesCurrentOnes(t *testing.T) {
 func TestOwnershipRecordsWithAnotherPrefixAreReportedOnce(t *testing.T) {
 	const old = "www A 1; old-a-www TXT owner=me"
 	for history, c := range map[string]struct{ notes, warnings int }{
-		old:                                   {1, 1},
-		old + " > unchanged > " + old:         {1, 1},
-		old + " > www A 1":                    {0, 1},
-		"www A 1 > " + old:                    {},
-		"www A 1; www TXT owner=me":           {1, 1},
-		"www A 1; a-www TXT owner=me":         {},
-		"www A 1; old-a-www TXT owner=you":    {},
-		"@ MX 1; @ TXT owner=me":              {},
-		"www A alias; cname-www TXT owner=me": {},
+		old:                                       {1, 1},
+		old + " > unchanged > " + old:             {1, 1},
+		old + " > www A 1":                        {0, 1},
+		"www A 1 > " + old:                        {},
+		"www A 1; www TXT owner=me":               {1, 1},
+		"www A 1; a-www TXT owner=me":             {},
+		"www A 1; old-a-www TXT owner=you":        {},
+		"@ MX 1; @ TXT owner=me":                  {},
+		"www A alias; cname-www TXT owner=me":     {},
+		old + "; api A 1; old-a-api TXT owner=me": {1, 1},
+		"www A alias; old-a-www TXT owner=me":     {1, 1},
 	} {
 		s := newSite(ownership.Config{})
 		s.list(t, history)

@@ -207,3 +207,20 @@ func TestViewsAreProbedIndependently(t *testing.T) {
 		}
 	})
 }
+
+func TestThePauseAfterASlowProbe(t *testing.T) {
+	for _, c := range []struct {
+		took, later time.Duration
+		isResting   string
+	}{
+		{time.Second, 0, "false"}, {2 * time.Second, 9 * time.Second, "true"}, {2 * time.Second, 10 * time.Second, "false"},
+		{time.Minute, 29 * time.Second, "true"}, {time.Minute, 30 * time.Second, "false"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, v := &probes{}, &View{}
+			p.noteAnswer(v, c.took)
+			time.Sleep(c.later)
+			expect(t, c, c.isResting, p.isResting(v))
+		})
+	}
+}

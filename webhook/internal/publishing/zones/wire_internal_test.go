@@ -68,3 +68,29 @@ func TestWireKeepsRRsets(t *testing.T) {
 		}
 	})
 }
+
+func TestEndpointsAreConvertedToCanonicalValues(t *testing.T) {
+	v := &View{Backend: limited{limits: backend.Limits{Attrs: []string{"weight", ForceUpdate}}}}
+	for _, c := range []struct{ typ, target, want string }{
+		{"MX", "10 münchen.example", "[10 xn--mnchen-3ya.example] true"},
+		{"CNAME", "münchen.example", "[xn--mnchen-3ya.example] true"},
+		{"CNAME", "ü..example", "[] false"},
+		{"A", "10.0.0", "[] false"},
+	} {
+		e := &endpoint.Endpoint{DNSName: "www.example.org", RecordType: c.typ, Targets: []string{c.target}}
+		e.WithProviderSpecific("weight", "1").WithProviderSpecific("region", "eu").WithProviderSpecific(ForceUpdate, "true")
+		got, err := v.RRsetOf(e, "")
+		expect(t, c, c.want+" map[weight:1]", got.Values, err == nil, got.Attrs)
+	}
+}
+
+func TestWhichTypesAreAddressesOrOwnershipRecords(t *testing.T) {
+	for typ, want := range map[string]string{"A": "true false", "AAAA": "true false", "CNAME": "true false", "TXT": "false true"} {
+		expect(t, typ, want, IsAddressOrCNAME(typ), IsOwnershipText(&endpoint.Endpoint{RecordType: typ, Targets: []string{ownedBy("me")}}))
+	}
+}
+
+func TestAnOwnershipValueBecomesTheFirstTarget(t *testing.T) {
+	got := targetsOf(&backend.RRset{Key: backend.Key{Type: "TXT"}, Values: []string{"a", ownedBy("me"), `z"`}})
+	expect(t, "three values", ownedBy("me")+`;a;z"`, got)
+}
