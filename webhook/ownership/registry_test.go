@@ -42,3 +42,50 @@ func TestTheNameOfAnOwnershipRecordHasAtMost253Characters(t *testing.T) {
 		t.Errorf("got %v and %v, want an error only for the longer name", fits, exceeds)
 	}
 }
+
+func TestWhichFlagsAreValidTogether(t *testing.T) {
+	for c, want := range map[ownership.Config]bool{
+		{Registry: "crd"}:                                                    false,
+		{Registry: "crd", TXTOwnerID: "me"}:                                  true,
+		{Registry: "noop", TXTPrefix: "a"}:                                   true,
+		{Registry: "noop", TXTSuffix: "a"}:                                   true,
+		{Registry: "noop", TXTEncryptAESKey: strings.Repeat("A", 43) + "=!"}: false,
+	} {
+		if err := c.Validate(); (err == nil) != want {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestThePrefixInTheNameOfAnOwnershipRecord(t *testing.T) {
+	for _, c := range []struct{ name, typ, want string }{
+		{"own-mx-www", "MX", "own-"}, {"mx.own.www", "MX", "%{record_type}.own."}, {"own.www", "MX", "own."}, {"own.www", "", "own."},
+	} {
+		if got := ownership.Prefix(c.name, "www", c.typ); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestAnOwnershipRecordOnlyDescribesItsType(t *testing.T) {
+	r := ownership.New(ownership.Config{Registry: "txt"})
+	for typ, want := range map[string]bool{"MX": true, "": true, "A": false} {
+		if got := r.Notes("own-mx-www.example.org", "www.example.org", typ); got != want {
+			t.Errorf("%q: got %t", typ, got)
+		}
+	}
+}
+
+func TestTheLongestLabelWithEachAffix(t *testing.T) {
+	for c, longest := range map[ownership.Config]int{{}: 57, {TXTPrefix: "own-"}: 53, {TXTSuffix: "-me"}: 54} {
+		c.Registry = "txt"
+		r, name := ownership.New(c), strings.Repeat("x", longest)
+		if fits, exceeds := r.CheckNameLength(name, "NAPTR"), r.CheckNameLength(name+"x", "NAPTR"); fits != nil || exceeds == nil {
+			t.Errorf("%+v: got %v and %v, want an error only for the longer name", c, fits, exceeds)
+		}
+		c.Registry = "noop"
+		if err := ownership.New(c).CheckNameLength(name+"x", "NAPTR"); err != nil {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
