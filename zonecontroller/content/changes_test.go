@@ -271,3 +271,17 @@ func checkZoneAfterChanges(t *rapid.T, wanted, after []backend.RRset, conflicts 
 		}
 	}
 }
+
+func TestWhatAConflictWithForeignRecordsNames(t *testing.T) {
+	t.Parallel()
+	apex, delegation := set("example.org", "NS", 60, "ns.test"), set("lab.example.org", "NS", 60, "ns.test")
+	for want, live := range map[string][]backend.RRset{
+		"delegate a.lab.example.org A":   {set("b.lab.example.org", "A", 60, "1"), set("a.lab.example.org", "A", 60, "1")},
+		"delegate a.lab.example.org DS":  {set("a.lab.example.org", "DS", 60, "1")},
+		`with ["a" "b" "c"]:`:            {set("lab.example.org", "NS", 60, "a", "b", "c")},
+		`with ["a" "b" "c"] and 1 more:`: {set("lab.example.org", "NS", 60, "a", "b", "c", "d")},
+	} {
+		_, conflicts := content.Changes([]backend.RRset{delegation, apex}, func(backend.Key) bool { return false }, live)
+		contains(t, fmt.Sprint(conflicts[delegation.Key]), want)
+	}
+}

@@ -182,3 +182,41 @@ func TestPairsOfChangesShareAUnit(t *testing.T) {
 		t.Errorf("the units are %v, want a, b and c together, and d alone", units)
 	}
 }
+
+func TestWhenThePublishedRecordOfAForbiddenNamespaceStays(t *testing.T) {
+	t.Parallel()
+	tenant := types.NamespacedName{Namespace: "tenant", Name: "a"}
+	marked := map[types.NamespacedName]bool{tenant: true}
+	for name, tt := range map[string]struct {
+		history                content.History
+		otherName              string // Another object requests an address for this name.
+		isOtherPublished, want bool
+	}{
+		"neither held nor absent":          {otherName: "api"},
+		"held":                             {history: content.History{Held: marked}, otherName: "www", want: true},
+		"absent":                           {history: content.History{Absent: marked}, otherName: "api", want: true},
+		"absent beside a new object":       {history: content.History{Absent: marked}, otherName: "www"},
+		"absent beside a published object": {history: content.History{Absent: marked}, otherName: "www", isOtherPublished: true, want: true},
+	} {
+		tt.history.Published = map[types.NamespacedName]backend.RRset{tenant: set("www.example.org", "A", 300, "192.0.2.1")}
+		if tt.isOtherPublished {
+			tt.history.Published[tenant] = set("www.example.org", "AAAA", 300, "2001:db8::1")
+			tt.history.Published[id("b")] = set("www.example.org", "A", 300, "192.0.2.2")
+		}
+		wanted, _ := tt.history.Records(zone(), []v1alpha1.DNSRecord{record("b", 1, tt.otherName, "A", "192.0.2.2")})
+		if contained(wanted.Parts, tenant) != tt.want {
+			t.Errorf("%s: got %q", name, text(wanted.Sets))
+		}
+	}
+}
+
+func TestAnAbsentObjectKeepsItsValueInASharedRRset(t *testing.T) {
+	t.Parallel()
+	records := []v1alpha1.DNSRecord{record("a", 1, "www", "A", "192.0.2.1"), record("b", 2, "www", "A", "192.0.2.2")}
+	history := published(records)
+	history.Absent = map[types.NamespacedName]bool{id("a"): true}
+	wanted, _ := history.Records(zone(), records[1:])
+	if diff := cmp.Diff([]string{`www.example.org A 300 ["192.0.2.1" "192.0.2.2"]`}, text(wanted.Sets)); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -57,3 +57,26 @@ func TestAnAbsentRecordOnlyGivesWayToANewOneThatNeedsItsPlace(t *testing.T) {
 		}
 	}
 }
+
+func TestASelectedRecordThatIsAnsweredWinsAmongThoseOfItsAge(t *testing.T) {
+	t.Parallel()
+	z, labels := zone(), map[string]string{"zone": "main"}
+	z.Spec.RecordsFrom = make([]v1alpha1.RecordSource, 1)
+	z.Spec.RecordsFrom[0].Selector.MatchLabels = labels
+	for _, tt := range []struct {
+		status v1alpha1.RecordZone
+		winner string
+	}{
+		{v1alpha1.RecordZone{Name: "dns/main", Ready: true, ObservedGeneration: 2}, "b"},
+		{v1alpha1.RecordZone{Name: "dns/main", Ready: true, ObservedGeneration: 1}, "a"},
+		{v1alpha1.RecordZone{Name: "dns/main", ObservedGeneration: 2}, "a"},
+		{v1alpha1.RecordZone{Name: "dns/other", Ready: true, ObservedGeneration: 2}, "a"},
+	} {
+		b := record("b", 1, "www", "CNAME", "b.example.net")
+		b.Spec.Zone.Name, b.Labels, b.Generation, b.Status.Zones = "", labels, 2, []v1alpha1.RecordZone{tt.status}
+		wanted, _ := content.Records(z, []v1alpha1.DNSRecord{record("a", 1, "www", "CNAME", "a.example.net"), b})
+		if !contained(wanted.Parts, id(tt.winner)) {
+			t.Errorf("%+v: got %q", tt, text(wanted.Sets))
+		}
+	}
+}

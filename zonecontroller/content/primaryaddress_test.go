@@ -37,6 +37,7 @@ func TestPrimaryAddress(t *testing.T) {
 		"with a DNSRecord":           {primary: inside, wanted: address, live: placeholder},
 		"with a former address":      {primary: inside, live: address, isOurs: true, want: address},
 		"with another one's address": {primary: inside, live: address},
+		"with only a TXT record":     {primary: inside, live: []backend.RRset{set(inside, "TXT", 60, "x")}, want: placeholder},
 	} {
 		z := zone()
 		z.Spec.NameServers, z.Spec.SOA.PrimaryNS = nil, tt.primary
@@ -44,5 +45,12 @@ func TestPrimaryAddress(t *testing.T) {
 		if !slices.Equal(text(got), text(tt.want)) {
 			t.Errorf("%s: %q, want %q", name, text(got), text(tt.want))
 		}
+	}
+}
+
+func TestAZoneWithNameServersNeedsNoPlaceholder(t *testing.T) {
+	t.Parallel()
+	if got := content.PrimaryAddress(zone(), nil, nil); got != nil {
+		t.Errorf("got %q", text(got))
 	}
 }

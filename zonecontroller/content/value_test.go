@@ -99,3 +99,19 @@ func TestPTRValuesCanNameServiceInstances(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLimitsOfNamesAndValues(t *testing.T) {
+	t.Parallel()
+	longest := strings.Repeat("abcdefghi.", 24) + "x" // With the zone, it has 253 bytes.
+	for name, want := range map[string]bool{longest: true, longest + "x": false, "az09": true, "a~": false, "a-": false, "a.-b": false} {
+		if _, err := content.FQDN("example.org", name); (err == nil) != want {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+	for record, want := range map[string]bool{"DS 1 13 99 abcd": true, "DS 1 13 2 abcd": false, "CNAME ": false, "CNAME a.1": false} {
+		typ, value, _ := strings.Cut(record, " ")
+		if _, _, err := content.Value(typ, value); (err == nil) != want {
+			t.Errorf("%s: got %v", record, err)
+		}
+	}
+}
