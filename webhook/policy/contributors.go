@@ -251,12 +251,9 @@ func (hv *hostInView) hasDroppedValues(typ string) bool {
 	})
 }
 
-// whoRequests reports whether a kept claim requests a value of a record such as TXT, and whether a dropped claim does. An empty value
-// matches every value.
+// whoRequests reports whether a kept claim requests a value of a record such as TXT, and whether a dropped claim does.
 func (hv *hostInView) whoRequests(typ, value string) (byKept, byDropped bool) {
-	matches := func(own string) bool {
-		return value == "" || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
-	}
+	matches := func(own string) bool { return strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".") }
 	for _, req := range hv.requests {
 		if !slices.ContainsFunc(otherValues(req.claim, hv.host.name, typ), matches) {
 			continue

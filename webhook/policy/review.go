@@ -227,8 +227,7 @@ func (rv *review) describeIncluded(o *retention.Object, req *requestInView) {
 	isHeldWithHost := o.State == retention.Outdated || o.HasPlaceholder
 	if isHeldWithHost && rv.host.holdReason != "" {
 		o.Ruling = heldBecause(rv.host.holdReason)
-	}
-	if reason := req.stateReason(o.State, rv.record); reason != "" {
+	} else if reason := req.stateReason(o.State, rv.record); reason != "" {
 		o.Reason = reason
 	}
 	if req.isPaused() {

@@ -182,6 +182,7 @@ func TestWhyAnUnreportedRecordStays(t *testing.T) {
 		"external-dns reports a deleted object beside a router": {
 			rules: evenWithout, before: "ingress/b/x 10.0.0.2", objects: "ingressroute/a/x {withoutAddress: [HOST]}",
 			reported: "ingress/b/x 10.0.0.2", published: "ingressroute/a/x 203.0.113.10", cause: retention.Held,
+			says: "it still reports",
 		},
 		"external-dns only reports another deleted object": {
 			before: "ingress/b/x 10.0.0.2", reported: "ingress/b/x 10.0.0.2", published: "ingress/a/x 10.0.0.1",

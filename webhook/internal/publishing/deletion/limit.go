@@ -199,9 +199,8 @@ func (l Limit) blocked(deletions, records map[string]int, total int) (blocked []
 			otherRecords -= records[namespace]
 		}
 	}
-	isConfined := len(blocked) > 0 && len(blocked) < len(all)
 	othersExceedShare := float64(otherDeletions) > l.Share*float64(otherRecords)
-	if !isConfined || othersExceedShare {
+	if len(blocked) == 0 || othersExceedShare {
 		return all
 	}
 	return blocked
