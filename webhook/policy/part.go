@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
-// part is the input and the result of one call of Parts.Adjust. Its memory is reused for the next call.
+// part is the input and the result of one call of Parts.Adjust. Its memory is reused for a later call.
 type part struct {
 	entries []entry // the endpoints to decide about
 	result  Result

@@ -2,24 +2,26 @@ package policy
 
 import "sigs.k8s.io/external-dns/endpoint"
 
-// Parts decides about the endpoints of one synchronization in parts, which all use the same memory. It is not safe for concurrent use.
+// Parts decides about the endpoints of one synchronization in parts, which reuse its memory. It is not safe for concurrent use.
 type Parts struct {
 	run *run
 
 	// The others are only memory, which each method initializes before it uses it.
 	part   *part
+	spare  *part // takes turns with part
 	host   *host
 	inView *hostInView
 }
 
 // InParts returns Parts that decide with these facts. Facts.WithoutAddress is ignored.
 func (p *Policy) InParts(f Facts) Parts {
-	return Parts{run: newRun(p, f), part: &part{}, host: &host{}, inView: &hostInView{}}
+	return Parts{run: newRun(p, f), part: &part{}, spare: &part{}, host: &host{}, inView: &hostInView{}}
 }
 
 // Adjust is Policy.Adjust for all endpoints of some hosts. withoutAddress are those of the hosts that belong in Facts.WithoutAddress. The
-// slices and endpoints of the result are only valid until the next call; a copy of a Decision stays valid.
+// slices and endpoints of the result are valid until the call after the next one; a copy of a Decision stays valid.
 func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result, error) {
+	*p.part, *p.spare = *p.spare, *p.part
 	p.part.reset((len(in) + len(withoutAddress)) * len(p.run.policy.views))
 	entries := p.part.sortedEntries(in)
 	unreported := withoutAddress

@@ -1,11 +1,10 @@
 package view
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -39,26 +38,29 @@ type adjusting struct {
 
 // decide applies the rules to all parts, and responds with what the views can publish. If a DNS service fails, the decisions are still made
 // and stored, so that users can query them.
+//
+// external-dns waits for the response, so each part is published while the rules decide the next one.
 func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], respond func([]*endpoint.Endpoint)) error {
 	rules := a.rules.InParts(a.known)
 	var publishErr error
+	var publishing errgroup.Group
+	defer func() { _ = publishing.Wait() }() // also if the rules panic
 	for part := range parts {
 		result, err := rules.Adjust(part.endpoints, part.withoutAddress)
-		if err != nil {
+		if err := cmp.Or(publishing.Wait(), err); err != nil {
 			return err
 		}
-		a.noteDecisions(result)
-		var logging errgroup.Group // logs the decisions while publish runs
-		logging.Go(parallel.Caught(func() error {
+		publishing.Go(parallel.Caught(func() error {
+			a.noteDecisions(result)
 			a.round.add(ctx, a.log, result.Decisions)
+			if publishErr == nil {
+				publishErr = a.publish(ctx, result, part.last, respond)
+			}
 			return nil
 		}))
-		if publishErr == nil {
-			publishErr = a.publish(ctx, result.Endpoints, part.last, respond)
-		}
-		if err := logging.Wait(); err != nil {
-			return errors.Join(publishErr, err)
-		}
+	}
+	if err := publishing.Wait(); err != nil {
+		return err
 	}
 	a.storeDecisions(ctx, publishErr)
 	return publishErr
@@ -101,9 +103,9 @@ func (a *adjusting) isSpecial(d *policy.Decision) bool {
 }
 
 // publish converts the endpoints that the rules returned for a part to the form in which the views store them, and responds with them.
-func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, last bool, respond func([]*endpoint.Endpoint)) error {
-	a.keepProperties(decided)
-	converted, rejected, err := a.fitter.inServiceForm(ctx, decided)
+func (a *adjusting) publish(ctx context.Context, decided policy.Result, last bool, respond func([]*endpoint.Endpoint)) error {
+	a.keepProperties(decided.Endpoints)
+	converted, rejected, err := a.fitter.inServiceForm(ctx, decided.Endpoints)
 	if err != nil {
 		return err
 	}
@@ -113,33 +115,23 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 		acceptedEarlier, refusedEarlier = a.requested, a.refused
 	}
 	requested := requestedIn(a.views, converted, acceptedEarlier, refusedEarlier)
-	out, notStorable, err := a.fitter.fitAll(converted, requested)
-	if err != nil {
-		return err
-	}
+	out, notStorable := a.fitter.fitAll(converted, requested)
 	refused := slices.Concat(rejected, notStorable)
 	out, besideAddresses := a.fitter.combine(append(out, a.retainer.keepInPlaceOf(ctx, refused, requested, &a.adjustInput)...))
 	out, notOwned := a.crd.withoutRefused(out, a.snapshot)
-	a.refused = append(a.refused, slices.Concat(refused, besideAddresses, notOwned)...)
+	refused = slices.Concat(refused, besideAddresses, notOwned)
+	a.refused = append(a.refused, refused...)
 
 	if a.comparesRecords {
-		differences, err := a.comparer.findDifferences(out, sync.OnceValue(a.keptUnchanged))
-		if err != nil {
-			return err
-		}
-		a.differences = append(a.differences, differences...)
+		kept := keptUnchanged(decided.Decisions, refused)
+		a.differences = append(a.differences, a.comparer.findDifferences(out, kept)...)
+		a.handOver(out, kept)
 	}
 	for _, e := range out {
 		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 		a.requested = append(a.requested, deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 	}
-
-	if err := a.handOver(out); err != nil {
-		return err
-	}
-	if err := a.separateFromForeign(out); err != nil { // this is the last step, because it changes set identifiers
-		return err
-	}
+	a.separateFromForeign(out) // this is the last step, because it changes set identifiers
 	respond(out)
 	return nil
 }

@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -43,24 +42,16 @@ type fitter struct {
 }
 
 // fitAll converts endpoints to the form in which their views store them, and refuses those that a view cannot publish.
-func (f *fitter) fitAll(in []*endpoint.Endpoint, requested requestedRecords) ([]*endpoint.Endpoint, []refusal, error) {
-	fitted := make([]*endpoint.Endpoint, len(in))
-	refusedByChunk := make([][]refusal, parallel.Chunks(len(in)))
-	err := parallel.InChunks(len(in), func(chunk, from, to int) {
-		for i := from; i < to; i++ {
-			e, r := f.fit(in[i], requested)
-			fitted[i] = e
-			if r != nil {
-				refusedByChunk[chunk] = append(refusedByChunk[chunk], *r)
-			}
+func (f *fitter) fitAll(in []*endpoint.Endpoint, requested requestedRecords) (fitted []*endpoint.Endpoint, refused []refusal) {
+	fitted = make([]*endpoint.Endpoint, 0, len(in))
+	for _, e := range in {
+		if e, r := f.fit(e, requested); e != nil {
+			fitted = append(fitted, e)
+		} else if r != nil {
+			refused = append(refused, *r)
 		}
-	})
-	if err != nil {
-		return nil, nil, err
 	}
-
-	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
-	return fitted, slices.Concat(refusedByChunk...), nil
+	return fitted, refused
 }
 
 // combine returns one endpoint for each RRset, and refuses the CNAMEs that cannot exist beside the others.
@@ -179,7 +170,6 @@ func inStoredForm(e *endpoint.Endpoint, r *backend.RRset, setID string) *endpoin
 	if stored.Key() != e.Key() {
 		return new(stored)
 	}
-	// The fields of e's key are not written, because requestedIn may read them concurrently.
 	e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific
 	return e
 }

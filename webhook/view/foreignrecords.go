@@ -6,7 +6,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -74,14 +73,12 @@ func mayJoin(typ string, foreign *backend.RRset, zone string) bool {
 }
 
 // separateFromForeign adds besideSuffix to the addresses that external-dns would not create otherwise.
-func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) error {
-	return parallel.InChunks(len(out), func(_, from, to int) {
-		for _, e := range out[from:to] {
-			if a.snapshot.MayHaveNonAddress(e.DNSName) {
-				a.addSuffixIfNeeded(e)
-			}
+func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) {
+	for _, e := range out {
+		if a.snapshot.MayHaveNonAddress(e.DNSName) {
+			a.addSuffixIfNeeded(e)
 		}
-	})
+	}
 }
 
 func (a *adjusting) addSuffixIfNeeded(e *endpoint.Endpoint) {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -18,39 +17,18 @@ import (
 //
 // external-dns plans no update if only a label differs, so these endpoints get a property that no existing record has.
 // The update is then subject to the owner ID and the --policy of external-dns, like any other.
-func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
-	if !a.registry.UsesTXTRecords() || a.known.Claims == nil || !a.comparesRecords || a.dryRun {
-		return nil
+func (a *adjusting) handOver(out []*endpoint.Endpoint, kept keptNames) {
+	if !a.registry.UsesTXTRecords() || a.known.Claims == nil || a.dryRun {
+		return
 	}
-
-	moved, err := a.withOutdatedObject(out)
-	if err != nil || len(moved) == 0 {
-		return err
-	}
-
-	kept := a.keptUnchanged()
-	for _, e := range moved {
+	for _, e := range out {
 		v, _, _ := a.views.ViewOf(e.SetIdentifier)
-		if !kept.has(v, e) {
+		if a.hasOutdatedObject(e) && !kept.has(v, e) {
 			// The value differs from "true", which the registry of external-dns can set on the existing record.
 			update := endpoint.ProviderSpecificProperty{Name: zones.ForceUpdate, Value: "object"}
 			e.ProviderSpecific = append(slices.Clip(e.ProviderSpecific), update)
 		}
 	}
-	return nil
-}
-
-// withOutdatedObject returns the endpoints for which hasOutdatedObject is true.
-func (a *adjusting) withOutdatedObject(all []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	found := make([][]*endpoint.Endpoint, parallel.Chunks(len(all)))
-	err := parallel.InChunks(len(all), func(chunk, from, to int) {
-		for _, e := range all[from:to] {
-			if a.hasOutdatedObject(e) {
-				found[chunk] = append(found[chunk], e)
-			}
-		}
-	})
-	return slices.Concat(found...), err
 }
 
 // hasOutdatedObject reports whether a record exists as requested, and our ownership record for it should name the requesting object.
@@ -110,13 +88,13 @@ func (kept keptNames) has(v *zones.View, e *endpoint.Endpoint) bool {
 }
 
 // keptUnchanged returns the names that are held or refused.
-func (a *adjusting) keptUnchanged() keptNames {
+func keptUnchanged(decisions []policy.Decision, refused []refusal) keptNames {
 	kept := keptNames{}
-	for _, r := range a.refused {
+	for _, r := range refused {
 		kept[keptName{hostKey{r.view.Name, r.key.Name}, allNamespaces}] = true
 	}
-	for i := range a.special {
-		d := &a.special[i]
+	for i := range decisions {
+		d := &decisions[i]
 		name := hostKey{d.View, d.Host}
 		isPartlyHeld := d.Detail != nil && d.Detail.Reason != ""
 		switch {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -105,25 +104,22 @@ type comparer struct {
 	others   *otherClusters // nil if there are none
 }
 
-// findDifferences compares what external-dns requests with the existing records. kept returns the names that stay as they are.
-func (c *comparer) findDifferences(requested []*endpoint.Endpoint, kept func() keptNames) ([]difference, error) {
-	found := make([][]difference, parallel.Chunks(len(requested)))
-	err := parallel.InChunks(len(requested), func(chunk, from, to int) {
-		for _, e := range requested[from:to] {
-			if d, differs := c.differenceOf(e, kept); differs {
-				found[chunk] = append(found[chunk], d)
-			}
+// findDifferences compares what external-dns requests with the existing records. kept are the names that stay as they are.
+func (c *comparer) findDifferences(requested []*endpoint.Endpoint, kept keptNames) (found []difference) {
+	for _, e := range requested {
+		if d, differs := c.differenceOf(e, kept); differs {
+			found = append(found, d)
 		}
-	})
-	return slices.Concat(found...), err
+	}
+	return found
 }
 
 // differenceOf compares a requested record with the existing records of its name. A record of another cluster, or without an owner,
 // differs even if it has the same values, because it would not follow the next address.
-func (c *comparer) differenceOf(e *endpoint.Endpoint, kept func() keptNames) (d difference, differs bool) {
+func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d difference, differs bool) {
 	v, setID, _ := c.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	lacksOwner := c.lacksOwner(v, key) && !kept().has(v, e)
+	lacksOwner := c.lacksOwner(v, key) && !kept.has(v, e)
 	isNotOurs, hasValues := lacksOwner || c.others.owns(v, key), c.snapshot.HasValues(v, key, e.Targets)
 	if !isNotOurs && hasValues {
 		return d, false // a shortcut for nearly all records, because Published allocates memory

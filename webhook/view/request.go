@@ -18,16 +18,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// defaultPartSize is the approximate number of endpoints that an Adjust decides at a time.
-const defaultPartSize = 8192
+// defaultPartSize is the approximate number of endpoints that an Adjust decides at a time. A part fits into a processor's cache.
+const defaultPartSize = 512
 
 // request stores the endpoints that external-dns sends in an Adjust, in a fifth of the memory of endpoint.Endpoint with its map of labels.
 // No name can be decided before the request has ended, because the endpoints of a name can be anywhere in the request.
 // Afterwards, the request is decided in parts, and only the current part is converted back to endpoint.Endpoint.
 type request struct {
 	registry ownership.Registry
-	blocks   [][]reported // one for each call of add
-	len      int          // the number of endpoints in all blocks
+	blocks   [][]reported  // one for each call of add
+	len      int           // the number of endpoints in all blocks
+	members  [][]*reported // the endpoints of each part; set by parts
 }
 
 // reported is an endpoint of a request.
@@ -106,20 +107,33 @@ func (r *request) all() iter.Seq[*insync.Endpoint] {
 	}
 }
 
-// byHost returns the endpoints of some canonical host names. The result also has other names that are in the same buckets.
-func (r *request) byHost(hosts []string) map[string][]*reported {
-	buckets := make(map[uint32]bool, len(hosts))
-	found := map[string][]*reported{}
-	for _, host := range hosts {
-		buckets[r.bucketOf(host)] = true
+// partOf returns the index in members for a bucket.
+func (r *request) partOf(bucket uint32) int {
+	if bucket == lastBucket {
+		return len(r.members) - 1
 	}
-	for _, block := range r.blocks {
-		for i := range block {
-			if !buckets[block[i].bucket] {
+	return int(int64(bucket) % int64(len(r.members)))
+}
+
+// byHost returns the endpoints of some canonical host names, after parts was called. The result also has other names that are in the same
+// buckets.
+func (r *request) byHost(hosts []string) map[string][]*reported {
+	if r.len == 0 {
+		return nil
+	}
+	buckets, parts := make(map[uint32]bool, len(hosts)), map[int]bool{}
+	for _, host := range hosts {
+		bucket := r.bucketOf(host)
+		buckets[bucket], parts[r.partOf(bucket)] = true, true
+	}
+	found := map[string][]*reported{}
+	for n := range parts {
+		for _, x := range r.members[n] {
+			if !buckets[x.bucket] {
 				continue
 			}
-			if name, err := backend.Name(block[i].Host); err == nil {
-				found[name] = append(found[name], &block[i])
+			if name, err := backend.Name(x.Host); err == nil {
+				found[name] = append(found[name], x)
 			}
 		}
 	}
@@ -141,38 +155,33 @@ type requestPart struct {
 	last           bool
 }
 
-// parts divides the endpoints, and the hosts of objects without an address, into parts of about this size. There is at least one part. All
-// parts use the same memory, so each is only valid until the next one.
+// parts divides the endpoints, and the hosts of objects without an address, into parts of about this size. There is at least one part. They
+// reuse their memory, so each is only valid until the one after the next.
 func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart] {
 	count := (r.len+len(withoutAddress))/size + 1
-	partOf := func(bucket uint32) int {
-		if bucket == lastBucket {
-			return count - 1
-		}
-		return int(int64(bucket) % int64(count))
-	}
+	r.members = make([][]*reported, count)
 	hosts := make([][]string, count)
 	for _, host := range withoutAddress {
-		n := partOf(r.bucketOf(host))
+		n := r.partOf(r.bucketOf(host))
 		hosts[n] = append(hosts[n], host)
+	}
+	for _, block := range r.blocks {
+		for i := range block {
+			n := r.partOf(block[i].bucket)
+			r.members[n] = append(r.members[n], &block[i])
+		}
 	}
 
 	return func(yield func(requestPart) bool) {
-		var reused []*reusedEndpoint
-		var endpoints []*endpoint.Endpoint
+		var reused, spare []*reusedEndpoint
 		for n := range count {
-			endpoints = endpoints[:0]
-			for _, block := range r.blocks {
-				for i := range block {
-					if partOf(block[i].bucket) != n {
-						continue
-					}
-					position := len(endpoints)
-					if position == len(reused) { // no earlier part was this long
-						reused = append(reused, &reusedEndpoint{objectLabel: endpoint.Labels{}})
-					}
-					endpoints = append(endpoints, reused[position].fill(&block[i]))
+			reused, spare = spare, reused
+			endpoints := make([]*endpoint.Endpoint, len(r.members[n]))
+			for i, x := range r.members[n] {
+				if i == len(reused) { // no earlier part was this long
+					reused = append(reused, &reusedEndpoint{objectLabel: endpoint.Labels{}})
 				}
+				endpoints[i] = reused[i].fill(x)
 			}
 			if !yield(requestPart{endpoints: endpoints, withoutAddress: hosts[n], last: n == count-1}) {
 				return
