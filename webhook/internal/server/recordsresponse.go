@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// largeResponse is the size in bytes from which memory is more important than the time to encode a response again: about 50,000 names.
+// largeResponse is the size in bytes from which a response is not kept during the synchronization: about 50,000 names.
 const largeResponse = 8 << 20
 
 // bytesPerRecord is the usual size of a response with labels for each record of the zones.
@@ -48,19 +48,17 @@ func (r *recordsResponse) get(ctx context.Context, labelled bool) ([]byte, error
 		return nil, err
 	}
 	r.labelled.Store(labelled)
-	return r.encode(records, labelled), nil
+	body := r.encode(records, labelled)
+	if len(body) >= largeResponse {
+		r.encoded.Store(nil)
+	}
+	return body, nil
 }
 
-// prepare encodes the response in advance, while external-dns waits. For a large response, it only finds the owners, and collects garbage
-// so that the next synchronization does not have to. It does nothing before the first request.
+// prepare encodes the response in advance, while external-dns waits. After a large one, it collects garbage, so that the next
+// synchronization does not have to. It does nothing before the first request.
 func (r *recordsResponse) prepare(records view.Labelled) {
-	switch size := r.lastSize.Load(); {
-	case size == 0:
-		return
-	case max(int(size), bytesPerRecord*records.Len()) < largeResponse:
-		r.encode(records, r.labelled.Load()) // caches the response
-	default:
-		records.FindOwners()
+	if r.lastSize.Load() > 0 && len(r.encode(records, r.labelled.Load())) >= largeResponse {
 		go debug.FreeOSMemory()
 	}
 }
@@ -79,11 +77,6 @@ func (r *recordsResponse) encode(records view.Labelled, labelled bool) []byte {
 	capacity := max(bytesPerRecord*records.Len(), lastSize+roomToGrow)
 	body := extdns.AppendAll(make([]byte, 0, capacity), records.All())
 	r.lastSize.Store(int64(len(body)))
-
-	kept := &encodedResponse{records, body}
-	if len(body) >= largeResponse {
-		kept = nil
-	}
-	r.encoded.Store(kept)
+	r.encoded.Store(&encodedResponse{records, body})
 	return body
 }
