@@ -38,7 +38,7 @@ type exception struct {
 func exceptions() []exception {
 	return []exception{
 		{"held or refused name", []property{noMemory}, (*run).isHeld},
-		{"held or refused name", []property{noMemory, excludedWins, noEffect, independence}, (*run).isHeldAfterEdit},
+		{"held or refused name", []property{noMemory, excludedWins, noEffect, independence}, (*run).mayBeHeldAfterEdit},
 		{"held or refused name", []property{truthful}, (*run).wasJustHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
 		{"held or refused name", []property{noEffect}, (*run).hasJustMovedWhileRefused},
@@ -147,40 +147,8 @@ func (r *run) inRecentMomentOrWithin(within time.Duration, is func(moment) bool)
 // inRecentMoment reports whether something is true of a moment that the webhook or external-dns may still treat as current.
 func (r *run) inRecentMoment(is func(moment) bool) bool { return r.inRecentMomentOrWithin(0, is) }
 
-// isExplainedAs reports whether a running webhook gives a name a certain state.
-func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
-	return slices.ContainsFunc(r.replicas, func(webhook *replica) bool {
-		finalConfig, currentConfig := r.moments[len(r.moments)-1].config, r.moments[r.now].config
-		return is(webhook.explain(finalConfig, at.server, at.host)) || is(webhook.explain(currentConfig, at.server, at.host))
-	})
-}
-
 // isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
 func (r *run) isHeld(at name) bool { return r.moments[r.now].holds(at) }
-
-// isHeldAfterEdit reports whether a name is held because a reload, or a new address of a target, looks like a mistake.
-// TestEditsKeepAllProperties checks that hold.
-func (r *run) isHeldAfterEdit(at name) bool {
-	isEdit := func(m moment) bool { return m.Reload != nil || m.differsInTargetFrom(r.moments[r.now]) }
-	return slices.ContainsFunc(r.momentsSoFar(), isEdit) &&
-		r.isExplainedAs(at, func(n view.Name) bool { return n.Situation == view.Suspicious && !n.DeletionBlocked })
-}
-
-// differsInTargetFrom reports whether the Service, Gateway or site of a target had another address than it has now.
-func (m moment) differsInTargetFrom(now moment) bool {
-	for _, settings := range now.config.Targets {
-		var source string
-		if _, followed := settings.Follows(); followed != nil {
-			source = followed.Name
-		} else if settings.WANIP != nil {
-			source = settings.WANIP.Name
-		}
-		if !slices.Equal(m.addresses[source], now.addresses[source]) {
-			return true
-		}
-	}
-	return false
-}
 
 func (r *run) wasJustHeld(at name) bool {
 	return r.inRecentMoment(func(m moment) bool { return m.holds(at) })
@@ -600,11 +568,12 @@ func (r *run) isRecovering(at name) bool {
 // checksReadiness reports whether a rule of a moment depends on ready endpoints.
 func (r *run) checksReadiness(m moment) bool { return r.file(m.config).Policy().NeedsReadyEndpoints() }
 
+func isCNAME(record backend.RRset) bool { return record.Type == "CNAME" }
+
 // hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays.
 func (r *run) hasAliasConflict(at name) bool {
 	m := r.moments[r.now]
 	requestsText := slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" })
-	isCNAME := func(record backend.RRset) bool { return record.Type == "CNAME" }
 	existing := r.recordsInZone(at)
 	return requestsText && len(existing) > 0 && slices.ContainsFunc(slices.Concat(existing, m.actual.records[at]), isCNAME)
 }
@@ -612,13 +581,12 @@ func (r *run) hasAliasConflict(at name) bool {
 // hasSeveralCNAMEs reports whether the kept objects of a name request different CNAMEs. It then stays with the one that has it.
 func (r *run) hasSeveralCNAMEs(at name) bool {
 	hasCompetingCNAMEs := func(s *settled) bool {
-		isCNAME := slices.ContainsFunc(s.records[at], func(record backend.RRset) bool { return record.Type == "CNAME" })
 		why := s.states[at].Why
 		all := moment{world: s.world}.requesting(at.host)
 		hasOwnSetID := func(o object) bool { return len(o.setIDs()) > 0 }
 		losesSetIDs := !r.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, hasOwnSetID)
 		isConflict := strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted")
-		return isCNAME && (losesSetIDs || isConflict)
+		return slices.ContainsFunc(s.records[at], isCNAME) && (losesSetIDs || isConflict)
 	}
 	return r.inRecentMoment(func(m moment) bool { return hasCompetingCNAMEs(m.actual) || hasCompetingCNAMEs(m.wanted) })
 }

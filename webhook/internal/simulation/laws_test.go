@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -89,7 +90,9 @@ func (r *run) checkExcluded(at name, explained view.Name) {
 	if len(requesters) != 1 {
 		return
 	}
-	isDropped := strings.HasPrefix(m.unrestricted.states[at].Decision, "drop by")
+	state := m.unrestricted.states[at] // it lacks an object that only has the host in an annotation that external-dns does not read
+	isRequester := func(ref claim.Ref) bool { return ref.Name == requesters[0].Name }
+	isDropped := strings.HasPrefix(state.Decision, "drop by") && (!m.lists(at.host) || slices.ContainsFunc(state.Claims, isRequester))
 	isRecordOfRequester := strings.HasSuffix(explained.Object, "/"+requesters[0].Namespace+"/"+requesters[0].Name)
 	if !isDropped || !isRecordOfRequester {
 		return

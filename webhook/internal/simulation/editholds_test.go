@@ -1,0 +1,82 @@
+package simulation
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// mayBeHeldAfterEdit reports whether a reload, or a new address of a target, has replaced a rule of a name's view by one that publishes
+// nothing. That looks like a mistake, and TestEditsKeepAllProperties checks the resulting hold.
+func (r *run) mayBeHeldAfterEdit(at name) bool {
+	now := r.moments[r.now]
+	i := slices.IndexFunc(now.config.Views, func(v viewSettings) bool { return v.Server == at.server })
+	if i < 0 || len(now.requesting(at.host)) == 0 && !now.lists(at.host) {
+		return false
+	}
+	current := now.config.Views[i]
+	rules := r.publishingRules(now, current)
+	for _, m := range r.momentsSoFar() {
+		for _, former := range m.config.Views {
+			if former.Name != current.Name && former.Server != current.Server {
+				continue
+			}
+			formerRules := r.publishingRules(m, former)
+			isGone := func(rule publishingRule) bool { return !slices.ContainsFunc(rules, rule.equals) }
+			replacesInVain := func(rule publishingRule) bool {
+				return !slices.ContainsFunc(formerRules, rule.equals) && !now.publishesBy(at.server, rule.number) &&
+					slices.ContainsFunc(formerRules, func(old publishingRule) bool { return isGone(old) && rule.mayReplace(old) })
+			}
+			if slices.ContainsFunc(rules, replacesInVain) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// publishingRule is a rule that keeps or rewrites addresses, at one moment.
+type publishingRule struct {
+	number    int // in its view, from 1
+	match     policy.Match
+	target    policy.Target
+	addresses []string // of the target's Service, Gateway or site
+	isLimited bool     // its view or its NAT does not publish every address
+}
+
+func (rule publishingRule) equals(other publishingRule) bool {
+	other.number, other.isLimited = rule.number, rule.isLimited
+	return reflect.DeepEqual(rule, other)
+}
+
+// mayReplace reports whether a rule can publish nothing because it differs from an old one.
+func (rule publishingRule) mayReplace(old publishingRule) bool {
+	return rule.isLimited || !reflect.DeepEqual(rule.match, old.match) && !reflect.DeepEqual(rule.match, policy.Match{})
+}
+
+func (r *run) publishingRules(m moment, v viewSettings) (all []publishingRule) {
+	for i, rule := range r.view(v).Rules {
+		target := m.config.Targets[rule.Target]
+		var source string
+		if _, followed := target.Follows(); followed != nil {
+			source = followed.Name
+		} else if target.WANIP != nil {
+			source = target.WANIP.Name
+		}
+		if rule.Action != policy.Drop {
+			all = append(all, publishingRule{i + 1, rule.Match, target, m.addresses[source], v.Addresses != nil || target.NAT != nil})
+		}
+	}
+	return all
+}
+
+// publishesBy reports whether a new webhook gives any name of a server an address by the rule with this number.
+func (m moment) publishesBy(server, rule int) bool {
+	for at, state := range m.actual.states {
+		if at.server == server && state.Rule == rule && m.actual.records[at].hasAddress() {
+			return true
+		}
+	}
+	return false
+}
