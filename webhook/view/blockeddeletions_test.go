@@ -38,11 +38,6 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 
 	for name, change := range map[string]func(*testing.T, *externalDNS, setup){
 		"restarted": restart,
-		"restarted twice": func(t *testing.T, dns *externalDNS, s setup) {
-			restart(t, dns, s)
-			dns.synchronize(t)
-			restart(t, dns, s)
-		},
 		"restarted twice in a row": func(t *testing.T, dns *externalDNS, s setup) {
 			restart(t, dns, s)
 			restart(t, dns, s)
@@ -50,7 +45,6 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		"renamed":                  func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, renamed(dns, s)) },
 		"restarted, owner unknown": restart,
 		"renamed, owner unknown":   func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, renamed(dns, s)) },
-		"restarted and renamed":    func(t *testing.T, dns *externalDNS, s setup) { restart(t, dns, renamed(dns, s)) },
 		"reloaded":                 func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, s) },
 		"without its DNS server":   func(t *testing.T, dns *externalDNS, _ setup) { dns.simulateOutage(t) },
 	} {

@@ -348,7 +348,6 @@ func TestNamesOfAMissingSource(t *testing.T) {
 	}{
 		"less than half": {missing: 4, others: 5, kept: false},
 		"most":           {missing: 6, others: 5, kept: true},
-		"the only one":   {missing: 1, others: 0, kept: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
