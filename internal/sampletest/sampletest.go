@@ -2,7 +2,11 @@
 // need it, because rapid reads that flag itself.
 package sampletest
 
-import "testing"
+import (
+	"maps"
+	"slices"
+	"testing"
+)
 
 // oneIn is the share of the cases that runs with -short.
 const oneIn = 10
@@ -20,6 +24,15 @@ func Of[T any](cases []T) []T {
 	sample := make([]T, Size(len(cases)))
 	for i := range sample {
 		sample[i] = cases[i*len(cases)/len(sample)]
+	}
+	return sample
+}
+
+// Variants returns all variants of a slow scenario, or with -short one for each Stride, in the order of their names.
+func Variants[T any](byName map[string]T) map[string]T {
+	sample := map[string]T{}
+	for names := range slices.Chunk(slices.Sorted(maps.Keys(byName)), Stride()) {
+		sample[names[0]] = byName[names[0]]
 	}
 	return sample
 }

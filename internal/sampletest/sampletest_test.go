@@ -2,6 +2,7 @@ package sampletest_test
 
 import (
 	"flag"
+	"maps"
 	"slices"
 	"strconv"
 	"testing"
@@ -29,6 +30,14 @@ func TestOnlyShortRunsHaveFewerCases(t *testing.T) {
 		setShort(row.isShort)
 		if got := sampletest.Of(row.cases); !slices.Equal(got, row.want) {
 			t.Errorf("with -short=%t, the sample of %v is %v, want %v", row.isShort, row.cases, got, row.want)
+		}
+	}
+
+	variants := map[string]int{"a": 1, "b": 2, "c": 3, "d": 4, "e": 5, "f": 6, "g": 7}
+	for isShort, want := range map[bool]map[string]int{false: variants, true: {"a": 1, "f": 6}} {
+		setShort(isShort)
+		if got := sampletest.Variants(variants); !maps.Equal(got, want) {
+			t.Errorf("with -short=%t, the variants are %v, want %v", isShort, got, want)
 		}
 	}
 }
