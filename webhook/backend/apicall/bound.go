@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 	"sync/atomic"
 
 	"github.com/spokedns/spokedns/program/grant"
@@ -16,28 +17,38 @@ const mebibyte = 1 << 20
 // maxResponse is the largest response in bytes: ten times a page of records with long TXT values.
 const maxResponse = 64 * mebibyte
 
+// leastListingBytes is the size that a listing may have with any memory limit.
+const leastListingBytes = 256 * mebibyte
+
 // maxListingBytes returns the largest size of all pages of a listing, for a program with this memory limit (0: none). A million records are
 // about 300 MB, and need half of that after parsing.
 func maxListingBytes(granted uint64) int64 {
-	const least, most = 256 * mebibyte, 1024 * mebibyte
+	const most = 1024 * mebibyte
 	if granted == 0 {
 		return most
 	}
-	limit := max(granted/2, least)
+	limit := max(granted/2, leastListingBytes)
 	return int64(min(limit, most))
 }
 
 // Together returns a context for requests whose responses have a common size limit, such as the pages of a listing.
 func Together(ctx context.Context) context.Context {
-	return context.WithValue(ctx, pagesKey{}, &pages{most: maxListingBytes(grant.Memory())})
+	most := sync.OnceValue(func() int64 { return maxListingBytes(grant.Memory()) })
+	return context.WithValue(ctx, pagesKey{}, &pages{most: most})
 }
 
 type pagesKey struct{}
 
 // pages counts the bytes of several responses against their common limit.
 type pages struct {
-	most int64
+	most func() int64
 	read atomic.Int64
+}
+
+// add counts bytes, and reports whether the limit allows them. Only large listings ask for the limit, because that reads several files.
+func (p *pages) add(bytes int) (isAllowed bool) {
+	read := p.read.Add(int64(bytes))
+	return read <= leastListingBytes || read <= p.most()
 }
 
 // Bounded limits the size of responses.
@@ -78,9 +89,9 @@ func (b *bounded) Read(p []byte) (int, error) {
 		return n, fmt.Errorf("the response of %s is longer than %d MiB: the URL must be that of the service itself, not of a proxy",
 			b.host, maxResponse/mebibyte)
 	}
-	if b.pages != nil && b.pages.read.Add(int64(n)) > b.pages.most {
+	if b.pages != nil && !b.pages.add(n) {
 		return n, fmt.Errorf("the pages of %s are longer than %d MiB together: the URL must be that of the service itself, not of a proxy; "+
-			"if the zone is that large, give this program more memory", b.host, b.pages.most/mebibyte)
+			"if the zone is that large, give this program more memory", b.host, b.pages.most()/mebibyte)
 	}
 	return n, err
 }

@@ -18,3 +18,23 @@ func TestMaxPages(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyLargeListingsReadTheMemoryLimit(t *testing.T) {
+	for _, c := range []struct {
+		bytes             int
+		isAllowed, isRead bool
+	}{
+		{256 * mebibyte, true, false},
+		{512 * mebibyte, true, true},
+		{512*mebibyte + 1, false, true},
+	} {
+		isRead := false
+		p := pages{most: func() int64 {
+			isRead = true
+			return 512 * mebibyte
+		}}
+		if isAllowed := p.add(c.bytes); isAllowed != c.isAllowed || isRead != c.isRead {
+			t.Errorf("%+v: got %t and %t", c, isAllowed, isRead)
+		}
+	}
+}
