@@ -26,8 +26,7 @@ type Memory struct {
 // Compare returns the dangling edits, and the memory for the next call. An edit is dangling if it gives a rule a condition that selects
 // no object, as when the class "nginx" becomes "ngnix". Compare reads no object if the rules are accepted.
 func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, next Memory) {
-	accepted := idsOf(m.Accepted)
-	if slices.Equal(accepted, idsOf(current)) {
+	if slices.EqualFunc(m.Accepted, current, Rule.equals) {
 		return nil, m
 	}
 	dangling = m.danglingEdits(current, objects)
@@ -39,7 +38,7 @@ func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, n
 		next.Accepted = slices.DeleteFunc(next.Accepted, func(r Rule) bool { return r.id() == edit.Rule.id() })
 		next.Accepted = append(next.Accepted, edit.Former)
 	}
-	next.remember(accepted)
+	next.remember(idsOf(m.Accepted))
 	return dangling, next
 }
 

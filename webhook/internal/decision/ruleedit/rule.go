@@ -28,6 +28,11 @@ type Rule struct {
 // id identifies a rule regardless of its position.
 func (r Rule) id() uint32 { return hashOf(fmt.Sprintf("%q %q %q", r.View, r.Action, r.Conditions)) }
 
+// equals compares the fields that id hashes. Each synchronization compares all rules, and this is much faster than formatting them.
+func (r Rule) equals(other Rule) bool {
+	return r.View == other.View && r.Action == other.Action && slices.Equal(r.Conditions, other.Conditions)
+}
+
 func (r Rule) drops() bool { return r.Action == "drop" }
 
 // Values returns the values of a field.

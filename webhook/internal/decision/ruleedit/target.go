@@ -44,7 +44,7 @@ func (m Memory) CompareTargets(current []Rule, targets Targets) (dangling []Dang
 // FollowingEdits returns a Memory in which each edited rule has the target of its former version, which is an accepted rule of its view
 // that is gone and shares a condition with it. Otherwise an edit of a rule's match would make CompareTargets accept any target.
 func (m Memory) FollowingEdits(current []Rule) Memory {
-	if slices.Equal(idsOf(m.Accepted), idsOf(current)) {
+	if slices.EqualFunc(m.Accepted, current, Rule.equals) {
 		return m
 	}
 	isGone := func(former Rule) bool {
