@@ -75,7 +75,12 @@ func (a *account) choose(ctx context.Context, name string, list func(id string) 
 		return hostedZone{}, fmt.Errorf("find the zone: %w", readable(err))
 	}
 	missing := &backend.Error{Kind: backend.Rejected, Err: errors.New("there is no such hosted zone" + a.describeFilters())}
-	found := slices.DeleteFunc(slices.Clone(all), func(z hostedZone) bool { return z.name != name })
+	var found []hostedZone
+	for _, z := range all {
+		if z.name == name {
+			found = append(found, z)
+		}
+	}
 	if len(found) == 0 {
 		return hostedZone{}, &hosted.NotListed{Err: missing} // a newer list could contain it
 	}
