@@ -55,7 +55,7 @@ type Server struct {
 
 // New starts a server without zones.
 func New() (*Server, error) {
-	key, err := newKey()
+	key, err := accountKey()
 	if err != nil {
 		return nil, fmt.Errorf("clouddnstest: %w", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"math/big"
 	"net/http"
 	"path"
 	"slices"
@@ -30,15 +31,30 @@ const (
 	audience      = "//iam.googleapis.com/projects/1/locations/global" // of the workload identity pool
 )
 
-// newKey returns a key of the smallest size, because every test needs a new one.
-func newKey() (*rsa.PrivateKey, error) { return rsa.GenerateKey(rand.Reader, 1024) }
+// accountKey returns the key of the service account. It is no secret: it consists of two well-known primes, because a search for random
+// ones takes longer than most tests.
+func accountKey() (*rsa.PrivateKey, error) {
+	const exponent = 65537
+	one := big.NewInt(1)
+	lessOne := func(n *big.Int) *big.Int { return new(big.Int).Sub(n, one) }
+	mersenne := func(bits uint) *big.Int { return lessOne(new(big.Int).Lsh(one, bits)) }
+	p, q := mersenne(607), mersenne(521)
+	totient := new(big.Int).Mul(lessOne(p), lessOne(q))
+	key := &rsa.PrivateKey{
+		PublicKey: rsa.PublicKey{N: new(big.Int).Mul(p, q), E: exponent},
+		D:         new(big.Int).ModInverse(big.NewInt(exponent), totient),
+		Primes:    []*big.Int{p, q},
+	}
+	key.Precompute()
+	return key, key.Validate()
+}
 
 // KeyFile returns the content of a key file for a service account of the project.
 func (s *Server) KeyFile(project string) []byte { return s.keyFile(project, s.key) }
 
 // WrongKeyFile returns a KeyFile with a key that was deleted.
 func (s *Server) WrongKeyFile(project string) ([]byte, error) {
-	key, err := newKey()
+	key, err := rsa.GenerateKey(rand.Reader, 1024)
 	if err != nil {
 		return nil, err
 	}
