@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -36,7 +37,7 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		return s
 	}
 
-	for name, change := range map[string]func(*testing.T, *externalDNS, setup){
+	for name, change := range sampletest.Variants(map[string]func(*testing.T, *externalDNS, setup){
 		"restarted": restart,
 		"restarted twice in a row": func(t *testing.T, dns *externalDNS, s setup) {
 			restart(t, dns, s)
@@ -47,7 +48,7 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		"renamed, owner unknown":   func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, renamed(dns, s)) },
 		"reloaded":                 func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, s) },
 		"without its DNS server":   func(t *testing.T, dns *externalDNS, _ setup) { dns.simulateOutage(t) },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s setup

@@ -46,7 +46,7 @@ func TestBehaviorsOfProviders(t *testing.T) {
 	t.Parallel()
 	const slow = 100 * time.Millisecond
 	limit := sampletest.Size(300) + 1 // an odd limit separates a record from its ownership record
-	for name, behavior := range map[string]func(*chaintest.Peer){
+	for name, behavior := range sampletest.Variants(map[string]func(*chaintest.Peer){
 		"slow":                       func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 10*time.Second },
 		"slow, stops on disconnect":  func(p *chaintest.Peer) { p.ChangeTime, p.StopsOnDisconnect = slow, true },
 		"slow, with a short timeout": func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 2*time.Second },
@@ -72,7 +72,7 @@ func TestBehaviorsOfProviders(t *testing.T) {
 			p.EachValue, p.UnstableOrder = true, true
 			storing(func(e *chaintest.Endpoint) { e.DNSName = strings.ToUpper(e.DNSName) + "." })(p)
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestInvalidRecordsBehindProviders(t *testing.T) {
 	t.Parallel()
 	names := numberOfManyNames()
 	invalid := []string{"h007.example.net", fmt.Sprintf("h%03d.example.org", names/2)}
-	for name, behavior := range map[string]func(*chaintest.Peer){
+	for name, behavior := range sampletest.Variants(map[string]func(*chaintest.Peer){
 		"stops":                func(p *chaintest.Peer) { p.NeedsListing = true },
 		"all or nothing":       func(p *chaintest.Peer) { p.NeedsListing, p.AllOrNothing = true, true },
 		"all or nothing, slow": func(p *chaintest.Peer) { p.AllOrNothing, p.RequestTime = true, 4*time.Second },
@@ -113,7 +113,7 @@ func TestInvalidRecordsBehindProviders(t *testing.T) {
 		"hides errors":         func(p *chaintest.Peer) { p.HidesErrors = true },
 		"deletes first, hides": func(p *chaintest.Peer) { p.HidesErrors, p.DeletesFirst = true, true },
 		"deletes first, stops": func(p *chaintest.Peer) { p.DeletesFirst = true },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {

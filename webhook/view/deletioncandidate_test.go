@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -60,14 +61,15 @@ const maxWait = 2 * time.Hour
 // publishedFor synchronizes until a host has no address any more, and returns how long that took.
 func (dns *externalDNS) publishedFor(t *testing.T, host string) time.Duration {
 	t.Helper()
-	step := time.Second
+	stride := time.Duration(sampletest.Stride())
+	step := stride * time.Second
 	for begun := time.Now(); time.Since(begun) < maxWait; time.Sleep(step) {
 		dns.synchronize(t)
 		if !dns.isPublished(t, host) {
 			return time.Since(begun)
 		}
 		if time.Since(begun) > 10*time.Minute {
-			step = time.Minute // long waits need less precision
+			step = stride * time.Minute // long waits need less precision
 		}
 	}
 	return maxWait

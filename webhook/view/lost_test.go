@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/external-dns/registry/noop"
 	"sigs.k8s.io/external-dns/registry/txt"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -50,9 +51,13 @@ func (dns *externalDNS) count(t *testing.T, text string) (n int) {
 	return n
 }
 
-// synchronizeFor synchronizes repeatedly for some time.
+// synchronizeFor synchronizes repeatedly for some time. With -short, a wait of many steps takes longer ones.
 func (dns *externalDNS) synchronizeFor(t *testing.T, duration, step time.Duration) {
 	t.Helper()
+	const manySteps = 60
+	if duration >= manySteps*step {
+		step *= time.Duration(sampletest.Stride())
+	}
 	for begun := time.Now(); time.Since(begun) < duration; time.Sleep(step) {
 		dns.synchronize(t)
 	}
@@ -298,9 +303,9 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 		for range 4 { // until all names are published
 			synchronizeBoth(a, b)
 		}
-		for range 120 { // for two minutes, the first owner lacks 25 of its objects, and the other one lacks 1
+		for range 120 / sampletest.Stride() { // for two minutes, the first owner lacks 25 of its objects, and the other one lacks 1
 			synchronizeBoth(a[25:], b[:4])
-			time.Sleep(time.Second)
+			time.Sleep(time.Duration(sampletest.Stride()) * time.Second)
 		}
 		if n := dns.count(t, "example.org"); n != 79 { // 75 of one owner, and 4 of the other
 			t.Errorf("%d names exist, want 79", n)
