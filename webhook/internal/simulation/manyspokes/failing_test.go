@@ -18,9 +18,9 @@ func TestOneRejectedRecordWithLongCaches(t *testing.T) { testRejectedRecord(t, w
 
 // With exclusive names, each attempt also reads the owners. At Azure, the frequent first attempts then take an hour to average out.
 func TestOneRejectedRecordWithTheExamples(t *testing.T) {
-	usual := *period
-	t.Cleanup(func() { *period = usual })
-	*period = time.Hour
+	if _, hasAzure := sampleOf(t, clouds())["azure"]; hasAzure {
+		setPeriod(t, time.Hour)
+	}
 	testRejectedRecord(t, longExample)
 }
 

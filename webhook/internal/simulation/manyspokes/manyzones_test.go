@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
@@ -115,6 +116,7 @@ func TestManyZonesWorkWithoutACache(t *testing.T) {
 func testEightyZones(t *testing.T, v values) {
 	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
+	setPeriod(t, *period/time.Duration(sampletest.Stride())) // No average is checked here, so -short can create fewer names.
 	a := newAccount(t, withRateLimit, 80)
 	synctest.Test(t, func(t *testing.T) {
 		if r := simulateManyZones(t, a, v); r.Throttled > 0 || r.Ready > 15*time.Second || r.NewName > 15*time.Second {

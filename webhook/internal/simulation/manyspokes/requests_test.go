@@ -29,6 +29,14 @@ var (
 	trace   = flag.Bool("trace", false, "print the log of the first webhook; in random histories, of all webhooks")
 )
 
+// setPeriod replaces the flag -period for one test.
+func setPeriod(t *testing.T, d time.Duration) {
+	t.Helper()
+	usual := *period
+	t.Cleanup(func() { *period = usual })
+	*period = d
+}
+
 // result is what e2e/cmd/bench reads.
 type result struct {
 	PeerRequests, Requests, Throttled int
