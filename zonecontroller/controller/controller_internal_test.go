@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
@@ -350,7 +351,7 @@ func TestOnlyPrimaryRecoversForeignRecordsFromASecondary(t *testing.T) {
 		z.setSerial(1)
 	}
 
-	for name, c := range map[string]struct {
+	for name, c := range sampletest.Variants(map[string]struct {
 		wipe   func(*fakeServer)
 		outage time.Duration // downtime of the secondary
 		want   string
@@ -361,7 +362,7 @@ func TestOnlyPrimaryRecoversForeignRecordsFromASecondary(t *testing.T) {
 		"old backup":                               {restored, 0, whole},
 		"old backup, and its secondary is down":    {restored, 2 * time.Minute, whole},
 		"old backup, and its secondary stays down": {restored, 2 * waitForForeign, "www A=192.0.2.1"},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w, a, s := newServedFixture(t)

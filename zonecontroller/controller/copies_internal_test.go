@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
@@ -77,7 +78,7 @@ func TestADeletedCopyDeletesNothingElse(t *testing.T) {
 // The backup lacks one original, and has an old value of the other. An event can cause a transfer before a poll has noticed the restart.
 func TestARestoredPrimaryCostsTheOthersNothing(t *testing.T) {
 	for name, event := range map[string]func(*fixture){"poll": func(*fixture) {}, "event": (*fixture).wake, "restart": (*fixture).restart} {
-		for _, step := range []int{-1, 0, 1, 1000} {
+		for _, step := range sampletest.Of([]int{1, 0, -1, 1000}) {
 			t.Run(fmt.Sprintf("%s, serial %+d", name, step), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					w, a, b, d := newCopiedFixture(t)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -72,16 +73,19 @@ type fakeZone struct {
 	sealed bool
 }
 
+// serialField is the position of the serial in the value of a SOA record.
+const serialField = 2
+
+// serial parses only that field, because tests poll it for simulated hours.
 func (z *fakeZone) serial() uint32 {
-	soa, err := rfc2136.ParseSOA(z.soa.Values[0])
+	serial, err := strconv.ParseUint(strings.Fields(z.soa.Values[0])[serialField], 10, 32)
 	if err != nil {
 		panic(err)
 	}
-	return soa.Serial
+	return uint32(serial)
 }
 
 func (z *fakeZone) setSerial(serial uint32) {
-	const serialField = 2
 	fields := strings.Fields(z.soa.Values[0])
 	fields[serialField] = fmt.Sprint(serial)
 	z.soa.Values = []string{strings.Join(fields, " ")}
@@ -371,6 +375,9 @@ func (conn *fakeConn) Apply(_ context.Context, zone string, changes []backend.Ch
 // applyChange makes one change, unless the server refuses it or has unexpected values. The caller holds s.mu.
 func (s *fakeServer) applyChange(zone string, z *fakeZone, c backend.Change) error {
 	if c.Key().Type == "SOA" {
+		if _, err := rfc2136.ParseSOA(c.New.Values[0]); err != nil {
+			panic(err)
+		}
 		z.soa = *c.New
 		return nil
 	}

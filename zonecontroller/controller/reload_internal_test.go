@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
@@ -68,7 +69,7 @@ func TestOnlyEvidenceProvesUpdates(t *testing.T) {
 }
 
 func TestABackupOnARunningPrimaryDeletesNoCopy(t *testing.T) {
-	for name, restore := range map[string]func(*fakeServer){
+	for name, restore := range sampletest.Variants(map[string]func(*fakeServer){
 		"the same serial": func(a *fakeServer) { a.loadBackup(0) },
 		"the next serial": func(a *fakeServer) { a.loadBackup(1) },
 		"a high serial":   func(a *fakeServer) { a.loadBackup(100) },
@@ -80,7 +81,7 @@ func TestABackupOnARunningPrimaryDeletesNoCopy(t *testing.T) {
 			a.loadBackup(1)
 		},
 		"a failing control channel": func(a *fakeServer) { a.whileControlFails(func() { a.loadBackup(1) }) },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w, a, b, d := newCopiedFixture(t)

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
@@ -31,7 +32,7 @@ func TestLocalAddressesAreRemovedFromMessages(t *testing.T) {
 
 // While a problem persists unchanged, the controller writes no status and creates no Event.
 func TestFaultsAreWrittenOnce(t *testing.T) {
-	for name, fail := range map[string]func(w *fixture, primary, secondary *fakeServer){
+	for name, fail := range sampletest.Variants(map[string]func(w *fixture, primary, secondary *fakeServer){
 		"down":      func(_ *fixture, primary, _ *fakeServer) { primary.goDown() },
 		"secondary": func(_ *fixture, _, secondary *fakeServer) { secondary.goDown() },
 		"wrong key": func(_ *fixture, primary, _ *fakeServer) { primary.withLock(func() { primary.denied = true }) },
@@ -48,7 +49,7 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 			primary.goDown()
 			w.delete(serverNamed("a"))
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newFixture(t)
