@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
+	"github.com/spokedns/spokedns/internal/sampletest"
 )
 
 // In these tests, numbered(n) are the clusters kubeconfig/dns/c000, c001 and so on, and "local" is the management cluster. A new
@@ -116,7 +117,7 @@ func TestRolloutOrderIsTheSameAfterARestart(t *testing.T) {
 
 // The management cluster is changed when the changes of all others have ended, in whichever step it would be.
 func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
-	for n := 2; n <= 30; n++ {
+	for n := 2; n <= 30; n += sampletest.Stride() {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t, append(numbered(n-1), "local")...)
 			f := forwarding("landscape", zone)

@@ -3,6 +3,7 @@ package controller_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/internal/sampletest"
 )
 
 func TestNoClusterIsChangedBeforeTheStatusIsWritten(t *testing.T) {
@@ -93,21 +95,22 @@ func TestRolloutStaysHaltedAfterARestart(t *testing.T) {
 }
 
 func TestHangingClusterDoesNotDelayOthers(t *testing.T) {
+	n := sampletest.Size(200)
 	took := func(behavior string) (d time.Duration) {
 		synctest.Test(t, func(t *testing.T) {
-			w := newFixture(t, numbered(200)...)
-			w.clusters["kubeconfig/dns/c100"].behavior = behavior
+			w := newFixture(t, numbered(n)...)
+			w.clusters[fmt.Sprintf("kubeconfig/dns/c%03d", n/2)].behavior = behavior
 			start := time.Now()
 			w.start(forwarding("landscape", zone))
-			want := "200/200"
+			want := fmt.Sprintf("%d/%d", n, n)
 			if behavior != "" {
-				want = "199/200"
+				want = fmt.Sprintf("%d/%d", n-1, n)
 			}
 			for w.get("landscape").Status.Ready != want && time.Since(start) < time.Hour {
 				time.Sleep(5 * time.Second)
 			}
 			d = time.Since(start)
-			if got := w.configured(); got < 199 {
+			if got := w.configured(); got < n-1 {
 				t.Errorf("%d clusters have it after %s", got, d)
 			}
 		})
@@ -115,7 +118,7 @@ func TestHangingClusterDoesNotDelayOthers(t *testing.T) {
 	}
 
 	withoutHanging, withHanging := took(""), took("hang")
-	t.Logf("200 clusters, an Apply takes 1 min in each, 50 at a time: %s; beside a hung one: %s", withoutHanging, withHanging)
+	t.Logf("%d clusters, an Apply takes 1 min in each, 50 at a time: %s; beside a hung one: %s", n, withoutHanging, withHanging)
 	if withHanging > withoutHanging+10*time.Second {
 		t.Errorf("with a hung cluster the others take %s, without %s", withHanging, withoutHanging)
 	}
