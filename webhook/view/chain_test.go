@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,32 +20,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
+	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
-
-// pipes is a listener without a network, so that simulated time can be used.
-type pipes chan net.Conn
-
-func (p pipes) Accept() (net.Conn, error) {
-	if c, open := <-p; open {
-		return c, nil
-	}
-	return nil, net.ErrClosed
-}
-
-func (p pipes) Close() error {
-	close(p)
-	return nil
-}
-
-func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
-
-func (p pipes) dial(context.Context, string, string) (net.Conn, error) {
-	client, server := net.Pipe()
-	p <- server
-	return client, nil
-}
 
 // chained is an external-dns with its own registry and plan, a webhook with the backend chain, and a provider behind that.
 type chained struct {
@@ -59,14 +36,14 @@ type chained struct {
 const defaultChainTimeout = 0
 
 func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, views ...policy.View) *chained {
-	listener := make(pipes)
+	listener := make(apicalltest.Pipes)
 	server := &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // Close ends Serve
 	t.Cleanup(func() {
 		_ = server.Close()
 		time.Sleep(time.Hour) // the provider finishes its requests
 	})
-	peers := &chain.Peers{Dial: listener.dial}
+	peers := &chain.Peers{Dial: listener.Dial}
 	s := setup{views: views, change: func(c *view.Config) { c.MaxDeleteShare = 1 }}
 	s.wrap = func(backend.Backend) backend.Backend {
 		b, err := peers.New(chain.Config{Provider: "fake", Timeout: timeout}, nil, slog.New(slog.DiscardHandler))

@@ -5,16 +5,19 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
+	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
 // maxErrorLength is the length in bytes up to which an error message counts as short.
@@ -94,6 +97,27 @@ func successStatusOf(call string) int {
 	return http.StatusOK
 }
 
+// callInSimulatedTime makes one call of a new backend for the peer, and returns its error.
+func callInSimulatedTime(t *testing.T, peer http.Handler, do func(context.Context, *chain.Backend) error) (result error) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		listener := make(apicalltest.Pipes)
+		server := &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
+		go func() { _ = server.Serve(listener) }() // Close ends Serve.
+		defer func() { _ = server.Close() }()
+		peers := &chain.Peers{Dial: listener.Dial}
+		b, err := peers.New(chain.Config{Provider: "fake"}, nil, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		result = do(t.Context(), b)
+		if err := b.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return result
+}
+
 // All unexpected statuses for all calls: the error has the correct kind, and there is no result.
 func TestUnexpectedStatusesAreClassified(t *testing.T) {
 	t.Parallel()
@@ -109,8 +133,7 @@ func TestUnexpectedStatusesAreClassified(t *testing.T) {
 			if call == "GET /" && status >= 500 {
 				continue // repeated, see TestNegotiationIsRepeated
 			}
-			b := open(t, chain.Config{URL: serve(t, misbehaving(call, text(status, "because")))})
-			err := do(t.Context(), b)
+			err := callInSimulatedTime(t, misbehaving(call, text(status, "because")), do) // A write waits for 30 s after a 504.
 			if err == nil || backend.KindOf(err) != want {
 				t.Errorf("%s answered with %d: %v, want %s", call, status, err, want)
 			} else if status != http.StatusNotModified && !strings.Contains(err.Error(), fmt.Sprint(status)) {
