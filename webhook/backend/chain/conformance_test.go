@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/backendtest"
 	"github.com/spokedns/spokedns/webhook/backend/chain"
@@ -18,12 +19,12 @@ import (
 // The conformance suite with different kinds of providers. Tests with real ones are in e2e.
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	for name, style := range map[string]func(*chaintest.Peer){
+	for name, style := range sampletest.Variants(map[string]func(*chaintest.Peer){
 		"plain":                  func(*chaintest.Peer) {},
 		"one endpoint per value": func(p *chaintest.Peer) { p.EachValue, p.UnstableOrder = true, true },
 		"creates first":          func(p *chaintest.Peer) { p.CreatesFirst = true },
 		"deletes first":          func(p *chaintest.Peer) { p.DeletesFirst = true },
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			backendtest.Run(t, harness(style))

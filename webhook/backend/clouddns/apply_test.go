@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/clouddns/clouddnstest"
 )
@@ -69,18 +70,18 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	s, c := startFake(t)
 	b := openBackend(t, c)
-	all := createHosts(10_000, "192.0.2.1")
+	all := createHosts(sampletest.Size(10_000), "192.0.2.1")
 	mustList(t, b)
-	onePercent, rest := all[:200], all[200:]
+	onePercent, rest := all[:len(all)/100], all[len(all)/100:]
 	allAfterChange := slices.Concat(withAddress(onePercent, "192.0.2.2"), rest)
 	for _, step := range []struct {
 		name    string
 		changes []backend.Change
 		writes  int
 	}{
-		{"create", all, 20},
+		{"create", all, sampletest.Size(20)},
 		{"change 1 %", updatesTo(onePercent, "192.0.2.2"), 1},
-		{"delete", deletes(allAfterChange), 20},
+		{"delete", deletes(allAfterChange), sampletest.Size(20)},
 	} {
 		s.ResetCalls()
 		mustApply(t, b, step.changes)

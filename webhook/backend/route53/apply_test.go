@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/backend/route53"
@@ -151,7 +152,7 @@ func totalRequests(s *route53test.Server) (total int) {
 // Changes and listings need hardly more requests than the limits of Route 53 require.
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
-	const names = 10_000
+	names := sampletest.Size(10_000)
 	s, b, _, _ := startWithoutQuota(t, route53test.Options{}) // throttled requests would be counted, too
 	applyAndCount := func(what string, changes []backend.Change) {
 		t.Helper()

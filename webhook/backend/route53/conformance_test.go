@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/backendtest"
 	"github.com/spokedns/spokedns/webhook/backend/route53"
@@ -18,7 +19,9 @@ func TestConformance(t *testing.T) {
 // Pages are smaller than requested, and errors do not contain the rejected records.
 func TestConformanceWithTinyPagesAndTerseRefusals(t *testing.T) {
 	t.Parallel()
-	backendtest.Run(t, harness(route53test.Options{PageSize: 40, Terse: true}))
+	h := harness(route53test.Options{PageSize: 40, Terse: true})
+	h.Policies = sampletest.Of(h.Policies) // TestConformance always has all of them.
+	backendtest.Run(t, h)
 }
 
 // settings returns the settings for a fake, without a rate limit.
