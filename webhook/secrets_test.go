@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/goccy/go-yaml"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
@@ -117,9 +118,13 @@ func configsWithSecret(t *testing.T, path []string) map[string]string {
 }
 
 // Every setting is tried with a URL that contains a password, and the secret settings also with a plain secret.
+// With -short, only a sample of the settings that are not secret is tried.
 func TestNoSecretOfAFileIsShown(t *testing.T) {
 	secrets := 0
-	for _, s := range textSettings(reflect.TypeFor[config.File]()) {
+	for i, s := range textSettings(reflect.TypeFor[config.File]()) {
+		if !s.secret && i%sampletest.Stride() != 0 {
+			continue
+		}
 		what := strings.Join(s.path, ".")
 		configs := map[string]string{"URL": configWith(t, s.path, secretURL)}
 		if s.secret {
@@ -135,14 +140,18 @@ func TestNoSecretOfAFileIsShown(t *testing.T) {
 	}
 }
 
+// With -short, only a sample of the flags that are not secret is tried.
 func TestNoSecretOfAFlagOrVariableIsShown(t *testing.T) {
 	_, p, err := commandline.NewParser(serving(&serveFlags{}), nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	secrets := 0
-	for _, flag := range p.Model.Flags {
+	for i, flag := range p.Model.Flags {
 		name, value := "--"+flag.Name, secretURL
+		if !secret.Named(name) && i%sampletest.Stride() != 0 {
+			continue
+		}
 		spellings := [][]string{{name + "=" + value}}
 		if secret.Named(name) {
 			secrets++

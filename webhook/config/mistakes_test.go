@@ -2,9 +2,11 @@ package config_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
@@ -321,12 +323,13 @@ func TestALongLineIsShownInPart(t *testing.T) {
 
 func checkOnlyFirstMistakesAreShown(t *testing.T) {
 	t.Helper()
-	_, err := decode("views: [{name: public, zones: [" + strings.Repeat("a b, ", 10_000) + "], backend: {memory: {}}}]\n")
+	n := sampletest.Size(10_000)
+	_, err := decode("views: [{name: public, zones: [" + strings.Repeat("a b, ", n) + "], backend: {memory: {}}}]\n")
 	shown := config.Explain(err)
-	showsCount := strings.HasSuffix(shown, "10000 mistakes, of which these are the first 50")
-	logsCount := strings.HasSuffix(err.Error(), "\nand 9950 more")
+	showsCount := strings.HasSuffix(shown, fmt.Sprintf("%d mistakes, of which these are the first 50", n))
+	logsCount := strings.HasSuffix(err.Error(), fmt.Sprintf("\nand %d more", n-50))
 	if len(shown) > 50_000 || !showsCount || !logsCount {
-		t.Errorf("%d bytes of ten thousand mistakes:\n%.1000s", len(shown), shown)
+		t.Errorf("%d bytes of %d mistakes:\n%.1000s", len(shown), n, shown)
 	}
 }
 
