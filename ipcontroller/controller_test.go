@@ -329,6 +329,7 @@ func TestChangedConfigMapIsRestored(t *testing.T) {
 
 // Without a quorum, the address is kept unchanged.
 func TestWithoutQuorum(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))

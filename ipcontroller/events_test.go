@@ -22,6 +22,7 @@ func (s *site) eventCount(reason string) (n int) {
 
 // A problem causes one Event, however many rounds it lasts.
 func TestEventsAreNotRepeated(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.providers[4].Say(netip.MustParseAddr(otherIP)) // one provider disagrees with the others
 	replica := s.start("a")

@@ -204,6 +204,7 @@ func lacksInformation(responses map[wanip.Family]lookup, site wanip.Snapshot) bo
 
 // /raw, with the keys of ESDDNS, and the web page show the addresses of the configured names in DNS, and later changes.
 func TestRecordsAreShown(t *testing.T) {
+	t.Parallel()
 	var address atomic.Value
 	address.Store(otherIP)
 	server := nameServer(t, func(m *dns.Msg, q dns.Question, _ bool) {

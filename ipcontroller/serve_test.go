@@ -139,6 +139,7 @@ func TestLabelsOfRequests(t *testing.T) {
 
 // Clients of ESDDNS's /raw find the same keys with the same types, before and after the first detection.
 func TestRawIsCompatibleWithESDDNS(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	for _, o := range s.providers {
 		o.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "", http.StatusInternalServerError) })
