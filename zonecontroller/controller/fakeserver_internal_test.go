@@ -73,6 +73,14 @@ type fakeZone struct {
 	sealed bool
 }
 
+// setSOA stores a SOA record from the controller, which must be valid.
+func (z *fakeZone) setSOA(soa backend.RRset) {
+	if _, err := rfc2136.ParseSOA(soa.Values[0]); err != nil {
+		panic(err)
+	}
+	z.soa = soa
+}
+
 // serialField is the position of the serial in the value of a SOA record.
 const serialField = 2
 
@@ -375,10 +383,7 @@ func (conn *fakeConn) Apply(_ context.Context, zone string, changes []backend.Ch
 // applyChange makes one change, unless the server refuses it or has unexpected values. The caller holds s.mu.
 func (s *fakeServer) applyChange(zone string, z *fakeZone, c backend.Change) error {
 	if c.Key().Type == "SOA" {
-		if _, err := rfc2136.ParseSOA(c.New.Values[0]); err != nil {
-			panic(err)
-		}
-		z.soa = *c.New
+		z.setSOA(*c.New)
 		return nil
 	}
 	if s.refuses != nil {
@@ -544,7 +549,7 @@ func (conn *fakeConn) addPrimaryZone(ctx context.Context, c nameserver.ZoneConfi
 		z := &fakeZone{createdByController: true, sealed: true, sets: map[backend.Key]backend.RRset{}}
 		for _, set := range sets {
 			if set.Type == "SOA" {
-				z.soa = set
+				z.setSOA(set)
 			} else {
 				z.sets[set.Key] = set
 			}
