@@ -61,15 +61,15 @@ const maxWait = 2 * time.Hour
 // publishedFor synchronizes until a host has no address any more, and returns how long that took.
 func (dns *externalDNS) publishedFor(t *testing.T, host string) time.Duration {
 	t.Helper()
-	stride := time.Duration(sampletest.Stride())
-	step := stride * time.Second
+	stride := sampletest.Stride()
+	step := time.Duration(stride) * time.Second
 	for begun := time.Now(); time.Since(begun) < maxWait; time.Sleep(step) {
 		dns.synchronize(t)
 		if !dns.isPublished(t, host) {
 			return time.Since(begun)
 		}
 		if time.Since(begun) > 10*time.Minute {
-			step = stride * time.Minute // long waits need less precision
+			step = time.Duration(stride) * time.Minute // long waits need less precision
 		}
 	}
 	return maxWait
