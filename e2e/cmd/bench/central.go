@@ -99,7 +99,7 @@ func (b *bench) propagation(ctx context.Context, ours *etcd.Backend, hubAddr, sp
 
 	const changes = 10
 	var slowest samples
-	for repeat := range b.repeats {
+	for repeat := range b.slowRepeats() {
 		var longest time.Duration
 		for i := range changes {
 			if err := sleep.For(ctx, time.Duration(i)*time.Second/changes); err != nil { // so that the cached answers have different ages

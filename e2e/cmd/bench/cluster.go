@@ -63,9 +63,11 @@ type pod struct {
 
 // startPod starts both programs, and connects them to the cluster and to each other.
 func (b *bench) startPod(ctx context.Context, c *cluster, w stack.WebhookConfig, dns stack.ExternalDNSConfig) (*pod, error) {
-	w.Name = b.partName("webhook")
-	w.Program = cmp.Or(w.Program, c.webhook)
-	w.Kubeconfig = c.webhookKubeconfig
+	program, err := b.withChartMemory(cmp.Or(w.Program, c.webhook))
+	if err != nil {
+		return nil, err
+	}
+	w.Name, w.Program, w.Kubeconfig = b.partName("webhook"), program, c.webhookKubeconfig
 	webhook, err := b.stack.Webhook(ctx, w)
 	if err != nil {
 		return nil, err

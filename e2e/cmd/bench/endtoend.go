@@ -52,7 +52,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, many); err != nil {
 		return nil, err
 	}
-	firstSync, added, err := b.synchronizations(ctx, c)
+	firstSync, added, err := b.synchronizations(ctx, c, b.repeats)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 		return m, err
 	}
 	defer in.stop()
-	times := b.manySamples()
+	times := b.latencySamples()
 	if m.changed, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.existingIngress); err != nil {
 		return m, in.withLogs(err)
 	}
@@ -201,7 +201,7 @@ func (b *bench) upstreamLatency(ctx context.Context, c *cluster) (samples, error
 	if err := c.awaitSample(ctx, addr); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 	}
-	return c.latency(ctx, addr, b.manySamples(), time.Second, c.existingIngress)
+	return c.latency(ctx, addr, b.latencySamples(), time.Second, c.existingIngress)
 }
 
 // rawLatency measures a program that only watches the Ingresses and updates the zone.
@@ -235,7 +235,7 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 		}
 	}()
 
-	all, err := c.latency(ctx, addr, b.manySamples(), 100*time.Millisecond, c.existingIngress)
+	all, err := c.latency(ctx, addr, b.latencySamples(), 100*time.Millisecond, c.existingIngress)
 	return all, cmp.Or(context.Cause(ctx), err)
 }
 

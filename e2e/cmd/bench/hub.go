@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 	"sigs.k8s.io/external-dns/plan"
@@ -17,7 +15,6 @@ import (
 	upstreamwebhook "sigs.k8s.io/external-dns/provider/webhook"
 	"sigs.k8s.io/external-dns/registry"
 	"sigs.k8s.io/external-dns/registry/txt"
-	"sigs.k8s.io/yaml"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
@@ -30,34 +27,23 @@ func hubConfig(addr string, generation int) string {
 	return viewConfig(hubZone, stack.RFC2136Backend(benchKey(), addr), "{action: rewrite, target: hub}") + targets
 }
 
-// hub measures a change of all names at once: the address of their hub changes. The webhook gets as much memory as in the chart.
+// hub measures a change of all names at once: the address of their hub changes.
 func (b *bench) hub(ctx context.Context) ([]row, error) {
 	r := row{work: fmt.Sprintf("webhook, the hub address of %d names changes", b.large)}
 	program, err := stack.Program(ctx, "webhook")
 	if err != nil {
 		return nil, err
 	}
-	maxMemory, err := chartMaxMemory()
-	if err != nil {
+	if program, err = b.withChartMemory(program); err != nil {
 		return nil, err
 	}
-	group, err := newCgroup(b.stack.Dir, "hub", program, maxMemory)
-	if errors.Is(err, errNoCgroup) {
-		r.ours = []cell{textCell("", "not measured")}
-		r.notes = []string{err.Error()}
-		return []row{r}, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer group.remove()
 
 	addr, err := b.startZones(ctx, zoneFile{name: hubZone, hosts: b.large, hub: "203.0.113.0"})
 	if err != nil {
 		return nil, err
 	}
 	w, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: "hub", Program: group.program, ConfigYAML: hubConfig(addr, firstGeneration), Args: []string{"--no-kubernetes"},
+		Name: "hub", Program: program, ConfigYAML: hubConfig(addr, firstGeneration), Args: []string{"--no-kubernetes"},
 	})
 	if err != nil {
 		return nil, err
@@ -86,12 +72,10 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 	r.limits = []cell{timeCell("external-dns", sending), timeCell("plus a plain DNS update", plainUpdate)}
 	r.ours = []cell{duration, peakMemory}
 	r.notes = []string{
-		fmt.Sprintf("the webhook has the %d MiB of the chart", maxMemory>>20),
 		timeCell("CPU", cpu).String() + "; it includes listing, adjusting, and the last synchronization, which finds nothing to do",
 	}
 	r.reason = "The webhook reads all changes before it writes, and BIND checks each old address and ownership record."
-	r.targetMaxRatio(1.3, timeCell("a plain update", plainUpdate), duration)
-	r.noteLimit(sumOf(r.limits), duration)
+	r.targetMaxRatio(1.6, sumOf(r.limits), duration)
 	r.addTarget(m.peak <= 450, peakMemory.text, "≤ 450 MB resident")
 	return []row{r}, nil
 }
@@ -114,7 +98,7 @@ func (b *bench) hubLowerBounds(ctx context.Context, addr string) (sending, plain
 	defer raw.Close()
 
 	generation := 100 // far above the generations that the webhook has published
-	timings, err := b.interleave(ctx, "the hub address changes",
+	timings, err := b.takeTurns(ctx, "the hub address changes", b.slowRepeats(),
 		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
 			return elapsed(func() error {
 				return dns.registry.ApplyChanges(ctx, &plan.Changes{UpdateOld: dns.desired, UpdateNew: dns.desired})
@@ -130,25 +114,6 @@ func (b *bench) hubLowerBounds(ctx context.Context, addr string) (sending, plain
 	return timings["external-dns"], timings["raw"], err
 }
 
-// chartMaxMemory returns how much memory the chart allows the webhook's container, in bytes.
-func chartMaxMemory() (int64, error) {
-	content, err := os.ReadFile(filepath.Join(stack.Root(), "charts", "webhook", "values.yaml"))
-	if err != nil {
-		return 0, err
-	}
-	var values struct {
-		Webhook struct {
-			Resources struct {
-				Limits struct{ Memory resource.Quantity }
-			}
-		}
-	}
-	if err := yaml.Unmarshal(content, &values); err != nil {
-		return 0, err
-	}
-	return values.Webhook.Resources.Limits.Memory.Value(), nil
-}
-
 // changeHub changes the hub's address several times, and returns the time for all names and the webhook's CPU time.
 func (b *bench) changeHub(ctx context.Context, w *stack.Webhook, addr string) (times, cpu samples, err error) {
 	dns, err := newExternalDNS(ctx, w.API, hubZone, b.large)
@@ -159,7 +124,7 @@ func (b *bench) changeHub(ctx context.Context, w *stack.Webhook, addr string) (t
 		return nil, nil, err
 	}
 
-	for generation := 1; generation <= b.repeats; generation++ {
+	for generation := 1; generation <= b.slowRepeats(); generation++ {
 		if err := os.WriteFile(w.ConfigFile, []byte(hubConfig(addr, generation)), 0o600); err != nil {
 			return nil, nil, err
 		}

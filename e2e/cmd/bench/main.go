@@ -1,10 +1,11 @@
 // Command bench compares the speed of spokedns with external-dns's own providers, and with the shortest program that does the
-// same work. It prints the results and writes them to docs/performance.md.
+// same work. It prints the results and writes them to docs/performance.md. It fails if a result misses its target.
 //
 // external-dns's providers are linked as libraries. BIND, etcd, CoreDNS and the API server are real ones on loopback.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -40,6 +41,7 @@ type bench struct {
 	full      bool         // external-dns's providers list the large zones, too, which takes minutes
 	isQuick   bool         // the run only tests the benchmark
 	stack     *stack.Stack // servers of the current subject
+	groups    []*cgroup    // of the webhooks of the current subject
 	parts     int          // number of names that partName has returned
 	progress  io.Writer
 }
@@ -76,11 +78,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	fs.SetOutput(stderr)
 	fs.IntVar(&b.nameCount, "n", 10_000, "names in most rows")
 	fs.IntVar(&b.large, "large", 100_000, "names in the rows about large zones")
-	fs.IntVar(&b.repeats, "repeats", 3, "how often work is repeated that takes less than about ten seconds")
+	fs.IntVar(&b.repeats, "repeats", 7, "how often work is repeated that takes less than about ten seconds")
 	fs.BoolVar(&b.full, "full", false, "let external-dns's own providers list the large zones, too, which takes minutes")
 	only := fs.String("only", "", "comma-separated subjects to measure: "+strings.Join(subjectNames(), ", "))
 	fs.BoolVar(&b.isQuick, "quick", false, "measure a tenth of everything once, to test the benchmark")
-	out := fs.String("o", filepath.Join(stack.Root(), "docs", "performance.md"), "file for the result of a run of all subjects")
+	out := fs.String("o", "", "file for the page; a complete run writes docs/performance.md by default")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
@@ -101,7 +103,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	rows, err := b.measure(ctx, dir, chosen)
+	rows, err := b.measure(ctx, dir, chosen, stdout)
 	if err != nil {
 		return err
 	}
@@ -109,15 +111,17 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	r := report{
 		date: time.Now(), command: "go run ./cmd/bench " + strings.Join(args, " "), machine: describeMachine(ctx), rows: rows,
 	}
-	fmt.Fprint(stdout, r.text())
-	if *only == "" && !b.isQuick {
-		return os.WriteFile(*out, []byte(r.markdown()), 0o644)
+	if b.isQuick {
+		return nil // the targets do not apply to single samples
 	}
-	return nil
+	if *only == "" || *out != "" {
+		err = os.WriteFile(cmp.Or(*out, filepath.Join(stack.Root(), "docs", "performance.md")), []byte(r.markdown()), 0o644)
+	}
+	return errors.Join(err, r.missedTargets())
 }
 
-// measure runs the subjects one after the other, each with its own servers.
-func (b *bench) measure(ctx context.Context, dir string, chosen []subject) ([]row, error) {
+// measure runs the subjects one after the other, each with its own servers, and prints their results.
+func (b *bench) measure(ctx context.Context, dir string, chosen []subject, stdout io.Writer) ([]row, error) {
 	var rows []row
 	for _, s := range chosen {
 		b.logf("%s", s.name)
@@ -128,9 +132,14 @@ func (b *bench) measure(ctx context.Context, dir string, chosen []subject) ([]ro
 		b.stack = stack.New(subjectDir)
 		measured, err := s.measure(b, ctx)
 		b.stack.Close()
+		for _, group := range b.groups {
+			group.remove()
+		}
+		b.groups = nil
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", s.name, err)
 		}
+		fmt.Fprint(stdout, report{rows: measured}.text())
 		rows = append(rows, measured...)
 	}
 	return rows, nil

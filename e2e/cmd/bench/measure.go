@@ -28,20 +28,14 @@ func (s samples) median() time.Duration {
 	return sorted[len(sorted)/2]
 }
 
-// minSamples is the number of samples that fewSamples and manySamples return at least.
-const minSamples = 5
-
-// fewSamples returns how often to measure the latency of a limit.
-func (b *bench) fewSamples() int {
-	const perRepeat = 3
-	return max(minSamples, perRepeat*b.repeats)
+// latencySamples returns how often to measure a latency.
+func (b *bench) latencySamples() int {
+	const minimum, perRepeat = 5, 3
+	return max(minimum, perRepeat*b.repeats)
 }
 
-// manySamples returns how often to measure a latency if fewSamples is not precise enough.
-func (b *bench) manySamples() int {
-	const perRepeat = 7
-	return max(minSamples, perRepeat*b.repeats)
-}
+// slowRepeats returns how often to repeat work that takes more than about ten seconds.
+func (b *bench) slowRepeats() int { return max(1, b.repeats/2) }
 
 // peerNames returns how many names external-dns's own providers list, and notes why these are fewer.
 func (b *bench) peerNames() (n int, notes []string) {
@@ -56,8 +50,13 @@ func (b *bench) peerNames() (n int, notes []string) {
 // interleave lets the contenders take turns, so that other load on the machine affects all of them. It returns the samples by
 // the contenders' names.
 func (b *bench) interleave(ctx context.Context, work string, contenders ...contender) (map[string]samples, error) {
+	return b.takeTurns(ctx, work, b.repeats, contenders...)
+}
+
+// takeTurns is interleave with a number of repeats.
+func (b *bench) takeTurns(ctx context.Context, work string, repeats int, contenders ...contender) (map[string]samples, error) {
 	out := make(map[string]samples, len(contenders))
-	for repeat := range b.repeats {
+	for repeat := range repeats {
 		for _, c := range contenders {
 			if c.once && repeat > 0 {
 				continue

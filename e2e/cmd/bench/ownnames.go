@@ -38,7 +38,7 @@ func (b *bench) ownNames(ctx context.Context) (rows []row, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		_, limit, err := b.externalDNSPart(ctx, c, b.fewSamples())
+		_, limit, err := b.externalDNSPart(ctx, c, b.latencySamples())
 		if err != nil {
 			return nil, err
 		}
@@ -62,11 +62,11 @@ func (b *bench) measureOwnNames(ctx context.Context, c *cluster) (m ownNamesMeas
 	defer p.stop()
 	defer p.coreDNS.Stop()
 
-	if m.added, err = c.latency(ctx, p.nameServer, b.manySamples(), 3*time.Second, c.newIngress); err != nil {
+	if m.added, err = c.latency(ctx, p.nameServer, b.latencySamples(), 3*time.Second, c.newIngress); err != nil {
 		return m, p.withLogs(err)
 	}
 	pids := []int{p.webhook.PID(), p.dns.PID(), p.coreDNS.PID()}
-	cpu, _, err := cpuDuring(pids, func() error { return c.addNames(ctx, p.nameServer, b.fewSamples()) })
+	cpu, _, err := cpuDuring(pids, func() error { return c.addNames(ctx, p.nameServer, b.latencySamples()) })
 	if err != nil {
 		return m, p.withLogs(err)
 	}
@@ -76,9 +76,9 @@ func (b *bench) measureOwnNames(ctx context.Context, c *cluster) (m ownNamesMeas
 			return m, err
 		}
 		m.memory = append(m.memory, used)
-		m.cpuPerName = append(m.cpuPerName, cpu[container]/time.Duration(b.fewSamples()))
+		m.cpuPerName = append(m.cpuPerName, cpu[container]/time.Duration(b.latencySamples()))
 	}
-	for k := range b.repeats {
+	for k := range b.slowRepeats() {
 		times, err := c.changeEachKind(ctx, p.nameServer, k)
 		if err != nil {
 			return m, p.withLogs(err)

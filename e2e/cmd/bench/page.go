@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 )
@@ -86,7 +85,8 @@ the first: it has no nodes, refuses connections, never responds, or rejects the 
 	pageMethod = `
 ## How it was measured
 
-` + "`make bench`" + ` writes this page, and also prints ranges, targets, and the last release's times for a first sync and a new name.
+` + "`make bench`" + ` writes this page, and also prints ranges, and the last release's times for a first sync and a new name. It fails
+if a figure misses the bound that catches its regression.
 
 - Peer and ours take turns; times are medians.
 - For an Ingress's address, external-dns runs with ` + "`--interval=900ms` and without `--events`" + ` in both cases. With its default
@@ -102,7 +102,7 @@ the first: it has no nodes, refuses connections, never responds, or rejects the 
 - The central DNS gets queries for 1,000 names, for five seconds at each rate, from the same machine. A cluster sends about one query a
   second for each name in use.
 - Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
-  Only in the row of the hub's address does the webhook have the chart's memory limit, with which it collects garbage later.
+  A webhook with names has the chart's memory limit, with which it collects garbage later than without one.
 - Each [backend's page](backends.md) counts the requests to its service.
 
 `
@@ -133,8 +133,7 @@ func (r row) markdown() string {
 		return fmt.Sprintf("| %s | %s |\n", r.work, columns)
 	}
 	ours := figures(r.ours, withLabels)
-	missesTarget := slices.ContainsFunc(r.targets, func(t target) bool { return !t.met })
-	if r.reason != "" && missesTarget {
+	if r.reason != "" {
 		ours += "<br>*" + r.reason + "*"
 	}
 	limitsNeedLabels := len(r.limits) > 1

@@ -65,7 +65,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 		return nil, p.withLogs(err)
 	}
 
-	removed, added, err := c.toggleReadiness(ctx, nameServer, b.repeats)
+	removed, added, err := c.toggleReadiness(ctx, nameServer, b.slowRepeats())
 	if err != nil {
 		return nil, p.withLogs(err)
 	}

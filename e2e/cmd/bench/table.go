@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ type row struct {
 	ours    []cell // spokedns; the first cell is compared with the peers
 	targets []target
 	notes   []string
-	reason  string // why ours takes more than the limit; the page shows it if a target is missed
+	reason  string // why ours takes more than the limit
 }
 
 // section is a table of the page.
@@ -38,7 +39,8 @@ type cell struct {
 	text    string
 }
 
-// target is a requirement, which is only printed, and whether this run met it.
+// target is a bound that catches a regression, and whether this run met it. It leaves room for the noise of a run. If the row has a limit,
+// it is a multiple of that, so that it also holds on a slower machine.
 type target struct {
 	text string
 	got  string
@@ -134,6 +136,18 @@ type report struct {
 	command string
 	machine []string
 	rows    []row
+}
+
+// missedTargets returns an error that lists them, or nil.
+func (r report) missedTargets() (err error) {
+	for _, row := range r.rows {
+		for _, t := range row.targets {
+			if !t.met {
+				err = errors.Join(err, fmt.Errorf("%s: %s", row.work, t))
+			}
+		}
+	}
+	return err
 }
 
 // text returns the report for a terminal.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -81,16 +82,17 @@ func TestPageHasNoDetails(t *testing.T) {
 	}
 }
 
-func TestPageHasTheReasonForAMissedTarget(t *testing.T) {
+func TestPageHasTheReasonAndAMissedTargetIsAnError(t *testing.T) {
 	t.Parallel()
-	for _, met := range []bool{true, false} {
+	for met, want := range map[bool]string{true: "<nil>", false: "work: little: much MISSED"} {
 		r := row{work: "work", ours: []cell{textCell("", "much")}, reason: "Why."}
 		r.addTarget(met, "much", "little")
-		page := report{rows: []row{r}}.markdown()
-		showsReason := strings.Contains(page, "| much<br>*Why.* |")
-		wantReason := !met
-		if showsReason != wantReason {
+		all := report{rows: []row{r}}
+		if page := all.markdown(); !strings.Contains(page, "| much<br>*Why.* |") {
 			t.Errorf("met is %t, and the page is:\n%s", met, page)
+		}
+		if got := fmt.Sprint(all.missedTargets()); got != want {
+			t.Errorf("the error is %s, want %s", got, want)
 		}
 	}
 }

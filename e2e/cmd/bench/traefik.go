@@ -90,7 +90,7 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, nameServer strin
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
-	created, err = c.ingressRouteLatency(ctx, nameServer, b.manySamples())
+	created, err = c.ingressRouteLatency(ctx, nameServer, b.latencySamples())
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
@@ -108,7 +108,7 @@ func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (sample
 	if err := b.createIngressRoutes(ctx, c, b.nameCount/10); err != nil {
 		return nil, err
 	}
-	_, added, err := b.externalDNSPartOf(ctx, c, "traefik-proxy", b.manySamples(), func() error {
+	_, added, err := b.externalDNSPartOf(ctx, c, "traefik-proxy", b.latencySamples(), func() error {
 		host := c.host(c.hostCount)
 		c.hostCount++
 		return c.createIngressRoute(ctx, host)

@@ -12,9 +12,6 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// namesPerTurn is how many new names a contender gets after each first synchronization.
-const namesPerTurn = 7
-
 // newNames has the times until DNS answers new names, and the total CPU time for them.
 type newNames struct {
 	times samples
@@ -50,7 +47,7 @@ type version struct {
 }
 
 // turnOf returns a contender that measures the first synchronization of a version, and then new names.
-func (b *bench) turnOf(c *cluster, name string, v *version) contender {
+func (b *bench) turnOf(c *cluster, name string, v *version, names int) contender {
 	return contender{name: name, run: func(ctx context.Context) (time.Duration, error) {
 		in, err := b.install(ctx, c, v.program)
 		if err != nil {
@@ -58,13 +55,13 @@ func (b *bench) turnOf(c *cluster, name string, v *version) contender {
 		}
 		defer in.stop()
 		v.starts = append(v.starts, in.start)
-		return in.firstSync, v.added.measure(ctx, c, in, namesPerTurn)
+		return in.firstSync, v.added.measure(ctx, c, in, names)
 	}}
 }
 
 // synchronizations measures how long it takes to publish all Ingresses in an empty zone, from external-dns's first request for the records,
 // and then a new one. The last release takes turns with this checkout, which tells a regression from a slow machine.
-func (b *bench) synchronizations(ctx context.Context, c *cluster) (first, added row, err error) {
+func (b *bench) synchronizations(ctx context.Context, c *cluster, turns int) (first, added row, err error) {
 	first.work = fmt.Sprintf("first sync, %d names", c.hostCount)
 	added.work = fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", c.hostCount)
 	ours, last := version{program: c.webhook}, version{}
@@ -72,15 +69,16 @@ func (b *bench) synchronizations(ctx context.Context, c *cluster) (first, added 
 		return first, added, err
 	}
 	const lastRelease = "the last release"
+	namesPerTurn := b.latencySamples() / turns
 	var ownPart samples
-	timings, err := b.interleave(ctx, first.work,
+	timings, err := b.takeTurns(ctx, first.work, turns,
 		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
 			took, times, err := b.externalDNSPart(ctx, c, namesPerTurn)
 			ownPart = append(ownPart, times...)
 			return took, err
 		}},
 		contender{name: "raw", run: func(ctx context.Context) (time.Duration, error) { return b.rawFirstSync(ctx, c) }},
-		b.turnOf(c, "spokedns", &ours), b.turnOf(c, lastRelease, &last))
+		b.turnOf(c, "spokedns", &ours, namesPerTurn), b.turnOf(c, lastRelease, &last, namesPerTurn))
 	if err != nil {
 		return first, added, err
 	}
