@@ -160,10 +160,11 @@ type decisionRound struct {
 
 	current        map[uint64]decision
 	currentRulings map[uint64]*ruling
-	counts         map[[2]string]int // number of names, by view and action
-	failing        map[string]int    // number of names with a failing health check, by view
-	changed        int               // number of decisions that are new or have changed
-	dropped        []policy.Decision // new decisions that exclude a name, at most maxDroppedNotices
+	counts         map[[2]string]int  // number of names, by view and action
+	failing        map[string]int     // number of names with a failing health check, by view
+	changed        int                // number of decisions that are new or have changed
+	logged         map[slog.Level]int // number of these that are logged; the others must not displace the warnings
+	dropped        []policy.Decision  // new decisions that exclude a name, at most maxDroppedNotices
 }
 
 // newRound returns an empty round for about this number of names.
@@ -173,7 +174,7 @@ func (l *decisionLog) newRound(names int) *decisionRound {
 	return &decisionRound{
 		decisionLog: l, before: l.reasons, rulingsBefore: l.rulings, start: time.Now().Unix(), previousStart: l.lastStart,
 		current: make(map[uint64]decision, max(names, len(l.decisions))), currentRulings: map[uint64]*ruling{},
-		counts: map[[2]string]int{}, failing: map[string]int{},
+		counts: map[[2]string]int{}, failing: map[string]int{}, logged: map[slog.Level]int{},
 	}
 }
 
@@ -229,8 +230,9 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 		if needsDroppedNotice(d) && len(round.dropped) < maxDroppedNotices {
 			round.dropped = append(round.dropped, *d)
 		}
-		if round.changed < maxLogLines || debug {
+		if round.logged[level] < maxLogLines || debug {
 			log.Log(ctx, level, "decision", "decision", d.String())
+			round.logged[level]++
 		}
 		round.changed++
 	}
@@ -279,8 +281,8 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 	l := round.decisionLog
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if round.changed > maxLogLines {
-		log.InfoContext(ctx, "more decisions changed than are shown", "changed", round.changed, "shown", maxLogLines, "first", l.decisions == nil)
+	if shown := round.logged[slog.LevelInfo] + round.logged[slog.LevelWarn]; round.changed > shown {
+		log.InfoContext(ctx, "more decisions changed than are shown", "changed", round.changed, "shown", shown, "first", l.decisions == nil)
 	}
 	l.previousDecisions = map[uint64]decision{}
 	for key, value := range l.decisions {

@@ -23,7 +23,7 @@ const defaultPartSize = 512
 
 // request stores the endpoints that external-dns sends in an Adjust, in a fifth of the memory of endpoint.Endpoint with its map of labels.
 // No name can be decided before the request has ended, because the endpoints of a name can be anywhere in the request.
-// Afterwards, the request is decided in parts, and only the current part is converted back to endpoint.Endpoint.
+// Afterwards, the request is decided in parts, and only two parts at a time are converted back to endpoint.Endpoint.
 type request struct {
 	registry ownership.Registry
 	blocks   [][]reported  // one for each call of add
