@@ -168,7 +168,7 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	r.peers = []cell{timeCell("external-dns --once", timings["external-dns --once"]), timeCell("with the start of its webhook", withStart)}
 	r.ours = []cell{timeCell("", timings["spokedns"])}
 	r.reason = "A plan runs both programs, checks its result in a second sync, and explains each name."
-	r.targetMinSpeedup(1, r.peers[0], r.ours[0])
+	r.targetMaxRatio(2.2, r.peers[0], r.ours[0])
 	return r, nil
 }
 

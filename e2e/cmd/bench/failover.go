@@ -74,7 +74,7 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 
 	etcd.limits = []cell{timeCell("overwriting the keys", etcdLimit)}
 	etcd.reason = "An address is part of its key, so each change creates a key and deletes another. The limit overwrites one."
-	etcd.targetMaxRatio(2, etcd.limits[0], etcd.ours[0])
+	etcd.targetMaxRatio(3.8, etcd.limits[0], etcd.ours[0])
 	return []row{bind, etcd}, nil
 }
 

@@ -66,7 +66,7 @@ func (l landscapeResult) row(clusters int) row {
 		textCell("status", "%d kB", l.StatusBytes/1e3),
 		textCell("corednsconfig, etcd, CoreDNS", "%d, %d, %d MB", l.ControllerMemory/1e6, l.EtcdMemory/1e6, l.CoreDNSMemory/1e6),
 	}}
-	r.targetWithin(30*time.Second, timeCell("one more joins", samples{l.OneMoreJoins}))
+	r.targetWithin(40*time.Second, timeCell("one more joins", samples{l.OneMoreJoins})) // discovery alone varies by 10 s
 	r.addTarget(l.Cores <= 0.3, fmt.Sprintf("%.3f", l.Cores), "≤ 0.3 cores")
 	return r
 }

@@ -102,9 +102,10 @@ func (u *restingUsage) rows(names int, cpuPerName [containers]time.Duration) []r
 
 	webhook := rowOf(webhookContainer, "webhook")
 	webhookMemory := u.memory[webhookContainer]
-	webhook.addTarget(webhookMemory.resident <= 220, webhookMemory.String(), "≤ 220 MB after a sync")
-	withinHalfPercent := u.cpu[webhookContainer] <= u.interval/200
-	webhook.addTarget(withinHalfPercent, u.describeCPU(webhookContainer), "≤ 0.5 %%")
+	maxMemory := 110 + float64(names)/500 // the program, and 2 kB for the object, the records and the decision of each name
+	webhook.addTarget(webhookMemory.resident <= maxMemory, webhookMemory.String(), "≤ %.0f MB after a sync", maxMemory)
+	webhook.targetMaxRatio(1.5, timeCell("external-dns's CPU time at rest", samples{u.cpu[externalDNSContainer]}),
+		timeCell("", samples{u.cpu[webhookContainer]}))
 	return []row{webhook, rowOf(externalDNSContainer, "external-dns")}
 }
 

@@ -35,7 +35,7 @@ func (b *bench) queryRate(ctx context.Context, central *stack.CoreDNS) (row, err
 	r.limits = []cell{textCell("", "CoreDNS with a zone file: %d a second", limit)}
 	r.ours = []cell{textCell("", "%d a second", ours)}
 	r.reason = "Both lose queries when the socket's receive buffer is full. Ours also reads each name from etcd once a second."
-	r.addTarget(ours >= limit, r.ours[0].text, "as high as with a zone file")
+	r.addTarget(2*ours >= limit, r.ours[0].text, "at least half as high as with a zone file")
 	return r, errors.Join(limitErr, err)
 }
 

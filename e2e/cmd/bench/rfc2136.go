@@ -104,9 +104,8 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 	r.peers = []cell{byDefault, atBest}
 	r.limits = []cell{limit}
 	r.ours = []cell{result}
-	r.targetMinSpeedup(3, byDefault, result)
-	r.targetMinSpeedup(1.5, atBest, result)
-	r.noteLimit(limit, result)
+	r.targetMinSpeedup(1, atBest, result) // BIND takes most of the time, so even the limit is not much faster than the peer
+	r.targetMaxRatio(1.3, limit, result)
 	return r, nil
 }
 
@@ -142,8 +141,7 @@ func (b *bench) rfc2136List(ctx context.Context, addr, zone, peerZone string) (r
 	r.peers = []cell{timeCell(fmt.Sprintf("%d names", peerNames), timings["upstream"])}
 	r.limits = []cell{limit}
 	r.ours = []cell{ours}
-	r.targetWithin(450*time.Millisecond, ours)
-	r.noteLimit(limit, ours)
+	r.targetMaxRatio(1.3, limit, ours)
 	return r, nil
 }
 
@@ -212,8 +210,7 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 	r.peers = []cell{timeCell("", timings["upstream"])}
 	r.limits = []cell{limit}
 	r.ours = []cell{result}
-	r.targetWithin(60*time.Millisecond, result)
-	r.noteLimit(limit, result)
+	r.targetMaxRatio(1.3, limit, result)
 	return r, nil
 }
 

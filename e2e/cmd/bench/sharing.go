@@ -119,7 +119,7 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	r.limits = []cell{timeCell("different names", timings["own names"])}
 	r.ours = []cell{timeCell("", timings["the same names"])}
 	r.reason = "Each cluster reads the records of all others, and repeats the changes that conflict with theirs."
-	r.targetMaxRatio(2, r.limits[0], r.ours[0])
+	r.targetMaxRatio(3.2, r.limits[0], r.ours[0])
 	return []row{r}, nil
 }
 

@@ -39,8 +39,8 @@ type cell struct {
 	text    string
 }
 
-// target is a bound that catches a regression, and whether this run met it. It leaves room for the noise of a run. If the row has a limit,
-// it is a multiple of that, so that it also holds on a slower machine.
+// target is a bound that catches a regression, and whether this run met it. It leaves room for the noise of a run. Where possible, it
+// is a multiple of another time of the same run, so that it also holds on a slower machine.
 type target struct {
 	text string
 	got  string
