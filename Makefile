@@ -191,7 +191,7 @@ journeys: cluster-setup ## Run the main journey of each program on real servers,
 SKIP_release  = -skip $(call select,TestUpgrade TestProcedures,e2e/release)
 SKIP_backends = -skip $(call select,$(addprefix TestRFC2136ConformanceOn,BIND Knot PowerDNS),e2e/backends)
 .PHONY: e2e
-e2e: tools packages build ## Run the suites of end-to-end tests, one after another (AREA=zones: only those below this folder of e2e)
+e2e: tools packages build ## Run the suites of end-to-end tests (AREA=zones: only those below this folder of e2e; needs root)
 	@failed=; suite() { \
 	  printf '\033[1m==> suite %s\033[0m\n' $$1; SECONDS=0; \
 	  ($(E2E) $(PARALLEL) "$${@:2}" ./$$1/...) || failed+=" $$1"; \
@@ -338,9 +338,10 @@ MUTANTS   ?= 100
 DECISIONS := $(addprefix webhook/,policy internal/decision internal/publishing/deletion internal/publishing/zones ownership) \
              zonecontroller/content
 .PHONY: mutants
-mutants: ## Count how many of MUTANTS small mistakes in decisions their package's tests notice (SEED=n; AREA=webhook/policy)
+mutants: ## Count how many small mistakes in decisions their package's tests notice, in about ten seconds each
+## MUTANTS=100; SEED=n: repeat a sample; AREA=webhook/policy: only below this folder
 	@e2e/scripts/install-packages jq:jq
-	@GOGC=400 e2e/scripts/mutate $(or $(SEED),$$RANDOM) $(MUTANTS) $(or $(AREA),$(DECISIONS))
+	@GOGC=400 e2e/scripts/mutate $(or $(SEED),$$RANDOM) $(MUTANTS) $(if $(AREA),$(call areas,.,Test),$(DECISIONS))
 
 # A pipeline keeps no files, so the input of a failure is printed.
 FUZZTIME ?= 30s
@@ -372,7 +373,7 @@ tools: $(TOOLS:%=.tools/%) ## Build the pinned programs that the tests use
 	@e2e/scripts/build-tools $*
 
 .PHONY: packages server-packages demo-packages image-packages node-packages
-packages: ## Install the missing Debian packages that the tests use
+packages: ## Install the missing Debian packages that the tests use (needs root)
 	@e2e/scripts/install-packages $(PACKAGES)
 	@e2e/scripts/unpack-bind
 

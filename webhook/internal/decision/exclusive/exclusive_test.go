@@ -22,11 +22,12 @@ func record(text string) exclusive.Record {
 	return r
 }
 
-// holders parses a list of "owner: record". The owner of this cluster is "me".
+// holders parses a list of "owner: record". The owner of this cluster is "me". The suffix "(deleted)" leaves only the ownership record.
 func holders(text string) (all []exclusive.Holder) {
 	for one := range strings.SplitSeq(text, "; ") {
 		owner, rest, _ := strings.Cut(one, ": ")
-		all = append(all, exclusive.Holder{Record: record(rest), Owner: owner, IsOwn: owner == "me", Exists: true})
+		rest, isDeleted := strings.CutSuffix(rest, "(deleted)")
+		all = append(all, exclusive.Holder{Record: record(rest), Owner: owner, IsOwn: owner == "me", Exists: !isDeleted})
 	}
 	return all
 }
@@ -41,6 +42,7 @@ func TestDecide(t *testing.T) {
 		{"public www A", "me: internal www A", exclusive.Allowed},
 		{"public www A", "b: internal www A", exclusive.Refused},
 		{"public www A", "b: public www MX", exclusive.Refused},
+		{"public www A", "b: public www A (deleted)", exclusive.Refused},
 		{"public www AAAA", "b: public www A", exclusive.Occupied},
 		{"public www A", "b: internal www A; me: public www A", exclusive.Contested},
 		{"public www CNAME", "b: internal www A; me: public www A", exclusive.Contested},

@@ -23,7 +23,7 @@ func TestDelaysWithTheRailsTurnedOff(t *testing.T) {
 		s := Settings{Limit: Limit{Share: c.share}, DeleteAfter: c.deleteAfter}
 		filtered, _ := s.delay(retention.NotSelected)
 		if _, deletesHeld := s.delay(retention.Held); filtered != c.filtered || deletesHeld != c.deletesHeld {
-			t.Errorf("%+v: got %v and %t", c, filtered, deletesHeld)
+			t.Errorf("%+v: filtered records wait for %v, want %v; held ones are deleted: %t", s, filtered, c.filtered, deletesHeld)
 		}
 	}
 }
@@ -63,5 +63,20 @@ func TestARefusalNamesFiveNamespaces(t *testing.T) {
 		if got := namespaceList(counts); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestAnEventBeginsWithTheLastBlock(t *testing.T) {
+	blockedAt := func(second int64, share float64, cause retention.Cause) *Candidate {
+		d := &Candidate{}
+		d.since, d.blockedAt, d.blockedShare, d.finding.Cause = time.Unix(1, 0), time.Unix(second, 0), share, cause
+		return d
+	}
+	got := lastBlockAmong([]*Candidate{
+		blockedAt(20, 0.5, retention.NoObjectLeft), blockedAt(10, 0.5, retention.NoObjectLeft),
+		blockedAt(30, 0, retention.NoObjectLeft), blockedAt(40, 0.5, retention.ExcludedByRule),
+	})
+	if got.Unix() != 20 {
+		t.Errorf("the last block was in second %d, want 20", got.Unix())
 	}
 }
