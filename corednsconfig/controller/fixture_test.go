@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -222,10 +223,13 @@ func (w *fixture) get(name string) *v1alpha1.DNSForwarding {
 
 func (w *fixture) change(name string, change func(*v1alpha1.DNSForwarding)) {
 	w.t.Helper()
-	f := w.get(name)
-	change(f)
-	f.Generation++
-	if err := w.api.Update(w.t.Context(), f); err != nil {
+	err := retry.RetryOnConflict(retry.DefaultRetry, func() error { // the controller can write the status at the same time
+		f := w.get(name)
+		change(f)
+		f.Generation++
+		return w.api.Update(w.t.Context(), f)
+	})
+	if err != nil {
 		w.t.Fatal(err)
 	}
 	w.wake()
