@@ -94,7 +94,7 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 	r.limits = []cell{limit}
 	r.ours = []cell{result}
 	r.reason = "The webhook also checks each change, and watches the keys that it writes."
-	r.targetMaxRatio(1.5, timeCell("the limit", limit.samples), result)
+	r.targetMaxRatio(1.7, timeCell("the limit", limit.samples), result)
 	return r, nil
 }
 

@@ -22,7 +22,7 @@ The same work is done by external-dns's own providers (peer), by the shortest pr
 
 Each name has its own Ingress. The chart's default requests suffice for 10,000 names, and its limits for 100,000.
 
-For other sizes, request at least the memory after a sync. Limit the webhook to 1.5 times its peak in this table, and external-dns to
+For other sizes, request at least the memory after a sync. Limit the webhook to twice that memory, and external-dns to
 twice its peak, because a change of all names needs more than the first sync. The webhook's memory limit also
 [limits the size of zones](configuration.md#memory-and-limits). Set no CPU limit, because it delays new names.
 

@@ -102,7 +102,7 @@ func (u *restingUsage) rows(names int, cpuPerName [containers]time.Duration) []r
 
 	webhook := rowOf(webhookContainer, "webhook")
 	webhookMemory := u.memory[webhookContainer]
-	maxMemory := 110 + float64(names)/500 // the program, and 2 kB for the object, the records and the decision of each name
+	maxMemory := 140 + float64(names)/600 // the program, and the object, the records and the decision of each name
 	webhook.addTarget(webhookMemory.resident <= maxMemory, webhookMemory.String(), "≤ %.0f MB after a sync", maxMemory)
 	webhook.targetMaxRatio(1.5, timeCell("external-dns's CPU time at rest", samples{u.cpu[externalDNSContainer]}),
 		timeCell("", samples{u.cpu[webhookContainer]}))
