@@ -179,6 +179,21 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 	}
 }
 
+// A Gateway controller accepts no Route for longer than names keep their addresses. The deletion limit blocks the deletion of all of them.
+func TestMassDeletionOfRoutesThatNoGatewayAccepts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dns, _ := withDefaultDelays(t, nil)
+		all := withKind("httproute", ingressesIn("a", 100))
+		dns.setObjects(all)
+		dns.settle(t)
+		dns.setObjects(notAccepted(all))
+		dns.synchronizeFor(t, 70*time.Minute, time.Minute)
+		if n := dns.count(t, ".a.example.org"); n != 100 {
+			t.Errorf("%d names are left of 100", n)
+		}
+	})
+}
+
 // With --txt-suffix, deletions are compared with the records that external-dns owns, too, not with all records in the zone.
 func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
