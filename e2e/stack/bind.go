@@ -105,7 +105,7 @@ func (b *BIND) optionsAndControls(moreOptions string) string {
 	host, port, _ := net.SplitHostPort(b.Addr)
 	_, controlPort, _ := net.SplitHostPort(b.Control)
 	return fmt.Sprintf(`options {
-	directory %q; pid-file "named.pid"; session-keyfile "session.key";
+	directory %q; pid-file none; session-keyfile none;
 	listen-on port %s { %s; }; listen-on-v6 { none; };
 	dnssec-validation no; notify no;
 	tcp-clients 1000; transfers-out 100; transfers-in 100; transfers-per-ns 100; serial-query-rate 1000;

@@ -63,7 +63,7 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 		}
 		if transfer.changesRole(current) {
 			if err := b.server.checkRoleChange(ctx, z); err != nil {
-				return changed, err
+				return changed, b.withRemedy(z.Zone, err)
 			}
 		}
 
@@ -136,7 +136,7 @@ func (b *bind) do(ctx context.Context, next step, transfer *contentTransfer, cur
 		return b.startNewJournal(ctx, transfer, current)
 	case add:
 		desired := transfer.desired(newFile(transfer.config.Zone, b.view))
-		return ignore(b.rndc.AddZone(ctx, zone, desired), rndc.Exists)
+		return b.addSecondary(ctx, zone, desired)
 	case modify:
 		desired := transfer.desired(fileOf(current.conf))
 		return b.rndc.ModZone(ctx, zone, withExistingState(desired, current.conf, transfer.config))
@@ -144,6 +144,16 @@ func (b *bind) do(ctx context.Context, next step, transfer *contentTransfer, cur
 		return b.rndc.Retransfer(ctx, zone)
 	}
 	return fmt.Errorf("no way to %s", next)
+}
+
+// addSecondary creates a secondary zone, unless the zone exists. If BIND cannot store the configuration, as on a full disk, it still keeps
+// the zone until its restart. Nothing would show that this zone is ours, so addSecondary deletes it at once.
+func (b *bind) addSecondary(ctx context.Context, zone rndc.Zone, conf []clause.Statement) error {
+	err := b.rndc.AddZone(ctx, zone, conf)
+	if rndc.Is(err, rndc.Failure) {
+		_ = b.delete(ctx, zone, keepFiles) // the first error names the cause
+	}
+	return ignore(err, rndc.Exists)
 }
 
 // startNewJournal replaces the unreadable journal of a zone by configuring a new file name for it.
@@ -347,7 +357,8 @@ func (b *bind) withRemedy(zone string, err error) error {
 	if rndc.Is(err, rndc.NotPermitted, rndc.Failure) && rejected.Command != "reload" {
 		return &Unsupported{
 			b.server.cfg.Name, zone, err.Error(),
-			"set `allow-new-zones yes;` in the options of the server's configuration, and let its user write to its directory",
+			"set `allow-new-zones yes;` in the options of the server's configuration, let its user write to its directory, " +
+				"and check that this has free space",
 		}
 	}
 	return err

@@ -55,7 +55,7 @@ func (t *contentTransfer) fill(ctx context.Context) error {
 		return err
 	}
 	conf := fetchingZone(newFile(t.config.Zone, t.view), peer{from, t.server.cfg.TSIG.Name})
-	if err := ignore(t.rndc.AddZone(ctx, t.bind.zone(t.config.Zone), conf), rndc.Exists); err != nil {
+	if err := t.addSecondary(ctx, t.bind.zone(t.config.Zone), conf); err != nil {
 		return err
 	}
 	if err := t.awaitTransfer(ctx); err != nil {

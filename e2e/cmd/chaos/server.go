@@ -85,7 +85,7 @@ func dataFiles(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	var names []string
 	for _, e := range entries {
-		excluded := slices.Contains([]string{"named.conf", "elsewhere.db", "named.pid", "session.key", ballast}, e.Name())
+		excluded := slices.Contains([]string{"named.conf", "elsewhere.db", ballast}, e.Name())
 		if !excluded && e.Type().IsRegular() {
 			names = append(names, e.Name())
 		}
