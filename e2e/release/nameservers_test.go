@@ -107,6 +107,7 @@ spec:
 		h.eventually(func(ctx context.Context) error { return h.podAnswers(ctx, pod, name+"."+zone, address) })
 	}
 	applyRecord("before", "A", "10.1.0.1")
+	h.kubectlInNothingYet("wait", "--for=condition=Ready", "dnsrecord/before", "--timeout=5m") // BIND answers before it has stored a new zone
 	awaitAddress("before", "10.1.0.1")
 
 	// dd must fail, because it writes more than the volume holds.
