@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"os/exec"
 	"strings"
+
+	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/e2e/stack/cluster"
@@ -29,6 +32,11 @@ spec: {type: LoadBalancer, ports: [{port: 80}]}
 ---
 apiVersion: v1
 kind: Service
+metadata: {name: new-elb, namespace: default}
+spec: {type: LoadBalancer, ports: [{port: 80}]}
+---
+apiVersion: v1
+kind: Service
 metadata: {name: inside, namespace: default}
 spec: {ports: [{port: 80}]}
 ---
@@ -46,6 +54,7 @@ spec: {parentRefs: [{name: edge}], hostnames: [cart.own.example]}
 // ownNames queries the CoreDNS in the webhook's pod, also during an upgrade to two replicas and an outage of the API server.
 func (s *suite) ownNames() {
 	const example, zones = "own-names", `webhook.zones=["own.example"]`
+	s.startNodeResolver("lb.example.net. 60 A 198.51.100.9")
 	s.must(s.Apply(s.Context(), ownObjects))
 	s.ingress("shop.own.example", "nginx", "10.1.0.4")
 	s.ingress("*.apps.own.example", "nginx", "10.1.0.4")
@@ -53,6 +62,7 @@ func (s *suite) ownNames() {
 	s.ingress("both.default.own.example", "nginx", "10.1.0.9")
 	s.setStatus("service/db", `{"loadBalancer":{"ingress":[{"ip":"10.1.0.6"},{"ip":"fd00::6"}]}}`)
 	s.setStatus("service/elb", `{"loadBalancer":{"ingress":[{"hostname":"lb.example.net"}]}}`)
+	s.setStatus("service/new-elb", `{"loadBalancer":{"ingress":[{"hostname":"missing.example.net"}]}}`)
 	s.setStatus("gateway/edge", `{"addresses":[{"type":"IPAddress","value":"10.1.0.7"}]}`)
 	s.setStatus("httproute/cart", `{"parents":[{"parentRef":{"name":"edge"},"controllerName":"example.org/gateway","conditions":[{
 		"type":"Accepted","status":"True","reason":"Accepted","message":"","observedGeneration":1,
@@ -67,7 +77,8 @@ func (s *suite) ownNames() {
 		"db.default.own.example AAAA":   "fd00::6",
 		"postgres.own.example A":        "10.1.0.6",
 		"both.default.own.example A":    "10.1.0.9", // the Ingress comes first, although the Service is older
-		"elb.default.own.example A":     "lb.example.net.",
+		"elb.default.own.example A":     "198.51.100.9 lb.example.net.",
+		"new-elb.default.own.example A": "missing.example.net.",
 		"cart.own.example A":            "10.1.0.7",
 		"inside.default.own.example A":  "NXDOMAIN",
 		"missing.own.example A":         "NXDOMAIN",
@@ -159,6 +170,23 @@ func (s *suite) ownNamesAndPublic() {
 		s.ingress("admin.split.example", "internal", "10.1.0.15")
 		s.awaitAnswers(server, answers{"admin.split.example A": "10.1.0.15"})
 	})
+}
+
+// startNodeResolver starts the server to which the cluster's DNS forwards. It knows only one record.
+func (s *suite) startNodeResolver(record string) {
+	s.Helper()
+	known, err := dns.NewRR(record)
+	s.must(err)
+	stack.ServeDNS(s.T, netip.AddrPortFrom(s.Cluster.HostIP, 53).String(), dns.HandlerFunc(func(w dns.ResponseWriter, query *dns.Msg) {
+		reply := new(dns.Msg).SetReply(query)
+		switch question := query.Question[0]; {
+		case question.Name != known.Header().Name:
+			reply.Rcode = dns.RcodeNameError
+		case question.Qtype == known.Header().Rrtype:
+			reply.Answer = []dns.RR{known}
+		}
+		_ = w.WriteMsg(reply)
+	}))
 }
 
 // addRecord adds a record that no object requests.

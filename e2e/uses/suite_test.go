@@ -169,7 +169,7 @@ func dig(ctx context.Context, server, question string) (string, error) {
 	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
 	status := regexp.MustCompile(`status: (\w+)`).FindSubmatch(out)
 	if status == nil {
-		return "", fmt.Errorf("dig: %w: %s", err, out)
+		return "", fmt.Errorf("dig %s: %w: %s", question, err, out)
 	}
 	var values []string
 	for _, record := range regexp.MustCompile(`(?m)^[^;\s]\S*\s+\d+\s+IN\s+\w+\s+(.*)$`).FindAllSubmatch(out, -1) {
