@@ -84,6 +84,7 @@ const (
 	wasIncomplete eventKind = iota // the object had no address, or no Gateway had accepted it
 	wasDeselected                  // external-dns's filters have begun to exclude the object
 	lostTargets                    // the object no longer has targets of its own
+	changedSetID                   // the object has got another set identifier
 )
 
 // abandonedHost is a host that a Service has given up, and whose addresses the claim did not contain: those of nodes or pods.
@@ -115,6 +116,10 @@ func (f *former) recordEvents(old, current *Claim, now time.Time) {
 	hasTargets := current != nil && len(current.Targets) > 0
 	if len(old.Targets) > 0 && !hasTargets {
 		remember(f, event{old.Ref, lostTargets}, now)
+	}
+	const unnamedHost = ""
+	if current != nil && !slices.Equal(old.SetIDsOf(unnamedHost), current.SetIDsOf(unnamedHost)) {
+		remember(f, event{old.Ref, changedSetID}, now)
 	}
 }
 
@@ -179,6 +184,12 @@ func Deselected(f Facts, object Ref) bool {
 // LostTargets reports whether an object has stopped having targets of its own in the last minutes before a Snapshot.
 func LostTargets(f Facts, object Ref) bool {
 	return !rememberedAt(f, event{object, lostTargets}).IsZero()
+}
+
+// ChangedSetID reports whether an object has got another set identifier in the last minutes before a Snapshot. Unlike Formerly, it also
+// applies to hosts that the object does not name, such as those from a template of external-dns.
+func ChangedSetID(f Facts, object Ref) bool {
+	return !rememberedAt(f, event{object, changedSetID}).IsZero()
 }
 
 // LostUnknownAddresses reports whether a Service with the addresses of nodes or pods has given up a host in the last minutes before a

@@ -190,7 +190,7 @@ func (h *host) isSetIDIgnored(req *request) bool {
 		return false
 	}
 	arePrefixesKnown := len(h.run.policy.filters.AnnotationPrefixes) > 0
-	if req.state == retention.Outdated && arePrefixesKnown {
+	if arePrefixesKnown && (req.state == retention.Outdated || claim.ChangedSetID(h.run.facts.Claims, req.claim.Ref)) {
 		return false // external-dns has not read the annotation yet
 	}
 	return !slices.ContainsFunc(h.reported, func(rc rec) bool { return req.hasSetID(&rc) })

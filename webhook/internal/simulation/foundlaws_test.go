@@ -286,6 +286,14 @@ func excludedHistories() map[string]*history {
 			reloads(2*time.Second, func(*configuration) {}).
 			then(step{Delete: "o1", Wait: 12 * time.Second}),
 
+		"a name from a template leaves a view by its set identifier while external-dns is behind": withoutRules().
+			withView("internal").
+			withObjects(public).
+			then(beginExternalDNSLag(), step{Put: new(public.annotated("set-identifier", "internal")), Wait: time.Minute}).
+			where(func(h *history) {
+				h.Installation.Template, h.Objects[0].Templated, h.Steps[1].Put.Templated = true, true, true
+			}),
+
 		"a name with the address of another program is not called published": withoutRules().
 			withObjects(public).
 			where(func(h *history) { h.Installation.MaxWait = 10 * time.Second }).
