@@ -69,6 +69,10 @@ func intentHistories() map[string]*intentHistory {
 			h.Workloads = append(h.Workloads, workload{Name: "login", Kind: "httproute", Namespace: "b"})
 		}),
 
+		"a paused route is deleted after a mistyped filter was corrected": sixIngresses(
+			intent{Action: removeAddress, Workloads: []string{"wiki"}}, editing(mistypedFilter),
+			intent{Action: pause, Workloads: []string{"wiki"}}, intent{Action: revertMistake}, deleting("wiki")).where(hasOneRoute),
+
 		"one namespace is confirmed":         sixIngresses(blocked, confirmA.thenWaiting(long)),
 		"a confirmation survives a restart":  sixIngresses(blocked, confirmA, restart.thenWaiting(long)),
 		"a confirmation survives the leader": sixIngresses(blocked, confirmA, restart.thenWaiting(long)).where(hasTwoReplicas),

@@ -143,6 +143,7 @@ func (r *review) restoreBlock(candidate *Candidate) {
 	before, wasPending := r.pending[candidate.Key]
 	switch {
 	case candidate.viewZone.View.Local: // an earlier release may have stored a block
+	case wasPending && candidate.isNewlyGone(&before):
 	case wasPending && !candidate.isNewlyExcluded(&before):
 		candidate.restoredShare = before.restoredShare
 	case r.isNewlyReadable(zoneKey{candidate.View, candidate.viewZone.Zone}):

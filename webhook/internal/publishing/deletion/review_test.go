@@ -23,6 +23,7 @@ func finding(letter byte) retention.Finding {
 		's': {Cause: retention.NotSelected, Suspicion: "a typing error"},
 		'i': {Cause: retention.ObjectIncomplete, Reason: "incomplete"},
 		'h': {Cause: retention.Held, Reason: "held"},
+		'p': {Cause: retention.Held, Reason: "paused", IsPaused: true},
 		'c': {Cause: retention.OtherCluster, Reason: "cloned"},
 		'x': {Cause: retention.ExcludedByRule, Reason: "dropped"},
 		'y': {Cause: retention.ExcludedByRule, Reason: "forbidden"},
@@ -166,6 +167,7 @@ func TestActions(t *testing.T) {
 		"a held record is not blocked":        {"0 gggggg, restart, 1 h", "K"},
 		"another exclusion after a restart":   {"0 xxxxxx, restart, 1 xy", "BD"},
 		"a request after a restart":           {"0 gggggg, restart, 1 g, 2 gg", "BW"},
+		"objects return, and are deleted":     {"0 gggggg, restart, 1 pihg, 2 gggg", "WWBB"},
 		"a local view ignores a stored block": {"0 gggggg, restart, local, 1 g", "D"},
 
 		"a revert is not blocked":            {"load a, load b, publish-first, load a, 9 xxxxxxx", "DBBBBBB"},

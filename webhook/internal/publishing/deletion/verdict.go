@@ -119,6 +119,13 @@ func (d *pendingDeletion) isNewlyExcluded(before *pendingDeletion) bool {
 	return d.finding.MustGo() && d.finding.Exclusion() != before.finding.Exclusion()
 }
 
+// isNewlyGone reports whether the record has lost a paused or incomplete object, which the webhook has read itself. That is a new deletion,
+// so a block from before the webhook's restart does not apply to it.
+func (d *pendingDeletion) isNewlyGone(before *pendingDeletion) bool {
+	hadObject := before.finding.IsPaused || before.finding.Cause == retention.ObjectIncomplete
+	return hadObject && d.finding.Cause == retention.NoObjectLeft
+}
+
 // markIntended lifts a block, and prevents another one.
 func (d *pendingDeletion) markIntended() {
 	d.isIntended = true
