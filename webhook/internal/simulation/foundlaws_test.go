@@ -288,7 +288,7 @@ func excludedHistories() map[string]*history {
 
 		"a name from a template leaves a view by its set identifier while external-dns is behind": withoutRules().
 			withView("internal").
-			withObjects(public).
+			withObjects(public, ingress("o2", "api.example.org", "10.1.0.2")).
 			then(beginExternalDNSLag(), step{Put: new(public.annotated("set-identifier", "internal")), Wait: time.Minute}).
 			where(func(h *history) {
 				h.Installation.Template, h.Objects[0].Templated, h.Steps[1].Put.Templated = true, true, true
