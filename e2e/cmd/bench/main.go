@@ -43,6 +43,7 @@ type bench struct {
 	stack     *stack.Stack // servers of the current subject
 	groups    []*cgroup    // of the webhooks of the current subject
 	parts     int          // number of names that partName has returned
+	failures  []error      // of subjects that were measured again; they still fail the run
 	progress  io.Writer
 }
 
@@ -112,30 +113,25 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		date: time.Now(), command: "go run ./cmd/bench " + strings.Join(args, " "), machine: describeMachine(ctx), rows: rows,
 	}
 	if b.isQuick {
-		return nil // the targets do not apply to single samples
+		return errors.Join(b.failures...) // the targets do not apply to single samples
 	}
 	if *only == "" || *out != "" {
 		err = os.WriteFile(cmp.Or(*out, filepath.Join(stack.Root(), "docs", "performance.md")), []byte(r.markdown()), 0o644)
 	}
-	return errors.Join(err, r.missedTargets())
+	return errors.Join(err, errors.Join(b.failures...), r.missedTargets())
 }
 
-// measure runs the subjects one after the other, each with its own servers, and prints their results.
+// measure runs the subjects one after the other, and prints their results.
 func (b *bench) measure(ctx context.Context, dir string, chosen []subject, stdout io.Writer) ([]row, error) {
 	var rows []row
 	for _, s := range chosen {
-		b.logf("%s", s.name)
-		subjectDir := filepath.Join(dir, s.name)
-		if err := os.Mkdir(subjectDir, 0o700); err != nil {
-			return nil, err
+		measured, err := b.measureSubject(ctx, dir, s)
+		if err != nil && ctx.Err() == nil {
+			// The page needs all subjects, so one timeout would otherwise discard up to two hours of results.
+			b.logf("%s has failed, and is measured once more: %v", s.name, err)
+			b.failures = append(b.failures, fmt.Errorf("%s, first attempt: %w", s.name, err))
+			measured, err = b.measureSubject(ctx, dir, s)
 		}
-		b.stack = stack.New(subjectDir)
-		measured, err := s.measure(b, ctx)
-		b.stack.Close()
-		for _, group := range b.groups {
-			group.remove()
-		}
-		b.groups = nil
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", s.name, err)
 		}
@@ -143,6 +139,23 @@ func (b *bench) measure(ctx context.Context, dir string, chosen []subject, stdou
 		rows = append(rows, measured...)
 	}
 	return rows, nil
+}
+
+// measureSubject runs a subject with its own servers.
+func (b *bench) measureSubject(ctx context.Context, dir string, s subject) ([]row, error) {
+	b.logf("%s", s.name)
+	subjectDir := filepath.Join(dir, b.partName(s.name))
+	if err := os.Mkdir(subjectDir, 0o700); err != nil {
+		return nil, err
+	}
+	b.stack = stack.New(subjectDir)
+	rows, err := s.measure(b, ctx)
+	b.stack.Close()
+	for _, group := range b.groups {
+		group.remove()
+	}
+	b.groups = nil
+	return rows, err
 }
 
 // partName returns a new name for a server and its log.
