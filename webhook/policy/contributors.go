@@ -93,7 +93,7 @@ func (req *request) hasSetID(rc *rec) bool {
 // targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves from Ingresses
 // to HTTPRoutes when the Ingresses are deleted. winner is the outcome that decides for the host.
 func (hv *hostInView) oldestPublished(recs []rec, winner *outcome) (oldest *requestInView, others []string) {
-	if len(hv.requests) < 2 {
+	if len(hv.requests) < 2 && len(hv.host.reported) < 2 {
 		return nil, nil
 	}
 	publishes := func(req *requestInView) bool {
@@ -158,7 +158,7 @@ func (hv *hostInView) ownTargets(recs []rec, kind string) (targets []string) {
 		if !req.contributes(recs) {
 			continue
 		}
-		isOfOtherKind := kind != anyKind && len(req.targets) > 0 && req.claim.Kind != kind
+		isOfOtherKind := kind != anyKind && req.claim.Kind != kind && (len(req.targets) > 0 || req.hasNoAddressYet(hv.host.name))
 		switch {
 		case req.isDropped(), isOfOtherKind:
 			excluded = append(excluded, req.targets...)

@@ -135,6 +135,20 @@ func (h *host) isOutdated(req *request) bool {
 	return mayHaveAddress || slices.ContainsFunc(h.reported, req.isInLabelOf)
 }
 
+// isAheadWith reports whether external-dns has read the address in a record before the webhook: no object of its kind has one yet.
+func (h *host) isAheadWith(record rec) bool {
+	objectInLabel, hasLabel := claim.ParseRef(record.labels[endpoint.ResourceLabelKey])
+	mayHaveAddress := func(req request) bool {
+		return req.claim.MergedWith(objectInLabel.Kind) && !req.hasNoAddressYet(h.name)
+	}
+	return hasLabel && record.isAddressOrCNAME() && !slices.ContainsFunc(h.requests, mayHaveAddress)
+}
+
+// hasNoAddressYet reports whether the webhook's version of an object waits for a load balancer or a Gateway.
+func (req *request) hasNoAddressYet(host string) bool {
+	return !req.isUnreadable() && (req.claim.Awaits(host) || isUnserved(req.claim, host))
+}
+
 // isReportedAfterItsEnd reports whether the object of a record has given up the name, and external-dns has not read that yet.
 func (rv *review) isReportedAfterItsEnd() bool {
 	return rv.host.holdReason != "" && !rv.host.run.gaveUpAt(rv.record.Object.Kind, rv.record).IsZero()

@@ -141,6 +141,27 @@ func TestPreferredKindIsPublished(t *testing.T) {
 	}
 }
 
+// external-dns and the webhook watch the objects separately, so external-dns can report a route first.
+func TestAnUnreadRouteDoesNotAddItsAddressToAnIngress(t *testing.T) {
+	pending, unserved := route(), route()
+	pending.Pending = true
+	unserved.Hosts, unserved.Unserved = nil, []string{shop}
+	for state, known := range map[string]*claim.Claim{
+		"unknown":            object("httproute/shop/other", "other.example.org", func(*claim.Claim) {}),
+		"without an address": pending,
+		"not accepted":       unserved,
+	} {
+		for setting, config := range map[string]policy.Config{"prefer": routeFirst(), "default": oneView()} {
+			t.Run(state+"/"+setting, func(t *testing.T) {
+				old := ep(shop+" A 10.0.0.1", from("ingress/shop/front"))
+				facts := policy.Facts{Claims: objects(ingress("shop/front", "nginx", shop, "10.0.0.1"), known)}
+				r := adjust(t, config, facts, old, ep(shop+" A 10.0.0.2", from("httproute/shop/front")))
+				same(t, r.Endpoints, eps(old))
+			})
+		}
+	}
+}
+
 func TestPreferIsValidated(t *testing.T) {
 	for kinds, want := range map[string]string{
 		"httproute,route":     `views[0].prefer: "route": must be kinds of objects, for example httproute or ingress`,

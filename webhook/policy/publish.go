@@ -175,12 +175,16 @@ func (p *publisher) publishOwnAddresses(recs []rec, mayHaveOtherGateways, mayHav
 		return nil
 	}
 
-	// If objects of several kinds have different addresses, only the kind of the oldest object is published.
+	// If objects of several kinds have different addresses, only the kind of the oldest object is published. An address that the
+	// webhook has not read yet waits until the rules and prefer can be applied to it.
 	kind := anyKind
-	if oldest, others := p.inView.oldestPublished(recs, &p.verdict.winner); len(others) > 0 {
+	oldest, others := p.inView.oldestPublished(recs, &p.verdict.winner)
+	if len(others) > 0 || (oldest != nil && slices.ContainsFunc(p.host.reported, p.host.isAheadWith)) {
 		kind = oldest.claim.Kind
 		mayHaveUnwanted = true
 		recs = relabeled(recs, &oldest.claim.Ref)
+	}
+	if len(others) > 0 {
 		p.verdict.addConflict("the name has the address of " + refText(oldest.claim) + " until that object is deleted, so those of " +
 			strings.Join(others, ", ") + " are not published")
 	}
