@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -84,6 +85,27 @@ func TestAConfirmationAfterARevertIsDiscarded(t *testing.T) {
 		if left := s.rig.Confirm(listed); len(listed) != 8 || len(left) > 0 {
 			t.Errorf("%d of %d confirmations are left, want none of 8", len(left), len(listed))
 		}
+	})
+}
+
+func TestAConfirmedNameStaysIfItsObjectReturnsBeforeExternalDNSReadsIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, nil)
+		s.request(ingressesOf("a", 4)...)
+		s.deleteIngresses()
+		s.rig.Confirm(s.suspicious(""))
+
+		unreported := &claim.Claim{
+			Ref:          claim.Ref{Kind: "ingress", Namespace: "a", Name: "a0"},
+			IngressClass: "public", Hosts: []string{"a0.example.org"}, Targets: []string{"10.1.0.1"},
+		}
+		s.setObjects([]object{{claim: unreported}})
+		runSpokes(3*time.Second, s)
+		s.expect("a0", hubAddress, "10.1.0.1")
+		s.expect("a1", noAddress, noAddress)
+
+		runSpokes(time.Minute, s) // external-dns evidently filters it out
+		s.expect("a0", noAddress, noAddress)
 	})
 }
 

@@ -50,8 +50,10 @@ func (r *review) blockSuspicious(candidates []*Candidate, zone zones.ViewZone) {
 		}
 		if r.IsConfirmed != nil && r.IsConfirmed(d.View, d.Name) {
 			d.markIntended()
-			if d.isFilteredOut() && d.deleteAt.After(r.Now) { // the delay only gives users the time to notice a wrong filter
-				d.deleteAt = r.Now
+			// The longer delay only gives users the time to notice a wrong filter. That of a deleted object still applies, because the object
+			// may have returned since the confirmation, and external-dns may not have read it yet.
+			if usualEnd := d.since.Add(r.DeleteAfter); d.isFilteredOut() && d.deleteAt.After(usualEnd) {
+				d.deleteAt = usualEnd
 			}
 		}
 	}
