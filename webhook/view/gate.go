@@ -76,7 +76,7 @@ func (g *gate) write(ctx context.Context, entries []*write.Entry, jobs []*write.
 
 	entries = slices.DeleteFunc(entries, out.NeedsNoReport)
 	reasons := g.decisionLog.currentReasons()
-	err := g.writer.Report(ctx, entries, out, reasons.forChanges(g.deletions.Pending(time.Now())))
+	err := g.writer.Report(entries, out, reasons.forChanges(g.deletions.Pending(time.Now())))
 	if !g.writer.DryRun {
 		g.deletions.NoteChanges(out.RecordChanges(entries))
 		g.repeats.note(ctx, g.log, g.metrics, entries, out)

@@ -62,8 +62,8 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 		m.repeated.WithLabelValues(x.View.Name, x.Zone).Inc()
 		repeated++
 		if repeated <= maxLogLines {
-			log.WarnContext(ctx, "external-dns requests the same change again and again: "+
-				"another program reverts it, or two sources request different values", append(x.LogAttributes(), "times", times)...)
+			log.LogAttrs(ctx, slog.LevelWarn, "external-dns requests the same change again and again: "+
+				"another program reverts it, or two sources request different values", append(x.AppendLogAttributes(nil), slog.Any("times", times))...)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"iter"
+	"log/slog"
 	"maps"
 	"slices"
 	"time"
@@ -76,11 +77,12 @@ func (x *Entry) values() []string {
 	return zones.Stored(r).Values
 }
 
-// LogAttributes returns the attributes of a log line about the change.
-func (x *Entry) LogAttributes() []any {
-	attributes := []any{"view", x.View.Name, "zone", x.Zone, "op", x.Op(), "record", x.Key.String(), "values", x.values()}
+// AppendLogAttributes appends the attributes of a log line about the change.
+func (x *Entry) AppendLogAttributes(attributes []slog.Attr) []slog.Attr {
+	attributes = append(attributes, slog.String("view", x.View.Name), slog.String("zone", x.Zone), slog.String("op", x.Op()),
+		slog.String("record", x.Key.String()), slog.Any("values", x.values()))
 	if x.Old != nil && x.New != nil {
-		return append(attributes, "old", zones.Stored(x.Old).Values)
+		return append(attributes, slog.Any("old", zones.Stored(x.Old).Values))
 	}
 	return attributes
 }

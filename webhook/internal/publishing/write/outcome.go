@@ -240,5 +240,12 @@ func (o *Outcome) NeedsNoReport(x *Entry) bool {
 	return x.changesNothing() || isSharedBookkeeping
 }
 
+// madeOf returns the changes of a finished batch that were made, and need a report. Other batches may still be running.
+func (o *Outcome) madeOf(batch []*Entry) []*Entry {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(batch), func(x *Entry) bool { return o.Failed(x) || o.NeedsNoReport(x) })
+}
+
 // errUnreached is the error for the changes that were not attempted before the deadline.
 var errUnreached = errors.New("not reached in time")

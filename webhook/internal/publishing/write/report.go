@@ -24,11 +24,11 @@ func (m *Metrics) changed(v *zones.View, zone, op, result string, n int) {
 	m.Changes.WithLabelValues(v.Name, v.BackendName, zone, op, result).Add(float64(n))
 }
 
-// Report logs and counts the result of each change, and returns an error that names the failed ones. reasonFor returns the reason for a
+// Report counts the result of each change, and returns an error that names the failed ones. reasonFor returns the reason for a
 // change whose field Why is empty.
-func (w *Writer) Report(ctx context.Context, entries []*Entry, out *Outcome, reasonFor func(*Entry) string) error {
+func (w *Writer) Report(entries []*Entry, out *Outcome, reasonFor func(*Entry) string) error {
 	if !w.DryRun && len(entries) > 0 {
-		w.logMade(ctx, entries, out, reasonFor)
+		w.noteMade(entries, out, reasonFor)
 	}
 	for x, failed := range out.entries {
 		w.Metrics.changed(x.View, x.Zone, x.Op(), failed.result, 1)
@@ -36,9 +36,23 @@ func (w *Writer) Report(ctx context.Context, entries []*Entry, out *Outcome, rea
 	return out.err(len(entries))
 }
 
-// logMade adds the successful changes to the log, the history and the metrics. The log is the audit trail, so it omits none.
-func (w *Writer) logMade(ctx context.Context, entries []*Entry, out *Outcome, reasonFor func(*Entry) string) {
-	logged := w.Log.Enabled(ctx, slog.LevelInfo)
+// logMade logs successful changes. The log is the audit trail, so it omits none.
+func (w *Writer) logMade(ctx context.Context, made []*Entry) {
+	if !w.Log.Enabled(ctx, slog.LevelInfo) {
+		return
+	}
+	now := time.Now()
+	var attributes []slog.Attr
+	for _, x := range made {
+		attributes = x.AppendLogAttributes(attributes[:0])
+		line := slog.NewRecord(now, slog.LevelInfo, "changed", 0) // Logger.Info would read the clock and the stack for each line
+		line.AddAttrs(attributes...)
+		_ = w.Log.Handler().Handle(ctx, line)
+	}
+}
+
+// noteMade adds the successful changes to the history and the metrics.
+func (w *Writer) noteMade(entries []*Entry, out *Outcome, reasonFor func(*Entry) string) {
 	now := time.Now()
 	type series struct {
 		view     *zones.View
@@ -51,11 +65,6 @@ func (w *Writer) logMade(ctx context.Context, entries []*Entry, out *Outcome, re
 		}
 		if !x.IsOwnership {
 			w.History.Note(x.View.Name, x.Unit, x.change(now, reasonFor))
-		}
-		if logged {
-			line := slog.NewRecord(now, slog.LevelInfo, "changed", 0) // Logger.Info would read the clock and the stack for each line
-			line.Add(x.LogAttributes()...)
-			_ = w.Log.Handler().Handle(ctx, line)
 		}
 		made[series{x.View, x.Zone, x.Op()}]++
 	}

@@ -43,7 +43,7 @@ func (w *Writer) WriteShared(
 		}
 	}
 	w.Write(ctx, w.Jobs(entries, out), snapshot, out)
-	err := w.Report(ctx, slices.DeleteFunc(slices.Clone(entries), out.NeedsNoReport), out, nil) // each entry has its reason
+	err := w.Report(slices.DeleteFunc(slices.Clone(entries), out.NeedsNoReport), out, nil) // each entry has its reason
 	switch {
 	case out.isRefused() && out.Failures[0].Kind == backend.Denied:
 		return SharedDenied, err

@@ -97,10 +97,12 @@ func (w *Writer) run(ctx context.Context, jobs []*Job, snapshot *zones.Snapshot,
 	zones.InParallel(jobs, viewOf, func(j *Job) { w.runJob(ctx, j, w.sharedIn(snapshot, j), out) })
 }
 
-// runJob makes the changes of one zone in batches.
+// runJob makes the changes of one zone in batches, and logs each batch while the backend works on the next one.
 func (w *Writer) runJob(ctx context.Context, j *Job, zone *share.Zone, out *Outcome) {
 	policies := w.Policies.SharePolicies(j.View)
 	log := w.Log.With("view", j.View.Name)
+	var logging sync.WaitGroup
+	defer logging.Wait()
 	for batch := range batches(j.Entries) {
 		if err := context.Cause(ctx); err != nil {
 			out.addLate(batch, err)
@@ -124,6 +126,9 @@ func (w *Writer) runJob(ctx context.Context, j *Job, zone *share.Zone, out *Outc
 		}
 		err = w.Zones.Answered(ctx, j.View.In(j.Zone), err) // classifies the error, and notes an outage
 		out.add(ctx, batch, err)
+
+		logging.Wait() // so that the lines are in the order of the changes
+		logging.Go(func() { w.logMade(ctx, out.madeOf(batch)) })
 	}
 }
 
@@ -140,7 +145,7 @@ func (w *Writer) dryRun(ctx context.Context, jobs []*Job) {
 			if _, known := w.dryRunChanges[key]; known {
 				level = slog.LevelDebug
 			}
-			w.Log.Log(ctx, level, "dry run: would change", x.LogAttributes()...)
+			w.Log.LogAttrs(ctx, level, "dry run: would change", x.AppendLogAttributes(nil)...)
 			w.Metrics.changed(j.View, j.Zone, x.Op(), "dry_run", 1)
 		}
 	}

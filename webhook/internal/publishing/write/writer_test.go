@@ -2,11 +2,14 @@ package write_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/spokedns/spokedns/program"
@@ -51,7 +54,7 @@ func apply(t *testing.T, w *write.Writer, entries ...*write.Entry) (*write.Outco
 	t.Helper()
 	out := &write.Outcome{}
 	w.Write(t.Context(), w.Jobs(entries, out), w.Zones.Last(), out)
-	return out, w.Report(t.Context(), entries, out, func(*write.Entry) string { return "a rule" })
+	return out, w.Report(entries, out, func(*write.Entry) string { return "a rule" })
 }
 
 func exists(t *testing.T, w *write.Writer, r backend.RRset) bool {
@@ -127,6 +130,40 @@ func TestEachOfManyChangesIsLoggedWithItsValues(t *testing.T) {
 			}
 		}
 	}
+}
+
+// slowBackend takes a minute for each batch.
+type slowBackend struct{ backend.Backend }
+
+func (b slowBackend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	time.Sleep(time.Minute)
+	return b.Backend.Apply(ctx, zone, changes)
+}
+
+// lineCounter counts the lines of a log.
+type lineCounter struct{ atomic.Int64 }
+
+func (c *lineCounter) Write(line []byte) (int, error) {
+	c.Add(1)
+	return len(line), nil
+}
+
+// The webhook can be killed during a large Apply, and the audit trail must have the finished batches then.
+func TestTheSuccessfulChangesOfABatchAreLoggedBeforeTheApplyEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const batch = 20_000
+		var lines lineCounter
+		w := newWriter(t, address("n0", "192.0.2.9"))
+		w.Log = program.Logger(&lines, "text", slog.LevelInfo)
+		w.Zones.Views.All[0].Backend = slowBackend{w.Zones.Views.All[0].Backend}
+		var afterFirstBatch atomic.Int64
+		time.AfterFunc(90*time.Second, func() { afterFirstBatch.Store(lines.Load()) })
+
+		out, _ := apply(t, w, manyChanges(w, batch+5, "", "192.0.2.1")...)
+		if out.Missing() != 1 || afterFirstBatch.Load() != batch-1 || lines.Load() != batch+4 {
+			t.Errorf("%d changes have failed; %d lines after the first batch, %d at the end", out.Missing(), afterFirstBatch.Load(), lines.Load())
+		}
+	})
 }
 
 // manyChanges returns changes of n names from one address to another. "" means no record.
