@@ -375,7 +375,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (30s each; AREA=webhook/policy: only
 
 .PHONY: bench
 bench: tools .tools/external-dns-full packages build ## Benchmark spokedns and comparable programs, and write docs/performance.md
-## takes two hours, and needs root; BENCHFLAGS=-only=etcd: only print one subject
+## takes over two hours, and needs root; BENCHFLAGS=-only=etcd: only print one subject
 	$(call heading,benchmark)
 	@cd e2e && go run ./cmd/bench $(BENCHFLAGS)
 
