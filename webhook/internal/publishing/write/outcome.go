@@ -50,7 +50,7 @@ const (
 	fromClusters               // the records of all clusters; see Writer.WriteShared
 )
 
-// Outcome collects the failures of a set of changes. It may only be read while no changes are being made.
+// Outcome collects the failures of a set of changes. Other packages may only read it while no changes are being made.
 type Outcome struct {
 	Origin Origin
 

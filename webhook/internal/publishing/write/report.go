@@ -36,14 +36,14 @@ func (w *Writer) Report(entries []*Entry, out *Outcome, reasonFor func(*Entry) s
 	return out.err(len(entries))
 }
 
-// logMade logs successful changes. The log is the audit trail, so it omits none.
-func (w *Writer) logMade(ctx context.Context, made []*Entry) {
+// logMade logs the successful changes of a batch. The log is the audit trail, so it omits none.
+func (w *Writer) logMade(ctx context.Context, batch []*Entry, out *Outcome) {
 	if !w.Log.Enabled(ctx, slog.LevelInfo) {
 		return
 	}
 	now := time.Now()
 	var attributes []slog.Attr
-	for _, x := range made {
+	for _, x := range out.madeOf(batch) {
 		attributes = x.AppendLogAttributes(attributes[:0])
 		line := slog.NewRecord(now, slog.LevelInfo, "changed", 0) // Logger.Info would read the clock and the stack for each line
 		line.AddAttrs(attributes...)

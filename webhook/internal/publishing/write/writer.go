@@ -97,12 +97,10 @@ func (w *Writer) run(ctx context.Context, jobs []*Job, snapshot *zones.Snapshot,
 	zones.InParallel(jobs, viewOf, func(j *Job) { w.runJob(ctx, j, w.sharedIn(snapshot, j), out) })
 }
 
-// runJob makes the changes of one zone in batches, and logs each batch while the backend works on the next one.
+// runJob makes the changes of one zone in batches. It logs each batch at once, because the webhook can be killed before the last one.
 func (w *Writer) runJob(ctx context.Context, j *Job, zone *share.Zone, out *Outcome) {
 	policies := w.Policies.SharePolicies(j.View)
 	log := w.Log.With("view", j.View.Name)
-	var logging sync.WaitGroup
-	defer logging.Wait()
 	for batch := range batches(j.Entries) {
 		if err := context.Cause(ctx); err != nil {
 			out.addLate(batch, err)
@@ -126,9 +124,7 @@ func (w *Writer) runJob(ctx context.Context, j *Job, zone *share.Zone, out *Outc
 		}
 		err = w.Zones.Answered(ctx, j.View.In(j.Zone), err) // classifies the error, and notes an outage
 		out.add(ctx, batch, err)
-
-		logging.Wait() // so that the lines are in the order of the changes
-		logging.Go(func() { w.logMade(ctx, out.madeOf(batch)) })
+		w.logMade(ctx, batch, out)
 	}
 }
 
