@@ -9,7 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -125,5 +127,43 @@ func TestListensBeforeItIsReady(t *testing.T) {
 	})
 	if err := r.stop(t); err != nil {
 		t.Errorf("the program exited with %v", err)
+	}
+}
+
+// A rule that reads another label makes the webhook list all objects again, and external-dns synchronizes at the same moment.
+func TestAdjustWaitsForTheObjectsAfterAChangeOfRules(t *testing.T) {
+	var lists atomic.Int32
+	kubeconfig := apiServer(t, func(mux *http.ServeMux) {
+		mux.HandleFunc("GET /apis/networking.k8s.io/v1", func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = io.WriteString(w, `{"resources":[{"name":"ingresses"}]}`)
+		})
+		mux.HandleFunc("GET /apis/networking.k8s.io/v1/ingresses", func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			if r.URL.Query().Has("watch") {
+				_ = http.NewResponseController(w).Flush()
+				<-r.Context().Done()
+				return
+			}
+			lists.Add(1)
+			time.Sleep(300 * time.Millisecond)
+			_, _ = io.WriteString(w, `{"metadata":{"resourceVersion":"1"},"items":[{
+				"metadata":{"namespace":"shop","name":"front","labels":{"team":"a"}},"spec":{"rules":[{"host":"www.example.org"}]},
+				"status":{"loadBalancer":{"ingress":[{"ip":"10.0.0.1"}]}}}]}`)
+		})
+	})
+	before := strings.Replace(hub("203.0.113.10"), "kubernetes: {enabled: false}\n", "", 1)
+	path := configFile(t, before)
+	r := start(t, "--config="+path, "--kubeconfig="+kubeconfig)
+	eventually(t, "it adjusts", func() bool {
+		status, _ := r.adjust(t)
+		return status == http.StatusOK
+	})
+
+	listsBefore := lists.Load()
+	replace(t, path, strings.NewReplacer("{action:", "{match: {labels: {team: a}}, action:", "113.10", "113.11").Replace(before))
+	eventually(t, "it lists again", func() bool { return lists.Load() > listsBefore })
+	if status, body := r.adjust(t); status != http.StatusOK || !strings.Contains(body, "203.0.113.11") {
+		t.Errorf("adjust: %d %s, want the address of the new rule", status, body)
 	}
 }

@@ -13,17 +13,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 const (
-	maxLookups   = 16                    // the number of simultaneous lookups
-	notFoundTTL  = 2 * time.Second       // how long "not found" responses and the results of API discovery are cached
-	parentLevels = 2                     // a Route's ListenerSet, then that set's Gateway
-	syncPoll     = 20 * time.Millisecond // how often rediscover checks whether the objects are listed
-	pruneAbove   = 1000                  // the size of notFoundCache above which expired entries are removed
+	maxLookups   = 16              // the number of simultaneous lookups
+	notFoundTTL  = 2 * time.Second // how long "not found" responses and the results of API discovery are cached
+	parentLevels = 2               // a Route's ListenerSet, then that set's Gateway
+	pruneAbove   = 1000            // the size of notFoundCache above which expired entries are removed
 )
 
 // Resolve requests from the API server what external-dns may have seen before the watch: objects that have no claim yet, and unknown
@@ -204,11 +202,7 @@ func (w *Watcher) rediscover(ctx context.Context) {
 		return
 	}
 	w.discover(ctx)
-	ctx, cancel := context.WithTimeout(ctx, notFoundTTL)
-	defer cancel()
-	for w.Synced() != nil && ctx.Err() == nil {
-		_ = sleep.For(ctx, syncPoll) // the loop checks the context
-	}
+	w.AwaitLists(ctx)
 }
 
 // notFoundCache contains the objects that did not exist a moment ago.

@@ -15,6 +15,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -37,7 +38,11 @@ type Config struct {
 	Poll time.Duration
 }
 
-const defaultPoll = 5 * time.Second
+const (
+	defaultPoll = 5 * time.Second
+	maxListWait = 2 * time.Second // short, because a request of external-dns waits meanwhile
+	listPoll    = 20 * time.Millisecond
+)
 
 // Watcher watches the objects of an API server. It is safe for concurrent use.
 type Watcher struct {
@@ -147,6 +152,21 @@ func (w *Watcher) NamespaceLabels(name string) (labels map[string]string, known 
 // Synced returns nil once every resource has been read for which the permission exists. Otherwise the error lists the unread resources and
 // the reasons.
 func (w *Watcher) Synced() error { return w.store.synced() }
+
+// AwaitLists waits for at most two seconds while a resource is being listed: after the start, SetKeep or the creation of a CRD.
+func (w *Watcher) AwaitLists(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, maxListWait)
+	defer cancel()
+	for w.isListing() && ctx.Err() == nil {
+		_ = sleep.For(ctx, listPoll) // the loop checks the context
+	}
+}
+
+func (w *Watcher) isListing() bool {
+	w.mu.Lock() // SetKeep restarts one feed after the other
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(w.Status(), func(s Status) bool { return s.State == Listing })
+}
 
 // Status returns the state of every resource, sorted by name.
 func (w *Watcher) Status() []Status { return w.store.statuses() }

@@ -99,6 +99,11 @@ func (l leaderOnly) beginAdjust(ctx context.Context) (_ context.Context, done fu
 			return nil, nil, err
 		}
 	}
+	if l.watcher != nil {
+		// Otherwise the synchronization that a change of rules starts would fail. The wait precedes the choice of the provider, because the
+		// new lists can lack fields that the previous rules read.
+		l.watcher.AwaitLists(ctx)
+	}
 	return l.begin(ctx)
 }
 
