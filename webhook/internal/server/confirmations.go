@@ -19,15 +19,19 @@ func (s *Server) followConfirmations(ctx context.Context) {
 	if s.confirmations == nil {
 		return
 	}
-	var readAt time.Time
+	var readAt, neededAt time.Time
 	inUse := false
 	for ; ctx.Err() == nil; listwatch.Wait(ctx, confirmationInterval) {
 		p := s.Current().Provider()
 		if p == nil || !s.leadership.mayWrite() {
 			continue
 		}
-		// A confirmation that nothing needs is also read after a while, and removed, so that it cannot confirm a later mistake.
-		if !inUse && !p.MayNeedConfirmation() && time.Since(readAt) < leaseCheckInterval {
+		if inUse || p.MayNeedConfirmation() {
+			neededAt = time.Now()
+		}
+		// A confirmation that nothing needs must be read and removed before it can confirm a later mistake. Such a confirmation is most likely
+		// to arrive just after its objects have returned, so the frequent reading outlasts the need.
+		if time.Since(neededAt) >= leaseCheckInterval && time.Since(readAt) < leaseCheckInterval {
 			continue
 		}
 		readAt = time.Now()
