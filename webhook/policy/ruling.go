@@ -40,6 +40,25 @@ func (req *requestInView) ruling(typ string) retention.Ruling {
 	return req.view.noAddressLeft()
 }
 
+// countDrops returns retention.Object.Drops. It ignores the rules that publish, because a typing error in one must not release any name.
+func (req *requestInView) countDrops() (drops int) {
+	if req.withOverrides(outcome{action: Keep}).action == Drop {
+		drops++
+	}
+	for i := range req.view.rules {
+		rule := &req.view.rules[i]
+		if rule.action != Drop {
+			continue
+		}
+		if match := rule.match(req.request, req.host.name, req.recs); match == yes {
+			drops++
+		} else if match != no {
+			return 0
+		}
+	}
+	return drops
+}
+
 func heldBecause(reason string) retention.Ruling {
 	return retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: reason}
 }

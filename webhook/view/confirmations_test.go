@@ -128,6 +128,28 @@ func TestARestartOnlyBlocksWhatWasBlocked(t *testing.T) {
 	})
 }
 
+func TestANameThatAWrongDropRuleHasBlockedCanBeMadeInternal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, nil)
+		objects := ingressesOf("a", 6)
+		s.request(objects...)
+		s.edit = func(c *setup) {
+			c.views[0].Rules = slices.Insert(c.views[0].Rules, 0,
+				policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Drop},
+				policy.Rule{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop})
+		}
+		s.reload()
+		runSpokes(time.Minute, s)
+		s.expectSuspicious(6)
+
+		objects[0] = "a internal a0 10.1.0.1"
+		s.request(objects...)
+		s.expect("a0", noAddress, "10.1.0.1")
+		s.expect("a1", hubAddress, "10.1.0.1")
+		s.expectSuspicious(5)
+	})
+}
+
 // A restart must not bring back a block that the return of the objects has ended since.
 func TestARequestEndsARestoredBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -158,7 +158,7 @@ func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
 	for _, o := range objects {
 		isItsRecord := o.Own || isAttributedByValues
 		if o.Result == Excluded && isItsRecord {
-			return Finding{Cause: ExcludedByRule, Reason: o.Reason, Object: o.Ref, Withdrawn: record.Forbidden}, true
+			return Finding{Cause: ExcludedByRule, Reason: o.Reason, Object: o.Ref, Withdrawn: record.Forbidden, Drops: o.Drops}, true
 		}
 	}
 	return Finding{}, false

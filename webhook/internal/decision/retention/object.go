@@ -12,6 +12,7 @@ type Object struct {
 	// HasPlaceholder means that the rules decide about the object, although external-dns omits it for lack of an address.
 	HasPlaceholder bool
 	IsPaused       bool // it has the annotation webhook-pause
+	Drops          int  // how many drop rules and annotations of the view match an Excluded object; 0 if that is unknown
 }
 
 // State is what the webhook and external-dns know about an object for one host. It is the same in all views.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -68,8 +69,7 @@ func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
 			continue
 		}
 		isAboutRecord := block.Zone == candidate.viewZone.Zone && block.Owner == candidate.owner &&
-			block.Namespace == ownership.Namespace(candidate.object) &&
-			block.Records.has(candidate.Key) && block.Records.has(candidate.keyWithExclusion())
+			block.Namespace == ownership.Namespace(candidate.object) && candidate.isAmong(block.Records)
 		if !isAboutRecord {
 			continue
 		}
@@ -81,11 +81,26 @@ func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
 	return share
 }
 
-// keyWithExclusion returns the second key that Blocked.Records has for a record that must go. It is the same as long as the reason is.
-func (d *Candidate) keyWithExclusion() Key {
+// storedKeys returns the keys that Blocked.Records has for a record. They only differ if it must go, and then show why.
+func (d *Candidate) storedKeys() []Key {
+	return []Key{d.Key, d.keyWithExclusion(0), d.keyWithExclusion(d.finding.Drops)}
+}
+
+func (d *Candidate) keyWithExclusion(drops int) Key {
 	k := d.Key
-	k.Type += d.finding.Exclusion()
+	k.Type += d.finding.Exclusion() + strings.Repeat("+", drops)
 	return k
+}
+
+// isAmong reports whether the records of a stored block include the candidate, and it is not newly excluded (see isNewlyExcluded). A block
+// that has no number of drops for it applies to any number.
+func (d *Candidate) isAmong(blocked Hashes) bool {
+	for fewer := 1; fewer < d.finding.Drops; fewer++ {
+		if blocked.has(d.keyWithExclusion(fewer)) && !blocked.has(d.keyWithExclusion(d.finding.Drops)) {
+			return false
+		}
+	}
+	return blocked.has(d.Key) && blocked.has(d.keyWithExclusion(0))
 }
 
 // mayBeRenamed reports whether the configuration no longer has a view with this name.
@@ -119,7 +134,7 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 			Share: share, Since: r.Now,
 		}
 		current[blocked.key()] = blocked
-		records[blocked.key()] = append(records[blocked.key()], candidate.Key, candidate.keyWithExclusion())
+		records[blocked.key()] = append(records[blocked.key()], candidate.storedKeys()...)
 	}
 	for key, blocked := range current {
 		if before, known := r.blocked[key]; known {

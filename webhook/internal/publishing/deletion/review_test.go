@@ -26,6 +26,8 @@ func finding(letter byte) retention.Finding {
 		'p': {Cause: retention.Held, Reason: "paused", IsPaused: true},
 		'c': {Cause: retention.OtherCluster, Reason: "cloned"},
 		'x': {Cause: retention.ExcludedByRule, Reason: "dropped"},
+		'1': {Cause: retention.ExcludedByRule, Reason: "dropped", Drops: 1},
+		'2': {Cause: retention.ExcludedByRule, Reason: "dropped", Drops: 2},
 		'y': {Cause: retention.ExcludedByRule, Reason: "forbidden"},
 	}[letter]
 }
@@ -151,6 +153,9 @@ func TestActions(t *testing.T) {
 		"and the return of a CRD":              {"0 dddddd, 100 g", "B"},
 		"it ends when the object exists":       {"0 gggggg, 100 i", "W"},
 		"it ends with another exclusion":       {"0 xxxxxx, 100 xy", "BD"},
+		"or with a further one":                {"0 112222, 100 1212", "BDBB"},
+		"unless that exceeds the limit, too":   {"0 111111, 100 222222, 200 2", "B"},
+		"or their number was unknown":          {"0 111111, 50 x, 100 2", "B"},
 		"it ends with a higher limit":          {"0 gggggg, limit 0.6, 100 gggggg", "DDDDDD"},
 		"it ends with a confirmation":          {"0 gggggg, confirm-first, 100 gg", "DB"},
 		"a confirmation ends a filter's delay": {"confirm-first, 0 ff, 30 ff", "DW"},
@@ -168,6 +173,9 @@ func TestActions(t *testing.T) {
 		"and a hold":                          {"0 gggggg, restart, 1 h, 100 g", "B"},
 		"a held record is not blocked":        {"0 gggggg, restart, 1 h", "K"},
 		"another exclusion after a restart":   {"0 xxxxxx, restart, 1 xy", "BD"},
+		"a further exclusion after a restart": {"0 112222, restart, 1 1212", "BDBB"},
+		"a stored block without drops":        {"0 xxxxxx, restart, 1 12", "BB"},
+		"two blocks between restarts":         {"0 111111, restart, 1 222222, restart, 2 2", "B"},
 		"a request after a restart":           {"0 gggggg, restart, 1 g, 2 gg", "BW"},
 		"objects return, and are deleted":     {"0 gggggg, restart, 1 pihg, 2 gggg", "WWBB"},
 		"a local view ignores a stored block": {"0 gggggg, restart, local, 1 g", "D"},

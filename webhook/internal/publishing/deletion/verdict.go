@@ -113,10 +113,11 @@ type progress struct {
 	announced    bool      // see Reviewed.First
 }
 
-// isNewlyExcluded reports whether the record must go for another reason than before. No earlier block applies to it then, so that a name
-// can always be made internal.
+// isNewlyExcluded reports whether the record must go for another reason than before, or for a further one. No earlier block applies to it
+// then, so that a name can always be made internal.
 func (d *pendingDeletion) isNewlyExcluded(before *pendingDeletion) bool {
-	return d.finding.MustGo() && d.finding.Exclusion() != before.finding.Exclusion()
+	hasMoreDrops := before.finding.Drops > 0 && d.finding.Drops > before.finding.Drops
+	return d.finding.MustGo() && (d.finding.Exclusion() != before.finding.Exclusion() || hasMoreDrops)
 }
 
 // isNewlyGone reports whether the record has lost a paused or incomplete object, which the webhook has read itself. That is a new deletion,
