@@ -29,6 +29,8 @@ func (r *intentRun) allowConfirmations(server int) {
 		mayBeUnread := isConfirmed && r.elapsed() < max(e.confirmedAt, r.readyAt)+confirmationPoll
 		switch {
 		case rrsets == 0:
+		case e.reason == isRequested: // it can lose an address family while the removals wait
+			staying += min(rrsets, len(r.specs[r.step].requested[e.name]))
 		case !e.isRemoval():
 			staying += rrsets
 		case (!isConfirmed || mayBeUnread) && r.elapsed() < e.countsUntil:

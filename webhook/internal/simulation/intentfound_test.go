@@ -59,7 +59,25 @@ func intentHistories() map[string]*intentHistory {
 		h.Installation.Sources, h.Rewrites = []string{"gateway-httproute"}, false
 		h.Workloads = []workload{{Name: "wiki", Kind: "httproute", Namespace: "a"}}
 	}
+	deleteAll := deleting(workloadNames()...) // afterwards, no object shows that an edit is wrong
+	onWiki := func(a action, value string) intent {
+		return intent{Action: a, Value: value, Workloads: []string{"wiki"}}
+	}
 	return map[string]*intentHistory{
+		"an excluded name gets a label": sixIngresses(deleteAll, editing(mistypedRule), restoreAll, hidingBy(byLabel, "wiki")),
+		"an excluded name gets an annotation after a restart": sixIngresses(deleteAll, editing(mistypedRule), restoreAll, restart,
+			hidingBy(byAnnotation, "wiki")),
+		"a mistyped rule releases no blocked exclusion": sixIngresses(hidingBy(byLabel, workloadNames()...), confirmA.thenWaiting(long),
+			deleting("support", "download").thenWaiting(long), editing(mistypedRule).thenWaiting(long)),
+		"objects return before their confirmation is read": sixIngresses(blocked, confirmAll, restoreAll, blocked).
+			where(func(h *intentHistory) { h.Installation.MaxWait = 10 * time.Second }),
+		"a paused object is replaced by one with another host": sixIngresses(onWiki(pause, ""), onWiki(removeAddress, ""), onWiki(rename, ""),
+			onWiki(moveObjects, "c").thenWaiting(long)),
+		"a lost address family makes deletions exceed the limit": sixIngresses(deleting("grafana", "careers", "support"),
+			onWiki(setServiceType, "NodePort")).where(hasOneService).where(func(h *intentHistory) {
+			h.Rewrites, h.Workloads[4].DualStack, h.Workloads[5].Deleted = false, true, true
+		}),
+
 		"a route returns with another host after a restart": sixIngresses(intent{Action: rename, Workloads: []string{"wiki"}},
 			deleting("wiki"), restart, intent{Action: applyObjects, Workloads: []string{"wiki"}}).where(hasOneRoute),
 

@@ -2,8 +2,12 @@ package simulation
 
 import (
 	"context"
+	"path"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
 )
 
 // goal is what a spec means for a name. Only its records come from a webhook, as a settled state. Everything else is the manual's.
@@ -52,12 +56,14 @@ func (h *intentHistory) settle(ctx context.Context, s *settler) (all []settledSp
 	return all
 }
 
-// goalOf returns the goal of a name, which has records now if exists is true. It follows docs/concepts/life-of-a-name.md.
-func (h *intentHistory) goalOf(s settledSpec, at name, exists bool) goal {
+// goalOf returns the goal of a name, given the current records of its server. It follows docs/concepts/life-of-a-name.md.
+func (h *intentHistory) goalOf(s settledSpec, at name, onServer records) goal {
+	exists := len(onServer.at(at.host)) > 0
 	w, hasObject := s.requester(at.host)
 	isFormerHost := !hasObject
 	if isFormerHost {
 		w, hasObject = s.formerRequester(at.host)
+		hasObject = hasObject && onServer.isPublishedFor(at.host, w) // After a move, it is another object, which has never had the host.
 	}
 	isPublic := at.server == publicSide
 	switch {
@@ -99,6 +105,14 @@ func (s spec) formerRequester(host string) (_ workload, exists bool) {
 	w := s.workloads[slices.IndexFunc(s.workloads, func(w workload) bool { return slices.Contains(w.hosts(), host) })]
 	w.Renamed = !w.Renamed
 	return w, !w.Deleted && w.lacksAddress() && w.Kind != "httproute" // A rejected route lacks its Gateway, and only keeps its own hosts.
+}
+
+// isPublishedFor reports whether an ownership record of a host names the object of a workload.
+func (all records) isPublishedFor(host string, w workload) bool {
+	label := "external-dns/resource=" + path.Join(w.Kind, w.Namespace, w.Name)
+	return slices.ContainsFunc(all, func(r backend.RRset) bool {
+		return strings.HasSuffix(r.Name, host) && strings.Contains(r.Values[0], label)
+	})
 }
 
 // afterMove returns the goal of records that were published for an object in another namespace. They are those of a deleted object.

@@ -73,7 +73,7 @@ func (r *intentRun) expect() {
 // updateGoal sets the goal of a name. Its deadline stays unless the goal changes, or the object of a name that waits.
 func (r *intentRun) updateGoal(e *expectation) {
 	existing := r.recordsInZone(e.name)
-	next := r.intents.goalOf(r.specs[r.step], e.name, len(existing) > 0)
+	next := r.intents.goalOf(r.specs[r.step], e.name, r.network.servers[e.server].records())
 	w, hasObject := r.specs[r.step].requester(e.host)
 	if hasObject {
 		e.namespaces = slices.Compact(append(e.namespaces, w.Namespace))
