@@ -202,7 +202,7 @@ func (w *Watcher) rediscover(ctx context.Context) {
 		return
 	}
 	w.discover(ctx)
-	w.AwaitLists(ctx)
+	w.AwaitLists(ctx, notFoundTTL)
 }
 
 // notFoundCache contains the objects that did not exist a moment ago.

@@ -40,7 +40,6 @@ type Config struct {
 
 const (
 	defaultPoll = 5 * time.Second
-	maxListWait = 2 * time.Second // short, because a request of external-dns waits meanwhile
 	listPoll    = 20 * time.Millisecond
 )
 
@@ -153,9 +152,9 @@ func (w *Watcher) NamespaceLabels(name string) (labels map[string]string, known 
 // the reasons.
 func (w *Watcher) Synced() error { return w.store.synced() }
 
-// AwaitLists waits for at most two seconds while a resource is being listed: after the start, SetKeep or the creation of a CRD.
-func (w *Watcher) AwaitLists(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, maxListWait)
+// AwaitLists waits up to a limit while a resource is being listed: after the start, SetKeep or the creation of a CRD.
+func (w *Watcher) AwaitLists(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for w.isListing() && ctx.Err() == nil {
 		_ = sleep.For(ctx, listPoll) // the loop checks the context

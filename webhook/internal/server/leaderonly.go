@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"slices"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
@@ -102,7 +103,8 @@ func (l leaderOnly) beginAdjust(ctx context.Context) (_ context.Context, done fu
 	if l.watcher != nil {
 		// Otherwise the synchronization that a change of rules starts would fail. The wait precedes the choice of the provider, because the
 		// new lists can lack fields that the previous rules read.
-		l.watcher.AwaitLists(ctx)
+		const limit = 2 * time.Second // short, because the request of external-dns waits meanwhile
+		l.watcher.AwaitLists(ctx, limit)
 	}
 	return l.begin(ctx)
 }

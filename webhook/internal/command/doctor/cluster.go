@@ -34,9 +34,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	d.readEarlierRules(ctx, r)
 
 	go func() { _ = cluster.Watcher().Run(ctx) }() // it returns no error when ctx ends
-	await(ctx, d.Timeout, func() bool {
-		return !slices.ContainsFunc(cluster.Watcher().Status(), func(s watch.Status) bool { return s.State == watch.Listing })
-	})
+	cluster.Watcher().AwaitLists(ctx, d.Timeout)
 	cluster.AwaitSites(ctx)
 	// The readers of targets and DNSZones report a problem until they have read their objects.
 	var targets *report
