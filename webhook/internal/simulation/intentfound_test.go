@@ -111,6 +111,8 @@ func intentHistories() map[string]*intentHistory {
 		"a blocked ClusterIP is paused and resumed": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP,
 			intent{Action: pause, Workloads: []string{"wiki"}, Wait: long}, intent{Action: resume, Workloads: []string{"wiki"}}).
 			where(hasOneService),
+		"a private target excludes a confirmed ClusterIP": sixIngresses(deleting("grafana", "careers", "support"), toClusterIP, confirmAll,
+			editing(privateTarget)).where(hasOneService),
 		"a private target is meant": sixIngresses(editing(privateTarget), confirmA, restart.thenWaiting(long)),
 
 		"a name is made internal beside blocked deletions": sixIngresses(blocked, hidingBy(byLabel, "billing")),

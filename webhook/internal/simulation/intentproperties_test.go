@@ -180,7 +180,7 @@ func (r *intentRun) checkWrite(e *expectation, before, after records) {
 	case len(after) == 0 && r.elapsed() < e.sentUntil: // the deletion has crossed the step
 	case e.mustStay != "" && len(after) == 0:
 		r.report(releasesExactly, e, "has lost its records, although %s", e.mustStay)
-	case len(after) == 0 && r.elapsed() < e.notBefore:
+	case len(after) == 0 && r.elapsed() < e.notBefore && !r.isExcludedAndConfirmed(e):
 		r.report(noGap, e, "has lost its records %v before the end of its delay", e.notBefore-r.elapsed())
 	case len(after) == 0 && e.reason == isRequested:
 		r.report(noGap, e, "has lost its records %v", before)
@@ -189,6 +189,14 @@ func (r *intentRun) checkWrite(e *expectation, before, after records) {
 	case e.reason == isPaused && e.isFrozen && (r.specs[r.step].mistake == "" || r.mistakesSoFar() == 1):
 		r.report(arrives, e, "has changed from %v to %v", before, after)
 	}
+}
+
+// isExcludedAndConfirmed reports whether a wrong edit of the public view excludes the object of a confirmed name. An exclusion has no
+// delay, and a confirmation applies to a name, whatever the cause of its removal is.
+func (r *intentRun) isExcludedAndConfirmed(e *expectation) bool {
+	s := r.specs[r.step]
+	_, hasObject := s.requester(e.host)
+	return e.confirmedAt > 0 && hasObject && e.server == publicSide && (s.mistake == mistypedRule || s.mistake == privateTarget)
 }
 
 // isPending reports whether a name has not reached its goal.
