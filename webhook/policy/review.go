@@ -152,7 +152,7 @@ func (rv *review) describe(req *requestInView) (o retention.Object, concerned bo
 		o.Ruling = retention.Ruling{Result: retention.Excluded, Reason: "the change of the configuration that allowed it was reverted"}
 	}
 	if o.Own && o.Ruling.Result == retention.Excluded { // the exclusion counts even if the object no longer requests the type
-		o.Drops = req.countDrops()
+		o.Drops = req.drops()
 		return o, true
 	}
 	isOfOtherNamespace := rv.record.Object != (claim.Ref{}) && rv.record.Object.Namespace != o.Namespace

@@ -40,20 +40,28 @@ func (req *requestInView) ruling(typ string) retention.Ruling {
 	return req.view.noAddressLeft()
 }
 
-// countDrops returns retention.Object.Drops. It ignores the rules that publish, because a typing error in one must not release any name.
-func (req *requestInView) countDrops() (drops int) {
-	if req.withOverrides(outcome{action: Keep}).action == Drop {
-		drops++
+// drops returns whether the annotation webhook-view drops the object, and which drop rules match it, including those that are not reached.
+func (req *requestInView) drops() retention.Drops {
+	drops := retention.Drops{Conditions: req.view}
+	bit := uint64(1)
+	switch {
+	case req.overrides.whyViewsUnknown != "" || req.isUnreadable():
+	case req.withOverrides(outcome{action: Keep}).action == Drop:
+		drops.Met = bit
+	default:
+		drops.Unmet = bit
 	}
 	for i := range req.view.rules {
 		rule := &req.view.rules[i]
 		if rule.action != Drop {
 			continue
 		}
-		if match := rule.match(req.request, req.host.name, req.recs); match == yes {
-			drops++
-		} else if match != no {
-			return 0
+		bit <<= 1
+		switch rule.match(req.request, req.host.name, req.recs) {
+		case yes:
+			drops.Met |= bit
+		case no:
+			drops.Unmet |= bit
 		}
 	}
 	return drops

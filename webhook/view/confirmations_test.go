@@ -150,6 +150,40 @@ func TestANameThatAWrongDropRuleHasBlockedCanBeMadeInternal(t *testing.T) {
 	})
 }
 
+// Two deletions are within the limit, so only their block keeps these names.
+func TestNeitherAnEditNorAHoldReleasesBlockedExclusions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withLimit(t, nil)
+		dropping := func(matches ...policy.Match) {
+			s.edit = func(c *setup) {
+				for _, match := range matches {
+					c.views[0].Rules = slices.Insert(c.views[0].Rules, 0, policy.Rule{Match: match, Action: policy.Drop})
+				}
+			}
+			s.reload()
+			runSpokes(2*time.Minute, s)
+		}
+		s.request(slices.Concat(ingressesOf("a", 2), ingressesOf("b", 4))...)
+		inA := policy.Match{Namespaces: []string{"a"}, IngressClasses: []string{"public"}}
+		dropping(inA, policy.Match{Namespaces: []string{"b"}})
+		dropping(inA)
+		dropping(inA, inA)
+		s.expectSuspicious(2)
+
+		s.index.Watch("ingress", kindIsUnread, "forbidden")
+		for _, o := range s.objects { // external-dns still reports them
+			s.index.Delete(o.claim.Ref)
+		}
+		runSpokes(2*time.Minute, s)
+		s.expectSuspicious(0)
+		s.index.Watch("ingress", kindIsRead, "")
+		s.setObjects(s.objects)
+		runSpokes(2*time.Minute, s)
+		s.expect("a0", hubAddress, "10.1.0.1")
+		s.expectSuspicious(2)
+	})
+}
+
 // A restart must not bring back a block that the return of the objects has ended since.
 func TestARequestEndsARestoredBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -68,15 +68,19 @@ type adjusted struct {
 	special   []policy.Decision // see adjusting
 }
 
-// heldByEdit returns deletion.Input.HeldByEdit.
-func (a *adjusted) heldByEdit() map[deletion.Key]bool {
-	held := map[deletion.Key]bool{}
+// heldNames returns deletion.Input.HeldByEdit and Undecided.
+func (a *adjusted) heldNames() (byEdit, undecided map[deletion.Key]bool) {
+	byEdit, undecided = map[deletion.Key]bool{}, map[deletion.Key]bool{}
 	for i := range a.special {
-		if d := &a.special[i]; d.Detail != nil && d.Detail.Suspicious {
-			held[deletion.Key{View: d.View, Name: d.Host}] = true
+		switch d := &a.special[i]; {
+		case d.Detail == nil:
+		case d.Detail.Suspicious:
+			byEdit[deletion.Key{View: d.View, Name: d.Host}] = true
+		case d.Action == policy.Hold && !d.Detail.Paused:
+			undecided[deletion.Key{View: d.View, Name: d.Host}] = true
 		}
 	}
-	return held
+	return byEdit, undecided
 }
 
 // retained is what an Adjust does about the records that it does not request.
@@ -102,7 +106,7 @@ func (r *retainer) appendKept(to []*endpoint.Endpoint, view, object string, rrse
 // recordsToKeep returns the records that external-dns does not request and must not delete yet.
 func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained, _ error) {
 	in := r.deletionInput(a.snapshot)
-	in.HeldByEdit = a.heldByEdit()
+	in.HeldByEdit, in.Undecided = a.heldNames()
 	candidates, err := r.deletions.Unrequested(in, a.requested, a.began)
 	if err != nil {
 		return retained{}, err

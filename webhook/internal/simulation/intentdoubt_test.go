@@ -88,6 +88,19 @@ func (r *intentRun) requireConfirmations(server int) {
 	}
 }
 
+// mayStayExcluded reports whether a step that makes a blocked name internal may leave it blocked. A mistyped rule can be accepted while an
+// object is absent, and then excludes it like any other rule. Only a change of that object ends such a block, and the leader must have
+// seen the object before.
+func (r *intentRun) mayStayExcluded(host string) bool {
+	isNewLeader := r.elapsed() < r.readyAt+r.reactionTime()
+	for i := r.step; r.specs[i].mistake == mistypedRule; i-- {
+		if _, hasObject := r.specs[i].requester(host); !hasObject {
+			return isNewLeader || hiding(r.intents.Steps[r.step-1].Value) == byHostList
+		}
+	}
+	return false
+}
+
 // mistakesSoFar returns how many wrong edits the steps have made.
 func (r *intentRun) mistakesSoFar() (count int) {
 	for i := 1; i <= r.step; i++ {

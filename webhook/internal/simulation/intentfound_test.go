@@ -65,8 +65,9 @@ func intentHistories() map[string]*intentHistory {
 	}
 	return map[string]*intentHistory{
 		"an excluded name gets a label": sixIngresses(deleteAll, editing(mistypedRule), restoreAll, hidingBy(byLabel, "wiki")),
-		"an excluded name gets an annotation after a restart": sixIngresses(deleteAll, editing(mistypedRule), restoreAll, restart,
-			hidingBy(byAnnotation, "wiki")),
+		"an excluded name gets an annotation after a restart": sixIngresses(deleteAll, editing(mistypedRule), restoreAll,
+			restart.thenWaiting(15*time.Second), hidingBy(byAnnotation, "wiki")),
+		"an excluded name gets a drop rule": sixIngresses(deleteAll, editing(mistypedRule), restoreAll, hidingBy(byHostList, "wiki")),
 		"a mistyped rule releases no blocked exclusion": sixIngresses(hidingBy(byLabel, workloadNames()...), confirmA.thenWaiting(long),
 			deleting("support", "download").thenWaiting(long), editing(mistypedRule).thenWaiting(long)),
 		"objects return before their confirmation is read": sixIngresses(blocked, confirmAll, restoreAll, blocked).

@@ -105,7 +105,7 @@ func (r *intentRun) setGoal(e *expectation, next goal, existing records) {
 	}
 	// A blocked removal stays blocked if only its reason changes, unless the step makes the name internal.
 	isMadeInternal := next.reason == isMadeHidden && r.step > 0 && r.intents.Steps[r.step-1].Action == makeInternal
-	e.mayBeBlocked = before.mayBeBlocked && next.isRemoval() && !isMadeInternal
+	e.mayBeBlocked = before.mayBeBlocked && next.isRemoval() && (!isMadeInternal || r.mayStayExcluded(e.host))
 	if next == before.goal {
 		e.step = before.step
 	}

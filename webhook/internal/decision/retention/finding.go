@@ -15,7 +15,7 @@ type Finding struct {
 	Withdrawn  []string  // the values that the record loses while it is kept
 	IsExcluded bool      // the Cause is OtherCluster, and would otherwise be ExcludedByRule
 	IsPaused   bool      // Object has the annotation webhook-pause
-	Drops      int       // Object.Drops, if the Cause is ExcludedByRule
+	Drops      Drops     // of Object, if the Cause is ExcludedByRule
 }
 
 // Remaining returns the values that a kept record still has. It does not modify the slice.

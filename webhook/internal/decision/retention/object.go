@@ -11,8 +11,8 @@ type Object struct {
 	Values []string // the object's own values for the record and those of its target, as far as they are known
 	// HasPlaceholder means that the rules decide about the object, although external-dns omits it for lack of an address.
 	HasPlaceholder bool
-	IsPaused       bool // it has the annotation webhook-pause
-	Drops          int  // how many drop rules and annotations of the view match an Excluded object; 0 if that is unknown
+	IsPaused       bool  // it has the annotation webhook-pause
+	Drops          Drops // only set if it is Own and Excluded
 }
 
 // State is what the webhook and external-dns know about an object for one host. It is the same in all views.

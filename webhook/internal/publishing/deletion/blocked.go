@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -47,7 +47,7 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.blocked = map[blockedKey]Blocked{}
-	// A restored block must begin before this process first reads its zone, which can be right now. Otherwise shareBeforeRestart ignores it.
+	// A restored block must begin before this process first reads its zone, which can be right now. Otherwise restoreBlock ignores it.
 	latestSince := now.Add(-time.Second)
 	for _, b := range all {
 		if b.Since.After(latestSince) { // the clock of the previous leader may be ahead
@@ -59,17 +59,16 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	}
 }
 
-// shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. It ignores blocks that began after the
-// zone was first read, because Tracker.pending has them. If a view was renamed, the blocks under its former name are used.
-func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
-	readSince := r.readSince[zoneKey{candidate.View, candidate.viewZone.Zone}]
+// storedShare returns the Share of the stored block that has a candidate, or 0. The block must have begun before a time, unless that is
+// zero. If a view was renamed, the blocks under its former name are used.
+func (r *review) storedShare(candidate *Candidate, before time.Time) (share float64) {
 	for _, block := range r.blocked {
-		beganAfterFirstRead := !readSince.IsZero() && !block.Since.Before(readSince)
-		if beganAfterFirstRead {
+		if !before.IsZero() && !block.Since.Before(before) {
 			continue
 		}
 		isAboutRecord := block.Zone == candidate.viewZone.Zone && block.Owner == candidate.owner &&
-			block.Namespace == ownership.Namespace(candidate.object) && candidate.isAmong(block.Records)
+			block.Namespace == ownership.Namespace(candidate.object) &&
+			block.Records.has(candidate.Key) && block.Records.has(candidate.keyWithExclusion())
 		if !isAboutRecord {
 			continue
 		}
@@ -81,26 +80,11 @@ func (r *review) shareBeforeRestart(candidate *Candidate) (share float64) {
 	return share
 }
 
-// storedKeys returns the keys that Blocked.Records has for a record. They only differ if it must go, and then show why.
-func (d *Candidate) storedKeys() []Key {
-	return []Key{d.Key, d.keyWithExclusion(0), d.keyWithExclusion(d.finding.Drops)}
-}
-
-func (d *Candidate) keyWithExclusion(drops int) Key {
+// keyWithExclusion returns the second key that Blocked.Records has for a record that must go. It is the same as long as the reason is.
+func (d *Candidate) keyWithExclusion() Key {
 	k := d.Key
-	k.Type += d.finding.Exclusion() + strings.Repeat("+", drops)
+	k.Type += d.finding.Exclusion()
 	return k
-}
-
-// isAmong reports whether the records of a stored block include the candidate, and it is not newly excluded (see isNewlyExcluded). A block
-// that has no number of drops for it applies to any number.
-func (d *Candidate) isAmong(blocked Hashes) bool {
-	for fewer := 1; fewer < d.finding.Drops; fewer++ {
-		if blocked.has(d.keyWithExclusion(fewer)) && !blocked.has(d.keyWithExclusion(d.finding.Drops)) {
-			return false
-		}
-	}
-	return blocked.has(d.Key) && blocked.has(d.keyWithExclusion(0))
 }
 
 // mayBeRenamed reports whether the configuration no longer has a view with this name.
@@ -119,6 +103,7 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 	next := map[blockedKey]Blocked{}
 	maps.Copy(next, r.blocked)
 	if r.complete { // only a review of all unrequested records shows that a block has ended
+		r.undecided = r.undecidedRecords(candidates)
 		r.removeSuperseded(next, readSince)
 		r.removeRequested(next)
 	}
@@ -134,7 +119,7 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 			Share: share, Since: r.Now,
 		}
 		current[blocked.key()] = blocked
-		records[blocked.key()] = append(records[blocked.key()], candidate.storedKeys()...)
+		records[blocked.key()] = append(records[blocked.key()], candidate.Key, candidate.keyWithExclusion())
 	}
 	for key, blocked := range current {
 		if before, known := r.blocked[key]; known {
@@ -150,6 +135,26 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 	if r.complete {
 		r.readSince = readSince
 	}
+}
+
+// undecidedRecords returns the records that are held for lack of information, if anything is blocked. Such a hold does not show that a
+// mistake was corrected, so it ends no block.
+func (r *review) undecidedRecords(candidates []*Candidate) recordsByView {
+	if len(r.blocked) == 0 {
+		return nil
+	}
+	undecided := recordsByView{}
+	for key := range r.states.keys() {
+		if r.Undecided[Key{View: key.View, Name: key.Name}] {
+			undecided.add(key)
+		}
+	}
+	for _, c := range candidates {
+		if c.finding.Cause == retention.Held && !c.finding.IsPaused {
+			undecided.add(c.Key)
+		}
+	}
+	return undecided
 }
 
 // currentReadSince returns, for each zone that is readable now, since when it has been read without interruption.
@@ -177,6 +182,9 @@ func (r *review) removeSuperseded(blocks map[blockedKey]Blocked, readSince map[z
 		}
 	}
 	maps.DeleteFunc(blocks, func(_ blockedKey, block Blocked) bool {
+		if hasUndecided := block.Records.without(r.undecided[block.View]).len() < block.Records.len(); hasUndecided {
+			return false
+		}
 		zone := zoneKey{block.View, block.Zone}
 		isReadable := !readSince[zone].IsZero()
 		if isReadable && !r.isNewlyReadable(zone) {
@@ -191,15 +199,10 @@ func (r *review) removeRequested(blocks map[blockedKey]Blocked) {
 	if len(blocks) == 0 {
 		return
 	}
-	requested := map[string]map[uint32]bool{} // by view
-	for key, byName := range r.states {
-		if requested[key.View] == nil {
-			requested[key.View] = map[uint32]bool{}
-		}
-		for key.Name = range byName {
-			if r.requests(key) {
-				requested[key.View][hashOf(key)] = true
-			}
+	requested := recordsByView{}
+	for key := range r.states.keys() {
+		if r.requests(key) && !r.undecided.has(key) {
+			requested.add(key)
 		}
 	}
 	for key, block := range blocks {

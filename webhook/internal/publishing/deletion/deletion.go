@@ -37,6 +37,7 @@ type Tracker struct {
 	sawDeletion   bool                    // external-dns has requested a deletion, which it never does with --policy=upsert-only
 	limitMessages map[zoneKey]string
 	blocked       map[blockedKey]Blocked
+	undecided     recordsByView         // see undecidedRecords; of the last complete review
 	readSince     map[zoneKey]time.Time // since when each zone has been read without interruption
 	revertible    Revertible
 }
@@ -64,6 +65,8 @@ type Input struct {
 	IsConfirmed func(view, name string) bool
 	// HeldByEdit has the names that a suspicious edit holds until it is confirmed or reverted. Its keys only have a View and a Name.
 	HeldByEdit map[Key]bool
+	// Undecided has the names that are held for lack of information, with keys like HeldByEdit.
+	Undecided map[Key]bool
 }
 
 // Pending returns the verdicts about the records that were not requested in the last review.

@@ -60,6 +60,18 @@ func (h Hashes) without(removed map[uint32]bool) (rest Hashes) {
 	return rest
 }
 
+// recordsByView has the hashes of some records of each view.
+type recordsByView map[string]map[uint32]bool
+
+func (r recordsByView) add(k Key) {
+	if r[k.View] == nil {
+		r[k.View] = map[uint32]bool{}
+	}
+	r[k.View][hashOf(k)] = true
+}
+
+func (r recordsByView) has(k Key) bool { return r[k.View][hashOf(k)] }
+
 // shrink empties the largest sets until the others have at most maxHashes together.
 func shrink(sets []*Hashes) {
 	slices.SortStableFunc(sets, func(a, b *Hashes) int { return a.len() - b.len() })

@@ -1,6 +1,8 @@
 package deletion
 
 import (
+	"iter"
+
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -87,4 +89,17 @@ func (all recordStates) add(k Key) *recordState {
 
 func (all recordStates) remove(k Key) {
 	delete(all[k.withoutName()], k.Name)
+}
+
+// keys returns the keys of all states.
+func (all recordStates) keys() iter.Seq[Key] {
+	return func(yield func(Key) bool) {
+		for key, byName := range all {
+			for key.Name = range byName {
+				if !yield(key) {
+					return
+				}
+			}
+		}
+	}
 }

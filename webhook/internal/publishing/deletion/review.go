@@ -139,17 +139,21 @@ func (r *review) setDelay(candidate *Candidate) {
 	}
 }
 
-// restoreBlock blocks a deletion that was blocked before the webhook's restart. The stored blocks are only looked up shortly after
-// the zone was first read. The result stays in restoredShare, because the limit may only apply to the candidate in a later review.
+// restoreBlock blocks a deletion that was blocked before the webhook's restart, or before a hold if a rule or filter causes it. The stored
+// blocks are only looked up when the hold ends, and shortly after the zone was first read. The result stays in restoredShare, because the
+// limit may only apply to the candidate in a later review.
 func (r *review) restoreBlock(candidate *Candidate) {
 	before, wasPending := r.pending[candidate.Key]
+	zone := zoneKey{candidate.View, candidate.viewZone.Zone}
 	switch {
 	case candidate.viewZone.View.Local: // an earlier release may have stored a block
-	case wasPending && candidate.isNewlyGone(&before):
+	case wasPending && candidate.isNewlyGone(&before), candidate.finding.Drops.AddsTo(before.finding.Drops):
+	case r.undecided.has(candidate.Key) && (candidate.finding.MustGo() || candidate.isFilteredOut()):
+		candidate.restoredShare = r.storedShare(candidate, r.Now)
 	case wasPending && !candidate.isNewlyExcluded(&before):
 		candidate.restoredShare = before.restoredShare
-	case r.isNewlyReadable(zoneKey{candidate.View, candidate.viewZone.Zone}):
-		candidate.restoredShare = r.shareBeforeRestart(candidate)
+	case r.isNewlyReadable(zone): // Tracker.pending has the blocks that began after the zone was first read
+		candidate.restoredShare = r.storedShare(candidate, r.readSince[zone])
 	}
 	isBlocked := candidate.blockedShare != 0
 	if !isBlocked && candidate.isLimited() {

@@ -16,7 +16,13 @@ func second(n int) time.Time { return time.Date(2030, 1, 1, 0, 0, n, 0, time.UTC
 
 // finding returns the finding for which a letter stands in the tables.
 func finding(letter byte) retention.Finding {
+	dropped := func(drops retention.Drops) retention.Finding {
+		return retention.Finding{Cause: retention.ExcludedByRule, Reason: "dropped", Drops: drops}
+	}
 	return map[byte]retention.Finding{
+		'1': dropped(retention.Drops{Met: 0b01, Unmet: 0b10}),
+		'2': dropped(retention.Drops{Met: 0b11}),
+		'e': dropped(retention.Drops{Conditions: "edited", Met: 0b11}),
 		'g': {Cause: retention.NoObjectLeft, Reason: "gone"},
 		'd': {Cause: retention.DefinitionMissing, Reason: "no definition"},
 		'f': {Cause: retention.NotSelected, Reason: "filtered"},
@@ -26,8 +32,6 @@ func finding(letter byte) retention.Finding {
 		'p': {Cause: retention.Held, Reason: "paused", IsPaused: true},
 		'c': {Cause: retention.OtherCluster, Reason: "cloned"},
 		'x': {Cause: retention.ExcludedByRule, Reason: "dropped"},
-		'1': {Cause: retention.ExcludedByRule, Reason: "dropped", Drops: 1},
-		'2': {Cause: retention.ExcludedByRule, Reason: "dropped", Drops: 2},
 		'y': {Cause: retention.ExcludedByRule, Reason: "forbidden"},
 	}[letter]
 }
@@ -43,7 +47,8 @@ type site struct {
 }
 
 // play runs the steps of a history. A step such as "30 g.x" is a synchronization at second 30, with a finding for each name in their
-// order. Names with a dot or without a letter are requested. The zone never changes.
+// order. Names with a dot or without a letter are requested, and so are the undecided ones, which have a question mark.
+// The zone never changes.
 func play(t *testing.T, history string) *site {
 	t.Helper()
 	in, _ := publishedZone(t)
@@ -98,8 +103,11 @@ func (s *site) synchronize(t *testing.T, letters string) {
 	t.Helper()
 	var requested []Key
 	findings := map[string]retention.Finding{}
+	s.in.Undecided = map[Key]bool{}
 	for i := range publishedNames {
-		if i < len(letters) && letters[i] != '.' {
+		isUndecided := i < len(letters) && letters[i] == '?'
+		s.in.Undecided[Key{View: s.zone.View.Name, Name: host(i)}] = isUndecided
+		if i < len(letters) && letters[i] != '.' && !isUndecided {
 			findings[host(i)] = finding(letters[i])
 		} else {
 			requested = append(requested, Key{View: s.zone.View.Name, Name: host(i), Type: "A"})
@@ -153,9 +161,6 @@ func TestActions(t *testing.T) {
 		"and the return of a CRD":              {"0 dddddd, 100 g", "B"},
 		"it ends when the object exists":       {"0 gggggg, 100 i", "W"},
 		"it ends with another exclusion":       {"0 xxxxxx, 100 xy", "BD"},
-		"or with a further one":                {"0 112222, 100 1212", "BDBB"},
-		"unless that exceeds the limit, too":   {"0 111111, 100 222222, 200 2", "B"},
-		"or their number was unknown":          {"0 111111, 50 x, 100 2", "B"},
 		"it ends with a higher limit":          {"0 gggggg, limit 0.6, 100 gggggg", "DDDDDD"},
 		"it ends with a confirmation":          {"0 gggggg, confirm-first, 100 gg", "DB"},
 		"a confirmation ends a filter's delay": {"confirm-first, 0 ff, 30 ff", "DW"},
@@ -167,15 +172,24 @@ func TestActions(t *testing.T) {
 		"most of the rest disappears later":    {"0 gggggg, 60 ggggggggg", "BBBBBBBBB"},
 		"exclusions are no such event":         {"0 xxxxxx, 1 xxxxxxg", "BBBBBBW"},
 
+		"a further exclusion ends a block":    {"0 112222, 100 1212", "BDBB"},
+		"also after a restart":                {"0 111111, restart, 1 11, 2 12", "BD"},
+		"but not during one":                  {"0 111111, restart, 1 12", "BB"},
+		"nor if that exceeds the limit, too":  {"0 111111, 100 222222, 200 2", "B"},
+		"nor if it was undecided before":      {"0 111111, 50 x, 100 2", "B"},
+		"nor by an edit":                      {"0 111111, 100 e", "B"},
+		"a blocked exclusion outlasts a hold": {"0 xxxxxx, 100 ?h, 200 ?h, 300 xx, 400 xx", "BB"},
+		"so does the block of a filter":       {"0 ffffff, 60 ffffff, 100 h, 200 f, 600 f", "B"},
+		"a restart during a hold":             {"0 xxxxxx, 100 ?h, restart, 101 ?h, 200 ?h, 300 xx", "BB"},
+		"a pause or a request ends a block":   {"0 xxxxxx, 100 ???, 200 ?p., 300 xxx", "BDD"},
+		"a hold blocks no other deletion":     {"0 xxxxxx, 100 ??....?, 200 yg....x", "DWD"},
+
 		"a block outlasts a restart":          {"0 gggggg, restart, 1 g.....g", "BW"},
 		"and two":                             {"0 gggggg, restart, 1 g, 100 g, restart, 101 g", "B"},
 		"and a new name of the view":          {"0 gggggg, restart, rename, 1 g", "B"},
 		"and a hold":                          {"0 gggggg, restart, 1 h, 100 g", "B"},
 		"a held record is not blocked":        {"0 gggggg, restart, 1 h", "K"},
 		"another exclusion after a restart":   {"0 xxxxxx, restart, 1 xy", "BD"},
-		"a further exclusion after a restart": {"0 112222, restart, 1 1212", "BDBB"},
-		"a stored block without drops":        {"0 xxxxxx, restart, 1 12", "BB"},
-		"two blocks between restarts":         {"0 111111, restart, 1 222222, restart, 2 2", "B"},
 		"a request after a restart":           {"0 gggggg, restart, 1 g, 2 gg", "BW"},
 		"objects return, and are deleted":     {"0 gggggg, restart, 1 pihg, 2 gggg", "WWBB"},
 		"a local view ignores a stored block": {"0 gggggg, restart, local, 1 g", "D"},

@@ -99,7 +99,7 @@ type pendingDeletion struct {
 
 	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
 	newZone       string    // a message if the delay is longer, because the zone has just joined its view
-	restoredShare float64   // the blockedShare before the webhook's restart
+	restoredShare float64   // the blockedShare before the webhook's restart, or before a hold
 	progress
 }
 
@@ -116,8 +116,7 @@ type progress struct {
 // isNewlyExcluded reports whether the record must go for another reason than before, or for a further one. No earlier block applies to it
 // then, so that a name can always be made internal.
 func (d *pendingDeletion) isNewlyExcluded(before *pendingDeletion) bool {
-	hasMoreDrops := before.finding.Drops > 0 && d.finding.Drops > before.finding.Drops
-	return d.finding.MustGo() && (d.finding.Exclusion() != before.finding.Exclusion() || hasMoreDrops)
+	return d.finding.MustGo() && (d.finding.Exclusion() != before.finding.Exclusion() || d.finding.Drops.AddsTo(before.finding.Drops))
 }
 
 // isNewlyGone reports whether the record has lost a paused or incomplete object, which the webhook has read itself. That is a new deletion,
