@@ -23,7 +23,7 @@ const confirmationPoll = 2 * time.Second
 // confirm does what `spokedns confirm` does: it asks the leader for the suspicious names of a namespace, or of all for "", and adds them
 // to the Lease.
 func (r *intentRun) confirm(ctx context.Context, namespace string) {
-	all, chosen := r.listSuspicious(ctx, ""), r.listSuspicious(ctx, namespace)
+	all, chosen := r.listCurrent(ctx), r.listSuspicious(ctx, namespace)
 	if all.Health.Standby != "" || !all.Health.HasSynchronized {
 		return // The command asks the user to try again.
 	}
@@ -41,6 +41,20 @@ func (r *intentRun) confirm(ctx context.Context, namespace string) {
 		leaseNamespace, lease := path.Split(all.Health.Lease)
 		leases := must(coordinationclient.NewForConfig(r.api.config())).Leases(path.Clean(leaseNamespace))
 		mustSucceed(confirmation.NewStore(leases, lease).Add(ctx, "user", names))
+	}
+}
+
+// listCurrent waits, like a command that has started with the last change, for the suspicious names of a later synchronization. If it
+// always waited for a new one, no confirmation would be written just before a synchronization.
+func (r *intentRun) listCurrent(ctx context.Context) page.Names {
+	const timeout, pollInterval, watchDelay = 2 * time.Minute, time.Second, time.Second
+	for {
+		names, waited := r.listSuspicious(ctx, ""), r.elapsed()-r.changedAt
+		isCurrent := names.Health.HasSynchronized && names.SecondsBehind < (waited-watchDelay).Seconds()
+		if isCurrent || waited > timeout || r.hasLostOrLeaked() {
+			return names
+		}
+		r.wait(pollInterval)
 	}
 }
 

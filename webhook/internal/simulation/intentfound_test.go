@@ -72,6 +72,10 @@ func intentHistories() map[string]*intentHistory {
 			deleting("support", "download").thenWaiting(long), editing(mistypedRule).thenWaiting(long)),
 		"objects return before their confirmation is read": sixIngresses(blocked, confirmAll, restoreAll, blocked).
 			where(func(h *intentHistory) { h.Installation.MaxWait = 10 * time.Second }),
+		"a move extends a block just before its confirmation": sixIngresses(deleting("grafana", "careers", "billing", "support"),
+			onWiki(moveObjects, "a"), confirmAll).where(func(h *intentHistory) {
+			h.Installation.MaxWait, h.Workloads[5].Deleted = 10*time.Second, true
+		}),
 		"a paused object is replaced by one with another host": sixIngresses(onWiki(pause, ""), onWiki(removeAddress, ""), onWiki(rename, ""),
 			onWiki(moveObjects, "c").thenWaiting(long)),
 		"a lost address family makes deletions exceed the limit": sixIngresses(deleting("grafana", "careers", "support"),

@@ -22,7 +22,8 @@ type intentRun struct {
 	intents         *intentHistory
 	specs           []settledSpec // at the start, and after each step
 	stopExternalDNS func()
-	mayWarn         atomic.Bool // see expectQuiet
+	changedAt       time.Duration // when the last spec was applied
+	mayWarn         atomic.Bool   // see expectQuiet
 	firstWarning    atomic.Pointer[string]
 
 	// The mutex of the run protects these fields.
@@ -109,6 +110,7 @@ func (r *intentRun) executeStep(ctx context.Context, step intent) {
 // apply changes the objects, the configuration and the flags of external-dns.
 func (r *intentRun) apply(ctx context.Context, before, after spec) {
 	r.locked(r.expect)
+	r.changedAt = r.elapsed()
 	r.setWorld(r.intents.world(after))
 	next := r.intents.base(after)
 	switch {
