@@ -26,7 +26,7 @@ type repeats struct {
 
 // repeat is the last change of a record.
 type repeat struct {
-	hash  uint16 // of the change; see write.Entry.Hash
+	hash  uint32 // of the change; see write.Entry.Hash
 	times uint16 // how many times in a row the change was made
 }
 
@@ -79,7 +79,7 @@ func (r *repeats) isReverted(ownershipRecord deletion.Key, object string) bool {
 // count stores a change, and returns how many times in a row it was made to its record.
 func (r *repeats) count(x *write.Entry) uint16 {
 	record := uint32(maphash.Comparable(r.seed, deletion.KeyOf(x.View, x.Key)))
-	current := repeat{hash: uint16(x.Hash(r.seed)), times: 1}
+	current := repeat{hash: uint32(x.Hash(r.seed)), times: 1}
 	if last := r.last[record]; last.hash == current.hash {
 		current.times = last.times
 		if current.times < math.MaxUint16 {
