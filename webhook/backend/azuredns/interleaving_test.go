@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/internal/sampletest"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -66,8 +67,36 @@ func (s *sharer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
+func sharingPolicies() map[string]share.Policy {
+	return map[string]share.Policy{sharedHost: {Share: true}}
+}
+
+func (s *sharer) read(t *testing.T) *share.Zone {
+	listed, err := s.List(t.Context(), sharedZone)
+	if err != nil {
+		t.Error(err)
+	}
+	return share.ReadZone(sharedZone, listed, s.registry, nil)
+}
+
 // request creates or deletes the cluster's records. After a conflict, it plans again from a new listing, as external-dns does.
 func (s *sharer) request(t *testing.T, exists bool) {
+	const attempts = 5
+	for range attempts {
+		if s.synchronize(t, exists) {
+			return
+		}
+	}
+	t.Errorf("%s still has conflicts", s.registry.Owner())
+}
+
+// synchronize is one attempt of request.
+func (s *sharer) synchronize(t *testing.T, exists bool) (wasUpToDate bool) {
+	zone := s.read(t)
+	isOwn := func(r backend.RRset) bool { return s.registry.OwnerOf(r.Type, r.Values) == s.registry.Owner() }
+	if slices.ContainsFunc(zone.Own, isOwn) == exists {
+		return true
+	}
 	var changes []backend.Change
 	for i := range s.records {
 		if exists {
@@ -76,35 +105,29 @@ func (s *sharer) request(t *testing.T, exists bool) {
 			changes = append(changes, backend.Change{Old: &s.records[i], Unit: sharedHost})
 		}
 	}
-	policies := map[string]share.Policy{sharedHost: {Share: true}}
-	isOwn := func(r backend.RRset) bool { return s.registry.OwnerOf(r.Type, r.Values) == s.registry.Owner() }
-	const attempts = 5
-	for range attempts {
-		listed, err := s.List(t.Context(), sharedZone)
-		if err != nil {
-			t.Error(err)
-			return
-		}
-		zone := share.ReadZone(sharedZone, listed, s.registry, nil)
-		if slices.ContainsFunc(zone.Own, isOwn) == exists {
-			return
-		}
-		err = zone.Apply(t.Context(), slog.New(slog.DiscardHandler), s, changes, policies)
-		if err != nil && backend.KindOf(err) != backend.Conflict {
-			t.Error(err)
-		}
+	err := zone.Apply(t.Context(), slog.New(slog.DiscardHandler), s, changes, sharingPolicies())
+	if err != nil && backend.KindOf(err) != backend.Conflict {
+		t.Error(err)
 	}
-	t.Errorf("%s still has conflicts", s.registry.Owner())
+	return false
 }
 
-// leaveTogether lets all clusters delete their records, and returns their requests. order has the cluster that makes each request. After
+// repair makes the changes that the webhook makes between two synchronizations.
+func (s *sharer) repair(t *testing.T) {
+	zone, monitor := s.read(t), &share.HeartbeatMonitor{Timeout: share.DefaultTimeout}
+	if _, err := zone.Write(t.Context(), slog.New(slog.DiscardHandler), s, monitor.Due(zone, sharingPolicies(), time.Now())); err != nil {
+		t.Error(err)
+	}
+}
+
+// interleave lets all clusters do something at once, and returns their requests. order has the cluster that makes each request. After
 // it, the clusters take turns.
-func leaveTogether(t *testing.T, clusters []*sharer, order []int) (requests []string) {
+func interleave(clusters []*sharer, order []int, do func(*sharer)) (requests []string) {
 	waiting := map[*sharer]bool{}
 	for _, s := range clusters {
 		s.waits, s.requests = make(chan bool), &requests
 		go func() {
-			s.request(t, false)
+			do(s)
 			s.waits <- false
 		}()
 		waiting[s] = <-s.waits
@@ -157,10 +180,42 @@ func TestClustersThatLeaveTogetherLeaveNoRecords(t *testing.T) {
 				for _, s := range clusters {
 					s.request(t, true)
 				}
-				requests := leaveTogether(t, clusters, order)
+				requests := interleave(clusters, order, func(s *sharer) { s.request(t, false) })
 				if left := a.Records(id); len(left) > 0 {
 					t.Fatalf("%v is left after\n%s", left, strings.Join(requests, "\n"))
 				}
+			}
+		})
+	}
+}
+
+// A cluster that undoes its writes after a conflict can delete an ownership record on which another cluster has relied.
+func TestClustersThatJoinTogetherAreAllPublished(t *testing.T) {
+	t.Parallel()
+	seeds := []uint64{194, 785, 570, 5533} // the ownership record is deleted once with the first two, and twice with the others
+	for seed := range sampletest.Size(uint64(100)) {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			a := startWithoutQuota(t, azurednstest.Options{})
+			a.AddZone(sub, group, sharedZone, azurednstest.Private)
+			clusters := []*sharer{newSharer(t, a, 0), newSharer(t, a, 1), newSharer(t, a, 2)}
+			order := randomOrder(rand.New(rand.NewPCG(seed, 0)), len(clusters))
+			requests := interleave(clusters, order, func(s *sharer) { s.synchronize(t, true) })
+			if newSharer(t, a, len(clusters)).read(t).Names[sharedHost] == nil { // external-dns requests no change of such a name
+				t.Fatalf("the name has no ownership record after\n%s", strings.Join(requests, "\n"))
+			}
+			for _, s := range slices.Repeat(clusters, 2) {
+				s.repair(t)
+				s.synchronize(t, true)
+			}
+
+			listed, err := clusters[0].List(t.Context(), sharedZone)
+			hasAllAddresses := func(r backend.RRset) bool { return r.Name == sharedHost && len(r.Values) == len(clusters) }
+			if err != nil || !slices.ContainsFunc(listed, hasAllAddresses) {
+				t.Errorf("the zone has %v (error %v) after\n%s", listed, err, strings.Join(requests, "\n"))
 			}
 		})
 	}

@@ -35,7 +35,8 @@ func newClusters(backends ...backend.Backend) []*cluster {
 // publish sets the cluster's RRset, or withdraws it if want is nil. It retries after a conflict, as external-dns does.
 func (c *cluster) publish(t *testing.T, zone string, want *backend.RRset) (err error) {
 	const attempts = 5
-	for range attempts {
+	for attempt := range attempts {
+		time.Sleep(time.Duration(attempt) * 100 * time.Millisecond) // another cluster may be between two requests of its change
 		err = c.publishOnce(t, zone, want)
 		if err == nil || backend.KindOf(err) != backend.Conflict {
 			break

@@ -51,12 +51,12 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 	}
 }
 
-// noteConflicts stores conflicts in last, and returns the units to retry. A unit fails instead if its TXT record is the same as at its
-// last conflict, because then no other cluster has caused the conflict.
+// noteConflicts stores conflicts in last, and returns the units to retry. A unit fails instead if its TXT record and its answer are the
+// same as at its last conflict, because then no other cluster has caused the conflict.
 func noteConflicts(last map[string]conflict, conflicts []conflict) (retry [][]backend.Change, failed []error) {
 	for _, c := range conflicts {
 		host := hostOfUnit(c.unit)
-		if before, ok := last[host]; ok && slices.Equal(before.txtValues, c.txtValues) {
+		if before, ok := last[host]; ok && slices.Equal(before.values, c.values) {
 			failed = append(failed, errorFor(c.unit, c.err))
 			continue
 		}
@@ -72,7 +72,9 @@ func (z *Zone) parseForBatch(listed []backend.RRset, batch [][]backend.Change) *
 	for _, unit := range batch {
 		hosts[hostOfUnit(unit)] = true
 	}
-	return parseZone(z.name, listed, z.registry, z, z.subzones, hosts).WithPresence(z.presence)
+	current := parseZone(z.name, listed, z.registry, z, z.subzones, hosts).WithPresence(z.presence)
+	current.beforeRetry = z
+	return current
 }
 
 func hostOfUnit(unit []backend.Change) string { return unit[0].Group() }
@@ -89,9 +91,9 @@ func (z *Zone) listAgain(ctx context.Context, b backend.Backend) ([]backend.RRse
 
 // conflict is a unit (all changes of one host) that failed because the host's records have changed since they were read.
 type conflict struct {
-	unit      []backend.Change
-	txtValues []string // the values of the TXT record with the clusters' records, as read before the attempt
-	err       *backend.Error
+	unit   []backend.Change
+	values []string // those of the TXT record and of the host's records, as read before the attempt
+	err    *backend.Error
 }
 
 // applyBatch makes the changes of some names, and returns the units that must be retried because of a conflict.
@@ -142,7 +144,7 @@ func (z *Zone) attributeErrors(errs []*backend.Error, shared map[backend.Key][]b
 			case handled[host]:
 				continue
 			case e.Kind == backend.Conflict:
-				retry = append(retry, conflict{unit, z.txtValues(host), e})
+				retry = append(retry, conflict{unit, z.valuesOf(host), e})
 			default:
 				failed = append(failed, errorFor(unit, e))
 			}
@@ -168,11 +170,15 @@ func (z *Zone) rotated(units [][]backend.Change) [][]backend.Change {
 	return slices.Concat(units[at:], units[:at])
 }
 
-func (z *Zone) txtValues(host string) []string {
+func (z *Zone) valuesOf(host string) (values []string) {
 	if n := z.lookup(host); n != nil {
-		return n.txt.Values
+		values = append(values, n.txt.Values...)
 	}
-	return nil
+	for _, r := range z.byName()[host] {
+		values = append(values, r.Values...)
+	}
+	slices.Sort(values) // the order of a listing may vary
+	return values
 }
 
 // errorFor returns an error about the changes that external-dns requested, instead of the changes that were written for them.
@@ -351,7 +357,7 @@ func (z *Zone) replaceClusters(n *Name, clusters []ClusterRecords) ([]backend.Ch
 }
 
 // answerChanges returns the changes from one answer to another. A record of the old answer is also replaced if another program has changed
-// it, but only if its ownership record names Owner or this cluster. All other existing records are kept.
+// it, but only if its ownership record names Owner or this cluster. Other existing records are kept, unless isOfJoiningCluster applies.
 func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnswer, newAnswer []backend.RRset) []backend.Change {
 	var changes []backend.Change
 	if oldTXT != nil || newTXT != nil {
@@ -366,7 +372,7 @@ func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnsw
 		if isUpToDate(existing, r) {
 			continue
 		}
-		if existing != nil && !z.mayReplace(host, existing, oldAnswer) {
+		if existing != nil && !z.mayReplace(host, existing, oldAnswer) && !z.isOfJoiningCluster(existing) {
 			existing = nil // the change becomes a creation, which cannot overwrite the record
 		}
 		changes = append(changes, backend.Change{Old: existing, New: r, Unit: host})
@@ -401,6 +407,24 @@ func (z *Zone) mayReplace(host string, existing *backend.RRset, oldAnswer []back
 		owner := z.ownerIn(txt.Key)
 		return owner == Owner || owner == z.registry.Owner()
 	})
+}
+
+// isOfJoiningCluster reports whether a record without an owner was created during this Apply, and only has values of the name's clusters.
+//
+// If the service changes one RRset at a time, a cluster that loses the race for a new name undoes its writes. So it deletes the ownership
+// record on which the winner has relied. Only its retry can repair that: later, the record cannot be told from one of a user.
+func (z *Zone) isOfJoiningCluster(existing *backend.RRset) bool {
+	if z.beforeRetry == nil || z.beforeRetry.existing(existing.Key) != nil || existing.SetID != "" {
+		return false
+	}
+	var values []string
+	for _, c := range z.unanswered[existing.Name].clusters() {
+		if i := find(c.Records, existing.Key); i >= 0 {
+			values = append(values, c.Records[i].Values...)
+		}
+	}
+	isForeign := func(value string) bool { return !slices.Contains(values, value) }
+	return len(values) > 0 && !slices.ContainsFunc(existing.Values, isForeign) && z.ownerOf(existing.Name, existing.Type) == ""
 }
 
 // statesOwnerOf reports whether an ownership record of a host says who owns r: it is the ownership record of r, or r itself.

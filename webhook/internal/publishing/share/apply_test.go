@@ -134,3 +134,33 @@ func TestAConflictIsRetriedWithoutTheCache(t *testing.T) {
 func (*cached) UsesCache() bool { return true }
 
 var _ backend.Refresher = (*cached)(nil)
+
+func TestARetryOnlyReplacesTheRecordOfAJoiningCluster(t *testing.T) {
+	const host, blueAddress, greenAddress, usersAddress = "www.example.org", "203.0.113.1", "203.0.113.2", "203.0.113.9"
+	ownedBy := func(owner string) backend.RRset { return set("a-"+host, "TXT", registryOf(owner).Text()) }
+	ofBlue := set(host, "A", blueAddress)
+	txt, err := encodeClusters(host, []ClusterRecords{{Cluster: "blue", Records: []backend.RRset{ownedBy("blue"), ofBlue}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	type records = []backend.RRset
+	for name, c := range map[string]struct {
+		listed, existing records
+		want             []string
+	}{
+		"blue has just created it": {nil, records{ofBlue}, []string{blueAddress, greenAddress}},
+		"it existed before":        {records{ofBlue}, records{ofBlue}, []string{blueAddress}},
+		"it has another value":     {nil, records{set(host, "A", blueAddress, usersAddress)}, []string{blueAddress, usersAddress}},
+		"it has an owner":          {nil, records{ofBlue, ownedBy("blue")}, []string{blueAddress}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newZone(t, append(c.existing, *txt)...)
+			changes := []backend.Change{{New: new(set(host, "A", greenAddress)), Unit: host}, {New: new(ownedBy("green")), Unit: host}}
+			seen := ReadZone(zoneName, c.listed, registryOf("green"), nil)
+			err := seen.Apply(t.Context(), slog.New(slog.DiscardHandler), w, changes, map[string]Policy{host: {Share: true}})
+			if got := w.existing(host, "A").Values; !slices.Equal(got, c.want) || (err == nil) != slices.Contains(c.want, greenAddress) {
+				t.Errorf("the name has %q (error %v), want %q", got, err, c.want)
+			}
+		})
+	}
+}

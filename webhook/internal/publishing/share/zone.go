@@ -58,6 +58,7 @@ type Zone struct {
 	installations map[string]Installation            // those with a TXT record of their own, by owner ID
 	presence      map[string]Presence                // the state of the other clusters; nil means that all are running
 	byName        func() map[string][]*backend.RRset // the existing records
+	beforeRetry   *Zone                              // the zone at the start of an Apply, if this one was listed after a conflict
 }
 
 // ReadZone reads the listing of a backend. last is the previous result, or nil. If only other clusters have changed something, Own is the
