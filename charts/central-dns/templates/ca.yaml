@@ -36,7 +36,8 @@ subjects:
   - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | toYaml }}}
 ---
 {{- $_ := set $hook "helm.sh/hook-weight" "1" }}
-{{- $_ := set $hook "helm.sh/hook-output-log-policy" "hook-failed" }}
+{{- $report := include "central.hookReport" (list . "hook-failed") | fromJson }}
+{{- $_ := merge $hook $report.annotations }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -44,7 +45,7 @@ metadata:
 spec:
   backoffLimit: 1
   activeDeadlineSeconds: 900 # a Job whose pod cannot start also ends
-  ttlSecondsAfterFinished: 3600 # a failed Job is kept for its log
+  ttlSecondsAfterFinished: {{ int $report.keptFor }}
   template:
     metadata:
       # With a sidecar, the Job would not complete.
@@ -82,6 +83,7 @@ spec:
             - --coredns-secret={{ include "central.coreDNSSecret" . }}
             - --coredns-user={{ trimPrefix "/" .Values.landscape.path }}.coredns
             - --root-secret={{ include "central.rootSecret" . }}
+          terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             {{- include "central.securityContext" . | nindent 12 }}
           resources:

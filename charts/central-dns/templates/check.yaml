@@ -2,6 +2,7 @@
 {{- /* Runs before the upgrade, without the release's new objects and Secrets. */ -}}
 {{- $name := printf "%s-check" (include "central.fullname" .) }}
 {{- $who := list . "check" }}
+{{- $report := include "central.hookReport" (list . "hook-failed") | fromJson }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -27,11 +28,11 @@ metadata:
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-failed
+    {{- with $report.annotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 900 # a Job whose pod cannot start also ends
-  ttlSecondsAfterFinished: 3600 # a failed Job is kept for its log
+  ttlSecondsAfterFinished: {{ int $report.keptFor }}
   template:
     metadata:
       # With a sidecar, the Job would not complete.
@@ -59,6 +60,7 @@ spec:
           image: {{ include "central.setupImage" . }}
           imagePullPolicy: {{ .Values.setup.image.pullPolicy }}
           args: [central-corefile, --config=/etc/spokedns/central.yaml]
+          terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             {{- include "central.securityContext" . | nindent 12 }}
           resources:

@@ -1,6 +1,7 @@
 {{- if .Values.setup.enabled }}
 {{- $name := include "central.fullname" . }}
 {{- $who := list . "setup" }}
+{{- $report := include "central.hookReport" (list . "hook-failed") | fromJson }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -11,11 +12,12 @@ metadata:
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $report.annotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   # It waits for etcd itself, and can run again.
   backoffLimit: 5
   activeDeadlineSeconds: 3600 # a Job whose pod cannot start also ends
-  ttlSecondsAfterFinished: 3600 # a failed Job is kept for its log
+  ttlSecondsAfterFinished: {{ int $report.keptFor }}
   template:
     metadata:
       labels:
@@ -57,6 +59,7 @@ spec:
             - --passwords=/etc/etcd-passwords
             {{- end }}
             - --timeout=4m
+          terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             {{- include "central.securityContext" . | nindent 12 }}
           resources:

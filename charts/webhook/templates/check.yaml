@@ -89,6 +89,7 @@ metadata:
 data:
   config.yaml: |
     {{- include "webhook.config" . | nindent 4 }}
+{{- $report := include "webhook.hookReport" (list . "hook-succeeded,hook-failed") | fromJson }}
 {{- range $job := $jobs }}
 {{- $asksPod := eq $job.mode "installed" }}
 {{- with $ }}
@@ -102,13 +103,13 @@ metadata:
     {{- include "webhook.labels" . | nindent 4 }}
   annotations:
     helm.sh/hook: {{ $job.hook }}
-    {{- /* No upgrade would replace the second Job, so doctor would still report its failure after a correction. */}}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded{{ if $asksPod }},hook-failed{{ end }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- /* No upgrade would replace the second Job, so it is only kept if its log has not been printed. */}}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded{{ if and $asksPod $report.annotations }},hook-failed{{ end }}
+    {{- with $report.annotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 900 # a Job whose pod cannot start also ends
-  ttlSecondsAfterFinished: 3600 # a failed Job is kept for its log
+  ttlSecondsAfterFinished: {{ int $report.keptFor }}
   template:
     metadata:
       # With a sidecar, the Job would not complete.
@@ -166,6 +167,7 @@ spec:
             - {{ toJson . }}
             {{- end }}
           {{- end }}
+          terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

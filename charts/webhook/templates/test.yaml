@@ -24,6 +24,7 @@
 {{- $_ := set $pod "affinity" (dict "podAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term))) }}
 {{- end }}
 {{- end }}
+{{- $report := include "webhook.hookReport" (list . "hook-failed") | fromJson }}
 # Not a Job, because "helm test --logs" only prints the logs of Pods.
 apiVersion: v1
 kind: Pod
@@ -34,8 +35,8 @@ metadata:
     {{- toYaml (merge (dict "app.kubernetes.io/name" "spokedns-webhook-check" "sidecar.istio.io/inject" "false") $template.metadata.labels) | nindent 4 }}
   annotations:
     helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
-    helm.sh/hook-output-log-policy: hook-failed
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded{{ if $report.annotations }},hook-failed{{ end }}
+    {{- with $report.annotations }}{{ toYaml . | nindent 4 }}{{ end }}
     # With a mesh's sidecar, the pod would not complete.
     {{- toYaml (merge (dict "sidecar.istio.io/inject" "false" "linkerd.io/inject" "disabled") $template.metadata.annotations) | nindent 4 }}
 spec:
