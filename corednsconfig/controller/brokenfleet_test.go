@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/controller"
 	"github.com/spokedns/spokedns/internal/sampletest"
@@ -34,7 +36,7 @@ func defects() map[string]defect {
 }
 
 // Broken clusters are in every position of a fleet, from the start or before an edit. A good change must reach all healthy clusters, and a
-// bad one only the first of them.
+// bad one only the first of them. The condition Ready judges the change, and not the broken clusters, also after a revert.
 func TestBrokenClustersDoNotChangeARollout(t *testing.T) {
 	type combination struct{ defect, layout, change string }
 	var all []combination
@@ -71,6 +73,7 @@ func checkBrokenFleet(t *testing.T, d defect, layout, change string) {
 	}
 
 	f := withExternalDNS(forwarding("landscape", zone), "first")
+	allHaveWorked := false // some defects only show when rules are written, and then the change has failed
 	if strings.HasSuffix(change, "first") {
 		w.breakClusters(layout, d)
 		edit(f)
@@ -80,6 +83,7 @@ func checkBrokenFleet(t *testing.T, d defect, layout, change string) {
 		time.Sleep(5 * time.Minute)
 		w.breakClusters(layout, d)
 		time.Sleep(11 * time.Minute) // for a full check
+		allHaveWorked = w.get("landscape").Status.Summary.Failed == 0
 		w.change("landscape", edit)
 	}
 	time.Sleep(30 * time.Second)
@@ -94,6 +98,52 @@ func checkBrokenFleet(t *testing.T, d defect, layout, change string) {
 			t.Errorf("%s has the rules: %t, and the release: %t; want %t\n%s\n%s",
 				id, hasRules, hasRelease, want, w.states("landscape"), w.installs("landscape"))
 		}
+	}
+	if !isBad && !allHaveWorked {
+		w.wantReady("landscape", "True SomeUnusable")
+		return
+	}
+	w.wantReady("landscape", "False Failures")
+	w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams = []v1alpha1.Upstream{"10.0.0.53"} })
+	time.Sleep(8 * time.Minute)
+	if !meta.IsStatusConditionTrue(w.get("landscape").Status.Conditions, v1alpha1.Ready) {
+		t.Errorf("a revert does not make it ready: %s", w.states("landscape"))
+	}
+}
+
+// wantReady compares the status and the reason of the condition Ready.
+func (w *fixture) wantReady(name, want string) {
+	w.t.Helper()
+	ready := meta.FindStatusCondition(w.get(name).Status.Conditions, v1alpha1.Ready)
+	if got := string(ready.Status) + " " + ready.Reason; got != want {
+		w.t.Errorf("Ready is %s, want %s: %s\n%s", got, want, ready.Message, w.states(name))
+	}
+}
+
+// A change that breaks only the last cluster is bad, although most clusters accept it. A cluster that breaks later says nothing about it.
+func TestReadyCountsOnlyFailuresThatBeginWithAChange(t *testing.T) {
+	for _, name := range slices.Sorted(maps.Keys(defects())) {
+		synctest.Test(t, func(t *testing.T) {
+			d := defects()[name]
+			w := newInstallFixture(t, numbered(3)...)
+			setUpstream := func(address v1alpha1.Upstream) {
+				w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams = []v1alpha1.Upstream{address} })
+				time.Sleep(4 * time.Minute)
+			}
+			w.start(forwarding("landscape", zone))
+			time.Sleep(5 * time.Minute)
+			w.wantReady("landscape", "True AllReady")
+
+			w.breakClusters("..x", d)
+			setUpstream("10.0.0.54")
+			w.restartWithShortStatus("landscape")
+			time.Sleep(time.Minute)
+			if isOffline := d.rules == "hang" || d.rules == "error"; !isOffline {
+				w.wantReady("landscape", "False Failures")
+			}
+			setUpstream("10.0.0.55")
+			w.wantReady("landscape", "True SomeUnusable")
+		})
 	}
 }
 

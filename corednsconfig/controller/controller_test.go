@@ -249,7 +249,7 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 					w.wantStates("landscape", "c000="+string(c.state)+" c001=Ready c002=Ready")
 					s := w.get("landscape").Status
 					ready := meta.FindStatusCondition(s.Conditions, v1alpha1.Ready)
-					if ready.Status != metav1.ConditionFalse || ready.Reason != "Failures" ||
+					if ready.Status != metav1.ConditionTrue || ready.Reason != "SomeUnusable" || s.Ready != "2/3" ||
 						!strings.Contains(ready.Message, "2 of 3 clusters resolve the zones; kubeconfig/dns/c000 is "+string(c.state)) {
 						t.Errorf("Ready is %+v", ready)
 					}

@@ -110,6 +110,7 @@ func (fwd *forwarding) read(f *v1alpha1.DNSForwarding) {
 // setNewest makes a revision the target of the rollout. Clusters that do not have it become pending.
 func (fwd *forwarding) setNewest(newest v1alpha1.Revision) {
 	isFirstRead := fwd.newest.Name == ""
+	isNew := !isFirstRead || newest.Name != fwd.written.Revision
 	fwd.newest = newest
 	fwd.revisions[newest.Name] = newest
 	for _, clusterStatus := range fwd.clusters {
@@ -122,8 +123,8 @@ func (fwd *forwarding) setNewest(newest v1alpha1.Revision) {
 			}
 		}
 		if clusterStatus.LeavingSince == nil && isOutdated {
-			if clusterStatus.State == v1alpha1.StateUnresolved {
-				clusterStatus.Baseline = v1alpha1.BaselineFailing
+			if isNew {
+				clusterStatus.Baseline = baselineBefore(clusterStatus)
 			}
 			clusterStatus.State = v1alpha1.StatePending
 			clusterStatus.RolledBack = ""

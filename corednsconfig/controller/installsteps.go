@@ -10,7 +10,6 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/install"
-	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
 // sameDecision is an upper limit for the time between conditions that one reconciliation sets.
@@ -108,6 +107,5 @@ func wasInstallFailing(status *v1alpha1.ClusterStatus) bool {
 	if release := status.ExternalDNS; release != nil && release.Baseline != v1alpha1.BaselineNew {
 		return release.Baseline == v1alpha1.BaselineFailing
 	}
-	lacksDNS := status.State == v1alpha1.StateUnsupported || meta.IsStatusConditionTrue(status.Conditions, rollout.Degraded)
-	return lacksDNS || status.State == v1alpha1.StateUnreachable
+	return lacksDNS(status) || status.State == v1alpha1.StateUnreachable
 }

@@ -132,17 +132,15 @@ func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
 		fwd.setFalse(out, v1alpha1.Ready, "BadSpec", fwd.specError)
 	case whyKept != "": // some clusters are kept unchanged, because a selector matches nothing
 		fwd.setFalse(out, v1alpha1.Ready, noMatch, whyKept)
-	case removing > 0 && out.Summary.Failed == 0 && !fwd.planning():
-		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(removing))
-	case out.Summary.Selected == 0 && fwd.failedSource != "":
+	case out.Summary.Selected > 0 || removing > 0 && !fwd.planning():
+		fwd.setReadyByProgress(out, removing)
+	case fwd.failedSource != "":
 		fwd.setFalse(out, v1alpha1.Ready, "SourceFailed",
 			"no cluster is known, and those of source "+string(fwd.failedSource)+" cannot be listed")
-	case out.Summary.Selected == 0 && len(fwd.unmatched) > 0:
+	case len(fwd.unmatched) > 0:
 		fwd.setTrue(out, v1alpha1.Ready, "NoClusters", "no cluster is selected: "+fwd.unmatched[0].String())
-	case out.Summary.Selected == 0:
-		fwd.setTrue(out, v1alpha1.Ready, "NoClusters", "no cluster is selected: there is nothing to do until there is one")
 	default:
-		fwd.setReadyByProgress(out)
+		fwd.setTrue(out, v1alpha1.Ready, "NoClusters", "no cluster is selected: there is nothing to do until there is one")
 	}
 }
 
@@ -163,34 +161,38 @@ func (fwd *forwarding) setStalled(out *v1alpha1.DNSForwardingStatus) {
 	}
 }
 
-// setReadyByProgress sets the condition Ready: whether every selected cluster is configured as the mode requires. helm --wait waits
-// for it.
-func (fwd *forwarding) setReadyByProgress(out *v1alpha1.DNSForwardingStatus) {
-	s := out.Summary
-	done := int(s.Ready)
-	readyReason, message := "AllReady", " clusters resolve the zones"
-	if fwd.planning() {
-		for _, cluster := range fwd.clusters {
-			if cluster.LeavingSince == nil && cluster.State == v1alpha1.StatePlanned {
-				done++
-			}
-		}
-		readyReason, message = "Planned", " clusters have a plan, see their diff; mode is Plan: nothing is written"
+// setReadyByProgress sets the condition Ready according to the selected clusters, and to the number of reachable ones that are leaving.
+func (fwd *forwarding) setReadyByProgress(out *v1alpha1.DNSForwardingStatus, leaving int) {
+	selected := slices.DeleteFunc(fwd.clusterStatuses(), func(c *v1alpha1.ClusterStatus) bool { return c.LeavingSince != nil })
+	verdict := readinessOf(selected)
+	if fwd.firstConflict() != "" {
+		verdict = failures
 	}
-	message = countOf(done, int(s.Selected)) + message
+	done := 0
+	for _, cluster := range selected {
+		if cluster.State == v1alpha1.StateReady || cluster.State == v1alpha1.StatePlanned {
+			done++
+		}
+	}
+	message := countOf(done, len(selected)) + " clusters resolve the zones"
+	if fwd.planning() {
+		message = countOf(done, len(selected)) + " clusters have a plan, see their diff; mode is Plan: nothing is written"
+	}
 	if text := cmp.Or(fwd.firstFailure(), fwd.firstWarning()); text != "" {
 		message += "; " + text
 	}
 
 	switch {
-	case done == int(s.Selected):
-		fwd.setTrue(out, v1alpha1.Ready, readyReason, message)
-	case fwd.stage == v1alpha1.StageHalted:
+	case fwd.stage == v1alpha1.StageHalted && verdict != allReady:
 		fwd.setFalse(out, v1alpha1.Ready, "Halted", message)
-	case s.Failed > 0:
-		fwd.setFalse(out, v1alpha1.Ready, "Failures", message)
+	case leaving > 0 && verdict != failures && !fwd.planning():
+		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(leaving))
+	case verdict == failures || verdict == progressing:
+		fwd.setFalse(out, v1alpha1.Ready, string(verdict), message)
+	case verdict == allReady && fwd.planning():
+		fwd.setTrue(out, v1alpha1.Ready, planned, message)
 	default:
-		fwd.setFalse(out, v1alpha1.Ready, "Progressing", message)
+		fwd.setTrue(out, v1alpha1.Ready, string(verdict), message)
 	}
 }
 
@@ -227,14 +229,18 @@ func (fwd *forwarding) firstConflict() string {
 	return ""
 }
 
-// firstFailure returns the first cluster with a problem.
+// firstFailure returns the first cluster with a problem. It prefers one whose problem the spec can have caused.
 func (fwd *forwarding) firstFailure() string {
+	var first *v1alpha1.ClusterStatus
 	for _, cluster := range fwd.clusterStatuses() {
-		if cluster.LeavingSince == nil && isFailure(cluster.State) {
-			return fmt.Sprintf("%s is %s: %s", cluster.Name, cluster.State, failureMessage(cluster))
+		if cluster.LeavingSince == nil && isFailure(cluster.State) && (first == nil || causeOf(cluster) > causeOf(first)) {
+			first = cluster
 		}
 	}
-	return ""
+	if first == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s is %s: %s", first.Name, first.State, failureMessage(first))
 }
 
 // firstWarning returns the first cluster with a warning.

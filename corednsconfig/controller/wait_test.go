@@ -15,7 +15,7 @@ import (
 )
 
 // helm --wait uses kstatus.
-func TestKstatusIsCurrentOnlyWhenAllClustersAreDone(t *testing.T) {
+func TestKstatusIsCurrentOnlyWhenAllUsableClustersAreDone(t *testing.T) {
 	plan := func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Plan }
 	for name, c := range map[string]struct {
 		clusters []string
@@ -29,8 +29,9 @@ func TestKstatusIsCurrentOnlyWhenAllClustersAreDone(t *testing.T) {
 		"applied without clusters":      {want: status.CurrentStatus},
 		"planned without clusters":      {spec: plan, want: status.CurrentStatus},
 		"clusters cannot be listed":     {failed: true, spec: plan, want: status.InProgressStatus},
-		"applied except in one cluster": {clusters: numbered(2), behavior: "hang", want: status.InProgressStatus},
-		"planned except in one cluster": {clusters: numbered(2), behavior: "refuse", spec: plan, want: status.InProgressStatus},
+		"applied except in one cluster": {clusters: numbered(2), behavior: "hang", want: status.CurrentStatus},
+		"planned except in one cluster": {clusters: numbered(2), behavior: "refuse", spec: plan, want: status.CurrentStatus},
+		"refused in the only cluster":   {clusters: numbered(1), behavior: "refuse", spec: plan, want: status.InProgressStatus},
 		"the central DNS is not there":  {clusters: numbered(2), behavior: "unresolved", want: status.InProgressStatus},
 		"halted after a rollback":       {clusters: numbered(2), behavior: "rollback", want: status.FailedStatus},
 		"invalid selector": {clusters: numbered(2), want: status.FailedStatus, spec: func(f *v1alpha1.DNSForwarding) {

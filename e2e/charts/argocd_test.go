@@ -40,7 +40,10 @@ func TestHealthChecksForArgoCD(t *testing.T) {
 		{"DNSRecord", "2/Ready/False/Conflict", "Degraded"},
 		{"DNSServer", "2/Ready/True/Usable 2/Controlled/False/MadeElsewhere", "Healthy"},
 		{"DNSServer", "2/Ready/False/Denied", "Degraded"},
-		{"DNSForwarding", "2/Ready/False/SourceFailed", "Progressing"},
+		{"DNSForwarding", "2/Ready/False/Progressing", "Progressing"},
+		{"DNSForwarding", "2/Ready/True/SomeUnusable", "Healthy"},
+		{"DNSForwarding", "2/Ready/False/SourceFailed", "Degraded"}, // it can last, and the sync would keep the correction waiting
+		{"DNSForwarding", "2/Ready/False/Failures", "Degraded"},
 		{"DNSForwarding", "2/Stalled/True/Halted", "Degraded"},
 		{"DNSForwarding", "2/Accepted/False/BadSpec", "Degraded"},
 	} {

@@ -109,7 +109,8 @@ type ClusterStatus struct {
 	// Unwritten describes a revision that the rollout has assigned to the cluster, until it is written.
 	// +optional
 	Unwritten *Unwritten `json:"unwritten,omitempty"`
-	// Baseline is Failing if the zones did not resolve before the newest revision, and have not since. Such a cluster is no canary.
+	// Baseline is how the cluster worked before the newest revision, until it resolves the zones with that revision. With Failing, the
+	// cluster is no canary. With Ready, its failure makes the condition Ready false.
 	// +optional
 	Baseline Baseline `json:"baseline,omitempty"`
 	// KeptFor are the parts of a selector that match no cluster, and have caused the condition Kept.
@@ -160,6 +161,7 @@ type Baseline string
 // The baselines.
 const (
 	BaselineWorking Baseline = ""        // no failure is known, so a new one is probably due to the change
+	BaselineReady   Baseline = "Ready"   // it resolved the zones before the change
 	BaselineFailing Baseline = "Failing" // it failed before the change
 	BaselineNew     Baseline = "New"     // external-dns has never run in it
 )
@@ -199,8 +201,8 @@ const (
 const (
 	// Accepted is True when the spec can be used.
 	Accepted = "Accepted"
-	// Ready is True when every selected cluster resolves the zones (mode Apply), or has its planned changes in the
-	// status (mode Plan).
+	// Ready is True when every usable cluster resolves the zones (mode Apply), or has its planned changes in the status (mode Plan).
+	// A cluster whose failure the spec has not caused is only reported in the message.
 	Ready = "Ready"
 	// Halted is True when a rollback has stopped the rollout.
 	Halted = "Halted"

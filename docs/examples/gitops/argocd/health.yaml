@@ -4,9 +4,11 @@
 data:
   resource.customizations.health.dns.spokedns.io_DNSZone: &check |
     -- These reasons are usual while the objects and servers of one sync start. Degraded would fail that sync.
+    -- Progressing must end by itself, because Argo CD applies no later commit while a sync waits.
     local waiting = {
       NoServers = true, NoPrimary = true, NotServing = true, ZoneNotFound = true, ZoneNotReady = true, NotAnswered = true,
       ServerUnreachable = true, Unreachable = true, ControlUnreachable = true, SecretNotFound = true,
+      Progressing = true, Removing = true,
     }
     local current = {}
     for _, condition in ipairs((obj.status or {}).conditions or {}) do
@@ -25,7 +27,7 @@ data:
       return {status = "Degraded", message = degraded.message}
     elseif ready.status == "True" then
       return {status = "Healthy", message = ready.message}
-    elseif waiting[ready.reason] or obj.kind == "DNSForwarding" then
+    elseif waiting[ready.reason] then
       return {status = "Progressing", message = ready.message}
     end
     return {status = "Degraded", message = ready.message}
