@@ -26,7 +26,7 @@ A flag wins over its environment variable, in brackets below.`
 type commandLine struct {
 	Run             runCommand      `cmd:"" help:"Keep all clusters configured as the DNSForwardings specify."`
 	Plan            planCommand     `cmd:"" help:"Print the changes to one cluster as a unified diff, without making them."`
-	Remove          removeCommand   `cmd:"" help:"Delete DNSForwardings and wait until their forwarding rules are removed. Run it before you remove the controller."`
+	Remove          removeCommand   `cmd:"" help:"Delete DNSForwardings, and wait until the forwarding rules of all deleted ones are removed. Run it before you remove the controller."`
 	Rights          rightsCommand   `cmd:"" help:"Print the RBAC objects that a cluster needs."`
 	LintEtcd        lintCommand     `cmd:"" help:"Check the keys of the central etcd."`
 	CentralCorefile corefileCommand `cmd:"" help:"Print the Corefile of the central CoreDNS."`

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 
+	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -36,14 +37,14 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}, args)
 }
 
-// connect returns a client of the API server for our objects and Leases.
+// connect returns a client of the API server for our objects, Leases and Deployments.
 func connect(k program.Kubernetes) (client.Client, error) {
 	cfg, err := k.Config(userAgent())
 	if err != nil {
 		return nil, err
 	}
 	scheme := runtime.NewScheme()
-	if err := errors.Join(v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), appsv1.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
 	return client.New(cfg, client.Options{Scheme: scheme})

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"slices"
@@ -8,8 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -68,7 +72,7 @@ func TestRetireWaitsForTheLeader(t *testing.T) {
 		if !slices.Equal(zone.Finalizers, []string{otherFinalizer}) || len(s.Finalizers) != 0 {
 			t.Errorf("afterwards: %q, %q", zone.Finalizers, s.Finalizers)
 		}
-		if *l.Spec.HolderIdentity == leader || *l.Spec.LeaseDurationSeconds != int32(shutdownTimeout/time.Second) {
+		if *l.Spec.HolderIdentity == leader || *l.Spec.LeaseDurationSeconds != 30 {
 			t.Errorf("%s has the Lease for %d s", *l.Spec.HolderIdentity, *l.Spec.LeaseDurationSeconds)
 		}
 		if err := api.Delete(t.Context(), s); err != nil {
@@ -78,4 +82,29 @@ func TestRetireWaitsForTheLeader(t *testing.T) {
 			t.Errorf("it cannot be deleted: %v", err)
 		}
 	})
+}
+
+func TestAStoppingControllerOnlyRetiresIfItsDeploymentIsDeleted(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := errors.Join(v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), appsv1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	running := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "running"}}
+	pruned := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "dns", Name: "pruned", DeletionTimestamp: new(metav1.Now()), Finalizers: []string{metav1.FinalizerDeleteDependents},
+	}}
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	for deployment, wantFinalizers := range map[string]int{"running": 1, "pruned": 0, "gone": 0} {
+		server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a", Finalizers: []string{v1alpha1.Finalizer}}}
+		api := fake.NewClientBuilder().WithScheme(scheme).WithObjects(running, pruned, server).Build()
+		r := retireCommand{Namespace: "dns", Lease: "spokedns-zonecontroller"}
+		err := r.retireIfRemoved(stopped, api, deployment, process.Streams{Log: slog.New(slog.DiscardHandler)})
+		if err = errors.Join(err, api.Get(t.Context(), client.ObjectKeyFromObject(server), server)); err != nil {
+			t.Fatal(err)
+		}
+		if len(server.Finalizers) != wantFinalizers {
+			t.Errorf("%s: the DNSServer has the finalizers %q, want %d", deployment, server.Finalizers, wantFinalizers)
+		}
+	}
 }

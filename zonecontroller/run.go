@@ -32,6 +32,7 @@ type runCommand struct {
 	program.Kubernetes `embed:""`
 	Namespace          string  `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the ledger and the Lease. Default: the pod's namespace."`
 	Lease              string  `default:"spokedns-zonecontroller" group:"Kubernetes" help:"Lease for leader election."`
+	Deployment         string  `placeholder:"NAME" group:"Kubernetes" help:"Deployment of this pod. If that is deleted, the controller runs retire when it stops."`
 	QPS                float32 `name:"kube-qps" default:"500" group:"Kubernetes" help:"Maximum requests per second to the API server. Each new record's status needs one request."`
 
 	program.Election `embed:""`
@@ -85,7 +86,7 @@ func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
 	cfg.QPS = c.QPS
 	cfg.Burst = int(2 * c.QPS)
 	s.Log.Info("starting", "version", program.Version(version), "namespace", c.Namespace)
-	return process.Controller{
+	err = process.Controller{
 		Status: status.Server{
 			Address: c.Operations, Version: program.Version(version), Leader: "spokedns_zone_leader",
 			Kind: &v1alpha1.DNSZoneList{}, Unready: "DNSZones cannot be read", Log: s.Log,
@@ -99,6 +100,14 @@ func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
 	}.Run(ctx, cfg, func(ctx context.Context, m manager.Manager, metrics prometheus.Registerer) error {
 		return c.setup(ctx, m, metrics, s.Log)
 	})
+	if c.Deployment == "" || ctx.Err() == nil {
+		return err
+	}
+	api, connectErr := connect(c.Kubernetes)
+	if connectErr != nil {
+		return errors.Join(err, connectErr)
+	}
+	return errors.Join(err, retireCommand{Namespace: c.Namespace, Lease: c.Lease}.retireIfRemoved(ctx, api, c.Deployment, s))
 }
 
 // withoutMetadata removes managed fields and annotations from cached objects, because the controller does not read them.

@@ -31,7 +31,10 @@ Leave
 {{- append (keys (.Values.forwardings | default dict)) (include "corednsconfig.joinName" .) | compact | sortAlpha | join " " -}}
 {{- end }}
 
-{{- /* That DNSForwarding. The arguments are this chart and the result of "central.forJoining". */ -}}
+{{- /* Argo CD applies a later wave when the earlier ones are healthy, and deletes it while they still run. */ -}}
+{{- define "corednsconfig.forwardingAnnotations" -}}argocd.argoproj.io/sync-wave: "1"{{- end }}
+
+{{- /* The DNSForwarding for joining clusters. The arguments are this chart and the result of "central.forJoining". */ -}}
 {{- define "corednsconfig.joinForwarding" -}}
 {{- $ := first . -}}
 {{- $central := last . -}}
@@ -63,6 +66,8 @@ metadata:
   name: {{ include "corednsconfig.joinName" $ }}
   labels:
     {{- include "corednsconfig.labels" $ | nindent 4 }}
+  annotations:
+    {{- include "corednsconfig.forwardingAnnotations" $ | nindent 4 }}
 spec:
   {{- toYaml (mergeOverwrite $spec (deepCopy ($.Values.joinForwarding | default dict))) | nindent 2 }}
 {{- end }}

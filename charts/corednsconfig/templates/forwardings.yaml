@@ -6,6 +6,8 @@ metadata:
   name: {{ $name | toYaml }}
   labels:
     {{- include "corednsconfig.labels" $ | nindent 4 }}
+  annotations:
+    {{- include "corednsconfig.forwardingAnnotations" $ | nindent 4 }}
 spec:
   {{- toYaml $spec | nindent 2 }}
 {{- end }}

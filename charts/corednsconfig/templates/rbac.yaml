@@ -16,10 +16,6 @@ rules:
   - {apiGroups: [dns.spokedns.io], resources: [dnsforwardings/status], verbs: [patch]}
   # Its UID identifies the management cluster.
   - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
-  {{- if and .Values.removal.enabled (include "corednsconfig.forwardingNames" .) }}
-  # To delete the release's own, when it is uninstalled.
-  - {apiGroups: [dns.spokedns.io], resources: [dnsforwardings], resourceNames: {{ include "corednsconfig.forwardingNames" . | splitList " " | toJson }}, verbs: [delete]}
-  {{- end }}
   {{- if has "ClusterAPI" .Values.sources }}
   - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get, list, patch]}
   {{- end }}

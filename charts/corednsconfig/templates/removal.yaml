@@ -1,63 +1,31 @@
-{{- if and .Values.removal.enabled (include "corednsconfig.forwardingNames" .) }}
-# Runs before the release is uninstalled, while the controller can still remove its forwarding rules.
-apiVersion: batch/v1
-kind: Job
+{{- /*
+Deletes the release's DNSForwardings before it is uninstalled, while the controller can still remove their rules. Argo CD, which cannot read
+the cluster, would also run the Job if the objects are to stay. It gets the order from their sync wave instead. A pinned image may be too
+old to run without names.
+*/ -}}
+{{- $names := include "corednsconfig.forwardingNames" . | splitList " " | compact }}
+{{- if and .Values.removal.enabled (or $names (not (or .Values.image.tag .Values.image.digest))) (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- $deployment := include (print .Template.BasePath "/deployment.yaml") . | fromYaml }}
+{{- $name := $deployment.metadata.name }}
+{{- $job := dict "root" . "program" "corednsconfig" "values" .Values.AsMap "name" $name "pod" $deployment.spec.template "names" $names }}
+{{- /* Helm's command only uninstalls by itself after a failed installation. Flux can also do so after a failed upgrade. */ -}}
+{{- if not (and .Release.IsUpgrade (include "corednsconfig.isHelmCommand" .) (lookup "apps/v1" "Deployment" .Release.Namespace $name)) }}
+{{- $id := randAlphaNum 16 }}
+{{- $_ := set $job "env" (list (dict "name" "REVISION_ID" "value" $id)) }}
+# The last hook of a successful revision. Without this ID, an uninstallation leaves the clusters unchanged.
+apiVersion: v1
+kind: ConfigMap
 metadata:
-  name: {{ include "corednsconfig.fullname" . }}-removal
+  name: {{ $name }}-succeeded
   namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "corednsconfig.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-delete
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-spec:
-  backoffLimit: 0
-  template:
-    metadata:
-      labels:
-        app.kubernetes.io/name: corednsconfig-removal
-        app.kubernetes.io/instance: {{ .Release.Name | toYaml }}
-    spec:
-      restartPolicy: Never
-      serviceAccountName: {{ include "corednsconfig.serviceAccountName" . }}
-      enableServiceLinks: false
-      securityContext:
-        {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) (.Values.podSecurityContext | default dict)) | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . | toYaml }}
-      {{- end }}
-      containers:
-        - name: corednsconfig
-          image: {{ include "corednsconfig.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args:
-            - remove
-            - --patience={{ .Values.removal.patience }}
-            - --log-level={{ .Values.logLevel }}
-            - --log-format={{ .Values.logFormat }}
-            {{- range include "corednsconfig.forwardingNames" . | splitList " " }}
-            - {{ . | toYaml }}
-            {{- end }}
-          {{- with .Values.env }}
-          env:
-            {{- toYaml . | nindent 12 }}
-          {{- end }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook-weight: "100"
+    helm.sh/hook-delete-policy: before-hook-creation
+data:
+  id: {{ $id | quote }}
+{{- end }}
+{{- include "corednsconfig.removal" (set $job "hooks" (include "corednsconfig.removalHooks" $job)) }}
 {{- end }}

@@ -1,4 +1,6 @@
 {{- $name := include "nameserver.fullname" . }}
+{{- /* If Argo CD prunes zonecontroller, too, that stops before it sees a deletion, and the volumes keep their zones. */ -}}
+{{- $prunedLast := "{argocd.argoproj.io/sync-options: PruneLast=true}" }}
 {{- if .Values.dnsServers.enabled }}
 {{- range $set := (include "nameserver.sets" . | fromJson).sets }}
 {{- range $i := until (int .replicas) }}
@@ -16,6 +18,7 @@ metadata:
     {{- with $.Values.dnsServers.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+  annotations: {{ $prunedLast }}
 spec:
   address: {{ $host }}:5353
   role: {{ ternary "Primary" "Secondary" $primary }}
@@ -42,6 +45,7 @@ metadata:
   namespace: {{ $.Release.Namespace | toYaml }}
   labels:
     {{- include "nameserver.labels" (list $ "") | nindent 4 }}
+  annotations: {{ $prunedLast }}
 spec:
   {{- toYaml (merge (deepCopy $spec) $default) | nindent 2 }}
 {{- end }}

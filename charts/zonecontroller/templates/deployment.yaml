@@ -61,6 +61,9 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            {{- if and .Values.removal.enabled .Values.rbac.create }}
+            - {name: DEPLOYMENT, value: {{ include "zonecontroller.fullname" . | quote }}} # a variable, because older images lack the flag
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

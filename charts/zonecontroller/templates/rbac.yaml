@@ -3,6 +3,8 @@
 {{- $clusterName := printf "%s:%s" .Release.Namespace $name }}
 {{- $subject := printf "{kind: ServiceAccount, name: %s, namespace: %s}" (include "zonecontroller.serviceAccountName" . | toYaml) (.Release.Namespace | toYaml) }}
 {{- $rights := .Files.Get "files/rights.yaml" | fromYaml }}
+{{- /* A pruned controller still needs these permissions while it stops, to remove its finalizers. */}}
+{{- $prunedLast := "{argocd.argoproj.io/sync-options: PruneLast=true}" }}
 # The output of "zonecontroller rights", for objects in all namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -10,6 +12,7 @@ metadata:
   name: {{ $clusterName }}
   labels:
     {{- include "zonecontroller.labels" . | nindent 4 }}
+  annotations: {{ $prunedLast }}
 rules:
   {{- toYaml $rights.cluster | nindent 2 }}
 ---
@@ -19,6 +22,7 @@ metadata:
   name: {{ $clusterName }}
   labels:
     {{- include "zonecontroller.labels" . | nindent 4 }}
+  annotations: {{ $prunedLast }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $clusterName | quote }}}
 subjects:
   - {{ $subject }}
@@ -31,8 +35,12 @@ metadata:
   namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "zonecontroller.labels" . | nindent 4 }}
+  annotations: {{ $prunedLast }}
 rules:
   {{- toYaml $rights.own | nindent 2 }}
+  {{- if .Values.removal.enabled }}
+  - {apiGroups: [apps], resources: [deployments], resourceNames: [{{ $name | quote }}], verbs: [get]}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -41,6 +49,7 @@ metadata:
   namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "zonecontroller.labels" . | nindent 4 }}
+  annotations: {{ $prunedLast }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
   - {{ $subject }}

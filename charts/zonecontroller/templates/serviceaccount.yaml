@@ -6,8 +6,6 @@ metadata:
   namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "zonecontroller.labels" . | nindent 4 }}
-  {{- with .Values.serviceAccount.annotations }}
   annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+    {{- toYaml (merge (dict) (.Values.serviceAccount.annotations | default dict) (dict "argocd.argoproj.io/sync-options" "PruneLast=true")) | nindent 4 }}
 {{- end }}

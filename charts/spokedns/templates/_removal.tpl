@@ -1,0 +1,126 @@
+{{- /*
+The hook that prepares the removal of corednsconfig or zonecontroller (docs/design/installers.md). Edit this file in the chart
+zonecontroller: make generate copies it to the charts corednsconfig and spokedns. Its templates take a dictionary:
+
+  root     the chart's context
+  program  corednsconfig or zonecontroller
+  values   the values of the program's chart. Only the user's are known if the program is turned off
+  name     the name of its Deployment
+  pod      the template of its pods, from which the Job gets its image and its settings
+  hooks    when the Job runs
+  names    for corednsconfig, the DNSForwardings to delete
+  env      further variables
+*/ -}}
+
+{{- /* The program's objects that belong to the release and have a finalizer, as a JSON list of their metadata. */ -}}
+{{- define "spokedns.finalized" -}}
+{{- $root := .root -}}
+{{- $isZones := eq .program "zonecontroller" -}}
+{{- $found := list -}}
+{{- range $kind := ternary (list "DNSZone" "DNSServer") (list "DNSForwarding") $isZones -}}
+{{- if $root.Capabilities.APIVersions.Has (print "dns.spokedns.io/v1alpha1/" $kind) -}}
+{{- range (lookup "dns.spokedns.io/v1alpha1" $kind (ternary $root.Release.Namespace "" $isZones) "").items -}}
+{{- $owner := .metadata.annotations | default dict -}}
+{{- $isOwn := and (eq (get $owner "meta.helm.sh/release-name") $root.Release.Name) (eq (get $owner "meta.helm.sh/release-namespace") $root.Release.Namespace) -}}
+{{- if and $isOwn .metadata.finalizers -}}{{- $found = append $found (pick .metadata "name" "deletionTimestamp") -}}{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $found -}}
+{{- end }}
+
+{{- /* The hooks in the program's own chart. A rollback can remove the controller together with its objects, which then stay in deletion.
+The next controller would take that for an intended deletion, so the Job removes their finalizers before it is installed. */ -}}
+{{- define "spokedns.removalHooks" -}}
+{{- $isAbandoned := false -}}
+{{- if and .values.rbac.create (not (lookup "apps/v1" "Deployment" .root.Release.Namespace .name)) -}}
+{{- range include "spokedns.finalized" . | fromJsonArray -}}{{- $isAbandoned = or $isAbandoned .deletionTimestamp -}}{{- end -}}
+{{- end -}}
+{{- if $isAbandoned }}pre-install,pre-upgrade,{{ end }}pre-delete
+{{- end }}
+
+{{- /* The Job. It has its own permissions, because a release whose check has failed has none, and could otherwise not be uninstalled. */ -}}
+{{- define "spokedns.removal" -}}
+{{- $name := print .name "-removal" -}}
+{{- $namespace := .root.Release.Namespace -}}
+{{- $controller := first .pod.spec.containers -}}
+{{- $flags := dict -}}
+{{- range $controller.args -}}
+{{- $flag := splitn "=" 2 (toString .) -}}
+{{- $_ := set $flags $flag._0 $flag._1 -}}
+{{- end -}}
+{{- $lease := get $flags "--lease" -}}
+{{- $args := list (print "--log-level=" (get $flags "--log-level")) (print "--log-format=" (get $flags "--log-format")) -}}
+{{- $env := concat $controller.env (.env | default list) -}}
+{{- $ownRules := list
+  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create"))
+  (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "resourceNames" (list $lease) "verbs" (list "get" "update")) -}}
+{{- $rule := dict "apiGroups" (list "dns.spokedns.io") "verbs" (list "get" "list" "patch") -}}
+{{- $rules := list $rule -}}
+{{- if eq .program "zonecontroller" -}}
+{{- $args = concat (list "retire" (print "--lease=" $lease)) $args -}}
+{{- $_ := set $rule "resources" (list "dnszones" "dnsservers") -}}
+{{- else -}}
+{{- $args = concat (list "remove" (print "--patience=" (dig "removal" "patience" "10m" .values))) $args .names -}}
+{{- $_ := set $rule "resources" (list "dnsforwardings") -}}
+{{- with .names -}}{{- $rules = append $rules (merge (dict "resourceNames" . "verbs" (list "delete")) $rule) -}}{{- end -}}
+{{- $succeeded := print .name "-succeeded" -}}
+{{- $ownRules = append $ownRules (dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list $succeeded) "verbs" (list "delete")) -}}
+{{- $env = concat $env (list (dict "name" "LEASE" "value" $lease) (dict "name" "SUCCEEDED_CONFIG_MAP" "value" $succeeded)
+  (dict "name" "SUCCEEDED_ID" "valueFrom" (dict "configMapKeyRef" (dict "name" $succeeded "key" "id" "optional" true)))) -}}
+{{- end -}}
+
+{{- $labels := pick .pod.metadata.labels "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/version"
+  "app.kubernetes.io/part-of" "app.kubernetes.io/managed-by" "helm.sh/chart" -}}
+{{- /* The weight is above those of the checks, which can still refuse an upgrade. */ -}}
+{{- $hook := dict "helm.sh/hook" .hooks "helm.sh/hook-weight" "9" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" -}}
+{{- $metadata := dict "name" $name "namespace" $namespace "labels" $labels "annotations" $hook -}}
+{{- $account := .pod.spec.serviceAccountName -}}
+{{- if dig "rbac" "create" true .values -}}
+{{- if dig "serviceAccount" "create" true .values }}
+{{- $account = $name }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{ toJson $metadata }}
+{{- end }}
+{{- range $kind, $granted := dict "Role" $ownRules "ClusterRole" $rules }}
+{{- $own := ternary $metadata (set (omit $metadata "namespace") "name" (print $namespace ":" $name)) (eq $kind "Role") }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}
+metadata: {{ toJson $own }}
+rules: {{ toJson $granted }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}Binding
+metadata: {{ toJson $own }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $own.name | quote }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $account | quote }}, namespace: {{ $namespace | quote }}}
+{{- end }}
+{{- end }}
+{{- $_ := set $hook "helm.sh/hook-weight" "10" }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {{ toJson $metadata }}
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      # With a sidecar, the Job would not complete.
+      annotations: {sidecar.istio.io/inject: "false", linkerd.io/inject: disabled}
+      labels:
+        {{- $own := dict "app.kubernetes.io/name" (print .program "-removal") "sidecar.istio.io/inject" "false" }}
+        {{- toYaml (merge $own (omit .pod.metadata.labels "pod-template-hash")) | nindent 8 }}
+    spec:
+      restartPolicy: Never
+      serviceAccountName: {{ $account | quote }}
+      {{- pick .pod.spec "enableServiceLinks" "securityContext" "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" | toYaml | nindent 6 }}
+      containers:
+        - {{ pick $controller "name" "image" "imagePullPolicy" "securityContext" "resources" | toYaml | nindent 10 | trim }}
+          args: {{ toJson $args }}
+          env: {{ toJson $env }}
+          terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}

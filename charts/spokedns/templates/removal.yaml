@@ -1,0 +1,28 @@
+{{- /*
+An upgrade that turns a controller off runs no pre-delete hook, and would leave its objects in deletion. So the same Job runs before such an
+upgrade. The controller's chart is not loaded, so the Job is made from the pods that run. Without any, its image may be what has failed.
+*/ -}}
+{{- range $program, $kind := dict "corednsconfig" "DNSForwarding" "zonecontroller" "DNSZone" }}
+{{- $values := get $.Values $program | default dict }}
+{{- $hasCRD := $.Capabilities.APIVersions.Has (print "dns.spokedns.io/v1alpha1/" $kind) }}
+{{- if and $.Release.IsUpgrade $hasCRD (not (get $.Values.install $program)) (dig "removal" "enabled" true $values) }}
+{{- $job := dict "root" $ "program" $program "values" $values "hooks" "pre-upgrade" "names" list }}
+{{- range (lookup "apps/v1" "ReplicaSet" $.Release.Namespace "").items }}
+{{- $labels := .metadata.labels | default dict }}
+{{- $isOwn := and (eq (get $labels "app.kubernetes.io/name") (print "spokedns-" $program)) (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) }}
+{{- if and $isOwn (dig "status" "availableReplicas" 0 .) .metadata.ownerReferences }}
+{{- $_ := set (set $job "name" (first .metadata.ownerReferences).name) "pod" .spec.template }}
+{{- end }}
+{{- end }}
+{{- if $job.pod }}
+{{- if eq $program "corednsconfig" }}
+{{- range include "spokedns.finalized" $job | fromJsonArray }}{{ $_ := set $job "names" (append $job.names .name) }}{{ end }}
+{{- /* An unreachable cluster must not use up the upgrade's timeout, which is five minutes by default. */ -}}
+{{- $_ := set $job "env" (list (dict "name" "ORPHAN_AFTER" "value" "1m")) }}
+{{- end }}
+{{- if or $job.names (eq $program "zonecontroller") }}
+{{- include "spokedns.removal" $job }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
