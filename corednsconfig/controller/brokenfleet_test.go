@@ -104,6 +104,9 @@ func checkBrokenFleet(t *testing.T, d defect, layout, change string) {
 		return
 	}
 	w.wantReady("landscape", "False Failures")
+	if events := fmt.Sprint(w.recorder.all()); !strings.Contains(events, "Warning ChangeFailed") {
+		t.Errorf("no Event keeps the reason: %s", events)
+	}
 	w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams = []v1alpha1.Upstream{"10.0.0.53"} })
 	time.Sleep(8 * time.Minute)
 	if !meta.IsStatusConditionTrue(w.get("landscape").Status.Conditions, v1alpha1.Ready) {

@@ -261,6 +261,7 @@ func (c *Controller) writeOne(ctx context.Context, fwd *forwarding) error {
 		if err := c.client.Status().Patch(ctx, f, patch); err != nil {
 			return client.IgnoreNotFound(err)
 		}
+		c.reportFailedChange(fwd, next)
 		fwd.written = next
 	}
 

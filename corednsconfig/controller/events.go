@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
@@ -54,14 +55,24 @@ func (e *Events) emit(f *v1alpha1.DNSForwarding, event rollout.Event, cluster st
 }
 
 func isWarning(reason rollout.EventReason) bool {
-	return reason.Warning() || slices.Contains([]rollout.EventReason{halted, orphaned, noMatch, installFailed, recordsLeft}, reason)
+	return reason.Warning() || slices.Contains([]rollout.EventReason{halted, changeFailed, orphaned, noMatch, installFailed, recordsLeft}, reason)
 }
 
 // Reasons of Events about a whole DNSForwarding, besides those of package rollout.
 const (
-	halted   rollout.EventReason = "Halted"
-	orphaned rollout.EventReason = "Orphaned"
+	halted       rollout.EventReason = "Halted"
+	changeFailed rollout.EventReason = "ChangeFailed"
+	orphaned     rollout.EventReason = "Orphaned"
 )
+
+// reportFailedChange repeats why Ready has become false, because a rollback of the release replaces that condition.
+func (c *Controller) reportFailedChange(fwd *forwarding, next v1alpha1.DNSForwardingStatus) {
+	before, now := meta.FindStatusCondition(fwd.written.Conditions, v1alpha1.Ready), meta.FindStatusCondition(next.Conditions, v1alpha1.Ready)
+	if now.Reason == string(failures) && (before == nil || before.Reason != now.Reason) {
+		c.opts.Log.Warn("a change has failed", "forwarding", fwd.name(), "why", now.Message)
+		c.opts.Events.emit(fwd.object, rollout.Event{Reason: changeFailed, Message: now.Message}, "")
+	}
+}
 
 // addIfNew remembers an Event for an hour. It returns false if the Event is already remembered.
 func (e *Events) addIfNew(key string, now time.Time) bool {
