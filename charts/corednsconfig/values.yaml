@@ -63,8 +63,8 @@ local:
   installRights: []
 
 removal:
-  # Before uninstalling, delete the release's DNSForwardings, and wait until their rules are removed from the clusters. Otherwise, do this
-  # yourself (docs/landscape/joining.md).
+  # Before corednsconfig is uninstalled or turned off, delete the release's DNSForwardings, and wait until their rules are removed from the
+  # clusters. Otherwise, do this yourself (docs/landscape/joining.md). Argo CD needs no Job for that, and ignores this value.
   enabled: true
   # Timeout of this removal. After the timeout, the uninstallation fails and can be repeated.
   patience: 10m

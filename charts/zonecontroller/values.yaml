@@ -32,8 +32,8 @@ serverNamespaces: []
 rotatedSecrets: []
 
 removal:
-  # Before uninstalling, remove zonecontroller's finalizers, so that you can delete DNSZones and DNSServers later. Published records always
-  # stay.
+  # Before zonecontroller is uninstalled or turned off, remove its finalizers, so that you can delete DNSZones and DNSServers later.
+  # Published records always stay.
   enabled: true
 
 # Lease for leader election.
