@@ -1,34 +1,16 @@
 package charts_test
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
-	lua "github.com/yuin/gopher-lua"
-	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/yaml"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/argohealth"
 )
 
-// The checks run in Argo CD's interpreter, with only the base library.
 func TestHealthChecksForArgoCD(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "examples", "gitops", "argocd", "health.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var patch corev1.ConfigMap
-	if err := yaml.UnmarshalStrict(text, &patch); err != nil {
-		t.Fatal(err)
-	}
-
-	state := lua.NewState(lua.Options{SkipOpenLibs: true})
-	defer state.Close()
-	lua.OpenBase(state)
-
 	// A condition is observedGeneration/type/status/reason. The object has generation 2, so a condition with 1 is outdated.
 	for _, c := range []struct{ kind, conditions, want string }{
 		{"DNSZone", "", "Progressing"},
@@ -47,25 +29,21 @@ func TestHealthChecksForArgoCD(t *testing.T) {
 		{"DNSForwarding", "2/Stalled/True/Halted", "Degraded"},
 		{"DNSForwarding", "2/Accepted/False/BadSpec", "Degraded"},
 	} {
-		var conditions []string
+		var conditions []any
 		for condition := range strings.FieldsSeq(c.conditions) {
 			fields := strings.Split(condition, "/")
-			generation, typ, status, reason := fields[0], fields[1], fields[2], fields[3]
-			table := fmt.Sprintf("{observedGeneration=%s, type=%q, status=%q, reason=%q}", generation, typ, status, reason)
-			conditions = append(conditions, table)
+			generation, _ := strconv.ParseInt(fields[0], 10, 64)
+			conditions = append(conditions, map[string]any{
+				"observedGeneration": generation, "type": fields[1], "status": fields[2], "reason": fields[3],
+			})
 		}
-		object := fmt.Sprintf("obj = {kind=%q, metadata={generation=2}}\n", c.kind)
+		object := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "dns.spokedns.io/v1alpha1", "kind": c.kind}}
+		object.SetGeneration(2)
 		if conditions != nil {
-			object += "obj.status = {conditions={" + strings.Join(conditions, ",") + "}}\n"
+			object.Object["status"] = map[string]any{"conditions": conditions}
 		}
-
-		state.SetTop(0) // empties Lua's stack
-		if err := state.DoString(object + patch.Data["resource.customizations.health.dns.spokedns.io_"+c.kind]); err != nil {
-			t.Fatal(err)
-		}
-		result := state.Get(-1) // the top of the stack
-		if got := state.GetField(result, "status").String(); got != c.want {
-			t.Errorf("%+v: %s", c, got)
+		if got, err := argohealth.Of(object); err != nil || string(got) != c.want {
+			t.Errorf("%+v: %s, %v", c, got, err)
 		}
 	}
 }

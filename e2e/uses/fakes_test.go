@@ -1,11 +1,9 @@
 package uses_test
 
 import (
-	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
-	"net/http/httptest"
 
 	"github.com/miekg/dns"
 
@@ -16,18 +14,8 @@ import (
 // serveToPods serves a fake service with TLS at an address that pods reach, and returns its URL.
 func (s *suite) serveToPods(ca *pki.Authority, service http.Handler) string {
 	s.Helper()
-	host := s.Cluster.HostIP.String()
-	pair, err := ca.Issue(pki.Subject{Name: "service", Hosts: []string{host}})
+	server, err := s.ServeToPods(s.Context(), ca, service)
 	s.must(err)
-	certificate, err := tls.X509KeyPair(pair.Cert, pair.Key)
-	s.must(err)
-
-	server := httptest.NewUnstartedServer(service)
-	s.must(server.Listener.Close())
-	server.Listener, err = (&net.ListenConfig{}).Listen(s.Context(), "tcp", host+":0")
-	s.must(err)
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
-	server.StartTLS()
 	s.Cleanup(server.Close)
 	return server.URL
 }
