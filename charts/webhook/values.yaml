@@ -156,7 +156,7 @@ externalDNS:
   image:
     # external-dns's image repository.
     repository: registry.k8s.io/external-dns/external-dns
-    # external-dns's image tag, v0.20.0 or newer.
+    # external-dns's image tag, v0.20.0 or newer. For a release before v0.23, the tag must begin with the version, even with a digest.
     tag: v0.24.0
     # Image digest, which overrides the tag.
     digest: ""
@@ -188,8 +188,8 @@ externalDNS:
   # Record types that external-dns manages.
   managedRecordTypes: [A, AAAA, CNAME]
   # Prefix of external-dns's annotations, such as dns.example.org/. By default, both external-dns.kubernetes.io/ and
-  # external-dns.alpha.kubernetes.io/ work. Only the alpha prefix works if externalDNS.image.digest is set, if external-dns is older than
-  # v0.23, or if the installed release already reads only that prefix.
+  # external-dns.alpha.kubernetes.io/ work. Only the alpha prefix works if external-dns is older than v0.23, or if the installed release
+  # already reads only that prefix.
   annotationPrefix: ""
   # Publish only objects with these annotations, as a selector.
   annotationFilter: ""

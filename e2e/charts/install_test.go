@@ -205,20 +205,31 @@ func (s server) keepsAnnotations(t *testing.T) {
 	const defaults = "" // sets no value
 	older := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}
 	both := []string{"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix"}
+	digest := "externalDNS.image.digest=" + someDigest
+	const former = "former" // an upgrade, after which the Deployment lacks the annotation, as with the charts before 0.8.0
 	for _, c := range []struct {
 		verb, set string
 		want      []string
 	}{
 		{"install", "externalDNS.image.tag=v0.21.0", older},
 		{"upgrade", "externalDNS.image.tag=v0.24.0", older},
+		{former, defaults, older},
+		{"upgrade", digest, older},
+		{"upgrade", digest, older},
 		{"upgrade", "drain=true", older},
 		{"upgrade", defaults, older},
 		{"upgrade", "externalDNS.sources={istio-gateway}", both}, // with one prefix, external-dns would not find the Ingress of a Gateway
 		{"upgrade", "externalDNS.annotationPrefix=dns.example.org/", []string{"--annotation-prefix=dns.example.org/"}},
 		{"upgrade", defaults, both},
 		{"upgrade", defaults, both},
+		{"upgrade", digest, []string{bothIfPossible}},
+		{"upgrade", defaults, both},
+		// Those charts dropped the newer prefix for a digest.
+		{former, digest + ",externalDNS.annotationPrefix=external-dns.alpha.kubernetes.io/", older},
+		{"upgrade", digest, []string{bothIfPossible}},
 	} {
-		if err := s.helmWithoutHooks(c.verb, "edge", chart, "--values", "testdata/webhook/least.yaml", "--set", c.set); err != nil {
+		verb := strings.Replace(c.verb, former, "upgrade", 1)
+		if err := s.helmWithoutHooks(verb, "edge", chart, "--values", "testdata/webhook/least.yaml", "--set", c.set); err != nil {
 			t.Fatal(err)
 		}
 
@@ -226,11 +237,14 @@ func (s server) keepsAnnotations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		args := slices.DeleteFunc(deployment.Spec.Template.Spec.Containers[0].Args, func(arg string) bool {
-			return !strings.Contains(arg, "annotation-prefix")
-		})
-		if !slices.Equal(args, c.want) {
-			t.Errorf("%s with %q reads %q, want %q", c.verb, c.set, args, c.want)
+		if got := prefixSettings(deployment); !slices.Equal(got, c.want) {
+			t.Errorf("%s with %q reads %q, want %q", c.verb, c.set, got, c.want)
+		}
+		if c.verb == former {
+			delete(deployment.Annotations, "dns.spokedns.io/only-prefix")
+			if _, err := s.client.AppsV1().Deployments(namespace).Update(t.Context(), deployment, metav1.UpdateOptions{}); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 	if err := s.helmWithoutHooks("uninstall", "edge"); err != nil {

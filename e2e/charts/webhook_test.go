@@ -200,25 +200,41 @@ func TestOwnershipSettingsReachBothContainers(t *testing.T) {
 func TestAnnotationsOfBothPrefixesAreReadWhereTheyCanBe(t *testing.T) {
 	older := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}
 	both := []string{"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix"}
+	digest := "externalDNS.image.digest=" + someDigest
 	for set, want := range map[string][]string{
-		"externalDNS.image.tag=v0.24.0":                                  both,
-		"externalDNS.image.tag=0.23.0-r1":                                both,
-		"externalDNS.image.tag=v1.0.0":                                   both,
-		"externalDNS.image.tag=v0.22.0":                                  older,
-		"externalDNS.image.tag=v0.20.0":                                  older,
-		"externalDNS.image.tag=latest":                                   older,
-		"externalDNS.image.tag=v20260105-v0.24.0-7":                      older,
-		"externalDNS.image.digest=sha256:" + strings.Repeat("0", 64):     older,
+		"externalDNS.image.tag=v0.24.0":             both,
+		"externalDNS.image.tag=0.23.0-r1":           both,
+		"externalDNS.image.tag=v1.0.0":              both,
+		"externalDNS.image.tag=v0.22.0":             older,
+		"externalDNS.image.tag=v0.20.0":             older,
+		"externalDNS.image.tag=v0.22.0," + digest:   older,
+		"externalDNS.image.tag=latest":              {bothIfPossible},
+		"externalDNS.image.tag=v20260105-v0.24.0-7": {bothIfPossible},
+		digest: {bothIfPossible},
 		"externalDNS.annotationPrefix=external-dns.alpha.kubernetes.io/": older,
+		"externalDNS.annotationPrefix=dns.example.org/," + digest:        {"--annotation-prefix=dns.example.org/"},
 		"externalDNS.annotationPrefix=dns.example.org/":                  {"--annotation-prefix=dns.example.org/"},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", set)
-		args := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.Containers[0].Args
-		got := slices.DeleteFunc(args, func(arg string) bool { return !strings.Contains(arg, "annotation-prefix") })
-		if diff := cmp.Diff(want, got); diff != "" {
+		if diff := cmp.Diff(want, prefixSettings(get[appsv1.Deployment](r, "Deployment", "edge-webhook"))); diff != "" {
 			t.Errorf("%s: -want +got\n%s", set, diff)
 		}
 	}
+}
+
+// bothIfPossible makes external-dns read both prefixes. A release that cannot do that ignores the variable.
+const bothIfPossible = "EXTERNAL_DNS_ENABLE_LEGACY_ANNOTATION_PREFIX=true"
+
+// prefixSettings returns the flags and variables that select the annotation prefixes of external-dns.
+func prefixSettings(d *appsv1.Deployment) []string {
+	externalDNS := d.Spec.Template.Spec.Containers[0]
+	settings := slices.Clone(externalDNS.Args)
+	for _, e := range externalDNS.Env {
+		settings = append(settings, e.Name+"="+e.Value)
+	}
+	return slices.DeleteFunc(settings, func(s string) bool {
+		return !strings.Contains(s, "annotation-prefix") && !strings.Contains(s, "ANNOTATION_PREFIX")
+	})
 }
 
 func TestTheWebhookGetsTheAnnotationPrefix(t *testing.T) {

@@ -245,6 +245,8 @@ metadata:
     app.kubernetes.io/instance: spokedns
     app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/part-of: spokedns
+  annotations:
+    dns.spokedns.io/only-prefix: "external-dns.alpha.kubernetes.io/"
 spec:
   replicas: 1
   # The defaults, set explicitly so that a later upgrade to Recreate removes them.

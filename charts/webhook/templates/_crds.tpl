@@ -7,7 +7,8 @@ not know the cluster's CRDs. */ -}}
 {{- $gateway := "gateway.networking.k8s.io" -}}
 {{- $channel := ternary "experimental" "standard" (has "gateway-udproute" .Values.externalDNS.sources) -}}
 {{- $gatewayAPI := printf "https://github.com/kubernetes-sigs/gateway-api/releases/download/v1.6.3/%s-install.yaml" $channel -}}
-{{- $externalDNS := printf "https://raw.githubusercontent.com/kubernetes-sigs/external-dns/%s/config/crd/standard" (.Values.externalDNS.image.tag | default "v0.24.0") -}}
+{{- $release := include "webhook.externalDNSRelease" . | default "v0.24.0" -}}
+{{- $externalDNS := printf "https://raw.githubusercontent.com/kubernetes-sigs/external-dns/%s/config/crd/standard" $release -}}
 {{- $apis := dict "crd" "externaldns.k8s.io/v1alpha1/DNSEndpoint" "traefik-proxy" "traefik.io/v1alpha1"
   "istio-gateway" "networking.istio.io/v1" "istio-virtualservice" "networking.istio.io/v1"
   "gateway-httproute" (print $gateway "/v1/HTTPRoute") "gateway-grpcroute" (print $gateway "/v1/GRPCRoute")

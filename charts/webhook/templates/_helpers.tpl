@@ -173,27 +173,48 @@ write 30 times as long. Helm can only parse a duration by adding it to a date. *
 - --log-format={{ .root.Values.externalDNS.logFormat }}
 {{- end }}
 
-{{- /* Prefix of the annotations that external-dns reads. From v0.23 on, it can read both of its default prefixes. With an image digest, the
-version is unknown, and external-dns exits if it does not know a flag. An installed release that reads only the older prefix keeps it:
-objects with the newer one may be intended for another external-dns. */ -}}
-{{- define "webhook.annotations" -}}
-{{- $version := regexFind "^v?(0|[1-9][0-9]*)[.](0|[1-9][0-9]*)[.](0|[1-9][0-9]*)" (.Values.externalDNS.image.tag | default "") -}}
+{{- /* The release in external-dns's tag, such as v0.24.0 for 0.24.0-patched. It is empty for a tag such as latest. */ -}}
+{{- define "webhook.externalDNSRelease" -}}
+{{- with regexFind "^v?(0|[1-9][0-9]*)[.](0|[1-9][0-9]*)[.](0|[1-9][0-9]*)" (.Values.externalDNS.image.tag | default "") -}}
+v{{ trimPrefix "v" . }}
+{{- end -}}
+{{- end }}
+
+{{- /* The prefix of annotations, if external-dns reads only one. Before v0.23, it cannot read both of its default prefixes. An installed
+release that reads only the older prefix keeps it: objects with the newer one may be intended for another external-dns. */ -}}
+{{- define "webhook.onlyPrefix" -}}
+{{- $release := include "webhook.externalDNSRelease" . -}}
 {{- if .Values.externalDNS.annotationPrefix -}}
-- {{ printf "--annotation-prefix=%s" .Values.externalDNS.annotationPrefix | quote }}
-{{- else if and $version (not .Values.externalDNS.image.digest) (semverCompare ">=0.23.0" ($version | default "0.0.0")) (not (include "webhook.readsOlder" .)) -}}
-- --annotation-prefix=external-dns.kubernetes.io/
-- --enable-legacy-annotation-prefix
+{{- .Values.externalDNS.annotationPrefix -}}
+{{- else if or (and $release (semverCompare "<0.23.0" $release)) (include "webhook.readsOlder" .) -}}
+external-dns.alpha.kubernetes.io/
+{{- end -}}
+{{- end }}
+
+{{- /* The flags (args) or variables (env) for the prefixes that external-dns reads, as JSON. A digest, or a tag such as latest, can be any
+release. The program exits if it does not know a flag, but ignores an unknown variable. So v0.20 and v0.21 then read their default
+prefix, which is the older one, and releases from v0.23 on read both. */ -}}
+{{- define "webhook.annotations" -}}
+{{- with include "webhook.onlyPrefix" . -}}
+{{- dict "args" (list (print "--annotation-prefix=" .)) | toJson -}}
 {{- else -}}
-- --annotation-prefix=external-dns.alpha.kubernetes.io/
+{{- if and (include "webhook.externalDNSRelease" .) (not .Values.externalDNS.image.digest) -}}
+{{- dict "args" (list "--annotation-prefix=external-dns.kubernetes.io/" "--enable-legacy-annotation-prefix") | toJson -}}
+{{- else -}}
+{{- dict "env" (list (dict "name" "EXTERNAL_DNS_ENABLE_LEGACY_ANNOTATION_PREFIX" "value" "true")) | toJson -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 
 {{- /* "true" if the installed external-dns reads only the older prefix. With that alone v0.24 does not find the Ingress that an Istio
-Gateway names. */ -}}
+Gateway names. Charts that did not annotate the Deployment also chose it by mistake, for any image without a release in its tag. */ -}}
 {{- define "webhook.readsOlder" -}}
 {{- if not (include "webhook.any" (list . "istio-gateway" "istio-virtualservice")) -}}
-{{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "Deployment" .Release.Namespace (include "webhook.fullname" .)) -}}
-{{- if has "--annotation-prefix=external-dns.alpha.kubernetes.io/" (.args | default list) -}}true{{- end -}}
+{{- $installed := lookup "apps/v1" "Deployment" .Release.Namespace (include "webhook.fullname" .) -}}
+{{- $isAnnotated := dig "metadata" "annotations" "dns.spokedns.io/only-prefix" "" $installed -}}
+{{- range dig "spec" "template" "spec" "containers" list $installed -}}
+{{- $isIntended := or $isAnnotated (regexMatch "^[^@]*:v?[0-9]+[.][0-9]+[.][0-9]+[^/]*$" .image) -}}
+{{- if and $isIntended (has "--annotation-prefix=external-dns.alpha.kubernetes.io/" (.args | default list)) -}}true{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

@@ -116,11 +116,9 @@ annotations if it is not one of external-dns's defaults. */ -}}
   "gatewayLabelFilter" .Values.externalDNS.gateway.labelFilter "listenerSets" .Values.externalDNS.gateway.listenerSets -}}
 {{- if $value -}}{{- $_ := set $filters $name $value -}}{{- end -}}
 {{- end -}}
-{{- $flags := include "webhook.annotations" . -}}
-{{- if and (not (contains "legacy" $flags)) (or .Values.externalDNS.annotationPrefix (not .Values.companionOnly)) -}}
-{{- range list "external-dns.kubernetes.io/" "external-dns.alpha.kubernetes.io/" -}}
-{{- if contains (print "=" .) $flags -}}{{- $_ := set $filters "annotationPrefixes" (list .) -}}{{- end -}}
-{{- end -}}
+{{- $prefix := ternary .Values.externalDNS.annotationPrefix (include "webhook.onlyPrefix" .) (not (empty .Values.companionOnly)) -}}
+{{- if has $prefix (list "external-dns.kubernetes.io/" "external-dns.alpha.kubernetes.io/") -}}
+{{- $_ := set $filters "annotationPrefixes" (list $prefix) -}}
 {{- end -}}
 {{- if has "--enable-legacy-annotation-prefix" .Values.externalDNS.extraArgs -}}{{- $_ := unset $filters "annotationPrefixes" -}}{{- end -}}
 {{- toJson $filters -}}

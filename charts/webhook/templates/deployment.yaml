@@ -5,6 +5,7 @@
 {{- if not .Values.companionOnly }}
 {{- /* In a standby pod, external-dns waits until the pod leads, instead of logging an error every ten seconds. */ -}}
 {{- $standsBy := and (include "webhook.elects" .) (not (contains "--webhook-provider-read-timeout" (join " " .Values.externalDNS.extraArgs))) }}
+{{- $prefixes := include "webhook.annotations" . | fromJson }}
 {{- $sealed := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 apiVersion: apps/v1
 kind: Deployment
@@ -13,6 +14,10 @@ metadata:
   namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "webhook.labels" . | nindent 4 }}
+  {{- with include "webhook.onlyPrefix" . }}
+  annotations:
+    dns.spokedns.io/only-prefix: {{ . | quote }}
+  {{- end }}
 spec:
   {{- if include "webhook.elects" . }}
   replicas: {{ .Values.replicas }}
@@ -191,7 +196,9 @@ spec:
             {{- range .Values.externalDNS.managedRecordTypes }}
             - --managed-record-types={{ . }}
             {{- end }}
-            {{- include "webhook.annotations" . | nindent 12 }}
+            {{- range $prefixes.args }}
+            - {{ . | quote }}
+            {{- end }}
             {{- with .Values.externalDNS.annotationFilter }}
             - {{ printf "--annotation-filter=%s" . | quote }}
             {{- end }}
@@ -232,6 +239,11 @@ spec:
           env:
             # A variable, because releases before v0.23 have no limit, and no flag for it.
             - {name: EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE, value: "0"}
+            {{- range $prefixes.env }}
+            {{- if not (contains (toJson .name) (toJson $.Values.externalDNS.env)) }}
+            - {{ toJson . }}
+            {{- end }}
+            {{- end }}
             {{- with .Values.externalDNS.txtEncryptSecret }}
             - {name: EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY, valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: key}}}
             {{- end }}
