@@ -5,8 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	texttemplate "text/template"
 
 	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
 )
@@ -83,4 +88,38 @@ func TestValuesAboutImagesChangeNothingElse(t *testing.T) {
 			}
 		}
 	}
+}
+
+// external-dns v0.20 gives its template objects without a kind, and later releases set the kind first.
+func TestOurTemplatesOfNamesNeedNoKind(t *testing.T) {
+	dir := chartDir(t, "spokedns")
+	functions := texttemplate.FuncMap{
+		"toLower": strings.ToLower,
+		"replace": func(old, replacement, text string) string { return strings.ReplaceAll(text, old, replacement) },
+	}
+	meta := metav1.ObjectMeta{Name: "db", Namespace: "shop"}
+	service := &corev1.Service{ObjectMeta: meta, Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
+	ingress := &networkingv1.Ingress{ObjectMeta: meta}
+	for _, example := range []string{"own-names", "k8s-gateway", "landscape-cluster"} {
+		names, err := texttemplate.New(example).Funcs(functions).Parse(templateOfNames(render(t, dir, exampleFile(example))))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for object, wantName := range map[any]bool{service: true, ingress: false} {
+			var got strings.Builder
+			if err := names.Execute(&got, object); err != nil || strings.Contains(got.String(), "db.shop.") != wantName {
+				t.Errorf("%s: a %T gets the names %q, %v", example, object, got.String(), err)
+			}
+		}
+	}
+}
+
+// templateOfNames returns the --fqdn-template of a release.
+func templateOfNames(r release) string {
+	for _, arg := range get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.Containers[0].Args {
+		if text, isTemplate := strings.CutPrefix(arg, "--fqdn-template="); isTemplate {
+			return text
+		}
+	}
+	return ""
 }

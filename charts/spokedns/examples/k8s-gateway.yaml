@@ -11,9 +11,9 @@ webhook:
     extraArgs: [--combine-fqdn-annotation]
     # A Service has the names in one of two annotations, or else NAME.NAMESPACE. The last line appends the zone to names that lack it.
     fqdnTemplate: >-
-      {{$zone := "example.org"}} {{$names := ""}}
-      {{if eq .Kind "Ingress"}} {{range .Spec.Rules}} {{with .Host}} {{$names = print $names . ","}} {{end}} {{end}}
-      {{else if eq .Kind "Service"}}
+      {{$zone := "example.org"}} {{$names := ""}} {{$type := printf "%T" .}}
+      {{if eq $type "*v1.Ingress"}} {{range .Spec.Rules}} {{with .Host}} {{$names = print $names . ","}} {{end}} {{end}}
+      {{else if eq $type "*v1.Service"}}
       {{if or (eq .Spec.Type "LoadBalancer") (eq (index .Annotations "k8s-gateway.dns/resolve-endpoints") "true")}}
       {{$annotated := or (index .Annotations "coredns.io/hostname") (index .Annotations "external-dns.alpha.kubernetes.io/hostname")}}
       {{$names = print (or $annotated (print .Name "." .Namespace)) "," | toLower}}

@@ -6,7 +6,7 @@ webhook:
   externalDNS:
     sources: [ingress, service, gateway-httproute] # remove the last in a cluster without the Gateway API, or external-dns does not start
     serviceTypes: [LoadBalancer]
-    fqdnTemplate: '{{if eq .Kind "Service"}}{{.Name}}.{{.Namespace}}.workload01.openmcp.cluster{{end}}'
+    fqdnTemplate: '{{if eq (printf "%T" .) "*v1.Service"}}{{.Name}}.{{.Namespace}}.workload01.openmcp.cluster{{end}}'
     txtOwnerId: workload01
     txtWildcardReplacement: star
   secrets:

@@ -135,7 +135,9 @@ externalDNS that differ from their defaults are kept. */ -}}
 {{- if not $given.fqdnTemplate -}}
 {{- $names := list -}}
 {{- range .root.Values.zones -}}{{- $names = append $names (print "{{.Name}}.{{.Namespace}}." (lower . | trimSuffix ".")) -}}{{- end -}}
-{{- $_ := set $added "fqdnTemplate" (printf `{{if and (eq .Kind "Service") (eq .Spec.Type "LoadBalancer")}}%s{{end}}` (join "," $names)) -}}
+{{- /* In external-dns v0.20, .Kind is empty. */ -}}
+{{- $isLoadBalancer := `and (eq (printf "%T" .) "*v1.Service") (eq .Spec.Type "LoadBalancer")` -}}
+{{- $_ := set $added "fqdnTemplate" (printf `{{if %s}}%s{{end}}` $isLoadBalancer (join "," $names)) -}}
 {{- $_ := set $added "extraArgs" (append $given.extraArgs "--combine-fqdn-annotation" | uniq) -}}
 {{- end -}}
 {{- $_ := set .long "externalDNS" $added -}}
