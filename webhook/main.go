@@ -62,6 +62,7 @@ in brackets below, and these over the file.`
 var version string
 
 func main() {
+	program.BypassProxyInCluster()
 	err := interrupt.Run(func(ctx context.Context) error { return run(ctx, arguments(os.Args), os.Stdin, os.Stdout, os.Stderr) })
 	if status, ok := errors.AsType[commandline.ExitStatus](err); ok {
 		os.Exit(int(status))

@@ -23,6 +23,7 @@ import (
 var version string
 
 func main() {
+	program.BypassProxyInCluster()
 	err := interrupt.Run(func(ctx context.Context) error { return run(ctx, os.Args[1:], os.Stdout, os.Stderr) })
 	if err != nil {
 		program.PrintError(os.Stderr, "zonecontroller", err.Error())

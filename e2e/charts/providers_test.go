@@ -49,7 +49,7 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 			"POD_NAME", "POD_NAMESPACE", "POD_UID", "POD_IP", "TAG_OF_EXTERNAL_DNS", "FLAGS_OF_EXTERNAL_DNS", "STARTUP_CHECKSUM",
 			"STATE_LEASE", "STANDBY_WAIT", "IDLE_WAIT", "SINGLE_REPLICA", "/etc/spokedns", "/etc/tsig",
 		},
-		"external-dns": {"EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE"},
+		"external-dns": {"EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", "NO_PROXY"},
 	} {
 		c := container(t, pod, name)
 		variables := names(c.Env, func(e corev1.EnvVar) string { return e.Name })

@@ -101,7 +101,12 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 	if diff := cmp.Diff(want, externalDNS.Args); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff([]corev1.EnvVar{{Name: "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", Value: "0"}}, externalDNS.Env); diff != "" {
+	wantEnv := []corev1.EnvVar{
+		{Name: "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", Value: "0"},
+		{Name: "NO_PROXY", Value: "$(KUBERNETES_SERVICE_HOST),kubernetes.default,.svc,.cluster.local," +
+			"169.254.0.0/16,fd00:ec2::/32,metadata.google.internal"},
+	}
+	if diff := cmp.Diff(wantEnv, externalDNS.Env); diff != "" {
 		t.Error(diff)
 	}
 	if externalDNS.Image != "registry.k8s.io/external-dns/external-dns:v0.24.0" ||
@@ -300,13 +305,14 @@ func TestEgressFollowsTheBackends(t *testing.T) {
 		toEtcd             = "2379"
 		toChainedWebhook   = "8889"
 		toProxy            = "3128"
+		toExtraRule        = "3128"
 		toCustomDNSServer  = "5353"
 		toAddressProviders = "443, 853, 19302, 3478"
 		toPowerDNS         = "8081"
 		toUniFi            = "443"
 	)
 	for values, want := range map[string][]string{
-		"full":      {toClusterDNS, toCustomAPIServer, toOtherReplicas, toCloudAPI, toEtcd, toChainedWebhook, toProxy},
+		"full":      {toClusterDNS, toCustomAPIServer, toOtherReplicas, toCloudAPI, toEtcd, toChainedWebhook, toProxy, toExtraRule},
 		"companion": {toClusterDNS, toAPIServer, toCloudAPI, toAWSMetadata},
 		"detect":    {toClusterDNS, toAPIServer, toOtherReplicas, toCustomDNSServer, toNameServers, toAddressProviders},
 		"providers": {toClusterDNS, toAPIServer, toOtherReplicas, toPowerDNS, toUniFi},

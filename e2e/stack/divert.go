@@ -85,6 +85,7 @@ func (d *Divert) Env() []string {
 		"HTTPS_PROXY=" + d.URL,
 		"HTTP_PROXY=" + d.URL,
 		"NO_PROXY=localhost",
+		"KUBERNETES_SERVICE_HOST=", // if the tests run in a pod, our programs would bypass the proxy for the real metadata servers
 		"SSL_CERT_FILE=" + d.CAFile,
 		"AWS_CA_BUNDLE=" + d.CAFile,
 	}

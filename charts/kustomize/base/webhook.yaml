@@ -359,6 +359,8 @@ spec:
           env:
             # A variable, because releases before v0.23 have no limit, and no flag for it.
             - {name: EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE, value: "0"}
+            - name: NO_PROXY
+              value: $(KUBERNETES_SERVICE_HOST),kubernetes.default,.svc,.cluster.local,169.254.0.0/16,fd00:ec2::/32,metadata.google.internal
           ports:
             - {name: external-dns, containerPort: 7979, protocol: TCP}
           # Succeeds when external-dns has read all its sources and requested the records. Until then, the old pod is kept.

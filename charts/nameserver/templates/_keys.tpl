@@ -123,6 +123,8 @@ spec:
     - name: create
       image: {{ $.Values.kubectl.image.repository }}:{{ $.Values.kubectl.image.tag }}
       args: [create, --validate=false, --filename=/keys]
+      env:
+        - {name: NO_PROXY, value: "*"} # an admission webhook can add a proxy, which cannot reach the API server
       securityContext: {{ toJson $sealed }}
       resources: {{ toJson $.Values.resources }}
       volumeMounts:

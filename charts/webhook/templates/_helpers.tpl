@@ -80,7 +80,7 @@ other images. Some of these use the webhook's port for health checks, and contin
 {{- $_ := set $ports $port $name -}}
 {{- if eq (empty $provider.image) $.own }}
 {{- $args := $provider.args | default list }}
-{{- $env := $provider.env | default list }}
+{{- $env := include "webhook.providerEnv" (dict "root" $root "name" $name "provider" $provider) | fromJsonArray }}
 {{- if $.own }}
 {{- $args = concat (include "webhook.providerArgs" (dict "root" $root "name" $name) | fromYamlArray) $args }}
 {{- $env = prepend $env (dict "name" "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE" "value" "0") }}

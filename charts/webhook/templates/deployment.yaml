@@ -247,9 +247,8 @@ spec:
             {{- with .Values.externalDNS.txtEncryptSecret }}
             - {name: EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY, valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: key}}}
             {{- end }}
-            {{- with .Values.externalDNS.env }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            {{- /* Also without a proxy in the values, because an admission webhook can add one. */}}
+            {{- include "webhook.withNoProxy" (dict "env" .Values.externalDNS.env) | fromJsonArray | toYaml | nindent 12 }}
           ports:
             - {name: external-dns, containerPort: 7979, protocol: TCP}
           # Succeeds when external-dns has read all its sources and requested the records. Until then, the old pod is kept.

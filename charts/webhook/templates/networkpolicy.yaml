@@ -88,6 +88,13 @@ spec:
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
     {{- end }}
+    {{- with include "webhook.proxyPorts" . | fromJsonArray }}
+    # The proxies.
+    - ports:
+        {{- range . }}
+        - {port: {{ . }}, protocol: TCP}
+        {{- end }}
+    {{- end }}
     {{- if contains `"rfc2136":` (include "webhook.views" .) }}
     # The servers of chart nameserver. A policy applies to the port of the pod, not to port 53 of its Service.
     - ports:
