@@ -1,6 +1,10 @@
 # This chart runs BIND name servers, on which zonecontroller creates zones (docs/zones.md). In the chart spokedns, these values go below
 # the key publicDNS or internalDNS. Paths such as docs/install.md are pages of the manual.
 
+global:
+  # Secrets with registry credentials for all pods, in addition to each chart's imagePullSecrets, such as [{name: registry}].
+  imagePullSecrets: []
+
 # Name of the release's objects. Default: RELEASE-CHART.
 fullnameOverride: ""
 

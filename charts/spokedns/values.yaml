@@ -4,6 +4,8 @@
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
+  # Secrets with registry credentials for all pods, in addition to each chart's imagePullSecrets, such as [{name: registry}].
+  imagePullSecrets: []
 
 install:
   # Install external-dns with the webhook, which publishes this cluster's names.

@@ -5,6 +5,8 @@
 global:
   # Registry to which you have pushed the images of spokedns, such as registry.example.org/spokedns (docs/install.md).
   spokednsRegistry: ""
+  # Secrets with registry credentials for all pods, in addition to each chart's imagePullSecrets, such as [{name: registry}].
+  imagePullSecrets: []
 
 # DNS zones to publish into, such as [example.org]. The values zones, backend, customIP, excludeIngressClasses, hosts and ttl are the
 # short form of a config with one view (docs/install.md).

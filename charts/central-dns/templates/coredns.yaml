@@ -31,7 +31,7 @@ spec:
       dnsPolicy: ClusterFirst
       securityContext:
         {{- include "central.podSecurityContext" . | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "central.pullSecrets" . | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

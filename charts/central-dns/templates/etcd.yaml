@@ -40,7 +40,7 @@ spec:
       enableServiceLinks: false
       securityContext:
         {{- include "central.podSecurityContext" . | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "central.pullSecrets" . | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

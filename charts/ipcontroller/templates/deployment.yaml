@@ -38,7 +38,7 @@ spec:
       {{- end }}
       securityContext:
         {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) (.Values.podSecurityContext | default dict)) | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "ipcontroller.pullSecrets" . | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

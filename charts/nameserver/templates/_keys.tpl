@@ -85,7 +85,10 @@ spec:
   enableServiceLinks: false
   securityContext:
     {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) ($.Values.podSecurityContext | default dict)) | nindent 4 }}
-  {{- range $field := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" }}
+  {{- with include "nameserver.pullSecrets" $ | fromJsonArray }}
+  imagePullSecrets: {{ toJson . }}
+  {{- end }}
+  {{- range $field := list "priorityClassName" "nodeSelector" "tolerations" }}
   {{- with index $.Values $field }}
   {{ $field }}: {{ toJson . }}
   {{- end }}

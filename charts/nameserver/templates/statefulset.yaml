@@ -37,7 +37,7 @@ spec:
       enableServiceLinks: false
       securityContext:
         {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) ($.Values.podSecurityContext | default dict)) | nindent 8 }}
-      {{- with $.Values.imagePullSecrets }}
+      {{- with include "nameserver.pullSecrets" $ | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -30,7 +30,7 @@ spec:
       {{- end }}
       securityContext:
         {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) (.Values.podSecurityContext | default dict)) | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "zonecontroller.pullSecrets" . | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

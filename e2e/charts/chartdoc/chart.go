@@ -60,7 +60,7 @@ func Generated(dir string) (map[string]string, error) {
 		readme = withoutCommon(readme, string(common))
 	}
 	files := map[string]string{filepath.Join(dir, "values.schema.json"): string(schema), path: readme}
-	return files, addDNSService(files, dir)
+	return files, addSharedTemplates(files, dir)
 }
 
 // misplacedKeys returns the keys for which a chart's templates name the right place.

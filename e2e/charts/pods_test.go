@@ -1,0 +1,66 @@
+package charts_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// podTemplates returns the pods of a release by the kind and name of their object.
+func podTemplates(r release) map[string]corev1.PodTemplateSpec {
+	pods := map[string]corev1.PodTemplateSpec{}
+	for _, d := range all[appsv1.Deployment](r, "Deployment") {
+		pods["Deployment "+d.Name] = d.Spec.Template
+	}
+	for _, s := range all[appsv1.StatefulSet](r, "StatefulSet") {
+		pods["StatefulSet "+s.Name] = s.Spec.Template
+	}
+	for _, j := range all[batchv1.Job](r, "Job") {
+		pods["Job "+j.Name] = j.Spec.Template
+	}
+	for _, p := range all[corev1.Pod](r, "Pod") {
+		pods["Pod "+p.Name] = corev1.PodTemplateSpec{ObjectMeta: p.ObjectMeta, Spec: p.Spec}
+	}
+	return pods
+}
+
+func pullSecretsOf(pod corev1.PodTemplateSpec) []string {
+	return names(pod.Spec.ImagePullSecrets, func(s corev1.LocalObjectReference) string { return s.Name })
+}
+
+func TestAllPodsGetTheGlobalPullSecret(t *testing.T) {
+	everyCase(t, func(t *testing.T, _, dir, values string) {
+		want := []string{"company"}
+		if strings.Contains(readFile(t, strings.Split(values, ",")[0]), "\nimagePullSecrets:") {
+			want = []string{"registry", "company"}
+		}
+		for name, pod := range podTemplates(render(t, dir, values, "--set", "global.imagePullSecrets[0].name=company")) {
+			if got := pullSecretsOf(pod); !slices.Equal(got, want) {
+				t.Errorf("%s has %q, want %q", name, got, want)
+			}
+		}
+	})
+}
+
+// A parent chart may already have the value in one of the usual forms. With --reuse-values, it is missing.
+func TestFormsOfTheGlobalPullSecrets(t *testing.T) {
+	for global, want := range map[string][]string{
+		"{imagePullSecrets: [company, own]}":  {"own", "company"},
+		"{imagePullSecrets: company}":         {"own", "company"},
+		"{imagePullSecrets: {name: company}}": {"own", "company"},
+		`{imagePullSecrets: ""}`:              {"own"},
+		"{imagePullSecrets: null}":            {"own"},
+		"null":                                {"own"},
+	} {
+		values := valuesFile(t, "{imagePullSecrets: [{name: own}], global: "+global+"}")
+		for name, pod := range podTemplates(render(t, chartDir(t, "nameserver"), "testdata/nameserver/least.yaml,"+values)) {
+			if got := pullSecretsOf(pod); !slices.Equal(got, want) {
+				t.Errorf("%s: %s has %q, want %q", global, name, got, want)
+			}
+		}
+	}
+}
