@@ -64,3 +64,37 @@ func TestFormsOfTheGlobalPullSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestPodsStayOutOfAMesh(t *testing.T) {
+	everyCase(t, func(t *testing.T, _, dir, values string) {
+		for name, pod := range podTemplates(render(t, dir, values)) {
+			if pod.Labels["sidecar.istio.io/inject"] != "false" || pod.Labels["istio.io/dataplane-mode"] != "none" {
+				t.Errorf("%s has the labels %q", name, pod.Labels)
+			}
+			if mustEnd(name) && pod.Annotations["linkerd.io/inject"] != "disabled" {
+				t.Errorf("%s has the annotations %q", name, pod.Annotations)
+			}
+		}
+	})
+}
+
+func mustEnd(object string) bool {
+	return strings.HasPrefix(object, "Job ") || strings.HasPrefix(object, "Pod ")
+}
+
+// Istio prefers the label to the annotation, so the default label would override the user's choice.
+func TestOnlyPodsThatKeepRunningCanJoinAMesh(t *testing.T) {
+	for values, want := range map[string]string{
+		`podLabels: {sidecar.istio.io/inject: "true"}`:      "true none",
+		`podAnnotations: {sidecar.istio.io/inject: "true"}`: " none",
+		`podLabels: {istio.io/rev: stable}`:                 " none",
+		`podLabels: {istio.io/dataplane-mode: ambient}`:     "false ambient",
+	} {
+		for name, pod := range podTemplates(render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml,"+valuesFile(t, values))) {
+			sidecar, mode := pod.Labels["sidecar.istio.io/inject"], pod.Labels["istio.io/dataplane-mode"]
+			if mustEnd(name) && sidecar != "false" || !mustEnd(name) && sidecar+" "+mode != want {
+				t.Errorf("%s: %s has the labels %q", values, name, pod.Labels)
+			}
+		}
+	}
+}

@@ -54,7 +54,7 @@ spec:
         linkerd.io/inject: disabled
       labels:
         {{- include "central.labels" $who | nindent 8 }}
-        {{- toYaml (merge (dict "sidecar.istio.io/inject" "false") .Values.podLabels) | nindent 8 }}
+        {{- include "central.jobLabels" . | nindent 8 }}
     spec:
       restartPolicy: Never
       serviceAccountName: {{ $name }}

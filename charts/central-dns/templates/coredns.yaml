@@ -18,9 +18,7 @@ spec:
     metadata:
       labels:
         {{- include "central.labels" $who | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "central.podLabels" . | nindent 8 }}
       {{- with include "central.trustAnnotation" . }}
       annotations:
         {{ . }}

@@ -28,9 +28,7 @@ spec:
     metadata:
       labels:
         {{- include "central.labels" $who | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "central.podLabels" . | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: etcd
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: program

@@ -262,6 +262,8 @@ spec:
         app.kubernetes.io/instance: spokedns
         app.kubernetes.io/version: "0.8.0"
         app.kubernetes.io/part-of: spokedns
+        istio.io/dataplane-mode: none
+        sidecar.istio.io/inject: "false"
       annotations:
         kubectl.kubernetes.io/default-container: webhook
         checksum/startup: "f6251c483585b43c"

@@ -126,6 +126,8 @@ spec:
         app.kubernetes.io/instance: spokedns
         app.kubernetes.io/version: "0.8.0"
         app.kubernetes.io/part-of: spokedns
+        istio.io/dataplane-mode: none
+        sidecar.istio.io/inject: "false"
     spec:
       serviceAccountName: spokedns-ipcontroller
       enableServiceLinks: false

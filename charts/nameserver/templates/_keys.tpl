@@ -78,7 +78,7 @@ metadata:
   labels:
     app.kubernetes.io/name: spokedns-nameserver-keys
     app.kubernetes.io/instance: {{ $.Release.Name | toYaml }}
-    {{- toYaml (merge (dict "sidecar.istio.io/inject" "false") ($.Values.podLabels | default dict)) | nindent 4 }}
+    {{- include "nameserver.jobLabels" $ | nindent 4 }}
 spec:
   restartPolicy: Never
   serviceAccountName: {{ $name }}-keys

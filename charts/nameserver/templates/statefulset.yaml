@@ -29,9 +29,7 @@ spec:
         {{- end }}
       labels:
         {{- include "nameserver.selector" $who | nindent 8 }}
-        {{- with $.Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "nameserver.podLabels" $ | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -46,9 +46,7 @@ spec:
         {{- if .Values.drain }}
         dns.spokedns.io/drain: "true"
         {{- end }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "webhook.podLabels" . | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: webhook
         checksum/startup: {{ include "webhook.startup" . | quote }}

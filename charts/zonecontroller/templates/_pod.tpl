@@ -10,3 +10,19 @@
 {{- end -}}
 {{- uniq $secrets | toJson -}}
 {{- end }}
+
+{{- /* podLabels, with the labels that keep a pod out of Istio unless the values select it. A classic sidecar starts after the containers
+that wait for it, ambient mode is blocked by the NetworkPolicies, and the Jobs and the clients of a name server have no mutual TLS. */ -}}
+{{- define "zonecontroller.podLabels" -}}
+{{- $labels := merge (dict) (.Values.podLabels | default dict) -}}
+{{- $own := merge (dict) $labels (get .Values "podAnnotations" | default dict) -}}
+{{- if not (or (hasKey $own "sidecar.istio.io/inject") (hasKey $own "istio.io/rev")) -}}
+{{- $_ := set $labels "sidecar.istio.io/inject" "false" -}}
+{{- end -}}
+{{- toYaml (merge $labels (dict "istio.io/dataplane-mode" "none")) -}}
+{{- end }}
+
+{{- /* The same for the pod of a Job. It never gets a sidecar, with which it would not complete. */ -}}
+{{- define "zonecontroller.jobLabels" -}}
+{{- toYaml (set (include "zonecontroller.podLabels" . | fromYaml) "sidecar.istio.io/inject" "false") -}}
+{{- end }}
