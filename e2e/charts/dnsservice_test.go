@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,7 +62,7 @@ func exposure(s *corev1.Service) string {
 		"service.beta.kubernetes.io/aws-load-balancer-internal": "true", "service.beta.kubernetes.io/aws-load-balancer-scheme": "internal",
 		"service.beta.kubernetes.io/azure-load-balancer-internal": "true", "networking.gke.io/load-balancer-type": "Internal",
 	} {
-		if s.Annotations[key] == value {
+		if s.Annotations[key] == value && !slices.Contains(words, "internal") {
 			words = append(words, "internal")
 		}
 	}
@@ -90,6 +91,22 @@ func TestTheServiceOfANameServerFitsThePlatform(t *testing.T) {
 		r := render(t, chartDir(t, c.chart), serverValues(t, c.chart, c.service), "--kube-version", c.version)
 		if got := exposure(get[corev1.Service](r, "Service", serverServices()[c.chart])); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+// Auto Mode ignores the annotations of the built-in controller. A changed scheme would replace a load balancer and its addresses.
+func TestEKSAutoModeGetsItsOwnAnnotations(t *testing.T) {
+	const prefix = "service.beta.kubernetes.io/aws-load-balancer-"
+	for annotations, wantScheme := range map[string]string{
+		"{}": "internal", "{" + prefix + `internal: "false"}`: "", "{" + prefix + "scheme: internet-facing}": "internet-facing",
+	} {
+		for chart, name := range serverServices() {
+			r := render(t, chartDir(t, chart), serverValues(t, chart, "{platform: eks, annotations: "+annotations+"}"))
+			got := get[corev1.Service](r, "Service", name).Annotations
+			if got[prefix+"scheme"] != wantScheme || got[prefix+"attributes"] != "load_balancing.cross_zone.enabled=true" {
+				t.Errorf("%s with %s: got %q", chart, annotations, got)
+			}
 		}
 	}
 }

@@ -18,6 +18,10 @@ and central-dns. Its templates take a dictionary:
 {{- $values := merge (deepCopy .values) $defaults (dict "protocols" (list "UDP" "TCP")) -}}
 {{- $annotations := $values.annotations | default dict -}}
 {{- if $defaults -}}{{- $_ := set $annotations "dns.spokedns.io/platform" $platform -}}{{- end -}}
+{{- if and (eq $platform "eks") (eq (get $annotations "service.beta.kubernetes.io/aws-load-balancer-internal" | toString) "true") -}}
+{{- /* Auto Mode only reads the scheme. It is not among the defaults, because it would override a user's "false" in that annotation. */ -}}
+{{- $_ := merge $annotations (dict "service.beta.kubernetes.io/aws-load-balancer-scheme" "internal") -}}
+{{- end -}}
 
 {{- if eq $platform "k3s" -}}
 {{- fail (printf "%s: the ServiceLB of k3s would take port 53 on all addresses of every node, so that nodes with a local resolver, such as systemd-resolved, could resolve no name. Set %[1]s.type: NodePort and %[1]s.externalIPs: [ADDRESS OF A NODE]. If ServiceLB is disabled, set %[1]s.platform: other instead (docs/load-balancers.md#k3s)" $at) -}}
@@ -84,8 +88,9 @@ eks:
   annotations:
     service.beta.kubernetes.io/aws-load-balancer-type: nlb
     service.beta.kubernetes.io/aws-load-balancer-internal: "true"
-    # Otherwise, only the addresses in availability zones with a pod would answer.
+    # Otherwise, only the addresses in availability zones with a pod would answer. Auto Mode only reads the second annotation.
     service.beta.kubernetes.io/aws-load-balancer-cross-zone-load-balancing-enabled: "true"
+    service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
 gke:
   protocols: [UDP]
   annotations: {networking.gke.io/load-balancer-type: Internal}
