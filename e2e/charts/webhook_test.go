@@ -1,6 +1,7 @@
 package charts_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/startup"
 )
 
 // The real webhook accepts every configuration that the charts render.
@@ -166,15 +168,77 @@ func TestOnlyStartupSettingsReplaceThePod(t *testing.T) {
 	}
 	before := checksum()
 	for set, wantNewPod := range map[string]bool{
-		"config.views[0].zones={example.org,example.net}": true,
-		"config.log.format=json":                          true,
-		"config.kubernetes.kinds={Ingress}":               true,
-		"config.log.level=debug":                          false,
-		"config.targets.hub.static={203.0.113.77}":        false,
+		"config.views[0].zones={example.org,example.net}":  true,
+		"config.log.format=json":                           true,
+		"config.kubernetes.kinds={Ingress}":                true,
+		"config.names.allow[0].namespaceLabels.dns=public": true,
+		"config.names.allow[0].namespaces={shop}":          false,
+		"config.log.level=debug":                           false,
+		"config.targets.hub.static={203.0.113.77}":         false,
 	} {
 		newPod := checksum("--set", set) != before
 		if newPod != wantNewPod || before == "" {
 			t.Errorf("%s: a new pod: %t, must be %t", set, newPod, wantNewPod)
+		}
+	}
+}
+
+// configWith returns a configuration in which the setting at a path has a value.
+func configWith(path, value string) string {
+	keys := strings.Split(path, ".")
+	for _, key := range slices.Backward(keys) {
+		if name, isList := strings.CutSuffix(key, "[]"); isList {
+			value = fmt.Sprintf(`{%q: [%s]}`, name, value)
+		} else {
+			value = fmt.Sprintf(`{%q: %s}`, key, value)
+		}
+	}
+	return value
+}
+
+func TestEveryStartupSettingOfTheProgramReplacesThePod(t *testing.T) {
+	dir := chartDir(t, "webhook")
+	for _, place := range startup.All() {
+		if place.Path == startup.Server.String() || place.Path == startup.Sources.String() { // their values are flags of a container
+			continue
+		}
+		pod := func(value string) corev1.PodTemplateSpec {
+			values := valuesFile(t, "{image: {repository: dns}, externalDNS: {txtOwnerId: a}, config: "+configWith(place.Path, value)+"}")
+			r := render(t, dir, values, "--set", "config.failover=true")
+			return get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template
+		}
+		one, another := "{a: 1}", "{a: 2}"
+		if strings.HasSuffix(place.Path, ".zones") {
+			one, another = "[example.org]", "[example.net]"
+		}
+		if place.OnlyUse && cmp.Equal(pod("null"), pod("{}")) {
+			t.Errorf("the pod stays if %s becomes {}", place.Path)
+		}
+		if place.OnlyUse && cmp.Equal(pod("{}"), pod(one)) {
+			t.Errorf("the pod stays if %s is no longer {}", place.Path)
+		}
+		if stays := cmp.Equal(pod(one), pod(another)); stays != place.OnlyUse {
+			t.Errorf("the pod stays if %s changes: %t", place.Path, stays)
+		}
+	}
+}
+
+// Kubernetes updates mounted files, but no variables.
+func TestAChangedSecretOfTheReleaseReplacesThePodIfItIsReadOnce(t *testing.T) {
+	for values, wantNewPod := range map[string]bool{
+		"backend: {cloudflare: {secretName: token}}":                               true,
+		"backend: {gandi: {}}, webhook: {envFrom: [{secretRef: {name: token}}]}":   true,
+		"backend: {gandi: {secretName: token}}":                                    false,
+		"backend: {gandi: {}}, webhook: {envFrom: [{secretRef: {name: another}}]}": false,
+	} {
+		file := valuesFile(t, "{image: {repository: dns}, zones: [example.org], externalDNS: {txtOwnerId: a}, "+values+"}")
+		pod := func(token string) corev1.PodTemplateSpec {
+			secret := fmt.Sprintf(`[{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "token"}, "stringData": {"token": %q}}]`, token)
+			r := render(t, chartDir(t, "webhook"), file, "--set-json", "extraObjects="+secret)
+			return get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template
+		}
+		if newPod := !cmp.Equal(pod("old"), pod("new")); newPod != wantNewPod {
+			t.Errorf("%s: a new pod: %t", values, newPod)
 		}
 	}
 }

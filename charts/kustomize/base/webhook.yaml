@@ -99,7 +99,7 @@ data:
       - action: drop
       zones:
       - example.org
-    # checksum/startup: f6251c483585b43c
+    # checksum/startup: 1e103d74e68a1252
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -266,7 +266,7 @@ spec:
         sidecar.istio.io/inject: "false"
       annotations:
         kubectl.kubernetes.io/default-container: webhook
-        checksum/startup: "f6251c483585b43c"
+        checksum/startup: "1e103d74e68a1252"
     spec:
       serviceAccountName: spokedns-webhook
       enableServiceLinks: false
@@ -299,7 +299,7 @@ spec:
             # Variables, because older images do not know the flags.
             - {name: TAG_OF_EXTERNAL_DNS, value: "v0.24.0"} # for plan and takeover
             - {name: FLAGS_OF_EXTERNAL_DNS, value: "[\"--policy=sync\",\"--managed-record-types=A\",\"--managed-record-types=AAAA\",\"--managed-record-types=CNAME\"]"}
-            - {name: STARTUP_CHECKSUM, value: "f6251c483585b43c"}
+            - {name: STARTUP_CHECKSUM, value: "1e103d74e68a1252"}
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}
             - {name: IDLE_WAIT, value: 5m}

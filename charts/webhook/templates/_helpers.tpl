@@ -297,18 +297,6 @@ namespace: {{ . | quote }}
 {{- toYaml (mergeOverwrite $config $own) -}}
 {{- end }}
 
-{{- /* The checksum of the settings that require a new pod. It includes the zones, and the backends that can need the identity or the
-providers of the pod, because a new pod tries them before it replaces the old one. */ -}}
-{{- define "webhook.startup" -}}
-{{- $config := include "webhook.config" . | fromYaml -}}
-{{- $zones := list -}}
-{{- range $config.views -}}
-{{- $backend := ternary .backend dict (kindIs "map" .backend) -}}
-{{- $zones = append $zones (merge (pick . "name" "zones") (pick $backend "azuredns" "clouddns" "route53" "chain")) -}}
-{{- end -}}
-{{- dict "zones" $zones "kubernetes" $config.kubernetes "logFormat" ($config.log | default dict).format | toJson | sha256sum | trunc 16 -}}
-{{- end }}
-
 {{- /* Checks the provider that a view selects, and sets its URL in the view, unless it is the webhook's default. */ -}}
 {{- define "webhook.provided" -}}
 {{- $chain := .view.backend.chain -}}

@@ -50,6 +50,9 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: webhook
         checksum/startup: {{ include "webhook.startup" . | quote }}
+        {{- with include "webhook.startupObjects" . }}
+        checksum/objects: {{ . | quote }}
+        {{- end }}
         {{- if .coreDNS }}
         checksum/corefile: {{ include "webhook.corefile" . | sha256sum | trunc 16 | quote }}
         {{- end }}

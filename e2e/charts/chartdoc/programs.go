@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/spokedns/spokedns/internal/source"
+	"github.com/spokedns/spokedns/internal/startup"
 )
 
 // Permissions are the RBAC rules that corednsconfig needs for the DNS of its own cluster.
@@ -151,6 +152,9 @@ func FromPrograms(ctx context.Context, root string) (map[string]string, error) {
 	if files[filepath.Join(root, "charts", "webhook", "files", "sources.yaml")], err = sourcesTable(); err != nil {
 		return nil, err
 	}
+	if files[filepath.Join(root, "charts", "webhook", "files", "startup.yaml")], err = startupTable(); err != nil {
+		return nil, err
+	}
 	zones, err := Zones(ctx, root)
 	maps.Copy(files, zones)
 	return files, err
@@ -164,4 +168,10 @@ func sourcesTable() (string, error) {
 	}
 	text, err := yaml.Marshal(byName)
 	return "# The kinds and resources of each source. \"make generate\" writes this file from internal/source.\n" + string(text), err
+}
+
+// startupTable returns the webhook's settings that need a new pod, as YAML.
+func startupTable() (string, error) {
+	text, err := yaml.Marshal(startup.All())
+	return "# The settings that need a new pod. \"make generate\" writes this file from internal/startup.\n" + string(text), err
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/signal"
 	"reflect"
-	"slices"
 	"syscall"
 
 	"github.com/spokedns/spokedns/webhook/config"
@@ -182,19 +181,9 @@ func (s *Server) retire(idle <-chan struct{}, old, kept []backendkind.Opened) {
 
 // warnAfterUse logs which settings of an applied configuration need a restart or are probably mistakes. previous can be nil.
 func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *view.Provider) {
-	needsRestart := func(setting string, changed bool) {
-		if changed {
-			s.log.Warn("a changed setting needs a restart to take effect", "setting", setting)
-		}
+	for _, setting := range unappliedSettings(previous, f, s.watcher) {
+		s.log.Warn("a changed setting needs a restart to take effect", "setting", setting.String())
 	}
-	if previous != nil {
-		needsRestart("server", previous.Server != f.Server)
-		needsRestart("kubernetes", !reflect.DeepEqual(previous.Kubernetes, f.Kubernetes))
-		unwatched := func(kind string) bool { return !slices.Contains(previous.WatchedKinds(), kind) }
-		needsRestart("kubernetes.kinds", s.watcher != nil && slices.ContainsFunc(f.WatchedKinds(), unwatched))
-		needsRestart("log.format", previous.Log.Format != f.Log.Format)
-	}
-	needsRestart("names.allow", s.watcher != nil && f.Names.ReadsLabels() && !s.watcher.FollowsNamespaces())
 
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		s.log.Warn(outdated)

@@ -130,19 +130,10 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	}
 
 	s.objectEvents = newObjectEvents(log, s.createObjectEvent)
+	watched := watcherConfig(f)
+	watched.Client, watched.Logger = api, log
 	var err error
-	required := f.Kubernetes.Watched()
-	if f.Policy().IncludesWithoutAddress() { // external-dns does not report such objects, so an unread one would look deleted
-		required = f.WatchedKinds()
-	}
-	s.watcher, err = watch.New(watch.Config{
-		Client:           api,
-		Logger:           log,
-		Kinds:            required,
-		IfPermitted:      f.WatchedKinds(),
-		Namespaces:       f.Names.ReadsLabels(),
-		AnnotationPrefix: f.Kubernetes.AnnotationPrefix,
-	})
+	s.watcher, err = watch.New(watched)
 	return s, err
 }
 
