@@ -40,8 +40,8 @@ server:
   tlsSecret: ""
   # Domain for ACME challenges (dns-01): _acme-challenge.web.BASE-DOMAIN is an alias of web in this domain.
   acmeDomain: ""
-  # Zones served from a file instead of etcd. They must be outside the landscape, or directly below a base domain. A changed file is
-  # loaded within two minutes if its serial has increased.
+  # Zones served from a file instead of etcd. They must be outside the landscape, or directly below a base domain. A change replaces
+  # the pods, one at a time.
   zoneFiles: []
 
 coredns:

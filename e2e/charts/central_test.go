@@ -134,3 +134,14 @@ func TestTheCentralDNSChartRefusesWrongValues(t *testing.T) {
 		{`prometheusRule.enabled="on"`, "enabled"},
 	})
 }
+
+func TestAChangedZoneFileReplacesThePodsOfTheCentralDNS(t *testing.T) {
+	pod := func(address string) any {
+		files := `server.zoneFiles=[{"zone": "example.net", "contents": "@ SOA ns hostmaster 1 7200 1800 86400 30\nwww A ` + address + `"}]`
+		r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml", "--set-json", files)
+		return get[appsv1.Deployment](r, "Deployment", "edge-central-dns").Spec.Template
+	}
+	if cmp.Equal(pod("203.0.113.1"), pod("203.0.113.2")) {
+		t.Error("the pods stay, and CoreDNS does not load a file with the same serial")
+	}
+}

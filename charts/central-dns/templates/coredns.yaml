@@ -19,9 +19,13 @@ spec:
       labels:
         {{- include "central.labels" $who | nindent 8 }}
         {{- include "central.podLabels" . | nindent 8 }}
-      {{- with include "central.trustAnnotation" . }}
+      {{- if or .Values.tls.trustedCAs .Values.server.zoneFiles }}
       annotations:
-        {{ . }}
+        {{- with .Values.server.zoneFiles }}
+        # A running CoreDNS ignores a changed file with the same serial.
+        checksum/zones: {{ toJson . | sha256sum | trunc 16 | quote }}
+        {{- end }}
+        {{- include "central.trustAnnotation" . | nindent 8 }}
       {{- end }}
     spec:
       automountServiceAccountToken: false
