@@ -111,7 +111,7 @@ etcd:
   # Number of etcd members. Do not change it later.
   replicas: 3
   # Whether a member that has lost its data joins etcd again automatically. Requires setup.enabled. Auto means yes, unless setup.image is
-  # pinned, because a pinned image may be too old for this.
+  # pinned and its tag does not begin with the chart's version, because such an image may be too old for this.
   rejoin: Auto
   # Volume claim of each member. To enlarge the volumes after the installation, edit the PersistentVolumeClaims instead of this value.
   storage:

@@ -2,7 +2,7 @@
 {{- $name := include "central.fullname" . }}
 {{- $who := list . "etcd" }}
 {{- /* The image of an earlier release lacks the command that starts a member. */}}
-{{- $hasOwnImage := and (not .Values.setup.image.digest) (has (toString (.Values.setup.image.tag | default "")) (list "" .Chart.AppVersion)) }}
+{{- $hasOwnImage := include "central.isOfThisRelease" (list . .Values.setup.image) }}
 {{- $isWanted := get (dict "Auto" $hasOwnImage "Always" true "Never" false) (.Values.etcd.rejoin | default "Auto") }}
 {{- $rejoins := and $isWanted .Values.setup.enabled (gt (int .Values.etcd.replicas) 1) }}
 {{- $members := list }}

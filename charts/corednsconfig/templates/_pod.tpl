@@ -26,3 +26,11 @@ that wait for it, ambient mode is blocked by the NetworkPolicies, and the Jobs a
 {{- define "corednsconfig.jobLabels" -}}
 {{- toYaml (set (include "corednsconfig.podLabels" . | fromYaml) "sidecar.istio.io/inject" "false") -}}
 {{- end }}
+
+{{- /* "true" if one of our images is known to have the chart's version. It takes a list of the chart's context and the image's values.
+Mirrors and make deploy add a suffix to the tag. */ -}}
+{{- define "corednsconfig.isOfThisRelease" -}}
+{{- $version := (first .).Chart.AppVersion -}}
+{{- $tag := (last .).tag | default "" | toString -}}
+{{- if or (regexMatch (printf "^v?%s($|[-_@])" (regexQuoteMeta $version)) $tag) (not (or $tag (last .).digest)) -}}true{{- end -}}
+{{- end }}
