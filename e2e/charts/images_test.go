@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/spokedns/spokedns/e2e/charts/chartdoc"
 )
@@ -100,8 +101,14 @@ func TestOurTemplatesOfNamesNeedNoKind(t *testing.T) {
 	meta := metav1.ObjectMeta{Name: "db", Namespace: "shop"}
 	service := &corev1.Service{ObjectMeta: meta, Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
 	ingress := &networkingv1.Ingress{ObjectMeta: meta}
+	_, joining := joinForwarding(render(t, dir, exampleFile("landscape-center")))
+	ofJoining, _, _ := unstructured.NestedString(joining, "values", "externalDNS", "fqdnTemplate")
+	templates := map[string]string{"landscape-center": ofJoining}
 	for _, example := range []string{"own-names", "k8s-gateway", "landscape-cluster"} {
-		names, err := texttemplate.New(example).Funcs(functions).Parse(templateOfNames(render(t, dir, exampleFile(example))))
+		templates[example] = templateOfNames(render(t, dir, exampleFile(example)))
+	}
+	for example, text := range templates {
+		names, err := texttemplate.New(example).Funcs(functions).Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}

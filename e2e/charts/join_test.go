@@ -76,6 +76,21 @@ corednsconfig:
 	}
 }
 
+func TestJoiningClustersGetTheGlobalPullSecret(t *testing.T) {
+	for _, set := range []string{"global.imagePullSecrets={pull}", "corednsconfig.joinValues.global.imagePullSecrets={pull}"} {
+		_, install := joinForwarding(render(t, chartDir(t, "spokedns"), exampleFile("landscape-center"), "--set", set))
+		text, err := yaml.Marshal(install)
+		if err != nil {
+			t.Fatal(err)
+		}
+		oneLine := strings.Join(strings.Fields(string(text)), " ")
+		isUsed := strings.Contains(oneLine, "imagePullSecrets: - name: pull") || strings.Contains(oneLine, "imagePullSecrets: - pull")
+		if !isUsed || !strings.Contains(oneLine, "secrets: - source: pull target: pull") {
+			t.Errorf("%s: the Secret is not copied, or not used:\n%s", set, text)
+		}
+	}
+}
+
 func TestACenterThatNoClusterCouldJoinIsRefused(t *testing.T) {
 	expectRejected(t, "spokedns", exampleFile("landscape-center"), []wrong{
 		{`install.centralDNS=false`, "install.centralDNS is false"},
@@ -91,11 +106,12 @@ func TestACenterThatNoClusterCouldJoinIsRefused(t *testing.T) {
 
 func TestWithoutJoinCorednsconfigOnlyKeepsAnAccessThatItHasAnyway(t *testing.T) {
 	for values, want := range map[string]string{
-		"{secretsNamespace: clusters}":              "Join",
-		"{join: false}":                             "Leave",
-		"{join: false, secretsNamespace: clusters}": "",
-		"{join: false, image: {tag: 0.5.0}}":        "",
-		"{join: false, rbac: {create: false}}":      "",
+		"{secretsNamespace: clusters}":                             "Join",
+		"{join: false}":                                            "Leave",
+		"{join: false, secretsNamespace: clusters}":                "",
+		"{join: false, image: {tag: 0.5.0}}":                       "",
+		"{join: false, image: {tag: " + version(t) + "-0a1b2c3d}}": "Leave",
+		"{join: false, rbac: {create: false}}":                     "",
 	} {
 		r := render(t, chartDir(t, "spokedns"), exampleFile("landscape-center")+","+valuesFile(t, "corednsconfig: "+values))
 		pod, got := get[appsv1.Deployment](r, "Deployment", "edge-corednsconfig").Spec.Template.Spec, ""

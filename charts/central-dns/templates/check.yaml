@@ -41,14 +41,14 @@ spec:
         linkerd.io/inject: disabled
       labels:
         {{- include "central.labels" $who | nindent 8 }}
-        {{- toYaml (merge (dict "sidecar.istio.io/inject" "false") .Values.podLabels) | nindent 8 }}
+        {{- include "central.jobLabels" . | nindent 8 }}
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
         {{- include "central.podSecurityContext" . | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "central.pullSecrets" . | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

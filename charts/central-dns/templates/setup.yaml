@@ -22,20 +22,19 @@ spec:
     metadata:
       labels:
         {{- include "central.labels" $who | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      {{- with include "central.trustAnnotation" . }}
+        {{- include "central.jobLabels" . | nindent 8 }}
+      # With a sidecar, the Job would not complete.
       annotations:
-        {{ . }}
-      {{- end }}
+        sidecar.istio.io/inject: "false"
+        linkerd.io/inject: disabled
+        {{- include "central.trustAnnotation" . | nindent 8 }}
     spec:
       restartPolicy: OnFailure
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
         {{- include "central.podSecurityContext" . | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "central.pullSecrets" . | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -14,7 +14,7 @@ image may be too old for that.
 {{- define "corednsconfig.centralMode" -}}
 {{- if .Values.join -}}
 Join
-{{- else if and .Values.rbac.create (not (or .Values.secretsNamespace .Values.image.tag .Values.image.digest)) -}}
+{{- else if and .Values.rbac.create (not .Values.secretsNamespace) (include "corednsconfig.isOfThisRelease" (list . .Values.image)) -}}
 Leave
 {{- else if (lookup "v1" "ConfigMap" .Release.Namespace (print .Values.lease "-subdomains")).data -}}
 Leave
@@ -52,7 +52,7 @@ Leave
 {{- if not (or $install.values.image.repository (dig "global" "spokednsRegistry" "" $install.values)) -}}
 {{- fail "global.spokednsRegistry: must be the registry from which joining clusters pull the webhook, unless you set corednsconfig.joinValues.image.repository" -}}
 {{- end -}}
-{{- range $install.values.imagePullSecrets -}}
+{{- range include "corednsconfig.pullSecrets" (dict "Values" $install.values) | fromJsonArray -}}
 {{- $_ := set $install "secrets" (append ($install.secrets | default list) (dict "source" .name "target" .name)) -}}
 {{- end -}}
 {{- if and (has "Local" $.Values.sources) (not $.Values.local.installRights) -}}
@@ -83,14 +83,14 @@ image:
   repository: {{ print (trimSuffix "/" .) "/webhook" | quote }}
   {{- end }}
   tag: {{ $.Values.image.tag | default $.Chart.AppVersion | quote }}
-{{- with $.Values.imagePullSecrets }}
+{{- with include "corednsconfig.pullSecrets" $ | fromJsonArray }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
 secrets: [{secretName: etcd-client, mountPath: /etc/etcd-client}]
 externalDNS:
   sources: [ingress, service, gateway-httproute, gateway-grpcroute, gateway-tlsroute]
   serviceTypes: [LoadBalancer]
-  fqdnTemplate: {{ print `{{if eq .Kind "Service"}}{{.Name}}.{{.Namespace}}.` (first $zones) `{{end}}` | quote }}
+  fqdnTemplate: {{ print `{{if eq (printf "%T" .) "*v1.Service"}}{{.Name}}.{{.Namespace}}.` (first $zones) `{{end}}` | quote }}
   txtOwnerId: <cluster.name>
   txtWildcardReplacement: star
 config:

@@ -4,7 +4,7 @@ the cluster, would also run the Job if the objects are to stay. It gets the orde
 old to run without names.
 */ -}}
 {{- $names := include "corednsconfig.forwardingNames" . | splitList " " | compact }}
-{{- if and .Values.removal.enabled (or $names (not (or .Values.image.tag .Values.image.digest))) (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- if and .Values.removal.enabled (or $names (include "corednsconfig.isOfThisRelease" (list . .Values.image))) (lookup "v1" "Secret" .Release.Namespace "") }}
 {{- $deployment := include (print .Template.BasePath "/deployment.yaml") . | fromYaml }}
 {{- $name := $deployment.metadata.name }}
 {{- $job := dict "root" . "program" "corednsconfig" "values" .Values.AsMap "name" $name "pod" $deployment.spec.template "names" $names }}

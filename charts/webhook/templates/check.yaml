@@ -118,7 +118,7 @@ spec:
       labels:
         app.kubernetes.io/name: spokedns-webhook-check
         app.kubernetes.io/instance: {{ .Release.Name | toYaml }}
-        {{- toYaml (merge (dict "sidecar.istio.io/inject" "false") .Values.podLabels) | nindent 8 }}
+        {{- include "webhook.jobLabels" . | nindent 8 }}
     spec:
       restartPolicy: Never
       {{- if or $asksPod (not .Values.serviceAccount.create) }}
@@ -128,7 +128,7 @@ spec:
       enableServiceLinks: false
       securityContext:
         {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) (.Values.podSecurityContext | default dict)) | nindent 8 }}
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "webhook.pullSecrets" . | fromJsonArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}
