@@ -3,32 +3,40 @@ package chartdoc
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
-// sharedTemplates returns the files of the chart webhook of which another chart needs a copy.
-func sharedTemplates(chart string) []string {
-	switch chart {
-	case "webhook", "spokedns":
-		return nil
-	case "nameserver", "central-dns":
-		return []string{"_pod.tpl", "_dnsservice.tpl"}
-	}
-	return []string{"_pod.tpl"}
+// sharedTemplate is a file of one chart, of which other charts get a copy. A chart with a dependency could neither be embedded nor be
+// installed from a checkout without a further step.
+type sharedTemplate struct {
+	file, origin string
+	users        []string
 }
 
-// addSharedTemplates adds these copies to a chart's generated files. Charts get copies, because a chart with a dependency could neither be
-// embedded nor be installed from a checkout without a further step. The templates are renamed, because all charts of a release share their
+func sharedTemplates() []sharedTemplate {
+	return []sharedTemplate{
+		{"_pod.tpl", "webhook", []string{"central-dns", "corednsconfig", "ipcontroller", "nameserver", "zonecontroller"}},
+		{"_dnsservice.tpl", "webhook", []string{"central-dns", "nameserver"}},
+		{"_hooks.tpl", "webhook", []string{"central-dns", "corednsconfig"}},
+		{"_removal.tpl", "zonecontroller", []string{"corednsconfig", "spokedns"}},
+	}
+}
+
+// addSharedTemplates adds a chart's copies to its generated files. The templates are renamed, because all charts of a release share their
 // names.
 func addSharedTemplates(files map[string]string, dir string) error {
 	chart := filepath.Base(dir)
 	prefix := `"` + strings.TrimSuffix(chart, "-dns") + "."
-	for _, name := range sharedTemplates(chart) {
-		original, err := os.ReadFile(filepath.Join(dir, "..", "webhook", "templates", name))
+	for _, shared := range sharedTemplates() {
+		if !slices.Contains(shared.users, chart) {
+			continue
+		}
+		original, err := os.ReadFile(filepath.Join(dir, "..", shared.origin, "templates", shared.file))
 		if err != nil {
 			return err
 		}
-		files[filepath.Join(dir, "templates", name)] = strings.ReplaceAll(string(original), `"webhook.`, prefix)
+		files[filepath.Join(dir, "templates", shared.file)] = strings.ReplaceAll(string(original), `"`+shared.origin+".", prefix)
 	}
 	return nil
 }
