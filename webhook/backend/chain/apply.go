@@ -22,7 +22,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 }
 
 // longestDelayAfter returns the limit of a unit's delay. Providers respond with the same status to an invalid record and to an outage, so
-// only the search tells them apart.
+// only the search tells them apart. Above a rate limit, it also blames valid units, so their delays end when the provider recovers.
 func longestDelayAfter(err error) time.Duration {
 	switch {
 	case errors.Is(err, errLater), errors.Is(err, errSearchEnded): // the search continues with the unit

@@ -179,6 +179,7 @@ func (b *Backend) zoneState(name string) *zone {
 	if z == nil {
 		z = &zone{repairing: map[string]*repair{}, rejections: newRejectionStore()}
 		z.failed.LongestDelayAfter = longestDelayAfter
+		z.failed.Recoveries = &b.peer.recoveries
 		b.zones[name] = z
 	}
 	return z

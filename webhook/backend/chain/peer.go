@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+
+	"github.com/spokedns/spokedns/webhook/backend/internal/backoff"
 )
 
 // Peers contains what the backends of a process share if they use the same webhook. The zero value is ready for use.
@@ -39,6 +41,8 @@ type peer struct {
 	request  *semaphore.Weighted // held during a listing or a write
 	writes   atomic.Uint64       // the number of writes that have begun
 	overdue  atomic.Pointer[overdue]
+
+	recoveries backoff.Recoveries // an outage or a rate limit affects all zones and views
 }
 
 // overdue contains the time at which a listing stops waiting for the running write, and the error that the listing then returns.

@@ -12,8 +12,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 )
 
-// MaxDelay is the longest delay before a failed unit is sent again.
-const MaxDelay = 5 * time.Minute
+const (
+	// MaxDelay is the longest delay before a failed unit is sent again.
+	MaxDelay = 5 * time.Minute
+	// outageDelay is the longest delay after a temporary error that is known to be independent of the unit.
+	outageDelay = 15 * time.Second
+)
 
 // LongestDelayAfter returns the limit of a delay. It is short if the cause can end without a change of the unit or of its records.
 // It is 0 for a unit that has only run out of time, which continues at once.
@@ -23,7 +27,7 @@ func LongestDelayAfter(err error) time.Duration {
 	}
 	switch backend.KindOf(err) {
 	case backend.Temporary:
-		return 15 * time.Second
+		return outageDelay
 	case backend.Conflict: // with a record that the backend may not list
 		return time.Minute
 	}
@@ -38,19 +42,37 @@ type Existing func(name string) string
 type Units struct {
 	// LongestDelayAfter replaces the function of that name, for a service whose kinds of errors say too little.
 	LongestDelayAfter func(error) time.Duration
+	// Recoveries must be set if LongestDelayAfter gives a temporary error a long delay, because the unit may be invalid. Such a delay ends
+	// when the service recovers.
+	Recoveries *Recoveries
 
-	mu     sync.Mutex
-	failed map[string]*failedUnit // by the name of the unit
+	mu             sync.Mutex
+	failed         map[string]*failedUnit // by the name of the unit
+	seenRecoveries uint64
 }
 
+// cause is a class of errors whose failures are counted together.
+type cause struct {
+	limit       time.Duration // of the delay
+	isTemporary bool
+}
+
+// isAmbiguous reports whether an outage and an invalid unit both have such errors.
+func (c cause) isAmbiguous() bool { return c.isTemporary && c.limit > outageDelay }
+
 type failedUnit struct {
-	Retry
-	// byLimit has a Retry for each limit of the delay. The failures of an outage must not lengthen the delay after a rejection.
-	byLimit  map[time.Duration]Retry
+	// retries has a Retry for each cause. The failures of an outage must not lengthen the delay after a rejection.
+	retries  map[cause]Retry
+	cause    cause // of the last failure
 	changes  []backend.Change
 	existing map[string]string // the result of Existing for its names, after the attempt
 	err      error
 	failedAt time.Time
+}
+
+func (f *failedUnit) isDue() bool {
+	retry := f.retries[f.cause]
+	return retry.IsDue()
 }
 
 // Apply calls send with the changes that are due, and returns its result together with the last errors of the others.
@@ -73,8 +95,9 @@ func isAboutWholeZone(err error) bool {
 func (u *Units) Postponed(c backend.Change, existing Existing) *backend.Error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	u.forgetOutage()
 	f := u.failed[c.Group()]
-	isDelayed := f != nil && !f.IsDue() && f.has(c)
+	isDelayed := f != nil && !f.isDue() && f.has(c)
 	if !isDelayed || !f.areRecordsUnchanged(existing) {
 		return nil
 	}
@@ -93,9 +116,10 @@ func (u *Units) due(changes []backend.Change, existing Existing) (due []backend.
 	if len(u.failed) == 0 {
 		return changes, nil
 	}
+	u.forgetOutage()
 	var errs []error
 	for _, unit := range backend.Units(changes) {
-		if f := u.find(unit, existing); f != nil && !f.IsDue() {
+		if f := u.find(unit, existing); f != nil && !f.isDue() {
 			errs = append(errs, f.err)
 		} else {
 			due = append(due, unit...)
@@ -104,18 +128,31 @@ func (u *Units) due(changes []backend.Change, existing Existing) (due []backend.
 	return due, errors.Join(errs...)
 }
 
+// forgetOutage ends the ambiguous delays if the service has recovered since the last call. Otherwise, a valid unit that was attempted often
+// during an outage would wait for minutes after it. The delay of an invalid unit grows again.
+func (u *Units) forgetOutage() {
+	recoveries := u.Recoveries.load()
+	if recoveries == u.seenRecoveries {
+		return
+	}
+	u.seenRecoveries = recoveries
+	for _, f := range u.failed {
+		maps.DeleteFunc(f.retries, func(c cause, _ Retry) bool { return c.isAmbiguous() })
+	}
+}
+
 // find returns the last failure of a unit, or nil if its changes or the records at its names differ from that attempt.
 func (u *Units) find(unit []backend.Change, existing Existing) *failedUnit {
 	f := u.failed[unit[0].Group()]
-	if f == nil {
-		return nil
-	}
-	isNew := func(c backend.Change) bool { return !f.has(c) }
-	hasSameChanges := len(f.changes) == len(unit) && !slices.ContainsFunc(unit, isNew)
-	if !hasSameChanges || !f.areRecordsUnchanged(existing) {
+	if f == nil || !f.hasSameChanges(unit) || !f.areRecordsUnchanged(existing) {
 		return nil
 	}
 	return f
+}
+
+func (f *failedUnit) hasSameChanges(unit []backend.Change) bool {
+	isNew := func(c backend.Change) bool { return !f.has(c) }
+	return len(f.changes) == len(unit) && !slices.ContainsFunc(unit, isNew)
 }
 
 func (f *failedUnit) has(c backend.Change) bool {
@@ -169,6 +206,9 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 		unitName := unit[0].Group()
 		err := errorOf(unit, byKey)
 		if err == nil {
+			if f := u.failed[unitName]; f != nil && f.cause.isTemporary && f.hasSameChanges(unit) {
+				u.Recoveries.note()
+			}
 			delete(u.failed, unitName)
 			continue
 		}
@@ -179,18 +219,19 @@ func (u *Units) noteResult(ctx context.Context, changes []backend.Change, existi
 
 		f := u.find(unit, existing) // if the same unit has failed before, its delay keeps growing
 		if f == nil {
-			f = &failedUnit{changes: copyOf(unit), existing: map[string]string{}, byLimit: map[time.Duration]Retry{}}
+			f = &failedUnit{changes: copyOf(unit), existing: map[string]string{}, retries: map[cause]Retry{}}
 		}
 		for _, c := range unit {
 			f.existing[c.Key().Name] = existing(c.Key().Name)
 		}
 		f.err, f.failedAt = err, now
-		f.Retry = f.byLimit[limit]
-		f.NoteFailure(ctx, limit)
+		f.cause = cause{limit: limit, isTemporary: backend.KindOf(err) == backend.Temporary}
+		retry := f.retries[f.cause]
+		retry.NoteFailure(ctx, limit)
 		if backend.KindOf(err) == backend.Rejected { // a retry rarely helps, so the delay grows twice as fast
-			f.failures++
+			retry.failures++
 		}
-		f.byLimit[limit] = f.Retry
+		f.retries[f.cause] = retry
 		u.failed[unitName] = f
 	}
 }
