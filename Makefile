@@ -26,7 +26,7 @@ PROGRAMS := $(patsubst %/main.go,%,$(wildcard */main.go))
 
 # Programs that the tests and the demo use. e2e/go.mod pins those whose dependencies are compatible, and e2e/tools pins the others.
 TOOLS := kube-apiserver etcd kube-apiserver-v1.31 external-dns-v0.24 coredns controller-gen helm promtool kubeconform external-dns-v0.20 \
-         etcd-v3.6 kube-controller-manager kube-scheduler kubelet kube-proxy kubectl
+         etcd-v3.6 kube-controller-manager kube-scheduler kubelet kube-proxy kubectl traefik
 LINT  := golangci-lint
 # Programs that the demo needs with REAL, WAN or ZONES.
 DEMO  := kube-apiserver etcd coredns-small external-dns-small
@@ -43,7 +43,8 @@ NODE_PACKAGES   := named:bind9 dig:bind9-dnsutils ip:iproute2 containerd:contain
 PACKAGES        := $(SERVER_PACKAGES) $(DEMO_PACKAGES) buildah:buildah $(NODE_PACKAGES) /usr/share/doc/busybox-static:busybox-static \
                    nsupdate:bind9-dnsutils gcc:gcc jq:jq curl:curl chromium:chromium krb5kdc:krb5-kdc \
                    kadmin.local:krb5-admin-server samba:samba /usr/share/samba/setup/provision.ldif:samba-ad-provision \
-                   /usr/lib/*/samba/ldb/samba_dsdb.so:samba-dsdb-modules dnsmasq:dnsmasq-base unbound:unbound
+                   /usr/lib/*/samba/ldb/samba_dsdb.so:samba-dsdb-modules dnsmasq:dnsmasq-base unbound:unbound \
+                   pebble:pebble lego:lego
 
 START  := $(shell date +%s)
 elapsed = @printf '\033[1m==> %s after %d s\033[0m\n' '$(1)' $$(($$(date +%s) - $(START)))
