@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -38,10 +37,6 @@ func TestTheManualShowsTheCenterAndItsDNSForwarding(t *testing.T) {
 	unstructured.RemoveNestedField(install, "values", "image", "tag") // the page has no version
 	if diff := cmp.Diff(documented["spec"], any(spec)); diff != "" {
 		t.Errorf("page -, chart +:\n%s", diff)
-	}
-	args := get[batchv1.Job](r, "Job", "edge-corednsconfig-removal").Spec.Template.Spec.Containers[0].Args
-	if !slices.Contains(args, "landscape") {
-		t.Errorf("uninstalling leaves the DNSForwarding: %q", args)
 	}
 }
 

@@ -2,14 +2,16 @@
 The hook that prepares the removal of corednsconfig or zonecontroller (docs/design/installers.md). Edit this file in the chart
 zonecontroller: make generate copies it to the charts corednsconfig and spokedns. Its templates take a dictionary:
 
-  root     the chart's context
-  program  corednsconfig or zonecontroller
-  values   the values of the program's chart. Only the user's are known if the program is turned off
-  name     the name of its Deployment
-  pod      the template of its pods, from which the Job gets its image and its settings
-  hooks    when the Job runs
-  names    for corednsconfig, the DNSForwardings to delete
-  env      further variables
+  root            the chart's context
+  program         corednsconfig or zonecontroller
+  name            the name of its Deployment
+  pod             the template of its pods, from which the Job gets its image and its settings
+  createsRoles    its value rbac.create
+  createsAccount  its value serviceAccount.create
+  hooks           when the Job runs
+  env             further variables
+  names           for corednsconfig, the DNSForwardings to delete
+  patience        for corednsconfig, its value removal.patience
 */ -}}
 
 {{- /* The program's objects that belong to the release and have a finalizer, as a JSON list of their metadata. */ -}}
@@ -33,7 +35,7 @@ zonecontroller: make generate copies it to the charts corednsconfig and spokedns
 The next controller would take that for an intended deletion, so the Job removes their finalizers before it is installed. */ -}}
 {{- define "corednsconfig.removalHooks" -}}
 {{- $isAbandoned := false -}}
-{{- if and .values.rbac.create (not (lookup "apps/v1" "Deployment" .root.Release.Namespace .name)) -}}
+{{- if and .createsRoles (not (lookup "apps/v1" "Deployment" .root.Release.Namespace .name)) -}}
 {{- range include "corednsconfig.finalized" . | fromJsonArray -}}{{- $isAbandoned = or $isAbandoned .deletionTimestamp -}}{{- end -}}
 {{- end -}}
 {{- if $isAbandoned }}pre-install,pre-upgrade,{{ end }}pre-delete
@@ -61,7 +63,7 @@ The next controller would take that for an intended deletion, so the Job removes
 {{- $args = concat (list "retire" (print "--lease=" $lease)) $args -}}
 {{- $_ := set $rule "resources" (list "dnszones" "dnsservers") -}}
 {{- else -}}
-{{- $args = concat (list "remove" (print "--patience=" (dig "removal" "patience" "10m" .values))) $args .names -}}
+{{- $args = concat (list "remove" (print "--patience=" .patience)) $args .names -}}
 {{- $_ := set $rule "resources" (list "dnsforwardings") -}}
 {{- with .names -}}{{- $rules = append $rules (merge (dict "resourceNames" . "verbs" (list "delete")) $rule) -}}{{- end -}}
 {{- $succeeded := print .name "-succeeded" -}}
@@ -76,8 +78,8 @@ The next controller would take that for an intended deletion, so the Job removes
 {{- $hook := dict "helm.sh/hook" .hooks "helm.sh/hook-weight" "9" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" -}}
 {{- $metadata := dict "name" $name "namespace" $namespace "labels" $labels "annotations" $hook -}}
 {{- $account := .pod.spec.serviceAccountName -}}
-{{- if dig "rbac" "create" true .values -}}
-{{- if dig "serviceAccount" "create" true .values }}
+{{- if .createsRoles -}}
+{{- if .createsAccount }}
 {{- $account = $name }}
 ---
 apiVersion: v1

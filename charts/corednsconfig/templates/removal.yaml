@@ -7,7 +7,8 @@ old to run without names.
 {{- if and .Values.removal.enabled (or $names (include "corednsconfig.isOfThisRelease" (list . .Values.image))) (lookup "v1" "Secret" .Release.Namespace "") }}
 {{- $deployment := include (print .Template.BasePath "/deployment.yaml") . | fromYaml }}
 {{- $name := $deployment.metadata.name }}
-{{- $job := dict "root" . "program" "corednsconfig" "values" .Values.AsMap "name" $name "pod" $deployment.spec.template "names" $names }}
+{{- $job := dict "root" . "program" "corednsconfig" "name" $name "pod" $deployment.spec.template "names" $names "patience" .Values.removal.patience }}
+{{- $_ := set (set $job "createsRoles" .Values.rbac.create) "createsAccount" .Values.serviceAccount.create }}
 {{- /* Helm's command only uninstalls by itself after a failed installation. Flux can also do so after a failed upgrade. */ -}}
 {{- if not (and .Release.IsUpgrade (include "corednsconfig.isHelmCommand" .) (lookup "apps/v1" "Deployment" .Release.Namespace $name)) }}
 {{- $id := randAlphaNum 16 }}

@@ -6,7 +6,8 @@ upgrade. The controller's chart is not loaded, so the Job is made from the pods 
 {{- $values := get $.Values $program | default dict }}
 {{- $hasCRD := $.Capabilities.APIVersions.Has (print "dns.spokedns.io/v1alpha1/" $kind) }}
 {{- if and $.Release.IsUpgrade $hasCRD (not (get $.Values.install $program)) (dig "removal" "enabled" true $values) }}
-{{- $job := dict "root" $ "program" $program "values" $values "hooks" "pre-upgrade" "names" list }}
+{{- $job := dict "root" $ "program" $program "hooks" "pre-upgrade" "names" list "patience" (dig "removal" "patience" "10m" $values) }}
+{{- $_ := set (set $job "createsRoles" (dig "rbac" "create" true $values)) "createsAccount" (dig "serviceAccount" "create" true $values) }}
 {{- range (lookup "apps/v1" "ReplicaSet" $.Release.Namespace "").items }}
 {{- $labels := .metadata.labels | default dict }}
 {{- $isOwn := and (eq (get $labels "app.kubernetes.io/name") (print "spokedns-" $program)) (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) }}

@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/spokedns/spokedns/e2e/release"
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -68,7 +69,7 @@ func startCluster(t *testing.T) (*release.Environment, client.Client) {
 	t.Cleanup(j.Close)
 	j.must(j.Build(t.Context()))
 	j.must(j.StartCluster(t.Context()))
-	api, err := client.New(j.Cluster.Config, client.Options{})
+	api, err := client.New(j.Cluster.Config, client.Options{Log: log.Log.WithSink(log.NullLogSink{})})
 	j.must(err)
 	var cloud sync.WaitGroup
 	cloud.Go(func() { assignAddresses(t.Context(), api) })

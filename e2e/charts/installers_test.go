@@ -1,0 +1,72 @@
+package charts_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+const outputPolicy = "helm.sh/hook-output-log-policy"
+
+// The library renders as Flux does, and without a cluster as Argo CD does.
+func TestNoHookHarmsFluxOrArgoCD(t *testing.T) {
+	everyCase(t, func(t *testing.T, _, dir, values string) {
+		r := render(t, dir, values)
+		for _, u := range r.objects {
+			if u.GetAnnotations()[outputPolicy] != "" {
+				t.Errorf("%s %s would crash Flux", u.GetKind(), u.GetName())
+			}
+		}
+		for _, job := range all[batchv1.Job](r, "Job") {
+			if slices.Contains(job.Spec.Template.Spec.Containers[0].Args, "remove") {
+				t.Errorf("Argo CD would run %s although the objects are to stay", job.Name)
+			}
+		}
+	})
+}
+
+const helmReleases = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: helmreleases.helm.toolkit.fluxcd.io},
+  spec: {group: helm.toolkit.fluxcd.io, scope: Namespaced, names: {plural: helmreleases, kind: HelmRelease}, versions: [
+    {name: v2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`
+
+// Helm's command prints the logs of hooks, and its uninstallation is intended unless the installation has failed.
+func (s server) choosesHooksByTool(t *testing.T) {
+	dir, values := chartDir(t, "spokedns"), exampleFile("landscape-center")
+	run := func(args ...string) string {
+		t.Helper()
+		out, err := helm(t, append(args, "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	expect := func(step, verb string, wantLogs, wantCondition bool) {
+		t.Helper()
+		run(verb, "edge", dir, "--values", values, "--no-hooks")
+		hooks := run("get", "hooks", "edge")
+		job := get[batchv1.Job](parsed(t, hooks), "Job", "edge-corednsconfig-removal").Spec.Template.Spec.Containers[0]
+		if !slices.Contains(job.Args, "landscape") {
+			t.Errorf("%s: uninstalling leaves the DNSForwarding: %q", step, job.Args)
+		}
+		hasCondition := slices.ContainsFunc(job.Env, func(v corev1.EnvVar) bool { return v.Name == "REVISION_ID" })
+		if hasLogs := strings.Contains(hooks, outputPolicy); hasLogs != wantLogs || hasCondition != wantCondition {
+			t.Errorf("%s: hooks print logs: %t; the removal requires a successful revision: %t", step, hasLogs, hasCondition)
+		}
+	}
+	addHelmRelease := func(name string) {
+		s.runShell([]string{"kubectl apply --filename " +
+			yamlFile(t, "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {namespace: dns, name: "+name+"}}")})
+	}
+
+	expect("an installation", "install", true, true)
+	s.runShell([]string{"kubectl apply --filename " + yamlFile(t, helmReleases), "kubectl wait --for=condition=Established crds --all"})
+	addHelmRelease("other")
+	expect("an upgrade beside Flux", "upgrade", true, false)
+	addHelmRelease("edge")
+	expect("an upgrade of a release of Flux", "upgrade", false, true)
+	run("uninstall", "edge", "--no-hooks")
+	s.runShell([]string{"kubectl delete helmreleases --all --namespace dns"})
+}
