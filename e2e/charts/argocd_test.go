@@ -1,11 +1,13 @@
 package charts_test
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
 
 	"github.com/spokedns/spokedns/e2e/stack/argohealth"
 )
@@ -44,6 +46,25 @@ func TestHealthChecksForArgoCD(t *testing.T) {
 		}
 		if got, err := argohealth.Of(object); err != nil || string(got) != c.want {
 			t.Errorf("%+v: %s, %v", c, got, err)
+		}
+	}
+}
+
+func TestArgoCDWaitsForTheFirstRetriesOfARefusedChange(t *testing.T) {
+	for clusters, want := range map[string]argohealth.Health{
+		"{state: Refused, unwritten: {failures: 3}}, {state: Ready}":       argohealth.Progressing,
+		"{state: Refused, unwritten: {failures: 4}}":                       argohealth.Degraded,
+		"{state: Refused, unwritten: {failures: 1}}, {state: Unresolved}":  argohealth.Degraded, // the step has no room for a retry
+		"{state: Refused}, {state: Unreachable, unwritten: {failures: 1}}": argohealth.Degraded,
+	} {
+		text, err := yaml.YAMLToJSON([]byte(`{apiVersion: dns.spokedns.io/v1alpha1, kind: DNSForwarding, metadata: {generation: 1},
+  status: {conditions: [{type: Ready, status: "False", reason: Failures, observedGeneration: 1}], clusters: [` + clusters + `]}}`))
+		var object unstructured.Unstructured
+		if err = errors.Join(err, object.UnmarshalJSON(text)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := argohealth.Of(&object); err != nil || got != want {
+			t.Errorf("%s: got %s, %v; want %s", clusters, got, err, want)
 		}
 	}
 }

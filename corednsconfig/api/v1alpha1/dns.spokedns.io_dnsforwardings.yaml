@@ -487,9 +487,9 @@ spec:
                   description: ClusterStatus describes one cluster.
                   properties:
                     baseline:
-                      description: Baseline is Failing if the zones did not resolve
-                        before the newest revision, and have not since. Such a cluster
-                        is no canary.
+                      description: |-
+                        Baseline is how the cluster worked before the newest revision, until it resolves the zones with that revision. With Failing, the
+                        cluster is no canary. With Ready, its failure makes the condition Ready false.
                       type: string
                     conditions:
                       description: |-

@@ -95,7 +95,9 @@ func assignAddresses(ctx context.Context, api client.Client) {
 	}
 }
 
-func (j *journey) exampleFile() string { return filepath.Join(j.Package.Dir, "examples", j.example+".yaml") }
+func (j *journey) exampleFile() string {
+	return filepath.Join(j.Package.Dir, "examples", j.example+".yaml")
+}
 
 // apply expects that the tool succeeds with further values.
 func (j *journey) apply(step string, set ...string) {

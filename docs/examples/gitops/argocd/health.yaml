@@ -10,6 +10,14 @@ data:
       ServerUnreachable = true, Unreachable = true, ControlUnreachable = true, SecretNotFound = true,
       Progressing = true, Removing = true,
     }
+    -- A cluster refuses a new zone until the central DNS has loaded it. Its fourth attempt begins after three and a half minutes.
+    local retried, exhausted = false, false
+    for _, cluster in ipairs((obj.status or {}).clusters or {}) do
+      local refusals = (cluster.unwritten or {}).failures or 0
+      retried = retried or refusals > 0 and cluster.state == "Refused"
+      exhausted = exhausted or refusals >= 4 or cluster.state == "Unresolved"
+    end
+    waiting.Failures = retried and not exhausted
     local current = {}
     for _, condition in ipairs((obj.status or {}).conditions or {}) do
       if condition.observedGeneration == obj.metadata.generation then
