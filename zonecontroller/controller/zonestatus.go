@@ -253,8 +253,19 @@ func (r *reconciliation) writeStatus(status *v1alpha1.DNSZoneStatus) {
 	if equality.Semantic.DeepEqual(*status, r.state.status) {
 		return
 	}
+	r.logIfUnready(status)
 	r.state.status = *status
 	r.zoneStatuses.write(zoneKind, r.zone, status.DeepCopy())
+}
+
+// logIfUnready logs a new reason why the zone is not ready, because a rollback of its release deletes the DNSZone with its status. It is
+// no warning, because each new zone can wait for its servers.
+func (r *reconciliation) logIfUnready(next *v1alpha1.DNSZoneStatus) {
+	before := meta.FindStatusCondition(r.state.status.Conditions, v1alpha1.Ready)
+	now := meta.FindStatusCondition(next.Conditions, v1alpha1.Ready)
+	if now != nil && now.Status == metav1.ConditionFalse && (before == nil || before.Reason != now.Reason) {
+		r.Log.Info("zone is not ready", "zone", r.state.key, "reason", now.Reason, "problem", now.Message)
+	}
 }
 
 // urgency is the sort key of a condition. kubectl shows the message of the first condition.

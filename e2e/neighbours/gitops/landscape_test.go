@@ -57,7 +57,7 @@ func (j *journey) landscape() {
 	j.apply("turning it off", `install.corednsconfig=false`)
 	j.expectEmptied()
 	j.awaitAddresses(lookUp, host)
-	j.apply("turning it on")
+	j.apply("turning it on", `corednsconfig.joinForwarding.orphanAfter="30s"`) // the removal would wait five minutes for one cluster
 	expectJoined()
 	j.remove()
 	j.expectEmptied()

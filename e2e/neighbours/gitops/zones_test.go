@@ -38,18 +38,22 @@ func (j *journey) zonesAsObjects() {
 	j.values = []string{zone}
 	j.apply("the change")
 	expectAll()
-	j.fail("the bad change", failingAfter, "DNSZone", broken)
+	j.fail("the bad change", failingAfter, "", broken)
 	j.apply("the revert")
+	log := j.kubectl("logs", "--selector=app.kubernetes.io/name=spokedns-zonecontroller", "--tail=-1")
+	if !strings.Contains(log, "NoServers") {
+		j.Errorf("the controller's log lacks the reason:\n%s", log)
+	}
 	expectAll()
 
 	j.must(j.tool.forget(j.Context()))
-	j.fail("the failed restore", failingAfter, "DNSZone", broken)
+	j.fail("the failed restore", failingAfter, "", broken)
 	j.apply("the restore")
 	expectAll()
 
 	j.apply("turning it off", off)
 	j.awaitOutput("example.com", "get", ownKind, "--output=jsonpath={.items[*].metadata['name','finalizers']}")
-	j.fail("turning it on with a mistake", failingAfter, "DNSZone", broken)
+	j.fail("turning it on with a mistake", failingAfter, "", broken)
 	j.apply("turning it off again", off)
 	j.apply("turning it on")
 	expectAll()
