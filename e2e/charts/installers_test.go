@@ -1,6 +1,7 @@
 package charts_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -47,11 +48,11 @@ func (s server) choosesHooksByTool(t *testing.T) {
 		t.Helper()
 		run(verb, "edge", dir, "--values", values, "--no-hooks")
 		hooks := run("get", "hooks", "edge")
-		job := get[batchv1.Job](parsed(t, hooks), "Job", "edge-corednsconfig-removal").Spec.Template.Spec.Containers[0]
-		if !slices.Contains(job.Args, "landscape") {
-			t.Errorf("%s: uninstalling leaves the DNSForwarding: %q", step, job.Args)
+		job := get[batchv1.Job](parsed(t, hooks), "Job", "edge-corednsconfig-removal")
+		if args := job.Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "landscape") {
+			t.Errorf("%s: uninstalling leaves the DNSForwarding: %q", step, args)
 		}
-		hasCondition := slices.ContainsFunc(job.Env, func(v corev1.EnvVar) bool { return v.Name == "REVISION_ID" })
+		hasCondition := requiresSuccess(job)
 		if hasLogs := strings.Contains(hooks, outputPolicy); hasLogs != wantLogs || hasCondition != wantCondition {
 			t.Errorf("%s: hooks print logs: %t; the removal requires a successful revision: %t", step, hasLogs, hasCondition)
 		}
@@ -67,6 +68,35 @@ func (s server) choosesHooksByTool(t *testing.T) {
 	expect("an upgrade beside Flux", "upgrade", true, false)
 	addHelmRelease("edge")
 	expect("an upgrade of a release of Flux", "upgrade", false, true)
-	run("uninstall", "edge", "--no-hooks")
 	s.runShell([]string{"kubectl delete helmreleases --all --namespace dns"})
+
+	// A stopped controller is turned off without its hook, as by a rollback. Its DNSForwarding then stays in deletion.
+	s.runShell([]string{
+		`kubectl patch dnsforwarding landscape --type=merge --patch='{"metadata": {"finalizers": ["dns.spokedns.io/corednsconfig"]}}'`,
+		"kubectl scale deployment/edge-corednsconfig --namespace dns --replicas=0",
+	})
+	upgrade := []string{"upgrade", "edge", dir, "--values", values, "--no-hooks", "--force-conflicts"}
+	expectRetirement := func(wantHooks string, flags ...string) {
+		t.Helper()
+		run(append(upgrade, flags...)...)
+		job := get[batchv1.Job](parsed(t, run("get", "hooks", "edge")), "Job", "edge-corednsconfig-removal")
+		if hooks := job.Annotations["helm.sh/hook"]; hooks != wantHooks || !requiresSuccess(job) {
+			t.Errorf("%s: the Job runs at %s, want %s; it has %v", flags, hooks, wantHooks, job.Spec.Template.Spec.Containers[0].Env)
+		}
+	}
+	expectRetirement("pre-upgrade", "--set=install.corednsconfig=false")
+	_, refusal := helm(t, append(upgrade, "--set=corednsconfig.rbac.create=false", "-n", namespace, "--kubeconfig", s.api.Kubeconfig)...)
+	_, advice, isRefused := strings.Cut(fmt.Sprint(refusal), "First run: ")
+	if !isRefused {
+		t.Fatalf("got %v, want no new controller beside a DNSForwarding in deletion", refusal)
+	}
+	expectRetirement("pre-install,pre-upgrade,pre-delete")
+	command, _, _ := strings.Cut(advice, "\n")
+	s.runShell([]string{command, "kubectl wait --for=delete dnsforwarding/landscape"})
+	run("uninstall", "edge", "--no-hooks")
+}
+
+// requiresSuccess reports whether a Job only deletes DNSForwardings after a successful revision.
+func requiresSuccess(job *batchv1.Job) bool {
+	return slices.ContainsFunc(job.Spec.Template.Spec.Containers[0].Env, func(v corev1.EnvVar) bool { return v.Name == "REVISION_ID" })
 }

@@ -14,7 +14,7 @@ zonecontroller: make generate copies it to the charts corednsconfig and spokedns
   patience        for corednsconfig, its value removal.patience
 */ -}}
 
-{{- /* The program's objects that belong to the release and have a finalizer, as a JSON list of their metadata. */ -}}
+{{- /* The program's objects that belong to the release and have a finalizer, as JSON: their kinds, names and deletionTimestamps. */ -}}
 {{- define "spokedns.finalized" -}}
 {{- $root := .root -}}
 {{- $isZones := eq .program "zonecontroller" -}}
@@ -24,7 +24,7 @@ zonecontroller: make generate copies it to the charts corednsconfig and spokedns
 {{- range (lookup "dns.spokedns.io/v1alpha1" $kind (ternary $root.Release.Namespace "" $isZones) "").items -}}
 {{- $owner := .metadata.annotations | default dict -}}
 {{- $isOwn := and (eq (get $owner "meta.helm.sh/release-name") $root.Release.Name) (eq (get $owner "meta.helm.sh/release-namespace") $root.Release.Namespace) -}}
-{{- if and $isOwn .metadata.finalizers -}}{{- $found = append $found (pick .metadata "name" "deletionTimestamp") -}}{{- end -}}
+{{- if and $isOwn .metadata.finalizers -}}{{- $found = append $found (set (pick .metadata "name" "deletionTimestamp") "kind" $kind) -}}{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -34,11 +34,18 @@ zonecontroller: make generate copies it to the charts corednsconfig and spokedns
 {{- /* The hooks in the program's own chart. A rollback can remove the controller together with its objects, which then stay in deletion.
 The next controller would take that for an intended deletion, so the Job removes their finalizers before it is installed. */ -}}
 {{- define "spokedns.removalHooks" -}}
-{{- $isAbandoned := false -}}
-{{- if and .createsRoles (not (lookup "apps/v1" "Deployment" .root.Release.Namespace .name)) -}}
-{{- range include "spokedns.finalized" . | fromJsonArray -}}{{- $isAbandoned = or $isAbandoned .deletionTimestamp -}}{{- end -}}
+{{- $abandoned := list -}}
+{{- if not (lookup "apps/v1" "Deployment" .root.Release.Namespace .name) -}}
+{{- range include "spokedns.finalized" . | fromJsonArray -}}
+{{- if .deletionTimestamp -}}{{- $abandoned = append $abandoned (printf "%s/%s" (lower .kind) .name) -}}{{- end -}}
 {{- end -}}
-{{- if $isAbandoned }}pre-install,pre-upgrade,{{ end }}pre-delete
+{{- end -}}
+{{- if and $abandoned .createsAccount (not .createsRoles) -}}
+{{- /* The user's roles belong to an account that only this revision creates. */ -}}
+{{- $command := printf `kubectl -n %s patch %s --type=merge --patch='{"metadata": {"finalizers": null}}'` .root.Release.Namespace (join " " $abandoned) -}}
+{{- fail (printf "objects of a removed %s are still being deleted, and a new one would remove their names from DNS. First run: %s" .program $command) -}}
+{{- end -}}
+{{- if $abandoned }}pre-install,pre-upgrade,{{ end }}pre-delete
 {{- end }}
 
 {{- /* The Job. It has its own permissions, because a release whose check has failed has none, and could otherwise not be uninstalled. */ -}}
