@@ -55,7 +55,8 @@ func (e *Events) emit(f *v1alpha1.DNSForwarding, event rollout.Event, cluster st
 }
 
 func isWarning(reason rollout.EventReason) bool {
-	return reason.Warning() || slices.Contains([]rollout.EventReason{halted, changeFailed, orphaned, noMatch, installFailed, recordsLeft}, reason)
+	own := []rollout.EventReason{halted, changeFailed, orphaned, noMatch, installFailed, recordsLeft}
+	return reason.Warning() || slices.Contains(own, reason)
 }
 
 // Reasons of Events about a whole DNSForwarding, besides those of package rollout.

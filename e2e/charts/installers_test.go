@@ -29,7 +29,8 @@ func TestNoHookHarmsFluxOrArgoCD(t *testing.T) {
 	})
 }
 
-const helmReleases = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: helmreleases.helm.toolkit.fluxcd.io},
+const helmReleases = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,
+  metadata: {name: helmreleases.helm.toolkit.fluxcd.io},
   spec: {group: helm.toolkit.fluxcd.io, scope: Namespaced, names: {plural: helmreleases, kind: HelmRelease}, versions: [
     {name: v2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`
 

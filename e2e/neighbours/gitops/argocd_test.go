@@ -161,7 +161,8 @@ func (a *argoCD) create(ctx context.Context, objects []object) error {
 func (a *argoCD) delete(ctx context.Context, objects []object) error {
 	for _, u := range objects {
 		delete(a.tracked, idOf(u))
-		if err := a.api.Delete(ctx, u.DeepCopy(), client.PropagationPolicy(metav1.DeletePropagationForeground)); client.IgnoreNotFound(err) != nil {
+		err := a.api.Delete(ctx, u.DeepCopy(), client.PropagationPolicy(metav1.DeletePropagationForeground))
+		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
 	}
