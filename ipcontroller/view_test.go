@@ -27,10 +27,9 @@ func TestPageOfEveryReplica(t *testing.T) {
 		}
 	}
 
-	leader := a
-	if b.leading() {
-		leader = b
+	leaderShows := func(text string) bool { // on a busy machine, the leader can change
+		return a.leading() && strings.Contains(a.body("/"), text) || b.leading() && strings.Contains(b.body("/"), text)
 	}
-	s.waitFor("the source with another address", func() bool { return strings.Contains(leader.body("/"), `<code class="c-other">`+otherIP) })
-	s.waitFor("the source without an address", func() bool { return strings.Contains(leader.body("/"), `<code class="c-bad">not-address`) })
+	s.waitFor("the source with another address", func() bool { return leaderShows(`<code class="c-other">` + otherIP) })
+	s.waitFor("the source without an address", func() bool { return leaderShows(`<code class="c-bad">not-address`) })
 }
