@@ -3,12 +3,14 @@
 package retire
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/util/retry"
@@ -86,14 +88,15 @@ func (c Controller) removeFinalizers(ctx context.Context, list client.ObjectList
 
 func (c Controller) removeFinalizer(ctx context.Context, o client.Object) error {
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		if err := c.Client.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
-			return err
-		}
 		original, isObject := o.DeepCopyObject().(client.Object)
 		if !isObject || !controllerutil.RemoveFinalizer(o, c.Finalizer) {
 			return nil
 		}
-		return c.Client.Patch(ctx, o, client.MergeFromWithOptions(original, client.MergeFromWithOptimisticLock{}))
+		err := c.Client.Patch(ctx, o, client.MergeFromWithOptions(original, client.MergeFromWithOptimisticLock{}))
+		if apierrors.IsConflict(err) { // the next attempt needs the current version
+			return cmp.Or(c.Client.Get(ctx, client.ObjectKeyFromObject(o), o), err)
+		}
+		return err
 	})
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("finalizer of %T %s: %w", o, client.ObjectKeyFromObject(o), err)
