@@ -56,7 +56,7 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 	switch result {
 	case exclusive.Refused: // another cluster has the name, and this one does not publish it in the view yet
 		o.noteOccupied(holders)
-		return errOfAnotherCluster(rival)
+		return o.errOfAnotherCluster(rival)
 	case exclusive.Contested: // both clusters already publish the name
 		o.noteContested(record, object, rival)
 		return nil
@@ -71,15 +71,25 @@ func (o *otherClusters) checkCreation(x *write.Entry, sharing share.Policy) erro
 	record := exclusive.Record{Key: x.Key, View: x.View.Name, IsShared: sharing.Share}
 	holders := o.holdersFor(record, x.Namespace)
 	if result, rival := exclusive.Decide(record, holders); result == exclusive.Refused || result == exclusive.Occupied {
-		return errOfAnotherCluster(rival)
+		return o.errOfAnotherCluster(rival)
 	}
 	return o.checkOwnerIsReadable(record.Name, holders)
 }
 
 var errOtherCluster = errors.New("the name belongs to another cluster")
 
-func errOfAnotherCluster(rival exclusive.Holder) error {
-	return fmt.Errorf("%w: %s. Choose another name, or remove it from that cluster", errOtherCluster, rival)
+func (o *otherClusters) errOfAnotherCluster(rival exclusive.Holder) error {
+	return fmt.Errorf("%w: %s. To publish it here, %s", errOtherCluster, rival, adviceForTakenName(o.views.ByName[rival.View]))
+}
+
+// adviceForTakenName returns what users can do about a name that another running cluster has in a view.
+func adviceForTakenName(v *zones.View) string {
+	const remove = "remove the name from that cluster"
+	if v.Backend.Limits().Unshared != "" {
+		return remove + ", or choose another name"
+	}
+	return remove + ", or share it, which also moves it without a gap: in both clusters, set share: true in the rule, " +
+		`or set overrides.share and give the object the annotation webhook-share: "true"`
 }
 
 // holdersFor returns the clusters that have the name of a record or the host that it belongs to, such as www for

@@ -266,7 +266,7 @@ func (d *difference) explain(snapshot *zones.Snapshot) (reason, why string, orig
 	}
 	txt, isForExisting, originalLabels := d.ownershipRecord(snapshot)
 	willBeRestored := originalLabels != nil
-	reason, why = mismatchReason(txt, isForExisting, willBeRestored)
+	reason, why = mismatchReason(d.view, txt, isForExisting, willBeRestored)
 	return reason, why, originalLabels
 }
 
@@ -283,7 +283,7 @@ func (d *difference) explainObstruction(snapshot *zones.Snapshot) (reason, why s
 
 // mismatchReason returns why external-dns does not update an existing record: reason is for metrics, why for users. txt is the name's
 // ownership record, or nil. It is either for the existing record, or for one of another type that a user has replaced.
-func mismatchReason(txt *backend.RRset, isForExisting, willBeRestored bool) (reason, why string) {
+func mismatchReason(v *zones.View, txt *backend.RRset, isForExisting, willBeRestored bool) (reason, why string) {
 	switch {
 	case txt == nil:
 		return mismatchWithoutOwner, "the record has no ownership record. To let external-dns manage it, run `spokedns takeover`"
@@ -296,8 +296,8 @@ func mismatchReason(txt *backend.RRset, isForExisting, willBeRestored bool) (rea
 	}
 	return mismatchOtherOwner, fmt.Sprintf("ownership record %s names owner %q. "+
 		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both. If that is another cluster, "+
-		"choose another name. If it no longer runs, use `spokedns takeover --from-owner=%s`",
-		txt.Name, zones.OwnerIDIn(txt), shell.Quote(zones.OwnerIDIn(txt)))
+		"%s. If it no longer runs, use `spokedns takeover --from-owner=%s`",
+		txt.Name, zones.OwnerIDIn(txt), adviceForTakenName(v), shell.Quote(zones.OwnerIDIn(txt)))
 }
 
 // forgetRequested forgets the differences that the changes of an Apply correct: external-dns only changes records that it owns.
