@@ -377,6 +377,13 @@ func (e *Election) LeaderAddress() string {
 	return ""
 }
 
+// Err returns why the last request for the Lease has failed, or nil.
+func (e *Election) Err() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.lastErr
+}
+
 // Ready returns an error until the Lease has been read or written once.
 func (e *Election) Ready() error {
 	e.mu.Lock()

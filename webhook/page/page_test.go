@@ -202,7 +202,7 @@ view internal, zone example.org: published
   records   A 10.20.0.4 10.21.0.4, TTL 60
   shared by blue: A 10.21.0.4, TTL 60
             spoke-1: A 10.20.0.4, TTL 60
-            red: A 10.22.0.4, TTL 60; not in the answer: the cluster has no ready endpoints, or no heartbeat
+            red: A 10.22.0.4, TTL 60; not in the answer: the cluster lacks its address, object, pods or heartbeat
   owner     spoke-1, for ingress/shop/front
   decided   keep, no rule matches, since 2026-11-20 01:00:39 UTC
   objects   kubectl -n shop get ingress front -o yaml

@@ -193,7 +193,7 @@ func part(p view.Part) string {
 	}
 	switch {
 	case p.Away:
-		parts = append(parts, "not in the answer: the cluster has no ready endpoints, or no heartbeat")
+		parts = append(parts, "not in the answer: the cluster lacks its address, object, pods or heartbeat")
 	case !p.Answered:
 		parts = append(parts, "not answered now")
 	}

@@ -24,6 +24,8 @@ type Decision struct {
 	Behind []claim.Ref
 	// Share defines how the host is shared with other clusters; nil: it is not shared.
 	Share *Share
+	// HasLostAddress is true if the host stays rewritten, although its objects, or the object of its target, have lost their addresses.
+	HasLostAddress bool
 	// Unreported is true if external-dns omits an address of an object, because external-dns lags, or has a filter that is unknown here.
 	Unreported bool
 }

@@ -26,6 +26,18 @@ func (req *requestInView) findPublishedValues() {
 	}
 }
 
+// rewritesLostAddress returns Decision.HasLostAddress for a verdict that rewrites the host.
+func (hv *hostInView) rewritesLostAddress(decided *verdict) bool {
+	if target := decided.winner.answer; target.follows && hv.host.run.objects[target.name].IsGone {
+		return true
+	}
+	isLost := func(req *requestInView) bool {
+		return req.hasLostAddress && !req.isDropped() && !req.isIncludedWithoutAddress()
+	}
+	mayServe := func(req *requestInView) bool { return !isLost(req) && !req.isDropped() && !req.hasOnlyOtherRecords() }
+	return slices.ContainsFunc(hv.requests, isLost) && !slices.ContainsFunc(hv.requests, mayServe)
+}
+
 // publishedAddresses returns the existing A, AAAA and CNAME records of the host in a view, as far as they are known.
 func (h *host) publishedAddresses(v *view) (addresses []*endpoint.Endpoint) {
 	for _, e := range h.published(v) {

@@ -27,6 +27,7 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 
 	if decided.action == Rewrite {
 		out.Site = decided.winner.answer.dynamicTarget() // the target's name, if its addresses can change at any time
+		out.HasLostAddress = hv.rewritesLostAddress(decided)
 		if !isHeld {
 			out.Target = decided.winner.answer.name
 		}

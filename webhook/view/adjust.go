@@ -134,6 +134,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
+	a.sharing.store(call.policies, kept.reviewed, snapshot)
 	respond(kept.endpoints)
 
 	if a.registry.UsesTXTRecords() && a.externalDNS.updateMigrationLabels(snapshot, a.deletions.IsRequested, time.Now()) {

@@ -67,9 +67,10 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], res
 }
 
 // storeDecisions makes the decisions of all parts available until the next Adjust, and reports the objects that the rules have refused.
+// The policies of shared names follow later, because they also depend on the records that are kept.
 func (a *adjusting) storeDecisions(ctx context.Context, publishErr error) {
 	last := a.results.current()
-	decided := &result{siteTargets: siteTargetsOf(a.special, last.siteTargets, a.views, a.snapshot), shares: a.policies}
+	decided := &result{siteTargets: siteTargetsOf(a.special, last.siteTargets, a.views, a.snapshot), shares: last.shares}
 	if publishErr == nil && a.snapshot != nil {
 		decided.zoning = a.snapshot.Zoning
 	}
@@ -130,6 +131,7 @@ func (a *adjusting) publish(ctx context.Context, decided policy.Result, last boo
 	for _, e := range out {
 		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 		a.requested = append(a.requested, deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
+		a.policies.addAddresses(v.Name, e)
 	}
 	a.separateFromForeign(out) // this is the last step, because it changes set identifiers
 	respond(out)

@@ -136,7 +136,7 @@ func (p *Provider) Notes() []string {
 // Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
 func (p *Provider) Warnings() []string {
 	notes := slices.Concat(
-		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeatMemory.Notes(),
+		p.zones.Notes(), p.monitors.Notes(time.Now()), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeatMemory.Notes(),
 		p.results.current().contestedNotes(), p.retainer.leftOverNotes(), zonelessNotes(p.zones),
 	)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {

@@ -104,7 +104,7 @@ type Denial struct {
 type Part struct {
 	Cluster  string   `json:"cluster"` // the owner ID of its external-dns
 	Priority int      `json:"priority,omitempty"`
-	Away     bool     `json:"away,omitempty"` // the cluster is excluded: it has no ready endpoints, or no heartbeat
+	Away     bool     `json:"away,omitempty"` // the cluster is excluded: it has no address, object, ready endpoints or heartbeat
 	Answered bool     `json:"answered"`       // these records are in the answer of the shared name
 	Records  []Record `json:"records"`
 }
@@ -297,11 +297,14 @@ func (n *Name) addSharedParts(z *share.Zone) {
 
 	shared := z.Names[n.Host]
 	n.Records = ofHost(shared.Answer)
-	// A cluster is excluded if it has no heartbeat or no ready pods. If all are, the answer still uses their records as a last resort.
+	// A cluster is excluded if it is lost or cannot serve the name. If all are, the answer still uses their records as a last resort.
 	anyInUse := slices.ContainsFunc(shared.Clusters, func(p share.ClusterRecords) bool { return !p.Excluded })
 	for _, c := range shared.Clusters {
 		isInAnswer := shared.InAnswer(c.Cluster)
 		isLastResort := isInAnswer && !anyInUse
+		if c.HasLastPriority() { // no user has chosen that number
+			c.Priority = 0
+		}
 		n.Parts = append(n.Parts, Part{
 			Cluster: c.Cluster, Priority: c.Priority, Away: c.Excluded && !isLastResort, Answered: isInAnswer, Records: ofHost(c.Records),
 		})

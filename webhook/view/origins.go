@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 )
 
 // maxOrigins is the number of objects that origins describes.
@@ -80,6 +81,9 @@ func (k *knowledge) undoneEdits(history []Change) []string {
 	last, earlier := history[0], history[1:]
 	i := slices.IndexFunc(earlier, func(c Change) bool { return c.Type == last.Type && c.SetID == last.SetID })
 	if i < 0 || !slices.Equal(earlier[i].New, last.New) {
+		return nil
+	}
+	if last.By == share.Owner || earlier[i].By == share.Owner { // other clusters change the answer, too
 		return nil
 	}
 	if isRepeated := last.Old != nil && slices.Equal(earlier[i].Old, last.Old); isRepeated || slices.Equal(last.Old, last.New) {

@@ -86,6 +86,7 @@ func (a *adjusted) heldNames() (byEdit, undecided map[deletion.Key]bool) {
 // retained is what an Adjust does about the records that it does not request.
 type retained struct {
 	endpoints []*endpoint.Endpoint // they are added to the response, so that external-dns does not delete them
+	reviewed  []deletion.Reviewed
 	notices   []Notice
 	isPending bool // a later synchronization may keep or delete other records, even if nothing changes
 
@@ -117,6 +118,7 @@ func (r *retainer) recordsToKeep(ctx context.Context, a *adjusted) (out retained
 	reviewed, refusals := r.deletions.ReviewUnrequested(in, candidates)
 	r.reportBlocked(ctx, refusals)
 
+	out.reviewed = reviewed
 	out.decidedUpTo, out.besideOtherCluster = r.deletions.DecidedUpTo(in), map[zones.ViewZone]bool{}
 	for i, record := range reviewed {
 		if record.Cause == retention.OtherCluster {

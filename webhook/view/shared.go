@@ -1,13 +1,15 @@
 package view
 
 import (
-	"context"
-	"errors"
 	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/health"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -23,6 +25,7 @@ type sharePlanner struct {
 	results *results
 	claims  Claims                                                             // nil if the webhook does not watch objects
 	ready   func(c *claim.Claim, host string, ttl time.Duration) policy.Health // nil if readiness is not checked
+	changed func()                                                             // see Config.SharingChanged
 }
 
 // lastSharePolicies returns the policies with which an Adjust begins: the last policies of existing names that are checked for readiness.
@@ -33,6 +36,7 @@ func (s *sharePlanner) lastSharePolicies(snapshot *zones.Snapshot) policiesByVie
 		policies[v.Name] = map[string]share.Policy{}
 		for host, last := range s.results.SharePolicies(v) {
 			if last.Ready != nil && len(snapshot.Published(v.Name, host)) > 0 {
+				last.Addresses = nil
 				policies[v.Name][host] = last
 			}
 		}
@@ -45,12 +49,13 @@ func (s *sharePlanner) addSharePolicies(policies policiesByView, decisions []pol
 	for i := range decisions {
 		d := &decisions[i]
 		v := s.views.ByName[d.View]
-		last, hadPolicy := s.results.current().shares[d.View][d.Host]
-		if d.Action == policy.Hold && hadPolicy && last.Ready != nil { // a held name keeps its records, so their readiness check continues
+		last := s.results.current().shares[d.View][d.Host]
+		if d.Action == policy.Hold && last.Share && !d.HasLostAddress { // a held name keeps its records, and how they are shared
+			last.Addresses = nil
 			policies[v.Name][d.Host] = last
 			continue
 		}
-		isPublished := d.Action == policy.Keep || d.Action == policy.Rewrite
+		isPublished := d.Action == policy.Keep || d.Action == policy.Rewrite || d.HasLostAddress
 		if !isPublished || backend.Reserved(d.Host) {
 			continue
 		}
@@ -64,9 +69,68 @@ func (s *sharePlanner) addSharePolicies(policies policiesByView, decisions []pol
 		if sharePolicy.Share {
 			sharePolicy.Priority = d.Share.Priority
 			sharePolicy.Ready = s.readinessOf(d.Behind, d.Host)
+			if d.HasLostAddress {
+				sharePolicy.Use = share.Kept
+			}
 		}
 		policies[v.Name][d.Host] = sharePolicy
 	}
+}
+
+// addAddresses adds a requested endpoint to the policy of its host, if it has one.
+func (policies policiesByView) addAddresses(view string, e *endpoint.Endpoint) {
+	if p, hasPolicy := policies[view][e.DNSName]; hasPolicy && zones.IsAddressOrCNAME(e.RecordType) {
+		p.Addresses = append(p.Addresses, e.Targets...)
+		policies[view][e.DNSName] = p
+	}
+}
+
+// store adds the shared names whose addresses are only kept to the policies of an Adjust, and lets these policies take effect.
+func (s *sharePlanner) store(policies policiesByView, unrequested []deletion.Reviewed, snapshot *zones.Snapshot) {
+	for i := range unrequested {
+		v := &unrequested[i].Verdict
+		p := policies[v.View][v.Name]
+		if use := useOf(v); use != share.Served && len(p.Addresses) == 0 && snapshot.SharedAt(s.views.ByName[v.View], v.Name) != nil {
+			p.Use, p.KeptSince = use, v.Since
+			policies[v.View][v.Name] = p
+		}
+	}
+	next := *s.results.current()
+	hasChanged := policies.haveOtherUses(next.shares)
+	next.shares = policies
+	s.results.set(&next)
+	if hasChanged && s.changed != nil {
+		s.changed()
+	}
+}
+
+func (policies policiesByView) haveOtherUses(before policiesByView) bool {
+	for view, byHost := range policies {
+		for host, p := range byHost {
+			if p.Use != before[view][host].Use {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// useOf returns what the verdict about an unrequested record says about the addresses of its name. A record that is kept for lack of
+// information, or for another publisher, may still be served.
+func useOf(v *deletion.Verdict) share.Use {
+	isAddress := v.Type == retention.TypeGroup(endpoint.RecordTypeA)
+	isDeletedNow := v.Action == deletion.Delete && !v.IsIgnored
+	lacksObject := v.Cause == retention.NoObjectLeft || v.Cause == retention.DefinitionMissing || v.Cause == retention.ExcludedByRule
+	switch {
+	case !isAddress || isDeletedNow:
+	case lacksObject && v.Action == deletion.Block:
+		return share.Blocked
+	case lacksObject:
+		return share.Leaving
+	case v.Cause == retention.ObjectIncomplete, v.Cause == retention.NotSelected && !v.IsRecent():
+		return share.Kept
+	}
+	return share.Served
 }
 
 // readinessOf returns a function that reports whether one of the objects has ready endpoints for a host, or nil if that is not checked.
@@ -93,12 +157,4 @@ func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapsh
 		return z.CanPublish(host, policies[v.Name][host])
 	}
 	return nil
-}
-
-// UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters without a
-// heartbeat or ready endpoints. A zone that cannot be read or written is retried later, and the other zones are still updated. It also
-// checks the heartbeats of all other owners, and reads cached records again that stand in the way of a change. Calls must not overlap.
-func (p *Provider) UpdateSharedNames(ctx context.Context) error {
-	defer func() { p.config.Metrics.countSilentOwners(p.zones.Last()) }()
-	return errors.Join(p.sharedNames.Update(ctx), p.heartbeats.Update(ctx), p.rereader.readObstacles(ctx))
 }

@@ -135,6 +135,11 @@ func (s *Switch) UpdateSharedNames(ctx context.Context) error {
 	return ignoreStarting(s.do(func(p *Provider) error { return p.UpdateSharedNames(ctx) }))
 }
 
+// UpdateWithoutLeader calls UpdateWithoutLeader of the Provider that serves now.
+func (s *Switch) UpdateWithoutLeader(ctx context.Context) error {
+	return ignoreStarting(s.do(func(p *Provider) error { return p.UpdateWithoutLeader(ctx) }))
+}
+
 // FailOver calls FailOver of the Provider that serves now.
 func (s *Switch) FailOver(ctx context.Context, allow func() bool) (Moved, error) {
 	moved, err := call(s, func(p *Provider) (Moved, error) { return p.FailOver(ctx, allow) })

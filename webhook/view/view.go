@@ -114,6 +114,8 @@ type Config struct {
 	KeepAddresses time.Duration
 	// LeaveOutAfter is the time without a heartbeat after which a cluster's addresses are removed from shared names. The default is 5 minutes.
 	LeaveOutAfter time.Duration
+	// SharingChanged, if set, is called when UpdateSharedNames should run at once. It must not block.
+	SharingChanged func()
 	// Heartbeat makes UpdateSharedNames write this installation's heartbeat to the zones in which it has names, with Version and the result
 	// of Cluster.
 	Heartbeat bool

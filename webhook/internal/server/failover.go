@@ -85,16 +85,21 @@ func (s *Server) tryMoveRecords(ctx context.Context, allow func() bool) error {
 	return err
 }
 
-// whileLeading calls do with a context that ends after failoverTimeout, or when this replica is no longer the leader. On a standby replica
-// it does nothing, because the leader does the same work. A panic becomes an error.
+// whileLeading is runLimited with a context that also ends when this replica is no longer the leader. On a standby replica it does
+// nothing, because the leader does the same work.
 func (s *Server) whileLeading(ctx context.Context, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, failoverTimeout)
-	defer cancel()
 	ctx, done, err := s.leadership.begin(ctx)
 	if err != nil {
 		return nil
 	}
 	defer done()
+	return s.runLimited(ctx, do)
+}
+
+// runLimited calls do with a context that ends after failoverTimeout. A panic becomes an error.
+func (s *Server) runLimited(ctx context.Context, do func(context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, failoverTimeout)
+	defer cancel()
 	panicked := backend.Caught(func() { err = do(ctx) })
 	if panicked != nil { // the webhook must continue to serve external-dns
 		s.log.ErrorContext(ctx, "internal error", "error", panicked)

@@ -47,7 +47,7 @@ func (s *Server) updateReadinessWatch(f *config.File) error {
 
 // signalReadiness updates shared names at once, and starts a synchronization of external-dns.
 func (s *Server) signalReadiness() {
-	notify(s.readinessChanged)
+	notify(s.servingChanged)
 	s.watcher.Stir() // wakes the waiting request of external-dns
 }
 

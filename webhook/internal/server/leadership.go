@@ -290,6 +290,9 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 			cache.Expire()
 		}
 	}
+	if former := s.Current().Provider(); former != nil { // it has checked the heartbeats while the Lease was unreachable
+		before.Silences = append(before.Silences, former.Silences()...)
+	}
 	s.restore(p, s.backends, before)
 
 	views := new(view.Switch)

@@ -50,8 +50,8 @@ type Server struct {
 	targets             *healthcheck.Targets
 	objectTargets       *objecttarget.Targets
 	readyServices       atomic.Pointer[ready.Services] // nil: no rule has ready: true
-	readinessChanged    chan struct{}                  // has an element after the readiness of a Service has changed
-	objectTargetChanged chan struct{}                  // has an element after the object of a target has got new addresses
+	servingChanged      chan struct{}                  // has an element after this cluster has begun or stopped to serve a name
+	objectTargetChanged chan struct{}                  // has an element after the object of a target has got or lost addresses
 	background          context.Context                // for work that continues after a call; it ends with the program
 	opener              backendkind.Opener
 	copies              *zoneCopies // the copies of the zones; only set by NewOnCopies
@@ -109,7 +109,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 		cluster:             api,
 		clusterID:           clusterid.New(api),
 		sites:               newSites(api, log),
-		readinessChanged:    make(chan struct{}, 1),
+		servingChanged:      make(chan struct{}, 1),
 		objectTargetChanged: make(chan struct{}, 1),
 	}
 	s.objectTargets = objecttarget.New(api, log, func() { notify(s.objectTargetChanged) })
@@ -287,6 +287,7 @@ func (s *Server) newProvider(
 		DeleteAfter:    f.Rails.DeleteAfter,
 		KeepAddresses:  f.Rails.KeepAddresses,
 		LeaveOutAfter:  f.Rails.LeaveOutAfter,
+		SharingChanged: func() { notify(s.servingChanged) },
 		Log:            s.log,
 		Metrics:        s.metrics,
 		Places:         map[string]string{},

@@ -29,6 +29,7 @@ type savedState struct {
 	Edits     view.Edits                   `json:"edits,omitzero"`
 	Created   view.Created                 `json:"created,omitempty"`
 	Holders   policy.Holders               `json:"holders,omitempty"`
+	Silences  []view.Silence               `json:"silentClusters,omitempty"`
 }
 
 const (
@@ -104,6 +105,7 @@ func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before
 		p.RestoreEdits(before.Edits)
 		p.RestoreCreated(before.Created)
 		p.RestoreHolders(before.Holders)
+		p.RestoreSilences(before.Silences)
 	}
 }
 
@@ -185,7 +187,7 @@ func (s *Server) saveState(ctx context.Context) {
 	s.mu.Lock()
 	current := savedState{
 		Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits(), Created: p.Created(),
-		Holders: p.Holders(),
+		Holders: p.Holders(), Silences: p.Silences(),
 	}
 	s.mu.Unlock()
 	s.writeStateIfDue(ctx, current)

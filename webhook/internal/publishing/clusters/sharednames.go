@@ -53,7 +53,7 @@ type SharedNames struct {
 	Log        *slog.Logger
 }
 
-// Update writes this cluster's heartbeat for its shared names, and excludes clusters without a heartbeat or ready endpoints. A zone that
+// Update writes this cluster's heartbeat for its shared names, and excludes clusters that are lost or cannot serve them. A zone that
 // cannot be read or written is retried later, and the other zones are still updated. Calls must not overlap.
 func (s *SharedNames) Update(ctx context.Context) error {
 	for attempt := 0; ; attempt++ {
@@ -112,10 +112,8 @@ func (s *SharedNames) tryUpdate(ctx context.Context, attempt int) (overtaken boo
 
 // needsNewListing reports whether the last snapshot, which may be nil, is too old for an update of shared names.
 func (s *SharedNames) needsNewListing(last *zones.Snapshot, maxAge time.Duration) bool {
-	if last == nil || time.Since(last.ListedAt) > maxAge || s.Zones.Changed(last) {
-		return true
-	}
-	return s.Monitors.FailedRecently(time.Now()) // our pods have just failed, and the zones show whether those of other clusters have, too
+	return last == nil || time.Since(last.ListedAt) > maxAge || s.Zones.Changed(last) ||
+		s.Monitors.NeedCurrentListing(last.ListedAt, time.Now())
 }
 
 // listAnew lists the zones. It returns nil instead of a snapshot from before the call, and both a snapshot and an error if some zones fail.

@@ -25,7 +25,7 @@ type Change struct {
 	SetID string    `json:"setID,omitempty"`
 	Old   []string  `json:"old,omitempty"`
 	New   []string  `json:"new,omitempty"`
-	By    string    `json:"by,omitempty"` // the owner ID of external-dns
+	By    string    `json:"by,omitempty"` // the owner ID of external-dns, or that of all shared names
 	Why   string    `json:"why,omitempty"`
 }
 

@@ -31,7 +31,10 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 	lastConflicts := map[string]conflict{} // by host
 	queue := z.rotated(backend.Units(changes))
 	batch := queue
-	current := z
+	current, err := z.withCurrentHeartbeats(ctx, b, batch)
+	if err != nil {
+		return errorFor(changes, backend.Errors(err)[0])
+	}
 	for {
 		conflicts, errs := current.applyBatch(ctx, log, b, batch, policies)
 		retry, permanent := noteConflicts(lastConflicts, conflicts)
@@ -41,7 +44,7 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 			return errors.Join(failed...)
 		}
 
-		listed, err := z.listAgain(ctx, b)
+		listed, err := z.listAgain(ctx, b) // a cache may have the new TXT record of a name, but still its old answer
 		if err != nil {
 			failed = append(failed, errorFor(slices.Concat(queue...), backend.Errors(err)[0]))
 			return errors.Join(failed...)
@@ -49,6 +52,24 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 		batch = queue[:min(batchAfterConflict, len(queue))]
 		current = z.parseForBatch(listed, batch)
 	}
+}
+
+// withCurrentHeartbeats returns the zone with the heartbeats that it has now, if a deletion would also remove the records of a cluster that
+// seems gone. That cluster may be back, and the preconditions of the deletion do not include its heartbeat.
+func (z *Zone) withCurrentHeartbeats(ctx context.Context, b backend.Backend, units [][]backend.Change) (*Zone, error) {
+	isGone := func(c ClusterRecords) bool { return z.presence[c.Cluster] == Gone }
+	deletes := func(c backend.Change) bool { return c.New == nil }
+	mayRemoveGone := func(unit []backend.Change) bool {
+		return slices.ContainsFunc(unit, deletes) && slices.ContainsFunc(z.Names[hostOfUnit(unit)].clusters(), isGone)
+	}
+	if !slices.ContainsFunc(units, mayRemoveGone) {
+		return z, nil
+	}
+	listed, err := z.listAgain(ctx, b, z.heartbeatsKey())
+	if err != nil {
+		return nil, err
+	}
+	return z.parseForBatch(listed, units), nil
 }
 
 // noteConflicts stores conflicts in last, and returns the units to retry. A unit fails instead if its TXT record and its answer are the
@@ -72,17 +93,17 @@ func (z *Zone) parseForBatch(listed []backend.RRset, batch [][]backend.Change) *
 	for _, unit := range batch {
 		hosts[hostOfUnit(unit)] = true
 	}
-	current := parseZone(z.name, listed, z.registry, z, z.subzones, hosts).WithPresence(z.presence)
+	current := parseZone(z.name, listed, z.registry, z, z.subzones, hosts).withPresenceOf(z)
 	current.beforeRetry = z
 	return current
 }
 
 func hostOfUnit(unit []backend.Change) string { return unit[0].Group() }
 
-// listAgain lists the zone after a conflict. A cache may have the new TXT record of a name, but still its old answer.
-func (z *Zone) listAgain(ctx context.Context, b backend.Backend) ([]backend.RRset, error) {
+// listAgain lists the zone. A cache first reads the records with these keys again, or without keys, the whole zone.
+func (z *Zone) listAgain(ctx context.Context, b backend.Backend, keys ...backend.Key) ([]backend.RRset, error) {
 	if cache, hasCache := b.(backend.Refresher); hasCache {
-		if err := cache.Refresh(ctx, z.name, nil); err != nil {
+		if err := cache.Refresh(ctx, z.name, keys); err != nil {
 			return nil, err
 		}
 	}
@@ -228,7 +249,7 @@ func (z *Zone) sharedChangesFor(
 		n.Clusters = n.replacing(ClusterRecords{Cluster: own.Cluster, Priority: policy.Priority, Records: unshared})
 	}
 	switch {
-	case policy.Share:
+	case policy.decidesExclusion():
 		var noLostClusters []string
 		own = n.withExclusion(own, noLostClusters, policy) // sets Excluded and Priority from the rules and the readiness of the pods
 	case isDecided && n.hasReplacement(own, z.goneClusters()) && !n.dependsOn(own.Cluster, z.goneClusters()):

@@ -13,10 +13,29 @@ import (
 type ClusterRecords struct {
 	Cluster  string          // the owner ID of its external-dns
 	Priority int             // the answer has only the records with the lowest priority
-	Excluded bool            // the cluster has no heartbeat or no ready pods; its records are only used if all clusters are excluded
+	Excluded bool            // the cluster is lost or cannot serve the name; its records are only used if all clusters are excluded
 	Records  []backend.RRset // the records that its external-dns requests, with ownership records; sorted by key
 
 	txt string // the TXT value from which these fields were decoded, or ""
+}
+
+// The priorities of excluded records that no object requests. Every release prefers all other records to them, and the stored format has no
+// room for another field.
+const (
+	lastResortPriority = 1_000_000_000 // the records keep the name if all other clusters leave it
+	leavingPriority    = 2_000_000_000 // the records are deleted with those of the last other cluster
+)
+
+// HasLastPriority reports whether the records have given up the priority of their rule, because their object was gone.
+func (p ClusterRecords) HasLastPriority() bool {
+	return p.isLeaving() || p.Excluded && p.Priority == lastResortPriority
+}
+
+func (p ClusterRecords) isLeaving() bool { return p.Excluded && p.Priority == leavingPriority }
+
+// isInUse reports whether the cluster is neither excluded nor lost.
+func (p ClusterRecords) isInUse(lost []string) bool {
+	return !p.Excluded && !slices.Contains(lost, p.Cluster)
 }
 
 // Owner is the owner in the ownership records of shared names. No external-dns has this owner ID, so none changes them.

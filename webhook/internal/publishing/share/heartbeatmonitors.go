@@ -11,19 +11,22 @@ import (
 	"github.com/spokedns/spokedns/internal/shell"
 )
 
-// HeartbeatMonitors contains a monitor for each zone of each view. Only Notes and Presence are safe for concurrent use.
+// HeartbeatMonitors contains a monitor for each zone of each view. Only Notes, Judged, Silences and Restore are safe for
+// concurrent use.
 type HeartbeatMonitors struct {
 	pauses   map[viewZone]pause
 	monitors map[viewZone]*HeartbeatMonitor
 
-	mu     sync.Mutex
-	lost   map[viewZone][]string // clusters without a heartbeat, as of the last check
-	checks map[viewZone]zoneCheck
+	mu       sync.Mutex
+	checks   map[viewZone]zoneCheck
+	restored map[viewZone][]Silence // of the zones that have not been checked since Restore
 }
 
 // zoneCheck is the result of the last check of a zone.
 type zoneCheck struct {
-	presence map[string]Presence
+	zone     *Zone // with the presence of the other clusters
+	lost     []string
+	silences []Silence
 	until    time.Time // after this time, heartbeats may have been missed
 
 	awaitingStandby map[string]time.Time // see HeartbeatMonitor
@@ -36,7 +39,6 @@ func NewHeartbeatMonitors() *HeartbeatMonitors {
 	return &HeartbeatMonitors{
 		pauses:   map[viewZone]pause{},
 		monitors: map[viewZone]*HeartbeatMonitor{},
-		lost:     map[viewZone][]string{},
 		checks:   map[viewZone]zoneCheck{},
 	}
 }
@@ -60,10 +62,11 @@ func (m *HeartbeatMonitors) IsPaused(view, zone string, readableSince, now time.
 	return now.Before(last.end) && !hasRecovered
 }
 
-// FailedRecently reports whether HeartbeatMonitor.FailedRecently is true for any zone.
-func (m *HeartbeatMonitors) FailedRecently(now time.Time) bool {
+// NeedCurrentListing reports whether a decision is due that an earlier listing could get wrong: another cluster's timeout has ended, or this
+// cluster has just failed, and others may have, too.
+func (m *HeartbeatMonitors) NeedCurrentListing(listedAt, now time.Time) bool {
 	for _, monitor := range m.monitors {
-		if monitor.FailedRecently(now) {
+		if monitor.FailedRecently(now) || monitor.nextDeadline.After(listedAt) && now.After(monitor.nextDeadline) {
 			return true
 		}
 	}
@@ -77,15 +80,21 @@ func (m *HeartbeatMonitors) Monitor(view, zone string, timeout time.Duration) *H
 		m.monitors[key] = &HeartbeatMonitor{}
 	}
 	m.monitors[key].Timeout = timeout
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.monitors[key].resume(m.restored[key])
 	return m.monitors[key]
 }
 
 // Notes returns a message for each cluster whose records are excluded because it has no heartbeat.
-func (m *HeartbeatMonitors) Notes() (notes []string) {
+func (m *HeartbeatMonitors) Notes(now time.Time) (notes []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for key, clusters := range m.lost {
-		for _, cluster := range clusters {
+	for key, last := range m.checks {
+		if now.After(last.until) { // as on a replica that no longer writes
+			continue
+		}
+		for _, cluster := range last.lost {
 			notes = append(notes, fmt.Sprintf("view %s, zone %s: no heartbeat from cluster %s, so its addresses are removed from shared names. "+
 				"Check the webhook there. If the cluster is gone for good, or has a new owner ID, run spokedns takeover --from-owner=%s",
 				key.view, key.zone, cluster, shell.Quote(cluster)))
@@ -107,30 +116,34 @@ func (m *HeartbeatMonitors) Record(ctx context.Context, log *slog.Logger, view, 
 				"name", host, "view", view, "zone", zone, "movesAt", since.Add(monitor.Timeout))
 		}
 	}
-	m.checks[key] = zoneCheck{monitor.Presence(), monitor.checkedAt.Add(monitor.Interval()), monitor.awaitingStandby}
 	for _, cluster := range lost {
-		if !slices.Contains(m.lost[key], cluster) {
+		if !slices.Contains(m.checks[key].lost, cluster) {
 			log.WarnContext(ctx, "cluster lost: its addresses are removed from shared names", "cluster", cluster, "view", view, "zone", zone)
 		}
 	}
-	for _, cluster := range m.lost[key] {
-		if _, shares := monitor.lastHeartbeats[cluster]; shares && !slices.Contains(lost, cluster) {
+	for _, cluster := range m.checks[key].lost {
+		if hasWritten := monitor.lastHeartbeats[cluster].seenAt.Equal(monitor.checkedAt); hasWritten {
 			log.InfoContext(ctx, "cluster back: its addresses are in shared names again", "cluster", cluster, "view", view, "zone", zone)
 		}
 	}
-	m.lost[key] = lost
-	if len(lost) == 0 {
-		delete(m.lost, key)
+	m.checks[key] = zoneCheck{
+		zone: monitor.checked, lost: lost, silences: monitor.silences(view),
+		until: monitor.checkedAt.Add(monitor.Interval()), awaitingStandby: monitor.awaitingStandby,
 	}
+	delete(m.restored, key)
 }
 
-// Presence returns the presence of the other clusters that share names in a zone, or nil if the zone is not monitored (in a simulation).
-func (m *HeartbeatMonitors) Presence(view, zone string, now time.Time) map[string]Presence {
+// Judged returns a listing with the presence of the other clusters, as far as the last check still applies to that listing.
+func (m *HeartbeatMonitors) Judged(view string, z *Zone, now time.Time) *Zone {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	last, ok := m.checks[viewZone{view, zone}]
-	if ok && now.After(last.until) {
-		return map[string]Presence{} // the check is outdated, so all clusters are Unknown
+	key := viewZone{view, z.name}
+	last, isMonitored := m.checks[key]
+	switch {
+	case !isMonitored && m.restored[key] == nil: // as in a command
+		return z
+	case now.After(last.until):
+		return z.WithPresence(map[string]Presence{}) // all clusters are Unknown
 	}
-	return last.presence
+	return z.withPresenceOf(last.zone)
 }

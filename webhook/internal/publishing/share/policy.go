@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
@@ -16,7 +17,34 @@ type Policy struct {
 	// Ready returns the state of the pods behind the host, whose records resolvers cache for ttl. It is nil if the rules do not check pods.
 	Ready func(ttl time.Duration) health.State
 
-	failedRecently bool // this cluster has only just lost the ready pods of the host; see HeartbeatMonitor.FailedRecently
+	Use       Use
+	KeptSince time.Time // since when the records lack their object
+	Addresses []string  // the values that the cluster requests for A, AAAA and CNAME
+
+	failedRecently bool // this cluster has only just stopped serving the host; see HeartbeatMonitor.FailedRecently
+}
+
+// Use is why a cluster has addresses for a host. Unless they are Served, they only protect the name, and give way to other clusters.
+type Use int8
+
+// The uses.
+const (
+	Served  Use = iota // an object has them, or nothing shows otherwise
+	Kept               // their object has lost its address or Gateway, or external-dns no longer selects it
+	Blocked            // their object is gone or excluded, and their deletion looks like a mistake
+	Leaving            // their object is gone or excluded, and they wait for their deletion
+)
+
+func (u Use) lacksObject() bool { return u == Blocked || u == Leaving }
+
+// decidesExclusion reports whether withExclusion applies. Records that are only kept may have no rule.
+func (p Policy) decidesExclusion() bool { return p.Share || p.Use != Served }
+
+// isAheadOf reports whether the cluster requests only other addresses than these records have.
+func (p Policy) isAheadOf(records []backend.RRset) bool {
+	isRequested := func(value string) bool { return slices.Contains(p.Addresses, value) }
+	hasRequested := func(r backend.RRset) bool { return slices.ContainsFunc(r.Values, isRequested) }
+	return len(p.Addresses) > 0 && !slices.ContainsFunc(records, hasRequested)
 }
 
 // podState returns the state of the pods behind these records.
@@ -36,11 +64,25 @@ func (p Policy) podState(records []backend.RRset) health.State {
 // withExclusion returns this cluster's records with the Excluded and Priority that follow from its rules, its pods and the other clusters.
 // lost are the clusters without a heartbeat. A cluster is "in use" if it is not excluded from the answer.
 func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) ClusterRecords {
-	wasInUse := !n.recordsOf(own.Cluster).Excluded
-	others := n.without(own.Cluster)
-	isAlone := len(others) == 0
-	isOtherInUse := slices.ContainsFunc(others, func(p ClusterRecords) bool { return !p.Excluded && !slices.Contains(lost, p.Cluster) })
+	othersInUse := n.othersInUse(own.Cluster, lost)
+	isOtherInUse := len(othersInUse) > 0
+	givesWay := policy.Use != Served && (!isOtherInUse || n.canReplace(othersInUse, own))
+	if policy.Use.lacksObject() && (givesWay && isOtherInUse || !n.uses(own.Cluster)) {
+		own.Excluded, own.Priority = true, leavingPriority
+		if policy.Use == Blocked {
+			own.Priority = lastResortPriority
+		}
+		return own
+	}
+	if own.isLeaving() { // the object is back
+		own.Priority = lastResortPriority
+	}
+	if !policy.Share {
+		policy.Priority = own.Priority
+	}
 
+	wasInUse := !n.recordsOf(own.Cluster).Excluded
+	isAlone := len(n.without(own.Cluster)) == 0
 	var isInUse bool
 	switch policy.podState(own.Records) {
 	case health.Up:
@@ -53,8 +95,10 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 		isInUse = isAlone
 	}
 
-	own.Excluded = !isInUse
-	if isInUse || isOtherInUse {
+	// Kept records are also excluded if they are alone, so that a cluster which joins replaces them. A cluster that returns with other
+	// addresses waits for external-dns to write them.
+	own.Excluded = !isInUse || givesWay || !wasInUse && policy.isAheadOf(own.Records)
+	if !own.Excluded || isOtherInUse || isAlone {
 		own.Priority = policy.Priority
 	} else {
 		own.Priority = n.priorityWhileAllFail(own, lost, policy)
@@ -62,9 +106,25 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 	return own
 }
 
+// othersInUse returns the records of the other clusters that are neither excluded nor lost.
+func (n *Name) othersInUse(own string, lost []string) []ClusterRecords {
+	return slices.DeleteFunc(n.without(own), func(c ClusterRecords) bool { return !c.isInUse(lost) })
+}
+
+// canReplace reports whether the answer of other clusters has every kind of record that own has. A, AAAA and CNAME are one kind.
+func (n *Name) canReplace(others []ClusterRecords, own ClusterRecords) bool {
+	answer := computeAnswer(n.Host, others)
+	isMissing := func(r backend.RRset) bool {
+		return !slices.ContainsFunc(answer, func(other backend.RRset) bool {
+			return other.Name == n.Host && retention.TypeGroup(other.Type) == retention.TypeGroup(r.Type)
+		})
+	}
+	return !slices.ContainsFunc(own.withoutOwnership(n.Host), isMissing)
+}
+
 // priorityWhileAllFail returns the priority of this cluster while it and all other clusters are excluded or lost.
 //
-// The answer is then made from the clusters with the lowest priority number. So the cluster whose pods failed last gets the lowest
+// The answer is then made from the clusters with the lowest priority number. So the cluster that failed last gets the lowest
 // of all, and its records stay in the answer. Clusters that fail together share that priority, because the cause may be the same, or the
 // probes may be wrong.
 func (n *Name) priorityWhileAllFail(own ClusterRecords, lost []string, policy Policy) int {

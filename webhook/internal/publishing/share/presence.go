@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -40,7 +41,7 @@ func (m *HeartbeatMonitor) presenceOf(cluster string) Presence {
 	switch {
 	case slices.Contains(m.lost, cluster):
 		return Gone
-	case m.checkedAt.Sub(h.since) > 2*m.Interval():
+	case m.checkedAt.Sub(h.seenAt) > 2*m.Interval():
 		return Late
 	case h.renewed:
 		return Running
@@ -53,6 +54,35 @@ func (z *Zone) WithPresence(presence map[string]Presence) *Zone {
 	known := *z
 	known.presence = presence
 	return &known
+}
+
+// withPresenceOf returns the zone with the presence from an earlier listing. A cluster that has written to the zone since is running.
+func (z *Zone) withPresenceOf(earlier *Zone) *Zone {
+	presence := maps.Clone(earlier.presence)
+	for cluster := range z.clusters() {
+		heartbeat := z.heartbeats.values[cluster]
+		hasNewHeartbeat := heartbeat != "" && heartbeat != earlier.heartbeats.values[cluster]
+		if !earlier.isRunning(cluster) && (hasNewHeartbeat || z.hasNewRecordsOf(cluster, earlier)) {
+			presence[cluster] = Running
+		}
+	}
+	return z.WithPresence(presence)
+}
+
+// hasNewRecordsOf reports whether a cluster has joined a name since an earlier listing, returned to one, or changed the records that it
+// uses. No other cluster does that for it.
+func (z *Zone) hasNewRecordsOf(cluster string, earlier *Zone) bool {
+	for host, n := range z.Names {
+		var before ClusterRecords
+		if name := earlier.lookup(host); name != nil {
+			before = name.recordsOf(cluster)
+		}
+		now := n.recordsOf(cluster)
+		if len(now.Records) > 0 && (len(before.Records) == 0 || !now.Excluded && now.txt != before.txt) {
+			return true
+		}
+	}
+	return false
 }
 
 // isRunning reports whether a cluster counts as running. All do if heartbeats are not monitored.
@@ -76,7 +106,7 @@ var errUndecided = errors.New("the deletion is postponed")
 // remaining decides what happens to the records of the other clusters when this cluster deletes its own records of a name:
 //
 //   - If any of the clusters is running, all keep their records, and the result is clusters.
-//   - If all are gone, the name is deleted completely, and the result is nil.
+//   - If all are gone or leaving, the name is deleted completely, and the result is nil.
 //   - If the heartbeats do not show either yet, the error is errUndecided.
 func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 	var undecided []string
@@ -85,6 +115,7 @@ func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 		// A cluster that is excluded from the answer may lack ready pods, or may be gone. Only its heartbeats show the difference.
 		seemsToRun := presence == Unknown && !c.Excluded
 		switch {
+		case c.isLeaving():
 		case z.isRunning(c.Cluster) || seemsToRun:
 			return clusters, nil
 		case presence != Gone:
@@ -99,16 +130,16 @@ func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 }
 
 // keepingOut adjusts the clusters that remain after another one has left the name, so that no silent cluster (one without recent
-// heartbeats) returns to the answer.
+// heartbeats) and no leaving one returns to the answer.
 //
 // That could only happen if all remaining clusters are excluded, because the answer is then made from those with the lowest Priority.
-// So each silent cluster that is outside the current answer gets a higher Priority number than all others. If only such clusters remain,
+// So each such cluster that is outside the current answer gets a higher Priority number than all others. If only such clusters remain,
 // the result is nil.
 func (n *Name) keepingOut(clusters []ClusterRecords, isSilent func(cluster string) bool) []ClusterRecords {
 	if slices.ContainsFunc(clusters, func(c ClusterRecords) bool { return !c.Excluded }) {
 		return clusters
 	}
-	staysOut := func(c ClusterRecords) bool { return isSilent(c.Cluster) && !n.uses(c.Cluster) }
+	staysOut := func(c ClusterRecords) bool { return (isSilent(c.Cluster) || c.isLeaving()) && !n.uses(c.Cluster) }
 	others := slices.DeleteFunc(slices.Clone(clusters), staysOut)
 	if len(others) == 0 {
 		return nil

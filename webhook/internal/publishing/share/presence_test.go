@@ -168,7 +168,7 @@ func TestACachedListingExcludesNoClusterThatHasReturned(t *testing.T) {
 
 		w.runFor(time.Minute)
 		green.running = false
-		w.runFor(DefaultTimeout)
+		w.runFor(DefaultTimeout - 30*time.Second) // blue's last check is at the end of the timeout, which began a minute before the stop
 		cachedZone := w.zone(blue.registry)
 		if returns {
 			green.maintain()

@@ -26,12 +26,17 @@ const (
 	wildcardLabel   = "*"
 )
 
-// recordsName returns the name of the TXT record with the records of all clusters for a host.
-func recordsName(host string) string {
+// RecordsName returns the name of the TXT record with the records of all clusters for a host.
+func RecordsName(host string) string {
 	if rest, ok := strings.CutPrefix(host, wildcardLabel+"."); ok {
 		return recordsLabel + wildcardSuffix + "." + rest
 	}
 	return recordsLabel + "." + host
+}
+
+// heartbeatsKey returns the key of the TXT record with the heartbeats of all clusters.
+func (z *Zone) heartbeatsKey() backend.Key {
+	return backend.Key{Name: heartbeatsLabel + "." + z.name, Type: "TXT"}
 }
 
 // HostOf returns the host for which a TXT record with this name has the records of all clusters.
@@ -74,7 +79,7 @@ func encodeClusters(host string, clusters []ClusterRecords, decoded ...ClusterRe
 	if len(clusters) == 0 {
 		return nil, nil
 	}
-	txt := &backend.RRset{Key: backend.Key{Name: recordsName(host), Type: "TXT"}}
+	txt := &backend.RRset{Key: backend.Key{Name: RecordsName(host), Type: "TXT"}}
 	for _, cluster := range clusters {
 		unchanged := func(r ClusterRecords) bool {
 			return sameSlice(r.Records, cluster.Records) && r.txt == cluster.txt && r.Priority == cluster.Priority && r.Excluded == cluster.Excluded

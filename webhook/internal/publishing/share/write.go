@@ -62,20 +62,24 @@ func (z *Zone) logSharedUpdates(ctx context.Context, log *slog.Logger, changes [
 
 // otherClustersIn returns the other clusters in the _shared TXT record that a unit writes.
 func (z *Zone) otherClustersIn(unit []backend.Change) (others []string) {
-	for _, c := range unit {
-		host, isSharedTXT := HostOf(c.Key().Name)
-		if c.New == nil || !isSharedTXT || host != hostOfUnit(unit) {
-			continue
-		}
-		alreadyDecoded := z.lookup(host).clusters()
-		clusters, _ := decodeClusters(host, c.New, z.registry, alreadyDecoded) // after an error, the name is just not logged
-		for _, p := range clusters {
-			if p.Cluster != z.registry.Owner() {
-				others = append(others, p.Cluster)
-			}
+	for _, p := range z.clustersIn(unit) {
+		if p.Cluster != z.registry.Owner() {
+			others = append(others, p.Cluster)
 		}
 	}
 	return others
+}
+
+// clustersIn returns the records of the clusters in the _shared TXT record that a unit writes, or nil if there is no valid one.
+func (z *Zone) clustersIn(unit []backend.Change) []ClusterRecords {
+	for _, c := range unit {
+		if host, isSharedTXT := HostOf(c.Key().Name); c.New != nil && isSharedTXT && host == hostOfUnit(unit) {
+			alreadyDecoded := z.lookup(host).clusters()
+			clusters, _ := decodeClusters(host, c.New, z.registry, alreadyDecoded)
+			return clusters
+		}
+	}
+	return nil
 }
 
 // writtenAnswer returns the types and values that a unit writes at its host, such as [A 203.0.113.1 203.0.113.2].

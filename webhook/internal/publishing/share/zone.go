@@ -116,7 +116,7 @@ func (z *Zone) readTXT(txt *backend.RRset, last *Zone, onlyHosts map[string]bool
 		return
 	}
 
-	isOfHeartbeats := txt.Name == heartbeatsLabel+"."+z.name     // _clusters.ZONE
+	isOfHeartbeats := txt.Name == z.heartbeatsKey().Name         // _clusters.ZONE
 	isOfInstallation := !isOfHeartbeats && IsHeartbeat(txt.Name) // _clusters._HASH.DOMAIN
 	if isOfInstallation {
 		isInZone := func(zone string) bool { return backend.InZone(txt.Name, zone) }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -64,7 +65,11 @@ func (w *Writer) noteMade(entries []*Entry, out *Outcome, reasonFor func(*Entry)
 			continue
 		}
 		if !x.IsOwnership {
-			w.History.Note(x.View.Name, x.Unit, x.change(now, reasonFor))
+			change := x.change(now, reasonFor)
+			if out.Origin == fromClusters {
+				change.By = share.Owner
+			}
+			w.History.Note(x.View.Name, x.Unit, change)
 		}
 		made[series{x.View, x.Zone, x.Op()}]++
 	}

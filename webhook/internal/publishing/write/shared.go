@@ -31,6 +31,10 @@ const (
 func (w *Writer) WriteShared(
 	ctx context.Context, at zones.ViewZone, changes []backend.Change, snapshot *zones.Snapshot,
 ) (SharedResult, error) {
+	zone, reasons := w.sharedIn(snapshot, at), map[string]string{}
+	for _, unit := range backend.Units(changes) {
+		reasons[unit[0].Group()] = zone.Reason(unit)
+	}
 	entries := make([]*Entry, len(changes))
 	out := &Outcome{Origin: fromClusters}
 	for i, c := range changes {
@@ -39,7 +43,7 @@ func (w *Writer) WriteShared(
 			View: at.View, Zone: at.Zone, Key: r.Key, Old: c.Old, New: c.New, Unit: c.Group(), Guard: c.Guard,
 			// The TXT records of package share count as ownership records.
 			IsOwnership: r.Name != c.Group() || backend.Reserved(r.Name),
-			Why:         "the answer follows from the records and the health of all clusters",
+			Why:         reasons[c.Group()],
 		}
 	}
 	w.Write(ctx, w.Jobs(entries, out), snapshot, out)
@@ -74,10 +78,10 @@ func withoutConflicts(entries []*Entry, errs []*backend.Error) error {
 	return errors.Join(others...)
 }
 
-// sharedIn returns the shared names in the zone of a job. The result is empty if the zone could not be listed.
-func (w *Writer) sharedIn(snapshot *zones.Snapshot, j *Job) *share.Zone {
-	if content := snapshot.ContentOf(j.View.In(j.Zone)); content != nil && content.Shared != nil {
-		return content.Shared.WithPresence(w.Monitors.Presence(j.View.Name, j.Zone, time.Now()))
+// sharedIn returns the shared names in a zone. The result is empty if the zone could not be listed.
+func (w *Writer) sharedIn(snapshot *zones.Snapshot, at zones.ViewZone) *share.Zone {
+	if content := snapshot.ContentOf(at); content != nil && content.Shared != nil {
+		return w.Monitors.Judged(at.View.Name, content.Shared, time.Now())
 	}
-	return share.ReadZone(j.Zone, nil, w.Registry, nil) // without records, and without a previous result
+	return share.ReadZone(at.Zone, nil, w.Registry, nil) // without records, and without a previous result
 }

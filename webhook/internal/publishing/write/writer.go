@@ -94,7 +94,7 @@ func (w *Writer) Write(ctx context.Context, jobs []*Job, snapshot *zones.Snapsho
 // run makes the changes of several jobs at a time.
 func (w *Writer) run(ctx context.Context, jobs []*Job, snapshot *zones.Snapshot, out *Outcome) {
 	viewOf := func(j *Job) *zones.View { return j.View }
-	zones.InParallel(jobs, viewOf, func(j *Job) { w.runJob(ctx, j, w.sharedIn(snapshot, j), out) })
+	zones.InParallel(jobs, viewOf, func(j *Job) { w.runJob(ctx, j, w.sharedIn(snapshot, j.View.In(j.Zone)), out) })
 }
 
 // runJob makes the changes of one zone in batches. It logs each batch at once, because the webhook can be killed before the last one.

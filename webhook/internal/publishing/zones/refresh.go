@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -34,10 +35,16 @@ func (r Refresh) Add(zoning *Zoning, v *View, key backend.Key) {
 	}
 }
 
-// AddExisting adds the existing records of a host with their ownership records, whether those exist or not.
+// AddExisting adds the existing records of a host with their ownership records, whether those exist or not. For a shared name, it also
+// adds the TXT record from which they follow.
 func (r Refresh) AddExisting(s *Snapshot, registry ownership.Registry, v *View, host string) {
+	isShared := s.SharedAt(v, host) != nil
 	for _, set := range s.RRsets(v, host) {
 		r.addWithOwnership(s, registry, v, set.Key)
+		isShared = isShared || s.OwnerOf(v, set.Key).ID == share.Owner // the cache lacks that TXT record
+	}
+	if isShared {
+		r.Add(s.Zoning, v, backend.Key{Name: share.RecordsName(host), Type: endpoint.RecordTypeTXT})
 	}
 }
 

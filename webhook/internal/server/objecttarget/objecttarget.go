@@ -23,7 +23,7 @@ import (
 type Targets struct {
 	cluster  *rest.Config // nil: objects are not watched
 	log      *slog.Logger
-	onChange func() // called when the addresses of an object have changed
+	onChange func() // called when the addresses of an object have changed, or are lost or back
 
 	mu      sync.Mutex
 	readers map[claim.Ref]*reader

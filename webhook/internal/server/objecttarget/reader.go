@@ -148,6 +148,7 @@ func (r *reader) store(ctx context.Context, o *object) {
 
 	changed := false
 	r.mu.Lock()
+	wasGone := r.current.IsGone
 	switch {
 	case o == nil:
 		r.missing = "does not exist"
@@ -164,6 +165,8 @@ func (r *reader) store(ctx context.Context, o *object) {
 	r.noteReadable(ctx)
 	if changed {
 		r.log.InfoContext(ctx, "the object of a target has new addresses", "object", r.ref.String(), "addresses", values)
+	}
+	if isGone := len(values) == 0; changed || isGone != wasGone {
 		r.onChange()
 	}
 }

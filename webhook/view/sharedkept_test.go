@@ -1,0 +1,223 @@
+package view_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+const atBlue, atGreen, atBoth = "203.0.113.1", "203.0.113.2", atBlue + " " + atGreen
+
+// clusterPair is two active clusters with the default delays, and the same Ingresses for h0.example.org, h1.example.org and so on.
+type clusterPair struct {
+	*testing.T
+	blue, green     *instance
+	inBlue, inGreen []object
+	gateway         policy.ObjectAddresses // of the target "gateway"
+}
+
+func newClusterPair(t *testing.T, names int, ruleInBlue policy.Rule) *clusterPair {
+	all := sharingClusters(t, "blue", "green")
+	p := &clusterPair{T: t, blue: &all[0], green: &all[1], gateway: policy.ObjectAddresses{Values: []string{atBlue}}}
+	for in, rule := range map[*instance]policy.Rule{p.blue: ruleInBlue, p.green: keepRule()} {
+		s := one()
+		rule.Share = &policy.Share{Mode: policy.ShareAll}
+		s.views[0].Rules = []policy.Rule{rule}
+		s.targets = map[string]policy.Target{
+			"firewall": {Static: []string{atBlue}}, "gateway": {Service: &policy.Object{Namespace: "edge", Name: "gateway"}},
+		}
+		s.change = func(c *view.Config) {
+			c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses
+			c.Addresses = func(string) policy.ObjectAddresses { return p.gateway }
+		}
+		in.configure(t, s)
+	}
+	for i := range names {
+		name := fmt.Sprint("h", i)
+		p.inBlue = append(p.inBlue, p.blue.ingress(name, name+".example.org", atBlue))
+		p.inGreen = append(p.inGreen, p.green.ingress(name, name+".example.org", atGreen))
+	}
+	p.blue.setObjects(p.inBlue)
+	p.green.setObjects(p.inGreen)
+	p.expectAfter(time.Minute, atBoth)
+	return p
+}
+
+func keepRule() policy.Rule { return policy.Rule{Action: policy.Keep} }
+
+// expectAfter runs both clusters for some time, and at least once. Then it checks the answer for h0.
+func (p *clusterPair) expectAfter(d time.Duration, want string) {
+	p.Helper()
+	for end := time.Now().Add(d); !time.Now().After(end); time.Sleep(5 * time.Second) {
+		p.blue.runCycle(p.T)
+		p.green.runCycle(p.T)
+	}
+	if got := p.blue.answers(p.T, "h0.example.org"); got != want {
+		p.Fatalf("after %v, the answer is %q, want %q", d, got, want)
+	}
+}
+
+func TestAKeptAddressGivesWayToAnotherCluster(t *testing.T) {
+	loseAddress := func(p *clusterPair) {
+		lost := p.inBlue[0].withoutAddress()
+		lost.claim.WithoutAddress = lost.claim.Hosts
+		p.blue.setObjects([]object{lost})
+	}
+	toGateway := policy.Rule{Action: policy.Rewrite, Target: "gateway"}
+	for name, c := range map[string]struct {
+		rule policy.Rule
+		fail func(*clusterPair)
+		want string
+	}{
+		"the load balancer is lost":   {keepRule(), loseAddress, atGreen},
+		"it is lost behind a target":  {policy.Rule{Action: policy.Rewrite, Target: "firewall"}, loseAddress, atGreen},
+		"the rule needs no address":   {policy.Rule{Action: policy.Rewrite, Target: "firewall", EvenWithoutAddress: true}, loseAddress, atBoth},
+		"the object is deleted":       {keepRule(), func(p *clusterPair) { p.blue.setObjects(nil) }, atGreen},
+		"no Gateway accepts it":       {keepRule(), func(p *clusterPair) { p.blue.setObjects(notAccepted(p.inBlue)) }, atGreen},
+		"the target's object is gone": {toGateway, func(p *clusterPair) { p.gateway.IsGone = true }, atGreen},
+		"that object is unreadable":   {toGateway, func(p *clusterPair) { p.gateway.Problem = "forbidden" }, atBoth},
+		"all objects are unreadable": {keepRule(), func(p *clusterPair) {
+			p.blue.setObjects(nil)
+			p.blue.index.Watch("ingress", kindIsUnread, "forbidden")
+		}, atBoth},
+		"the other cluster has no address to offer": {keepRule(), func(p *clusterPair) {
+			p.green.config.ManagedDNSRecordTypes = []string{"A", "MX"}
+			mail := p.inGreen[0].withAddress("MX", "10 mail.example.org")
+			mail.claim.Targets, mail.claim.Others = nil, map[string][]string{"h0.example.org": {"MX 10 mail.example.org"}}
+			mail.claim.Beside = mail.claim.Hosts
+			p.green.setObjects(withKind("crd", []object{mail}))
+			p.expectAfter(time.Minute, atBlue)
+			loseAddress(p)
+		}, atBlue},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := newClusterPair(t, 1, c.rule)
+				c.fail(p)
+				p.expectAfter(0, c.want)
+				p.expectAfter(time.Minute, c.want)
+
+				p.gateway.IsGone = false
+				p.blue.setObjects(p.inBlue)
+				p.green.setObjects(p.inGreen)
+				p.expectAfter(0, atBoth)
+			})
+		})
+	}
+}
+
+func TestAClusterOnlyReturnsWithItsNewAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newClusterPair(t, 1, keepRule())
+		p.blue.setObjects([]object{p.inBlue[0].withoutAddress()})
+		p.expectAfter(0, atGreen)
+		p.blue.setObjects([]object{p.inBlue[0].withAddress("A", "203.0.113.3")})
+		p.blue.beforeCall = func() { // also between Adjust and Apply
+			err := p.blue.webhook.UpdateSharedNames(t.Context())
+			if got := p.blue.answers(t, "h0.example.org"); err != nil || strings.Contains(got, atBlue) {
+				t.Errorf("the answer is %q (error: %v), want no former address", got, err)
+			}
+		}
+		p.expectAfter(0, atGreen+" 203.0.113.3")
+	})
+}
+
+func TestAnOutageOfAllLoadBalancersKeepsTheLastAnswer(t *testing.T) {
+	for between, want := range map[time.Duration]string{0: atBoth, time.Minute: atGreen} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newClusterPair(t, 1, keepRule())
+			p.blue.setObjects([]object{p.inBlue[0].withoutAddress()})
+			p.expectAfter(between, atGreen)
+			p.green.setObjects([]object{p.inGreen[0].withoutAddress()})
+			p.expectAfter(keepAddresses-5*time.Minute, want)
+			p.expectAfter(10*time.Minute, "")
+		})
+	}
+}
+
+func TestAMassDeletionInOneClusterNeedsNoConfirmation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newClusterPair(t, 24, keepRule())
+		p.blue.setObjects(nil)
+		p.expectAfter(0, atGreen)
+		p.expectAfter(6*time.Minute, atGreen)
+		if blocked := p.blue.webhook.Provider().BlockedDeletions(); len(blocked) > 0 {
+			t.Errorf("deletions are still blocked: %v", blocked)
+		}
+		p.green.setObjects(p.inGreen[1:])
+		p.expectAfter(time.Minute, "")
+	})
+}
+
+func TestAMassDeletionInAllClustersCostsNoName(t *testing.T) {
+	const names = 24
+	for name, deleteAll := range map[string]func(*clusterPair){
+		"each cluster begins with another half": func(p *clusterPair) {
+			p.blue.setObjects(p.inBlue[names/2:])
+			p.green.setObjects(p.inGreen[:names/2])
+			p.expectAfter(15*time.Second, atGreen)
+			p.blue.setObjects(nil)
+			p.green.setObjects(nil)
+			p.expectAfter(10*time.Minute, atGreen)
+		},
+		"the second one follows much later": func(p *clusterPair) {
+			p.blue.setObjects(nil)
+			p.expectAfter(10*time.Minute, atGreen)
+			p.green.setObjects(nil)
+			p.expectAfter(10*time.Minute, atGreen)
+		},
+		"only the first one exceeds its limit": func(p *clusterPair) {
+			others := ingressesIn("a", 2*names)
+			p.green.setObjects(slices.Concat(p.inGreen, others))
+			p.blue.setObjects(nil)
+			p.expectAfter(3*time.Minute, atGreen)
+			p.green.setObjects(others)
+			p.expectAfter(10*time.Minute, atBlue)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := newClusterPair(t, names, keepRule())
+				deleteAll(p)
+				for _, o := range p.inBlue {
+					if host := o.claim.Hosts[0]; p.blue.answers(t, host) == "" {
+						t.Errorf("%s has no answer", host)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestAFailoverIsExplainedByItsCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newClusterPair(t, 1, keepRule())
+		for range 12 { // six minutes without blue
+			time.Sleep(30 * time.Second)
+			p.green.runCycle(t)
+		}
+		if n := p.green.rig.Explain("h0.example.org")[0]; n.History[0].Why != "cluster blue has no heartbeat" || len(n.Hints) > 0 {
+			t.Errorf("the last change is %+v, with the hints %q", n.History[0], n.Hints)
+		}
+	})
+}
+
+func TestASecondClusterIsToldHowToShareAName(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := sharingClusters(t, "blue", "green")
+		for i, address := range []string{atBlue, atGreen} {
+			all[i].disableSharing(t)
+			all[i].requestWWWAt(address)
+			all[i].synchronizeFor(t, time.Minute, 10*time.Second)
+		}
+		if why := all[1].rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "in both clusters, set share: true") {
+			t.Errorf("the second cluster reports %q", why)
+		}
+	})
+}
