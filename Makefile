@@ -302,7 +302,8 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## C
 	@exec bin/chaos -minutes=$(MINUTES) $(if $(SEED),-seed=$(SEED)) $(if $(KEEP_GOING),-keep-going)
 
 HISTORIES ?= 10000
-SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomIntendedChangesArrive
+SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties TestRandomFailoversKeepAllProperties \
+               TestRandomIntendedChangesArrive
 .PHONY: simulate
 simulate: ## Run HISTORIES random histories of each kind, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)

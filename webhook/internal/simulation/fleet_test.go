@@ -46,6 +46,7 @@ func simulateFleet(t *testing.T, h *fleetHistory, log *slog.Logger) (found []vio
 		}
 
 		f.started = time.Now()
+		stopClients := f.startClients(ctx)
 		for _, s := range f.spokes {
 			s.enter(ctx, s.initialState())
 			f.wait(time.Second)
@@ -56,6 +57,7 @@ func simulateFleet(t *testing.T, h *fleetHistory, log *slog.Logger) (found []vio
 		}
 
 		f.checkConvergence(ctx)
+		stopClients()
 		for _, s := range f.spokes {
 			s.stop()
 		}
@@ -91,6 +93,9 @@ func (f *fleet) networkOf(w writer) *network {
 	return f.zones.withSameZones(func(server int, _, zone records) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
+		if w.takesFrom != "" {
+			w.tookOverAt = time.Now()
+		}
 		for _, host := range f.hosts {
 			at := name{server, host}
 			before, after := f.stored[at], f.readAndCheck(at, zone)

@@ -11,13 +11,14 @@ import (
 // convergenceTime is longer than the delays that can follow each other: of a new zone, a deletion, and missing heartbeats.
 const convergenceTime = 5 * time.Minute
 
-// checkConvergence ends all outages, and waits until each name has its final records and keeps them. Stopped clusters stay
+// checkConvergence ends all outages and blocks, and waits until each name has its final records and keeps them. Stopped clusters stay
 // stopped. Caches expire early, so that a history need not wait for them.
 func (f *fleet) checkConvergence(ctx context.Context) {
 	for _, s := range f.spokes {
 		f.deleteFormerHeartbeats(s)
-		if !s.state().works() {
-			s.enter(ctx, s.state().after(fleetStep{Reconnect: true}))
+		if state := s.state(); !state.works() || state.loadBalancer == loadBalancerLost || f.Settings.LowLimit {
+			state.unlimited = f.Settings.LowLimit
+			s.enter(ctx, state.after(fleetStep{Reconnect: true, LoadBalancer: loadBalancerBack}))
 		}
 	}
 	start := time.Now()

@@ -132,6 +132,17 @@ func ownerHistories() map[string]*fleetHistory {
 			},
 			Steps: []fleetStep{{In: blue, Share: shareEnabled}},
 		},
+		"the cache lacks the TXT record of a shared name that is taken over": {
+			Spokes: []spokeSettings{
+				{Name: blue, Latency: 900 * time.Millisecond, Share: shareEnabled, Apps: []app{{Host: www}}},
+				{Name: red, Latency: 900 * time.Millisecond, Cached: true, Apps: []app{{Host: www}}},
+			},
+			Steps: []fleetStep{
+				{In: blue, Stop: true, Wait: untilLost},
+				{In: red, TakeOver: &takeOver{From: blue}},
+				{In: blue, Start: true, Wait: untilLost},
+			},
+		},
 		"the cache lacks a CNAME that was just taken over": {
 			Spokes: []spokeSettings{
 				{Name: blue, Share: shareAsSecond, Apps: []app{{Host: www, Address: "CNAME"}}},
@@ -169,11 +180,31 @@ func ownerHistories() map[string]*fleetHistory {
 	}
 }
 
+// failoverHistories returns regression cases in which the answer had a dead address, or lacked a working one.
+func failoverHistories() map[string]*fleetHistory {
+	primary, standby := withWWW(blue, shareAsFirst), withWWW(green, shareAsSecond)
+	primary.Elected, standby.Elected, standby.Cached = true, true, true
+	withSteps := func(steps ...fleetStep) *fleetHistory {
+		return &fleetHistory{Spokes: []spokeSettings{primary, standby}, Steps: append([]fleetStep{{In: blue, Wait: time.Minute}}, steps...)}
+	}
+	evictStandby := fleetStep{In: green, Stop: true, Start: true, Wait: 20 * time.Second}
+	return map[string]*fleetHistory{
+		"the primary loses its load balancer": withSteps(fleetStep{In: blue, LoadBalancer: loadBalancerLost, Wait: time.Minute}),
+		"the primary loses its API server, and its pod restarts": withSteps(
+			fleetStep{In: blue, LoseAPI: true, Wait: untilLost}, fleetStep{In: blue, Stop: true, Start: true, Wait: untilLost}),
+		"the standby's pod is evicted while the primary's timeout runs": withSteps(
+			fleetStep{In: blue, Stop: true, Wait: 15 * time.Second}, evictStandby, evictStandby, evictStandby, evictStandby),
+		"the standby drops the name when the primary has just returned": withSteps(
+			fleetStep{In: blue, Stop: true, Wait: untilLost}, fleetStep{In: green, Delete: www},
+			fleetStep{In: blue, Start: true, Wait: time.Minute}),
+	}
+}
+
 // In no history may a cluster change the name of another one, a name return without its object, or a requested name disappear.
 // fleetproperties_test.go describes these properties.
 func TestRegressionFleetsKeepAllProperties(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	for _, all := range []map[string]*fleetHistory{returningHistories(), ownerHistories()} {
+	for _, all := range []map[string]*fleetHistory{returningHistories(), ownerHistories(), failoverHistories()} {
 		for name, h := range all {
 			t.Run(name, func(t *testing.T) {
 				for _, f := range simulateFleet(t, h, slog.New(slog.DiscardHandler)) {

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ type fleetSettings struct {
 	Encrypted bool // ownership records are encrypted
 	ToHub     bool // the public view rewrites names to the hub
 	Labelled  bool // external-dns requests the records below /labels
+	LowLimit  bool // the limit already blocks two deletions
 	TXTPrefix string
 }
 
@@ -31,6 +33,8 @@ type spokeSettings struct {
 	Name             string `shrink:"never"`
 	Namespace        string // the namespace of its objects; the default is "a"
 	Cached           bool   // its backends list the zones from a cache
+	StateLease       bool
+	Elected          bool // its webhook only leads while it renews the Lease, like one of two replicas
 	Latency, MaxWait time.Duration
 	Stopped          bool
 	Share            sharing // the setting share of its rules
@@ -55,20 +59,31 @@ const (
 
 // fleetStep is an event in one cluster, and the time until the next one. Its parts happen in the order of the fields.
 type fleetStep struct {
-	In         string `shrink:"never"`
-	Stop       bool
-	Rebuild    bool // it stops, and is replaced by a cluster with the same owner ID and objects
-	Delete     string
-	Put        *app
-	Share      sharing // its rules are reloaded with this setting
-	Disconnect []int   // it cannot reach these DNS servers
-	Pause      bool    // its external-dns stops, while its webhook continues
-	Reconnect  bool    // ends Disconnect and Pause
-	Start      bool
-	TakeOver   *takeOver
-	Copy       bool // a cluster with the same owner ID and some of its objects runs for a while
-	Wait       time.Duration
+	In           string `shrink:"never"`
+	Stop         bool
+	Rebuild      bool // it stops, and is replaced by a cluster with the same owner ID and objects
+	DeleteAll    bool
+	Delete       string
+	Put          *app
+	LoadBalancer loadBalancerState
+	Share        sharing // its rules are reloaded with this setting
+	Disconnect   []int   // it cannot reach these DNS servers
+	Pause        bool    // its external-dns stops, while its webhook continues
+	LoseAPI      bool    // its API server is unreachable
+	Reconnect    bool    // ends Disconnect, Pause and LoseAPI
+	Start        bool
+	TakeOver     *takeOver
+	Copy         bool // a cluster with the same owner ID and some of its objects runs for a while
+	Wait         time.Duration
 }
+
+// loadBalancerState is whether the Ingresses of a cluster have their addresses. In a step, "" changes nothing.
+type loadBalancerState string
+
+const (
+	loadBalancerLost loadBalancerState = "lost"
+	loadBalancerBack loadBalancerState = "back"
+)
 
 // takeOver is a run of the command takeover.
 type takeOver struct {
@@ -79,12 +94,15 @@ type takeOver struct {
 
 // spokeState is the state of a cluster between two steps. It is immutable.
 type spokeState struct {
-	since       time.Time
-	stopped     bool
-	paused      bool
-	unreachable []int // the numbers of the DNS servers that it cannot reach
-	share       sharing
-	apps        []app
+	since        time.Time
+	stopped      bool
+	paused       bool
+	lacksAPI     bool
+	loadBalancer loadBalancerState
+	unlimited    bool  // the limit on deletions is off
+	unreachable  []int // the numbers of the DNS servers that it cannot reach
+	share        sharing
+	apps         []app
 }
 
 func (s spokeSettings) initialState() spokeState {
@@ -102,10 +120,12 @@ func (s spokeState) after(step fleetStep) spokeState {
 	} else if step.Reconnect {
 		s.paused = false
 	}
+	s.lacksAPI = step.LoseAPI || s.lacksAPI && !step.Reconnect
+	s.loadBalancer = cmp.Or(step.LoadBalancer, s.loadBalancer)
 
 	s.apps = slices.DeleteFunc(slices.Clone(s.apps), func(a app) bool {
 		isReplaced := step.Put != nil && a.Host == step.Put.Host
-		return a.Host == step.Delete || isReplaced
+		return step.DeleteAll || a.Host == step.Delete || isReplaced
 	})
 	if step.Put != nil {
 		s.apps = append(s.apps, *step.Put)
@@ -122,7 +142,9 @@ func (s spokeState) after(step fleetStep) spokeState {
 // isSilent reports whether the cluster cannot write all its heartbeats.
 func (s spokeState) isSilent() bool { return s.stopped || len(s.unreachable) > 0 }
 
-func (s spokeState) works() bool { return !s.isSilent() && !s.paused }
+func (s spokeState) isWithoutAPI() bool { return s.lacksAPI }
+
+func (s spokeState) works() bool { return !s.isSilent() && !s.paused && !s.lacksAPI }
 
 // valid reports whether a history that was shrunk can still run.
 func (h *fleetHistory) valid() bool {

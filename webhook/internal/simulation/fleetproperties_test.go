@@ -34,7 +34,7 @@ func (f *fleet) checkChange(c nameChange) {
 		if !c.respects(s) {
 			report(othersUnchanged, "has other records of "+s.Name)
 		}
-		if c.returnsTo(s) {
+		if c.returnsTo(s) && !c.leavesToBlocked(s) {
 			report(neverReturns, "has returned to "+s.Name)
 		}
 		if c.interrupts(s) {
@@ -122,6 +122,12 @@ func (c nameChange) returnsTo(s *spoke) bool {
 		return false
 	}
 	return !s.ever(c.statesTakenAsCurrent(s), c.at, request.exists)
+}
+
+// leavesToBlocked reports whether the writer leaves the name, and the limit of a cluster keeps it. docs/design/clusters.md has that rule.
+func (c nameChange) leavesToBlocked(s *spoke) bool {
+	const blockedPriority = 1_000_000_000
+	return s.common.LowLimit && !c.after.has(c.by.Name) && c.before.parts[s.Name].Priority == blockedPriority
 }
 
 // statesTakenAsCurrent returns the states of a cluster on which the writer may base its change.

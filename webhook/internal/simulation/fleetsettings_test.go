@@ -25,7 +25,7 @@ const (
 func (c fleetSettings) historyOf(s spokeSettings) *history {
 	in := installation{
 		Sources: []string{"ingress"}, Owner: s.Name, TXTPrefix: c.TXTPrefix, WildcardReplacement: "any",
-		Labelled: c.Labelled, Latency: s.Latency, MaxWait: s.MaxWait,
+		Labelled: c.Labelled, Latency: s.Latency, MaxWait: s.MaxWait, StateLease: s.StateLease, TwoReplicas: s.Elected,
 	}
 	if c.Encrypted {
 		in.EncryptionKey = strings.Repeat("k", 32) // the length of an AES-256 key
@@ -46,7 +46,11 @@ func (s sharing) inRule() *policy.Share {
 }
 
 func (s *spoke) configuration() *config.File {
-	return s.common.fileOf(s.spokeSettings, s.state().share)
+	f := s.common.fileOf(s.spokeSettings, s.state().share)
+	if s.state().unlimited {
+		f.Rails.MaxDeleteShare = 1
+	}
+	return f
 }
 
 // fileOf returns the configuration of a cluster's webhook.
@@ -69,6 +73,9 @@ func (c fleetSettings) fileOf(s spokeSettings, share sharing) *config.File {
 	})
 	f.Views[internalServer].Zones = []string{parentZone}
 	f.Rails.LeaveOutAfter = leaveOutAfter
+	if c.LowLimit {
+		f.Rails.MaxDeleteMin = 1
+	}
 	f.Heartbeat = c.Heartbeat
 	return f
 }
@@ -91,9 +98,15 @@ func (s *spoke) addressesOf(a app) []string {
 // world returns the objects of the cluster.
 func (s *spoke) world() (w world) {
 	w.identity = s.identity
+	if s.state().lacksAPI {
+		w.faults = map[fault]bool{{Kind: apiDown}: true}
+	}
 	for _, a := range s.state().apps {
 		objectName := strings.NewReplacer("*", "any", "_", "").Replace(a.Host)
 		o := ingress(objectName, a.Host, s.addressesOf(a)...)
+		if s.state().loadBalancer == loadBalancerLost {
+			o.Addresses = nil
+		}
 		o.Namespace = cmp.Or(s.Namespace, "a")
 		o.Class = cmp.Or(a.Class, "internal")
 		if a.Share != "" {

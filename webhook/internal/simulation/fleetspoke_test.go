@@ -21,6 +21,7 @@ type spoke struct {
 	// releasedAt is when it last deleted its records of a host. The views of one synchronization are written in any order.
 	releasedAt      map[string]time.Time
 	startedAt       time.Time // of the webhook
+	tookOverAt      time.Time // when the command takeover has last written in its name
 	heartbeats      [fleetServers]heartbeats
 	network         *network
 	caches          [fleetServers]*cachedServer
@@ -54,7 +55,7 @@ func (s *spoke) enter(ctx context.Context, next spokeState) {
 	s.statesMu.Unlock()
 
 	s.setUnreachable(next.unreachable)
-	if s.webhook == nil || !slices.Equal(last.apps, next.apps) {
+	if s.webhook == nil || !slices.Equal(last.apps, next.apps) || last.loadBalancer != next.loadBalancer || last.lacksAPI != next.lacksAPI {
 		s.setWorld(s.world())
 	}
 
@@ -63,7 +64,7 @@ func (s *spoke) enter(ctx context.Context, next spokeState) {
 	case s.webhook == nil:
 		s.startedAt = time.Now()
 		s.webhook = s.startWebhook(ctx, s.network, s.configuration(), s.log)
-	case next.share != last.share:
+	case next.share != last.share || next.unlimited != last.unlimited:
 		mustSucceed(s.webhook.Use(ctx, s.configuration(), reuseBackends))
 	}
 

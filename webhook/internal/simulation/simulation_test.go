@@ -36,6 +36,11 @@ func TestRandomFleetsKeepAllProperties(t *testing.T) {
 	runSeeds(t, defaultFleets, generateFleet, simulateFleet)
 }
 
+func TestRandomFailoversKeepAllProperties(t *testing.T) {
+	const defaultFailovers = defaultHistories / 20
+	runSeeds(t, defaultFailovers, generateFailovers, simulateFleet)
+}
+
 func TestRandomIntendedChangesArrive(t *testing.T) {
 	const defaultIntents = defaultHistories / 8
 	runSeeds(t, defaultIntents, generateIntents, simulateIntents)
