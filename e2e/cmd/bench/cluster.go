@@ -136,6 +136,9 @@ func (c *cluster) createIngress(ctx context.Context, k int) error {
 // setAddress writes the status as an ingress controller does.
 func (c *cluster) setAddress(ctx context.Context, k int, address string) error {
 	patch := fmt.Sprintf(`{"status":{"loadBalancer":{"ingress":[{"ip":%q}]}}}`, address)
+	if address == "" {
+		patch = `{"status":{"loadBalancer":{"ingress":[]}}}`
+	}
 	c.mu.Lock()
 	c.addresses[k] = address
 	c.mu.Unlock()
@@ -182,7 +185,7 @@ func (c *cluster) latency(
 			return nil, err
 		}
 		address := fmt.Sprintf("10.255.%d.%d", rand.IntN(256), rand.IntN(256))
-		if err := sleep.For(ctx, maxPause*time.Duration(2*i+1)/time.Duration(2*times)); err != nil {
+		if err := sleep.For(ctx, spreadPause(i, times, maxPause)); err != nil {
 			return nil, err
 		}
 		change := func() error { return c.setAddress(ctx, k, address) }
@@ -192,6 +195,11 @@ func (c *cluster) latency(
 		}
 	}
 	return all, nil
+}
+
+// spreadPause returns pause i of n, which are evenly spread up to longest.
+func spreadPause(i, n int, longest time.Duration) time.Duration {
+	return longest * time.Duration(2*i+1) / time.Duration(2*n)
 }
 
 // awaitAddress waits until the server answers the name with only this address.

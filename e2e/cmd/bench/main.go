@@ -62,6 +62,7 @@ func subjects() []subject {
 		{"failover", (*bench).failover},
 		{"traefik", (*bench).traefik},
 		{"readiness", (*bench).readiness},
+		{"standby", (*bench).standby},
 		{"process", (*bench).process},
 		{"hub", (*bench).hub},
 		{"list", (*bench).list},

@@ -27,8 +27,8 @@ const (
 	bothClusters     = 2
 )
 
-func readyConfig(nameServer string) string {
-	rule := fmt.Sprintf("{action: keep, share: true, ready: true, ttl: %s}", readyTTL)
+func sharingConfig(nameServer, ruleSettings string) string {
+	rule := fmt.Sprintf("{action: keep, %s, ttl: %s}", ruleSettings, readyTTL)
 	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), nameServer), rule) + "externalDNS: {txtOwnerID: e2e}\n"
 }
 
@@ -47,7 +47,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := publishElsewhere(ctx, c, nameServer); err != nil {
+	if err := publishElsewhere(ctx, c, nameServer, &policy.Share{Mode: policy.ShareAll}); err != nil {
 		return nil, err
 	}
 	if err := c.setReady(ctx, true); err != nil {
@@ -55,7 +55,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	}
 
 	p, err := b.startPod(ctx, c,
-		stack.WebhookConfig{ConfigYAML: readyConfig(nameServer)},
+		stack.WebhookConfig{ConfigYAML: sharingConfig(nameServer, "share: true, ready: true")},
 		stack.ExternalDNSConfig{Sources: []string{"ingress"}, Interval: time.Hour, NoPrefix: true})
 	if err != nil {
 		return nil, err
@@ -112,9 +112,9 @@ func (c *cluster) toggleReadiness(ctx context.Context, nameServer string, repeat
 }
 
 // publishElsewhere publishes the hosts from another cluster, too.
-func publishElsewhere(ctx context.Context, c *cluster, nameServer string) error {
+func publishElsewhere(ctx context.Context, c *cluster, nameServer string, share *policy.Share) error {
 	const clusterNumber = 1
-	other, err := newPublisher(nameServer, appsZone, clusterNumber, &policy.Share{Mode: policy.ShareAll})
+	other, err := newPublisher(nameServer, appsZone, clusterNumber, share)
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"time"
 
 	"github.com/spokedns/spokedns/e2e/release/dist"
@@ -107,12 +105,5 @@ func (b *bench) buildLastRelease(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := dist.Checkout(ctx, stack.Root(), dist.Last, dir); err != nil {
-		return "", err
-	}
-	program := filepath.Join(dir, "spokedns")
-	build := exec.CommandContext(ctx, "go", "build", "-C", dir, "-ldflags=-s -w", "-o", program, "./webhook")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	_, err = runProgram(build, 0)
-	return program, err
+	return dist.LastWebhook(ctx, stack.Root(), dir)
 }

@@ -68,6 +68,20 @@ func Checkout(ctx context.Context, root, commit, dir string) error {
 	return os.Remove(archive)
 }
 
+// LastWebhook builds the webhook of the last release in an empty directory, and returns its path.
+func LastWebhook(ctx context.Context, root, dir string) (string, error) {
+	if err := Checkout(ctx, root, Last, dir); err != nil {
+		return "", err
+	}
+	program := filepath.Join(dir, "spokedns")
+	build := exec.CommandContext(ctx, "go", "build", "-C", dir, "-ldflags=-s -w", "-o", program, "./webhook")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build the last release: %w: %s", err, out)
+	}
+	return program, nil
+}
+
 // ensureCommit fetches a commit if the clone does not have it.
 func ensureCommit(ctx context.Context, root, commit string) error {
 	if _, err := images.Git(ctx, root, "cat-file", "-e", commit+"^{commit}"); err == nil {
