@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,7 +62,12 @@ func TestThreeClustersShareAName(t *testing.T) {
 // matches on the namespace, because one API server simulates all clusters.
 func (s *site) startSharing(owner, ruleSettings, server, suffix string) {
 	s.Helper()
-	config := setup{
+	s.startWebhook(stack.WebhookConfig{Name: "webhook" + suffix, ConfigYAML: s.sharing(owner, ruleSettings, server).yaml(s)})
+	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns" + suffix, Owner: owner})
+}
+
+func (s *site) sharing(owner, ruleSettings, server string) setup {
+	return setup{
 		views: []view{{
 			name: "public", backend: strings.Replace(s.bind(), s.shared.bind.Addr, server, 1),
 			rules: "- {match: {namespaces: [" + s.ns + "]}, action: keep, ttl: 2s, " + ruleSettings + "}\n- {action: drop}",
@@ -69,8 +75,50 @@ func (s *site) startSharing(owner, ruleSettings, server, suffix string) {
 		options: "rails: {leaveOutAfter: 1m}\n" +
 			"externalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n",
 	}
-	s.startWebhook(stack.WebhookConfig{Name: "webhook" + suffix, ConfigYAML: config.yaml(s)})
-	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns" + suffix, Owner: owner})
+}
+
+// Both replicas of the primary cluster lose their API server for longer than leaveOutAfter. The application keeps running, so the standby
+// only gets the name when the application is deleted. That needs no confirmation, although it has more names than the limit allows.
+func TestStandbyGetsADeletedApplicationButNotOneWithoutAPIServer(t *testing.T) {
+	t.Parallel()
+	const ofPrimary, ofStandby = "203.0.113.1", "203.0.113.2"
+	primary, standby := newFaultySite(t), newFaultySite(t)
+	primary.ownCluster()
+	standby.zone = primary.zone
+	dns := bind(primary)
+	shop := func(address string) ingress {
+		in := ingress{name: "shop", class: "nginx", at: []string{address}}
+		for i := range 24 {
+			in.hosts = append(in.hosts, fmt.Sprint("h", i))
+		}
+		return in
+	}
+	primary.allow("spokedns-webhook", "\n  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create, get, update]}")
+	primary.apply(shop(ofPrimary))
+	c := primary.sharing("e2e", "share: {mode: first, priority: 10}", dns.addr)
+	replicas := []*pod{primary.startPod("a", c), primary.startPod("b", c)}
+	dns.answers("h0", "A", ofPrimary)
+	standby.apply(shop(ofStandby))
+	standby.startSharing("standby", "share: {mode: first, priority: 20}", dns.addr, firstStart)
+	standby.settle()
+
+	answersSoFar := dns.recordAnswers("h0")
+	for _, p := range replicas {
+		p.stallAPI()
+	}
+	time.Sleep(100 * time.Second)
+	if got := answersSoFar(); !slices.Equal(got, []string{ofPrimary}) {
+		t.Errorf("without the API server, the name was answered with %q", got)
+	}
+	for _, p := range replicas {
+		p.api.stalled.Store(false)
+	}
+
+	primary.remove(shop(ofPrimary))
+	dns.answers("h0", "A", ofStandby)
+	dns.answers("h23", "A", ofStandby)
+	primary.apply(shop(ofPrimary))
+	dns.answers("h0", "A", ofPrimary)
 }
 
 // One cluster has had no ready pods for a while, and those of the other one restart: the address that worked last stays. The first cluster
