@@ -28,6 +28,9 @@ func (hv *hostInView) decision(decided *verdict) Decision {
 	if decided.action == Rewrite {
 		out.Site = decided.winner.answer.dynamicTarget() // the target's name, if its addresses can change at any time
 		out.HasLostAddress = hv.rewritesLostAddress(decided)
+		if out.HasLostAddress && out.Share != nil {
+			decided.addHealthNote("the load balancer has no address now, so the records are used only if no other cluster serves the name")
+		}
 		if !isHeld {
 			out.Target = decided.winner.answer.name
 		}

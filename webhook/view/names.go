@@ -229,6 +229,9 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 		n.addSharedParts(k.snapshot.SharedAt(v, host))
 	}
 
+	if n.OwnPart().Away && n.Why != "" {
+		n.Why = "another cluster answers for the name. In this cluster, " + n.Why
+	}
 	isShared := len(n.Parts) > 0
 	if n.State == Published && owner.State == zones.Other && !isShared {
 		n.addTakeoverAdvice()
@@ -239,6 +242,14 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	}
 	slices.SortFunc(n.Records, Record.Compare)
 	return n
+}
+
+// OwnPart returns this cluster's records of a shared name, or the zero Part.
+func (n *Name) OwnPart() Part {
+	if i := slices.IndexFunc(n.Parts, func(p Part) bool { return p.Cluster == n.Owner }); i >= 0 {
+		return n.Parts[i]
+	}
+	return Part{}
 }
 
 func (n *Name) setDecision(d decision) {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 func TestTheCommandWaitsUntilThePodHasALeader(t *testing.T) {
@@ -24,5 +26,21 @@ exit 1`
 	err := Run(t.Context(), "v1", []string{"--pod=a", "--kubeconfig=" + filepath.Join(dir, "none")}, nil, &out, io.Discard)
 	if err != nil || out.String() != "No name needs a confirmation.\n" {
 		t.Errorf("got %q and %v", &out, err)
+	}
+}
+
+func TestOnlyTheOwnRecordsOfASharedNameAreListed(t *testing.T) {
+	ofBlue := []view.Record{{Type: "A", Values: []string{"203.0.113.1"}}}
+	ofGreen := []view.Record{{Type: "A", Values: []string{"203.0.113.2"}}}
+	var l listing
+	l.Names = []view.Name{{
+		Host: "www.example.org", DeletionBlocked: true, Owner: "blue", Records: ofGreen,
+		Parts: []view.Part{{Cluster: "blue", Away: true, Records: ofBlue}, {Cluster: "green", Records: ofGreen}},
+	}}
+	var out strings.Builder
+	l.print(&out)
+	got := out.String()
+	if !strings.Contains(got, "203.0.113.1") || strings.Contains(got, "203.0.113.2") || strings.Contains(got, "deleted") {
+		t.Errorf("the command prints:\n%s", got)
 	}
 }

@@ -132,11 +132,14 @@ func (l listing) keys() (keys []confirmation.Name) {
 
 // print writes one table for each effect that a confirmation can have.
 func (l listing) print(w io.Writer) {
-	var ofOtherCluster, deleted, changed, published []view.Name
+	var ofOtherCluster, deleted, shared, changed, published []view.Name
 	for _, n := range l.Names {
 		switch {
 		case n.Situation == view.Taken:
 			ofOtherCluster = append(ofOtherCluster, n)
+		case n.DeletionBlocked && len(n.Parts) > 1:
+			n.Records = n.OwnPart().Records
+			shared = append(shared, n)
 		case n.DeletionBlocked:
 			deleted = append(deleted, n)
 		case len(n.Records) > 0:
@@ -146,6 +149,7 @@ func (l listing) print(w io.Writer) {
 		}
 	}
 	printTable(w, "These names will be deleted:", deleted)
+	printTable(w, "These shared names will lose this cluster's records. Each stays while another cluster serves or protects it:", shared)
 	printTable(w, "These names will be deleted, although ANOTHER CLUSTER with the same owner ID may still use them:", ofOtherCluster)
 	printTable(w, "These names will follow the edited configuration, which can delete or change them:", changed)
 	printTable(w, "These names have no record now, and the edited configuration can PUBLISH them:", published)
