@@ -141,6 +141,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 		a.synchronization.Invalidate() // the next synchronization has work: it may have to migrate records to a new owner ID
 	}
 	notices = append(notices, kept.notices...)
+	call.policies.explainFailovers(notices)
 	a.obstacles.set(&adjustObstacles{
 		snapshot: snapshot, notices: notices, decisions: call.special,
 		occupied: call.others.occupiedRecords(), besideOtherCluster: kept.besideOtherCluster,

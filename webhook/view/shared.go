@@ -70,7 +70,7 @@ func (s *sharePlanner) addSharePolicies(policies policiesByView, decisions []pol
 			sharePolicy.Priority = d.Share.Priority
 			sharePolicy.Ready = s.readinessOf(d.Behind, d.Host)
 			if d.HasLostAddress {
-				sharePolicy.Use = share.Kept
+				sharePolicy.Use = share.Incomplete
 			}
 		}
 		policies[v.Name][d.Host] = sharePolicy
@@ -115,20 +115,31 @@ func (policies policiesByView) haveOtherUses(before policiesByView) bool {
 	return false
 }
 
+// explainFailovers adds to the notices about held names that another cluster may serve them.
+func (policies policiesByView) explainFailovers(notices []Notice) {
+	for i := range notices {
+		if n := &notices[i]; n.State == Held && policies[n.View][n.Host].Use != share.Served {
+			n.Why += ". The name is shared, so clients only get these records if no other cluster serves it"
+		}
+	}
+}
+
 // useOf returns what the verdict about an unrequested record says about the addresses of its name. A record that is kept for lack of
 // information, or for another publisher, may still be served.
 func useOf(v *deletion.Verdict) share.Use {
 	isAddress := v.Type == retention.TypeGroup(endpoint.RecordTypeA)
 	isDeletedNow := v.Action == deletion.Delete && !v.IsIgnored
-	lacksObject := v.Cause == retention.NoObjectLeft || v.Cause == retention.DefinitionMissing || v.Cause == retention.ExcludedByRule
+	lacksObject := v.Cause == retention.NoObjectLeft || v.Cause == retention.DefinitionMissing
 	switch {
 	case !isAddress || isDeletedNow:
 	case lacksObject && v.Action == deletion.Block:
 		return share.Blocked
 	case lacksObject:
 		return share.Leaving
-	case v.Cause == retention.ObjectIncomplete, v.Cause == retention.NotSelected && !v.IsRecent():
-		return share.Kept
+	case v.Cause == retention.ObjectIncomplete:
+		return share.Incomplete
+	case v.Cause == retention.ExcludedByRule, v.Cause == retention.NotSelected && !v.IsRecent():
+		return share.Unselected
 	}
 	return share.Served
 }

@@ -25,19 +25,8 @@ type clusterPair struct {
 func newClusterPair(t *testing.T, names int, ruleInBlue policy.Rule) *clusterPair {
 	all := sharingClusters(t, "blue", "green")
 	p := &clusterPair{T: t, blue: &all[0], green: &all[1], gateway: policy.ObjectAddresses{Values: []string{atBlue}}}
-	for in, rule := range map[*instance]policy.Rule{p.blue: ruleInBlue, p.green: keepRule()} {
-		s := one()
-		rule.Share = &policy.Share{Mode: policy.ShareAll}
-		s.views[0].Rules = []policy.Rule{rule}
-		s.targets = map[string]policy.Target{
-			"firewall": {Static: []string{atBlue}}, "gateway": {Service: &policy.Object{Namespace: "edge", Name: "gateway"}},
-		}
-		s.change = func(c *view.Config) {
-			c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses
-			c.Addresses = func(string) policy.ObjectAddresses { return p.gateway }
-		}
-		in.configure(t, s)
-	}
+	p.setRule(p.blue, ruleInBlue)
+	p.setRule(p.green, keepRule())
 	for i := range names {
 		name := fmt.Sprint("h", i)
 		p.inBlue = append(p.inBlue, p.blue.ingress(name, name+".example.org", atBlue))
@@ -47,6 +36,23 @@ func newClusterPair(t *testing.T, names int, ruleInBlue policy.Rule) *clusterPai
 	p.green.setObjects(p.inGreen)
 	p.expectAfter(time.Minute, atBoth)
 	return p
+}
+
+// setRule reloads a cluster with one rule, which shares the names that it publishes.
+func (p *clusterPair) setRule(in *instance, rule policy.Rule) {
+	s := one()
+	if rule.Action != policy.Drop {
+		rule.Share = &policy.Share{Mode: policy.ShareAll}
+	}
+	s.views[0].Rules = []policy.Rule{rule}
+	s.targets = map[string]policy.Target{
+		"firewall": {Static: []string{atBlue}}, "gateway": {Service: &policy.Object{Namespace: "edge", Name: "gateway"}},
+	}
+	s.change = func(c *view.Config) {
+		c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses
+		c.Addresses = func(string) policy.ObjectAddresses { return p.gateway }
+	}
+	in.configure(p.T, s)
 }
 
 func keepRule() policy.Rule { return policy.Rule{Action: policy.Keep} }
@@ -193,6 +199,48 @@ func TestAMassDeletionInAllClustersCostsNoName(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Blue has given way to green, which then stops. Blue only returns if its address may work.
+func TestOnlyAWorkingAddressReplacesALostCluster(t *testing.T) {
+	for name, c := range map[string]struct {
+		fail func(*clusterPair)
+		want string
+	}{
+		"a wrong rule":   {func(p *clusterPair) { p.setRule(p.blue, policy.Rule{Action: policy.Drop}) }, atBlue},
+		"a wrong filter": {func(p *clusterPair) { p.blue.objects = nil }, atBlue},
+		"no Gateway":     {func(p *clusterPair) { p.blue.setObjects(notAccepted(p.inBlue)) }, atGreen},
+		"no objects":     {func(p *clusterPair) { p.blue.setObjects(nil) }, atGreen},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := newClusterPair(t, 24, keepRule())
+				c.fail(p)
+				p.expectAfter(2*time.Minute, atGreen)
+				if why := p.blue.rig.Explain("h0.example.org")[0].Why; !strings.HasPrefix(why, "another cluster answers") {
+					t.Errorf("blue reports %q", why)
+				}
+				p.green = p.blue // only blue runs
+				p.expectAfter(7*time.Minute, c.want)
+			})
+		})
+	}
+}
+
+// Blue has no leader, and the DNS service has been down for longer than the timeout of all heartbeats.
+func TestAClusterWithoutALeaderStaysAfterAnOutageOfTheZone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newClusterPair(t, 1, keepRule())
+		time.Sleep(10 * time.Minute)
+		withoutLeader := p.blue
+		p.blue = p.green // only green synchronizes
+		for range 30 {
+			p.expectAfter(15*time.Second, atBoth)
+			if err := withoutLeader.webhook.UpdateWithoutLeader(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
 }
 
 func TestAFailoverIsExplainedByItsCause(t *testing.T) {

@@ -57,10 +57,7 @@ func (f *fleet) checkAnswers() (allWork bool) {
 // interruption.
 func (f *fleet) isServedFor(period time.Duration, at name) bool {
 	return slices.ContainsFunc(f.spokes, func(s *spoke) bool {
-		states := s.statesWithin(period)
-		if longer := s.statesWithin(period + resumeTime); s.Elected || slices.ContainsFunc(longer, spokeState.isWithoutAPI) {
-			states = longer
-		}
+		states := s.statesWithin(s.withResumeTime(period))
 		for i, state := range states {
 			isReplacedAtOnce := i+1 < len(states) && states[i+1].since.Equal(state.since)
 			serves := state.works() && s.hasAddressFor(state, at) && s.requestIn(state, at).shares()
@@ -70,6 +67,15 @@ func (f *fleet) isServedFor(period time.Duration, at name) bool {
 		}
 		return f.stored[at].has(s.Name)
 	})
+}
+
+// withResumeTime adds resumeTime to a period, if the cluster may have needed that time.
+func (s *spoke) withResumeTime(period time.Duration) time.Duration {
+	interrupts := func(state spokeState) bool { return state.lacksAPI || state.stopped && s.Elected }
+	if slices.ContainsFunc(s.statesWithin(period+resumeTime), interrupts) {
+		return period + resumeTime
+	}
+	return period
 }
 
 func (s *spoke) hasAddressFor(state spokeState, at name) bool {
@@ -83,5 +89,6 @@ func (f *fleet) mayBeInAnswer(s *spoke, at name) bool {
 		return !f.isServedFor(failoverTime, at)
 	}
 	mayBeOfPredecessor := s.hasFormerHeartbeat(at.server)
-	return mayBeOfPredecessor || slices.ContainsFunc(s.recentStates(), func(state spokeState) bool { return s.hasAddressFor(state, at) })
+	unprocessed := s.statesSinceItWorkedFor(s.withResumeTime(spokeReactionTime))
+	return mayBeOfPredecessor || slices.ContainsFunc(unprocessed, func(state spokeState) bool { return s.hasAddressFor(state, at) })
 }

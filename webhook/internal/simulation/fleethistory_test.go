@@ -142,8 +142,6 @@ func (s spokeState) after(step fleetStep) spokeState {
 // isSilent reports whether the cluster cannot write all its heartbeats.
 func (s spokeState) isSilent() bool { return s.stopped || len(s.unreachable) > 0 }
 
-func (s spokeState) isWithoutAPI() bool { return s.lacksAPI }
-
 func (s spokeState) works() bool { return !s.isSilent() && !s.paused && !s.lacksAPI }
 
 // valid reports whether a history that was shrunk can still run.

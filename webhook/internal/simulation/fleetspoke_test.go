@@ -118,13 +118,15 @@ const spokeReactionTime = fleetInterval + 10*time.Second
 
 // recentStates returns the states that the cluster's records may still follow: the last one that it has certainly processed, and all
 // later ones. A state is processed once the cluster has worked without interruption for spokeReactionTime from its beginning.
-func (s *spoke) recentStates() []spokeState {
+func (s *spoke) recentStates() []spokeState { return s.statesSinceItWorkedFor(spokeReactionTime) }
+
+func (s *spoke) statesSinceItWorkedFor(period time.Duration) []spokeState {
 	all := s.allStates()
 	worksUntil := time.Now() // the next interruption after the state at hand, or now
 	for i, state := range slices.Backward(all) {
 		if !state.works() {
 			worksUntil = state.since
-		} else if worksUntil.Sub(state.since) >= spokeReactionTime {
+		} else if worksUntil.Sub(state.since) >= period {
 			return all[i:]
 		}
 	}

@@ -176,7 +176,7 @@ func (s *SharedNames) dueUpdates(ctx context.Context, snapshot *zones.Snapshot, 
 		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now()) // our own heartbeat has expired, or had a moment ago
 		policies := s.Policies.SharePolicies(content.View)
 		awaitsFirstAdjust := policies == nil
-		if wasJustSilent && awaitsFirstAdjust && s.Objects.AwaitsObjects() {
+		if wasJustSilent && awaitsFirstAdjust && s.Objects.AwaitsObjects() && !content.Shared.IsInUse() {
 			// This cluster is back from an outage, and does not know its objects yet. A heartbeat would make the other clusters use its
 			// stored records again, although their objects may be gone.
 			continue

@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// UpdateWithoutLeader is Update for a replica that may not decide about this cluster's records. It renews a heartbeat that has not expired,
-// and excludes lost clusters. These changes follow from the zone alone, so several replicas can make them, like several clusters.
+// UpdateWithoutLeader is Update for a replica that may not decide about this cluster's records. It renews the heartbeat, and excludes
+// lost clusters. These changes follow from the zone alone, so several replicas can make them, like several clusters.
 func (s *SharedNames) UpdateWithoutLeader(ctx context.Context) error {
 	limited := *s
 	limited.Policies, limited.Objects = unknownObjects{}, unknownObjects{}

@@ -146,9 +146,8 @@ func (n *Name) updatedClusters(own string, lost []string, policy Policy) (cluste
 	clusters = slices.Clone(n.Clusters)
 	anyClusterRemains := slices.ContainsFunc(clusters, func(c ClusterRecords) bool { return c.isInUse(lost) })
 	if policy.decidesExclusion() && n.hasRecordsOf(own) {
-		updated := n.withExclusion(n.recordsOf(own), lost, policy)
-		clusters = n.replacing(updated)
-		anyClusterRemains = anyClusterRemains || !updated.HasLastPriority()
+		clusters = n.replacing(n.withExclusion(n.recordsOf(own), lost, policy))
+		anyClusterRemains = len(n.othersInUse(own, lost)) > 0 || !policy.Use.isDead() || n.uses(own)
 	}
 	for i, c := range clusters {
 		if anyClusterRemains && slices.Contains(lost, c.Cluster) { // if none remained, the last answer would be the best one

@@ -154,6 +154,9 @@ func (m *HeartbeatMonitor) readHeartbeats(z *Zone, now time.Time) {
 			last = lastHeartbeat{value: value, since: now.Add(-max(age, 0)), seenAt: now}
 		case value == "": // it has joined a name, and has not written its first heartbeat
 			last = lastHeartbeat{since: now, seenAt: now}
+			if m.IsCached {
+				last.since = now.Add(-m.Interval())
+			}
 		default:
 			isNew := known && sinceCheck <= m.Interval() || age.Abs() <= m.Interval()
 			last = lastHeartbeat{value: value, since: now.Add(-min(max(age, 0), maxAge)), seenAt: now, renewed: isNew}

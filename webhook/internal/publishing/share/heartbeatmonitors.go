@@ -62,8 +62,8 @@ func (m *HeartbeatMonitors) IsPaused(view, zone string, readableSince, now time.
 	return now.Before(last.end) && !hasRecovered
 }
 
-// NeedCurrentListing reports whether a decision is due that an earlier listing could get wrong: another cluster's timeout has ended, or this
-// cluster has just failed, and others may have, too.
+// NeedCurrentListing reports whether a decision is due that an earlier listing could get wrong: another cluster's timeout has ended, or
+// this cluster has just failed, and others may have, too.
 func (m *HeartbeatMonitors) NeedCurrentListing(listedAt, now time.Time) bool {
 	for _, monitor := range m.monitors {
 		if monitor.FailedRecently(now) || monitor.nextDeadline.After(listedAt) && now.After(monitor.nextDeadline) {

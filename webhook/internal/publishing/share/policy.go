@@ -29,13 +29,16 @@ type Use int8
 
 // The uses.
 const (
-	Served  Use = iota // an object has them, or nothing shows otherwise
-	Kept               // their object has lost its address or Gateway, or external-dns no longer selects it
-	Blocked            // their object is gone or excluded, and their deletion looks like a mistake
-	Leaving            // their object is gone or excluded, and they wait for their deletion
+	Served     Use = iota // an object has them, or nothing shows otherwise
+	Unselected            // their object exists, but a filter or a rule excludes it, so they probably work
+	Incomplete            // their object has lost its address or Gateway
+	Blocked               // their object is gone, and their deletion looks like a mistake
+	Leaving               // their object is gone, and they wait for their deletion
 )
 
 func (u Use) lacksObject() bool { return u == Blocked || u == Leaving }
+
+func (u Use) isDead() bool { return u == Incomplete || u.lacksObject() }
 
 // decidesExclusion reports whether withExclusion applies. Records that are only kept may have no rule.
 func (p Policy) decidesExclusion() bool { return p.Share || p.Use != Served }
@@ -66,8 +69,8 @@ func (p Policy) podState(records []backend.RRset) health.State {
 func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) ClusterRecords {
 	othersInUse := n.othersInUse(own.Cluster, lost)
 	isOtherInUse := len(othersInUse) > 0
-	givesWay := policy.Use != Served && (!isOtherInUse || n.canReplace(othersInUse, own))
-	if policy.Use.lacksObject() && (givesWay && isOtherInUse || !n.uses(own.Cluster)) {
+	isReplaced := policy.Use != Served && isOtherInUse && n.canReplace(othersInUse, own)
+	if policy.Use.lacksObject() && (isReplaced || !n.uses(own.Cluster)) {
 		own.Excluded, own.Priority = true, leavingPriority
 		if policy.Use == Blocked {
 			own.Priority = lastResortPriority
@@ -95,9 +98,9 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 		isInUse = isAlone
 	}
 
-	// Kept records are also excluded if they are alone, so that a cluster which joins replaces them. A cluster that returns with other
-	// addresses waits for external-dns to write them.
-	own.Excluded = !isInUse || givesWay || !wasInUse && policy.isAheadOf(own.Records)
+	awaitsReplacement := policy.Use.isDead() && !isOtherInUse     // a cluster that joins or returns then replaces the records at once
+	awaitsAddresses := !wasInUse && policy.isAheadOf(own.Records) // the former addresses must not return
+	own.Excluded = !isInUse || isReplaced || awaitsReplacement || awaitsAddresses
 	if !own.Excluded || isOtherInUse || isAlone {
 		own.Priority = policy.Priority
 	} else {

@@ -49,7 +49,8 @@ func (m *HeartbeatMonitors) Restore(all []Silence) {
 // silences returns the clusters whose heartbeats were overdue at the last check.
 func (m *HeartbeatMonitor) silences(view string) (all []Silence) {
 	for cluster, h := range m.lastHeartbeats {
-		if cluster != m.checked.registry.Owner() && m.checkedAt.Sub(h.since) > m.Interval() {
+		isOverdue := h.value == "" || m.checkedAt.Sub(h.since) > m.Interval()
+		if isOverdue && cluster != m.checked.registry.Owner() {
 			all = append(all, Silence{view, m.checked.name, cluster, h.value, h.since.UTC().Truncate(time.Second)})
 		}
 	}

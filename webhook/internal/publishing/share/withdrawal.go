@@ -25,7 +25,7 @@ func (m *HeartbeatMonitor) withdrawal(z *Zone, n *Name, policy Policy, now time.
 	if len(others) > 0 && (!own.Excluded || isSuperseded) {
 		return z.rewriteClusters(n, others)
 	}
-	if !policy.Use.lacksObject() { // only the watch shows that the object is gone
+	if policy.Use == Served || policy.Use == Incomplete { // only the watch shows that the object is gone
 		policy.Use = Leaving
 		if own.Priority == lastResortPriority { // the deletion was blocked before a restart
 			policy.Use = Blocked

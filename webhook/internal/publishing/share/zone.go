@@ -181,6 +181,16 @@ func (z *Zone) lookup(host string) *Name {
 // Shared reports whether the zone has shared names or heartbeats.
 func (z *Zone) Shared() bool { return len(z.Names) > 0 || z.heartbeats.txt != nil }
 
+// IsInUse reports whether this cluster shares a name with others, and is not excluded from it.
+func (z *Zone) IsInUse() bool {
+	for _, n := range z.Names {
+		if own := n.recordsOf(z.registry.Owner()); len(n.Clusters) > 1 && len(own.Records) > 0 && !own.Excluded {
+			return true
+		}
+	}
+	return false
+}
+
 // BeginsSharing reports whether some changes store the records of a name that is not shared yet.
 func (z *Zone) BeginsSharing(changes []backend.Change) bool {
 	return slices.ContainsFunc(changes, func(c backend.Change) bool {
