@@ -91,7 +91,7 @@ func (m *HeartbeatMonitor) findLost(own string, now time.Time) {
 		m.extendTimeouts(own, now.Add(m.Interval()))
 	case overdue > m.Interval():
 		// This cluster has missed a heartbeat. The cause may also affect the other clusters, so they get the time to recover.
-		m.extendTimeouts(own, now.Add(min(overdue, m.Timeout, DefaultTimeout/heartbeatsPerTimeout)))
+		m.extendTimeouts(own, now.Add(min(overdue, m.Timeout-m.Interval(), DefaultTimeout/heartbeatsPerTimeout)))
 	}
 
 	timeout := m.staggeredTimeout(own, now)
