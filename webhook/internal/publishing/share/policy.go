@@ -98,7 +98,9 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 		isInUse = isAlone
 	}
 
-	awaitsReplacement := policy.Use.isDead() && !isOtherInUse     // a cluster that joins or returns then replaces the records at once
+	// With this mark, any cluster that joins or returns replaces the records at once.
+	cannotReplace := func(c ClusterRecords) bool { return !n.canReplace([]ClusterRecords{c}, own) }
+	awaitsReplacement := policy.Use.isDead() && !isOtherInUse && !slices.ContainsFunc(n.without(own.Cluster), cannotReplace)
 	awaitsAddresses := !wasInUse && policy.isAheadOf(own.Records) // the former addresses must not return
 	own.Excluded = !isInUse || isReplaced || awaitsReplacement || awaitsAddresses
 	if !own.Excluded || isOtherInUse || isAlone {

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/health"
 )
@@ -135,4 +137,29 @@ func TestClustersThatFailTogetherStay(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Whatever the clusters keep, their marks stop changing, and the name has an answer.
+func TestExclusionsSettle(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		n, policies := &Name{Host: sharedHost}, map[string]Policy{}
+		for i := range rapid.IntRange(2, 3).Draw(t, "clusters") {
+			c := ClusterRecords{Cluster: strconv.Itoa(i), Priority: rapid.IntRange(1, 2).Draw(t, "priority")}
+			for _, typ := range rapid.SampledFrom([][]string{{"A"}, {"A", "MX"}}).Draw(t, "types") {
+				c.Records = append(c.Records, set(sharedHost, typ, c.Cluster))
+			}
+			use := rapid.SampledFrom([]Use{Served, Unselected, Incomplete, Blocked, Leaving}).Draw(t, "use")
+			n.Clusters, policies[c.Cluster] = append(n.Clusters, c), Policy{Share: use == Served, Priority: c.Priority, Use: use}
+		}
+		const rounds = 6
+		for round := range rounds {
+			for _, c := range n.Clusters {
+				var changed bool
+				n.Clusters, changed = n.updatedClusters(c.Cluster, nil, policies[c.Cluster])
+				if changed && round == rounds-1 || len(computeAnswer(sharedHost, n.Clusters)) == 0 {
+					t.Fatalf("in round %d, cluster %s writes %+v", round, c.Cluster, n.Clusters)
+				}
+			}
+		}
+	})
 }
