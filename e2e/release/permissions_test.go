@@ -47,7 +47,7 @@ func (h *suite) hasLeastPrivilege() {
 			"update configmaps/coredns --namespace kube-system": false, // allowed only through its kubeconfigs
 			"delete pods --namespace kube-system":               false,
 			"create dnsforwardings.dns.spokedns.io":             false,
-			"delete dnsforwardings.dns.spokedns.io/landscape":   true, // needed to uninstall
+			"delete dnsforwardings.dns.spokedns.io/landscape":   false, // only the Job for the removal may
 			"delete dnsforwardings.dns.spokedns.io/other":       false,
 		},
 	} {
