@@ -62,11 +62,11 @@ func TestThreeClustersShareAName(t *testing.T) {
 // matches on the namespace, because one API server simulates all clusters.
 func (s *site) startSharing(owner, ruleSettings, server, suffix string) {
 	s.Helper()
-	s.startWebhook(stack.WebhookConfig{Name: "webhook" + suffix, ConfigYAML: s.sharing(owner, ruleSettings, server).yaml(s)})
+	s.startWebhook(stack.WebhookConfig{Name: "webhook" + suffix, ConfigYAML: s.setupForSharing(owner, ruleSettings, server).yaml(s)})
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns" + suffix, Owner: owner})
 }
 
-func (s *site) sharing(owner, ruleSettings, server string) setup {
+func (s *site) setupForSharing(owner, ruleSettings, server string) setup {
 	return setup{
 		views: []view{{
 			name: "public", backend: strings.Replace(s.bind(), s.shared.bind.Addr, server, 1),
@@ -95,7 +95,7 @@ func TestStandbyGetsADeletedApplicationButNotOneWithoutAPIServer(t *testing.T) {
 	}
 	primary.allow("spokedns-webhook", "\n  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create, get, update]}")
 	primary.apply(shop(ofPrimary))
-	c := primary.sharing("e2e", "share: {mode: first, priority: 10}", dns.addr)
+	c := primary.setupForSharing("e2e", "share: {mode: first, priority: 10}", dns.addr)
 	replicas := []*pod{primary.startPod("a", c), primary.startPod("b", c)}
 	dns.answers("h0", "A", ofPrimary)
 	standby.apply(shop(ofStandby))
