@@ -54,12 +54,12 @@ func (f *fleet) checkAnswers() (allWork bool) {
 }
 
 // isServedFor reports whether a cluster has worked and shared a name throughout the last period. A pod that is replaced at once is no
-// interruption.
+// interruption, if the cluster has a Lease for its state.
 func (f *fleet) isServedFor(period time.Duration, at name) bool {
 	return slices.ContainsFunc(f.spokes, func(s *spoke) bool {
 		states := s.statesWithin(s.withResumeTime(period))
 		for i, state := range states {
-			isReplacedAtOnce := i+1 < len(states) && states[i+1].since.Equal(state.since)
+			isReplacedAtOnce := (s.StateLease || s.Elected) && i+1 < len(states) && states[i+1].since.Equal(state.since)
 			serves := state.works() && s.hasAddressFor(state, at) && s.requestIn(state, at).shares()
 			if !serves && !isReplacedAtOnce {
 				return false
