@@ -1,9 +1,23 @@
 {{- define "corednsconfig.alert" }}
 {{- $root := index . 0 }}
 {{- $alert := index . 1 }}
+{{- $expr := $alert.expr }}
+{{- $for := $alert.for }}
+{{- if not (regexMatch "^[0-9]+m$" $for) }}
+{{- fail (printf "alerts.yaml: %s: for: %s: must be whole minutes, such as 5m" $alert.alert $for) }}
+{{- end }}
+{{- /*
+Prometheus restarts "for" whenever a fault pauses, so it misses a fault that comes and goes. This rule fires if the fault exists now, and
+has existed for that time in total within three times that time. With absent(), the time before the installation would count as a fault.
+*/}}
+{{- $seconds := trimSuffix "m" $for | atoi | mul 60 }}
+{{- if and $seconds (not (contains "absent(" $expr)) }}
+{{- $expr = printf "(%s) and count_over_time((%s)[%ds:%ds]) > 10" $expr $expr (mul $seconds 3) (div $seconds 10) }}
+{{- $for = "0m" }}
+{{- end }}
 - alert: {{ $alert.alert }}
-  expr: {{ $alert.expr | quote }}
-  for: {{ $alert.for }}
+  expr: {{ $expr | quote }}
+  for: {{ $for }}
   labels:
     {{- $labels := dict "severity" $alert.severity "namespace" $root.Release.Namespace }}
     {{- mergeOverwrite $labels ($root.Values.prometheusRule.alertLabels | default dict) | toYaml | nindent 4 }}
