@@ -25,6 +25,7 @@ type apiServer struct {
 	writers    []string        // holders in the ConfigMap, in the order of writes
 	changed    chan struct{}   // closed and replaced at each write, to wake the watches
 	down       bool            // responds with 503 to all requests
+	readOnly   bool            // responds with 403 to writes of ConfigMaps
 	unanswered map[string]bool // user agents that get no response
 }
 
@@ -121,6 +122,10 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	_, rest, _ := strings.Cut(r.URL.Path, "/namespaces/dns/")
 	kind, name, _ := strings.Cut(rest, "/")
+	if a.readOnly && kind == "configmaps" && r.Method != http.MethodGet {
+		refuse(w, http.StatusForbidden, "ConfigMaps are read-only")
+		return
+	}
 	if name == "" && r.Method == http.MethodGet {
 		if r.URL.Query().Get("watch") != "" {
 			a.serveWatch(w, r, kind)

@@ -327,6 +327,30 @@ func TestChangedConfigMapIsRestored(t *testing.T) {
 	s.waitFor("restored", s.published(siteIP))
 }
 
+func TestFailingWriteIsReportedWhileItLasts(t *testing.T) {
+	s := newSite(t)
+	s.api.withLock(func() { s.api.readOnly = true })
+	a := s.start("a")
+	gaugeIs := func(value string) func() bool {
+		return func() bool {
+			return strings.Contains(a.body("/metrics"), "\nspokedns_wan_ip_write_failing "+value+"\n")
+		}
+	}
+	s.waitFor("the claim fails", gaugeIs("1"))
+
+	s.api.withLock(func() { s.api.readOnly = false })
+	s.waitFor("published", s.published(siteIP))
+	s.waitFor("the failure has ended", gaugeIs("0"))
+
+	s.api.withLock(func() { s.api.readOnly = true })
+	s.reportAddress(otherIP)
+	s.waitFor("the update fails", gaugeIs("1"))
+
+	s.api.withLock(func() { s.api.down = true })
+	s.waitFor("a stops leading", func() bool { return !a.leading() })
+	s.waitFor("a standby reports no failure", gaugeIs("0"))
+}
+
 // Without a quorum, the address is kept unchanged.
 func TestWithoutQuorum(t *testing.T) {
 	t.Parallel()

@@ -33,10 +33,12 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 
 	p.epochPlusOne.Store(epoch + 1) // a value above 0 marks this replica as the leader
 	defer p.epochPlusOne.Store(0)
+	defer p.metrics.writeFailing.Set(0) // a standby has nothing to write
 	previous, err := p.claim(ctx, writer)
 	if err != nil {
 		return err
 	}
+	p.metrics.writeFailing.Set(0)
 
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
@@ -71,7 +73,7 @@ func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.Sta
 		if isFinal(ctx, err) || err == nil {
 			return previous, err
 		}
-		p.metrics.writes.WithLabelValues(result(err)).Inc()
+		p.metrics.wrote(err)
 		p.log.Warn("claiming the ConfigMap", "error", err)
 		_ = sleep.For(ctx, retry) // if ctx ends, the next attempt is the last
 	}
@@ -129,7 +131,7 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 // writeOnce makes one attempt to write the ConfigMap, and records the result in metrics and Events.
 func (p *controller) writeOnce(ctx context.Context, writer *wanip.Writer, reports []wanip.Report) error {
 	changes, err := writer.Write(ctx, reports...)
-	p.metrics.writes.WithLabelValues(result(err)).Inc()
+	p.metrics.wrote(err)
 	for _, c := range changes {
 		p.metrics.changes.WithLabelValues(c.Family.String()).Inc()
 		p.events.addressChanged(c, writer.State())

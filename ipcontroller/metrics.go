@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/program"
 )
 
-// metrics contains the counters and histograms; the field comments list their labels. gauges has the metrics computed at each scrape.
+// metrics contains the recorded metrics; the field comments list their labels. gauges has the metrics computed at each scrape.
 type metrics struct {
 	duration *prometheus.HistogramVec // family
 	lookup   *prometheus.HistogramVec // family, source
@@ -20,6 +20,8 @@ type metrics struct {
 	changes  *prometheus.CounterVec   // family
 	writes   *prometheus.CounterVec   // result
 	events   *prometheus.CounterVec   // reason, result
+
+	writeFailing prometheus.Gauge
 
 	requests     *prometheus.CounterVec   // method, endpoint, status
 	responseTime *prometheus.HistogramVec // method, endpoint
@@ -44,6 +46,10 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		writes:  counter("spokedns_wan_ip_writes_total", "Updates of the ConfigMap, by result.", "result"),
 		events:  counter("spokedns_wan_ip_events_total", "Kubernetes Events, by whether they could be written.", "reason", "result"),
 
+		writeFailing: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "spokedns_wan_ip_write_failing", Help: "1 while this replica leads, and its last attempt to update the ConfigMap has failed.",
+		}),
+
 		requests: counter("spokedns_endpoint_requests_total", "Requests over HTTP that were answered; what is not known is other.",
 			"method", "endpoint", "status"),
 		responseTime: histogram("spokedns_endpoint_request_duration_seconds", "Time to answer a request over HTTP.", "method", "endpoint"),
@@ -51,7 +57,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 
 	info := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "spokedns_build_info", Help: "Always 1."}, []string{"version"})
 	info.WithLabelValues(program.Version(version)).Set(1)
-	r.MustRegister(m.duration, m.lookup, m.failures, m.rounds, m.changes, m.writes, m.events, m.requests, m.responseTime, info,
+	r.MustRegister(m.duration, m.lookup, m.failures, m.rounds, m.changes, m.writes, m.events, m.writeFailing, m.requests, m.responseTime, info,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -76,6 +82,12 @@ func (m *metrics) report(r detect.Report) {
 	}
 	m.duration.WithLabelValues(r.Family.String()).Observe(longest.Seconds())
 	m.rounds.WithLabelValues(r.Family.String(), string(r.Status)).Inc()
+}
+
+// wrote records an attempt to update the ConfigMap.
+func (m *metrics) wrote(err error) {
+	m.writes.WithLabelValues(result(err)).Inc()
+	m.writeFailing.Set(boolValue(err != nil))
 }
 
 // result returns the value of the label "result".
