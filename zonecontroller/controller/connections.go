@@ -43,6 +43,9 @@ type connection struct {
 	controlFailures int
 	dialsAtPoll     uint64 // the result of dialCount at the last poll
 	dialsAtRecovery uint64 // the result of dialCount when the server's zones were last read again
+
+	answers     map[answer]bool // the responses in the current poll
+	lastAnswers map[answer]bool // the responses in the last finished poll
 }
 
 func newConnections(secrets client.Reader, dial Dial) *connections {
@@ -136,6 +139,35 @@ func (c *connections) usable() map[types.NamespacedName]*connection {
 		}
 	}
 	return all
+}
+
+// countAnswering returns the number of servers whose last poll had a response.
+func (c *connections) countAnswering(response answer) (count int) {
+	for _, conn := range c.usable() {
+		conn.mu.Lock()
+		if conn.lastAnswers[response] {
+			count++
+		}
+		conn.mu.Unlock()
+	}
+	return count
+}
+
+// noteAnswer stores a response of the current poll.
+func (c *connection) noteAnswer(response answer) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.answers == nil {
+		c.answers = map[answer]bool{}
+	}
+	c.answers[response] = true
+}
+
+// endPoll replaces the responses of the previous poll.
+func (c *connection) endPoll() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lastAnswers, c.answers = c.answers, nil
 }
 
 // controlFailed delays the next attempt with a control channel that does not respond, for one second at first, and longer

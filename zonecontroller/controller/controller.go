@@ -141,9 +141,10 @@ func New(c client.Client, opts Options) *Controller {
 	if opts.Metrics == nil {
 		opts.Metrics = NewMetrics(prometheus.NewRegistry())
 	}
-	opts.Metrics.memory = memory
+	connections := newConnections(opts.Secrets, opts.Dial)
+	opts.Metrics.memory, opts.Metrics.connections = memory, connections
 	return &Controller{
-		opts: opts, client: c, memory: memory, connections: newConnections(opts.Secrets, opts.Dial),
+		opts: opts, client: c, memory: memory, connections: connections,
 		checkpoints:  checkpoint.NewStore(opts.ConfigMaps, opts.Namespace),
 		archive:      archive.New(opts.ConfigMaps, opts.Namespace),
 		statuses:     newStatusWriter(c, opts.Writers, opts.Log, opts.Metrics),

@@ -59,6 +59,7 @@ type process struct {
 	killed  bool
 	loaded  map[types.UID]bool // the ledgers that it has loaded
 	memory  *memory
+	metrics *Metrics
 }
 
 // step runs and counts an operation with a side effect outside the process.
@@ -182,7 +183,7 @@ func (w *fixture) startAndKill(killAt int, after bool) {
 		Log:    slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Events: NewEvents(w), Writers: 1, Channel: p.channel,
 	})
-	p.memory = c.memory
+	p.memory, p.metrics = c.memory, c.opts.Metrics
 	var ended sync.WaitGroup
 	p.stop = func() {
 		cancel()

@@ -26,7 +26,13 @@ type Metrics struct {
 	degraded   *prometheus.Desc // by reason
 	records    *prometheus.Desc // by readiness
 	ledger     *prometheus.Desc
-	memory     *memory // source of the gauges; nil: there is no controller yet
+
+	failingChanges *prometheus.Desc // by operation and result
+	failingServers *prometheus.Desc // by answer
+
+	// The sources of the gauges. They are nil while there is no controller.
+	memory      *memory
+	connections *connections
 }
 
 // NewMetrics registers the metrics.
@@ -65,6 +71,10 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 		degraded: desc("degraded", "DNSZones that are Degraded, by the reason of that condition.", "reason"),
 		records:  desc("records", "DNSRecords by whether DNS servers answer them as specified: true or false.", "ready"),
 		ledger:   desc("ledger_rrsets", "RRsets published that DNSRecords specify."),
+
+		failingChanges: desc("failing_changes", "Changes of RRsets that a server did not accept in the last synchronization of their zone.",
+			"operation", "result"),
+		failingServers: desc("failing_servers", "Servers whose last queries for serials had this response: denied or unreachable.", "answer"),
 	}
 	r.MustRegister(m.reconciles, m.duration, m.changes, m.heals, m.orphans, m.polls, m.statuses, m)
 	return m
@@ -72,7 +82,7 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 
 // Describe implements prometheus.Collector.
 func (m *Metrics) Describe(descs chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{m.servers, m.zones, m.degraded, m.records, m.ledger} {
+	for _, d := range []*prometheus.Desc{m.servers, m.zones, m.degraded, m.records, m.ledger, m.failingChanges, m.failingServers} {
 		descs <- d
 	}
 }
@@ -101,6 +111,14 @@ func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
 	gauge(m.records, sum.ready, "true")
 	gauge(m.records, sum.records-sum.ready, "false")
 	gauge(m.ledger, sum.published)
+	for _, operation := range []string{"create", "update", "delete"} {
+		for _, result := range []string{"refused", "failed"} {
+			gauge(m.failingChanges, sum.failedChanges[changeResult{operation, result}], operation, result)
+		}
+	}
+	for _, response := range []answer{denied, unreachable} {
+		gauge(m.failingServers, m.connections.countAnswering(response), string(response))
+	}
 }
 
 // totals are sums over all zones.
@@ -108,12 +126,15 @@ type totals struct {
 	zones, ready, records, published int
 	servers                          map[v1alpha1.ZoneState]int
 	degraded                         map[string]int
+	failedChanges                    map[changeResult]int
 }
 
 func (m *memory) totals() totals {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	sum := totals{zones: len(m.zones), servers: map[v1alpha1.ZoneState]int{}, degraded: map[string]int{}}
+	sum := totals{
+		zones: len(m.zones), servers: map[v1alpha1.ZoneState]int{}, degraded: map[string]int{}, failedChanges: map[changeResult]int{},
+	}
 	for _, z := range m.zones {
 		sum.ready += z.ready
 		sum.records += z.records
@@ -123,6 +144,9 @@ func (m *memory) totals() totals {
 		}
 		for _, s := range z.servers {
 			sum.servers[s.state]++
+			for change, count := range s.failedChanges {
+				sum.failedChanges[change] += count
+			}
 		}
 	}
 	return sum
@@ -140,8 +164,12 @@ func (m *Metrics) reconciled(took time.Duration, failed, incomplete bool) {
 	m.duration.Observe(took.Seconds())
 }
 
-// changed counts the changes of one update.
-func (m *Metrics) changed(changes []backend.Change, refused map[backend.Key]error, err error) {
+// changeResult has the labels of a change.
+type changeResult struct{ operation, result string }
+
+// changed counts the changes of one update, and returns the numbers of those that have failed.
+func (m *Metrics) changed(changes []backend.Change, refused map[backend.Key]error, err error) map[changeResult]int {
+	failed := map[changeResult]int{}
 	for _, c := range changes {
 		operation, result := "update", "ok"
 		switch {
@@ -157,7 +185,11 @@ func (m *Metrics) changed(changes []backend.Change, refused map[backend.Key]erro
 			result = "failed"
 		}
 		m.changes.WithLabelValues(operation, result).Inc()
+		if result != "ok" {
+			failed[changeResult{operation, result}]++
+		}
 	}
+	return failed
 }
 
 func (m *Metrics) wroteStatus(k kind, err error) {

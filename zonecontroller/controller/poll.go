@@ -64,6 +64,7 @@ func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName
 		queries.Go(func() error { return c.pollZone(pollCtx, server, conn, zone) })
 	}
 	err := queries.Wait()
+	conn.endPoll()
 	if ctx.Err() != nil {
 		return // the controller is stopping
 	}
@@ -93,6 +94,7 @@ func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, 
 		return ctx.Err() // canceled, so the state of the server is unknown
 	}
 	c.opts.Metrics.polls.WithLabelValues(string(response)).Inc()
+	conn.noteAnswer(response)
 	if response == unreachable {
 		return err
 	}

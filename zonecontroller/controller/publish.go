@@ -47,7 +47,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *desiredZoneSett
 
 	p.logDeletions()
 	if all := slices.Concat(p.toRestore, soaChanges, p.changes); len(all) > 0 {
-		p.Metrics.changed(all, p.failed, p.err)
+		p.failedChanges = p.Metrics.changed(all, p.failed, p.err)
 		p.readSerialAfterUpdate(ctx)
 	}
 	p.verify(ctx, plan)

@@ -248,7 +248,7 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 	}
 
 	err = l.conn.DNS.Apply(ctx, l.zone.Spec.ZoneName, changes)
-	l.Metrics.changed(changes, nil, err)
+	l.failedChanges = l.Metrics.changed(changes, nil, err)
 	if soa, err := l.conn.DNS.SOA(ctx, l.zone.Spec.ZoneName); err == nil {
 		l.serial = soa.Serial // overtakeLeaving needs the serial after the deletions
 	}

@@ -76,6 +76,8 @@ type serverState struct {
 	handedOver map[backend.Key]*backend.RRset
 	ds         []string  // the last known keys of a primary, as DS records
 	keptAt     time.Time // when a leaving server last had to keep the zone
+	// failedChanges counts the changes that the server did not accept in the last reconciliation.
+	failedChanges map[changeResult]int
 
 	shared  map[types.NamespacedName]sharedSets // the foreign RRsets that a primary shares with each other primary
 	resetAt time.Time                           // when the zone was last created or found damaged on a primary
@@ -209,6 +211,7 @@ func (m *memory) begin(zone *v1alpha1.DNSZone) *zoneState {
 	next.servers = make(map[types.NamespacedName]*serverState, len(last.servers))
 	for name, s := range last.servers {
 		next.servers[name] = new(*s)
+		next.servers[name].failedChanges = nil // the changes may no longer be needed
 	}
 	return &next
 }
