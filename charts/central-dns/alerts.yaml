@@ -8,17 +8,24 @@ alerts:
     severity: critical
     summary: No replica of the central CoreDNS responds. Clusters cannot resolve each other's names.
   - alert: SpokednsCentralDNSFails
-    expr: 'sum by (zone) (rate(coredns_dns_responses_total{rcode="SERVFAIL", {{ $dns }}}[5m])) / sum by (zone) (rate(coredns_dns_responses_total{ {{- $dns -}} }[5m])) > 0.01'
+    expr: 'sum by (zone) (rate(coredns_dns_responses_total{rcode="SERVFAIL", {{ $dns }}}[$recent])) / sum by (zone) (rate(coredns_dns_responses_total{ {{- $dns -}} }[$recent])) > 0.01'
     for: 5m
     severity: critical
     summary: 'More than 1 % of the queries for {{ "{{ $labels.zone }}" }} end in SERVFAIL. Is etcd up?'
   - alert: SpokednsCentralDNSStale
-    expr: 'sum(rate(coredns_cache_served_stale_total{ {{- $dns -}} }[5m])) > 0'
+    expr: 'sum(rate(coredns_cache_served_stale_total{ {{- $dns -}} }[$recent])) > 0'
     for: 5m
     severity: warning
     summary: etcd does not respond in time, so CoreDNS answers from its cache.
+  # CoreDNS tries each Corefile only once, and version_info has the hash of the last one that it has tried. That Corefile was rejected if
+  # the counter is higher now than before this hash appeared.
   - alert: SpokednsCentralDNSConfigurationRefused
-    expr: 'sum(increase(coredns_reload_failed_total{ {{- $dns -}} }[10m])) > 0'
+    expr: >-
+      sum(increase(coredns_reload_failed_total{ {{- $dns -}} }[$recent])) > 0
+      or sum(coredns_reload_failed_total{ {{- $dns -}} } - last_over_time((
+      coredns_reload_failed_total{ {{- $dns -}} } unless on (instance)
+      (coredns_reload_version_info{ {{- $dns -}} } and coredns_reload_version_info{ {{- $dns -}} } @ end())
+      )[6h:30s]) > 0)
     for: 0m
     severity: warning
     summary: CoreDNS rejected the new Corefile, and still uses the previous one.

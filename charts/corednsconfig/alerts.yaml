@@ -6,13 +6,16 @@ alerts:
     for: 1m
     severity: critical
     summary: corednsconfig has no leader, or two. Forwarding rules may not be updated.
+  # The counter also has the rollbacks that leave a cluster in another state, such as Leaving.
   - alert: SpokednsForwardingRolledBack
-    expr: 'increase(spokedns_corednsconfig_rollback_total{ {{- $of -}} }[15m]) > 0'
+    expr: >-
+      max without (state) (spokedns_corednsconfig_clusters{state="RolledBack", {{ $of }}}) > 0
+      or increase(spokedns_corednsconfig_rollback_total{ {{- $of -}} }[$recent]) > 0
     for: 0m
     severity: critical
     summary: A cluster's own names stopped resolving after a change. corednsconfig restored the previous configuration. The DNSForwarding's status shows where, and why.
   - alert: SpokednsForwardingUndone
-    expr: 'increase(spokedns_corednsconfig_drift_total{ {{- $of -}} }[1h]) > 3'
+    expr: 'increase(spokedns_corednsconfig_drift_total{ {{- $of -}} }[1h]) > 3 and increase(spokedns_corednsconfig_drift_total{ {{- $of -}} }[$recent]) > 0'
     for: 0m
     severity: warning
     summary: Another program or user repeatedly changes what corednsconfig wrote into the clusters' DNS.

@@ -22,12 +22,12 @@ alerts:
     severity: info
     summary: '{{ "{{ $labels.source }}" }} reports another address than the other sources, or none.'
   - alert: SpokednsWANAddressFlaps
-    expr: 'sum by (family) (increase(spokedns_wan_ip_changes_total{ {{- $of -}} }[1h])) > 6'
+    expr: 'sum by (family) (increase(spokedns_wan_ip_changes_total{ {{- $of -}} }[1h])) > 6 and sum by (family) (increase(spokedns_wan_ip_changes_total{ {{- $of -}} }[$recent])) > 0'
     for: 0m
     severity: warning
     summary: 'The site''s address ({{ "{{ $labels.family }}" }}) changes repeatedly.'
   - alert: SpokednsWANNotWritten
-    expr: 'sum(increase(spokedns_wan_ip_writes_total{result="error", {{ $of }}}[10m])) > 0'
+    expr: 'max(spokedns_wan_ip_write_failing{ {{- $of -}} }) > 0'
     for: 5m
     severity: critical
     summary: The ConfigMap with the site's address cannot be written.

@@ -22,17 +22,17 @@ alerts:
     severity: warning
     summary: '{{ "{{ $value }}" }} DNSRecords are not served as specified.'
   - alert: SpokednsZoneChangesFail
-    expr: 'sum by (operation, result) (increase(spokedns_zone_dns_changes_total{result!="ok", {{ $of }}}[10m])) > 0'
+    expr: 'max by (operation, result) (spokedns_zone_failing_changes{ {{- $of -}} }) > 0'
     for: 10m
     severity: warning
     summary: 'A server does not accept changes ({{ "{{ $labels.operation }}" }}: {{ "{{ $labels.result }}" }}).'
   - alert: SpokednsZoneServerAway
-    expr: 'sum by (answer) (increase(spokedns_zone_polls_total{answer=~"denied|unreachable", {{ $of }}}[10m])) > 0'
+    expr: 'max by (answer) (spokedns_zone_failing_servers{ {{- $of -}} }) > 0'
     for: 10m
     severity: warning
     summary: 'A server does not return the serial of a zone ({{ "{{ $labels.answer }}" }}).'
   - alert: SpokednsZoneLost
-    expr: 'sum(increase(spokedns_zone_heals_total{ {{- $of -}} }[1h])) > 3'
+    expr: 'sum(increase(spokedns_zone_heals_total{ {{- $of -}} }[1h])) > 3 and sum(increase(spokedns_zone_heals_total{ {{- $of -}} }[$recent])) > 0'
     for: 0m
     severity: warning
     summary: A server repeatedly loses zones or their content. zonecontroller restored them each time.
@@ -42,7 +42,7 @@ alerts:
     severity: warning
     summary: '{{ "{{ $value }}" }} DNSZones differ between primaries, as after a restored backup, or are not served as specified ({{ "{{ $labels.reason }}" }}).'
   - alert: SpokednsZoneOrphaned
-    expr: 'sum(increase(spokedns_zone_orphaned_total{ {{- $of -}} }[1h])) > 0'
+    expr: 'sum(increase(spokedns_zone_orphaned_total{ {{- $of -}} }[$recent])) > 0'
     for: 0m
     severity: info
     summary: A server was unreachable while a zone or records had to be removed from it. It may still serve them.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
@@ -24,8 +25,9 @@ type alertCase struct{ alert, series, fires, silent string }
 // untested takes the place of the samples if a case checks only that the alert fires, or only that it is silent.
 const untested = ""
 
-func TestAlertsFireWhenTheyShould(t *testing.T) {
-	for chart, c := range map[string]struct {
+// alertCases returns the cases for a chart's alerts.
+func alertCases(chart string) []alertCase {
+	c := map[string]struct {
 		labels string
 		table  []alertCase
 	}{
@@ -65,13 +67,14 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsWANAmbiguous", `spokedns_wan_ip_status{family="ipv4", status="Ambiguous", %s}`, "1x120", "0x120"},
 			{"SpokednsWANSourceDisagrees", `spokedns_wan_ip_source_healthy{family="ipv4", source="a", %s}`, "0x120", "1x120"},
 			{"SpokednsWANAddressFlaps", `spokedns_wan_ip_changes_total{family="ipv4", %s}`, "0+1x120", "7x120"},
-			{"SpokednsWANNotWritten", `spokedns_wan_ip_writes_total{result="error", %s}`, "0+1x120", "7x120"},
+			{"SpokednsWANNotWritten", `spokedns_wan_ip_write_failing{%s}`, "1x120", "0x120"},
 			{"SpokednsWANBehindCGNAT", `spokedns_wan_ip_behind_cgnat{%s}`, "1x120", "0x120"},
 		}},
 		"corednsconfig": {`namespace="dns", job="forwarding"`, []alertCase{
 			{"SpokednsForwardingLeaderAbsent", `spokedns_corednsconfig_leader{%s}`, "0x120", "1x120"},
 			{"SpokednsForwardingLeaderAbsent", `spokedns_build_info{%s}`, "1x120", untested}, // no replica exports the leader metric
 			{"SpokednsForwardingRolledBack", `spokedns_corednsconfig_rollback_total{%s}`, "0+1x120", "7x120"},
+			{"SpokednsForwardingRolledBack", `spokedns_corednsconfig_clusters{state="RolledBack", %s}`, "1x120", "0x120"},
 			{"SpokednsForwardingUndone", `spokedns_corednsconfig_drift_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsForwardingNotResolving", `spokedns_corednsconfig_last_success{cluster="c", %s}`, "0x120", "0+60x120"},
 			{
@@ -96,8 +99,8 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsZoneNotServed", `spokedns_zone_servers{state="Failed", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneSlow", `spokedns_zone_servers{state="Provisioned", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneRecordsNotReady", `spokedns_zone_records{ready="false", %s}`, "1x120", "0x120"},
-			{"SpokednsZoneChangesFail", `spokedns_zone_dns_changes_total{operation="create", result="refused", %s}`, "0+1x120", "7x120"},
-			{"SpokednsZoneServerAway", `spokedns_zone_polls_total{answer="unreachable", %s}`, "0+1x120", "7x120"},
+			{"SpokednsZoneChangesFail", `spokedns_zone_failing_changes{operation="create", result="refused", %s}`, "1x120", "0x120"},
+			{"SpokednsZoneServerAway", `spokedns_zone_failing_servers{answer="unreachable", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneLost", `spokedns_zone_heals_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsZoneDegraded", `spokedns_zone_degraded{reason="PrimariesDiffer", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneDegraded", `spokedns_zone_degraded{reason="ServersFailing", %s}`, untested, "1x120"}, // has alerts of its own
@@ -117,48 +120,92 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 				"1e6x120", "2e6x120",
 			},
 		}},
-	} {
+	}[chart]
+	for i, tc := range c.table {
+		c.table[i].series = fmt.Sprintf(tc.series, c.labels)
+	}
+	return c.table
+}
+
+func TestAlertsFireWhenTheyShould(t *testing.T) {
+	for _, chart := range alertCharts() {
 		t.Run(chart, func(t *testing.T) {
+			t.Parallel()
 			known, tried := []string{}, []string{}
 			defined := alerts(t, chart)
 			for _, a := range defined {
 				known = append(known, a.Alert)
 			}
-			for i, tc := range c.table {
-				c.table[i].series = fmt.Sprintf(tc.series, c.labels)
+			tests := map[string][]ruleTest{}
+			for _, tc := range alertCases(chart) {
 				tried = append(tried, tc.alert)
+				tests[tc.alert] = append(tests[tc.alert], tc.ruleTests()...)
 			}
 			slices.Sort(known)
 			slices.Sort(tried)
 			if diff := cmp.Diff(known, slices.Compact(tried)); diff != "" {
 				t.Errorf("alerts -, tried +:\n%s", diff)
 			}
-			promtool(t, defined, c.table)
+			for _, a := range defined { // one by one, because promtool evaluates all given rules in each test
+				if err := promtool(t, []alert{a}, time.Minute, tests[a.Alert]); err != nil {
+					t.Error(err)
+				}
+			}
 		})
 	}
 }
 
-// promtool lints the rules and runs each case as a rule test.
-func promtool(t *testing.T, rules []alert, table []alertCase) {
+// ruleTests returns tests that count the firing alerts after two hours of the case's samples.
+func (c alertCase) ruleTests() (tests []ruleTest) {
+	add := func(samples string, want []sample) {
+		if samples != untested {
+			check := queryCheck{Expr: "count(" + firing(c.alert) + ")", At: "2h", Want: want}
+			tests = append(tests, ruleTest{Input: []inputSeries{{c.series, samples}}, Checks: []queryCheck{check}})
+		}
+	}
+	add(c.fires, only(1))
+	add(c.silent, nil)
+	return tests
+}
+
+// firing returns the selector for the firing alerts with a name.
+func firing(name string) string {
+	return fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing"}`, name)
+}
+
+// ruleTest is a test in promtool's format.
+type ruleTest struct {
+	Input  []inputSeries `json:"input_series"`
+	Checks []queryCheck  `json:"promql_expr_test"`
+}
+
+type inputSeries struct {
+	Series string `json:"series"`
+	Values string `json:"values"`
+}
+
+// queryCheck is the expected result of a query at a time.
+type queryCheck struct {
+	Expr string   `json:"expr"`
+	At   string   `json:"eval_time"`
+	Want []sample `json:"exp_samples"`
+}
+
+type sample struct {
+	Value float64 `json:"value"`
+}
+
+// only returns a result with one series without labels.
+func only(value float64) []sample { return []sample{{value}} }
+
+// promtool lints the rules and runs the tests. interval is the time between two samples, and between two evaluations of the rules.
+func promtool(t *testing.T, rules []alert, interval time.Duration, tests []ruleTest) error {
 	t.Helper()
 	program, err := stack.Tool("promtool")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-
-	oneAlert := []any{map[string]any{"labels": "{}", "value": 1}}
-	noAlert := []any{}
-	var cases []any
-	for _, tc := range table {
-		if tc.fires != untested {
-			cases = append(cases, tc.ruleTest(tc.fires, oneAlert))
-		}
-		if tc.silent != untested {
-			cases = append(cases, tc.ruleTest(tc.silent, noAlert))
-		}
-	}
-
 	write := func(name string, content any) string {
 		text, err := yaml.Marshal(content)
 		if err != nil {
@@ -170,23 +217,15 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 		}
 		return path
 	}
-	file := write("rules.yaml", map[string]any{"groups": []any{map[string]any{"name": "chart", "rules": rules}}})
-	tests := write("tests.yaml", map[string]any{"rule_files": []string{file}, "evaluation_interval": "1m", "tests": cases})
+	rulesFile := write("rules.yaml", map[string]any{"groups": []any{map[string]any{"name": "chart", "rules": rules}}})
+	testsFile := write("tests.yaml", map[string]any{
+		"rule_files": []string{rulesFile}, "evaluation_interval": interval.String(), "tests": tests,
+	})
 
-	for _, args := range [][]string{{"check", "rules", "--lint-fatal", file}, {"test", "rules", tests}} {
+	for _, args := range [][]string{{"check", "rules", "--lint-fatal", rulesFile}, {"test", "rules", testsFile}} {
 		if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {
-			t.Errorf("promtool %s: %v\n%s", strings.Join(args[:2], " "), err, out)
+			return fmt.Errorf("promtool %s: %w\n%s", strings.Join(args[:2], " "), err, out)
 		}
 	}
-}
-
-// ruleTest returns a test for promtool that counts the firing alerts after two hours of these samples.
-func (c alertCase) ruleTest(samples string, wantCount []any) map[string]any {
-	input := map[string]any{"series": c.series, "values": samples}
-	check := map[string]any{
-		"expr":        fmt.Sprintf(`count(ALERTS{alertname=%q, alertstate="firing"})`, c.alert),
-		"eval_time":   "2h",
-		"exp_samples": wantCount,
-	}
-	return map[string]any{"interval": "1m", "input_series": []any{input}, "promql_expr_test": []any{check}}
+	return nil
 }

@@ -227,6 +227,10 @@ func (s series) callLabels(n *parser.Call) (out []string, err error) {
 			return nil, fmt.Errorf("%s: the buckets' le is lost", n)
 		}
 		out = slices.DeleteFunc(out, func(l string) bool { return l == "le" })
+	case "label_replace":
+		if destination, ok := n.Args[1].(*parser.StringLiteral); ok && !slices.Contains(out, destination.Val) {
+			out = append(out, destination.Val)
+		}
 	case "absent", "vector", "time":
 		out = nil
 	}
@@ -245,6 +249,9 @@ func (s series) aggregateLabels(n *parser.AggregateExpr) ([]string, error) {
 	}
 	if n.Op == parser.TOPK || n.Op == parser.BOTTOMK {
 		return available, nil
+	}
+	if n.Without {
+		return slices.DeleteFunc(slices.Clone(available), func(l string) bool { return slices.Contains(n.Grouping, l) }), nil
 	}
 	return n.Grouping, nil
 }
@@ -288,6 +295,9 @@ func TestInvalidExpressionsAreDetected(t *testing.T) {
 		`sum by (view) (rate(a_total[5m])) or vector(0)`:                  "view",
 		`time() - max by (zone) (b)`:                                      "zone",
 		`histogram_quantile(0.9, sum by (le, call) (rate(h_bucket[5m])))`: "call",
+		`label_replace(max by (view) (b), "site", "$1", "view", "(.*)")`:  "view site",
+		`label_replace(max by (view) (b), "view", "none", "", "")`:        "view",
+		`max without (view) (max by (view, zone) (b))`:                    "zone",
 		`topk(3, max by (view) (b))`:                                      "view",
 		`absent(b)`:                                                       "",
 	} {

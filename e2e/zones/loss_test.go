@@ -191,7 +191,7 @@ func TestServerFailureIsIsolated(t *testing.T) {
 	s.awaitCondition(two, v1alpha1.Ready, "False ServerUnreachable")
 	s.awaitCondition(server, v1alpha1.Ready, "False Unreachable")
 	notServed.Fires()
-	alerttest.Served(t, "zonecontroller", "process_|spokedns_zone_(zones|servers|rec|ledger|heals|orph|polls|status|degraded)",
+	alerttest.Served(t, "zonecontroller", "process_|spokedns_zone_(zones|servers|rec|ledger|heals|orph|polls|status|degraded|failing)",
 		shared.controller.URL)
 	s.must(a.Restart(s.ctx))
 	s.awaitAnswer("two."+z, "A", []string{"192.0.2.2"}, a)

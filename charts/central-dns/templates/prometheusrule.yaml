@@ -1,7 +1,10 @@
 {{- define "central.alert" }}
 {{- $root := index . 0 }}
 {{- $alert := index . 1 }}
-{{- $expr := $alert.expr }}
+{{- /* The range $recent is short, so that an alert ends soon after its fault. It has three scrapes, because a rate needs at least two. */}}
+{{- $start := toDate "2006" "2000" }}
+{{- $interval := sub (dateModify $root.Values.serviceMonitor.interval $start | unixEpoch) (unixEpoch $start) }}
+{{- $expr := replace "$recent" (printf "%ds" (max 90 (mul $interval 3))) $alert.expr }}
 {{- $for := $alert.for }}
 {{- if not (regexMatch "^[0-9]+m$" $for) }}
 {{- fail (printf "alerts.yaml: %s: for: %s: must be whole minutes, such as 5m" $alert.alert $for) }}

@@ -3,6 +3,9 @@ package central_test
 import (
 	"context"
 	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -75,7 +78,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 	}
 	checkServerFailure(uncachedName)
 	// The series for SERVFAIL exists only after the first such response. The alert is watched again from here, and sees the next one.
-	alerttest.Served(t, "central-dns", "coredns_", metrics)
+	alerttest.Served(t, "central-dns", "coredns_([^r]|reload_failed)", metrics) // the hash of the Corefile needs a reload
 	fails = alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics)
 	checkServerFailure("nobody.c1." + base)
 	fails.Fires()
@@ -94,6 +97,46 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 
 	c.coreDNS.Kill()
 	down.Fires()
+}
+
+// The alert for a rejected Corefile requires that CoreDNS serves only the hash of the last Corefile that it has tried, good or bad.
+func TestCoreDNSServesTheHashOfTheLastCorefile(t *testing.T) {
+	t.Parallel()
+	c := &centralDNS{T: t, Stack: stack.ForTest(t)}
+	dnsPort, err := stack.FreePort()
+	c.must(err)
+	metricsPort, err := stack.FreePort()
+	c.must(err)
+	metrics := fmt.Sprintf("http://127.0.0.1:%d", metricsPort)
+	corefile := func(plugin string) string {
+		return fmt.Sprintf(".:%d {\nbind 127.0.0.1\nprometheus 127.0.0.1:%d\nreload 2s 1s\n%s\n}\n", dnsPort, metricsPort, plugin)
+	}
+	_, err = c.RunCoreDNS(t.Context(), "", "reloading", corefile("whoami"), func(ctx context.Context) error {
+		_, err := stack.Get(ctx, http.DefaultClient, metrics+"/metrics")
+		return err
+	})
+	c.must(err)
+
+	var lastHash string
+	for _, plugin := range []string{"whoami unexpected", "whoami"} {
+		path := filepath.Join(c.Dir, "reloading.Corefile")
+		c.must(os.WriteFile(path+".new", []byte(corefile(plugin)), 0o600))
+		c.must(os.Rename(path+".new", path))
+		c.must(stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
+			scraped, err := stack.Scrape(ctx, metrics+"/metrics")
+			if err != nil {
+				return err
+			}
+			hashes := scraped["coredns_reload_version_info"].GetMetric()
+			failures := scraped["coredns_reload_failed_total"].GetMetric()[0].GetCounter().GetValue()
+			if len(hashes) != 1 || hashes[0].String() == lastHash || failures != 1 {
+				return fmt.Errorf("%s: hashes %v and %v failures, want one new hash and one failure", plugin, hashes, failures)
+			}
+			lastHash = hashes[0].String()
+			return nil
+		}))
+	}
+	alerttest.Served(t, "central-dns", "coredns_reload", metrics)
 }
 
 func TestAlertForEtcdWithoutUsers(t *testing.T) {
