@@ -137,6 +137,43 @@ func checkPanelQueries(t *testing.T, known series, chart string, p grafanaPanel)
 	}
 }
 
+// A counter with labels has no series before its first increase, and a gauge of problems has none without a problem. A panel must then
+// show 0. If the program is not scraped, the panel must show no data, because 0 would look healthy.
+func TestPanelsShowZeroOnlyWhileTheProgramIsScraped(t *testing.T) {
+	needsNoZero := regexp.MustCompile(strings.Join([]string{
+		// A running program has these series.
+		`process_|etcd_|external_dns_|_leader\b|coredns_(dns_requests|reload_failed|panics)_total`,
+		`spokedns_(records|requests_total|config_last_reload)|wan_ip_(rounds|writes)_total`,
+		`corednsconfig_(clusters|rollback_total|drift_total)|zone_(zones|servers|records|ledger_rrsets|heals_total|orphaned_total)`,
+		// For these, 0 would be wrong: times, ratios, states, and features that may be unused.
+		`_bucket|_seconds|last_success|cache_hits|^count\(coredns_build_info|wan_ip_(info|known|status|source|behind|fallback)|api_requests`,
+	}, "|"))
+	variables := strings.NewReplacer("$__rate_interval", "5m", "$__range", "6h", "$namespace", "dns", "$job", "x")
+	running := []inputSeries{
+		{`spokedns_build_info{namespace="dns", job="x"}`, "1"},
+		{`coredns_build_info{namespace="dns", job="x"}`, "1"},
+	}
+
+	var tests []ruleTest
+	for chart, g := range dashboards(t) {
+		for _, p := range g.Panels {
+			for _, q := range p.Targets {
+				check := queryCheck{Expr: "sum(" + variables.Replace(q.Expr) + ") # " + chart + ", " + p.Title, At: "0s"}
+				if !strings.Contains(q.Expr, "ALERTS") { // this series comes from Prometheus, and has an alert for a missing program
+					tests = append(tests, ruleTest{Checks: []queryCheck{check}})
+				}
+				if !needsNoZero.MatchString(q.Expr) {
+					check.Want = only(0)
+					tests = append(tests, ruleTest{Input: running, Checks: []queryCheck{check}})
+				}
+			}
+		}
+	}
+	if err := promtool(t, nil, time.Minute, tests); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 	uids := map[string]bool{}
 	for chart, g := range dashboards(t) {
