@@ -24,6 +24,8 @@ const (
 	requestBudget = 13 * time.Second
 	// minTimeout is the shortest timeout that external-dns is expected to have. If it disconnects earlier, it has exited.
 	minTimeout = time.Second
+	// timeoutTolerance is how much two timeouts of external-dns can differ, as the webhook measures them.
+	timeoutTolerance = 200 * time.Millisecond
 	// After idleRounds synchronizations without any change, the wait grows to idleWaitPerRecord for each record in the zones. Further
 	// synchronizations are only a precaution, and cost external-dns and the webhook about 15 µs for each record. The first idleRounds complete
 	// work that needs several synchronizations, such as restoring a record that was replaced manually.
@@ -50,6 +52,8 @@ type longPoll struct {
 	idleWait   time.Duration // the maximum delay after idleRounds waits without a change; it has no effect below maxWait
 	unchanged  int           // how many waits in a row have ended without a change
 	lastEvents uint64        // the number of watch events at the start of the last wait
+	// suspectedTimeout is after how long external-dns has last disconnected. It is 0 if it has waited longer since.
+	suspectedTimeout time.Duration
 }
 
 // wait returns when the next synchronization should begin.
@@ -64,9 +68,12 @@ func (l *longPoll) wait(request context.Context) {
 		start = time.Now() // external-dns's timeout is longer than standbyWait
 	}
 	defer func() {
-		hasDisconnected := request.Err() != nil
-		if hasDisconnected && l.background.Err() == nil { // a shutdown of the webhook is no timeout
-			l.shortenWait(time.Since(start))
+		switch {
+		case l.background.Err() != nil: // a shutdown of the webhook is no timeout
+		case request.Err() != nil:
+			l.noteDisconnect(time.Since(start))
+		default:
+			l.noteResponse(time.Since(start))
 		}
 	}()
 
@@ -196,16 +203,27 @@ func (l *longPoll) waitOnStandby(request context.Context) {
 	l.awaitLeadership(ctx)
 }
 
-// shortenWait shortens the delay of later responses after external-dns has timed out, because external-dns exits each time. Its flag
-// --webhook-provider-read-timeout sets the timeout.
-func (l *longPoll) shortenWait(waited time.Duration) {
+// noteResponse notes that external-dns has waited for a response, so that its timeout is longer than that.
+func (l *longPoll) noteResponse(waited time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if waited > l.suspectedTimeout {
+		l.suspectedTimeout = 0
+	}
+}
+
+// noteDisconnect shortens the delay of later responses if external-dns has timed out, because external-dns exits each time. Its flag
+// --webhook-provider-read-timeout sets the timeout. A restart of external-dns looks the same, but only a timeout repeats after the same time.
+func (l *longPoll) noteDisconnect(waited time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if waited < minTimeout {
 		return // external-dns has exited for another reason
 	}
+	isRepeated := (waited - l.suspectedTimeout).Abs() < timeoutTolerance
+	l.suspectedTimeout = waited
 	safeWait := waited / 2
-	if safeWait < max(l.maxWait, l.idleWait) {
+	if isRepeated && safeWait < max(l.maxWait, l.idleWait) {
 		l.maxWait = min(l.maxWait, safeWait)
 		l.idleWait = min(l.idleWait, safeWait)
 		l.log.Warn("external-dns timed out while the webhook held its request open; requests are answered earlier from now on. "+

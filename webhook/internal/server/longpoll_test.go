@@ -169,9 +169,18 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 		poll.idleWait = 25 * time.Second
 		expectWaitSeconds("a lower limit", 25)
 
-		request, cancel := context.WithTimeout(t.Context(), 24*time.Second)
-		defer cancel()
-		poll.wait(request)
+		disconnectAfter := func(timeout time.Duration) {
+			request, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+			poll.wait(request)
+		}
+		disconnectAfter(5 * time.Second)
+		expectWaitSeconds("external-dns was restarted", 25)
+		disconnectAfter(5 * time.Second)
+		disconnectAfter(7 * time.Second)
+		expectWaitSeconds("external-dns was restarted three times", 25)
+		disconnectAfter(24 * time.Second)
+		disconnectAfter(24 * time.Second)
 		expectWaitSeconds("external-dns has timed out", 12) // half of its timeout
 	})
 }
