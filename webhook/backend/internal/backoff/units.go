@@ -28,7 +28,7 @@ func LongestDelayAfter(err error) time.Duration {
 	switch backend.KindOf(err) {
 	case backend.Temporary:
 		return outageDelay
-	case backend.Conflict: // with a record that the backend may not list
+	case backend.Conflict, backend.Denied: // the backend may not list the other record, and does not learn of a new permission
 		return time.Minute
 	}
 	return MaxDelay

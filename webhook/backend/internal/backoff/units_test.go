@@ -58,7 +58,7 @@ func TestOnlyTheFailingUnitIsDelayed(t *testing.T) {
 		least, most int
 	}{
 		"rejected":  {backend.Rejected, errors.New("invalid"), 12, 22},
-		"denied":    {backend.Denied, errors.New("forbidden"), 12, 25},
+		"denied":    {backend.Denied, errors.New("forbidden"), 60, 86},
 		"conflict":  {backend.Conflict, errors.New("exists"), 60, 86},
 		"temporary": {backend.Temporary, errors.New("busy"), 240, 324},
 		"not sent":  {backend.Temporary, apicall.ErrNoTime, 3600, 3600},
