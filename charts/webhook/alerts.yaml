@@ -1,46 +1,51 @@
 # Alerts for the webhook, as a template. They use only series from this release's namespace, and have runbooks in docs/runbooks.
 {{- $of := printf "namespace=%q" .Release.Namespace }}
+{{- /* A standby also reads the zones, which must not hide that the leader's external-dns has stopped. */}}
+{{- $listed := printf `spokedns_last_success_timestamp_seconds{operation="list", %s} unless ignoring (operation) spokedns_webhook_leader{%s} == 0` $of $of }}
 alerts:
   - alert: SpokednsNotSynced
-    expr: 'time() - max by (namespace) (spokedns_last_success_timestamp_seconds{operation="list", {{ $of }}}) > {{ .Values.prometheusRule.syncedWithinSeconds }} or absent(spokedns_last_success_timestamp_seconds{operation="list", {{ $of }}})'
+    expr: 'time() - min by (namespace) ({{ $listed }}) > {{ .Values.prometheusRule.syncedWithinSeconds }} or absent({{ $listed }})'
     for: 2m
     severity: critical
-    summary: external-dns sends no requests, a zone cannot be read, or no webhook runs. Existing records are kept.
+    summary: external-dns sends no requests, no zone can be read, or no webhook leads. Existing records are kept.
+  - alert: SpokednsViewStopped
+    expr: 'max by (view, problem) (spokedns_problems{problem=~"ZoneUnreadable|ChangesFail|ObjectsUnreadable|SynchronizationFails", {{ $of }}}) > 0'
+    for: 5m
+    severity: critical
+    summary: 'Changes are not published{{ "{{ with $labels.view }}" }} in view {{ "{{ $labels.view }}{{ end }}" }} ({{ "{{ $labels.problem }}" }}). Existing records are kept.'
   - alert: SpokednsSoftErrors
     expr: 'max(min by (service) (external_dns_controller_consecutive_soft_errors{ {{- $of -}} })) > 0'
     for: 5m
     severity: warning
     summary: 'The last {{ "{{ $value }}" }} synchronizations of external-dns failed. Existing records are kept.'
   - alert: SpokednsErrors
-    expr: 'sum by (view, zone, operation, kind) (increase(spokedns_errors_total{ {{- $of -}} }[10m])) > 0'
+    expr: 'max by (view, zone, operation, kind) (spokedns_problems{operation=~"list|apply", {{ $of }}}) > 0'
     for: 10m
     severity: warning
     summary: '{{ "{{ $labels.operation }}" }} of zone {{ "{{ $labels.zone }}" }} in view {{ "{{ $labels.view }}" }} fails ({{ "{{ $labels.kind }}" }}).'
   - alert: SpokednsDegraded
-    expr: 'max by (view, server) (max_over_time(spokedns_degraded{ {{- $of -}} }[2m])) > 0'
+    expr: 'max by (view, server) (spokedns_degraded{ {{- $of -}} }) > 0'
     for: 5m
     severity: warning
     summary: 'View {{ "{{ $labels.view }}" }} works without server {{ "{{ $labels.server }}" }}, which is down or returns old records.'
   - alert: SpokednsDeletionsRefused
-    expr: 'sum by (view, zone) (increase(spokedns_deletions_refused_total{ {{- $of -}} }[10m])) > 0'
+    expr: 'max by (view, zone) (spokedns_problems{problem="DeletionsRefused", {{ $of }}}) > 0'
     for: 0m
     severity: critical
     summary: 'external-dns requested too many deletions in zone {{ "{{ $labels.zone }}" }} at once. They are blocked.'
   - alert: SpokednsThrottled
-    expr: 'sum by (view, backend) (rate(spokedns_api_requests_total{result="throttled", {{ $of }}}[10m])) > 0.1'
+    expr: 'max by (view, backend) (spokedns_problems{problem="Throttled", {{ $of }}}) > 0'
     for: 10m
     severity: warning
     summary: 'The DNS service of view {{ "{{ $labels.view }}" }} rejects requests because there are too many.'
   - alert: SpokednsDenied
-    expr: >-
-      sum by (view, backend) (increase(spokedns_errors_total{kind="denied", {{ $of }}}[10m])) > 0
-      or sum by (view, backend) (increase(spokedns_api_requests_total{result="denied", {{ $of }}}[10m])) > 0
+    expr: 'max by (view, backend) (spokedns_problems{problem="AccessDenied", {{ $of }}}) > 0'
     for: 5m
     severity: critical
     summary: 'The credentials of view {{ "{{ $labels.view }}" }} are wrong or expired, or lack a permission.'
   - alert: SpokednsChangesRepeat
-    expr: 'sum by (view, zone) (increase(spokedns_repeated_changes_total{ {{- $of -}} }[10m])) > 0'
-    for: 5m
+    expr: 'max by (view, zone) (spokedns_problems{problem="ChangesRepeat", {{ $of }}}) > 0'
+    for: 0m
     severity: warning
     summary: 'The webhook repeats a change in zone {{ "{{ $labels.zone }}" }}, which another program or the server undoes.'
   - alert: SpokednsNamesWait
@@ -84,7 +89,7 @@ alerts:
     severity: critical
     summary: >-
       Target {{ "{{ $labels.target }}" }} follows {{ "{{ $labels.object }}" }}, which is missing, unreadable or without an address.
-      Names keep the last address.
+      Its names may point to an outdated address, or be missing.
   - alert: SpokednsSiteAddressFallback
     expr: 'max by (target, family) (spokedns_wan_ip_fallback{ {{- $of -}} }) > 0 unless on (target) max by (target) (spokedns_wan_ip_written{ {{- $of -}} }) == 0'
     for: 5m
@@ -96,7 +101,7 @@ alerts:
     severity: warning
     summary: Some names get the site's new address only with the next synchronization of external-dns.
   - alert: SpokednsFailoverFails
-    expr: 'sum by (result) (increase(spokedns_failovers_total{result!="success", {{ $of }}}[10m])) > 0'
+    expr: 'max by (result) (label_replace(spokedns_problems{problem=~"FailoverFailed|FailoverPutOff", {{ $of }}}, "result", "$1", "kind", "(.*)")) > 0'
     for: 0m
     severity: warning
     summary: 'Names did not get the site''s new address at once ({{ "{{ $labels.result }}" }}). The next synchronization of external-dns updates them.'

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/program/look"
 	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -75,6 +76,7 @@ func render(w io.Writer, source string, now time.Time, page any) error {
 		"mark": mark, "states": view.States, "situations": view.Situations, "kubectl": Kubectl, "part": part,
 		"brief": Brief, "doing": describeCall, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
 		"path": url.PathEscape, "hasSeveralOwners": hasSeveralOwners, "ownerLines": ownerLines, "table": All.table, "counts": All.counts,
+		"showsSituation": showsSituation, "isFailing": All.isFailing, "hasOwnReason": All.hasOwnReason, "noteMark": All.noteMark,
 	})
 	if err != nil {
 		return err
@@ -126,7 +128,7 @@ const maxSilence = 5 * time.Minute
 
 // Silent reports whether the last request of external-dns was too long ago.
 func (a All) Silent() bool {
-	if len(a.Health.Calls) == 0 {
+	if len(a.Health.Calls) == 0 || a.has(func(p problem.Problem) bool { return p.Kind == problem.ExternalDNSSilent }) {
 		return true
 	}
 	latest := a.Health.Calls[0]
@@ -135,9 +137,8 @@ func (a All) Silent() bool {
 
 // Mood returns the color of the page.
 func (a All) Mood() string {
-	broken := slices.ContainsFunc(a.Health.Backends, func(b view.BackendHealth) bool { return b.Broken != "" })
 	switch {
-	case a.Silent() || broken || len(a.Health.Stopped) > 0:
+	case a.Silent(), slices.ContainsFunc(a.Health.Backends, a.isFailing), problem.IsStopped(a.Health.Problems), len(a.Health.Stopped) > 0:
 		return bad
 	case len(a.Health.Notes) > 0 || a.Count("failed")+a.Count("refused") > 0:
 		return warning

@@ -65,7 +65,7 @@ type fact struct {
 // facts describes the state of a name in a view.
 func facts(n view.Name) []fact {
 	var situation, why, shared, objects, changes []string
-	if n.Situation != "" {
+	if showsSituation(n.Situation) {
 		situation = []string{n.Situation.Text(n.Until)}
 	}
 	if n.Why != "" {
@@ -93,6 +93,9 @@ func facts(n view.Name) []fact {
 		{"changes", changes},
 	}
 }
+
+// showsSituation reports whether a situation says more than the reason of a name does.
+func showsSituation(s view.Situation) bool { return s != "" && s != view.NeedsCorrection }
 
 func recordLines(n view.Name) (lines []string) {
 	if n.RecordsUnknown {

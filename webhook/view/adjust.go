@@ -2,8 +2,10 @@ package view
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -67,6 +69,9 @@ type adjuster struct {
 	deletions       *deletion.Tracker
 	obstacles       *obstacles
 	holders         *holders
+
+	lastError    atomic.Pointer[error]        // nil if the last Adjust has succeeded
+	noticedHosts atomic.Pointer[noticedHosts] // of the last Adjust
 }
 
 // adjustSettings is the part of the Config that an adjuster needs.
@@ -100,6 +105,11 @@ func (a *adjuster) run(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint
 	}
 	err := a.adjust(ctx, in, respond)
 	a.metrics.ended("adjust", err)
+	if err == nil {
+		a.lastError.Store(nil)
+	} else if !errors.Is(ctx.Err(), context.Canceled) { // otherwise external-dns has exited
+		a.lastError.Store(&err)
+	}
 	return err
 }
 
@@ -146,6 +156,7 @@ func (a *adjuster) adjust(ctx context.Context, in *request, respond func([]*endp
 		snapshot: snapshot, notices: notices, decisions: call.special,
 		occupied: call.others.occupiedRecords(), besideOtherCluster: kept.besideOtherCluster,
 	}, a.views, a.registry)
+	a.noticedHosts.Store(noticedHostsOf(notices, claims))
 	if a.notifyUsers != nil {
 		a.notifyUsers(ctx, notices)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -40,9 +41,9 @@ func (k hostKey) hash(seed maphash.Seed) uint64 { return maphash.Comparable(seed
 type decisionLog struct {
 	mu sync.Mutex
 	reasons
-	rulings            map[uint64]*ruling  // by their hash; most names share one
 	loggedFailures     map[uint64]struct{} // hashes of the failures of the last Apply
-	failureNote        string              // a summary of these failures, for users
+	counted            []problem.Problem   // the numbers of held and failing names in the last Adjust
+	refused            []problem.Problem   // the numbers of its refusals
 	failuresAreCurrent bool                // an Apply has determined the failures since the synchronization started
 	warnedOwner        string              // the owner ID in the last warning of warnOfOwner
 	lastStart          int64               // of the last round, in Unix time
@@ -55,6 +56,7 @@ type reasons struct {
 
 	decisions         map[uint64]decision
 	previousDecisions map[uint64]decision // names that only the Adjust before the last one had; a second external-dns may request them
+	rulings           map[uint64]*ruling  // those of decisions, by their own hash; most names share one
 	refusals          map[uint64]string   // why requested records cannot be published
 	taken             map[uint64]bool     // the refusals of the last Adjust whose situation is Taken
 	failedChanges     map[uint64]string   // why changes of the last Apply failed
@@ -104,11 +106,18 @@ type ruling struct {
 	inNoView        string      // policy.Detail.InNoView
 	denied          []Denial    // the objects that are not allowed to use the name
 	dropped         []claim.Ref // the objects that a rule excludes
+	defended        []defense   // the objects that own the name, if others are denied
 
 	hasConflict  bool // the objects of the name contradict each other
+	isFailing    bool // see policy.Detail.Failing
 	isSuspicious bool // see policy.Detail.Suspicious
-	isTaken      bool // another namespace has the name
 	isLagging    bool // see policy.Detail.IsLagging
+}
+
+// defense is a request for a name that an object in another namespace owns.
+type defense struct {
+	holder, requester claim.Ref
+	host              string
 }
 
 // hash hashes lists of strings: "a", "bc" and "ab", "c" differ.
@@ -155,7 +164,6 @@ func (h *hash) addClaims(d *policy.Decision) *hash {
 type decisionRound struct {
 	*decisionLog
 	before               reasons
-	rulingsBefore        map[uint64]*ruling
 	start, previousStart int64 // of this round and the last one, in Unix time
 
 	current        map[uint64]decision
@@ -172,7 +180,7 @@ func (l *decisionLog) newRound(names int) *decisionRound {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return &decisionRound{
-		decisionLog: l, before: l.reasons, rulingsBefore: l.rulings, start: time.Now().Unix(), previousStart: l.lastStart,
+		decisionLog: l, before: l.reasons, start: time.Now().Unix(), previousStart: l.lastStart,
 		current: make(map[uint64]decision, max(names, len(l.decisions))), currentRulings: map[uint64]*ruling{},
 		counts: map[[2]string]int{}, failing: map[string]int{}, logged: map[slog.Level]int{},
 	}
@@ -183,7 +191,7 @@ func (round *decisionRound) sharedRuling(rulingHash uint64, d *policy.Decision) 
 	if r := round.currentRulings[rulingHash]; r != nil {
 		return r
 	}
-	r := round.rulingsBefore[rulingHash]
+	r := round.before.rulings[rulingHash]
 	if r == nil {
 		r = newRuling(d)
 	}
@@ -200,12 +208,14 @@ func newRuling(d *policy.Decision) *ruling {
 	r.detail = d.Detail.String()
 	r.ignoredSettings = d.Detail.Ignored
 	r.inNoView = d.Detail.InNoView
-	r.hasConflict = d.Detail.Conflict != ""
+	r.hasConflict, r.isFailing = d.Detail.Conflict != "", d.Detail.Failing != ""
 	r.dropped = slices.Clone(d.Detail.Dropped)
 	r.isSuspicious, r.isLagging = d.Detail.Suspicious, d.Detail.IsLagging
 	for _, refused := range d.Detail.Refused {
 		r.denied = append(r.denied, Denial{refused.Claim.Ref, refused.String()})
-		r.isTaken = r.isTaken || refused.Holder != nil
+		if refused.Holder != nil {
+			r.defended = append(r.defended, defense{holder: refused.Holder.Ref, requester: refused.Claim.Ref, host: refused.Host})
+		}
 	}
 	return r
 }
@@ -231,7 +241,7 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 			round.dropped = append(round.dropped, *d)
 		}
 		if round.logged[level] < maxLogLines || debug {
-			log.Log(ctx, level, "decision", "decision", d.String())
+			log.Log(ctx, level, "decision", "decision", d.String(), "view", d.View)
 			round.logged[level]++
 		}
 		round.changed++
@@ -292,9 +302,16 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 	}
 	l.decisions, l.rulings, l.lastStart = round.current, round.currentRulings, round.start
 	zones.Replace(m.decisions, round.counts)
+	l.counted = nil
+	for key, n := range round.counts {
+		if view, action := key[0], policy.Action(key[1]); action == policy.Hold {
+			l.counted = append(l.counted, countIn(problem.NamesHeld, view, n, "names are held"))
+		}
+	}
 	failing := gauge.NewUpdate(m.failing)
 	for view, n := range round.failing {
 		failing.Set(float64(n), view)
+		l.counted = append(l.counted, countIn(problem.NamesFailing, view, n, "names have a failing address, or no ready endpoints"))
 	}
 	failing.DeleteOthers()
 }
@@ -349,7 +366,10 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 			current[key] = reason
 		}
 	}
-	l.refusals = current
+	l.refusals, l.refused = current, nil
+	for key, n := range counts {
+		l.refused = append(l.refused, countIn(problem.RecordsRefused, key[0], n, "records are rejected as "+key[1]))
+	}
 	zones.Replace(m.refusedNow, counts)
 }
 
@@ -364,7 +384,7 @@ func joinReasons(reasons, another string) string {
 	return reasons + "; " + another
 }
 
-// logFailures logs failed changes, and stores them for the explanations of names and for notes.
+// logFailures logs failed changes, and stores them for the explanations of names.
 func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries []*write.Entry, out *write.Outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -376,16 +396,9 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 	earlierFailuresAreObsolete := out.Origin == write.FromPlan || len(l.failedChanges) == 0
 	if earlierFailuresAreObsolete {
 		l.loggedFailures = logged
-		l.failureNote = ""
 	}
-	hasFailures := len(out.Failures) > 0
-	if out.Origin == write.FromPlan || hasFailures {
+	if out.Origin == write.FromPlan || len(out.Failures) > 0 {
 		l.failuresAreCurrent = true
-	}
-	if hasFailures && !backend.IsOutage(out.Failures[0].Err) { // package zones reports outages
-		f := out.Failures[0]
-		l.failureNote = fmt.Sprintf("%d changes failed in the last synchronization, such as to %s %s in view %s: %v",
-			out.Missing(), f.Entry.Op(), f.Entry.Key, f.ViewName(), f.Err)
 	}
 }
 
@@ -437,23 +450,26 @@ func (l *decisionLog) noteFailedChanges(attempted []*write.Entry, out *write.Out
 }
 
 // synchronizationStarted removes the failures of the last Apply, if external-dns has not requested any change since.
-func (l *decisionLog) synchronizationStarted() {
+func (l *decisionLog) synchronizationStarted() (areFailuresObsolete bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.failuresAreCurrent {
-		l.failureNote, l.failedChanges = "", nil
+	areFailuresObsolete, l.failuresAreCurrent = !l.failuresAreCurrent, false
+	if areFailuresObsolete {
+		l.failedChanges = nil
 	}
-	l.failuresAreCurrent = false
+	return areFailuresObsolete
 }
 
-// notes returns what users should know about the last synchronization.
-func (l *decisionLog) notes() []string {
+// problems counts the names with problems in the last Adjust.
+func (l *decisionLog) problems() []problem.Problem {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failureNote == "" {
-		return nil
-	}
-	return []string{l.failureNote}
+	return slices.Concat(l.counted, l.refused)
+}
+
+// countIn returns a problem that counts the names or records of a view.
+func countIn(kind problem.Kind, view string, count int, what string) problem.Problem {
+	return problem.Problem{Kind: kind, View: view, Message: fmt.Sprintf("view %s: %d %s", view, count, what)}
 }
 
 // warnOfOwner warns if external-dns has another owner ID than the configured one, and changes names that have a site's public address. When

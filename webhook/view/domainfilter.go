@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -71,11 +72,13 @@ func within(name string, zones []string) bool {
 	return slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(name, zone) })
 }
 
-// zonelessNotes returns a message if no view has found a zone. A single view can have none, like that for private zones in most accounts.
-func zonelessNotes(lister *zones.Lister) (notes []string) {
+// zonelessProblems returns a problem if no view has found a zone. A single view can have none, like that for private zones in most
+// accounts.
+func zonelessProblems(lister *zones.Lister) []problem.Problem {
 	searches := func(v *zones.View) bool { return v.Names != nil }
-	if lister.Last() != nil && len(lister.Zoning().Of) == 0 && slices.ContainsFunc(lister.Views.All, searches) { // Last is nil until a listing
-		notes = append(notes, "no view has found a zone, so nothing is published: correct the domainFilter or the backend")
+	if lister.Last() == nil || len(lister.Zoning().Of) > 0 || !slices.ContainsFunc(lister.Views.All, searches) { // Last is nil until a listing
+		return nil
 	}
-	return notes
+	const message = "no view has found a zone, so nothing is published: correct the domainFilter or the backend"
+	return []problem.Problem{{Kind: problem.NoZone, Message: message}}
 }

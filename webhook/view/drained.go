@@ -6,31 +6,33 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // Drained returns why external-dns may still have records to delete after all its sources were removed, or nil if it has deleted all
 // records, and the webhook its heartbeats.
 func (p *Provider) Drained() error {
-	if err := recordsDrained(&p.synchronization, &p.decisionLog, p.zones); err != nil {
+	if err := recordsDrained(&p.synchronization, &p.writer.Failing, p.zones); err != nil {
 		return err
 	}
 	if p.heartbeats.Exist() {
-		return errorWithNotes("the heartbeat of this owner ID still exists", p.heartbeatMemory.Notes())
+		return errorWithProblems("the heartbeat of this owner ID still exists", p.heartbeatMemory.Problems())
 	}
 	return nil
 }
 
-func errorWithNotes(message string, notes []string) error {
-	parts := append([]string{message}, notes...)
+func errorWithProblems(message string, problems []problem.Problem) error {
+	parts := append([]string{message}, problem.Messages(problems)...)
 	return errors.New(strings.Join(parts, ": "))
 }
 
 // recordsDrained returns why external-dns may still have records to delete, or nil.
-func recordsDrained(state *synchronization.State, log *decisionLog, lister *zones.Lister) error {
+func recordsDrained(state *synchronization.State, failing *write.FailingZones, lister *zones.Lister) error {
 	if !state.IsIdle() {
-		return errorWithNotes("external-dns has not deleted all its records yet", log.notes())
+		return errorWithProblems("external-dns has not deleted all its records yet", failing.Problems())
 	}
 	for _, b := range backendHealth(lister) {
 		if b.Broken != "" || b.Waits > 0 {

@@ -5,11 +5,13 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -78,6 +80,14 @@ type editMonitor struct {
 	log       *slog.Logger
 	warn      func(ctx context.Context, reason, message string) // see Config.Warn
 	save      func(ctx context.Context)                         // see Config.Save
+
+	applied atomic.Pointer[appliedEdits] // nil if there are none
+}
+
+// appliedEdits are dangling edits of local views. They need no confirmation, so they only count as problems for a while.
+type appliedEdits struct {
+	problems []problem.Problem
+	until    time.Time
 }
 
 // find returns the edits that are dangling now, and hold names.
@@ -100,23 +110,27 @@ func (m *editMonitor) compare(facts policy.Facts) ([]ruleedit.Dangling, ruleedit
 // accept remembers the configuration of a synchronization, and warns once of each dangling edit.
 func (m *editMonitor) accept(ctx context.Context, facts policy.Facts) {
 	m.deletions.NoteConfiguration(m.rules.Fingerprint(), time.Now())
-	alreadyWarned := m.notes()
+	alreadyWarned := m.problems()
 	dangling, nextMemory := m.compare(facts)
 	m.earlier.set(nextMemory, dangling)
-	var applied []string
+	var applied []problem.Problem
 	for _, d := range dangling {
 		if facts.Local(d.Rule.View) { // it holds no name that a user could confirm
 			m.earlier.accept(d)
-			applied = append(applied, d.Problem()+". The name server in the pod applies the edit at once, so revert it if names are missing")
+			message := d.Problem() + ". The name server in the pod applies the edit at once, so revert it if names are missing"
+			applied = append(applied, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: message})
 		}
 	}
-	for _, message := range append(m.notes(), applied...) {
-		if slices.Contains(alreadyWarned, message) {
+	if len(applied) > 0 {
+		m.applied.Store(&appliedEdits{applied, time.Now().Add(time.Minute)})
+	}
+	for _, p := range m.problems() {
+		if slices.Contains(alreadyWarned, p) {
 			continue
 		}
-		m.log.WarnContext(ctx, "an edit of the configuration looks like a mistake", "reason", message)
+		m.log.WarnContext(ctx, "an edit of the configuration looks like a mistake", "view", p.View, "reason", p.Message)
 		if m.warn != nil {
-			m.warn(ctx, "EditSelectsNothing", message)
+			m.warn(ctx, string(p.Kind), p.Message)
 		}
 	}
 }
@@ -135,11 +149,14 @@ func (m *editMonitor) saveRevertible(ctx context.Context, jobs []*write.Job, sna
 	}
 }
 
-// notes returns the messages about the dangling edits of the last synchronization.
-func (m *editMonitor) notes() (notes []string) {
+// problems returns the dangling edits of the last synchronization.
+func (m *editMonitor) problems() (all []problem.Problem) {
 	_, dangling := m.earlier.get()
 	for _, d := range dangling {
-		notes = append(notes, d.String())
+		all = append(all, problem.Problem{Kind: problem.EditSelectsNothing, View: d.Rule.View, Message: d.String()})
 	}
-	return slices.Compact(notes)
+	if applied := m.applied.Load(); applied != nil && time.Now().Before(applied.until) {
+		all = append(all, applied.problems...)
+	}
+	return slices.Compact(all)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/ownername"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -70,14 +71,14 @@ func (p *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, i
 	}
 }
 
-// ownerIDNotes returns the problems with the owner IDs that external-dns uses.
-func ownerIDNotes(identity *zones.Identity) (notes []string) {
+// ownerIDProblems returns the problems with the owner IDs that external-dns uses.
+func ownerIDProblems(identity *zones.Identity) (all []problem.Problem) {
 	for _, owner := range identity.UsedIDs() {
 		if why := ownership.DoubtfulID(owner); why != "" {
-			notes = append(notes, why)
+			all = append(all, problem.Problem{Kind: problem.OwnerIDDoubtful, Message: why})
 		}
 	}
-	return notes
+	return all
 }
 
 // toLabel returns the names whose records are reported with the label, or nil.

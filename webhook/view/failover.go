@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -77,6 +78,7 @@ func (p *Provider) FailOver(ctx context.Context, allow func() bool) (Moved, erro
 	start := time.Now()
 	moved, err := p.failover.run(ctx, allow)
 	p.config.Metrics.failedOver(moved, time.Since(start), err)
+	p.failover.last.Store(&failoverResult{moved, err, time.Now()})
 	if err != nil {
 		err = fmt.Errorf("failover: %w", err)
 	}
@@ -96,6 +98,8 @@ type failover struct {
 	rules   *policy.Policy
 	moves   func(target string) Moves // nil if failover is turned off
 	dryRun  bool
+
+	last atomic.Pointer[failoverResult] // nil before the first failover
 }
 
 func (f *failover) run(ctx context.Context, allow func() bool) (Moved, error) {

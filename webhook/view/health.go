@@ -8,16 +8,18 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // Health is the state of external-dns's calls and of the backends.
 type Health struct {
-	Calls    []Call          `json:"calls"` // the last call of each kind by external-dns, the latest first
-	Backends []BackendHealth `json:"backends"`
-	Stopped  []string        `json:"deletionsStopped,omitempty"` // why deletions were blocked in the last synchronization
-	Notes    []string        `json:"notes,omitempty"`            // other problems that users should know about
-	Standby  string          `json:"standby,omitempty"`          // which replica is the leader, and why this replica is not; "" on the leader
+	Calls    []Call            `json:"calls"` // the last call of each kind by external-dns, the latest first
+	Backends []BackendHealth   `json:"backends"`
+	Problems []problem.Problem `json:"problems,omitempty"`         // everything that is wrong now; Stopped and Notes have their messages
+	Stopped  []string          `json:"deletionsStopped,omitempty"` // why deletions were blocked in the last synchronization
+	Notes    []string          `json:"notes,omitempty"`            // other problems that users should know about
+	Standby  string            `json:"standby,omitempty"`          // which replica is the leader, and why this replica is not; "" on the leader
 	// HasSynchronized is false until external-dns has sent its records to this configuration.
 	HasSynchronized bool   `json:"hasSynchronized"`
 	Lease           string `json:"lease,omitempty"`   // NAMESPACE/NAME of the Lease with the state; this package leaves it empty
@@ -43,14 +45,17 @@ type BackendHealth struct {
 }
 
 // Health returns the current state.
-func (p *Provider) Health() Health {
-	h := Health{Calls: p.config.Metrics.lastCalls(), Backends: backendHealth(p.zones), Notes: p.Notes(), Stopped: p.deletions.Refusals()}
-	h.HasSynchronized = p.decisionLog.currentReasons().decisions != nil
+func (p *Provider) Health() Health { return p.HealthWith(p.Problems()) }
+
+// HealthWith is Health with other problems than those of Problems. It exists for the webhook of this module, which knows more.
+func (p *Provider) HealthWith(problems []problem.Problem) Health {
+	h := Health{
+		Calls: p.config.Metrics.lastCalls(), Backends: backendHealth(p.zones), Problems: problems, Notes: problem.Notes(problems),
+		Stopped:         problem.Messages(problem.Where(problems, func(k problem.Kind) bool { return k == problem.DeletionsRefused })),
+		HasSynchronized: p.decisionLog.currentReasons().decisions != nil,
+	}
 	if p.config.DryRun {
 		h.Notes = append(h.Notes, dryRunReason)
-	}
-	if err := p.Ready(); err != nil {
-		h.Notes = append(h.Notes, "the list of zones cannot be read: "+err.Error())
 	}
 	return h
 }
@@ -127,20 +132,3 @@ func (p *Provider) Ready() error { return p.zones.Ready() }
 
 // Readable reports for each view that has zones whether all of them could be read at the last attempt. It sends no request.
 func (p *Provider) Readable() map[string]bool { return p.zones.Readable() }
-
-// Notes returns problems that users should know about.
-func (p *Provider) Notes() []string {
-	return slices.Concat(p.Warnings(), silentOwnerNotes(p.zones.Last()), p.edits.notes(), p.mismatches.currentNotes())
-}
-
-// Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
-func (p *Provider) Warnings() []string {
-	notes := slices.Concat(
-		p.zones.Notes(), p.monitors.Notes(time.Now()), p.decisionLog.notes(), ownerIDNotes(p.zones.Identity()), p.heartbeatMemory.Notes(),
-		p.results.current().contestedNotes(), p.retainer.leftOverNotes(), zonelessNotes(p.zones),
-	)
-	if outdated := p.DomainFilterOutdated(); outdated != "" {
-		notes = append(notes, outdated)
-	}
-	return notes
-}

@@ -32,12 +32,15 @@ type Metrics struct {
 	namesNotOwned    *prometheus.GaugeVec
 	silentOwners     *prometheus.GaugeVec
 	calls            *calls
+	throttling       *throttling
 }
 
 // calls has the last call of each kind.
 type calls struct {
 	mu   sync.Mutex
 	last map[string]Call
+
+	lastListing time.Time // the last one that has succeeded
 }
 
 // NewMetrics registers the metrics.
@@ -65,6 +68,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 				"Zones of a view from which a primary server is excluded until it responds and has received the missed changes.", "view", "server"),
 		},
 		calls:           &calls{last: map[string]Call{}},
+		throttling:      &throttling{},
 		requests:        counter("requests_total", "Calls of external-dns, by call and status.", "call", "code"),
 		requestDuration: histogram("request_duration_seconds", "Time to answer a call of external-dns.", "call"),
 		apiRequests: counter("api_requests_total", "Requests to the APIs of DNS services, repeated ones included, by result.",
@@ -113,6 +117,9 @@ func (m *Metrics) Request(call string, status int, took time.Duration) {
 func (m *Metrics) API(view, backendName string) apicall.Observer {
 	return func(operation string, result apicall.Result, took time.Duration) {
 		m.apiRequests.WithLabelValues(view, backendName, operation, string(result)).Inc()
+		if result == apicall.Throttled {
+			m.throttling.note(view, operation)
+		}
 		m.apiDuration.WithLabelValues(view, backendName, operation).Observe(took.Seconds())
 	}
 }
@@ -135,7 +142,20 @@ func (m *Metrics) failedOver(moved Moved, took time.Duration, err error) {
 
 // ended stores the time of a successful operation.
 func (m *Metrics) ended(operation string, err error) {
-	if err == nil {
-		m.lastSuccess.WithLabelValues(operation).SetToCurrentTime()
+	if err != nil {
+		return
 	}
+	m.lastSuccess.WithLabelValues(operation).SetToCurrentTime()
+	if operation == "list" {
+		m.calls.mu.Lock()
+		defer m.calls.mu.Unlock()
+		m.calls.lastListing = time.Now()
+	}
+}
+
+// LastListing returns when the zones were last read for external-dns, or the zero time.
+func (m *Metrics) LastListing() time.Time {
+	m.calls.mu.Lock()
+	defer m.calls.mu.Unlock()
+	return m.calls.lastListing
 }

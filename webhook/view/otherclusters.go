@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -188,12 +188,15 @@ func (o *otherClusters) addTo(ctx context.Context, log *slog.Logger, r, last *re
 	}
 }
 
-// contestedNotes returns a message about the published names that other clusters have, too, if there are any.
-func (r *result) contestedNotes() []string {
-	warnings := slices.Collect(maps.Values(r.contested))
-	if len(warnings) == 0 {
-		return nil
+// contestedProblems returns a problem for each view with published names that other clusters have, too.
+func (r *result) contestedProblems() (all []problem.Problem) {
+	byView := map[string][]string{}
+	for name, warning := range r.contested {
+		byView[name.view] = append(byView[name.view], warning)
 	}
-	note := fmt.Sprintf("other clusters have names that this one publishes (%d). For example, %s", len(warnings), slices.Min(warnings))
-	return []string{note}
+	for view, warnings := range byView {
+		message := fmt.Sprintf("other clusters have names that this one publishes (%d). For example, %s", len(warnings), slices.Min(warnings))
+		all = append(all, problem.Problem{Kind: problem.NamesContested, View: view, Message: message})
+	}
+	return all
 }

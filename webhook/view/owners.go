@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/gauge"
 	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -96,16 +97,17 @@ func silentOwners(snapshot *zones.Snapshot) (silent []Owner) {
 	return slices.DeleteFunc(silent, func(o Owner) bool { return o.Own || o.State != OwnerSilent })
 }
 
-// silentOwnerNotes returns a message about the silent owners, if there are any.
-func silentOwnerNotes(snapshot *zones.Snapshot) []string {
-	ids := map[string]bool{}
-	for _, o := range silentOwners(snapshot) {
+// silentOwnerProblems returns a problem for each zone with silent owners. All have the same message.
+func silentOwnerProblems(snapshot *zones.Snapshot) (all []problem.Problem) {
+	silent, ids := silentOwners(snapshot), map[string]bool{}
+	for _, o := range silent {
 		ids[o.ID] = true
 	}
-	if len(ids) == 0 {
-		return nil
+	message := "these owners still have names, but have been silent for a day: " + strings.Join(slices.Sorted(maps.Keys(ids)), ", ")
+	for _, o := range silent {
+		all = append(all, problem.Problem{Kind: problem.OwnerSilent, View: o.View, Zone: o.Zone, Message: message})
 	}
-	return []string{"these owners still have names, but have been silent for a day: " + strings.Join(slices.Sorted(maps.Keys(ids)), ", ")}
+	return slices.Compact(all)
 }
 
 // countSilentOwners updates the metric of silent owners.

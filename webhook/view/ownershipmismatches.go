@@ -15,6 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -31,7 +32,7 @@ type ownershipMismatches struct {
 	mu        sync.Mutex
 	differing map[uint64]mismatch // the names that differed in the last Adjust and that no Apply has changed since
 	reported  map[uint64]string   // why external-dns does not update a name, for names that have been logged and still differ
-	notes     []string
+	problems  []problem.Problem
 
 	replaced replaced // manually replaced records, for the next response to GET /records
 
@@ -61,11 +62,11 @@ func (o *ownershipMismatches) current() (whyNotUpdated map[uint64]string, differ
 	return o.reported, maps.Clone(o.differing)
 }
 
-// currentNotes returns a message for each view and reason.
-func (o *ownershipMismatches) currentNotes() []string {
+// currentProblems returns a problem for each view and reason.
+func (o *ownershipMismatches) currentProblems() []problem.Problem {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.notes
+	return o.problems
 }
 
 // difference is an existing record with other values or another owner than requested, or beside which a requested record is missing.
@@ -207,7 +208,7 @@ func (o *ownershipMismatches) report(
 	}
 
 	o.reported = whyByHost
-	o.notes = mismatchNotes(namesByViewAndReason)
+	o.problems = mismatchProblems(namesByViewAndReason)
 	zones.Replace(m.namesNotOwned, namesByViewAndReason)
 	return notices
 }
@@ -239,15 +240,15 @@ func (o *ownershipMismatches) storeDifferences(differences []difference) (ignore
 	return ignored, stillReported
 }
 
-// mismatchNotes returns one message for each view and reason. counts has the number of names for each such pair.
-func mismatchNotes(counts map[[2]string]int) (notes []string) {
-	byViewAndReason := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
-	for _, key := range slices.SortedFunc(maps.Keys(counts), byViewAndReason) {
+// mismatchProblems returns one problem for each view and reason. counts has the number of names for each such pair.
+func mismatchProblems(counts map[[2]string]int) (all []problem.Problem) {
+	for key, count := range counts {
 		view, reason := key[0], key[1]
-		notes = append(notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
-			"`spokedns explain NAME` says how to correct each one", view, counts[key], reason))
+		all = append(all, problem.Problem{Kind: problem.NamesLeftAlone, View: view, Message: fmt.Sprintf(
+			"view %s: %d names have records that external-dns does not own (%s). `spokedns explain NAME` says how to correct each one",
+			view, count, reason)})
 	}
-	return notes
+	return all
 }
 
 // The values of the label "reason" in the metric of names that external-dns does not own.

@@ -67,7 +67,7 @@ func (p *Provider) connectWriting() {
 		Zones: p.zones, Writer: p.writer, Memory: p.heartbeatMemory,
 		Enabled: c.Heartbeat, Owner: c.Registry.Owner(), Version: c.Version, Cluster: c.Cluster, DryRun: c.DryRun, Log: c.Log, Warn: c.Warn,
 		IsRemoved: func() bool {
-			return c.rails().EmptiesZones() && recordsDrained(&p.synchronization, &p.decisionLog, p.zones) == nil
+			return c.rails().EmptiesZones() && recordsDrained(&p.synchronization, &p.writer.Failing, p.zones) == nil
 		},
 	}
 	p.edits = &editMonitor{
@@ -91,7 +91,7 @@ func (p *Provider) connectRequests() {
 	p.filter = newDomainFilter(p.zones, &p.externalDNS)
 	p.reader = &reader{
 		zones: p.zones, synchronization: &p.synchronization, decisionLog: &p.decisionLog, mismatches: &p.mismatches,
-		externalDNS: &p.externalDNS, deletions: p.deletions, metrics: c.Metrics,
+		failing: &p.writer.Failing, externalDNS: &p.externalDNS, deletions: p.deletions, metrics: c.Metrics,
 	}
 	guard := &nameGuard{
 		views: views, zones: p.zones, results: p.results, rules: c.Policy, registry: c.Registry, facts: p.facts,

@@ -115,6 +115,7 @@ func TestReaderBeginsASynchronization(t *testing.T) {
 	r := &reader{
 		zones: listerWith(t, "www A 192.0.2.1"), synchronization: &synchronization.State{}, decisionLog: &decisionLog{},
 		mismatches: &ownershipMismatches{}, externalDNS: &externalDNSProcess{}, metrics: NewMetrics(prometheus.NewRegistry()),
+		failing: &write.FailingZones{},
 	}
 	r.synchronization.CaughtUp(1)
 	records, err := r.list(t.Context())

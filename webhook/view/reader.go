@@ -7,6 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/synchronization"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
@@ -15,6 +16,7 @@ type reader struct {
 	zones           *zones.Lister
 	synchronization *synchronization.State
 	decisionLog     *decisionLog
+	failing         *write.FailingZones
 	mismatches      *ownershipMismatches
 	externalDNS     *externalDNSProcess
 	deletions       *deletion.Tracker
@@ -51,7 +53,9 @@ func (r *reader) startSynchronization(ctx context.Context) (*zones.Snapshot, err
 	if err != nil {
 		return nil, err
 	}
-	r.decisionLog.synchronizationStarted()
+	if areFailuresObsolete := r.decisionLog.synchronizationStarted(); areFailuresObsolete {
+		r.failing.ForgetOwn()
+	}
 	return snapshot, nil
 }
 

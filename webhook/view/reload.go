@@ -44,6 +44,7 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 // succeed takes over the state that survives a reload. The state of a view's records is only kept if its DNS service is the same.
 func (p *Provider) succeed(old *Provider) {
 	p.connect(old.lasting)
+	p.config.Metrics.recordsNotMoved.Reset() // the new configuration may have the right owner ID
 	views, formerViews := &p.zones.Views, old.zones.Views.Names
 	hasNewService := func(view string) bool {
 		return views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]

@@ -2,12 +2,16 @@ package view
 
 import (
 	"context"
+	"fmt"
 	"hash/maphash"
 	"log/slog"
 	"math"
 	"sync"
+	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -22,6 +26,13 @@ type repeats struct {
 
 	// reverted has the ownership records that are written again and again, each with the object that is written to it.
 	reverted map[deletion.Key]string
+	latest   map[zones.ViewZone]lastRepeat
+}
+
+// lastRepeat is the last repeated change in a zone.
+type lastRepeat struct {
+	record backend.Key
+	at     time.Time
 }
 
 // repeat is the last change of a record.
@@ -35,6 +46,8 @@ const (
 	suspiciousRepeats = 3
 	// maxOtherRecords limits the size of repeats.last, not counting the records of the current Apply.
 	maxOtherRecords = 200_000
+	// repeatLifetime is how long a repeated change counts as a problem. It is longer than the default interval of external-dns.
+	repeatLifetime = 65 * time.Second
 )
 
 // note counts the changes that were made, and warns of repeated ones.
@@ -43,7 +56,7 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 	defer r.mu.Unlock()
 	if r.last == nil || len(r.last) > maxOtherRecords+len(entries) {
 		r.last = make(map[uint32]repeat, len(entries))
-		r.reverted = map[deletion.Key]string{}
+		r.reverted, r.latest = map[deletion.Key]string{}, map[zones.ViewZone]lastRepeat{}
 	}
 
 	repeated := 0
@@ -60,12 +73,26 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 			r.reverted[deletion.KeyOf(x.View, x.Key)] = zones.ObjectIn(x.New)
 		}
 		m.repeated.WithLabelValues(x.View.Name, x.Zone).Inc()
+		r.latest[x.View.In(x.Zone)] = lastRepeat{x.Key, time.Now()}
 		repeated++
 		if repeated <= maxLogLines {
 			log.LogAttrs(ctx, slog.LevelWarn, "external-dns requests the same change again and again: "+
 				"another program reverts it, or two sources request different values", append(x.AppendLogAttributes(nil), slog.Any("times", times))...)
 		}
 	}
+}
+
+// problems returns a problem for each zone in which a change has just been repeated.
+func (r *repeats) problems() (all []problem.Problem) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for at, last := range r.latest {
+		if time.Since(last.at) < repeatLifetime {
+			all = append(all, at.Problem(problem.ChangesRepeat, fmt.Sprintf("view %s: external-dns requests the same change of %s again and "+
+				"again: another program reverts it, or two sources request different values", at.View.Name, last.record)))
+		}
+	}
+	return all
 }
 
 // isReverted reports whether an object has been written to an ownership record again and again. Another cluster with the same owner ID

@@ -15,6 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -156,17 +157,21 @@ func (r *retainer) logKept(ctx context.Context, v *deletion.Verdict) {
 	r.log.WarnContext(ctx, message, "view", v.View, "record", record.String(), "reason", v.Explanation())
 }
 
-// leftOverNotes returns a message about the records that are still published against the rules, if there are any.
-func (r *retainer) leftOverNotes() []string {
-	left := slices.DeleteFunc(r.deletions.Pending(time.Now()), func(v deletion.Verdict) bool { return !v.IsLeftOver() })
-	if len(left) == 0 {
-		return nil
+// leftOverProblems returns a problem for each view with records that are still published against the rules.
+func (r *retainer) leftOverProblems() (all []problem.Problem) {
+	byView := map[string][]deletion.Verdict{}
+	for _, v := range r.deletions.Pending(time.Now()) {
+		if v.IsLeftOver() {
+			byView[v.View] = append(byView[v.View], v)
+		}
 	}
-	first := slices.MinFunc(left, func(a, b deletion.Verdict) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.View, b.View))
-	})
-	return []string{fmt.Sprintf("records that the rules exclude or replace are still published (%d), such as %s in view %s: %s",
-		len(left), first.Name, first.View, first.Explanation())}
+	for view, left := range byView {
+		first := slices.MinFunc(left, func(a, b deletion.Verdict) int { return cmp.Compare(a.Name, b.Name) })
+		all = append(all, problem.Problem{Kind: problem.NamesStillPublished, View: view, Message: fmt.Sprintf(
+			"records that the rules exclude or replace are still published (%d), such as %s in view %s: %s",
+			len(left), first.Name, view, first.Explanation())})
+	}
+	return all
 }
 
 // checkOrigin returns a check that forbids to delete the records of another external-dns with the same owner ID.
@@ -213,7 +218,7 @@ func (r *retainer) checkDeletions(
 			return write.ErrCompanion // a short error that refers to the first one
 		}
 		reported = true
-		return errors.New(strings.Join(r.deletions.Refusals(), "; "))
+		return errors.New(strings.Join(problem.Messages(r.deletions.Problems()), "; "))
 	}
 }
 
@@ -228,7 +233,7 @@ func (r *retainer) reportBlocked(ctx context.Context, refusals []deletion.Refusa
 		r.log.ErrorContext(ctx, "refused to delete many records at once",
 			"view", refusal.View, "zone", refusal.Zone, "deletions", refusal.Records, "reason", refusal.Message)
 		if r.warn != nil {
-			r.warn(ctx, "DeletionsRefused", refusal.Message)
+			r.warn(ctx, string(problem.DeletionsRefused), refusal.Message)
 		}
 	}
 }

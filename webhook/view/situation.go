@@ -48,8 +48,7 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 	case Published, Dropped, Foreign:
 		return "", until
 	case Waiting: // for the next synchronization, unless its zone is unavailable
-		zone := k.zoning.Of[at]
-		if outage, _ := k.troubleOf(at); outage == "" && (zone.Waits == "" || zone.IsPending()) {
+		if !k.isUnavailable(at) {
 			return "", until
 		}
 		return NeedsCorrection, until
@@ -61,7 +60,7 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 	switch {
 	case k.isSuspicious(key):
 		return Suspicious, until
-	case s == LeftAlone, s == Refused && (k.taken[key] || isDecided && d.isTaken):
+	case s == LeftAlone, s == Refused && (k.taken[key] || isDecided && len(d.defended) > 0):
 		return Taken, until
 	case isPending && (s == Leaving || s == Held):
 		return situationOf(&verdict)
@@ -69,6 +68,13 @@ func (k *knowledge) situation(at zones.ViewZone, host string, s State) (_ Situat
 		return "", until
 	}
 	return NeedsCorrection, until
+}
+
+// isUnavailable reports whether a zone cannot be read, or is not in use for a reason that does not end by itself.
+func (k *knowledge) isUnavailable(at zones.ViewZone) bool {
+	zone := k.zoning.Of[at]
+	outage, _ := k.troubleOf(at)
+	return outage != "" || zone.Waits != "" && !zone.IsPending()
 }
 
 // isSuspicious reports whether a name awaits a confirmation. key is its reasons.hostHash.

@@ -108,7 +108,7 @@ func (r *reader) expect(ctx context.Context, step manual.Step) error {
 		}
 		return nil
 	}
-	onlyReads := regexp.MustCompile(`^(dig|spokedns (explain|doctor)|kubectl .* (get|events))\s`)
+	onlyReads := regexp.MustCompile(`^(dig|spokedns (explain|doctor)|kubectl .* (get|events|describe))\s`)
 	if onlyReads.MatchString(step.Command) {
 		return stack.Eventually(ctx, outputTimeout, check)
 	}

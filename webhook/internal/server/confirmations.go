@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/internal/confirmation"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
+	"github.com/spokedns/spokedns/webhook/internal/server/events"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -82,7 +86,7 @@ func (s *Server) reportConfirmation(ctx context.Context, c confirmation.Confirma
 	for _, n := range c.Names() {
 		names = append(names, n.Host+" in view "+n.View)
 	}
-	message := fmt.Sprintf("%s has confirmed the removal or change of %s", cmp.Or(c.By, "a user"), listHosts(names))
+	message := fmt.Sprintf("%s has confirmed the removal or change of %s", cmp.Or(c.By, "a user"), report.ListHosts(names))
 	s.log.InfoContext(ctx, "a user has confirmed suspicious changes", "user", c.By, "names", len(names), "example", names[0])
-	s.createPodEvent(ctx, eventNormal, "ChangesConfirmed", message)
+	s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeNormal, Reason: "ChangesConfirmed", Message: message})
 }

@@ -52,7 +52,6 @@ func NewOnCopies(
 		return nil, err
 	}
 	s.background = ctx
-	s.objectEvents = nil
 	s.opener.AssumeEmpty = zones.Empty || zones.Earlier != nil
 	s.copies = &zoneCopies{Originals: zones, byBackend: map[backend.Backend]*zonecopy.Backend{}}
 	go s.followObjectTargets(ctx)

@@ -1,44 +1,42 @@
 package server
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/client-go/rest"
-
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
-	"github.com/spokedns/spokedns/program/secret"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
+	"github.com/spokedns/spokedns/webhook/internal/server/events"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// eventTimeout limits how long Events are written. This happens in the background.
-const eventTimeout = 10 * time.Second
+// eventInterval is how often the webhook checks whether Events are due.
+const eventInterval = 2 * time.Second
 
-// The types of Kubernetes Events.
-const (
-	eventNormal  = "Normal"
-	eventWarning = "Warning"
-)
-
-// createPodEvent creates an Event on the webhook's own pod in the background, so that `kubectl describe pod` shows important log messages.
-// It does nothing unless POD_NAME and POD_NAMESPACE are set; POD_UID and the permission to create Events are also required.
-func (s *Server) createPodEvent(ctx context.Context, typ, reason, message string) {
-	if s.leadership.mayWrite() {
-		s.createReplicaEvent(ctx, typ, reason, message)
+// keepPodEvents creates the Events for the problems of this replica, until ctx ends.
+func (s *Server) keepPodEvents(ctx context.Context) {
+	for sleep.For(ctx, eventInterval) == nil {
+		s.updatePodEvents(ctx)
 	}
 }
 
-// createReplicaEvent is like createPodEvent, but also works on standby. It is for problems that the leader does not have.
-func (s *Server) createReplicaEvent(ctx context.Context, typ, reason, message string) {
+func (s *Server) updatePodEvents(ctx context.Context) {
+	if s.cluster == nil {
+		return
+	}
+	for _, event := range s.podEvents.Due(s.Problems(), time.Now()) {
+		s.createPodEvent(ctx, event)
+	}
+}
+
+// createPodEvent creates an Event on the webhook's own pod in the background. It does nothing unless POD_NAME and POD_NAMESPACE are set;
+// POD_UID and the permission to create Events are also required.
+func (s *Server) createPodEvent(ctx context.Context, event events.Event) {
 	pod := watch.Object{
 		APIVersion: "v1",
 		Kind:       "Pod",
@@ -50,93 +48,53 @@ func (s *Server) createReplicaEvent(ctx context.Context, typ, reason, message st
 		return
 	}
 	go func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), eventTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), events.Timeout)
 		defer cancel()
-		if err := createEvent(ctx, s.cluster, pod, typ, reason, message); err != nil {
+		if err := events.Create(ctx, s.cluster, pod, event); err != nil {
 			s.log.Debug("no Kubernetes Event could be written", "error", err)
 		}
 	}()
 }
 
+// surveyInputs differ between two moments if the states of names may.
+type surveyInputs struct {
+	provider      *view.Provider
+	records       view.Labelled
+	objectChanges uint64
+	externalDNSAt time.Time
+	isStopped     bool // outages begin and end without a request of external-dns
+}
+
+// keepObjectEvents creates the Events on objects while this replica is the leader, until ctx ends. No change of a record waits for it.
+func (s *Server) keepObjectEvents(ctx context.Context) {
+	var objects *events.Objects
+	var last surveyInputs
+	for progress := (events.Progress{}); sleep.For(ctx, max(progress.Pause, eventInterval)) == nil; {
+		p := s.Current().Provider()
+		if p == nil || !s.leadership.mayWrite() {
+			objects = nil // the other leader creates Events meanwhile
+			continue
+		}
+		inputs := surveyInputs{p, p.LastLabelled(), s.watcher.Events(), s.activity.lastChange(), problem.IsStopped(s.Problems())}
+		isUnchanged := objects != nil && inputs == last && !inputs.isStopped && !progress.IsWaiting
+		if isUnchanged || s.watcher.Synced() != nil {
+			continue
+		}
+		if objects == nil {
+			objects = events.NewObjects(s.log, s.createObjectEvent)
+		}
+		last, progress = inputs, objects.Update(ctx, p.Survey)
+	}
+}
+
 // createObjectEvent creates an Event on an object that requests a name, unless the object is gone.
-func (s *Server) createObjectEvent(ctx context.Context, e objectEvent) error {
-	if err := s.leadership.standby(); err != nil {
+func (s *Server) createObjectEvent(ctx context.Context, ref claim.Ref, event events.Event) error {
+	object, err := s.watcher.Object(ctx, ref)
+	switch {
+	case listwatch.Refused(err, http.StatusNotFound), listwatch.Refused(err, http.StatusForbidden):
+		return nil // a missing permission for the object is a problem of its own
+	case err != nil:
 		return err
 	}
-	object, err := s.watcher.Object(ctx, e.object)
-	if isDeleted := listwatch.Refused(err, http.StatusNotFound); isDeleted {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return createEvent(ctx, s.cluster, object, e.typ, e.reason, e.message+e.why)
-}
-
-// errEventsForbidden is returned without the permission to create Events, which is optional.
-var errEventsForbidden = errors.New("the permission to create Events is missing")
-
-// createEvent creates an Event on an object, unless its namespace is being deleted. `kubectl describe` only shows it if the object's UID
-// is correct.
-func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ, reason, message string) error {
-	client, err := rest.HTTPClientFor(cfg)
-	if err != nil {
-		return err
-	}
-	base, _, err := rest.DefaultServerUrlFor(cfg)
-	if err != nil {
-		return err
-	}
-
-	const maxMessage = 1024 // bytes, a limit of the API server
-	now := time.Now().UTC().Format(time.RFC3339)
-	body, err := json.Marshal(map[string]any{
-		"apiVersion":     "v1",
-		"kind":           "Event",
-		"metadata":       map[string]string{"generateName": object.Name + ".", "namespace": object.Namespace},
-		"involvedObject": object,
-		"source":         map[string]string{"component": "spokedns-webhook"},
-		"type":           typ,
-		"reason":         reason,
-		"message":        secret.Clipped(message, maxMessage),
-		"firstTimestamp": now,
-		"lastTimestamp":  now,
-		"count":          1,
-	})
-	if err != nil {
-		return err
-	}
-
-	url := base.JoinPath("api", "v1", "namespaces", object.Namespace, "events").String()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Content-Type", "application/json")
-	resp, err := client.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-
-	if resp.StatusCode == http.StatusCreated {
-		return nil
-	}
-	const maxStatusBytes = 1 << 16
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxStatusBytes))
-	return errorOfRefusedEvent(resp.StatusCode, answer)
-}
-
-// errorOfRefusedEvent returns the error for a response of the API server, or nil if it only refuses because it is deleting the namespace.
-func errorOfRefusedEvent(code int, answer []byte) error {
-	var refusal apierrors.StatusError
-	if json.Unmarshal(answer, &refusal.ErrStatus) == nil && apierrors.HasStatusCause(&refusal, corev1.NamespaceTerminatingCause) {
-		return nil
-	}
-	const maxErrorBytes = 512
-	err := fmt.Errorf("%d %s: %s", code, http.StatusText(code), secret.Clipped(string(bytes.TrimSpace(answer)), maxErrorBytes))
-	if code == http.StatusForbidden {
-		return fmt.Errorf("%w: %w", errEventsForbidden, err)
-	}
-	return err
+	return events.Create(ctx, s.cluster, object, event)
 }

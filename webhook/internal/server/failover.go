@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/server/events"
 )
 
 const (
@@ -71,17 +73,15 @@ func (s *Server) tryMoveRecords(ctx context.Context, allow func() bool) error {
 	switch {
 	case err != nil:
 		s.log.ErrorContext(ctx, "failover", "records", moved.Records, "error", err)
-		s.createPodEvent(ctx, eventWarning, "FailoverFailed", fmt.Sprintf("Not all names could be changed to the site's new address at once; "+
-			"external-dns updates the rest at its next synchronization: %v", err))
 	case isPostponed:
 		s.log.WarnContext(ctx, "the site's address changes too often, so records are updated at external-dns's next synchronization",
 			"records", moved.Records)
-		s.createPodEvent(ctx, eventWarning, "FailoverPutOff", fmt.Sprintf("The site's address changes too often, so %d records are updated "+
-			"at external-dns's next synchronization", moved.Records))
 	case moved.Records > 0:
 		s.log.InfoContext(ctx, "failover", "records", moved.Records, "took", time.Since(start))
-		s.createPodEvent(ctx, eventNormal, "FailedOver", fmt.Sprintf("%d records were moved to the site's new address", moved.Records))
+		message := fmt.Sprintf("%d records were moved to the site's new address", moved.Records)
+		s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeNormal, Reason: "FailedOver", Message: message})
 	}
+	s.updatePodEvents(ctx) // the next synchronization may end the problem within a second
 	return err
 }
 

@@ -33,9 +33,5 @@ func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (
 	return s.protocolHandler(ctx, f.Server, noPassword), stop, nil
 }
 
-// Diagnose returns what doctor gets from a Server of StartOn, while external-dns is connected. The alerts consider all metrics since the
-// start.
-func (s *Server) Diagnose(ctx context.Context) diagnosis.Report {
-	h := &diagnosisHandler{server: s, metrics: diagnosis.NewSampler(s.registry), openRequests: 1}
-	return diagnosis.Judge(h.state(ctx))
-}
+// Diagnose returns what doctor gets from a Server of StartOn, while external-dns is connected.
+func (s *Server) Diagnose(ctx context.Context) diagnosis.Report { return s.diagnose(ctx, time.Now()) }

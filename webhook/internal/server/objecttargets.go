@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -29,25 +28,6 @@ func (s *Server) followObjectTargets(ctx context.Context) {
 		s.mu.Unlock()
 		s.sites.signal() // starts a failover, which updates existing records
 		s.watcher.Stir() // starts a synchronization, because only external-dns creates records, and changes their type
-	}
-}
-
-// reportObjectTargets creates an Event when the object of a target has no current address, until ctx ends. It polls, so that a replica
-// also reports a problem that began before it became the leader.
-func (s *Server) reportObjectTargets(ctx context.Context) {
-	const interval = 3 * time.Second
-	var reported []string
-	for sleep.For(ctx, interval) == nil {
-		var problems []string
-		if s.leadership.mayWrite() {
-			problems, _ = s.objectTargets.Status() // an object that is still being read needs no Event
-		}
-		for _, problem := range problems {
-			if !slices.Contains(reported, problem) {
-				s.createPodEvent(ctx, eventWarning, "TargetAddressUnknown", problem)
-			}
-		}
-		reported = problems
 	}
 }
 

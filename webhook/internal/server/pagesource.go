@@ -42,7 +42,7 @@ type pageSource struct {
 
 // Health implements page.Source.
 func (s pageSource) Health() view.Health {
-	h := s.Provider.Health()
+	h := s.HealthWith(s.server.Problems())
 	if id := s.file.ExternalDNS.TXTOwnerID; id != "default" {
 		h.Cluster = id
 	}

@@ -10,9 +10,12 @@ import (
 	"syscall"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/server/events"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
@@ -111,7 +114,7 @@ func (s *Server) startReplacementCheck(ctx context.Context) {
 	try := func(leader string) error { return s.tryViews(ctx, leader) }
 	go s.readyz.replacement.run(ctx, s.leadership.mayWrite, try, func(err error) {
 		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
-		s.createReplicaEvent(ctx, eventWarning, "ViewUnusable", err.Error())
+		s.createPodEvent(ctx, events.Event{Type: corev1.EventTypeWarning, Reason: "ViewUnusable", Message: err.Error()})
 	})
 }
 

@@ -103,7 +103,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	s.retire(idle, s.backends, backends)
 	s.file.Store(f)
 	s.backends = backends
-	s.warnAfterUse(ctx, previous, f, p)
+	s.warnAfterUse(previous, f, p)
 	return nil
 }
 
@@ -180,14 +180,13 @@ func (s *Server) retire(idle <-chan struct{}, old, kept []backendkind.Opened) {
 }
 
 // warnAfterUse logs which settings of an applied configuration need a restart or are probably mistakes. previous can be nil.
-func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *view.Provider) {
+func (s *Server) warnAfterUse(previous, f *config.File, p *view.Provider) {
 	for _, setting := range unappliedSettings(previous, f, s.watcher) {
 		s.log.Warn("a changed setting needs a restart to take effect", "setting", setting.String())
 	}
 
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		s.log.Warn(outdated)
-		s.createPodEvent(ctx, eventWarning, "DomainFilterOutdated", outdated)
 	}
 	if f.Server.IdleWait > f.Server.MaxWait && !f.WatchesAllSources() {
 		s.log.Info("server.idleWait has no effect, because externalDNSFilters.sources is not set, or has a source that is not watched")

@@ -8,7 +8,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,7 +23,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/confirmation"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/server/clusterid"
+	"github.com/spokedns/spokedns/webhook/internal/server/events"
 	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/internal/server/objecttarget"
 	"github.com/spokedns/spokedns/webhook/internal/server/ready"
@@ -44,7 +45,10 @@ type Server struct {
 	metrics             *view.Metrics
 	cluster             *rest.Config   // nil: objects are not watched
 	watcher             *watch.Watcher // nil without a cluster
-	objectEvents        *objectEvents  // nil in a run on copies, and without a cluster
+	readResources       sync.Map       // has the resources as keys that the watcher has been allowed to read
+	activity            activity
+	podEvents           events.Pod
+	certificates        *certificates
 	clusterID           *clusterid.Reader
 	sites               *sites
 	targets             *healthcheck.Targets
@@ -60,9 +64,9 @@ type Server struct {
 	targetsFile         atomic.Pointer[config.File] // the configuration whose targets are followed and checked
 	leadership          leadership
 	state               stateStore
-	isCommand           bool                // it began on copies of the zones; see WriteZones
-	confirmations       *confirmation.Store // nil without a Lease for the state
-	reloader            *config.Reloader
+	isCommand           bool                            // it began on copies of the zones; see WriteZones
+	confirmations       *confirmation.Store             // nil without a Lease for the state
+	reloader            atomic.Pointer[config.Reloader] // nil until the background work begins
 	readyz              readyzHandler
 	idleWaitPerRecord   time.Duration // see longPoll.perRecord
 
@@ -114,6 +118,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	}
 	s.objectTargets = objecttarget.New(api, log, func() { notify(s.objectTargetChanged) })
 	s.views.Store(new(view.Switch))
+	s.certificates = newCertificates(s.Configuration)
 	s.targets = healthcheck.New(log, s.sites.signal)
 
 	registry.MustRegister(
@@ -123,13 +128,12 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 			Name: "spokedns_build_info", Help: "Always 1; the version is the label.",
 			ConstLabels: prometheus.Labels{"version": in.ProgramVersion},
 		}, func() float64 { return 1 }),
-		s.sites, s.targets, s.objectTargets, newCertificates(s.Configuration), s.leadership.leaderMetric(),
+		s.sites, s.targets, s.objectTargets, s.certificates, s.leadership.leaderMetric(), newProblemMetric(s.Problems, s.Configuration),
 	)
 	if api == nil {
 		return s, nil
 	}
 
-	s.objectEvents = newObjectEvents(log, s.createObjectEvent)
 	watched := watcherConfig(f)
 	watched.Client, watched.Logger = api, log
 	var err error
@@ -162,11 +166,10 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 	}
 	defer stop()
 
-	diagnosis := newDiagnosisHandler(ctx, s)
-	ownPages := diagnosis.withPages(page.Handler(s.PageSource, s.invocation.ProgramVersion))
+	ownPages := s.withDiagnosis(page.Handler(s.PageSource, s.invocation.ProgramVersion))
 	pages := s.leadership.leaderPages(ownPages)
-	protocol := diagnosis.observe(s.protocolHandler(ctx, f.Server, password))
-	return l.serve(ctx, protocol, operationsHandler(s.registry, &s.readyz), pages)
+	operations := operationsHandler(prometheus.GathererFunc(s.gatherInScope), &s.readyz)
+	return l.serve(ctx, s.protocolHandler(ctx, f.Server, password), operations, pages)
 }
 
 // start applies the first configuration, and works in the background until ctx ends. The caller calls stop after the last request.
@@ -199,26 +202,25 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 
 // startBackgroundWork starts everything that runs beside the requests of external-dns. content is the current configuration file.
 func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
-	s.reloader = &config.Reloader{
+	reloader := &config.Reloader{
 		Path:           s.invocation.Config,
 		Applied:        content,
 		Apply:          s.reload,
 		IsForSuccessor: s.isForSuccessor,
 		Log:            s.log,
-		Failed: func(ctx context.Context, err error) {
-			s.createPodEvent(ctx, eventWarning, "ConfigurationRefused", err.Error())
-		},
 	}
-	s.reloader.Register(s.registry)
+	reloader.Register(s.registry)
+	s.reloader.Store(reloader)
 	if s.invocation.Config != "" {
-		go s.watchConfiguration(ctx, s.reloader)
+		go s.watchConfiguration(ctx, reloader)
 	}
 
 	if s.watcher != nil {
 		go func() { _ = s.watcher.Run(ctx) }() // it returns no error when ctx ends
 		go s.publishNewAddresses(ctx)
 		go s.followObjectTargets(ctx)
-		go s.reportObjectTargets(ctx)
+		go s.keepPodEvents(ctx)
+		go s.keepObjectEvents(ctx)
 	}
 	go s.failOver(ctx)
 	go s.checkServers(ctx)
@@ -258,7 +260,7 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 		}
 		options.Wait = poll.wait
 	}
-	return s.readyz.observe(extdns.Handler(provider, options, s.log))
+	return s.activity.observe(s.readyz.observe(extdns.Handler(provider, options, s.log)))
 }
 
 // newProvider returns a provider with the views of a configuration. backends has one backend for each view.
@@ -288,7 +290,7 @@ func (s *Server) newProvider(
 		KeepAddresses:  f.Rails.KeepAddresses,
 		LeaveOutAfter:  f.Rails.LeaveOutAfter,
 		SharingChanged: func() { notify(s.servingChanged) },
-		Log:            s.log,
+		Log:            slog.New(scopedLog{s.log.Handler(), s.scope}),
 		Metrics:        s.metrics,
 		Places:         map[string]string{},
 		OtherSources:   !f.WatchesAllSources(),
@@ -323,9 +325,6 @@ func (s *Server) newProvider(
 		c.Version = s.invocation.ProgramVersion
 		c.Cluster = s.ClusterID
 		c.Save = s.saveState
-		c.Warn = func(ctx context.Context, reason, message string) {
-			s.createPodEvent(ctx, eventWarning, reason, message)
-		}
 	}
 
 	if f.Failover {
@@ -342,10 +341,6 @@ func (s *Server) newProvider(
 		c.NamespaceLabels = s.watcher.NamespaceLabels
 		c.IngressClasses = s.watcher.IngressClasses
 		c.LastDefaultClass = s.watcher.LastDefaultClass
-	}
-	if s.objectEvents != nil {
-		c.Refused = s.objectEvents.reportRefusals
-		c.Tell = s.objectEvents.reportNotices
 	}
 	return view.New(c)
 }
@@ -392,12 +387,9 @@ func (s *Server) Ready(ctx context.Context) (notes []string, err error) {
 	if s.watcher != nil {
 		errs = append(errs, s.watcher.Synced())
 	}
-	outdated, unread := s.objectTargets.Status()
-	notes = slices.Concat(p.Notes(), s.targets.Notes(), outdated)
+	_, unread := s.objectTargets.Status()
 	errs = append(errs, unread)
-	if unknown := s.endpointsUnknown(); unknown != "" {
-		notes = append(notes, unknown)
-	}
+	notes = problem.Notes(s.Problems())
 	if standby := s.leadership.standby(); standby != nil {
 		notes = append(notes, standby.Error())
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/setting"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -330,6 +331,37 @@ func policyReading(r wanip.Reading) policy.Reading {
 	return policy.Reading{Why: r.Why}
 }
 
+// problems returns the sites whose addresses are unknown, or no longer come from their ipcontroller.
+func (s *sites) problems() (all []problem.Problem) {
+	for _, target := range s.targetNames() {
+		t, _, snapshot, ok := s.lookUp(target)
+		for _, family := range wanip.Families() {
+			if ok && t.uses(family) && !snapshot.IsStarting {
+				all = append(all, siteProblems(target, family, snapshot)...)
+			}
+		}
+	}
+	return all
+}
+
+func siteProblems(target string, family wanip.Family, snapshot wanip.Snapshot) []problem.Problem {
+	address := fmt.Sprintf("the address of site %s (%s)", target, family)
+	hasIPController := snapshot.State.Of(wanip.IPv4).Addr.IsValid()
+	switch r := snapshot.Of(family); {
+	case r.Kind != wanip.Known && r.Kind != wanip.Absent:
+		return problemsOf(problem.SiteAddressUnknown, address+" is unknown: "+r.Why)
+	case r.Kind == wanip.Known && r.Origin == wanip.FromFallback && hasIPController:
+		return problemsOf(problem.SiteAddressFallback, "the webhook detects "+address+" itself. Check whether its ipcontroller runs")
+	}
+	return nil
+}
+
+func (s *sites) targetNames() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Sorted(maps.Keys(s.targets))
+}
+
 // Describe implements prometheus.Collector.
 func (s *sites) Describe(to chan<- *prometheus.Desc) {
 	to <- s.known
@@ -341,10 +373,7 @@ func (s *sites) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (s *sites) Collect(to chan<- prometheus.Metric) {
-	s.mu.Lock()
-	targets := slices.Sorted(maps.Keys(s.targets))
-	s.mu.Unlock()
-	for _, target := range targets {
+	for _, target := range s.targetNames() {
 		t, _, snapshot, ok := s.lookUp(target)
 		if !ok {
 			continue

@@ -17,6 +17,8 @@ import (
 // names.exclusive, that is the settled state.
 const podsAgree property = "all pods give the same answers"
 
+const standbyIsQuiet property = "a standby is quiet while its leader is"
+
 // pod is a replica with an external-dns and a local name server of its own.
 type pod struct {
 	*replica
@@ -106,7 +108,7 @@ func (r *podsRun) execute(ctx context.Context, states []*settled) {
 			}
 		}
 		if s.Restart {
-			leader := r.running[max(0, slices.IndexFunc(r.running[:], func(p *pod) bool { return p.PageSource().Health().Standby == "" }))]
+			leader := r.leader()
 			leader.remove()
 			r.start(ctx, leader, w)
 		}
@@ -155,6 +157,23 @@ func (r *podsRun) compare(ctx context.Context, w world, alone *settled) {
 		}
 		if len(slices.Compact(slices.Clone(answers))) > 1 {
 			r.fail(podsAgree, "%s: the running pods have %s, and new ones %s", host, answers[:2], answers[2:])
+		}
+	}
+	r.checkStandby()
+}
+
+func (r *podsRun) leader() *pod {
+	return r.running[max(0, slices.IndexFunc(r.running[:], func(p *pod) bool { return p.PageSource().Health().Standby == "" }))]
+}
+
+// checkStandby checks that no running pod has a problem, unless the leader has one.
+func (r *podsRun) checkStandby() {
+	if len(r.leader().Problems()) > 0 {
+		return
+	}
+	for _, p := range r.running {
+		if problems := p.Problems(); len(problems) > 0 {
+			r.fail(standbyIsQuiet, "the standby has the problems %v", problems)
 		}
 	}
 }

@@ -44,27 +44,20 @@ func (e *explanation) explainFromEvents(ctx context.Context, object claim.Ref, t
 	return err
 }
 
-// describeEvents returns the text for the Events of an object. It begins with the latest warning, or else with the latest Event.
+// describeEvents returns the text for the Events of an object, the latest first.
 func describeEvents(object claim.Ref, events []corev1.Event, now time.Time) string {
 	slices.SortStableFunc(events, func(a, b corev1.Event) int { return b.LastTimestamp.Compare(a.LastTimestamp.Time) })
-	lineOf := func(event *corev1.Event) string {
-		return fmt.Sprintf("%s ago: %s", now.Sub(event.LastTimestamp.Time).Round(time.Second), page.Plain(event.Message))
-	}
-
 	var b strings.Builder
 	if len(events) > 0 {
-		i := max(0, slices.IndexFunc(events, func(e corev1.Event) bool { return e.Type == corev1.EventTypeWarning }))
-		fmt.Fprintf(&b, "%s: %s\n  Correct that, unless it is intended or outdated\n", object, lineOf(&events[i]))
-		events = slices.Delete(events, i, i+1)
+		fmt.Fprintf(&b, "%s: the first line about each view is its current state\n", object)
 	} else {
-		fmt.Fprintf(&b, "%s: the webhook has reported nothing in the last hour\n", object)
-		fmt.Fprintf(&b, "  If a name does not resolve, check that the object exists, and has an address: %s\n", page.Kubectl(object))
+		fmt.Fprintf(&b, "%s: the webhook has reported no change and no problem in the last hour\n", object)
+		fmt.Fprintf(&b, "  If a name does not resolve, check that the object exists: %s\n", page.Kubectl(object))
 	}
 	for i := range events {
-		fmt.Fprintf(&b, "  %s\n", lineOf(&events[i]))
+		fmt.Fprintf(&b, "  %s ago: %s\n", now.Sub(events[i].LastTimestamp.Time).Round(time.Second), page.Plain(events[i].Message))
 	}
 	b.WriteString("\nYou may not ask the webhook, so this is only from the object's Events.\n" +
-		"They do not show the records, whether a problem has ended, or whether the object exists and external-dns reads it.\n" +
-		"Your platform team gets that from the same command.\n")
+		"Your platform team gets the details from the same command.\n")
 	return b.String()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/clusters"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -166,13 +167,13 @@ func TestAFailedHeartbeatIsNotedUntilOneSucceeds(t *testing.T) {
 		c := newCluster(t, zoneWith(t, "www"))
 		c.refusal = errors.New("no permission")
 		h := c.heartbeats("one")
-		if c.run(t, h.Update); !strings.Contains(strings.Join(h.Memory.Notes(), ""), "no permission") {
-			t.Errorf("got the notes %q", h.Memory.Notes())
+		if c.run(t, h.Update); !strings.Contains(strings.Join(problem.Notes(h.Memory.Problems()), ""), "no permission") {
+			t.Errorf("got the notes %q", problem.Notes(h.Memory.Problems()))
 		}
 		c.refusal = nil
 		time.Sleep(2 * time.Minute)
-		if c.run(t, h.Update); len(h.Memory.Notes()) > 0 {
-			t.Errorf("got the notes %q", h.Memory.Notes())
+		if c.run(t, h.Update); len(problem.Notes(h.Memory.Problems())) > 0 {
+			t.Errorf("got the notes %q", problem.Notes(h.Memory.Problems()))
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
@@ -16,13 +17,15 @@ type HeartbeatMemory struct {
 
 	mu         sync.Mutex
 	announcers map[zoneKey]*share.Announcer // each decides when the heartbeat of its zone is due
-	problems   map[zoneKey]string           // why the heartbeat of a zone is not written
+	problems   map[zoneKey]problem.Problem  // why the heartbeat of a zone is not written
 	deniedAt   map[zoneKey]time.Time        // by domain: when the DNS service has denied a new heartbeat
 }
 
 // NewHeartbeatMemory returns the state before the first heartbeat.
 func NewHeartbeatMemory() *HeartbeatMemory {
-	return &HeartbeatMemory{announcers: map[zoneKey]*share.Announcer{}, problems: map[zoneKey]string{}, deniedAt: map[zoneKey]time.Time{}}
+	return &HeartbeatMemory{
+		announcers: map[zoneKey]*share.Announcer{}, problems: map[zoneKey]problem.Problem{}, deniedAt: map[zoneKey]time.Time{},
+	}
 }
 
 // zoneKey identifies a zone of a view across reloads.
@@ -41,11 +44,11 @@ func (m *HeartbeatMemory) announcer(at zones.ViewZone) *share.Announcer {
 }
 
 // noteProblem stores the problem of a zone, and reports whether the zone had none before.
-func (m *HeartbeatMemory) noteProblem(at zones.ViewZone, message string) (isFirst bool) {
+func (m *HeartbeatMemory) noteProblem(at zones.ViewZone, p problem.Problem) (isFirst bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	_, hadProblem := m.problems[keyOf(at)]
-	m.problems[keyOf(at)] = message
+	m.problems[keyOf(at)] = p
 	return !hadProblem
 }
 
@@ -60,14 +63,14 @@ func (m *HeartbeatMemory) forgetProblem(at zones.ViewZone) {
 func (m *HeartbeatMemory) forgetProblems(selects func(zone zoneKey) bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	maps.DeleteFunc(m.problems, func(zone zoneKey, _ string) bool { return selects(zone) })
+	maps.DeleteFunc(m.problems, func(zone zoneKey, _ problem.Problem) bool { return selects(zone) })
 }
 
-// Notes returns why heartbeats are not written.
-func (m *HeartbeatMemory) Notes() []string {
+// Problems returns why heartbeats are not written.
+func (m *HeartbeatMemory) Problems() []problem.Problem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Sorted(maps.Values(m.problems))
+	return problem.Sorted(slices.Collect(maps.Values(m.problems)))
 }
 
 func (m *HeartbeatMemory) hasProblems() bool {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -151,7 +152,7 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 			continue
 		}
 		if clusterErr != nil {
-			h.note(ctx, content.ViewZone, reasonHeartbeatFailed, "the heartbeat is not updated: "+clusterErr.Error())
+			h.note(ctx, content.ViewZone, problem.HeartbeatFailed, "the heartbeat is not updated: "+clusterErr.Error())
 			continue
 		}
 		domain := ""
@@ -165,7 +166,7 @@ func (h *Heartbeats) review(ctx context.Context, snapshot *zones.Snapshot) (upda
 		case len(changes) > 0:
 			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes, lastSeen: existing.LastSeen})
 		case ownerIDProblem != noHeartbeatProblem:
-			h.note(ctx, content.ViewZone, reasonOwnerIDInUse, ownerIDProblem)
+			h.note(ctx, content.ViewZone, problem.OwnerIDInUse, ownerIDProblem)
 		case domain == "", time.Since(existing.LastSeen) < share.ShortestInterval: // a recent heartbeat of this cluster ends any earlier problem
 			h.Memory.forgetProblem(content.ViewZone)
 		}
@@ -188,11 +189,11 @@ func (h *Heartbeats) write(ctx context.Context, u *sharedUpdate, snapshot *zones
 		return
 	}
 	h.Memory.announcer(u.ViewZone).Attempted(time.Now())
-	problem := noHeartbeatProblem
+	why := noHeartbeatProblem
 	if err != nil {
-		problem = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters cannot tell that this one runs: %v", u.changes[0].Key(), err)
+		why = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters cannot tell that this one runs: %v", u.changes[0].Key(), err)
 	}
-	h.note(ctx, u.ViewZone, reasonHeartbeatFailed, problem)
+	h.note(ctx, u.ViewZone, problem.HeartbeatFailed, why)
 }
 
 const onlyOwnAreDeleted = "nothing is deleted except what this cluster has created itself, because "
@@ -225,26 +226,20 @@ func (h *Heartbeats) WhyOwnerIDIsInUse(ctx context.Context, content *zones.Conte
 		existing.Owner, existing.Record().Name)
 }
 
-// The reasons of Events about heartbeats.
-const (
-	reasonHeartbeatFailed = "HeartbeatFailed"
-	reasonOwnerIDInUse    = "OwnerIDInUse"
-)
-
 const noHeartbeatProblem = ""
 
 // note stores or clears the problem with the heartbeat of a zone, and warns when a problem begins.
-func (h *Heartbeats) note(ctx context.Context, at zones.ViewZone, reason, problem string) {
-	if problem == noHeartbeatProblem {
+func (h *Heartbeats) note(ctx context.Context, at zones.ViewZone, kind problem.Kind, why string) {
+	if why == noHeartbeatProblem {
 		h.Memory.forgetProblem(at)
 		return
 	}
-	message := fmt.Sprintf("view %s, zone %s: %s", at.View.Name, at.Zone, problem)
-	if !h.Memory.noteProblem(at, message) {
+	message := fmt.Sprintf("view %s, zone %s: %s", at.View.Name, at.Zone, why)
+	if !h.Memory.noteProblem(at, at.Problem(kind, message)) {
 		return
 	}
-	h.Log.WarnContext(ctx, problem, "view", at.View.Name, "zone", at.Zone)
+	h.Log.WarnContext(ctx, why, "view", at.View.Name, "zone", at.Zone)
 	if h.Warn != nil {
-		h.Warn(ctx, reason, message)
+		h.Warn(ctx, string(kind), message)
 	}
 }

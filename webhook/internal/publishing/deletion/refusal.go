@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -20,11 +21,14 @@ type Refusal struct {
 	First       bool // the last review had no Refusal for this zone
 }
 
-// Refusals returns the message of each current Refusal.
-func (t *Tracker) Refusals() []string {
+// Problems returns a problem for each current Refusal.
+func (t *Tracker) Problems() (all []problem.Problem) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return slices.Sorted(maps.Values(t.limitMessages))
+	for at, message := range t.limitMessages {
+		all = append(all, problem.Problem{Kind: problem.DeletionsRefused, View: at.view, Zone: at.zone, Message: message})
+	}
+	return problem.Sorted(all)
 }
 
 // refusalIn returns the report about the blocked deletions among the candidates of a zone, if there is anything to report.

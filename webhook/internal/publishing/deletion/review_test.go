@@ -234,7 +234,7 @@ func TestWhatExternalDNSAndUsersLearnAboutTheFirstName(t *testing.T) {
 	} {
 		s := play(t, history)
 		r := s.reviewed[0]
-		if got := (response{len(r.Kept) > 0, r.Announce, r.First, r.IsIgnored, len(s.Refusals()) > 0}); got != want {
+		if got := (response{len(r.Kept) > 0, r.Announce, r.First, r.IsIgnored, len(s.Problems()) > 0}); got != want {
 			t.Errorf("%s: got %+v, want %+v", history, got, want)
 		}
 	}

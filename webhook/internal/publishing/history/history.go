@@ -44,7 +44,7 @@ type History struct {
 type storedChange struct {
 	*commonFields
 	earlier  *storedChange // the previous change of the name, or nil
-	unixTime int64
+	unixNano int64
 	values   []string // the old values, and then the new ones
 }
 
@@ -71,7 +71,7 @@ func (h *History) Note(view, host string, c Change) {
 	if values := slices.Concat(c.Old, c.New); !slices.Equal(values, h.lastValues) {
 		h.lastValues = values
 	}
-	last := &storedChange{commonFields: h.commonFieldsOf(c), earlier: h.lastChange(name), unixTime: c.Time.Unix(), values: h.lastValues}
+	last := &storedChange{commonFields: h.commonFieldsOf(c), earlier: h.lastChange(name), unixNano: c.Time.UnixNano(), values: h.lastValues}
 
 	if h.recent[name] == nil && len(h.recent) == maxRecentNames {
 		h.older = h.recent
@@ -144,7 +144,7 @@ func (h *History) Of(view, host string) (changes []Change) {
 	defer h.mu.Unlock()
 	for c := h.lastChange(h.key(view, host)); c != nil; c = c.earlier {
 		changes = append(changes, Change{
-			Time:  time.Unix(c.unixTime, 0).UTC(),
+			Time:  time.Unix(0, c.unixNano).Truncate(time.Second).UTC(),
 			Op:    c.op,
 			Type:  c.typ,
 			SetID: c.setID,
@@ -155,4 +155,16 @@ func (h *History) Of(view, host string) (changes []Change) {
 		})
 	}
 	return changes
+}
+
+// ChangedBetween reports whether a name in a view was changed at or after from, and before to.
+func (h *History) ChangedBetween(view, host string, from, to time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for c := h.lastChange(h.key(view, host)); c != nil; c = c.earlier {
+		if at := time.Unix(0, c.unixNano); at.Before(to) {
+			return !at.Before(from)
+		}
+	}
+	return false
 }

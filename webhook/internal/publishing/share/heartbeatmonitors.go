@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/shell"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 )
 
 // HeartbeatMonitors contains a monitor for each zone of each view. Only Notes, Judged, Silences and Restore are safe for
@@ -86,8 +87,8 @@ func (m *HeartbeatMonitors) Monitor(view, zone string, timeout time.Duration) *H
 	return m.monitors[key]
 }
 
-// Notes returns a message for each cluster whose records are excluded because it has no heartbeat.
-func (m *HeartbeatMonitors) Notes(now time.Time) (notes []string) {
+// Problems returns a problem for each cluster whose records are excluded because it has no heartbeat.
+func (m *HeartbeatMonitors) Problems(now time.Time) (all []problem.Problem) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for key, last := range m.checks {
@@ -95,13 +96,13 @@ func (m *HeartbeatMonitors) Notes(now time.Time) (notes []string) {
 			continue
 		}
 		for _, cluster := range last.lost {
-			notes = append(notes, fmt.Sprintf("view %s, zone %s: no heartbeat from cluster %s, so its addresses are removed from shared names. "+
+			message := fmt.Sprintf("view %s, zone %s: no heartbeat from cluster %s, so its addresses are removed from shared names. "+
 				"Check the webhook there. If the cluster is gone for good, or has a new owner ID, run spokedns takeover --from-owner=%s",
-				key.view, key.zone, cluster, shell.Quote(cluster)))
+				key.view, key.zone, cluster, shell.Quote(cluster))
+			all = append(all, problem.Problem{Kind: problem.ClusterLost, View: key.view, Zone: key.zone, Message: message})
 		}
 	}
-	slices.Sort(notes)
-	return notes
+	return all
 }
 
 // Record stores the result of the last check of a zone, and logs which clusters were lost or are back, and which names begin to wait.

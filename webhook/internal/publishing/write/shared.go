@@ -85,3 +85,9 @@ func (w *Writer) sharedIn(snapshot *zones.Snapshot, at zones.ViewZone) *share.Zo
 	}
 	return share.ReadZone(at.Zone, nil, w.Registry, nil) // without records, and without a previous result
 }
+
+// isExpected reports whether an error is no fault: a cluster finds out by trying where it may create its heartbeat.
+func (o *Outcome) isExpected(x *Entry, err error) bool {
+	createsHeartbeat := o.Origin == fromClusters && x.Old == nil && share.IsHeartbeat(x.Key.Name)
+	return createsHeartbeat && err != nil && backend.KindOf(err) == backend.Denied
+}

@@ -38,7 +38,8 @@ type Config struct {
 // Writer makes changes that have been checked. It is the only way in which the webhook changes DNS.
 type Writer struct {
 	Config
-	seed maphash.Seed
+	Failing FailingZones
+	seed    maphash.Seed
 
 	mu            sync.Mutex
 	dryRunChanges map[uint64]struct{} // hashes of the changes that the last dry run logged
@@ -82,6 +83,7 @@ func (w *Writer) Jobs(entries []*Entry, out *Outcome) []*Job {
 
 // Write makes the changes of jobs, and adds the failures to out.
 func (w *Writer) Write(ctx context.Context, jobs []*Job, snapshot *zones.Snapshot, out *Outcome) {
+	defer w.Failing.note(jobs, out)
 	if w.DryRun {
 		w.dryRun(ctx, jobs)
 		return
@@ -117,9 +119,7 @@ func (w *Writer) runJob(ctx context.Context, j *Job, zone *share.Zone, out *Outc
 			}
 			return zone.Apply(ctx, log, j.View.Backend, changes, policies)
 		})()
-		// A cluster finds out by trying where it may create its heartbeat, so a denial is no error.
-		createsHeartbeat := out.Origin == fromClusters && batch[0].Old == nil && share.IsHeartbeat(batch[0].Key.Name)
-		if isExpected := createsHeartbeat && err != nil && backend.KindOf(err) == backend.Denied; !isExpected {
+		if !out.isExpected(batch[0], err) {
 			w.Metrics.Zones.Operation(j.View, j.Zone, "apply", time.Since(start), err)
 		}
 		err = w.Zones.Answered(ctx, j.View.In(j.Zone), err) // classifies the error, and notes an outage

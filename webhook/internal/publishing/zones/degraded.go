@@ -1,12 +1,9 @@
 package zones
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -22,10 +19,6 @@ type degradedServers struct {
 
 // viewServer is a server of a view.
 type viewServer struct{ view, server string }
-
-func (s viewServer) compare(other viewServer) int {
-	return cmp.Or(cmp.Compare(s.view, other.view), cmp.Compare(s.server, other.server))
-}
 
 // excludedServer is a server that is excluded from zones of a view.
 type excludedServer struct {
@@ -89,14 +82,4 @@ func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metri
 	}
 	d.reported = excluded
 	Replace(m.Degraded, counts) // sets all series of the metric
-}
-
-// degradedNotes returns a message for each excluded server.
-func (z *Lister) degradedNotes() []string {
-	var notes []string
-	excluded := z.allExcludedServers()
-	for _, key := range slices.SortedFunc(maps.Keys(excluded), viewServer.compare) {
-		notes = append(notes, fmt.Sprintf("view %s is %s", key.view, excluded[key]))
-	}
-	return notes
 }

@@ -116,8 +116,8 @@ type listFailure struct {
 	since time.Time
 }
 
-// Begin lists all zones at the start of a synchronization. external-dns logs only the status of a failed request, so Notes reports the
-// error.
+// Begin lists all zones at the start of a synchronization. external-dns logs only the status of a failed request, so Problems reports
+// the error.
 func (z *Lister) Begin(ctx context.Context) (*Snapshot, error) {
 	s, err := z.List(ctx, renewZones)
 	if isCanceled(ctx) {

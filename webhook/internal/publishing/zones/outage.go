@@ -187,6 +187,9 @@ func (o *outages) reasonFor(zone ViewZone) (since, why string) {
 	if failure, found := o.unread[zone]; found {
 		return unreadable + Stamp(failure.since), failure.why.Error()
 	}
+	if len(o.current) == 0 { // a shortcut, because this is called for each name
+		return "", ""
+	}
 	servers := slices.Sorted(maps.Keys(o.unreachableFor(zone)))
 	if len(servers) == 0 {
 		return "", ""
@@ -221,28 +224,16 @@ func (o *outages) unreachableFor(zone ViewZone) map[string]bool {
 	return unreachable
 }
 
-// notes returns a message for each outage.
-func (o *outages) notes() []string {
+// of returns why a zone cannot be read although its servers respond, and a message for each server that did not respond for the zone.
+func (o *outages) of(zone ViewZone) (unread outage, unreachable []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var notes []string
-	for _, server := range slices.Sorted(maps.Keys(o.current)) {
-		notes = append(notes, fmt.Sprintf("DNS server %s is %s: its zones keep their records until it responds, and all other zones continue: %v",
+	for _, server := range o.results[zone].unreachable {
+		unreachable = append(unreachable, fmt.Sprintf(
+			"DNS server %s is %s: its zones keep their records until it responds, and all other zones continue: %v",
 			server, o.current[server], o.current[server].why))
 	}
-	return notes
-}
-
-// unreadNotes returns a message for each zone that cannot be read although its servers respond.
-func (o *outages) unreadNotes() (unread []string) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for zone, failure := range o.unread {
-		unread = append(unread, fmt.Sprintf("view %s, zone %s cannot be read since %s, so its records stay as they are: %v",
-			zone.View.Name, zone.Zone, Stamp(failure.since), failure.why))
-	}
-	slices.Sort(unread)
-	return unread
+	return o.unread[zone], unreachable
 }
 
 // isTroubled reports whether a zone is late, or has an unreachable server.
@@ -287,25 +278,4 @@ func (z *Lister) KindOfTrouble(zone ViewZone) backend.Kind {
 	z.outages.mu.Lock()
 	defer z.outages.mu.Unlock()
 	return backend.KindOf(z.outages.unread[zone].why)
-}
-
-// Notes returns a message for each problem with the zones.
-func (z *Lister) Notes() (notes []string) {
-	if last := z.last.Load(); last != nil {
-		for i := range last.Contents {
-			if content := &last.Contents[i]; content.misnamed.records > 0 {
-				notes = append(notes, fmt.Sprintf("view %s, zone %s: %s", content.View.Name, content.Zone, content.misnamed))
-			}
-		}
-	}
-	z.listFailure.mu.Lock()
-	defer z.listFailure.mu.Unlock()
-	if z.listFailure.why != nil {
-		notes = append(notes, fmt.Sprintf("changes have been paused since %s, because a zone cannot be read: %v",
-			Stamp(z.listFailure.since), z.listFailure.why))
-	} else {
-		notes = append(notes, z.outages.unreadNotes()...)
-	}
-	notes = append(notes, z.outages.notes()...)
-	return append(notes, z.degradedNotes()...)
 }

@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 )
 
 // outageModel predicts the outages of the servers s1 and s2, which both serve the zones a and b.
@@ -83,7 +84,14 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 			if isReportedDown != model.isZoneDown(zone) {
 				t.Fatalf("zone %s is %q while %v are down", zone, since, model.down[zone])
 			}
-			if got, want := len(o.notes()), model.started-model.ended; got != want {
+			notes := map[string]bool{}
+			for zone := range o.results {
+				_, unreachable := o.of(zone)
+				for _, note := range unreachable {
+					notes[note] = true
+				}
+			}
+			if got, want := len(notes), model.started-model.ended; got != want {
 				t.Fatalf("%d notes about %d outages", got, want)
 			}
 		}
@@ -208,7 +216,7 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 				if !isAsWanted {
 					t.Fatalf("%s, %s: got error %v, want a listing of %d zones", name, when, err, want)
 				}
-				if notes := z.Notes(); len(notes) != len(c.zones)-want {
+				if notes := problem.Notes(z.Problems()); len(notes) != len(c.zones)-want {
 					t.Errorf("%s, %s: got the notes %q, want one for each unreachable zone", name, when, notes)
 				}
 			}
@@ -231,7 +239,7 @@ func TestWriteWithoutTimeLeftIsNoOutage(t *testing.T) {
 	server := &flakyBackend{fails: true}
 	z := lister(io.Discard, server, "example.net")
 	_ = z.Answered(ctx, z.Views.All[0].In("example.net"), server.Probe(ctx, "example.net")) // reports a failed write
-	if notes := z.Notes(); len(notes) > 0 {
+	if notes := problem.Notes(z.Problems()); len(notes) > 0 {
 		t.Errorf("got the notes %q, want none", notes)
 	}
 }

@@ -3,152 +3,58 @@ package diagnosis
 import (
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 )
 
-// alert is an alert of the chart, with its default thresholds, and without the time for which its condition must last.
+// alert is an alert of the chart, without the time for which its condition must last.
 type alert struct {
 	name    string
 	status  Status // Failed if it is critical
 	meaning string
-	causes  []Series // the series because of which it fires; one without a name stands for the whole webhook
-	ended   bool     // it only fires for events of the last ten minutes, whose cause is gone
+	causes  []problem.Problem // because of which it fires
 }
 
-const (
-	certificateWarning = 14 * 24 * time.Hour
-	throttledPerSecond = 0.1
-	maxExamples        = 3 // of the series of an alert
-)
+const maxExamples = 3 // of the causes of an alert
 
 // alerts returns all alerts. A test compares them with those of the chart.
 func (s *State) alerts() []alert {
-	isPositive := func(m Series) bool { return m.Value > 0 }
-	isZero := func(m Series) bool { return m.Value == 0 }
-	hasIncreased := func(m Series) bool { return m.Increase > 0 }
-	isDenied := func(m Series) bool {
-		return m.Increase > 0 && (m.Labels["kind"] == "denied" || m.Labels["result"] == "denied")
+	of := func(kinds ...problem.Kind) []problem.Problem {
+		return problem.Where(s.Health.Problems, func(k problem.Kind) bool { return slices.Contains(kinds, k) })
 	}
-	isThrottled := func(m Series) bool {
-		return m.Labels["result"] == "throttled" && m.Increase > throttledPerSecond*window.Seconds()
-	}
-	isHeld := func(m Series) bool { return m.Labels["action"] == "hold" && m.Value > 0 }
-	isUnpublished := func(m Series) bool { return m.Labels["state"] != "published" && m.Value > 0 }
-	isFailure := func(m Series) bool { return m.Labels["result"] != "success" && m.Increase > 0 }
-	expiresSoon := func(m Series) bool { return m.asTime().Sub(s.Now) < certificateWarning }
-	replacesIPController := func(m Series) bool {
-		isNeverWritten := func(written Series) bool { return written.Labels["target"] == m.Labels["target"] && written.Value == 0 }
-		return m.Value > 0 && len(s.where("wan_ip_written", isNeverWritten)) == 0
-	}
-
-	isStale := s.cannotList() || s.ago(s.lastListing()) > maxSilence
-	worksNow := !s.isFailing() && s.Counts[view.Failed] == 0 && !slices.ContainsFunc(s.Zones, isUnavailable)
-	noDeletionIsBlocked := len(s.Health.Stopped) == 0
-	denied := slices.Concat(s.where("errors_total", isDenied), s.where("api_requests_total", isDenied))
-	return []alert{
-		{
-			name: "SpokednsNotSynced", status: Failed, meaning: "the zones are not read",
-			causes: wholeWebhookIf(isStale),
-		},
-		{
-			name: "SpokednsSoftErrors", status: Warning, meaning: "synchronizations fail",
-			causes: wholeWebhookIf(s.isFailing()),
-		},
-		{
-			name: "SpokednsErrors", status: Warning, meaning: "requests to a DNS service fail",
-			causes: s.where("errors_total", hasIncreased), ended: worksNow,
-		},
-		{
-			name: "SpokednsDegraded", status: Warning, meaning: "a server is down or outdated",
-			causes: s.where("degraded", isPositive),
-		},
-		{
-			name: "SpokednsDeletionsRefused", status: Failed, meaning: "deletions are blocked",
-			causes: s.where("deletions_refused_total", hasIncreased), ended: noDeletionIsBlocked,
-		},
-		{
-			name: "SpokednsThrottled", status: Warning, meaning: "a DNS service limits the requests",
-			causes: s.where("api_requests_total", isThrottled),
-		},
-		{
-			name: "SpokednsDenied", status: Failed, meaning: "a DNS service rejects the credentials",
-			causes: denied, ended: worksNow,
-		},
-		{
-			name: "SpokednsChangesRepeat", status: Warning, meaning: "a change was undone repeatedly",
-			causes: s.where("repeated_changes_total", hasIncreased),
-		},
-		{
-			name: "SpokednsNamesWait", status: Warning, meaning: "names are held",
-			causes: s.where("decisions", isHeld),
-		},
-		{
-			name: "SpokednsNamesLeftAlone", status: Warning, meaning: "names are not owned by external-dns",
-			causes: s.where("names_left_alone", isPositive),
-		},
-		{
-			name: "SpokednsOwnerSilent", status: Warning, meaning: "a silent owner has names",
-			causes: s.where("silent_owner_names", isPositive),
-		},
-		{
-			name: "SpokednsNamesFailing", status: Warning, meaning: "an address fails its check, or has no ready endpoints",
-			causes: s.where("names_failing", isPositive),
-		},
-		{
-			name: "SpokednsEndpointsRefused", status: Warning, meaning: "records are rejected",
-			causes: s.where("endpoints_refused", isPositive),
-		},
-		{
-			name: "SpokednsZonesWait", status: Warning, meaning: "zones are not used",
-			causes: s.where("zones", isUnpublished),
-		},
-		{
-			name: "SpokednsSiteAddressUnknown", status: Failed, meaning: "a site's address is unknown",
-			causes: s.where("wan_ip_known", isZero),
-		},
-		{
-			name: "SpokednsTargetAddressUnknown", status: Failed, meaning: "a target's address is unknown",
-			causes: s.where("target_address_known", isZero),
-		},
-		{
-			name: "SpokednsSiteAddressFallback", status: Warning, meaning: "ipcontroller gives no address",
-			causes: s.where("wan_ip_fallback", replacesIPController),
-		},
-		{
-			name: "SpokednsFailoverIncomplete", status: Warning, meaning: "names get new addresses late",
-			causes: s.where("failover_records_left", isPositive),
-		},
-		{
-			name: "SpokednsFailoverFails", status: Warning, meaning: "names got a new address late",
-			causes: s.where("failovers_total", isFailure), ended: worksNow,
-		},
-		{
-			name: "SpokednsConfigurationRefused", status: Warning, meaning: "the configuration is invalid",
-			causes: s.where("config_last_reload_success", isZero),
-		},
-		{
-			name: "SpokednsCertificateExpires", status: Warning, meaning: "a certificate expires",
-			causes: s.where("certificate_expiry_timestamp_seconds", expiresSoon),
-		},
-	}
-}
-
-func (s *State) where(metric string, matches func(Series) bool) (found []Series) {
-	for _, m := range s.Metrics {
-		if m.Name == metric && matches(m) {
-			found = append(found, m)
+	orIf := func(fires bool, causes []problem.Problem) []problem.Problem {
+		if fires && len(causes) == 0 {
+			return []problem.Problem{{}}
 		}
+		return causes
 	}
-	return found
-}
-
-func wholeWebhookIf(fires bool) []Series {
-	if fires {
-		return []Series{{}}
+	isStale := s.cannotList() || s.ago(s.LastListing) > MaxSilence
+	failedRequests := slices.DeleteFunc(slices.Clone(s.Health.Problems), func(p problem.Problem) bool { return p.Operation == "" })
+	stops := of(problem.ZoneUnreadable, problem.ChangesFail, problem.ObjectsUnreadable, problem.SynchronizationFails)
+	return []alert{
+		{"SpokednsNotSynced", Failed, "the zones are not read", orIf(isStale, of(problem.ExternalDNSSilent))},
+		{"SpokednsViewStopped", Failed, "changes are not published", stops},
+		{"SpokednsSoftErrors", Warning, "synchronizations fail", orIf(s.isFailing(), nil)},
+		{"SpokednsErrors", Warning, "requests to a DNS service fail", failedRequests},
+		{"SpokednsDegraded", Warning, "a server is down or outdated", of(problem.Degraded)},
+		{"SpokednsDeletionsRefused", Failed, "deletions are blocked", of(problem.DeletionsRefused)},
+		{"SpokednsThrottled", Warning, "a DNS service limits the requests", of(problem.Throttled)},
+		{"SpokednsDenied", Failed, "a DNS service rejects the credentials", of(problem.AccessDenied)},
+		{"SpokednsChangesRepeat", Warning, "a change was undone repeatedly", of(problem.ChangesRepeat)},
+		{"SpokednsNamesWait", Warning, "names are held", of(problem.NamesHeld)},
+		{"SpokednsNamesLeftAlone", Warning, "names are not owned by external-dns", of(problem.NamesLeftAlone)},
+		{"SpokednsOwnerSilent", Warning, "a silent owner has names", of(problem.OwnerSilent)},
+		{"SpokednsNamesFailing", Warning, "an address fails its check, or has no ready endpoints", of(problem.NamesFailing)},
+		{"SpokednsEndpointsRefused", Warning, "records are rejected", of(problem.RecordsRefused)},
+		{"SpokednsZonesWait", Warning, "zones are not used", of(problem.ZoneWaits)},
+		{"SpokednsSiteAddressUnknown", Failed, "a site's address is unknown", of(problem.SiteAddressUnknown)},
+		{"SpokednsTargetAddressUnknown", Failed, "a target's address is unknown", of(problem.TargetAddressUnknown)},
+		{"SpokednsSiteAddressFallback", Warning, "ipcontroller gives no address", of(problem.SiteAddressFallback)},
+		{"SpokednsFailoverIncomplete", Warning, "names get new addresses late", of(problem.FailoverIncomplete)},
+		{"SpokednsFailoverFails", Warning, "names get a new address late", of(problem.FailoverFailed, problem.FailoverPutOff)},
+		{"SpokednsConfigurationRefused", Warning, "the configuration is invalid", of(problem.ConfigurationRefused)},
+		{"SpokednsCertificateExpires", Warning, "a certificate expires", of(problem.CertificateExpires)},
 	}
-	return nil
 }
 
 func runbook(alert string) string { return "docs/runbooks/" + alert + ".md" }
@@ -159,17 +65,27 @@ func (s *State) checkAlerts() (all []Result) {
 			continue
 		}
 		r := Result{Status: a.status, Check: "alert", Message: a.name + ": " + a.meaning, Fix: "see " + runbook(a.name)}
-		if a.ended {
-			r = Result{Status: Passed, Check: "alert", Message: a.name + " can fire for up to ten more minutes, but its cause has ended"}
-		}
 		var labels []string
-		for _, m := range a.causes[:min(len(a.causes), maxExamples)] {
-			labels = append(labels, m.labelText())
+		for _, p := range a.causes {
+			if text := labelsOf(p); text != "" && len(labels) < maxExamples && !slices.Contains(labels, text) {
+				labels = append(labels, text)
+			}
 		}
-		if text := strings.Join(labels, "; "); text != "" {
-			r.Message += " (" + text + ")"
+		if len(labels) > 0 {
+			r.Message += " (" + strings.Join(labels, "; ") + ")"
 		}
 		all = append(all, r)
 	}
 	return all
+}
+
+// labelsOf returns the labels that a problem has in its metric.
+func labelsOf(p problem.Problem) string {
+	var pairs []string
+	for _, label := range [][2]string{{"kind", p.Failure}, {"operation", p.Operation}, {"view", p.View}, {"zone", p.Zone}} {
+		if label[1] != "" {
+			pairs = append(pairs, label[0]+"="+label[1])
+		}
+	}
+	return strings.Join(pairs, " ")
 }

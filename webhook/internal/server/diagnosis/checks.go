@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/internal/shell"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -17,11 +18,12 @@ func ReportedStates() []view.State {
 }
 
 func (s *State) checkConfiguration() (all []Result) {
-	if s.ReloadError != "" {
-		all = append(all, Result{
-			Status: Failed, Check: "config", Message: "the webhook still uses its previous configuration: " + s.ReloadError,
-			Fix: "correct the configuration, or revert its last change",
-		})
+	for _, p := range s.Health.Problems {
+		if p.Kind == problem.ConfigurationRefused {
+			all = append(all, Result{
+				Status: Failed, Check: "config", Message: p.Message, Fix: "correct the configuration, or revert its last change",
+			})
+		}
 	}
 	if s.DryRun {
 		all = append(all, Result{
@@ -44,7 +46,7 @@ func (s *State) checkZones() (all []Result) {
 			r.Status = Warning
 			r.Message = "nothing is published in it: " + z.Waits
 			r.Fix = "see " + runbook("SpokednsZonesWait")
-		case s.cannotList() || s.lastListing().IsZero():
+		case s.cannotList() || s.LastListing.IsZero():
 			continue // no problem of this zone is known, but nothing shows that it is read either
 		}
 		all = append(all, r)
@@ -167,14 +169,27 @@ func withoutNames(why string, n *view.Name) string {
 	return strings.ReplaceAll(why, n.Host, "")
 }
 
-// checkWarnings returns the webhook's warnings, except those that other checks contain.
-func (s *State) checkWarnings(others []Result) (all []Result) {
-	for _, text := range s.Warnings {
-		hasSameError := func(z view.ZoneHealth) bool { return z.Error != "" && strings.Contains(text, z.Error) }
-		containsIt := func(r Result) bool { return strings.Contains(r.Message, text) }
-		if !slices.ContainsFunc(s.Zones, hasSameError) && !slices.ContainsFunc(others, containsIt) {
-			all = append(all, Result{Status: Warning, Check: "webhook", Message: text})
+func (s *State) has(kind problem.Kind) bool {
+	return slices.ContainsFunc(s.Health.Problems, func(p problem.Problem) bool { return p.Kind == kind })
+}
+
+// checkProblems returns the webhook's problems, except those that other checks contain.
+func (s *State) checkProblems(others []Result) (all []Result) {
+	isShown := func(k problem.Kind) bool { return k.IsNote() && !k.IsFoundByDoctor() && k != problem.ExternalDNSSilent }
+	for _, p := range problem.Summarized(problem.Where(s.Health.Problems, isShown)) {
+		hasSameError := func(z view.ZoneHealth) bool { return z.Error != "" && z.View == p.View && z.Zone == p.Zone }
+		containsIt := func(r Result) bool { return strings.Contains(r.Message, p.Message) }
+		if p.Operation == problem.List && slices.ContainsFunc(s.Zones, hasSameError) || slices.ContainsFunc(others, containsIt) {
+			continue
 		}
+		r := Result{Status: Warning, View: p.View, Zone: p.Zone, Check: "webhook", Message: p.Message}
+		if p.Kind.StopsChanges() {
+			r.Status = Failed
+		}
+		all = append(all, r)
+	}
+	if s.NotReady != "" && !s.has(problem.ObjectsUnreadable) {
+		all = append(all, Result{Status: Warning, Check: "webhook", Message: "the webhook is not ready: " + s.NotReady})
 	}
 	return all
 }

@@ -49,18 +49,17 @@ type Report struct {
 type State struct {
 	Now         time.Time
 	LastRequest time.Time // when a request of external-dns was last open; zero if there was none
+	LastListing time.Time // when the zones were last read for external-dns; zero if they never were
 	LogCommand  string    // prints the log of external-dns; "" outside a pod
 	DryRun      bool
 	HasNewSite  bool   // the first address of a site is being read, or has just been read
-	ReloadError string // why the configuration file is not applied
+	NotReady    string // why the webhook is not ready
 	Health      view.Health
 	Zones       []view.ZoneHealth
-	Warnings    []string
 	Counts      map[view.State]int
 	Examples    []view.Name // some names in each of ReportedStates
 	Doubtful    []view.Name // see view.Provider.Doubtful
 	Misspelled  []string    // see Report.Misspelled
-	Metrics     []Series
 }
 
 // Judge returns the results of all checks.
@@ -69,7 +68,7 @@ func Judge(s *State) Report {
 		return Report{Checks: s.checkStandby(), Settling: true, Misspelled: s.Misspelled}
 	}
 	checks := slices.Concat([]Result{s.checkSynchronization()}, s.checkConfiguration(), s.checkZones(), s.checkNames())
-	checks = slices.Concat(checks, s.checkDoubtful(), s.checkWarnings(checks), s.checkAlerts())
+	checks = slices.Concat(checks, s.checkDoubtful(), s.checkProblems(checks), s.checkAlerts())
 	awaitsSite := s.HasNewSite && s.Counts[view.Held] > 0
 	isSettling := !s.hasSynchronized() || s.awaitsFirstListing() || s.hasUnexplainedWait() || awaitsSite
 	return Report{Checks: checks, Settling: isSettling, Misspelled: s.Misspelled}

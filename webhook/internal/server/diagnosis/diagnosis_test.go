@@ -7,13 +7,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
-
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -21,10 +18,9 @@ func healthy() *State {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	then := now.Add(-2 * time.Second)
 	return &State{
-		Now: now, LastRequest: now, Counts: map[view.State]int{view.Published: 3},
-		Health:  view.Health{Calls: []view.Call{{Name: "adjust", At: then, Status: 200}}},
-		Zones:   []view.ZoneHealth{{View: "public", Zone: "example.org"}},
-		Metrics: []Series{{Name: "last_success_timestamp_seconds", Labels: map[string]string{"operation": "list"}, Value: float64(then.Unix())}},
+		Now: now, LastRequest: now, LastListing: then, Counts: map[view.State]int{view.Published: 3},
+		Health: view.Health{Calls: []view.Call{{Name: "adjust", At: then, Status: 200}}},
+		Zones:  []view.ZoneHealth{{View: "public", Zone: "example.org"}},
 	}
 }
 
@@ -37,6 +33,8 @@ func (s *State) addFailure(call string, ago time.Duration) {
 	s.Health.Calls = append(s.Health.Calls, view.Call{Name: call, At: s.Now.Add(-ago), Status: 503})
 }
 
+func (s *State) addProblem(p problem.Problem) { s.Health.Problems = append(s.Health.Problems, p) }
+
 // problems returns the lines that are failures or warnings.
 func problems(s *State) (lines []string) {
 	for _, c := range Judge(s).Checks {
@@ -48,14 +46,14 @@ func problems(s *State) (lines []string) {
 }
 
 func TestJudge(t *testing.T) {
-	denied := Series{Name: "errors_total", Labels: map[string]string{"kind": "denied"}, Increase: 1}
+	denied := problem.Problem{Kind: problem.AccessDenied, View: "public", Zone: "example.org", Operation: problem.List, Message: "zone: 401"}
 	for name, tt := range map[string]struct {
 		change func(*State)
 		want   []string // the beginnings of all problems
 	}{
 		"healthy": {func(*State) {}, nil},
 		"external-dns does not start": {
-			func(s *State) { s.Health.Calls, s.Metrics, s.LastRequest = nil, nil, time.Time{} },
+			func(s *State) { s.Health.Calls, s.LastListing, s.LastRequest = nil, time.Time{}, time.Time{} },
 			[]string{"fail sync: external-dns has not synchronized", "fail alert: SpokednsNotSynced"},
 		},
 		"it is late":     {func(s *State) { s.LastRequest = s.Now.Add(-2 * time.Minute) }, []string{"warn sync"}},
@@ -68,13 +66,15 @@ func TestJudge(t *testing.T) {
 			},
 			[]string{"warn config: this is a dry run"},
 		},
-		"invalid file": {func(s *State) { s.ReloadError = "ttl" }, []string{"fail config"}},
+		"invalid file": {
+			func(s *State) { s.addProblem(problem.Problem{Kind: problem.ConfigurationRefused, Message: "ttl"}) },
+			[]string{"fail config", "warn alert: SpokednsConfigurationRefused"},
+		},
 		"old token": {
 			func(s *State) {
 				s.addFailure("records", 0)
 				s.Zones[0].Error = "401"
-				s.Warnings = []string{"zone: 401"}
-				s.Metrics = append(s.Metrics, denied)
+				s.addProblem(denied)
 			},
 			[]string{"fail sync", "fail zone", "fail alert: SpokednsNotSynced", "warn alert", "warn alert", "fail alert: SpokednsDenied"},
 		},
@@ -82,8 +82,20 @@ func TestJudge(t *testing.T) {
 			func(s *State) {
 				s.addFailure("records", time.Minute)
 				s.addFailure("apply", time.Minute)
-				s.Metrics = append(s.Metrics, denied)
 			}, nil,
+		},
+		"a view accepts no change": {
+			func(s *State) {
+				s.addProblem(problem.Problem{Kind: problem.ChangesFail, Operation: problem.Apply, Message: "SERVFAIL"})
+			},
+			[]string{"fail webhook: SERVFAIL", "fail alert: SpokednsViewStopped", "warn alert: SpokednsErrors"},
+		},
+		"it pauses longer than usual": {
+			func(s *State) {
+				s.LastRequest = s.Now.Add(-2 * time.Minute)
+				s.addProblem(problem.Problem{Kind: problem.ExternalDNSSilent, Message: "silent"})
+			},
+			[]string{"fail sync", "fail alert: SpokednsNotSynced"},
 		},
 		"blocked deletions": {func(s *State) { s.Health.Stopped = []string{"35 of 40"} }, []string{"fail names: 35 of 40"}},
 		"external-dns omits an object": {
@@ -113,22 +125,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// seriesFor returns a series for each selector of an alert's rule, with the labels and a value that make it fire.
-func seriesFor(rule string) (all []Series) {
-	rule, _, _ = strings.Cut(rule, " unless ") // the alert fires without the series of an exception
-	selectors := regexp.MustCompile(`spokedns_(\w+)\{(?:(\w+)="(\w+)")?`)
-	for _, selector := range selectors.FindAllStringSubmatch(rule, -1) {
-		metric, label, value := selector[1], selector[2], selector[3]
-		m := Series{Name: metric, Labels: map[string]string{label: value}, Value: 100, Increase: 100}
-		if strings.Contains(rule, "== 0") {
-			m.Value = 0
-		}
-		all = append(all, m)
-	}
-	return all
-}
-
-// If the metrics of an alert have values that make it fire, doctor prints a line with the alert's name and severity.
+// For each alert of the chart, doctor has a line with its name and severity. If the rule selects kinds of problems, both have the same.
 func TestEachAlertOfTheChartIsALine(t *testing.T) {
 	chart, err := os.ReadFile("../../../../charts/webhook/alerts.yaml")
 	rules := strings.Split(string(chart), "- alert: ")[1:] // without the text before the first alert
@@ -136,38 +133,35 @@ func TestEachAlertOfTheChartIsALine(t *testing.T) {
 		t.Fatalf("the chart has %d alerts, and doctor %d: %v", len(rules), known, err)
 	}
 	for _, rule := range rules {
-		s := healthy()
-		// Some alerts are only reported while their problem lasts, so the state needs a current failure and blocked deletions.
-		s.addFailure("apply", 0)
-		s.Health.Stopped = []string{"too many"}
-		s.Metrics = append(seriesFor(rule), s.Metrics...)
 		status := Warning
 		if strings.Contains(rule, "severity: critical") {
 			status = Failed
 		}
-		alertName := strings.Fields(rule)[0]
-		want := fmt.Sprintf("%s alert: %s:", status, alertName)
-		if got := strings.Join(problems(s), "\n"); !strings.Contains(got, want) {
-			t.Errorf("want %q in:\n%s", want, got)
+		line := fmt.Sprintf("%s alert: %s:", status, strings.Fields(rule)[0])
+		var causes []string
+		for _, kind := range problem.Kinds() {
+			s := healthy()
+			s.addFailure("apply", 0) // for the alert about the errors that external-dns counts
+			s.addProblem(problem.Problem{Kind: kind, Operation: problem.Apply})
+			if strings.Contains(strings.Join(problems(s), "\n"), line) {
+				causes = append(causes, string(kind))
+			}
+		}
+		selector := regexp.MustCompile(`problem=~?"(.*?)"`).FindStringSubmatch(rule)
+		if len(causes) == 0 || selector != nil && selector[1] != strings.Join(causes, "|") {
+			t.Errorf("doctor prints %q for %q, but the rule is %s", line, causes, rule)
 		}
 	}
 }
 
-func TestAnIncreaseCountsForTenMinutes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		registry := prometheus.NewRegistry()
-		counter := promauto.With(registry).NewCounter(prometheus.CounterOpts{Name: "spokedns_errors_total"})
-		s := NewSampler(registry)
-		go s.Run(t.Context())
-		time.Sleep(time.Hour + time.Second) // until just after a sample
-		counter.Add(3)
-		time.Sleep(window)
-		during := s.Current()[0].Increase
-		time.Sleep(sampleInterval)
-		if after := s.Current()[0].Increase; during != 3 || after != 0 {
-			t.Errorf("the increase is %v, and then %v; want 3 and 0", during, after)
+func TestEachProblemThatStopsChangesHasACriticalAlert(t *testing.T) {
+	for _, kind := range problem.Kinds() {
+		s := healthy()
+		s.addProblem(problem.Problem{Kind: kind})
+		if got := strings.Join(problems(s), "\n"); kind.StopsChanges() && !strings.Contains(got, "fail alert") {
+			t.Errorf("%s causes no critical alert: %s", kind, got)
 		}
-	})
+	}
 }
 
 func TestMissingNamesAreCountedAndNeverPass(t *testing.T) {
@@ -189,24 +183,12 @@ func TestMissingNamesAreCountedAndNeverPass(t *testing.T) {
 	}
 }
 
-func TestASiteWithoutIPControllerIsQuiet(t *testing.T) {
-	for written, want := range map[float64]int{0: 0, 1: 1} {
-		s := healthy()
-		labels := map[string]string{"target": "site"}
-		s.Metrics = append(s.Metrics, Series{Name: "wan_ip_fallback", Labels: labels, Value: 1},
-			Series{Name: "wan_ip_written", Labels: labels, Value: written})
-		if got := problems(s); len(got) != want {
-			t.Errorf("written is %g: got %q, want %d problems", written, got, want)
-		}
-	}
-}
-
 func TestAReportSettlesWithTheFirstListing(t *testing.T) {
 	s := healthy()
 	if Judge(s).Settling {
 		t.Error("a webhook that has listed its zones is settling")
 	}
-	s.Metrics = nil
+	s.LastListing = time.Time{}
 	if !Judge(s).Settling {
 		t.Error("a webhook that has started between two calls of a synchronization is not settling")
 	}

@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// How long external-dns can send no request.
 const (
-	usualSilence = 75 * time.Second // a little more than the default --interval of external-dns
-	maxSilence   = 5 * time.Minute  // as in the chart's alert
+	UsualSilence = 75 * time.Second // a little more than the default --interval of external-dns
+	MaxSilence   = 5 * time.Minute  // as in the chart's alert
 )
 
 // lastCall returns the last call of a kind, or the zero value.
@@ -30,25 +32,15 @@ func (s *State) hasSynchronized() bool {
 	return !s.lastCall(extdns.CallAdjust).At.IsZero() || s.cannotList()
 }
 
-// lastListing returns when the zones were last read for external-dns, or the zero time.
-func (s *State) lastListing() time.Time {
-	for _, series := range s.Metrics {
-		if series.Name == "last_success_timestamp_seconds" && series.Labels["operation"] == "list" {
-			return series.asTime()
-		}
-	}
-	return time.Time{}
-}
-
 // cannotList reports whether the last request for the records has failed, and no listing has succeeded since.
 func (s *State) cannotList() bool {
 	call := s.lastCall(extdns.CallRecords)
-	return hasFailed(call) && call.At.After(s.lastListing())
+	return hasFailed(call) && call.At.After(s.LastListing)
 }
 
 // awaitsFirstListing reports whether external-dns has not requested the records from this process yet. It can have got them from the
 // previous one, and have continued that synchronization here.
-func (s *State) awaitsFirstListing() bool { return s.lastListing().IsZero() && !s.cannotList() }
+func (s *State) awaitsFirstListing() bool { return s.LastListing.IsZero() && !s.cannotList() }
 
 // isFailing reports whether the last synchronization has failed.
 func (s *State) isFailing() bool {
@@ -75,12 +67,12 @@ func (s *State) checkSynchronization() Result {
 	switch {
 	case !s.hasSynchronized():
 		r.Message = "external-dns has not synchronized since the webhook started, so no record is updated"
-	case silence > maxSilence:
+	case silence > MaxSilence, s.has(problem.ExternalDNSSilent):
 		r.Message = fmt.Sprintf("external-dns has sent no request for %s, so no record is updated", silence)
 	case s.isFailing():
 		r.Message = "the last synchronization has failed"
 		r.Fix = "see the following lines, or the log of the webhook"
-	case silence > usualSilence:
+	case silence > UsualSilence:
 		r.Status = Warning
 		r.Message = fmt.Sprintf("external-dns has sent no request for %s", silence)
 	default:

@@ -117,7 +117,7 @@ func (t *Targets) Status() (notes []string, err error) {
 	for _, name := range names {
 		switch current := t.Addresses(name); {
 		case current.Problem != "":
-			notes = append(notes, "the names of target "+name+" keep their addresses: "+current.Problem)
+			notes = append(notes, "target "+name+" has no current address: "+current.Problem)
 		case len(current.Values) == 0:
 			err = errors.New("the object of target " + name + " has not been read yet")
 		}

@@ -195,7 +195,7 @@ func (r *reader) updateProblem(ctx context.Context, whyUnreadable string) {
 		problem = r.ref.String() + " " + problem
 	}
 	if problem != "" && problem != r.current.Problem && ctx.Err() == nil {
-		r.log.WarnContext(ctx, "the object of a target has no current address, so its names keep the last one", "reason", problem)
+		r.log.WarnContext(ctx, "the object of a target has no current address", "reason", problem)
 	}
 	r.current.Problem, r.current.IsGone = problem, r.missing != ""
 }

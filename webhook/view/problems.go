@@ -1,0 +1,59 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
+)
+
+// Problems returns what is wrong now, the most urgent first.
+func (p *Provider) Problems() []problem.Problem {
+	all := p.zones.Problems()
+	for _, failing := range p.writer.Failing.Problems() {
+		isSameOutage := func(read problem.Problem) bool {
+			return read.Kind.StopsChanges() && failing.Kind.StopsChanges() && read.View == failing.View && read.Zone == failing.Zone
+		}
+		if !slices.ContainsFunc(all, isSameOutage) {
+			all = append(all, failing)
+		}
+	}
+	if !problem.IsStopped(all) { // otherwise, synchronizations fail for the same reason
+		all = append(all, p.synchronizationProblems()...)
+	}
+	if outdated := p.DomainFilterOutdated(); outdated != "" {
+		all = append(all, problem.Problem{Kind: problem.DomainFilterOutdated, Message: outdated})
+	}
+
+	var allUpdatedAt time.Time // external-dns has given all names their current addresses after this time
+	if !problem.IsStopped(all) {
+		allUpdatedAt = p.synchronization.CompleteListing(time.Now())
+	}
+	return problem.Sorted(slices.Concat(
+		all, p.deletions.Problems(), p.config.Metrics.throttling.problems(), p.repeats.problems(), p.failover.problems(allUpdatedAt),
+		p.monitors.Problems(time.Now()), ownerIDProblems(p.zones.Identity()), p.heartbeatMemory.Problems(),
+		p.results.current().contestedProblems(), p.retainer.leftOverProblems(), zonelessProblems(p.zones),
+		silentOwnerProblems(p.zones.Last()), p.edits.problems(), p.mismatches.currentProblems(), p.decisionLog.problems(),
+	))
+}
+
+// synchronizationProblems returns why external-dns gets errors, apart from those of single zones.
+func (p *Provider) synchronizationProblems() []problem.Problem {
+	message := ""
+	if err := p.Ready(); err != nil {
+		message = "the list of zones cannot be read: " + err.Error()
+	} else if err := p.adjuster.lastError.Load(); err != nil {
+		message = "the rules cannot be applied, so nothing is changed: " + (*err).Error()
+	} else {
+		return nil
+	}
+	return []problem.Problem{{Kind: problem.SynchronizationFails, Message: message}}
+}
+
+// Notes returns the messages of the problems that users should know about, except blocked deletions.
+func (p *Provider) Notes() []string { return problem.Notes(p.Problems()) }
+
+// Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
+func (p *Provider) Warnings() []string {
+	return problem.Notes(problem.Where(p.Problems(), func(k problem.Kind) bool { return !k.IsFoundByDoctor() }))
+}

@@ -1,0 +1,112 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// message returns the text of a report: its hosts, their state, and the reasons for the first host.
+func (r *reporter) message(of *report.Report) string {
+	c, host := of.Object, of.Hosts[0]
+	var state string
+	var reasons []string
+	switch {
+	case of.View != "":
+		state, reasons = r.describeInView(of)
+	case of.Reason == report.OutsideZones:
+		state, reasons = "not published", []string{"it is in none of the zones: correct the name, or add its zone"}
+	case of.Reason == report.Refused:
+		state, reasons = Refused.Text(), r.denialsOf(c, host)
+	case of.Reason == report.Defended:
+		state, reasons = "kept for this object", r.requestersOf(c)
+	case of.Reason == report.Doubtful: // the remarks are about the object
+		return joinDetails(reasonsOf(r.examiner.Remarks(c)))
+	default:
+		state, reasons = Unasked.Text(), []string{of.Why}
+	}
+
+	hosts, details := report.ListHosts(of.Hosts), joinDetails(reasons)
+	if len(of.Hosts) > 1 && of.View != "" && details != "" {
+		details = "for " + host + ", " + details
+	}
+	return strings.Join(slices.DeleteFunc([]string{hosts, state, details}, func(part string) bool { return part == "" }), ": ")
+}
+
+// describeInView returns the state of a report's first host in its view, and the reasons.
+func (r *reporter) describeInView(of *report.Report) (state string, reasons []string) {
+	c, host, v := of.Object, of.Hosts[0], r.views.ByName[of.View]
+	zone, _ := r.zoning.ZoneOf(v, host)
+	n := r.name(v, zone, host)
+	why := strings.TrimPrefix(n.Why, n.State.Text()+": ")
+	switch {
+	case of.Reason == report.Published && n.State != Published: // the records were written before external-dns has synchronized
+		n.State, reasons = Published, []string{valuesOf(n.Records)}
+	case of.Reason == report.Dropped && n.State != Dropped: // the state is that of another object
+		n.State, reasons = Dropped, r.rules.Mismatches(v.Name, c, host)
+	case n.State == Dropped:
+		reasons = append([]string{n.Decision, why}, r.rules.Mismatches(v.Name, c, host)...)
+	case n.State == Published:
+		reasons = append([]string{valuesOf(n.Records), why}, n.Doubts...)
+	case of.Reason == report.WithoutAddress:
+		cause := r.examiner.Why(c, host, finding.Unreported)
+		n.State, reasons = Unasked, []string{cmp.Or(cause.Reason, "the object has no address. "+r.rules.AdviceWithoutAddress(c))}
+	case of.Reason == report.NotRequested:
+		n.State, reasons = Unasked, []string{cmp.Or(r.examiner.Why(c, host, finding.Unreported).Reason, why)}
+	case n.Situation == Suspicious && !strings.Contains(why, "spokedns confirm"):
+		reasons = []string{why, Suspicious.Text(n.Until)}
+	default:
+		reasons = []string{why}
+	}
+	return n.State.Text() + " in view " + v.Name, reasons
+}
+
+// denialsOf returns why an object may not use a host.
+func (r *reporter) denialsOf(c *claim.Claim, host string) (reasons []string) {
+	i := slices.IndexFunc(r.views.All, func(v *zones.View) bool { return r.isDenied(c, v, host) })
+	d, _ := r.decisionForHost(r.views.All[i], host)
+	for _, denial := range d.denied {
+		if denial.Object == c.Ref {
+			reasons = append(reasons, denial.Why)
+		}
+	}
+	return reasons
+}
+
+// requestersOf describes the objects that request names of an object in vain.
+func (r *reporter) requestersOf(c *claim.Claim) (reasons []string) {
+	for _, d := range r.defenses[c.Ref] {
+		reasons = append(reasons, d.requester.String()+" is not allowed to use "+d.host)
+	}
+	slices.Sort(reasons)
+	return reasons
+}
+
+func reasonsOf(findings []finding.Finding) (reasons []string) {
+	for _, f := range findings {
+		reasons = append(reasons, f.Reason)
+	}
+	return reasons
+}
+
+// valuesOf returns, for example, "A 10.0.0.1 10.0.0.2, AAAA fd00::1".
+func valuesOf(records []Record) string {
+	var all []string
+	for _, r := range records {
+		all = append(all, r.Type+" "+strings.Join(r.Values, " "))
+	}
+	return strings.Join(all, ", ")
+}
+
+// joinDetails joins the reasons that no earlier one contains.
+func joinDetails(reasons []string) (joined string) {
+	for _, reason := range reasons {
+		joined = joinReasons(joined, reason)
+	}
+	return joined
+}

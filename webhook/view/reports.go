@@ -1,0 +1,246 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// Survey returns what Explain says about the names of each object. Records count as changed if they were written since a time. It exists
+// for the Events of this module's webhook.
+func (p *Provider) Survey(since time.Time) report.Survey {
+	k := p.explainer.knowledge()
+	r := &reporter{
+		knowledge: k, since: since, listedAt: since, changedBetween: p.history.ChangedBetween,
+		rulesNow: k.rulesWithFacts(), defenses: map[claim.Ref][]defense{},
+	}
+	if k.snapshot != nil && k.snapshot.ListedAt.After(since) {
+		r.listedAt = k.snapshot.ListedAt
+	}
+	if noticed := p.adjuster.noticedHosts.Load(); noticed != nil {
+		r.noticed = *noticed
+	}
+	for _, ruling := range k.rulings {
+		for _, d := range ruling.defended {
+			r.defenses[d.holder] = append(r.defenses[d.holder], d)
+		}
+	}
+	return report.Survey{Reports: r.all, Message: r.message, Objects: k.facts, ListedAt: r.listedAt, IsDecided: k.hasSynchronized()}
+}
+
+// reporter sorts the names of each object by what its users should know. Only one goroutine may use it.
+type reporter struct {
+	*knowledge
+	since, listedAt time.Time // the records that were written in between count as changed
+	changedBetween  func(view, host string, from, to time.Time) bool
+	rulesNow        policy.Parts
+	defenses        map[claim.Ref][]defense // by the owner of the name
+	noticed         noticedHosts
+
+	reports []report.Report // of the current object
+}
+
+// noticedHosts are the hosts that need a report, although only the request of external-dns shows that.
+type noticedHosts struct {
+	outside  map[string]bool        // they are in no zone. Other such hosts may be meant for another installation
+	unlisted map[claim.Ref][]string // their objects do not have them, because a template of external-dns has added them
+}
+
+func noticedHostsOf(notices []Notice, objects claim.Facts) *noticedHosts {
+	hosts := &noticedHosts{outside: map[string]bool{}, unlisted: map[claim.Ref][]string{}}
+	for i := range notices {
+		n := &notices[i]
+		if n.State == Unasked {
+			hosts.outside[n.Host] = true
+		}
+		if objects == nil || slices.Contains(hosts.unlisted[n.Object], n.Host) {
+			continue
+		}
+		isWatched, _ := objects.Watched(n.Object.Kind)
+		if c := objects.ByRef(n.Object); isWatched && (c == nil || !c.Requests(n.Host)) {
+			hosts.unlisted[n.Object] = append(hosts.unlisted[n.Object], n.Host)
+		}
+	}
+	return hosts
+}
+
+func (r *reporter) all(yield func([]report.Report) bool) {
+	for c := range claim.All(r.facts) {
+		if !yield(r.reportsOf(c)) {
+			return
+		}
+	}
+	for object := range r.noticed.unlisted {
+		if r.facts.ByRef(object) == nil && !yield(r.reportsOf(&claim.Claim{Ref: object})) {
+			return
+		}
+	}
+}
+
+func (r *reporter) reportsOf(c *claim.Claim) []report.Report {
+	r.reports = r.reports[:0]
+	for _, hosts := range [][]string{c.Hosts, c.Unserved, r.noticed.unlisted[c.Ref]} {
+		for _, host := range hosts {
+			r.addHost(c, host)
+		}
+	}
+	for _, d := range r.defenses[c.Ref] {
+		r.add(c, d.host, report.Subject{Reason: report.Defended, Level: report.Remark}, "")
+	}
+	isOurs := len(r.reports) > 0 || len(c.Hosts) == 0
+	if remarks := r.examiner.Remarks(c); len(remarks) > 0 && isOurs && r.rules.ExcludingFilters(c, finding.NoHost) == nil {
+		r.add(c, finding.NoHost, warningOf(report.Doubtful, report.Brief), remarks[0].Reason)
+	}
+	return r.reports
+}
+
+// add adds a host to the report with a subject.
+func (r *reporter) add(c *claim.Claim, host string, subject report.Subject, why string) {
+	i := slices.IndexFunc(r.reports, func(other report.Report) bool { return other.Subject == subject })
+	switch {
+	case subject.Reason == "":
+	case i < 0:
+		r.reports = append(r.reports, report.Report{Subject: subject, Object: c, Hosts: []string{host}, Why: why})
+	case r.reports[i].Hosts[len(r.reports[i].Hosts)-1] != host: // otherwise another view has added it
+		r.reports[i].Hosts = append(r.reports[i].Hosts, host)
+	}
+}
+
+// addHost adds a host to the reports about the object itself, or else to those of each view.
+func (r *reporter) addHost(c *claim.Claim, host string) {
+	isInZone := slices.ContainsFunc(r.views.All, func(v *zones.View) bool {
+		zone, _ := r.zoning.ZoneOf(v, host)
+		return zone != ""
+	})
+	switch isFiltered := r.rules.ExcludingFilters(c, host) != nil; {
+	case !isInZone && !isFiltered && r.noticed.outside[host]:
+		r.add(c, host, report.Subject{Reason: report.OutsideZones, Level: report.Remark}, "")
+	case !isInZone && (host != finding.NoHost || isFiltered): // it is probably meant for another installation
+	case isFiltered && !r.isLeaving(c, host), host == finding.NoHost:
+		cause := r.examiner.Why(c, host, finding.Unreported)
+		r.add(c, host, subjectOfCause(cause), cause.Reason)
+	default:
+		for _, v := range r.views.All {
+			if zone, _ := r.zoning.ZoneOf(v, host); zone != "" {
+				subject, why := r.subjectOf(c, v.In(zone), host)
+				if subject.Reason != report.Refused || !r.isDenied(c, v, host) { // a denial applies to all views
+					subject.View = v.Name
+				}
+				r.add(c, host, subject, why)
+			}
+		}
+	}
+}
+
+// isLeaving reports whether a view still has records that were published for the object, and that external-dns no longer requests.
+func (r *reporter) isLeaving(c *claim.Claim, host string) bool {
+	return slices.ContainsFunc(r.views.All, func(v *zones.View) bool { return r.verdicts[r.hostHash(v.Name, host)].Object == c.Ref })
+}
+
+func (r *reporter) isDenied(c *claim.Claim, v *zones.View, host string) bool {
+	d, isDecided := r.decisionForHost(v, host)
+	return isDecided && slices.ContainsFunc(d.denied, func(denial Denial) bool { return denial.Object == c.Ref })
+}
+
+func warningOf(reason report.Reason, patience report.Patience) report.Subject {
+	return report.Subject{Reason: reason, Level: report.Warning, Patience: patience}
+}
+
+// subjectOfCause returns the subject for a host that external-dns does not request for an object.
+func subjectOfCause(cause finding.Finding) report.Subject {
+	switch {
+	case cause.Kind.IsExclusion():
+		return report.Subject{Reason: report.NotRequested, Level: report.Intended}
+	case cause.IsCause():
+		return warningOf(report.NotRequested, report.Long)
+	}
+	return report.Subject{}
+}
+
+// subjectOf returns the subject for a host of an object in a view, or the zero value if there is nothing to report.
+func (r *reporter) subjectOf(c *claim.Claim, at zones.ViewZone, host string) (_ report.Subject, why string) {
+	v, key := at.View, r.hostHash(at.View.Name, host)
+	exists := r.firstRecord(v, host) != nil
+	state, why := r.state(at, host, exists)
+	d, isDecided := r.decision(key)
+	if !isDecided {
+		d.ruling = &ruling{}
+	}
+	verdict := r.verdicts[key]
+
+	switch {
+	case r.isDenied(c, v, host):
+		return warningOf(report.Refused, report.Brief), ""
+	case state == Dropped && d.inNoView != "":
+		return warningOf(report.Doubtful, report.Brief), why
+	case state == Dropped && d.rule == policy.Implied: // a wildcard certificate is no request for a name
+		return report.Subject{}, ""
+	case state == Dropped, slices.Contains(d.dropped, c.Ref):
+		return r.subjectOfExclusion(c, host), ""
+	case exists && verdict.IsLeftOver():
+		return warningOf(report.StillPublished, report.Brief), why
+	case state == Failed:
+		return warningOf(report.Failed, report.Brief), why
+	case state == Refused:
+		return warningOf(report.Refused, report.Brief), why
+	case state == LeftAlone:
+		return warningOf(report.LeftAlone, report.Brief), why
+	case state == Held && !d.isLagging:
+		return warningOf(report.Held, report.Brief), why
+	case state == Held, state == Leaving:
+		return warningOf(report.Held, report.Long), why
+	case r.isUnavailable(at):
+		return warningOf(report.Pending, report.Brief), why
+	case state == Unasked, state == Foreign, !c.Names(host) && slices.Contains(c.Unserved, host):
+		return r.subjectOfUnrequested(c, v, host), why
+	case state == Published && r.result.contested[hostKey{v.Name, host}] != "":
+		return warningOf(report.Contested, report.Brief), why
+	case state == Published && (d.hasConflict || len(d.ignoredSettings) > 0):
+		return warningOf(report.Doubtful, report.Brief), why
+	case exists && r.changedBetween(v.Name, host, r.since, r.listedAt):
+		return report.Subject{Reason: report.Published, Level: report.Changed}, ""
+	case state == Published && d.isFailing:
+		return warningOf(report.Doubtful, report.Long), why
+	case state == Published:
+		return report.Subject{Reason: report.Published, Level: report.Unchanged}, ""
+	case !r.hasSynchronized() && (exists || r.snapshot == nil): // the name is probably as it was before the webhook started
+		return report.Subject{}, ""
+	case r.dryRun:
+		return report.Subject{Reason: report.Pending, Level: report.Intended}, why
+	}
+	return warningOf(report.Pending, report.Long), why
+}
+
+// subjectOfExclusion returns the subject for a host that the rules keep out of a view. That is normal if another view has the name.
+func (r *reporter) subjectOfExclusion(c *claim.Claim, host string) report.Subject {
+	mayPublish := func(v *zones.View) bool {
+		zone, _ := r.zoning.ZoneOf(v, host)
+		d, isDecided := r.decisionForHost(v, host)
+		return zone != "" && (!isDecided || d.action != policy.Drop && d.rule != policy.NoAddress && !slices.Contains(d.dropped, c.Ref))
+	}
+	if slices.ContainsFunc(r.views.All, mayPublish) {
+		return report.Subject{Reason: report.Dropped, Level: report.Intended}
+	}
+	return report.Subject{Reason: report.Dropped, Level: report.Remark}
+}
+
+// subjectOfUnrequested returns the subject for a host that external-dns does not request for an object.
+func (r *reporter) subjectOfUnrequested(c *claim.Claim, v *zones.View, host string) report.Subject {
+	if r.rulesNow.Excludes(v.Name, c, host) == policy.ExcludedByRule {
+		return r.subjectOfExclusion(c, host)
+	}
+	cause := r.examiner.Why(c, host, finding.Unreported)
+	switch {
+	case !cause.Kind.IsExclusion() && (c.Awaits(host) || c.LacksAddress(host)):
+		return report.Subject{Reason: report.WithoutAddress, Level: report.Remark, Patience: report.Long}
+	case cause.IsCause():
+		return subjectOfCause(cause)
+	}
+	// The webhook does not know all flags of external-dns, so one of them may exclude the object on purpose.
+	return report.Subject{Reason: report.NotRequested, Level: report.Remark, Patience: report.Long}
+}

@@ -1,0 +1,97 @@
+package view_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
+)
+
+// expectReports checks the beginnings of all reports that can become an Event, with the changes since a time.
+func (s *spoke) expectReports(since time.Time, want ...string) {
+	s.t.Helper()
+	survey := s.rig.Survey(since)
+	var got []string
+	for reports := range survey.Reports {
+		for i := range reports {
+			if r := &reports[i]; r.Level != report.Unchanged {
+				got = append(got, fmt.Sprintf("%s %s %s", r.Object.Namespace, r.Reason, survey.Message(r)))
+			}
+		}
+	}
+	slices.Sort(got)
+	if !slices.EqualFunc(got, want, strings.HasPrefix) {
+		s.t.Errorf("got the reports\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestReportsNameTheViewAndTheAddressOrTheMismatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, start := startSpokes(t, "spoke-1")[0], time.Now()
+		s.request("shop public www 10.0.0.1", "vault nginx admin 10.0.0.2")
+		const dropped = "vault NameDropped admin.example.org: excluded by a rule in view public: drop by rule 2; " +
+			"rule 1 does not match ingress/vault/admin: it requires ingressClasses public, but the object has nginx"
+		s.expectReports(start,
+			"shop NamePublished www.example.org: published in view internal: A 10.0.0.1",
+			"shop NamePublished www.example.org: published in view public: A "+hubAddress,
+			dropped, "vault NamePublished admin.example.org: published in view internal: A 10.0.0.2")
+
+		start = time.Now()
+		s.request("shop public www 10.0.0.3", "vault nginx admin 10.0.0.2")
+		s.expectReports(start, "shop NamePublished www.example.org: published in view internal: A 10.0.0.3", dropped)
+	})
+}
+
+func TestReportsNameTheFaultOfAServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		server := s.failIn("public")
+		server.failApply(errors.New("disk full"))
+		s.request("shop public www 10.0.0.1")
+		s.expectReports(time.Now(), "shop NameFailed www.example.org: failed in view public: flaky: update example.org: disk full")
+		server.failList(errors.New("no route"))
+		runSpokes(time.Minute, s)
+		s.expectReports(time.Now(), "shop NamePending www.example.org: pending in view public: zone example.org is unreadable since ")
+		server.repair()
+		runSpokes(time.Minute, s)
+		s.expectReports(time.Now())
+	})
+}
+
+func TestBothObjectsOfAContestedNameGetOneReport(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		s.request("shop public www 10.0.0.1", "blog public www 10.0.0.2")
+		s.expectReports(time.Now(),
+			"blog NameRefused www.example.org: rejected: www.example.org belongs to namespace shop",
+			"shop NameDefended www.example.org: kept for this object: ingress/blog/www is not allowed to use www.example.org")
+	})
+}
+
+func TestAnObjectWithManyNamesGetsOneReportForEachView(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, start := startSpokes(t, "spoke-1")[0], time.Now()
+		many := object{claim: &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "all"}, Targets: []string{"10.0.0.1"}}}
+		add := func(host string) {
+			many.claim.Hosts = append(many.claim.Hosts, host)
+			many.endpoints = append(many.endpoints, a(host, "10.0.0.1").WithLabel("resource", many.claim.Ref.String()))
+		}
+		for i := range 100 {
+			add(fmt.Sprintf("n%02d.example.org", i))
+		}
+		add("www.example.net")
+		s.setObjects([]object{many})
+		runSpokes(time.Minute, s)
+		const hosts = "n00.example.org, n01.example.org, n02.example.org, n03.example.org, n04.example.org and 95 more names: "
+		s.expectReports(start,
+			"shop NameDropped "+hosts+"excluded by a rule in view public: for n00.example.org, drop by rule 2",
+			"shop NameOutsideZones www.example.net: not published: it is in none of the zones",
+			"shop NamePublished "+hosts+"published in view internal: for n00.example.org, A 10.0.0.1")
+	})
+}
