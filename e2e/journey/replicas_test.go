@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -37,6 +38,16 @@ func (p *pod) stallAPI() { p.api.stalled.Store(true) }
 type proxy struct {
 	address string
 	stalled atomic.Bool
+	clients sync.Map // has the connections as keys
+}
+
+// cut closes the connections that exist now.
+func (link *proxy) cut() {
+	for client := range link.clients.Range {
+		if conn, ok := client.(net.Conn); ok {
+			_ = conn.Close()
+		}
+	}
 }
 
 func newProxy(s *site, server string) *proxy {
@@ -48,6 +59,7 @@ func newProxy(s *site, server string) *proxy {
 			_ = client.Close()
 			return
 		}
+		link.clients.Store(client, nil)
 		go link.copy(client, upstream)
 		link.copy(upstream, client)
 	})
@@ -72,9 +84,15 @@ func (w writer) Write(p []byte) (int, error) { return w(p) }
 // startPod starts a replica that the chart would have started with replicas: 2.
 func (s *site) startPod(name string, c setup) *pod {
 	s.Helper()
+	return s.startPodAs(s.shared.identity.webhook, name, c)
+}
+
+// startPodAs is startPod with the kubeconfig file of another identity.
+func (s *site) startPodAs(identity, name string, c setup) *pod {
+	s.Helper()
 	server := strings.TrimPrefix(s.shared.api.Config.Host, "https://")
 	p := &pod{api: newProxy(s, server)}
-	text, err := os.ReadFile(s.shared.identity.webhook)
+	text, err := os.ReadFile(identity)
 	s.must(err)
 	kubeconfig := s.own.Dir + "/" + name + ".kubeconfig"
 	s.must(os.WriteFile(kubeconfig, []byte(strings.ReplaceAll(string(text), server, p.api.address)), 0o600))

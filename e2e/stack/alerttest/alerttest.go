@@ -79,7 +79,6 @@ func (a *Alert) Silent() {
 func (a *Alert) await(want int, failure string) {
 	a.t.Helper()
 	var now map[string]float64
-	dir := a.t.TempDir()
 	err := stack.Eventually(a.t.Context(), stack.Patience, func(ctx context.Context) error {
 		now = a.scrape(ctx)
 		for series, value := range now {
@@ -87,7 +86,7 @@ func (a *Alert) await(want int, failure string) {
 				a.first[series] = value
 			}
 		}
-		return a.evaluate(ctx, dir, now, want)
+		return a.evaluate(ctx, now, want)
 	})
 	if err != nil {
 		a.t.Fatalf("%s %s: %v\nrule: %s\nfirst: %v\nlast: %v", a.rule.Alert, failure, err, a.rule.Expr, a.first, now)
@@ -95,18 +94,23 @@ func (a *Alert) await(want int, failure string) {
 	a.first = now
 }
 
-// scrape returns the series that the rule names, with the labels that Prometheus adds, and the series up.
 func (a *Alert) scrape(ctx context.Context) map[string]float64 {
+	return scrape(ctx, a.t, a.rule.Expr, a.job, a.urls)
+}
+
+// scrape returns the series that an expression names, with the labels that Prometheus adds, and the series up.
+func scrape(ctx context.Context, t *testing.T, expression, job string, urls []string) map[string]float64 {
+	t.Helper()
 	sample := regexp.MustCompile(`(?m)^(\w+)(?:\{(.*)\})? (\S+)$`) // name{labels} value
 	out := map[string]float64{}
-	for _, url := range a.urls {
-		target := fmt.Sprintf("namespace=%q,job=%q,instance=%q", namespace, a.job, url)
+	for _, url := range urls {
+		target := fmt.Sprintf("namespace=%q,job=%q,instance=%q", namespace, job, url)
 		for _, m := range sample.FindAllStringSubmatch(metricsWithUp(ctx, url), -1) {
 			name, labels, value := m[1], m[2], m[3]
-			if strings.Contains(a.rule.Expr, name) {
+			if strings.Contains(expression, name) {
 				series := name + "{" + target + "," + labels + "}"
 				number, err := strconv.ParseFloat(value, 64)
-				must(a.t, err)
+				must(t, err)
 				out[series] = number
 			}
 		}
@@ -141,8 +145,7 @@ func extrapolate(series string, first, last float64) (start, step float64) {
 }
 
 // evaluate returns an error unless the dashboard shows what is wanted: someAlerts or noAlerts.
-func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64, want int) error {
-	type object = map[string]any
+func (a *Alert) evaluate(ctx context.Context, now map[string]float64, want int) error {
 	var input []object
 	for series, value := range now {
 		start, step := extrapolate(series, a.first[series], value)
@@ -155,18 +158,28 @@ func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64
 		"eval_time":   fmt.Sprint(simulatedMinutes, "m"),
 		"exp_samples": []object{{"value": want}},
 	}
-	test := object{"interval": "1m", "input_series": input, "promql_expr_test": []object{check}}
+	return testRules(ctx, a.t, []rule{a.rule}, time.Minute, input, []object{check})
+}
+
+// object is a part of promtool's files.
+type object = map[string]any
+
+// testRules lets promtool evaluate rules on series whose samples have an interval, and returns an error if one of its checks fails.
+func testRules(ctx context.Context, t *testing.T, rules []rule, interval time.Duration, input, checks []object) error {
+	t.Helper()
+	dir, seconds := t.TempDir(), fmt.Sprint(interval.Seconds(), "s")
+	test := object{"interval": seconds, "input_series": input, "promql_expr_test": checks}
 	for name, content := range map[string]object{
-		"rules.json": {"groups": []object{{"name": "chart", "rules": []rule{a.rule}}}},
-		"tests.json": {"rule_files": []string{"rules.json"}, "tests": []object{test}},
+		"rules.json": {"groups": []object{{"name": "chart", "rules": rules}}},
+		"tests.json": {"rule_files": []string{"rules.json"}, "evaluation_interval": seconds, "tests": []object{test}},
 	} {
 		text, err := json.Marshal(content)
-		must(a.t, err)
-		must(a.t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
 	}
 
 	promtool, err := stack.Tool("promtool")
-	must(a.t, err)
+	must(t, err)
 	cmd := exec.CommandContext(ctx, promtool, "test", "rules", filepath.Join(dir, "tests.json"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("promtool: %w: %s", err, out)
