@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"hash"
+	"strings"
 	"time"
 
 	"github.com/miekg/dns"
@@ -163,12 +164,17 @@ func appendTime(b []byte, signed uint64, fudge uint16) []byte {
 type SignatureError struct {
 	Code   Rcode     // BadKey, BadSig, BadTime or BadTrunc
 	Server time.Time // the server's clock for BadTime, otherwise zero
+	// Algorithm is that of the rejected signature, or "" if the response does not repeat it.
+	Algorithm string
 }
 
 func (e *SignatureError) Error() string {
 	switch e.Code {
-	case BadKey:
-		return "the server does not know the key (BADKEY)"
+	case BadKey: // a key with the right name and another algorithm is unknown, too (RFC 8945 §5.2.1)
+		if e.Algorithm != "" {
+			return "the server does not know a key with this name and the algorithm " + e.Algorithm + " (BADKEY)"
+		}
+		return "the server does not know a key with this name and algorithm (BADKEY)"
 	case BadSig:
 		return "the server has another secret for the key (BADSIG)"
 	case BadTime:
@@ -248,6 +254,9 @@ func (v *Verifier) check(msg []byte, sig *dns.TSIG, start int, now time.Time) er
 	}
 	if code := Rcode(sig.Error); code != NoError {
 		e := &SignatureError{Code: code}
+		if equalNames(v.key.algorithm, sig.Algorithm) {
+			e.Algorithm = strings.TrimSuffix(sig.Algorithm, ".")
+		}
 		if code == BadTime && len(other) == timeLen {
 			seconds := binary.BigEndian.Uint64(append([]byte{0, 0}, other...)) // padded to 64 bits
 			e.Server = time.Unix(int64(seconds), 0)

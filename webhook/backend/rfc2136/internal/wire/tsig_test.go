@@ -142,7 +142,7 @@ func TestServerRefusesTheSignature(t *testing.T) {
 		t.Fatal(err)
 	}
 	for code, word := range map[uint16]string{
-		dns.RcodeBadKey: "BADKEY", dns.RcodeBadSig: "BADSIG", dns.RcodeBadTime: "2024-05-01",
+		dns.RcodeBadKey: "the algorithm hmac-sha256 (BADKEY)", dns.RcodeBadSig: "BADSIG", dns.RcodeBadTime: "2024-05-01",
 		dns.RcodeBadTrunc: "BADTRUNC",
 	} {
 		m := new(dns.Msg).SetRcode(&q, dns.RcodeNotAuth)
