@@ -166,6 +166,10 @@ func doctorChecksBIND(t *testing.T) {
 	wrongKey := strings.Replace(doctorBIND, "c3B", "AAA", 1)
 	config = doctorConfig(t, "public", "good.org", wrongKey)
 	wantDoctor(t, doctorCommand(t, config), "fail access: TSIG")
+
+	wrongAlgorithm := strings.Replace(doctorBIND, "name: k,", "name: k, algorithm: hmac-sha512,", 1)
+	config = doctorConfig(t, "public", "good.org", wrongAlgorithm)
+	wantDoctor(t, doctorCommand(t, config), "fail access: the algorithm hmac-sha512 (BADKEY) set tsig.name and tsig.algorithm")
 }
 
 func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {

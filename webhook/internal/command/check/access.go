@@ -57,8 +57,8 @@ func checkAccess(ctx context.Context, f *config.File, stdout io.Writer) error {
 		case mode == lenientJob || usesOwnServer(v):
 			fmt.Fprintf(stdout, "WARNING: view %s: %v. This release may correct that. Run helm test afterwards.\n", v.Name, err)
 		default:
-			cause := backend.Errors(err)[0]
-			refused = append(refused, fmt.Errorf("view %s: %w. Fix: %s", v.Name, err, backendkind.Advice(v, cause.Zone, cause.Kind)))
+			zone := backend.Errors(err)[0].Zone
+			refused = append(refused, fmt.Errorf("view %s: %w. Fix: %s", v.Name, err, backendkind.Advice(v, zone, err)))
 		}
 	}
 	return errors.Join(refused...)

@@ -88,11 +88,12 @@ func problemsIn(report diagnosis.Report, f *config.File) (warnings []string, ref
 		message := fmt.Sprintf("view %s, zone %s: %s", c.View, c.Zone, secret.HideInURLs(c.Message))
 		switch {
 		case c.Refusal != "":
-			kind := backend.Rejected
+			cause := &backend.Error{Kind: backend.Rejected, Err: errors.New(c.Message)}
 			if c.Refusal == backend.Denied.String() {
-				kind = backend.Denied
+				cause.Kind = backend.Denied
 			}
-			refused = errors.Join(refused, fmt.Errorf("%s. Fix: %s. Then run helm upgrade", message, backendkind.Advice(f.Views[i], c.Zone, kind)))
+			advice := backendkind.Advice(f.Views[i], c.Zone, cause)
+			refused = errors.Join(refused, fmt.Errorf("%s. Fix: %s. Then run helm upgrade", message, advice))
 		case c.Status == diagnosis.Failed, c.Status == diagnosis.Warning && c.Check == "names":
 			warnings = append(warnings, message)
 		}

@@ -11,7 +11,6 @@ import (
 	"unicode"
 
 	"github.com/spokedns/spokedns/program/secret"
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
@@ -135,7 +134,7 @@ func (r *report) writeLines(to io.Writer, statuses ...status) {
 }
 
 // fixFor returns what users can do about an error of a view's backend.
-func fixFor(err error, v config.View) string { return backendkind.Advice(v, "", backend.KindOf(err)) }
+func fixFor(err error, v config.View) string { return backendkind.Advice(v, "", err) }
 
 // doubtFix is the fix for a valid setting that is probably a mistake. The message has the details.
 const doubtFix = "correct that setting, unless it is intended"

@@ -69,7 +69,7 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 		asIdentity = "as " + z.hosting.Identity + ": "
 	}
 	if listErr != nil {
-		z.add(failed, "access", asIdentity+listErr.Error(), backendkind.Advice(z.View, z.zone, backend.KindOf(listErr)))
+		z.add(failed, "access", asIdentity+listErr.Error(), backendkind.Advice(z.View, z.zone, listErr))
 		return false
 	}
 	z.add(passed, "access", asIdentity+kind+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")
