@@ -91,13 +91,13 @@ func (h *suite) wrongView() {
 	wrong := []string{"--set-json", `webhook.config.views.Public View={"zones":["example.net"],"backend":{"memory":{}}}`}
 	out, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], wrong...)...)
 	text := fmt.Sprint(out, err)
-	namesMistake := strings.Contains(text, "views[0].name") && strings.Contains(text, "lower-case")
+	namesMistake := strings.Contains(text, "config.views.Public View") && strings.Contains(text, "lower-case")
 	if err == nil || !namesMistake {
 		h.Errorf("want helm to fail with the webhook's error:\n%s", text)
 	}
 
 	h.upgradeScenario(release.Spoke, append(wrong, "--set", "webhook.check.enabled=false")...)
-	h.awaitEvent(release.Spoke, "ConfigurationRefused", `views[0].name`, `Public View`, "lower-case")
+	h.awaitEvent(release.Spoke, "ConfigurationRefused", "config.views.Public View", "lower-case")
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 
 	h.upgradeScenario(release.Spoke)

@@ -35,6 +35,9 @@ type File struct {
 	Names     policy.Names             `yaml:"names" help:"Who may publish which names, where several teams share zones."`
 	Filters   policy.Filters           `yaml:"externalDNSFilters" help:"The filters of external-dns, repeated so that the objects that they exclude have no effect. The chart sets them."`
 	Options   `yaml:",inline"`
+
+	// Spelling is how messages name these settings. It is nil for a file that the user wrote.
+	Spelling setting.Spelling `yaml:"-"`
 }
 
 // View is one audience, with its zones, its rules and the backend for its records.
@@ -85,7 +88,7 @@ func (f *File) Policy() policy.Config {
 			filters.Sources = append(filters.Sources, claim.Source(kind))
 		}
 	}
-	return policy.Config{Views: views, Targets: f.Targets, Overrides: f.Overrides, Names: f.Names, Filters: filters}
+	return policy.Config{Views: views, Targets: f.Targets, Overrides: f.Overrides, Names: f.Names, Filters: filters, Spelling: f.Spelling}
 }
 
 // WatchedKinds returns the kinds of objects to watch: the configured ones, and the claim.OptionalKinds of external-dns's sources. Those
@@ -170,6 +173,11 @@ func isAnySet(values []string) bool {
 // Decode decodes and validates a configuration. It returns Mistakes with all unknown settings and invalid values, in which name is the
 // name of the file. If src is not valid YAML, that is the only Mistake.
 func Decode(name string, src []byte, kinds Kinds) (*File, error) {
+	return decodeFile(name, src, kinds, func(*File) setting.Spelling { return nil })
+}
+
+// decodeFile implements Decode. spellingOf gets the file before it is validated.
+func decodeFile(name string, src []byte, kinds Kinds, spellingOf func(*File) setting.Spelling) (*File, error) {
 	if len(src) > maxSize {
 		return nil, fmt.Errorf("%s: %d bytes are too much for a configuration; at most %d are read", name, len(src), maxSize)
 	}
@@ -195,6 +203,7 @@ func Decode(name string, src []byte, kinds Kinds) (*File, error) {
 		ast.Walk(d, tree) // collects the anchors
 		d.value("", tree, reflect.ValueOf(f).Elem())
 	}
+	f.Spelling = spellingOf(f)
 	if err := d.mistakes(name, src, f); err != nil {
 		return nil, err
 	}

@@ -99,7 +99,8 @@ func (d *decoder) mistakes(name string, src []byte, f *File) error {
 		out = append(out, m)
 	}
 	for _, w := range d.failures {
-		add(w.pos, &setting.Error{Field: w.field, Value: w.value, Want: w.want})
+		e := &setting.Error{Field: w.field, Value: w.value, Want: w.want}
+		add(w.pos, settingErrors(f.Spelling.Apply(e))[0])
 	}
 
 	seemsUnreached := d.seeminglyUnreachedRules(f.Views)

@@ -20,7 +20,7 @@ func (f *File) Validate() error {
 			errs = append(errs, setting.Under(path, v.checkDisjoint(other, j)))
 		}
 	}
-	return errors.Join(errs...)
+	return f.Spelling.Apply(errors.Join(errs...))
 }
 
 // Consistent checks dependencies between settings. It is separate from Validate, because flags can change settings after the file was read.
@@ -57,7 +57,7 @@ func (f *File) Consistent() error {
 	if f.Names.RestrictsNamespaces() && !f.Kubernetes.Enabled {
 		errs.Add("names", "", "requires kubernetes.enabled, because external-dns reports only one of the objects that request a name")
 	}
-	return errors.Join(errs...)
+	return f.Spelling.Apply(errors.Join(errs...))
 }
 
 // requireOwnerID adds an error about the field unless this cluster has its own owner ID, which shared names and heartbeats need.

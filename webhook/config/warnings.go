@@ -21,7 +21,7 @@ func (f *File) Doubts() []error {
 			errs.Add(fmt.Sprintf("views[%d].domainFilter", i), "", "selects "+v.DomainFilter.String()+", and so excludes "+excluded)
 		}
 	}
-	return errs
+	return f.Spelling.ApplyAll(errs)
 }
 
 // excludedByDomainFilter describes what a view lists, but cannot publish because of its domain filter, or returns "".

@@ -18,7 +18,7 @@ func (c Config) selections() []ruleedit.Rule {
 	all := []ruleedit.Rule{{Path: filtersField, Conditions: conditionsOf(filters)}}
 	for i, v := range c.Views {
 		for j, r := range v.Rules {
-			path := fmt.Sprintf("views[%d].rules[%d].match", i, j)
+			path := c.Spelling.Of(fmt.Sprintf("views[%d].rules[%d].match", i, j))
 			all = append(all, ruleedit.Rule{View: v.Name, Action: string(r.Action), Conditions: conditionsOf(r.Match), Index: j, Path: path})
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Config contains the rules for publishing names.
@@ -13,6 +15,9 @@ type Config struct {
 	Overrides Overrides         `yaml:"overrides" help:"what annotations on an object may decide"`
 	Names     Names             `yaml:"names" help:"who may publish which names"`
 	Filters   Filters           `yaml:"externalDNSFilters" help:"which objects external-dns selects"`
+
+	// Spelling is how messages name these settings. It has no effect on decisions.
+	Spelling setting.Spelling `yaml:"-" json:"-"`
 }
 
 // View is one audience with its own zones and rules, such as "public" or "internal".

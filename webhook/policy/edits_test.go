@@ -199,6 +199,14 @@ func TestMisspelledValuesAreFoundWithoutEarlierRules(t *testing.T) {
 	}
 }
 
+func TestAMisspelledValueIsNamedAsTheUserWroteIt(t *testing.T) {
+	c := keeping(t, misspelledClass)
+	c.Spelling = func(path string) string { return strings.Replace(path, "views[0]", "config.views.public", 1) }
+	if got, want := problemsOf(c.Misspelled(shopAndWiki())), "config.views.public.rules[0].match."+classProblem; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Anybody who may edit the Lease can change the stored rules, so any field and value in them must be harmless.
 func FuzzStoredRules(f *testing.F) {
 	for _, field := range []string{"gateways", "hosts", "labelFilter", "labels", "targetCIDRs", "wildcard", "kinds", "future"} {

@@ -38,5 +38,5 @@ func (c Config) UnusedTargets(objects claim.Facts) []error {
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
 		errs.Add("targets."+name, "", "no rule uses it, so it has no effect unless the annotation webhook-target names it; "+advice)
 	}
-	return errs
+	return c.Spelling.ApplyAll(errs)
 }

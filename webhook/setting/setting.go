@@ -3,6 +3,7 @@
 package setting
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -19,6 +20,8 @@ type Error struct {
 	Field string // path in the configuration: "views[1].rules[0].match.hosts[2]"; empty for the whole configuration
 	Value string // the value as text; empty if the field is missing
 	Want  string // what would be valid, for users: "must be host:port, for example 192.0.2.53:53"
+	// Written is the path as the user wrote it, if that differs from Field: "config.views.public.ttl". The message then has it instead.
+	Written string
 }
 
 // The lengths to which Error clips its texts.
@@ -41,7 +44,7 @@ func (e *Error) Error() string {
 		text = fmt.Sprintf("%q: %s", secret.Clipped(value, maxPartLength), text)
 	}
 	if e.Field != "" {
-		text = secret.Clipped(e.Field, maxPartLength) + ": " + text
+		text = secret.Clipped(cmp.Or(e.Written, e.Field), maxPartLength) + ": " + text
 	}
 	return text
 }

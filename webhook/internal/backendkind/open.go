@@ -70,10 +70,10 @@ func CheckSharing(f *config.File, backends []Opened) error {
 	for i, v := range f.Views {
 		sharingRule := slices.IndexFunc(v.Rules, policy.Rule.Shares)
 		if sharingRule >= 0 && backends[i].Limits().Unshared != "" {
-			return &setting.Error{
+			return f.Spelling.Apply(&setting.Error{
 				Field: fmt.Sprintf("views[%d].rules[%d].share", i, sharingRule),
 				Want:  "cannot share names with backend " + v.Backend.Kind + ": " + backends[i].Limits().Unshared,
-			}
+			})
 		}
 	}
 	return nil

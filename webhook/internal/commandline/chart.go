@@ -28,6 +28,12 @@ func IsForAnotherPod(content []byte) bool {
 	return own != "" && found != nil && string(found[1]) != own
 }
 
+// isFromChart reports whether the chart has generated a configuration file. That of its Job has no checksum.
+func isFromChart(name string, content []byte) bool {
+	isInJob := name == ChartConfig && os.Getenv("CHECK_ACCESS") != ""
+	return isInJob || startupChecksum.Match(content)
+}
+
 // Pod is how a rendered chart starts the webhook.
 type Pod struct {
 	Name   string // the name of the configuration in messages
@@ -84,7 +90,11 @@ var manifestField = regexp.MustCompile(`(?m)^apiVersion:`)
 
 // decode decodes a configuration file. Its error says so if the file is the input or the output of a chart.
 func decode(name string, content []byte) (*config.File, error) {
-	f, err := config.Decode(name, content, backendkind.All())
+	decodeFile := config.Decode
+	if isFromChart(name, content) {
+		decodeFile = config.DecodeFromChart
+	}
+	f, err := decodeFile(name, content, backendkind.All())
 	if err == nil {
 		return f, nil
 	}
