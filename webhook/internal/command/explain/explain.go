@@ -33,7 +33,8 @@ The first runs in the webhook's pod, with kubectl exec. If that fails, it needs
 permission to get pods/proxy, and an API server that can reach the pages. The
 last waits until DNS returns what the object specifies now, and fails with the
 reason if it does not. Without either permission, an object is explained from
-its Events.`
+its Events. As with kubectl, -n can also be the namespace of the object, as in
+ingress/front -n shop.`
 
 // explanation contains the flags and arguments of the command.
 type explanation struct {
@@ -58,12 +59,15 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	}
 
 	e.Name = strings.Trim(strings.TrimSpace(e.Name), ".")
+	if kind, name, _ := strings.Cut(e.Name, "/"); e.Namespace != "" && name != "" && !strings.Contains(name, "/") {
+		e.Name = kind + "/" + e.Namespace + "/" + name
+	}
 	object, err := parseSubject(e.Name)
 	if err != nil {
 		return err
 	}
 
-	webhookPod := e.Locate(ctx, version)
+	webhookPod := e.locate(ctx, version, object, stderr)
 	defer e.printDNSRecords(ctx, webhookPod, stdout)
 	text, err := repeat(ctx, e.Wait, func(remaining time.Duration) ([]byte, error) {
 		return e.Ask(ctx, pod.Query{
@@ -80,6 +84,22 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	}
 	_, writeErr := stdout.Write(text)
 	return cmp.Or(writeErr, err)
+}
+
+// locate returns the pod of the webhook, or nil. --namespace may be that of the user's objects instead of the webhook's. With --wait, that
+// is only assumed for the object's own namespace, so that a pipeline does not pass with the answer of another installation.
+func (e *explanation) locate(ctx context.Context, version string, object claim.Ref, stderr io.Writer) *pod.Pod {
+	given := e.Namespace
+	isHost := object.Namespace == ""
+	mayBeOfObjects := given == object.Namespace || isHost && e.Wait == 0
+	if !mayBeOfObjects {
+		return e.Locate(ctx, version)
+	}
+	found := e.LocateBeyondNamespace(ctx, version)
+	if found != nil && given != "" && found.Namespace != given {
+		fmt.Fprintf(stderr, "Namespace %s has no webhook, so pod %s/%s is asked.\n", given, found.Namespace, found.Name)
+	}
+	return found
 }
 
 // parseSubject checks the command's argument, and returns the object that it names. For a host name, the result has no Namespace.

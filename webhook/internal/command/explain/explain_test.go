@@ -178,3 +178,50 @@ func TestExplainWaits(t *testing.T) {
 		t.Errorf("%v, want at once %q", err, want)
 	}
 }
+
+// The namespace shop has no webhook. A developer may only read that namespace, and an administrator may read all.
+func TestExplainAcceptsTheNamespaceOfTheObject(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	kubeconfigOf := func(user string) string {
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			list := func(items string) { fmt.Fprintf(w, `{"metadata":{"resourceVersion":"1"},"items":[%s]}`, items) }
+			switch path := q.URL.Path; {
+			case path == "/api/v1/namespaces/shop/events":
+				list(`{"involvedObject":{"kind":"Ingress"},"type":"Warning","message":"from an Event"}`)
+			case user == "developer" && path != "/api/v1/namespaces/shop/pods":
+				http.Error(w, `{"kind":"Status","message":"forbidden"}`, http.StatusForbidden)
+			case path == "/api/v1/pods":
+				list(`{"metadata":{"namespace":"dns","name":"a"}}`)
+			case strings.HasSuffix(path, "/proxy/objects/ingress/shop/cart"):
+				_ = json.NewEncoder(w).Encode(page.Hosts{Hosts: []string{"cart.example.org"}})
+			case strings.HasSuffix(path, "/proxy/names/cart.example.org"):
+				_ = json.NewEncoder(w).Encode(page.Explanation{Views: []view.Name{{View: "public", State: view.Published}}})
+			default:
+				list("")
+			}
+		}))
+		t.Cleanup(api.Close)
+		path := filepath.Join(t.TempDir(), "config")
+		const text = `{current-context: x, contexts: [{name: x, context: {cluster: x}}], clusters: [{name: x, cluster: {server: %q}}]}`
+		if err := os.WriteFile(path, fmt.Appendf(nil, text, api.URL), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+
+	for _, c := range []struct{ user, args, want string }{
+		{"developer", "ingress/shop/cart -n shop", "from an Event"},
+		{"developer", "ingress/cart -n shop", "from an Event"},
+		{"developer", "cart.example.org -n shop", "only name your object"},
+		{"administrator", "ingress/shop/cart -n shop", "view public"},
+		{"administrator", "cart.example.org -n shop", "view public"},
+		{"administrator", "ingress/shop/cart -n staging", "no running pod"},
+		{"administrator", "cart.example.org -n staging --wait=1ms", "no running pod"},
+	} {
+		text, err := explained(t, append(strings.Fields(c.args), "--kubeconfig="+kubeconfigOf(c.user))...)
+		if got := fmt.Sprint(text, err); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package pod
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"os"
@@ -33,12 +34,28 @@ type Connection struct {
 
 // Locate decides where the webhook is, and returns its pod, or nil. If the pod cannot be found, Ask reports that.
 func (c *Connection) Locate(ctx context.Context, version string) *Pod {
+	found, _ := c.locate(ctx, version)
+	return found
+}
+
+func (c *Connection) locate(ctx context.Context, version string) (found *Pod, _ error) {
 	c.userAgent = "spokedns-webhook/" + version
 	c.inCluster = c.usesCluster(ctx)
 	if !c.inCluster || c.Service != "" {
-		return nil
+		return found, nil // no pod
 	}
-	found, _ := c.find(ctx)
+	return c.find(ctx)
+}
+
+// LocateBeyondNamespace is Locate for users who may have set --namespace to that of their own objects, as for kubectl. If no webhook is
+// installed there, it is looked for as without that flag.
+func (c *Connection) LocateBeyondNamespace(ctx context.Context, version string) *Pod {
+	found, err := c.locate(ctx, version)
+	if c.Namespace == "" || !errors.Is(err, errNotInstalled) {
+		return found
+	}
+	c.Namespace = ""
+	found, _ = c.find(ctx)
 	return found
 }
 

@@ -4,6 +4,7 @@ package pod
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -97,6 +98,8 @@ func searchPaths(cluster program.Kubernetes, namespace string) []string {
 	return slices.Compact([]string{in("default"), in(ofContext), "/api/v1/pods"})
 }
 
+var errNotInstalled = errors.New("no running pod has the label " + label)
+
 func whyNoPod(ctx context.Context, api *listwatch.Client, namespace string) error {
 	path := "/apis/apps/v1/deployments"
 	if namespace != "" {
@@ -108,8 +111,7 @@ func whyNoPod(ctx context.Context, api *listwatch.Client, namespace string) erro
 			return fmt.Errorf("no webhook runs, because %s. Fix: %s", problems[0].Message, problems[0].Fix)
 		}
 	}
-	return fmt.Errorf("no running pod has the label %s; check the installation with `helm list -A`, or set --context, --namespace or --pod",
-		label)
+	return fmt.Errorf("%w; check the installation with `helm list -A`, or set --context, --namespace or --pod", errNotInstalled)
 }
 
 // newPod returns the first of some replicas.
