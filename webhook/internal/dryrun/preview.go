@@ -8,14 +8,18 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spokedns/spokedns/internal/shell"
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -52,7 +56,7 @@ func (s *Session) Preview(ctx context.Context, baseline map[string]Zones) (*prev
 	p.IgnoreAssumedChanges(comparesWithRealZones)
 
 	if wrongOwnerHint == "" { // with the wrong owner ID, every name would be unowned
-		p.Warnings = s.unownedWarnings(s.markUnowned(p))
+		p.Warnings = s.unownedWarnings(s.markUnowned(p), p.Views, zones)
 	}
 	s.addWarnings(p)
 	s.addFindings(p)
@@ -253,14 +257,46 @@ func (s *Session) markUnowned(p *preview.Plan) map[string][]string {
 }
 
 // unownedWarnings returns a warning for each owner, with the command that takes over its hosts.
-func (s *Session) unownedWarnings(hostsByOwner map[string][]string) (warnings []string) {
+func (s *Session) unownedWarnings(hostsByOwner map[string][]string, views []preview.View, zones map[string]Zones) (warnings []string) {
+	registry := ownership.New(s.Configuration().ExternalDNS)
+	cannotOwn := func(host string) bool {
+		return slices.ContainsFunc(views, func(v preview.View) bool {
+			return slices.Contains(v.Zones, host) && externaldns.CannotOwn(registry, host, v.Zones)
+		})
+	}
 	for _, owner := range slices.Sorted(maps.Keys(hostsByOwner)) {
 		names := slices.Compact(slices.Sorted(slices.Values(hostsByOwner[owner])))
-		warnings = append(warnings, fmt.Sprintf("external-dns (owner ID %q) will never update or delete %s with %s, such as %s. "+
-			"If no other program manages them, run: %s",
-			s.ExternalDNS.OwnerID(), preview.Counted(len(names), "name", "names"), s.describeOwner(owner), names[0], s.takeoverCommand(owner)))
+		condition, command := "If no other program manages them, ", s.takeoverCommand(owner)
+		if owner != "" && owner != s.ExternalDNS.OwnerID() && isRunning(owner, registry, views, zones) {
+			condition = "That owner has a current heartbeat, so remove these names from one of the two clusters. " +
+				"If this one replaces it, stop its webhook, and "
+			command = s.takeoverCommand(owner, "--stopped")
+		}
+		if slices.ContainsFunc(names, cannotOwn) {
+			condition += externaldns.ApexPrefixAdvice + ", which the apex needs, and "
+		}
+		warnings = append(warnings, fmt.Sprintf("external-dns (owner ID %q) will never update or delete %s with %s, such as %s. %srun: %s",
+			s.ExternalDNS.OwnerID(), preview.Counted(len(names), "name", "names"), s.describeOwner(owner), names[0], condition, command))
 	}
 	return warnings
+}
+
+// isRunning reports whether an owner has a current heartbeat in any zone, because of which takeover would refuse its names.
+func isRunning(owner string, registry ownership.Registry, views []preview.View, zones map[string]Zones) bool {
+	for _, v := range views {
+		for _, zone := range v.Zones {
+			var texts []backend.RRset
+			for _, r := range zones[v.Name].Before {
+				if r.Type == "TXT" && backend.InZone(r.Name, zone) {
+					texts = append(texts, r)
+				}
+			}
+			if share.ReadZone(zone, texts, registry, nil).Installations()[owner].PresenceAt(time.Now()) == share.Running {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (s *Session) describeOwner(owner string) string {
@@ -274,11 +310,12 @@ func (s *Session) describeOwner(owner string) string {
 }
 
 // takeoverCommand returns the command that takes over the names of an owner.
-func (s *Session) takeoverCommand(owner string) string {
+func (s *Session) takeoverCommand(owner string, flags ...string) string {
 	command := "spokedns takeover" + s.settings.installationFlags()
 	if owner != "" && owner != s.ExternalDNS.OwnerID() {
 		command += " --from-owner=" + shell.Quote(owner)
 	}
+	command = strings.Join(append([]string{command}, flags...), " ")
 	if s.settings.mustRepeatFlags() {
 		command += ", with the flags of this plan for the backend and for external-dns"
 	}

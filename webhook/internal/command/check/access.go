@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -42,11 +43,7 @@ func checkAccess(ctx context.Context, f *config.File, stdout io.Writer) error {
 
 	var refused []error
 	for i, v := range f.Views {
-		if len(unowned[i]) > 0 {
-			fmt.Fprintf(stdout, "WARNING: view %s: these names have records without an owner, which are never updated: %s. "+
-				"To let external-dns manage them, run `%s takeover` when the pod has this configuration\n",
-				v.Name, strings.Join(unowned[i], ", "), releaseCommand())
-		}
+		warnOfUnowned(f, v, unowned[i], stdout)
 		err := results[i]
 		if err == nil {
 			continue
@@ -62,6 +59,23 @@ func checkAccess(ctx context.Context, f *config.File, stdout io.Writer) error {
 		}
 	}
 	return errors.Join(refused...)
+}
+
+// warnOfUnowned prints how external-dns becomes the owner of some hosts, if there are any.
+func warnOfUnowned(f *config.File, v config.View, hosts []string, to io.Writer) {
+	if len(hosts) == 0 {
+		return
+	}
+	cannotOwn := func(host string) bool {
+		return externaldns.CannotOwn(ownership.New(f.ExternalDNS), host, v.CanonicalZones())
+	}
+	firstStep := ""
+	if slices.ContainsFunc(hosts, cannotOwn) {
+		firstStep = externaldns.ApexPrefixAdvice + ", which the apex needs, and "
+	}
+	fmt.Fprintf(to, "WARNING: view %s: these names have records without an owner, which are never updated: %s. "+
+		"To let external-dns manage them, %srun `%s takeover` when the pod has this configuration\n",
+		v.Name, strings.Join(hosts, ", "), firstStep, releaseCommand())
 }
 
 // unownedHosts returns the hosts that the configuration itself requests in a view, and whose records have no owner.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
+	"github.com/spokedns/spokedns/webhook/config"
 )
 
 func TestOnlyARefusalFailsTheAccessCheck(t *testing.T) {
@@ -99,5 +100,24 @@ targets: {a: {static: [203.0.113.10]}}
 	output, err = checked(t, fmt.Sprintf(configuration, "exmaple.net", fake.URL()))
 	if err == nil || !strings.Contains(err.Error(), "exmaple.net") || strings.Contains(output, "valid") {
 		t.Errorf("with a misspelled zone, got %v and %q", err, output)
+	}
+}
+
+func TestTheApexNeedsAPrefixBeforeItsTakeover(t *testing.T) {
+	v := config.View{}
+	v.Zones = []string{"example.org"}
+	for _, c := range []struct{ prefix, host, want string }{
+		{"", "example.org", "manage them, set external-dns's --txt-prefix"},
+		{"k8s.", "example.org", "manage them, set external-dns's --txt-prefix"},
+		{"k8s.", "www.example.org", "manage them, run"},
+		{"_owner-%{record_type}.", "example.org", "manage them, run"},
+	} {
+		f := &config.File{Options: config.Defaults()}
+		f.ExternalDNS.TXTPrefix = c.prefix
+		var got strings.Builder
+		warnOfUnowned(f, v, []string{c.host}, &got)
+		if !strings.Contains(got.String(), c.want) {
+			t.Errorf("%+v: got %s", c, &got)
+		}
 	}
 }

@@ -175,7 +175,7 @@ func (d *doctor) check(ctx context.Context) *report {
 		zones := d.zonesOf(ctx, opened[0], dnsZonesByView[v.Name], r)
 		d.checkSpelling(zones, r)
 		for _, name := range zones {
-			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0]}
+			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0], allZones: zones}
 			parts = append(parts, z.report)
 			running.Go(func() error {
 				z.check(ctx)

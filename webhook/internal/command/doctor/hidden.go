@@ -16,7 +16,7 @@ func (z *zone) checkHidden() {
 		}
 		if hidden := z.requested(namesHiddenBy(delegation, z.records)); len(hidden) > 0 {
 			z.add(warning, "zones", "the NS records of "+delegation.Name+" hide "+describe(hidden),
-				"delete these NS records, or add the delegated zone to a view")
+				"add the delegated zone to a view, or use other names. Only delete these NS records if the delegation is no longer in use")
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
@@ -87,12 +88,24 @@ func namesByOwner(all []owners.Owned, shared *share.Zone, installations map[stri
 
 // checkUnowned reports requested names whose addresses have no ownership record.
 func (z *zone) checkUnowned(registry ownership.Registry) {
-	if requested := z.requested(owners.Unowned(z.View, z.zone, z.records, registry)); len(requested) > 0 {
-		z.add(warning, "owners",
-			"this cluster requests "+describe(requested)+", whose records have no ownership record, and are never updated",
-			"unless another program manages them, run `spokedns takeover`")
-		z.markExplained(requested...)
+	requested := z.requested(owners.Unowned(z.View, z.zone, z.records, registry))
+	z.markExplained(requested...)
+	if i := slices.Index(requested, z.zone); i >= 0 && externaldns.CannotOwn(registry, z.zone, z.allZones) {
+		z.addAbout([]string{z.zone}, "this cluster requests "+z.zone+", whose records have no ownership record, and are never updated. "+
+			"With the current prefix, that record would be outside the zone",
+			"unless another program manages the name, "+externaldns.ApexPrefixAdvice+", and then run `spokedns takeover`")
+		requested = slices.Delete(requested, i, i+1)
 	}
+	if len(requested) > 0 {
+		z.addAbout(requested, "this cluster requests "+describe(requested)+", whose records have no ownership record, and are never updated",
+			"unless another program manages them, run `spokedns takeover`")
+	}
+}
+
+// addAbout adds a warning about the owners of some hosts.
+func (z *zone) addAbout(hosts []string, message, fix string) {
+	z.add(warning, "owners", message, fix)
+	z.Checks[len(z.Checks)-1].Hosts = hosts
 }
 
 // checkOtherFamily reports addresses without an owner at this cluster's names. Clients get them, too.

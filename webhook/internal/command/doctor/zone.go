@@ -16,9 +16,10 @@ type zone struct {
 	*report            // the names in the fields view and zone, and add(status, check, message, fix)
 	backendkind.Opened // the view's settings and its backend
 
-	records []backend.RRset
-	hosting backend.Hosting
-	servers []delegation.Server // the name servers that clients query; a name may occur once for each address
+	allZones []string // of the view
+	records  []backend.RRset
+	hosting  backend.Hosting
+	servers  []delegation.Server // the name servers that clients query; a name may occur once for each address
 }
 
 func (z *zone) check(ctx context.Context) {

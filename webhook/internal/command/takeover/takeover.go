@@ -141,7 +141,10 @@ func (opts *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin
 		return err
 	}
 	t.showShared(p, stdout)
-	if f.DryRun || !opts.approves(p, stdin, stdout) {
+	if f.DryRun {
+		return errors.New("nothing was written, because dryRun or --dry-run is set")
+	}
+	if !opts.approves(p, stdin, stdout) {
 		return errors.New("nothing was written")
 	}
 

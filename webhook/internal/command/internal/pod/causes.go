@@ -2,6 +2,7 @@ package pod
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,8 +14,14 @@ import (
 
 const nameServerLabel = "app.kubernetes.io/name=spokedns-nameserver"
 
-// PossibleCauses returns the parts of the release that can explain the errors in a text. Without these errors, they are no problem.
+// responseOfService matches the lines in which a DNS service has responded. Their words about permissions and timeouts are not about the
+// cluster.
+var responseOfService = regexp.MustCompile(`(?m)^view .*(\bthrottled\b|\b40[13]\b).*$`)
+
+// PossibleCauses returns the parts of the release that can explain the errors in a text. Without these errors, they are no problem. The
+// text has a line for each error. Those about a view begin with the word view.
 func (p *Pod) PossibleCauses(ctx context.Context, errorText string) []Problem {
+	errorText = responseOfService.ReplaceAllString(errorText, "")
 	mentions := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(errorText, word) })
 	}

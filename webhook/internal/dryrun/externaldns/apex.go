@@ -1,0 +1,21 @@
+package externaldns
+
+import (
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// ApexPrefixAdvice is what users have to do before the takeover of a name for which CannotOwn is true.
+const ApexPrefixAdvice = `set external-dns's --txt-prefix to a value that contains %{record_type} and ends with a dot, such as ` +
+	`"_owner-%{record_type}." (in the chart: webhook.externalDNS.txtPrefix)`
+
+// CannotOwn reports whether the ownership record of a host would be outside some zones. With most prefixes, that of the apex example.org
+// has a name like a-example.org.
+func CannotOwn(registry ownership.Registry, host string, zones []string) bool {
+	text := registry.TextName(host, endpoint.RecordTypeA)
+	return registry.UsesTXTRecords() && !slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(text, zone) })
+}
