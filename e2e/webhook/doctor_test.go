@@ -148,6 +148,15 @@ func doctorChecksBIND(t *testing.T) {
 	config := doctorConfig(t, "public", "limited.org", doctorBIND)
 	wantDoctor(t, doctorCommand(t, config, "--below=Apps.limited.org."), "ok write: .apps.")
 
+	// This is how make deploy ends. It does not wait for the secondary of stale.org.
+	for zone, want := range map[string]string{
+		"stale.org":    "ok write: deleted",
+		"readonly.org": "fail write: allow key k updates",
+		"limited.org":  "fail write: domainFilter",
+	} {
+		wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", zone, doctorBIND), "--write=false", "--try-write"), want)
+	}
+
 	// This appends a second address to the list of servers.
 	twoPrimaries := strings.Replace(doctorBIND, `"]`, `", "`+secondServer+`:53"]`, 1)
 	config = doctorConfig(t, "private", "stale.org", twoPrimaries)

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,9 +29,7 @@ func check(ctx context.Context, r release, build images.Options) error {
 	if err := build.Compile(ctx, "webhook", runtime.GOOS, runtime.GOARCH, program); err != nil {
 		return err
 	}
-	doctor := func() *exec.Cmd {
-		return command(ctx, program, "doctor", "--context", r.context, "--namespace", r.namespace, "--pod", pods[0])
-	}
+	doctor := func() *exec.Cmd { return command(ctx, program, r.doctorArgs(pods[0], build.Programs)...) }
 	report, err := output(doctor())
 	const firstSynchronization = 10 * time.Second // a pod is ready before it has become the leader
 	if err != nil && sleep.For(ctx, firstSynchronization) == nil {
@@ -38,6 +37,16 @@ func check(ctx context.Context, r release, build images.Options) error {
 	}
 	fmt.Println(report)
 	return err
+}
+
+// doctorArgs returns the arguments that check a pod. Until an object requests a name, only a test record shows whether the credentials may
+// write. An image that was not built here can be of a release that lacks this flag.
+func (r release) doctorArgs(pod string, built []string) []string {
+	args := []string{"doctor", "--context", r.context, "--namespace", r.namespace, "--pod", pod}
+	if slices.Contains(built, "webhook") {
+		args = append(args, "--try-write")
+	}
+	return args
 }
 
 // newWebhookPods returns the names of the release's pods of the webhook. It waits for the replaced ones to end, because one of them can

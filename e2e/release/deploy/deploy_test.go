@@ -74,6 +74,14 @@ func TestValuesDecideWhichImagesAndCRDsAreNeeded(t *testing.T) {
 	}
 }
 
+func TestDoctorTestsThePermissionToWriteInANewImage(t *testing.T) {
+	for built, want := range map[string]bool{"ipcontroller webhook": true, "ipcontroller": false} {
+		if args := (release{}).doctorArgs("pod", strings.Fields(built)); slices.Contains(args, "--try-write") != want {
+			t.Errorf("with the images %s: got %q", built, args)
+		}
+	}
+}
+
 func TestEachProgramCanGetATag(t *testing.T) {
 	want, err := images.Programs(checkout.Root())
 	if got := slices.Sorted(maps.Keys(tagTemplates())); err != nil || !slices.Equal(got, want) {

@@ -45,6 +45,7 @@ Exit status: 1 if a check has failed, otherwise 0.`
 // flags are the flags of doctor in addition to those of the webhook.
 type flags struct {
 	Write    bool           `env:"-" group:"Command" help:"Create, change, query and delete a TXT record in each zone."`
+	TryWrite bool           `env:"-" group:"Command" help:"Only test the permission to write: like --write, but without waiting for the name servers."`
 	Below    []string       `env:"-" group:"Command" placeholder:"DOMAIN" help:"Put that record into this subdomain of its zone."`
 	Wait     *time.Duration `env:"-" group:"Command" placeholder:"TIME" help:"How long name servers may take to answer with that record. Default: 1m to 4m, depending on the service."`
 	Resolver string         `env:"-" group:"Command" placeholder:"ADDRESS" help:"Resolver for the addresses of root servers and internal name servers. Default: the first in /etc/resolv.conf."`

@@ -10,18 +10,58 @@ import (
 
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // marker is the beginning of the test record's name and value.
 const marker = "spokedns-doctor-"
 
-// checkWrite creates, changes, queries and deletes a record. Its name depends on the owner ID, so that clusters do not disturb each other,
-// and the next run finds a record that a killed process has left.
+// checkWrite tests whether the credentials may change records. If they may only change a subdomain that no setting names, the names of
+// this cluster show where that is.
 func (z *zone) checkWrite(ctx context.Context) {
-	key := z.testRecordKey()
+	domain, ownDomain := z.testDomain(), z.ownDomain()
+	denied := z.testBelow(ctx, domain)
+	isChosen := slices.ContainsFunc(z.Below, func(below string) bool { return below != "" })
+	if denied != nil && ownDomain != "" && ownDomain != domain && !isChosen {
+		denied = z.testBelow(ctx, ownDomain)
+	}
+
+	switch {
+	case denied == nil:
+	case backendkind.CauseOf(denied) != backendkind.NoPermission:
+		z.add(failed, "write", denied.Error(), fixFor(denied, z.View))
+	case ownDomain != "" && !z.Write && z.mayAllowOtherNames(denied):
+		z.add(warning, "write", denied.Error(), "unless the credentials are limited to single names on purpose, "+fixFor(denied, z.View))
+	default:
+		z.add(failed, "write", denied.Error(), fixFor(denied, z.View)+". If only a subdomain may be changed, "+
+			"set domainFilter: {include: [SUBDOMAIN]} "+z.View.Where()+", or run doctor with --write --below=SUBDOMAIN")
+	}
+}
+
+// mayAllowOtherNames reports whether credentials that may not write the test record can still have the permission for single names.
+func (z *zone) mayAllowOtherNames(denied error) bool {
+	kind := z.View.Backend.Kind
+	isAboutRecord := backend.Errors(denied)[0].Key != backend.Key{}
+	return kind == "rfc2136" && isAboutRecord || kind == "route53" || kind == "azuredns"
+}
+
+// mayLackDeletion reports whether credentials that suffice for external-dns may be unable to delete a record. A name server has one
+// permission for all updates.
+func (z *zone) mayLackDeletion() bool {
+	policy, isGiven := externaldns.FlagValue(z.settings.Flags, "policy")
+	return isGiven && policy != "sync" && z.View.Backend.Kind != "rfc2136"
+}
+
+// testBelow creates, changes, queries and deletes a record in a domain. It returns the error if that is denied, and reports all other
+// results.
+func (z *zone) testBelow(ctx context.Context, domain string) (denied error) {
+	key := z.testRecordKey(domain)
 	if err := z.Limits().Check(z.zone, backend.RRset{Key: key, Values: []string{marker}}); err != nil {
 		z.add(skipped, "write", "the backend cannot store the test record: "+err.Error(), "")
-		return
+		return nil
 	}
 
 	interrupt.NeedsCleanup(ctx)
@@ -30,11 +70,16 @@ func (z *zone) checkWrite(ctx context.Context) {
 	if err == nil {
 		current, err = z.put(ctx, key, current) // changes the value
 	}
-	if err == nil {
+	switch {
+	case err == nil:
 		z.checkPrimaries("write")
-		z.checkAnswers(ctx, current)
-	} else {
-		z.add(failed, "write", err.Error(), fixFor(err, z.View)+". If only a subdomain may be changed, add --below")
+		if z.Write {
+			z.checkAnswers(ctx, current)
+		}
+	case backend.KindOf(err) == backend.Denied:
+		denied = err
+	default:
+		z.add(failed, "write", err.Error(), fixFor(err, z.View))
 	}
 
 	wasListed, cleanupErr := z.deleteTestRecord(ctx, key)
@@ -43,14 +88,19 @@ func (z *zone) checkWrite(ctx context.Context) {
 	case cleanupErr != nil:
 		z.add(failed, "write", key.String()+" may be left: "+cleanupErr.Error(),
 			fixFor(cleanupErr, z.View)+", then repeat --write")
-	case err != nil: // reported above
+	case err != nil: // reported above, or returned
 	case !wasListed && mayStoreNoText:
 		z.add(skipped, "write", key.String()+" was accepted, but is not listed: the provider stores no TXT records, or makes a dry run", "")
 	case !wasListed:
-		z.add(failed, "write", key.String()+" was accepted, but is not listed", "check whether the provider makes a dry run, or filters names")
+		severity := failed
+		if !z.Write { // a dry run of the provider can be intended
+			severity = warning
+		}
+		z.add(severity, "write", key.String()+" was accepted, but is not listed", "check whether the provider makes a dry run, or filters names")
 	default:
 		z.add(passed, "write", key.String()+" was created, changed and deleted", "")
 	}
+	return denied
 }
 
 // deleteTestRecord deletes the record, even if ctx has ended. A failed request may have taken effect, so only a new listing shows what is
@@ -73,10 +123,17 @@ func (z *zone) deleteTestRecord(ctx context.Context, key backend.Key) (wasListed
 	return wasListed, err
 }
 
-// testRecordKey returns the name and type of the test record. It is in the last domain of --below that belongs to the zone, otherwise in
-// a domain to which the view's filter limits the zone, otherwise directly in the zone.
-func (z *zone) testRecordKey() backend.Key {
+// testRecordKey returns the name and type of the test record in a domain. The name depends on the owner ID, so that clusters do not disturb
+// each other, and the next run finds a record that a killed process has left.
+func (z *zone) testRecordKey(domain string) backend.Key {
 	hash := sha256.Sum256([]byte(z.file.ExternalDNS.TXTOwnerID))
+	shortHash := hash[:4]
+	return backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, shortHash, domain), Type: "TXT"}
+}
+
+// testDomain returns the last domain of --below that belongs to the zone, otherwise a domain to which the view's filter limits the zone,
+// otherwise the zone.
+func (z *zone) testDomain() string {
 	domain := z.zone
 	var included []string // the credentials may only allow these
 	if filter := z.View.DomainFilter; filter != nil && !filter.Names().Match(z.zone) {
@@ -87,8 +144,29 @@ func (z *zone) testRecordKey() backend.Key {
 			domain = name
 		}
 	}
-	shortHash := hash[:4]
-	return backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, shortHash, domain), Type: "TXT"}
+	return domain
+}
+
+// ownDomain returns the first of the names that this cluster has published in the zone, without a wildcard, or "".
+func (z *zone) ownDomain() string {
+	registry := ownership.New(z.file.ExternalDNS)
+	var names []string
+	if registry.UsesTXTRecords() {
+		for _, o := range owners.Of(z.records, registry) {
+			if o.Owner == registry.Owner() {
+				names = append(names, o.Record.Name)
+			}
+		}
+	} else {
+		for _, r := range z.records {
+			names = append(names, r.Name)
+		}
+		names = z.requested(names)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return strings.TrimPrefix(slices.Min(names), "*.")
 }
 
 // ownRecord returns the test record, or nil. A record with other values belongs to somebody else.

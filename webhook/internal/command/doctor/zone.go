@@ -37,10 +37,13 @@ func (z *zone) check(ctx context.Context) {
 	switch {
 	case !z.StoresText():
 		z.add(skipped, "write", "the service cannot store the test record, which has type TXT", "")
-	case !z.Write:
+	case !z.Write && !z.TryWrite:
 		z.add(skipped, "write", "add --write to test the permission to change records", "")
 	case z.file.DryRun:
 		z.add(skipped, "write", "dryRun is set, so nothing is written", "")
+	case !z.Write && z.mayLackDeletion():
+		z.add(skipped, "write", "the --policy of external-dns deletes nothing, so the credentials may not be able to delete the test record. "+
+			"--write tests them anyway", "")
 	default:
 		z.checkWrite(ctx)
 	}
