@@ -1,6 +1,11 @@
 package doctor
 
 import (
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
@@ -19,6 +24,17 @@ func (d *doctor) checkFlags(r *report) {
 	}
 	d.selection = selection
 	for _, effect := range selection.SideEffects() {
-		r.add(warning, "flags", effect, "unless that is intended, change the flag (in the chart: webhook.externalDNS)")
+		if d.isIntended(effect.Flag) {
+			r.add(passed, "flags", effect.String(), noFlagAdvice)
+		} else {
+			r.add(warning, "flags", effect.String(), "unless that is intended, change the flag (in the chart: webhook.externalDNS)")
+		}
 	}
+}
+
+// isIntended reports whether a flag with a side effect is evidently no mistake. A policy protects records, and a service without TXT
+// records only works without ownership records.
+func (d *doctor) isIntended(flag string) bool {
+	lacksText := func(v config.View) bool { return !backendkind.Opened{View: v}.StoresText() }
+	return strings.HasPrefix(flag, "--policy=") || flag == "--registry=noop" && slices.ContainsFunc(d.file.Views, lacksText)
 }

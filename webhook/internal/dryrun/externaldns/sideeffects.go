@@ -6,8 +6,13 @@ import (
 	"time"
 )
 
+// SideEffect is a flag, such as --policy=upsert-only, and the rest of a sentence about it.
+type SideEffect struct{ Flag, Effect string }
+
+func (e SideEffect) String() string { return "external-dns's " + e.Flag + " " + e.Effect }
+
 // SideEffects describes the flags because of which records can differ from what objects and rules specify.
-func (s *Selection) SideEffects() (all []string) {
+func (s *Selection) SideEffects() (all []SideEffect) {
 	c := s.config
 	for _, flag := range []struct {
 		isSet  bool
@@ -28,7 +33,8 @@ func (s *Selection) SideEffects() (all []string) {
 		},
 	} {
 		if flag.isSet {
-			all = append(all, "external-dns's "+flag.effect)
+			name, effect, _ := strings.Cut(flag.effect, " ")
+			all = append(all, SideEffect{name, effect})
 		}
 	}
 	return all

@@ -31,7 +31,7 @@ func expectTexts[T any](t *testing.T, describe func(*T) string, wants map[string
 func TestProblemsOfAWorkload(t *testing.T) {
 	expectTexts(t, func(w *workload) string { return fmt.Sprint(w.problems("deployment")) }, map[string]string{
 		`{spec: {replicas: 1}, status: {replicas: 1}}`: "",
-		`{spec: {replicas: 0}}`:                        "is scaled to 0",
+		`{spec: {replicas: 0}}`:                        "is scaled to 0 unless it was stopped on purpose",
 		`{spec: {replicas: 1}}`:                        "has no pod",
 		`{spec: {replicas: 1, paused: true}}`:          "rollout resume",
 

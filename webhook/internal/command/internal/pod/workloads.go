@@ -36,11 +36,13 @@ func (w *workload) problems(kind string) []Problem {
 	})
 	switch {
 	case w.Spec.Replicas == 0:
-		return []Problem{{Message: name + " is scaled to 0", Fix: "run `" + kubectl + " scale " + name + " --replicas=1`"}}
+		fix := "unless it was stopped on purpose, run `" + kubectl + " scale " + name + " --replicas=1`, or with the number in your values"
+		return []Problem{{Message: name + " is scaled to 0", Fix: fix}}
 	case failure >= 0:
 		return []Problem{{Message: name + " cannot create a pod: " + w.Status.Conditions[failure].Message, Fix: describe}}
 	case w.Spec.Paused:
-		return []Problem{{Severity: Suspicious, Message: name + " is paused", Fix: "run `" + kubectl + " rollout resume " + name + "`"}}
+		fix := "when its pods may be replaced again, run `" + kubectl + " rollout resume " + name + "`"
+		return []Problem{{Severity: Suspicious, Message: name + " is paused, so it gets no new values", Fix: fix}}
 	case w.Status.Replicas == 0:
 		return []Problem{{Message: name + " has no pod", Fix: describe}}
 	}
