@@ -20,6 +20,7 @@ import (
 func notGenerated() map[string]string {
 	const noEffect = "it does not affect which records are published"
 	return map[string]string{
+		"-":                              "these fields are no settings",
 		"views.rules.name":               noEffect,
 		"log":                            noEffect,
 		"kubernetes.kubeconfig":          noEffect,
