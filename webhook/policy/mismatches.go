@@ -17,6 +17,8 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 		switch {
 		case r.View != view:
 			continue
+		case selects(r, req, host) && Action(r.Action) == Drop && len(r.Conditions) > 0:
+			return append(reasons, fmt.Sprintf("rule %d drops %s: it matches %s", r.Index+1, c.Ref, describeMatch(r)))
 		case selects(r, req, host):
 			return reasons
 		case Action(r.Action) != Drop:
@@ -24,6 +26,15 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 		}
 	}
 	return reasons
+}
+
+// describeMatch describes the fields of a rule.
+func describeMatch(r ruleedit.Rule) string {
+	var fields []string
+	for _, c := range r.Conditions {
+		fields = append(fields, c.Field+" "+strings.Join(r.Values(c.Field), ", "))
+	}
+	return strings.Join(slices.Compact(fields), " and ")
 }
 
 func selects(r ruleedit.Rule, req *request, host string) bool {

@@ -28,3 +28,16 @@ func TestMismatchesNameTheField(t *testing.T) {
 		}
 	}
 }
+
+func TestMismatchesNameWhatADropRuleMatches(t *testing.T) {
+	c := keeping(t, "{ingressClasses: [internal, vpn], namespaces: [wiki]}")
+	c.Views[0].Rules[0].Action = policy.Drop
+	p, err := policy.New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Join(p.Mismatches("public", shopAndWiki().ByHost("wiki.example.org")[0], "wiki.example.org"), "; ")
+	if !strings.HasPrefix(got, "rule 1 drops ingress/wiki/web: it matches ") || !strings.Contains(got, "ingressClasses internal, vpn") {
+		t.Errorf("got %q, want the classes of the rule", got)
+	}
+}

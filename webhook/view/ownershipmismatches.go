@@ -15,6 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/compat/apex"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/write"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
@@ -80,6 +81,7 @@ type difference struct {
 	neighborhood  neighborhood // the effect of other programs' records at the name; unobstructed if existing is to be replaced
 
 	lacksOnlyOwner bool // external-dns has nothing to write, so no second Adjust is needed, and none may follow soon
+	needsPrefix    bool // its ownership record would be outside the zones
 }
 
 func (d *difference) hostHash(seed maphash.Seed) uint64 {
@@ -132,6 +134,7 @@ func (c *comparer) differenceOf(e *endpoint.Endpoint, kept keptNames) (d differe
 
 	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
 	d.lacksOnlyOwner = lacksOwner && hasValues
+	d.needsPrefix = lacksOwner && slices.Contains(v.Zones, e.DNSName) && apex.CannotOwn(c.registry, e.DNSName, v.Zones)
 	for _, s := range published {
 		switch {
 		case s.SetIdentifier != e.SetIdentifier: // external-dns plans each set identifier separately
@@ -266,6 +269,10 @@ func (d *difference) explain(snapshot *zones.Snapshot) (reason, why string, orig
 		return reason, why, nil
 	}
 	txt, isForExisting, originalLabels := d.ownershipRecord(snapshot)
+	if txt == nil && d.needsPrefix {
+		return mismatchWithoutOwner, "the record has no ownership record. To let external-dns manage it, " + apex.PrefixAdvice +
+			", and then run `spokedns takeover`", nil
+	}
 	willBeRestored := originalLabels != nil
 	reason, why = mismatchReason(d.view, txt, isForExisting, willBeRestored)
 	return reason, why, originalLabels

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/report"
 )
@@ -93,5 +94,22 @@ func TestAnObjectWithManyNamesGetsOneReportForEachView(t *testing.T) {
 			"shop NameDropped "+hosts+"excluded by a rule in view public: for n00.example.org, drop by rule 2",
 			"shop NameOutsideZones www.example.net: not published: it is in none of the zones",
 			"shop NamePublished "+hosts+"published in view internal: for n00.example.org, A 10.0.0.1")
+	})
+}
+
+func TestTheAdviceForAnApexWithoutAnOwnerNamesThePrefix(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSpokes(t, "spoke-1")[0]
+		s.config.TXTPrefix, s.ownership.TXTPrefix = "k8s.", "k8s."
+		s.reload()
+		existing := &backend.RRset{Key: backend.Key{Name: "example.org", Type: "A"}, TTL: time.Minute, Values: []string{"10.0.0.1"}}
+		if err := s.zones["internal"].Apply(t.Context(), "example.org", []backend.Change{{New: existing}}); err != nil {
+			t.Fatal(err)
+		}
+		c := &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "apex"}, Hosts: []string{"example.org"}, Targets: existing.Values}
+		s.setObjects([]object{{claim: c, endpoints: eps{a("example.org", "10.0.0.1").WithLabel("resource", c.Ref.String())}}})
+		runSpokes(time.Minute, s)
+		s.expectReports(time.Now(), "shop NameDropped", "shop NameLeftAlone example.org: not owned by external-dns in view internal: "+
+			"the record has no ownership record. To let external-dns manage it, set external-dns's --txt-prefix")
 	})
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/compat/apex"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
@@ -261,7 +261,7 @@ func (s *Session) unownedWarnings(hostsByOwner map[string][]string, views []prev
 	registry := ownership.New(s.Configuration().ExternalDNS)
 	cannotOwn := func(host string) bool {
 		return slices.ContainsFunc(views, func(v preview.View) bool {
-			return slices.Contains(v.Zones, host) && externaldns.CannotOwn(registry, host, v.Zones)
+			return slices.Contains(v.Zones, host) && apex.CannotOwn(registry, host, v.Zones)
 		})
 	}
 	for _, owner := range slices.Sorted(maps.Keys(hostsByOwner)) {
@@ -273,7 +273,7 @@ func (s *Session) unownedWarnings(hostsByOwner map[string][]string, views []prev
 			command = s.takeoverCommand(owner, "--stopped")
 		}
 		if slices.ContainsFunc(names, cannotOwn) {
-			condition += externaldns.ApexPrefixAdvice + ", which the apex needs, and "
+			condition += apex.PrefixAdvice + ", which the apex needs, and "
 		}
 		warnings = append(warnings, fmt.Sprintf("external-dns (owner ID %q) will never update or delete %s with %s, such as %s. %srun: %s",
 			s.ExternalDNS.OwnerID(), preview.Counted(len(names), "name", "names"), s.describeOwner(owner), names[0], condition, command))

@@ -41,10 +41,10 @@ func withListedZones(ctx context.Context, f *config.File, backends []backendkind
 			return nil, fmt.Errorf("view %s: the zones it publishes into: %w", v.Name, err)
 		}
 		if len(zones) == 0 {
-			return nil, &setting.Error{
+			return nil, f.Spelling.Apply(&setting.Error{
 				Field: fmt.Sprintf("views[%d].zones", i),
 				Want:  "must have zones, because the backend does not list its own",
-			}
+			})
 		}
 		v.Zones = zones
 		changed = true

@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
-	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/compat/apex"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -67,11 +67,11 @@ func warnOfUnowned(f *config.File, v config.View, hosts []string, to io.Writer) 
 		return
 	}
 	cannotOwn := func(host string) bool {
-		return externaldns.CannotOwn(ownership.New(f.ExternalDNS), host, v.CanonicalZones())
+		return apex.CannotOwn(ownership.New(f.ExternalDNS), host, v.CanonicalZones())
 	}
 	firstStep := ""
 	if slices.ContainsFunc(hosts, cannotOwn) {
-		firstStep = externaldns.ApexPrefixAdvice + ", which the apex needs, and "
+		firstStep = apex.PrefixAdvice + ", which the apex needs, and "
 	}
 	fmt.Fprintf(to, "WARNING: view %s: these names have records without an owner, which are never updated: %s. "+
 		"To let external-dns manage them, %srun `%s takeover` when the pod has this configuration\n",

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
-	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/compat/apex"
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/finding"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
@@ -90,10 +90,10 @@ func namesByOwner(all []owners.Owned, shared *share.Zone, installations map[stri
 func (z *zone) checkUnowned(registry ownership.Registry) {
 	requested := z.requested(owners.Unowned(z.View, z.zone, z.records, registry))
 	z.markExplained(requested...)
-	if i := slices.Index(requested, z.zone); i >= 0 && externaldns.CannotOwn(registry, z.zone, z.allZones) {
+	if i := slices.Index(requested, z.zone); i >= 0 && apex.CannotOwn(registry, z.zone, z.allZones) {
 		z.addAbout([]string{z.zone}, "this cluster requests "+z.zone+", whose records have no ownership record, and are never updated. "+
 			"With the current prefix, that record would be outside the zone",
-			"unless another program manages the name, "+externaldns.ApexPrefixAdvice+", and then run `spokedns takeover`")
+			"unless another program manages the name, "+apex.PrefixAdvice+", and then run `spokedns takeover`")
 		requested = slices.Delete(requested, i, i+1)
 	}
 	if len(requested) > 0 {

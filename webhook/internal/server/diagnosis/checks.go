@@ -28,7 +28,7 @@ func (s *State) checkConfiguration() (all []Result) {
 	if s.DryRun {
 		all = append(all, Result{
 			Status: Warning, Check: "config", Message: "this is a dry run, so the webhook changes no record",
-			Fix: "remove dryRun (in the chart: webhook.config.dryRun) or --dry-run",
+			Fix: "unless that is intended, remove dryRun (in the chart: webhook.config.dryRun) or --dry-run",
 		})
 	}
 	return all

@@ -1,4 +1,5 @@
-package externaldns
+// Package apex says when external-dns cannot own the name of a zone itself.
+package apex
 
 import (
 	"slices"
@@ -9,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// ApexPrefixAdvice is what users have to do before the takeover of a name for which CannotOwn is true.
-const ApexPrefixAdvice = `set external-dns's --txt-prefix to a value that contains %{record_type} and ends with a dot, such as ` +
+// PrefixAdvice is what users have to do before the takeover of a name for which CannotOwn is true.
+const PrefixAdvice = `set external-dns's --txt-prefix to a value that contains %{record_type} and ends with a dot, such as ` +
 	`"_owner-%{record_type}." (in the chart: webhook.externalDNS.txtPrefix)`
 
 // CannotOwn reports whether the ownership record of a host would be outside some zones. With most prefixes, that of the apex example.org
