@@ -19,7 +19,7 @@ type Health struct {
 	Problems []problem.Problem `json:"problems,omitempty"`         // everything that is wrong now; Stopped and Notes have their messages
 	Stopped  []string          `json:"deletionsStopped,omitempty"` // why deletions were blocked in the last synchronization
 	Notes    []string          `json:"notes,omitempty"`            // other problems that users should know about
-	Standby  string            `json:"standby,omitempty"`          // which replica is the leader, and why this replica is not; "" on the leader
+	Standby  string            `json:"standby,omitempty"`          // which replica leads, and why this one does not; "" on the leader
 	// HasSynchronized is false until external-dns has sent its records to this configuration.
 	HasSynchronized bool   `json:"hasSynchronized"`
 	Lease           string `json:"lease,omitempty"`   // NAMESPACE/NAME of the Lease with the state; this package leaves it empty

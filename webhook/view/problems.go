@@ -39,15 +39,16 @@ func (p *Provider) Problems() []problem.Problem {
 
 // synchronizationProblems returns why external-dns gets errors, apart from those of single zones.
 func (p *Provider) synchronizationProblems() []problem.Problem {
-	message := ""
-	if err := p.Ready(); err != nil {
-		message = "the list of zones cannot be read: " + err.Error()
-	} else if err := p.adjuster.lastError.Load(); err != nil {
-		message = "the rules cannot be applied, so nothing is changed: " + (*err).Error()
-	} else {
-		return nil
+	fails := func(what string, err error) []problem.Problem {
+		return []problem.Problem{{Kind: problem.SynchronizationFails, Message: what + ": " + err.Error()}}
 	}
-	return []problem.Problem{{Kind: problem.SynchronizationFails, Message: message}}
+	if err := p.Ready(); err != nil {
+		return fails("the list of zones cannot be read", err)
+	}
+	if err := p.adjuster.lastError.Load(); err != nil {
+		return fails("the rules cannot be applied, so nothing is changed", *err)
+	}
+	return nil
 }
 
 // Notes returns the messages of the problems that users should know about, except blocked deletions.

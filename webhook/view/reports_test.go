@@ -106,7 +106,8 @@ func TestTheAdviceForAnApexWithoutAnOwnerNamesThePrefix(t *testing.T) {
 		if err := s.zones["internal"].Apply(t.Context(), "example.org", []backend.Change{{New: existing}}); err != nil {
 			t.Fatal(err)
 		}
-		c := &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "apex"}, Hosts: []string{"example.org"}, Targets: existing.Values}
+		ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "apex"}
+		c := &claim.Claim{Ref: ref, Hosts: []string{"example.org"}, Targets: existing.Values}
 		s.setObjects([]object{{claim: c, endpoints: eps{a("example.org", "10.0.0.1").WithLabel("resource", c.Ref.String())}}})
 		runSpokes(time.Minute, s)
 		s.expectReports(time.Now(), "shop NameDropped", "shop NameLeftAlone example.org: not owned by external-dns in view internal: "+

@@ -213,7 +213,7 @@ func (l *longPoll) noteResponse(waited time.Duration) {
 }
 
 // noteDisconnect shortens the delay of later responses if external-dns has timed out, because external-dns exits each time. Its flag
-// --webhook-provider-read-timeout sets the timeout. A restart of external-dns looks the same, but only a timeout repeats after the same time.
+// --webhook-provider-read-timeout sets the timeout. A restart of external-dns looks the same, but it does not repeat after the same time.
 func (l *longPoll) noteDisconnect(waited time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

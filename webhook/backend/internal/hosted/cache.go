@@ -63,18 +63,6 @@ func (b *Backend[Z, R]) Expire() {
 	}
 }
 
-// RenewalError returns why the last attempt to list a zone has failed, or nil. List may still return an earlier listing.
-func (b *Backend[Z, R]) RenewalError(zone string) error {
-	z := b.cached(zone)
-	z.mu.Lock()
-	err := z.listingRetry.err
-	z.mu.Unlock()
-	if err == nil {
-		return nil
-	}
-	return b.failure(b.background.ctx, b.ops.List, zone, err)
-}
-
 // lifetime returns how long a listing is used again. The caller must hold mu.
 func (z *cachedZone[Z, R]) lifetime() time.Duration {
 	cost := z.backend.prefetcher.cost()

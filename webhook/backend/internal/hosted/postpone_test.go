@@ -31,12 +31,12 @@ func TestAFailingChangeIsRepeatedLessOften(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
 		s.inject("write", fault{err: errDenied})
-		if writes := s.keepFailing(backend.Denied); writes > 12 { // the delay doubles after each failure
+		if writes := s.keepFailing(backend.Denied); writes > 20 { // the delay doubles after each failure, up to a minute
 			s.t.Errorf("%d writes in ten minutes", writes)
 		}
 		s.repair("write")
 		s.requireNoError(s.change("a", "1", "2")) // other names are not delayed
-		time.Sleep(5 * time.Minute)               // the longest delay
+		time.Sleep(time.Minute)                   // a granted permission must take effect before the alert has to end
 		s.requireNoError(s.create("1", "ours"))
 	})
 }

@@ -61,7 +61,7 @@ func (z *zone) testBelow(ctx context.Context, domain string) (denied error) {
 	key := z.testRecordKey(domain)
 	if err := z.Limits().Check(z.zone, backend.RRset{Key: key, Values: []string{marker}}); err != nil {
 		z.add(skipped, "write", "the backend cannot store the test record: "+err.Error(), "")
-		return nil
+		return nil //nolint:nilerr // it is no denial
 	}
 
 	interrupt.NeedsCleanup(ctx)

@@ -11,7 +11,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 )
 
 // degradedBackend is a backend that has excluded one of its servers.
@@ -55,7 +54,7 @@ func TestDegradedViewIsLogged(t *testing.T) {
 	}
 	expectCount("degraded", 1, log.String())
 	expectCount("view public is degraded since 2026-01-01 11:00:00 UTC: primary server s1 is excluded from 2 zones "+
-		"until it responds and has received the missed changes: no answer", 1, strings.Join(problem.Notes(p.Problems()), "\n"))
+		"until it responds and has received the missed changes: no answer", 1, strings.Join(p.notes(), "\n"))
 	expectCount("degraded since 2026-01-01 12:00:00 UTC", 1, page())
 	expectCount("without s1: no answer", 2, page())
 	if got := testutil.ToFloat64(p.Metrics.Degraded.WithLabelValues("public", "s1")); got != 2 {
@@ -65,7 +64,7 @@ func TestDegradedViewIsLogged(t *testing.T) {
 	server.without = nil
 	p.CheckServers(context.Background())
 	expectCount("in use again", 1, log.String())
-	expectCount("degraded", 0, strings.Join(problem.Notes(p.Problems()), "\n")+page())
+	expectCount("degraded", 0, strings.Join(p.notes(), "\n")+page())
 	if n := testutil.CollectAndCount(p.Metrics.Degraded); n != 0 {
 		t.Errorf("%d servers are counted as excluded, want 0", n)
 	}

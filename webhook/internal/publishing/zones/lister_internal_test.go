@@ -16,7 +16,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
@@ -122,11 +121,11 @@ func TestWhetherAnUnreadableZoneIsSkippedOrPausesAllChanges(t *testing.T) {
 			s.find(c.state)
 			s.fail(c.kind, "example.net")
 			_, err := s.Begin(t.Context())
-			if isNoted := strings.Contains(fmt.Sprint(problem.Notes(s.Problems())), "paused since 2000-01-01"); (err != nil) != c.pauses || isNoted != c.pauses {
-				t.Errorf("%+v: got %v and the notes %q", c, err, problem.Notes(s.Problems()))
+			if isNoted := strings.Contains(fmt.Sprint(s.notes()), "paused since 2000-01-01"); (err != nil) != c.pauses || isNoted != c.pauses {
+				t.Errorf("%+v: got %v and the notes %q", c, err, s.notes())
 			}
 			s.list(t, "")
-			expect(t, c, "[]", problem.Notes(s.Problems()))
+			expect(t, c, "[]", s.notes())
 		})
 	}
 }
@@ -270,7 +269,7 @@ func TestUnknownZonesPauseChangesSinceTheFirstFailure(t *testing.T) {
 		s.Found = func() (map[string][]zonesource.Zone, error) { return nil, errors.New("forbidden") }
 		for range 2 {
 			_, err := s.Begin(t.Context())
-			expect(t, problem.Notes(s.Problems()), "view: list of zones: forbidden true", err, strings.Contains(fmt.Sprint(problem.Notes(s.Problems())), "2000-01-01 00:00:00"))
+			expect(t, s.notes(), "view: list of zones: forbidden true", err, strings.Contains(fmt.Sprint(s.notes()), "2000-01-01 00:00:00"))
 			time.Sleep(time.Minute)
 		}
 		expect(t, s.table(t), "true", strings.HasSuffix(s.table(t), "cannot be read: forbidden"))

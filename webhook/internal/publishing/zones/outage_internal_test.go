@@ -165,13 +165,13 @@ func TestServersAreChecked(t *testing.T) {
 	for range 3 {
 		z.CheckServers(t.Context())
 	}
-	if strings.Contains(log.String(), "answers again") || len(z.outages.notes()) != 1 {
+	if strings.Contains(log.String(), "answers again") || len(z.notes()) != 1 {
 		t.Errorf("the outage has ended although one zone still fails:\n%s", &log)
 	}
 
 	server.fails = false
 	z.CheckServers(t.Context())
-	if !strings.Contains(log.String(), "answers again") || len(z.outages.notes()) != 0 {
+	if !strings.Contains(log.String(), "answers again") || len(z.notes()) != 0 {
 		t.Errorf("the outage has not ended:\n%s", &log)
 	}
 }
@@ -216,7 +216,7 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 				if !isAsWanted {
 					t.Fatalf("%s, %s: got error %v, want a listing of %d zones", name, when, err, want)
 				}
-				if notes := problem.Notes(z.Problems()); len(notes) != len(c.zones)-want {
+				if notes := z.notes(); len(notes) != len(c.zones)-want {
 					t.Errorf("%s, %s: got the notes %q, want one for each unreachable zone", name, when, notes)
 				}
 			}
@@ -239,7 +239,10 @@ func TestWriteWithoutTimeLeftIsNoOutage(t *testing.T) {
 	server := &flakyBackend{fails: true}
 	z := lister(io.Discard, server, "example.net")
 	_ = z.Answered(ctx, z.Views.All[0].In("example.net"), server.Probe(ctx, "example.net")) // reports a failed write
-	if notes := problem.Notes(z.Problems()); len(notes) > 0 {
+	if notes := z.notes(); len(notes) > 0 {
 		t.Errorf("got the notes %q, want none", notes)
 	}
 }
+
+// notes returns what the web page says about the zones.
+func (z *Lister) notes() []string { return problem.Notes(z.Problems()) }

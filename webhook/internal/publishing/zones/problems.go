@@ -1,6 +1,7 @@
 package zones
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -22,11 +23,6 @@ func (zone ViewZone) FailedRequest(kind problem.Kind, operation string, failure 
 	p := zone.Problem(kind, message)
 	p.Operation, p.Failure = operation, failure.String()
 	return p
-}
-
-// renewer is a backend that returns a cached listing while it fails to read a new one.
-type renewer interface {
-	RenewalError(zone string) error
 }
 
 // Problems returns what is wrong with the zones now.
@@ -67,23 +63,14 @@ func (z *Lister) readProblems(zone ViewZone, m Membership, paused string) (all [
 	for _, message := range unreachable {
 		all = append(all, zone.FailedRequest(problem.ZoneUnreadable, problem.List, backend.Temporary, message))
 	}
-	if unread.why != nil {
-		message := paused
-		if paused == "" {
-			message = fmt.Sprintf("view %s, zone %s cannot be read since %s, so its records stay as they are: %v",
-				zone.View.Name, zone.Zone, Stamp(unread.since), unread.why)
-		}
-		p := zone.FailedRequest(problem.ZoneUnreadable, problem.List, backend.KindOf(unread.why), message)
-		if m.hasObject() && m.Found.State == zonesource.Unready { // its servers are not expected to have it yet
-			p.Kind = problem.RequestsFail
-		}
-		return append(all, p)
+	if unread.why == nil {
+		return all
 	}
-	if cache, ok := zone.View.Backend.(renewer); ok && len(all) == 0 {
-		if err := cache.RenewalError(zone.Zone); err != nil {
-			message := fmt.Sprintf("view %s, zone %s cannot be read again, so its cached records are used: %v", zone.View.Name, zone.Zone, err)
-			return []problem.Problem{zone.FailedRequest(problem.RequestsFail, problem.List, backend.KindOf(err), message)}
-		}
+	message := cmp.Or(paused, fmt.Sprintf("view %s, zone %s cannot be read since %s, so its records stay as they are: %v",
+		zone.View.Name, zone.Zone, Stamp(unread.since), unread.why))
+	p := zone.FailedRequest(problem.ZoneUnreadable, problem.List, backend.KindOf(unread.why), message)
+	if m.hasObject() && m.Found.State == zonesource.Unready { // its servers are not expected to have it yet
+		p.Kind = problem.RequestsFail
 	}
-	return all
+	return append(all, p)
 }

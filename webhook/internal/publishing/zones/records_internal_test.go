@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -239,7 +238,7 @@ func TestOwnershipRecordsWithAnotherPrefixAreReportedOnce(t *testing.T) {
 	} {
 		s := newSite(ownership.Config{})
 		s.list(t, history)
-		expect(t, history, fmt.Sprint(c.notes, c.warnings), len(problem.Notes(s.Problems())), strings.Count(s.log.String(), "www.example.org, so external-dns"))
+		expect(t, history, fmt.Sprint(c.notes, c.warnings), len(s.notes()), strings.Count(s.log.String(), "www.example.org, so external-dns"))
 	}
 }
 

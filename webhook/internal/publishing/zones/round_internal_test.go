@@ -13,7 +13,6 @@ import (
 
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/publishing/problem"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -100,7 +99,7 @@ func (z *twoViews) expectZones(t *testing.T, timeout time.Duration, want int) {
 }
 
 func (z *twoViews) reportsOutage() bool {
-	return strings.Contains(strings.Join(problem.Notes(z.Problems()), " "), "unreachable")
+	return strings.Contains(strings.Join(z.notes(), " "), "unreachable")
 }
 
 func TestFrozenServerStopsNoOtherView(t *testing.T) {
@@ -111,18 +110,18 @@ func TestFrozenServerStopsNoOtherView(t *testing.T) {
 			z.expectZones(t, budget, onlyPublicZone)
 			z.expectZones(t, time.Second, onlyPublicZone) // the frozen zones are known to be late now, so the wait is short
 			if z.reportsOutage() {
-				t.Errorf("before the backend's timeout, the notes are %q", problem.Notes(z.Problems()))
+				t.Errorf("before the backend's timeout, the notes are %q", z.notes())
 			}
 
 			z.CheckServers(t.Context()) // a probe waits for the backend's timeout
-			if !z.reportsOutage() || len(problem.Notes(z.Problems())) != 1 {
-				t.Errorf("after the backend's timeout, the notes are %q, want only the outage", problem.Notes(z.Problems()))
+			if !z.reportsOutage() || len(z.notes()) != 1 {
+				t.Errorf("after the backend's timeout, the notes are %q, want only the outage", z.notes())
 			}
 
 			z.internal.setDelay(0)
 			z.CheckServers(t.Context())
 			z.expectZones(t, time.Second, frozenZones+1)
-			if notes := problem.Notes(z.Problems()); len(notes) > 0 {
+			if notes := z.notes(); len(notes) > 0 {
 				t.Errorf("after the outage, the notes are %q", notes)
 			}
 		})
@@ -189,7 +188,7 @@ func TestCallersDeadlineIsNoOutage(t *testing.T) {
 		}
 		z.CheckServers(within(t, time.Second))
 		if z.reportsOutage() {
-			t.Errorf("got the notes %q, want no outage", problem.Notes(z.Problems()))
+			t.Errorf("got the notes %q, want no outage", z.notes())
 		}
 	})
 }
